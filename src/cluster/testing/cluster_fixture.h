@@ -1,0 +1,170 @@
+// Several nodes in one process, on real files and threads, that reach one another through memory.
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "cluster/testing/world.h"
+#include "env/posix/child.h"
+#include "env/testing/temporary_folder.h"
+#include "git/testing/pack_builder.h"
+#include "peer/testing/memory_links.h"
+
+namespace quorate::cluster {
+
+class ClusterTest : public ::testing::Test {
+ protected:
+  // Long enough for a busy machine. Nothing depends on it but how late a failure is noticed.
+  static constexpr std::chrono::seconds kWaitMax{60};
+
+  ~ClusterTest() override {
+    for (auto& node : nodes_) {
+      if (node != nullptr) {
+        node->Close();
+      }
+    }
+  }
+
+  static std::string AddressOf(std::size_t index) { return "node-" + std::to_string(index); }
+
+  // A node that does not run yet. All but the first join it.
+  World& Prepare(std::size_t index) {
+    if (nodes_.size() <= index) {
+      nodes_.resize(index + 1);
+    }
+    nodes_[index] =
+        std::make_unique<World>(folder_.path() + "/" + std::to_string(index), LogMode::kRaft);
+    World& node = *nodes_[index];
+    node.options.peer_address = AddressOf(index);
+    node.options.sync_interval = std::chrono::milliseconds(300);
+    node.options.transactions.log_bytes_kept = log_bytes_kept_;
+    node.launcher = &launcher_;
+    node.options.idle_close_after = idle_close_after_;
+    if (index > 0) {
+      node.options.join = {AddressOf(0)};
+    }
+    node.options.links = [this](peer::Identity& self,
+                                peer::Handlers handlers) -> Result<std::unique_ptr<peer::Links>> {
+      return network_.NewLinks(self, std::move(handlers));
+    };
+    configure_(node.options);
+    return node;
+  }
+
+  World& Start(std::size_t index) { return Start(Prepare(index)); }
+
+  static World& Start(World& node) {
+    const Status opened = node.Open();
+    EXPECT_TRUE(opened) << opened.error().ToString();
+    return node;
+  }
+  void Stop(std::size_t index) {
+    nodes_[index]->Close();
+    nodes_[index].reset();
+  }
+
+  // Of three nodes with a repository, in which k is 1.
+  PartitionId Replicate(const std::string& name) {
+    Start(0);
+    Start(1);
+    Start(2);
+    EXPECT_TRUE(nodes_[0]->Create(name));
+    EXPECT_TRUE(Write(*nodes_[0], name, "k", "1"));
+    EXPECT_EQ(Read(*nodes_[2], name, "k"), "1");
+    EXPECT_TRUE(Eventually(
+        [&] { return nodes_[2]->node->DescribePartitions()->front().voters.size() == 3; }));
+    return nodes_[2]->node->ListRepositories()->front().partition;
+  }
+
+  PartitionId ReplicateAndCloseLast(const std::string& name) {
+    const PartitionId partition = Replicate(name);
+    nodes_[2]->Close();
+    return partition;
+  }
+
+  static bool Eventually(const std::function<bool()>& condition) {
+    const auto end = std::chrono::steady_clock::now() + kWaitMax;
+    while (!condition()) {
+      if (std::chrono::steady_clock::now() > end) {
+        return false;
+      }
+      std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    }
+    return true;
+  }
+
+  static std::size_t VotersOf(World& node, const std::string& name) {
+    const auto partitions = node.node->DescribePartitions();
+    for (const PartitionDescription& partition : *partitions) {
+      if (partition.repositories == std::vector{name}) {
+        return partition.voters.size();
+      }
+    }
+    return 0;
+  }
+
+  // A node may not have heard of a repository yet, or not have its replica.
+  static std::shared_ptr<Repository> Open(World& node, const std::string& name) {
+    World::Found found = Error(Code::kNotFound, "");
+    EXPECT_TRUE(Eventually([&] {
+      found = node.Find(name);
+      return found.has_value();
+    })) << found.error().ToString();
+    return found ? *found : nullptr;
+  }
+  static Status Write(World& node, const std::string& name, const std::string& key,
+                      const std::string& value) {
+    const std::shared_ptr<Repository> repository = Open(node, name);
+    if (repository == nullptr) {
+      return Error(Code::kNotFound, name);
+    }
+    QUORATE_TRY(
+        World::Read(*repository, key));  // As a push does, it begins with what is committed.
+    return World::Write(*repository, key, value);
+  }
+  static std::string Read(World& node, const std::string& name, const std::string& key) {
+    const std::shared_ptr<Repository> repository = Open(node, name);
+    if (repository == nullptr) {
+      return "no repository";
+    }
+    const auto value = World::Read(*repository, key);
+    return value ? value->value_or("nothing") : value.error().ToString();
+  }
+
+  // Commits one file, without a reference to it.
+  static Result<git::SmallPush> Push(World& node, const std::string& name, std::string_view text) {
+    const std::shared_ptr<Repository> repository = Open(node, name);
+    if (repository == nullptr) {
+      return Error(Code::kNotFound, name);
+    }
+    const git::SmallPush push = git::MakeSmallPush(repository->format(), text);
+    const auto receiver = repository->objects().NewReceiver();
+    QUORATE_TRY(receiver->Write(push.pack));
+    std::unique_ptr<git::QuarantinedPack> pack = QUORATE_TRY(receiver->Finish());
+    txn::Transaction transaction = QUORATE_TRY(repository->transactions().Begin({}));
+    QUORATE_TRY(transaction.StagePack(repository->id(), std::move(pack)));
+    auto [done, result] = World::Promise<Result<txn::CommitOutcome>>();
+    repository->transactions().Commit(std::move(transaction), std::move(done));
+    QUORATE_TRY(result.get());
+    return push;
+  }
+
+  std::uint64_t log_bytes_kept_ = txn::TransactionManagerOptions().log_bytes_kept;
+  std::function<void(NodeOptions&)> configure_ = [](NodeOptions&) {};
+  env::PosixChildLauncher launcher_;
+  env::ThreadPool pool_{{.name = "network", .threads = 2}};
+  env::PosixTimers timers_;
+  env::PosixClock clock_;
+  peer::MemoryNetwork network_{pool_, timers_, clock_};
+  env::TemporaryFolder folder_;
+  std::chrono::nanoseconds idle_close_after_ = NodeOptions().idle_close_after;
+  std::vector<std::unique_ptr<World>> nodes_;
+};
+
+}  // namespace quorate::cluster

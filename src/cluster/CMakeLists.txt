@@ -121,6 +121,7 @@ quorate_module(cluster
   TESTS
     balance_plan_test.cc
     checkpoint_source_test.cc
+    cluster_identity_test.cc
     cluster_test.cc
     cluster_status_test.cc
     damaged_log_test.cc

@@ -242,15 +242,19 @@ Status LocalRecords::LoadWrites() {
   return Ok();
 }
 
-Status LocalRecords::SaveHeard(const Heard& heard) {
+void LocalRecords::PutHeard(const Heard& heard, kv::WriteBatch& batch) {
   std::string value(1, kFormatVersion);
   for (const auto& [node, known] : heard) {
     AppendBigEndian64(value, node.value);
     AppendBigEndian64(value, known.run);
     AppendBigEndian64(value, known.synced);
   }
-  kv::WriteBatch batch;
   batch.Put(Family::kState, Key(Kind::kHeard), std::move(value));
+}
+
+Status LocalRecords::SaveHeard(const Heard& heard) {
+  kv::WriteBatch batch;
+  PutHeard(heard, batch);
   return store_.Write(std::move(batch), {});
 }
 

@@ -118,6 +118,7 @@ class LocalRecords {
   std::optional<std::uint64_t> begun_at() const { return begun_at_; }
   // Unsynced.
   Status SaveHeard(const Heard& heard);
+  static void PutHeard(const Heard& heard, kv::WriteBatch& batch);
   // Synced. Nothing: there is no such record any more.
   Status SaveBegin(std::optional<std::uint64_t> begun_at);
 

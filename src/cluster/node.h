@@ -61,6 +61,8 @@ struct NodeOptions {
   // This node was started from an old copy of its disk: the process is to end, and to start again with the same
   // options. Returns only if it cannot. Any thread.
   std::function<void()> on_old_copy = [] {};
+  // The node must not go on: the process is to end at once, without an orderly stop. Any thread.
+  std::function<void(const Error&)> on_fatal = [](const Error&) {};
   // The newest one that the node understands. Lower: it behaves like an earlier release.
   std::uint32_t version = peer::Versions().max;
   LogMode log_mode = LogMode::kRaft;

@@ -161,9 +161,9 @@ Status Node::Impl::OpenIdentity() {
   }
   QUORATE_TRY(OpenRecovery());
   if (options_.links != nullptr) {
-    others_ = std::make_unique<OtherNodes>(env_, guard_, stores_, *writes_, *data_, *records_,
-                                           registry_, version_, *recovery_);
-    QUORATE_TRY(others_->Open(options_));
+    others_ = std::make_unique<OtherNodes>(options_, env_, guard_, stores_, *writes_, *data_,
+                                           *records_, registry_, version_, *recovery_);
+    QUORATE_TRY(others_->Open());
     if (others_->links() == nullptr) {
       others_.reset();
     }

@@ -1,10 +1,6 @@
 #include "cluster/old_copy_check.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <cstdio>
-#include <cstdlib>
 #include <utility>
 
 #include "cluster/internal/calls.h"
@@ -21,7 +17,7 @@ Status OldCopyCheck::Begin(bool lost_writes) {
       lost_writes ? 0 : std::min(writes_.newest(), records_.begun_at().value_or(writes_.newest()));
   {
     const MutexLock lock(mutex_);
-    heard_ = records_.heard();
+    heard_ = saved_ = records_.heard();
   }
   return records_.SaveBegin(begun_at_);
 }
@@ -48,7 +44,7 @@ OldCopyCheck::Verdict OldCopyCheck::Answered(NodeId node, const Result<std::stri
     return Verdict::kNothingNew;  // The next report repeats it.
   }
   if (*answer == kForgottenAnswer) {
-    return Verdict::kForgotten;
+    return forgotten_.exchange(true) ? Verdict::kNothingNew : Verdict::kForgotten;
   }
   listener.told = listener.telling;
   return std::exchange(listener.accepted, true) ? Verdict::kNothingNew : Verdict::kAccepted;
@@ -62,12 +58,12 @@ void OldCopyCheck::Reconnected(NodeId node) {
 bool OldCopyCheck::IsAcceptedBy(NodeId node) const {
   const MutexLock lock(mutex_);
   const auto listener = listeners_.find(node);
-  return listener != listeners_.end() && listener->second.accepted;
+  return !forgotten_ && listener != listeners_.end() && listener->second.accepted;
 }
 
 void OldCopyCheck::NoteAccepted() {
   const MutexLock begin(begin_mutex_);
-  if (records_.SaveBegin(std::nullopt)) {
+  if (!forgotten_ && records_.SaveBegin(std::nullopt)) {
     noted_ = true;
   }
 }
@@ -83,23 +79,14 @@ Status OldCopyCheck::NoteJoinsAnew(std::vector<std::string> addresses) {
       {.before = std::move(before), .incarnation = run_, .addresses = std::move(addresses)});
 }
 
-void OldCopyCheck::StartAnew(NodeId told_by, std::vector<std::string> addresses,
-                             const std::function<void()>& restart) {
-  const MutexLock begin(begin_mutex_);  // To the end: no NoteAccepted() undoes the record.
-  const NodeId node = records_.identity()->node;
-  static_cast<void>(records_.SaveBegin(begun_at_));
-  logger_.Fail("old copy of a data directory: this node starts again, and joins its cluster anew",
-               {{"node", node.value}, {"told_by", told_by.value}});
-  if (!addresses.empty() && NoteJoinsAnew(std::move(addresses))) {
-    restart();
+Status OldCopyCheck::StartAnew(std::vector<std::string> addresses) {
+  const MutexLock begin(begin_mutex_);
+  QUORATE_TRY(
+      records_.SaveBegin(begun_at_));  // A node that knew less may have accepted this process.
+  if (addresses.empty()) {
+    return Error(Code::kUnavailable, "no other node is known");
   }
-  const std::string why = fmt::format(
-      "this data directory is an old copy: node {} knows that node {} had written more. It has "
-      "forgotten what it promised to the others. Start it again, and it joins its cluster anew",
-      told_by.value, node.value);
-  std::fputs(fmt::format("quorate: {}\n", why).c_str(), stderr);
-  std::fflush(stderr);
-  std::_Exit(1);  // Without the orderly stop, which would write and send more.
+  return NoteJoinsAnew(std::move(addresses));
 }
 
 Result<std::string> OldCopyCheck::Answer(NodeId from, const std::string& report) {
@@ -118,7 +105,6 @@ Result<std::string> OldCopyCheck::Answer(NodeId from, const std::string& report)
   runs_.insert_or_assign(from, call->run);
   if (call->synced > known.synced) {
     known = {.run = call->run, .synced = call->synced};
-    saved_ = false;
   }
   return std::string();
 }
@@ -132,7 +118,14 @@ void OldCopyCheck::Heard(NodeId from, std::uint64_t synced) {
   HeardOfNode& known = heard_[from];
   if (synced > known.synced) {
     known = {.run = run->second, .synced = synced};
-    saved_ = false;
+  }
+}
+
+void OldCopyCheck::SaveWith(kv::WriteBatch& batch) {
+  const MutexLock lock(mutex_);
+  if (saved_ != heard_) {
+    LocalRecords::PutHeard(heard_, batch);
+    saved_ = heard_;
   }
 }
 
@@ -140,12 +133,14 @@ void OldCopyCheck::Save() {
   LocalRecords::Heard heard;
   {
     const MutexLock lock(mutex_);
-    if (std::exchange(saved_, true)) {
+    if (saved_ == heard_) {
       return;
     }
     heard = heard_;
   }
   static_cast<void>(records_.SaveHeard(heard));  // A store that fails ends the process.
+  const MutexLock lock(mutex_);
+  saved_ = std::move(heard);  // It may have replaced what SaveWith() wrote meanwhile.
 }
 
 }  // namespace quorate::cluster

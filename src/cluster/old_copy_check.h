@@ -59,10 +59,8 @@ class OldCopyCheck {
   void NoteAccepted();
   // The next OtherNodes::Open() joins the cluster anew through one of the addresses. Blocks for a sync.
   Status NoteJoinsAnew(std::vector<std::string> addresses);
-  // After kForgotten: ends the process with `restart`, which does not return unless it fails, after NoteJoinsAnew().
-  // Blocks for a sync.
-  [[noreturn]] void StartAnew(NodeId told_by, std::vector<std::string> addresses,
-                              const std::function<void()>& restart);
+  // After kForgotten: NoteJoinsAnew(). The caller ends the process. Blocks for a sync.
+  Status StartAnew(std::vector<std::string> addresses);
 
   // What a message to an accepted node says of this one: up to where its data is durable. 0: nothing yet.
   std::uint64_t durable() const { return noted_ ? writes_.synced() : 0; }
@@ -71,7 +69,9 @@ class OldCopyCheck {
   Result<std::string> Answer(NodeId from, const std::string& report);
   // A message of `from` said that its data is durable up to there.
   void Heard(NodeId from, std::uint64_t synced);
-  // Keeps what was heard for the next start. Now and then; an unsynced write.
+  // Adds what was heard since the last time to a batch that is about to be synced.
+  void SaveWith(kv::WriteBatch& batch);
+  // The same for a node that syncs nothing. Now and then; an unsynced write.
   void Save();
 
  private:
@@ -90,14 +90,15 @@ class OldCopyCheck {
 
   Mutex begin_mutex_;  // Held while the record of where this process begins is written.
 
-  std::atomic<bool> noted_{false};  // NoteAccepted() is done.
+  std::atomic<bool> noted_{false};      // NoteAccepted() is done.
+  std::atomic<bool> forgotten_{false};  // Another node has said so.
 
   mutable Mutex mutex_;  // Guards what follows.
   std::map<NodeId, Listener> listeners_ QUORATE_GUARDED_BY(mutex_);
   LocalRecords::Heard heard_ QUORATE_GUARDED_BY(mutex_);
   std::map<NodeId, std::uint64_t> runs_
-      QUORATE_GUARDED_BY(mutex_);  // Of the nodes that were accepted here.
-  bool saved_ QUORATE_GUARDED_BY(mutex_) = true;
+      QUORATE_GUARDED_BY(mutex_);                         // Of the nodes that were accepted here.
+  LocalRecords::Heard saved_ QUORATE_GUARDED_BY(mutex_);  // The store has at least this.
 };
 
 }  // namespace quorate::cluster

@@ -30,11 +30,12 @@ constexpr milliseconds kHandOverMax(2000);
 
 }  // namespace
 
-OtherNodes::OtherNodes(const NodeEnv& env, const DiskGuard& guard,
+OtherNodes::OtherNodes(const NodeOptions& options, const NodeEnv& env, const DiskGuard& guard,
                        std::shared_ptr<const NodeStores> stores, const kv::WriteNumbers& writes,
                        DataDirectory& data, LocalRecords& records, PartitionRegistry& registry,
                        ClusterVersion& version, LiveRecovery& recovery)
-    : env_(env),
+    : options_(options),
+      env_(env),
       guard_(guard),
       stores_(std::move(stores)),
       data_(data),
@@ -53,7 +54,9 @@ OtherNodes::OtherNodes(const NodeEnv& env, const DiskGuard& guard,
       contact_(env_.clock) {
 }
 
-OtherNodes::~OtherNodes() = default;
+OtherNodes::~OtherNodes() {
+  stores_->logs->JoinSyncs(nullptr);
+}
 
 void OtherNodes::Serve(txn::TransactionManager& meta, Directory& directory,
                        Repositories& repositories, ObjectTasks& object_tasks,
@@ -201,16 +204,11 @@ NodeReports OtherNodes::AskForReports(const std::vector<PartitionId>& unknown) {
   return cluster::AskForReports(*links_, others, unknown);
 }
 
-std::string OtherNodes::zone() const {
-  const MutexLock lock(mutex_);
-  return zone_;
-}
-
 std::vector<ReplicaId> OtherNodes::ChooseFirstMembers() {
   std::vector<NodeId> others;
   std::vector<NodeId> away;
   std::vector<NodeId> drained;
-  Zones zones = {{self(), zone()}};
+  Zones zones = {{self(), options_.zone}};
   for (const auto& [node, record] : nodes_.List()) {
     const bool alive = links_->IsAlive(node);
     zones.insert_or_assign(node, record.zone);

@@ -51,9 +51,10 @@ namespace quorate::cluster {
 class OtherNodes {
  public:
   // All but `env` and `stores` outlive it. `writes` are those of the store in `stores`.
-  OtherNodes(const NodeEnv& env, const DiskGuard& guard, std::shared_ptr<const NodeStores> stores,
-             const kv::WriteNumbers& writes, DataDirectory& data, LocalRecords& records,
-             PartitionRegistry& registry, ClusterVersion& version, LiveRecovery& recovery);
+  OtherNodes(const NodeOptions& options, const NodeEnv& env, const DiskGuard& guard,
+             std::shared_ptr<const NodeStores> stores, const kv::WriteNumbers& writes,
+             DataDirectory& data, LocalRecords& records, PartitionRegistry& registry,
+             ClusterVersion& version, LiveRecovery& recovery);
   ~OtherNodes();
 
   OtherNodes(const OtherNodes&) = delete;
@@ -61,7 +62,7 @@ class OtherNodes {
 
   // Connects; links() is null if NodeOptions::links returned none. If the node has no identity, it joins
   // the cluster of one of the `join` addresses, and waits until it has; then it has one. Blocks.
-  Status Open(const NodeOptions& options);
+  Status Open();
   // A new node waits until it is a member of the meta partition, and copies that. Blocks.
   Status CopyMeta(const std::function<bool()>& cancelled);
   // This node's replica of the meta partition lacks entries that `leader` has dropped.
@@ -154,7 +155,7 @@ class OtherNodes {
   Status NoteJoined(const NodeIdentity& identity);
   void RemoveFormerNodes();
   Status RemoveFormerNode(NodeId node);
-  [[noreturn]] void StartAnew(NodeId told_by);
+  void StartAnew(NodeId told_by);
   bool HasMeta() const;
   void FinishRecovery();
   peer::Identity SelfForOthers() const;
@@ -174,8 +175,8 @@ class OtherNodes {
   void AskAboutRemoved();
   Result<std::string> DropReplica(const std::string& request);
   NodeId self() const { return records_.identity()->node; }
-  std::string zone() const;
 
+  const NodeOptions& options_;
   const NodeEnv env_;
   const DiskGuard& guard_;
   const std::shared_ptr<const NodeStores> stores_;
@@ -187,7 +188,6 @@ class OtherNodes {
   const std::unique_ptr<env::Strand> clock_strand_;
   NodeTable nodes_;
   OldCopyCheck old_copies_;
-  std::function<void()> on_old_copy_;  // NodeOptions
   std::unique_ptr<peer::Links> links_;
   std::unique_ptr<CheckpointSource> checkpoints_;
   std::unique_ptr<ReplicaKeeper> keeper_;
@@ -218,7 +218,6 @@ class OtherNodes {
 
   mutable Mutex mutex_;  // Guards what follows.
   std::string peer_address_ QUORATE_GUARDED_BY(mutex_);
-  std::string zone_ QUORATE_GUARDED_BY(mutex_);
   std::string http_address_ QUORATE_GUARDED_BY(mutex_);
   peer::Versions versions_ QUORATE_GUARDED_BY(mutex_);
   std::string certificate_ QUORATE_GUARDED_BY(

@@ -1,4 +1,6 @@
 // How a node that was started from an old copy of its disk becomes another node of its cluster (OldCopyCheck).
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -21,7 +23,18 @@ void OtherNodes::StartAnew(NodeId told_by) {
       addresses.push_back(peer.address);
     }
   }
-  old_copies_.StartAnew(told_by, std::move(addresses), on_old_copy_);
+  env_.logger.Fail(
+      "old copy of a data directory: this node starts again, and joins its cluster anew",
+      {{"node", self().value}, {"told_by", told_by.value}});
+  if (old_copies_.StartAnew(std::move(addresses))) {
+    options_.on_old_copy();
+  }
+  options_.on_fatal(Error(
+      Code::kCorruption,
+      fmt::format(
+          "this data directory is an old copy: node {} knows that node {} had written more. It has "
+          "forgotten what it promised to the others. Start it again, and it joins its cluster anew",
+          told_by.value, self().value)));
 }
 
 // Until it has joined, it calls itself what it was. So no other cluster takes it in, and its own one does not while another

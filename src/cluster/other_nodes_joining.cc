@@ -25,17 +25,15 @@ constexpr seconds kAnewPatience(60);
 
 }  // namespace
 
-Status OtherNodes::Open(const NodeOptions& options) {
+Status OtherNodes::Open() {
   const std::optional<NodeIdentity>& known = records_.identity();
-  on_old_copy_ = options.on_old_copy;
   peer::Identity self{
-      .cluster = {}, .node = {}, .peer_address = options.peer_address, .http_address = {}};
+      .cluster = {}, .node = {}, .peer_address = options_.peer_address, .http_address = {}};
   {
     const MutexLock lock(mutex_);
     versions_.max = version_.own();
     self.versions = versions_;
-    peer_address_ = options.peer_address;
-    zone_ = options.zone;
+    peer_address_ = options_.peer_address;
   }
   if (known) {
     self.cluster = known->cluster;
@@ -53,7 +51,7 @@ Status OtherNodes::Open(const NodeOptions& options) {
     QUORATE_TRY(env_.files.RemoveAll(data_.lost_writes()));
     QUORATE_TRY(env_.files.Sync(data_.path()));
   }
-  std::unique_ptr<peer::Links> made = QUORATE_TRY(options.links(
+  std::unique_ptr<peer::Links> made = QUORATE_TRY(options_.links(
       self,
       {.on_message = [this](NodeId from, const std::string& bytes) { OnMessage(from, bytes); },
        .on_call =
@@ -65,18 +63,19 @@ Status OtherNodes::Open(const NodeOptions& options) {
     return Ok();
   }
   links_ = std::make_unique<internal::AcceptedLinks>(std::move(made), old_copies_);
+  stores_->logs->JoinSyncs([this](kv::WriteBatch& batch) { old_copies_.SaveWith(batch); });
   // A node that was stopped before it had a copy of the directory knows no addresses.
   const bool joining = !known || (known->node != NodeId{1} && !data_.founded());
   if (const auto anew = records_.joining_anew(); anew && (JoinsAnew() || !HasMeta())) {
     std::vector<std::string> others = anew->addresses;
-    others.insert(others.end(), options.join.begin(), options.join.end());
-    QUORATE_TRY(Join(others, anew->incarnation, options.cancelled));
+    others.insert(others.end(), options_.join.begin(), options_.join.end());
+    QUORATE_TRY(Join(others, anew->incarnation, options_.cancelled));
   } else if (records_.recovery() && !HasMeta()) {
     std::vector<std::string> survivors = records_.recovery()->addresses;
-    survivors.insert(survivors.end(), options.join.begin(), options.join.end());
-    QUORATE_TRY(Join(survivors, self.incarnation, options.cancelled));
-  } else if (joining && !options.join.empty()) {
-    QUORATE_TRY(Join(options.join, self.incarnation, options.cancelled));
+    survivors.insert(survivors.end(), options_.join.begin(), options_.join.end());
+    QUORATE_TRY(Join(survivors, self.incarnation, options_.cancelled));
+  } else if (joining && !options_.join.empty()) {
+    QUORATE_TRY(Join(options_.join, self.incarnation, options_.cancelled));
   }
   clock_strand_->Post([this] { Tick(); });
   return Ok();
@@ -292,7 +291,7 @@ Status OtherNodes::AnnounceNow() {
   return nodes_.Announce(identity.node, {.incarnation = identity.incarnation,
                                          .peer_address = identity.peer_address,
                                          .http_address = identity.http_address,
-                                         .zone = zone()});
+                                         .zone = options_.zone});
 }
 
 // The meta partition may have no leader now: KeepHouse() tries again. A node that stands alone writes

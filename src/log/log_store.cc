@@ -296,6 +296,10 @@ void LogStore::SaveConfState(PartitionId partition, const consensus::HardState& 
   writer_->Enqueue({.partition = partition, .changes = std::move(changes)});
 }
 
+void LogStore::JoinSyncs(std::function<void(kv::WriteBatch&)> add) {
+  writer_->JoinSyncs(std::move(add));
+}
+
 LogStore::Totals LogStore::totals() const {
   return writer_->totals();
 }

@@ -189,6 +189,10 @@ class LogStore {
   void SaveConfState(PartitionId partition, const consensus::HardState& hard_state,
                      const std::string& conf_state, Lsn lsn);
 
+  // From now on `add` may put changes of its own into each batch that is synced, which makes them durable at no cost.
+  // It runs on the writing thread. Null ends that. Blocks for the running write.
+  void JoinSyncs(std::function<void(kv::WriteBatch&)> add);
+
   // Since the store was opened.
   struct Totals {
     std::uint64_t syncs = 0;

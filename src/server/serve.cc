@@ -269,6 +269,12 @@ std::string AddressForOthers(const Config& config, const http::HttpOptions& opti
   return JoinHostPort(everywhere && peer ? peer->host : options.host, port);
 }
 
+// An orderly stop would write and send more, or wait for a disk that does not answer.
+void EndAtOnce(const Error& why) {
+  fmt::print(stderr, "quorate: {}\n", why.message());
+  std::_Exit(1);
+}
+
 // Runs one node until it stops. Sets the ports in `config` that were chosen.
 Result<End> Run(Config& config) {
   StopSignals signals(/*hangup=*/!config.tls_certificate.empty());
@@ -323,6 +329,7 @@ Result<End> Run(Config& config) {
       RestartProcess();
     }
   };
+  node_options.on_fatal = EndAtOnce;
   node_options.links = LinksOf(config, {.files = files, .logger = logger, .metrics = metrics});
   Result<std::unique_ptr<cluster::Node>> opened =
       cluster::Node::Open(std::move(node_options), {.core = core,

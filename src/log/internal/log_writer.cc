@@ -226,6 +226,9 @@ Status LogStore::Writer::WriteNow(PartitionId partition, kv::WriteBatch batch, b
 }
 
 Status LogStore::Writer::WriteToStore(kv::WriteBatch batch, bool sync) {
+  if (sync && joins_syncs_) {
+    joins_syncs_(batch);
+  }
   const std::size_t bytes = batch.bytes();
   QUORATE_TRY(QUORATE_FAULT_STATUS("log.before_write"));
   QUORATE_TRY(store_.Write(std::move(batch), {.sync = sync}));
@@ -241,6 +244,11 @@ Status LogStore::Writer::WriteToStore(kv::WriteBatch batch, bool sync) {
 
 void LogStore::Writer::Fail(const Error& error) {
   kv::EndAfterFailedWrite(error, options_.on_fatal, logger_);
+}
+
+void LogStore::Writer::JoinSyncs(std::function<void(kv::WriteBatch&)> add) {
+  const MutexLock write_lock(write_mutex_);
+  joins_syncs_ = std::move(add);
 }
 
 void LogStore::Writer::Close() {

@@ -44,6 +44,8 @@ class LogStore::Writer : public std::enable_shared_from_this<LogStore::Writer> {
   // With `drop_queued` it also drops the partition's queued requests. Blocks.
   Status WriteNow(PartitionId partition, kv::WriteBatch batch, bool drop_queued);
 
+  void JoinSyncs(std::function<void(kv::WriteBatch&)> add);
+
   // Waits for the running write. No write follows.
   void Close();
 
@@ -75,6 +77,7 @@ class LogStore::Writer : public std::enable_shared_from_this<LogStore::Writer> {
   // Held from the choice of a batch until it is in the store. Before mutex_.
   Mutex write_mutex_;
   absl::flat_hash_map<PartitionId, internal::Tail> tails_;  // Under write_mutex_.
+  std::function<void(kv::WriteBatch&)> joins_syncs_;        // Under write_mutex_.
   std::atomic<bool> stopped_{false};  // Closed or failed. Set under write_mutex_.
 
   Mutex mutex_;

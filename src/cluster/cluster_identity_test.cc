@@ -1,0 +1,39 @@
+// Nodes keep their identities and find each other, whatever happens to their disks and addresses.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <filesystem>
+#include <memory>
+#include <string>
+
+#include "cluster/testing/cluster_fixture.h"
+
+namespace quorate::cluster {
+namespace {
+
+TEST_F(ClusterTest, AnOldCopyIsNoticedAfterARestartOfAllNodes) {
+  configure_ = [](NodeOptions& options) { options.sync_interval = std::chrono::hours(1); };
+  ReplicateAndCloseLast("a");
+  const std::string data = nodes_[2]->options.data_directory;
+  std::filesystem::copy(data, data + ".old", std::filesystem::copy_options::recursive);
+  Start(2);
+  Stop(1);  // Each commit needs the last node now.
+  for (const char* value : {"2", "3", "4", "5"}) {
+    ASSERT_TRUE(Write(*nodes_[0], "a", "k", value));
+  }
+  Stop(2);
+  Stop(0);
+  std::filesystem::remove_all(data);
+  std::filesystem::rename(data + ".old", data);
+
+  Start(0);
+  const auto noticed = std::make_shared<std::atomic<bool>>(false);
+  Prepare(2).options.on_old_copy = [noticed] { *noticed = true; };
+  Start(*nodes_[2]);
+  EXPECT_TRUE(Eventually([&] { return noticed->load(); }));
+}
+
+}  // namespace
+}  // namespace quorate::cluster

@@ -31,6 +31,7 @@ quorate_e2e(bucket SCRIPT bucket.sh LABEL e2e TIMEOUT 600)
 set_tests_properties(e2e.bucket PROPERTIES SKIP_RETURN_CODE 77)
 quorate_e2e(recover SCRIPT recover.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(old_copy SCRIPT old_copy.sh LABEL e2e TIMEOUT 600)
+quorate_e2e(identity SCRIPT identity.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(four_nodes SCRIPT four_nodes.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(replace_node SCRIPT replace_node.sh LABEL e2e TIMEOUT 600)
 # What holds for one node holds for three.

@@ -19,6 +19,7 @@ constexpr std::size_t kIdentityBytes = 1 + kClusterBytes + 8 + 8;
 
 enum class Kind : char {
   kBegin = 'B',
+  kChosenIncarnation = 'C',
   kSetAside = 'D',
   kHeard = 'H',
   kIdentity = 'I',
@@ -270,8 +271,22 @@ Status LocalRecords::SaveBegin(std::optional<std::uint64_t> begun_at) {
   return store_.Write(std::move(batch), {.sync = true});
 }
 
+Result<std::uint64_t> LocalRecords::ChooseIncarnation(std::uint64_t random) {
+  const auto chosen = QUORATE_TRY(store_.Get(Family::kState, Key(Kind::kChosenIncarnation)));
+  if (chosen && chosen->size() == 1 + 8) {
+    return ReadBigEndian64(chosen->substr(1));
+  }
+  std::string value(1, kFormatVersion);
+  AppendBigEndian64(value, random);
+  kv::WriteBatch batch;
+  batch.Put(Family::kState, Key(Kind::kChosenIncarnation), std::move(value));
+  QUORATE_TRY(store_.Write(std::move(batch), {.sync = true}));
+  return random;
+}
+
 Status LocalRecords::SaveIdentity(const NodeIdentity& identity) {
   kv::WriteBatch batch;
+  batch.Delete(Family::kState, Key(Kind::kChosenIncarnation));
   batch.Put(Family::kState, Key(Kind::kIdentity), EncodeIdentity(identity));
   QUORATE_TRY(store_.Write(std::move(batch), {.sync = true}));
   identity_ = identity;

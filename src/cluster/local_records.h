@@ -76,6 +76,9 @@ class LocalRecords {
   const std::optional<NodeIdentity>& identity() const { return identity_; }
   // Durable when it returns. Before other threads use this object.
   Status SaveIdentity(const NodeIdentity& identity);
+  // The incarnation with which a node without an identity joins: that of an earlier attempt, else `random`. Durable when
+  // it returns.
+  Result<std::uint64_t> ChooseIncarnation(std::uint64_t random);
 
   // The number under which the data of `partition` is stored.
   PartitionId StoredAs(PartitionId partition) const;

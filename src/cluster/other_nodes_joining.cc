@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/fault_point.h"
 #include "cluster/damaged_log.h"
 #include "cluster/internal/accepted_links.h"
 #include "cluster/internal/calls.h"
@@ -40,7 +41,7 @@ Status OtherNodes::Open() {
     self.node = known->node;
     self.incarnation = known->incarnation;
   } else {
-    self.incarnation = env_.random.Next();
+    self.incarnation = QUORATE_TRY(records_.ChooseIncarnation(env_.random.Next()));
   }
   const LostWrites lost = QUORATE_TRY(FindLostWrites(data_, env_.files));
   QUORATE_TRY(old_copies_.Begin(lost.any));
@@ -110,6 +111,7 @@ Status OtherNodes::Join(const std::vector<std::string>& addresses, std::uint64_t
                                                 address, answer->node.value, known->node.value));
     }
     if (answer) {
+      QUORATE_FAULT("cluster.join_before_identity");
       QUORATE_TRY(NoteJoined(
           {.cluster = answer->cluster, .node = answer->node, .incarnation = incarnation}));
       links_->SetIdentity(SelfForOthers());

@@ -32,6 +32,7 @@ quorate_module(cluster
     maintenance.h
     member_plan.h
     node.h
+    node_addresses.h
     node_env.h
     node_health.h
     node_rooms.h
@@ -85,6 +86,7 @@ quorate_module(cluster
     member_plan.cc
     move_plan.cc
     node.cc
+    node_addresses.cc
     node_objects.cc
     node_opening.cc
     node_status.cc

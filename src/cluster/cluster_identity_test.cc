@@ -35,5 +35,32 @@ TEST_F(ClusterTest, AnOldCopyIsNoticedAfterARestartOfAllNodes) {
   EXPECT_TRUE(Eventually([&] { return noticed->load(); }));
 }
 
+TEST_F(ClusterTest, ANodeComesBackAtAnotherAddress) {
+  ReplicateAndCloseLast("a");
+  ASSERT_TRUE(Write(*nodes_[0], "a", "k", "2"));
+
+  World& moved = Prepare(2);
+  moved.options.peer_address = "elsewhere";
+  moved.options.join = {};
+  EXPECT_EQ(Read(Start(moved), "a", "k"), "2");
+  EXPECT_TRUE(Eventually(
+      [&] { return nodes_[1]->node->DescribeNodes().back().peer_address == "elsewhere"; }));
+}
+
+TEST_F(ClusterTest, ACopyFromBeforeOthersJoinedIsNoticed) {
+  const std::string data = Start(0).options.data_directory;
+  Stop(0);
+  std::filesystem::copy(data, data + ".old", std::filesystem::copy_options::recursive);
+  Replicate("a");
+  Stop(0);
+  std::filesystem::remove_all(data);
+  std::filesystem::rename(data + ".old", data);
+
+  const auto noticed = std::make_shared<std::atomic<bool>>(false);
+  Prepare(0).options.on_old_copy = [noticed] { *noticed = true; };
+  Start(*nodes_[0]);
+  EXPECT_TRUE(Eventually([&] { return noticed->load(); }));
+}
+
 }  // namespace
 }  // namespace quorate::cluster

@@ -51,8 +51,8 @@ struct NodeOptions {
   std::string peer_address{};  // HOST:PORT at which other nodes reach this one.
   // Where the node is, as its operator names it. Replicas of a group are in different zones if they can.
   std::string zone{};
-  std::vector<std::string>
-      join{};  // Other nodes, of whose cluster a new data directory becomes part.
+  // Other nodes. A new data directory becomes part of their cluster, and a member asks them for nodes that it misses.
+  std::vector<std::string> join{};
   // Joining waits for other nodes until this says otherwise.
   std::function<bool()> cancelled = [] { return false; };
   // The survivors of the cluster have decided to go on in a new one: the node is to be stopped, recovered

@@ -184,6 +184,9 @@ Status Node::Impl::OpenMeta() {
     QUORATE_TRY(others_->CopyMeta(options_.cancelled));
   }
   QUORATE_TRY(StartMeta());
+  if (others_ != nullptr) {
+    QUORATE_TRY(others_->FindOthers(*meta_));
+  }
   if (others_ != nullptr && meta_->has_others()) {
     const std::optional<ReplicaId> leader = others_->FindMetaBehind(*meta_);
     if (leader) {

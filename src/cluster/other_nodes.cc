@@ -45,9 +45,9 @@ OtherNodes::OtherNodes(const NodeOptions& options, const NodeEnv& env, const Dis
       recovery_(recovery),
       clock_strand_(env_.storage.NewStrand()),
       nodes_([this](NodeId node, const NodeRecord& record) {
-        if (links_ != nullptr) {
+        if (joined_) {
           const bool removed = record.state == NodeRecord::State::kRemoved;
-          links_->SetAddress(node, removed ? std::string() : record.peer_address);
+          addresses_->Listed(node, removed ? std::string() : record.peer_address);
         }
       }),
       old_copies_(writes, records_, env_.logger, env_.random.Next()),
@@ -333,6 +333,9 @@ void OtherNodes::Tick() {
     partition->Tick();
   }
   ++ticks_;
+  if (ticks_ % kTicksPerQuestion == 0) {
+    addresses_->Search();
+  }
   if (serving_) {
     contact_.Note(ReachesLeader());
     AnswerQuestions();

@@ -30,6 +30,7 @@
 #include "cluster/leader_contact.h"
 #include "cluster/live_recovery.h"
 #include "cluster/node.h"
+#include "cluster/node_addresses.h"
 #include "cluster/node_env.h"
 #include "cluster/node_health.h"
 #include "cluster/node_rooms.h"
@@ -67,7 +68,9 @@ class OtherNodes {
   Status CopyMeta(const std::function<bool()>& cancelled);
   // This node's replica of the meta partition lacks entries that `leader` has dropped.
   void MetaBehind(ReplicaId leader);
-  // After the meta partition was opened: waits until it is current, or for a moment. Returns the leader
+  // After the meta partition was opened: connects to the nodes that it lists. Blocks for some seconds at most.
+  Status FindOthers(Partition& meta);
+  // After that: waits until it is current, or for a moment. Returns the leader
   // if it is behind. Blocks.
   std::optional<ReplicaId> FindMetaBehind(Partition& meta);
   // Copies the meta partition from `leader` in place of this node's replica, which is closed. Blocks.
@@ -189,6 +192,7 @@ class OtherNodes {
   NodeTable nodes_;
   OldCopyCheck old_copies_;
   std::unique_ptr<peer::Links> links_;
+  std::unique_ptr<NodeAddresses> addresses_;
   std::unique_ptr<CheckpointSource> checkpoints_;
   std::unique_ptr<ReplicaKeeper> keeper_;
   std::unique_ptr<GroupSurvey> survey_;
@@ -209,6 +213,7 @@ class OtherNodes {
   ReplicaChecks* replica_checks_ = nullptr;
   Reporter report_;
 
+  std::atomic<bool> joined_{false};  // There are links_ and addresses_.
   std::atomic<bool> serving_{false};
   std::atomic<bool> placing_{false};
   std::atomic<bool> announcing_{false};

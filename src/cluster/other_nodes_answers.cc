@@ -136,6 +136,15 @@ void OtherNodes::OnMessage(NodeId from, const std::string& bytes) {
 
 void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std::string request,
                         Answer answer) {
+  // A node makes one of these calls every second.
+  if (joined_ && (method == internal::kWritten || method == internal::kHealth ||
+                  method == internal::kAddresses)) {
+    addresses_->Heard(from.node, from.peer_address);
+  }
+  if (joined_ && method == internal::kAddresses) {
+    std::move(answer)(addresses_->Answer());
+    return;
+  }
   if (method == internal::kWritten) {
     std::move(answer)(old_copies_.Answer(from.node, request));
     return;

@@ -34,7 +34,6 @@ Status OtherNodes::Open() {
     const MutexLock lock(mutex_);
     versions_.max = version_.own();
     self.versions = versions_;
-    peer_address_ = options_.peer_address;
   }
   if (known) {
     self.cluster = known->cluster;
@@ -64,6 +63,11 @@ Status OtherNodes::Open() {
     return Ok();
   }
   links_ = std::make_unique<internal::AcceptedLinks>(std::move(made), old_copies_);
+  links_->SetIdentity(self);  // Its port may have been chosen just now.
+  {
+    const MutexLock lock(mutex_);
+    peer_address_ = self.peer_address;
+  }
   stores_->logs->JoinSyncs([this](kv::WriteBatch& batch) { old_copies_.SaveWith(batch); });
   // A node that was stopped before it had a copy of the directory knows no addresses.
   const bool joining = !known || (known->node != NodeId{1} && !data_.founded());
@@ -78,6 +82,11 @@ Status OtherNodes::Open() {
   } else if (joining && !options_.join.empty()) {
     QUORATE_TRY(Join(options_.join, self.incarnation, options_.cancelled));
   }
+  std::vector<std::string> join = options_.join;
+  std::erase(join, self.peer_address);  // All nodes may have the same list.
+  addresses_ = std::make_unique<NodeAddresses>(records_.identity()->node, std::move(join), *links_,
+                                               env_.logger);
+  joined_ = true;
   clock_strand_->Post([this] { Tick(); });
   return Ok();
 }
@@ -205,11 +214,24 @@ void OtherNodes::MetaBehind(ReplicaId leader) {
   }
 }
 
-std::optional<ReplicaId> OtherNodes::FindMetaBehind(Partition& meta) {
-  // The others are reached at the addresses that it has.
+Status OtherNodes::FindOthers(Partition& meta) {
   if (const Status loaded = nodes_.Load(meta.transactions()); !loaded) {
     env_.logger.Warn("nodes not read", {{"reason", loaded.error().ToString()}});
   }
+  if (nodes_.List().size() <= 1) {
+    addresses_->AskJoinAddresses();  // The data may be a copy from before the others joined.
+  }
+  // A sole voter would serve an old copy until another node objects.
+  const std::chrono::nanoseconds begun = env_.clock.Monotonic();
+  while (meta.transactions().members().voters == std::vector{meta.replica()} &&
+         !records_.recovery() && !links_->Peers().empty() && old_copies_.durable() == 0 &&
+         env_.clock.Monotonic() - begun < kMetaPatience) {
+    std::this_thread::sleep_for(milliseconds(10));
+  }
+  return Ok();
+}
+
+std::optional<ReplicaId> OtherNodes::FindMetaBehind(Partition& meta) {
   meta.FindLeader(Partition::Hurry::kNow);
   const auto answered = std::make_shared<std::atomic<bool>>(false);
   meta.transactions().ReadSnapshot([answered](const Result<txn::Snapshot>&) { *answered = true; });

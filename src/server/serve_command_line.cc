@@ -118,7 +118,7 @@ void AddServe(CLI::App& app, ServeArguments& arguments, const ChooseAction& choo
   serve->add_option(
       "--join", overrides.join,
       "Peer addresses of nodes, separated by commas. A new data directory becomes part "
-      "of their cluster. A directory that belongs to a cluster ignores the option.");
+      "of their cluster. A member asks them for the addresses of nodes that have moved.");
   serve
       ->add_option("--advertise", overrides.advertise,
                    "Where other nodes reach this one, if that is not the address of --peer.")

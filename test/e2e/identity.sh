@@ -15,4 +15,10 @@ test_expect_success 'a node that dies while it joins gets the same id afterwards
   test_must_fail start_member b --config dies.toml && grep "node joined" "$work/a.log" &&
   start_member b && start_member c && eventually has_nodes "1 2 3" && eventually has_voters 3'
 
+test_expect_success 'all nodes move at once, one of them to a port that it picks' '
+  git init --quiet w && test_commit w one && git -C w push --quiet "$url/project.git" main &&
+  kill -KILL "${pid[@]}" && { wait || true; } && rm "$work"/[ab].peer && echo 0 >"$work/c.peer" &&
+  start_member a && start_member b && start_member c && eventually has_nodes "1 2 3" &&
+  test_commit w two && git -C w push --quiet "$url/project.git" main'
+
 test_done

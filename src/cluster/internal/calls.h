@@ -29,6 +29,10 @@ struct GroupMessage {
   std::string bytes;
 };
 
+// To any node, also one that is starting: where it reaches the others. Answer: Addresses.
+inline constexpr std::string_view kAddresses = "addresses/1";
+using Addresses = std::vector<std::pair<NodeId, std::string>>;
+
 // To a node of which a newcomer knows only the address. Answer: JoinAnswer.
 inline constexpr std::string_view kJoin = peer::kJoinMethod;
 struct JoinCall {
@@ -39,7 +43,7 @@ struct JoinCall {
 struct JoinAnswer {
   std::string cluster;
   NodeId node;
-  std::vector<std::pair<NodeId, std::string>> addresses;  // Of all nodes.
+  Addresses addresses;  // Of all nodes.
 };
 
 // To each other node: what the calling process has written (OldCopyCheck, which has the answers).

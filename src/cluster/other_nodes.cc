@@ -342,6 +342,7 @@ void OtherNodes::Tick() {
     health_->Look();
     if (ticks_ % kTicksPerQuestion == 0) {
       health_->AskOthers();
+      HeedRefusals();
     }
     if (ticks_ % kTicksPerRoom == kTicksPerQuestion) {
       rooms_->AskOthers();

@@ -169,6 +169,8 @@ class OtherNodes {
   void KeepHouseNow(std::chrono::nanoseconds unused_since);
   void Tick();
   void ReportWrites();
+  void HeedRefusals();
+  void NoteRemoved();
   bool ReachesLeader() const;
   std::vector<std::string> ProblemsOf(NodeId node) const;
   void NoteQuestion(PartitionId partition, ReplicaId replica);
@@ -239,6 +241,7 @@ class OtherNodes {
   std::unique_ptr<env::Timer> timer_;  // Used on clock_strand_.
   bool stopped_ = false;
   int ticks_ = 0;
+  int refused_as_twin_ = 0;  // For so many calls of HeedRefusals() in a row.
 };
 
 }  // namespace quorate::cluster

@@ -340,8 +340,7 @@ Result<std::string> OtherNodes::AnswerBlocking(const peer::Identity& from, std::
     return std::to_string(placement_->CountReplicas());
   }
   if (method == internal::kRemoved) {
-    env_.logger.Info("this node is removed from its cluster, and can be stopped", {});
-    nodes_.SetRemovedHere(self());
+    NoteRemoved();
     return std::string();
   }
   if (method == internal::kTransferLeadership) {

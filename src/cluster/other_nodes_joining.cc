@@ -1,6 +1,7 @@
 // How a node becomes part of a cluster, and gets its replica of the meta partition.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <thread>
 #include <utility>
@@ -23,6 +24,8 @@ using std::chrono::seconds;
 constexpr seconds kJoinPatience(10);
 constexpr seconds kMetaPatience(2);
 constexpr seconds kAnewPatience(60);
+// Seconds. Others hold the connections of a process whose machine has failed for two of them.
+constexpr int kRefusedAsTwinMax = 6;
 
 }  // namespace
 
@@ -218,8 +221,18 @@ Status OtherNodes::FindOthers(Partition& meta) {
   if (const Status loaded = nodes_.Load(meta.transactions()); !loaded) {
     env_.logger.Warn("nodes not read", {{"reason", loaded.error().ToString()}});
   }
+  // The data may be a copy from before the others joined, or its first start may have lacked --join. A node that has or had
+  // others goes on whatever answers there: one of them may have founded a cluster by mistake.
   if (nodes_.List().size() <= 1) {
-    addresses_->AskJoinAddresses();  // The data may be a copy from before the others joined.
+    for (const Error& error : addresses_->AskJoinAddresses()) {
+      if (peer::RefusalIn(error.message()) == peer::Refusal::kOtherCluster) {
+        return Error(
+            Code::kInvalidArgument,
+            fmt::format("data directory {} has a cluster of its own, and --join names another one "
+                        "({}). To join that one, start with an empty directory",
+                        data_.path(), error.message()));
+      }
+    }
   }
   // A sole voter would serve an old copy until another node objects.
   const std::chrono::nanoseconds begun = env_.clock.Monotonic();
@@ -263,6 +276,34 @@ Status OtherNodes::ReplaceMeta(ReplicaId leader) {
                         .replica = stored.identity.replica,
                         .state = std::move(copied)},
                        *stores_->logs, records_, env_.random);
+}
+
+// Every second. A node that the others refuse gets no entries, so only their refusals can tell it why.
+void OtherNodes::HeedRefusals() {
+  const std::vector<peer::PeerState> peers = links_->Peers();
+  const auto refused = [&peers](peer::Refusal why) {
+    return std::ranges::count(peers, why, &peer::PeerState::refusal) > 0;
+  };
+  if (refused(peer::Refusal::kRemoved)) {
+    NoteRemoved();
+  }
+  const bool twin =
+      refused(peer::Refusal::kIdInUse) && std::ranges::none_of(peers, &peer::PeerState::alive);
+  refused_as_twin_ = twin ? refused_as_twin_ + 1 : 0;
+  if (refused_as_twin_ == kRefusedAsTwinMax) {
+    options_.on_fatal(
+        Error(Code::kAlreadyExists,
+              fmt::format("another process runs as node {}, with a copy of this data directory. To "
+                          "add a node, start it with an empty directory and --join",
+                          self().value)));
+  }
+}
+
+void OtherNodes::NoteRemoved() {
+  if (nodes_.List()[self()].state != NodeRecord::State::kRemoved) {
+    env_.logger.Info("this node is removed from its cluster, and can be stopped", {});
+    nodes_.SetRemovedHere(self());
+  }
 }
 
 // Nodes that a recovery gave up are still listed as members.

@@ -20,6 +20,7 @@ quorate_module(peer
     internal/socket.h
     links.h
     make_certificates.h
+    refusal.h
     tcp_links.h
     tls_options.h
   SOURCES

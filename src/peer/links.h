@@ -23,6 +23,7 @@
 #include "base/callback.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "peer/refusal.h"
 
 namespace quorate::peer {
 
@@ -89,6 +90,7 @@ struct PeerState {
   std::string address;
   bool alive = false;                       // Something was heard of it lately.
   std::chrono::milliseconds silent_for{0};  // Since something was heard; since the start if never.
+  Refusal refusal = Refusal::kNone;         // Why it refused the last attempt to connect.
 };
 
 // The only call that a node may make before it belongs to a cluster.

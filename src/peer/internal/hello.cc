@@ -20,8 +20,7 @@ std::string ShortName(const std::string& cluster) {
 }
 
 std::string TwoClusters(const std::string& mine, const std::string& other) {
-  return fmt::format("cluster {} got a connection from a node of cluster {}", ShortName(mine),
-                     ShortName(other));
+  return fmt::format("cluster {} {} {}", ShortName(mine), kOfAnotherCluster, ShortName(other));
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ Identity Mine() {
           .http_address = "a:2"};
 }
 
-std::string Refusal(const Identity& mine, const Hello& hello) {
+std::string Verdict(const Identity& mine, const Hello& hello) {
   return WhyRefuse(mine, hello).value_or("accepted");
 }
 
@@ -46,17 +46,17 @@ TEST(HelloTest, ReadsWhatWasWritten) {
 }
 
 TEST(HelloTest, AcceptsOnlyOtherNodesOfTheCluster) {
-  EXPECT_EQ(Refusal(Mine(), From(NodeId{2}, kCluster)), "accepted");
-  EXPECT_THAT(Refusal(Mine(), From(NodeId{1}, kCluster)), HasSubstr("two nodes use the id 1"));
-  EXPECT_THAT(Refusal(Mine(), From(NodeId{0}, kCluster)), HasSubstr("has a node id"));
+  EXPECT_EQ(Verdict(Mine(), From(NodeId{2}, kCluster)), "accepted");
+  EXPECT_THAT(Verdict(Mine(), From(NodeId{1}, kCluster)), HasSubstr("two nodes use the id 1"));
+  EXPECT_THAT(Verdict(Mine(), From(NodeId{0}, kCluster)), HasSubstr("has a node id"));
   Hello misled = From(NodeId{2}, kCluster);
   misled.expected = NodeId{3};
-  EXPECT_EQ(Refusal(Mine(), misled), "this is node 1, not node 3");
-  EXPECT_THAT(Refusal(Identity{}, From(NodeId{2}, kCluster)), HasSubstr("not joined"));
+  EXPECT_EQ(Verdict(Mine(), misled), "this is node 1, not node 3");
+  EXPECT_THAT(Verdict(Identity{}, From(NodeId{2}, kCluster)), HasSubstr("not joined"));
 }
 
 TEST(HelloTest, NamesBothClustersWithoutTheirIds) {
-  const std::string refusal = Refusal(Mine(), From(NodeId{2}, std::string(16, 'd')));
+  const std::string refusal = Verdict(Mine(), From(NodeId{2}, std::string(16, 'd')));
   EXPECT_THAT(refusal, HasSubstr("cluster 63636363 "));
   EXPECT_THAT(refusal, HasSubstr("cluster 64646464"));
   EXPECT_THAT(refusal, Not(HasSubstr("6363636363")));
@@ -64,9 +64,9 @@ TEST(HelloTest, NamesBothClustersWithoutTheirIds) {
 
 TEST(HelloTest, LetsANewNodeOnlyMakeSingleCalls) {
   Hello joining = From(NodeId{}, "");
-  EXPECT_THAT(Refusal(Mine(), joining), HasSubstr("may only ask to join"));
+  EXPECT_THAT(Verdict(Mine(), joining), HasSubstr("may only ask to join"));
   joining.channel.reset();
-  EXPECT_EQ(Refusal(Mine(), joining), "accepted");
+  EXPECT_EQ(Verdict(Mine(), joining), "accepted");
 }
 
 TEST(HelloTest, AgreesOnTheNewestCommonVersion) {
@@ -74,7 +74,7 @@ TEST(HelloTest, AgreesOnTheNewestCommonVersion) {
   EXPECT_EQ(CommonVersion({1, 2}, {3, 5}), std::nullopt);
   Hello newer = From(NodeId{2}, kCluster);
   newer.identity.versions = {.min = 1000, .max = 1001};
-  EXPECT_THAT(Refusal(Mine(), newer), HasSubstr("1000 to 1001"));
+  EXPECT_THAT(Verdict(Mine(), newer), HasSubstr("1000 to 1001"));
 }
 
 }  // namespace

@@ -158,7 +158,7 @@ std::optional<std::string> Listener::Admit(const Guest& guest) {
       return reason;
     }
     if (core_.IsRemoved(other.node)) {
-      return fmt::format("node {} was removed from the cluster", other.node.value);
+      return fmt::format("node {} {}", other.node.value, kWasRemoved);
     }
     if (!guest.hello.channel) {
       return std::nullopt;
@@ -170,8 +170,8 @@ std::optional<std::string> Listener::Admit(const Guest& guest) {
           known.incarnation == other.incarnation && known.peer_address == other.peer_address;
       const auto silent = std::chrono::steady_clock::now() - place.connection->heard();
       if (!is_same && !place.connection->closed() && silent < core_.options.silence_max) {
-        return fmt::format("two nodes use the id {}: the one at {} still answers", other.node.value,
-                           known.peer_address);
+        return fmt::format("two nodes use the id {}: the one at {} {}", other.node.value,
+                           known.peer_address, kStillAnswers);
       }
     }
     old = std::exchange(place, guest);

@@ -55,11 +55,11 @@ void OtherNode::Hurry() {
 
 PeerState OtherNode::state() const {
   const Clock::time_point heard = std::max(heard_.load(), lanes_[0]->heard());
-  return {
-      .node = id_,
-      .address = address_,
-      .alive = alive(),
-      .silent_for = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - heard)};
+  return {.node = id_,
+          .address = address_,
+          .alive = alive(),
+          .silent_for = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - heard),
+          .refusal = refusal_};
 }
 
 Lane::Events OtherNode::EventsOf(Channel channel) {
@@ -81,6 +81,7 @@ Lane::Events OtherNode::EventsOf(Channel channel) {
 }
 
 void OtherNode::OnConnected() {
+  refusal_ = Refusal::kNone;
   for (const Channel channel : kOtherChannels) {
     lane(channel).Hurry();  // Before the report, so that calls made in response wait for them.
   }
@@ -91,6 +92,7 @@ void OtherNode::OnConnected() {
 }
 
 void OtherNode::OnFailed(const Error& error) {
+  refusal_ = RefusalIn(error.message());
   lost_ = false;
   if (error.code() == Code::kNotFound) {
     SetState(State::kRefused, error.message());

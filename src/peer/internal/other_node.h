@@ -45,6 +45,7 @@ class OtherNode : public std::enable_shared_from_this<OtherNode> {
 
   std::atomic<State> state_ = State::kNew;  // Written on the control lane's strand, and by End().
   std::atomic<std::chrono::steady_clock::time_point> heard_;  // Before the present connection.
+  std::atomic<Refusal> refusal_ = Refusal::kNone;
   bool lost_ =
       false;  // On the control lane's strand: the connection was lost, and nothing reported.
 };

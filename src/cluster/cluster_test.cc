@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -197,6 +198,28 @@ TEST_F(ClusterTest, ANodeThatMissedTooMuchCopiesTheDirectory) {
     Start(2);
     EXPECT_NE(Open(*nodes_[2], "new/" + std::to_string(round) + "-3"), nullptr);
   } while (nodes_[2]->logger.Count("directory copied") == 0);
+}
+
+TEST_F(ClusterTest, ANodeThatMissesTooMuchWhileItRunsAsksForARestart) {
+  log_bytes_kept_ = 0;
+  ReplicateAndCloseLast("a");
+  const auto asked = std::make_shared<std::atomic<bool>>(false);
+  Prepare(2).options.on_reopen = [asked] { *asked = true; };
+  World& last = Start(*nodes_[2]);
+
+  for (int round = 0; !*asked; ++round) {
+    ASSERT_LT(round, 20);
+    network_.Cut(AddressOf(2), AddressOf(0));
+    network_.Cut(AddressOf(2), AddressOf(1));
+    for (int i = 0; i < 8; ++i) {
+      ASSERT_TRUE(nodes_[0]->Create("new/" + std::to_string(8 * round + i)));
+      std::this_thread::sleep_for(milliseconds(300));  // Or another round is needed.
+    }
+    const Lsn applied = nodes_[0]->node->meta().status().applied;
+    network_.Heal();
+    ASSERT_TRUE(
+        Eventually([&] { return *asked || last.node->meta().status().applied >= applied; }));
+  }
 }
 
 TEST_F(ClusterTest, ADamagedReplicaIsReplaced) {

@@ -55,9 +55,9 @@ struct NodeOptions {
   std::vector<std::string> join{};
   // Joining waits for other nodes until this says otherwise.
   std::function<bool()> cancelled = [] { return false; };
-  // The survivors of the cluster have decided to go on in a new one: the node is to be stopped, recovered
-  // (recovery_file.h) and opened again. Any thread; must not block.
-  std::function<void()> on_recovery = [] {};
+  // The node is to be stopped, recovered if the survivors of its cluster have decided that (recovery_file.h), and opened
+  // again. Any thread; must not block.
+  std::function<void()> on_reopen = [] {};
   // This node was started from an old copy of its disk: the process is to end, and to start again with the same
   // options. Returns only if it cannot. Any thread.
   std::function<void()> on_old_copy = [] {};

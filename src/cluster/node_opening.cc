@@ -134,7 +134,7 @@ Status Node::Impl::OpenRecovery() {
         }
         return available;
       },
-      .go_on = options_.on_recovery});
+      .go_on = options_.on_reopen});
   return recovery_->Load();
 }
 

@@ -233,6 +233,7 @@ class OtherNodes {
   std::map<PartitionId, ReplicaId> questions_ QUORATE_GUARDED_BY(
       mutex_);  // The newest of each group, from a replica that may be no member any more.
   std::optional<ReplicaId> meta_behind_ QUORATE_GUARDED_BY(mutex_);  // The leader that said so.
+  bool reopens_ QUORATE_GUARDED_BY(mutex_) = false;
 
   // Used by RemoveFormerNodes().
   std::chrono::nanoseconds removal_due_{0};

@@ -209,11 +209,14 @@ Status OtherNodes::CopyMeta(const std::function<bool()>& cancelled) {
   return Error(Code::kCancelled, "the node is stopping");
 }
 
+// Everything in a node uses the meta partition, so only a start can replace it.
 void OtherNodes::MetaBehind(ReplicaId leader) {
   const MutexLock lock(mutex_);
-  if (!std::exchange(meta_behind_, leader) && serving_) {
-    env_.logger.Fail("this node's directory is too old: restart the node, and it is copied",
+  meta_behind_ = leader;
+  if (serving_ && guard_.LastSpare() > 0 && !std::exchange(reopens_, true)) {
+    env_.logger.Warn("this node's directory is too old: the node restarts, and copies it",
                      {{"leader", NodeOf(leader).value}});
+    options_.on_reopen();
   }
 }
 

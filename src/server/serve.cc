@@ -47,8 +47,8 @@ using std::chrono::milliseconds;
 
 // Why a node stops.
 enum class End : std::uint8_t {
-  kProcess,   // A signal ends the process.
-  kRecovery,  // It is to be recovered, and to serve again.
+  kProcess,  // A signal ends the process.
+  kReopen,   // cluster::NodeOptions::on_reopen
 };
 
 // Blocks SIGTERM and SIGINT in this thread and in all threads that it starts, so that only Wait()
@@ -74,20 +74,20 @@ class StopSignals {
   }
 
   // Has Wait() return. Any thread.
-  void Recover() {
-    recovery_ = true;
+  void Reopen() {
+    reopen_ = true;
     ::kill(::getpid(), SIGUSR1);
   }
 
   // Returns at the first signal to stop. A second one then has its default effect and ends the process.
-  // After Recover(), signals remain blocked for the next StopSignals.
+  // After Reopen(), signals remain blocked for the next StopSignals.
   End Wait(const std::function<void()>& on_hangup) {
     int signal = 0;
     while (sigwait(&set_, &signal) == 0 && (signal == SIGHUP || signal == SIGUSR1)) {
       if (signal == SIGHUP) {
         on_hangup();
-      } else if (recovery_) {
-        return End::kRecovery;
+      } else if (reopen_) {
+        return End::kReopen;
       }
     }
     std::signal(SIGTERM, SIG_DFL);
@@ -97,7 +97,7 @@ class StopSignals {
   }
 
  private:
-  std::atomic<bool> recovery_{false};
+  std::atomic<bool> reopen_{false};
   sigset_t set_{};
 };
 
@@ -322,7 +322,7 @@ Result<End> Run(Config& config) {
   }
   cluster::NodeOptions node_options = NodeOptionsOf(config);
   node_options.cancelled = StopSignals::Pending;
-  node_options.on_recovery = [&signals] { signals.Recover(); };
+  node_options.on_reopen = [&signals] { signals.Reopen(); };
   std::atomic<bool> stopping = false;
   node_options.on_old_copy = [&stopping] {
     if (!stopping) {  // Otherwise the next start does the same.
@@ -468,7 +468,7 @@ Result<End> Run(Config& config) {
 
 Status Serve(const Config& config) {
   Config own = config;
-  while (QUORATE_TRY(Run(own)) == End::kRecovery) {
+  while (QUORATE_TRY(Run(own)) == End::kReopen) {
   }
   return Ok();
 }

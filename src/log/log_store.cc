@@ -258,12 +258,12 @@ Result<std::vector<consensus::Entry>> LogStore::Read(PartitionId partition, Lsn 
 }
 
 Status LogStore::ForEachSize(PartitionId partition, Lsn lo, Lsn hi,
-                             const std::function<void(std::size_t bytes)>& visit) const {
+                             const SizeVisitor& visit) const {
   Lsn expected = lo;
   const auto it =
       store_.NewIterator(Family::kLog, EntryKey(partition, lo), EntryKey(partition, hi));
   for (; it->Valid() && internal::LsnOfEntryKey(it->key()) == expected; it->Next()) {
-    visit(it->key().size() + it->value().size());
+    visit(it->key().size() + it->value().size(), internal::PeekEntryData(it->value()));
     expected = expected.Next();
   }
   QUORATE_TRY(it->status());

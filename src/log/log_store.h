@@ -20,6 +20,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/callback.h"
@@ -172,10 +173,10 @@ class LogStore {
   // the last entry. kCorruption: an entry is damaged or missing.
   Result<std::vector<consensus::Entry>> Read(PartitionId partition, Lsn lo, Lsn hi,
                                              std::size_t bytes_max) const;
-  // Calls `visit` with the stored size of each entry in [lo, hi), in order. Does not decode the
+  // Calls `visit` with the stored size and the data of each entry in [lo, hi), in order. Does not check the
   // entries. Blocks. kNotFound: an entry is missing.
-  Status ForEachSize(PartitionId partition, Lsn lo, Lsn hi,
-                     const std::function<void(std::size_t bytes)>& visit) const;
+  using SizeVisitor = std::function<void(std::size_t bytes, std::string_view data)>;
+  Status ForEachSize(PartitionId partition, Lsn lo, Lsn hi, const SizeVisitor& visit) const;
   // Also works for the truncated position. kNotFound: as for Read().
   Result<Term> TermAt(PartitionId partition, Lsn lsn) const;
 

@@ -217,7 +217,7 @@ TEST_F(LogStoreTest, SizesOfEntriesAreToldWithoutReadingThem) {
   store().TruncatePrefix(kA, {.lsn = Lsn{6}, .term = Term{2}});
   world_.env().RunUntilIdle();
   std::vector<std::size_t> sizes;
-  const auto note = [&sizes](std::size_t bytes) { sizes.push_back(bytes); };
+  const auto note = [&sizes](std::size_t bytes, std::string_view) { sizes.push_back(bytes); };
 
   EXPECT_TRUE(store().ForEachSize(kA, Lsn{7}, Lsn{10}, note));
 

@@ -43,28 +43,39 @@ void ForEachMessage(std::string_view bytes, int number, const Visit& visit) {
   }
 }
 
+template <class Visit>
+void ForEachSidePack(std::string_view data, const Visit& visit) {
+  ForEachMessage(data, proto::LogEntry::kOperationsFieldNumber, [&](std::string_view operation) {
+    ForEachMessage(operation, proto::Operation::kPackFieldNumber, [&](std::string_view bytes) {
+      bool contained = false;
+      ForEachMessage(bytes, proto::PackAdd::kInlineFieldNumber,
+                     [&](std::string_view content) { contained = !content.empty(); });
+      proto::PackAdd pack;
+      if (!contained && pack.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+        visit(pack);
+      }
+    });
+  });
+}
+
 }  // namespace
 
 std::vector<Sha256Digest> SidePacksOfEntry(std::string_view data) {
   std::vector<Sha256Digest> packs;
-  ForEachMessage(data, proto::LogEntry::kOperationsFieldNumber, [&](std::string_view operation) {
-    ForEachMessage(operation, proto::Operation::kPackFieldNumber, [&](std::string_view pack) {
-      bool contained = false;
-      ForEachMessage(pack, proto::PackAdd::kInlineFieldNumber,
-                     [&](std::string_view bytes) { contained = !bytes.empty(); });
-      if (contained) {
-        return;
-      }
-      ForEachMessage(pack, proto::PackAdd::kSha256FieldNumber, [&](std::string_view raw) {
-        Sha256Digest digest;
-        if (raw.size() == digest.bytes.size()) {
-          std::ranges::copy(raw, digest.bytes.begin());
-          packs.push_back(digest);
-        }
-      });
-    });
+  ForEachSidePack(data, [&packs](const proto::PackAdd& pack) {
+    Sha256Digest digest;
+    if (pack.sha256().size() == digest.bytes.size()) {
+      std::ranges::copy(pack.sha256(), digest.bytes.begin());
+      packs.push_back(digest);
+    }
   });
   return packs;
+}
+
+std::uint64_t SideBytesOfEntry(std::string_view data) {
+  std::uint64_t bytes = 0;
+  ForEachSidePack(data, [&bytes](const proto::PackAdd& pack) { bytes += pack.size(); });
+  return bytes;
 }
 
 }  // namespace quorate::txn

@@ -2,6 +2,7 @@
 // acknowledges the entry.
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 #include <vector>
 
@@ -12,5 +13,7 @@ namespace quorate::txn {
 // `data` is that of a log entry. Costs little: packs that the entry contains are skipped. Empty if
 // the bytes are damaged, which apply finds out.
 std::vector<Sha256Digest> SidePacksOfEntry(std::string_view data);
+// The size of these packs together.
+std::uint64_t SideBytesOfEntry(std::string_view data);
 
 }  // namespace quorate::txn

@@ -114,6 +114,13 @@ Result<consensus::Entry> DecodeEntry(std::string_view key, std::string_view valu
                           .data = std::string(body.substr(kEntryHeadBytes))};
 }
 
+std::string_view PeekEntryData(std::string_view value) {
+  constexpr std::size_t kBefore = 1 + kEntryHeadBytes;              // With the version.
+  constexpr std::size_t kAround = kBefore + sizeof(std::uint32_t);  // With the checksum.
+  return value.size() < kAround ? std::string_view()
+                                : value.substr(kBefore, value.size() - kAround);
+}
+
 std::string RecordKey(PartitionId partition, RecordKind kind) {
   std::string key;
   key.reserve(kRecordKeyBytes);

@@ -25,6 +25,8 @@ Lsn LsnOfEntryKey(std::string_view key);
 
 std::string EncodeEntry(std::string_view key, const consensus::Entry& entry);
 Result<consensus::Entry> DecodeEntry(std::string_view key, std::string_view value);
+// Without a copy and without a check. Empty if `value` is too short.
+std::string_view PeekEntryData(std::string_view value);
 
 // Family kRaft. One record of each kind for a partition.
 enum class RecordKind : char {

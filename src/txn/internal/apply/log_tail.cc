@@ -1,5 +1,7 @@
 #include "txn/internal/apply/log_tail.h"
 
+#include "txn/entry_packs.h"
+
 namespace quorate::txn::internal {
 
 Lsn LogTail::Before(Lsn last) {
@@ -21,12 +23,14 @@ Status LogTail::Count(Lsn last) {
   if (last <= counted_.lsn) {
     return Ok();
   }
-  return logs_.ForEachSize(partition_, counted_.lsn.Next(), last.Next(), [&](std::size_t bytes) {
-    counted_ = {.lsn = counted_.lsn.Next(), .total = counted_.total + bytes};
-    if (counted_.total - marks_.back().total > bytes_ / 16) {
-      marks_.push_back(counted_);
-    }
-  });
+  return logs_.ForEachSize(partition_, counted_.lsn.Next(), last.Next(),
+                           [&](std::size_t bytes, std::string_view data) {
+                             counted_ = {.lsn = counted_.lsn.Next(),
+                                         .total = counted_.total + bytes + SideBytesOfEntry(data)};
+                             if (counted_.total - marks_.back().total > bytes_ / 16) {
+                               marks_.push_back(counted_);
+                             }
+                           });
 }
 
 }  // namespace quorate::txn::internal

@@ -1,6 +1,8 @@
 // LogTail finds where the last so many bytes of a partition's log begin, without reading an entry's
 // size twice. It remembers a few positions in between, not each entry.
 //
+// Packs beside the log count, because upkeep joins none that the log names.
+//
 // Not for several threads at once.
 #pragma once
 

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "log/testing/log_world.h"
+#include "txn/internal/formats/entry_codec.h"
 
 namespace quorate::txn::internal {
 namespace {
@@ -18,11 +19,13 @@ class LogTailTest : public testing::Test {
     EXPECT_TRUE(world_.store().Bootstrap(kPartition, {.replica = ReplicaId{1}}, ""));
   }
 
-  void Append(int count, std::size_t bytes) {
+  void Append(int count, std::size_t bytes) { Append(count, std::string(bytes, 'x')); }
+
+  void Append(int count, const std::string& data) {
     log::PersistRequest request{.partition = kPartition};
     for (int i = 0; i < count; ++i) {
       last_ = last_.Next();
-      request.entries.push_back({.lsn = last_, .term = Term{1}, .data = std::string(bytes, 'x')});
+      request.entries.push_back({.lsn = last_, .term = Term{1}, .data = data});
     }
     world_.store().Persist(std::move(request), *strand_, [] {});
     world_.env().RunUntilIdle();
@@ -30,8 +33,9 @@ class LogTailTest : public testing::Test {
 
   std::size_t BytesAfter(Lsn lsn) {
     std::size_t total = 0;
-    EXPECT_TRUE(world_.store().ForEachSize(kPartition, lsn.Next(), last_.Next(),
-                                           [&](std::size_t bytes) { total += bytes; }));
+    EXPECT_TRUE(
+        world_.store().ForEachSize(kPartition, lsn.Next(), last_.Next(),
+                                   [&](std::size_t bytes, std::string_view) { total += bytes; }));
     return total;
   }
 
@@ -61,6 +65,16 @@ TEST_F(LogTailTest, KeepsTheWantedBytesAndNotManyMore) {
       world_.env().RunUntilIdle();
     }
   }
+}
+
+TEST_F(LogTailTest, CountsPacksBesideTheLog) {
+  LogRecord record;
+  record.transaction_id = std::string(16, 'i');
+  record.changes.emplace_back(PackAdd{
+      .repository = RepositoryId{1},
+      .pack = {.digest = Sha256("large"), .size = kKept / 2, .objects = 1, .inline_bytes = {}}});
+  Append(10, EncodeRecord(record));
+  EXPECT_EQ(tail_.Before(last_), Lsn{last_.value - 2});
 }
 
 TEST_F(LogTailTest, OneLargeEntryIsEnough) {

@@ -29,6 +29,7 @@ quorate_module(cluster
     limited_pool.h
     live_recovery.h
     local_records.h
+    log_watch.h
     maintenance.h
     member_plan.h
     node.h
@@ -82,6 +83,7 @@ quorate_module(cluster
     limited_pool.cc
     live_recovery.cc
     local_records.cc
+    log_watch.cc
     maintenance.cc
     member_plan.cc
     move_plan.cc
@@ -136,6 +138,7 @@ quorate_module(cluster
     limited_pool_test.cc
     live_recovery_test.cc
     local_records_test.cc
+    log_watch_test.cc
     member_plan_test.cc
     move_plan_test.cc
     node_crash_test.cc

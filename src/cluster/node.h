@@ -315,8 +315,8 @@ class Node {
 
   // The nodes of the cluster as this one knows them, in the order of ids; none if it stands alone.
   std::vector<NodeDescription> DescribeNodes() const;
-  // kUnavailable: clients should use another node, because this one has had no contact with most others for some
-  // seconds. Cheap.
+  // kUnavailable: clients should use another node, because this one has had no contact with most others, or no answer
+  // of its disk, for some seconds. Cheap.
   Status CheckContact() const;
   // The partitions and nodes, with what the other nodes report. Blocks for two seconds at most if
   // one of them does not answer.

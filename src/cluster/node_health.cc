@@ -17,8 +17,6 @@ using std::chrono::milliseconds;
 using std::chrono::nanoseconds;
 using std::chrono::seconds;
 
-constexpr seconds kSlowLog(1);
-constexpr seconds kSlowFor(10);  // After a slow write, before the node may lead again.
 constexpr microseconds kClockDifferenceMax = seconds(1);
 constexpr seconds kPatience(1);
 // The answer was written at some moment of the call. A longer one says too little about the clock.
@@ -63,25 +61,8 @@ microseconds AheadOfMost(std::vector<microseconds> ahead_of_others) {
 NodeHealth::NodeHealth(const Deps& deps) : deps_(deps) {
 }
 
-// A task on the log's thread waits as long as a push would.
 void NodeHealth::Look() {
   full_disk_ = !deps_.guard.Check().has_value();
-  const nanoseconds now = deps_.clock.Monotonic();
-  {
-    const MutexLock lock(state_->mutex);
-    if (std::exchange(state_->probing, true)) {
-      return;
-    }
-    state_->probe_began = now;
-  }
-  deps_.log.Post([state = state_, &clock = deps_.clock] {
-    const nanoseconds ended = clock.Monotonic();
-    const MutexLock lock(state->mutex);
-    state->probing = false;
-    if (ended - state->probe_began > kSlowLog) {
-      state->slow_until = ended + kSlowFor;
-    }
-  });
 }
 
 void NodeHealth::AskOthers() {
@@ -117,7 +98,6 @@ bool NodeHealth::IsFresh(const Heard& heard) const {
 }
 
 HealthReport NodeHealth::Here() const {
-  const nanoseconds now = deps_.clock.Monotonic();
   std::vector<microseconds> ahead_of_others;
   const MutexLock lock(state_->mutex);
   for (const auto& [node, heard] : state_->heard) {
@@ -125,10 +105,9 @@ HealthReport NodeHealth::Here() const {
       ahead_of_others.push_back(heard.ahead);
     }
   }
-  const bool waits = state_->probing && now - state_->probe_began > kSlowLog;
   return {.wall = deps_.clock.WallUnix().count(),
           .ahead = AheadOfMost(std::move(ahead_of_others)).count(),
-          .slow_log = waits || now < state_->slow_until,
+          .slow_log = deps_.log.IsSlow(),
           .full_disk = full_disk_};
 }
 

@@ -21,8 +21,8 @@
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "cluster/disk_guard.h"
+#include "cluster/log_watch.h"
 #include "env/clock.h"
-#include "env/strand.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {
@@ -44,10 +44,10 @@ std::chrono::microseconds AheadOfMost(std::vector<std::chrono::microseconds> ahe
 
 class NodeHealth {
  public:
-  // All outlive it. `log` is the pool of the log's writer, and has one thread.
+  // All outlive it.
   struct Deps {
     const env::Clock& clock;
-    env::StrandPool& log;
+    const LogWatch& log;
     const DiskGuard& guard;
     peer::Links& links;
   };
@@ -75,13 +75,10 @@ class NodeHealth {
     std::chrono::microseconds ahead{0};  // This node's clock, of that node's.
     std::chrono::nanoseconds at{0};
   };
-  // Shared with answers and with tasks on the log's thread, which may be late.
+  // Shared with answers, which may be late.
   struct State {
     Mutex mutex;  // Guards what follows.
     std::map<NodeId, Heard> heard QUORATE_GUARDED_BY(mutex);
-    bool probing QUORATE_GUARDED_BY(mutex) = false;  // A task waits for the log's thread,
-    std::chrono::nanoseconds probe_began QUORATE_GUARDED_BY(mutex){0};
-    std::chrono::nanoseconds slow_until QUORATE_GUARDED_BY(mutex){0};
   };
 
   bool IsFresh(const Heard& heard) const;

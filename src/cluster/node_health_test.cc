@@ -44,17 +44,14 @@ TEST(NodeHealthTest, ASlowWriteOfTheLogIsNoticedBeforeItEnds) {
       {.on_message = [](NodeId, const std::string&) {},
        .on_call = [](const peer::Identity&, std::string_view, const std::string&, auto) {},
        .on_change = [](NodeId, bool, bool) {}});
-  NodeHealth health({.clock = env, .log = env, .guard = guard, .links = *links});
-  health.Look();
+  LogWatch log(env);
+  const NodeHealth health({.clock = env, .log = log, .guard = guard, .links = *links});
   EXPECT_TRUE(health.Here().MayLead());
-  env.Pass(seconds(2));  // The log's thread is busy.
+  for (int tick = 0; tick < 20; ++tick) {
+    log.Tick();  // The log's thread is busy.
+  }
   EXPECT_TRUE(health.Here().slow_log);
-  env.RunUntilIdle();
-  EXPECT_TRUE(health.Here().slow_log) << "the next write may be as slow";
-  env.Advance(seconds(11));
-  health.Look();
-  env.RunUntilIdle();
-  EXPECT_TRUE(health.Here().MayLead());
+  EXPECT_FALSE(health.Here().MayLead());
   links->Stop();
 }
 

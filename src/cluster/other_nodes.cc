@@ -88,7 +88,7 @@ void OtherNodes::Serve(txn::TransactionManager& meta, Directory& directory,
                                                             .directory = directory,
                                                             .links = *links_});
   health_ = std::make_unique<NodeHealth>(
-      NodeHealth::Deps{.clock = env_.clock, .log = env_.log, .guard = guard_, .links = *links_});
+      NodeHealth::Deps{.clock = env_.clock, .log = log_watch_, .guard = guard_, .links = *links_});
   rooms_ = std::make_unique<NodeRooms>(
       NodeRooms::Deps{.guard = guard_, .records = records_, .links = *links_});
   sizes_ = std::make_unique<ReplicaSizes>(env_, *stores_, records_);
@@ -341,7 +341,6 @@ void OtherNodes::Tick() {
     AnswerQuestions();
     health_->Look();
     if (ticks_ % kTicksPerQuestion == 0) {
-      health_->AskOthers();
       HeedRefusals();
     }
     if (ticks_ % kTicksPerRoom == kTicksPerQuestion) {
@@ -359,6 +358,35 @@ void OtherNodes::Tick() {
   }
   ReportWrites();
   timer_ = env_.timers.After(kTick, *clock_strand_, [this] { Tick(); });
+}
+
+// A process whose disk hangs still answers other nodes, so they would never replace it. Ending it helps only if they can
+// go on without it.
+void OtherNodes::WatchLog() {
+  if (stopped_) {
+    return;
+  }
+  log_watch_.Tick();
+  const auto is_well = [this](const peer::PeerState& peer) {
+    return peer.alive && !health_->Of(peer.node).slow_log;
+  };
+  if (serving_ && log_watch_.Hangs() && std::ranges::count_if(links_->Peers(), is_well) >= 2) {
+    options_.on_fatal(
+        Error(Code::kUnavailable,
+              "the disk has not answered for 30 seconds; the other nodes go on without this one"));
+    return;
+  }
+  if (serving_ && ++watches_ % kTicksPerQuestion == 0) {
+    health_->AskOthers();
+  }
+  watch_timer_ = env_.timers.After(LogWatch::kPeriod, *watch_strand_, [this] { WatchLog(); });
+}
+
+Status OtherNodes::CheckContact() const {
+  if (!links_->Peers().empty()) {  // Otherwise clients have no other node to turn to.
+    QUORATE_TRY(log_watch_.Check());
+  }
+  return contact_.Check();
 }
 
 // Of the directory. A learner does not notice by itself that its leader is lost.
@@ -482,10 +510,14 @@ void OtherNodes::StopServing() {
 }
 
 void OtherNodes::Stop() {
-  std::latch stopped(1);
+  stopped_ = true;
+  std::latch stopped(2);
   clock_strand_->Post([this, &stopped] {
-    stopped_ = true;
     timer_.reset();
+    stopped.count_down();
+  });
+  watch_strand_->Post([this, &stopped] {
+    watch_timer_.reset();
     stopped.count_down();
   });
   stopped.wait();

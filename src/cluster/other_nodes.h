@@ -29,6 +29,7 @@
 #include "cluster/group_survey.h"
 #include "cluster/leader_contact.h"
 #include "cluster/live_recovery.h"
+#include "cluster/log_watch.h"
 #include "cluster/node.h"
 #include "cluster/node_addresses.h"
 #include "cluster/node_env.h"
@@ -118,8 +119,8 @@ class OtherNodes {
   // Once it serves.
   Placement& placement() { return *placement_; }
   const OrderedMoves& orders() const { return *orders_; }
-  // Whether this node can serve clients: LeaderContact::Check().
-  Status CheckContact() const { return contact_.Check(); }
+  // Whether this node can serve clients: LogWatch::Check() and LeaderContact::Check().
+  Status CheckContact() const;
   // Has `leader` make `to` the leader of its group. Blocks.
   Status TransferLeadership(PartitionId partition, ReplicaId leader, ReplicaId to);
 
@@ -168,6 +169,7 @@ class OtherNodes {
   void RepairReplicas();
   void KeepHouseNow(std::chrono::nanoseconds unused_since);
   void Tick();
+  void WatchLog();
   void ReportWrites();
   void HeedRefusals();
   void NoteRemoved();
@@ -191,6 +193,9 @@ class OtherNodes {
   ClusterVersion& version_;
   LiveRecovery& recovery_;
   const std::unique_ptr<env::Strand> clock_strand_;
+  const std::unique_ptr<env::Strand> watch_strand_ =
+      env_.core.NewStrand();  // Runs while the disk hangs.
+  LogWatch log_watch_{env_.log};
   NodeTable nodes_;
   OldCopyCheck old_copies_;
   std::unique_ptr<peer::Links> links_;
@@ -217,6 +222,7 @@ class OtherNodes {
 
   std::atomic<bool> joined_{false};  // There are links_ and addresses_.
   std::atomic<bool> serving_{false};
+  std::atomic<bool> stopped_{false};
   std::atomic<bool> placing_{false};
   std::atomic<bool> announcing_{false};
   std::atomic<bool> repairing_{false};
@@ -239,8 +245,10 @@ class OtherNodes {
   std::chrono::nanoseconds removal_due_{0};
   std::chrono::nanoseconds removal_pause_ = std::chrono::milliseconds(500);
 
+  std::unique_ptr<env::Timer> watch_timer_;  // Used on watch_strand_.
+  int watches_ = 0;
+
   std::unique_ptr<env::Timer> timer_;  // Used on clock_strand_.
-  bool stopped_ = false;
   int ticks_ = 0;
   int refused_as_twin_ = 0;  // For so many calls of HeedRefusals() in a row.
 };

@@ -91,6 +91,7 @@ Status OtherNodes::Open() {
                                                env_.logger);
   joined_ = true;
   clock_strand_->Post([this] { Tick(); });
+  watch_strand_->Post([this] { WatchLog(); });
   return Ok();
 }
 

@@ -9,6 +9,7 @@ quorate_module(cluster
     checkpoint_source.h
     cluster_status.h
     cluster_version.h
+    copy_pace.h
     damaged_log.h
     data_directory.h
     directory.h
@@ -128,6 +129,7 @@ quorate_module(cluster
     cluster_identity_test.cc
     cluster_test.cc
     cluster_status_test.cc
+    copy_pace_test.cc
     damaged_log_test.cc
     data_directory_test.cc
     directory_test.cc

@@ -85,10 +85,14 @@ Result<std::vector<git::StoredFile>> CheckpointClient::Pack(std::string_view nam
 }
 
 Result<std::string> CheckpointClient::Read(const std::string& name, std::uint64_t offset) {
-  return Ask(
-      internal::kReadFile,
-      internal::ReadFileCall{.checkpoint = opened_.checkpoint, .name = name, .offset = offset},
-      kPatience);
+  Result<std::string> piece =
+      Ask(internal::kReadFile,
+          internal::ReadFileCall{.checkpoint = opened_.checkpoint, .name = name, .offset = offset},
+          kPatience);
+  if (piece && on_piece_) {
+    QUORATE_TRY(on_piece_(piece->size()));
+  }
+  return piece;
 }
 
 // The answer may come after the caller has given up.

@@ -24,14 +24,15 @@ namespace quorate::cluster {
 
 class CheckpointClient final : public git::ObjectSource {
  public:
-  // All outlive it. `cancelled` may be null.
+  // All outlive it. The functions are those of CopyRequest, and may be null.
   CheckpointClient(peer::Links& links, const env::Clock& clock, env::Random& random, NodeId from,
-                   std::function<bool()> cancelled)
+                   std::function<bool()> cancelled, std::function<Status(std::size_t)> on_piece)
       : links_(links),
         clock_(clock),
         random_(random),
         from_(from),
-        cancelled_(std::move(cancelled)) {}
+        cancelled_(std::move(cancelled)),
+        on_piece_(std::move(on_piece)) {}
 
   // The source keeps a checkpoint longer than this without being asked.
   static constexpr std::chrono::seconds kLostMax{60};
@@ -66,6 +67,7 @@ class CheckpointClient final : public git::ObjectSource {
   env::Random& random_;
   const NodeId from_;
   const std::function<bool()> cancelled_;
+  const std::function<Status(std::size_t)> on_piece_;
   internal::OpenCheckpointAnswer opened_;
   std::vector<git::StoredFile> files_;
 };

@@ -59,7 +59,8 @@ Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env, kv
                           .on_progress = request.on_progress},
                          env.files, env.random);
   for (int checkpoint = 1;; ++checkpoint) {
-    CheckpointClient source(links, env.clock, env.random, request.from, request.cancelled);
+    CheckpointClient source(links, env.clock, env.random, request.from, request.cancelled,
+                            request.on_piece);
     QUORATE_TRY(
         source.Open(request.partition, request.complete,
                     checkpoint == 1 ? std::chrono::seconds(0) : CheckpointClient::kLostMax));

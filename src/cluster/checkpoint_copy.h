@@ -30,6 +30,8 @@ struct CopyRequest {
   bool complete = false;             // internal::OpenCheckpointCall
   std::function<bool()> cancelled{};
   std::function<void(std::uint64_t done, std::uint64_t all)> on_progress{};  // Bytes of objects.
+  // Runs after each piece of a file has arrived. It may block, and an error ends the copy.
+  std::function<Status(std::size_t bytes)> on_piece{};
 };
 
 // What the log of the copied replica begins with.

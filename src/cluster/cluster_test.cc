@@ -145,6 +145,16 @@ TEST_F(ClusterTest, AFourthNodeGetsItsShare) {
   EXPECT_EQ(Read(fourth, moved, "k"), moved);
 }
 
+TEST_F(ClusterTest, ANodeThatStaysAwayIsReplaced) {
+  configure_ = [](NodeOptions& options) { options.replace_after = seconds(1); };
+  ReplicateAndCloseLast("a");
+  World& fourth = Start(3);
+  EXPECT_TRUE(Eventually([&] {
+    return VotersOfLast(fourth) == std::vector{NodeId{1}, NodeId{2}, NodeId{4}};
+  }));
+  EXPECT_EQ(Read(fourth, "a", "k"), "1");
+}
+
 TEST_F(ClusterTest, AnOrderedMoveEnds) {
   World& first = Start(0);
   Start(1);

@@ -75,6 +75,11 @@ struct NodeOptions {
   std::uint64_t free_bytes_min = 64 << 20;
   std::uint64_t free_files_min = 10'000;
 
+  // Other nodes get the replicas of a node that is away for so long.
+  std::chrono::milliseconds replace_after = std::chrono::minutes(10);
+  // Of all copies of partitions to this node together. 0: no limit.
+  std::uint64_t copy_bytes_per_second = 0;
+
   // Partitions open at once. Beyond, the one that was unused for longest is closed; if all are in
   // use, FindRepository() of a closed one is refused with kResourceExhausted.
   std::size_t open_partitions_max = 4096;

@@ -20,8 +20,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr int kOpenedMax = 150;                                    // In one round.
-constexpr milliseconds kReplacedAfter = std::chrono::minutes(10);  // Without a word of the node.
+constexpr int kOpenedMax = 150;  // In one round.
 constexpr seconds kCountPatience(10);
 constexpr seconds kCurrentPatience(2);
 constexpr seconds kGivenUpAfter(10);  // Without a word of a node that leaves.
@@ -58,7 +57,7 @@ NodesForReplicas Placement::Nodes(Silent silent_ones) const {
       nodes.drained.push_back(node);
     } else if (alive && !HasFullDisk(node)) {
       nodes.usable.push_back(node);
-    } else if (!alive && silent.contains(node) && silent.at(node) > kReplacedAfter) {
+    } else if (!alive && silent.contains(node) && silent.at(node) > deps_.replace_after) {
       nodes.gone.push_back(node);
     } else if (silent_ones == Silent::kUsable) {
       nodes.usable.push_back(node);

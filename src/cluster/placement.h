@@ -50,6 +50,7 @@ class Placement {
     const NodeRooms& rooms;
     OrderedMoves& orders;
     peer::Links& links;
+    std::chrono::milliseconds replace_after;  // NodeOptions
   };
 
   explicit Placement(const Deps& deps) : deps_(deps) {}

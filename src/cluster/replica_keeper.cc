@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <future>
+#include <thread>
 #include <utility>
 
 #include "cluster/internal/calls.h"
@@ -247,8 +248,22 @@ Result<CopiedState> ReplicaKeeper::Copy(PartitionId partition, PartitionId numbe
                           TransferDescription& transfer = transfers_[partition];
                           transfer.bytes_done = done;
                           transfer.bytes = all;
+                        },
+                    .on_piece =
+                        [this](std::size_t bytes) {
+                          KeepPace(bytes);
+                          return Ok();
                         }},
                    deps_.env, *deps_.stores->store, deps_.data, deps_.links);
+}
+
+void ReplicaKeeper::KeepPace(std::size_t bytes) {
+  constexpr std::chrono::nanoseconds kNapMax = std::chrono::milliseconds(100);
+  const env::Clock& clock = deps_.env.clock;
+  const std::chrono::nanoseconds until = pace_.Add(bytes, clock.Monotonic());
+  while (!stopping_ && clock.Monotonic() < until) {
+    std::this_thread::sleep_for(std::min(kNapMax, until - clock.Monotonic()));
+  }
 }
 
 Status ReplicaKeeper::Replace(const ReplicaSwitch& change) {

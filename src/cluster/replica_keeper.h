@@ -27,6 +27,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/checkpoint_copy.h"
+#include "cluster/copy_pace.h"
 #include "cluster/data_directory.h"
 #include "cluster/directory.h"
 #include "cluster/limited_pool.h"
@@ -51,6 +52,7 @@ class ReplicaKeeper {
     Repositories& repositories;
     peer::Links& links;
     const PartitionRegistry& registry;
+    std::uint64_t copy_bytes_per_second;  // NodeOptions
   };
 
   explicit ReplicaKeeper(Deps deps);
@@ -83,12 +85,14 @@ class ReplicaKeeper {
   std::function<void()> Open(const raft::Message& message);
   void CopyAndInstall(PartitionId partition, ReplicaId replica, NodeId from, Old old);
   Result<CopiedState> Copy(PartitionId partition, PartitionId number, NodeId from, Old old);
+  void KeepPace(std::size_t bytes);
   Status Replace(const ReplicaSwitch& change);
   PartitionId NumberForCopy(PartitionId partition) const;
 
   const Deps deps_;
   LimitedPool openings_;
   LimitedPool copies_;
+  CopyPace pace_{deps_.copy_bytes_per_second};
   std::atomic<bool> stopping_{false};
 
   mutable Mutex mutex_;  // Guards what follows.

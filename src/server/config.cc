@@ -58,6 +58,8 @@ const std::vector<Key>& Keys() {
       {"backup.s3_endpoint", &Config::backup_s3_endpoint},
       {"backup.s3_region", &Config::backup_s3_region},
       {"backup.s3_credentials", &Config::backup_s3_credentials},
+      {"cluster.replace_after_ms", &Config::replace_after_ms, 5'000, 365 * 86'400'000LL},
+      {"cluster.copy_bytes_per_second", &Config::copy_bytes_per_second, 0, 1LL << 40},
       {"log.mode", &Config::log_mode},
       {"repositories.create_on_push", &Config::create_on_push},
       {"git.fsck", &Config::fsck},

@@ -37,6 +37,10 @@ struct Config {
   bool accept_damaged_wal = false;
   std::int64_t threads = 0;  // 0: one for each processor.
 
+  // [cluster]
+  std::int64_t replace_after_ms = 600'000;
+  std::int64_t copy_bytes_per_second = 256 << 20;
+
   // [tls]: files; both or none.
   std::string tls_certificate;
   std::string tls_key;

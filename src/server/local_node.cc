@@ -35,6 +35,8 @@ cluster::NodeOptions NodeOptionsOf(const Config& config) {
   options.openings_max = StorageThreads(config) / 2;
   options.peer_address = config.advertise.empty() ? config.peer : config.advertise;
   options.zone = config.zone;
+  options.replace_after = std::chrono::milliseconds(config.replace_after_ms);
+  options.copy_bytes_per_second = static_cast<std::uint64_t>(config.copy_bytes_per_second);
   if (config.cluster_version > 0) {
     options.version = static_cast<std::uint32_t>(config.cluster_version);
   }

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -107,6 +108,12 @@ class ClusterTest : public ::testing::Test {
       }
     }
     return 0;
+  }
+
+  static std::vector<NodeId> VotersOfLast(World& node) {
+    std::vector<NodeId> voters = node.node->DescribeCluster()->partitions.back().voters;
+    std::ranges::sort(voters);
+    return voters;
   }
 
   // A node may not have heard of a repository yet, or not have its replica.

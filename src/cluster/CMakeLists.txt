@@ -25,6 +25,7 @@ quorate_module(cluster
     internal/refer_call.h
     internal/wait_for_call.h
     internal/wait_until_current.h
+    lagging_replicas.h
     leader_contact.h
     leftover_sweep.h
     limited_pool.h
@@ -79,6 +80,7 @@ quorate_module(cluster
     group_link.cc
     group_sleep.cc
     group_survey.cc
+    lagging_replicas.cc
     leader_contact.cc
     leftover_sweep.cc
     limited_pool.cc
@@ -126,6 +128,7 @@ quorate_module(cluster
   TESTS
     balance_plan_test.cc
     checkpoint_source_test.cc
+    cluster_disk_test.cc
     cluster_identity_test.cc
     cluster_test.cc
     cluster_status_test.cc

@@ -73,7 +73,8 @@ Result<std::string> GroupSleep::Answer(const std::string& request) {
   if (partition == nullptr || !name) {
     return std::string();  // It sleeps.
   }
-  if (partition->transactions().status().applied < call->applied) {
+  if (partition->transactions().status().applied < call->applied &&
+      !deps_.lagging.LacksRoom(call->partition)) {
     return Error(Code::kUnavailable, "this replica has not applied everything");
   }
   const std::chrono::nanoseconds before = deps_.env.clock.Monotonic() - awake_.load();

@@ -13,6 +13,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/directory.h"
+#include "cluster/lagging_replicas.h"
 #include "cluster/local_records.h"
 #include "cluster/node_env.h"
 #include "cluster/partition_registry.h"
@@ -31,6 +32,7 @@ class GroupSleep {
     const PartitionRegistry& registry;
     const Directory& directory;
     const Placement& placement;
+    const LaggingReplicas& lagging;
     Repositories& repositories;
     peer::Links& links;
   };

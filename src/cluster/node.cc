@@ -248,7 +248,12 @@ void Node::FindRepository(std::string name, FindDone done) {
 }
 
 std::shared_ptr<Repository> Node::FindOpenRepository(const std::string& name) {
-  return impl_->repositories().FindOpen(name);
+  std::shared_ptr<Repository> open = impl_->repositories().FindOpen(name);
+  if (open != nullptr && impl_->others() != nullptr &&
+      impl_->others()->lagging().Lags(open->partition())) {
+    return nullptr;
+  }
+  return open;
 }
 
 void Node::CreateRepository(CreateRepositoryOptions options, FindDone done) {
@@ -353,6 +358,13 @@ Status Node::CheckWritable() const {
     return Error(Code::kUnavailable, "the cluster is being recovered; try again");
   }
   return impl_->guard().Check();
+}
+
+Status Node::CheckWritable(Repository& repository) const {
+  QUORATE_TRY(CheckWritable());
+  return impl_->others() == nullptr
+             ? Ok()
+             : impl_->others()->lagging().CheckMajorityHasRoom(repository.transactions());
 }
 
 std::uint64_t Node::SpareBytes() const {

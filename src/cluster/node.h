@@ -75,7 +75,7 @@ struct NodeOptions {
   std::uint64_t free_bytes_min = 64 << 20;
   std::uint64_t free_files_min = 10'000;
 
-  // Other nodes get the replicas of a node that is away for so long.
+  // Other nodes get the replicas of a node that is away, or has a full disk, for so long.
   std::chrono::milliseconds replace_after = std::chrono::minutes(10);
   // Of all copies of partitions to this node together. 0: no limit.
   std::uint64_t copy_bytes_per_second = 0;
@@ -379,6 +379,8 @@ class Node {
 
   // Not Ok while pushes must be refused: the disk is (almost) full. Cheap.
   Status CheckWritable() const;
+  // The same for the nodes that must store a push to this repository.
+  Status CheckWritable(Repository& repository) const;
   // The bytes that may be written before pushes are refused. Blocks.
   std::uint64_t SpareBytes() const;
 

@@ -62,7 +62,11 @@ NodeHealth::NodeHealth(const Deps& deps) : deps_(deps) {
 }
 
 void NodeHealth::Look() {
-  full_disk_ = !deps_.guard.Check().has_value();
+  const bool full = !deps_.guard.Check().has_value();
+  if (full && !full_disk_) {
+    full_since_ = deps_.clock.Monotonic();
+  }
+  full_disk_ = full;
 }
 
 void NodeHealth::AskOthers() {
@@ -83,8 +87,11 @@ void NodeHealth::AskOthers() {
           }
           const microseconds middle = wall + (clock.WallUnix() - wall) / 2;
           const MutexLock lock(state->mutex);
-          state->heard[node] = {
-              .report = *report, .ahead = middle - microseconds(report->wall), .at = now};
+          Heard& heard = state->heard[node];
+          heard = {.report = *report,
+                   .ahead = middle - microseconds(report->wall),
+                   .at = now,
+                   .full_since = heard.report.full_disk ? heard.full_since : now};
         });
   }
 }
@@ -116,6 +123,26 @@ HealthReport NodeHealth::Of(NodeId node) const {
   const auto found = state_->heard.find(node);
   return found != state_->heard.end() && IsFresh(found->second) ? found->second.report
                                                                 : HealthReport();
+}
+
+std::optional<nanoseconds> NodeHealth::FullHere() const {
+  return full_disk_ ? std::optional(deps_.clock.Monotonic() - full_since_.load()) : std::nullopt;
+}
+
+std::optional<nanoseconds> NodeHealth::FullAt(NodeId node) const {
+  const MutexLock lock(state_->mutex);
+  const auto found = state_->heard.find(node);
+  if (found == state_->heard.end() || !found->second.report.full_disk || !IsFresh(found->second)) {
+    return std::nullopt;
+  }
+  return deps_.clock.Monotonic() - found->second.full_since;
+}
+
+bool NodeHealth::IsAnyOtherFull() const {
+  const MutexLock lock(state_->mutex);
+  return std::ranges::any_of(state_->heard, [this](const auto& one) {
+    return one.second.report.full_disk && IsFresh(one.second);
+  });
 }
 
 }  // namespace quorate::cluster

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -57,7 +58,7 @@ class NodeHealth {
   NodeHealth(const NodeHealth&) = delete;
   NodeHealth& operator=(const NodeHealth&) = delete;
 
-  // Every tenth of a second, on one thread.
+  // Every tenth of a second.
   void Look();
   // Every second.
   void AskOthers();
@@ -68,12 +69,17 @@ class NodeHealth {
   HealthReport Here() const;
   // As it was heard lately. A node that was not heard of has no problems.
   HealthReport Of(NodeId node) const;
+  // For how long a disk has been full without a pause. Nothing: it has room.
+  std::optional<std::chrono::nanoseconds> FullHere() const;
+  std::optional<std::chrono::nanoseconds> FullAt(NodeId node) const;
+  bool IsAnyOtherFull() const;
 
  private:
   struct Heard {
     HealthReport report;
     std::chrono::microseconds ahead{0};  // This node's clock, of that node's.
     std::chrono::nanoseconds at{0};
+    std::chrono::nanoseconds full_since{0};  // Only if the report says that it is.
   };
   // Shared with answers, which may be late.
   struct State {
@@ -86,6 +92,7 @@ class NodeHealth {
   const Deps deps_;
   const std::shared_ptr<State> state_ = std::make_shared<State>();
   std::atomic<bool> full_disk_{false};
+  std::atomic<std::chrono::nanoseconds> full_since_{};
 };
 
 }  // namespace quorate::cluster

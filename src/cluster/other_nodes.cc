@@ -73,6 +73,14 @@ void OtherNodes::Serve(txn::TransactionManager& meta, Directory& directory,
   FinishRecovery();
   checkpoints_ = std::make_unique<CheckpointSource>(
       env_, [this](PartitionId id) { return registry_.Find(id); });
+  health_ = std::make_unique<NodeHealth>(
+      NodeHealth::Deps{.clock = env_.clock, .log = log_watch_, .guard = guard_, .links = *links_});
+  lagging_ = std::make_unique<LaggingReplicas>(LaggingReplicas::Deps{.self = self(),
+                                                                     .clock = env_.clock,
+                                                                     .guard = guard_,
+                                                                     .health = *health_,
+                                                                     .registry = registry_,
+                                                                     .links = *links_});
   keeper_ = std::make_unique<ReplicaKeeper>(
       ReplicaKeeper::Deps{.env = env_,
                           .stores = stores_,
@@ -82,6 +90,8 @@ void OtherNodes::Serve(txn::TransactionManager& meta, Directory& directory,
                           .repositories = repositories,
                           .links = *links_,
                           .registry = registry_,
+                          .guard = guard_,
+                          .lagging = *lagging_,
                           .copy_bytes_per_second = options_.copy_bytes_per_second});
   survey_ = std::make_unique<GroupSurvey>(GroupSurvey::Deps{.env = env_,
                                                             .stores = *stores_,
@@ -89,8 +99,6 @@ void OtherNodes::Serve(txn::TransactionManager& meta, Directory& directory,
                                                             .registry = registry_,
                                                             .directory = directory,
                                                             .links = *links_});
-  health_ = std::make_unique<NodeHealth>(
-      NodeHealth::Deps{.clock = env_.clock, .log = log_watch_, .guard = guard_, .links = *links_});
   rooms_ = std::make_unique<NodeRooms>(
       NodeRooms::Deps{.guard = guard_, .records = records_, .links = *links_});
   sizes_ = std::make_unique<ReplicaSizes>(env_, *stores_, records_);
@@ -132,6 +140,7 @@ void OtherNodes::Serve(txn::TransactionManager& meta, Directory& directory,
                                                          .registry = registry_,
                                                          .directory = directory,
                                                          .placement = *placement_,
+                                                         .lagging = *lagging_,
                                                          .repositories = repositories,
                                                          .links = *links_});
   referrals_ =
@@ -140,6 +149,7 @@ void OtherNodes::Serve(txn::TransactionManager& meta, Directory& directory,
                                                   .nodes = nodes_,
                                                   .meta = meta,
                                                   .repositories = repositories,
+                                                  .lagging = *lagging_,
                                                   .links = *links_,
                                                   .self = [this] { return SelfForRequests(); }});
   serving_ = true;
@@ -439,6 +449,7 @@ void OtherNodes::KeepHouse(std::chrono::nanoseconds unused_since) {
 void OtherNodes::KeepHouseNow(std::chrono::nanoseconds unused_since) {
   recovery_.Look();
   checkpoints_->Expire();
+  lagging_->KeepHouse();
   StoreAnnouncement();
   old_copies_.Save();
   RepairReplicas();

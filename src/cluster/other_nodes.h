@@ -27,6 +27,7 @@
 #include "cluster/cluster_version.h"
 #include "cluster/group_sleep.h"
 #include "cluster/group_survey.h"
+#include "cluster/lagging_replicas.h"
 #include "cluster/leader_contact.h"
 #include "cluster/live_recovery.h"
 #include "cluster/log_watch.h"
@@ -118,6 +119,7 @@ class OtherNodes {
 
   // Once it serves.
   Placement& placement() { return *placement_; }
+  const LaggingReplicas& lagging() const { return *lagging_; }
   const OrderedMoves& orders() const { return *orders_; }
   // Whether this node can serve clients: LogWatch::Check() and LeaderContact::Check().
   Status CheckContact() const;
@@ -201,9 +203,10 @@ class OtherNodes {
   std::unique_ptr<peer::Links> links_;
   std::unique_ptr<NodeAddresses> addresses_;
   std::unique_ptr<CheckpointSource> checkpoints_;
+  std::unique_ptr<NodeHealth> health_;
+  std::unique_ptr<LaggingReplicas> lagging_;
   std::unique_ptr<ReplicaKeeper> keeper_;
   std::unique_ptr<GroupSurvey> survey_;
-  std::unique_ptr<NodeHealth> health_;
   LeaderContact contact_;
   std::unique_ptr<NodeRooms> rooms_;
   std::unique_ptr<ReplicaSizes> sizes_;

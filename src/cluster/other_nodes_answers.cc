@@ -112,7 +112,9 @@ void OtherNodes::OnMessage(NodeId from, const std::string& bytes) {
   const std::shared_ptr<Partition> partition = registry_.Find(received.partition);
   if (partition != nullptr) {
     if (partition->replica() == received.to) {
-      partition->Step(std::move(received));
+      if (!serving_ || !lagging_->Drops(*partition, received.bytes)) {
+        partition->Step(std::move(received));
+      }
       return;
     }
     // The group has removed the open replica, and added a new one here.

@@ -57,8 +57,9 @@ struct PartitionOptions {
   git::ObjectStoreOptions objects{};
   txn::TransactionManagerOptions transactions{};
   std::function<void(std::size_t)> on_appended{};  // Bytes of every entry; on the core strand.
-  std::function<std::uint64_t()> spare_bytes{};    // What upkeep may write; null: any number.
-  Lsn installed{};                                 // TransactionManagerDeps::objects_installed
+  std::function<std::uint64_t()>
+      spare_bytes{};             // What upkeep and copies may write; null: any number.
+  Lsn installed{};               // TransactionManagerDeps::objects_installed
   peer::Links* links = nullptr;  // To the nodes of other members. Null: the group never has any.
   std::function<std::uint64_t()> durable{};  // OldCopyCheck::durable(). Set if there are links.
   // This replica lacks entries that `leader` has dropped: it must copy the state from there. Runs on

@@ -80,8 +80,11 @@ void Partition::FetchForLog(ReplicaId leader, const std::vector<git::NamedPack>&
   fetches_for_log_ = false;
   if (taken) {
     PostToGroup(std::move(step));
-  } else if (taken.error().code() == Code::kNotFound && options_.on_behind) {
-    // The leader has joined a pack with others. Only its whole state has the objects.
+  } else if ((taken.error().code() == Code::kNotFound ||
+              taken.error().code() == Code::kResourceExhausted) &&
+             options_.on_behind) {
+    // The leader has joined a pack with others, and only its whole state has the objects. Or the pack does not fit: a copy
+    // of the state knows its size, and waits for room.
     options_.on_behind(options_.id, leader);
   }
 }
@@ -277,6 +280,9 @@ Status Partition::FetchPack(NodeId node, const git::NamedPack& pack) {
   return objects_->CopySidePack(pack, [&](git::PackPart part, std::uint64_t offset) {
     if (end_upkeep_.stop_requested()) {
       return Result<std::string>(Error(Code::kCancelled, "the partition is being closed"));
+    }
+    if (options_.spare_bytes && options_.spare_bytes() == 0) {
+      return Result<std::string>(Error(Code::kResourceExhausted, "disk is almost full"));
     }
     return internal::WaitForCall(
         *options_.links, node, peer::Channel::kBulk, internal::kReadPack,

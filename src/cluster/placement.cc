@@ -35,8 +35,17 @@ bool IsMember(const Partition& partition) {
 
 }  // namespace
 
-bool Placement::HasFullDisk(NodeId node) const {
-  return (node == self() ? deps_.health.Here() : deps_.health.Of(node)).full_disk;
+std::optional<std::chrono::nanoseconds> Placement::FullFor(NodeId node) const {
+  return node == self() ? deps_.health.FullHere() : deps_.health.FullAt(node);
+}
+
+// Whether groups can have all their voters on nodes with room.
+bool Placement::HasEnoughOthers() const {
+  const auto has_room = [this](const auto& one) {
+    return one.second.state == NodeRecord::State::kMember && IsAlive(one.first) &&
+           !FullFor(one.first);
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(deps_.nodes.List(), has_room)) >= kVoters;
 }
 
 NodesForReplicas Placement::Nodes(Silent silent_ones) const {
@@ -53,9 +62,10 @@ NodesForReplicas Placement::Nodes(Silent silent_ones) const {
       nodes.gone.push_back(node);
     } else if (record.state == NodeRecord::State::kLeaving && alive) {
       nodes.leaving.push_back(node);
-    } else if (record.state == NodeRecord::State::kDrained && alive) {
+    } else if (alive && (record.state == NodeRecord::State::kDrained ||
+                         (FullFor(node) > deps_.replace_after && HasEnoughOthers()))) {
       nodes.drained.push_back(node);
-    } else if (alive && !HasFullDisk(node)) {
+    } else if (alive && !FullFor(node)) {
       nodes.usable.push_back(node);
     } else if (!alive && silent.contains(node) && silent.at(node) > deps_.replace_after) {
       nodes.gone.push_back(node);

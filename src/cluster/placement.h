@@ -97,7 +97,8 @@ class Placement {
   // Those that were not heard of for a short while.
   enum class Silent : std::uint8_t { kLeftOut, kUsable };
   NodesForReplicas Nodes(Silent silent_ones) const;
-  bool HasFullDisk(NodeId node) const;
+  std::optional<std::chrono::nanoseconds> FullFor(NodeId node) const;
+  bool HasEnoughOthers() const;
   NodesForReplicas NodesForMeta(NodesForReplicas nodes) const;
   std::optional<MemberMove> FindMove(PartitionId partition);
   bool IsAlive(NodeId node) const { return node == self() || deps_.links.IsAlive(node); }

@@ -43,6 +43,9 @@ const Elsewhere* ElsewhereOf(const Error& error) {
 
 Repositories::FindDone Referrals::Wrap(const std::string& name, Repositories::FindDone done) {
   return [this, name, done = std::move(done)](Result<std::shared_ptr<Repository>> found) mutable {
+    if (found && deps_.lagging.Lags((*found)->partition())) {
+      found = internal::NoReplicaHere();
+    }
     if (!found && internal::IsNoReplica(found.error())) {
       found =
           std::move(found).error().WithDetail(std::make_shared<ReferredRepository>(*this, name));
@@ -142,6 +145,9 @@ Result<std::string> Referrals::Admit(Repository& repository, std::string client)
   const Referral self = deps_.self();
   if (self.http_address.empty()) {
     return Error(Code::kUnavailable, "the node is starting");
+  }
+  if (deps_.lagging.Lags(repository.partition())) {
+    return internal::NoReplicaHere();
   }
   internal::ReferAnswer answer{.http_address = self.http_address, .ticket = {}};
   if (!self.certificate.empty()) {

@@ -21,6 +21,7 @@
 #include "base/result.h"
 #include "cluster/directory.h"
 #include "cluster/elsewhere.h"
+#include "cluster/lagging_replicas.h"
 #include "cluster/node_table.h"
 #include "cluster/repositories.h"
 #include "env/random.h"
@@ -37,6 +38,7 @@ class Referrals {
     const NodeTable& nodes;
     txn::TransactionManager& meta;
     Repositories& repositories;
+    const LaggingReplicas& lagging;
     peer::Links& links;
     // Where this node takes requests; without an address while it does not listen.
     std::function<Referral()> self;

@@ -35,7 +35,7 @@ void ReplicaKeeper::Start(PartitionId partition, Work work) {
   }
   openings_.Post([this, partition, work = std::move(work)] {
     std::function<void()> copy = stopping_ ? nullptr : work();
-    if (copy == nullptr) {
+    if (copy == nullptr || deps_.lagging.LacksRoom(partition)) {
       End(partition);
       return;
     }
@@ -133,6 +133,7 @@ void ReplicaKeeper::Found(const std::string& name, const DirectoryRecord& record
 }
 
 void ReplicaKeeper::Behind(PartitionId partition, ReplicaId leader) {
+  deps_.lagging.NoteOffer(partition);
   Start(partition, [this, partition, leader]() -> std::function<void()> {
     const PartitionId stored_as = deps_.records.StoredAs(partition);
     const Result<log::Member> stored = deps_.stores->logs->FindMember(stored_as);
@@ -203,6 +204,7 @@ void ReplicaKeeper::CopyAndInstall(PartitionId partition, ReplicaId replica, Nod
   const Status installed = replaced.get_future().get();
   const auto took = deps_.env.clock.Monotonic() - begun;
   if (installed) {
+    deps_.lagging.NoteCopied(partition);
     deps_.env.logger.Info(
         "partition copied",
         {{"partition", partition.value},
@@ -250,9 +252,9 @@ Result<CopiedState> ReplicaKeeper::Copy(PartitionId partition, PartitionId numbe
                           transfer.bytes = all;
                         },
                     .on_piece =
-                        [this](std::size_t bytes) {
+                        [this, partition](std::size_t bytes) {
                           KeepPace(bytes);
-                          return Ok();
+                          return CheckRoom(partition);
                         }},
                    deps_.env, *deps_.stores->store, deps_.data, deps_.links);
 }
@@ -264,6 +266,19 @@ void ReplicaKeeper::KeepPace(std::size_t bytes) {
   while (!stopping_ && clock.Monotonic() < until) {
     std::this_thread::sleep_for(std::min(kNapMax, until - clock.Monotonic()));
   }
+}
+
+Status ReplicaKeeper::CheckRoom(PartitionId partition) {
+  const std::uint64_t spare = deps_.guard.Spare();
+  MutexLock lock(mutex_);
+  const TransferDescription copy = transfers_[partition];
+  lock.Unlock();
+  if (copy.bytes - std::min(copy.bytes, copy.bytes_done) <= spare) {
+    return Ok();
+  }
+  deps_.lagging.NoteTooLarge(partition, copy.bytes);
+  return Error(Code::kResourceExhausted,
+               "the disk has no room for " + std::to_string(copy.bytes) + " bytes");
 }
 
 Status ReplicaKeeper::Replace(const ReplicaSwitch& change) {

@@ -30,6 +30,7 @@
 #include "cluster/copy_pace.h"
 #include "cluster/data_directory.h"
 #include "cluster/directory.h"
+#include "cluster/lagging_replicas.h"
 #include "cluster/limited_pool.h"
 #include "cluster/local_records.h"
 #include "cluster/node_env.h"
@@ -52,6 +53,8 @@ class ReplicaKeeper {
     Repositories& repositories;
     peer::Links& links;
     const PartitionRegistry& registry;
+    const DiskGuard& guard;
+    LaggingReplicas& lagging;
     std::uint64_t copy_bytes_per_second;  // NodeOptions
   };
 
@@ -86,6 +89,7 @@ class ReplicaKeeper {
   void CopyAndInstall(PartitionId partition, ReplicaId replica, NodeId from, Old old);
   Result<CopiedState> Copy(PartitionId partition, PartitionId number, NodeId from, Old old);
   void KeepPace(std::size_t bytes);
+  Status CheckRoom(PartitionId partition);
   Status Replace(const ReplicaSwitch& change);
   PartitionId NumberForCopy(PartitionId partition) const;
 

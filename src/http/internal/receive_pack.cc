@@ -132,7 +132,7 @@ Awaitable<void> ReceivePack::Run(Result<RepositoryHandle> repository) {
   NameTransaction(*std::move(request));
   const Status looked = co_await LookForEarlierAttempt();
   // A full disk refuses new pushes. A repeated push needs no space and still gets its answer.
-  const Status writable = services_.deps.node.CheckWritable();
+  const Status writable = services_.deps.node.CheckWritable(*repository_);
   if (!writable && !push_->repeated()) {
     push_->RefuseAll(writable.error());
   }

@@ -1,0 +1,92 @@
+// Nodes of a cluster whose disks are full.
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "cluster/elsewhere.h"
+#include "cluster/testing/cluster_fixture.h"
+
+namespace quorate::cluster {
+namespace {
+
+class ClusterDiskTest : public ClusterTest {
+ protected:
+  void SetFree(std::size_t index, std::uint64_t bytes) {
+    nodes_[index]->mounts.SetRoom("", env::Room{.bytes = bytes, .files = 1 << 30});
+  }
+  void Fill(std::size_t index) { SetFree(index, 0); }
+  void Free(std::size_t index) { SetFree(index, std::uint64_t{1} << 40); }
+
+  bool Refers(std::size_t index) {
+    const World::Found found = nodes_[index]->Find("a");
+    return !found && ElsewhereOf(found.error()) != nullptr;
+  }
+
+  // Writes until the last node stays far behind the first.
+  bool LeaveLastBehind() {
+    int value = 100;
+    return Eventually([&] {
+      EXPECT_TRUE(Write(*nodes_[0], "a", "k", std::to_string(++value)));
+      return nodes_[0]->node->DescribeCluster()->partitions.back().replicas.back().behind > 20U;
+    });
+  }
+};
+
+TEST_F(ClusterDiskTest, AFullNodeStoresNothingUntilItHasRoom) {
+  Replicate("a");
+  Fill(2);
+  EXPECT_TRUE(LeaveLastBehind());
+  EXPECT_TRUE(Eventually([&] { return Refers(2); }));
+  EXPECT_TRUE(nodes_[0]->node->CheckWritable(*Open(*nodes_[0], "a")));
+
+  ASSERT_TRUE(Write(*nodes_[0], "a", "k", "last"));
+  Free(2);
+  EXPECT_EQ(Read(*nodes_[2], "a", "k"), "last");
+}
+
+TEST_F(ClusterDiskTest, WithoutAMajorityThatHasRoomOnlyReadsGoOn) {
+  Replicate("a");
+  Fill(2);
+  ASSERT_TRUE(LeaveLastBehind());
+  ASSERT_TRUE(Write(*nodes_[0], "a", "k", "last"));
+  Stop(0);
+
+  EXPECT_EQ(Read(*nodes_[1], "a", "k"), "last");
+  const auto writable = [&] { return nodes_[1]->node->CheckWritable(*Open(*nodes_[1], "a")); };
+  ASSERT_TRUE(Eventually([&] { return !writable(); }));
+  Free(2);
+  EXPECT_TRUE(Eventually([&] { return writable().has_value(); }));
+}
+
+TEST_F(ClusterDiskTest, ReplicasLeaveANodeThatStaysFull) {
+  configure_ = [](NodeOptions& options) { options.replace_after = std::chrono::seconds(2); };
+  Replicate("a");
+  Fill(2);
+  World& fourth = Start(3);
+  EXPECT_TRUE(Eventually([&] {
+    return VotersOfLast(fourth) == std::vector{NodeId{1}, NodeId{2}, NodeId{4}};
+  }));
+  EXPECT_TRUE(Eventually(
+      [&] { return nodes_[2]->logger.Count("replica removed: its group has replaced it") > 0; }));
+}
+
+TEST_F(ClusterDiskTest, ACopyThatDoesNotFitWaitsForRoom) {
+  World& first = Start(0);
+  ASSERT_TRUE(first.Create("a"));
+  const auto push = Push(first, "a", "text");
+  ASSERT_TRUE(push);
+  World& second = Prepare(1);
+  SetFree(1, second.options.free_bytes_min + 100);
+  Start(second);
+  EXPECT_TRUE(Eventually([&] { return second.logger.Count("partition not copied") > 0; }));
+
+  Free(1);
+  EXPECT_TRUE(Open(second, "a")->objects().Contains(push->blob).value());
+  EXPECT_EQ(second.logger.Count("partition not copied"), 1);
+}
+
+}  // namespace
+}  // namespace quorate::cluster

@@ -1,0 +1,155 @@
+#include "cluster/lagging_replicas.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "cluster/directory.h"
+#include "cluster/replica_ids.h"
+#include "consensus/message.h"
+
+namespace quorate::cluster {
+namespace {
+
+// Longer than the pause between two offers, or two elections.
+constexpr std::chrono::seconds kStreakPauseMax(3);
+// Most copies and elections take less time.
+constexpr std::chrono::seconds kLongStreak(2);
+// For requests that began here before the disk was full.
+constexpr std::chrono::seconds kRestsAfter(1);
+// The repository may shrink, too.
+constexpr std::chrono::minutes kTooLargeFor(10);
+
+}  // namespace
+
+void LaggingReplicas::Streak::Note(std::chrono::nanoseconds now) {
+  first = GoesOn(now) ? first : now;
+  last = now;
+}
+
+bool LaggingReplicas::Streak::GoesOn(std::chrono::nanoseconds now) const {
+  return now - last < kStreakPauseMax;
+}
+
+bool LaggingReplicas::Streak::IsLong(std::chrono::nanoseconds now) const {
+  return GoesOn(now) && last - first >= kLongStreak;
+}
+
+LaggingReplicas::Lag LaggingReplicas::Find(PartitionId partition) const {
+  const MutexLock lock(mutex_);
+  const auto found = lags_.find(partition);
+  return found == lags_.end() ? Lag() : found->second;
+}
+
+LaggingReplicas::Lag& LaggingReplicas::Use(PartitionId partition) {
+  any_ = true;
+  return lags_[partition];
+}
+
+bool LaggingReplicas::Lags(PartitionId partition) const {
+  const std::shared_ptr<Partition> open = AllKeepUp() ? nullptr : deps_.registry.Find(partition);
+  return open != nullptr &&
+         (Find(partition).offers.IsLong(deps_.clock.Monotonic()) || Rests(*open));
+}
+
+// A group that keeps electing needs this replica, although it does not seem so from here: the others may not reach each
+// other, or have changed the members.
+bool LaggingReplicas::Rests(const Partition& partition) const {
+  if (partition.id() == kMetaPartition || !LacksRoom(partition.id()) ||
+      Find(partition.id()).elections.IsLong(deps_.clock.Monotonic())) {
+    return false;
+  }
+  const txn::TransactionManager::Members members = partition.transactions().members();
+  return members.leader != partition.replica() &&
+         CountOthersWithRoom(members.voters) > members.voters.size() / 2;
+}
+
+bool LaggingReplicas::Drops(const Partition& partition, std::string_view message) {
+  if (AllKeepUp()) {
+    return false;
+  }
+  const auto header = consensus::PeekMessage(message);
+  if (!header) {
+    return false;
+  }
+  switch (static_cast<consensus::MessageType>(header->type)) {
+    case consensus::MessageType::kRequestPreVote: {
+      const MutexLock lock(mutex_);
+      Use(partition.id()).elections.Note(deps_.clock.Monotonic());
+      return false;
+    }
+    case consensus::MessageType::kAppend:
+    case consensus::MessageType::kHeartbeat:
+    case consensus::MessageType::kSnapshot:
+      NoteLeader(partition.id());
+      return deps_.health.FullHere().value_or(kRestsAfter) >= kRestsAfter && Rests(partition);
+    default:
+      return false;
+  }
+}
+
+// A group that wakes often has many elections, but short ones.
+void LaggingReplicas::NoteLeader(PartitionId partition) {
+  const MutexLock lock(mutex_);
+  const auto found = lags_.find(partition);
+  if (found != lags_.end() && !found->second.elections.IsLong(deps_.clock.Monotonic())) {
+    found->second.elections = {};
+  }
+}
+
+void LaggingReplicas::NoteOffer(PartitionId partition) {
+  const MutexLock lock(mutex_);
+  Use(partition).offers.Note(deps_.clock.Monotonic());
+}
+
+void LaggingReplicas::NoteCopied(PartitionId partition) {
+  const MutexLock lock(mutex_);
+  lags_.erase(partition);
+}
+
+void LaggingReplicas::NoteTooLarge(PartitionId partition, std::uint64_t bytes) {
+  const MutexLock lock(mutex_);
+  Lag& lag = Use(partition);
+  lag.too_large = bytes;
+  lag.too_large_at = deps_.clock.Monotonic();
+}
+
+bool LaggingReplicas::LacksRoom(PartitionId partition) const {
+  return deps_.health.FullHere() || Find(partition).too_large > deps_.guard.LastSpare();
+}
+
+std::size_t LaggingReplicas::CountOthersWithRoom(const std::vector<ReplicaId>& voters) const {
+  return static_cast<std::size_t>(std::ranges::count_if(NodesOf(voters), [this](NodeId node) {
+    return node != deps_.self && deps_.links.IsAlive(node) && !deps_.health.FullAt(node);
+  }));
+}
+
+Status LaggingReplicas::CheckMajorityHasRoom(const txn::TransactionManager& group) const {
+  if (!deps_.health.IsAnyOtherFull()) {
+    return Ok();
+  }
+  const std::vector<ReplicaId> voters = group.members().voters;
+  const auto full = std::ranges::find_if(
+      voters, [this](ReplicaId voter) { return deps_.health.FullAt(NodeOf(voter)).has_value(); });
+  const auto own = static_cast<std::size_t>(std::ranges::count(voters, deps_.self, NodeOf));
+  if (full == voters.end() || CountOthersWithRoom(voters) + own > voters.size() / 2) {
+    return Ok();
+  }
+  return Error(
+      Code::kResourceExhausted,
+      fmt::format("disk is almost full on node {}, and too few other nodes can take the push",
+                  NodeOf(*full).value));
+}
+
+void LaggingReplicas::KeepHouse() {
+  const std::chrono::nanoseconds now = deps_.clock.Monotonic();
+  const MutexLock lock(mutex_);
+  std::erase_if(lags_, [now](const auto& one) {
+    const Lag& lag = one.second;
+    return lag.too_large > 0 ? now - lag.too_large_at > kTooLargeFor
+                             : !lag.offers.GoesOn(now) && !lag.elections.GoesOn(now);
+  });
+  any_ = !lags_.empty();
+}
+
+}  // namespace quorate::cluster

@@ -3,6 +3,7 @@ import pathlib
 import re
 import shutil
 import statistics
+import sys
 import time
 from collections.abc import Callable
 
@@ -33,7 +34,9 @@ def replica_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, serve
 
 def create_many(bench: Bench, cluster: Nodes, prefix: str, count: int) -> None:
     """PREFIX0-0, PREFIX0-1 ... PREFIX1-0 ..."""
-    bench.run(cluster, "create", prefix=prefix, connections=CONNECTIONS, operations=count // CONNECTIONS, seconds=1800)
+    result = bench.run(cluster, "create", prefix=prefix, connections=CONNECTIONS, operations=count // CONNECTIONS, seconds=1800)
+    if result["operations"] < count // CONNECTIONS * CONNECTIONS:
+        sys.exit(f"only {result['operations']} of {count} repositories were created: {result.get('first_failure')}")
 
 
 def rolling_restart(bench: Bench, cluster: Cluster) -> None:

@@ -341,5 +341,18 @@ TEST_F(ClusterTest, AGroupThatNobodyUsesSleepsUntilItIsNeeded) {
   EXPECT_TRUE(Write(*nodes_[2], "quiet", "k", "2"));
 }
 
+// Only the last node is short of room, and it leads none of the groups at first.
+TEST_F(ClusterTest, GroupsSleepEarlyWhenANodeHasTooMany) {
+  ReplicateAndCloseLast("a");
+  Prepare(2).options.open_partitions_max = 4;
+  World& last = Start(*nodes_[2]);
+  for (int i = 0; i < 12; ++i) {
+    ASSERT_TRUE(nodes_[0]->Create("many/" + std::to_string(i)));
+    ASSERT_TRUE(Write(last, "many/" + std::to_string(i), "k", "v"));
+  }
+  EXPECT_TRUE(Eventually([&] { return last.metrics.Value("quorate_partitions_open") <= 4; }));
+  EXPECT_EQ(Read(last, "many/0", "k"), "v");
+}
+
 }  // namespace
 }  // namespace quorate::cluster

@@ -15,57 +15,96 @@ namespace {
 constexpr std::chrono::seconds kPatience(10);
 // After the last request of a client here, unless idle repositories are closed earlier.
 constexpr std::chrono::nanoseconds kAwakeAtLeast = std::chrono::seconds(30);
+// The same on a node with too many open repositories. A Git command makes several requests.
+constexpr std::chrono::nanoseconds kAwakeIfCrowded = std::chrono::seconds(1);
 
 }  // namespace
 
 GroupSleep::GroupSleep(const Deps& deps) : deps_(deps), awake_(kAwakeAtLeast) {
 }
 
-// A group that nobody uses costs nothing once all its replicas are closed. Its leader asks the others
-// to close theirs first. Any of them may refuse, because its clients read there; messages then open the
-// closed ones again.
 void GroupSleep::PutToSleep(std::chrono::nanoseconds unused_since) {
   awake_ = std::min(kAwakeAtLeast, deps_.env.clock.Monotonic() - unused_since);
   for (const std::string& name : deps_.repositories.ListUnused(unused_since)) {
-    const std::optional<DirectoryRecord> record = deps_.directory.Find(name);
-    const auto partition =
-        record ? deps_.registry.Find(record->partition) : std::shared_ptr<Partition>();
-    if (partition == nullptr || !deps_.placement.IsStillComplete(partition->id()) ||
-        !partition->has_others() || !partition->transactions().status().leading) {
+    TrySleep(name, unused_since, internal::kSleep);
+  }
+}
+
+void GroupSleep::MakeRoom() {
+  std::size_t surplus = deps_.repositories.CountSurplus();
+  if (surplus == 0) {
+    return;
+  }
+  const std::chrono::nanoseconds unused_since = deps_.env.clock.Monotonic() - kAwakeIfCrowded;
+  for (const std::string& name : deps_.repositories.ListUnused(unused_since)) {
+    const std::shared_ptr<Partition> partition = FindOpen(name);
+    if (partition == nullptr) {
       continue;
     }
-    const Partition::Group group = partition->DescribeGroup();
-    const bool everywhere =
-        std::ranges::all_of(group.progress, [&group](const consensus::PeerProgress& peer) {
-          return !peer.recent_active || peer.matched == group.last;
-        });
-    if (!group.settled || !everywhere || group.applied != group.last) {
-      continue;
-    }
-    const auto all_agree = [&](bool close) {
-      const std::string request = EncodeFields(internal::SleepCall{
-          .partition = partition->id(), .applied = group.applied, .close = close});
-      return std::ranges::all_of(group.progress, [&](const consensus::PeerProgress& peer) {
-        const NodeId node = NodeOf(peer.id);
-        return node == self() || !deps_.links.IsAlive(node) ||
-               internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kSleep,
-                                     request, kPatience)
-                   .has_value();
-      });
-    };
-    // Asked first, so that none is closed only to be opened again.
-    if (all_agree(/*close=*/false) && all_agree(/*close=*/true)) {
-      // If a client has come meanwhile, its requests wake the others.
-      static_cast<void>(deps_.repositories.CloseUnused(name, unused_since));
-      // OpenClosed() may have passed it by while it was open, because of a change that came now.
-      if (!deps_.placement.IsStillComplete(record->partition)) {
-        deps_.repositories.Open(name, [](const auto&) {});
-      }
+    const NodeId leader = NodeOf(partition->transactions().members().leader);
+    const bool sleeps =
+        leader == self()
+            ? TrySleep(name, unused_since, internal::kSleepEarly)
+            : deps_.links.IsAlive(leader) &&
+                  internal::WaitForCall(deps_.links, leader, peer::Channel::kCalls,
+                                        internal::kAskForSleep,
+                                        EncodeFields(internal::SleepCall{
+                                            .partition = partition->id(), .applied = {}}),
+                                        kPatience)
+                      .has_value();
+    if (sleeps && --surplus == 0) {
+      return;
     }
   }
 }
 
-Result<std::string> GroupSleep::Answer(const std::string& request) {
+std::shared_ptr<Partition> GroupSleep::FindOpen(const std::string& name) const {
+  const std::optional<DirectoryRecord> record = deps_.directory.Find(name);
+  return record ? deps_.registry.Find(record->partition) : nullptr;
+}
+
+bool GroupSleep::TrySleep(const std::string& name, std::chrono::nanoseconds unused_since,
+                          std::string_view method) {
+  const std::shared_ptr<Partition> partition = FindOpen(name);
+  if (partition == nullptr || !partition->transactions().status().leading ||
+      !partition->has_others() || deps_.repositories.IsUsedSince(name, unused_since) ||
+      !deps_.placement.IsStillComplete(partition->id())) {
+    return false;
+  }
+  const Partition::Group group = partition->DescribeGroup();
+  const bool everywhere =
+      std::ranges::all_of(group.progress, [&group](const consensus::PeerProgress& peer) {
+        return !peer.recent_active || peer.matched == group.last;
+      });
+  // The members are asked first, so that none is closed only to be opened again.
+  if (!group.leading || !group.settled || !everywhere || group.applied != group.last ||
+      !AllAgree(partition->id(), group, method, /*close=*/false) ||
+      !AllAgree(partition->id(), group, method, /*close=*/true)) {
+    return false;
+  }
+  // If a client has come meanwhile, its requests wake the others.
+  const Status closed = deps_.repositories.CloseUnused(name, unused_since);
+  // OpenClosed() may have passed it by while it was open, because of a change that came now.
+  if (!deps_.placement.IsStillComplete(partition->id())) {
+    deps_.repositories.Open(name, [](const auto&) {});
+  }
+  return closed.has_value();
+}
+
+bool GroupSleep::AllAgree(PartitionId partition, const Partition::Group& group,
+                          std::string_view method, bool close) {
+  const std::string request = EncodeFields(
+      internal::SleepCall{.partition = partition, .applied = group.applied, .close = close});
+  return std::ranges::all_of(group.progress, [&](const consensus::PeerProgress& peer) {
+    const NodeId node = NodeOf(peer.id);
+    return node == self() || !deps_.links.IsAlive(node) ||
+           internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, method, request,
+                                 kPatience)
+               .has_value();
+  });
+}
+
+Result<std::string> GroupSleep::Answer(std::string_view method, const std::string& request) {
   const auto call = DecodeFields<internal::SleepCall>(request);
   const auto partition = call ? deps_.registry.Find(call->partition) : std::shared_ptr<Partition>();
   const std::optional<std::string> name =
@@ -73,11 +112,17 @@ Result<std::string> GroupSleep::Answer(const std::string& request) {
   if (partition == nullptr || !name) {
     return std::string();  // It sleeps.
   }
+  const std::chrono::nanoseconds before =
+      deps_.env.clock.Monotonic() - (method == internal::kSleep ? awake_.load() : kAwakeIfCrowded);
+  if (method == internal::kAskForSleep) {
+    return TrySleep(*name, before, internal::kSleepEarly)
+               ? std::string()
+               : Result<std::string>(Error(Code::kUnavailable, "the group stays awake"));
+  }
   if (partition->transactions().status().applied < call->applied &&
       !deps_.lagging.LacksRoom(call->partition)) {
     return Error(Code::kUnavailable, "this replica has not applied everything");
   }
-  const std::chrono::nanoseconds before = deps_.env.clock.Monotonic() - awake_.load();
   if (!call->close) {
     return deps_.repositories.IsUsedSince(*name, before)
                ? Result<std::string>(Error(Code::kUnavailable, "the repository is in use"))

@@ -8,7 +8,9 @@
 
 #include <atomic>
 #include <chrono>
+#include <memory>
 #include <string>
+#include <string_view>
 
 #include "base/ids.h"
 #include "base/result.h"
@@ -45,10 +47,19 @@ class GroupSleep {
   // Groups led here whose repositories were last used before that moment.
   void PutToSleep(std::chrono::nanoseconds unused_since);
 
-  // The call kSleep. kUnavailable: the replica is in use here, or not up to date.
-  Result<std::string> Answer(const std::string& request);
+  // Twice a second. If too many repositories are open here, those that were unused for longest sleep early, wherever they
+  // are led.
+  void MakeRoom();
+  // The calls kSleep, kSleepEarly and kAskForSleep. kUnavailable: the replica is in use, or not up to date.
+  Result<std::string> Answer(std::string_view method, const std::string& request);
 
  private:
+  std::shared_ptr<Partition> FindOpen(const std::string& name) const;
+  // `method` asks the other members. False: the group stays awake, or is not led here.
+  bool TrySleep(const std::string& name, std::chrono::nanoseconds unused_since,
+                std::string_view method);
+  bool AllAgree(PartitionId partition, const Partition::Group& group, std::string_view method,
+                bool close);
   NodeId self() const { return deps_.records.identity()->node; }
 
   const Deps deps_;

@@ -361,14 +361,12 @@ void OtherNodes::Tick() {
       rooms_->AskOthers();
     }
   }
-  if (ticks_ % kTicksPerPlacement == 0 && serving_ && !placing_.exchange(true)) {
-    ++calls_;
-    env_.remote.Post([this] {
+  if (ticks_ % kTicksPerPlacement == 0 && serving_) {
+    StartChore(placing_, [this] {
       RemoveFormerNodes();
       placement_->PlaceMembers();
-      placing_ = false;
-      --calls_;
     });
+    StartChore(making_room_, [this] { sleep_->MakeRoom(); });
   }
   ReportWrites();
   timer_ = env_.timers.After(kTick, *clock_strand_, [this] { Tick(); });
@@ -435,15 +433,9 @@ void OtherNodes::ReportWrites() {
 }
 
 void OtherNodes::KeepHouse(std::chrono::nanoseconds unused_since) {
-  if (!serving_ || keeping_house_.exchange(true)) {
-    return;
+  if (serving_) {
+    StartChore(keeping_house_, [this, unused_since] { KeepHouseNow(unused_since); });
   }
-  ++calls_;
-  env_.remote.Post([this, unused_since] {
-    KeepHouseNow(unused_since);
-    keeping_house_ = false;
-    --calls_;
-  });
 }
 
 void OtherNodes::KeepHouseNow(std::chrono::nanoseconds unused_since) {
@@ -452,7 +444,7 @@ void OtherNodes::KeepHouseNow(std::chrono::nanoseconds unused_since) {
   lagging_->KeepHouse();
   StoreAnnouncement();
   old_copies_.Save();
-  RepairReplicas();
+  StartChore(repairing_, [this] { repair_->Look(); });
   sizes_->Look(registry_.List());
   placement_->KeepHouse();
   balancer_->Continue();
@@ -469,14 +461,14 @@ void OtherNodes::KeepHouseNow(std::chrono::nanoseconds unused_since) {
   }
 }
 
-void OtherNodes::RepairReplicas() {
-  if (repairing_.exchange(true)) {
+void OtherNodes::StartChore(std::atomic<bool>& running, env::Task chore) {
+  if (running.exchange(true)) {
     return;
   }
   ++calls_;
-  env_.remote.Post([this] {
-    repair_->Look();
-    repairing_ = false;
+  env_.remote.Post([this, &running, chore = std::move(chore)]() mutable {
+    std::move(chore)();
+    running = false;
     --calls_;
   });
 }

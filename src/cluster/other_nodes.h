@@ -168,9 +168,10 @@ class OtherNodes {
   Referral SelfForRequests() const;
   Status AnnounceNow();
   void StoreAnnouncement();
-  void RepairReplicas();
   void KeepHouseNow(std::chrono::nanoseconds unused_since);
   void Tick();
+  // Runs `chore` on the remote pool, unless it is `running` still.
+  void StartChore(std::atomic<bool>& running, env::Task chore);
   void WatchLog();
   void ReportWrites();
   void HeedRefusals();
@@ -227,6 +228,7 @@ class OtherNodes {
   std::atomic<bool> serving_{false};
   std::atomic<bool> stopped_{false};
   std::atomic<bool> placing_{false};
+  std::atomic<bool> making_room_{false};
   std::atomic<bool> announcing_{false};
   std::atomic<bool> repairing_{false};
   std::atomic<bool> keeping_house_{false};

@@ -270,8 +270,9 @@ Result<std::string> OtherNodes::AnswerBlocking(const peer::Identity& from, std::
   if (method == internal::kReadPack) {
     return ReadPack(registry_, request);
   }
-  if (method == internal::kSleep) {
-    return sleep_->Answer(request);
+  if (method == internal::kSleep || method == internal::kSleepEarly ||
+      method == internal::kAskForSleep) {
+    return sleep_->Answer(method, request);
   }
   if (method == internal::kDescribe) {
     const auto call = DecodeFields<internal::DescribeCall>(request);

@@ -368,16 +368,13 @@ Status OtherNodes::AnnounceNow() {
 void OtherNodes::StoreAnnouncement() {
   const NodeTable::Nodes known = nodes_.List();
   const bool alone = known.empty() || (known.size() == 1 && known.contains(self()));
-  if (alone || announcing_.exchange(true)) {
+  if (alone) {
     return;
   }
-  ++calls_;
-  env_.remote.Post([this] {
+  StartChore(announcing_, [this] {
     if (const Status stored = AnnounceNow(); !stored) {
       env_.logger.Info("addresses not announced yet", {{"reason", stored.error().ToString()}});
     }
-    announcing_ = false;
-    --calls_;
   });
 }
 

@@ -246,8 +246,11 @@ void Partition::DropRefusedPacks() {
 }
 
 bool Partition::has_others() const {
+  if (!alone_at_start_) {
+    return true;
+  }
   const txn::TransactionManager::Members members = transactions_->members();
-  return members.voters.size() + members.learners.size() > 1 || !alone_at_start_;
+  return members.voters.size() + members.learners.size() > 1;
 }
 
 Status Partition::ChangeMembers(const consensus::ConfChange& change) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <future>
+#include <map>
 #include <utility>
 
 #include "base/check.h"
@@ -19,6 +20,7 @@ using internal::Stopping;
 namespace {
 
 constexpr std::chrono::seconds kMarkingPatience(1);
+constexpr std::size_t kSurplusMax = 4096;
 
 }  // namespace
 
@@ -111,7 +113,8 @@ void Repositories::FindClosed(std::string name, Want want, FindDone done) {
     Answer(std::move(done), NoSuch(name));
     return;
   }
-  if (!MakeRoom()) {
+  // A group needs its members. The nodes of the clients limit how many groups are awake.
+  if (!MakeRoom() && want == Want::kRepository) {
     Answer(std::move(done),
            Error(Code::kResourceExhausted,
                  fmt::format("{} repositories are open and in use", slots_.size())));
@@ -172,21 +175,24 @@ bool Repositories::MayRecover(const Slot& slot) {
   return status.fenced && !status.damaged;
 }
 
+// Only a whole group can sleep (GroupSleep), which takes a moment. Until then its replica is open beyond the limit.
 bool Repositories::MakeRoom() {
   if (slots_.size() < options_.open_max) {
     return true;
   }
   auto oldest = slots_.end();
+  std::size_t in_use = 0;
   for (auto it = slots_.begin(); it != slots_.end(); ++it) {
     const Slot& slot = it->second;
-    const bool unused = !IsBusy(slot) && slot.open != nullptr && slot.open.use_count() == 1 &&
-                        !slot.open->partition_handle()->has_others();
-    if (unused && (oldest == slots_.end() || slot.last_used < oldest->second.last_used)) {
+    if (IsBusy(slot) || slot.open == nullptr || slot.open.use_count() > 1) {
+      in_use += slot.doing == Doing::kClosing ? 0 : 1;
+    } else if ((oldest == slots_.end() || slot.last_used < oldest->second.last_used) &&
+               !slot.open->partition_handle()->has_others()) {
       oldest = it;
     }
   }
   if (oldest == slots_.end()) {
-    return false;
+    return in_use < options_.open_max && slots_.size() < options_.open_max + kSurplusMax;
   }
   StartClosing(oldest->first, oldest->second);
   return true;
@@ -281,14 +287,29 @@ bool Repositories::IsUnused(const Slot& slot, std::chrono::nanoseconds before) {
 }
 
 std::vector<std::string> Repositories::ListUnused(std::chrono::nanoseconds before) const {
-  std::vector<std::string> unused;
-  const MutexLock lock(mutex_);
-  for (const auto& [name, slot] : slots_) {
-    if (IsUnused(slot, before)) {
-      unused.push_back(name);
+  std::multimap<std::chrono::nanoseconds, std::string> by_age;
+  {
+    const MutexLock lock(mutex_);
+    for (const auto& [name, slot] : slots_) {
+      if (IsUnused(slot, before)) {
+        by_age.emplace(slot.last_used, name);
+      }
     }
   }
+  std::vector<std::string> unused;
+  unused.reserve(by_age.size());
+  for (auto& [used, name] : by_age) {
+    unused.push_back(std::move(name));
+  }
   return unused;
+}
+
+// Some more, so that the next requests find room.
+std::size_t Repositories::CountSurplus() const {
+  const MutexLock lock(mutex_);
+  return slots_.size() > options_.open_max
+             ? slots_.size() - options_.open_max + options_.open_max / 8
+             : 0;
 }
 
 bool Repositories::IsUsedSince(const std::string& name, std::chrono::nanoseconds before) const {

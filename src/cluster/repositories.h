@@ -120,11 +120,14 @@ class Repositories {
   // (Clock::Monotonic()). Removes those that were released unchanged while they had other users.
   void CloseIdle(std::chrono::nanoseconds before);
 
-  // The names of repositories without users that no client has requested since `before`.
+  // The names of repositories without users that no client has requested since `before`, the oldest first.
   std::vector<std::string> ListUnused(std::chrono::nanoseconds before) const;
   bool IsUsedSince(const std::string& name, std::chrono::nanoseconds before) const;
   // Closes such a repository although its group has other members. kUnavailable: it is in use.
   Status CloseUnused(const std::string& name, std::chrono::nanoseconds before);
+
+  // So many should be closed, because more than `open_max` are open.
+  std::size_t CountSurplus() const;
 
   // Requests PartitionOptions::give_up of all partitions, also of later ones. Stop() must follow.
   void GiveUp() { give_up_.request_stop(); }

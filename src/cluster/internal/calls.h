@@ -183,6 +183,10 @@ struct DropReplicaCall {
 // To a member of a group that nobody uses, from its leader: whether the replica has everything up to
 // `applied`, and no clients. With `close` it is closed. Answered with nothing.
 inline constexpr std::string_view kSleep = "sleep/1";
+// The same when a node has too many open repositories: only the clients of the last moments count.
+inline constexpr std::string_view kSleepEarly = "sleep-early/1";
+// To the leader, from such a node: put the group to sleep now. Only `partition` counts.
+inline constexpr std::string_view kAskForSleep = "ask-for-sleep/1";
 struct SleepCall {
   PartitionId partition;
   Lsn applied;

@@ -354,5 +354,24 @@ TEST_F(ClusterTest, GroupsSleepEarlyWhenANodeHasTooMany) {
   EXPECT_EQ(Read(last, "many/0", "k"), "v");
 }
 
+TEST_F(ClusterTest, ANodeThatWasCutOffGetsWhatSleepingGroupsHave) {
+  idle_close_after_ = milliseconds(500);
+  Replicate("a");
+  const auto sleeps = [&](std::size_t index) {
+    return nodes_[index]->metrics.Value("quorate_partitions_open") == 0;
+  };
+  const auto applied = [&](std::size_t index) {
+    return nodes_[index]->node->DescribePartitions()->back().applied;
+  };
+  ASSERT_TRUE(Eventually([&] { return sleeps(0) && sleeps(1) && sleeps(2); }));
+  network_.Cut(AddressOf(2), AddressOf(0));
+  network_.Cut(AddressOf(2), AddressOf(1));
+  ASSERT_TRUE(Write(*nodes_[0], "a", "k", "2"));
+  ASSERT_TRUE(Eventually([&] { return sleeps(0) && sleeps(1); }));
+
+  network_.Heal();
+  EXPECT_TRUE(Eventually([&] { return applied(2) >= applied(0); }));
+}
+
 }  // namespace
 }  // namespace quorate::cluster

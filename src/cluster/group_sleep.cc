@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "cluster/internal/calls.h"
 #include "cluster/internal/wait_for_call.h"
@@ -13,6 +14,7 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::chrono::seconds kPatience(10);
+constexpr std::size_t kWokenMax = 150;  // In one round.
 // After the last request of a client here, unless idle repositories are closed earlier.
 constexpr std::chrono::nanoseconds kAwakeAtLeast = std::chrono::seconds(30);
 // The same on a node with too many open repositories. A Git command makes several requests.
@@ -27,6 +29,24 @@ void GroupSleep::PutToSleep(std::chrono::nanoseconds unused_since) {
   awake_ = std::min(kAwakeAtLeast, deps_.env.clock.Monotonic() - unused_since);
   for (const std::string& name : deps_.repositories.ListUnused(unused_since)) {
     TrySleep(name, unused_since, internal::kSleep);
+  }
+}
+
+void GroupSleep::WakeForReturned() {
+  std::vector<PartitionId> woken;
+  {
+    const MutexLock lock(mutex_);
+    for (auto& [node, partitions] : left_behind_) {
+      while (!partitions.empty() && woken.size() < kWokenMax && deps_.links.IsAlive(node) &&
+             !deps_.health.FullAt(node)) {
+        woken.push_back(partitions.extract(partitions.begin()).value());
+      }
+    }
+  }
+  for (const PartitionId partition : woken) {
+    if (const std::optional<std::string> name = deps_.directory.FindName(partition)) {
+      deps_.repositories.Open(*name, [](const auto&) {});
+    }
   }
 }
 
@@ -81,6 +101,12 @@ bool GroupSleep::TrySleep(const std::string& name, std::chrono::nanoseconds unus
       !AllAgree(partition->id(), group, method, /*close=*/false) ||
       !AllAgree(partition->id(), group, method, /*close=*/true)) {
     return false;
+  }
+  for (const consensus::PeerProgress& peer : group.progress) {
+    if (peer.matched < group.last) {
+      const MutexLock lock(mutex_);
+      left_behind_[NodeOf(peer.id)].insert(partition->id());
+    }
   }
   // If a client has come meanwhile, its requests wake the others.
   const Status closed = deps_.repositories.CloseUnused(name, unused_since);

@@ -8,11 +8,14 @@
 
 #include <atomic>
 #include <chrono>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 
 #include "base/ids.h"
+#include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/directory.h"
 #include "cluster/lagging_replicas.h"
@@ -35,6 +38,7 @@ class GroupSleep {
     const Directory& directory;
     const Placement& placement;
     const LaggingReplicas& lagging;
+    const NodeHealth& health;
     Repositories& repositories;
     peer::Links& links;
   };
@@ -47,6 +51,9 @@ class GroupSleep {
   // Groups led here whose repositories were last used before that moment.
   void PutToSleep(std::chrono::nanoseconds unused_since);
 
+  // Now and then. Wakes some of the groups that fell asleep while a member lacked entries, if its node can take them now.
+  // A node that starts wakes all its groups (Placement), so this need not survive a restart.
+  void WakeForReturned();
   // Twice a second. If too many repositories are open here, those that were unused for longest sleep early, wherever they
   // are led.
   void MakeRoom();
@@ -65,6 +72,9 @@ class GroupSleep {
   const Deps deps_;
   // How long a replica stays open after the last request of a client here.
   std::atomic<std::chrono::nanoseconds> awake_;
+
+  Mutex mutex_;
+  std::map<NodeId, std::set<PartitionId>> left_behind_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -141,6 +141,7 @@ void OtherNodes::Serve(txn::TransactionManager& meta, Directory& directory,
                                                          .directory = directory,
                                                          .placement = *placement_,
                                                          .lagging = *lagging_,
+                                                         .health = *health_,
                                                          .repositories = repositories,
                                                          .links = *links_});
   referrals_ =
@@ -450,6 +451,7 @@ void OtherNodes::KeepHouseNow(std::chrono::nanoseconds unused_since) {
   balancer_->Continue();
   AskAboutRemoved();
   sleep_->PutToSleep(unused_since);
+  sleep_->WakeForReturned();
   if (nodes_.List().size() > 1) {
     for (const auto& [name, record] : directory_->List()) {
       if (record.state == DirectoryRecord::State::kCreating) {

@@ -37,6 +37,7 @@ quorate_module(cluster
     node.h
     node_addresses.h
     node_env.h
+    node_events.h
     node_health.h
     node_rooms.h
     move_plan.h

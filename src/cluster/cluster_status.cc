@@ -75,6 +75,28 @@ std::string Nodes(const std::vector<NodeId>& ids) {
   return Name("node", "nodes", ids);
 }
 
+// Another node reaches it, if this one does not.
+bool Runs(const ClusterDescription& cluster, const NodeDescription& node) {
+  return node.alive || std::ranges::any_of(cluster.nodes, [&node](const NodeDescription& other) {
+           return other.unreachable && std::ranges::count(*other.unreachable, node.id) == 0;
+         });
+}
+
+void AdviseOnCutLinks(const ClusterDescription& cluster, std::vector<std::string>& advice) {
+  for (const NodeDescription& node : cluster.nodes) {
+    std::vector<NodeId> cut = node.unreachable.value_or(std::vector<NodeId>());
+    std::erase_if(cut, [&cluster](NodeId id) {
+      const NodeDescription* const other = FindNode(cluster, id);
+      return other == nullptr || !Runs(cluster, *other);
+    });
+    if (!cut.empty()) {
+      advice.push_back(fmt::format(
+          "Node {} does not reach {}, although other nodes do: repair the network between them.",
+          node.id.value, Nodes(cut)));
+    }
+  }
+}
+
 void AdviseOnLostNodes(const ClusterDescription& cluster, std::vector<std::string>& advice) {
   std::vector<NodeId> away;
   for (const NodeDescription& node : cluster.nodes) {
@@ -93,7 +115,10 @@ void AdviseOnLostNodes(const ClusterDescription& cluster, std::vector<std::strin
         "Most replicas of {} are not reachable from here, so nothing is accepted there: start {} "
         "again, or repair the network. `quorate recover` is for nodes that are lost for good.",
         Name("partition", "partitions", stopped), Nodes(away)));
-  } else if (!away.empty()) {
+    return;
+  }
+  std::erase_if(away, [&cluster](NodeId id) { return Runs(cluster, *FindNode(cluster, id)); });
+  if (!away.empty()) {
     advice.push_back(fmt::format(
         "Not reachable: {}. Start {} again, or remove {} with `quorate cluster remove-node` if the "
         "disk is lost.",
@@ -178,12 +203,17 @@ NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
       internal::CallAll(links, nodes, internal::kDescribe, request, kPatience);
   internal::Answers archives =
       internal::CallAll(links, nodes, internal::kDescribeArchive, "", kPatience);
+  internal::Answers faults =
+      internal::CallAll(links, nodes, internal::kDescribeFaults, "", kPatience);
   NodeReports reports;
   for (auto& [node, answer] : answers) {
     const Result<std::string> bytes = answer.get();
     if (auto report = bytes ? DecodeFields<NodeReport>(*bytes) : std::nullopt) {
       const Result<std::string> archive = archives.at(node).get();
       report->archive = archive ? DecodeFields<ArchiveDescription>(*archive) : std::nullopt;
+      if (const Result<std::string> its_faults = faults.at(node).get()) {
+        report->faults = DecodeFields<FaultReport>(*its_faults).value_or(FaultReport());
+      }
       reports.emplace(node, *std::move(report));
     }
   }
@@ -243,6 +273,8 @@ void AddReports(const NodeReports& reports, ClusterDescription& cluster) {
       described->spare_bytes = report.spare_bytes;
       described->joins = report.joins;
       described->fenced = report.fenced;
+      described->unreachable = report.faults.unreachable;
+      described->events = report.faults.events;
     }
   }
 }
@@ -250,6 +282,7 @@ void AddReports(const NodeReports& reports, ClusterDescription& cluster) {
 std::vector<std::string> Advise(const ClusterDescription& cluster) {
   std::vector<std::string> advice;
   AdviseOnLostNodes(cluster, advice);
+  AdviseOnCutLinks(cluster, advice);
   for (const NodeDescription& node : cluster.nodes) {
     AdviseOnNode(node, cluster.nodes.size() > 1, advice);
   }

@@ -34,14 +34,21 @@ struct GroupReport {
   Lsn applied{};  // By the reporting node.
 };
 
+// As NodeDescription has them.
+struct FaultReport {
+  std::optional<std::vector<NodeId>> unreachable;
+  std::vector<NodeEvent> events;
+};
+
 struct NodeReport {
   std::vector<GroupReport> groups;  // Those that it leads, and those it was asked for.
   std::vector<TransferDescription> copies;
   std::vector<PartitionId> fenced;           // Its replicas that serve nothing.
   std::optional<std::uint64_t> spare_bytes;  // DiskGuard::Spare(); nothing if it is not limited.
   bool joins = false;                        // NodeOptions::join is given.
-  std::optional<ArchiveDescription>
-      archive{};  // Asked for on its own, since earlier releases have none.
+  // These have calls of their own, since earlier releases lack them.
+  std::optional<ArchiveDescription> archive{};
+  FaultReport faults{};
 };
 
 using NodeReports = std::map<NodeId, NodeReport>;
@@ -85,6 +92,14 @@ struct Fields<cluster::ArchiveDescription> {
   static void Visit(auto& archive, auto& description) {
     archive(description.seconds, description.failing);
   }
+};
+template <>
+struct Fields<cluster::NodeEvent> {
+  static void Visit(auto& archive, auto& event) { archive(event.time, event.what); }
+};
+template <>
+struct Fields<cluster::FaultReport> {
+  static void Visit(auto& archive, auto& report) { archive(report.unreachable, report.events); }
 };
 template <>
 struct Fields<cluster::NodeReport> {

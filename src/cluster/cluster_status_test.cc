@@ -120,5 +120,15 @@ TEST(ClusterMetricsTest, CountReplicasThatAreFarBehind) {
   EXPECT_EQ(metrics.Value("quorate_partition_copies"), 3);
 }
 
+TEST_F(ClusterStatusTest, ACutLinkIsNotTakenForALostNode) {
+  Lose(NodeId{3});
+  reports_[NodeId{1}].faults.unreachable = std::vector{NodeId{3}};
+  reports_[NodeId{2}].faults.unreachable.emplace();
+  EXPECT_THAT(Advice(), testing::ElementsAre(testing::HasSubstr("Node 1 does not reach node 3")));
+
+  reports_[NodeId{2}].faults.unreachable = std::vector{NodeId{3}};
+  EXPECT_THAT(Advice(), testing::ElementsAre(testing::HasSubstr("Not reachable: node 3")));
+}
+
 }  // namespace
 }  // namespace quorate::cluster

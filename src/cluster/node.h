@@ -212,6 +212,12 @@ struct PartitionDescription {
   std::optional<MoveDescription> move{};  // That a person has ordered, until it ends.
 };
 
+// A fault that a node has mended by itself.
+struct NodeEvent {
+  std::int64_t time = 0;  // Microseconds since 1970.
+  std::string what;       // A sentence without its subject, the node.
+};
+
 struct NodeDescription {
   NodeId id;
   std::string http_address;
@@ -227,6 +233,8 @@ struct NodeDescription {
   std::optional<std::uint64_t> spare_bytes{};  // That may be written before it refuses pushes.
   std::optional<bool> joins{};                 // It was started with --join.
   std::vector<PartitionId> fenced{};           // Its replicas that serve nothing.
+  std::optional<std::vector<NodeId>> unreachable{};  // From there.
+  std::vector<NodeEvent> events{};                   // Of the last day, the oldest first.
 };
 
 // What a node has to do for the cluster.

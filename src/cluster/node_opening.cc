@@ -103,11 +103,15 @@ Status Node::Impl::OpenStore() {
       return Error(damage.code(), fmt::format("{}; the store cannot be copied: {}",
                                               damage.message(), kept.error().message()));
     }
+    events_.Add("found its log damaged");
     QUORATE_TRY(MarkLostWrites(*data_, others, env_.files));
     store = kv::RocksDbStore::Open(data_->database(), {.accept_damaged_wal = true}, env_.logger);
   }
   std::unique_ptr<kv::RocksDbStore> opened = QUORATE_TRY(std::move(store));
   writes_ = opened.get();
+  if (opened->was_torn()) {
+    events_.Add("dropped the torn end of its log, as a power cut leaves it");
+  }
   auto stores = std::make_shared<NodeStores>();
   stores->store = std::move(opened);
   stores->states = std::make_unique<kv::GroupWriter>(*stores->store, env_.storage.NewStrand());
@@ -162,7 +166,7 @@ Status Node::Impl::OpenIdentity() {
   QUORATE_TRY(OpenRecovery());
   if (options_.links != nullptr) {
     others_ = std::make_unique<OtherNodes>(options_, env_, guard_, stores_, *writes_, *data_,
-                                           *records_, registry_, version_, *recovery_);
+                                           *records_, registry_, version_, *recovery_, events_);
     QUORATE_TRY(others_->Open());
     if (others_->links() == nullptr) {
       others_.reset();

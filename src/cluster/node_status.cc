@@ -81,6 +81,9 @@ NodeReport Node::Impl::Report(const std::vector<PartitionId>& asked_for) const {
   }
   if (others_ != nullptr) {
     report.copies = others_->Transfers();
+    report.faults = others_->Faults();
+  } else {
+    report.faults.events = events_.List();
   }
   if (const MutexLock lock(archive_mutex_); describe_archive_) {
     report.archive = describe_archive_();

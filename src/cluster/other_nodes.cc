@@ -33,7 +33,7 @@ constexpr milliseconds kHandOverMax(2000);
 OtherNodes::OtherNodes(const NodeOptions& options, const NodeEnv& env, const DiskGuard& guard,
                        std::shared_ptr<const NodeStores> stores, const kv::WriteNumbers& writes,
                        DataDirectory& data, LocalRecords& records, PartitionRegistry& registry,
-                       ClusterVersion& version, LiveRecovery& recovery)
+                       ClusterVersion& version, LiveRecovery& recovery, NodeEvents& events)
     : options_(options),
       env_(env),
       guard_(guard),
@@ -43,6 +43,7 @@ OtherNodes::OtherNodes(const NodeOptions& options, const NodeEnv& env, const Dis
       registry_(registry),
       version_(version),
       recovery_(recovery),
+      events_(events),
       clock_strand_(env_.storage.NewStrand()),
       nodes_([this](NodeId node, const NodeRecord& record) {
         if (joined_) {
@@ -92,6 +93,7 @@ void OtherNodes::Serve(txn::TransactionManager& meta, Directory& directory,
                           .registry = registry_,
                           .guard = guard_,
                           .lagging = *lagging_,
+                          .events = events_,
                           .copy_bytes_per_second = options_.copy_bytes_per_second});
   survey_ = std::make_unique<GroupSurvey>(GroupSurvey::Deps{.env = env_,
                                                             .stores = *stores_,
@@ -207,6 +209,16 @@ std::vector<std::string> OtherNodes::ProblemsOf(NodeId node) const {
 
 std::vector<TransferDescription> OtherNodes::Transfers() const {
   return keeper_ == nullptr ? std::vector<TransferDescription>() : keeper_->Transfers();
+}
+
+FaultReport OtherNodes::Faults() const {
+  std::vector<NodeId> unreachable;
+  for (const peer::PeerState& peer : links_->Peers()) {
+    if (!peer.alive) {
+      unreachable.push_back(peer.node);
+    }
+  }
+  return {.unreachable = std::move(unreachable), .events = events_.List()};
 }
 
 NodeReports OtherNodes::AskForReports(const std::vector<PartitionId>& unknown) {

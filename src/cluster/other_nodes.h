@@ -34,6 +34,7 @@
 #include "cluster/node.h"
 #include "cluster/node_addresses.h"
 #include "cluster/node_env.h"
+#include "cluster/node_events.h"
 #include "cluster/node_health.h"
 #include "cluster/node_rooms.h"
 #include "cluster/node_table.h"
@@ -57,7 +58,7 @@ class OtherNodes {
   OtherNodes(const NodeOptions& options, const NodeEnv& env, const DiskGuard& guard,
              std::shared_ptr<const NodeStores> stores, const kv::WriteNumbers& writes,
              DataDirectory& data, LocalRecords& records, PartitionRegistry& registry,
-             ClusterVersion& version, LiveRecovery& recovery);
+             ClusterVersion& version, LiveRecovery& recovery, NodeEvents& events);
   ~OtherNodes();
 
   OtherNodes(const OtherNodes&) = delete;
@@ -95,6 +96,7 @@ class OtherNodes {
   Referrals& referrals() { return *referrals_; }
   std::vector<NodeDescription> List() const;
   std::vector<TransferDescription> Transfers() const;
+  FaultReport Faults() const;
   // Of all other nodes that can be reached. `unknown`: see cluster_status.h. Blocks.
   NodeReports AskForReports(const std::vector<PartitionId>& unknown);
 
@@ -195,6 +197,7 @@ class OtherNodes {
   PartitionRegistry& registry_;
   ClusterVersion& version_;
   LiveRecovery& recovery_;
+  NodeEvents& events_;
   const std::unique_ptr<env::Strand> clock_strand_;
   const std::unique_ptr<env::Strand> watch_strand_ =
       env_.core.NewStrand();  // Runs while the disk hangs.

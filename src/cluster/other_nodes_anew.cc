@@ -68,6 +68,10 @@ Status OtherNodes::NoteJoined(const NodeIdentity& identity) {
       replaced.emplace(in_use, LocalRecords::NextNumber(number));
     }
   }
+  events_.Add(
+      fmt::format("joined anew in place of node {}, whose data directory was an old copy or had "
+                  "lost a part of its log",
+                  self().value));
   return records_.SaveJoinedAnew(identity, replaced);
 }
 

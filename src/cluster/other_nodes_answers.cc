@@ -289,6 +289,9 @@ Result<std::string> OtherNodes::AnswerBlocking(const peer::Identity& from, std::
     const auto archive = report_({}).archive;
     return archive ? EncodeFields(*archive) : std::string();
   }
+  if (method == internal::kDescribeFaults) {
+    return EncodeFields(Faults());
+  }
   if (method == internal::kDescribeReplica) {
     return repair_->Describe(request);
   }

@@ -205,6 +205,9 @@ void ReplicaKeeper::CopyAndInstall(PartitionId partition, ReplicaId replica, Nod
   const auto took = deps_.env.clock.Monotonic() - begun;
   if (installed) {
     deps_.lagging.NoteCopied(partition);
+    if (old == Old::kDamaged) {
+      deps_.events.Add("replaced its damaged replica of " + *name + " by a copy");
+    }
     deps_.env.logger.Info(
         "partition copied",
         {{"partition", partition.value},
@@ -277,6 +280,7 @@ Status ReplicaKeeper::CheckRoom(PartitionId partition) {
     return Ok();
   }
   deps_.lagging.NoteTooLarge(partition, copy.bytes);
+  deps_.events.Add("had no room for a copy of partition " + std::to_string(partition.value));
   return Error(Code::kResourceExhausted,
                "the disk has no room for " + std::to_string(copy.bytes) + " bytes");
 }

@@ -34,6 +34,7 @@
 #include "cluster/limited_pool.h"
 #include "cluster/local_records.h"
 #include "cluster/node_env.h"
+#include "cluster/node_events.h"
 #include "cluster/replica_switch.h"
 #include "cluster/repositories.h"
 #include "peer/links.h"
@@ -55,6 +56,7 @@ class ReplicaKeeper {
     const PartitionRegistry& registry;
     const DiskGuard& guard;
     LaggingReplicas& lagging;
+    NodeEvents& events;
     std::uint64_t copy_bytes_per_second;  // NodeOptions
   };
 

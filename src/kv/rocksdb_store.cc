@@ -131,11 +131,11 @@ class StoreLock {
 };
 
 // Cuts off the end of the log that a power cut tore, so that RocksDB finds only good records.
-// kCorruption: the log has other damage.
-Status MakeLogWhole(const std::string& path, env::Logger& logger) {
+// Returns whether there was such an end. kCorruption: the log has other damage.
+Result<bool> MakeLogWhole(const std::string& path, env::Logger& logger) {
   std::error_code ignored;
   if (!std::filesystem::exists(path + "/CURRENT", ignored)) {
-    return Ok();  // A new store.
+    return false;  // A new store.
   }
   const StoreLock lock(path);  // The log of a running process can look torn.
   if (!lock.status().ok()) {
@@ -147,9 +147,9 @@ Status MakeLogWhole(const std::string& path, env::Logger& logger) {
                 {{"file", torn->file},
                  {"bytes", torn->bytes - torn->good_bytes},
                  {"good_bytes", torn->good_bytes}});
-    return internal::CutWal(*torn);
+    QUORATE_TRY(internal::CutWal(*torn));
   }
-  return Ok();
+  return torn.has_value();
 }
 
 }  // namespace
@@ -234,6 +234,7 @@ struct RocksDbStore::Impl {
   }
 
   const bool read_only;
+  bool was_torn = false;
   internal::FirstFailure failure;
   std::optional<internal::ReplayEnd> replay_end;  // Of a torn log that is only read.
   std::optional<internal::SyncMarker> marker;
@@ -271,16 +272,18 @@ Result<std::unique_ptr<RocksDbStore>> RocksDbStore::Open(const std::string& path
   if (options.read_only && !std::filesystem::exists(path + "/CURRENT", ignored)) {
     return Error(Code::kNotFound, fmt::format("no store in {}", path));
   }
+  bool was_torn = false;
   if (!options.read_only) {
     if (options.accept_damaged_wal) {
       logger.Warn("store: opening whatever its log is like; what lies behind damage is lost",
                   {{"path", path}});
     } else {
-      QUORATE_TRY(MakeLogWhole(path, logger));
+      was_torn = QUORATE_TRY(MakeLogWhole(path, logger));
     }
     std::filesystem::create_directory(path, ignored);  // RocksDB would warn about a missing folder.
   }
   auto impl = std::make_unique<Impl>(options, logger);
+  impl->was_torn = was_torn;
   if (options.read_only && !options.accept_damaged_wal) {
     if (std::optional<internal::TornWal> torn = QUORATE_TRY(internal::CheckWals(path))) {
       impl->replay_end.emplace(*std::move(torn));
@@ -325,6 +328,10 @@ std::shared_ptr<const Snapshot> RocksDbStore::TakeSnapshot() const {
 
 Status RocksDbStore::EraseDeleted(Family family, const std::function<Status()>& wait) {
   return internal::EraseDeleted(*impl_->db, impl_->handles, *impl_->handle(family), wait);
+}
+
+bool RocksDbStore::was_torn() const {
+  return impl_->was_torn;
 }
 
 std::uint64_t RocksDbStore::newest() const {

@@ -71,6 +71,8 @@ class RocksDbStore final : public Store, public WriteNumbers {
   Status Write(WriteBatch batch, WriteOptions options) override;
   std::shared_ptr<const Snapshot> TakeSnapshot() const override;
   Status EraseDeleted(Family family, const std::function<Status()>& wait) override;
+  // Whether Open() cut off the end of the log, which no sync had covered.
+  bool was_torn() const;
   // RocksDB's sequence numbers.
   std::uint64_t newest() const override;
   std::uint64_t synced() const override;

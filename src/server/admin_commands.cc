@@ -18,11 +18,6 @@ std::string ShortId(const Json& event, const char* field) {
   return id.size() > 12 ? id.substr(0, 12) : id;
 }
 
-std::string LocalTime(const Json& event, const char* field = "time_unix_micros") {
-  constexpr std::int64_t kMicros = 1'000'000;
-  return TimeText(event.value(field, std::int64_t{0}) / kMicros);
-}
-
 std::string ReadableSize(std::uint64_t bytes) {
   constexpr std::array kUnits = {"bytes", "KiB", "MiB", "GiB", "TiB"};
   auto size = static_cast<double>(bytes);
@@ -60,7 +55,7 @@ void PrintStorage(const Json& storage) {
   fmt::print("{:<16} {}\n", "packs", Text(storage, "packs"));
   fmt::print("{:<16} {}\n", "objects", Text(storage, "objects"));
   fmt::print("{:<16} {}\n", "packs_joined",
-             joined ? LocalTime(storage, "last_joined_unix_micros") : "-");
+             joined ? EventTime(storage, "last_joined_unix_micros") : "-");
   fmt::print("{:<16} {}\n", "upkeep", DescribeUpkeep(storage));
 }
 
@@ -159,7 +154,7 @@ Status RepoLog(ApiClient& client, const RepoLogArguments& arguments) {
     return Ok();
   }
   for (const Json& event : document.value("events", Json::array())) {
-    fmt::print("{:>8}  {}  {:>12} -> {:<12}  {}  {}\n", Text(event, "lsn"), LocalTime(event),
+    fmt::print("{:>8}  {}  {:>12} -> {:<12}  {}  {}\n", Text(event, "lsn"), EventTime(event),
                ShortId(event, "old"), ShortId(event, "new"), Text(event, "ref"),
                Text(event, "actor"));
   }
@@ -177,10 +172,10 @@ Status RepoTransaction(ApiClient& client, const RepoTransactionArguments& argume
   }
   const std::string state = Text(document, "state");
   if (state == "committed") {
-    fmt::print("committed at {}, {}, by {}\n", Text(document, "lsn"), LocalTime(document),
+    fmt::print("committed at {}, {}, by {}\n", Text(document, "lsn"), EventTime(document),
                Text(document, "actor"));
   } else if (state == "aborted") {
-    fmt::print("aborted, {}: {}: {}\n", LocalTime(document), Text(document, "code"),
+    fmt::print("aborted, {}: {}: {}\n", EventTime(document), Text(document, "code"),
                Text(document, "reason"));
   } else if (state == "in_flight") {
     fmt::print("unknown yet: it is in flight; ask again\n");

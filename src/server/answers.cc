@@ -3,6 +3,7 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include <cstdint>
 #include <cstdio>
 #include <ctime>
 
@@ -67,6 +68,11 @@ Result<Json> RunJob(ApiClient& client, const std::string& name, std::string_view
     return Error(Code::kInternal, "the server's answer has no result; is it a quorate server?");
   }
   return document["result"];
+}
+
+std::string EventTime(const Json& event, const char* field) {
+  constexpr std::int64_t kMicros = 1'000'000;
+  return TimeText(event.value(field, std::int64_t{0}) / kMicros);
 }
 
 }  // namespace quorate::server

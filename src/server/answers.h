@@ -30,4 +30,7 @@ std::string List(const Json& object, const char* field);
 // "2026-12-31 23:59:59", in UTC.
 std::string TimeText(std::int64_t unix_seconds);
 
+// The same of a member that has microseconds since 1970.
+std::string EventTime(const Json& event, const char* field = "time_unix_micros");
+
 }  // namespace quorate::server

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "server/answers.h"
@@ -109,6 +110,16 @@ bool HasNode(const Json& document, std::uint64_t node) {
       nodes, [node](const Json& one) { return one.value("id", std::uint64_t{0}) == node; });
 }
 
+void PrintEvents(const Json& nodes) {
+  const char* gap = "\n";
+  for (const Json& node : nodes) {
+    for (const Json& event : node.value("events", Json::array())) {
+      fmt::print("{}{}  Node {} {}.\n", std::exchange(gap, ""), EventTime(event), Text(node, "id"),
+                 Text(event, "what"));
+    }
+  }
+}
+
 }  // namespace
 
 Status ClusterStatus(ApiClient& client, bool json) {
@@ -122,6 +133,7 @@ Status ClusterStatus(ApiClient& client, bool json) {
   PrintPartitions(partitions);
   PrintCopies(partitions);
   PrintShortage(partitions);
+  PrintEvents(document.value("nodes", Json::array()));
   if (const auto archive = document.find("archive"); archive != document.end()) {
     const auto behind = archive->value("behind_seconds", std::uint64_t{0});
     const bool failing = !archive->value("failing", Json::array()).empty();

@@ -230,6 +230,8 @@ inline constexpr std::string_view kGiveUpReplica = "give-up-replica/1";
 
 // To any node, which answers with an ArchiveDescription, or with nothing if it writes no archive.
 inline constexpr std::string_view kDescribeArchive = "describe-archive/1";
+// To any node, which answers with a FaultReport (cluster_status.h).
+inline constexpr std::string_view kDescribeFaults = "describe-faults/1";
 
 // To a node that may still have a replica which its group has removed, from that node itself: the leader
 // answers with kDropReplica. A member whose group sleeps wakes it, and the node asks again. The request is a

@@ -21,6 +21,7 @@
 #include "cluster/local_records.h"
 #include "cluster/maintenance.h"
 #include "cluster/node.h"
+#include "cluster/node_events.h"
 #include "cluster/object_tasks.h"
 #include "cluster/other_nodes.h"
 #include "cluster/partition.h"
@@ -114,6 +115,7 @@ class Node::Impl {
   const std::chrono::nanoseconds begun_;
 
   access::AccessTable access_{env_.clock};
+  NodeEvents events_{env_.clock};
   mutable Mutex archive_mutex_;  // Guards the next one, and its calls.
   std::function<ArchiveDescription()> describe_archive_ QUORATE_GUARDED_BY(archive_mutex_);
   std::atomic<int> noting_uses_{0};  // Tasks on the remote pool.

@@ -45,6 +45,10 @@ Json OrNull(const std::optional<T>& value) {
 
 Json DescribeNode(const Services& services, const cluster::NodeDescription& node) {
   const bool own = node.id == services.deps.node.id();
+  Json events = Json::array();
+  for (const cluster::NodeEvent& event : node.events) {
+    events.push_back({{"time_unix_micros", event.time}, {"what", event.what}});
+  }
   return {{"id", node.id.value},
           {"http", own ? OwnAddress(services) : node.http_address},
           {"peer", node.peer_address.empty() ? services.options.peer_address : node.peer_address},
@@ -55,7 +59,9 @@ Json DescribeNode(const Services& services, const cluster::NodeDescription& node
           {"problems", node.problems},
           {"join", OrNull(node.joins)},
           {"spare_bytes", OrNull(node.spare_bytes)},
-          {"fenced_partitions", Ids(node.fenced)}};
+          {"fenced_partitions", Ids(node.fenced)},
+          {"unreachable", node.unreachable ? Json(Ids(*node.unreachable)) : Json()},
+          {"events", std::move(events)}};
 }
 
 Json DescribeReplica(const cluster::ReplicaDescription& replica) {

@@ -62,7 +62,13 @@ void PrintStorage(const Json& storage) {
 }  // namespace
 
 Status RepoCreate(ApiClient& client, const RepoCreateArguments& arguments) {
-  if (arguments.replicas > 1) {
+  constexpr std::int64_t kReplicas = 3;
+  const bool cluster_agrees =
+      arguments.replicas == kReplicas &&
+      std::ssize(
+          QUORATE_TRY(Ask(client, "GET", "/api/v1/cluster")).value("nodes", Json::array())) >=
+          kReplicas;
+  if (arguments.replicas > 1 && !cluster_agrees) {
     return Error(
         Code::kInvalidArgument,
         fmt::format("--replicas {}: the cluster decides: three replicas, or one with fewer "

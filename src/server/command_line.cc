@@ -275,8 +275,9 @@ void AddRepo(CommandLine& line) {
   create->add_option("--default-branch", line.create.default_branch,
                      "What HEAD names (default main).");
   create
-      ->add_option("--replicas", line.create.replicas,
-                   "Only 1 is accepted, without effect: the cluster decides.")
+      ->add_option(
+          "--replicas", line.create.replicas,
+          "3: fail unless the cluster has three nodes. It keeps three replicas whenever it can.")
       ->check(CLI::Range(0, 7));
 
   CLI::App* list = AddCommand(line, *repo, "list", "List repositories.",

@@ -46,7 +46,7 @@ test_expect_success 'each node takes pushes, small and large' '
   for node in a b c; do sees $node || return 1; done'
 
 test_expect_success 'a repository that is created through one node is usable through all' '
-  "$QUORATE" repo create new --server "${url_of[b]}" &&
+  "$QUORATE" repo create new --replicas 3 --server "${url_of[b]}" &&
   git -C w push --quiet "${url_of[c]}/new.git" main && git clone --quiet "${url_of[a]}/new.git" n'
 
 test_expect_success 'the leader is killed, and the next push through another node succeeds' '

@@ -5,9 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
-#include <map>
 #include <memory>
-#include <set>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -15,6 +13,7 @@
 #include "env/posix/clock.h"
 #include "env/posix/thread_pool.h"
 #include "env/posix/timers.h"
+#include "sim/story_checks.h"
 #include "sim/story_client.h"
 #include "sim/story_log.h"
 #include "sim/story_node.h"
@@ -31,8 +30,6 @@ constexpr milliseconds kPruningPause(50);
 constexpr int kClients = 6;
 constexpr std::chrono::minutes kPatience(1);  // For a cluster that comes to rest within seconds.
 constexpr std::chrono::seconds kRestart(2);
-constexpr std::size_t kVoters = 3;
-constexpr std::size_t kMetaVoters = 5;
 
 class Story {
  public:
@@ -381,7 +378,7 @@ class Story {
     errands_.clear();
     for (const auto& repository : place_.repositories()) {
       if (repository->state == State::kThere) {
-        Eventually([&] { return FindNoReader(*repository); });
+        Eventually([&] { return FindNoReader(place_, *repository); });
       }
     }
     const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - begun;
@@ -395,7 +392,7 @@ class Story {
   void Calm() {
     Mend();
     errands_.clear();
-    Eventually([this] { return FindUnrest(); });
+    Eventually([this] { return FindUnrest(place_, log_); });
     Tell("the cluster is at rest");
   }
 
@@ -418,110 +415,15 @@ class Story {
     }
   }
 
-  // Each member of a group must know of all members. Empty: nothing is amiss.
-  std::string FindUnrest() {
-    const std::size_t size = place_.nodes.size();
-    const std::size_t odd = size - (size % 2 == 0 ? 1 : 0);
-    std::map<PartitionId, std::set<NodeId>> members;
-    std::map<PartitionId, std::set<NodeId>> informed;
-    for (const auto& node : place_.nodes) {
-      const std::shared_ptr<NodeLife> life = node->life();
-      if (life->node().DescribeNodes().size() != size) {
-        return fmt::format("{} knows {} nodes", node->name(), life->node().DescribeNodes().size());
-      }
-      const auto partitions = life->node().DescribePartitions();
-      if (!partitions) {
-        return node->name() + ": " + partitions.error().ToString();
-      }
-      for (const cluster::PartitionDescription& one : *partitions) {
-        const std::size_t voters = std::min(odd, one.id == kMetaPartition ? kMetaVoters : kVoters);
-        if (std::ranges::count(one.voters, life->node().id()) == 0) {
-          if (one.voters.empty() || std::ranges::count(one.learners, life->node().id()) > 0) {
-            continue;
-          }
-          return fmt::format("{} has a replica of partition {} that is no member", node->name(),
-                             one.id.value);
-        }
-        if (one.fenced || one.voters.size() != voters) {
-          return fmt::format("{} has a replica of partition {} with {} voters{}", node->name(),
-                             one.id.value, one.voters.size(), one.fenced ? ", fenced" : "");
-        }
-        if (log_.IsChanging(node->name(), one.id.value)) {
-          return fmt::format("the members of partition {} are changing", one.id.value);
-        }
-        members[one.id].insert(one.voters.begin(), one.voters.end());
-        informed[one.id].insert(life->node().id());
-      }
-    }
-    for (const auto& [partition, voters] : members) {
-      if (informed[partition] != voters) {
-        return fmt::format("{} of {} voters of partition {} have a replica",
-                           informed[partition].size(), voters.size(), partition.value);
-      }
-    }
-    return {};
-  }
-
   // Every node has the same, and what was acknowledged.
   void CheckEnd() {
     for (const auto& repository : place_.repositories()) {
       if (repository->state == State::kThere) {
-        Eventually([&] { return FindDifference(*repository); });
+        Eventually([&] { return FindDifference(place_, *repository); });
       } else if (repository->state == State::kGone) {
-        Eventually([&] { return FindRemains(*repository); });
+        Eventually([&] { return FindRemains(place_, *repository); });
       }
     }
-  }
-
-  std::string FindDifference(StoryRepository& repository) {
-    StoryClient client(place_, 0);
-    std::map<std::string, std::string> readers;  // By what they read.
-    std::size_t replicas = 0;
-    std::string trouble;
-    for (const auto& node : place_.nodes) {
-      const std::shared_ptr<NodeLife> life = node->life();
-      const Result<std::string> all = client.ReadAll(*life, repository);
-      if (all) {
-        readers.emplace(*all, node->name());
-        ++replicas;
-      } else {
-        trouble = node->name() + ": " + all.error().ToString();
-      }
-    }
-    if (readers.size() > 1) {
-      return fmt::format("{} and {} differ in {}:\n{}and\n{}", readers.begin()->second,
-                         readers.rbegin()->second, repository.name, readers.begin()->first,
-                         readers.rbegin()->first);
-    }
-    return replicas < kVoters
-               ? fmt::format("{} has {} replicas; {}", repository.name, replicas, trouble)
-               : std::string();
-  }
-
-  // Not every node has a replica.
-  std::string FindNoReader(StoryRepository& repository) {
-    StoryClient client(place_, 0);
-    std::string trouble;
-    for (const auto& node : place_.nodes) {
-      const Result<std::string> all = client.ReadAll(*node->life(), repository);
-      if (all) {
-        return {};
-      }
-      trouble = node->name() + ": " + all.error().ToString();
-    }
-    return repository.name + " cannot be read: " + trouble;
-  }
-
-  std::string FindRemains(const StoryRepository& repository) {
-    for (const auto& node : place_.nodes) {
-      const std::shared_ptr<NodeLife> life = node->life();
-      const auto found = life->world().Find(repository.name);
-      if (found || found.error().code() != Code::kNotFound) {
-        return fmt::format("{} was deleted, and {} says: {}", repository.name, node->name(),
-                           found ? "found" : found.error().ToString());
-      }
-    }
-    return {};
   }
 
   const StoryOptions& options_;

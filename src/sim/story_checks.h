@@ -1,0 +1,21 @@
+// What a story expects of its cluster in the end. Each function returns what is amiss, or nothing; the story asks again
+// for a while before it fails. All nodes run.
+#pragma once
+
+#include <string>
+
+#include "sim/story_client.h"
+#include "sim/story_log.h"
+
+namespace quorate::sim {
+
+// Each group has all its members, and each member knows that.
+std::string FindUnrest(const StoryPlace& place, const StoryLog& log);
+// All replicas have the same, and what was acknowledged.
+std::string FindDifference(StoryPlace& place, StoryRepository& repository);
+// Some node can read it. Not every node has a replica.
+std::string FindNoReader(StoryPlace& place, StoryRepository& repository);
+// No node finds a deleted repository.
+std::string FindRemains(StoryPlace& place, const StoryRepository& repository);
+
+}  // namespace quorate::sim

@@ -1,0 +1,86 @@
+// Story is one run of PlayStory(). cluster_story.cc has its course from the start to the last check, and
+// story_events.cc what befalls the cluster.
+//
+// One thread plays it. Clients and errands have threads of their own.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <vector>
+
+#include "env/posix/clock.h"
+#include "env/posix/thread_pool.h"
+#include "env/posix/timers.h"
+#include "sim/cluster_story.h"
+#include "sim/story_client.h"
+#include "sim/story_log.h"
+#include "sim/story_node.h"
+
+namespace quorate::sim {
+
+class Story {
+ public:
+  Story(const StoryOptions& options, bool simulated)
+      : options_(options), simulated_(simulated), prng_(options.seed), log_(options.log) {}
+  ~Story() { StopClients(); }
+
+  Story(const Story&) = delete;
+  Story& operator=(const Story&) = delete;
+
+  StoryResult Play();
+
+ private:
+  using milliseconds = std::chrono::milliseconds;
+  using State = StoryRepository::State;
+
+  void Tell(std::string_view what) { log_.Write("STORY", what); }
+  static void Pause(milliseconds time) { std::this_thread::sleep_for(time); }
+  StoryNode& AnyNode() { return *place_.nodes[prng_.Below(place_.nodes.size())]; }
+
+  void Configure(cluster::NodeOptions& node) const;
+  void Begin();
+  void Start(StoryNode& node);
+  void StopClients();
+  void Mend();
+  void CutAllPower();
+  void Calm();
+  void Eventually(const std::function<std::string()>& find_trouble);
+  void CheckEnd();
+
+  // story_events.cc
+  void Happen();
+  void StopOne();
+  void CutPower();
+  void MayStart(StoryNode& node);
+  void Disconnect();
+  void WorsenWeather();
+  void ReplaceNode();
+  void MoveLeadership();
+  void CreateRepository();
+  void DeleteRepository();
+  void Prune();
+  void LeaveAlone();
+
+  const StoryOptions& options_;
+  const bool simulated_;  // Time.
+  Prng prng_;
+  StoryLog log_;
+  std::uint64_t log_bytes_kept_ = 0;
+  std::size_t inline_bytes_max_ = 0;
+  milliseconds rest_{0};  // Of a client.
+  int last_repository_ = 0;
+
+  env::ThreadPool pool_{{.name = "network", .threads = 2}};
+  env::PosixTimers timers_;
+  env::PosixClock clock_;
+  peer::MemoryNetwork network_{pool_, timers_, clock_};
+  StoryPlace place_;
+  std::vector<std::jthread> clients_;
+  std::vector<std::jthread> errands_;  // Creations and deletions under way.
+};
+
+}  // namespace quorate::sim

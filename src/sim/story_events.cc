@@ -1,0 +1,231 @@
+// The everyday events of a story. They overlap, until an event mends everything.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "sim/story.h"
+
+namespace quorate::sim {
+namespace {
+
+constexpr std::chrono::seconds kPruningFor(2);
+constexpr std::chrono::milliseconds kPruningPause(50);
+
+}  // namespace
+
+void Story::Happen() {
+  switch (prng_.Below(16)) {
+    case 0:
+      return StopOne();
+    case 1:
+    case 2:
+      return CutPower();
+    case 3:
+    case 4:
+      return Disconnect();
+    case 5:
+      return WorsenWeather();
+    case 6:
+      for (std::uint64_t moves = 1 + prng_.Below(8); moves > 0; --moves) {
+        MoveLeadership();
+        Pause(milliseconds(prng_.Below(100)));
+      }
+      return;
+    case 7:
+      return CreateRepository();
+    case 8:
+      return DeleteRepository();
+    case 9:
+    case 10:
+      return LeaveAlone();
+    case 11:
+      return ReplaceNode();
+    case 12:
+    case 13:
+      return Prune();
+    default:
+      return Mend();
+  }
+}
+
+void Story::StopOne() {
+  StoryNode& node = AnyNode();
+  if (node.life() != nullptr) {
+    Tell(node.name() + " is stopped");
+    node.Stop();
+    MayStart(node);
+  }
+}
+
+void Story::CutPower() {
+  const bool all = prng_.OneIn(6);
+  for (const auto& node : place_.nodes) {
+    if (node->life() != nullptr && (all || prng_.OneIn(place_.nodes.size()))) {
+      Tell(node->name() + " loses power");
+      node->CutPower(prng_);
+      MayStart(*node);
+    }
+  }
+}
+
+void Story::MayStart(StoryNode& node) {
+  if (!prng_.OneIn(3)) {
+    Pause(milliseconds(prng_.Below(500)));
+    Tell(node.name() + " starts");
+    Start(node);
+  }
+}
+
+void Story::Disconnect() {
+  const StoryNode& one = AnyNode();
+  const bool everywhere = prng_.OneIn(2);
+  for (const auto& other : place_.nodes) {
+    if (other.get() == &one || (!everywhere && prng_.OneIn(2))) {
+      continue;
+    }
+    if (prng_.OneIn(3)) {
+      Tell(fmt::format("{} reaches {} no more", one.name(), other->name()));
+      network_.CutOneWay(one.name(), other->name());
+    } else {
+      Tell(fmt::format("{} and {} are separated", one.name(), other->name()));
+      network_.Cut(one.name(), other->name());
+    }
+  }
+}
+
+void Story::WorsenWeather() {
+  const peer::MemoryNetwork::Weather weather{.lose_one_in = 5 + prng_.Below(30),
+                                             .delay_max = milliseconds(prng_.Below(40))};
+  Tell(fmt::format("one of {} messages is lost, and the others take up to {} ms",
+                   weather.lose_one_in, weather.delay_max.count()));
+  network_.SetWeather(weather);
+}
+
+// One that was removed, or has lost its disk, comes back as a new node. Before that every group has
+// all its replicas: otherwise the lost disk may be the only one that has a write.
+void Story::ReplaceNode() {
+  Calm();
+  StoryNode& node = AnyNode();
+  const StoryNode& other = *std::ranges::find_if(place_.nodes, [&node](const auto& one) {
+                              return one.get() != &node;
+                            })->get();
+  if (place_.failure()) {
+    return;
+  }
+  const NodeId id = node.life()->node().id();
+  const bool lost = prng_.OneIn(2);
+  Tell(fmt::format("{}, node {}, {}", node.name(), id.value, lost ? "loses its disk" : "leaves"));
+  if (lost) {
+    node.CutPower(prng_);
+    node.LoseDisk();
+  }
+  Eventually([&]() -> std::string {
+    const Status removed = other.life()->node().RemoveNode(id);
+    return removed || removed.error().code() == Code::kNotFound ? "" : removed.error().ToString();
+  });
+  Eventually([&]() -> std::string {
+    const auto nodes = other.life()->node().DescribeNodes();
+    return std::ranges::count(nodes, id, &cluster::NodeDescription::id) == 0
+               ? ""
+               : fmt::format("node {} does not leave", id.value);
+  });
+  if (!lost) {
+    node.Stop();
+    node.LoseDisk();
+  }
+  Tell(node.name() + " joins as a new node");
+  Start(node);
+}
+
+void Story::MoveLeadership() {
+  const std::shared_ptr<NodeLife> life = AnyNode().life();
+  if (life == nullptr) {
+    return;
+  }
+  const auto partitions = life->node().DescribePartitions();
+  if (!partitions || partitions->empty()) {
+    return;
+  }
+  const cluster::PartitionDescription& one = (*partitions)[prng_.Below(partitions->size())];
+  if (!one.voters.empty()) {
+    const NodeId to = one.voters[prng_.Below(one.voters.size())];
+    const Status moved = life->node().TransferLeadership(one.id, to);
+    Tell(fmt::format("node {} shall lead partition {}: {}", to.value, one.id.value,
+                     moved ? "ok" : moved.error().ToString()));
+  }
+}
+
+// Through any node. One that has no majority takes its time, and the story goes on.
+void Story::CreateRepository() {
+  std::shared_ptr<NodeLife> life = AnyNode().life();
+  if (life == nullptr) {
+    return;
+  }
+  const auto repository =
+      std::make_shared<StoryRepository>(fmt::format("repository-{}", ++last_repository_));
+  place_.Add(repository);
+  errands_.emplace_back([this, life = std::move(life), repository]() mutable {
+    const auto created = life->world().Create(repository->name);
+    Tell(fmt::format("{} is created through {}: {}", repository->name, life->name(),
+                     created ? "ok" : created.error().ToString()));
+    if (created && !life->dead()) {
+      repository->state = State::kThere;
+    }
+    life.reset();
+  });
+}
+
+void Story::DeleteRepository() {
+  const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
+  std::shared_ptr<NodeLife> life = AnyNode().life();
+  if (life == nullptr || repository == nullptr || repository->state != State::kThere ||
+      last_repository_ < 3) {
+    return;
+  }
+  repository->state = State::kDeleting;
+  errands_.emplace_back([this, life = std::move(life), repository]() mutable {
+    const Status deleted = life->world().Delete(repository->name);
+    Tell(fmt::format("{} is deleted through {}: {}", repository->name, life->name(),
+                     deleted ? "ok" : deleted.error().ToString()));
+    if (deleted && !life->dead()) {
+      repository->state = State::kGone;
+    }
+    life.reset();
+  });
+}
+
+// Removes what no branch needs now, again and again, so that some of it meets pushes.
+void Story::Prune() {
+  const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
+  std::shared_ptr<NodeLife> life = AnyNode().life();
+  if (life == nullptr || repository == nullptr || repository->state != State::kThere) {
+    return;
+  }
+  errands_.emplace_back([this, life = std::move(life), repository]() mutable {
+    const auto end = std::chrono::steady_clock::now() + kPruningFor;
+    const auto open = life->world().Find(repository->name);
+    std::uint64_t objects = 0;
+    Status pruned = open ? Ok() : Status(open.error());
+    while (pruned && std::chrono::steady_clock::now() < end) {
+      const Result<cluster::PruneReport> report = life->node().Prune(**open, {});
+      objects += report ? report->objects : 0;
+      pruned = report ? Ok() : Status(report.error());
+      Pause(kPruningPause);
+    }
+    Tell(fmt::format("{} is pruned through {}: {} objects, {}", repository->name, life->name(),
+                     objects, pruned ? "ok" : pruned.error().ToString()));
+    life.reset();
+  });
+}
+
+// Groups that nobody uses fall asleep.
+void Story::LeaveAlone() {
+  const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
+  repository->left_alone = !repository->left_alone;
+  Tell(fmt::format("{} is {}", repository->name,
+                   repository->left_alone ? "left alone" : "used again"));
+}
+
+}  // namespace quorate::sim

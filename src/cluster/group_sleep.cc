@@ -5,10 +5,12 @@
 #include <optional>
 #include <vector>
 
+#include "base/planted.h"
 #include "cluster/internal/calls.h"
 #include "cluster/internal/wait_for_call.h"
 #include "cluster/partition.h"
 #include "cluster/replica_ids.h"
+#include "cluster/unsafe_options.h"
 
 namespace quorate::cluster {
 namespace {
@@ -103,7 +105,7 @@ bool GroupSleep::TrySleep(const std::string& name, std::chrono::nanoseconds unus
     return false;
   }
   for (const consensus::PeerProgress& peer : group.progress) {
-    if (peer.matched < group.last) {
+    if (peer.matched < group.last && !QUORATE_PLANTED(mistakes, forget_left_behind)) {
       const MutexLock lock(mutex_);
       left_behind_[NodeOf(peer.id)].insert(partition->id());
     }

@@ -4,8 +4,10 @@
 
 #include <algorithm>
 
+#include "base/planted.h"
 #include "cluster/directory.h"
 #include "cluster/replica_ids.h"
+#include "cluster/unsafe_options.h"
 #include "consensus/message.h"
 
 namespace quorate::cluster {
@@ -55,17 +57,18 @@ bool LaggingReplicas::Lags(PartitionId partition) const {
 // A group that keeps electing needs this replica, although it does not seem so from here: the others may not reach each
 // other, or have changed the members.
 bool LaggingReplicas::Rests(const Partition& partition) const {
-  if (partition.id() == kMetaPartition || !LacksRoom(partition.id()) ||
-      Find(partition.id()).elections.IsLong(deps_.clock.Monotonic())) {
+  if (partition.id() == kMetaPartition || !LacksRoom(partition.id())) {
     return false;
   }
   const txn::TransactionManager::Members members = partition.transactions().members();
+  const bool needed = CountOthersWithRoom(members.voters) <= members.voters.size() / 2 ||
+                      Find(partition.id()).elections.IsLong(deps_.clock.Monotonic());
   return members.leader != partition.replica() &&
-         CountOthersWithRoom(members.voters) > members.voters.size() / 2;
+         (!needed || QUORATE_PLANTED(mistakes, always_rest));
 }
 
 bool LaggingReplicas::Drops(const Partition& partition, std::string_view message) {
-  if (AllKeepUp()) {
+  if (AllKeepUp() || QUORATE_PLANTED(mistakes, never_rest)) {
     return false;
   }
   const auto header = consensus::PeekMessage(message);

@@ -8,8 +8,10 @@
 #include <thread>
 #include <utility>
 
+#include "base/planted.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/replica_ids.h"
+#include "cluster/unsafe_options.h"
 #include "git/ref_name.h"
 #include "git/repository_name.h"
 
@@ -117,7 +119,8 @@ void Node::Impl::Stop() {
 
 // Another node may have created it a moment ago.
 void Node::Impl::LookFor(const std::string& name, Callback<Status> then) {
-  if (directory_->Find(name) || !meta_->has_others()) {
+  if (directory_->Find(name) || !meta_->has_others() ||
+      QUORATE_PLANTED(mistakes, trust_old_directory)) {
     std::move(then)(Ok());
     return;
   }

@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "base/fields.h"
+#include "base/planted.h"
 #include "cluster/internal/calls.h"
+#include "cluster/unsafe_options.h"
 
 namespace quorate::cluster {
 namespace {
@@ -30,7 +32,8 @@ void NodeAddresses::Listed(NodeId node, const std::string& address) {
 }
 
 void NodeAddresses::Heard(NodeId node, const std::string& address) {
-  if (node == self_ || address.empty() || links_.IsAlive(node)) {
+  if (node == self_ || address.empty() || links_.IsAlive(node) ||
+      QUORATE_PLANTED(mistakes, ignore_addresses)) {
     return;
   }
   const MutexLock lock(mutex_);

@@ -7,7 +7,9 @@
 #include <optional>
 #include <utility>
 
+#include "base/planted.h"
 #include "cluster/internal/calls.h"
+#include "cluster/unsafe_options.h"
 
 namespace quorate::cluster {
 namespace {
@@ -30,7 +32,8 @@ bool Differs(std::int64_t ahead) {
 }  // namespace
 
 bool HealthReport::MayLead() const {
-  return !slow_log && !full_disk && !Differs(ahead);
+  return (!slow_log && !full_disk && !Differs(ahead)) ||
+         QUORATE_PLANTED(mistakes, lead_when_unwell);
 }
 
 std::vector<std::string> HealthReport::Problems() const {

@@ -9,7 +9,6 @@
 #include "cluster/damaged_log.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/replica_ids.h"
-#include "cluster/unsafe_options.h"
 #include "kv/rocksdb_store.h"
 
 namespace quorate::cluster {
@@ -63,9 +62,6 @@ Status Node::Impl::Open() {
     others_->Serve(meta_->transactions(), *directory_, *repositories_, *object_tasks_,
                    *replica_checks_,
                    [this](const std::vector<PartitionId>& asked_for) { return Report(asked_for); });
-  }
-  if (QUORATE_PLANTED(mistakes, trust_old_directory)) {
-    QUORATE_TRY(DropStrays());
   }
   if (!meta_->has_others()) {
     // Nobody else changes the directory, so it is complete.

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/planted.h"
 #include "cluster/internal/calls.h"
+#include "cluster/unsafe_options.h"
 
 namespace quorate::cluster {
 namespace {
@@ -97,7 +99,8 @@ Result<std::string> OldCopyCheck::Answer(NodeId from, const std::string& report)
   const MutexLock lock(mutex_);
   HeardOfNode& known = heard_[from];
   runs_.erase(from);
-  if (known.run != call->run && known.synced > call->begun_at) {
+  if (known.run != call->run && known.synced > call->begun_at &&
+      !QUORATE_PLANTED(mistakes, accept_old_disks)) {
     logger_.Warn("node refused: it was started from an old copy of its data directory",
                  {{"node", from.value}});
     return std::string(kForgottenAnswer);

@@ -8,12 +8,14 @@
 
 #include "base/bytes.h"
 #include "base/fault_point.h"
+#include "base/planted.h"
 #include "cluster/damaged_log.h"
 #include "cluster/internal/accepted_links.h"
 #include "cluster/internal/calls.h"
 #include "cluster/other_nodes.h"
 #include "cluster/replica_ids.h"
 #include "cluster/replica_switch.h"
+#include "cluster/unsafe_options.h"
 
 namespace quorate::cluster {
 namespace {
@@ -214,7 +216,8 @@ Status OtherNodes::CopyMeta(const std::function<bool()>& cancelled) {
 void OtherNodes::MetaBehind(ReplicaId leader) {
   const MutexLock lock(mutex_);
   meta_behind_ = leader;
-  if (serving_ && guard_.LastSpare() > 0 && !std::exchange(reopens_, true)) {
+  if (serving_ && guard_.LastSpare() > 0 && !QUORATE_PLANTED(mistakes, keep_old_directory) &&
+      !std::exchange(reopens_, true)) {
     env_.logger.Warn("this node's directory is too old: the node restarts, and copies it",
                      {{"leader", NodeOf(leader).value}});
     options_.on_reopen();

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "base/check.h"
-#include "cluster/unsafe_options.h"
 #include "consensus/conf_state.h"
 #include "log/local_log.h"
 #include "raft/replica.h"
@@ -248,9 +247,8 @@ Result<git::UpkeepReport> Partition::KeepUpObjects(UpkeepOptions options) {
     return Error(Code::kUnavailable, "the newest objects are not durable yet");
   }
   // Another member may still need a pack by the name that its entry has.
-  const Lsn in_no_log = has_others() && !QUORATE_PLANTED(mistakes, join_needed_packs)
-                            ? QUORATE_TRY(stores_->logs->FindTruncated(stored_as())).lsn
-                            : durable;
+  const Lsn in_no_log =
+      has_others() ? QUORATE_TRY(stores_->logs->FindTruncated(stored_as())).lsn : durable;
   std::stop_source cancelled;
   const auto cancel = [&cancelled] { cancelled.request_stop(); };
   const std::stop_callback by_caller(options.cancelled, cancel);

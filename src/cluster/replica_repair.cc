@@ -4,9 +4,11 @@
 #include <chrono>
 #include <utility>
 
+#include "base/planted.h"
 #include "cluster/internal/wait_for_call.h"
 #include "cluster/partition.h"
 #include "cluster/replica_ids.h"
+#include "cluster/unsafe_options.h"
 #include "consensus/conf_state.h"
 
 namespace quorate::cluster {
@@ -80,7 +82,7 @@ Result<bool> ReplicaRepair::Repair(const std::string& name, PartitionId partitio
       leader = other.replica;
     }
   }
-  if (!leader) {
+  if (!leader || QUORATE_PLANTED(mistakes, keep_damaged_replicas)) {
     return false;
   }
   deps_.env.logger.Warn(

@@ -10,9 +10,17 @@ struct UnsafeOptions {
 #ifndef QUORATE_NO_PLANTED_MISTAKES
   bool install_old_copies = false;  // A copy takes the place of a replica that has newer entries.
   bool keep_removed_replicas = false;  // A replica that its group has removed stays.
-  bool trust_old_directory = false;  // Removes replicas that its own, old directory does not name.
+  bool trust_old_directory =
+      false;  // Says "not found" without asking whether its directory is current.
   bool drop_wanted_objects = false;  // Removes objects although a push has come to need them.
-  bool join_needed_packs = false;    // Joins packs that another member may still ask for.
+  bool keep_old_directory = false;   // Goes on with a directory that cannot catch up.
+  bool accept_old_disks = false;     // Accepts a node that has forgotten writes.
+  bool ignore_addresses = false;     // Looks for nodes only where the directory lists them.
+  bool lead_when_unwell = false;     // With a slow or full disk, or a wrong clock.
+  bool never_rest = false;           // Stores entries on a full disk.
+  bool always_rest = false;          // Stores none there, although the group needs that.
+  bool forget_left_behind = false;   // Wakes no group for a member that lacks entries.
+  bool keep_damaged_replicas = false;
 #endif
 };
 

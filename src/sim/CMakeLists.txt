@@ -33,10 +33,11 @@ else()
   set(threads turns_libc.cc)
 endif()
 add_executable(story_seeds story_main.cc cluster_story.cc register_check.cc seed_runner.cc story_bugs.cc story_checks.cc story_client.cc story_events.cc story_log.cc
-                           story_node.cc synced_files.cc turns.cc ${threads})
+                           story_node.cc story_rare_faults.cc synced_files.cc turns.cc ${threads})
 set_target_properties(story_seeds PROPERTIES ENABLE_EXPORTS ON)  # Shared libraries call its functions, too.
 target_link_libraries(story_seeds PRIVATE quorate::cluster quorate::env_testing quorate::git_testing quorate::peer_testing)
 quorate_precompile(story_seeds)
+quorate_unity(story_seeds)
 add_test(NAME story.quick COMMAND story_seeds --seeds 1..24 --jobs 2)
 set_tests_properties(story.quick PROPERTIES LABELS sim PROCESSORS 2 TIMEOUT 1800)
 if(NOT QUORATE_SANITIZE)

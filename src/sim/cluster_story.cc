@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <memory>
 #include <utility>
@@ -17,6 +18,7 @@ namespace {
 constexpr int kClients = 6;
 constexpr std::chrono::minutes kPatience(1);  // For a cluster that comes to rest within seconds.
 constexpr std::chrono::seconds kRestart(2);
+constexpr std::chrono::seconds kReplaceAfter(5);
 
 }  // namespace
 
@@ -25,6 +27,7 @@ StoryResult Story::Play() {
   for (int event = 0; event < options_.events && !place_.failure(); ++event) {
     Happen();
     Pause(milliseconds(100 + prng_.Below(900)));
+    Tend();
   }
   if (!place_.failure()) {
     Calm();
@@ -51,6 +54,9 @@ void Story::Configure(cluster::NodeOptions& node) const {
   node.idle_close_after = milliseconds(1500);
   node.transactions.log_bytes_kept = log_bytes_kept_;
   node.objects.inline_bytes_max = inline_bytes_max_;
+  node.replace_after = kReplaceAfter;
+  node.open_partitions_max = crowded_ ? 2 : node.open_partitions_max;
+  node.copy_bytes_per_second = slow_copies_ ? 50'000 : 0;
   if (options_.plant) {
     options_.plant(node);
   }
@@ -58,7 +64,9 @@ void Story::Configure(cluster::NodeOptions& node) const {
 
 void Story::Begin() {
   const std::size_t size = 3 + prng_.Below(3);
-  log_bytes_kept_ = prng_.OneIn(2) ? 20'000 : 8 << 20;
+  log_bytes_kept_ = std::array<std::uint64_t, 3>{1, 20'000, 8 << 20}[prng_.Below(3)];
+  crowded_ = prng_.OneIn(6);
+  slow_copies_ = prng_.OneIn(3);
   const bool packs_beside_log = prng_.OneIn(3);
   inline_bytes_max_ = packs_beside_log ? 100 : 128 << 10;
   rest_ = milliseconds(packs_beside_log ? 50 : 10);  // Each such pack costs a process.
@@ -96,11 +104,25 @@ void Story::Start(StoryNode& node) {
   std::vector<std::string> join;
   for (const auto& other : place_.nodes) {
     if (other.get() != &node) {
-      join.push_back(other->name());
+      join.push_back(other->address());
     }
   }
-  if (const Status started = node.Start(join); !started) {
+  if (const Status started = node.Start(join); !started && !node.WantsRestart()) {
     place_.Fail(node.name() + " cannot start: " + started.error().ToString());
+  }
+}
+
+// Does what the server and its service manager do for a node. Nodes mend damage by themselves, so only their logs show it.
+void Story::Tend() {
+  for (const auto& node : place_.nodes) {
+    if (node->WantsRestart()) {
+      Tell(node->name() + " restarts by itself");
+      node->EndForRestart(prng_);
+      Start(*node);
+    }
+  }
+  if (const std::optional<std::string> surprise = log_.surprise()) {
+    place_.Fail(*surprise);
   }
 }
 
@@ -132,15 +154,19 @@ void Story::CutAllPower() {
     errands_.emplace_back([this, &node] { Start(*node); });
   }
   errands_.clear();
-  for (const auto& repository : place_.repositories()) {
-    if (repository->state == State::kThere) {
-      Eventually([&] { return FindNoReader(place_, *repository); });
-    }
-  }
+  ExpectReaders();
   const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - begun;
   Tell(fmt::format("all can be read after {:.3f} s", taken.count()));
   if (simulated_ && taken > kRestart) {
     place_.Fail(fmt::format("all can be read only {:.3f} s after a power cut", taken.count()));
+  }
+}
+
+void Story::ExpectReaders() {
+  for (const auto& repository : place_.repositories()) {
+    if (repository->state == State::kThere) {
+      Eventually([&] { return FindNoReader(place_, *repository); });
+    }
   }
 }
 
@@ -156,7 +182,10 @@ void Story::Eventually(const std::function<std::string()>& find_trouble) {
   const auto end = std::chrono::steady_clock::now() + kPatience;
   std::string told;
   while (!place_.failure()) {
-    const std::string trouble = find_trouble();
+    Tend();
+    const bool restarts =
+        std::ranges::any_of(place_.nodes, [](const auto& node) { return node->WantsRestart(); });
+    const std::string trouble = restarts ? "a node restarts" : find_trouble();
     if (trouble.empty()) {
       return;
     }

@@ -16,10 +16,11 @@ namespace quorate::sim {
 
 struct StoryOptions {
   std::uint64_t seed = 1;
-  std::string folder;  // Exists and is empty. The story leaves its data there.
-  std::string log;     // The file that gets the story and the logs of all nodes.
-  int events = 12;     // That befall the cluster.
-  bool lossy = false;  // Messages are lost from the beginning.
+  std::string folder;   // Exists and is empty. The story leaves its data there.
+  std::string log;      // The file that gets the story and the logs of all nodes.
+  int events = 12;      // That befall the cluster.
+  std::string often{};  // The name of an event that is every other one.
+  bool lossy = false;   // Messages are lost from the beginning.
   std::function<void(cluster::NodeOptions&)> plant{};  // Changes the options of each node.
 };
 

@@ -1,5 +1,5 @@
-// Story is one run of PlayStory(). cluster_story.cc has its course from the start to the last check, and
-// story_events.cc what befalls the cluster.
+// Story is one run of PlayStory(). cluster_story.cc has its course from the start to the last check,
+// story_events.cc and story_rare_faults.cc what befalls the cluster.
 //
 // One thread plays it. Clients and errands have threads of their own.
 #pragma once
@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -33,6 +34,13 @@ class Story {
 
   StoryResult Play();
 
+  struct Event {
+    std::string_view name;
+    std::uint64_t weight;
+    void (Story::*happen)();
+  };
+  static std::span<const Event> Events();
+
  private:
   using milliseconds = std::chrono::milliseconds;
   using State = StoryRepository::State;
@@ -44,10 +52,12 @@ class Story {
   void Configure(cluster::NodeOptions& node) const;
   void Begin();
   void Start(StoryNode& node);
+  void Tend();
   void StopClients();
   void Mend();
   void CutAllPower();
   void Calm();
+  void ExpectReaders();
   void Eventually(const std::function<std::string()>& find_trouble);
   void CheckEnd();
 
@@ -60,10 +70,28 @@ class Story {
   void WorsenWeather();
   void ReplaceNode();
   void MoveLeadership();
+  void MoveLeaderships();
+  void PauseOne();
+  void CutForLong();
   void CreateRepository();
   void DeleteRepository();
   void Prune();
   void LeaveAlone();
+
+  // story_rare_faults.cc
+  StoryNode* AnyNodeAtRest();
+  StoryNode& AnyOther(const StoryNode& node);
+  void Isolate(const StoryNode& node);
+  void ExpectNotToLead(StoryNode& node);
+  void SlowDisk();
+  void FillDisk();
+  void SetClock();
+  void RestoreOldCopy();
+  void MoveNode();
+  void DamageReplica();
+  void DrainNode();
+  void StayAway();
+  void SleepWithoutOne();
 
   const StoryOptions& options_;
   const bool simulated_;  // Time.
@@ -71,6 +99,8 @@ class Story {
   StoryLog log_;
   std::uint64_t log_bytes_kept_ = 0;
   std::size_t inline_bytes_max_ = 0;
+  bool crowded_ = false;  // Few repositories may be open.
+  bool slow_copies_ = false;
   milliseconds rest_{0};  // Of a client.
   int last_repository_ = 0;
 

@@ -37,14 +37,73 @@ constexpr auto kBugs = std::to_array<StoryBug>({
          node.transactions.testing.forget_point_reads = true;
        };
      }},
-    {"old-copy", "a copy of the state takes the place of a replica that has newer entries", 0,
-     [](StoryOptions& /*options*/) { mistakes.install_old_copies = true; }},
+    {"old-copy", "a copy of the state takes the place of a replica that has newer entries", 40,
+     [](StoryOptions& options) {
+       options.often = "pause";
+       mistakes.install_old_copies = true;
+     }},
     {"removed-replica", "a replica that its group has removed stays, and asks for votes", 10,
      [](StoryOptions& /*options*/) { mistakes.keep_removed_replicas = true; }},
-    {"old-directory", "a replica is deleted because an old directory does not name it", 0,
-     [](StoryOptions& /*options*/) { mistakes.trust_old_directory = true; }},
-    {"needed-packs", "packs are joined that another member still needs", 0,
-     [](StoryOptions& /*options*/) { mistakes.join_needed_packs = true; }},
+    {"old-directory", "an old directory says that a repository does not exist", 40,
+     [](StoryOptions& options) {
+       options.often = "create";
+       mistakes.trust_old_directory = true;
+     }},
+    {"stuck-directory", "a node goes on with a directory that cannot catch up", 40,
+     [](StoryOptions& options) {
+       options.often = "long-cut";
+       mistakes.keep_old_directory = true;
+     }},
+    {"old-disk", "a node takes part with an old copy of its disk", 40,
+     [](StoryOptions& options) {
+       options.often = "old-disk";
+       mistakes.accept_old_disks = true;
+     }},
+    {"lost-address", "a node that has moved is not found again", 40,
+     [](StoryOptions& options) {
+       options.often = "move";
+       mistakes.ignore_addresses = true;
+     }},
+    {"unwell-leader", "a node with a wrong clock goes on leading", 40,
+     [](StoryOptions& options) {
+       options.often = "clock";
+       mistakes.lead_when_unwell = true;
+     }},
+    {"time-goes-back", "an entry has the time of a clock that was set back", 40,
+     [](StoryOptions& options) {
+       options.often = "clock";
+       options.plant = [](NodeOptions& node) { node.transactions.testing.trust_the_clock = true; };
+     }},
+    {"filled-disk", "a node with a full disk goes on storing entries", 40,
+     [](StoryOptions& options) {
+       options.often = "full-disk";
+       mistakes.never_rest = true;
+     }},
+    {"needed-rests", "a node with a full disk does not help a group that needs it", 40,
+     [](StoryOptions& options) {
+       options.often = "full-disk";
+       mistakes.always_rest = true;
+     }},
+    {"left-behind", "a sleeping group leaves a member without its last entries", 40,
+     [](StoryOptions& options) {
+       options.often = "sleep";
+       mistakes.forget_left_behind = true;
+     }},
+    {"never-asleep", "idle groups stay open", 40,
+     [](StoryOptions& options) {
+       options.often = "sleep";
+       options.plant = [](NodeOptions& node) { node.idle_close_after = std::chrono::hours(1); };
+     }},
+    {"never-replaced", "a node that stays away keeps its replicas", 40,
+     [](StoryOptions& options) {
+       options.often = "stay-away";
+       options.plant = [](NodeOptions& node) { node.replace_after = std::chrono::hours(1); };
+     }},
+    {"never-repaired", "a damaged replica stays as it is", 40,
+     [](StoryOptions& options) {
+       options.often = "damage";
+       mistakes.keep_damaged_replicas = true;
+     }},
 });
 
 }  // namespace

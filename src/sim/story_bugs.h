@@ -12,7 +12,7 @@ namespace quorate::sim {
 struct StoryBug {
   std::string_view name;
   std::string_view what;
-  std::uint64_t seeds;  // From 1 on: one of them notices it. 0: no story is known to notice it.
+  std::uint64_t seeds;  // From 1 on: one of them notices it.
   // Once, before the story. Also changes what all nodes of this process share.
   void (*plant)(StoryOptions& options);
 };

@@ -60,6 +60,25 @@ std::string FindUnrest(const StoryPlace& place, const StoryLog& log) {
   return {};
 }
 
+std::string FindAwakeOrBehind(const StoryPlace& place) {
+  std::map<PartitionId, Lsn> applied;
+  for (const auto& node : place.nodes) {
+    const std::shared_ptr<NodeLife> life = node->life();
+    const auto partitions = life->node().DescribePartitions();
+    if (!partitions || life->world().metrics.Value("quorate_partitions_open") > 0) {
+      return node->name() + " has replicas that do not sleep";
+    }
+    for (const cluster::PartitionDescription& one : *partitions) {
+      if (!one.voters.empty() &&
+          applied.try_emplace(one.id, one.applied).first->second != one.applied) {
+        return fmt::format("the replicas of partition {} sleep with different entries",
+                           one.id.value);
+      }
+    }
+  }
+  return {};
+}
+
 std::string FindDifference(StoryPlace& place, StoryRepository& repository) {
   StoryClient client(place, 0);
   std::map<std::string, std::string> readers;  // By what they read.
@@ -89,6 +108,9 @@ std::string FindNoReader(StoryPlace& place, StoryRepository& repository) {
   StoryClient client(place, 0);
   std::string trouble;
   for (const auto& node : place.nodes) {
+    if (node->life() == nullptr) {
+      continue;
+    }
     const Result<std::string> all = client.ReadAll(*node->life(), repository);
     if (all) {
       return {};

@@ -11,9 +11,11 @@ namespace quorate::sim {
 
 // Each group has all its members, and each member knows that.
 std::string FindUnrest(const StoryPlace& place, const StoryLog& log);
+// All groups sleep, and their replicas have applied the same. Opens nothing.
+std::string FindAwakeOrBehind(const StoryPlace& place);
 // All replicas have the same, and what was acknowledged.
 std::string FindDifference(StoryPlace& place, StoryRepository& repository);
-// Some node can read it. Not every node has a replica.
+// Some node can read it. Not every node has a replica, or has to run.
 std::string FindNoReader(StoryPlace& place, StoryRepository& repository);
 // No node finds a deleted repository.
 std::string FindRemains(StoryPlace& place, const StoryRepository& repository);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <future>
 #include <iterator>
@@ -103,8 +104,10 @@ Result<txn::Snapshot> StoryClient::ReadCurrent(NodeLife& life, cluster::Reposito
 
 bool StoryClient::Act() {
   const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
-  const std::shared_ptr<NodeLife> life = place_.nodes[prng_.Below(place_.nodes.size())]->life();
-  if (repository == nullptr || repository->left_alone || life == nullptr) {
+  const StoryNode& node = *place_.nodes[prng_.Below(place_.nodes.size())];
+  const std::shared_ptr<NodeLife> life = node.life();
+  if (place_.quiet || &node == place_.avoided || repository == nullptr || repository->left_alone ||
+      life == nullptr) {
     return false;
   }
   const Result<Handle> open = Find(*life, *repository);
@@ -156,6 +159,7 @@ Status StoryClient::Push(NodeLife& life, cluster::Repository& open, StoryReposit
   }
   Judge(life, where_, check.OnRead(floor, before));
 
+  QUORATE_TRY(life.node().CheckWritable(open));
   const std::string value = check.Next(before);
   const bool on_old = ForgetHistory(repository, parents);
   const git::SmallPush push = git::MakeSmallPush(open.format(), value, parents);
@@ -258,16 +262,24 @@ Status StoryClient::Commit(NodeLife& life, cluster::Repository& open, txn::Trans
 
 Result<std::string> StoryClient::ReadAll(NodeLife& life, StoryRepository& repository) {
   const Handle open = QUORATE_TRY(Find(life, repository));
+  std::vector<std::uint64_t> floors;  // Other clients may write meanwhile.
+  for (const RegisterCheck& check : repository.keys) {
+    floors.push_back(check.floor());
+  }
   const txn::Snapshot current = QUORATE_TRY(ReadCurrent(life, *open));
   std::string all;
   for (std::size_t key = 0; key < repository.keys.size(); ++key) {
     const std::optional<std::string> value = QUORATE_TRY(current.FindKey(KeyName(key)));
     RegisterCheck& check = repository.keys[key];
-    Judge(life, repository.name + " " + KeyName(key), check.OnRead(check.floor(), value));
+    Judge(life, repository.name + " " + KeyName(key), check.OnRead(floors[key], value));
     all += fmt::format("{}={}\n", KeyName(key), value.value_or("nothing"));
   }
-  for (const txn::RefEvent& event :
-       QUORATE_TRY(current.History(open->id(), kBranch, std::size_t{1} << 20))) {
+  auto history = QUORATE_TRY(current.History(open->id(), kBranch, std::size_t{1} << 20));
+  std::ranges::sort(history, {}, &txn::RefEvent::lsn);
+  if (!std::ranges::is_sorted(history, {}, &txn::RefEvent::time_unix_micros)) {
+    Judge(life, repository.name, "time decreases in its history");
+  }
+  for (const txn::RefEvent& event : history) {
     const std::string commit = event.after ? event.after->id.ToHex() : "nothing";
     all += fmt::format("{} {}\n", event.lsn.value, commit);
   }

@@ -49,6 +49,8 @@ struct StoryPlace {
   std::optional<std::string> failure() const;
 
   std::atomic<std::uint64_t> acknowledged{0};
+  std::atomic<bool> quiet{false};                  // Clients send nothing.
+  std::atomic<const StoryNode*> avoided{nullptr};  // Or nothing to this node.
 
  private:
   mutable std::mutex mutex_;  // Guards what follows.

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <utility>
 
@@ -15,39 +16,73 @@ constexpr std::chrono::milliseconds kPruningPause(50);
 
 }  // namespace
 
+std::span<const Story::Event> Story::Events() {
+  static constexpr auto kEvents = std::to_array<Event>({
+      {"stop", 3, &Story::StopOne},
+      {"power-cut", 6, &Story::CutPower},
+      {"pause", 2, &Story::PauseOne},
+      {"disconnect", 6, &Story::Disconnect},
+      {"long-cut", 1, &Story::CutForLong},
+      {"weather", 3, &Story::WorsenWeather},
+      {"leaderships", 3, &Story::MoveLeaderships},
+      {"create", 3, &Story::CreateRepository},
+      {"delete", 3, &Story::DeleteRepository},
+      {"leave-alone", 6, &Story::LeaveAlone},
+      {"replace", 3, &Story::ReplaceNode},
+      {"prune", 6, &Story::Prune},
+      {"mend", 3, &Story::Mend},
+      {"slow-disk", 1, &Story::SlowDisk},
+      {"full-disk", 1, &Story::FillDisk},
+      {"clock", 1, &Story::SetClock},
+      {"old-disk", 1, &Story::RestoreOldCopy},
+      {"move", 1, &Story::MoveNode},
+      {"damage", 1, &Story::DamageReplica},
+      {"drain", 1, &Story::DrainNode},
+      {"stay-away", 1, &Story::StayAway},
+      {"sleep", 1, &Story::SleepWithoutOne},
+  });
+  return kEvents;
+}
+
 void Story::Happen() {
-  switch (prng_.Below(16)) {
-    case 0:
-      return StopOne();
-    case 1:
-    case 2:
-      return CutPower();
-    case 3:
-    case 4:
-      return Disconnect();
-    case 5:
-      return WorsenWeather();
-    case 6:
-      for (std::uint64_t moves = 1 + prng_.Below(8); moves > 0; --moves) {
-        MoveLeadership();
-        Pause(milliseconds(prng_.Below(100)));
-      }
-      return;
-    case 7:
-      return CreateRepository();
-    case 8:
-      return DeleteRepository();
-    case 9:
-    case 10:
-      return LeaveAlone();
-    case 11:
-      return ReplaceNode();
-    case 12:
-    case 13:
-      return Prune();
-    default:
-      return Mend();
+  const bool named = !options_.often.empty() && prng_.OneIn(2);
+  std::vector<const Event*> lots;
+  for (const Event& event : Events()) {
+    if (!named || event.name == options_.often) {
+      lots.insert(lots.end(), event.weight, &event);
+    }
   }
+  (this->*lots[prng_.Below(lots.size())]->happen)();
+}
+
+void Story::MoveLeaderships() {
+  for (std::uint64_t moves = 1 + prng_.Below(8); moves > 0; --moves) {
+    MoveLeadership();
+    Pause(milliseconds(prng_.Below(100)));
+  }
+}
+
+// The messages for it wait, and arrive all at once, long after they were sent.
+void Story::PauseOne() {
+  const StoryNode& node = AnyNode();
+  if (node.life() != nullptr) {
+    Tell(node.name() + " is paused");
+    network_.Pause(node.address());
+    Pause(milliseconds(prng_.Below(4000)));
+    Tell(node.name() + " goes on");
+    network_.Resume(node.address());
+  }
+}
+
+// Long enough for the others to cut their logs, that of the directory among them.
+void Story::CutForLong() {
+  Isolate(AnyNode());
+  for (int i = 0; i < 2; ++i) {
+    Pause(milliseconds(2000));
+    CreateRepository();
+  }
+  Pause(milliseconds(2000));
+  Mend();
 }
 
 void Story::StopOne() {
@@ -87,10 +122,10 @@ void Story::Disconnect() {
     }
     if (prng_.OneIn(3)) {
       Tell(fmt::format("{} reaches {} no more", one.name(), other->name()));
-      network_.CutOneWay(one.name(), other->name());
+      network_.CutOneWay(one.address(), other->address());
     } else {
       Tell(fmt::format("{} and {} are separated", one.name(), other->name()));
-      network_.Cut(one.name(), other->name());
+      network_.Cut(one.address(), other->address());
     }
   }
 }
@@ -108,9 +143,7 @@ void Story::WorsenWeather() {
 void Story::ReplaceNode() {
   Calm();
   StoryNode& node = AnyNode();
-  const StoryNode& other = *std::ranges::find_if(place_.nodes, [&node](const auto& one) {
-                              return one.get() != &node;
-                            })->get();
+  const StoryNode& other = AnyOther(node);
   if (place_.failure()) {
     return;
   }

@@ -39,6 +39,18 @@ void StoryLog::SetChanging(const std::string& node, std::uint64_t partition, boo
   }
 }
 
+std::optional<std::string> StoryLog::surprise() const {
+  const std::lock_guard lock(mutex_);
+  return surprise_;
+}
+
+void StoryLog::NoteSurprise(std::string what) {
+  const std::lock_guard lock(mutex_);
+  if (!surprise_) {
+    surprise_ = std::move(what);
+  }
+}
+
 void StoryLog::Forget(const std::string& node) {
   const std::lock_guard lock(mutex_);
   std::erase_if(changing_, [&node](const auto& one) { return one.first == node; });
@@ -55,6 +67,11 @@ void NodeLogger::Log(env::Severity severity, std::string_view event,
     line += fmt::format(" {}={}", field.key, field.value);
   }
   log_.Write(node_, line);
+  // The exception is the reason of Node::ReplaceReplica(), which the story calls.
+  if (event == "replica fenced" &&
+      line.find("objects are missing or damaged") == std::string::npos) {
+    log_.NoteSurprise(node_ + ": " + line);
+  }
   if (event == "configuration changed" || event == "partition copied") {
     // The first field has the number of the replica's data.
     const PartitionId number{std::strtoull(fields.begin()->value.c_str(), nullptr, 10)};

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <initializer_list>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -32,6 +33,9 @@ class StoryLog {
   // group then needs its old members, too. Nothing else tells this from outside.
   bool IsChanging(const std::string& node, std::uint64_t partition) const;
   void SetChanging(const std::string& node, std::uint64_t partition, bool changing);
+  // The first report of a fault that the story has not caused.
+  std::optional<std::string> surprise() const;
+  void NoteSurprise(std::string what);
   // The node has lost its disk.
   void Forget(const std::string& node);
 
@@ -40,6 +44,7 @@ class StoryLog {
   std::FILE* const file_;
   mutable std::mutex mutex_;  // Guards what follows and the file.
   std::set<std::pair<std::string, std::uint64_t>> changing_;
+  std::optional<std::string> surprise_;
 };
 
 // The log of one node.

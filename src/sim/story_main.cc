@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdio>
 #include <filesystem>
@@ -15,16 +16,19 @@
 #include "sim/cluster_story.h"
 #include "sim/read_arguments.h"
 #include "sim/seed_runner.h"
+#include "sim/story.h"
 #include "sim/story_bugs.h"
 
 namespace quorate::sim {
 namespace {
 
 constexpr std::string_view kUsage =
-    "usage: story_seeds --seeds A..B [--jobs J] [--events N] [--bug NAME] [--log] [--twice]\n"
+    "usage: story_seeds --seeds A..B [--jobs J] [--events N] [--often EVENT] [--bug NAME]\n"
+    "                   [--log] [--twice]\n"
     "       story_seeds --bugs [--jobs J]      shows that each planted bug is noticed\n"
     "       --events: so many befall the cluster. --log: prints the log of a good story, too\n"
-    "       --twice: plays all again, and fails if anything goes differently\n";
+    "       --twice: plays all again, and fails if anything goes differently\n"
+    "       --often: every other event is this one:";
 constexpr unsigned kSecondsMax = 1200;  // A story that takes as long hangs.
 
 struct Arguments {
@@ -32,6 +36,7 @@ struct Arguments {
   std::uint64_t last = 1;
   unsigned jobs = 1;
   int events = StoryOptions().events;
+  std::string often;
   const StoryBug* bug = nullptr;
   bool all_bugs = false;
   bool log = false;
@@ -48,6 +53,10 @@ bool ParseOption(std::string_view name, std::string_view value, Arguments& argum
   }
   if (name == "--jobs") {
     return ParseNumber(value, arguments.jobs) && arguments.jobs > 0;
+  }
+  if (name == "--often") {
+    arguments.often = value;
+    return std::ranges::count(Story::Events(), value, &Story::Event::name) > 0;
   }
   if (name == "--bug") {
     arguments.bug = FindStoryBug(value);
@@ -82,13 +91,17 @@ SeedsDone Play(const Arguments& arguments, const env::TemporaryFolder& folder) {
                     StoryOptions options{.seed = seed,
                                          .folder = fmt::format("{}/{}", folder.path(), seed),
                                          .log = LogOf(folder, seed),
-                                         .events = arguments.events};
+                                         .events = arguments.events,
+                                         .often = arguments.often};
                     std::filesystem::create_directory(options.folder);
                     if (arguments.bug != nullptr) {
                       arguments.bug->plant(options);
                     }
                     const StoryResult result = PlayStory(options);
                     std::filesystem::remove_all(options.folder);
+                    if (!result.failure && !arguments.log) {
+                      std::filesystem::remove(options.log);
+                    }
                     return {.failure = result.failure,
                             .note = arguments.twice ? result.digest : result.acknowledged};
                   });
@@ -123,10 +136,6 @@ int Run(const Arguments& arguments) {
 int HuntAll(Arguments arguments) {
   int status = 0;
   for (const StoryBug& bug : StoryBugs()) {
-    if (bug.seeds == 0) {
-      fmt::print("{} ({}) is not hunted: no story is known to notice it\n", bug.name, bug.what);
-      continue;
-    }
     const env::TemporaryFolder folder;
     arguments.bug = &bug;
     arguments.first = 1;
@@ -150,6 +159,10 @@ int main(int argc, char** argv) {
   const auto arguments = quorate::sim::ParseArguments(argc, argv);
   if (!arguments) {
     fmt::print(stderr, "{}", quorate::sim::kUsage);
+    for (const auto& event : quorate::sim::Story::Events()) {
+      fmt::print(stderr, " {}", event.name);
+    }
+    fmt::print(stderr, "\n");
     return 2;
   }
   return arguments->all_bugs ? quorate::sim::HuntAll(*arguments) : quorate::sim::Run(*arguments);

@@ -20,6 +20,7 @@ using std::filesystem::path;
 
 constexpr int kStorageThreads = 4;  // As few as a server has.
 constexpr std::chrono::milliseconds kRequestsPatience(500);
+constexpr std::chrono::seconds kStartPatience(10);
 
 // The last bytes of the store's own log that no sync covered may be lost.
 void LoseUnsynced(const path& from, const path& to, Prng& prng) {
@@ -127,13 +128,28 @@ std::shared_ptr<NodeLife> StoryNode::life() const {
 std::shared_ptr<NodeLife> StoryNode::TakeLife() {
   const std::lock_guard lock(mutex_);
   QUORATE_CHECK(life_ != nullptr);
+  wants_restart_ = false;
   return std::exchange(life_, nullptr);
 }
 
 Status StoryNode::Start(const std::vector<std::string>& join) {
   auto life = std::make_shared<NodeLife>(data(), name_, log_);
   cluster::NodeOptions& options = life->world().options;
-  options.peer_address = name_;
+  wants_restart_ = false;
+  options.peer_address = address_;
+  options.on_reopen = [this, &process = *life] {
+    if (!process.dead()) {
+      wants_restart_ = true;
+    }
+  };
+  options.on_old_copy = [this, &process = *life] { OnOldCopy(process); };
+  options.cancelled = [this, end = std::chrono::steady_clock::now() + kStartPatience] {
+    const bool late = std::chrono::steady_clock::now() > end;
+    if (late) {
+      wants_restart_ = true;
+    }
+    return late;
+  };
   options.join = join;
   options.links = [this](peer::Identity& self,
                          peer::Handlers handlers) -> Result<std::unique_ptr<peer::Links>> {
@@ -146,6 +162,29 @@ Status StoryNode::Start(const std::vector<std::string>& join) {
   return Ok();
 }
 
+void StoryNode::OnOldCopy(NodeLife& life) {
+  if (life.dead()) {
+    return;
+  }
+  if (!restored_.exchange(false)) {
+    log_.NoteSurprise(name_ + " is taken for an old copy");
+  }
+  life.Die();
+  network_.Kill(address_);
+  wants_restart_ = true;
+}
+
+void StoryNode::EndForRestart(Prng& prng) {
+  if (life() == nullptr) {
+    return;
+  }
+  if (life()->dead()) {
+    CutPower(prng);
+  } else {
+    Stop();
+  }
+}
+
 void StoryNode::Stop() {
   End(TakeLife(), kRequestsPatience);
 }
@@ -154,7 +193,7 @@ void StoryNode::Stop() {
 void StoryNode::CutPower(Prng& prng) {
   std::shared_ptr<NodeLife> life = TakeLife();
   life->Die();
-  network_.Kill(name_);
+  network_.Kill(address_);
   const std::string before = data();
   {
     const auto still = life->disk().Hold();
@@ -166,6 +205,17 @@ void StoryNode::CutPower(Prng& prng) {
     life.reset();
     std::filesystem::remove_all(before);
   });
+}
+
+void StoryNode::CopyDisk() {
+  QUORATE_CHECK(life() == nullptr);
+  std::filesystem::copy(data(), folder_ + "/copy", std::filesystem::copy_options::recursive);
+}
+
+void StoryNode::RestoreDisk() {
+  LoseDisk();
+  std::filesystem::rename(folder_ + "/copy", data());
+  restored_ = true;
 }
 
 void StoryNode::LoseDisk() {

@@ -81,6 +81,7 @@ class StoryNode {
   StoryNode& operator=(const StoryNode&) = delete;
 
   const std::string& name() const { return name_; }
+  const std::string& address() const { return address_; }
   // The process that runs; null if none does. Any thread. Whoever has it lets go of it soon.
   std::shared_ptr<NodeLife> life() const;
 
@@ -91,17 +92,29 @@ class StoryNode {
   void CutPower(Prng& prng);
   // REQUIRES: it does not run.
   void LoseDisk();
+  // These three, too.
+  void CopyDisk();
+  void RestoreDisk();  // From the copy.
+  void Move() { address_ += "'"; }
+
+  // It has asked for that, or gave up a start for which it needs other nodes.
+  bool WantsRestart() const { return wants_restart_; }
+  void EndForRestart(Prng& prng);
 
  private:
   std::string data() const { return folder_ + "/" + std::to_string(generation_); }
   std::shared_ptr<NodeLife> TakeLife();
+  void OnOldCopy(NodeLife& life);
 
   const std::string name_;
   const std::string folder_;
   peer::MemoryNetwork& network_;
   StoryLog& log_;
   const Configure configure_;
-  int generation_ = 0;  // Of its data.
+  std::string address_ = name_;
+  std::atomic<bool> wants_restart_{false};
+  std::atomic<bool> restored_{false};  // From an old copy, which it has not noticed yet.
+  int generation_ = 0;                 // Of its data.
   std::vector<std::jthread> ending_;
 
   mutable std::mutex mutex_;  // Guards what follows.

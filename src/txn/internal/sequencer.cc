@@ -297,7 +297,10 @@ LogRecord Sequencer::MakeRecord(Transaction::State& transaction, Verdict& verdic
   record.transaction_id = transaction.id.bytes;
   record.actor = transaction.options.actor;
   // Time never decreases within a log, although the clocks of its leaders differ.
-  record.time_unix_micros = std::max(deps_.clock.WallUnix(), window_->newest_time()).count();
+  const std::chrono::microseconds earliest = QUORATE_PLANTED(options_.testing, trust_the_clock)
+                                                 ? std::chrono::microseconds(0)
+                                                 : window_->newest_time();
+  record.time_unix_micros = std::max(deps_.clock.WallUnix(), earliest).count();
   record.push_options = transaction.options.push_options;
   record.changes = std::move(verdict.changes);
   for (std::size_t i = 0; i < verdict.packs.size(); ++i) {

@@ -35,6 +35,7 @@ struct UnsafeOptions {
   bool forgets_checks() const {
     return forget_point_reads || forget_prefix_reads || forget_assertions;
   }
+  bool trust_the_clock = false;  // An entry may have an earlier time than the one before it.
 #endif
 };
 

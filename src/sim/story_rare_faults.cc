@@ -1,0 +1,215 @@
+// The rare faults of a story. Each begins with a cluster at rest, and expects what the cluster promises for it.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+
+#include "sim/story.h"
+#include "sim/story_checks.h"
+
+namespace quorate::sim {
+namespace {
+
+void SetFreeBytes(StoryNode& node, std::uint64_t bytes) {
+  if (const std::shared_ptr<NodeLife> life = node.life()) {
+    life->world().mounts.SetRoom("", env::Room{.bytes = bytes, .files = 1 << 30});
+  }
+}
+
+double LogBytesOf(const StoryNode& node) {
+  return node.life()->world().metrics.Value("quorate_log_written_bytes_total").value();
+}
+
+}  // namespace
+
+// Null: the story has failed.
+StoryNode* Story::AnyNodeAtRest() {
+  Calm();
+  return place_.failure() ? nullptr : &AnyNode();
+}
+
+StoryNode& Story::AnyOther(const StoryNode& node) {
+  while (true) {
+    if (StoryNode& other = AnyNode(); &other != &node) {
+      return other;
+    }
+  }
+}
+
+void Story::Isolate(const StoryNode& node) {
+  Tell(node.name() + " is cut off");
+  for (const auto& other : place_.nodes) {
+    network_.Cut(node.address(), other->address());
+  }
+}
+
+void Story::ExpectNotToLead(StoryNode& node) {
+  Eventually([&node] {
+    const std::shared_ptr<NodeLife> life = node.life();
+    return life->node().meta().status().leading || !life->node().LedRepositories().empty()
+               ? node.name() + " still leads"
+               : "";
+  });
+}
+
+void Story::SlowDisk() {
+  StoryNode* const node = AnyNodeAtRest();
+  if (node == nullptr) {
+    return;
+  }
+  const milliseconds time(2000 + prng_.Below(6000));
+  Tell(fmt::format("the disk of {} stands still for {} ms", node->name(), time.count()));
+  node->life()->world().log.Post([time] { Pause(time); });
+  ExpectNotToLead(*node);
+}
+
+void Story::FillDisk() {
+  StoryNode* const node = AnyNodeAtRest();
+  if (node == nullptr) {
+    return;
+  }
+  Tell("the disk of " + node->name() + " is full");
+  SetFreeBytes(*node, 0);
+  ExpectNotToLead(*node);
+  Eventually([node] {
+    const double before = LogBytesOf(*node);
+    Pause(milliseconds(1000));
+    return LogBytesOf(*node) > before ? node->name() + " fills the rest of its disk" : "";
+  });
+  // The others need it again. It can catch up from a long log, but has no room for packs and copies.
+  if (log_bytes_kept_ > (1 << 20) && inline_bytes_max_ > (1 << 10) && !place_.failure()) {
+    StoryNode& other = AnyOther(*node);
+    Tell(other.name() + " is stopped");
+    other.Stop();
+    ExpectReaders();
+  }
+  Tell(node->name() + " has room again");
+  SetFreeBytes(*node, std::uint64_t{1} << 40);
+}
+
+void Story::SetClock() {
+  StoryNode* const node = AnyNodeAtRest();
+  if (node == nullptr) {
+    return;
+  }
+  const auto ahead = std::chrono::seconds(2 << prng_.Below(20)) * (prng_.OneIn(2) ? 1 : -1);
+  Tell(fmt::format("the clock of {} jumps by {} s", node->name(), ahead.count()));
+  node->life()->world().clock.ahead = ahead;
+  ExpectNotToLead(*node);
+  if (const std::shared_ptr<NodeLife> life = node->life()) {
+    life->world().clock.ahead = std::chrono::seconds(0);
+  }
+}
+
+// Another node misses the last writes, so these two would be a majority that lacks them.
+void Story::RestoreOldCopy() {
+  StoryNode* const node = AnyNodeAtRest();
+  if (node == nullptr) {
+    return;
+  }
+  const NodeId before = node->life()->node().id();
+  Tell("the disk of " + node->name() + " is copied");
+  node->CutPower(prng_);
+  node->CopyDisk();
+  Calm();
+  Pause(milliseconds(1000));
+  Isolate(AnyOther(*node));
+  Pause(milliseconds(prng_.Below(3000)));
+  if (place_.failure()) {
+    return;
+  }
+  Tell("the disk of " + node->name() + " is restored");
+  node->CutPower(prng_);
+  node->RestoreDisk();
+  Mend();
+  Eventually([&] {
+    return node->life()->node().id() == before ? node->name() + " goes on with an old copy" : "";
+  });
+  Calm();
+}
+
+void Story::MoveNode() {
+  if (AnyNodeAtRest() == nullptr) {
+    return;
+  }
+  for (const auto& node : place_.nodes) {
+    if (prng_.OneIn(2)) {
+      Tell(node->name() + " moves to another address");
+      node->CutPower(prng_);
+      node->Move();
+    }
+  }
+  Mend();
+}
+
+void Story::DamageReplica() {
+  StoryNode* const node = AnyNodeAtRest();
+  const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
+  if (node == nullptr || repository->state != State::kThere) {
+    return;
+  }
+  const std::shared_ptr<NodeLife> life = node->life();
+  if (const auto open = life->world().Find(repository->name)) {
+    Tell(fmt::format("{} finds damage in {}", node->name(), repository->name));
+    life->node().ReplaceReplica(**open);
+  }
+}
+
+void Story::DrainNode() {
+  StoryNode* const node = AnyNodeAtRest();
+  if (node == nullptr) {
+    return;
+  }
+  const NodeId id = node->life()->node().id();
+  const Status drained = AnyNode().life()->node().DrainNode(id);
+  Tell(fmt::format("{} is drained: {}", node->name(), drained ? "ok" : drained.error().ToString()));
+  if (drained) {
+    ExpectNotToLead(*node);
+    Pause(milliseconds(prng_.Below(2000)));
+  }
+  Eventually([&] {
+    const Status ended = node->life()->node().EndDrain(id);
+    return ended || ended.error().code() == Code::kConflict ? "" : ended.error().ToString();
+  });
+}
+
+void Story::StayAway() {
+  StoryNode* const node = place_.nodes.size() > 3 ? AnyNodeAtRest() : nullptr;
+  if (node == nullptr) {
+    return;
+  }
+  const NodeId id = node->life()->node().id();
+  Tell(node->name() + " stays away");
+  node->CutPower(prng_);
+  Eventually([&, &other = AnyOther(*node)] {
+    const Result<cluster::NodeLoad> load = other.life()->node().DescribeLoad(id);
+    return load && load->replicas == 0 ? "" : node->name() + " is not replaced";
+  });
+}
+
+// The groups fall asleep with entries that one node lacks. No client helps it to get them.
+void Story::SleepWithoutOne() {
+  StoryNode* const node = AnyNodeAtRest();
+  if (node == nullptr) {
+    return;
+  }
+  const auto sleep = [this] {
+    place_.quiet = true;
+    Eventually([this] { return FindAwakeOrBehind(place_); });
+  };
+  Tell("the clients rest");
+  sleep();
+  Isolate(*node);
+  place_.avoided = node;
+  place_.quiet = false;
+  Pause(milliseconds(500));
+  place_.quiet = true;
+  Pause(milliseconds(3500));
+  Mend();
+  sleep();
+  Tell("the clients go on");
+  place_.avoided = nullptr;
+  place_.quiet = false;
+}
+
+}  // namespace quorate::sim

@@ -4,7 +4,7 @@
 // The store numbers its writes. Each process tells the other nodes where its data ended when it started,
 // and then with every message of a group up to where it is durable. They remember the highest number. If a
 // process began before the number that an earlier process of the same node had reached, it is told so. It
-// sends no message of a group to a node that has not accepted it, so it promises nothing and gives no
+// exchanges no message of a group with a node that has not accepted it, so it promises nothing and gives no
 // vote before it knows.
 //
 // Such a node starts again, and joins its cluster as a new node (OtherNodes::Open()). That needs a majority

@@ -88,8 +88,9 @@ Result<std::string> PassLeadership(const PartitionRegistry& registry, const std:
 
 }  // namespace
 
+// A leader counts on the entries that an old copy has forgotten, and its messages would fence the replica.
 void OtherNodes::OnMessage(NodeId from, const std::string& bytes) {
-  if (recovery_.held()) {
+  if (recovery_.held() || !old_copies_.IsAcceptedBy(from)) {
     return;
   }
   std::optional<internal::GroupMessage> message = DecodeFields<internal::GroupMessage>(bytes);

@@ -6,9 +6,11 @@
 #include <thread>
 #include <utility>
 
+#include "base/planted.h"
 #include "cluster/internal/calls.h"
 #include "cluster/partition.h"
 #include "cluster/replica_ids.h"
+#include "cluster/unsafe_options.h"
 
 namespace quorate::cluster {
 namespace {
@@ -26,10 +28,10 @@ ReplicaKeeper::ReplicaKeeper(Deps deps)
 }
 
 // One piece of work for each partition. Messages that ask for more of it are repeated anyway.
-void ReplicaKeeper::Start(PartitionId partition, Work work) {
+void ReplicaKeeper::Start(PartitionId partition, NodeId asked_by, Work work) {
   {
     const MutexLock lock(mutex_);
-    if (stopping_ || !busy_.insert(partition).second) {
+    if (stopping_ || !busy_.insert_or_assign(partition, asked_by).second) {
       return;
     }
   }
@@ -57,7 +59,8 @@ void ReplicaKeeper::End(PartitionId partition) {
 
 void ReplicaKeeper::Wanted(raft::Message message) {
   const PartitionId partition = message.partition;
-  Start(partition, [this, message = std::move(message)] { return Open(message); });
+  const NodeId sender = NodeOf(message.from);
+  Start(partition, sender, [this, message = std::move(message)] { return Open(message); });
 }
 
 std::function<void()> ReplicaKeeper::Open(const raft::Message& message) {
@@ -134,7 +137,7 @@ void ReplicaKeeper::Found(const std::string& name, const DirectoryRecord& record
 
 void ReplicaKeeper::Behind(PartitionId partition, ReplicaId leader) {
   deps_.lagging.NoteOffer(partition);
-  Start(partition, [this, partition, leader]() -> std::function<void()> {
+  Start(partition, NodeOf(leader), [this, partition, leader]() -> std::function<void()> {
     const PartitionId stored_as = deps_.records.StoredAs(partition);
     const Result<log::Member> stored = deps_.stores->logs->FindMember(stored_as);
     if (!stored) {
@@ -148,7 +151,7 @@ void ReplicaKeeper::Behind(PartitionId partition, ReplicaId leader) {
 
 // What it had acknowledged must be in the copy, so it is closed before the leader is asked.
 void ReplicaKeeper::Damaged(PartitionId partition, ReplicaId leader) {
-  Start(partition, [this, partition, leader]() -> std::function<void()> {
+  Start(partition, NodeOf(leader), [this, partition, leader]() -> std::function<void()> {
     const std::optional<std::string> name = deps_.directory.FindName(partition);
     const Result<log::Member> stored =
         deps_.stores->logs->FindMember(deps_.records.StoredAs(partition));
@@ -246,7 +249,8 @@ Result<CopiedState> ReplicaKeeper::Copy(PartitionId partition, PartitionId numbe
                     .format = record->format,
                     .old = std::move(open),
                     .complete = old == Old::kDamaged,
-                    .cancelled = [this] { return stopping_.load(); },
+                    .cancelled = [this, partition,
+                                  from] { return stopping_ || HasBetterSource(partition, from); },
                     .on_progress =
                         [this, partition](std::uint64_t done, std::uint64_t all) {
                           const MutexLock lock(mutex_);
@@ -260,6 +264,15 @@ Result<CopiedState> ReplicaKeeper::Copy(PartitionId partition, PartitionId numbe
                           return CheckRoom(partition);
                         }},
                    deps_.env, *deps_.stores->store, deps_.data, deps_.links);
+}
+
+// A copy waits for a source that may come back. But the next leader may need this replica to commit anything.
+bool ReplicaKeeper::HasBetterSource(PartitionId partition, NodeId from) const {
+  if (deps_.links.IsAlive(from) || QUORATE_PLANTED(mistakes, wait_for_lost_source)) {
+    return false;
+  }
+  const MutexLock lock(mutex_);
+  return busy_.at(partition) != from;
 }
 
 void ReplicaKeeper::KeepPace(std::size_t bytes) {

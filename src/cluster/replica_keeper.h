@@ -19,7 +19,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -85,11 +84,12 @@ class ReplicaKeeper {
   enum class Old : std::uint8_t { kSound, kDamaged };
   // Runs on the storage pool. Returns the copy that has to be made next, if any.
   using Work = std::function<std::function<void()>()>;
-  void Start(PartitionId partition, Work work);
+  void Start(PartitionId partition, NodeId asked_by, Work work);
   void End(PartitionId partition);
   std::function<void()> Open(const raft::Message& message);
   void CopyAndInstall(PartitionId partition, ReplicaId replica, NodeId from, Old old);
   Result<CopiedState> Copy(PartitionId partition, PartitionId number, NodeId from, Old old);
+  bool HasBetterSource(PartitionId partition, NodeId from) const;
   void KeepPace(std::size_t bytes);
   Status CheckRoom(PartitionId partition);
   Status Replace(const ReplicaSwitch& change);
@@ -103,7 +103,8 @@ class ReplicaKeeper {
 
   mutable Mutex mutex_;  // Guards what follows.
   Condition ended_;
-  std::set<PartitionId> busy_ QUORATE_GUARDED_BY(mutex_);
+  // With the node that has asked for the replica last.
+  std::map<PartitionId, NodeId> busy_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, TransferDescription> transfers_ QUORATE_GUARDED_BY(mutex_);
 };
 

@@ -21,6 +21,7 @@ struct UnsafeOptions {
   bool always_rest = false;          // Stores none there, although the group needs that.
   bool forget_left_behind = false;   // Wakes no group for a member that lacks entries.
   bool keep_damaged_replicas = false;
+  bool wait_for_lost_source = false;  // Of a copy, although another node leads now.
 #endif
 };
 

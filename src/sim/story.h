@@ -91,6 +91,7 @@ class Story {
   void DamageReplica();
   void DrainNode();
   void StayAway();
+  void LoseSourceOfCopy();
   void SleepWithoutOne();
 
   const StoryOptions& options_;

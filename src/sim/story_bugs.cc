@@ -89,6 +89,11 @@ constexpr auto kBugs = std::to_array<StoryBug>({
        options.often = "sleep";
        mistakes.forget_left_behind = true;
      }},
+    {"lost-source", "a group stands still while a member waits for the copy of a lost leader", 40,
+     [](StoryOptions& options) {
+       options.often = "lost-source";
+       mistakes.wait_for_lost_source = true;
+     }},
     {"never-asleep", "idle groups stay open", 40,
      [](StoryOptions& options) {
        options.often = "sleep";

@@ -187,6 +187,34 @@ void Story::StayAway() {
   });
 }
 
+// The next leader can commit nothing until the replica has a copy from there.
+void Story::LoseSourceOfCopy() {
+  StoryNode* const node = AnyNodeAtRest();
+  if (node == nullptr) {
+    return;
+  }
+  Isolate(*node);
+  Pause(milliseconds(3500));
+  Mend();
+  NodeId source;
+  for (int look = 0; look < 50 && source == NodeId{}; ++look) {
+    Pause(milliseconds(10));
+    const auto cluster = node->life()->node().DescribeCluster();
+    source = cluster && !cluster->transfers.empty() ? cluster->transfers.front().from : NodeId{};
+  }
+  for (const auto& other : place_.nodes) {
+    if (other->life()->node().id() == source) {
+      Tell(other->name() + ", the source of a copy, loses power");
+      other->CutPower(prng_);
+    }
+  }
+  const auto begun = std::chrono::steady_clock::now();
+  ExpectReaders();
+  if (simulated_ && std::chrono::steady_clock::now() - begun > std::chrono::seconds(40)) {
+    place_.Fail("a group stood still although most of its members ran");
+  }
+}
+
 // The groups fall asleep with entries that one node lacks. No client helps it to get them.
 void Story::SleepWithoutOne() {
   StoryNode* const node = AnyNodeAtRest();

@@ -379,7 +379,7 @@ std::string Node::views_directory() const {
 }
 
 void Node::GiveUp() {
-  impl_->repositories().GiveUp();
+  impl_->GiveUp();
 }
 
 void Node::Stop() {

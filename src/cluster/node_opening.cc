@@ -219,7 +219,8 @@ Status Node::Impl::StartMeta() {
              if (others_ != nullptr) {
                others_->OnKey(key, value);
              }
-           }},
+           },
+       .give_up = give_up_.get_token()},
       env_, stores_);
   if (!opened) {
     return std::move(opened).error().Wrap("open meta partition");

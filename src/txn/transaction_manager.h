@@ -315,6 +315,7 @@ class TransactionManager final : private log::StateMachine,
   void FailReaders(const Error& reason);
   Lsn KeepForOthers(Lsn lsn);
   void RefuseOverdueReaders();
+  void RefuseReadersOfMissingEntries();
   void RefuseWaitersBehindAFullDisk();
   void CompactTo(Lsn lsn);
   void Fence(const Error& reason, std::string_view event = "replica fenced");
@@ -340,7 +341,11 @@ class TransactionManager final : private log::StateMachine,
   std::shared_ptr<internal::ApplyQueue> apply_;
   std::unique_ptr<internal::CommitRouter> router_;  // Null without deps_.peers.
 
-  std::multimap<Lsn, ReadDone> readers_ QUORATE_GUARDED_BY(deps_.strand);  // By the LSN they need.
+  struct Reader {
+    ReadDone done;
+    std::chrono::nanoseconds since;
+  };
+  std::multimap<Lsn, Reader> readers_ QUORATE_GUARDED_BY(deps_.strand);  // By the LSN they need.
   // When apply last made progress, or got its first entry.
   std::chrono::nanoseconds apply_moved_at_ QUORATE_GUARDED_BY(deps_.strand){0};
   bool refusing_reads_ QUORATE_GUARDED_BY(deps_.strand) = false;  // And has logged that.

@@ -17,6 +17,8 @@ namespace quorate::txn {
 namespace {
 
 constexpr std::chrono::seconds kReadPatience(10);
+// An entry arrives after its pack, which may be large.
+constexpr std::chrono::seconds kMissingEntriesPatience(60);
 // A push of 500,000 references is one entry of 30 MB. A slow node applies at least so much of it.
 constexpr std::size_t kApplyBytesPerSecondMin = 256 << 10;
 
@@ -113,7 +115,7 @@ void TransactionManager::OnBarrier(Result<Lsn> barrier, ReadDone done) {
     std::move(done)(Error(Code::kResourceExhausted, "too many reads wait"));
     return;
   }
-  readers_.emplace(*barrier, std::move(done));
+  readers_.emplace(*barrier, Reader{.done = std::move(done), .since = deps_.clock.Monotonic()});
   RefuseOverdueReaders();
 }
 
@@ -125,7 +127,11 @@ void TransactionManager::RefuseOverdueReaders() {
   deps_.strand.AssertCurrent();
   const std::chrono::nanoseconds stands = deps_.clock.Monotonic() - apply_moved_at_;
   const std::chrono::seconds work(apply_->applying_bytes() / kApplyBytesPerSecondMin);
-  if (readers_.empty() || apply_->idle() || stands < kReadPatience + work) {
+  if (apply_->idle()) {
+    RefuseReadersOfMissingEntries();
+    return;
+  }
+  if (readers_.empty() || stands < kReadPatience + work) {
     return;
   }
   const std::string why = apply_->stalled() ? "the disk is full" : "the disk does not answer";
@@ -138,10 +144,22 @@ void TransactionManager::RefuseOverdueReaders() {
   FailReaders(Error(Code::kUnavailable, "the newest changes cannot be read yet: " + why));
 }
 
+// The leader has said how far the log is, but the entries do not arrive: the node was cut off since, or waits for a copy.
+// Readers that need earlier entries have waited longer.
+void TransactionManager::RefuseReadersOfMissingEntries() {
+  deps_.strand.AssertCurrent();
+  while (!readers_.empty() &&
+         deps_.clock.Monotonic() - readers_.begin()->second.since >= kMissingEntriesPatience) {
+    Reader reader = std::move(readers_.extract(readers_.begin()).mapped());
+    std::move(reader.done)(
+        Error(Code::kUnavailable, "the newest changes have not reached this node"));
+  }
+}
+
 void TransactionManager::WakeReaders() {
   deps_.strand.AssertCurrent();
   while (!readers_.empty() && readers_.begin()->first <= applied_->lsn()) {
-    ReadDone done = std::move(readers_.begin()->second);
+    ReadDone done = std::move(readers_.begin()->second.done);
     readers_.erase(readers_.begin());
     std::move(done)(Snapshot::Take(deps_.partition, deps_.store, *applied_));
   }
@@ -149,8 +167,8 @@ void TransactionManager::WakeReaders() {
 
 void TransactionManager::FailReaders(const Error& reason) {
   deps_.strand.AssertCurrent();
-  for (auto& [lsn, done] : std::exchange(readers_, {})) {
-    std::move(done)(reason);
+  for (auto& [lsn, reader] : std::exchange(readers_, {})) {
+    std::move(reader.done)(reason);
   }
 }
 

@@ -494,6 +494,22 @@ TEST_F(TransactionManagerTest, AReadBehindAFullDiskIsRefusedAfterAWhile) {
   EXPECT_EQ(told.back(), "read");
 }
 
+TEST_F(TransactionManagerTest, AReadOfEntriesThatNeverArriveIsRefused) {
+  Start();
+  log().Lag();
+  std::string told = "nothing";
+  manager().ReadSnapshot([&told](Result<Snapshot> snapshot) {
+    told = snapshot ? "read" : snapshot.error().message();
+  });
+  world_->Run();
+  for (const char* expected : {"nothing", "the newest changes have not reached this node"}) {
+    world_->env().Advance(std::chrono::seconds(40));
+    manager().RetryApply();
+    world_->Run();
+    EXPECT_EQ(told, expected);
+  }
+}
+
 TEST_F(TransactionManagerTest, AReadWaitsLongerForALargeEntryThanForADeadDisk) {
   Start();
   Transaction large = Begin();

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <utility>
 #include <vector>
@@ -50,6 +51,11 @@ class Node::Impl {
 
   Status Open();
   void Stop();
+  void GiveUp() {
+    repositories_->GiveUp();
+    give_up_
+        .request_stop();  // Creations, and requests for unknown names, wait for the meta partition.
+  }
 
   NodeId id() const { return records_->identity()->node; }
   OtherNodes* others() { return others_.get(); }
@@ -127,6 +133,7 @@ class Node::Impl {
   PartitionRegistry registry_;
   std::unique_ptr<LiveRecovery> recovery_;
   std::unique_ptr<OtherNodes> others_;  // Null for a node that stands alone for ever.
+  std::stop_source give_up_;
   std::shared_ptr<Partition> meta_;
   std::atomic<bool> strays_dropped_{false};
   std::unique_ptr<env::Strand> directory_strand_;

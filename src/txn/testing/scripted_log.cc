@@ -46,7 +46,7 @@ void ScriptedLog::ReleaseReads() {
 }
 
 void ScriptedLog::AnswerRead(ReadDone done, Lsn lsn) {
-  Result<Lsn> answer = lsn;
+  Result<Lsn> answer = lags_ ? lsn.Next() : lsn;
   if (!leading_ || stopped_) {
     answer = Error(Code::kNotLeader, "another replica leads");
   }

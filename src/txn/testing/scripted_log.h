@@ -58,6 +58,8 @@ class ScriptedLog final : public log::LogManager {
   // Nobody hears of this leader, so read barriers wait; until ReleaseReads().
   void HoldReads() { holds_reads_ = true; }
   void ReleaseReads();
+  // As on a follower that lags: read barriers name an entry that was not delivered.
+  void Lag() { lags_ = true; }
 
   std::size_t uncommitted() const { return tail_.size(); }
   // Everything that was committed since the beginning.
@@ -85,6 +87,7 @@ class ScriptedLog final : public log::LogManager {
   bool stopped_ = false;
   bool resigned_ = false;
   bool holds_reads_ = false;
+  bool lags_ = false;
   std::size_t uncommitted_max_ = SIZE_MAX;
   int without_room_ = 0;
   std::vector<std::pair<ReadDone, Lsn>> held_reads_;  // With what was committed when they came.

@@ -34,9 +34,12 @@ quorate_e2e(old_copy SCRIPT old_copy.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(identity SCRIPT identity.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(four_nodes SCRIPT four_nodes.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(replace_node SCRIPT replace_node.sh LABEL e2e TIMEOUT 600)
-# What holds for one node holds for three.
+# What holds for one node holds for three whose leaders change. Damage and full disks have other outcomes there, and tests of their own.
 foreach(name push_and_clone fetch names concurrency access forks)
   quorate_e2e(${name}_on_three_nodes SCRIPT ${name}.sh NODES 3 LABEL e2e TIMEOUT 600)
+endforeach()
+foreach(name admin backup bad_input config crash follow old_histories outcome protocols shared_clones)
+  quorate_e2e(${name}_on_three_nodes SCRIPT ${name}.sh NODES 3 LABEL slow TIMEOUT 1200)
 endforeach()
 quorate_e2e(earlier_releases SCRIPT ../compat/earlier_releases.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(crash SCRIPT crash.sh ARGUMENTS 3 LABEL e2e TIMEOUT 1200)

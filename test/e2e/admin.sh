@@ -43,7 +43,7 @@ test_expect_success 'repo log tells who moved what' '
   git -C a push --quiet "$url/logged.git" HEAD:refs/heads/x && git -C a push --quiet "$url/logged.git" :refs/heads/x &&
   same "$("$QUORATE" repo log logged --ref refs/heads/x --server "$url" | wc -l)" 3'
 
-test_expect_success 'cluster status in the shape of the contract' '
+test_on_one_node 'cluster status in the shape of the contract' '
   "$QUORATE" cluster status --server "$url" --json | python3 -c "
 import json, sys
 status = json.load(sys.stdin)
@@ -67,7 +67,7 @@ meta_applied() {
 meta_is_at() { test "$(meta_applied)" -ge "$1"; }
 
 # The first push creates the repository: two entries of the directory, the second one behind its answer.
-test_expect_success 'one small push is one fsync and no process' '
+test_on_one_node 'one small push is one fsync and no process' '
   before=$(meta_applied) && git -C a push --quiet "$url/cost.git" HEAD~1:refs/heads/main && eventually meta_is_at $((before + 2)) &&
   syncs=$(metric quorate_log_syncs_total) && children=$(metric quorate_git_children_started_total) &&
   git -C a -c protocol.version=2 push --quiet "$url/cost.git" HEAD:refs/heads/main &&
@@ -85,7 +85,7 @@ test_expect_success 'a bad configuration ends it with one clear line' '
   printf "[limits]\nconections = 4\n" >bad.toml &&
   same "$(exit_code "$QUORATE" serve --data "$work/bad" --config bad.toml 2>err)" 1 && grep limits.connections err'
 
-test_expect_success 'inspect refuses a running node and shows a stopped one' '
+test_on_one_node 'inspect refuses a running node and shows a stopped one' '
   test_must_fail "$QUORATE" inspect "$data" 2>err && grep -i "in use" err &&
   stop_server && printf "[unsafe]\nfault_points = \"txn.before_ack=crash\"\n" >faults.toml && start_server --config faults.toml &&
   test_must_fail git -C a push --quiet "$url/logged.git" HEAD:refs/heads/unread && wait_for_server_death &&
@@ -96,7 +96,7 @@ test_expect_success 'inspect refuses a running node and shows a stopped one' '
 push_was_indexed() { curl --silent "$url/metrics" | grep --quiet '^quorate_push_stage_seconds_count{stage="index"} [1-9]'; }
 
 test_expect_success 'SIGTERM while a push is under way: the client sees no error' '
-  stop_server && printf "[unsafe]\nfault_points = \"txn.before_append=delay:2000\"\n" >slow.toml && start_server --config slow.toml &&
+  stop_server && printf "[unsafe]\nfault_points = \"http.before_commit=delay:2000\"\n" >slow.toml && start_server --config slow.toml &&
   test_commit a drain && { git -C a push --quiet "$url/logged.git" HEAD:refs/heads/drain & } && push=$! && eventually push_was_indexed &&
   stop_server && wait $push && start_server &&
   same "$(remote_ref logged refs/heads/drain)" "$(git -C a rev-parse HEAD)"'

@@ -18,6 +18,8 @@ points=(
   git.before_install git.after_install
 )
 side_points=(git.before_persist git.persist_between_files git.after_persist)
+# The nodes of a cluster pass the other points while they start and change leaders, too.
+((${QUORATE_NODES:-1} == 1)) || points=("${points[@]:0:3}")
 
 # One linear history that all pushers push, each to its own branch, commit by commit. The ids are known beforehand, so
 # that the checker needs no git.
@@ -104,7 +106,7 @@ done
 
 # Small packs are written together, every few seconds.
 for point in git.before_flush git.flush_between_files git.after_flush; do
-  test_expect_success "kill -9 at $point" 'round "$point=crash@1" 0'
+  test_on_one_node "kill -9 at $point" 'round "$point=crash@1" 0'
 done
 
 # Packs stored beside the log pass other points.
@@ -134,7 +136,7 @@ large_round() {
 }
 # Applying passes its points for the leaders' first entries too: of meta (1), then of the repository (2).
 for point in "${side_points[@]/%/@1}" txn.after_append@1 txn.before_apply@3 txn.after_install@1 git.install_between_files@1; do
-  test_expect_success "kill -9 at ${point%@*} while a large pack comes in" \
+  test_on_one_node "kill -9 at ${point%@*} while a large pack comes in" \
     'large_round "${point/@/=crash@}" "b-${point//[.@]/-}"'
 done
 

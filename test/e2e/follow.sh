@@ -39,7 +39,7 @@ test_expect_success 'two that read have positions of their own' '
   repo consumer remove r other && test_must_fail follow other 2>err && grep "no consumer other" err &&
   test_must_fail repo consumer create r mirror 2>err && grep "exists already" err'
 
-test_expect_success 'one that is far behind reads everything, although the log is gone' '
+test_on_one_node 'one that is far behind reads everything, although the log is gone' '
   repo consumer create r slow && for i in $(seq 25); do git -C a push --quiet "$url/r.git" "HEAD:refs/heads/s$i" || return 1; done &&
   repo config set r uploadpack.allowfilter false && stop_server && "$QUORATE" inspect "$data" log >out && grep "no entries" out && test_must_fail grep refs/heads/s1 out &&
   start_server --config "$work/config.toml" && repo consumer list r | grep "^slow .* follows" && follow slow >out &&
@@ -49,7 +49,7 @@ test_expect_success 'inspect shows the marks, the consumers and the remembered i
   stop_server && "$QUORATE" inspect "$data" >out && grep "low-water marks: applied [0-9]*, objects durable [0-9]*; truncated" out &&
   grep "consumer mirror has acknowledged [0-9]*" out && grep "transaction ids: [0-9]* remembered, all from 6 on" out'
 
-test_expect_success 'inspect describes what the log keeps after a crash' '
+test_on_one_node 'inspect describes what the log keeps after a crash' '
   printf "[unsafe]\nfault_points = \"txn.before_ack=crash\"\n" >faults.toml && start_server --config faults.toml &&
   test_must_fail repo consumer create r late && wait_for_server_death && "$QUORATE" inspect "$data" log >out && grep "consumer late created" out'
 

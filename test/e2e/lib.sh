@@ -1,12 +1,13 @@
 # Sourced by every end-to-end test: real git against a real server on a loopback port that the kernel picks.
 #
 #   test_expect_success 'what holds' 'commands'    commands run in the test's own directory, with set -e
+#   test_on_one_node 'what holds' 'commands'       the same for what does not hold in a cluster
 #   test_must_fail COMMAND...                       fails, but by exit code, not by a signal
 #   start_server [options of quorate serve]; stop_server; kill_server; $url, $server_pid, $data
 #   start_member NAME [options]; ${pid[NAME]}, ${url_of[NAME]}
 #
 # The binary is $QUORATE (default: the debug build). With VERBOSE=1 the commands' output is shown. With QUORATE_NODES=3 the
-# server is a cluster of three nodes, and $url is that of one that does not lead what it is asked for.
+# server is a cluster of three nodes whose leaders change all the time.
 # shellcheck shell=bash
 
 set -uo pipefail
@@ -104,7 +105,7 @@ while True:
     break'
 }
 
-# The first node keeps the leaderships of what is created through it, so clients use another one.
+# $url stays that of the first node, whose data and log the tests look at.
 start_others() {
   local node peer
   peer=127.0.0.1:$(<"$work/server.peer")
@@ -112,7 +113,10 @@ start_others() {
     start_node "node$node" "$data-$node" --join "$peer" "$@" || return
     other_pids+=("$node_pid")
   done
-  eventually has_voters "$QUORATE_NODES" && url=$node_url
+  url=unix:$data/admin.sock eventually has_voters "$QUORATE_NODES" || return
+  rm -f "$work/moves"
+  (python3 "$source_dir/test/e2e/move_leaders.py" "$data/admin.sock" "$server_pid" >"$work/moves" 2>"$work/moves.log" &)
+  eventually test -s "$work/moves"
 }
 
 # Each partition has so many voters.
@@ -134,22 +138,22 @@ damage() {
   printf '%b' "\\x$(printf '%x' $((byte ^ 255)))" | dd of="$1" bs=1 seek="$at" conv=notrunc status=none
 }
 
-# SIGTERM, and waits for a clean end; the exit status of the first node is returned.
+# SIGTERM, and waits for a clean end of each node. The first one needs the others for the requests that it still has.
 stop_server() {
   local status=0 pid
-  for pid in "${other_pids[@]}"; do
+  for pid in "$server_pid" "${other_pids[@]}"; do
     kill -TERM "$pid" && wait "$pid" || status=$?
   done
   other_pids=()
-  kill -TERM "$server_pid"
-  wait "$server_pid" || status=$?
   server_pid=
   return "$status"
 }
 
 kill_server() {
-  kill -KILL "$server_pid" "${other_pids[@]}" 2>/dev/null
-  wait "$server_pid" "${other_pids[@]}" 2>/dev/null
+  local all=(${server_pid:+"$server_pid"} "${other_pids[@]}")
+  ((${#all[@]})) || return 0
+  kill -KILL "${all[@]}" 2>/dev/null
+  wait "${all[@]}" 2>/dev/null
   server_pid=
   other_pids=()
   return 0
@@ -162,6 +166,7 @@ wait_for_server_death() {
     if ! kill -0 "$server_pid" 2>/dev/null; then
       wait "$server_pid" 2>/dev/null
       server_pid=
+      kill_server
       return 0
     fi
     sleep 0.05
@@ -194,6 +199,8 @@ test_expect_success() {
     [[ -n ${VERBOSE:-} ]] || sed 's/^/#   /' "$log"
   fi
 }
+
+test_on_one_node() { ((${QUORATE_NODES:-1} > 1)) || test_expect_success "$@"; }
 
 # Joins the lines with &&, as in Git's own tests: the first failing command ends the body.
 run_body() {

@@ -36,6 +36,7 @@ quorate_module(http
     internal/first_push.h
     internal/fork_api.h
     internal/forward.h
+    internal/forwarded_caller.h
     internal/hop.h
     internal/identity.h
     internal/http_metrics.h
@@ -100,6 +101,7 @@ quorate_module(http
     internal/first_push.cc
     internal/fork_api.cc
     internal/forward.cc
+    internal/forwarded_caller.cc
     internal/http_metrics.cc
     internal/identity.cc
     internal/in_process_fetch.cc

@@ -54,6 +54,18 @@ test_expect_success 'a node without a replica passes requests on over TLS' '
   done && grep --quiet "by=\"*node [1-4]" "$work"/*.log &&
   "$QUORATE" repo log group/project --limit 4 --server "$url" >log && same "$(grep -c ann/first log)" 4'
 
+test_expect_success 'a node without a replica allows no more than the others' '
+  reader=$(by_socket token create reader --user ann --level read | sed -n "s/^token: //p") &&
+  by_socket webhook add idle http://127.0.0.1:1/ --scope unused/ &&
+  status() { curl --silent --output /dev/null --write-out "%{http_code} " "$@"; } &&
+  for node in 1 2 3 4; do
+    api=${url_of[$node]}/api/v1
+    status "$api/webhooks?repository=group/project"
+    status --request DELETE "$api/webhooks/idle?repository=group/project"
+    status --oauth2-bearer "$reader" --json "{\"name\":\"fork$node\"}" "$api/repositories/group/project/fork"
+    echo
+  done >answers && same "$(sort -u answers)" "401 401 403 "'
+
 test_expect_success 'a client that says nothing does not stay' '
   printf "[timeouts]\nheader_ms = 300\n" >quick && start_node silent "$work/silent" --config quick \
     --tls-cert "$work/tls/127.0.0.1.crt" --tls-key "$work/tls/127.0.0.1.key" && pid[9]=$node_pid && python3 - "${node_url##*:}" <<\PYTHON

@@ -417,6 +417,11 @@ Awaitable<void> HandleAdminApi(const Services& services, Exchange& exchange, std
     co_return;
   }
   if (!repository.empty()) {
+    if (std::optional<Refusal> refusal =
+            WhyNot(services, exchange, repository, access::Level::kAdmin)) {
+      co_await Refuse(exchange, Surface::kApi, *std::move(refusal));
+      co_return;
+    }
     const bool answered = co_await AnsweredElsewhere(services, exchange, std::move(repository));
     if (answered) {
       co_return;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/elsewhere.h"
+#include "http/internal/forwarded_caller.h"
 #include "http/internal/hop.h"
 #include "http/internal/relay.h"
 #include "http/internal/side_tasks.h"
@@ -116,7 +117,8 @@ Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
     id_ = referral.ticket;  // It is random, and has the right length.
   }
   std::vector<Header> headers = {{std::string(kForwardedHeader), std::move(referral.ticket)},
-                                 {std::string(kIdHeader), id_}};
+                                 {std::string(kIdHeader), id_},
+                                 {std::string(kCallerHeader), FormatCaller(exchange_.caller())}};
   if (unknown_) {
     headers.emplace_back(kAgainHeader, "1");
   }

@@ -10,6 +10,7 @@
 #include "cluster/elsewhere.h"
 #include "http/error_map.h"
 #include "http/internal/forward.h"
+#include "http/internal/forwarded_caller.h"
 #include "http/internal/hop.h"
 #include "http/internal/json_answers.h"
 #include "http/internal/uri.h"
@@ -75,8 +76,19 @@ std::string_view UserOfProxy(const HttpOptions& options, const Exchange& exchang
              : head.Find(options.proxy_header);
 }
 
-// For a request that another node has passed on. That node has found out who the client is, and what
-// it may do.
+// `client` is "ann/laptop"; without users an address.
+Result<access::Caller> ForwardedCaller(const Services& services, const Exchange& exchange,
+                                       const std::string& client) {
+  if (const std::string_view text = exchange.head().Find(kCallerHeader); !text.empty()) {
+    return ParseCaller(text);
+  }
+  // A node of an earlier release sends only the name, and has checked the level on the repository.
+  const std::string user = client.substr(0, client.find('/'));
+  return access::Caller{.user = services.deps.node.access().FindUser(user) ? user : "",
+                        .unrestricted = true};
+}
+
+// For a request that another node has passed on. That node has found out who the client is.
 Awaitable<bool> IdentifyForwarded(const Services& services, Exchange& exchange,
                                   std::string repository) {
   const Result<RepositoryHandle> found = co_await FindRepository(services, std::move(repository));
@@ -84,16 +96,14 @@ Awaitable<bool> IdentifyForwarded(const Services& services, Exchange& exchange,
   if (found) {
     client = cluster::RedeemTicket(**found, exchange.head().Find(kForwardedHeader));
   }
-  const bool known = client.has_value();
-  if (known) {
-    // "ann/laptop"; without users an address.
-    std::string user = client->substr(0, client->find('/'));
-    if (!services.deps.node.access().FindUser(user)) {
-      user.clear();
-    }
-    exchange.SetCaller({.user = user, .unrestricted = true}, *std::move(client));
+  if (!client) {
+    co_return false;
   }
-  co_return known;
+  const Result<access::Caller> caller = ForwardedCaller(services, exchange, *client);
+  if (caller) {
+    exchange.SetCaller(*caller, *std::move(client));
+  }
+  co_return caller.has_value();
 }
 
 }  // namespace

@@ -1,0 +1,34 @@
+#include "http/internal/forwarded_caller.h"
+
+#include "http/internal/json_answers.h"
+
+namespace quorate::http {
+
+std::string FormatCaller(const access::Caller& caller) {
+  const Json json = {{"user", caller.user},
+                     {"credential", caller.credential},
+                     {"level", access::LevelName(caller.level_max)},
+                     {"scope", caller.scope},
+                     {"job", caller.is_job},
+                     {"unrestricted", caller.unrestricted}};
+  return json.dump(-1, ' ', /*ensure_ascii=*/true, Json::error_handler_t::replace);
+}
+
+Result<access::Caller> ParseCaller(std::string_view text) {
+  try {
+    const Json json = Json::parse(text);
+    access::Caller caller;
+    json.at("user").get_to(caller.user);
+    json.at("credential").get_to(caller.credential);
+    caller.level_max =
+        access::ParseLevel(json.at("level").get<std::string>()).value_or(access::Level::kNone);
+    json.at("scope").get_to(caller.scope);
+    json.at("job").get_to(caller.is_job);
+    json.at("unrestricted").get_to(caller.unrestricted);
+    return caller;
+  } catch (const Json::exception& error) {
+    return Error(Code::kInvalidArgument, error.what());
+  }
+}
+
+}  // namespace quorate::http

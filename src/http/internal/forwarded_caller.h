@@ -1,0 +1,19 @@
+// Tells the node that answers a forwarded request who the client is, so that it authorizes the request like any other.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "access/access_table.h"
+#include "base/result.h"
+
+namespace quorate::http {
+
+// Counts only beside a valid ticket (kForwardedHeader), which no client has.
+inline constexpr std::string_view kCallerHeader = "Quorate-Forwarded-Caller";
+
+// The value is JSON in ASCII. The reader skips members that it does not know.
+std::string FormatCaller(const access::Caller& caller);
+Result<access::Caller> ParseCaller(std::string_view text);
+
+}  // namespace quorate::http

@@ -159,6 +159,14 @@ TEST_F(AccessTest, ATokenWithLimitsMakesNoOthers) {
   EXPECT_EQ(Status(InfoRefs("a", "receive-pack", Basic("x", limited))), "403");
 }
 
+TEST_F(AccessTest, AWebhookIsRedeliveredOnlyWithinItsScope) {
+  Grant("bob", "admin", "a");
+  As(ann_, "POST", "/api/v1/webhooks", R"({"name":"x","url":"https://ci.example/x","scope":"a"})");
+  const std::string again = "/api/v1/webhooks/x/redeliver";
+  EXPECT_EQ(As(bob_, "POST", again, R"({"repository":"a"})").substr(0, 3), "202");
+  EXPECT_EQ(As(bob_, "POST", again, R"({"repository":"secret"})").substr(0, 3), "404");
+}
+
 TEST_F(AccessTest, ARuleMeansTheUsersWhomItNamed) {
   const std::string rule = "/api/v1/repositories/a/config/protect.refs%2Fheads%2Fmain.push";
   const std::string all = "/api/v1/repositories/a/config?prefix=protect.";

@@ -174,6 +174,9 @@ Awaitable<void> Redeliver(const Services& services, Exchange& exchange, std::str
   Status parsed = parse();
   if (parsed && target == targets.end()) {
     parsed = Error(Code::kNotFound, "there is no webhook " + name);
+  } else if (parsed && !access::Covers(target->second.webhook.scope, repository_name)) {
+    // The caller administers the scope, and may know nothing of other repositories.
+    parsed = Error(Code::kNotFound, fmt::format("{} has no webhook {}", repository_name, name));
   }
   if (!parsed) {
     co_await SendJsonError(exchange, parsed.error());

@@ -13,7 +13,7 @@ start() {
   local name=$1 join=()
   [[ $name == 1 ]] || join=(--join "127.0.0.1:$(<"$work/1.peer")")
   start_node "$name" "$work/data-$name" --tls-cert "$work/tls/127.0.0.1.crt" --tls-key "$work/tls/127.0.0.1.key" \
-    "${join[@]}" || return
+    "${join[@]}" "${@:2}" || return
   pid[$name]=$node_pid
   url_of[$name]=$node_url
   url=$node_url
@@ -46,7 +46,7 @@ QUORATE_TOKEN=$(sed -n 's/^token: //p' "$work/ann")
 export QUORATE_TOKEN
 
 test_expect_success 'a node without a replica passes requests on over TLS' '
-  for node in 2 3 4; do start $node || return 1; done && eventually has_replicas &&
+  printf "[unsafe]\nfault_points = \"txn.before_apply=delay:30\"\n" >late && start 2 --config late && start 3 && start 4 && eventually has_replicas &&
   for node in 1 2 3 4; do
     test_commit w "on$node" && git -C w push --quiet "$(with_token "${url_of[$node]}")/group/project.git" main &&
       same "$(git ls-remote "$(with_token "${url_of[$node]}")/group/project.git" main | cut -f1)" "$(git -C w rev-parse main)" &&
@@ -65,6 +65,20 @@ test_expect_success 'a node without a replica allows no more than the others' '
     status --oauth2-bearer "$reader" --json "{\"name\":\"fork$node\"}" "$api/repositories/group/project/fork"
     echo
   done >answers && same "$(sort -u answers)" "401 401 403 "'
+
+test_expect_success 'a new token works at once, also through a node that applies late' '
+  python3 - "${url_of[1]##*:}" "${url_of[2]##*:}" <<\PYTHON
+import http.client, json, os, ssl, sys
+trust = ssl.create_default_context(cafile=os.environ["GIT_SSL_CAINFO"])
+first, second = (http.client.HTTPSConnection("127.0.0.1", int(port), context=trust) for port in sys.argv[1:])
+def ask(node, token, method, path, body=None):
+    node.request(method, "/api/v1/" + path, body, {"Authorization": "Bearer " + token, "Content-Type": "application/json"})
+    return json.load(node.getresponse())
+for i in range(3):
+    made = ask(first, os.environ["QUORATE_TOKEN"], "POST", "users/ann/tokens", json.dumps({"name": f"new{i}"}))
+    caller = ask(second, made["token"], "GET", "whoami")
+    assert caller.get("user") == "ann", caller
+PYTHON'
 
 test_expect_success 'a client that says nothing does not stay' '
   printf "[timeouts]\nheader_ms = 300\n" >quick && start_node silent "$work/silent" --config quick \

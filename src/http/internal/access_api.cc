@@ -113,6 +113,7 @@ class AccessWork {
   Result<Answer> CreateGroup();
   Result<Answer> ListGrants() const;
   Result<Answer> Grant();
+  Answer Added(unsigned status, Json json);
   Result<Answer> Removed(const Status& removed, std::string_view how);
   Json ShareWithOthers();
 
@@ -179,12 +180,18 @@ std::optional<Result<Answer>> AccessWork::RunForGroups() {
   }
   if (request_.Is("PUT", "groups/*/members/*")) {
     const Status added = changes_.AddMember(request_.name(), request_.second());
-    return added ? Result<Answer>(Answer{200, {{"added", request_.second()}}}) : added.error();
+    return added ? Result<Answer>(Added(200, {{"added", request_.second()}})) : added.error();
   }
   if (request_.Is("DELETE", "groups/*/members/*")) {
     return Removed(changes_.RemoveMember(request_.name(), request_.second()), "removed");
   }
   return std::nullopt;
+}
+
+// Waits for the other nodes. One that does not know a new token yet would answer 401, and Git would forget the token.
+Answer AccessWork::Added(unsigned status, Json json) {
+  node_.ShareAccess();
+  return Answer{status, std::move(json)};
 }
 
 // Whoever loses a right must lose it everywhere, so this waits for the other nodes.
@@ -220,13 +227,9 @@ Result<Answer> AccessWork::CreateUser() {
       .administrator = QUORATE_TRY(json.Flag("administrator")).value_or(false),
       .token = QUORATE_TRY(json.Text("token")).value_or("")};
   const std::string token = QUORATE_TRY(changes_.CreateUser(user));
-  if (first) {
-    node_.ShareAccess();  // The other nodes ask for tokens from now on, too.
-  }
-  return Answer{201,
-                {{"name", QUORATE_TRY(access::ParseName(user.name))},
-                 {"token", token.empty() ? Json() : Json(token)},
-                 {"first", first}}};
+  return Added(201, {{"name", QUORATE_TRY(access::ParseName(user.name))},
+                     {"token", token.empty() ? Json() : Json(token)},
+                     {"first", first}});
 }
 
 Result<Answer> AccessWork::ChangeUser() {
@@ -260,7 +263,8 @@ Result<Answer> AccessWork::CreateToken() {
                          .scope = QUORATE_TRY(json.Text("scope")).value_or("*"),
                          .expires_unix = QUORATE_TRY(json.Number("expires_unix")).value_or(0)};
   const std::string name = QUORATE_TRY(access::ParseName(token.name));
-  return Answer{201, {{"name", name}, {"token", QUORATE_TRY(changes_.CreateToken(token))}}};
+  const std::string secret = QUORATE_TRY(changes_.CreateToken(token));
+  return Added(201, {{"name", name}, {"token", secret}});
 }
 
 Result<Answer> AccessWork::ListKeys() const {
@@ -278,7 +282,7 @@ Result<Answer> AccessWork::AddKey() {
   const std::string name = QUORATE_TRY(json.RequiredText("name"));
   const std::string key = QUORATE_TRY(json.RequiredText("key"));
   QUORATE_TRY(changes_.AddKey(request_.name(), name, key));
-  return Answer{201, {{"name", QUORATE_TRY(access::ParseName(name))}}};
+  return Added(201, {{"name", QUORATE_TRY(access::ParseName(name))}});
 }
 
 Result<Answer> AccessWork::ListGroups() const {
@@ -293,7 +297,7 @@ Result<Answer> AccessWork::CreateGroup() {
   const auto json = QUORATE_TRY(JsonRequest::Parse(request_.body, {"name"}));
   const std::string name = QUORATE_TRY(json.RequiredText("name"));
   QUORATE_TRY(changes_.CreateGroup(name));
-  return Answer{201, {{"name", QUORATE_TRY(access::ParseName(name))}}};
+  return Added(201, {{"name", QUORATE_TRY(access::ParseName(name))}});
 }
 
 // A scope that ends with a slash is a name that everything below it begins with.

@@ -55,8 +55,10 @@ Awaitable<void> Change(const Services& services, Exchange& exchange, const std::
                        const std::string& scope, std::optional<std::string> script) {
   auto work = [&]() -> Status {
     access::AccessChanges changes = services.deps.node.ChangeAccess(exchange.actor());
-    return script ? changes.SetScript(event, scope, *std::move(script))
-                  : changes.RemoveScript(event, scope);
+    QUORATE_TRY(script ? changes.SetScript(event, scope, *std::move(script))
+                       : changes.RemoveScript(event, scope));
+    services.deps.node.ShareAccess();  // The next push may go to any node.
+    return Ok();
   };
   const Status done = co_await OnPool(services.deps.git, std::move(work));
   if (!done) {

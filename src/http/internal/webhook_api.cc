@@ -67,8 +67,10 @@ Awaitable<void> Add(const Services& services, Exchange& exchange) {
     co_await Refuse(exchange, Surface::kApi, *std::move(refusal));
     co_return;
   }
-  auto work = [&] {
-    return services.deps.node.ChangeAccess(exchange.actor()).AddWebhook(name, webhook);
+  auto work = [&]() -> Status {
+    QUORATE_TRY(services.deps.node.ChangeAccess(exchange.actor()).AddWebhook(name, webhook));
+    services.deps.node.ShareAccess();
+    return Ok();
   };
   const Status added = co_await OnPool(services.deps.git, std::move(work));
   if (!added) {
@@ -80,7 +82,11 @@ Awaitable<void> Add(const Services& services, Exchange& exchange) {
 }
 
 Awaitable<void> Remove(const Services& services, Exchange& exchange, std::string name) {
-  auto work = [&] { return services.deps.node.ChangeAccess(exchange.actor()).RemoveWebhook(name); };
+  auto work = [&]() -> Status {
+    QUORATE_TRY(services.deps.node.ChangeAccess(exchange.actor()).RemoveWebhook(name));
+    services.deps.node.ShareAccess();
+    return Ok();
+  };
   const Status removed = co_await OnPool(services.deps.git, std::move(work));
   if (!removed) {
     co_await SendJsonError(exchange, removed.error());

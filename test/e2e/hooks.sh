@@ -77,6 +77,10 @@ test_expect_success 'rules of a repository need no script' '
   test_must_fail git -C w push "$url/rules.git" main:topic 2>said && grep "a new branch must match" said &&
   test_must_fail config pushRule.mesage x 2>said && grep "there is no such rule" said && test_must_fail config pushRule.message "(" 2>said && grep "extended regular expression" said'
 
+test_expect_success 'a refused commit does not come in beside a deletion' '
+  test_must_fail git -C w push "$url/rules.git" bad:feature/bad :feature/x && same "$(remote_main rules feature/x)" "" &&
+  test_must_fail git -C w push "$url/rules.git" bad:feature/bad'
+
 test_expect_success 'a script that could not run is refused when it is set' '
   printf "echo hi\n" >plain && test_must_fail hook set update plain 2>said && grep "first line .* #!/bin/sh" said &&
   printf "#!/bin/sh\r\necho hi\r\n" >windows && test_must_fail hook set update windows 2>said && grep "Unix line ends" said &&

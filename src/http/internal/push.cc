@@ -203,7 +203,10 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
   }
   checked_by_commit_ = pusher.is_tentative && staged_.size() == commands_.size() && !head_move_ &&
                        !may_lack_branches_ && !transaction.has_counted_names();
-  if (pack_ != nullptr && pack_->record().objects > 0) {
+  // Deletions need no objects. Those of refused commands would not be new to the rules at the next push.
+  const bool needs_pack = std::ranges::any_of(
+      staged_, [this](std::size_t i) { return !request_.commands[i].deletes(); });
+  if (needs_pack && pack_ != nullptr && pack_->record().objects > 0) {
     // The log entry of a large pack contains only its digest. So the pack must be durable before
     // the commit.
     QUORATE_TRY(pack_->Persist());

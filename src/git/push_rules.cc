@@ -125,6 +125,20 @@ Result<bool> PushRuleJudge::Allows(const ObjectId& tip) {
   return *verdict;
 }
 
+Result<bool> PushRuleJudge::AllowsObject(const ObjectId& id, ObjectType type, std::uint64_t size) {
+  if (type == ObjectType::kCommit) {
+    return Allows(id);
+  }
+  const bool large =
+      type == ObjectType::kBlob && rules_.file_bytes_max > 0 && size > rules_.file_bytes_max;
+  if (!large || !QUORATE_TRY(objects_.new_size(id))) {
+    return true;
+  }
+  Say(id.ToHex().substr(0, 10),
+      fmt::format("the file has {} bytes, and {} are allowed", size, rules_.file_bytes_max));
+  return false;
+}
+
 Result<std::optional<bool>> PushRuleJudge::FindVerdict(const ObjectId& id) {
   if (const auto known = verdicts_.find(id); known != verdicts_.end()) {
     return std::optional(known->second);

@@ -70,6 +70,8 @@ class PushRuleJudge {
   // Whether all new commits that `tip` reaches keep the rules. Each commit is judged once, whatever
   // leads to it. After ten lines() no other new commit is allowed.
   Result<bool> Allows(const ObjectId& tip);
+  // The same for any object of the pack. One that no reference reaches would not be new at the next push.
+  Result<bool> AllowsObject(const ObjectId& id, ObjectType type, std::uint64_t size);
   // What is wrong, for people: a line for each fault.
   const std::string& lines() const { return lines_; }
 

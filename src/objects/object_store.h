@@ -82,6 +82,9 @@ class PackReceiver {
   virtual Result<std::optional<Object>> Find(const ObjectId& id) = 0;
   // After Finish(): the size of an object that only the pack has; nothing: the store has it.
   virtual Result<std::optional<std::uint64_t>> SizeIfNew(const ObjectId& id) = 0;
+  // After Finish() and before the pack is persisted: calls `visit` for each object of the pack, until it fails.
+  using OnObject = std::function<Status(const ObjectId& id, ObjectType type, std::uint64_t size)>;
+  virtual Status ForEachObject(const OnObject& visit) = 0;
 
   // After Finish() and before the pack is persisted: a Git object directory with the objects of the
   // pack, and perhaps only these. `record` is that of the pack. It lives as long as the receiver.

@@ -81,6 +81,22 @@ test_expect_success 'a refused commit does not come in beside a deletion' '
   test_must_fail git -C w push "$url/rules.git" bad:feature/bad :feature/x && same "$(remote_main rules feature/x)" "" &&
   test_must_fail git -C w push "$url/rules.git" bad:feature/bad'
 
+# push_with_stray BRANCH REVISION...: creates the branch at main, with a pack of these revisions.
+push_with_stray() {
+  local command
+  command="$(printf '%040d' 0) $(git -C w rev-parse main) refs/heads/$1"
+  { printf '%04x%s\0report-status0000' $((${#command} + 18)) "$command" &&
+    printf '%s\n' "${@:2}" | git -C w pack-objects --quiet --revs --stdout; } |
+    curl --silent --data-binary @- --header "Content-Type: application/x-git-receive-pack-request" "$url/rules.git/git-receive-pack"
+}
+
+test_expect_success 'commits and files that no branch reaches are judged, in small packs and large ones' '
+  stray=$(git -C w commit-tree -p main -m stray "main^{tree}") &&
+  push_with_stray feature/small "$stray" ^main | grep "ng .*breaks a rule" &&
+  push_with_stray feature/large "$stray" | grep "ng .*breaks a rule" && push_with_stray feature/good main | grep "ok refs" &&
+  test_must_fail git -C w push "$url/rules.git" "$(seq 6000 | git -C w hash-object -w --stdin):refs/tags/file" 2>said &&
+  grep "the file has 28893 bytes" said'
+
 test_expect_success 'a script that could not run is refused when it is set' '
   printf "echo hi\n" >plain && test_must_fail hook set update plain 2>said && grep "first line .* #!/bin/sh" said &&
   printf "#!/bin/sh\r\necho hi\r\n" >windows && test_must_fail hook set update windows 2>said && grep "Unix line ends" said &&

@@ -119,6 +119,14 @@ Status PushJudge::JudgeCommits() {
       commits_allowed_ = commits_allowed_ && allowed;
     }
   }
+  const auto judge_object = [&](const git::ObjectId& id, git::ObjectType type,
+                                std::uint64_t size) -> Status {
+    commits_allowed_ = commits_allowed_ && QUORATE_TRY(judge.AllowsObject(id, type, size));
+    return Ok();
+  };
+  if (commits_allowed_) {
+    QUORATE_TRY(receiver_->ForEachObject(judge_object));
+  }
   messages_ += judge.lines();
   return Ok();
 }

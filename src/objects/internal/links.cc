@@ -13,6 +13,30 @@
 namespace quorate::git::internal {
 namespace {
 
+struct BatchHead {
+  ObjectId id;
+  ObjectType type;
+  std::uint64_t size;
+};
+
+// "<id> <type> <size>"
+Result<BatchHead> ParseBatchHead(ObjectFormat format, std::string_view head) {
+  const std::size_t first = head.find(' ');
+  const std::size_t last = head.rfind(' ');
+  const auto id = ObjectId::FromHex(format, head.substr(0, first));
+  std::uint64_t size = 0;
+  const bool has_size =
+      last != std::string_view::npos &&
+      std::from_chars(head.data() + last + 1, head.data() + head.size(), size).ec == std::errc();
+  const auto type = has_size && last > first
+                        ? ParseTypeName(head.substr(first + 1, last - first - 1))
+                        : std::nullopt;
+  if (!id || !type) {
+    return Error(Code::kCorruption, "git cat-file said: " + std::string(head));
+  }
+  return BatchHead{.id = *id, .type = *type, .size = size};
+}
+
 // Reads what `git cat-file --batch` writes: "<id> <type> <size>\n<content>\n" for each object.
 class BatchReader {
  public:
@@ -54,23 +78,10 @@ class BatchReader {
 
  private:
   Status ReadHead() {
-    const std::string_view head = head_;
-    const std::size_t first = head.find(' ');
-    const std::size_t last = head.rfind(' ');
-    const auto id = ObjectId::FromHex(format_, head.substr(0, first));
-    std::uint64_t size = 0;
-    const bool has_size =
-        last != std::string_view::npos &&
-        std::from_chars(head.data() + last + 1, head.data() + head.size(), size).ec == std::errc();
-    const auto type = has_size && last > first
-                          ? ParseTypeName(head.substr(first + 1, last - first - 1))
-                          : std::nullopt;
-    if (!id || !type) {
-      return Error(Code::kCorruption, "git cat-file said: " + head_);
-    }
-    id_ = *id;
-    type_ = *type;
-    left_ = size + 1;
+    const BatchHead head = QUORATE_TRY(ParseBatchHead(format_, head_));
+    id_ = head.id;
+    type_ = head.type;
+    left_ = head.size + 1;
     head_.clear();
     return Ok();
   }
@@ -123,6 +134,29 @@ Status ForEachLinkIn(const GitPlace& place, ObjectFormat format, env::ChildLaunc
     ForEachLink(format, type, content, [&](const ObjectId& to) { on_link(id, to); });
   });
   return step->Finish([&reader](std::string_view bytes) { return reader.Add(bytes); });
+}
+
+Status ForEachObjectIn(
+    const GitPlace& place, ObjectFormat format, env::ChildLauncher& children,
+    const std::stop_token& cancelled,
+    const std::function<Status(const ObjectId& id, ObjectType type, std::uint64_t size)>& visit) {
+  GitPlace alone = place;
+  alone.alternates.clear();
+  const auto step = QUORATE_TRY(GitStep::Start(
+      children, alone, cancelled,
+      {"cat-file", "--batch-all-objects", "--batch-check", "--unordered", "--buffer"}));
+  std::string line;
+  return step->Finish([&](std::string_view bytes) -> Status {
+    for (auto end = bytes.find('\n'); end != std::string_view::npos; end = bytes.find('\n')) {
+      line += bytes.substr(0, end);
+      bytes.remove_prefix(end + 1);
+      const BatchHead head = QUORATE_TRY(ParseBatchHead(format, line));
+      QUORATE_TRY(visit(head.id, head.type, head.size));
+      line.clear();
+    }
+    line += bytes;
+    return Ok();
+  });
 }
 
 }  // namespace quorate::git::internal

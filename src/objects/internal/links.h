@@ -1,6 +1,7 @@
-// The objects to which objects refer directly.
+// Lists the objects of packs, and the objects to which they refer directly.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <stop_token>
 #include <string_view>
@@ -22,5 +23,11 @@ void ForEachLink(ObjectFormat format, ObjectType type, std::string_view content,
 Status ForEachLinkIn(const GitPlace& place, ObjectFormat format, env::ChildLauncher& children,
                      const std::stop_token& cancelled,
                      const std::function<void(const ObjectId& from, const ObjectId& to)>& on_link);
+
+// For the same objects, without reading their content. Also fails like `visit`.
+Status ForEachObjectIn(
+    const GitPlace& place, ObjectFormat format, env::ChildLauncher& children,
+    const std::stop_token& cancelled,
+    const std::function<Status(const ObjectId& id, ObjectType type, std::uint64_t size)>& visit);
 
 }  // namespace quorate::git::internal

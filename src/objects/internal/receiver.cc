@@ -203,6 +203,17 @@ Result<std::optional<std::uint64_t>> Receiver::SizeIfNew(const ObjectId& id) {
   return head ? std::optional(head->size) : std::nullopt;
 }
 
+Status Receiver::ForEachObject(const OnObject& visit) {
+  if (indexing_ != nullptr) {
+    return ForEachObjectIn(indexing_->Place(), context_.format, context_.children, cancelled_,
+                           visit);
+  }
+  for (const UnpackedObject& object : small_->objects) {
+    QUORATE_TRY(visit(object.id, object.type, object.content.size()));
+  }
+  return Ok();
+}
+
 // Everything was there when the pack was checked first, so it lacks only what was dropped.
 Status Receiver::CheckAgain() {
   if (indexing_ != nullptr && !context_.files.Exists(indexing_->pack_path())) {

@@ -31,6 +31,7 @@ class Receiver final : public PackReceiver {
   Result<bool> IsAncestor(const ObjectId& ancestor, const ObjectId& descendant) override;
   Result<std::optional<Object>> Find(const ObjectId& id) override { return Source().find(id); }
   Result<std::optional<std::uint64_t>> SizeIfNew(const ObjectId& id) override;
+  Status ForEachObject(const OnObject& visit) override;
   Status CheckAgain() override;
   Result<std::string> DirectoryForGit(const PackRecord& record) override;
   void OnProgress(std::function<void(std::string_view)> sink) override;

@@ -145,6 +145,7 @@ constexpr auto kVariables = std::to_array<Variable>({
     Obeyed("pushrule.forbiddenfile", Type::kPattern),
     Number("pushrule.maxfilesize", Reader::kServer, 0, kInt64Max),
     Obeyed("pushrule.message", Type::kPattern),
+    Obeyed("pushrule.signed", Type::kBool),
     Refused("pushrule.*", "there is no such rule"),
 
     Obeyed("receive.advertiseatomic", Type::kBool),

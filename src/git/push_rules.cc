@@ -40,6 +40,12 @@ std::string MessageOf(const ParsedCommit& commit) {
   return std::string(message);
 }
 
+bool HasSignature(const ParsedCommit& commit) {
+  const std::string_view headers = commit.rest.substr(0, commit.rest.find("\n\n"));
+  const bool sha1 = commit.tree.format() == ObjectFormat::kSha1;
+  return headers.find(sha1 ? "\ngpgsig " : "\ngpgsig-sha256 ") != std::string_view::npos;
+}
+
 }  // namespace
 
 struct Pattern::Compiled {
@@ -88,6 +94,9 @@ PushRules ParsePushRules(const std::vector<ConfigEntry>& entries) {
       if (auto pattern = list == lists.end() ? std::nullopt : Pattern::Compile(value)) {
         list->second->push_back(*std::move(pattern));
       }
+    }
+    if (entry.name == "pushrule.signed" && !entry.values.empty()) {
+      rules.signed_only = ParseConfigBool(entry.values.back()).value_or(false);
     }
     if (entry.name == "pushrule.maxfilesize" && !entry.values.empty()) {
       rules.file_bytes_max = static_cast<std::uint64_t>(
@@ -170,6 +179,9 @@ Result<PushRuleJudge::Visit> PushRuleJudge::JudgeCommit(const ObjectId& id) {
   if (!rules_.email.empty() && !FindsAny(rules_.email, email)) {
     Say(name, fmt::format("the author's address {} does not match {}", VisibleText(email),
                           TextOf(rules_.email)));
+  }
+  if (rules_.signed_only && !HasSignature(commit)) {
+    Say(name, "the commit is not signed");
   }
   if (rules_.judge_files()) {
     QUORATE_TRY(JudgeFiles(commit.tree, commit.parents, name));

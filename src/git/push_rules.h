@@ -46,10 +46,13 @@ struct PushRules {
   std::vector<Pattern> branch{};  // Without "refs/heads/"; only of new branches.
   std::vector<Pattern> forbidden_file{};
   std::uint64_t file_bytes_max = 0;  // 0: any size.
+  bool signed_only = false;
 
   bool AllowBranch(const std::string& name) const;
   std::string BranchPatterns() const;  // For people.
-  bool judge_commits() const { return !message.empty() || !email.empty() || judge_files(); }
+  bool judge_commits() const {
+    return !message.empty() || !email.empty() || signed_only || judge_files();
+  }
   bool judge_files() const { return !forbidden_file.empty() || file_bytes_max > 0; }
 };
 PushRules ParsePushRules(const std::vector<ConfigEntry>& entries);

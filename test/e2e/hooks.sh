@@ -97,6 +97,15 @@ test_expect_success 'commits and files that no branch reaches are judged, in sma
   test_must_fail git -C w push "$url/rules.git" "$(seq 6000 | git -C w hash-object -w --stdin):refs/tags/file" 2>said &&
   grep "the file has 28893 bytes" said'
 
+test_expect_success 'a rule demands signatures' '
+  ssh-keygen -q -t ed25519 -N "" -f signer && for format in sha1 sha256; do
+    "$QUORATE" repo create $format --object-format $format --server "$url" && "$QUORATE" repo config set $format pushRule.signed true --server "$url" &&
+      git init --quiet --object-format $format $format && git -C $format commit --quiet --allow-empty --message "gpgsig in the message" &&
+      test_must_fail git -C $format push "$url/$format.git" main 2>said && grep "the commit is not signed" said &&
+      git -C $format -c gpg.format=ssh commit --quiet --amend --allow-empty --no-edit --gpg-sign="$PWD/signer" &&
+      git -C $format push --quiet "$url/$format.git" main || return 1
+  done'
+
 test_expect_success 'a script that could not run is refused when it is set' '
   printf "echo hi\n" >plain && test_must_fail hook set update plain 2>said && grep "first line .* #!/bin/sh" said &&
   printf "#!/bin/sh\r\necho hi\r\n" >windows && test_must_fail hook set update windows 2>said && grep "Unix line ends" said &&

@@ -15,6 +15,10 @@ constexpr std::int64_t kDaySeconds = 86'400;
 // So long a revoked token may still work on a node that hears of no other.
 constexpr std::chrono::minutes kUnconfirmedMax(5);
 
+bool HasExpired(const Token& token, std::int64_t now_unix) {
+  return token.expires_unix != 0 && token.expires_unix <= now_unix;
+}
+
 }  // namespace
 
 void AccessTable::OnKey(Lsn lsn, const std::string& key, const std::optional<std::string>& value) {
@@ -97,6 +101,7 @@ void AccessTable::Set(const std::string& key, const std::optional<std::string>& 
     case Key::Kind::kToken: {
       const Result<Token> token = DecodeToken(value.value_or(""));
       tokens_.erase(key);
+      expiry_days_.erase(key);
       if (value && token) {
         tokens_.emplace(key, *token);
       }
@@ -184,7 +189,7 @@ Result<Caller> AccessTable::Authenticate(std::string_view token) {
     return Error(Code::kInvalidArgument, "the token is unknown or was revoked");
   }
   const Token& record = found->second;
-  if (record.expires_unix != 0 && record.expires_unix <= now) {
+  if (HasExpired(record, now)) {
     return Error(Code::kInvalidArgument,
                  fmt::format("token {} of {} has expired", record.name, record.user));
   }
@@ -194,7 +199,21 @@ Result<Caller> AccessTable::Authenticate(std::string_view token) {
   return Caller{.user = record.user,
                 .credential = record.name,
                 .level_max = record.level_max,
-                .scope = record.scope};
+                .scope = record.scope,
+                .expires_unix = record.expires_unix};
+}
+
+std::optional<Token> AccessTable::TakeExpired(std::string_view token) {
+  const std::string key = KeyOfToken(token).Encode();
+  const std::int64_t now = Now();
+  const MutexLock lock(mutex_);
+  const auto found = tokens_.find(key);
+  if (found == tokens_.end() || !HasExpired(found->second, now)) {
+    return std::nullopt;
+  }
+  const std::int64_t today = now / kDaySeconds;
+  return std::exchange(expiry_days_[key], today) == today ? std::nullopt
+                                                          : std::optional(found->second);
 }
 
 Level AccessTable::Granted(std::string_view subject, std::string_view repository,

@@ -43,6 +43,7 @@ struct Caller {
   bool is_job = false;
   // May do everything without being a user: there are no users yet.
   bool unrestricted = false;
+  std::int64_t expires_unix = 0;  // Of the token; 0: never.
 
   // As the history of a repository names it.
   std::string ToString() const { return credential.empty() ? user : user + "/" + credential; }
@@ -69,6 +70,8 @@ class AccessTable {
   //   kInvalidArgument   it is unknown, revoked or expired; the message says which, as far as that is known
   //   kUnavailable       this node has not heard for five minutes which tokens were revoked
   Result<Caller> Authenticate(std::string_view token);
+  // Returns the record of an expired token for the log, at most once a day for each token.
+  std::optional<Token> TakeExpired(std::string_view token);
 
   // The same for the owner of a key for SSH, by its SHA-256 in hexadecimal.
   Result<Caller> AuthenticateKey(std::string_view digest) const;
@@ -164,6 +167,8 @@ class AccessTable {
   std::map<std::pair<std::string, std::string>, std::shared_ptr<const Script>> scripts_
       QUORATE_GUARDED_BY(mutex_);  // By event and scope.
   std::set<std::string> first_uses_ QUORATE_GUARDED_BY(mutex_);
+  // The day on which TakeExpired() last returned a token, by key.
+  std::map<std::string, std::int64_t> expiry_days_ QUORATE_GUARDED_BY(mutex_);
   std::vector<Event> early_ QUORATE_GUARDED_BY(mutex_);  // Before Load().
   bool loaded_ QUORATE_GUARDED_BY(mutex_) = false;
 };

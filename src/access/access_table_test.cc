@@ -101,6 +101,9 @@ TEST_F(AccessTableTest, ATokenEnds) {
   EXPECT_FALSE(table_.Authenticate(expired));
   EXPECT_TRUE(table_.Authenticate(valid));
   EXPECT_EQ(table_.TakeFirstUses(), std::vector{KeyOfToken(valid).Encode()});
+  EXPECT_FALSE(table_.TakeExpired(valid));
+  EXPECT_TRUE(table_.TakeExpired(expired));
+  EXPECT_FALSE(table_.TakeExpired(expired)) << "once a day";
 
   Remove(KeyOfToken(valid));
   EXPECT_FALSE(table_.Authenticate(valid)) << "revoked";

@@ -87,6 +87,11 @@ test_expect_success 'a credential helper serves Git and the command, and forgets
   git ls-remote "$(as "$(token_in "$work/laptop")")/team/tool.git" | grep main &&
   git config --global --unset credential.helper'
 
+test_expect_success 'a push warns of a token that expires soon' '
+  quorate token create short --expires 3d >short && git -C b push "$(as "$(token_in short)")/team/tool.git" main:short 2>said &&
+  grep "remote: warning: token ann/short expires within 3 days" said &&
+  git -C b push "$(as "$(token_in "$work/laptop")")/team/tool.git" :short 2>said && test_must_fail grep warning said'
+
 test_expect_success 'users, tokens and grants are there after a restart' '
   stop_server && start_server --create-on-push true && quorate user list | grep "^ann .*administrator" &&
   git ls-remote "$(as "$(token_in "$work/laptop")")/team/tool.git" | grep main &&

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "base/bytes.h"
@@ -40,6 +41,15 @@ Awaitable<bool> Accept(Exchange& exchange, Surface surface, Result<access::Calle
   std::string actor = caller->ToString();
   exchange.SetCaller(*std::move(caller), std::move(actor));
   co_return true;
+}
+
+Result<access::Caller> OwnerOfToken(const Services& services, const std::string& token) {
+  access::AccessTable& table = services.deps.node.access();
+  Result<access::Caller> caller = table.Authenticate(token);
+  if (const auto expired = caller ? std::nullopt : table.TakeExpired(token)) {
+    services.deps.logger.Warn("token expired", {{"user", expired->user}, {"token", expired->name}});
+  }
+  return caller;
 }
 
 // For a job of another system, which shows the token that this system has given it.
@@ -182,7 +192,7 @@ Awaitable<bool> Identify(const Services& services, Exchange& exchange, Surface s
     const bool known = co_await Accept(exchange, surface, std::move(job));
     co_return known;
   }
-  const bool known = co_await Accept(exchange, surface, table.Authenticate(token));
+  const bool known = co_await Accept(exchange, surface, OwnerOfToken(services, token));
   co_return known;
 }
 
@@ -222,6 +232,20 @@ std::optional<Refusal> WhyNotLasting(const Exchange& exchange) {
   return Refusal{.status = 403,
                  .message = fmt::format("{} is a job: it may not change what outlives its token",
                                         exchange.actor())};
+}
+
+std::string ExpiryWarning(const Services& services, const Exchange& exchange) {
+  constexpr std::chrono::days kNotice(14);
+  const access::Caller& caller = exchange.caller();
+  const auto left = std::chrono::seconds(caller.expires_unix) -
+                    std::chrono::floor<std::chrono::seconds>(services.deps.clock.WallUnix());
+  if (caller.expires_unix == 0 || left > kNotice) {
+    return "";
+  }
+  const auto days = std::chrono::ceil<std::chrono::days>(left).count();
+  return fmt::format(
+      "warning: token {} expires within {}; `quorate token create` makes a new one\n",
+      caller.ToString(), days > 1 ? fmt::format("{} days", days) : "a day");
 }
 
 Awaitable<void> Refuse(Exchange& exchange, Surface surface, Refusal refusal) {

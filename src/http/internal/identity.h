@@ -41,6 +41,9 @@ std::optional<Refusal> WhyNotAdministrator(const Services& services, const Excha
 std::optional<Refusal> WhyNotLasting(const Exchange& exchange);
 Awaitable<void> Refuse(Exchange& exchange, Surface surface, Refusal refusal);
 
+// A line for side band 2 if the caller's token expires soon; else empty.
+std::string ExpiryWarning(const Services& services, const Exchange& exchange);
+
 // The token in an Authorization header: the password of Basic, or its user name if the password is
 // empty or says "x-oauth-basic", or that of Bearer. Nothing: it is neither.
 std::optional<std::string> TokenIn(std::string_view authorization);

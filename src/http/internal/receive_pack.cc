@@ -13,6 +13,7 @@
 #include "http/internal/forward.h"
 #include "http/internal/held_commit.h"
 #include "http/internal/hop.h"
+#include "http/internal/identity.h"
 #include "http/internal/push.h"
 #include "http/internal/push_answer.h"
 #include "http/internal/push_intake.h"
@@ -531,7 +532,7 @@ Awaitable<void> ReceivePack::Answer() {
 
 Awaitable<void> ReceivePack::SendReport() {
   const std::string progress = push_->TakeProgress();
-  const std::string messages = push_->messages();
+  const std::string messages = push_->messages() + ExpiryWarning(services_, exchange_);
   const git::PushReport report = push_->Report();
   if (push_->changed_nothing()) {
     // Before the report, so that a repository that only this push needed is gone when the client

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <cstdlib>
+#include <fstream>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -34,6 +35,15 @@ std::string Variable(const char* name) {
   return value == nullptr ? "" : value;
 }
 
+// Empty if the user has no such file.
+std::string ServerOfUser() {
+  const std::string folder = Variable("XDG_CONFIG_HOME");
+  std::ifstream file((folder.empty() ? Variable("HOME") + "/.config" : folder) + "/quorate/server");
+  std::string server;
+  std::getline(file >> std::ws, server);
+  return server.substr(0, server.find_last_not_of(" \t\r") + 1);
+}
+
 // An answer while it arrives.
 struct Arriving {
   CURL* curl;
@@ -57,6 +67,9 @@ std::size_t TakeBody(const char* bytes, std::size_t one, std::size_t size, void*
 
 std::string DefaultServer() {
   if (std::string server = Variable("QUORATE_SERVER"); !server.empty()) {
+    return server;
+  }
+  if (std::string server = ServerOfUser(); !server.empty()) {
     return server;
   }
   return ::access(kInstalledSocket, W_OK) == 0 ? std::string("unix:") + kInstalledSocket

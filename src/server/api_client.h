@@ -15,8 +15,8 @@
 
 namespace quorate::server {
 
-// QUORATE_SERVER, or the socket of an installed server if this account may use it, or the default port of
-// this machine.
+// QUORATE_SERVER, or the URL in ~/.config/quorate/server, or the socket of an installed server if this account may
+// use it, or the default port of this machine.
 std::string DefaultServer();
 
 class ApiClient {

@@ -92,6 +92,10 @@ test_expect_success 'a push warns of a token that expires soon' '
   grep "remote: warning: token ann/short expires within 3 days" said &&
   git -C b push "$(as "$(token_in "$work/laptop")")/team/tool.git" :short 2>said && test_must_fail grep warning said'
 
+test_expect_success 'a file of the user names the server' '
+  mkdir "$XDG_CONFIG_HOME/quorate" && echo "$url" >"$XDG_CONFIG_HOME/quorate/server" &&
+  "$QUORATE" whoami --help | grep --fixed-strings "$url" && "$QUORATE" whoami | grep ^ann'
+
 test_expect_success 'users, tokens and grants are there after a restart' '
   stop_server && start_server --create-on-push true && quorate user list | grep "^ann .*administrator" &&
   git ls-remote "$(as "$(token_in "$work/laptop")")/team/tool.git" | grep main &&

@@ -1,24 +1,21 @@
 #!/usr/bin/env bash
 # Git over SSH with stock clients and an sshd without privileges on loopback.
-#
-# sshd comes from Debian's package, unpacked into the build folder, because an installed one would start a service.
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
+# shellcheck source=test/e2e/unpacked.sh
+source "$(dirname "$0")/unpacked.sh"
 
-unpacked=${QUORATE%/src/server/quorate}/sshd
-if [[ ! -x $unpacked/usr/sbin/sshd ]]; then
-  mkdir -p "$unpacked" && (cd "$unpacked" && apt-get download openssh-server libwrap0 >/dev/null 2>&1 &&
-    for package in *.deb; do dpkg --extract "$package" .; done) || { echo "sshd cannot be fetched"; exit 1; }
-fi
+unpack sshd openssh-server libwrap0 || exit 1
 program=${QUORATE%/server/quorate}/ssh/quorate-ssh
 export QUORATE_SSH_SOCKET=$work/ssh.sock
 sshd_pid=
 trap '[[ -n $sshd_pid ]] && kill "$sshd_pid" 2>/dev/null; cleanup' EXIT
 
-start_server --create-on-push true --config <(printf '[ssh]\nsocket = "%s"\n' "$QUORATE_SSH_SOCKET") || exit 1
+# Only the first node has the socket.
+QUORATE_NODES=1 start_server --create-on-push true --config <(printf '[ssh]\nsocket = "%s"\n' "$QUORATE_SSH_SOCKET") || exit 1
+((${QUORATE_NODES:-1} == 1)) || start_others || exit 1
 
-# As /etc/ssh/sshd_config.d/quorate.conf has it, for the account that runs this test. sshd wants its command to belong to
-# root, so a file takes its place: the line that the command prints.
+# The shipped configuration, for the account that runs this test. sshd wants its command to belong to root, as /bin/sh does.
 port=$(free_port)
 ssh-keygen -q -t ed25519 -N '' -f "$work/host_key" && ssh-keygen -q -t ed25519 -N '' -C ann@laptop -f "$work/id" &&
   ssh-keygen -q -t ed25519 -N '' -f "$work/unknown"
@@ -29,20 +26,11 @@ HostKey $work/host_key
 PidFile none
 StrictModes no
 UsePAM no
-AuthorizedKeysFile $work/authorized_keys
-AuthenticationMethods publickey
 KexAlgorithms curve25519-sha256
-AcceptEnv GIT_PROTOCOL
 SetEnv QUORATE_SSH_SOCKET=$QUORATE_SSH_SOCKET
-DisableForwarding yes
-PermitTTY no
-PermitUserRC no
 CONFIG
-grep MaxStartups "$source_dir/packaging/ssh/sshd_config.conf" >>"$work/sshd_config"
-authorize() {
-  read -r type blob _ <"$work/id.pub"
-  "$program" keys git "$type" "$blob" | sed "s#/usr/bin/quorate-ssh#$program#" >"$work/authorized_keys"
-}
+echo "QUORATE_SSH_SOCKET=$QUORATE_SSH_SOCKET $program \"\$@\" | sed s#/usr/bin/quorate-ssh#$program#" >"$work/command"
+sed "s/User git/User $(id -un)/; s#/usr/bin/quorate-ssh#/bin/sh $work/command#" "$source_dir/packaging/ssh/sshd_config.conf" >>"$work/sshd_config"
 LD_LIBRARY_PATH=$(printf '%s:' "$unpacked"/lib/*/ "$unpacked"/usr/lib/*/)
 export LD_LIBRARY_PATH
 sshd=("$unpacked/usr/sbin/sshd" -D -e -f "$work/sshd_config")
@@ -62,11 +50,12 @@ test_expect_success 'other accounts may connect to the socket for SSH, and to no
   same "$(stat --format=%a "$QUORATE_SSH_SOCKET" "$data/admin.sock" | xargs)" "666 600"'
 
 test_expect_success 'a key that the server does not know gets no session' '
-  "$QUORATE" user create ann --admin --server "unix:$data/admin.sock" >/dev/null && authorize && same "$(cat "$work/authorized_keys")" ""'
+  "$QUORATE" user create ann --admin --server "unix:$data/admin.sock" >/dev/null && eventually listens &&
+  test_must_fail git ls-remote "$remote/team/tool" 2>err && grep "Permission denied (publickey)" err'
 
 test_expect_success 'push, clone and fetch over SSH, in all versions of the protocol' '
-  "$QUORATE" key add laptop "$work/id.pub" --user ann --server "unix:$data/admin.sock" && authorize && test -s "$work/authorized_keys" &&
-  eventually listens && git init --quiet w && test_commit w one && git -C w push --quiet "$remote/team/tool.git" main &&
+  "$QUORATE" key add laptop "$work/id.pub" --user ann --server "unix:$data/admin.sock" &&
+  git init --quiet w && test_commit w one && git -C w push --quiet "$remote/team/tool.git" main &&
   for version in 0 1 2; do
     git -c protocol.version=$version clone --quiet "$remote/team/tool.git" c$version && test_commit w "more$version" &&
       git -C w push --quiet "$remote/team/tool" main && git -C c$version -c protocol.version=$version pull --quiet &&
@@ -105,6 +94,7 @@ test_expect_success '200 fetches at once all get their answer' '
 
 test_expect_success 'a removed key ends at once' '
   "$QUORATE" key remove laptop --user ann --server "unix:$data/admin.sock" &&
-  test_must_fail git ls-remote "$remote/team/tool" 2>err && grep "key is unknown" err'
+  test_must_fail git ls-remote "$remote/team/tool" 2>err && grep "Permission denied (publickey)" err &&
+  test_must_fail "$program" session "$(cut -d" " -f2 "$work/id.pub" | tr -d "\n" | sha256sum | cut -c-64)" 2>err && grep "key is unknown" err'
 
 test_done

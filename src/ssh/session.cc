@@ -215,8 +215,9 @@ Status Session::Fetch(const std::string& repository) {
 Status Session::FetchStateless(const std::string& path) {
   for (;;) {
     std::string request;
+    std::string packet;
     do {
-      const std::string packet = QUORATE_TRY(input_.ReadPacket());
+      packet = QUORATE_TRY(input_.ReadPacket());
       if (packet.empty() || (packet == kFlush && request.empty())) {
         return Ok();
       }
@@ -224,7 +225,7 @@ Status Session::FetchStateless(const std::string& path) {
       if (request.size() > kRequestBytesMax) {
         return Error(Code::kResourceExhausted, "the request is too large");
       }
-    } while (!request.ends_with(kFlush));
+    } while (packet != kFlush);
     QUORATE_TRY(Post(path, request, /*skip_section=*/false));
   }
 }
@@ -234,8 +235,8 @@ Status Session::FetchStateless(const std::string& path) {
 Status Session::FetchStateful(const std::string& path) {
   std::string wants;
   bool deepens = false;
-  while (!wants.ends_with(kFlush)) {
-    const std::string packet = QUORATE_TRY(input_.ReadPacket());
+  for (std::string packet; packet != kFlush;) {
+    packet = QUORATE_TRY(input_.ReadPacket());
     if (packet.empty() || (packet == kFlush && wants.empty())) {
       return Ok();
     }

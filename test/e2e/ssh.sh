@@ -72,6 +72,11 @@ test_expect_success 'shallow clones are deepened, large packs arrive, branches a
   git -C w push --quiet "$remote/team/tool" main main:side && git clone --quiet "$remote/team/tool.git" big && cmp w/large big/large &&
   git -C w push --quiet "$remote/team/tool" :side && test_must_fail git ls-remote --exit-code "$remote/team/tool" side'
 
+test_expect_success 'a line that ends like a flush packet does not end the request' '
+  git -C w push --quiet "$remote/team/deep" main~1:refs/heads/main && for version in 0 2; do
+    git -c protocol.version=$version clone --quiet --depth 10000 "$remote/team/deep" deep$version || return 1
+  done'
+
 test_expect_success 'the history names the user and the key, and refusals arrive' '
   "$QUORATE" repo log team/tool --limit 1 --server "unix:$data/admin.sock" | grep ann/laptop &&
   test_must_fail git ls-remote "$remote/nowhere.git" 2>err && grep "there is no repository nowhere" err &&

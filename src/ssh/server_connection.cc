@@ -68,6 +68,10 @@ Status ServerConnection::Begin(std::string_view method, std::string_view target,
   std::string head =
       fmt::format("{} {} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n", method, target);
   for (const auto& [name, value] : headers) {
+    // The client chooses GIT_PROTOCOL, and the server trusts the headers on this socket.
+    if (value.find_first_of("\r\n") != std::string::npos) {
+      return Error(Code::kInvalidArgument, fmt::format("{} has more than one line", name));
+    }
     head += fmt::format("{}: {}\r\n", name, value);
   }
   head += body ? "Transfer-Encoding: chunked\r\n\r\n" : "\r\n";

@@ -44,6 +44,7 @@ sshd_pid=$!
 unset LD_LIBRARY_PATH
 export GIT_SSH_COMMAND="ssh -i $work/id -o IdentitiesOnly=yes -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR"
 listens() { (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; }
+key_id=$(cut -d" " -f2 "$work/id.pub" | tr -d "\n" | sha256sum | cut -c-64)
 remote=ssh://$(id -un)@127.0.0.1:$port
 
 test_expect_success 'other accounts may connect to the socket for SSH, and to no other' '
@@ -77,6 +78,11 @@ test_expect_success 'a line that ends like a flush packet does not end the reque
     git -c protocol.version=$version clone --quiet --depth 10000 "$remote/team/deep" deep$version || return 1
   done'
 
+test_expect_success 'a client adds no headers, and the socket for SSH sets no scripts' '
+  test_must_fail env GIT_PROTOCOL="$(printf "version=2\r\nOther: header")" $GIT_SSH_COMMAND -o SendEnv=GIT_PROTOCOL -p "$port" 127.0.0.1 2>err &&
+  grep "more than one line" err &&
+  curl --silent --unix-socket "$QUORATE_SSH_SOCKET" --header "Quorate-Ssh-Key: $key_id" --request DELETE http://localhost/api/v1/hooks/update | grep forbidden'
+
 test_expect_success 'the history names the user and the key, and refusals arrive' '
   "$QUORATE" repo log team/tool --limit 1 --server "unix:$data/admin.sock" | grep ann/laptop &&
   test_must_fail git ls-remote "$remote/nowhere.git" 2>err && grep "there is no repository nowhere" err &&
@@ -100,6 +106,6 @@ test_expect_success '200 fetches at once all get their answer' '
 test_expect_success 'a removed key ends at once' '
   "$QUORATE" key remove laptop --user ann --server "unix:$data/admin.sock" &&
   test_must_fail git ls-remote "$remote/team/tool" 2>err && grep "Permission denied (publickey)" err &&
-  test_must_fail "$program" session "$(cut -d" " -f2 "$work/id.pub" | tr -d "\n" | sha256sum | cut -c-64)" 2>err && grep "key is unknown" err'
+  test_must_fail "$program" session "$key_id" 2>err && grep "key is unknown" err'
 
 test_done

@@ -99,7 +99,7 @@ Awaitable<void> HandleScriptApi(const Services& services, Exchange& exchange, st
     co_return;
   }
   // A script is a program that runs on this machine, so whoever sets it must have an account here.
-  if (method != "GET" && exchange.peer().account.empty()) {
+  if (method != "GET" && (exchange.peer().account.empty() || exchange.peer().is_ssh)) {
     Refusal refusal{.status = 403,
                     .message =
                         "hooks are set through the socket of a server: run the command there, with "

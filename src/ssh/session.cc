@@ -9,6 +9,7 @@
 #include <chrono>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/digest.h"
@@ -363,11 +364,18 @@ Status Session::SendPack(ServerConnection& server, std::size_t hash_bytes) {
 // "token create NAME --expires 90d"
 Status Session::CreateToken(const std::vector<std::string>& words) {
   Json request = {{"name", "ssh"}};
+  bool named = false;
   for (std::size_t i = 2; i < words.size(); ++i) {
     if (words[i] == "--expires" && i + 1 < words.size()) {
       const auto now = std::chrono::system_clock::now().time_since_epoch();
       const std::chrono::seconds span = QUORATE_TRY(ParseTimeSpan(words[++i]));
       request["expires_unix"] = (now + span) / std::chrono::seconds(1);
+    } else if ((words[i] == "--level" || words[i] == "--scope") && i + 1 < words.size()) {
+      request[words[i].substr(2)] = words[i + 1];
+      ++i;
+    } else if (words[i].starts_with('-') || std::exchange(named, true)) {
+      return Error(Code::kInvalidArgument,
+                   "usage: token create NAME [--expires 90d] [--level read] [--scope team/]");
     } else {
       request["name"] = words[i];
     }
@@ -376,7 +384,8 @@ Status Session::CreateToken(const std::vector<std::string>& words) {
   const Json caller = Json::parse(answer, nullptr, /*allow_exceptions=*/false);
   const std::string user = caller.is_object() ? caller.value("user", "") : "";
   const std::string made =
-      QUORATE_TRY(Ask("POST", "/api/v1/users/" + user + "/tokens", request.dump()));
+      QUORATE_TRY(Ask("POST", "/api/v1/users/" + user + "/tokens",
+                      request.dump(-1, ' ', false, Json::error_handler_t::replace)));
   const Json token = Json::parse(made, nullptr, /*allow_exceptions=*/false);
   return Print((token.is_object() ? token.value("token", "") : "") + "\n");
 }

@@ -94,6 +94,11 @@ test_expect_success 'a session makes a token, and has no shell' '
   test_must_fail $GIT_SSH_COMMAND -p "$port" 127.0.0.1 2>err && grep "hello ann" err &&
   test_must_fail $GIT_SSH_COMMAND -p "$port" 127.0.0.1 "id; ls" 2>err && grep "no shell" err'
 
+test_expect_success 'a token of a session has the limits that were asked for' '
+  $GIT_SSH_COMMAND -p "$port" 127.0.0.1 token create limited --scope team/ --level read &&
+  "$QUORATE" token list --user ann --server "unix:$data/admin.sock" | grep "^limited .*read .*team/" &&
+  test_must_fail $GIT_SSH_COMMAND -p "$port" 127.0.0.1 token create typo --expire 1d 2>err && grep usage err'
+
 test_expect_success '200 fetches at once all get their answer' '
   git init --quiet small && test_commit small one && git -C small push --quiet "$remote/team/small" main &&
   fetches=() && for ((i = 0; i < 200; i++)); do

@@ -151,7 +151,7 @@ Result<Caller> AccessTable::AuthenticateKey(std::string_view digest) const {
   if (found == ssh_keys_.end() || !users_.contains(found->second.user)) {
     return Error(Code::kInvalidArgument, "the key is unknown or was removed");
   }
-  return Caller{.user = found->second.user, .credential = found->second.name};
+  return Caller{.user = found->second.user, .credential = found->second.name, .over_ssh = true};
 }
 
 Result<Caller> AccessTable::FindAuthenticated(std::string_view name) const {

@@ -44,6 +44,7 @@ struct Caller {
   // May do everything without being a user: there are no users yet.
   bool unrestricted = false;
   std::int64_t expires_unix = 0;  // Of the token; 0: never.
+  bool over_ssh = false;
 
   // As the history of a repository names it.
   std::string ToString() const { return credential.empty() ? user : user + "/" + credential; }

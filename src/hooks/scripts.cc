@@ -119,6 +119,9 @@ Result<Scripts::Run> Scripts::Run::Of(Scripts& scripts, const Push& push) {
                      "QUORATE_REPOSITORY=" + push.repository.name(),
                      "QUORATE_USER=" + push.user,
                      "QUORATE_TRANSACTION=" + HexEncode(push.transaction)};
+  if (!push.protocol.empty()) {
+    run.environment.push_back("QUORATE_PROTOCOL=" + push.protocol);
+  }
   if (!push.options.empty()) {
     run.environment.push_back(fmt::format("GIT_PUSH_OPTION_COUNT={}", push.options.size()));
   }

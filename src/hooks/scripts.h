@@ -57,6 +57,7 @@ class Scripts {
     std::string user{};
     std::string transaction{};           // 16 raw bytes.
     std::vector<std::string> options{};  // Of `git push -o`.
+    std::string protocol{};  // "http" or "ssh". Empty after the commit: the history lacks it.
   };
 
   Scripts(ScriptOptions options, const Deps& deps) : options_(std::move(options)), deps_(deps) {}

@@ -19,10 +19,10 @@ cat >input
 while read -r old new ref; do
   git log --format="%s" "$new" --not --all | grep -v "^TOOL-[0-9]*: " >bad && { echo "$ref: $(cat bad)"; echo "write TOOL-123: first"; exit 1; }
 done <input
-git for-each-ref | grep -q . || echo "welcome to $QUORATE_REPOSITORY, $GIT_PUSH_OPTION_0"
+git for-each-ref | grep -q . || echo "welcome to $QUORATE_REPOSITORY by $QUORATE_PROTOCOL, $GIT_PUSH_OPTION_0"
 EOF
   git init --quiet w && test_commit w "TOOL-1: start" && git -C w push --quiet -o hello "$url/team/tool.git" main 2>said &&
-  grep "remote: welcome to team/tool, hello" said &&
+  grep "remote: welcome to team/tool by http, hello" said &&
   test_commit w "no ticket" && test_must_fail git -C w push "$url/team/tool.git" main 2>said &&
   grep "remote: refs/heads/main: no ticket" said && grep "remote: write TOOL-123: first" said && grep "pre-receive hook declined" said &&
   same "$(remote_main team/tool)" "$(git -C w rev-parse main~1)"'

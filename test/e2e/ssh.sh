@@ -88,6 +88,10 @@ test_expect_success 'the history names the user and the key, and refusals arrive
   test_must_fail git ls-remote "$remote/nowhere.git" 2>err && grep "there is no repository nowhere" err &&
   test_must_fail git -C w push "$remote/team/tool" main:refs/quorate/x 2>err && grep "remote rejected" err'
 
+test_expect_success 'a script learns the user and the protocol' '
+  printf "#!/bin/sh\necho \$QUORATE_USER by \$QUORATE_PROTOCOL\n" | "$QUORATE" hook set update - --scope team/tool --server "unix:$data/admin.sock" &&
+  git -C w push "$remote/team/tool" main:told 2>said && grep "remote: ann by ssh" said'
+
 test_expect_success 'a session makes a token, and has no shell' '
   token=$($GIT_SSH_COMMAND -p "$port" 127.0.0.1 token create new --expires 1d) && [[ $token == qrt_* ]] &&
   QUORATE_TOKEN=$token "$QUORATE" whoami --server "$url" | grep "ann, with token new" &&

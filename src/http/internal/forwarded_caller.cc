@@ -10,6 +10,7 @@ std::string FormatCaller(const access::Caller& caller) {
                      {"level", access::LevelName(caller.level_max)},
                      {"scope", caller.scope},
                      {"job", caller.is_job},
+                     {"ssh", caller.over_ssh},
                      {"expires_unix", caller.expires_unix},
                      {"unrestricted", caller.unrestricted}};
   return json.dump(-1, ' ', /*ensure_ascii=*/true, Json::error_handler_t::replace);
@@ -25,6 +26,7 @@ Result<access::Caller> ParseCaller(std::string_view text) {
         access::ParseLevel(json.at("level").get<std::string>()).value_or(access::Level::kNone);
     json.at("scope").get_to(caller.scope);
     json.at("job").get_to(caller.is_job);
+    json.at("ssh").get_to(caller.over_ssh);
     json.at("expires_unix").get_to(caller.expires_unix);
     json.at("unrestricted").get_to(caller.unrestricted);
     return caller;

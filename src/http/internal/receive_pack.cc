@@ -341,7 +341,8 @@ Result<std::optional<txn::Transaction>> ReceivePack::Stage() {
                           },
                       .is_tentative = tentative_};
   if (runs_scripts_) {
-    pusher.scripts = [&](const hooks::Scripts::Push& push) {
+    pusher.scripts = [&](hooks::Scripts::Push push) {
+      push.protocol = exchange_.caller().over_ssh ? "ssh" : "http";
       return services_.deps.scripts->Judge(access, push);
     };
   }

@@ -30,27 +30,6 @@ std::string Base64(std::string_view bytes) {
   return text;
 }
 
-// Addresses that only this machine or its neighbours have. A webhook must not reach what trusts them.
-bool IsNear(const sockaddr& address) {
-  if (address.sa_family == AF_INET) {
-    const auto& v4 = reinterpret_cast<const sockaddr_in&>(address);
-    const std::uint32_t ip = ntohl(v4.sin_addr.s_addr);
-    return ip >> 24U == 127 || ip >> 24U == 0 || ip >> 16U == 0xA9FE || ip >> 28U >= 0xE;
-  }
-  if (address.sa_family != AF_INET6) {
-    return true;
-  }
-  const in6_addr& v6 = reinterpret_cast<const sockaddr_in6&>(address).sin6_addr;
-  if (IN6_IS_ADDR_V4MAPPED(&v6)) {
-    sockaddr_in v4{};
-    v4.sin_family = AF_INET;
-    std::copy_n(v6.s6_addr + 12, 4, reinterpret_cast<unsigned char*>(&v4.sin_addr));
-    return IsNear(reinterpret_cast<const sockaddr&>(v4));
-  }
-  return IN6_IS_ADDR_LOOPBACK(&v6) || IN6_IS_ADDR_LINKLOCAL(&v6) || IN6_IS_ADDR_UNSPECIFIED(&v6) ||
-         IN6_IS_ADDR_MULTICAST(&v6);
-}
-
 struct Attempt {
   bool may_be_near;
   bool refused = false;
@@ -78,6 +57,26 @@ std::size_t DropBody(const char* /*bytes*/, std::size_t one, std::size_t size, v
 }
 
 }  // namespace
+
+bool IsNear(const sockaddr& address) {
+  if (address.sa_family == AF_INET) {
+    const auto& v4 = reinterpret_cast<const sockaddr_in&>(address);
+    const std::uint32_t ip = ntohl(v4.sin_addr.s_addr);
+    return ip >> 24U == 127 || ip >> 24U == 0 || ip >> 16U == 0xA9FE || ip >> 28U >= 0xE;
+  }
+  if (address.sa_family != AF_INET6) {
+    return true;
+  }
+  const in6_addr& v6 = reinterpret_cast<const sockaddr_in6&>(address).sin6_addr;
+  if (IN6_IS_ADDR_V4MAPPED(&v6)) {
+    sockaddr_in v4{};
+    v4.sin_family = AF_INET;
+    std::copy_n(v6.s6_addr + 12, 4, reinterpret_cast<unsigned char*>(&v4.sin_addr));
+    return IsNear(reinterpret_cast<const sockaddr&>(v4));
+  }
+  return IN6_IS_ADDR_LOOPBACK(&v6) || IN6_IS_ADDR_LINKLOCAL(&v6) || IN6_IS_ADDR_UNSPECIFIED(&v6) ||
+         IN6_IS_ADDR_MULTICAST(&v6);
+}
 
 std::string Sign(std::string_view secret, std::string_view text) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};

@@ -1,6 +1,8 @@
 // Sends one webhook.
 #pragma once
 
+#include <sys/socket.h>
+
 #include <atomic>
 #include <cstdint>
 #include <string>
@@ -26,6 +28,9 @@ using AllowedHosts = std::vector<std::string>;
 //   kInvalidArgument   the address may not be called
 Status Send(const Delivery& delivery, const AllowedHosts& allowed, std::int64_t now_unix,
             const std::atomic<bool>& stopping);
+
+// Addresses that only this machine or its neighbours have. A webhook must not reach what trusts them.
+bool IsNear(const sockaddr& address);
 
 // The host in a URL. kInvalidArgument: it is no http:// or https:// URL.
 Result<std::string> HostOf(const std::string& url);

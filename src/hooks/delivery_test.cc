@@ -1,5 +1,6 @@
 #include "hooks/delivery.h"
 
+#include <arpa/inet.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -14,13 +15,26 @@ TEST(DeliveryTest, IsSignedAsReceiversCheckIt) {
             "757107ea0eb2509fc211221cce984b8a37570b6d7586c22c46f4379c8b043e17");
 }
 
-TEST(DeliveryTest, NoWebhookReachesThisMachineByDefault) {
-  const std::atomic<bool> stopping{false};
-  for (const std::string host : {"127.0.0.1", "127.8.8.8", "0.0.0.0", "169.254.169.254", "[::1]",
-                                 "[::ffff:127.0.0.1]", "localhost"}) {
-    const Status sent = Send(
-        {.url = "http://" + host + ":9/", .secret = "", .id = "1", .body = "{}"}, {}, 1, stopping);
-    EXPECT_EQ(sent.error().code(), Code::kInvalidArgument) << host;
+bool IsNearAddress(const char* text) {
+  sockaddr_in v4{};
+  v4.sin_family = AF_INET;
+  sockaddr_in6 v6{};
+  v6.sin6_family = AF_INET6;
+  if (inet_pton(AF_INET, text, &v4.sin_addr) == 1) {
+    return IsNear(reinterpret_cast<const sockaddr&>(v4));
+  }
+  EXPECT_EQ(inet_pton(AF_INET6, text, &v6.sin6_addr), 1);
+  return IsNear(reinterpret_cast<const sockaddr&>(v6));
+}
+
+// e2e/webhooks.sh shows that such an address is not called.
+TEST(DeliveryTest, ThisMachineAndItsLinkAreNear) {
+  for (const char* address :
+       {"127.0.0.1", "127.8.8.8", "0.0.0.0", "169.254.1.1", "::1", "fe80::1", "::ffff:127.0.0.1"}) {
+    EXPECT_TRUE(IsNearAddress(address)) << address;
+  }
+  for (const char* address : {"192.0.2.1", "2001:db8::1", "::ffff:192.0.2.1"}) {
+    EXPECT_FALSE(IsNearAddress(address)) << address;
   }
 }
 

@@ -35,6 +35,7 @@ quorate() { "$QUORATE" "$@" --server "$url"; }
 
 failed_once() { quorate webhook list team/tool | grep "failed .*127.0.0.1"; }
 all_delivered() { quorate webhook list team/tool | grep "everything delivered"; }
+lists() { quorate webhook list "$1" | grep "$2"; }
 
 printf '[webhooks]\nallow = "127.0.0.1"\nurl = "https://git.example.org"\n' >"$work/config"
 start_server --create-on-push true --config "$work/config" || exit 1
@@ -66,5 +67,9 @@ test_expect_success 'it can be delivered again, and ended' '
   test_must_fail quorate webhook redeliver ci team/tool --from 9999 2>said && grep "the last entry of team/tool is" said &&
   quorate webhook redeliver ci team/tool --from 1 && eventually events 9 && quorate webhook remove ci &&
   same "$(quorate webhook list | wc -l)" 1 && test_must_fail grep forged "$work/events"'
+
+test_expect_success 'a name of this machine that is not allowed is not called' '
+  quorate webhook add near "http://localhost:$receiver_port/x" --scope near && git -C w push --quiet "$url/near.git" main &&
+  eventually lists near "localhost is an address of this machine"'
 
 test_done

@@ -78,6 +78,14 @@ bool IsNear(const sockaddr& address) {
          IN6_IS_ADDR_MULTICAST(&v6);
 }
 
+std::int64_t PauseAfter(std::uint32_t failures, std::int64_t asked, std::size_t seed) {
+  constexpr std::array<std::int64_t, 5> kPauses = {5, 30, 120, 600, 1800};
+  constexpr std::int64_t kAskedMax = 86'400;
+  const std::int64_t pause =
+      std::clamp(asked, kPauses.at(std::min<std::size_t>(failures, kPauses.size() - 1)), kAskedMax);
+  return pause + static_cast<std::int64_t>(seed % static_cast<std::size_t>(pause / 5 + 1));
+}
+
 std::string Sign(std::string_view secret, std::string_view text) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned int size = 0;
@@ -101,7 +109,7 @@ Result<std::string> HostOf(const std::string& url) {
 }
 
 Status Send(const Delivery& delivery, const AllowedHosts& allowed, std::int64_t now_unix,
-            const std::atomic<bool>& stopping) {
+            const std::atomic<bool>& stopping, std::int64_t& retry_after) {
   const std::string host = QUORATE_TRY(HostOf(delivery.url));
   Attempt attempt{.may_be_near = std::ranges::find(allowed, host) != allowed.end(),
                   .stopping = stopping};
@@ -154,6 +162,9 @@ Status Send(const Delivery& delivery, const AllowedHosts& allowed, std::int64_t 
   if (done != CURLE_OK) {
     return Error(Code::kUnavailable, reason[0] != '\0' ? reason.data() : curl_easy_strerror(done));
   }
+  curl_off_t seconds = 0;
+  curl_easy_getinfo(curl.get(), CURLINFO_RETRY_AFTER, &seconds);
+  retry_after = seconds;
   long status = 0;
   curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &status);
   return status / 100 == 2

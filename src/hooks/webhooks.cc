@@ -1,7 +1,6 @@
 #include "hooks/webhooks.h"
 
-#include <algorithm>
-#include <array>
+#include <functional>
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -11,7 +10,6 @@ namespace quorate::hooks {
 namespace {
 
 constexpr std::size_t kChangesAtOnce = 20;
-constexpr std::array<std::int64_t, 5> kPauses = {5, 30, 120, 600, 1800};  // Seconds.
 
 }  // namespace
 
@@ -47,9 +45,11 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
     return FollowProgress{.seen = snapshot.lsn()};
   }
   Status sent;
+  std::int64_t retry_after = 0;
   for (const txn::CommittedChange& change : changes) {
-    sent = target->second.script ? RunScript(*repository, snapshot, target->second, change)
-                                 : SendChange(*repository, name, target->second, change);
+    sent = target->second.script
+               ? RunScript(*repository, snapshot, target->second, change)
+               : SendChange(*repository, name, target->second, change, retry_after);
     if (!sent) {
       break;
     }
@@ -59,9 +59,9 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
     return FollowProgress{};
   }
   if (!sent) {
-    const std::size_t pause = std::min<std::size_t>(state.attempts, kPauses.size() - 1);
+    state.next_unix = Now() + PauseAfter(state.attempts, retry_after,
+                                         std::hash<std::string>()(repository_name + name));
     state.attempts += 1;
-    state.next_unix = Now() + kPauses.at(pause);
     state.reason = sent.error().message();
     deps_.logger.Warn("webhook not delivered", {{"webhook", name},
                                                 {"repository", repository_name},
@@ -94,7 +94,8 @@ Status Webhooks::RunScript(cluster::Repository& repository, const txn::Snapshot&
 }
 
 Status Webhooks::SendChange(cluster::Repository& repository, const std::string& name,
-                            const Target& target, const txn::CommittedChange& change) {
+                            const Target& target, const txn::CommittedChange& change,
+                            std::int64_t& retry_after) {
   for (const txn::CommittedChange::Move& move : change.moves) {
     if (move.name == "HEAD") {
       continue;
@@ -105,7 +106,7 @@ Status Webhooks::SendChange(cluster::Repository& repository, const std::string& 
         .secret = target.webhook.secret,
         .id = HexEncode(Sha256(id).view().substr(0, 16)),
         .body = QUORATE_TRY(RenderPushEvent(repository, options_.url, change, move))};
-    const Status sent = Send(delivery, options_.allowed, Now(), loop_.stopping());
+    const Status sent = Send(delivery, options_.allowed, Now(), loop_.stopping(), retry_after);
     deps_.metrics
         .GetCounter("quorate_webhooks_total", "Requests to webhooks, by outcome",
                     {{"outcome", sent ? "delivered" : "failed"}})

@@ -63,7 +63,7 @@ class Webhooks final : public Follower {
   Status RunScript(cluster::Repository& repository, const txn::Snapshot& snapshot,
                    const Target& target, const txn::CommittedChange& change);
   Status SendChange(cluster::Repository& repository, const std::string& name, const Target& target,
-                    const txn::CommittedChange& change);
+                    const txn::CommittedChange& change, std::int64_t& retry_after);
   std::int64_t Now() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }
 
   const WebhooksOptions options_;

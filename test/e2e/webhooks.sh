@@ -9,11 +9,15 @@ trap '[[ -n $receiver_pid ]] && kill "$receiver_pid" 2>/dev/null; cleanup' EXIT
 # Writes each event to a line of $work/events, with "signed" in front if the signature is right.
 start_receiver() {
   python3 - "$receiver_port" "$work/events" <<'PYTHON' &
-import hashlib, hmac, http.server, sys
+import hashlib, hmac, http.server, os, sys
 
 class Receiver(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
+        if self.path == "/busy" and os.path.exists(sys.argv[2] + ".busy"):
+            self.send_response(429)
+            self.send_header("Retry-After", "7200")
+            return self.end_headers()
         wanted = "sha256=" + hmac.new(b"hush", body, hashlib.sha256).hexdigest()
         good = self.headers["X-Hub-Signature-256"] == wanted and self.headers["X-GitHub-Event"] == "push"
         with open(sys.argv[2], "a") as events:
@@ -71,5 +75,10 @@ test_expect_success 'it can be delivered again, and ended' '
 test_expect_success 'a name of this machine that is not allowed is not called' '
   quorate webhook add near "http://localhost:$receiver_port/x" --scope near && git -C w push --quiet "$url/near.git" main &&
   eventually lists near "localhost is an address of this machine"'
+
+test_expect_success 'a receiver may ask for a long pause' '
+  touch "$work/events.busy" && quorate webhook add busy "http://127.0.0.1:$receiver_port/busy" --scope busy --secret hush &&
+  begun=$(date +%s) && git -C w push --quiet "$url/busy.git" main && eventually lists busy "status 429" &&
+  test "$(quorate webhook list busy --json | grep -o "next_unix.: *[0-9]*" | tr -dc 0-9)" -ge $((begun + 7200))'
 
 test_done

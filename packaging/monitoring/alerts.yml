@@ -47,7 +47,7 @@ groups:
         expr: sum by (instance) (increase(quorate_webhooks_total{outcome="failed"}[30m])) > 3
         labels: {severity: warning}
         annotations:
-          summary: "A webhook does not answer. `quorate webhook list REPOSITORY` shows which."
+          summary: "A webhook does not answer. `quorate webhook list '*'` shows which."
       - alert: QuorateUpkeepFails
         expr: increase(quorate_upkeep_failures_total[1h]) > 2
         labels: {severity: warning}

@@ -2,6 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "access/names.h"
 #include "server/answers.h"
 
 namespace quorate::server {
@@ -11,6 +16,67 @@ constexpr std::string_view kWebhooks = "/api/v1/webhooks";
 
 std::string PathOf(const std::string& name) {
   return fmt::format("{}/{}", kWebhooks, PercentEncode(name));
+}
+
+std::string PathOfStates(const std::string& repository) {
+  return fmt::format("{}?repository={}", kWebhooks, PercentEncode(repository));
+}
+
+// The scopes of the webhooks and scripts for `post-receive` that the caller administers.
+Result<std::vector<std::string>> FollowedScopes(ApiClient& client) {
+  std::vector<std::string> scopes;
+  const Json webhooks = QUORATE_TRY(Ask(client, "GET", kWebhooks));
+  for (const Json& webhook : webhooks.value("webhooks", Json::array())) {
+    scopes.push_back(Text(webhook, "scope"));
+  }
+  const Json caller = QUORATE_TRY(Ask(client, "GET", "/api/v1/whoami"));
+  if (caller.value("administrator", false)) {
+    const Json scripts = QUORATE_TRY(Ask(client, "GET", "/api/v1/hooks"));
+    for (const Json& script : scripts.value("hooks", Json::array())) {
+      if (Text(script, "event") == "post-receive") {
+        scopes.push_back(Text(script, "scope"));
+      }
+    }
+  }
+  return scopes;
+}
+
+// Each repository keeps its own states, so this takes one request for each that has a webhook.
+Result<Json> FindFailures(ApiClient& client, const std::string& prefix) {
+  const std::vector<std::string> scopes = QUORATE_TRY(FollowedScopes(client));
+  const Json all = QUORATE_TRY(Ask(client, "GET", "/api/v1/repositories"));
+  Json failures = Json::array();
+  for (const Json& repository : all.value("repositories", Json::array())) {
+    const std::string name = repository.value("name", "");
+    const auto covers = [&name](const std::string& scope) { return access::Covers(scope, name); };
+    if (!covers(prefix) || std::ranges::none_of(scopes, covers)) {
+      continue;
+    }
+    const Json states = QUORATE_TRY(Ask(client, "GET", PathOfStates(name)));
+    for (Json& state : states.value("webhooks", Json::array())) {
+      if (state.value("attempts", 0) > 0) {
+        state["repository"] = name;
+        failures.push_back(std::move(state));
+      }
+    }
+  }
+  return failures;
+}
+
+Status ListFailures(ApiClient& client, const WebhookArguments& arguments) {
+  const Json failures = QUORATE_TRY(FindFailures(client, arguments.repository));
+  if (arguments.json) {
+    PrintJson({{"webhooks", failures}});
+    return Ok();
+  }
+  if (failures.empty()) {
+    fmt::print("no webhook fails\n");
+  }
+  for (const Json& failure : failures) {
+    fmt::print("{:<20} {:<24} failed {} times: {}\n", Text(failure, "name"),
+               Text(failure, "repository"), Text(failure, "attempts"), Text(failure, "reason"));
+  }
+  return Ok();
 }
 
 }  // namespace
@@ -26,11 +92,12 @@ Status WebhookAdd(ApiClient& client, const WebhookArguments& arguments) {
 }
 
 Status WebhookList(ApiClient& client, const WebhookArguments& arguments) {
+  if (access::IsPrefix(arguments.repository)) {
+    return ListFailures(client, arguments);
+  }
   const bool states = !arguments.repository.empty();
   const Json document = QUORATE_TRY(
-      Ask(client, "GET",
-          states ? fmt::format("{}?repository={}", kWebhooks, PercentEncode(arguments.repository))
-                 : std::string(kWebhooks)));
+      Ask(client, "GET", states ? PathOfStates(arguments.repository) : std::string(kWebhooks)));
   if (arguments.json) {
     PrintJson(document);
     return Ok();

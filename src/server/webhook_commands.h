@@ -22,7 +22,7 @@ struct WebhookArguments {
 };
 
 Status WebhookAdd(ApiClient& client, const WebhookArguments& arguments);
-// With a repository: how far each webhook is there.
+// With a repository: how far each webhook is there. With a prefix or "*": the failures below it.
 Status WebhookList(ApiClient& client, const WebhookArguments& arguments);
 Status WebhookRemove(ApiClient& client, const WebhookArguments& arguments);
 Status WebhookRedeliver(ApiClient& client, const WebhookArguments& arguments);

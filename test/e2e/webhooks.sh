@@ -81,4 +81,7 @@ test_expect_success 'a receiver may ask for a long pause' '
   begun=$(date +%s) && git -C w push --quiet "$url/busy.git" main && eventually lists busy "status 429" &&
   test "$(quorate webhook list busy --json | grep -o "next_unix.: *[0-9]*" | tr -dc 0-9)" -ge $((begun + 7200))'
 
+test_expect_success 'one command finds the failures of all repositories' '
+  lists "*" "^busy  *busy .*status 429" && lists "*" "^near " && lists team/ "no webhook fails"'
+
 test_done

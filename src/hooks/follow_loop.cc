@@ -66,8 +66,10 @@ void FollowLoop::BeginSome() {
       const Work work(repository.name, name);
       const MutexLock lock(mutex_);
       Progress& progress = progress_[work];
-      if (!progress.running && progress.at.seen != repository.applied &&
-          progress.at.next_unix <= Now()) {
+      const bool due =
+          progress.at.next_unix <= Now() ||
+          (progress.at.paused_at != Lsn{} && progress.at.paused_at < repository.applied);
+      if (!progress.running && progress.at.seen != repository.applied && due) {
         progress.running = true;
         Begin(work);
       }

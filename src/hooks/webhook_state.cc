@@ -43,7 +43,11 @@ Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repos
 }
 
 Status WriteState(cluster::Repository& repository, const std::string& name,
-                  const WebhookState& state) {
+                  const WebhookState& state, const txn::Snapshot* unchanged_since) {
+  std::optional<std::optional<std::string>> expected;
+  if (unchanged_since != nullptr) {
+    expected.emplace(QUORATE_TRY(unchanged_since->FindKey(KeyOf(name))));
+  }
   proto::WebhookState record;
   record.set_delivered(state.delivered.value);
   record.set_attempts(state.attempts);
@@ -52,7 +56,7 @@ Status WriteState(cluster::Repository& repository, const std::string& name,
   txn::TransactionOptions options;
   options.actor = "quorate";
   txn::Transaction transaction = QUORATE_TRY(repository.transactions().Begin(std::move(options)));
-  QUORATE_TRY(transaction.StageKey(KeyOf(name), std::nullopt, record.SerializeAsString()));
+  QUORATE_TRY(transaction.StageKey(KeyOf(name), std::move(expected), record.SerializeAsString()));
   QUORATE_TRY(txn::AwaitCommit(repository.transactions(), std::move(transaction)));
   return Ok();
 }

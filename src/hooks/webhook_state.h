@@ -26,8 +26,8 @@ struct WebhookState {
 // creation. Blocks.
 Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repository,
                                const std::string& name, const access::Webhook& webhook);
-// Commits the state. Blocks.
+// Commits the state. With `unchanged_since`, kConflict if the stored state differs from the one there. Blocks.
 Status WriteState(cluster::Repository& repository, const std::string& name,
-                  const WebhookState& state);
+                  const WebhookState& state, const txn::Snapshot* unchanged_since = nullptr);
 
 }  // namespace quorate::hooks

@@ -36,7 +36,8 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
   WebhookState state =
       QUORATE_TRY(ReadState(snapshot, repository->id(), name, target->second.webhook));
   if (state.next_unix > Now()) {
-    return FollowProgress{.next_unix = state.next_unix};
+    // The next entry may be that of `webhook redeliver`.
+    return FollowProgress{.next_unix = state.next_unix, .paused_at = snapshot.lsn()};
   }
   const auto changes = QUORATE_TRY(txn::ReadChanges(
       snapshot, {.repository = repository->id(), .name = name, .acknowledged = state.delivered},
@@ -68,8 +69,8 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
                                                 {"attempts", state.attempts},
                                                 {"reason", state.reason}});
   }
-  QUORATE_TRY(WriteState(*repository, name, state));
-  return FollowProgress{.next_unix = state.next_unix};
+  QUORATE_TRY(WriteState(*repository, name, state, &snapshot));
+  return FollowProgress{.next_unix = state.next_unix, .paused_at = snapshot.lsn()};
 }
 
 Status Webhooks::RunScript(cluster::Repository& repository, const txn::Snapshot& snapshot,

@@ -84,4 +84,7 @@ test_expect_success 'a receiver may ask for a long pause' '
 test_expect_success 'one command finds the failures of all repositories' '
   lists "*" "^busy  *busy .*status 429" && lists "*" "^near " && lists team/ "no webhook fails"'
 
+test_expect_success 'redeliver ends a pause' '
+  rm "$work/events.busy" && quorate webhook redeliver busy busy && eventually lists busy "everything delivered"'
+
 test_done

@@ -16,6 +16,7 @@
 #include "http/internal/json_answers.h"
 #include "http/internal/json_request.h"
 #include "http/internal/uri.h"
+#include "txn/blocking.h"
 #include "txn/changes.h"
 
 namespace quorate::http {
@@ -194,7 +195,7 @@ Awaitable<void> Redeliver(const Services& services, Exchange& exchange, std::str
     co_return;
   }
   auto work = [&]() -> Status {
-    const txn::Snapshot snapshot = QUORATE_TRY((*repository)->transactions().LocalSnapshot());
+    const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot((*repository)->transactions()));
     hooks::WebhookState state =
         QUORATE_TRY(hooks::ReadState(snapshot, (*repository)->id(), name, target->second.webhook));
     if (from > 0 && Lsn{static_cast<std::uint64_t>(from)} > snapshot.lsn().Next()) {

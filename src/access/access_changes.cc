@@ -422,8 +422,15 @@ Status AccessChanges::RemoveWebhook(std::string_view name) {
 Status AccessChanges::SetScript(std::string_view event, std::string_view scope, std::string text) {
   const Key key = QUORATE_TRY(KeyOfScript(event, scope));
   QUORATE_TRY(CheckScript(text));
-  const Script record{.text = std::move(text), .created_unix_micros = clock_.WallUnix().count()};
-  return Run([&](txn::Transaction& transaction) { return Put(transaction, key, Encode(record)); });
+  Script record{.text = std::move(text), .created_unix_micros = 0};
+  return Run([&](txn::Transaction& transaction) -> Status {
+    // A corrected `post-receive` continues with the pushes for which the former text failed.
+    const auto stored = QUORATE_TRY(transaction.FindKey(key.Encode()));
+    const Result<Script> former = DecodeScript(stored.value_or(""));
+    record.created_unix_micros =
+        stored && former ? former->created_unix_micros : clock_.WallUnix().count();
+    return Put(transaction, key, Encode(record));
+  });
 }
 
 Status AccessChanges::RemoveScript(std::string_view event, std::string_view scope) {

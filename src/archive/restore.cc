@@ -330,7 +330,7 @@ Restored RestoreRepository(const ArchiveFiles& files, const ArchivedRepository& 
   const auto set_told = [&](Lsn upto) -> Status {
     for (const auto& [name, target] : hooks::TargetsOf(node.access())) {
       if (access::Covers(target.webhook.scope, repository.name())) {
-        QUORATE_TRY(hooks::WriteState(repository, name, {.delivered = upto}));
+        QUORATE_TRY(hooks::WriteState(repository, name, target.webhook, {.delivered = upto}));
       }
     }
     return Ok();

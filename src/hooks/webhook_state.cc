@@ -32,7 +32,9 @@ Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repos
                                const std::string& name, const access::Webhook& webhook) {
   const auto stored = QUORATE_TRY(snapshot.FindKey(KeyOf(name)));
   proto::WebhookState record;
-  if (stored && record.ParseFromString(*stored)) {
+  if (stored && record.ParseFromString(*stored) &&
+      (record.created_unix_micros() == 0 ||
+       record.created_unix_micros() == webhook.created_unix_micros)) {
     return WebhookState{.delivered = Lsn{record.delivered()},
                         .attempts = record.attempts(),
                         .next_unix = record.next_unix(),
@@ -43,7 +45,8 @@ Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repos
 }
 
 Status WriteState(cluster::Repository& repository, const std::string& name,
-                  const WebhookState& state, const txn::Snapshot* unchanged_since) {
+                  const access::Webhook& webhook, const WebhookState& state,
+                  const txn::Snapshot* unchanged_since) {
   std::optional<std::optional<std::string>> expected;
   if (unchanged_since != nullptr) {
     expected.emplace(QUORATE_TRY(unchanged_since->FindKey(KeyOf(name))));
@@ -53,6 +56,7 @@ Status WriteState(cluster::Repository& repository, const std::string& name,
   record.set_attempts(state.attempts);
   record.set_next_unix(state.next_unix);
   record.set_reason(state.reason);
+  record.set_created_unix_micros(webhook.created_unix_micros);
   txn::TransactionOptions options;
   options.actor = "quorate";
   txn::Transaction transaction = QUORATE_TRY(repository.transactions().Begin(std::move(options)));

@@ -28,6 +28,7 @@ Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repos
                                const std::string& name, const access::Webhook& webhook);
 // Commits the state. With `unchanged_since`, kConflict if the stored state differs from the one there. Blocks.
 Status WriteState(cluster::Repository& repository, const std::string& name,
-                  const WebhookState& state, const txn::Snapshot* unchanged_since = nullptr);
+                  const access::Webhook& webhook, const WebhookState& state,
+                  const txn::Snapshot* unchanged_since = nullptr);
 
 }  // namespace quorate::hooks

@@ -69,7 +69,7 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
                                                 {"attempts", state.attempts},
                                                 {"reason", state.reason}});
   }
-  QUORATE_TRY(WriteState(*repository, name, state, &snapshot));
+  QUORATE_TRY(WriteState(*repository, name, target->second.webhook, state, &snapshot));
   return FollowProgress{.next_unix = state.next_unix, .paused_at = snapshot.lsn()};
 }
 

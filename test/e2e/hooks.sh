@@ -65,6 +65,12 @@ EOF
   told() { test -f "$work/told" && test "$(wc -l <"$work/told")" -ge 3; } && eventually told && same "$(cut -d" " -f2 "$work/told")" "$(cat pushed)" &&
   test -f site/f300'
 
+test_expect_success 'a corrected post-receive gets the pushes for which it failed' '
+  set_hook post-receive private <<<"echo mistake; exit 1" && git -C w push --quiet "$url/private.git" main:waits &&
+  fails() { "$QUORATE" webhook list "*" --server "$url" | grep mistake; } && eventually fails &&
+  set_hook post-receive private <<<"cat >>$work/corrected" && "$QUORATE" webhook redeliver post-receive:private private --server "$url" &&
+  eventually grep --no-messages refs/heads/waits "$work/corrected"'
+
 test_expect_success 'rules of a repository need no script' '
   config() { "$QUORATE" repo config set rules --server "$url" "$@"; }
   git -C w push --quiet "$url/rules.git" main && config pushRule.message "^(Merge |TOOL-[0-9]+: )" && config pushRule.forbiddenFile "[.]pem\$" "(^|/)node_modules/" &&

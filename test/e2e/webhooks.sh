@@ -87,4 +87,9 @@ test_expect_success 'one command finds the failures of all repositories' '
 test_expect_success 'redeliver ends a pause' '
   rm "$work/events.busy" && quorate webhook redeliver busy busy && eventually lists busy "everything delivered"'
 
+test_expect_success 'a new webhook with the name of a removed one hears of no earlier push' '
+  quorate webhook remove busy && git -C w push --quiet "$url/busy.git" main:between &&
+  quorate webhook add busy "http://127.0.0.1:$receiver_port/x" --scope busy --secret hush &&
+  eventually lists busy "everything delivered" && test_must_fail grep refs/heads/between "$work/events"'
+
 test_done

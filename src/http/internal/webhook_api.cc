@@ -203,7 +203,7 @@ Awaitable<void> Redeliver(const Services& services, Exchange& exchange, std::str
                                                        repository_name, snapshot.lsn().value));
     }
     const Lsn delivered = from > 0 ? Lsn{static_cast<std::uint64_t>(from) - 1} : state.delivered;
-    return hooks::WriteState(**repository, name, {.delivered = delivered});
+    return hooks::WriteState(**repository, name, target->second.webhook, {.delivered = delivered});
   };
   const Status done = co_await OnPool(services.deps.git, std::move(work));
   if (!done) {

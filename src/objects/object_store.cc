@@ -90,6 +90,10 @@ Result<PackReceiver::Target> ObjectStore::Resolve(const ObjectId& id) {
   return PackReceiver::Target{target.type, target.peeled};
 }
 
+Result<bool> ObjectStore::IsAncestor(const ObjectId& ancestor, const ObjectId& descendant) {
+  return NewReceiver()->IsAncestor(ancestor, descendant);  // Without a pack it sees only the store.
+}
+
 Status ObjectStore::BeginRedo(Lsn durable) {
   return impl_->unsynced.SetAside(durable);
 }

@@ -110,6 +110,7 @@ def visit(browser, url, token, folder):
     browser.press(ENTER)
     browser.wait_for("ann/first")
     check("feature/search" in browser.text() and "v1.0" in browser.text(), "branches and tags are shown")
+    check(browser.text().count("forced") == 1, "the forced push is marked")
     browser.picture(f"{folder}/repository.png")
 
     for width in (1100, 360):

@@ -12,7 +12,8 @@ for name in platform/billing platform/gateway tools/deploy website; do
 done
 "$QUORATE" user create ann --admin --server "$url" >"$work/ann" || exit 1
 git clone --quiet "http://ann:$(sed -n 's/^token: //p' "$work/ann")@${url#http://}/platform/billing.git" "$work/b" &&
-  (cd "$work/b" && test_commit . invoice && git push --quiet origin main) || exit 1
+  (cd "$work/b" && test_commit . invoice && git push --quiet origin main main:feature/search &&
+    git push --quiet --force origin main~1:feature/search) || exit 1
 
 test_expect_success 'the page works in a browser' '
   python3 "$source_dir/test/e2e/page.py" "$url" "$(sed -n "s/^token: //p" "$work/ann")" "$pictures"'

@@ -47,6 +47,18 @@ Json EventJson(const txn::RefEvent& event) {
   return json;
 }
 
+// Whether the event dropped commits from its reference. Null if a value is no commit, or is gone. Blocks.
+Result<Json> ForcedJson(git::ObjectStore& objects, const txn::RefEvent& event) {
+  if (!event.before || !event.after || event.name == "HEAD") {
+    return Json(false);
+  }
+  const Result<bool> forward = objects.IsAncestor(event.before->id, event.after->id);
+  if (!forward && forward.error().code() != Code::kNotFound) {
+    return Error(forward.error());
+  }
+  return forward ? Json(!*forward) : Json();
+}
+
 // Those that the caller may read.
 Result<Json> ListRepositories(const Services& services, const Exchange& exchange) {
   const auto repositories = QUORATE_TRY(services.deps.node.ListRepositories());
@@ -213,22 +225,25 @@ Awaitable<void> ShowLog(const Services& services, Exchange& exchange, std::strin
     co_return;
   }
   const std::string ref = FindQueryValue(query, "ref").value_or("");
-  auto read = [&ref, &limit](const RepositoryView& view) {
-    return view.snapshot.History(view.info.id, ref, *limit);
+  // Each of these events may need a process.
+  const std::size_t compared = FindQueryValue(query, "forced") == "true" ? kLogLimitDefault : 0;
+  auto read = [&](const RepositoryView& view) -> Result<Json> {
+    Json list = Json::array();
+    for (const txn::RefEvent& event :
+         QUORATE_TRY(view.snapshot.History(view.info.id, ref, *limit))) {
+      Json& json = list.emplace_back(EventJson(event));
+      if (list.size() <= compared) {
+        json["forced"] = QUORATE_TRY(ForcedJson((*repository)->objects(), event));
+      }
+    }
+    return Json{{"events", std::move(list)}};
   };
-  const Result<std::vector<txn::RefEvent>> events =
-      co_await ReadRepository(services, **repository, std::move(read));
-  if (!events) {
-    co_await SendJsonError(exchange, events.error());
+  const Result<Json> json = co_await ReadRepository(services, **repository, std::move(read));
+  if (!json) {
+    co_await SendJsonError(exchange, json.error());
     co_return;
   }
-  Json list = Json::array();
-  for (const txn::RefEvent& event : *events) {
-    list.push_back(EventJson(event));
-  }
-  Json json = Json::object();
-  json["events"] = std::move(list);
-  co_await SendJson(exchange, 200, json);
+  co_await SendJson(exchange, 200, *json);
 }
 
 Awaitable<void> List(const Services& services, Exchange& exchange) {

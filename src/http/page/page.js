@@ -107,14 +107,15 @@ async function showRepositories(isStranger) {
 
 function move(event) {
   const short = (id) => id === null ? 'nothing' : id.startsWith('ref: ') ? id : id.slice(0, 10);
-  return element('code', {}, `${short(event.old)} → ${short(event.new)}`);
+  return element('code', {}, `${short(event.old)} → ${short(event.new)}`,
+    event.forced ? element('span', {class: 'warning'}, ' forced') : null);
 }
 
 async function showRepository(name) {
   const [server, repository, log] = await Promise.all([
     ask('server'),
     ask(`${repositoryPath(name)}?refs=${kReferences}`),
-    ask(`${repositoryPath(name)}/log?limit=${kEvents}`),
+    ask(`${repositoryPath(name)}/log?limit=${kEvents}&forced=true`),
   ]);
   const path = name.split('/').map(encodeURIComponent).join('/');
   const references = repository.refs.map((reference) => [

@@ -113,6 +113,10 @@ def visit(browser, url, token, folder):
     check(browser.text().count("forced") == 1, "the forced push is marked")
     browser.picture(f"{folder}/repository.png")
 
+    browser.run("document.querySelector('.skip').focus()")
+    browser.press(ENTER)
+    check(browser.run("return document.activeElement.id + location.hash").startswith("main#/repository/"), "skipping stays here")
+
     for width in (1100, 360):
         browser.resize(width, 760)
         overflow = browser.run("return document.documentElement.scrollWidth - document.documentElement.clientWidth")

@@ -226,5 +226,9 @@ document.getElementById('sign').addEventListener('click', () => {
   document.getElementById('sign').hidden = true;
   showSignIn();
 });
+document.querySelector('.skip').addEventListener('click', (event) => {
+  event.preventDefault();  // The fragment of the address says which page is shown.
+  main.focus();
+});
 window.addEventListener('hashchange', route);
 route();

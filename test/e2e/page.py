@@ -126,8 +126,10 @@ def visit(browser, url, token, folder):
     browser.scheme("dark")
     check(light != browser.run("return getComputedStyle(document.body).backgroundColor"), "there is a dark page")
 
+    browser.run("const real = fetch; fetch = (to, how) => { window.sent = new Request(to, how).credentials; return real(to, how); }")
     browser.open(url + "/#/cluster")
     browser.wait_for("Short of replicas")
+    check(browser.run("return window.sent") == "same-origin", "a proxy gets its cookie")
     browser.picture(f"{folder}/cluster.png")
     hosts = browser.run("return performance.getEntriesByType('resource').map((entry) => new URL(entry.name).origin)")
     check(set(hosts) <= {url}, f"no request to another host: {set(hosts)}")

@@ -32,7 +32,7 @@ async function ask(path) {
   const token = sessionStorage.getItem('token');
   const answer = await fetch(`/api/v1/${path}`, {
     headers: token ? {Authorization: `Bearer ${token}`} : {},
-    credentials: 'omit',
+    credentials: 'same-origin',  // A proxy with single sign-on needs its cookie.
   });
   const document = await answer.json().catch(() => ({}));
   if (!answer.ok) {

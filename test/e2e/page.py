@@ -101,6 +101,7 @@ def visit(browser, url, token, folder):
     browser.wait_for("no token of this server")
     browser.press(token + ENTER)
     browser.wait_for("4 of 4 repositories")
+    browser.wait_for(" bytes")
 
     # By keyboard alone: to the search field, then to the first repository that is found.
     browser.run("document.getElementById('search').focus()")
@@ -121,7 +122,7 @@ def visit(browser, url, token, folder):
         browser.resize(width, 760)
         overflow = browser.run("return document.documentElement.scrollWidth - document.documentElement.clientWidth")
         check(overflow <= 0, f"nothing is wider than {width} pixels")
-    browser.resize(1100, 500)
+    browser.resize(1100, 760)
     light = browser.run("return getComputedStyle(document.body).backgroundColor")
     browser.scheme("dark")
     check(light != browser.run("return getComputedStyle(document.body).backgroundColor"), "there is a dark page")
@@ -130,6 +131,8 @@ def visit(browser, url, token, folder):
     browser.open(url + "/#/cluster")
     browser.wait_for("Short of replicas")
     check(browser.run("return window.sent") == "same-origin", "a proxy gets its cookie")
+    browser.wait_for("Replicas behind")
+    browser.wait_for("Pushes that wait")
     browser.picture(f"{folder}/cluster.png")
     hosts = browser.run("return performance.getEntriesByType('resource').map((entry) => new URL(entry.name).origin)")
     check(set(hosts) <= {url}, f"no request to another host: {set(hosts)}")

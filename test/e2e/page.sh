@@ -6,10 +6,14 @@ source "$(dirname "$0")/lib.sh"
 
 pictures=${1:-$work}
 start_server --create-on-push true || exit 1
+# The server refuses to call itself, so this webhook fails.
+"$QUORATE" webhook add deploy "$url/hook" --scope website --server "$url" >/dev/null || exit 1
+webhook_fails() { "$QUORATE" webhook list website --server "$url" | grep failed >/dev/null; }
 for name in platform/billing platform/gateway tools/deploy website; do
   git init --quiet "$work/w" && git -C "$work/w" commit --quiet --allow-empty --message first &&
     git -C "$work/w" push --quiet "$url/$name.git" main main:feature/search main:refs/tags/v1.0 && rm -rf "$work/w" || exit 1
 done
+eventually webhook_fails || exit 1
 "$QUORATE" user create ann --admin --server "$url" >"$work/ann" || exit 1
 git clone --quiet "http://ann:$(sed -n 's/^token: //p' "$work/ann")@${url#http://}/platform/billing.git" "$work/b" &&
   (cd "$work/b" && test_commit . invoice && git push --quiet origin main main:feature/search &&

@@ -6,6 +6,9 @@
 const main = document.getElementById('main');
 const kEvents = 30;
 const kReferences = 200;
+// A node opens a repository to answer for it, so a page asks for few of them by itself.
+const kDetails = 20;
+const kWebhookChecks = 50;
 
 // element('td', {class: 'faint'}, 'text', otherElement)
 function element(name, attributes, ...children) {
@@ -82,6 +85,16 @@ function copyable(label, url) {
   return element('div', {}, field, button);
 }
 
+// The cells for the last push and the size. They fill when the answers arrive, and stay empty without one.
+function details(name) {
+  const cells = [element('span'), element('span')];
+  Promise.all([ask(`${repositoryPath(name)}/log?limit=1`), ask(repositoryPath(name))]).then(([{events}, {storage}]) => {
+    cells[0].append(events.length ? time(events[0].time_unix_micros) : 'never');
+    cells[1].append(size(storage.bytes));
+  }, () => {});
+  return cells;
+}
+
 async function showRepositories(isStranger) {
   const {repositories} = await ask('repositories');
   if (isStranger && repositories.length === 0) {
@@ -89,15 +102,19 @@ async function showRepositories(isStranger) {
     return;
   }
   const list = element('div', {});
+  const known = new Map();
   const fill = (text) => {
     const wanted = text.toLowerCase();
     const found = repositories.filter(({name}) => name.toLowerCase().includes(wanted));
     const shown = found.slice(0, 500);
+    for (const {name} of shown.slice(0, kDetails)) {
+      known.set(name, known.get(name) ?? details(name));
+    }
     list.replaceChildren(
       element('p', {class: 'faint'}, `${found.length} of ${repositories.length} repositories` +
         (shown.length < found.length ? `, the first ${shown.length} of them` : '')),
-      table(['Name'], shown.map(({name}) =>
-        [element('a', {href: `#/repository/${encodeURIComponent(name)}`}, name)])));
+      table(['Name', 'Last push', 'Size'], shown.map(({name}) =>
+        [element('a', {href: `#/repository/${encodeURIComponent(name)}`}, name), ...known.get(name) ?? ['', '']])));
   };
   fill('');
   show('Repositories',
@@ -141,16 +158,50 @@ async function showRepository(name) {
       log.events.map((event) => [time(event.time_unix_micros), event.actor, event.ref, move(event)])));
 }
 
+// The repositories that have a webhook, or a script for post-receive.
+async function followedRepositories() {
+  const [{webhooks}, {hooks}, {repositories}] = await Promise.all([ask('webhooks'), ask('hooks'), ask('repositories')]);
+  const targets = [...webhooks, ...hooks.filter(({event}) => event === 'post-receive')];
+  return repositories.map(({name}) => name).filter((name) =>
+    targets.some(({scope}) => scope === '*' || scope === name || (scope.endsWith('/') && name.startsWith(scope))));
+}
+
+function webhookFailures(name) {
+  return ask(`webhooks?repository=${encodeURIComponent(name)}`).then(
+    ({webhooks}) => webhooks.filter(({attempts}) => attempts > 0).map((hook) => [name, hook.name, String(hook.waiting), hook.reason]),
+    (error) => [[name, 'unknown', '', error.message]]);
+}
+
+// Fills by itself: the rest of the page must not wait for a repository that has lost its majority.
+function failingWebhooks() {
+  const part = element('div', {}, 'Looking for failures.');
+  const rows = [];
+  const check = async (names, from) => {
+    const count = from + kWebhookChecks;
+    part.querySelector('button')?.remove();
+    rows.push(...(await Promise.all(names.slice(from, count).map(webhookFailures))).flat());
+    part.replaceChildren(rows.length ? table(['Repository', 'Webhook', 'Pushes that wait', 'Reason'], rows) : 'None.');
+    if (count < names.length) {
+      part.append(element('p', {}, `Checked ${count} of ${names.length} repositories. `,
+        element('button', {type: 'button', onclick: () => check(names, count)}, 'Check more')));
+    }
+  };
+  followedRepositories().then((names) => check(names, 0)).catch((error) => part.replaceChildren(error.message));
+  return part;
+}
+
 async function showCluster() {
   const cluster = await ask('cluster');
   const missing = cluster.partitions.filter((partition) => partition.replicas_missing > 0).length;
   const fenced = cluster.partitions.filter((partition) => partition.fenced).length;
   show('Cluster',
     ...cluster.advice.map((advice) => element('p', {class: 'warning', role: 'alert'}, advice)),
-    table(['Node', 'Address', 'State', 'Free space'], cluster.nodes.map((node) => [
+    table(['Node', 'Address', 'State', 'Leads', 'Replicas behind', 'Free space'], cluster.nodes.map((node) => [
       String(node.id), node.http,
       node.alive ? [node.drained ? 'drained' : node.leaving ? 'leaving' : 'running', ...node.problems].join(', ')
                  : element('span', {class: 'warning'}, 'does not answer'),
+      String(cluster.partitions.filter(({leader, repositories}) => leader === node.id && repositories.length > 0).length),
+      String(cluster.partitions.filter(({replicas}) => replicas.some((one) => one.node === node.id && one.behind > 0)).length),
       node.spare_bytes === null ? 'unknown' : size(node.spare_bytes),
     ])),
     element('h2', {}, 'Repositories'),
@@ -158,7 +209,8 @@ async function showCluster() {
       element('dt', {}, 'All'), element('dd', {}, String(cluster.partitions.length - 1)),
       element('dt', {}, 'Short of replicas'), element('dd', {class: missing ? 'warning' : ''}, String(missing)),
       element('dt', {}, 'Damaged here'), element('dd', {class: fenced ? 'warning' : ''}, String(fenced)),
-      element('dt', {}, 'Being copied'), element('dd', {}, String(cluster.transfers.length))));
+      element('dt', {}, 'Being copied'), element('dd', {}, String(cluster.transfers.length))),
+    element('h2', {}, 'Failing webhooks'), failingWebhooks());
 }
 
 function showSignIn(message) {

@@ -4,6 +4,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <cstddef>
 #include <cstdlib>
 #include <cstring>
@@ -29,6 +30,12 @@ void NotifyManager(std::string_view state) {
                                reinterpret_cast<const sockaddr*>(&address),
                                static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + size)));
     ::close(fd);
+  }
+}
+
+void SurviveReloads() {
+  if (std::getenv("NOTIFY_SOCKET") != nullptr) {  // NOLINT(concurrency-mt-unsafe)
+    std::signal(SIGHUP, SIG_IGN);
   }
 }
 

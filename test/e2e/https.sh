@@ -88,4 +88,8 @@ with socket.create_connection(("127.0.0.1", int(sys.argv[1])), timeout=60) as si
     assert silent.recv(1) == b""
 PYTHON'
 
+test_expect_success 'a reload by systemd does not end a server without a certificate' '
+  NOTIFY_SOCKET=$work/no-manager start_node plain "$work/plain" && pid[8]=$node_pid &&
+  kill -HUP "$node_pid" && kill -TERM "$node_pid" && wait "$node_pid"'
+
 test_done

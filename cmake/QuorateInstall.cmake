@@ -6,8 +6,14 @@ include(GNUInstallDirs)
 set(packaging ${PROJECT_SOURCE_DIR}/packaging)
 set(made ${PROJECT_BINARY_DIR}/packaging)
 
+install(CODE "
+  set(CMAKE_INSTALL_BINDIR \"${CMAKE_INSTALL_BINDIR}\")
+  set(CMAKE_INSTALL_LIBDIR \"${CMAKE_INSTALL_LIBDIR}\")
+  set(CMAKE_INSTALL_SYSCONFDIR \"${CMAKE_INSTALL_SYSCONFDIR}\")
+  include(\"${CMAKE_CURRENT_LIST_DIR}/QuorateInstallSettings.cmake\")" ALL_COMPONENTS)
+
 install(TARGETS quorate COMPONENT server)
-install(FILES $<TARGET_FILE:quorate>.debug DESTINATION lib/debug${CMAKE_INSTALL_FULL_BINDIR} COMPONENT debug)
+install(FILES $<TARGET_FILE:quorate>.debug DESTINATION lib/debug\${CMAKE_INSTALL_FULL_BINDIR} COMPONENT debug)
 
 file(MAKE_DIRECTORY ${made})
 install(CODE "
@@ -18,7 +24,7 @@ install(CODE "
 install(FILES ${made}/quorate.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT server)
 install(FILES ${made}/quorate.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME quorate COMPONENT server)
 
-configure_file(${packaging}/quorate.service.in ${made}/quorate.service @ONLY)
+install(CODE "configure_file(\"${packaging}/quorate.service.in\" \"${made}/quorate.service\" @ONLY)" COMPONENT server)
 install(FILES ${made}/quorate.service DESTINATION lib/systemd/system COMPONENT server)
 install(FILES ${packaging}/sysusers.conf DESTINATION lib/sysusers.d RENAME quorate.conf COMPONENT server)
 
@@ -28,7 +34,7 @@ string(REPLACE "\ndata = \"\"" "\ndata = \"/var/lib/quorate\"" settings "${setti
 string(REPLACE "\nsocket = \"\"\naccount" "\nsocket = \"/run/quorate/ssh.sock\"\naccount" settings "${settings}")
 string(REPLACE "\nsocket = \"\"" "\nsocket = \"/run/quorate/admin.sock\"" settings "${settings}")
 file(CONFIGURE OUTPUT ${made}/quorate.toml CONTENT "${settings}" @ONLY)
-install(FILES ${made}/quorate.toml DESTINATION ${CMAKE_INSTALL_FULL_SYSCONFDIR}/quorate COMPONENT server)
+install(CODE "quorate_install_setting(\"${made}/quorate.toml\" quorate/quorate.toml)" COMPONENT server)
 
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/operating DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT server)
 install(DIRECTORY ${packaging}/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)
@@ -36,8 +42,7 @@ install(FILES ${packaging}/nginx.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/exampl
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright COMPONENT server)
 
 install(TARGETS quorate-ssh COMPONENT ssh OPTIONAL)  # Whoever builds only the server installs only that.
-install(FILES ${packaging}/ssh/sshd_config.conf DESTINATION ${CMAKE_INSTALL_FULL_SYSCONFDIR}/ssh/sshd_config.d RENAME quorate.conf
-        COMPONENT ssh)
+install(CODE "quorate_install_setting(\"${packaging}/ssh/sshd_config.conf\" ssh/sshd_config.d/quorate.conf)" COMPONENT ssh)
 install(FILES ${packaging}/ssh/sysusers.conf DESTINATION lib/sysusers.d RENAME quorate-ssh.conf COMPONENT ssh)
 
 set(CPACK_GENERATOR DEB)

@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
 # The Debian packages in a root directory of their own, and `cmake --install` from a clone that is then deleted.
-# usage: package.sh      builds the packages first, unless $PACKAGES names a folder with them
+# usage: package.sh      builds the last commit; $PACKAGES may name a folder with other packages
 export RUSTUP_HOME=${RUSTUP_HOME:-$HOME/.rustup} CARGO_HOME=${CARGO_HOME:-$HOME/.cargo}  # Tests have a home of their own.
+CCACHE_DIR=$(ccache --get-config cache_dir) && export CCACHE_DIR
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-if [[ -z ${PACKAGES:-} ]]; then
-  "$source_dir/tools/package" || exit 1
-  PACKAGES=$source_dir/build/packages
-fi
+# One build serves both. Its folder is always the same, so that ccache makes the next run short.
+clone=$source_dir/build/package-clone
+rm -rf "$clone" && git clone --quiet "file://$source_dir" "$clone" && "$clone/tools/package" || exit 1
+PACKAGES=${PACKAGES:-$clone/build/packages}
 root=$work/root
 package=$(ls "$PACKAGES"/quorate_*.deb)
 mkdir -p "$root/var/lib/dpkg" && touch "$root/var/lib/dpkg/status" "$root/var/lib/dpkg/available"
@@ -44,10 +45,15 @@ test_expect_success 'a removal, also with the configuration, keeps the data' '
   in_root --purge quorate | grep "still in /var/lib/quorate" && test ! -e "$root/usr/bin/quorate" &&
   test ! -e "$root/etc/quorate/quorate.toml" && test -e "$root/var/lib/quorate/VERSION"'
 
-test_expect_success 'cmake --install from a clone makes a server that needs neither clone nor build' '
-  git clone --quiet "file://$source_dir" clone && (cd clone && cmake --preset release --log-level=ERROR >/dev/null &&
-    cmake --build --preset release --target quorate >/dev/null && cmake --install build/release --prefix "$work/local" >/dev/null) &&
-  rm -rf clone && QUORATE=$work/local/bin/quorate && data=$work/local-data && start_server &&
+test_expect_success 'cmake --install stays below its prefix, and keeps a changed configuration' '
+  DESTDIR=$work/stage cmake --install "$clone/build/release" --prefix "$work/local" && mv "$work/stage$work/local" "$work/local" &&
+  same "$(find "$work/stage" -type f)" "" &&
+  grep "^ExecStart=$work/local/bin/quorate .* $work/local/etc/quorate/quorate.toml" "$work/local/lib/systemd/system/quorate.service" &&
+  echo "# changed" >>"$work/local/etc/quorate/quorate.toml" && cmake --install "$clone/build/release" --prefix "$work/local" &&
+  grep "# changed" "$work/local/etc/quorate/quorate.toml"'
+
+test_expect_success 'that server needs neither clone nor build' '
+  rm -rf "$clone" && QUORATE=$work/local/bin/quorate && data=$work/local-data && start_server &&
   git -C w push --quiet "$url/a.git" main && git ls-remote "$url/a.git" | grep main'
 
 test_done

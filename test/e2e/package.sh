@@ -41,6 +41,11 @@ test_expect_success 'an upgrade keeps the data and a changed configuration' '
   grep "# changed" "$root/etc/quorate/quorate.toml" && serve_installed &&
   same "$(git ls-remote "$url/a.git" main | cut -f1)" "$(git -C w rev-parse main)" && stop_server'
 
+test_expect_success 'quorate-ssh leaves sshd alone after a removal, and works again after the next installation' '
+  settings=$root/etc/ssh/sshd_config.d/quorate.conf && in_root --install "$PACKAGES"/quorate-ssh_*.deb && echo "# changed" >>"$settings" &&
+  in_root --remove quorate-ssh && test ! -e "$settings" && in_root --install "$PACKAGES"/quorate-ssh_*.deb && grep "# changed" "$settings" &&
+  in_root --purge quorate-ssh && same "$(find "$root/etc" -name "quorate.conf*")" ""'
+
 test_expect_success 'a removal, also with the configuration, keeps the data' '
   in_root --purge quorate | grep "still in /var/lib/quorate" && test ! -e "$root/usr/bin/quorate" &&
   test ! -e "$root/etc/quorate/quorate.toml" && test -e "$root/var/lib/quorate/VERSION"'

@@ -46,6 +46,10 @@ test_expect_success 'quorate-ssh leaves sshd alone after a removal, and works ag
   in_root --remove quorate-ssh && test ! -e "$settings" && in_root --install "$PACKAGES"/quorate-ssh_*.deb && grep "# changed" "$settings" &&
   in_root --purge quorate-ssh && same "$(find "$root/etc" -name "quorate.conf*")" ""'
 
+test_expect_success 'quorate-ssh does not take over the account of another Git server' '
+  echo "git:x:999:999::/home/git:/bin/sh" >"$root/etc/passwd" && mkdir -p "$root/home/git/.ssh" && echo key >"$root/home/git/.ssh/authorized_keys" &&
+  test_must_fail in_root --install "$PACKAGES"/quorate-ssh_*.deb 2>err && grep "account git is in use" err && test ! -e "$settings"'
+
 test_expect_success 'a removal, also with the configuration, keeps the data' '
   in_root --purge quorate | grep "still in /var/lib/quorate" && test ! -e "$root/usr/bin/quorate" &&
   test ! -e "$root/etc/quorate/quorate.toml" && test -e "$root/var/lib/quorate/VERSION"'

@@ -42,6 +42,7 @@ install(FILES ${packaging}/nginx.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/exampl
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright COMPONENT server)
 
 install(TARGETS quorate-ssh COMPONENT ssh OPTIONAL)  # Whoever builds only the server installs only that.
+install(FILES $<TARGET_FILE:quorate-ssh>.debug DESTINATION lib/debug\${CMAKE_INSTALL_FULL_BINDIR} COMPONENT debug OPTIONAL)
 install(CODE "quorate_install_setting(\"${packaging}/ssh/sshd_config.conf\" ssh/sshd_config.d/quorate.conf)" COMPONENT ssh)
 install(FILES ${packaging}/ssh/sysusers.conf DESTINATION lib/sysusers.d RENAME quorate-ssh.conf COMPONENT ssh)
 

@@ -115,6 +115,19 @@ function(quorate_testing name)
   add_library(quorate::${name}_testing ALIAS quorate_${name}_testing)
 endfunction()
 
+# The symbols of a release go into a file of their own: with them the server has 160 MB. Debuggers and profilers find it.
+function(quorate_split_symbols target)
+  if(BUILD_TESTING)
+    return()
+  endif()
+  find_program(OBJCOPY objcopy REQUIRED)
+  set(program $<TARGET_FILE:${target}>)
+  add_custom_command(TARGET ${target} POST_BUILD
+    COMMAND ${OBJCOPY} --only-keep-debug ${program} ${program}.debug
+    COMMAND ${OBJCOPY} --strip-debug --strip-unneeded --add-gnu-debuglink=${program}.debug ${program}
+    VERBATIM)
+endfunction()
+
 # A libFuzzer target. With QUORATE_FUZZ (clang) it is a real fuzzer; in every other build it becomes a
 # test that replays the corpus, so that a crash once found stays found.
 option(QUORATE_FUZZ "Build the libFuzzer targets (clang)" OFF)

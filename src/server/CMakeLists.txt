@@ -19,12 +19,4 @@ target_include_directories(quorate_server PRIVATE ${PROJECT_BINARY_DIR}/generate
 
 add_executable(quorate main.cc)
 target_link_libraries(quorate PRIVATE quorate::server quorate_allocator)
-
-# The symbols of a release go into a file of their own: with them the program has 160 MB. Debuggers and profilers find it.
-if(NOT BUILD_TESTING)
-  find_program(OBJCOPY objcopy REQUIRED)
-  add_custom_command(TARGET quorate POST_BUILD
-    COMMAND ${OBJCOPY} --only-keep-debug $<TARGET_FILE:quorate> $<TARGET_FILE:quorate>.debug
-    COMMAND ${OBJCOPY} --strip-debug --strip-unneeded --add-gnu-debuglink=$<TARGET_FILE:quorate>.debug $<TARGET_FILE:quorate>
-    VERBATIM)
-endif()
+quorate_split_symbols(quorate)

@@ -15,3 +15,4 @@ quorate_module(ssh
 add_executable(quorate-ssh main.cc)
 target_link_libraries(quorate-ssh PRIVATE quorate::ssh fmt::fmt)
 target_link_options(quorate-ssh PRIVATE -Wl,--as-needed,--gc-sections)
+quorate_split_symbols(quorate-ssh)

@@ -44,6 +44,7 @@ test_expect_success 'an upgrade keeps the data and a changed configuration' '
 test_expect_success 'quorate-ssh leaves sshd alone after a removal, and works again after the next installation' '
   settings=$root/etc/ssh/sshd_config.d/quorate.conf && in_root --install "$PACKAGES"/quorate-ssh_*.deb && echo "# changed" >>"$settings" &&
   in_root --remove quorate-ssh && test ! -e "$settings" && in_root --install "$PACKAGES"/quorate-ssh_*.deb && grep "# changed" "$settings" &&
+  test_must_fail grep --quiet "\.debug_info" <(readelf --sections "$root/usr/bin/quorate-ssh") &&
   in_root --purge quorate-ssh && same "$(find "$root/etc" -name "quorate.conf*")" ""'
 
 test_expect_success 'quorate-ssh does not take over the account of another Git server' '

@@ -101,7 +101,7 @@ def visit(browser, url, token, folder):
     browser.wait_for("no token of this server")
     browser.press(token + ENTER)
     browser.wait_for("4 of 4 repositories")
-    browser.wait_for(" bytes")
+    browser.wait_for(" objects")
 
     # By keyboard alone: to the search field, then to the first repository that is found.
     browser.run("document.getElementById('search').focus()")

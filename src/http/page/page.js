@@ -62,6 +62,11 @@ function size(bytes) {
   return `${bytes.toFixed(unit === 0 ? 0 : 1)} ${units[unit]}`;
 }
 
+// Small pushes stay in the log for a while, and only packs are counted.
+function packedSize({bytes, objects}) {
+  return bytes === 0 ? 'no objects packed yet' : `${size(bytes)}, ${objects} objects`;
+}
+
 // rows: arrays of cells, each a text or an element.
 function table(heads, rows) {
   return element('table', {},
@@ -90,7 +95,7 @@ function details(name) {
   const cells = [element('span'), element('span')];
   Promise.all([ask(`${repositoryPath(name)}/log?limit=1`), ask(repositoryPath(name))]).then(([{events}, {storage}]) => {
     cells[0].append(events.length ? time(events[0].time_unix_micros) : 'never');
-    cells[1].append(size(storage.bytes));
+    cells[1].append(packedSize(storage));
   }, () => {});
   return cells;
 }
@@ -148,7 +153,7 @@ async function showRepository(name) {
     element('h2', {}, 'About'),
     element('dl', {},
       element('dt', {}, 'Default branch'), element('dd', {}, repository.head.replace(/^ref: refs\/heads\//, '')),
-      element('dt', {}, 'Size'), element('dd', {}, `${size(repository.storage.bytes)}, ${repository.storage.objects} objects`)),
+      element('dt', {}, 'Size'), element('dd', {}, packedSize(repository.storage))),
     element('h2', {}, 'Branches and tags'),
     references.length ? table(['Name', 'Commit', 'Last push', 'By'], references)
                       : element('p', {}, 'Nothing was pushed yet.'),

@@ -27,6 +27,9 @@ quorate_module(git
   DEPS base env
   PRIVATE_EXTERNAL OpenSSL::Crypto PkgConfig::libgit2 ZLIB::ZLIB)
 
+# All that quorate-ssh needs. In a group with other files they would make it load libgit2 at each start.
+set_source_files_properties(object_id.cc pkt_line.cc protocol.cc push_request.cc PROPERTIES UNITY_GROUP ssh)
+
 quorate_testing(git
   HEADERS testing/git_repo.h testing/pack_builder.h
   SOURCES testing/git_repo.cc testing/pack_builder.cc

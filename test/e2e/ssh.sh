@@ -47,6 +47,9 @@ listens() { (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; }
 key_id=$(cut -d" " -f2 "$work/id.pub" | tr -d "\n" | sha256sum | cut -c-64)
 remote=ssh://$(id -un)@127.0.0.1:$port
 
+test_expect_success 'the program does not load libgit2 and its many libraries' '
+  ldd "$program" >libraries && test_must_fail grep libgit2 libraries'
+
 test_expect_success 'other accounts may connect to the socket for SSH, and to no other' '
   same "$(stat --format=%a "$QUORATE_SSH_SOCKET" "$data/admin.sock" | xargs)" "666 600"'
 

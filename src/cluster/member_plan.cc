@@ -68,9 +68,11 @@ bool Has(const std::vector<NodeId>& nodes, ReplicaId replica) {
   return std::ranges::find(nodes, NodeOf(replica)) != nodes.end();
 }
 
+// The engine goes on probing a member whose copy has the last entry, until there is another one.
 bool HasTheLog(const consensus::PeerProgress& peer, Lsn last) {
-  return peer.recent_active && peer.state == consensus::ProgressState::kReplicate &&
-         peer.matched.value + kBehindMax >= last.value;
+  const bool follows = peer.state == consensus::ProgressState::kReplicate &&
+                       peer.matched.value + kBehindMax >= last.value;
+  return peer.recent_active && (follows || peer.matched == last);
 }
 
 // To this group a drained node is either as good as any or leaves. A group prefers those that it has.

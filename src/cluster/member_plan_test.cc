@@ -80,6 +80,17 @@ class MemberPlanTest : public ::testing::Test {
   int steps_ = 0;
 };
 
+TEST_F(MemberPlanTest, LearnersOfAnIdleGroupGetTheirVotes) {
+  copied_ = false;
+  Settle(3);
+  for (consensus::PeerProgress& peer : group_.progress) {
+    peer.matched = group_.last;
+    peer.state = consensus::ProgressState::kProbe;
+  }
+  EXPECT_TRUE(Settle(3).complete);
+  EXPECT_EQ(Voters().size(), 3U);
+}
+
 TEST_F(MemberPlanTest, ANodeAloneIsComplete) {
   EXPECT_TRUE(Settle(1).complete);
   EXPECT_EQ(steps_, 0);

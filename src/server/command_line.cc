@@ -99,7 +99,7 @@ CLI::App* AddCommand(CommandLine& line, CLI::App& parent, const std::string& nam
       ->add_option(
           "--server", line.server,
           "URL of any node: http://, https://, or unix:PATH of its socket. The environment "
-          "variable QUORATE_SERVER changes the default.")
+          "variable QUORATE_SERVER or the file ~/.config/quorate/server changes the default.")
       ->capture_default_str();
   command->callback([&line, action] {
     line.check = [&line]() -> Status {
@@ -327,7 +327,8 @@ void AddWebhook(CommandLine& line) {
                   "Signs the requests, so that the program can trust them.");
   CLI::App* list = AddCommand(line, *webhook, "list", "All webhooks.",
                               [&arguments](ApiClient& c) { return WebhookList(c, arguments); });
-  list->add_option("REPOSITORY", arguments.repository, "Show how far they are with it.");
+  list->add_option("REPOSITORY", arguments.repository,
+                   "Show how far they are with it. With 'group/' or '*': show what fails there.");
   list->add_flag("--json", arguments.json, "Print JSON.");
   CLI::App* redeliver =
       AddCommand(line, *webhook, "redeliver", "Deliver what waits now, or from an entry on again.",

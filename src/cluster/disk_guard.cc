@@ -33,6 +33,11 @@ std::uint64_t DiskGuard::LastSpare() const {
   return free > options_.reserve.bytes ? free - options_.reserve.bytes : 0;
 }
 
+std::uint64_t DiskGuard::LastSpareInNeed() const {
+  const std::uint64_t free = bytes_;
+  return free - std::min(free, options_.reserve.bytes / 2);
+}
+
 bool DiskGuard::TimeToSample() const {
   const std::int64_t now = clock_.Monotonic().count();
   std::int64_t last = sampled_at_;

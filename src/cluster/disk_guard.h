@@ -39,6 +39,8 @@ class DiskGuard {
   std::uint64_t Spare() const;
   // As of the last sample, without a question to the system.
   std::uint64_t LastSpare() const;
+  // The same with half of the reserve.
+  std::uint64_t LastSpareInNeed() const;
 
   // Asks the system, and updates the metrics.
   void Sample() const;

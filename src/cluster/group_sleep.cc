@@ -147,8 +147,7 @@ Result<std::string> GroupSleep::Answer(std::string_view method, const std::strin
                ? std::string()
                : Result<std::string>(Error(Code::kUnavailable, "the group stays awake"));
   }
-  if (partition->transactions().status().applied < call->applied &&
-      !deps_.lagging.LacksRoom(call->partition)) {
+  if (partition->transactions().status().applied < call->applied && !deps_.health.FullHere()) {
     return Error(Code::kUnavailable, "this replica has not applied everything");
   }
   if (!call->close) {
@@ -157,6 +156,7 @@ Result<std::string> GroupSleep::Answer(std::string_view method, const std::strin
                : std::string();
   }
   QUORATE_TRY(deps_.repositories.CloseUnused(*name, before));
+  deps_.lagging.NoteAsleep(call->partition);
   return std::string();
 }
 

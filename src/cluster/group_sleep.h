@@ -37,7 +37,7 @@ class GroupSleep {
     const PartitionRegistry& registry;
     const Directory& directory;
     const Placement& placement;
-    const LaggingReplicas& lagging;
+    LaggingReplicas& lagging;
     const NodeHealth& health;
     Repositories& repositories;
     peer::Links& links;

@@ -14,7 +14,9 @@ namespace quorate::cluster {
 namespace {
 
 // Longer than the pause between two offers, or two elections.
-constexpr std::chrono::seconds kStreakPauseMax(3);
+constexpr std::chrono::seconds kStreakPauseMax(6);
+// Then the replica tries to rest again, which may stop its group for some seconds.
+constexpr std::chrono::minutes kNeededFor(1);
 // Most copies and elections take less time.
 constexpr std::chrono::seconds kLongStreak(2);
 // For requests that began here before the disk was full.
@@ -55,20 +57,31 @@ bool LaggingReplicas::Lags(PartitionId partition) const {
 }
 
 // A group that keeps electing needs this replica, although it does not seem so from here: the others may not reach each
-// other, or have changed the members.
-bool LaggingReplicas::Rests(const Partition& partition) const {
-  if (partition.id() == kMetaPartition || !LacksRoom(partition.id())) {
-    return false;
+// other, have a damaged replica, or have changed the members.
+void LaggingReplicas::NoteElection(PartitionId partition) {
+  const std::chrono::nanoseconds now = deps_.clock.Monotonic();
+  const MutexLock lock(mutex_);
+  Lag& lag = Use(partition);
+  lag.elections.Note(now);
+  if (lag.elections.IsLong(now)) {
+    lag.needed_until = now + kNeededFor;
   }
+}
+
+bool LaggingReplicas::IsNeeded(const Partition& partition) const {
   const txn::TransactionManager::Members members = partition.transactions().members();
-  const bool needed = CountOthersWithRoom(members.voters) <= members.voters.size() / 2 ||
-                      Find(partition.id()).elections.IsLong(deps_.clock.Monotonic());
-  return members.leader != partition.replica() &&
-         (!needed || QUORATE_PLANTED(mistakes, always_rest));
+  const bool others_suffice = CountOthersWithRoom(members.voters) > members.voters.size() / 2 &&
+                              Find(partition.id()).needed_until <= deps_.clock.Monotonic();
+  return members.leader == partition.replica() ||
+         (!others_suffice && !QUORATE_PLANTED(mistakes, always_rest));
+}
+
+bool LaggingReplicas::Rests(const Partition& partition) const {
+  return partition.id() != kMetaPartition && LacksRoom(partition.id()) && !IsNeeded(partition);
 }
 
 bool LaggingReplicas::Drops(const Partition& partition, std::string_view message) {
-  if (AllKeepUp() || QUORATE_PLANTED(mistakes, never_rest)) {
+  if (AllKeepUp() || !LacksRoom(partition.id()) || QUORATE_PLANTED(mistakes, never_rest)) {
     return false;
   }
   const auto header = consensus::PeekMessage(message);
@@ -76,27 +89,15 @@ bool LaggingReplicas::Drops(const Partition& partition, std::string_view message
     return false;
   }
   switch (static_cast<consensus::MessageType>(header->type)) {
-    case consensus::MessageType::kRequestPreVote: {
-      const MutexLock lock(mutex_);
-      Use(partition.id()).elections.Note(deps_.clock.Monotonic());
+    case consensus::MessageType::kRequestPreVote:
+      NoteElection(partition.id());
       return false;
-    }
     case consensus::MessageType::kAppend:
     case consensus::MessageType::kHeartbeat:
     case consensus::MessageType::kSnapshot:
-      NoteLeader(partition.id());
       return deps_.health.FullHere().value_or(kRestsAfter) >= kRestsAfter && Rests(partition);
     default:
       return false;
-  }
-}
-
-// A group that wakes often has many elections, but short ones.
-void LaggingReplicas::NoteLeader(PartitionId partition) {
-  const MutexLock lock(mutex_);
-  const auto found = lags_.find(partition);
-  if (found != lags_.end() && !found->second.elections.IsLong(deps_.clock.Monotonic())) {
-    found->second.elections = {};
   }
 }
 
@@ -107,6 +108,13 @@ void LaggingReplicas::NoteOffer(PartitionId partition) {
 
 void LaggingReplicas::NoteCopied(PartitionId partition) {
   const MutexLock lock(mutex_);
+  Lag& lag = Use(partition);
+  lag.offers = {};
+  lag.too_large = 0;
+}
+
+void LaggingReplicas::NoteAsleep(PartitionId partition) {
+  const MutexLock lock(mutex_);
   lags_.erase(partition);
 }
 
@@ -115,6 +123,18 @@ void LaggingReplicas::NoteTooLarge(PartitionId partition, std::uint64_t bytes) {
   Lag& lag = Use(partition);
   lag.too_large = bytes;
   lag.too_large_at = deps_.clock.Monotonic();
+}
+
+std::uint64_t LaggingReplicas::RoomForCopy(PartitionId partition) const {
+  const std::shared_ptr<Partition> open = deps_.registry.Find(partition);
+  if (open != nullptr && IsNeeded(*open)) {
+    return deps_.guard.LastSpareInNeed();
+  }
+  return deps_.health.FullHere() ? 0 : deps_.guard.LastSpare();
+}
+
+bool LaggingReplicas::MayCopy(PartitionId partition) const {
+  return RoomForCopy(partition) > Find(partition).too_large;
 }
 
 bool LaggingReplicas::LacksRoom(PartitionId partition) const {
@@ -147,10 +167,13 @@ Status LaggingReplicas::CheckMajorityHasRoom(const txn::TransactionManager& grou
 void LaggingReplicas::KeepHouse() {
   const std::chrono::nanoseconds now = deps_.clock.Monotonic();
   const MutexLock lock(mutex_);
-  std::erase_if(lags_, [now](const auto& one) {
+  for (auto& [partition, lag] : lags_) {
+    lag.too_large = now - lag.too_large_at > kTooLargeFor ? 0 : lag.too_large;
+  }
+  std::erase_if(lags_, [this, now](const auto& one) {
     const Lag& lag = one.second;
-    return lag.too_large > 0 ? now - lag.too_large_at > kTooLargeFor
-                             : !lag.offers.GoesOn(now) && !lag.elections.GoesOn(now);
+    const bool needed = lag.needed_until > now && deps_.health.FullHere();
+    return lag.too_large == 0 && !needed && !lag.offers.GoesOn(now) && !lag.elections.GoesOn(now);
   });
   any_ = !lags_.empty();
 }

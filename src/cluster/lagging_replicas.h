@@ -50,9 +50,13 @@ class LaggingReplicas {
   // The leader has offered a copy. It repeats that until the replica has one.
   void NoteOffer(PartitionId partition);
   void NoteCopied(PartitionId partition);
+  // The election that wakes the group again is no sign of trouble.
+  void NoteAsleep(PartitionId partition);
   // A copy of so many bytes did not fit.
   void NoteTooLarge(PartitionId partition, std::uint64_t bytes);
-  bool LacksRoom(PartitionId partition) const;
+  // What a copy may still write. It may use half of the reserve if the group can answer no read without this replica.
+  std::uint64_t RoomForCopy(PartitionId partition) const;
+  bool MayCopy(PartitionId partition) const;
 
   // kResourceExhausted: a majority of the group would need a voter whose disk is full.
   Status CheckMajorityHasRoom(const txn::TransactionManager& group) const;
@@ -73,6 +77,7 @@ class LaggingReplicas {
   struct Lag {
     Streak offers;
     Streak elections;
+    std::chrono::nanoseconds needed_until{0};
     std::uint64_t too_large = 0;
     std::chrono::nanoseconds too_large_at{0};
   };
@@ -80,7 +85,9 @@ class LaggingReplicas {
   bool AllKeepUp() const { return !any_ && !deps_.health.FullHere(); }
   Lag Find(PartitionId partition) const;
   Lag& Use(PartitionId partition) QUORATE_REQUIRES(mutex_);
-  void NoteLeader(PartitionId partition);
+  void NoteElection(PartitionId partition);
+  bool LacksRoom(PartitionId partition) const;
+  bool IsNeeded(const Partition& partition) const;
   bool Rests(const Partition& partition) const;
   std::size_t CountOthersWithRoom(const std::vector<ReplicaId>& voters) const;
 

@@ -37,7 +37,7 @@ void ReplicaKeeper::Start(PartitionId partition, NodeId asked_by, Work work) {
   }
   openings_.Post([this, partition, work = std::move(work)] {
     std::function<void()> copy = stopping_ ? nullptr : work();
-    if (copy == nullptr || deps_.lagging.LacksRoom(partition)) {
+    if (copy == nullptr || !deps_.lagging.MayCopy(partition)) {
       End(partition);
       return;
     }
@@ -285,7 +285,8 @@ void ReplicaKeeper::KeepPace(std::size_t bytes) {
 }
 
 Status ReplicaKeeper::CheckRoom(PartitionId partition) {
-  const std::uint64_t spare = deps_.guard.Spare();
+  deps_.guard.Sample();
+  const std::uint64_t spare = deps_.lagging.RoomForCopy(partition);
   MutexLock lock(mutex_);
   const TransferDescription copy = transfers_[partition];
   lock.Unlock();

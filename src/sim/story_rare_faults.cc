@@ -69,20 +69,30 @@ void Story::FillDisk() {
     return;
   }
   Tell("the disk of " + node->name() + " is full");
-  SetFreeBytes(*node, 0);
+  SetFreeBytes(*node, cluster::NodeOptions().free_bytes_min - 1);
   ExpectNotToLead(*node);
   Eventually([node] {
     const double before = LogBytesOf(*node);
     Pause(milliseconds(1000));
     return LogBytesOf(*node) > before ? node->name() + " fills the rest of its disk" : "";
   });
-  // The others need it again. It can catch up from a long log, but has no room for packs and copies.
-  if (log_bytes_kept_ > (1 << 20) && inline_bytes_max_ > (1 << 10) && !place_.failure()) {
-    StoryNode& other = AnyOther(*node);
+  if (place_.failure()) {
+    return;
+  }
+  // The others need it again.
+  StoryNode& other = AnyOther(*node);
+  if (prng_.OneIn(2)) {
     Tell(other.name() + " is stopped");
     other.Stop();
-    ExpectReaders();
+  } else {
+    Tell(other.name() + " reaches only the full node");
+    for (const auto& third : place_.nodes) {
+      if (third.get() != node) {
+        network_.Cut(other.address(), third->address());
+      }
+    }
   }
+  ExpectReaders();
   Tell(node->name() + " has room again");
   SetFreeBytes(*node, std::uint64_t{1} << 40);
 }

@@ -163,6 +163,10 @@ T Partition::AskGroup(Ask ask, T closed) {
 }
 
 void Partition::FindLeader(Hurry hurry) {
+  if (hurry == Hurry::kNow && options_.spare_bytes && options_.spare_bytes() == 0) {
+    hurry = Hurry::
+        kSoon;  // As the leader it would refuse the push. The node that gets the request from here campaigns.
+  }
   PostToGroup([this, hurry] {
     if (hurry == Hurry::kNow) {
       static_cast<void>(raft_->Campaign());

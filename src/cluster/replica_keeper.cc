@@ -28,10 +28,14 @@ ReplicaKeeper::ReplicaKeeper(Deps deps)
 }
 
 // One piece of work for each partition. Messages that ask for more of it are repeated anyway.
-void ReplicaKeeper::Start(PartitionId partition, NodeId asked_by, Work work) {
+void ReplicaKeeper::Start(PartitionId partition, Request request, Work work) {
   {
     const MutexLock lock(mutex_);
-    if (stopping_ || !busy_.insert_or_assign(partition, asked_by).second) {
+    if (stopping_) {
+      return;
+    }
+    if (const auto [busy, is_new] = busy_.try_emplace(partition, request); !is_new) {
+      busy->second.by = request.by;
       return;
     }
   }
@@ -60,7 +64,7 @@ void ReplicaKeeper::End(PartitionId partition) {
 void ReplicaKeeper::Wanted(raft::Message message) {
   const PartitionId partition = message.partition;
   const NodeId sender = NodeOf(message.from);
-  Start(partition, sender, [this, message = std::move(message)] { return Open(message); });
+  Start(partition, {.by = sender}, [this, message = std::move(message)] { return Open(message); });
 }
 
 std::function<void()> ReplicaKeeper::Open(const raft::Message& message) {
@@ -137,34 +141,36 @@ void ReplicaKeeper::Found(const std::string& name, const DirectoryRecord& record
 
 void ReplicaKeeper::Behind(PartitionId partition, ReplicaId leader) {
   deps_.lagging.NoteOffer(partition);
-  Start(partition, NodeOf(leader), [this, partition, leader]() -> std::function<void()> {
-    const PartitionId stored_as = deps_.records.StoredAs(partition);
-    const Result<log::Member> stored = deps_.stores->logs->FindMember(stored_as);
-    if (!stored) {
-      return nullptr;
-    }
-    return [this, partition, replica = stored->identity.replica, leader] {
-      CopyAndInstall(partition, replica, NodeOf(leader), Old::kSound);
-    };
-  });
+  Start(partition, {.by = NodeOf(leader), .urgent = true},
+        [this, partition, leader]() -> std::function<void()> {
+          const PartitionId stored_as = deps_.records.StoredAs(partition);
+          const Result<log::Member> stored = deps_.stores->logs->FindMember(stored_as);
+          if (!stored) {
+            return nullptr;
+          }
+          return [this, partition, replica = stored->identity.replica, leader] {
+            CopyAndInstall(partition, replica, NodeOf(leader), Old::kSound);
+          };
+        });
 }
 
 // What it had acknowledged must be in the copy, so it is closed before the leader is asked.
 void ReplicaKeeper::Damaged(PartitionId partition, ReplicaId leader) {
-  Start(partition, NodeOf(leader), [this, partition, leader]() -> std::function<void()> {
-    const std::optional<std::string> name = deps_.directory.FindName(partition);
-    const Result<log::Member> stored =
-        deps_.stores->logs->FindMember(deps_.records.StoredAs(partition));
-    if (!stored || !name) {
-      return nullptr;
-    }
-    return [this, partition, name = *name, replica = stored->identity.replica, leader] {
-      const Error why(Code::kCorruption, "the replica is damaged, and is being replaced");
-      if (deps_.repositories.KeepClosed(name, why)) {
-        CopyAndInstall(partition, replica, NodeOf(leader), Old::kDamaged);
-      }
-    };
-  });
+  Start(partition, {.by = NodeOf(leader), .urgent = true},
+        [this, partition, leader]() -> std::function<void()> {
+          const std::optional<std::string> name = deps_.directory.FindName(partition);
+          const Result<log::Member> stored =
+              deps_.stores->logs->FindMember(deps_.records.StoredAs(partition));
+          if (!stored || !name) {
+            return nullptr;
+          }
+          return [this, partition, name = *name, replica = stored->identity.replica, leader] {
+            const Error why(Code::kCorruption, "the replica is damaged, and is being replaced");
+            if (deps_.repositories.KeepClosed(name, why)) {
+              CopyAndInstall(partition, replica, NodeOf(leader), Old::kDamaged);
+            }
+          };
+        });
 }
 
 // Data under the partition's own id means that nothing was there before.
@@ -266,13 +272,15 @@ Result<CopiedState> ReplicaKeeper::Copy(PartitionId partition, PartitionId numbe
                    deps_.env, *deps_.stores->store, deps_.data, deps_.links);
 }
 
-// A copy waits for a source that may come back. But the next leader may need this replica to commit anything.
+// A copy waits for a source that may come back. But the next leader may need this replica to commit anything, or
+// another one that waits in line.
 bool ReplicaKeeper::HasBetterSource(PartitionId partition, NodeId from) const {
   if (deps_.links.IsAlive(from) || QUORATE_PLANTED(mistakes, wait_for_lost_source)) {
     return false;
   }
   const MutexLock lock(mutex_);
-  return busy_.at(partition) != from;
+  return busy_.at(partition).by != from &&
+         std::ranges::any_of(busy_, [](const auto& one) { return one.second.urgent; });
 }
 
 void ReplicaKeeper::KeepPace(std::size_t bytes) {

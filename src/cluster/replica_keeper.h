@@ -82,9 +82,14 @@ class ReplicaKeeper {
 
  private:
   enum class Old : std::uint8_t { kSound, kDamaged };
+  struct Request {
+    NodeId by;
+    bool urgent = false;  // The replica exists, so its group may count on it.
+  };
+
   // Runs on the storage pool. Returns the copy that has to be made next, if any.
   using Work = std::function<std::function<void()>()>;
-  void Start(PartitionId partition, NodeId asked_by, Work work);
+  void Start(PartitionId partition, Request request, Work work);
   void End(PartitionId partition);
   std::function<void()> Open(const raft::Message& message);
   void CopyAndInstall(PartitionId partition, ReplicaId replica, NodeId from, Old old);
@@ -103,8 +108,8 @@ class ReplicaKeeper {
 
   mutable Mutex mutex_;  // Guards what follows.
   Condition ended_;
-  // With the node that has asked for the replica last.
-  std::map<PartitionId, NodeId> busy_ QUORATE_GUARDED_BY(mutex_);
+  // `by` is the node that has asked last.
+  std::map<PartitionId, Request> busy_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, TransferDescription> transfers_ QUORATE_GUARDED_BY(mutex_);
 };
 

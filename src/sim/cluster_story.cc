@@ -16,7 +16,8 @@ namespace quorate::sim {
 namespace {
 
 constexpr int kClients = 6;
-constexpr std::chrono::minutes kPatience(1);  // For a cluster that comes to rest within seconds.
+// For a cluster that comes to rest within seconds, unless a copy waits a minute for its source.
+constexpr std::chrono::seconds kPatience(90);
 constexpr std::chrono::seconds kRestart(2);
 constexpr std::chrono::seconds kReplaceAfter(5);
 

@@ -214,7 +214,7 @@ TEST_F(ClusterTest, ANodeThatMissesTooMuchWhileItRunsAsksForARestart) {
   log_bytes_kept_ = 0;
   ReplicateAndCloseLast("a");
   const auto asked = std::make_shared<std::atomic<bool>>(false);
-  Prepare(2).options.on_reopen = [asked] { *asked = true; };
+  Prepare(2).options.on_old_directory = [asked] { *asked = true; };
   World& last = Start(*nodes_[2]);
 
   for (int round = 0; !*asked; ++round) {

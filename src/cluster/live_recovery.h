@@ -48,7 +48,7 @@ class LiveRecovery {
     std::function<peer::Links*()> links;  // Null: there are no other nodes.
     // The groups that have a majority now.
     std::function<Result<std::set<PartitionId>>()> available;
-    // The decision is stored: NodeOptions::on_reopen.
+    // The decision is stored: NodeOptions::on_recovery.
     std::function<void()> go_on;
   };
   explicit LiveRecovery(Deps deps) : deps_(std::move(deps)) {}

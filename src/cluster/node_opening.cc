@@ -134,7 +134,7 @@ Status Node::Impl::OpenRecovery() {
         }
         return available;
       },
-      .go_on = options_.on_reopen});
+      .go_on = options_.on_recovery});
   return recovery_->Load();
 }
 

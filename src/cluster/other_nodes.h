@@ -190,6 +190,7 @@ class OtherNodes {
 
   const NodeOptions& options_;
   const NodeEnv env_;
+  const std::chrono::nanoseconds begun_ = env_.clock.Monotonic();
   const DiskGuard& guard_;
   const std::shared_ptr<const NodeStores> stores_;
   DataDirectory& data_;

@@ -25,6 +25,8 @@ using std::chrono::seconds;
 
 constexpr seconds kJoinPatience(10);
 constexpr seconds kMetaPatience(2);
+constexpr seconds kOfferPatience(10);    // Of a start that expects to copy the directory.
+constexpr seconds kBetweenRestarts(60);  // If that has not helped.
 constexpr seconds kAnewPatience(60);
 // Seconds. Others hold the connections of a process whose machine has failed for two of them.
 constexpr int kRefusedAsTwinMax = 6;
@@ -216,11 +218,13 @@ Status OtherNodes::CopyMeta(const std::function<bool()>& cancelled) {
 void OtherNodes::MetaBehind(ReplicaId leader) {
   const MutexLock lock(mutex_);
   meta_behind_ = leader;
-  if (serving_ && guard_.LastSpare() > 0 && !QUORATE_PLANTED(mistakes, keep_old_directory) &&
-      !std::exchange(reopens_, true)) {
+  const bool too_soon =
+      options_.copies_directory && env_.clock.Monotonic() - begun_ < kBetweenRestarts;
+  if (serving_ && !too_soon && guard_.LastSpare() > 0 &&
+      !QUORATE_PLANTED(mistakes, keep_old_directory) && !std::exchange(reopens_, true)) {
     env_.logger.Warn("this node's directory is too old: the node restarts, and copies it",
                      {{"leader", NodeOf(leader).value}});
-    options_.on_reopen();
+    options_.on_old_directory();
   }
 }
 
@@ -256,7 +260,8 @@ std::optional<ReplicaId> OtherNodes::FindMetaBehind(Partition& meta) {
   const auto answered = std::make_shared<std::atomic<bool>>(false);
   meta.transactions().ReadSnapshot([answered](const Result<txn::Snapshot>&) { *answered = true; });
   const std::chrono::nanoseconds begun = env_.clock.Monotonic();
-  while (!*answered && env_.clock.Monotonic() - begun < kMetaPatience) {
+  const seconds patience = options_.copies_directory ? kOfferPatience : kMetaPatience;
+  while (!*answered && env_.clock.Monotonic() - begun < patience) {
     {
       const MutexLock lock(mutex_);
       if (meta_behind_) {

@@ -47,8 +47,9 @@ using std::chrono::milliseconds;
 
 // Why a node stops.
 enum class End : std::uint8_t {
-  kProcess,  // A signal ends the process.
-  kReopen,   // cluster::NodeOptions::on_reopen
+  kProcess,       // A signal ends the process.
+  kRecovery,      // It is to be recovered, and to serve again.
+  kOldDirectory,  // It is to copy the directory, and to serve again.
 };
 
 // Blocks SIGTERM and SIGINT in this thread and in all threads that it starts, so that only Wait()
@@ -74,8 +75,8 @@ class StopSignals {
   }
 
   // Has Wait() return. Any thread.
-  void Reopen() {
-    reopen_ = true;
+  void Reopen(End why) {
+    reopen_ = why;
     ::kill(::getpid(), SIGUSR1);
   }
 
@@ -86,18 +87,19 @@ class StopSignals {
     while (sigwait(&set_, &signal) == 0 && (signal == SIGHUP || signal == SIGUSR1)) {
       if (signal == SIGHUP) {
         on_hangup();
-      } else if (reopen_) {
-        return End::kReopen;
+      } else if (reopen_ != End::kProcess) {
+        return reopen_;
       }
     }
     std::signal(SIGTERM, SIG_DFL);
     std::signal(SIGINT, SIG_DFL);
+    sigdelset(&set_, SIGUSR1);  // A late Reopen() must not kill the process.
     pthread_sigmask(SIG_UNBLOCK, &set_, nullptr);
     return End::kProcess;
   }
 
  private:
-  std::atomic<bool> reopen_{false};
+  std::atomic<End> reopen_{End::kProcess};
   sigset_t set_{};
 };
 
@@ -275,8 +277,8 @@ void EndAtOnce(const Error& why) {
   std::_Exit(1);
 }
 
-// Runs one node until it stops. Sets the ports in `config` that were chosen.
-Result<End> Run(Config& config) {
+// Runs one node until it stops. Sets the ports in `config` that were chosen. `before` is how the last run ended.
+Result<End> Run(Config& config, End before) {
   StopSignals signals(/*hangup=*/!config.tls_certificate.empty());
   env::PosixClock clock;
   env::SpdlogLogger logger(clock, LoggerOptions(config));
@@ -322,7 +324,9 @@ Result<End> Run(Config& config) {
   }
   cluster::NodeOptions node_options = NodeOptionsOf(config);
   node_options.cancelled = StopSignals::Pending;
-  node_options.on_reopen = [&signals] { signals.Reopen(); };
+  node_options.on_recovery = [&signals] { signals.Reopen(End::kRecovery); };
+  node_options.on_old_directory = [&signals] { signals.Reopen(End::kOldDirectory); };
+  node_options.copies_directory = before == End::kOldDirectory;
   std::atomic<bool> stopping = false;
   node_options.on_old_copy = [&stopping] {
     if (!stopping) {  // Otherwise the next start does the same.
@@ -437,7 +441,7 @@ Result<End> Run(Config& config) {
   stopping = true;
   if (end == End::kProcess) {
     NotifyManager("STOPPING=1");
-  } else {
+  } else if (end == End::kRecovery) {
     node->GiveUp();  // Without a majority, requests would wait in vain.
   }
   logger.Info("stopping: no new connections; requests under way may end");
@@ -468,8 +472,10 @@ Result<End> Run(Config& config) {
 
 Status Serve(const Config& config) {
   Config own = config;
-  while (QUORATE_TRY(Run(own)) == End::kReopen) {
-  }
+  End end = End::kProcess;
+  do {
+    end = QUORATE_TRY(Run(own, end));
+  } while (end != End::kProcess);
   return Ok();
 }
 

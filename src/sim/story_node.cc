@@ -137,7 +137,7 @@ Status StoryNode::Start(const std::vector<std::string>& join) {
   cluster::NodeOptions& options = life->world().options;
   wants_restart_ = false;
   options.peer_address = address_;
-  options.on_reopen = [this, &process = *life] {
+  options.on_old_directory = [this, &process = *life] {
     if (!process.dead()) {
       wants_restart_ = true;
     }

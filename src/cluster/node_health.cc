@@ -148,4 +148,11 @@ bool NodeHealth::IsAnyOtherFull() const {
   });
 }
 
+std::size_t NodeHealth::CountOthersWithFastLogs() const {
+  const MutexLock lock(state_->mutex);
+  return static_cast<std::size_t>(std::ranges::count_if(state_->heard, [this](const auto& one) {
+    return !one.second.report.slow_log && IsFresh(one.second);
+  }));
+}
+
 }  // namespace quorate::cluster

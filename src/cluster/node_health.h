@@ -73,6 +73,8 @@ class NodeHealth {
   std::optional<std::chrono::nanoseconds> FullHere() const;
   std::optional<std::chrono::nanoseconds> FullAt(NodeId node) const;
   bool IsAnyOtherFull() const;
+  // Other nodes that have said lately that their log is not slow.
+  std::size_t CountOthersWithFastLogs() const;
 
  private:
   struct Heard {

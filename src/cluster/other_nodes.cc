@@ -392,10 +392,7 @@ void OtherNodes::WatchLog() {
     return;
   }
   log_watch_.Tick();
-  const auto is_well = [this](const peer::PeerState& peer) {
-    return peer.alive && !health_->Of(peer.node).slow_log;
-  };
-  if (serving_ && log_watch_.Hangs() && std::ranges::count_if(links_->Peers(), is_well) >= 2) {
+  if (serving_ && log_watch_.Hangs() && health_->CountOthersWithFastLogs() >= 2) {
     options_.on_fatal(
         Error(Code::kUnavailable,
               "the disk has not answered for 30 seconds; the other nodes go on without this one"));

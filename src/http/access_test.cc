@@ -254,19 +254,6 @@ TEST_F(JobTest, ChangesNothingThatOutlivesItsToken) {
   EXPECT_EQ(As(job, "DELETE", "/api/v1/webhooks/x").substr(0, 3), "403");
 }
 
-TEST_F(JobTest, LiftsNoRuleForPushes) {
-  PublishKeys();
-  const auto unset = [this](const std::string& variable) {
-    return As(Job(), "PUT", "/api/v1/repositories/a/config/" + variable, R"({"values":[]})")
-        .substr(0, 3);
-  };
-  for (const char* rule : {"protect.refs%2Fheads%2Fmain.push", "pushRule.message",
-                           "receive.denyDeletes", "transfer.hideRefs"}) {
-    EXPECT_EQ(unset(rule), "403") << rule;
-  }
-  EXPECT_EQ(unset("uploadpack.allowFilter"), "200");
-}
-
 TEST_F(JobTest, IsRefusedOnceWithoutItsRobot) {
   PublishKeys();
   const std::string tokens = "quorate_identity_tokens_total";

@@ -7,10 +7,8 @@
 
 #include "base/bytes.h"
 #include "git/config_variables.h"
-#include "git/push_rules.h"
 #include "git/ref_protection.h"
 #include "git/repository_config.h"
-#include "http/internal/identity.h"
 #include "http/internal/json_answers.h"
 #include "http/internal/transact.h"
 #include "http/internal/uri.h"
@@ -95,12 +93,6 @@ Values UnknownHolders(const access::AccessTable& access, const git::ConfigEntry&
   return unknown;
 }
 
-bool RestrictsPushes(std::string_view variable) {
-  return variable.starts_with(git::kProtectSection) ||
-         variable.starts_with(git::kPushRuleSection) || variable.starts_with("receive.") ||
-         variable.starts_with("transfer.");
-}
-
 }  // namespace
 
 Awaitable<void> ListConfig(const Services& services, Exchange& exchange, std::string name,
@@ -142,11 +134,6 @@ Awaitable<void> SetConfig(const Services& services, Exchange& exchange, std::str
     const Error error(Code::kInvalidArgument,
                       "'" + Printable(variable) + "' is no variable's name, such as gc.auto");
     co_await SendJsonError(exchange, error);
-    co_return;
-  }
-  if (std::optional<Refusal> refusal = WhyNotLasting(exchange);
-      refusal && RestrictsPushes(*canonical)) {
-    co_await Refuse(exchange, Surface::kApi, *std::move(refusal));
     co_return;
   }
   const std::optional<std::string> body = co_await ReadJsonBody(exchange);

@@ -33,7 +33,7 @@ test_expect_success 'an installation has what a Debian package has, and serves' 
   as_version 0.0.1 "$work/old.deb" && in_root --install "$work/old.deb" && mkdir -p "$root/run/quorate" &&
   data=$root/var/lib/quorate && serve_installed && git init --quiet w && test_commit w one &&
   git -C w push --quiet "$url/a.git" main && "$QUORATE" user list --server "unix:$root/run/quorate/admin.sock" &&
-  man --local-file "$root/usr/share/man/man1/quorate.1" >/dev/null && bash -n "$root/usr/share/bash-completion/completions/quorate" &&
+  groff -man -Tutf8 "$root/usr/share/man/man1/quorate.1" >/dev/null && bash -n "$root/usr/share/bash-completion/completions/quorate" &&
   test_must_fail grep --quiet "\.debug_info" <(readelf --sections "$QUORATE")'
 
 test_expect_success 'an upgrade keeps the data and a changed configuration' '

@@ -62,20 +62,10 @@ void PrintStorage(const Json& storage) {
 }  // namespace
 
 Status RepoCreate(ApiClient& client, const RepoCreateArguments& arguments) {
-  constexpr std::int64_t kReplicas = 3;
-  const bool cluster_agrees =
-      arguments.replicas == kReplicas &&
-      std::ssize(
-          QUORATE_TRY(Ask(client, "GET", "/api/v1/cluster")).value("nodes", Json::array())) >=
-          kReplicas;
-  if (arguments.replicas > 1 && !cluster_agrees) {
-    return Error(
-        Code::kInvalidArgument,
-        fmt::format("--replicas {}: the cluster decides: three replicas, or one with fewer "
-                    "than three nodes",
-                    arguments.replicas));
-  }
   Json request = {{"name", arguments.name}};
+  if (arguments.replicas > 1) {  // Earlier releases refuse the member.
+    request["replicas"] = arguments.replicas;
+  }
   if (!arguments.object_format.empty()) {
     request["object_format"] = arguments.object_format;
   }

@@ -33,6 +33,9 @@ test_expect_success 'a name can be used again after its deletion' '
   "$QUORATE" repo delete again --server "$url" && "$QUORATE" repo create again --server "$url" &&
   same "$(git ls-remote "$url/again.git")" ""'
 
+test_on_one_node 'one node cannot promise three replicas' '
+  test_must_fail "$QUORATE" repo create three --replicas 3 --server "$url" 2>said && grep "the cluster decides" said'
+
 test_expect_success 'bad names are refused' '
   for name in "" / a//b ../x a/../b a.git -dash " a" "a*b" api/x; do
     test_must_fail "$QUORATE" repo create --server "$url" -- "$name" 2>/dev/null || return 1

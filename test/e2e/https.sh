@@ -82,6 +82,10 @@ for i in range(3):
     assert caller.get("user") == "ann", caller
 PYTHON'
 
+test_expect_success 'a writer may ask for three replicas' '
+  writer=$(by_socket token create writer --user ann --level write | sed -n "s/^token: //p") &&
+  QUORATE_TOKEN=$writer "$QUORATE" repo create group/three --replicas 3 --server "$url"'
+
 test_expect_success 'a client that says nothing does not stay' '
   printf "[timeouts]\nheader_ms = 300\n" >quick && start_node silent "$work/silent" --config quick \
     --tls-cert "$work/tls/127.0.0.1.crt" --tls-key "$work/tls/127.0.0.1.key" && pid[9]=$node_pid && python3 - "${node_url##*:}" <<\PYTHON

@@ -74,13 +74,32 @@ Result<Json> ListRepositories(const Services& services, const Exchange& exchange
   return Json{{"repositories", std::move(list)}};
 }
 
-Result<cluster::CreateRepositoryOptions> ParseCreate(const std::string& body) {
+Status CheckReplicas(const Json& replicas, const cluster::Node& node) {
+  constexpr std::size_t kReplicas = 3;
+  if (!replicas.is_number_integer()) {
+    return Error(Code::kInvalidArgument, "\"replicas\" must be a whole number");
+  }
+  if (replicas == 1 || (replicas == kReplicas && node.DescribeNodes().size() >= kReplicas)) {
+    return Ok();
+  }
+  return Error(
+      Code::kInvalidArgument,
+      replicas.dump() +
+          " replicas: the cluster decides: three replicas, or one with fewer than three nodes");
+}
+
+Result<cluster::CreateRepositoryOptions> ParseCreate(const std::string& body,
+                                                     const cluster::Node& node) {
   const Json json = Json::parse(body, nullptr, /*allow_exceptions=*/false);
   if (!json.is_object()) {
     return Error(Code::kInvalidArgument, "the body must be a JSON object");
   }
   cluster::CreateRepositoryOptions options;
   for (const auto& member : json.items()) {
+    if (member.key() == "replicas") {
+      QUORATE_TRY(CheckReplicas(member.value(), node));
+      continue;
+    }
     if (!member.value().is_string()) {
       return Error(Code::kInvalidArgument, "\"" + member.key() + "\" must be a string");
     }
@@ -98,7 +117,7 @@ Result<cluster::CreateRepositoryOptions> ParseCreate(const std::string& body) {
     } else {
       return Error(Code::kInvalidArgument,
                    "unknown member \"" + member.key() +
-                       "\"; there are name, object_format and default_branch");
+                       "\"; there are name, object_format, default_branch and replicas");
     }
   }
   QUORATE_TRY(cluster::Node::CheckRepositoryName(options.name));
@@ -110,7 +129,7 @@ Awaitable<void> Create(const Services& services, Exchange& exchange) {
   if (!body) {
     co_return;
   }
-  Result<cluster::CreateRepositoryOptions> request = ParseCreate(*body);
+  Result<cluster::CreateRepositoryOptions> request = ParseCreate(*body, services.deps.node);
   if (!request) {
     co_await SendJsonError(exchange, request.error());
     co_return;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "objects/internal/ancestry.h"
 #include "objects/internal/drop_planner.h"
 #include "objects/internal/find_references.h"
 #include "objects/internal/fsck.h"
@@ -90,8 +91,16 @@ Result<PackReceiver::Target> ObjectStore::Resolve(const ObjectId& id) {
   return PackReceiver::Target{target.type, target.peeled};
 }
 
-Result<bool> ObjectStore::IsAncestor(const ObjectId& ancestor, const ObjectId& descendant) {
-  return NewReceiver()->IsAncestor(ancestor, descendant);  // Without a pack it sees only the store.
+std::optional<bool> ObjectStore::IsAncestorNearby(const ObjectId& ancestor,
+                                                  const ObjectId& descendant) {
+  constexpr std::uint32_t kCommitsMax = 256;
+  constexpr std::uint64_t kCommitBytesMax = 64 << 10;
+  if (impl_->format != ObjectFormat::kSha1) {
+    return std::nullopt;  // Each look-up in a pack would start a process.
+  }
+  const auto find = [this](const ObjectId& id) { return Find(id, kCommitBytesMax); };
+  const Result<bool> found = internal::IsAncestorNearby(ancestor, descendant, find, kCommitsMax);
+  return found ? std::optional(*found) : std::nullopt;
 }
 
 Status ObjectStore::BeginRedo(Lsn durable) {

@@ -157,8 +157,9 @@ class ObjectStore final : public PackInstaller {
   Result<Object> Read(const ObjectId& id);
   // As PackReceiver::Resolve, for objects already in the store (a push without a pack).
   Result<PackReceiver::Target> Resolve(const ObjectId& id);
-  // As PackReceiver::IsAncestor, for commits of the store.
-  Result<bool> IsAncestor(const ObjectId& ancestor, const ObjectId& descendant);
+  // As PackReceiver::IsAncestor, but reads few commits and starts no process. Nothing: that does not decide it, or a
+  // commit cannot be read.
+  std::optional<bool> IsAncestorNearby(const ObjectId& ancestor, const ObjectId& descendant);
 
   Status BeginRedo(Lsn durable) override;
   Status Install(Lsn lsn, const PackRecord& record,

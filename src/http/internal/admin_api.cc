@@ -47,15 +47,12 @@ Json EventJson(const txn::RefEvent& event) {
   return json;
 }
 
-// Whether the event dropped commits from its reference. Null if a value is no commit, or is gone. Blocks.
-Result<Json> ForcedJson(git::ObjectStore& objects, const txn::RefEvent& event) {
+// Whether the event dropped commits from its reference. Null if a short walk does not show it. Blocks.
+Json ForcedJson(git::ObjectStore& objects, const txn::RefEvent& event) {
   if (!event.before || !event.after || event.name == "HEAD") {
-    return Json(false);
+    return false;
   }
-  const Result<bool> forward = objects.IsAncestor(event.before->id, event.after->id);
-  if (!forward && forward.error().code() != Code::kNotFound) {
-    return Error(forward.error());
-  }
+  const std::optional<bool> forward = objects.IsAncestorNearby(event.before->id, event.after->id);
   return forward ? Json(!*forward) : Json();
 }
 
@@ -244,7 +241,7 @@ Awaitable<void> ShowLog(const Services& services, Exchange& exchange, std::strin
     co_return;
   }
   const std::string ref = FindQueryValue(query, "ref").value_or("");
-  // Each of these events may need a process.
+  // Each of these events costs a walk of commits.
   const std::size_t compared = FindQueryValue(query, "forced") == "true" ? kLogLimitDefault : 0;
   auto read = [&](const RepositoryView& view) -> Result<Json> {
     Json list = Json::array();
@@ -252,7 +249,7 @@ Awaitable<void> ShowLog(const Services& services, Exchange& exchange, std::strin
          QUORATE_TRY(view.snapshot.History(view.info.id, ref, *limit))) {
       Json& json = list.emplace_back(EventJson(event));
       if (list.size() <= compared) {
-        json["forced"] = QUORATE_TRY(ForcedJson((*repository)->objects(), event));
+        json["forced"] = ForcedJson((*repository)->objects(), event);
       }
     }
     return Json{{"events", std::move(list)}};

@@ -135,6 +135,16 @@ TEST_P(ReceivedAncestryTest, APackIsJudgedWithTheStoreThatItBuildsOn) {
   EXPECT_EQ(receiver_->IsAncestor(push.tree, push.commit).error().code(), Code::kNotFound);
 }
 
+TEST_P(ReceivedAncestryTest, TheStoreAnswersOnlyWhatAShortWalkShows) {
+  const ObjectId root = Extend(ObjectId::Zero(GetParam()), 1);
+  const ObjectId next = Extend(root, 1);
+  const ObjectId far = Extend(next, is_sha1() ? 300 : 1);
+
+  EXPECT_EQ(store_->IsAncestorNearby(root, next), is_sha1() ? std::optional(true) : std::nullopt);
+  EXPECT_EQ(store_->IsAncestorNearby(root, far), std::nullopt);
+  EXPECT_EQ(store_->IsAncestorNearby(ObjectId::Zero(GetParam()), next), std::nullopt);
+}
+
 INSTANTIATE_TEST_SUITE_P(Formats, ReceivedAncestryTest, kBothFormats, NameOfFormat);
 
 }  // namespace

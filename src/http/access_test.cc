@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "env/testing/manual_env.h"
+#include "http/internal/forwarded_caller.h"
 #include "http/internal/identity.h"
 #include "http/testing/server_world.h"
 #include "oidc/issuers.h"
@@ -83,6 +84,26 @@ class AccessTest : public ServerTest {
   std::string ann_;
   std::string bob_;
 };
+
+TEST_F(AccessTest, AnEarlierReleaseForwardsNoMoreRightsThanItsClientHas) {
+  ASSERT_NE(
+      TokenOf(As(ann_, "POST", "/api/v1/users/ann/tokens", R"({"name":"reader","level":"read"})")),
+      "");
+  const access::AccessTable& table = world_.node->access();
+  const auto level = [&table](const std::string& actor) {
+    return access::LevelName(table.LevelOf(CallerOfActor(table, actor, /*has_proxy=*/true), "a"));
+  };
+  for (const char* stranger : {"192.0.2.1", "::1", "fe80::1%eth0", "", "deleted/laptop"}) {
+    EXPECT_EQ(level(stranger), "none") << stranger;
+  }
+  EXPECT_EQ(level("ann/laptop"), "admin");
+  EXPECT_EQ(level("ann/reader"), "read");
+  EXPECT_EQ(level("bob/ci"), "write");
+  EXPECT_EQ(level("bob"), "write") << "through a proxy";
+  EXPECT_EQ(level("root"), "admin") << "through the socket";
+  EXPECT_TRUE(CallerOfActor(table, "bob", /*has_proxy=*/false).unrestricted);
+  EXPECT_TRUE(CallerOfActor(table, "bob/repo:acme/tool", /*has_proxy=*/false).is_job);
+}
 
 TEST_F(AccessTest, GitIsAskedForACredential) {
   for (const std::string repository : {"a", "secret", "none"}) {

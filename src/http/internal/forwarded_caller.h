@@ -16,4 +16,9 @@ inline constexpr std::string_view kCallerHeader = "Quorate-Forwarded-Caller";
 std::string FormatCaller(const access::Caller& caller);
 Result<access::Caller> ParseCaller(std::string_view text);
 
+// A node of an earlier release sends no such header, only the actor: "ann/laptop", the address of an anonymous client, the
+// account behind the socket, or the user that a proxy has named. With `has_proxy`, the name of a user means that user.
+access::Caller CallerOfActor(const access::AccessTable& table, const std::string& actor,
+                             bool has_proxy);
+
 }  // namespace quorate::http

@@ -92,10 +92,7 @@ Result<access::Caller> ForwardedCaller(const Services& services, const Exchange&
   if (const std::string_view text = exchange.head().Find(kCallerHeader); !text.empty()) {
     return ParseCaller(text);
   }
-  // A node of an earlier release sends only the name, and has checked the level on the repository.
-  const std::string user = client.substr(0, client.find('/'));
-  return access::Caller{.user = services.deps.node.access().FindUser(user) ? user : "",
-                        .unrestricted = true};
+  return CallerOfActor(services.deps.node.access(), client, !services.options.proxy_header.empty());
 }
 
 // For a request that another node has passed on. That node has found out who the client is.

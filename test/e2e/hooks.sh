@@ -59,11 +59,11 @@ test_expect_success 'a protected tag stays where it is' '
 
 test_expect_success 'post-receive runs after each push in its order, with a repository that it can check out' '
   mkdir site && set_hook post-receive team/tool <<EOF &&
-git --work-tree="$PWD/site" checkout --force main && while read -r old new ref; do echo "\$ref \$new" >>"$work/told"; done
+flock "$work/site.lock" git --work-tree="$PWD/site" checkout --force main && while read -r old new ref; do echo "\$ref \$new" >>"$work/told"; done
 EOF
   for i in 1 2 3; do test_commit w "TOOL-3: $i" && git -C w push --quiet "$url/team/tool.git" main && git -C w rev-parse main || return 1; done >pushed &&
-  told() { test -f "$work/told" && test "$(wc -l <"$work/told")" -ge 3; } && eventually told && same "$(cut -d" " -f2 "$work/told")" "$(cat pushed)" &&
-  test -f site/f300'
+  told() { same "$(awk "!seen[\$0]++ { print \$2 }" "$work/told")" "$(cat pushed)"; } && eventually told &&
+  flock "$work/site.lock" test -f site/f300'
 
 test_expect_success 'a corrected post-receive gets the pushes for which it failed' '
   set_hook post-receive private <<<"echo mistake; exit 1" && git -C w push --quiet "$url/private.git" main:waits &&

@@ -6,7 +6,8 @@ source "$(dirname "$0")/lib.sh"
 receiver_pid='' receiver_port=$(free_port)
 trap '[[ -n $receiver_pid ]] && kill "$receiver_pid" 2>/dev/null; cleanup' EXIT
 
-# Writes each event to a line of $work/events, with "signed" in front if the signature is right.
+# Writes each event to a line of $work/events, with "signed" in front if the signature is right. After a change of leader an event
+# may arrive twice, so the receiver drops those whose ids are in $work/events.ids.
 start_receiver() {
   python3 - "$receiver_port" "$work/events" <<'PYTHON' &
 import hashlib, hmac, http.server, os, sys
@@ -20,8 +21,11 @@ class Receiver(http.server.BaseHTTPRequestHandler):
             return self.end_headers()
         wanted = "sha256=" + hmac.new(b"hush", body, hashlib.sha256).hexdigest()
         good = self.headers["X-Hub-Signature-256"] == wanted and self.headers["X-GitHub-Event"] == "push"
-        with open(sys.argv[2], "a") as events:
-            events.write(("signed " if good else "forged ") + body.decode() + "\n")
+        with open(sys.argv[2] + ".ids", "a+") as ids, open(sys.argv[2], "a") as events:
+            ids.seek(0)
+            if not good or self.headers["webhook-id"] not in ids.read():
+                events.write(("signed " if good else "forged ") + body.decode() + "\n")
+                print(self.headers["webhook-id"], file=ids)
         self.send_response(204)
         self.end_headers()
     def log_message(self, *_):
@@ -69,7 +73,7 @@ test_expect_success 'what waits is delivered after a restart' '
 
 test_expect_success 'it can be delivered again, and ended' '
   test_must_fail quorate webhook redeliver ci team/tool --from 9999 2>said && grep "the last entry of team/tool is" said &&
-  quorate webhook redeliver ci team/tool --from 1 && eventually events 9 && quorate webhook remove ci &&
+  eventually all_delivered && rm "$work/events.ids" && quorate webhook redeliver ci team/tool --from 1 && eventually events 9 && quorate webhook remove ci &&
   same "$(quorate webhook list | wc -l)" 1 && test_must_fail grep forged "$work/events"'
 
 test_expect_success 'a name of this machine that is not allowed is not called' '

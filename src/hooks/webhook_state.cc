@@ -26,15 +26,20 @@ Result<Lsn> LastChangeBefore(const txn::Snapshot& snapshot, RepositoryId reposit
   }
 }
 
+bool BelongsTo(const proto::WebhookState& record, const access::Webhook& webhook) {
+  // An earlier release stores no time, and gives a script a new one when `hook set` corrects it.
+  const bool script_failed = webhook.url.empty() && record.attempts() > 0;
+  return record.created_unix_micros() == webhook.created_unix_micros ||
+         record.created_unix_micros() == 0 || script_failed;
+}
+
 }  // namespace
 
 Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repository,
                                const std::string& name, const access::Webhook& webhook) {
   const auto stored = QUORATE_TRY(snapshot.FindKey(KeyOf(name)));
   proto::WebhookState record;
-  if (stored && record.ParseFromString(*stored) &&
-      (record.created_unix_micros() == 0 ||
-       record.created_unix_micros() == webhook.created_unix_micros)) {
+  if (stored && record.ParseFromString(*stored) && BelongsTo(record, webhook)) {
     return WebhookState{.delivered = Lsn{record.delivered()},
                         .attempts = record.attempts(),
                         .next_unix = record.next_unix(),

@@ -65,9 +65,10 @@ EOF
   told() { same "$(awk "!seen[\$0]++ { print \$2 }" "$work/told")" "$(cat pushed)"; } && eventually told &&
   flock "$work/site.lock" test -f site/f300'
 
+# After `hook remove` the script gets a new time of creation, as it does with `hook set` on a node of an earlier release.
 test_expect_success 'a corrected post-receive gets the pushes for which it failed' '
   set_hook post-receive private <<<"echo mistake; exit 1" && git -C w push --quiet "$url/private.git" main:waits &&
-  fails() { "$QUORATE" webhook list "*" --server "$url" | grep mistake; } && eventually fails &&
+  fails() { "$QUORATE" webhook list "*" --server "$url" | grep mistake; } && eventually fails && hook remove post-receive --scope private &&
   set_hook post-receive private <<<"cat >>$work/corrected" && "$QUORATE" webhook redeliver post-receive:private private --server "$url" &&
   eventually grep --no-messages refs/heads/waits "$work/corrected"'
 

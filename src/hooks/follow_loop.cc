@@ -68,7 +68,7 @@ void FollowLoop::BeginSome() {
       Progress& progress = progress_[work];
       const bool due =
           progress.at.next_unix <= Now() ||
-          (progress.at.paused_at != Lsn{} && progress.at.paused_at < repository.applied);
+          (progress.at.paused_at != Lsn{} && progress.at.paused_at != repository.applied);
       if (!progress.running && progress.at.seen != repository.applied && due) {
         progress.running = true;
         Begin(work);

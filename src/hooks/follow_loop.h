@@ -27,7 +27,7 @@ namespace quorate::hooks {
 struct FollowProgress {
   Lsn seen{};                  // Everything up to here is dealt with.
   std::int64_t next_unix = 0;  // Not before.
-  Lsn paused_at{};             // If it is set, an entry after this one ends the pause.
+  Lsn paused_at{};             // If it is set, the pause ends when the newest entry is another one.
 };
 
 class Follower {

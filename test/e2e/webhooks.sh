@@ -91,6 +91,11 @@ test_expect_success 'one command finds the failures of all repositories' '
 test_expect_success 'redeliver ends a pause' '
   rm "$work/events.busy" && quorate webhook redeliver busy busy && eventually lists busy "everything delivered"'
 
+test_expect_success 'a new repository does not inherit the pause of a deleted one' '
+  touch "$work/events.busy" && git -C w push --quiet "$url/busy.git" main:paused && eventually lists busy "status 429" &&
+  quorate repo delete busy && rm "$work/events.busy" && git -C w push --quiet "$url/busy.git" main:anew &&
+  eventually grep --quiet refs/heads/anew "$work/events" && eventually lists busy "everything delivered"'
+
 test_expect_success 'a new webhook with the name of a removed one hears of no earlier push' '
   quorate webhook remove busy && git -C w push --quiet "$url/busy.git" main:between &&
   quorate webhook add busy "http://127.0.0.1:$receiver_port/x" --scope busy --secret hush &&

@@ -46,35 +46,53 @@ Result<Json> FindFailures(ApiClient& client, const std::string& prefix) {
   const std::vector<std::string> scopes = QUORATE_TRY(FollowedScopes(client));
   const Json all = QUORATE_TRY(Ask(client, "GET", "/api/v1/repositories"));
   Json failures = Json::array();
+  Json errors = Json::array();
   for (const Json& repository : all.value("repositories", Json::array())) {
     const std::string name = repository.value("name", "");
     const auto covers = [&name](const std::string& scope) { return access::Covers(scope, name); };
     if (!covers(prefix) || std::ranges::none_of(scopes, covers)) {
       continue;
     }
-    const Json states = QUORATE_TRY(Ask(client, "GET", PathOfStates(name)));
-    for (Json& state : states.value("webhooks", Json::array())) {
+    const Result<Json> states = Ask(client, "GET", PathOfStates(name));
+    if (!states) {
+      errors.push_back({{"repository", name}, {"message", states.error().message()}});
+      continue;
+    }
+    for (Json& state : states->value("webhooks", Json::array())) {
       if (state.value("attempts", 0) > 0) {
         state["repository"] = name;
         failures.push_back(std::move(state));
       }
     }
   }
-  return failures;
+  return Json{{"webhooks", std::move(failures)}, {"errors", std::move(errors)}};
 }
 
-Status ListFailures(ApiClient& client, const WebhookArguments& arguments) {
-  const Json failures = QUORATE_TRY(FindFailures(client, arguments.repository));
-  if (arguments.json) {
-    PrintJson({{"webhooks", failures}});
-    return Ok();
-  }
-  if (failures.empty()) {
+void PrintFailures(const Json& failures, const Json& errors) {
+  if (failures.empty() && errors.empty()) {
     fmt::print("no webhook fails\n");
   }
   for (const Json& failure : failures) {
     fmt::print("{:<20} {:<24} failed {} times: {}\n", Text(failure, "name"),
                Text(failure, "repository"), Text(failure, "attempts"), Text(failure, "reason"));
+  }
+  for (const Json& error : errors) {
+    fmt::print("{:<20} {:<24} unknown: {}\n", "-", Text(error, "repository"),
+               Text(error, "message"));
+  }
+}
+
+Status ListFailures(ApiClient& client, const WebhookArguments& arguments) {
+  const Json found = QUORATE_TRY(FindFailures(client, arguments.repository));
+  const Json& errors = found["errors"];
+  if (arguments.json) {
+    PrintJson(found);
+  } else {
+    PrintFailures(found["webhooks"], errors);
+  }
+  if (!errors.empty()) {
+    return Error(Code::kUnavailable,
+                 fmt::format("{} of the repositories did not answer", errors.size()));
   }
   return Ok();
 }

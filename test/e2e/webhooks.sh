@@ -28,6 +28,13 @@ class Receiver(http.server.BaseHTTPRequestHandler):
                 print(self.headers["webhook-id"], file=ids)
         self.send_response(204)
         self.end_headers()
+    def do_GET(self):  # Plays a server whose first repository is damaged.
+        body = b"""{"repositories": [{"name": "damaged"}, {"name": "whole"}], "webhooks": [{"scope": "*", "attempts": 1}],
+                    "error": {"code": "corruption", "message": "fenced"}}"""
+        self.send_response(503 if self.path.endswith("=damaged") else 200)
+        self.send_header("Content-Length", len(body))
+        self.end_headers()
+        self.wfile.write(body)
     def log_message(self, *_):
         pass
 
@@ -87,6 +94,10 @@ test_expect_success 'a receiver may ask for a long pause' '
 
 test_expect_success 'one command finds the failures of all repositories' '
   lists "*" "^busy  *busy .*status 429" && lists "*" "^near " && lists team/ "no webhook fails"'
+
+test_expect_success 'it goes on after a repository that does not answer' '
+  test_must_fail "$QUORATE" webhook list "*" --server "http://127.0.0.1:$receiver_port" >rows &&
+  grep "damaged .*fenced" rows && grep "whole .*failed" rows'
 
 test_expect_success 'redeliver ends a pause' '
   rm "$work/events.busy" && quorate webhook redeliver busy busy && eventually lists busy "everything delivered"'

@@ -61,6 +61,16 @@ install_python_tools() {
   cp "$list" build/python/installed
 }
 
+# unpack_servers PRESET: the servers that end-to-end tests start. An old list of packages names files that are gone.
+unpack_servers() (
+  export QUORATE=$PWD/build/$1/src/server/quorate
+  # shellcheck source=test/e2e/unpacked.sh
+  source test/e2e/unpacked.sh
+  unpack sshd && unpack nginx && return
+  as_root apt-get update --quiet=2
+  unpack sshd && unpack nginx
+)
+
 # build PRESET [TARGET...]
 build() {
   local preset=$1

@@ -101,7 +101,7 @@ test_expect_success 'a reload by systemd does not end a server without a certifi
 # The shipped example in front of the node at $node_url, as one process that writes only below $work.
 start_nginx() {
   local port
-  port=$(free_port) && proxy=https://127.0.0.1:$port && unpack nginx nginx || return
+  port=$(free_port) && proxy=https://127.0.0.1:$port && unpack nginx || return
   {
     echo "daemon off; master_process off; pid $work/nginx.pid; events {} http { access_log off;"
     printf "%s_temp_path $work/nginx;\n" client_body proxy fastcgi uwsgi scgi

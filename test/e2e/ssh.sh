@@ -5,7 +5,7 @@ source "$(dirname "$0")/lib.sh"
 # shellcheck source=test/e2e/unpacked.sh
 source "$(dirname "$0")/unpacked.sh"
 
-unpack sshd openssh-server libwrap0 || exit 1
+unpack sshd || exit 1
 program=${QUORATE%/server/quorate}/ssh/quorate-ssh
 export QUORATE_SSH_SOCKET=$work/ssh.sock
 sshd_pid=

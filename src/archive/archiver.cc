@@ -236,6 +236,19 @@ Result<hooks::FollowProgress> Archiver::Follow(const std::string& repository_nam
   return done ? *done : hooks::FollowProgress{.next_unix = Now() + kRetrySeconds};
 }
 
+// Segments are joined only while their repository is open anyway.
+Result<std::optional<std::int64_t>> Archiver::FindDue(
+    const cluster::Node::StoredRepository& repository, const std::string& name) {
+  if (name == kJoins) {
+    return std::optional<std::int64_t>();
+  }
+  QUORATE_TRY(CheckMounted());
+  const Lsn end = QUORATE_TRY(FindChain(repository.partition)).end();
+  const auto change = QUORATE_TRY(repository.snapshot.FindChangeAfter(repository.id, end));
+  // Follow() reports an archive that is newer than the repository.
+  return change || end > repository.snapshot.lsn() ? std::optional(Now()) : std::nullopt;
+}
+
 // What the archive has of a partition. Another leader may have gone on from there; what is then written twice does no
 // harm.
 Result<SegmentChain> Archiver::FindChain(PartitionId partition) {

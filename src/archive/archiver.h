@@ -56,6 +56,8 @@ class Archiver final : public hooks::Follower {
   std::vector<std::string> NamesFor(const std::string& repository) const override;
   Result<hooks::FollowProgress> Follow(const std::string& repository,
                                        const std::string& name) override;
+  Result<std::optional<std::int64_t>> FindDue(const cluster::Node::StoredRepository& repository,
+                                              const std::string& name) override;
 
   Status CheckArchive();
   Status StoreId(const std::optional<std::string>& before, const std::string& value);

@@ -326,6 +326,15 @@ class Node {
   Result<std::vector<RepositoryDescription>> ListRepositories() const;
   // Those that are open and led here. Does not keep them open.
   std::vector<LedRepository> LedRepositories() const;
+  // Those that were closed while this node led them, since the last call with this cursor. A cursor begins at 0.
+  std::vector<std::string> ClosedSince(std::uint64_t& cursor) const;
+  struct StoredRepository {
+    PartitionId partition;
+    RepositoryId id;
+    txn::Snapshot snapshot;
+  };
+  // What this node has applied of a repository. Does not open it. kNotFound. Blocks.
+  Result<StoredRepository> ReadStored(const std::string& name) const;
   // In the order of ids, the meta partition first. Blocks.
   Result<std::vector<PartitionDescription>> DescribePartitions() const;
 

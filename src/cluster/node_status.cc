@@ -180,6 +180,20 @@ std::vector<LedRepository> Node::LedRepositories() const {
   return led;
 }
 
+std::vector<std::string> Node::ClosedSince(std::uint64_t& cursor) const {
+  std::vector<std::string> names;
+  for (const PartitionId partition : impl_->repositories().ClosedSince(cursor)) {
+    if (std::optional<std::string> name = impl_->directory().FindName(partition)) {
+      names.push_back(*std::move(name));
+    }
+  }
+  return names;
+}
+
+Result<Node::StoredRepository> Node::ReadStored(const std::string& name) const {
+  return impl_->repositories().ReadStored(name);
+}
+
 Result<std::vector<PartitionDescription>> Node::DescribePartitions() const {
   return impl_->DescribePartitions();
 }

@@ -203,7 +203,8 @@ void Repositories::StartClosing(const std::string& name, Slot& slot, std::functi
   const std::shared_ptr<Partition> partition = slot.open->partition_handle();
   slot.open.reset();
   UpdateGauge();
-  partition->Stop([this, name, partition, then = std::move(then)] {
+  const bool led = partition->transactions().status().leading || !partition->has_others();
+  partition->Stop([this, name, partition, led, then = std::move(then)] {
     const auto status = partition->transactions().status();
     // If its objects cannot be written, the next opening takes them from the log.
     if (status.applied > status.objects_durable && !status.fenced && partition->FlushObjects()) {
@@ -211,6 +212,10 @@ void Repositories::StartClosing(const std::string& name, Slot& slot, std::functi
     }
     if (then) {
       then();
+    }
+    if (led) {
+      const MutexLock lock(mutex_);
+      last_closing_[partition->id()] = ++closings_;
     }
     Forget(name);
   });
@@ -490,6 +495,33 @@ std::vector<std::shared_ptr<Partition>> Repositories::OpenPartitions() const {
     }
   }
   return open;
+}
+
+std::vector<PartitionId> Repositories::ClosedSince(std::uint64_t& cursor) const {
+  const MutexLock lock(mutex_);
+  std::vector<PartitionId> closed;
+  if (cursor == closings_) {
+    return closed;
+  }
+  for (const auto& [partition, closing] : last_closing_) {
+    if (closing > cursor) {
+      closed.push_back(partition);
+    }
+  }
+  cursor = closings_;
+  return closed;
+}
+
+Result<Node::StoredRepository> Repositories::ReadStored(const std::string& name) const {
+  const std::optional<DirectoryRecord> record = directory_.Find(name);
+  if (!record) {
+    return NoSuch(name);
+  }
+  txn::Snapshot snapshot =
+      QUORATE_TRY(txn::Snapshot::Take(records_.StoredAs(record->partition), *stores_->store));
+  return Node::StoredRepository{.partition = record->partition,
+                                .id = internal::kFirstRepository,
+                                .snapshot = std::move(snapshot)};
 }
 
 bool Repositories::IsServing(const std::string& name) const {

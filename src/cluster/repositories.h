@@ -10,7 +10,9 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <stop_token>
@@ -104,6 +106,10 @@ class Repositories {
 
   // Returns the partitions of the repositories that are open and serve.
   std::vector<std::shared_ptr<Partition>> OpenPartitions() const;
+  // As Node::ClosedSince().
+  std::vector<PartitionId> ClosedSince(std::uint64_t& cursor) const;
+  // As Node::ReadStored().
+  Result<Node::StoredRepository> ReadStored(const std::string& name) const;
   bool IsServing(const std::string& name) const;
   // Whether it could not be opened because of damage.
   bool IsFenced(const std::string& name) const;
@@ -220,6 +226,9 @@ class Repositories {
   mutable Mutex mutex_;  // Guards the members below. Locked before the directory's.
   Condition idle_;
   Slots slots_ QUORATE_GUARDED_BY(mutex_);
+  // The closings of partitions that this node led are numbered. Each partition keeps the number of its last one.
+  std::uint64_t closings_ QUORATE_GUARDED_BY(mutex_) = 0;
+  std::map<PartitionId, std::uint64_t> last_closing_ QUORATE_GUARDED_BY(mutex_);
   int retries_posted_ QUORATE_GUARDED_BY(mutex_) = 0;  // On their way through the core pool.
   bool stopping_ QUORATE_GUARDED_BY(mutex_) = false;
 };

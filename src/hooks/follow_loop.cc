@@ -1,8 +1,15 @@
 #include "hooks/follow_loop.h"
 
+#include <algorithm>
 #include <chrono>
+#include <future>
+#include <limits>
 #include <thread>
 #include <utility>
+
+#include "cluster/elsewhere.h"
+#include "cluster/replica_ids.h"
+#include "txn/blocking.h"
 
 namespace quorate::hooks {
 namespace {
@@ -10,6 +17,34 @@ namespace {
 constexpr std::chrono::seconds kPeriod(1);
 constexpr std::int64_t kPauseAfterError = 5;  // Seconds.
 constexpr std::size_t kOpenedAtOnce = 10;
+constexpr std::chrono::seconds kOpeningPatience(2);
+// Of a repository that needs nothing of this node until the node leads it again.
+constexpr FollowProgress kFinished{.seen = Lsn{std::numeric_limits<std::uint64_t>::max()}};
+
+Result<std::shared_ptr<cluster::Repository>> AwaitRepository(cluster::Node& node,
+                                                             const std::string& name) {
+  std::promise<Result<std::shared_ptr<cluster::Repository>>> promise;
+  auto found = promise.get_future();
+  node.FindRepository(name, [promise = std::move(promise)](auto result) mutable {
+    promise.set_value(std::move(result));
+  });
+  if (found.wait_for(kOpeningPatience) != std::future_status::ready) {
+    return Error(Code::kUnavailable, "the repository is still being opened");
+  }
+  return found.get();
+}
+
+// Waits a second at most for an election.
+bool ComesToLead(const txn::TransactionManager& transactions, NodeId self) {
+  for (int i = 0; i < 200 && !transactions.status().leading; ++i) {
+    const NodeId leader = cluster::NodeOf(transactions.members().leader);
+    if (leader != NodeId{} && leader != self) {
+      return false;
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  }
+  return transactions.status().leading;
+}
 
 }  // namespace
 
@@ -48,45 +83,76 @@ void FollowLoop::Look() {
     return;
   }
   const bool followed = std::exchange(follows_, follower_.Prepare());
+  NoteClosed();
   if (follows_) {
     if (!followed) {
       FindAll();  // Nobody looked for a while.
     }
     OpenSome();
-    BeginSome();
+    BeginOthers(BeginLed());
   }
   timer_ = deps_.timers.After(kPeriod, *strand_, [this] { Look(); });
 }
 
-void FollowLoop::BeginSome() {
-  std::set<std::string> open;
+void FollowLoop::NoteClosed() {
+  for (const std::string& repository : deps_.node.ClosedSince(closed_cursor_)) {
+    for (const std::string& name : follower_.NamesFor(repository)) {
+      const MutexLock lock(mutex_);
+      Progress& progress = progress_[{repository, name}];
+      progress.closed = progress.unfinished = true;
+    }
+  }
+}
+
+bool FollowLoop::IsDue(const Progress& progress, bool changed) const {
+  const bool pause_ends = progress.at.paused_at != Lsn{} && (changed || progress.closed);
+  return progress.unfinished && !progress.running && (progress.at.next_unix <= Now() || pause_ends);
+}
+
+std::set<FollowLoop::Work> FollowLoop::BeginLed() {
+  std::set<Work> led;
   for (const cluster::LedRepository& repository : deps_.node.LedRepositories()) {
-    open.insert(repository.name);
     for (const std::string& name : follower_.NamesFor(repository.name)) {
-      const Work work(repository.name, name);
+      const Work& work = *led.emplace(repository.name, name).first;
       const MutexLock lock(mutex_);
       Progress& progress = progress_[work];
-      const bool due =
-          progress.at.next_unix <= Now() ||
-          (progress.at.paused_at != Lsn{} && progress.at.paused_at != repository.applied);
-      if (!progress.running && progress.at.seen != repository.applied && due) {
-        progress.running = true;
-        Begin(work);
+      progress.unfinished = progress.closed || progress.at.seen != repository.applied;
+      if (IsDue(progress, progress.at.paused_at != repository.applied)) {
+        Begin(work, progress, /*led=*/true);
       }
     }
   }
-  // A repository that nobody uses is closed, also when a follower has not dealt with all of it.
+  return led;
+}
+
+// The repositories that were closed or deleted, or have another leader now.
+void FollowLoop::BeginOthers(const std::set<Work>& led) {
   const MutexLock lock(mutex_);
+  for (auto& [work, progress] : progress_) {
+    if (led.contains(work) || !IsDue(progress, /*changed=*/false)) {
+      continue;
+    }
+    progress.unfinished = std::ranges::count(follower_.NamesFor(work.first), work.second) > 0;
+    if (progress.unfinished) {
+      Begin(work, progress, /*led=*/false);
+    }
+  }
   std::erase_if(progress_, [&](const auto& entry) {
     const auto& [work, progress] = entry;
-    if (progress.running || open.contains(work.first) || progress.at.next_unix > Now()) {
-      return false;
-    }
-    if (progress.at.seen == Lsn{}) {
-      to_open_.insert(work.first);
-    }
-    return true;
+    return !progress.running && !progress.unfinished && !led.contains(work) &&
+           progress.at.next_unix <= Now();
   });
+}
+
+std::set<std::string> FollowLoop::Unfinished(std::string_view name) {
+  std::set<std::string> repositories;
+  const MutexLock lock(mutex_);
+  for (const auto& [work, progress] : progress_) {
+    if (progress.unfinished && work.second == name) {
+      repositories.insert(work.first);
+    }
+  }
+  return repositories;
 }
 
 // A node that ended had perhaps not dealt with everything, and nobody may use the repository for a while.
@@ -101,21 +167,67 @@ void FollowLoop::FindAll() {
 
 void FollowLoop::OpenSome() {
   for (std::size_t i = 0; i < kOpenedAtOnce && !to_open_.empty(); ++i) {
-    deps_.node.FindRepository(to_open_.extract(to_open_.begin()).value(), [](const auto&) {});
+    const std::string repository = to_open_.extract(to_open_.begin()).value();
+    for (const std::string& name : follower_.NamesFor(repository)) {
+      const MutexLock lock(mutex_);
+      Progress& progress = progress_[{repository, name}];
+      progress.must_open = progress.closed = progress.unfinished = true;
+    }
   }
 }
 
-void FollowLoop::Begin(const Work& work) {
+void FollowLoop::Begin(const Work& work, Progress& progress, bool led) {
+  progress.running = true;
+  progress.closed = false;
   ++tasks_;
-  deps_.pool.Post([this, work] {
-    const Result<FollowProgress> done = follower_.Follow(work.first, work.second);
+  deps_.pool.Post([this, work, led, must_open = std::exchange(progress.must_open, false)] {
+    const Result<FollowProgress> done = led         ? follower_.Follow(work.first, work.second)
+                                        : must_open ? OpenAndFollow(work)
+                                                    : FollowClosed(work);
     {
       const MutexLock lock(mutex_);
-      progress_[work] = {.at =
-                             done ? *done : FollowProgress{.next_unix = Now() + kPauseAfterError}};
+      Progress& after = progress_[work];
+      after.running = false;
+      after.at = done ? *done : FollowProgress{.next_unix = Now() + kPauseAfterError};
+      after.unfinished = after.closed || after.at.seen == Lsn{};
+      after.must_open = after.must_open || (must_open && !done);
     }
     --tasks_;
   });
+}
+
+// If the stored state cannot be judged, opening the repository shows why.
+Result<FollowProgress> FollowLoop::FollowClosed(const Work& work) {
+  if (const auto stored = deps_.node.ReadStored(work.first); stored && !stopping_) {
+    const Result<std::optional<std::int64_t>> due = follower_.FindDue(*stored, work.second);
+    if (due && !due->has_value()) {
+      return kFinished;
+    }
+    if (const std::int64_t next = due ? due->value_or(0) : 0; next > Now()) {
+      return FollowProgress{.next_unix = next, .paused_at = stored->snapshot.lsn()};
+    }
+  }
+  return OpenAndFollow(work);
+}
+
+// Holds the repository, because a crowded node may close it again before the next round.
+Result<FollowProgress> FollowLoop::OpenAndFollow(const Work& work) {
+  if (stopping_) {
+    return FollowProgress{};
+  }
+  const auto repository = AwaitRepository(deps_.node, work.first);
+  if (!repository) {
+    const Error& error = repository.error();
+    const bool lasts = error.code() == Code::kNotFound || error.code() == Code::kCorruption ||
+                       cluster::ElsewhereOf(error) != nullptr;
+    return lasts ? kFinished : Result<FollowProgress>(Error(error));
+  }
+  // Only its leader puts a group to sleep, so the loop of that node learns of it.
+  if (!ComesToLead((*repository)->transactions(), deps_.node.id())) {
+    return kFinished;
+  }
+  QUORATE_TRY(txn::AwaitSnapshot((*repository)->transactions()));  // Until the log is applied.
+  return follower_.Follow(work.first, work.second);
 }
 
 }  // namespace quorate::hooks

@@ -3,6 +3,10 @@
 //   every second   for each repository that this node leads: is there a change that a follower has not seen?
 //   a task         the follower deals with what is new
 //
+// A repository may be closed before a round has seen its last change. The node reports each closing, the follower reads the
+// stored state, and the task opens the repository only if changes wait there. So the entry that a group appends when it
+// wakes causes no further waking.
+//
 // A follower that fails is asked again when it wants, and keeps no other waiting.
 #pragma once
 
@@ -10,8 +14,10 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -40,6 +46,9 @@ class Follower {
   virtual std::vector<std::string> NamesFor(const std::string& repository) const = 0;
   // Blocks. Any thread, also during the calls above, but one at a time for a repository and a name.
   virtual Result<FollowProgress> Follow(const std::string& repository, const std::string& name) = 0;
+  // When Follow() has work in a closed repository, in seconds since 1970. Nothing: it has none. Called like Follow().
+  virtual Result<std::optional<std::int64_t>> FindDue(
+      const cluster::Node::StoredRepository& repository, const std::string& name) = 0;
 };
 
 class FollowLoop {
@@ -61,19 +70,29 @@ class FollowLoop {
   // Waits for tasks under way, which see stopping(). Blocks. The destructor calls it.
   void Stop();
   const std::atomic<bool>& stopping() const { return stopping_; }
+  // The repositories, open or closed, in which changes may wait for this name of the follower. Any thread.
+  std::set<std::string> Unfinished(std::string_view name);
 
  private:
   using Work = std::pair<std::string, std::string>;  // A repository and a name of the follower.
   struct Progress {
     bool running = false;
+    bool unfinished = false;  // Changes may wait.
+    bool closed = false;      // The repository was closed after the last task began.
+    bool must_open = false;   // Its log may have changes that the stored state lacks.
     FollowProgress at;
   };
 
   void Look();
   void FindAll();
   void OpenSome();
-  void BeginSome();
-  void Begin(const Work& work);
+  void NoteClosed();
+  std::set<Work> BeginLed();
+  void BeginOthers(const std::set<Work>& led);
+  bool IsDue(const Progress& progress, bool changed) const;
+  void Begin(const Work& work, Progress& progress, bool led) QUORATE_REQUIRES(mutex_);
+  Result<FollowProgress> FollowClosed(const Work& work);
+  Result<FollowProgress> OpenAndFollow(const Work& work);
   std::int64_t Now() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }
 
   Follower& follower_;
@@ -84,8 +103,9 @@ class FollowLoop {
 
   // Used on strand_ alone.
   std::unique_ptr<env::Timer> timer_;
-  bool follows_ = false;  // What Prepare() returned.
-  std::set<std::string> to_open_;
+  bool follows_ = false;           // What Prepare() returned.
+  std::set<std::string> to_open_;  // What FindAll() has found.
+  std::uint64_t closed_cursor_ = 0;
 
   Mutex mutex_;  // Guards progress_.
   std::map<Work, Progress> progress_ QUORATE_GUARDED_BY(mutex_);

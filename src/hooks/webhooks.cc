@@ -29,8 +29,9 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
   const auto target = targets.find(name);
   const std::shared_ptr<cluster::Repository> repository =
       deps_.node.FindOpenRepository(repository_name);
-  if (repository == nullptr || target == targets.end()) {
-    return Error(Code::kUnavailable, "the repository was closed, or the webhook removed");
+  if (repository == nullptr || target == targets.end() ||
+      !access::Covers(target->second.webhook.scope, repository_name)) {
+    return FollowProgress{};  // The next round knows that the repository was closed, or the webhook removed.
   }
   const txn::Snapshot snapshot = QUORATE_TRY(repository->transactions().LocalSnapshot());
   WebhookState state =
@@ -71,6 +72,20 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
   }
   QUORATE_TRY(WriteState(*repository, name, target->second.webhook, state, &snapshot));
   return FollowProgress{.next_unix = state.next_unix, .paused_at = snapshot.lsn()};
+}
+
+Result<std::optional<std::int64_t>> Webhooks::FindDue(
+    const cluster::Node::StoredRepository& repository, const std::string& name) {
+  const std::map<std::string, Target> targets = TargetsOf(deps_.node.access());
+  const auto target = targets.find(name);
+  if (target == targets.end()) {
+    return std::optional<std::int64_t>();
+  }
+  const WebhookState state =
+      QUORATE_TRY(ReadState(repository.snapshot, repository.id, name, target->second.webhook));
+  const auto change =
+      QUORATE_TRY(repository.snapshot.FindChangeAfter(repository.id, state.delivered));
+  return change ? std::optional(state.next_unix) : std::nullopt;
 }
 
 Status Webhooks::RunScript(cluster::Repository& repository, const txn::Snapshot& snapshot,

@@ -59,6 +59,8 @@ class Webhooks final : public Follower {
   }
   std::vector<std::string> NamesFor(const std::string& repository) const override;
   Result<FollowProgress> Follow(const std::string& repository, const std::string& name) override;
+  Result<std::optional<std::int64_t>> FindDue(const cluster::Node::StoredRepository& repository,
+                                              const std::string& name) override;
 
   Status RunScript(cluster::Repository& repository, const txn::Snapshot& snapshot,
                    const Target& target, const txn::CommittedChange& change);

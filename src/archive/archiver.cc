@@ -228,9 +228,9 @@ Result<hooks::FollowProgress> Archiver::Follow(const std::string& repository_nam
     const MutexLock lock(mutex_);
     chains_.erase(repository->partition());
   }
-  if (done) {
+  if (done && done->seen != Lsn{}) {
     const MutexLock lock(mutex_);
-    archived_[repository_name] = std::max(archived_[repository_name], done->seen);
+    archived_[repository_name] = done->seen;
   }
   Note(repository_name, done ? Ok() : Status(done.error()));
   return done ? *done : hooks::FollowProgress{.next_unix = Now() + kRetrySeconds};
@@ -294,8 +294,11 @@ hooks::FollowProgress Archiver::JoinSegments(cluster::Repository& repository) {
     const MutexLock lock(mutex_);
     const auto known = chains_.find(repository.partition());
     begin = known == chains_.end() ? std::nullopt : known->second.BeginOfJoint();
+    if (!begin) {  // Only another segment changes that.
+      return {.seen = archived_[repository.name()], .next_unix = later.next_unix};
+    }
   }
-  if (!begin || joining_.exchange(true)) {
+  if (joining_.exchange(true)) {
     return later;
   }
   const auto join = [&]() -> Result<bool> {

@@ -160,6 +160,7 @@ bool Archiver::Prepare() {
 // What waits since when. What was deleted, or has another leader, is none of our failures any more.
 void Archiver::NoteWaiting() {
   const std::vector<cluster::LedRepository> led = deps_.node.LedRepositories();
+  const std::set<std::string> unfinished = loop_.Unfinished(kWrites);
   const MutexLock lock(mutex_);
   std::set<std::string> ours = {std::string(kServer), std::string(kArchive)};
   for (const cluster::LedRepository& repository : led) {
@@ -168,6 +169,11 @@ void Archiver::NoteWaiting() {
       waiting_.try_emplace(repository.name, Now());
     } else {
       waiting_.erase(repository.name);
+    }
+  }
+  for (const std::string& name : unfinished) {
+    if (ours.insert(name).second) {  // It is closed.
+      waiting_.try_emplace(name, Now());
     }
   }
   const auto is_other = [&ours](const auto& entry) { return !ours.contains(entry.first); };

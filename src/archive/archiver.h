@@ -48,7 +48,7 @@ class Archiver final : public hooks::Follower {
   void Start() { loop_.Start(); }
   // Ends what is under way. Blocks.
   void Stop();
-  // Of the repositories that this node leads. Safe from any thread.
+  // Of the repositories that this node leads, or led when they were closed. Safe from any thread.
   cluster::ArchiveDescription Describe() const;
 
  private:

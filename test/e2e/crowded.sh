@@ -44,4 +44,9 @@ test_expect_success 'every push is delivered and archived' '
 test_expect_success 'then no repository is opened any more' '
   rests 3 || rests 5 || rests 5 || rests 5'
 
+test_expect_success 'the status names closed repositories that cannot be archived' '
+  mv "$work/archive/repositories" away && touch "$work/archive/repositories" && branch=two && each push &&
+  fail() { test "$(quorate cluster status --json | grep --only-matching "\"r[0-9]*\"" | sort | uniq -d | wc -l)" = "$repositories"; } &&
+  patiently fail'
+
 test_done

@@ -19,6 +19,8 @@ quorate_e2e(https SCRIPT https.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(oidc SCRIPT oidc.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(ssh SCRIPT ssh.sh LABEL e2e TIMEOUT 600)
 set_tests_properties(e2e.ssh PROPERTIES RUN_SERIAL ON)  # Its 200 clients at once would starve other tests.
+quorate_e2e(crowded SCRIPT crowded.sh LABEL e2e TIMEOUT 600)
+quorate_e2e(crowded_on_three_nodes SCRIPT crowded.sh ARGUMENTS 3 60 LABEL slow TIMEOUT 1200)
 quorate_e2e(documents SCRIPT documents.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(page SCRIPT page.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(webhooks SCRIPT webhooks.sh LABEL e2e TIMEOUT 600)

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <chrono>
 #include <functional>
+#include <future>
 #include <memory>
 #include <string>
 #include <thread>
@@ -153,6 +154,17 @@ TEST_F(ClusterTest, ANodeThatStaysAwayIsReplaced) {
     return VotersOfLast(fourth) == std::vector{NodeId{1}, NodeId{2}, NodeId{4}};
   }));
   EXPECT_EQ(Read(fourth, "a", "k"), "1");
+}
+
+TEST_F(ClusterTest, ANodeLeavesThatHasMissedItsRemoval) {
+  Replicate("a");
+  World& fourth = Start(3);
+  // It answers calls, but stores no entries.
+  std::promise<void> disk_answers;
+  fourth.log.Post([answers = disk_answers.get_future()] { answers.wait(); });
+  EXPECT_TRUE(nodes_[0]->node->RemoveNode(NodeId{4}));
+  EXPECT_TRUE(Eventually([&] { return nodes_[0]->node->DescribeNodes().size() == 3; }));
+  disk_answers.set_value();
 }
 
 TEST_F(ClusterTest, AnOrderedMoveEnds) {

@@ -344,7 +344,8 @@ Result<std::string> OtherNodes::AnswerBlocking(const peer::Identity& from, std::
     return std::string();
   }
   if (method == internal::kCountReplicas) {
-    return std::to_string(placement_->CountReplicas());
+    return std::to_string(
+        placement_->CountReplicas(/*with_meta=*/request != internal::kOfRepositories));
   }
   if (method == internal::kRemoved) {
     NoteRemoved();

@@ -504,6 +504,15 @@ void Placement::TakeBack() {
   }
 }
 
+// True also if this node cannot tell.
+bool Placement::HasMemberOfMeta(NodeId node) const {
+  const std::shared_ptr<Partition> meta = deps_.registry.Find(kMetaPartition);
+  const Partition::Group group = meta == nullptr ? Partition::Group() : meta->DescribeGroup();
+  return !group.leading || !group.settled ||
+         std::ranges::count(group.members.voters, node, NodeOf) > 0 ||
+         std::ranges::count(group.members.learners, node, NodeOf) > 0;
+}
+
 void Placement::FinishLeaving(const NodesForReplicas& nodes) {
   if (!deps_.meta.status().leading) {
     return;
@@ -520,9 +529,14 @@ void Placement::FinishLeaving(const NodesForReplicas& nodes) {
       }
     }
   }
+  // The leader writes nothing to a removed member, which may therefore never get the entry of its removal.
   for (const NodeId node : nodes.leaving) {
-    const Result<std::string> replicas = internal::WaitForCall(
-        deps_.links, node, peer::Channel::kCalls, internal::kCountReplicas, "", kCountPatience);
+    if (HasMemberOfMeta(node)) {
+      continue;
+    }
+    const Result<std::string> replicas =
+        internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kCountReplicas,
+                              std::string(internal::kOfRepositories), kCountPatience);
     if (replicas && *replicas == "0" &&
         internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kRemoved, "",
                               kCountPatience)) {
@@ -532,7 +546,7 @@ void Placement::FinishLeaving(const NodesForReplicas& nodes) {
   }
 }
 
-std::size_t Placement::CountReplicas() const {
+std::size_t Placement::CountReplicas(bool with_meta) const {
   std::size_t count = 0;
   for (const auto& [name, record] : deps_.directory.List()) {
     const auto partition = deps_.registry.Find(record.partition);
@@ -542,7 +556,7 @@ std::size_t Placement::CountReplicas() const {
             : deps_.stores.logs->FindMember(deps_.records.StoredAs(record.partition)).has_value();
   }
   const auto meta = deps_.registry.Find(kMetaPartition);
-  return count + (meta != nullptr && IsMember(*meta) ? 1 : 0);
+  return count + (with_meta && meta != nullptr && IsMember(*meta) ? 1 : 0);
 }
 
 void Placement::KeepHouse() {

@@ -86,7 +86,7 @@ class Placement {
   Status OrderMove(PartitionId partition, const MemberMove& move);
   Result<NodeLoad> DescribeLoad(NodeId node) const;
   // Of this node that are members of their groups. Those of closed partitions count, too.
-  std::size_t CountReplicas() const;
+  std::size_t CountReplicas(bool with_meta) const;
 
  private:
   struct OrderedMove {
@@ -114,6 +114,7 @@ class Placement {
   void PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
                       const NodeRoomMap& rooms);
   void OpenClosed(const NodesForReplicas& nodes);
+  bool HasMemberOfMeta(NodeId node) const;
   void FinishLeaving(const NodesForReplicas& nodes);
   void TakeBack();
   NodeId self() const { return deps_.records.identity()->node; }

@@ -273,6 +273,8 @@ inline constexpr std::string_view kHealth = "health/1";
 
 // To a node that leaves: of how many groups it is still a member. Answer: a decimal number.
 inline constexpr std::string_view kCountReplicas = "count-replicas/1";
+// As its request: the meta partition does not count.
+inline constexpr std::string_view kOfRepositories = "repositories";
 
 // To that node, once it has none: it is removed now. It hears nothing of the cluster after that.
 inline constexpr std::string_view kRemoved = "removed/1";

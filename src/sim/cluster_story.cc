@@ -50,10 +50,10 @@ StoryResult Story::Play() {
   return {.failure = place_.failure(), .acknowledged = place_.acknowledged};
 }
 
-void Story::Configure(cluster::NodeOptions& node) const {
+void Story::Configure(cluster::NodeOptions& node, bool long_log) const {
   node.sync_interval = milliseconds(300);
   node.idle_close_after = milliseconds(1500);
-  node.transactions.log_bytes_kept = log_bytes_kept_;
+  node.transactions.log_bytes_kept = long_log ? 8 << 20 : log_bytes_kept_;
   node.objects.inline_bytes_max = inline_bytes_max_;
   node.replace_after = kReplaceAfter;
   node.open_partitions_max = crowded_ ? 2 : node.open_partitions_max;
@@ -78,7 +78,9 @@ void Story::Begin() {
     const std::string name = fmt::format("node-{}", i + 1);
     place_.nodes.push_back(
         std::make_unique<StoryNode>(name, options_.folder + "/" + name, network_, log_,
-                                    [this](cluster::NodeOptions& node) { Configure(node); }));
+                                    [this, long_log = prng_.OneIn(4)](cluster::NodeOptions& node) {
+                                      Configure(node, long_log);
+                                    }));
     std::filesystem::create_directories(options_.folder + "/" + name);
     Start(*place_.nodes.back());
     if (i == 0) {

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -49,7 +50,7 @@ class Story {
   static void Pause(milliseconds time) { std::this_thread::sleep_for(time); }
   StoryNode& AnyNode() { return *place_.nodes[prng_.Below(place_.nodes.size())]; }
 
-  void Configure(cluster::NodeOptions& node) const;
+  void Configure(cluster::NodeOptions& node, bool long_log) const;
   void Begin();
   void Start(StoryNode& node);
   void Tend();
@@ -91,6 +92,8 @@ class Story {
   void DamageReplica();
   void DrainNode();
   void StayAway();
+  std::optional<cluster::TransferDescription> CauseCopy(const StoryNode& node);
+  void OvertakeCopy();
   void LoseSourceOfCopy();
   void SleepWithoutOne();
 

@@ -39,7 +39,8 @@ constexpr auto kBugs = std::to_array<StoryBug>({
      }},
     {"old-copy", "a copy of the state takes the place of a replica that has newer entries", 40,
      [](StoryOptions& options) {
-       options.often = "pause";
+       options.often = "late-copy";
+       options.plant = [](NodeOptions& node) { node.copy_bytes_per_second = 10'000; };
        mistakes.install_old_copies = true;
      }},
     {"removed-replica", "a replica that its group has removed stays, and asks for votes", 10,

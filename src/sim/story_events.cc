@@ -39,6 +39,7 @@ std::span<const Story::Event> Story::Events() {
       {"damage", 1, &Story::DamageReplica},
       {"drain", 1, &Story::DrainNode},
       {"stay-away", 1, &Story::StayAway},
+      {"late-copy", 1, &Story::OvertakeCopy},
       {"lost-source", 1, &Story::LoseSourceOfCopy},
       {"sleep", 1, &Story::SleepWithoutOne},
   });

@@ -197,23 +197,45 @@ void Story::StayAway() {
   });
 }
 
+// Has the node miss entries. Returns the copy that it begins then, if the leader has dropped them.
+std::optional<cluster::TransferDescription> Story::CauseCopy(const StoryNode& node) {
+  Isolate(node);
+  Pause(milliseconds(3500));
+  Mend();
+  for (int look = 0; look < 50; ++look) {
+    Pause(milliseconds(10));
+    const auto cluster = node.life()->node().DescribeCluster();
+    if (cluster && !cluster->transfers.empty()) {
+      return cluster->transfers.front();
+    }
+  }
+  return std::nullopt;
+}
+
+// The next leader may have a longer log, from which the replica catches up before its copy is complete.
+void Story::OvertakeCopy() {
+  StoryNode* const node = AnyNodeAtRest();
+  const auto copy = node == nullptr ? std::nullopt : CauseCopy(*node);
+  for (const auto& other : place_.nodes) {
+    const NodeId next = copy ? other->life()->node().id() : NodeId{};
+    if (copy && other.get() != node && next != copy->from &&
+        other->life()->node().TransferLeadership(copy->partition, next)) {
+      Tell(fmt::format("{} shall lead partition {} during a copy", other->name(),
+                       copy->partition.value));
+      return;
+    }
+  }
+}
+
 // The next leader can commit nothing until the replica has a copy from there.
 void Story::LoseSourceOfCopy() {
   StoryNode* const node = AnyNodeAtRest();
-  if (node == nullptr) {
+  const auto copy = node == nullptr ? std::nullopt : CauseCopy(*node);
+  if (!copy) {
     return;
   }
-  Isolate(*node);
-  Pause(milliseconds(3500));
-  Mend();
-  NodeId source;
-  for (int look = 0; look < 50 && source == NodeId{}; ++look) {
-    Pause(milliseconds(10));
-    const auto cluster = node->life()->node().DescribeCluster();
-    source = cluster && !cluster->transfers.empty() ? cluster->transfers.front().from : NodeId{};
-  }
   for (const auto& other : place_.nodes) {
-    if (other->life()->node().id() == source) {
+    if (other->life()->node().id() == copy->from) {
       Tell(other->name() + ", the source of a copy, loses power");
       other->CutPower(prng_);
     }

@@ -467,6 +467,11 @@ void Replica::Step(const Message& message) {
   if (!FenceOnError(FlushBurst())) {
     return;
   }
+  // The engine ignores candidates while it believes in a leader, even if that leader is the candidate.
+  if (header->type == static_cast<std::uint32_t>(consensus::MessageType::kRequestPreVote) &&
+      header->term > node_->status().term) {
+    ForgetLeader(message.from);
+  }
   const Status stepped = node_->Step(message.bytes);
   if (!stepped && stepped.error().code() == Code::kNotFound) {
     counters_.dropped_foreign.Add();

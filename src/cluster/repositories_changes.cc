@@ -23,6 +23,31 @@ using internal::kFirstRepository;
 using internal::NoSuch;
 using internal::Stopping;
 
+namespace {
+
+using Found = Result<std::shared_ptr<Repository>>;
+
+// Passes a repository on once its replica has applied what is committed.
+Callback<Found> AnswerWhenCurrent(Callback<Found> done, env::StrandPool& core) {
+  return [done = std::move(done), &core](Found found) mutable {
+    if (!found) {
+      std::move(done)(std::move(found));
+      return;
+    }
+    txn::TransactionManager& transactions = (*found)->transactions();
+    transactions.ReadSnapshot([done = std::move(done), &core, found = std::move(found)](
+                                  const Result<txn::Snapshot>& snapshot) mutable {
+      // A partition may not be released on its own strand.
+      core.Post([done = std::move(done), found = std::move(found),
+                 read = snapshot ? Ok() : Status(snapshot.error())]() mutable {
+        std::move(done)(read ? std::move(found) : Found(read.error()));
+      });
+    });
+  };
+}
+
+}  // namespace
+
 void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
   const MutexLock lock(mutex_);
   if (stopping_) {
@@ -170,9 +195,20 @@ void Repositories::CreateInside(std::string name, const DirectoryRecord& record,
       });
 }
 
-// Usable means that a transaction begun now sees the repository.
+// Usable means that a transaction begun now sees the repository. In a group with others the entry may arrive only with a copy,
+// which cannot replace the replica of a busy slot. So there the callers wait, and the slot does not.
 void Repositories::AwaitApply(std::string name, std::shared_ptr<Partition> partition,
                               Creation creation) {
+  if (partition->has_others()) {
+    {
+      const MutexLock lock(mutex_);
+      for (FindDone& done : slots_.at(name).finds) {
+        done = AnswerWhenCurrent(std::move(done), env_.core);
+      }
+    }
+    FinishCreating(std::move(name), std::move(partition));
+    return;
+  }
   txn::TransactionManager& transactions = partition->transactions();
   transactions.ReadSnapshot([this, name = std::move(name), partition = std::move(partition),
                              creation](Result<txn::Snapshot> snapshot) mutable {

@@ -75,6 +75,7 @@ class Story {
   void PauseOne();
   void CutForLong();
   void CreateRepository();
+  void CreateThrough(const StoryNode& node);
   void DeleteRepository();
   void Prune();
   void LeaveAlone();

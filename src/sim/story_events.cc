@@ -192,9 +192,13 @@ void Story::MoveLeadership() {
   }
 }
 
-// Through any node. One that has no majority takes its time, and the story goes on.
 void Story::CreateRepository() {
-  std::shared_ptr<NodeLife> life = AnyNode().life();
+  CreateThrough(AnyNode());
+}
+
+// A node that has no majority takes its time, and the story goes on.
+void Story::CreateThrough(const StoryNode& node) {
+  std::shared_ptr<NodeLife> life = node.life();
   if (life == nullptr) {
     return;
   }

@@ -60,6 +60,7 @@ void Story::SlowDisk() {
   const milliseconds time(2000 + prng_.Below(6000));
   Tell(fmt::format("the disk of {} stands still for {} ms", node->name(), time.count()));
   node->life()->world().log.Post([time] { Pause(time); });
+  CreateThrough(*node);  // The new group may cut its log before this node has written any of it.
   ExpectNotToLead(*node);
 }
 

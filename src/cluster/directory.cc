@@ -317,21 +317,25 @@ void Directory::AddUnder(PartitionId id, Addition addition) {
          });
 }
 
-void Directory::SetState(std::string name, DirectoryRecord::State state, ChangeDone done) {
-  Update(std::move(name), state, /*attempt=*/0, std::move(done));
+void Directory::SetState(std::string name, PartitionId partition, DirectoryRecord::State state,
+                         ChangeDone done) {
+  Update(std::move(name), partition, state, /*attempt=*/0, std::move(done));
 }
 
-void Directory::Remove(std::string name, ChangeDone done) {
-  Update(std::move(name), std::nullopt, /*attempt=*/0, std::move(done));
+void Directory::Remove(std::string name, PartitionId partition, ChangeDone done) {
+  Update(std::move(name), partition, std::nullopt, /*attempt=*/0, std::move(done));
 }
 
 // Without a state the record is removed. Another node may have changed the record, which this one has
 // not applied yet: then it waits until it has.
-void Directory::Update(std::string name, std::optional<DirectoryRecord::State> state, int attempt,
-                       ChangeDone done) {
-  strand_.Post([this, name = std::move(name), state, attempt, done = std::move(done)]() mutable {
+void Directory::Update(std::string name, PartitionId partition,
+                       std::optional<DirectoryRecord::State> state, int attempt, ChangeDone done) {
+  strand_.Post([this, name = std::move(name), partition, state, attempt,
+                done = std::move(done)]() mutable {
     const std::optional<DirectoryRecord> before = Find(name);
-    if (!before) {
+    constexpr auto kDeleting = DirectoryRecord::State::kDeleting;
+    if (!before || before->partition != partition ||
+        (before->state == kDeleting && state.value_or(kDeleting) != kDeleting)) {
       std::move(done)(
           state ? Status(Error(Code::kNotFound, fmt::format("there is no repository {}", name)))
                 : Ok());
@@ -344,14 +348,14 @@ void Directory::Update(std::string name, std::optional<DirectoryRecord::State> s
       after.reset();
     }
     Change(name, before, std::move(after),
-           [this, name, state, attempt, done = std::move(done)](Status changed) mutable {
+           [this, name, partition, state, attempt, done = std::move(done)](Status changed) mutable {
              if (changed || changed.error().code() != Code::kConflict || attempt == kAttemptsMax) {
                std::move(done)(std::move(changed));
                return;
              }
-             meta_->ReadSnapshot([this, name = std::move(name), state, attempt,
+             meta_->ReadSnapshot([this, name = std::move(name), partition, state, attempt,
                                   done = std::move(done)](const Result<txn::Snapshot>&) mutable {
-               Update(std::move(name), state, attempt + 1, std::move(done));
+               Update(std::move(name), partition, state, attempt + 1, std::move(done));
              });
            });
   });

@@ -85,10 +85,12 @@ class Directory {
   // all three runs on the meta partition's strand, or on `strand` if nothing could be staged; the
   // errors are those of TransactionManager::Commit().
   void Add(std::string name, DirectoryRecord record, Callback<Result<DirectoryRecord>> done);
-  // kNotFound: the name has no record.
-  void SetState(std::string name, DirectoryRecord::State state, ChangeDone done);
-  // Ok, too, if the name has no record.
-  void Remove(std::string name, ChangeDone done);
+  // Several nodes may work on one deletion, and the name may be in use again before the slowest is through. So these change a
+  // record only while it leads to `partition`. kNotFound: it does not, or its deletion has begun, which nothing undoes.
+  void SetState(std::string name, PartitionId partition, DirectoryRecord::State state,
+                ChangeDone done);
+  // Ok, too, if there is no such record.
+  void Remove(std::string name, PartitionId partition, ChangeDone done);
 
  private:
   struct Addition {
@@ -100,8 +102,8 @@ class Directory {
   void TakeIds();
   void ReserveIds(int attempts);
   void Reserved(const Status& committed, PartitionId first, int attempts);
-  void Update(std::string name, std::optional<DirectoryRecord::State> state, int attempt,
-              ChangeDone done);
+  void Update(std::string name, PartitionId partition, std::optional<DirectoryRecord::State> state,
+              int attempt, ChangeDone done);
   void AddUnder(PartitionId id, Addition addition);
   void Change(std::string name, const std::optional<DirectoryRecord>& before,
               std::optional<DirectoryRecord> after, ChangeDone done);

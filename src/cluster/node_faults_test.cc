@@ -110,7 +110,8 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
   void MarkAsCreating(const std::string& name) {
     ChangeDirectory([&name](Directory& directory) {
       auto [done, marked] = World::Promise<Status>();
-      directory.SetState(name, DirectoryRecord::State::kCreating, std::move(done));
+      directory.SetState(name, directory.Find(name)->partition, DirectoryRecord::State::kCreating,
+                         std::move(done));
       ASSERT_TRUE(marked.get());
     });
   }
@@ -157,6 +158,31 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
   const env::TemporaryFolder folder_;
   World world_{folder_.path() + "/data", GetParam()};
 };
+
+TEST_P(NodeFaultsTest, ALateStepOfADeletionOrCreationChangesNoRecord) {
+  using State = DirectoryRecord::State;
+  ASSERT_TRUE(world_.Open());
+  const PartitionId old = world_.Create("a").value()->partition();
+  ASSERT_TRUE(world_.Delete("a"));
+  const PartitionId present = world_.Create("a").value()->partition();
+  world_.Close();
+
+  ChangeDirectory([&](Directory& directory) {
+    const auto set = [&](PartitionId partition, State state) {
+      auto [done, marked] = World::Promise<Status>();
+      directory.SetState("a", partition, state, std::move(done));
+      return marked.get();
+    };
+    EXPECT_FALSE(set(old, State::kDeleting));
+    auto [done, removed] = World::Promise<Status>();
+    directory.Remove("a", old, std::move(done));
+    EXPECT_TRUE(removed.get());
+    EXPECT_EQ(directory.Find("a").value().state, State::kReady);
+
+    EXPECT_TRUE(set(present, State::kDeleting));
+    EXPECT_FALSE(set(present, State::kReady));
+  });
+}
 
 TEST_P(NodeFaultsTest, ADamagedEntryFencesOneRepositoryAndItsNeighboursGoOn) {
   ASSERT_TRUE(world_.Open());

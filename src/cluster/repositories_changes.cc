@@ -227,9 +227,10 @@ void Repositories::FinishCreating(std::string name, std::shared_ptr<Partition> p
                    {{"repository", name},
                     {"partition", partition->id().value},
                     {"lsn", partition->transactions().status().applied.value}});
-  auto open = std::make_shared<OpenRepository>(name, std::move(partition));
-  Settle(name, std::move(open), /*marking_ready=*/true);
-  directory_.SetState(name, DirectoryRecord::State::kReady,
+  const PartitionId id = partition->id();
+  Settle(name, std::make_shared<OpenRepository>(name, std::move(partition)),
+         /*marking_ready=*/true);
+  directory_.SetState(name, id, DirectoryRecord::State::kReady,
                       [this, name](const Status& marked) { MarkedReady(name, marked); });
 }
 
@@ -254,7 +255,7 @@ void Repositories::FailCreating(std::string name, std::shared_ptr<Partition> par
   env_.logger.Warn("repository not created", {{"repository", name}, {"reason", why.ToString()}});
   // In a group with others somebody may have finished it, and taken pushes.
   const std::optional<DirectoryRecord> record = directory_.Find(name);
-  const bool alone = !record || record->first_members.size() < 2;
+  const bool alone = record && record->first_members.size() < 2;
   if (creation == Creation::kNew && alone) {
     StartDeleting(name, std::move(partition),
                   [this, name, why = std::move(why)](const Status& undone) mutable {
@@ -316,12 +317,15 @@ void Repositories::Delete(std::string name, Callback<Status> done) {
 void Repositories::StartDeleting(std::string name, std::shared_ptr<Partition> partition,
                                  Callback<Status> done) {
   const std::optional<DirectoryRecord> record = directory_.Find(name);
-  QUORATE_CHECK(record.has_value());
+  if (!record || (partition != nullptr && partition->id() != record->partition)) {
+    Answer(std::move(done), NoSuch(name));  // Another node has deleted it.
+    return;
+  }
   if (record->state == DirectoryRecord::State::kDeleting) {
     FinishDeleting(std::move(name), record->partition, std::move(partition), std::move(done));
     return;
   }
-  directory_.SetState(name, DirectoryRecord::State::kDeleting,
+  directory_.SetState(name, record->partition, DirectoryRecord::State::kDeleting,
                       [this, name, id = record->partition, partition = std::move(partition),
                        done = std::move(done)](Status marked) mutable {
                         if (!marked) {
@@ -341,7 +345,7 @@ void Repositories::FinishDeleting(std::string name, PartitionId id,
       std::move(done)(std::move(destroyed));
       return;
     }
-    directory_.Remove(std::move(name), std::move(done));
+    directory_.Remove(std::move(name), id, std::move(done));
   };
   if (partition == nullptr) {
     openings_.Post(std::move(destroy));
@@ -424,8 +428,8 @@ void Repositories::Finish(const std::string& name) {
                                                   record->default_branch));
     return transaction;
   };
-  auto mark = [this, name] {
-    directory_.SetState(name, DirectoryRecord::State::kReady, [](const Status&) {});
+  auto mark = [this, name, id = open->partition()] {
+    directory_.SetState(name, id, DirectoryRecord::State::kReady, [](const Status&) {});
   };
   const txn::TransactionManager::ManagerStatus status = open->transactions().status();
   const Result<txn::Snapshot> snapshot = open->transactions().LocalSnapshot();
@@ -459,11 +463,10 @@ void Repositories::Deleted(const std::string& name, Callback<Status> done, Statu
   const auto found = slots_.find(name);
   QUORATE_CHECK(found != slots_.end());
   Slot& slot = found->second;
-  const std::optional<DirectoryRecord> record = directory_.Find(name);
-  const bool untouched = record && record->state != DirectoryRecord::State::kDeleting;
+  const bool runs = slot.open != nullptr && !slot.open->closing().stop_requested();
   Answer(std::move(done), std::move(status));
   Handle open = slot.open;
-  if (untouched && open != nullptr) {  // Not even marked: it serves on.
+  if (runs) {  // This node has not marked it. If another has, Drop() follows.
     slot.doing = Doing::kServing;
     Release(slot, open);
     return;

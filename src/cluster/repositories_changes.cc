@@ -28,20 +28,25 @@ namespace {
 using Found = Result<std::shared_ptr<Repository>>;
 
 // Passes a repository on once its replica has applied what is committed.
-Callback<Found> AnswerWhenCurrent(Callback<Found> done, env::StrandPool& core) {
-  return [done = std::move(done), &core](Found found) mutable {
+Callback<Found> AnswerWhenCurrent(Callback<Found> done, Code failure, env::StrandPool& core) {
+  return [done = std::move(done), failure, &core](Found found) mutable {
     if (!found) {
       std::move(done)(std::move(found));
       return;
     }
     txn::TransactionManager& transactions = (*found)->transactions();
-    transactions.ReadSnapshot([done = std::move(done), &core, found = std::move(found)](
+    transactions.ReadSnapshot([done = std::move(done), failure, &core, found = std::move(found)](
                                   const Result<txn::Snapshot>& snapshot) mutable {
+      Status read =
+          snapshot ? Ok()
+                   : Status(Error(failure,
+                                  "the repository was created, but this node cannot read it yet: " +
+                                      snapshot.error().message()));
       // A partition may not be released on its own strand.
-      core.Post([done = std::move(done), found = std::move(found),
-                 read = snapshot ? Ok() : Status(snapshot.error())]() mutable {
-        std::move(done)(read ? std::move(found) : Found(read.error()));
-      });
+      core.Post(
+          [done = std::move(done), found = std::move(found), read = std::move(read)]() mutable {
+            std::move(done)(read ? std::move(found) : Found(read.error()));
+          });
     });
   };
 }
@@ -202,8 +207,11 @@ void Repositories::AwaitApply(std::string name, std::shared_ptr<Partition> parti
   if (partition->has_others()) {
     {
       const MutexLock lock(mutex_);
+      // The creator comes first. To it, kUnavailable would promise that nothing was done.
+      Code failure = creation == Creation::kNew ? Code::kOutcomeUnknown : Code::kUnavailable;
       for (FindDone& done : slots_.at(name).finds) {
-        done = AnswerWhenCurrent(std::move(done), env_.core);
+        done = AnswerWhenCurrent(std::move(done), std::exchange(failure, Code::kUnavailable),
+                                 env_.core);
       }
     }
     FinishCreating(std::move(name), std::move(partition));

@@ -96,6 +96,7 @@ void TransactionManager::RetryCommits() {
     self->deps_.strand.AssertCurrent();
     if (self->router_ != nullptr) {
       self->router_->Tick();
+      self->RefuseOverdueReaders();  // A commit may wait for one.
       self->FinishStop();
     }
   });

@@ -131,6 +131,7 @@ quorate_module(cluster
     checkpoint_source_test.cc
     cluster_disk_test.cc
     cluster_identity_test.cc
+    cluster_names_test.cc
     cluster_test.cc
     cluster_status_test.cc
     copy_pace_test.cc

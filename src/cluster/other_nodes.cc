@@ -462,6 +462,7 @@ void OtherNodes::KeepHouseNow(std::chrono::nanoseconds unused_since) {
   sleep_->PutToSleep(unused_since);
   sleep_->WakeForReturned();
   if (nodes_.List().size() > 1) {
+    repositories_->MarkRemoved();
     for (const auto& [name, record] : directory_->List()) {
       if (record.state == DirectoryRecord::State::kCreating) {
         repositories_->Finish(name);

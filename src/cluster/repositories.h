@@ -100,6 +100,8 @@ class Repositories {
             std::optional<ReplicaId> only = std::nullopt);
   // This node leads a group whose creation was cut off: finishes it.
   void Finish(const std::string& name);
+  // Now and then. Marks names as "deleting" whose unchanged repository a node has removed before it failed. Blocks on the store.
+  void MarkRemoved();
 
   // Finishes creations and deletions that a crash interrupted. Blocks. REQUIRES: the first call.
   Status Recover();
@@ -205,6 +207,8 @@ class Repositories {
       QUORATE_REQUIRES(mutex_);
   void RemoveUnchanged(const std::string& name, const std::shared_ptr<Partition>& partition,
                        Callback<Status> done);
+  void FinishRemoving(const std::string& name, const std::shared_ptr<Partition>& partition,
+                      Callback<Status> done);
 
   void Settle(const std::string& name, Result<Handle> outcome, bool marking_ready = false);
   void MarkedReady(const std::string& name, const Status& marked);

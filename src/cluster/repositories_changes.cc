@@ -27,6 +27,21 @@ namespace {
 
 using Found = Result<std::shared_ptr<Repository>>;
 
+// kNotFound: it was there, and has been removed.
+Result<txn::Transaction> StageCreation(txn::TransactionManager& transactions,
+                                       const std::string& name, const DirectoryRecord& record) {
+  txn::TransactionOptions options;
+  options.actor = "quorate";
+  options.isolation = txn::Isolation::kSerializable;
+  txn::Transaction transaction = QUORATE_TRY(transactions.Begin(std::move(options)));
+  if (QUORATE_TRY(transaction.FindKey(internal::kRemovedKey))) {
+    return NoSuch(name);
+  }
+  QUORATE_TRY(
+      transaction.StageRepositoryCreate(kFirstRepository, record.format, record.default_branch));
+  return transaction;
+}
+
 // Passes a repository on once its replica has applied what is committed.
 Callback<Found> AnswerWhenCurrent(Callback<Found> done, Code failure, env::StrandPool& core) {
   return [done = std::move(done), failure, &core](Found found) mutable {
@@ -167,21 +182,13 @@ Status Repositories::BootstrapFirst(const DirectoryRecord& record) {
 
 void Repositories::CreateInside(std::string name, const DirectoryRecord& record,
                                 std::shared_ptr<Partition> partition, Creation creation) {
-  const auto stage = [&]() -> Result<txn::Transaction> {
-    txn::TransactionOptions options;
-    options.actor = "quorate";
-    txn::Transaction transaction = QUORATE_TRY(partition->transactions().Begin(std::move(options)));
-    QUORATE_TRY(
-        transaction.StageRepositoryCreate(kFirstRepository, record.format, record.default_branch));
-    return transaction;
-  };
-
   const Result<bool> inside = IsInside(*partition);
   if (inside && *inside) {
     FinishCreating(std::move(name), std::move(partition));
     return;
   }
-  Result<txn::Transaction> staged = inside ? stage() : inside.error();
+  Result<txn::Transaction> staged =
+      inside ? StageCreation(partition->transactions(), name, record) : inside.error();
   if (!staged) {
     FailCreating(std::move(name), std::move(partition), std::move(staged).error(), creation);
     return;
@@ -428,14 +435,7 @@ void Repositories::Finish(const std::string& name) {
   if (open == nullptr) {
     return;
   }
-  const auto stage = [&]() -> Result<txn::Transaction> {
-    txn::TransactionOptions options;
-    options.actor = "quorate";
-    txn::Transaction transaction = QUORATE_TRY(open->transactions().Begin(std::move(options)));
-    QUORATE_TRY(transaction.StageRepositoryCreate(kFirstRepository, record->format,
-                                                  record->default_branch));
-    return transaction;
-  };
+
   auto mark = [this, name, id = open->partition()] {
     directory_.SetState(name, id, DirectoryRecord::State::kReady, [](const Status&) {});
   };
@@ -449,7 +449,7 @@ void Repositories::Finish(const std::string& name) {
     mark();
     return;
   }
-  Result<txn::Transaction> staged = stage();
+  Result<txn::Transaction> staged = StageCreation(open->transactions(), name, *record);
   if (staged) {
     open->transactions().Commit(*std::move(staged),
                                 [open, mark](const Result<txn::CommitOutcome>& outcome) {

@@ -1,8 +1,11 @@
 // Removing a repository that a refused push created.
 
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "base/check.h"
+#include "base/fault_point.h"
 #include "cluster/internal/open_repository.h"
 #include "cluster/repositories.h"
 #include "txn/consumer.h"
@@ -11,14 +14,36 @@ namespace quorate::cluster {
 namespace {
 
 // No transaction followed the one that created it. Blocks on the store.
-Result<bool> IsUnchanged(Partition& partition) {
-  if (partition.transactions().status().in_flight > 0) {
-    return false;
-  }
-  const txn::Snapshot snapshot = QUORATE_TRY(partition.transactions().LocalSnapshot());
+Result<bool> IsUnchanged(const txn::Snapshot& snapshot) {
   const auto info = QUORATE_TRY(snapshot.FindRepository(internal::kFirstRepository));
   const auto consumers = QUORATE_TRY(ListConsumers(snapshot, internal::kFirstRepository));
   return info && info->ref_version == info->created && consumers.empty();
+}
+
+// The transaction conflicts with pushes that come before it in the log, and those after it fail. kConflict: it was changed.
+Result<txn::Transaction> StageRemoval(txn::TransactionManager& transactions) {
+  const bool idle = transactions.status().in_flight == 0;
+  txn::TransactionOptions options;
+  options.actor = "quorate";
+  options.isolation = txn::Isolation::kSerializable;
+  txn::Transaction transaction = QUORATE_TRY(transactions.Begin(std::move(options)));
+  if (!idle || !QUORATE_TRY(IsUnchanged(transaction.snapshot()))) {
+    return Error(Code::kConflict, "the repository was changed");
+  }
+  QUORATE_TRY(transaction.FindHead(kFirstRepository));
+  QUORATE_TRY(transaction.DeclareRefPrefixRead(kFirstRepository, "refs/"));
+  QUORATE_TRY(transaction.DeclareConfigPrefixRead(kFirstRepository, ""));
+  QUORATE_TRY(transaction.StageRepositoryDelete(kFirstRepository));
+  QUORATE_TRY(transaction.StageKey(std::string(internal::kRemovedKey), std::nullopt, "unchanged"));
+  return transaction;
+}
+
+Result<bool> IsRemoved(Partition& partition) {
+  const txn::Snapshot snapshot = QUORATE_TRY(partition.transactions().LocalSnapshot());
+  if (QUORATE_TRY(snapshot.FindRepository(kFirstRepository))) {
+    return false;
+  }
+  return QUORATE_TRY(snapshot.FindKey(internal::kRemovedKey)).has_value();
 }
 
 }  // namespace
@@ -56,12 +81,28 @@ void Repositories::StartRemoving(const std::string& name, Slot& slot, Callback<S
       });
 }
 
-// Callers that ask for this name wait in its slot until one of the two ends is reached.
+// Callers that ask for this name wait in its slot until it is decided. Those on other nodes do not, so the log of the group decides.
 void Repositories::RemoveUnchanged(const std::string& name,
                                    const std::shared_ptr<Partition>& partition,
                                    Callback<Status> done) {
-  const Result<bool> unchanged = IsUnchanged(*partition);
-  if (unchanged && *unchanged) {
+  Result<txn::Transaction> removal = StageRemoval(partition->transactions());
+  if (!removal || !partition->has_others()) {
+    FinishRemoving(name, removal ? partition : nullptr, std::move(done));
+    return;
+  }
+  partition->transactions().Commit(
+      *std::move(removal), [this, name, partition, done = std::move(done)](
+                               const Result<txn::CommitOutcome>& outcome) mutable {
+        const bool removed = outcome && QUORATE_FAULT_STATUS("cluster.remove_after_entry");
+        FinishRemoving(name, removed ? partition : nullptr, std::move(done));
+      });
+}
+
+// Without a partition the repository stays.
+void Repositories::FinishRemoving(const std::string& name,
+                                  const std::shared_ptr<Partition>& partition,
+                                  Callback<Status> done) {
+  if (partition != nullptr) {
     StartDeleting(name, partition, [this, name, done = std::move(done)](Status status) mutable {
       Deleted(name, std::move(done), std::move(status));
     });
@@ -76,6 +117,18 @@ void Repositories::RemoveUnchanged(const std::string& name,
   slot.removed_if_unchanged = false;
   Answer(std::move(done), Ok());
   Release(slot, Result<Handle>(slot.open));
+}
+
+void Repositories::MarkRemoved() {
+  for (const std::shared_ptr<Partition>& partition : OpenPartitions()) {
+    const Result<bool> removed =
+        partition->transactions().status().leading ? IsRemoved(*partition) : false;
+    if (const auto name =
+            removed && *removed ? directory_.FindName(partition->id()) : std::nullopt) {
+      directory_.SetState(*name, partition->id(), DirectoryRecord::State::kDeleting,
+                          [](const Status&) {});
+    }
+  }
 }
 
 }  // namespace quorate::cluster

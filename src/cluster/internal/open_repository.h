@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "base/ids.h"
@@ -18,6 +19,9 @@ namespace quorate::cluster {
 namespace internal {
 
 using cluster::kFirstRepository;
+
+// A key of a partition whose unchanged repository was removed. Nobody creates one there again.
+inline constexpr std::string_view kRemovedKey = "removed";
 
 inline Error NoSuch(const std::string& name) {
   return Error(Code::kNotFound, fmt::format("there is no repository {}", name));

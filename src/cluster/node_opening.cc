@@ -261,6 +261,8 @@ Status Node::Impl::OpenRepositories() {
           .openings_max = options_.openings_max,
           .on_appended = [this](std::size_t bytes) { maintenance_->NoteAppended(bytes); },
           .spare_bytes = [this] { return guard_.Spare(); },
+          .may_use_reserve =
+              [this](PartitionId id) { return others_->lagging().RoomForCopy(id) > 0; },
           .on_opening = [this](PartitionId id) { sweep_->LeaveAlone(id); },
           .links = others_ == nullptr ? nullptr : others_->links(),
           .durable = [this] { return others_->durable(); },

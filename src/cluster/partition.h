@@ -58,7 +58,9 @@ struct PartitionOptions {
   txn::TransactionManagerOptions transactions{};
   std::function<void(std::size_t)> on_appended{};  // Bytes of every entry; on the core strand.
   std::function<std::uint64_t()>
-      spare_bytes{};             // What upkeep and copies may write; null: any number.
+      spare_bytes{};  // What upkeep and copies may write; null: any number.
+  // Without spare bytes: whether the group cannot do without this replica, so that it may use the disk's reserve.
+  std::function<bool(PartitionId)> may_use_reserve{};
   Lsn installed{};               // TransactionManagerDeps::objects_installed
   peer::Links* links = nullptr;  // To the nodes of other members. Null: the group never has any.
   std::function<std::uint64_t()> durable{};  // OldCopyCheck::durable(). Set if there are links.

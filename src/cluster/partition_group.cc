@@ -164,8 +164,8 @@ T Partition::AskGroup(Ask ask, T closed) {
 
 void Partition::FindLeader(Hurry hurry) {
   if (hurry == Hurry::kNow && options_.spare_bytes && options_.spare_bytes() == 0) {
-    hurry = Hurry::
-        kSoon;  // As the leader it would refuse the push. The node that gets the request from here campaigns.
+    // As the leader it would refuse the push. The node that gets the request from here campaigns.
+    hurry = Hurry::kSoon;
   }
   PostToGroup([this, hurry] {
     if (hurry == Hurry::kNow) {
@@ -288,7 +288,9 @@ Status Partition::FetchPack(NodeId node, const git::NamedPack& pack) {
     if (end_upkeep_.stop_requested()) {
       return Result<std::string>(Error(Code::kCancelled, "the partition is being closed"));
     }
-    if (options_.spare_bytes && options_.spare_bytes() == 0) {
+    // No copy of the state has an entry that cannot be committed without this replica.
+    if (options_.spare_bytes && options_.spare_bytes() == 0 &&
+        (pack.entry == Lsn{} || !options_.may_use_reserve(options_.id))) {
       return Result<std::string>(Error(Code::kResourceExhausted, "disk is almost full"));
     }
     return internal::WaitForCall(

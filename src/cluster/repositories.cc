@@ -401,6 +401,7 @@ void Repositories::OpenPartition(const DirectoryRecord& record, Partition::OpenD
                    .transactions = options_.transactions,
                    .on_appended = options_.on_appended,
                    .spare_bytes = options_.spare_bytes,
+                   .may_use_reserve = options_.may_use_reserve,
                    .installed = unsynced_.Take(number),
                    .links = options_.links,
                    .durable = options_.durable,

@@ -45,7 +45,8 @@ struct RepositoriesOptions {
   int openings_max = 1;              // NodeOptions::openings_max
   std::size_t waiters_max = 10'000;  // For one name; beyond, kResourceExhausted.
   std::function<void(std::size_t)> on_appended{};
-  std::function<std::uint64_t()> spare_bytes{};  // As PartitionOptions has it.
+  std::function<std::uint64_t()> spare_bytes{};        // As PartitionOptions has it.
+  std::function<bool(PartitionId)> may_use_reserve{};  // The same.
   // Called before anything of a partition is touched.
   std::function<void(PartitionId)> on_opening{};
 

@@ -77,7 +77,8 @@ void Archiver::Stop() {
 // written that there: "begins ID FOLDER", then "has ID FOLDER". Each step may be repeated, also by another node.
 Status Archiver::CheckArchive() {
   const std::string found = QUORATE_TRY(files_.ReadId());
-  const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta()));
+  const txn::Snapshot snapshot =
+      QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), cancelled_.get_token()));
   std::optional<std::string> stored = QUORATE_TRY(snapshot.FindKey(kIdKey));
   const auto is_here = [this](const std::optional<std::string>& value) {
     return value && value->ends_with(" " + files_.address());

@@ -164,9 +164,11 @@ void Archiver::NoteWaiting() {
   const std::set<std::string> unfinished = loop_.Unfinished(kWrites);
   const MutexLock lock(mutex_);
   std::set<std::string> ours = {std::string(kServer), std::string(kArchive)};
+  std::set<PartitionId> partitions;
   for (const cluster::LedRepository& repository : led) {
     ours.insert(repository.name);
-    if (archived_[repository.name] < repository.applied) {
+    partitions.insert(repository.partition);
+    if (archived_[repository.partition] < repository.applied) {
       waiting_.try_emplace(repository.name, Now());
     } else {
       waiting_.erase(repository.name);
@@ -179,7 +181,8 @@ void Archiver::NoteWaiting() {
   }
   const auto is_other = [&ours](const auto& entry) { return !ours.contains(entry.first); };
   std::erase_if(failures_, is_other);
-  std::erase_if(archived_, is_other);
+  std::erase_if(archived_,
+                [&partitions](const auto& entry) { return !partitions.contains(entry.first); });
   std::erase_if(waiting_, is_other);
   failing_.Set(static_cast<double>(failures_.size()));
   behind_.Set(static_cast<double>(SecondsBehind()));
@@ -237,7 +240,7 @@ Result<hooks::FollowProgress> Archiver::Follow(const std::string& repository_nam
   }
   if (done && done->seen != Lsn{}) {
     const MutexLock lock(mutex_);
-    archived_[repository_name] = done->seen;
+    archived_[repository->partition()] = done->seen;
   }
   Note(repository_name, done ? Ok() : Status(done.error()));
   return done ? *done : hooks::FollowProgress{.next_unix = Now() + kRetrySeconds};
@@ -302,7 +305,7 @@ hooks::FollowProgress Archiver::JoinSegments(cluster::Repository& repository) {
     const auto known = chains_.find(repository.partition());
     begin = known == chains_.end() ? std::nullopt : known->second.BeginOfJoint();
     if (!begin) {  // Only another segment changes that.
-      return {.seen = archived_[repository.name()], .next_unix = later.next_unix};
+      return {.seen = archived_[repository.partition()], .next_unix = later.next_unix};
     }
   }
   if (joining_.exchange(true)) {

@@ -101,7 +101,7 @@ class Archiver final : public hooks::Follower {
       QUORATE_GUARDED_BY(mutex_);  // Of the repositories that this node archives.
   std::map<std::string, std::string> failures_
       QUORATE_GUARDED_BY(mutex_);  // Why what is not archived; by what.
-  std::map<std::string, Lsn> archived_ QUORATE_GUARDED_BY(mutex_);  // Up to where; by repository.
+  std::map<PartitionId, Lsn> archived_ QUORATE_GUARDED_BY(mutex_);  // Up to where.
   std::map<std::string, std::int64_t> waiting_
       QUORATE_GUARDED_BY(mutex_);  // Since when changes wait; by repository.
   hooks::FollowLoop loop_;         // Last: its tasks use the others.

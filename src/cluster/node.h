@@ -174,6 +174,7 @@ struct RepositoryDescription {
 // A repository whose group this node leads, and the newest entry that it has applied.
 struct LedRepository {
   std::string name;
+  PartitionId partition;
   Lsn applied;
 };
 

@@ -174,7 +174,7 @@ std::vector<LedRepository> Node::LedRepositories() const {
     const auto status = partition->transactions().status();
     const std::optional<std::string> name = impl_->directory().FindName(partition->id());
     if (status.leading && name) {
-      led.push_back({.name = *name, .applied = status.applied});
+      led.push_back({.name = *name, .partition = partition->id(), .applied = status.applied});
     }
   }
   return led;

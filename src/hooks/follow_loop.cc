@@ -116,6 +116,10 @@ std::set<FollowLoop::Work> FollowLoop::BeginLed() {
       const Work& work = *led.emplace(repository.name, name).first;
       const MutexLock lock(mutex_);
       Progress& progress = progress_[work];
+      const PartitionId before = std::exchange(progress.partition, repository.partition);
+      if (before != PartitionId{} && before != repository.partition) {
+        progress.closed = true;  // It was deleted and created again.
+      }
       progress.unfinished = progress.closed || progress.at.seen != repository.applied;
       if (IsDue(progress, progress.at.paused_at != repository.applied)) {
         Begin(work, progress, /*led=*/true);

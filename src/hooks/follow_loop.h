@@ -81,6 +81,7 @@ class FollowLoop {
     bool closed = false;      // The repository was closed after the last task began.
     bool must_open = false;   // Its log may have changes that the stored state lacks.
     FollowProgress at;
+    PartitionId partition{};  // Behind the name, when it was last led here.
   };
 
   void Look();

@@ -45,6 +45,11 @@ test_expect_success 'a deleted repository comes back' '
   test_must_fail quorate repo restore gone --as gone 2>said && grep "before it was deleted" said && sleep 1 &&
   quorate repo restore gone --until "$(<"$work/kept")" --as gone && same "$(refs "$url/gone.git" | wc -l)" 2'
 
+test_expect_success 'a repository that is deleted and pushed again at once is archived again' '
+  archives() { [[ $(grep --files-with-matches --recursive "^repository again$" "$archive/repositories" | xargs --no-run-if-empty dirname | sort --unique | wc -l) == "$1" ]]; } &&
+  git -C w push --quiet "$url/again.git" main && eventually archives 1 && quorate repo delete again &&
+  git -C w push --quiet "$url/again.git" main && eventually archives 2 && quorate repo delete again'
+
 test_expect_success 'who lost everything but the archive gets it all back, with users and their tokens' '
   eventually archived gone && "$QUORATE" user create ann --admin --server "unix:$data/admin.sock" >token && sleep 2.5 && stop_server &&
   "$QUORATE" backup verify "$archive" | grep "everything in .* can be restored" &&

@@ -101,7 +101,7 @@ TEST_F(AccessTest, AnEarlierReleaseForwardsNoMoreRightsThanItsClientHas) {
   EXPECT_EQ(level("bob/ci"), "write");
   EXPECT_EQ(level("bob"), "write") << "through a proxy";
   EXPECT_EQ(level("root"), "admin") << "through the socket";
-  EXPECT_TRUE(CallerOfActor(table, "bob", /*has_proxy=*/false).unrestricted);
+  EXPECT_FALSE(CallerOfActor(table, "no-such-account", /*has_proxy=*/false).unrestricted);
   EXPECT_TRUE(CallerOfActor(table, "bob/repo:acme/tool", /*has_proxy=*/false).is_job);
 }
 

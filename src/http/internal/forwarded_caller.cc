@@ -1,9 +1,12 @@
 #include "http/internal/forwarded_caller.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 
 #include "base/network_range.h"
 #include "http/internal/json_answers.h"
+#include "http/internal/listener.h"
 
 namespace quorate::http {
 namespace {
@@ -70,7 +73,9 @@ access::Caller CallerOfActor(const access::AccessTable& table, const std::string
     return {};
   }
   const bool is_user = table.FindUser(actor).has_value();
-  return {.user = is_user ? actor : "", .unrestricted = !(is_user && has_proxy)};
+  static const std::string own_account = NameOfAccount(::geteuid());
+  const bool may_use_socket = actor == "root" || actor == own_account;
+  return {.user = is_user ? actor : "", .unrestricted = may_use_socket && !(is_user && has_proxy)};
 }
 
 }  // namespace quorate::http

@@ -50,6 +50,8 @@ Peer PeerAt(const asio::ip::tcp::endpoint& remote) {
   return {.address = text, .name = JoinHostPort(text, remote.port())};
 }
 
+}  // namespace
+
 std::string NameOfAccount(uid_t uid) {
   std::array<char, 4096> buffer{};
   passwd entry{};
@@ -57,8 +59,6 @@ std::string NameOfAccount(uid_t uid) {
   const int failed = ::getpwuid_r(uid, &entry, buffer.data(), buffer.size(), &found);
   return failed == 0 && found != nullptr ? std::string(found->pw_name) : fmt::format("uid-{}", uid);
 }
-
-}  // namespace
 
 class Listener::Impl : public std::enable_shared_from_this<Listener::Impl> {
  public:

@@ -1,9 +1,12 @@
 // Listener: owns the network threads, the listening socket and the open connections.
 #pragma once
 
+#include <sys/types.h>
+
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "base/callback.h"
 #include "base/result.h"
@@ -40,5 +43,8 @@ class Listener {
 
   std::shared_ptr<Impl> impl_;
 };
+
+// How the history calls a client of the socket.
+std::string NameOfAccount(uid_t uid);
 
 }  // namespace quorate::http

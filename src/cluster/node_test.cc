@@ -347,6 +347,26 @@ std::string ModeName(const testing::TestParamInfo<LogMode>& mode) {
   return mode.param == LogMode::kRaft ? "Raft" : "Local";
 }
 
+TEST_P(NodeTest, CallsOfTheLastUserOfAClosedRepositoryAreAnswered) {
+  ASSERT_TRUE(world_.Open());
+  std::shared_ptr<Repository> repository = world_.Create("a").value();
+  ASSERT_TRUE(world_.Delete("a"));
+  std::promise<void> go_on;
+  repository->transactions().ReadSnapshot([held = go_on.get_future()](auto) { held.wait(); });
+  repository->transactions().RetryApply();
+  auto [done, outcome] = World::Promise<Result<txn::TransactionOutcome>>();
+  repository->transactions().FindOutcome(std::string(16, 'i'), std::move(done));
+
+  repository.reset();
+  EXPECT_FALSE(world_.Delete("a"));
+  auto [drained, storage] = World::Promise<Status>();
+  world_.storage.Post([last = std::move(drained)]() mutable { std::move(last)(Ok()); });
+  storage.wait();
+  go_on.set_value();
+
+  EXPECT_EQ(outcome.get().error().code(), Code::kUnavailable);
+}
+
 // As a push creates one.
 World::Found CreateProvisional(World& world, const std::string& name) {
   auto [done, result] = World::Promise<World::Found>();

@@ -29,15 +29,6 @@ env::Labels PartitionLabels(PartitionId id) {
   return {{"partition", std::to_string(id.value)}};
 }
 
-// Deletes on the storage pool, wherever the last holder lets go; in place if the pool has stopped.
-struct StorageDeleter {
-  env::StrandPool& storage;
-
-  void operator()(Partition* partition) const {
-    storage.Post([owned = std::unique_ptr<Partition>(partition)]() mutable { owned.reset(); });
-  }
-};
-
 }  // namespace
 
 Status Partition::Bootstrap(PartitionId id, ReplicaId self, const std::vector<ReplicaId>& voters,
@@ -56,7 +47,7 @@ Status Partition::Bootstrap(PartitionId id, ReplicaId self, const std::vector<Re
 void Partition::Open(PartitionOptions options, const NodeEnv& env,
                      std::shared_ptr<const NodeStores> stores, OpenDone done) {
   const std::shared_ptr<Partition> partition(
-      new Partition(std::move(options), env, std::move(stores)), StorageDeleter{env.storage});
+      new Partition(std::move(options), env, std::move(stores)), &Partition::Retire);
   {
     const MutexLock lock(partition->mutex_);
     partition->opening_ = {.done = std::move(done), .self = partition};
@@ -65,6 +56,24 @@ void Partition::Open(PartitionOptions options, const NodeEnv& env,
   if (!opened) {
     partition->Opened(std::move(opened));
   }
+}
+
+// The last user may have posted tasks a moment ago, also after Stop(). They hold the manager, which therefore gets the
+// other parts. If the storage pool has stopped, no task runs any more, and everything is destroyed in place.
+void Partition::Retire(Partition* partition) {
+  partition->env_.storage.Post([owned = std::unique_ptr<Partition>(partition)]() mutable {
+    if (const auto manager = std::move(owned->transactions_)) {
+      manager->KeepAlive(std::shared_ptr<Partition>(owned.release(), &Partition::Destroy));
+    }
+  });
+}
+
+// After the tasks that discard the packs of refused pushes.
+void Partition::Destroy(Partition* partition) {
+  partition->env_.storage.Post([owned = std::unique_ptr<Partition>(partition)]() mutable {
+    env::Strand& storage = *owned->storage_;
+    storage.Post([last = std::move(owned)]() mutable { last.reset(); });
+  });
 }
 
 Partition::Partition(PartitionOptions options, const NodeEnv& env,

@@ -7,8 +7,8 @@
 // partition_group.cc has what it does as a member of a group on several nodes.
 //
 // Its users share ownership. The node calls Stop() once; later calls of other users return errors.
-// The last user may release it on any thread except those of its strands. Its parts are destroyed
-// on the storage pool.
+// The last user may release it on any thread. Its parts are destroyed on the storage pool, after the
+// tasks that its users have posted.
 #pragma once
 
 #include <atomic>
@@ -187,6 +187,9 @@ class Partition final : public std::enable_shared_from_this<Partition> {
 
  private:
   Partition(PartitionOptions options, const NodeEnv& env, std::shared_ptr<const NodeStores> stores);
+
+  static void Retire(Partition* partition);
+  static void Destroy(Partition* partition);
 
   Status OpenParts();
   Result<std::optional<Lsn>> CommitDrop(git::DropPlan& plan, Lsn planned_at);

@@ -57,7 +57,7 @@ Callback<Found> AnswerWhenCurrent(Callback<Found> done, Code failure, env::Stran
                    : Status(Error(failure,
                                   "the repository was created, but this node cannot read it yet: " +
                                       snapshot.error().message()));
-      // A partition may not be released on its own strand.
+
       core.Post(
           [done = std::move(done), found = std::move(found), read = std::move(read)]() mutable {
             std::move(done)(read ? std::move(found) : Found(read.error()));

@@ -27,6 +27,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/callback.h"
@@ -281,6 +282,9 @@ class TransactionManager final : private log::StateMachine,
   // the strands must not run any more.
   void Stop(Callback<> done);
 
+  // For an owner that lets go while tasks may still hold the manager: `deps` is released after the manager's end. Once.
+  void KeepAlive(std::shared_ptr<const void> deps) { kept_alive_ = std::move(deps); }
+
  private:
   using ReadDone = Callback<Result<Snapshot>>;
 
@@ -324,6 +328,7 @@ class TransactionManager final : private log::StateMachine,
 
   void StepBack(internal::Recovered& found) const;  // mistakes.cc
 
+  std::shared_ptr<const void> kept_alive_;  // The first member, so that it is destroyed last.
   const TransactionManagerDeps deps_;
   const TransactionManagerOptions options_;
   const std::shared_ptr<internal::AppliedPosition> applied_;

@@ -134,8 +134,8 @@ def sleeping_repositories(bench: Bench, cluster: Cluster, count: int) -> None:
     # They are closed five minutes after their last use.
     wait_until(lambda: all(node.metric("quorate_partitions_open") == 0 for node in cluster.nodes), "all repositories sleep", deadline=1800,
                interval=5)
-    more = max(node.resident_bytes() - used for node, used in zip(cluster.nodes, memory, strict=True)) / 1e6
     share = cpu_share() - alone
+    more = max(node.resident_bytes() - used for node, used in zip(cluster.nodes, memory, strict=True)) / 1e6
     bench.row(f"CPU of each node for {count} sleeping repositories", f"{share:.1%}", "< 1%", f"{share + alone:.1%} / {alone:.1%}", share < 0.01)
     bench.row("memory of each node for them", f"{more:.0f} MB", "< 100 MB", "", more < 100)
     # ASLEEPi-10, each of which is used for the first time.

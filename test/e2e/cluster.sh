@@ -75,7 +75,7 @@ connect() { local node; for node in "$@"; do kill -USR2 "$(<"$work/$node.proxy.p
 test_expect_success 'a leader that nobody reaches answers nothing old' '
   gone=$(leader group/project a) && other=$(other "$gone") && kill -USR1 "$(<"$work/$gone.proxy.pid")" &&
   push_through "$other" && test_must_fail git ls-remote "${url_of[$gone]}/group/project.git" &&
-  soon_has_readiness "$gone" 503 && has_readiness "$other" 200 &&
+  test_must_fail "$QUORATE" repo list --server "${url_of[$gone]}" && soon_has_readiness "$gone" 503 && has_readiness "$other" 200 &&
   kill -USR2 "$(<"$work/$gone.proxy.pid")" && eventually sees "$gone" && eventually has_readiness "$gone" 200'
 
 test_expect_success 'nodes that are all without a majority are not ready, and recover by themselves' '
@@ -100,6 +100,7 @@ test_expect_success 'a node that was away for long copies the state' '
 
 test_expect_success 'a deleted repository is gone everywhere, and its name is free' '
   "$QUORATE" repo delete new --server "${url_of[c]}" &&
+  for node in a b; do "$QUORATE" repo list --server "${url_of[$node]}" >listed && test_must_fail grep --line-regexp new listed || return 1; done &&
   for node in a b c; do test_must_fail "$QUORATE" repo info new --server "${url_of[$node]}" || return 1; done &&
   "$QUORATE" repo create new --server "${url_of[a]}"'
 

@@ -263,6 +263,15 @@ Awaitable<void> ShowLog(const Services& services, Exchange& exchange, std::strin
 }
 
 Awaitable<void> List(const Services& services, Exchange& exchange) {
+  auto start = [&services](Callback<Result<txn::Snapshot>> done) {
+    services.deps.node.meta().ReadSnapshot(std::move(done));
+  };
+  const Result<txn::Snapshot> current =
+      co_await AwaitCallback<Result<txn::Snapshot>>(std::move(start));
+  if (!current) {
+    co_await SendJsonError(exchange, current.error());
+    co_return;
+  }
   auto work = [&services, &exchange] { return ListRepositories(services, exchange); };
   const Result<Json> json = co_await OnPool(services.deps.git, std::move(work));
   if (!json) {

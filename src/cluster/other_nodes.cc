@@ -467,7 +467,9 @@ void OtherNodes::KeepHouseNow(std::chrono::nanoseconds unused_since) {
       if (record.state == DirectoryRecord::State::kCreating) {
         repositories_->Finish(name);
       } else if (record.state == DirectoryRecord::State::kDeleting && meta_->status().leading) {
-        repositories_->Delete(name, [](const Status&) {});  // The node that began it may be gone.
+        // The node that began it may be gone.
+        repositories_->Delete(
+            name, [](const Status&) {}, record.partition);
       }
     }
   }

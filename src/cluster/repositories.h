@@ -82,7 +82,9 @@ class Repositories {
   std::shared_ptr<Repository> FindOpen(const std::string& name);
   // REQUIRES: name and branch were checked.
   void Create(CreateRepositoryOptions options, FindDone done);
-  void Delete(std::string name, Callback<Status> done);
+  // Deletes only `meant`, or without it what has the name at this call: it may have to wait, and the name be used again.
+  void Delete(std::string name, Callback<Status> done,
+              std::optional<PartitionId> meant = std::nullopt);
   // As Node::ReleaseUnchanged().
   void ReleaseUnchanged(std::shared_ptr<Repository> repository, Callback<Status> done);
 
@@ -197,7 +199,8 @@ class Repositories {
   void FinishCreating(std::string name, std::shared_ptr<Partition> partition);
   void FailCreating(std::string name, std::shared_ptr<Partition> partition, Error why,
                     Creation creation);
-  void StartDeleting(std::string name, std::shared_ptr<Partition> partition, Callback<Status> done);
+  void StartDeleting(std::string name, PartitionId id, std::shared_ptr<Partition> partition,
+                     Callback<Status> done);
   void FinishDeleting(std::string name, PartitionId id, std::shared_ptr<Partition> partition,
                       Callback<Status> done);
   void OpenPartition(const DirectoryRecord& record, Partition::OpenDone done);

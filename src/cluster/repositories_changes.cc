@@ -272,7 +272,7 @@ void Repositories::FailCreating(std::string name, std::shared_ptr<Partition> par
   const std::optional<DirectoryRecord> record = directory_.Find(name);
   const bool alone = record && record->first_members.size() < 2;
   if (creation == Creation::kNew && alone) {
-    StartDeleting(name, std::move(partition),
+    StartDeleting(name, record->partition, std::move(partition),
                   [this, name, why = std::move(why)](const Status& undone) mutable {
                     if (!undone) {
                       env_.logger.Fail(
@@ -290,11 +290,20 @@ void Repositories::FailCreating(std::string name, std::shared_ptr<Partition> par
   }
 }
 
-void Repositories::Delete(std::string name, Callback<Status> done) {
+void Repositories::Delete(std::string name, Callback<Status> done,
+                          std::optional<PartitionId> meant) {
   const MutexLock lock(mutex_);
   if (stopping_) {
     Answer(std::move(done), Stopping());
     return;
+  }
+  const std::optional<DirectoryRecord> record = directory_.Find(name);
+  if (meant && (!record || record->partition != *meant)) {
+    Answer(std::move(done), NoSuch(name));
+    return;
+  }
+  if (record) {
+    meant = record->partition;
   }
   std::shared_ptr<Partition> partition;
   if (const auto found = slots_.find(name); found != slots_.end()) {
@@ -308,8 +317,8 @@ void Repositories::Delete(std::string name, Callback<Status> done) {
         Answer(std::move(done), Error(Code::kResourceExhausted, "too many wait for " + name));
         return;
       }
-      Wait(slot, [this, name, done = std::move(done)]() mutable {
-        Delete(std::move(name), std::move(done));
+      Wait(slot, [this, name, meant, done = std::move(done)]() mutable {
+        Delete(std::move(name), std::move(done), meant);
       });
       return;
     }
@@ -317,22 +326,22 @@ void Repositories::Delete(std::string name, Callback<Status> done) {
     if (slot.open != nullptr) {
       partition = slot.open->partition_handle();
     }
-  } else if (directory_.Find(name)) {
+  } else if (record) {
     slots_.emplace(name, Slot{.doing = Doing::kDeleting});
   } else {
     Answer(std::move(done), NoSuch(name));
     return;
   }
-  StartDeleting(name, std::move(partition),
+  StartDeleting(name, meant.value_or(PartitionId{}), std::move(partition),
                 [this, name, done = std::move(done)](Status status) mutable {
                   Deleted(name, std::move(done), std::move(status));
                 });
 }
 
-void Repositories::StartDeleting(std::string name, std::shared_ptr<Partition> partition,
-                                 Callback<Status> done) {
+void Repositories::StartDeleting(std::string name, PartitionId id,
+                                 std::shared_ptr<Partition> partition, Callback<Status> done) {
   const std::optional<DirectoryRecord> record = directory_.Find(name);
-  if (!record || (partition != nullptr && partition->id() != record->partition)) {
+  if (!record || record->partition != id || (partition != nullptr && partition->id() != id)) {
     Answer(std::move(done), NoSuch(name));  // Another node has deleted it.
     return;
   }
@@ -341,7 +350,7 @@ void Repositories::StartDeleting(std::string name, std::shared_ptr<Partition> pa
     return;
   }
   directory_.SetState(name, record->partition, DirectoryRecord::State::kDeleting,
-                      [this, name, id = record->partition, partition = std::move(partition),
+                      [this, name, id, partition = std::move(partition),
                        done = std::move(done)](Status marked) mutable {
                         if (!marked) {
                           std::move(done)(std::move(marked));

@@ -103,9 +103,10 @@ void Repositories::FinishRemoving(const std::string& name,
                                   const std::shared_ptr<Partition>& partition,
                                   Callback<Status> done) {
   if (partition != nullptr) {
-    StartDeleting(name, partition, [this, name, done = std::move(done)](Status status) mutable {
-      Deleted(name, std::move(done), std::move(status));
-    });
+    StartDeleting(name, partition->id(), partition,
+                  [this, name, done = std::move(done)](Status status) mutable {
+                    Deleted(name, std::move(done), std::move(status));
+                  });
     return;
   }
   const MutexLock lock(mutex_);

@@ -1,4 +1,4 @@
-// A repository that a refused push has created, while other nodes use it.
+// Repositories that one node removes while others use their names.
 #include <gtest/gtest.h>
 
 #include <future>
@@ -64,6 +64,36 @@ TEST_F(ClusterNamesTest, ARemovalThatWasCutOffIsFinished) {
 
   EXPECT_TRUE(Eventually([&] { return !IsListed(); }));
   EXPECT_EQ(FaultPointPassages("cluster.remove_after_entry"), 1);
+}
+
+TEST_F(ClusterNamesTest, ADeletionThatHasWaitedSparesTheNextOfThatName) {
+  ASSERT_TRUE(ArmFaultPoints("cluster.delete_after_mark=delay:700@1"));
+  Replicate("a");
+  const auto start_deleting = [this](std::size_t index) {
+    auto [done, result] = World::Promise<Status>();
+    nodes_[index]->node->DeleteRepository("a", std::move(done));
+    return std::move(result);
+  };
+  std::promise<void> may_close;
+  std::promise<void> holds;
+  Open(*nodes_[2], "a")
+      ->transactions()
+      .ReadSnapshot([&holds, until = may_close.get_future()](auto) {
+        holds.set_value();
+        until.wait();
+      });
+  holds.get_future().wait();
+
+  std::future<Status> first = start_deleting(1);
+  EXPECT_TRUE(Eventually([&] { return nodes_[2]->node->FindOpenRepository("a") == nullptr; }));
+  std::future<Status> late = start_deleting(2);
+  EXPECT_TRUE(first.get());
+  EXPECT_TRUE(nodes_[1]->Create("a"));
+  EXPECT_TRUE(Write(*nodes_[1], "a", "k", "new"));
+  may_close.set_value();
+
+  ASSERT_FALSE(late.get());
+  EXPECT_EQ(Read(*nodes_[2], "a", "k"), "new");
 }
 
 }  // namespace

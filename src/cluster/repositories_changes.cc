@@ -308,7 +308,7 @@ void Repositories::Delete(std::string name, Callback<Status> done,
   std::shared_ptr<Partition> partition;
   if (const auto found = slots_.find(name); found != slots_.end()) {
     Slot& slot = found->second;
-    if (slot.doing == Doing::kDeleting) {
+    if (slot.doing == Doing::kDeleting || (!record && slot.doing != Doing::kCreating)) {
       Answer(std::move(done), NoSuch(name));
       return;
     }

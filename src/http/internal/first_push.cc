@@ -49,7 +49,7 @@ Awaitable<void> ReleaseUnchanged(const Services& services, RepositoryHandle repo
   auto start = [&services, &repository](Callback<Status> done) {
     services.deps.node.ReleaseUnchanged(std::move(repository), std::move(done));
   };
-  // If the removal fails, the node logs it, and the next start removes the repository.
+  // If the removal fails, an empty repository may stay. The client needs the reason of the refusal, not this one.
   const Status released = co_await AwaitCallback<Status>(std::move(start));
   static_cast<void>(released);
 }

@@ -14,10 +14,14 @@ set(QUORATE_SANITIZE "" CACHE STRING "Value for -fsanitize=, e.g. address,undefi
 include(QuorateCheckOnly)
 find_program(CCACHE ccache)
 if(CCACHE AND NOT QUORATE_CHECK_ONLY)
-  # ccache's manual, "Precompiled headers": without these two it does not cache what uses one.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
-  set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
+  # ccache's manual: "Precompiled headers" explains the sloppiness, and "Compiling in different directories" the other
+  # two settings. With them and the prefix map below, all clones share one cache.
+  set(cached ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}
+             CCACHE_NOHASHDIR=1 ${CCACHE})
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${cached})
+  set(CMAKE_C_COMPILER_LAUNCHER ${cached})
 endif()
+add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 
 # Functions and lines are enough for a backtrace, a profile and a sanitizer. Describing every variable and type as well
 # takes a fifth of the time to compile and doubles what is linked.

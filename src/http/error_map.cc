@@ -8,6 +8,10 @@ HttpError HttpErrorOf(Code code) {
   switch (code) {
     case Code::kInvalidArgument:
       return {400, 0};
+    case Code::kUnauthenticated:
+      return {401, 0};
+    case Code::kPermissionDenied:
+      return {403, 0};
     case Code::kNotFound:
       return {404, 0};
     case Code::kAlreadyExists:

@@ -33,17 +33,31 @@ Result<Lsn> LsnOf(std::string_view history_key) {
   return lsn ? Result<Lsn>(*lsn) : Error(Code::kCorruption, "a key of the history is not readable");
 }
 
+Result<RefEvent> RefEventOf(std::string_view key, std::string_view bytes) {
+  const Lsn lsn = QUORATE_TRY(LsnOf(key));
+  RefEvent event = QUORATE_TRY(internal::DecodeEvent(lsn, bytes));
+  event.index = internal::IndexOfHistoryKey(key);
+  return event;
+}
+
+// The events of references by one entry, the last one first.
+std::unique_ptr<kv::Iterator> IterateEntry(const kv::Reader& view, PartitionId partition,
+                                           RepositoryId repository, Lsn lsn) {
+  const std::string prefix =
+      internal::HistoryOf(partition, internal::History::kRefs, repository, lsn);
+  return view.NewIterator(Family::kState, prefix, internal::PrefixEnd(prefix));
+}
+
 // Calls `visit` for the events of entries up to `newest`, newest first, until it returns false.
 Status WalkEvents(const kv::Reader& view, PartitionId partition, internal::History history,
                   RepositoryId repository, Lsn newest,
-                  const std::function<Result<bool>(Lsn, std::string_view)>& visit) {
+                  const std::function<Result<bool>(std::string_view, std::string_view)>& visit) {
   const std::string prefix = internal::HistoryPrefix(partition, history, repository);
   const auto it =
       view.NewIterator(Family::kState, internal::HistoryOf(partition, history, repository, newest),
                        internal::PrefixEnd(prefix));
   for (; it->Valid(); it->Next()) {
-    const Lsn lsn = QUORATE_TRY(LsnOf(it->key()));
-    const bool more = QUORATE_TRY(visit(lsn, it->value()));
+    const bool more = QUORATE_TRY(visit(it->key(), it->value()));
     if (!more) {
       return Ok();
     }
@@ -150,8 +164,8 @@ Status Snapshot::ForEachKey(
 Status Snapshot::WalkHistory(RepositoryId repository, Lsn newest,
                              const std::function<bool(RefEvent)>& visit) const {
   return WalkEvents(*view_, partition_, internal::History::kRefs, repository, newest,
-                    [&](Lsn lsn, std::string_view bytes) -> Result<bool> {
-                      RefEvent event = QUORATE_TRY(internal::DecodeEvent(lsn, bytes));
+                    [&](std::string_view key, std::string_view bytes) -> Result<bool> {
+                      RefEvent event = QUORATE_TRY(RefEventOf(key, bytes));
                       return visit(std::move(event));
                     });
 }
@@ -189,9 +203,55 @@ Result<std::vector<RefEvent>> Snapshot::EventsOf(RepositoryId repository, Lsn ls
   return events;
 }
 
+// Iterators run from the last event to the first, so this reads a range of indexes and reverses it. A
+// range may be empty, because the entry's events in other repositories have indexes too.
+Result<std::vector<RefEvent>> Snapshot::EventsFrom(RepositoryId repository, Lsn lsn,
+                                                   std::uint32_t first,
+                                                   std::size_t count_max) const {
+  std::vector<RefEvent> events;
+  const auto newest = IterateEntry(*view_, partition_, repository, lsn);
+  if (!newest->Valid() || count_max == 0) {
+    QUORATE_TRY(newest->status());
+    return events;
+  }
+  const std::uint64_t end = QUORATE_TRY(RefEventOf(newest->key(), newest->value())).index + 1ULL;
+  const auto key_of = [&](std::uint64_t index) {
+    return internal::HistoryKey(partition_, internal::History::kRefs, repository, lsn,
+                                static_cast<std::uint32_t>(index));
+  };
+  for (std::uint64_t from = first; events.empty() && from < end;) {
+    const std::uint64_t count = std::min<std::uint64_t>(count_max, end - from);
+    const auto it = view_->NewIterator(Family::kState, key_of(from + count - 1),
+                                       internal::PrefixEnd(key_of(from)));
+    for (; it->Valid(); it->Next()) {
+      events.push_back(QUORATE_TRY(RefEventOf(it->key(), it->value())));
+    }
+    QUORATE_TRY(it->status());
+    from += count;
+  }
+  std::ranges::reverse(events);
+  return events;
+}
+
+Result<std::vector<std::string>> Snapshot::PushOptionsOf(RepositoryId repository, Lsn lsn) const {
+  const auto bytes = QUORATE_TRY(
+      view_->Get(Family::kState, internal::PushOptionsKey(partition_, repository, lsn)));
+  if (bytes) {
+    return internal::DecodePushOptions(*bytes);
+  }
+  // An entry of format 1 leaves a copy in each event.
+  const auto it = IterateEntry(*view_, partition_, repository, lsn);
+  if (it->Valid()) {
+    return internal::DecodePushOptionsOfEvent(it->value());
+  }
+  QUORATE_TRY(it->status());
+  return std::vector<std::string>();
+}
+
 Result<std::vector<ConfigEvent>> Snapshot::ConfigEventsOf(RepositoryId repository, Lsn lsn) const {
   std::vector<ConfigEvent> events;
-  const auto add = [&](Lsn at, std::string_view bytes) -> Result<bool> {
+  const auto add = [&](std::string_view key, std::string_view bytes) -> Result<bool> {
+    const Lsn at = QUORATE_TRY(LsnOf(key));
     if (at != lsn) {
       return false;
     }

@@ -45,16 +45,17 @@ struct RepositoryInfo {
   Lsn ref_version;
 };
 
-// One event of a repository's history: which reference moved, when, and who moved it.
+// One event of a repository's history: which reference moved, when, and who moved it. The push
+// options belong to the entry: Snapshot::PushOptionsOf().
 struct RefEvent {
   Lsn lsn;
+  std::uint32_t index = 0;     // Rises with each event of the entry.
   std::string transaction_id;  // 16 raw bytes.
   std::string actor;
   std::int64_t time_unix_micros = 0;
   std::string name;
   std::optional<RefValue> before;
   std::optional<RefValue> after;
-  std::vector<std::string> push_options;
 };
 
 // A change of one variable of a repository's configuration.
@@ -126,6 +127,12 @@ class Snapshot {
                       const std::function<bool(const RefEvent& event)>& visit) const;
   // Returns the changes of references and HEAD by the entry at `lsn`, the last one first.
   Result<std::vector<RefEvent>> EventsOf(RepositoryId repository, Lsn lsn) const;
+  // The same piece by piece, in the order of the entry: at most `count_max` events with an index of
+  // `first` or more. The next piece begins after the index of the last event. Empty at the end.
+  Result<std::vector<RefEvent>> EventsFrom(RepositoryId repository, Lsn lsn, std::uint32_t first,
+                                           std::size_t count_max) const;
+  // Returns the push options of the entry at `lsn`; none if it has no events in this repository.
+  Result<std::vector<std::string>> PushOptionsOf(RepositoryId repository, Lsn lsn) const;
   // Returns the changes of the configuration by the entry at `lsn`, the last one first.
   Result<std::vector<ConfigEvent>> ConfigEventsOf(RepositoryId repository, Lsn lsn) const;
   // Returns the first entry after `lsn` with any of these changes, or nullopt if there is none.

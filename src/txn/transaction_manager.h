@@ -67,6 +67,9 @@ struct TransactionManagerOptions {
   // What the log keeps for lagging replicas, although this one does not need it. A sole replica
   // keeps nothing.
   std::uint64_t log_bytes_kept = 8 << 20;
+  // Whether every replica knows entries of format 2, whose push options the history has once. Once true,
+  // it stays true. Runs on the partition's strand; must be quick. Empty: false.
+  std::function<bool()> stores_options_once{};
   internal::UnsafeOptions testing{};
 };
 

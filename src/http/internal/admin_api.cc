@@ -38,12 +38,12 @@ Json DescribeRepository(const cluster::Repository& repository) {
           {"object_format", git::FormatName(repository.format())}};
 }
 
-Json EventJson(const txn::RefEvent& event) {
+Json EventJson(const txn::RefEvent& event, const std::vector<std::string>& push_options) {
   Json json = {{"lsn", event.lsn.value},     {"transaction", HexEncode(event.transaction_id)},
                {"actor", event.actor},       {"time_unix_micros", event.time_unix_micros},
                {"ref", event.name},          {"old", RefJson(event.before)},
                {"new", RefJson(event.after)}};
-  json["push_options"] = event.push_options;
+  json["push_options"] = push_options;
   return json;
 }
 
@@ -247,7 +247,8 @@ Awaitable<void> ShowLog(const Services& services, Exchange& exchange, std::strin
     Json list = Json::array();
     for (const txn::RefEvent& event :
          QUORATE_TRY(view.snapshot.History(view.info.id, ref, *limit))) {
-      Json& json = list.emplace_back(EventJson(event));
+      const auto options = QUORATE_TRY(view.snapshot.PushOptionsOf(view.info.id, event.lsn));
+      Json& json = list.emplace_back(EventJson(event, options));
       if (list.size() <= compared) {
         json["forced"] = ForcedJson((*repository)->objects(), event);
       }

@@ -145,7 +145,8 @@ void Scenario::History(const Words& words) {
   for (const RefEvent& event : events) {
     std::string text = fmt::format("{}: {} {} -> {}", event.actor, event.name,
                                    ValueText(event.before), ValueText(event.after));
-    for (const std::string& option : event.push_options) {
+    const auto options = snapshot->PushOptionsOf(RepositoryOf(words), event.lsn).value();
+    for (const std::string& option : options) {
       text += " -o " + option;
     }
     Say(std::move(text));

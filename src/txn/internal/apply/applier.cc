@@ -181,10 +181,9 @@ class ChangeApplier {
                          .time_unix_micros = record_.time_unix_micros,
                          .name = std::move(name),
                          .before = std::move(before),
-                         .after = std::move(after),
-                         .push_options = record_.push_options};
+                         .after = std::move(after)};
     state_.Set(HistoryKey(state_.partition(), History::kRefs, repository, lsn_, ref_events_++),
-               EncodeEvent(event));
+               EncodeEvent(event, record_.push_options));
   }
 
   const LogRecord& record_;

@@ -116,6 +116,45 @@ Result<Event> TakeOrigin(Lsn lsn, Cursor& cursor) {
   return event;
 }
 
+// An event of a reference, up to its push options.
+Result<RefEvent> TakeEvent(Lsn lsn, Cursor& cursor) {
+  RefEvent event = QUORATE_TRY(TakeOrigin<RefEvent>(lsn, cursor));
+  event.before = QUORATE_TRY(TakeOptionalRef(cursor));
+  event.after = QUORATE_TRY(TakeOptionalRef(cursor));
+  return event;
+}
+
+void AppendOptions(std::string& out, const std::vector<std::string>& options) {
+  AppendBigEndian32(out, static_cast<std::uint32_t>(options.size()));
+  for (const std::string& option : options) {
+    AppendText(out, option);
+  }
+}
+
+// Push options are the last part of a value.
+template <class Visit>
+Status TakeOptions(Cursor& cursor, const Visit& visit) {
+  const auto count = cursor.TakeNumber32();
+  for (std::uint32_t i = 0; count && i < *count; ++i) {
+    const auto option = cursor.TakeText();
+    if (!option) {
+      return Damaged("event (push option)");
+    }
+    visit(*option);
+  }
+  if (!count || !cursor.AtEnd()) {
+    return Damaged("event (length)");
+  }
+  return Ok();
+}
+
+Result<std::vector<std::string>> CopyOptions(Cursor& cursor) {
+  std::vector<std::string> options;
+  QUORATE_TRY(
+      TakeOptions(cursor, [&options](std::string_view option) { options.emplace_back(option); }));
+  return options;
+}
+
 }  // namespace
 
 std::string EncodeRefValue(const RefValue& value) {
@@ -294,34 +333,47 @@ Result<CommittedTransaction> DecodeTransaction(std::string_view bytes) {
       .actor = std::string(bytes.substr(17))};
 }
 
-std::string EncodeEvent(const RefEvent& event) {
+std::string EncodePushOptions(const std::vector<std::string>& options) {
+  std::string out(1, kFormat);
+  AppendOptions(out, options);
+  return out;
+}
+
+Result<std::vector<std::string>> DecodePushOptions(std::string_view bytes) {
+  Cursor cursor(bytes);
+  if (!cursor.TakeFormat()) {
+    return Damaged("push option (format)");
+  }
+  return CopyOptions(cursor);
+}
+
+std::size_t SizeInEvent(const std::vector<std::string>& options) {
+  std::size_t size = 0;
+  for (const std::string& option : options) {
+    size += sizeof(std::uint32_t) + option.size();
+  }
+  return size;
+}
+
+std::string EncodeEvent(const RefEvent& event, const std::vector<std::string>& push_options) {
   std::string out = EncodeOrigin(event);
   AppendOptionalRef(out, event.before);
   AppendOptionalRef(out, event.after);
-  AppendBigEndian32(out, static_cast<std::uint32_t>(event.push_options.size()));
-  for (const std::string& option : event.push_options) {
-    AppendText(out, option);
-  }
+  AppendOptions(out, push_options);
   return out;
 }
 
 Result<RefEvent> DecodeEvent(Lsn lsn, std::string_view bytes) {
   Cursor cursor(bytes);
-  RefEvent event = QUORATE_TRY(TakeOrigin<RefEvent>(lsn, cursor));
-  event.before = QUORATE_TRY(TakeOptionalRef(cursor));
-  event.after = QUORATE_TRY(TakeOptionalRef(cursor));
-  const auto options = cursor.TakeNumber32();
-  for (std::uint32_t i = 0; options && i < *options; ++i) {
-    const auto option = cursor.TakeText();
-    if (!option) {
-      return Damaged("event (push option)");
-    }
-    event.push_options.emplace_back(*option);
-  }
-  if (!options || !cursor.AtEnd()) {
-    return Damaged("event (length)");
-  }
+  RefEvent event = QUORATE_TRY(TakeEvent(lsn, cursor));
+  QUORATE_TRY(TakeOptions(cursor, [](std::string_view) {}));
   return event;
+}
+
+Result<std::vector<std::string>> DecodePushOptionsOfEvent(std::string_view bytes) {
+  Cursor cursor(bytes);
+  QUORATE_TRY(TakeEvent(Lsn{}, cursor));
+  return CopyOptions(cursor);
 }
 
 std::string EncodeConfigEvent(const ConfigEvent& event) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -26,8 +27,11 @@ std::string EncodeRepository(const RepositoryInfo& info);
 // Without repository and name: they are in the key.
 std::string EncodeConsumer(const Consumer& consumer);
 std::string EncodeTransaction(const CommittedTransaction& transaction);
-// Without `lsn`: it is in the key.
-std::string EncodeEvent(const RefEvent& event);
+std::string EncodePushOptions(const std::vector<std::string>& options);
+// The bytes that `options` add to an event.
+std::size_t SizeInEvent(const std::vector<std::string>& options);
+// Without `lsn` and `index`: they are in the key.
+std::string EncodeEvent(const RefEvent& event, const std::vector<std::string>& push_options);
 std::string EncodeConfigEvent(const ConfigEvent& event);
 
 // All decoders return kCorruption if the encoder cannot have written the bytes.
@@ -40,7 +44,10 @@ Result<RepositoryInfo> DecodeRepository(RepositoryId repository, std::string_vie
 Result<Consumer> DecodeConsumer(RepositoryId repository, std::string_view name,
                                 std::string_view bytes);
 Result<CommittedTransaction> DecodeTransaction(std::string_view bytes);
+Result<std::vector<std::string>> DecodePushOptions(std::string_view bytes);
+// Checks the event's push options, and does not copy them.
 Result<RefEvent> DecodeEvent(Lsn lsn, std::string_view bytes);
+Result<std::vector<std::string>> DecodePushOptionsOfEvent(std::string_view bytes);
 Result<ConfigEvent> DecodeConfigEvent(Lsn lsn, std::string_view bytes);
 
 // Transaction ids are stored by generation, a range of LSNs. Applying the first entry of a

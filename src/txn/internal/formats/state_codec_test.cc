@@ -69,9 +69,9 @@ TEST(StateCodecTest, AnEventIsReadAgainAndItsPiecesAreRefused) {
   event.time_unix_micros = -1;
   event.name = "refs/heads/main";
   event.after = ValueOf('A');
-  event.push_options = {"", "two"};
+  const std::vector<std::string> options = {"", "two"};
 
-  const std::string bytes = EncodeEvent(event);
+  const std::string bytes = EncodeEvent(event, options);
   const RefEvent read = DecodeEvent(Lsn{9}, bytes).value();
 
   EXPECT_EQ(read.lsn, Lsn{9});
@@ -81,7 +81,8 @@ TEST(StateCodecTest, AnEventIsReadAgainAndItsPiecesAreRefused) {
   EXPECT_EQ(read.name, event.name);
   EXPECT_EQ(read.before, std::nullopt);
   EXPECT_EQ(read.after, ValueOf('A'));
-  EXPECT_EQ(read.push_options, event.push_options);
+  EXPECT_EQ(DecodePushOptionsOfEvent(bytes).value(), options);
+  EXPECT_EQ(bytes.size(), EncodeEvent(event, {}).size() + SizeInEvent(options));
   for (std::size_t size = 0; size < bytes.size(); ++size) {
     EXPECT_FALSE(DecodeEvent(Lsn{9}, bytes.substr(0, size)));
   }

@@ -91,6 +91,21 @@ std::optional<Lsn> LsnOfHistoryKey(std::string_view key) {
   return Lsn{~ReadBigEndian64(key.substr(kRefNameAt))};
 }
 
+std::uint32_t IndexOfHistoryKey(std::string_view key) {
+  QUORATE_CHECK(key.size() == kHistoryKeyBytes);
+  return ~ReadBigEndian32(key.substr(kRefNameAt + 8));
+}
+
+std::string PushOptionsKey(PartitionId partition, RepositoryId repository, Lsn lsn) {
+  std::string key = PushOptionsPrefix(partition, repository);
+  AppendBigEndian64(key, lsn.value);
+  return key;
+}
+
+std::string PushOptionsPrefix(PartitionId partition, RepositoryId repository) {
+  return KeyOf(partition, 'Q', repository);
+}
+
 std::string ConfigHistoryBeginKey(PartitionId partition) {
   return KeyOf(partition, 'H');
 }

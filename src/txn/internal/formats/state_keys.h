@@ -41,6 +41,11 @@ std::string HistoryPrefix(PartitionId partition, History history, RepositoryId r
 std::string HistoryOf(PartitionId partition, History history, RepositoryId repository, Lsn lsn);
 // Returns nullopt if the key does not have the form of HistoryKey().
 std::optional<Lsn> LsnOfHistoryKey(std::string_view key);
+// REQUIRES: LsnOfHistoryKey() accepts the key.
+std::uint32_t IndexOfHistoryKey(std::string_view key);
+// The push options of an entry that stores them once.
+std::string PushOptionsKey(PartitionId partition, RepositoryId repository, Lsn lsn);
+std::string PushOptionsPrefix(PartitionId partition, RepositoryId repository);
 // Since which entry the configuration has a history.
 std::string ConfigHistoryBeginKey(PartitionId partition);
 

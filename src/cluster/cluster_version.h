@@ -25,6 +25,8 @@ namespace quorate::cluster {
 
 // 2: objects can be removed (docs/formats/objects.md), and repositories forked.
 inline constexpr std::uint32_t kVersionOfRemovals = 2;
+// 3: webhooks have an owner and a position within a push, and the history has the options of a push once.
+inline constexpr std::uint32_t kVersionOfServiceLayer = 3;
 
 class ClusterVersion {
  public:

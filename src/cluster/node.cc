@@ -344,6 +344,17 @@ Status Node::RequireVersion(std::uint32_t version) {
   return impl_->version().Require(version);
 }
 
+std::uint32_t Node::version_in_use() const {
+  return impl_->version().in_use();
+}
+
+Result<FinalizeReport> Node::Finalize() {
+  ClusterVersion& version = impl_->version();
+  const std::uint32_t before = version.in_use();
+  QUORATE_TRY(version.Require(version.own()));
+  return FinalizeReport{.before = before, .version = version.own()};
+}
+
 txn::TransactionManager& Node::meta() {
   return impl_->meta();
 }

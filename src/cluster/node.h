@@ -68,6 +68,8 @@ struct NodeOptions {
   std::function<void(const Error&)> on_fatal = [](const Error&) {};
   // The newest one that the node understands. Lower: it behaves like an earlier release.
   std::uint32_t version = peer::Versions().max;
+  // The cluster version rises by itself so long after the last node was upgraded.
+  std::chrono::microseconds may_go_back_for = std::chrono::days(3);
   LogMode log_mode = LogMode::kRaft;
   bool accept_damaged_wal = false;  // kv::RocksDbOptions
   git::ObjectStoreOptions objects{};
@@ -257,6 +259,26 @@ struct ArchiveDescription {
   std::vector<std::pair<std::string, std::string>> failing{};
 };
 
+// A node that keeps the cluster version from rising.
+struct NodeBehind {
+  NodeId node;
+  std::string reason;  // A sentence without its subject, the node.
+};
+
+// The next rise of the cluster version (cluster_version.h).
+struct RiseDescription {
+  std::uint32_t to = 0;
+  // When it happens by itself, in microseconds since 1970. Nothing while a node holds it back.
+  std::optional<std::int64_t> time{};
+  std::vector<NodeBehind> held_back_by{};
+  std::vector<std::string> waiting{};  // The protections that begin with it.
+};
+
+struct FinalizeReport {
+  std::uint32_t before = 0;
+  std::uint32_t version = 0;
+};
+
 struct ClusterDescription {
   std::string id;                      // 16 bytes.
   std::vector<NodeDescription> nodes;  // In the order of ids, this one among them.
@@ -265,6 +287,7 @@ struct ClusterDescription {
   std::optional<ArchiveDescription> archive{};  // Nothing: there is none.
   std::vector<NodeId> without_archive{};        // Nodes that write none, although others do.
   std::uint32_t version = 1;                    // cluster_version.h
+  std::optional<RiseDescription> rise{};        // Nothing: this release knows no newer version.
   std::vector<std::string> advice;              // What a person must do.
 };
 
@@ -384,6 +407,11 @@ class Node {
 
   // Before anything is written that nodes below this version cannot read: ClusterVersion::Require(). Blocks.
   Status RequireVersion(std::uint32_t version);
+  // The cluster version as far as this node knows it. It never decreases. Reads memory only.
+  std::uint32_t version_in_use() const;
+  // Raises the cluster version to the newest one of this release, if it is lower. Blocks.
+  //   kUnavailable   a node runs an earlier release or does not answer; the message names it
+  Result<FinalizeReport> Finalize();
 
   // The meta partition: the directory, and who may use the server.
   txn::TransactionManager& meta();

@@ -38,6 +38,10 @@ set_target_properties(story_seeds PROPERTIES ENABLE_EXPORTS ON)  # Shared librar
 target_link_libraries(story_seeds PRIVATE quorate::cluster quorate::env_testing quorate::git_testing quorate::peer_testing)
 quorate_precompile(story_seeds)
 quorate_unity(story_seeds)
+if(QUORATE_CHECK_ONLY)  # tools/lint reads the file for sanitizers, too.
+  add_library(story_free_threads OBJECT free_threads.cc)
+  target_link_libraries(story_free_threads PRIVATE quorate::cluster)
+endif()
 add_test(NAME story.quick COMMAND story_seeds --seeds 1..24 --jobs 2)
 set_tests_properties(story.quick PROPERTIES LABELS sim PROCESSORS 2 TIMEOUT 1800)
 if(NOT QUORATE_SANITIZE)

@@ -20,6 +20,7 @@ struct ChildOptions {
   bool pipe_stdin = false;               // Else /dev/null.
   bool pipe_stdout = false;              // Else /dev/null.
   bool pipe_stderr = false;              // Else /dev/null.
+  bool may_leave_processes = false;      // Wait() does not kill the rest of the child's group.
 };
 
 class Child {

@@ -121,8 +121,13 @@ class SpawnPlan {
 
 class PosixChild final : public Child {
  public:
-  PosixChild(pid_t pid, FileDescriptor in, FileDescriptor out, FileDescriptor err)
-      : pid_(pid), in_(std::move(in)), out_(std::move(out)), err_(std::move(err)) {}
+  PosixChild(pid_t pid, FileDescriptor in, FileDescriptor out, FileDescriptor err,
+             bool may_leave_processes)
+      : may_leave_processes_(may_leave_processes),
+        pid_(pid),
+        in_(std::move(in)),
+        out_(std::move(out)),
+        err_(std::move(err)) {}
 
   ~PosixChild() override {
     if (pid_ > 0) {
@@ -148,6 +153,7 @@ class PosixChild final : public Child {
   bool DrainStderr(int timeout_ms);
   int Reap();
 
+  const bool may_leave_processes_;
   Mutex reap_mutex_;  // A reaped process id may already belong to another process.
   pid_t pid_;         // 0 once reaped; changed with reap_mutex_ held.
   FileDescriptor in_;
@@ -264,7 +270,9 @@ Result<int> PosixChild::Wait() {
       return SystemError(errno, "wait for a child");
     }
   }
-  Kill();  // The rest of its group. The process id is not reused before the child is reaped.
+  if (!may_leave_processes_) {
+    Kill();  // The rest of its group. The process id is not reused before the child is reaped.
+  }
   // What it said last is still in the pipe, which others may hold open. A pipe holds 64 KiB.
   for (int reads = 0; reads < 5 && DrainStderr(0); ++reads) {
   }
@@ -339,8 +347,9 @@ Result<std::unique_ptr<Child>> PosixChildLauncher::Launch(const ChildOptions& op
     // If it has ended already, there is nothing to slow down.
     static_cast<void>(::setpriority(PRIO_PROCESS, static_cast<id_t>(pid), kNice));
   }
-  return std::unique_ptr<Child>(std::make_unique<PosixChild>(
-      pid, std::move(in.write), std::move(out.read), std::move(err.read)));
+  return std::unique_ptr<Child>(
+      std::make_unique<PosixChild>(pid, std::move(in.write), std::move(out.read),
+                                   std::move(err.read), options.may_leave_processes));
 }
 
 }  // namespace quorate::env

@@ -126,6 +126,20 @@ TEST_F(PosixChildTest, WhatAChildSaysBeforeItEndsIsHeard) {
   EXPECT_EQ(heard, 60'000U);
 }
 
+TEST_F(PosixChildTest, ProcessesOutliveAChildOnlyIfItMayLeaveThem) {
+  for (const bool may_leave : {false, true}) {
+    ChildOptions options = Shell("exec 3<&0; cat <&3 &");
+    options.may_leave_processes = may_leave;
+    auto child = launcher_.Launch(options).value();
+    EXPECT_EQ(child->Wait().value(), 0);
+    if (may_leave) {
+      ASSERT_TRUE(child->Write("still here"));
+      child->CloseStdin();
+    }
+    EXPECT_EQ(ReadAll(*child), may_leave ? "still here" : "");
+  }
+}
+
 TEST_F(PosixChildTest, DestroyingKillsTheWholeGroupAndReaps) {
   // The child and its child both sleep; the parent's number comes first.
   auto child = Launch("sleep 1000 & echo $$ $!; wait");

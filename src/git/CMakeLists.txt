@@ -10,7 +10,8 @@ set(protocol_sources advertisement.cc config_value.cc config_variables.cc fetch_
   repository_settings.cc tree_diff.cc view.cc)
 set(protocol_tests advertisement_test.cc client_interop_test.cc config_value_test.cc config_variables_test.cc
   fetch_arguments_test.cc fetch_request_test.cc hidden_refs_test.cc pkt_line_test.cc push_report_test.cc
-  push_request_test.cc push_rules_test.cc ref_protection_test.cc repository_config_test.cc repository_name_test.cc repository_settings_test.cc view_test.cc)
+  push_request_test.cc push_rules_test.cc ref_protection_test.cc repository_config_test.cc repository_name_test.cc repository_settings_test.cc
+  tree_diff_test.cc view_test.cc)
 
 quorate_module(git
   HEADERS fsck_levels.h libgit2.h object.h object_check.h object_id.h pack_format.h pack_reader.h pack_writer.h
@@ -31,8 +32,8 @@ quorate_module(git
 set_source_files_properties(object_id.cc pkt_line.cc protocol.cc push_request.cc PROPERTIES UNITY_GROUP ssh)
 
 quorate_testing(git
-  HEADERS testing/git_repo.h testing/pack_builder.h
-  SOURCES testing/git_repo.cc testing/pack_builder.cc
+  HEADERS testing/git_repo.h testing/object_map.h testing/pack_builder.h
+  SOURCES testing/git_repo.cc testing/object_map.cc testing/pack_builder.cc
   DEPS env_testing)
 if(BUILD_TESTING)
   find_package(GTest REQUIRED)

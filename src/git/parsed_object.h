@@ -16,6 +16,9 @@
 
 namespace quorate::git {
 
+// The server reads no larger commit, tag or tree into its own memory to judge a push.
+inline constexpr std::uint64_t kParsedObjectBytesMax = 16 << 20;
+
 // The errors of this file: "<message id of git fsck>: <what>".
 Error Malformed(std::string_view id, std::string_view what);
 

@@ -9,14 +9,16 @@
 
 #include "base/utf8.h"
 #include "git/config_value.h"
-#include "git/parsed_object.h"
-#include "git/tree_diff.h"
 
 namespace quorate::git {
 namespace {
 
 constexpr int kLinesMax = 10;
-constexpr std::size_t kTreesMax = 500'000;          // Read for one commit.
+// Further parents of a merge count as empty, so that more files are judged.
+constexpr std::size_t kComparedParentsMax = 100;
+// Of all commits on the way from a tip to the commit under way.
+constexpr std::size_t kOpenParentsMax = 4'000'000;
+constexpr std::uint64_t kCommitsPerBudget = 100;
 constexpr std::size_t kMessageBytesMax = 64 << 10;  // Of a message, for the patterns.
 
 bool FindsAny(const std::vector<Pattern>& patterns, const std::string& text) {
@@ -38,6 +40,14 @@ std::string MessageOf(const ParsedCommit& commit) {
     message.remove_suffix(1);
   }
   return std::string(message);
+}
+
+std::string ShortId(const ObjectId& id) {
+  return id.ToHex().substr(0, 10);
+}
+
+bool IsTooLarge(const Result<std::optional<Object>>& found) {
+  return !found && found.error().code() == Code::kResourceExhausted;
 }
 
 bool HasSignature(const ParsedCommit& commit) {
@@ -107,31 +117,32 @@ PushRules ParsePushRules(const std::vector<ConfigEntry>& entries) {
 }
 
 Result<bool> PushRuleJudge::Allows(const ObjectId& tip) {
-  std::vector<Visit> path;  // From the tip to the commit under way.
-  std::optional<bool> verdict = QUORATE_TRY(FindVerdict(tip));
-  if (!verdict) {
-    path.push_back(QUORATE_TRY(JudgeCommit(tip)));
-  }
-  while (!path.empty()) {
+  std::vector<Visit> path = {{.id = {}, .parents = {tip}}};  // Up to the commit under way.
+  std::size_t open_parents = 1;
+  while (path.size() > 1 || path.back().next < path.back().parents.size()) {
     Visit& visit = path.back();
-    if (visit.parents.empty()) {
-      verdict = visit.allowed;
-      verdicts_.emplace(visit.id, visit.allowed);
+    if (visit.next == visit.parents.size()) {
+      const bool allowed = visit.allowed;
+      verdicts_.emplace(visit.id, allowed);
+      open_parents -= visit.parents.size();
       path.pop_back();
-      if (!path.empty()) {
-        path.back().allowed = path.back().allowed && *verdict;
-      }
+      path.back().allowed = path.back().allowed && allowed;
       continue;
     }
-    const ObjectId parent = visit.parents.back();
-    visit.parents.pop_back();
+    const ObjectId parent = visit.parents[visit.next++];
     if (const std::optional<bool> known = QUORATE_TRY(FindVerdict(parent))) {
       visit.allowed = visit.allowed && *known;
-    } else {
-      path.push_back(QUORATE_TRY(JudgeCommit(parent)));
+      continue;
+    }
+    path.push_back(QUORATE_TRY(JudgeCommit(parent)));
+    open_parents += path.back().parents.size();
+    if (open_parents > kOpenParentsMax) {
+      GiveUp(ShortId(parent),
+             fmt::format("the new commits have more than {} parents", kOpenParentsMax));
+      return false;
     }
   }
-  return *verdict;
+  return path.back().allowed;
 }
 
 Result<bool> PushRuleJudge::AllowsObject(const ObjectId& id, ObjectType type, std::uint64_t size) {
@@ -143,7 +154,7 @@ Result<bool> PushRuleJudge::AllowsObject(const ObjectId& id, ObjectType type, st
   if (!large || !QUORATE_TRY(objects_.new_size(id))) {
     return true;
   }
-  Say(id.ToHex().substr(0, 10),
+  Say(ShortId(id),
       fmt::format("the file has {} bytes, and {} are allowed", size, rules_.file_bytes_max));
   return false;
 }
@@ -155,12 +166,17 @@ Result<std::optional<bool>> PushRuleJudge::FindVerdict(const ObjectId& id) {
   if (!QUORATE_TRY(objects_.new_size(id))) {
     return std::optional(true);
   }
-  return count_ >= kLinesMax ? std::optional(false) : std::nullopt;
+  return gave_up_ || count_ >= kLinesMax ? std::optional(false) : std::nullopt;
 }
 
 // Of a tag, what it names takes the place of the parents.
 Result<PushRuleJudge::Visit> PushRuleJudge::JudgeCommit(const ObjectId& id) {
-  const std::optional<Object> object = QUORATE_TRY(objects_.find(id));
+  Result<std::optional<Object>> found = objects_.find(id);
+  if (IsTooLarge(found)) {
+    GiveUp(ShortId(id), found.error().message());
+    return Visit{.id = id, .parents = {}, .allowed = false};
+  }
+  const std::optional<Object> object = QUORATE_TRY(std::move(found));
   if (object && object->type == ObjectType::kTag) {
     return Visit{.id = id, .parents = {QUORATE_TRY(ParseTag(id.format(), object->content)).target}};
   }
@@ -169,8 +185,8 @@ Result<PushRuleJudge::Visit> PushRuleJudge::JudgeCommit(const ObjectId& id) {
   }
   const ParsedCommit commit = QUORATE_TRY(ParseCommit(id.format(), object->content));
   const std::string message = MessageOf(commit);
-  const std::string name = fmt::format("{} ({})", id.ToHex().substr(0, 10),
-                                       VisibleText(message.substr(0, message.find('\n')), 60));
+  const std::string name =
+      fmt::format("{} ({})", ShortId(id), VisibleText(message.substr(0, message.find('\n')), 60));
   const int faults = count_;
   if (!rules_.message.empty() && !FindsAny(rules_.message, message)) {
     Say(name, "the message does not match " + TextOf(rules_.message));
@@ -184,55 +200,91 @@ Result<PushRuleJudge::Visit> PushRuleJudge::JudgeCommit(const ObjectId& id) {
     Say(name, "the commit is not signed");
   }
   if (rules_.judge_files()) {
-    QUORATE_TRY(JudgeFiles(commit.tree, commit.parents, name));
+    QUORATE_TRY(JudgeFiles(commit, name));
   }
   return Visit{.id = id, .parents = commit.parents, .allowed = count_ == faults};
 }
 
 // What differs from every parent was not in the repository before this commit.
-Status PushRuleJudge::JudgeFiles(const ObjectId& tree, const std::vector<ObjectId>& parents,
-                                 const std::string& commit) {
-  // A few small trees may stand for millions of files.
-  std::size_t trees = 0;
-  const auto find_tree = [this, &trees](const ObjectId& id) -> Result<std::optional<Object>> {
-    if (++trees > kTreesMax) {
-      return Error(Code::kInvalidArgument,
-                   "a commit changes too many folders for the rules of this repository");
-    }
-    return objects_.find(id);
-  };
-  std::map<std::string, std::pair<ObjectId, std::size_t>> brought;  // By path; from how many.
-  const auto note = [&brought](const FileChange& change) {
-    if (change.after) {
-      ++brought.try_emplace(change.path, *change.after, 0).first->second.second;
-    }
-  };
-  for (const ObjectId& parent : parents) {
-    const std::optional<Object> object = QUORATE_TRY(objects_.find(parent));
-    const std::optional<ObjectId> before =
-        object ? std::optional(QUORATE_TRY(ParseCommit(parent.format(), object->content)).tree)
-               : std::nullopt;
-    QUORATE_TRY(DiffTrees(before, tree, find_tree, note));
+Status PushRuleJudge::JudgeFiles(const ParsedCommit& commit, const std::string& name) {
+  ++commits_;
+  for (const auto part :
+       {&DiffBudget::trees, &DiffBudget::tree_bytes, &DiffBudget::files, &DiffBudget::path_bytes}) {
+    budget_.*part += first_budget_.*part / kCommitsPerBudget;
   }
-  if (parents.empty()) {
-    QUORATE_TRY(DiffTrees(std::nullopt, tree, find_tree, note));
-  }
-  for (const auto& [path, file] : brought) {
-    if (file.second < parents.size()) {
-      continue;
-    }
-    if (FindsAny(rules_.forbidden_file, path)) {
-      Say(commit,
-          fmt::format("{} is forbidden by {}", VisibleText(path), TextOf(rules_.forbidden_file)));
-    }
-    const std::optional<std::uint64_t> size =
-        rules_.file_bytes_max > 0 ? QUORATE_TRY(objects_.new_size(file.first)) : std::nullopt;
-    if (size && *size > rules_.file_bytes_max) {
-      Say(commit, fmt::format("{} has {} bytes, and {} are allowed", VisibleText(path), *size,
-                              rules_.file_bytes_max));
-    }
+  const std::vector<ObjectId> before = QUORATE_TRY(TreesOfParents(commit));
+  const DiffEnd end = QUORATE_TRY(
+      FindNewFiles(before, commit.tree, objects_.find, budget_,
+                   [this, &name](const FileChange& file) { return JudgeFile(file, name); }));
+  if (end != DiffEnd::kComplete) {
+    GiveUp(name, DescribeBound(end));
   }
   return Ok();
+}
+
+Status PushRuleJudge::JudgeFile(const FileChange& file, const std::string& commit) {
+  if (gave_up_ || count_ > kLinesMax) {
+    return Ok();  // This commit is refused already.
+  }
+  if (FindsAny(rules_.forbidden_file, std::string(file.path))) {
+    Say(commit, fmt::format("{} is forbidden by {}", VisibleText(file.path),
+                            TextOf(rules_.forbidden_file)));
+  }
+  const std::optional<std::uint64_t> size =
+      rules_.file_bytes_max > 0 ? QUORATE_TRY(objects_.new_size(*file.after)) : std::nullopt;
+  if (size && *size > rules_.file_bytes_max) {
+    Say(commit, fmt::format("{} has {} bytes, and {} are allowed", VisibleText(file.path), *size,
+                            rules_.file_bytes_max));
+  }
+  return Ok();
+}
+
+// A parent that cannot be read within the limits counts as empty.
+Result<std::vector<ObjectId>> PushRuleJudge::TreesOfParents(const ParsedCommit& commit) {
+  std::vector<ObjectId> trees;
+  const std::size_t count = std::min(commit.parents.size(), kComparedParentsMax);
+  for (std::size_t i = 0; i < count && budget_.tree_bytes > 0; ++i) {
+    Result<std::optional<Object>> found = objects_.find(commit.parents[i]);
+    if (IsTooLarge(found)) {
+      continue;
+    }
+    if (const std::optional<Object> parent = QUORATE_TRY(std::move(found))) {
+      budget_.tree_bytes -= std::min<std::uint64_t>(budget_.tree_bytes, parent->content.size());
+      trees.push_back(QUORATE_TRY(ParseCommit(commit.tree.format(), parent->content)).tree);
+    }
+  }
+  return trees;
+}
+
+std::string PushRuleJudge::DescribeBound(DiffEnd end) const {
+  const auto more_than = [this](std::uint64_t first, std::string_view what) {
+    return fmt::format("the push changes more than {} {}",
+                       first + commits_ * (first / kCommitsPerBudget), what);
+  };
+  switch (end) {
+    case DiffEnd::kDepth:
+      return fmt::format("it has more than {} folders within each other", kTreeDepthMax);
+    case DiffEnd::kTreeSize:
+      return fmt::format("the tree of a folder has more than {} bytes, or those on one path {}",
+                         kParsedObjectBytesMax, kOpenTreeBytesMax);
+    case DiffEnd::kTrees:
+      return more_than(first_budget_.trees, "folders");
+    case DiffEnd::kTreeBytes:
+      return more_than(first_budget_.tree_bytes, "bytes of trees");
+    case DiffEnd::kFiles:
+      return more_than(first_budget_.files, "files");
+    case DiffEnd::kPathBytes:
+      return more_than(first_budget_.path_bytes, "bytes of paths");
+    case DiffEnd::kComplete:
+      break;
+  }
+  return "";
+}
+
+void PushRuleJudge::GiveUp(const std::string& commit, std::string_view why) {
+  if (!std::exchange(gave_up_, true)) {
+    Say(commit, fmt::format("the rules of this repository cannot judge it: {}", why));
+  }
 }
 
 void PushRuleJudge::Say(const std::string& commit, std::string_view wrong) {

@@ -3,6 +3,7 @@
 // Only commits that the repository does not have yet are judged.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -15,7 +16,9 @@
 #include "base/result.h"
 #include "git/object.h"
 #include "git/object_id.h"
+#include "git/parsed_object.h"
 #include "git/repository_config.h"
+#include "git/tree_diff.h"
 
 namespace quorate::git {
 
@@ -57,18 +60,24 @@ struct PushRules {
 };
 PushRules ParsePushRules(const std::vector<ConfigEntry>& entries);
 
-// Judges the commits of one push.
+// What the rules for files may read for one push. Each new commit adds a hundredth of it, so that a
+// long history can be imported.
+inline constexpr DiffBudget kFileRulesBudget = {
+    .trees = 1'000'000, .tree_bytes = 2ULL << 30, .files = 2'000'000, .path_bytes = 512 << 20};
+
+// Judges the commits of one push. A commit that it cannot judge within its limits is not allowed.
 class PushRuleJudge {
  public:
   struct Objects {
-    // A commit, a tag or a tree, of the push or the repository.
+    // A commit, a tag or a tree, of the push or the repository. kResourceExhausted: too large.
     std::function<Result<std::optional<Object>>(const ObjectId&)> find;
     // The size of an object that the push brings; nothing if the repository has it.
     std::function<Result<std::optional<std::uint64_t>>(const ObjectId&)> new_size;
   };
   // `rules` outlive it.
-  PushRuleJudge(const PushRules& rules, Objects objects)
-      : rules_(rules), objects_(std::move(objects)) {}
+  PushRuleJudge(const PushRules& rules, Objects objects,
+                const DiffBudget& budget = kFileRulesBudget)
+      : rules_(rules), objects_(std::move(objects)), first_budget_(budget), budget_(budget) {}
 
   // Whether all new commits that `tip` reaches keep the rules. Each commit is judged once, whatever
   // leads to it. After ten lines() no other new commit is allowed.
@@ -84,15 +93,23 @@ class PushRuleJudge {
     ObjectId id;
     std::vector<ObjectId> parents;
     bool allowed = true;
+    std::size_t next = 0;  // The first parent that is not judged yet.
   };
   Result<std::optional<bool>> FindVerdict(const ObjectId& id);
   Result<Visit> JudgeCommit(const ObjectId& id);
-  Status JudgeFiles(const ObjectId& tree, const std::vector<ObjectId>& parents,
-                    const std::string& commit);
+  Status JudgeFiles(const ParsedCommit& commit, const std::string& name);
+  Status JudgeFile(const FileChange& file, const std::string& commit);
+  Result<std::vector<ObjectId>> TreesOfParents(const ParsedCommit& commit);
+  std::string DescribeBound(DiffEnd end) const;
+  void GiveUp(const std::string& commit, std::string_view why);
   void Say(const std::string& commit, std::string_view wrong);
 
   const PushRules& rules_;
   const Objects objects_;
+  const DiffBudget first_budget_;
+  DiffBudget budget_;
+  std::uint64_t commits_ = 0;          // Those that have added to the budget.
+  bool gave_up_ = false;               // A limit was reached. No other new commit is allowed.
   std::map<ObjectId, bool> verdicts_;  // Whether the commit and all before it are allowed.
   std::string lines_;
   int count_ = 0;

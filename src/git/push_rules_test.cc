@@ -1,60 +1,52 @@
 #include "git/push_rules.h"
 
-#include <fmt/format.h>
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <map>
 #include <set>
-#include <utility>
+#include <string>
+#include <vector>
 
-#include "base/digest.h"
+#include "git/testing/object_map.h"
 
 namespace quorate::git {
 namespace {
 
+using ::testing::HasSubstr;
+
 // Commits with one file each, in memory.
 class PushRulesTest : public ::testing::Test {
  protected:
-  ObjectId Put(ObjectType type, std::string content) {
-    const ObjectId id = *ObjectId::FromRaw(
-        ObjectFormat::kSha1,
-        Sha256(std::to_string(static_cast<int>(type)) + content).view().substr(0, 20));
-    objects_.emplace(id, Object{type, std::move(content)});
-    return id;
-  }
   ObjectId Commit(const std::string& message, const std::vector<ObjectId>& parents,
                   const std::string& file = "a", const std::string& text = "x") {
-    const ObjectId blob = Put(ObjectType::kBlob, text);
-    std::string tree = "100644 " + file;
-    tree.push_back('\0');
-    tree += blob.raw();
-    std::string commit = "tree " + Put(ObjectType::kTree, tree).ToHex() + "\n";
-    for (const ObjectId& parent : parents) {
-      commit += "parent " + parent.ToHex() + "\n";
-    }
-    return Put(ObjectType::kCommit, commit +
-                                        "author A <a@example.org> 1 +0000\ncommitter C <c@x> 1 "
-                                        "+0000\n\n" +
-                                        message + "\n");
+    return objects_.Commit({.tree = objects_.Tree({{"100644", file, objects_.Blob(text)}}),
+                            .parents = parents,
+                            .message = message + "\n",
+                            .identity = "A <a@example.org> 1 +0000"});
   }
   void Set(const std::string& name, const std::string& value) {
     entries_.push_back({.name = name, .values = {value}});
     rules_ = ParsePushRules(entries_);
   }
-  PushRuleJudge Judge() {
+  PushRuleJudge Judge(const DiffBudget& budget = kFileRulesBudget) {
+    const auto new_size = [this](const ObjectId& id) -> Result<std::optional<std::uint64_t>> {
+      return old_.contains(id) ? std::nullopt
+                               : std::optional<std::uint64_t>(objects_.all().at(id).content.size());
+    };
     return PushRuleJudge(
-        rules_, {.find = [this](const ObjectId& id) -> Result<std::optional<Object>> {
-                   const auto found = objects_.find(id);
-                   return found == objects_.end() ? std::nullopt : std::optional(found->second);
-                 },
-                 .new_size = [this](const ObjectId& id) -> Result<std::optional<std::uint64_t>> {
-                   return old_.contains(id)
-                              ? std::nullopt
-                              : std::optional<std::uint64_t>(objects_.at(id).content.size());
-                 }});
+        rules_,
+        {.find = [this](const ObjectId& id) { return objects_.Find(id); }, .new_size = new_size},
+        budget);
+  }
+  // Returns "" if the commit is allowed.
+  std::string Refusal(const ObjectId& commit, const DiffBudget& budget = kFileRulesBudget) {
+    PushRuleJudge judge = Judge(budget);
+    const bool allowed = judge.Allows(commit).value();
+    EXPECT_EQ(allowed, judge.lines().empty());
+    return judge.lines();
   }
 
-  std::map<ObjectId, Object> objects_;
+  ObjectMap objects_;
   std::set<ObjectId> old_;
   std::vector<ConfigEntry> entries_;
   PushRules rules_;
@@ -110,6 +102,46 @@ TEST_F(PushRulesTest, ALongHistoryNeedsNoStack) {
     tip = Commit(std::to_string(i), {tip});
   }
   EXPECT_TRUE(Judge().Allows(tip).value());
+}
+
+TEST_F(PushRulesTest, DeepFoldersAreRefused) {
+  Set("pushrule.maxfilesize", "10");
+  const ObjectId tree = objects_.Bury(objects_.Repeat("100644", objects_.Blob("x"), 1), 20'000);
+  EXPECT_THAT(Refusal(objects_.Commit({.tree = tree, .parents = {}})),
+              HasSubstr("more than 4096 folders within each other"));
+}
+
+TEST_F(PushRulesTest, ARepeatedFolderIsRefused) {
+  Set("pushrule.maxfilesize", "10");
+  const ObjectId folder =
+      objects_.Repeat("100644", objects_.Blob("x"), 2000, std::string(500, 'f'));
+  const ObjectId tree = objects_.Repeat("40000", folder, 1900, std::string(5000, 'd'));
+  EXPECT_THAT(Refusal(objects_.Commit({.tree = tree, .parents = {}})),
+              HasSubstr("more than 542239621 bytes of paths"));
+}
+
+TEST_F(PushRulesTest, AllCommitsOfAPushShareABudgetThatGrowsWithThem) {
+  Set("pushrule.maxfilesize", "10");
+  DiffBudget budget = kFileRulesBudget;
+  budget.files = 200;
+  const auto history = [this](std::size_t files) {
+    std::vector<ObjectId> parents;
+    for (int i = 0; i < 150; ++i) {
+      const ObjectId tree = objects_.Repeat("100644", objects_.Blob(std::to_string(i)), files);
+      parents = {objects_.Commit({.tree = tree, .parents = parents})};
+    }
+    return parents.front();
+  };
+  EXPECT_EQ(Refusal(history(2), budget), "");
+  EXPECT_THAT(Refusal(history(102), budget), HasSubstr("the push changes more than 206 files"));
+}
+
+TEST_F(PushRulesTest, AHugeCommitIsRefusedButDoesNotStopItsChildrenOnceItIsOld) {
+  Set("pushrule.maxfilesize", "10");
+  const ObjectId huge = Commit(std::string(kParsedObjectBytesMax, 'x'), {});
+  EXPECT_THAT(Refusal(huge), HasSubstr("cannot judge it"));
+  old_.insert(huge);
+  EXPECT_EQ(Refusal(Commit("small", {huge})), "");
 }
 
 TEST_F(PushRulesTest, NewBranchesHaveNames) {

@@ -99,22 +99,25 @@ class Walk {
         old = QUORATE_TRY(git::ParseCommit(summary.id.format(), parent->content)).tree;
       }
     }
-    const auto find = [this](const git::ObjectId& id) -> Result<std::optional<git::Object>> {
-      return ++trees_read_ > kTreesReadMax ? std::optional<git::Object>()
-                                           : QUORATE_TRY(objects_.Find(id, kObjectBytesMax));
+    const auto find = [this](const git::ObjectId& id) {
+      return objects_.Find(id, kObjectBytesMax);
     };
-    return git::DiffTrees(old, commit.tree, find, [&summary](const git::FileChange& change) {
+    const auto note = [&summary](const git::FileChange& change) {
       (!change.before  ? summary.added
        : !change.after ? summary.removed
                        : summary.modified)
-          .push_back(change.path);
-    });
+          .emplace_back(change.path);
+      return Ok();
+    };
+    QUORATE_TRY(git::DiffTrees(old, commit.tree, find, budget_, note));
+    return Ok();
   }
 
   git::ObjectStore& objects_;
   std::map<git::ObjectId, Commit> commits_;
   std::set<std::pair<std::int64_t, git::ObjectId>> queue_;
-  int trees_read_ = 0;
+  git::DiffBudget budget_ = {
+      .trees = kTreesReadMax, .tree_bytes = 64 << 20, .files = 100'000, .path_bytes = 4 << 20};
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "git/pack_format.h"
+#include "git/parsed_object.h"
 #include "objects/internal/ancestry.h"
 #include "objects/internal/links.h"
 #include "objects/internal/quarantined.h"
@@ -270,7 +271,6 @@ Result<std::string> Receiver::DirectoryForGit(const PackRecord& record) {
 
 // Looks for objects in the pack first, then in the store.
 ObjectSource Receiver::Source() const {
-  constexpr std::uint64_t kTagBytesMax = 16 << 20;
   return {.find_head = [this](const ObjectId& id) -> Result<std::optional<ObjectHead>> {
             if (const UnpackedObject* object = FindSmall(id)) {
               return std::optional<ObjectHead>(ObjectHead{object->type, object->content.size()});
@@ -288,12 +288,13 @@ ObjectSource Receiver::Source() const {
               return std::optional<Object>(Object{object->type, object->content});
             }
             if (indexing_ != nullptr) {
-              std::optional<Object> found = QUORATE_TRY(indexing_->reader().Find(id, kTagBytesMax));
+              std::optional<Object> found =
+                  QUORATE_TRY(indexing_->reader().Find(id, kParsedObjectBytesMax));
               if (found) {
                 return found;
               }
             }
-            return context_.reader.Find(id, kTagBytesMax);
+            return context_.reader.Find(id, kParsedObjectBytesMax);
           }};
 }
 

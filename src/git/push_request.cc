@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view kShallow = "shallow ";
 
-Error Malformed(std::string_view expected, std::string_view line) {
+Error UnexpectedLine(std::string_view expected, std::string_view line) {
   return Error(Code::kInvalidArgument, "protocol error: expected " + std::string(expected) +
                                            ", got '" + Printable(line) + "'");
 }
@@ -133,7 +133,7 @@ void PushRequestParser::KeepName(std::string_view command) {
 Status PushRequestParser::OnShallow(std::string_view id) {
   const std::optional<ObjectId> parsed = ObjectId::FromHex(format_, id);
   if (!parsed) {
-    return Malformed("shallow id", id);
+    return UnexpectedLine("shallow id", id);
   }
   if (request_.shallow.size() >= limits_.commands_max) {
     return Refuse(TooMuch("many shallow lines"));
@@ -146,11 +146,11 @@ Status PushRequestParser::OnCommand(std::string_view line) {
   std::string_view rest = line;
   const std::optional<ObjectId> old_id = TakeId(format_, rest);
   if (!old_id) {
-    return Malformed("old/new/ref", line);
+    return UnexpectedLine("old/new/ref", line);
   }
   const std::optional<ObjectId> new_id = TakeId(format_, rest);
   if (!new_id) {
-    return Malformed("old/new/ref", line);
+    return UnexpectedLine("old/new/ref", line);
   }
   if (rest.size() > limits_.ref_name_bytes_max) {
     return Refuse(Error(Code::kResourceExhausted, "ref name of " + std::to_string(rest.size()) +

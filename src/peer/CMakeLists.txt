@@ -40,6 +40,7 @@ quorate_module(peer
     make_certificates.cc
     tcp_links.cc
   TESTS
+    certificates_test.cc
     internal/connection_test.cc
     internal/frame_test.cc
     internal/hello_test.cc

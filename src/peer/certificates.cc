@@ -1,5 +1,6 @@
 #include "peer/certificates.h"
 
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 
 #include <array>
@@ -32,6 +33,12 @@ Result<TlsContext> MakeContext(const CertificateFiles& files, const std::string&
   QUORATE_TRY(Check(failed, files.cert));
   context->use_private_key(asio::buffer(key), asio::ssl::context::pem, failed);
   QUORATE_TRY(Check(failed, files.key));
+  // OpenSSL keeps one pair for each type of key, so it has not compared a key of another type.
+  if (SSL_CTX_check_private_key(context->native_handle()) != 1) {
+    ERR_clear_error();  // The next TLS operation of this thread would report it as its own.
+    return Error(Code::kInvalidArgument,
+                 files.key + ": the key does not match the certificate " + files.cert);
+  }
   if (!for_nodes) {
     SSL_CTX_set_min_proto_version(context->native_handle(), TLS1_2_VERSION);
     return context;

@@ -26,15 +26,14 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr std::string_view kFlush = "0000";
-constexpr std::size_t kRequestBytesMax = 256 << 20;  // As the server's.
 
 Error ClientGone() {
   return {Code::kCancelled, "the client went away"};
 }
 
-Status Print(std::string_view bytes) {
+Status WriteAll(int output, std::string_view bytes) {
   while (!bytes.empty()) {
-    const ssize_t written = ::write(STDOUT_FILENO, bytes.data(), bytes.size());
+    const ssize_t written = ::write(output, bytes.data(), bytes.size());
     if (written < 0 && errno != EINTR) {
       return ClientGone();
     }
@@ -46,13 +45,15 @@ Status Print(std::string_view bytes) {
 // What the client sends.
 class Input {
  public:
+  explicit Input(int fd) : fd_(fd) {}
+
   // The next bytes, and none at the end.
   Result<std::string_view> Read() {
     if (!rest_.empty()) {
       return std::exchange(rest_, {});
     }
     for (;;) {
-      const ssize_t size = ::read(STDIN_FILENO, buffer_.data(), buffer_.size());
+      const ssize_t size = ::read(fd_, buffer_.data(), buffer_.size());
       if (size >= 0) {
         return std::string_view(buffer_.data(), static_cast<std::size_t>(size));
       }
@@ -88,13 +89,14 @@ class Input {
   }
 
  private:
+  const int fd_;
   std::array<char, 64 << 10> buffer_{};
   std::string_view rest_;
 };
 
 class Session {
  public:
-  explicit Session(const SessionOptions& options) : options_(options) {}
+  explicit Session(const SessionOptions& options) : options_(options), input_(options.input) {}
 
   Status Run();
 
@@ -106,6 +108,8 @@ class Session {
   Status SendPack(ServerConnection& server, std::size_t hash_bytes);
   Status CreateToken(const std::vector<std::string>& words);
 
+  Status Print(std::string_view bytes) const { return WriteAll(options_.output, bytes); }
+  Status CheckRequestSize(std::size_t bytes) const;
   Result<ServerConnection> Begin(std::string_view method, std::string_view target,
                                  const std::string& type, bool body) const;
   // Returns the body of the answer, or the server's refusal.
@@ -150,6 +154,14 @@ Status Session::Run() {
       fmt::format("hello {}. This server has no shell. Clone with git, or make a token with: "
                   "token create NAME --expires 90d",
                   json.is_object() ? json.value("user", "") : ""));
+}
+
+Status Session::CheckRequestSize(std::size_t bytes) const {
+  if (bytes > options_.request_bytes_max) {
+    return Error(Code::kResourceExhausted, fmt::format("the fetch request has more than {} bytes",
+                                                       options_.request_bytes_max));
+  }
+  return Ok();
 }
 
 Result<ServerConnection> Session::Begin(std::string_view method, std::string_view target,
@@ -223,9 +235,7 @@ Status Session::FetchStateless(const std::string& path) {
         return Ok();
       }
       request += packet;
-      if (request.size() > kRequestBytesMax) {
-        return Error(Code::kResourceExhausted, "the request is too large");
-      }
+      QUORATE_TRY(CheckRequestSize(request.size()));
     } while (packet != kFlush);
     QUORATE_TRY(Post(path, request, /*skip_section=*/false));
   }
@@ -243,6 +253,7 @@ Status Session::FetchStateful(const std::string& path) {
     }
     deepens = deepens || packet.substr(4).starts_with("deepen");
     wants += packet;
+    QUORATE_TRY(CheckRequestSize(wants.size()));
   }
   if (deepens) {  // The client waits for the new borders of its history.
     QUORATE_TRY(Post(path, wants, /*skip_section=*/false));
@@ -256,9 +267,7 @@ Status Session::FetchStateful(const std::string& path) {
     if (packet != kFlush) {
       haves += packet;
     }
-    if (wants.size() + haves.size() > kRequestBytesMax) {
-      return Error(Code::kResourceExhausted, "the request is too large");
-    }
+    QUORATE_TRY(CheckRequestSize(wants.size() + haves.size()));
     const bool done = packet.substr(4).starts_with("done");
     if (packet == kFlush || done) {
       QUORATE_TRY(Post(path, wants + haves + (done ? "" : std::string(kFlush)), deepens));
@@ -405,7 +414,8 @@ Status PrintAuthorizedKey(const std::string& socket, const std::string& type,
   if (status != 200) {
     return Ok();  // sshd then tries the client's next key.
   }
-  return Print(
+  return WriteAll(
+      STDOUT_FILENO,
       fmt::format("restrict,command=\"/usr/bin/quorate-ssh session {}\" {} {}\n", key, type, blob));
 }
 

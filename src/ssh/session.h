@@ -4,8 +4,10 @@
 // server. So the server needs no second way to fetch and push.
 #pragma once
 
+#include <unistd.h>
+
+#include <cstddef>
 #include <string>
-#include <string_view>
 
 #include "base/result.h"
 
@@ -16,6 +18,10 @@ struct SessionOptions {
   std::string key;           // The SHA-256 of the client's key, in hexadecimal.
   std::string command;       // SSH_ORIGINAL_COMMAND
   std::string git_protocol;  // GIT_PROTOCOL, which the client may set.
+  int input = STDIN_FILENO;  // From the client.
+  int output = STDOUT_FILENO;
+  std::size_t request_bytes_max = 256
+                                  << 20;  // Of one fetch request; the server has the same limit.
 };
 
 // Returns when the client has its answer.

@@ -1,0 +1,149 @@
+#include "ssh/session.h"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <array>
+#include <cstddef>
+#include <limits>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "base/check.h"
+#include "git/pkt_line.h"
+
+namespace quorate::ssh {
+namespace {
+
+using testing::HasSubstr;
+
+struct Reply {
+  std::string body;
+  std::size_t read_max = std::numeric_limits<std::size_t>::max();  // Then it answers early.
+};
+
+// Answers one request with each reply, on an abstract Unix socket.
+class FakeServer {
+ public:
+  explicit FakeServer(std::vector<Reply> replies) {
+    sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+    const std::size_t size = name_.copy(address.sun_path, name_.size());
+    QUORATE_CHECK(::bind(listener_, reinterpret_cast<const sockaddr*>(&address),
+                         static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + size)) == 0);
+    QUORATE_CHECK(::listen(listener_, 1) == 0);
+    thread_ = std::thread([this, replies = std::move(replies)] {
+      for (const Reply& reply : replies) {
+        Serve(reply);
+      }
+      ::shutdown(listener_, SHUT_RDWR);
+    });
+  }
+  ~FakeServer() {
+    Finish();
+    ::close(listener_);
+  }
+  FakeServer(const FakeServer&) = delete;
+  FakeServer& operator=(const FakeServer&) = delete;
+
+  const std::string& name() const { return name_; }
+  // Returns the requests.
+  const std::vector<std::string>& Finish() {
+    ::shutdown(listener_, SHUT_RDWR);
+    if (thread_.joinable()) {
+      thread_.join();
+    }
+    return requests_;
+  }
+
+ private:
+  void Serve(const Reply& reply) {
+    const int client = ::accept(listener_, nullptr, nullptr);
+    if (client < 0) {
+      return;
+    }
+    std::string& request = requests_.emplace_back();
+    std::array<char, 4096> piece{};
+    while (request.size() < reply.read_max &&
+           !request.ends_with(request.starts_with("GET") ? "\r\n\r\n" : "\r\n0\r\n\r\n")) {
+      const ssize_t size = ::read(client, piece.data(), piece.size());
+      if (size <= 0) {
+        break;
+      }
+      request.append(piece.data(), static_cast<std::size_t>(size));
+    }
+    const std::string answer = fmt::format("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{}",
+                                           reply.body.size(), reply.body);
+    ::send(client, answer.data(), answer.size(), MSG_NOSIGNAL);
+    ::close(client);
+  }
+
+  const std::string name_ = '\0' + fmt::format("quorate-ssh-test-{}", ::getpid());
+  const int listener_ = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  std::vector<std::string> requests_;
+  std::thread thread_;
+};
+
+// The lines as packets, and a flush.
+std::string Section(const std::vector<std::string>& lines) {
+  std::string packets;
+  for (const std::string& line : lines) {
+    git::AppendPacket(packets, line);
+  }
+  git::AppendFlush(packets);
+  return packets;
+}
+
+class SessionTest : public testing::Test {
+ protected:
+  // Runs a session whose client sends `input`. Sets printed_ and requests_.
+  Status Play(const std::string& command, std::string_view input, std::vector<Reply> replies) {
+    FakeServer server(std::move(replies));
+    options_.socket = server.name();
+    options_.command = command;
+    options_.input = ::memfd_create("input", MFD_CLOEXEC);
+    options_.output = ::memfd_create("output", MFD_CLOEXEC);
+    QUORATE_CHECK(::pwrite(options_.input, input.data(), input.size(), 0) == std::ssize(input));
+    Status done = RunSession(options_);
+    requests_ = server.Finish();
+    printed_.resize(static_cast<std::size_t>(::lseek(options_.output, 0, SEEK_END)));
+    QUORATE_CHECK(::pread(options_.output, printed_.data(), printed_.size(), 0) ==
+                  std::ssize(printed_));
+    ::close(options_.input);
+    ::close(options_.output);
+    return done;
+  }
+
+  const std::string id_ = std::string(40, 'a');
+  const std::string references_ = Section({id_ + " refs/heads/main" + '\0' + "object-format=sha1"});
+  SessionOptions options_;
+  std::string printed_;
+  std::vector<std::string> requests_;
+};
+
+TEST_F(SessionTest, EveryPartOfAFetchRequestCountsForTheLimit) {
+  options_.request_bytes_max = 1000;
+  const auto endless = [](const std::string& line) {
+    const std::string packets = Section(std::vector(100, line));
+    return packets.substr(0, packets.size() - 4);  // The flush never comes.
+  };
+  const std::string want = "want " + id_;
+  for (const auto& [references, input] :
+       {std::pair(references_, endless(want)),
+        std::pair(references_, Section({want}) + endless("have " + id_)),
+        std::pair(Section({"version 2"}), endless(want))}) {
+    const Status done = Play("git-upload-pack a", input, {{references}});
+    ASSERT_FALSE(done);
+    EXPECT_THAT(done.error().message(), HasSubstr("more than 1000 bytes"));
+  }
+}
+
+}  // namespace
+}  // namespace quorate::ssh

@@ -46,6 +46,7 @@ ServerConnection::~ServerConnection() = default;
 
 Result<ServerConnection> ServerConnection::Open(const std::string& socket) {
   auto impl = std::make_unique<Impl>();
+  impl->buffer.reserve(impl->piece.size());  // Beast reads what fits, or else only 512 bytes.
   const auto begun = std::chrono::steady_clock::now();
   for (;;) {
     error_code failed;

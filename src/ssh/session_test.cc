@@ -8,6 +8,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <limits>
@@ -19,6 +20,7 @@
 
 #include "base/check.h"
 #include "git/pkt_line.h"
+#include "ssh/server_connection.h"
 
 namespace quorate::ssh {
 namespace {
@@ -143,6 +145,19 @@ TEST_F(SessionTest, EveryPartOfAFetchRequestCountsForTheLimit) {
     ASSERT_FALSE(done);
     EXPECT_THAT(done.error().message(), HasSubstr("more than 1000 bytes"));
   }
+}
+
+TEST(ServerConnectionTest, ReadsALongAnswerInLargePieces) {
+  const FakeServer server({{std::string(1 << 20, 'x')}});
+  ServerConnection connection = ServerConnection::Open(server.name()).value();
+  ASSERT_TRUE(connection.Begin("GET", "/", {}, /*body=*/false));
+  ASSERT_EQ(connection.ReadHead().value(), 200);
+  std::size_t largest = 0;
+  for (std::size_t size = 1; size > 0;) {
+    size = connection.Read().value().size();
+    largest = std::max(largest, size);
+  }
+  EXPECT_GE(largest, 16 << 10);
 }
 
 }  // namespace

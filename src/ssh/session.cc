@@ -14,6 +14,7 @@
 
 #include "base/digest.h"
 #include "base/time_span.h"
+#include "git/object_id.h"
 #include "git/pkt_line.h"
 #include "git/push_request.h"
 #include "ssh/command.h"
@@ -310,12 +311,21 @@ Status Session::Post(const std::string& path, const std::string& body, bool skip
   }
 }
 
+// The capabilities follow the only NUL of an advertisement. Names of references do not count.
+git::ObjectFormat FormatIn(std::string_view references) {
+  const std::size_t begin = std::min(references.find('\0'), references.size());
+  const std::string_view capabilities =
+      references.substr(begin, references.find('\n', begin) - begin);
+  return capabilities.find("object-format=sha256") == std::string_view::npos
+             ? git::ObjectFormat::kSha1
+             : git::ObjectFormat::kSha256;
+}
+
 Status Session::Push(const std::string& repository) {
   const std::string path = PathOf(repository);
-  const std::string references = QUORATE_TRY(Advertise(path, "git-receive-pack"));
-  const bool sha256 = references.find("object-format=sha256") != std::string::npos;
+  const git::ObjectFormat format = FormatIn(QUORATE_TRY(Advertise(path, "git-receive-pack")));
   std::string commands;
-  git::PushRequestParser parser(sha256 ? git::ObjectFormat::kSha256 : git::ObjectFormat::kSha1);
+  git::PushRequestParser parser(format);
   while (!parser.complete()) {
     const std::string_view bytes = QUORATE_TRY(input_.Read());
     if (bytes.empty()) {
@@ -341,7 +351,7 @@ Status Session::Push(const std::string& repository) {
       Begin("POST", path + "git-receive-pack", "application/x-git-receive-pack-request", true));
   QUORATE_TRY(server.Write(commands));
   if (parser.request().expects_pack()) {
-    QUORATE_TRY(SendPack(server, sha256 ? 32 : 20));
+    QUORATE_TRY(SendPack(server, git::HexSize(format) / 2));
   }
   QUORATE_TRY(server.Write(""));
   const unsigned status = QUORATE_TRY(server.ReadHead());

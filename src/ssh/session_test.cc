@@ -19,7 +19,9 @@
 #include <vector>
 
 #include "base/check.h"
+#include "git/object_id.h"
 #include "git/pkt_line.h"
+#include "git/testing/pack_builder.h"
 #include "ssh/server_connection.h"
 
 namespace quorate::ssh {
@@ -123,8 +125,17 @@ class SessionTest : public testing::Test {
     return done;
   }
 
+  // The head of a push that creates a reference.
+  static std::string Creation(const std::string& name,
+                              git::ObjectFormat format = git::ObjectFormat::kSha1) {
+    const std::size_t size = git::HexSize(format);
+    return Section({fmt::format("{} {} {}{}report-status object-format={}", std::string(size, '0'),
+                                std::string(size, 'a'), name, '\0', git::FormatName(format))});
+  }
+
   const std::string id_ = std::string(40, 'a');
-  const std::string references_ = Section({id_ + " refs/heads/main" + '\0' + "object-format=sha1"});
+  const std::string references_ =
+      Section({id_ + " refs/heads/main" + '\0' + "object-format=sha1\n"});
   SessionOptions options_;
   std::string printed_;
   std::vector<std::string> requests_;
@@ -144,6 +155,21 @@ TEST_F(SessionTest, EveryPartOfAFetchRequestCountsForTheLimit) {
     const Status done = Play("git-upload-pack a", input, {{references}});
     ASSERT_FALSE(done);
     EXPECT_THAT(done.error().message(), HasSubstr("more than 1000 bytes"));
+  }
+}
+
+TEST_F(SessionTest, OnlyTheCapabilitiesNameTheObjectFormat) {
+  for (const git::ObjectFormat format : {git::ObjectFormat::kSha1, git::ObjectFormat::kSha256}) {
+    const std::string line =
+        std::string(git::HexSize(format), 'a') + " refs/heads/object-format=sha256";
+    const std::string references = Section(
+        {"version 1\n", fmt::format("{}{}object-format={}\n", line, '\0', git::FormatName(format)),
+         line + "-too\n"});
+    const std::string pack = git::PackBuilder(format).Finish();
+    ASSERT_TRUE(Play("git-receive-pack a", Creation("refs/heads/new", format) + pack,
+                     {{references}, {"report"}}));
+    EXPECT_EQ(printed_, references + "report");
+    EXPECT_THAT(requests_.back(), HasSubstr(pack));
   }
 }
 

@@ -82,13 +82,13 @@ Status ServerConnection::Begin(std::string_view method, std::string_view target,
   return Check(failed);
 }
 
-Status ServerConnection::Write(std::string_view piece) {
+bool ServerConnection::Write(std::string_view piece) {
   const std::string before = fmt::format("{:x}\r\n", piece.size());
   const std::array<asio::const_buffer, 3> buffers = {
       asio::buffer(before), asio::buffer(piece.data(), piece.size()), asio::buffer("\r\n", 2)};
   error_code failed;
   asio::write(impl_->socket, buffers, failed);
-  return Check(failed);
+  return !failed;
 }
 
 Result<unsigned> ServerConnection::ReadHead() {

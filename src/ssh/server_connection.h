@@ -26,7 +26,9 @@ class ServerConnection {
 
   // Sends the head of a request. With `body` pieces follow, and an empty one ends it.
   Status Begin(std::string_view method, std::string_view target, const Headers& headers, bool body);
-  Status Write(std::string_view piece);
+  // Returns false if the server reads no more. It may have refused the request: ReadHead() comes
+  // next in both cases.
+  bool Write(std::string_view piece);
 
   // Returns the status of the answer.
   Result<unsigned> ReadHead();

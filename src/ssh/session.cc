@@ -119,6 +119,7 @@ class Session {
   Result<std::string> Advertise(const std::string& path, const std::string& service);
   // Posts a fetch request and prints the answer, without a first section that the client has already.
   Status Post(const std::string& path, const std::string& body, bool skip_section) const;
+  Status PrintAnswer(ServerConnection& server, bool skip_section) const;
 
   const SessionOptions& options_;
   Input input_;
@@ -193,8 +194,8 @@ Result<std::string> Session::Ask(std::string_view method, std::string_view targe
   const std::string type = body.empty() ? "" : "application/json";
   ServerConnection server = QUORATE_TRY(Begin(method, target, type, !body.empty()));
   if (!body.empty()) {
-    QUORATE_TRY(server.Write(body));
-    QUORATE_TRY(server.Write(""));
+    server.Write(body);
+    server.Write("");
   }
   const unsigned status = QUORATE_TRY(server.ReadHead());
   std::string answer = QUORATE_TRY(server.ReadAll());
@@ -282,8 +283,12 @@ Status Session::FetchStateful(const std::string& path) {
 Status Session::Post(const std::string& path, const std::string& body, bool skip_section) const {
   ServerConnection server = QUORATE_TRY(
       Begin("POST", path + "git-upload-pack", "application/x-git-upload-pack-request", true));
-  QUORATE_TRY(server.Write(body));
-  QUORATE_TRY(server.Write(""));
+  server.Write(body);
+  server.Write("");
+  return PrintAnswer(server, skip_section);
+}
+
+Status Session::PrintAnswer(ServerConnection& server, bool skip_section) const {
   const unsigned status = QUORATE_TRY(server.ReadHead());
   if (status != 200) {
     return RefusalIn(QUORATE_TRY(server.ReadAll()));
@@ -336,11 +341,14 @@ Status Session::Push(const std::string& repository) {
     commands += bytes.substr(0, bytes.size() - left.size());
     input_.PutBack(left);
   }
-  if (parser.request().commands.empty()) {
+  const git::PushRequest& request = parser.request();
+  if (request.commands.empty() && !request.refusal) {
     return Ok();
   }
+  // The server refuses what the parser refuses, and needs no pack to report the reason.
+  const bool sends_pack = request.expects_pack() && !request.refusal;
   // The client may compress its pack for minutes. The server hears of the push when there is something to send.
-  if (parser.request().expects_pack()) {
+  if (sends_pack) {
     const std::string_view first = QUORATE_TRY(input_.Read());
     if (first.empty()) {
       return ClientGone();
@@ -349,24 +357,15 @@ Status Session::Push(const std::string& repository) {
   }
   ServerConnection server = QUORATE_TRY(
       Begin("POST", path + "git-receive-pack", "application/x-git-receive-pack-request", true));
-  QUORATE_TRY(server.Write(commands));
-  if (parser.request().expects_pack()) {
+  if (server.Write(commands) && sends_pack) {
     QUORATE_TRY(SendPack(server, git::HexSize(format) / 2));
   }
-  QUORATE_TRY(server.Write(""));
-  const unsigned status = QUORATE_TRY(server.ReadHead());
-  if (status != 200) {
-    return RefusalIn(QUORATE_TRY(server.ReadAll()));
-  }
-  for (;;) {
-    const std::string_view piece = QUORATE_TRY(server.Read());
-    if (piece.empty()) {
-      return Ok();
-    }
-    QUORATE_TRY(Print(piece));
-  }
+  server.Write("");
+  return PrintAnswer(server, /*skip_section=*/false);
 }
 
+// Ends early if the server reads no more, as after a pack that is far too large. Git reads the
+// report also when it could not send all of its pack.
 Status Session::SendPack(ServerConnection& server, std::size_t hash_bytes) {
   PackEnd pack(hash_bytes);
   while (!pack.reached()) {
@@ -375,7 +374,9 @@ Status Session::SendPack(ServerConnection& server, std::size_t hash_bytes) {
       return ClientGone();  // The server sees an incomplete request, and does nothing.
     }
     const std::size_t size = QUORATE_TRY(pack.Feed(bytes));
-    QUORATE_TRY(server.Write(bytes.substr(0, size)));
+    if (!server.Write(bytes.substr(0, size))) {
+      break;
+    }
   }
   return Ok();
 }

@@ -12,6 +12,7 @@
 #include <array>
 #include <cstddef>
 #include <limits>
+#include <random>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -171,6 +172,25 @@ TEST_F(SessionTest, OnlyTheCapabilitiesNameTheObjectFormat) {
     EXPECT_EQ(printed_, references + "report");
     EXPECT_THAT(requests_.back(), HasSubstr(pack));
   }
+}
+
+TEST_F(SessionTest, PassesOnAReportThatComesBeforeTheEndOfThePack) {
+  std::string noise(4 << 20, '\0');  // More than a socket holds, also after compression.
+  std::ranges::generate(
+      noise, [next = std::minstd_rand(1)]() mutable { return static_cast<char>(next() >> 8); });
+  git::PackBuilder pack;
+  pack.Blob(noise);
+  ASSERT_TRUE(Play("git-receive-pack a", Creation("refs/heads/new") + pack.Finish(),
+                   {{references_}, {.body = "too large", .read_max = 1000}}));
+  EXPECT_EQ(printed_, references_ + "too large");
+}
+
+TEST_F(SessionTest, AsksTheServerForTheReportOfARefusedCommand) {
+  const std::string commands = Creation("refs/heads/" + std::string(5000, 'x'));
+  ASSERT_TRUE(Play("git-receive-pack a", commands + git::PackBuilder().Finish(),
+                   {{references_}, {"too long"}}));
+  EXPECT_EQ(printed_, references_ + "too long");
+  EXPECT_THAT(requests_.back(), HasSubstr(commands));
 }
 
 TEST(ServerConnectionTest, ReadsALongAnswerInLargePieces) {

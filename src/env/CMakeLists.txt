@@ -54,6 +54,6 @@ quorate_module(env
 
 quorate_testing(env
   HEADERS testing/fake_metrics.h testing/file_system_wrapper.h testing/full_disk.h testing/gated_strand.h testing/loggers.h testing/manual_env.h
-          testing/power_cut_files.h testing/scripted_children.h testing/fake_mounts.h testing/temporary_folder.h
+          testing/power_cut_files.h testing/scripted_children.h testing/scripted_http_server.h testing/fake_mounts.h testing/temporary_folder.h
   SOURCES testing/fake_metrics.cc testing/gated_strand.cc testing/loggers.cc testing/manual_env.cc
           testing/power_cut_files.cc)

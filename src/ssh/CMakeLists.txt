@@ -7,7 +7,7 @@ quorate_module(ssh
   HEADERS command.h pack_end.h server_connection.h session.h
   SOURCES command.cc pack_end.cc server_connection.cc session.cc
   TESTS command_test.cc pack_end_test.cc session_test.cc
-  TEST_DEPS git_testing
+  TEST_DEPS env git_testing
   DEPS base git
   PRIVATE_EXTERNAL Boost::headers fmt::fmt nlohmann_json::nlohmann_json ZLIB::ZLIB)
 

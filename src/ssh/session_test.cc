@@ -4,22 +4,18 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/mman.h>
-#include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
-#include <limits>
 #include <random>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "base/check.h"
+#include "env/testing/scripted_http_server.h"
 #include "git/object_id.h"
 #include "git/pkt_line.h"
 #include "git/testing/pack_builder.h"
@@ -29,72 +25,6 @@ namespace quorate::ssh {
 namespace {
 
 using testing::HasSubstr;
-
-struct Reply {
-  std::string body;
-  std::size_t read_max = std::numeric_limits<std::size_t>::max();  // Then it answers early.
-};
-
-// Answers one request with each reply, on an abstract Unix socket.
-class FakeServer {
- public:
-  explicit FakeServer(std::vector<Reply> replies) {
-    sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-    const std::size_t size = name_.copy(address.sun_path, name_.size());
-    QUORATE_CHECK(::bind(listener_, reinterpret_cast<const sockaddr*>(&address),
-                         static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + size)) == 0);
-    QUORATE_CHECK(::listen(listener_, 1) == 0);
-    thread_ = std::thread([this, replies = std::move(replies)] {
-      for (const Reply& reply : replies) {
-        Serve(reply);
-      }
-      ::shutdown(listener_, SHUT_RDWR);
-    });
-  }
-  ~FakeServer() {
-    Finish();
-    ::close(listener_);
-  }
-  FakeServer(const FakeServer&) = delete;
-  FakeServer& operator=(const FakeServer&) = delete;
-
-  const std::string& name() const { return name_; }
-  // Returns the requests.
-  const std::vector<std::string>& Finish() {
-    ::shutdown(listener_, SHUT_RDWR);
-    if (thread_.joinable()) {
-      thread_.join();
-    }
-    return requests_;
-  }
-
- private:
-  void Serve(const Reply& reply) {
-    const int client = ::accept(listener_, nullptr, nullptr);
-    if (client < 0) {
-      return;
-    }
-    std::string& request = requests_.emplace_back();
-    std::array<char, 4096> piece{};
-    while (request.size() < reply.read_max &&
-           !request.ends_with(request.starts_with("GET") ? "\r\n\r\n" : "\r\n0\r\n\r\n")) {
-      const ssize_t size = ::read(client, piece.data(), piece.size());
-      if (size <= 0) {
-        break;
-      }
-      request.append(piece.data(), static_cast<std::size_t>(size));
-    }
-    const std::string answer = fmt::format("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{}",
-                                           reply.body.size(), reply.body);
-    ::send(client, answer.data(), answer.size(), MSG_NOSIGNAL);
-    ::close(client);
-  }
-
-  const std::string name_ = '\0' + fmt::format("quorate-ssh-test-{}", ::getpid());
-  const int listener_ = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  std::vector<std::string> requests_;
-  std::thread thread_;
-};
 
 // The lines as packets, and a flush.
 std::string Section(const std::vector<std::string>& lines) {
@@ -109,9 +39,10 @@ std::string Section(const std::vector<std::string>& lines) {
 class SessionTest : public testing::Test {
  protected:
   // Runs a session whose client sends `input`. Sets printed_ and requests_.
-  Status Play(const std::string& command, std::string_view input, std::vector<Reply> replies) {
-    FakeServer server(std::move(replies));
-    options_.socket = server.name();
+  Status Play(const std::string& command, std::string_view input,
+              std::vector<env::HttpReply> replies) {
+    env::ScriptedHttpServer server(std::move(replies));
+    options_.socket = server.socket();
     options_.command = command;
     options_.input = ::memfd_create("input", MFD_CLOEXEC);
     options_.output = ::memfd_create("output", MFD_CLOEXEC);
@@ -194,8 +125,8 @@ TEST_F(SessionTest, AsksTheServerForTheReportOfARefusedCommand) {
 }
 
 TEST(ServerConnectionTest, ReadsALongAnswerInLargePieces) {
-  const FakeServer server({{std::string(1 << 20, 'x')}});
-  ServerConnection connection = ServerConnection::Open(server.name()).value();
+  const env::ScriptedHttpServer server({{std::string(1 << 20, 'x')}});
+  ServerConnection connection = ServerConnection::Open(server.socket()).value();
   ASSERT_TRUE(connection.Begin("GET", "/", {}, /*body=*/false));
   ASSERT_EQ(connection.ReadHead().value(), 200);
   std::size_t largest = 0;

@@ -97,6 +97,17 @@ Json DescribePartition(const cluster::PartitionDescription& partition) {
           {"move", std::move(move)}};
 }
 
+Json DescribeRise(const cluster::RiseDescription& rise) {
+  Json held_back_by = Json::array();
+  for (const cluster::NodeBehind& behind : rise.held_back_by) {
+    held_back_by.push_back({{"node", behind.node.value}, {"reason", behind.reason}});
+  }
+  return {{"to", rise.to},
+          {"time_unix_micros", OrNull(rise.time)},
+          {"held_back_by", std::move(held_back_by)},
+          {"waiting", rise.waiting}};
+}
+
 Result<Json> DescribeCluster(const Services& services) {
   const cluster::ClusterDescription cluster = QUORATE_TRY(services.deps.node.DescribeCluster());
   Json nodes = Json::array();
@@ -117,6 +128,7 @@ Result<Json> DescribeCluster(const Services& services) {
   Json json = {{"nodes", std::move(nodes)},         {"partitions", std::move(partitions)},
                {"transfers", std::move(transfers)}, {"version", cluster.version},
                {"advice", cluster.advice},          {"id", HexEncode(cluster.id)}};
+  json["version_rise"] = cluster.rise ? DescribeRise(*cluster.rise) : Json();
   if (cluster.archive) {
     Json failing = Json::array();
     for (const auto& [what, reason] : cluster.archive->failing) {
@@ -197,6 +209,17 @@ Awaitable<void> MoveReplica(const Services& services, Exchange& exchange) {
   }
   const Json json = {{"partition", partition.value}, {"from", from.value}, {"to", to.value}};
   co_await SendJson(exchange, 202, json);
+}
+
+Awaitable<void> Finalize(const Services& services, Exchange& exchange) {
+  auto work = [&services] { return services.deps.node.Finalize(); };
+  const Result<cluster::FinalizeReport> done = co_await OnPool(services.deps.git, std::move(work));
+  if (!done) {
+    co_await SendJsonError(exchange, done.error());
+    co_return;
+  }
+  const Json json = {{"before", done->before}, {"version", done->version}};
+  co_await SendJson(exchange, 200, json);
 }
 
 Awaitable<void> ShowRecovery(const Services& services, Exchange& exchange) {
@@ -343,6 +366,12 @@ Awaitable<void> HandleClusterApi(const Services& services, Exchange& exchange,
   } else if (path.substr(kClusterPath.size()) == "/move") {
     if (method == "POST") {
       co_await MoveReplica(services, exchange);
+    } else {
+      co_await SendMethodNotAllowed(exchange, "POST");
+    }
+  } else if (path.substr(kClusterPath.size()) == "/finalize") {
+    if (method == "POST") {
+      co_await Finalize(services, exchange);
     } else {
       co_await SendMethodNotAllowed(exchange, "POST");
     }

@@ -4,7 +4,7 @@
 #                  MISTAKES <sources for tests that plant mistakes; not in a build without tests>
 #                  PRECOMPILE <headers that most of its .cc files include and other modules do not>)
 #   quorate_testing(<name> HEADERS ... SOURCES ... DEPS <targets>)   fakes for other modules' tests
-#   quorate_fuzzer(<module> <file_fuzz.cc> CORPUS <folder under test/corpus>)
+#   quorate_fuzzer(<module> <file_fuzz.cc> CORPUS <folder under test/corpus>)   see QuorateFuzzer.cmake
 # Files are listed by hand. TESTS become the binary <name>_test, labelled "unit". Building
 # all_verify_interface_header_sets compiles every header on its own.
 
@@ -63,6 +63,7 @@ if(BUILD_TESTING)
 endif()
 include(QuoratePrecompiled)
 include(QuorateUnity)
+include(QuorateFuzzer)
 
 function(quorate_module name)
   cmake_parse_arguments(M "" "" "HEADERS;SOURCES;MISTAKES;TESTS;TEST_DEPS;DEPS;EXTERNAL;PRIVATE_EXTERNAL;PRECOMPILE" ${ARGN})
@@ -130,28 +131,4 @@ function(quorate_split_symbols target)
     COMMAND ${OBJCOPY} --only-keep-debug ${program} ${program}.debug
     COMMAND ${OBJCOPY} --strip-debug --strip-unneeded --add-gnu-debuglink=${program}.debug ${program}
     VERBATIM)
-endfunction()
-
-# A libFuzzer target. With QUORATE_FUZZ (clang) it is a real fuzzer; in every other build it becomes a
-# test that replays the corpus, so that a crash once found stays found.
-option(QUORATE_FUZZ "Build the libFuzzer targets (clang)" OFF)
-if(QUORATE_FUZZ)  # Every module, or the fuzzer sees no coverage and is a monkey at a keyboard.
-  target_compile_options(quorate_options INTERFACE -fsanitize=fuzzer-no-link)
-endif()
-function(quorate_fuzzer module source)
-  cmake_parse_arguments(F "" "CORPUS" "" ${ARGN})
-  if(NOT BUILD_TESTING)
-    return()
-  endif()
-  get_filename_component(target ${source} NAME_WE)
-  if(QUORATE_FUZZ)
-    add_executable(${target} ${source})
-    target_link_options(${target} PRIVATE -fsanitize=fuzzer)
-    target_link_libraries(${target} PRIVATE quorate::${module})
-  else()
-    add_executable(${target} ${source} ${PROJECT_SOURCE_DIR}/src/base/testing/replay_main.cc)
-    target_link_libraries(${target} PRIVATE quorate::${module})
-    add_test(NAME fuzz.${target} COMMAND ${target} ${PROJECT_SOURCE_DIR}/test/corpus/${F_CORPUS})
-    set_tests_properties(fuzz.${target} PROPERTIES LABELS unit TIMEOUT 300)
-  endif()
 endfunction()

@@ -194,3 +194,5 @@ if(BUILD_TESTING)
   target_link_libraries(quorate_http_testing PUBLIC GTest::gtest PRIVATE ZLIB::ZLIB)
 endif()
 quorate_fuzzer(http http_path_fuzz.cc CORPUS http_path)
+quorate_fuzzer(http internal/body_framing_fuzz.cc CORPUS body_framing
+  ONLY internal/body_framing.cc internal/inflate.cc LINK ZLIB::ZLIB)

@@ -3,6 +3,8 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include <cstdint>
+#include <ctime>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <vector>
@@ -21,10 +23,17 @@ std::optional<git::ObjectId> IdOf(const std::optional<txn::RefValue>& value) {
   return value && value->symref.empty() ? std::optional(value->id) : std::nullopt;
 }
 
+// Git accepts any date. Receivers parse a year of four digits, and gmtime() fails far beyond.
+std::string TimestampOf(std::uint64_t seconds) {
+  constexpr std::uint64_t kYear9999 = 253'370'764'800;
+  const auto shown = static_cast<std::time_t>(seconds < kYear9999 ? seconds : 0);
+  return fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(shown));
+}
+
 Json CommitJson(const CommitSummary& commit, const std::string& page) {
   return {{"id", commit.id.ToHex()},
           {"message", commit.message},
-          {"timestamp", fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(commit.date_unix))},
+          {"timestamp", TimestampOf(static_cast<std::uint64_t>(commit.date_unix))},
           {"url", page},
           {"author", {{"name", commit.author_name}, {"email", commit.author_email}}},
           {"added", commit.added},

@@ -64,8 +64,11 @@ Archiver::Archiver(ArchiveFiles files, const Deps& deps)
                                     "For how long a change has been waiting to be archived", {})),
       segments_(deps.metrics.GetCounter("quorate_archive_segments_total",
                                         "Segments written to the archive", {})),
-      loop_(*this,
-            {.node = deps.node, .pool = deps.pool, .timers = deps.timers, .clock = deps.clock}) {
+      loop_(*this, {.node = deps.node,
+                    .pool = deps.pool,
+                    .timers = deps.timers,
+                    .clock = deps.clock,
+                    .logger = deps.logger}) {
 }
 
 void Archiver::Stop() {

@@ -7,6 +7,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/catch_exceptions.h"
 #include "cluster/elsewhere.h"
 #include "cluster/replica_ids.h"
 #include "txn/blocking.h"
@@ -46,6 +47,12 @@ bool ComesToLead(const txn::TransactionManager& transactions, NodeId self) {
   return transactions.status().leading;
 }
 
+// Elections, closings and concurrent transactions cause these. They pass without an operator.
+bool IsRoutine(Code code) {
+  return code == Code::kNotLeader || code == Code::kUnavailable || code == Code::kConflict ||
+         code == Code::kOutcomeUnknown || code == Code::kCancelled;
+}
+
 }  // namespace
 
 FollowLoop::FollowLoop(Follower& follower, const Deps& deps)
@@ -82,6 +89,13 @@ void FollowLoop::Look() {
   if (stopping_) {
     return;
   }
+  if (const Status begun = CatchExceptions([this] { return BeginRound(); }); !begun) {
+    deps_.logger.Fail("cannot look for changes", {{"reason", begun.error().message()}});
+  }
+  timer_ = deps_.timers.After(kPeriod, *strand_, [this] { Look(); });
+}
+
+Status FollowLoop::BeginRound() {
   const bool followed = std::exchange(follows_, follower_.Prepare());
   NoteClosed();
   if (follows_) {
@@ -91,7 +105,7 @@ void FollowLoop::Look() {
     OpenSome();
     BeginOthers(BeginLed());
   }
-  timer_ = deps_.timers.After(kPeriod, *strand_, [this] { Look(); });
+  return Ok();
 }
 
 void FollowLoop::NoteClosed() {
@@ -185,19 +199,31 @@ void FollowLoop::Begin(const Work& work, Progress& progress, bool led) {
   progress.closed = false;
   ++tasks_;
   deps_.pool.Post([this, work, led, must_open = std::exchange(progress.must_open, false)] {
-    const Result<FollowProgress> done = led         ? follower_.Follow(work.first, work.second)
-                                        : must_open ? OpenAndFollow(work)
-                                                    : FollowClosed(work);
-    {
-      const MutexLock lock(mutex_);
-      Progress& after = progress_[work];
-      after.running = false;
-      after.at = done ? *done : FollowProgress{.next_unix = Now() + kPauseAfterError};
-      after.unfinished = after.closed || after.at.seen == Lsn{};
-      after.must_open = after.must_open || (must_open && !done);
-    }
+    const Result<FollowProgress> done = CatchExceptions([&] {
+      return led         ? follower_.Follow(work.first, work.second)
+             : must_open ? OpenAndFollow(work)
+                         : FollowClosed(work);
+    });
+    Finish(work, done, must_open);
     --tasks_;
   });
+}
+
+void FollowLoop::Finish(const Work& work, const Result<FollowProgress>& done, bool must_open) {
+  const MutexLock lock(mutex_);
+  Progress& after = progress_[work];
+  after.running = false;
+  after.at = done ? *done : FollowProgress{.next_unix = Now() + kPauseAfterError};
+  after.unfinished = after.closed || after.at.seen == Lsn{};
+  after.must_open = after.must_open || (must_open && !done);
+  if (done) {
+    after.failure.clear();
+  } else if (!IsRoutine(done.error().code()) && after.failure != done.error().message()) {
+    after.failure = done.error().message();
+    deps_.logger.Warn(
+        "cannot follow the changes of a repository",
+        {{"repository", work.first}, {"follower", work.second}, {"reason", after.failure}});
+  }
 }
 
 // If the stored state cannot be judged, opening the repository shows why.

@@ -7,7 +7,8 @@
 // stored state, and the task opens the repository only if changes wait there. So the entry that a group appends when it
 // wakes causes no further waking.
 //
-// A follower that fails is asked again when it wants, and keeps no other waiting.
+// A follower that fails is asked again when it wants, and keeps no other waiting. After an error or an exception the loop
+// logs the repository, and tries it again five seconds later.
 #pragma once
 
 #include <atomic>
@@ -26,6 +27,7 @@
 #include "base/result.h"
 #include "cluster/node.h"
 #include "env/clock.h"
+#include "env/logger.h"
 #include "env/strand.h"
 
 namespace quorate::hooks {
@@ -59,6 +61,7 @@ class FollowLoop {
     env::StrandPool& pool;  // May block.
     env::Timers& timers;
     const env::Clock& clock;
+    env::Logger& logger;
   };
   FollowLoop(Follower& follower, const Deps& deps);
   ~FollowLoop();
@@ -82,9 +85,11 @@ class FollowLoop {
     bool must_open = false;   // Its log may have changes that the stored state lacks.
     FollowProgress at;
     PartitionId partition{};  // Behind the name, when it was last led here.
+    std::string failure;      // What was logged last, until a task succeeds.
   };
 
   void Look();
+  Status BeginRound();
   void FindAll();
   void OpenSome();
   void NoteClosed();
@@ -92,6 +97,7 @@ class FollowLoop {
   void BeginOthers(const std::set<Work>& led);
   bool IsDue(const Progress& progress, bool changed) const;
   void Begin(const Work& work, Progress& progress, bool led) QUORATE_REQUIRES(mutex_);
+  void Finish(const Work& work, const Result<FollowProgress>& done, bool must_open);
   Result<FollowProgress> FollowClosed(const Work& work);
   Result<FollowProgress> OpenAndFollow(const Work& work);
   std::int64_t Now() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }

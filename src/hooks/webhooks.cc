@@ -3,6 +3,7 @@
 #include <functional>
 
 #include "base/bytes.h"
+#include "base/catch_exceptions.h"
 #include "base/digest.h"
 #include "hooks/push_event.h"
 
@@ -49,9 +50,11 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
   Status sent;
   std::int64_t retry_after = 0;
   for (const txn::CommittedChange& change : changes) {
-    sent = target->second.script
-               ? RunScript(*repository, snapshot, target->second, change)
-               : SendChange(*repository, name, target->second, change, retry_after);
+    sent = CatchExceptions([&] {
+      return target->second.script
+                 ? RunScript(*repository, snapshot, target->second, change)
+                 : SendChange(*repository, name, target->second, change, retry_after);
+    });
     if (!sent) {
       break;
     }

@@ -45,8 +45,11 @@ class Webhooks final : public Follower {
   Webhooks(WebhooksOptions options, const Deps& deps)
       : options_(std::move(options)),
         deps_(deps),
-        loop_(*this,
-              {.node = deps.node, .pool = deps.pool, .timers = deps.timers, .clock = deps.clock}) {}
+        loop_(*this, {.node = deps.node,
+                      .pool = deps.pool,
+                      .timers = deps.timers,
+                      .clock = deps.clock,
+                      .logger = deps.logger}) {}
 
   void Start() { loop_.Start(); }
   // Ends deliveries under way. Blocks. The destructor calls it.

@@ -1,0 +1,89 @@
+#include "hooks/follow_loop.h"
+
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <chrono>
+#include <functional>
+#include <stdexcept>
+#include <thread>
+
+#include "cluster/testing/world.h"
+#include "env/testing/temporary_folder.h"
+
+namespace quorate::hooks {
+namespace {
+
+class FollowLoopTest : public ::testing::Test, public Follower {
+ protected:
+  void SetUp() override {
+    ASSERT_TRUE(world_.Open());
+    ASSERT_TRUE(world_.Create("bad"));
+    ASSERT_TRUE(world_.Create("good"));
+  }
+
+  bool Prepare() override { return prepare_(); }
+  std::vector<std::string> NamesFor(const std::string& /*repository*/) const override {
+    return {"test"};
+  }
+  Result<FollowProgress> Follow(const std::string& repository,
+                                const std::string& /*name*/) override {
+    ++(repository == "bad" ? bad_calls_ : good_calls_);
+    return repository == "bad" ? follow_bad_() : FollowProgress{};
+  }
+  Result<std::optional<std::int64_t>> FindDue(const cluster::Node::StoredRepository& /*repository*/,
+                                              const std::string& /*name*/) override {
+    return std::optional<std::int64_t>(0);
+  }
+
+  // Runs the loop until `condition` holds. The clock runs fast, so pauses end at once.
+  bool RunUntil(const std::function<bool()>& condition) {
+    FollowLoop loop(*this, {.node = *world_.node,
+                            .pool = pool_,
+                            .timers = world_.timers,
+                            .clock = clock_,
+                            .logger = world_.logger});
+    loop.Start();
+    for (int i = 0; i < 6000 && !condition(); ++i) {
+      clock_.ahead = std::chrono::minutes(i);
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    }
+    return condition();
+  }
+
+  env::TemporaryFolder folder_;
+  cluster::World world_{folder_.path() + "/data", cluster::LogMode::kRaft};
+  cluster::SetClock clock_;
+  env::ThreadPool pool_{{.name = "follow", .threads = 2}};
+  std::function<bool()> prepare_ = [] { return true; };
+  std::function<Result<FollowProgress>()> follow_bad_ = [] { return FollowProgress{}; };
+  std::atomic<int> bad_calls_ = 0;
+  std::atomic<int> good_calls_ = 0;
+};
+
+TEST_F(FollowLoopTest, AnExceptionIsLoggedOnceAndSparesOtherRepositories) {
+  follow_bad_ = []() -> Result<FollowProgress> { throw std::runtime_error("odd date"); };
+  ASSERT_TRUE(RunUntil([this] { return bad_calls_ >= 2 && good_calls_ >= 2; }));
+  EXPECT_EQ(world_.logger.Count("repository=bad follower=test reason=unexpected exception: odd"),
+            1);
+  EXPECT_EQ(world_.logger.Count("cannot follow"), 1);
+}
+
+TEST_F(FollowLoopTest, AnErrorIsLogged) {
+  follow_bad_ = [] { return Error(Code::kCorruption, "damaged history"); };
+  EXPECT_TRUE(RunUntil([this] { return world_.logger.Count("reason=damaged history") > 0; }));
+}
+
+TEST_F(FollowLoopTest, TheNextRoundFollowsAnException) {
+  prepare_ = [rounds = 0]() mutable {
+    if (++rounds == 1) {
+      throw std::runtime_error("first round");
+    }
+    return true;
+  };
+  ASSERT_TRUE(RunUntil([this] { return good_calls_ > 0; }));
+  EXPECT_EQ(world_.logger.Count("cannot look for changes"), 1);
+}
+
+}  // namespace
+}  // namespace quorate::hooks

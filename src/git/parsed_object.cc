@@ -47,6 +47,21 @@ bool TakeMode(std::string_view& rest, std::uint32_t& mode) {
   return true;
 }
 
+// The text after `key` is "Name <email> seconds zone".
+ParsedCommit::Person PersonIn(std::string_view rest, std::string_view key) {
+  std::string_view line;
+  do {
+    line = TakeLine(rest).value_or("");
+  } while (!line.empty() && !TakePrefix(line, key));
+  const std::size_t open = line.find('<');
+  const std::size_t close = line.find('>');
+  if (close == std::string_view::npos || open > close) {
+    return {};
+  }
+  return {.name = line.substr(0, open == 0 ? 0 : open - 1),
+          .email = line.substr(open + 1, close - open - 1)};
+}
+
 }  // namespace
 
 Error Malformed(std::string_view id, std::string_view what) {
@@ -85,19 +100,12 @@ Timestamp ParseTimestamp(std::string_view text) {
   return {overflows ? kMost : (negative ? 0 - value : value), at};
 }
 
-// The text after "author " is "Name <email> seconds zone".
 ParsedCommit::Person ParsedCommit::Author() const {
-  constexpr std::string_view kAuthor = "author ";
-  const std::string_view headers = rest.substr(0, rest.find("\n\n"));
-  const std::size_t at = headers.starts_with(kAuthor) ? 0 : headers.find("\nauthor ") + 1;
-  std::string_view line = headers.substr(std::min(at + kAuthor.size(), headers.size()));
-  line = line.substr(0, line.find('\n'));
-  const std::size_t open = line.find('<');
-  const std::size_t close = line.find('>');
-  return open != std::string_view::npos && close != std::string_view::npos && open < close
-             ? Person{.name = line.substr(0, open == 0 ? 0 : open - 1),
-                      .email = line.substr(open + 1, close - open - 1)}
-             : Person{};
+  return PersonIn(rest, "author ");
+}
+
+ParsedCommit::Person ParsedCommit::Committer() const {
+  return PersonIn(rest, "committer ");
 }
 
 std::string_view ParsedCommit::Message() const {

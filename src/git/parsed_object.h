@@ -36,6 +36,7 @@ struct ParsedCommit {
     std::string_view email{};
   };
   Person Author() const;
+  Person Committer() const;
   std::string_view Message() const;
 };
 Result<ParsedCommit> ParseCommit(ObjectFormat format, std::string_view content);

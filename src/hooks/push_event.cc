@@ -3,25 +3,20 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
-#include <cstdint>
 #include <ctime>
 #include <nlohmann/json.hpp>
-#include <optional>
-#include <vector>
+#include <string_view>
+#include <utility>
 
 #include "base/bytes.h"
-#include "hooks/new_commits.h"
+#include "base/digest.h"
 
 namespace quorate::hooks {
 namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr std::size_t kCommitsMax = 20;
-
-std::optional<git::ObjectId> IdOf(const std::optional<txn::RefValue>& value) {
-  return value && value->symref.empty() ? std::optional(value->id) : std::nullopt;
-}
+constexpr std::string_view kBranches = "refs/heads/";
 
 // Git accepts any date. Receivers parse a year of four digits, and gmtime() fails far beyond.
 std::string TimestampOf(std::uint64_t seconds) {
@@ -30,62 +25,106 @@ std::string TimestampOf(std::uint64_t seconds) {
   return fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(shown));
 }
 
+// The page of the repository. Slashes stay, and so do the characters that RFC 3986 calls unreserved.
+std::string PageOf(const PushedRef& push) {
+  std::string url = push.server_url + "/";
+  for (const char c : push.repository) {
+    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+                       std::string_view("/-._~").find(c) != std::string_view::npos;
+    url += plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
+  }
+  return url;
+}
+
+Json PersonJson(const CommitSummary::Person& person) {
+  return {{"name", person.name}, {"email", person.email}};
+}
+
 Json CommitJson(const CommitSummary& commit, const std::string& page) {
   return {{"id", commit.id.ToHex()},
+          {"tree_id", commit.tree.ToHex()},
+          {"distinct", commit.distinct},
           {"message", commit.message},
-          {"timestamp", TimestampOf(static_cast<std::uint64_t>(commit.date_unix))},
+          {"timestamp", TimestampOf(commit.date_unix)},
           {"url", page},
-          {"author", {{"name", commit.author_name}, {"email", commit.author_email}}},
+          {"author", PersonJson(commit.author)},
+          {"committer", PersonJson(commit.committer)},
           {"added", commit.added},
           {"modified", commit.modified},
           {"removed", commit.removed}};
 }
 
+// Typed clients require all these members of an account. Quorate's accounts have neither numbers nor pages, so the id
+// is a hash that fits a signed 32-bit integer, and the links lead to the server.
+Json AccountJson(const std::string& login, std::string_view type, const std::string& server_url) {
+  const std::uint32_t id = ReadBigEndian32(Sha256(login).view()) >> 1U;
+  Json account = {{"login", login}, {"name", login},       {"id", id},         {"node_id", login},
+                  {"type", type},   {"site_admin", false}, {"gravatar_id", ""}};
+  for (const char* link : {"url", "html_url", "avatar_url", "followers_url", "following_url",
+                           "gists_url", "starred_url", "subscriptions_url", "organizations_url",
+                           "repos_url", "events_url", "received_events_url"}) {
+    account[link] = server_url + "/";
+  }
+  return account;
+}
+
+Json RepositoryJson(const PushedRef& push, const std::string& page) {
+  const std::size_t slash = push.repository.rfind('/');
+  const std::string owner = slash == std::string::npos ? "" : push.repository.substr(0, slash);
+  const bool is_branch = push.default_branch.starts_with(kBranches);
+  return {{"id", push.repository_id},
+          {"name", push.repository.substr(slash + 1)},
+          {"full_name", push.repository},
+          {"owner", AccountJson(owner, "Organization", push.server_url)},
+          {"url", page},
+          {"html_url", page},
+          {"clone_url", page + ".git"},
+          {"default_branch", push.default_branch.substr(is_branch ? kBranches.size() : 0)}};
+}
+
+NewCommits CommitsOf(const PushedRef& push, const FindObject& find, const EventLimits& limits) {
+  if (!push.after) {
+    return {};
+  }
+  const bool is_default = push.ref == push.default_branch;
+  return FindNewCommits({.before = push.before,
+                         .after = *push.after,
+                         .default_tip = is_default ? std::nullopt : push.default_tip},
+                        find, limits);
+}
+
 }  // namespace
 
-Result<std::string> RenderPushEvent(cluster::Repository& repository, const std::string& url,
-                                    const txn::CommittedChange& change,
-                                    const txn::CommittedChange::Move& move) {
-  const std::string zero(git::ObjectId::Zero(repository.format()).ToHex());
-  const std::optional<git::ObjectId> before = IdOf(move.before);
-  const std::optional<git::ObjectId> after = IdOf(move.after);
-  const std::string page = url + "/" + repository.name();
-  const txn::Snapshot snapshot = QUORATE_TRY(repository.transactions().LocalSnapshot());
-  const auto info = QUORATE_TRY(snapshot.FindRepository(repository.id()));
-  std::string branch = info ? info->head.symref : "";
-  if (constexpr std::string_view kBranches = "refs/heads/"; branch.starts_with(kBranches)) {
-    branch.erase(0, kBranches.size());
+std::string RenderPushEvent(const PushedRef& push, const FindObject& find,
+                            const EventLimits& limits) {
+  const git::ObjectId zero = git::ObjectId::Zero(push.format);
+  const std::string page = PageOf(push);
+  const NewCommits found = CommitsOf(push, find, limits);
+  Json commits = Json::array();
+  for (const CommitSummary& commit : found.commits) {
+    commits.push_back(CommitJson(commit, page));
   }
-  std::vector<CommitSummary> commits;
-  if (after) {
-    std::optional<git::ObjectId> known = before;
-    if (!known && info) {  // A new branch: what the default branch has is not new.
-      known = IdOf(QUORATE_TRY(snapshot.FindRef(repository.id(), info->head.symref)));
-    }
-    commits = QUORATE_TRY(FindNewCommits(repository.objects(), *after,
-                                         known == after ? std::nullopt : known, kCommitsMax));
-  }
-  Json list = Json::array();
-  for (const CommitSummary& commit : commits) {
-    list.push_back(CommitJson(commit, page));
-  }
-  const std::string name = repository.name().substr(repository.name().rfind('/') + 1);
-  const Json event = {{"ref", move.name},
-                      {"before", before ? before->ToHex() : zero},
-                      {"after", after ? after->ToHex() : zero},
-                      {"created", !before.has_value()},
-                      {"deleted", !after.has_value()},
-                      {"repository",
-                       {{"name", name},
-                        {"full_name", repository.name()},
-                        {"html_url", page},
-                        {"clone_url", page + ".git"},
-                        {"default_branch", branch}}},
-                      {"pusher", {{"name", change.actor}}},
-                      {"head_commit", list.empty() ? Json() : list.back()},
-                      {"commits", std::move(list)},
-                      {"transaction", HexEncode(change.transaction_id)},
-                      {"lsn", change.lsn.value}};
+  // Git moves a tag only by force.
+  const bool tag_moved =
+      push.ref.starts_with("refs/tags/") && push.before && push.after && push.before != push.after;
+  const bool on_default = !push.before && found.head && found.commits.empty() && push.default_tip;
+  const std::string user = push.actor.substr(0, push.actor.find('/'));
+  const Json event = {{"ref", push.ref},
+                      {"before", push.before.value_or(zero).ToHex()},
+                      {"after", push.after.value_or(zero).ToHex()},
+                      {"created", !push.before.has_value()},
+                      {"deleted", !push.after.has_value()},
+                      {"forced", tag_moved || found.rewritten},
+                      {"base_ref", on_default ? Json(push.default_branch) : Json()},
+                      {"compare", page},
+                      {"repository", RepositoryJson(push, page)},
+                      {"pusher", PersonJson({.name = push.actor, .email = ""})},
+                      {"sender", AccountJson(user, "User", push.server_url)},
+                      {"head_commit", found.head ? CommitJson(*found.head, page) : Json()},
+                      {"commits", std::move(commits)},
+                      {"truncated", found.truncated},
+                      {"transaction", HexEncode(push.transaction)},
+                      {"lsn", push.lsn.value}};
   return event.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 

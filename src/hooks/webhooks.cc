@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/catch_exceptions.h"
 #include "base/digest.h"
+#include "hooks/default_branch.h"
 #include "hooks/push_event.h"
 
 namespace quorate::hooks {
@@ -53,7 +54,7 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
     sent = CatchExceptions([&] {
       return target->second.script
                  ? RunScript(*repository, snapshot, target->second, change)
-                 : SendChange(*repository, name, target->second, change, retry_after);
+                 : SendChange(*repository, snapshot, name, target->second, change, retry_after);
     });
     if (!sent) {
       break;
@@ -112,19 +113,35 @@ Status Webhooks::RunScript(cluster::Repository& repository, const txn::Snapshot&
                                                  push);
 }
 
-Status Webhooks::SendChange(cluster::Repository& repository, const std::string& name,
-                            const Target& target, const txn::CommittedChange& change,
-                            std::int64_t& retry_after) {
+Status Webhooks::SendChange(cluster::Repository& repository, const txn::Snapshot& snapshot,
+                            const std::string& name, const Target& target,
+                            const txn::CommittedChange& change, std::int64_t& retry_after) {
+  const DefaultBranch branch =
+      QUORATE_TRY(DefaultBranchAfter(snapshot, repository.id(), change, std::nullopt));
+  const FindObject find = [&repository](const git::ObjectId& id, std::uint64_t size_max) {
+    return repository.objects().Find(id, size_max);
+  };
   for (const txn::CommittedChange::Move& move : change.moves) {
     if (move.name == "HEAD") {
       continue;
     }
     const std::string id = name + " " + change.transaction_id + " " + move.name;
-    const Delivery delivery{
-        .url = target.webhook.url,
-        .secret = target.webhook.secret,
-        .id = HexEncode(Sha256(id).view().substr(0, 16)),
-        .body = QUORATE_TRY(RenderPushEvent(repository, options_.url, change, move))};
+    const Delivery delivery{.url = target.webhook.url,
+                            .secret = target.webhook.secret,
+                            .id = HexEncode(Sha256(id).view().substr(0, 16)),
+                            .body = RenderPushEvent({.server_url = options_.url,
+                                                     .repository = repository.name(),
+                                                     .repository_id = repository.partition().value,
+                                                     .format = repository.format(),
+                                                     .ref = move.name,
+                                                     .before = TipOf(move.before),
+                                                     .after = TipOf(move.after),
+                                                     .default_branch = branch.name,
+                                                     .default_tip = branch.tip,
+                                                     .actor = change.actor,
+                                                     .transaction = change.transaction_id,
+                                                     .lsn = change.lsn},
+                                                    find)};
     const Status sent = Send(delivery, options_.allowed, Now(), loop_.stopping(), retry_after);
     deps_.metrics
         .GetCounter("quorate_webhooks_total", "Requests to webhooks, by outcome",

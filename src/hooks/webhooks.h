@@ -67,7 +67,8 @@ class Webhooks final : public Follower {
 
   Status RunScript(cluster::Repository& repository, const txn::Snapshot& snapshot,
                    const Target& target, const txn::CommittedChange& change);
-  Status SendChange(cluster::Repository& repository, const std::string& name, const Target& target,
+  Status SendChange(cluster::Repository& repository, const txn::Snapshot& snapshot,
+                    const std::string& name, const Target& target,
                     const txn::CommittedChange& change, std::int64_t& retry_after);
   std::int64_t Now() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }
 

@@ -41,9 +41,8 @@ std::optional<std::optional<txn::RefValue>> ParseValue(git::ObjectFormat format,
   }
   txn::RefValue value;
   if (word.starts_with('@')) {
-    const std::optional<std::string> target = TextOfWord(word.substr(1));
-    value.symref = target.value_or("");
-    return target ? std::optional(std::optional(value)) : std::nullopt;
+    value.symref = TextOfWord(word.substr(1)).value_or("");
+    return value.symref.empty() ? std::nullopt : std::optional(std::optional(value));
   }
   const std::optional<git::ObjectId> id = git::ObjectId::FromHex(format, word);
   if (!id) {
@@ -78,9 +77,7 @@ class Reader {
       return ReadChange(words);
     }
     if (kind == "pack" && words.size() == 3) {
-      segment_.pack_file = TextOfWord(words[1]).value_or("");
-      segment_.pack_digest = TextOfWord(words[2]).value_or("");
-      return true;
+      return ReadPack(words);
     }
     if (words.size() != 2) {
       return false;
@@ -88,7 +85,8 @@ class Reader {
     const std::optional<std::string> text = TextOfWord(words[1]);
     if (kind == "repository" && text) {
       segment_.repository = *text;
-    } else if (kind == "format" && (text == "sha1" || text == "sha256")) {
+    } else if (kind == "format" && (text == "sha1" || text == "sha256") &&
+               segment_.changes.empty()) {  // The ids of the changes have this format.
       segment_.format = text == "sha1" ? git::ObjectFormat::kSha1 : git::ObjectFormat::kSha256;
     } else if (const auto range = SegmentRange::Parse(words[1]); kind == "range" && range) {
       segment_.range = *range;
@@ -98,6 +96,14 @@ class Reader {
       return false;
     }
     return true;
+  }
+
+  bool ReadPack(const std::vector<std::string_view>& words) {
+    const auto file = TextOfWord(words[1]);
+    const auto digest = TextOfWord(words[2]);
+    segment_.pack_file = file.value_or("");
+    segment_.pack_digest = digest.value_or("");
+    return file && digest;
   }
 
   bool ReadChange(const std::vector<std::string_view>& words) {
@@ -129,8 +135,11 @@ class Reader {
   }
 
   bool ReadConfig(const std::vector<std::string_view>& words) {
-    txn::CommittedChange::ConfigMove move{
-        .name = TextOfWord(words[1]).value_or(""), .before = {}, .after = {}};
+    const auto name = TextOfWord(words[1]);
+    if (!name) {
+      return false;
+    }
+    txn::CommittedChange::ConfigMove move{.name = *name, .before = {}, .after = {}};
     for (std::size_t i = 2; i < words.size(); ++i) {
       const auto value = TextOfWord(words[i]);
       if (!value) {

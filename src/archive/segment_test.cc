@@ -51,6 +51,15 @@ TEST(SegmentTest, AChangedByteIsFound) {
   EXPECT_EQ(Segment::Decode(bytes.substr(0, bytes.size() / 2)).error().code(), Code::kCorruption);
 }
 
+TEST(SegmentTest, ALineThatNoWriterMakesIsDamage) {
+  const std::string head = "quorate changes 1\nchange 1 2 00 ann\n";
+  ASSERT_TRUE(Segment::Decode(Seal(head)));
+  for (const char* const line :
+       {"format sha256", "ref HEAD - @-", "pack %zz 00", "pack a %zz", "config %zz a"}) {
+    EXPECT_FALSE(Segment::Decode(Seal(head + line + "\n"))) << line;
+  }
+}
+
 TEST(SegmentTest, AnyTextIsOneWord) {
   for (const std::string text : {"", "-", "--", "%", "a b", "\x7F\x80\n", "%41"}) {
     const std::string word = Word(text);

@@ -389,7 +389,7 @@ Status Session::CreateToken(const std::vector<std::string>& words) {
     if (words[i] == "--expires" && i + 1 < words.size()) {
       const auto now = std::chrono::system_clock::now().time_since_epoch();
       const std::chrono::seconds span = QUORATE_TRY(ParseTimeSpan(words[++i]));
-      request["expires_unix"] = (now + span) / std::chrono::seconds(1);
+      request["expires_unix"] = now / std::chrono::seconds(1) + span.count();
     } else if ((words[i] == "--level" || words[i] == "--scope") && i + 1 < words.size()) {
       request[words[i].substr(2)] = words[i + 1];
       ++i;

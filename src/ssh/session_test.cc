@@ -90,6 +90,12 @@ TEST_F(SessionTest, EveryPartOfAFetchRequestCountsForTheLimit) {
   }
 }
 
+TEST_F(SessionTest, ATokenForCenturiesExpiresInTheFuture) {
+  ASSERT_TRUE(
+      Play("token create --expires 100000d", "", {{R"({"user":"ann"})"}, {R"({"token":"t"})"}}));
+  EXPECT_THAT(requests_.back(), testing::ContainsRegex(R"("expires_unix":1[0-9]{10},)"));
+}
+
 TEST_F(SessionTest, OnlyTheCapabilitiesNameTheObjectFormat) {
   for (const git::ObjectFormat format : {git::ObjectFormat::kSha1, git::ObjectFormat::kSha256}) {
     const std::string line =

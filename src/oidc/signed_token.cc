@@ -171,12 +171,12 @@ Result<SignedToken> ParseSignedToken(std::string_view text) {
 
 Result<KeySet> KeySet::Parse(std::string_view json) {
   const std::optional<Json> set = ParseObject(json);
-  const Json keys = set ? set->value("keys", Json()) : Json();
-  if (!keys.is_array()) {
+  // No copy of it: copying JSON recurses once for each level of the input.
+  if (!set || !set->contains("keys") || !set->at("keys").is_array()) {
     return Error(Code::kInvalidArgument, "this is no JSON Web Key Set");
   }
   KeySet result;
-  for (const Json& json_key : keys) {
+  for (const Json& json_key : set->at("keys")) {
     if (!json_key.is_object() || result.keys_.size() == kKeysMax) {
       continue;
     }

@@ -87,5 +87,11 @@ TEST_F(SignedTokenTest, OnlyKeysForSignaturesCount) {
   }
 }
 
+TEST_F(SignedTokenTest, ADeeplyNestedKeySetIsRefused) {
+  constexpr std::size_t kDepth = 500'000;  // An issuer may send a megabyte.
+  EXPECT_FALSE(
+      KeySet::Parse(R"({"keys":)" + std::string(kDepth, '[') + std::string(kDepth, ']') + "}"));
+}
+
 }  // namespace
 }  // namespace quorate::oidc

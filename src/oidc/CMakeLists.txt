@@ -11,3 +11,6 @@ quorate_module(oidc
   DEPS base env access
   EXTERNAL OpenSSL::Crypto nlohmann_json::nlohmann_json
   PRIVATE_EXTERNAL CURL::libcurl fmt::fmt)
+
+quorate_fuzzer(oidc signed_token_fuzz.cc CORPUS signed_token
+  ONLY issuer.cc signed_token.cc LINK OpenSSL::Crypto nlohmann_json::nlohmann_json)

@@ -16,3 +16,7 @@ add_executable(quorate-ssh main.cc)
 target_link_libraries(quorate-ssh PRIVATE quorate::ssh fmt::fmt)
 target_link_options(quorate-ssh PRIVATE -Wl,--as-needed,--gc-sections)
 quorate_split_symbols(quorate-ssh)
+
+quorate_fuzzer(ssh session_fuzz.cc CORPUS ssh_session
+  ONLY command.cc pack_end.cc session.cc ../git/object_id.cc ../git/pkt_line.cc ../git/protocol.cc ../git/push_request.cc
+  LINK nlohmann_json::nlohmann_json ZLIB::ZLIB)

@@ -11,3 +11,7 @@ quorate_module(archive
   TEST_DEPS env_testing
   DEPS base env git objects txn access cluster hooks
   PRIVATE_EXTERNAL fmt::fmt CURL::libcurl OpenSSL::Crypto)
+
+quorate_fuzzer(archive archive_files_fuzz.cc CORPUS archive_files
+  ONLY archive_files.cc cipher.cc segment.cc segment_chain.cc server_records.cc ../git/object_id.cc ../hooks/delivery.cc
+  LINK OpenSSL::Crypto)

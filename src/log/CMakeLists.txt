@@ -25,8 +25,9 @@ if(BUILD_TESTING)
   add_executable(log_kill_writer testing/kill_writer_main.cc)
   target_link_libraries(log_kill_writer PRIVATE quorate::log quorate::env_testing)
   add_dependencies(log_test log_kill_writer)
-  target_compile_definitions(log_test PRIVATE
-    QUORATE_KILL_WRITER="$<TARGET_FILE:log_kill_writer>")
+  # Tests run in the top folder. An absolute path would keep other clones from the compiler's cache.
+  file(RELATIVE_PATH writer ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/log_kill_writer)
+  target_compile_definitions(log_test PRIVATE QUORATE_KILL_WRITER="${writer}")
 endif()
 
 option(QUORATE_BENCH "Build the micro-benchmarks" OFF)

@@ -13,6 +13,9 @@ set(protocol_tests advertisement_test.cc client_interop_test.cc config_value_tes
   push_request_test.cc push_rules_test.cc ref_protection_test.cc repository_config_test.cc repository_name_test.cc repository_settings_test.cc
   tree_diff_test.cc view_test.cc)
 
+# All that quorate-ssh needs. In a group with other files they would make it load libgit2 at each start.
+set_source_files_properties(object_id.cc pkt_line.cc protocol.cc push_request.cc PROPERTIES UNITY_GROUP ssh)
+
 quorate_module(git
   HEADERS fsck_levels.h libgit2.h object.h object_check.h object_id.h pack_format.h pack_reader.h pack_writer.h
           parsed_object.h ref_name.h zlib.h
@@ -27,9 +30,6 @@ quorate_module(git
   TEST_DEPS env_testing git_testing
   DEPS base env
   PRIVATE_EXTERNAL OpenSSL::Crypto PkgConfig::libgit2 ZLIB::ZLIB)
-
-# All that quorate-ssh needs. In a group with other files they would make it load libgit2 at each start.
-set_source_files_properties(object_id.cc pkt_line.cc protocol.cc push_request.cc PROPERTIES UNITY_GROUP ssh)
 
 quorate_testing(git
   HEADERS testing/git_repo.h testing/object_map.h testing/pack_builder.h

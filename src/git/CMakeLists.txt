@@ -2,6 +2,8 @@ find_package(OpenSSL REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_package(ZLIB REQUIRED)
 pkg_check_modules(libgit2 REQUIRED IMPORTED_TARGET libgit2>=1.5)
+# Only its library: its flags for the compiler would differ from those of the precompiled headers.
+pkg_check_modules(re2 REQUIRED re2)
 
 set(protocol_headers advertisement.h config_value.h config_variables.h fetch_arguments.h fetch_request.h hidden_refs.h
   pkt_line.h protocol.h push_report.h push_request.h push_rules.h ref_protection.h repository_config.h repository_name.h repository_settings.h tree_diff.h view.h)
@@ -12,6 +14,9 @@ set(protocol_tests advertisement_test.cc client_interop_test.cc config_value_tes
   fetch_arguments_test.cc fetch_request_test.cc hidden_refs_test.cc pkt_line_test.cc push_report_test.cc
   push_request_test.cc push_rules_test.cc ref_protection_test.cc repository_config_test.cc repository_name_test.cc repository_settings_test.cc
   tree_diff_test.cc view_test.cc)
+set(pattern_headers pattern_process.h pattern_set.h internal/pattern_dialects.h internal/pattern_syntax.h)
+set(pattern_sources pattern_process.cc pattern_set.cc internal/pattern_dialects.cc internal/pattern_syntax.cc)
+set_source_files_properties(${pattern_sources} PROPERTIES UNITY_GROUP patterns)
 
 # All that quorate-ssh needs. In a group with other files they would make it load libgit2 at each start.
 set_source_files_properties(object_id.cc pkt_line.cc protocol.cc push_request.cc PROPERTIES UNITY_GROUP ssh)
@@ -20,24 +25,27 @@ quorate_module(git
   HEADERS fsck_levels.h libgit2.h object.h object_check.h object_id.h pack_format.h pack_reader.h pack_writer.h
           parsed_object.h ref_name.h zlib.h
           internal/delta.h internal/file_names.h internal/flaws.h internal/header_check.h internal/tree_check.h
-          ${protocol_headers}
+          ${pattern_headers} ${protocol_headers}
   SOURCES fsck_levels.cc libgit2.cc object.cc object_check.cc object_id.cc pack_format.cc pack_reader.cc
           pack_writer.cc parsed_object.cc ref_name.cc zlib.cc
           internal/delta.cc internal/file_names.cc internal/flaws.cc internal/header_check.cc internal/tree_check.cc
-          ${protocol_sources}
+          ${pattern_sources} ${protocol_sources}
   TESTS fsck_levels_test.cc object_check_test.cc object_id_test.cc pack_reader_test.cc ref_name_test.cc
-        ${protocol_tests}
+        ${protocol_tests} pattern_set_test.cc
   TEST_DEPS env_testing git_testing
   DEPS base env
-  PRIVATE_EXTERNAL OpenSSL::Crypto PkgConfig::libgit2 ZLIB::ZLIB)
+  PRIVATE_EXTERNAL OpenSSL::Crypto PkgConfig::libgit2 ${re2_LINK_LIBRARIES} ZLIB::ZLIB)
 
 quorate_testing(git
-  HEADERS testing/git_repo.h testing/object_map.h testing/pack_builder.h
+  HEADERS testing/git_repo.h testing/no_children.h testing/object_map.h testing/pack_builder.h
   SOURCES testing/git_repo.cc testing/object_map.cc testing/pack_builder.cc
   DEPS env_testing)
 if(BUILD_TESTING)
   find_package(GTest REQUIRED)
   target_link_libraries(quorate_git_testing PUBLIC GTest::gtest)
+  add_executable(git_pattern_process testing/pattern_main.cc)
+  target_link_libraries(git_pattern_process PRIVATE quorate::git)
+  add_dependencies(git_test git_pattern_process)
 endif()
 
 quorate_fuzzer(git object_check_fuzz.cc CORPUS object_check)

@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "git/config_value.h"
 #include "git/fsck_levels.h"
-#include "git/push_rules.h"
+#include "git/pattern_set.h"
 #include "git/ref_name.h"
 #include "git/ref_protection.h"
 
@@ -361,7 +361,7 @@ std::optional<std::string> Normalize(const Variable& variable, const std::string
                  ? std::nullopt
                  : std::optional(value);
     case Type::kPattern:
-      return Pattern::Compile(value) ? std::optional(value) : std::nullopt;
+      return IsPattern(value) ? std::optional(value) : std::nullopt;
     case Type::kFsckSeverity:
       return value == "error" || value == "warn" || value == "ignore" ? std::optional(value)
                                                                       : std::nullopt;
@@ -418,6 +418,16 @@ Status CheckConfigValues(std::string_view name, const std::vector<std::string>& 
     }
   }
   return Ok();
+}
+
+Status CheckConfigPatterns(std::string_view name, const std::vector<std::string>& values) {
+  const Status compiled = Find(name).type == Type::kPattern ? PatternSet(values).Compile() : Ok();
+  if (compiled) {
+    return Ok();
+  }
+  const Code code = compiled.error().code();
+  return Error(code == Code::kResourceExhausted ? Code::kInvalidArgument : code,
+               Printable(name) + " cannot be set: " + compiled.error().message());
 }
 
 std::optional<std::string> ValueForUploadPack(std::string_view name, const std::string& value) {

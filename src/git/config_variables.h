@@ -2,7 +2,7 @@
 //
 // An accepted variable has Git's meaning. Every other variable that Git knows is refused, with the
 // reason. Sections that Git does not know are free: their variables are stored for other programs.
-// Pure; the table is in config_variables.cc.
+// Pure, except CheckConfigPatterns(); the table is in config_variables.cc.
 #pragma once
 
 #include <optional>
@@ -18,6 +18,10 @@ namespace quorate::git {
 // kInvalidArgument is for the user who typed the value. An empty list removes the variable. That is
 // always possible, because earlier versions stored any variable.
 Status CheckConfigValues(std::string_view name, const std::vector<std::string>& values);
+
+// After CheckConfigValues(): whether the patterns of a rule compile within their limits of time and
+// memory. Other variables always pass. Blocks, for seconds at worst.
+Status CheckConfigPatterns(std::string_view name, const std::vector<std::string>& values);
 
 // Returns the value that `git upload-pack` gets, in Git's simplest spelling: "true" or "false", a
 // decimal number, a reference. Returns nullopt if it does not read the variable, or if the variable

@@ -1,7 +1,6 @@
 #include "git/push_rules.h"
 
 #include <fmt/format.h>
-#include <regex.h>
 
 #include <algorithm>
 #include <map>
@@ -14,32 +13,19 @@ namespace quorate::git {
 namespace {
 
 constexpr int kLinesMax = 10;
+constexpr std::string_view kCannotJudge = "the rules of this repository cannot judge it";
 // Further parents of a merge count as empty, so that more files are judged.
 constexpr std::size_t kComparedParentsMax = 100;
 // Of all commits on the way from a tip to the commit under way.
 constexpr std::size_t kOpenParentsMax = 4'000'000;
 constexpr std::uint64_t kCommitsPerBudget = 100;
-constexpr std::size_t kMessageBytesMax = 64 << 10;  // Of a message, for the patterns.
 
-bool FindsAny(const std::vector<Pattern>& patterns, const std::string& text) {
-  return std::ranges::any_of(patterns,
-                             [&text](const Pattern& pattern) { return pattern.Finds(text); });
-}
-
-std::string TextOf(const std::vector<Pattern>& patterns) {
-  std::string text;
-  for (const Pattern& pattern : patterns) {
-    text += (text.empty() ? "'" : " or '") + pattern.text() + "'";
-  }
-  return text;
-}
-
-std::string MessageOf(const ParsedCommit& commit) {
-  std::string_view message = commit.Message().substr(0, kMessageBytesMax);
+std::string_view MessageOf(const ParsedCommit& commit) {
+  std::string_view message = commit.Message().substr(0, kMatchedTextBytesMax);
   while (message.ends_with('\n')) {
     message.remove_suffix(1);
   }
-  return std::string(message);
+  return message;
 }
 
 std::string ShortId(const ObjectId& id) {
@@ -58,42 +44,9 @@ bool HasSignature(const ParsedCommit& commit) {
 
 }  // namespace
 
-struct Pattern::Compiled {
-  Compiled() = default;
-  ~Compiled() {
-    if (valid) {
-      ::regfree(&expression);
-    }
-  }
-  Compiled(const Compiled&) = delete;
-  Compiled& operator=(const Compiled&) = delete;
-
-  ::regex_t expression{};
-  bool valid = false;
-};
-
-std::optional<Pattern> Pattern::Compile(const std::string& text) {
-  const auto compiled = std::make_shared<Compiled>();
-  compiled->valid = !text.empty() &&
-                    ::regcomp(&compiled->expression, text.c_str(), REG_EXTENDED | REG_NOSUB) == 0;
-  return compiled->valid ? std::optional(Pattern(text, compiled)) : std::nullopt;
-}
-
-bool Pattern::Finds(const std::string& text) const {
-  return ::regexec(&compiled_->expression, text.c_str(), 0, nullptr, 0) == 0;
-}
-
-bool PushRules::AllowBranch(const std::string& name) const {
-  return branch.empty() || FindsAny(branch, name);
-}
-
-std::string PushRules::BranchPatterns() const {
-  return TextOf(branch);
-}
-
 PushRules ParsePushRules(const std::vector<ConfigEntry>& entries) {
   PushRules rules;
-  const std::map<std::string_view, std::vector<Pattern>*> lists = {
+  const std::map<std::string_view, std::vector<std::string>*> lists = {
       {"pushrule.message", &rules.message},
       {"pushrule.email", &rules.email},
       {"pushrule.branch", &rules.branch},
@@ -101,8 +54,8 @@ PushRules ParsePushRules(const std::vector<ConfigEntry>& entries) {
   for (const ConfigEntry& entry : entries) {
     const auto list = lists.find(entry.name);
     for (const std::string& value : entry.values) {
-      if (auto pattern = list == lists.end() ? std::nullopt : Pattern::Compile(value)) {
-        list->second->push_back(*std::move(pattern));
+      if (list != lists.end() && IsPattern(value)) {
+        list->second->push_back(value);
       }
     }
     if (entry.name == "pushrule.signed" && !entry.values.empty()) {
@@ -114,6 +67,26 @@ PushRules ParsePushRules(const std::vector<ConfigEntry>& entries) {
     }
   }
   return rules;
+}
+
+PushRuleJudge::PushRuleJudge(const PushRules& rules, Objects objects, env::ChildLauncher& children,
+                             const DiffBudget& budget)
+    : rules_(rules),
+      objects_(std::move(objects)),
+      message_(rules.message, children),
+      email_(rules.email, children),
+      branch_(rules.branch, children),
+      forbidden_file_(rules.forbidden_file, children),
+      first_budget_(budget),
+      budget_(budget) {
+}
+
+std::string PushRuleJudge::RefusalOfBranch(std::string_view name) {
+  const Result<bool> matches = branch_.empty() ? true : branch_.Finds(name);
+  if (!matches) {
+    return fmt::format("{}: {}", kCannotJudge, matches.error().message());
+  }
+  return *matches ? "" : "a new branch must match " + branch_.Describe();
 }
 
 Result<bool> PushRuleJudge::Allows(const ObjectId& tip) {
@@ -184,25 +157,43 @@ Result<PushRuleJudge::Visit> PushRuleJudge::JudgeCommit(const ObjectId& id) {
     return Visit{.id = id, .parents = {}};
   }
   const ParsedCommit commit = QUORATE_TRY(ParseCommit(id.format(), object->content));
-  const std::string message = MessageOf(commit);
+  const std::string_view message = MessageOf(commit);
   const std::string name =
       fmt::format("{} ({})", ShortId(id), VisibleText(message.substr(0, message.find('\n')), 60));
   const int faults = count_;
-  if (!rules_.message.empty() && !FindsAny(rules_.message, message)) {
-    Say(name, "the message does not match " + TextOf(rules_.message));
-  }
-  const std::string email(commit.Author().email);
-  if (!rules_.email.empty() && !FindsAny(rules_.email, email)) {
-    Say(name, fmt::format("the author's address {} does not match {}", VisibleText(email),
-                          TextOf(rules_.email)));
-  }
-  if (rules_.signed_only && !HasSignature(commit)) {
-    Say(name, "the commit is not signed");
-  }
+  JudgeHeaders(commit, name);
   if (rules_.judge_files()) {
     QUORATE_TRY(JudgeFiles(commit, name));
   }
   return Visit{.id = id, .parents = commit.parents, .allowed = count_ == faults};
+}
+
+void PushRuleJudge::JudgeHeaders(const ParsedCommit& commit, const std::string& name) {
+  if (Finds(message_, MessageOf(commit), name) == false) {
+    Say(name, "the message does not match " + message_.Describe());
+  }
+  const std::string_view email = commit.Author().email;
+  if (Finds(email_, email, name) == false) {
+    Say(name, fmt::format("the author's address {} does not match {}", VisibleText(email),
+                          email_.Describe()));
+  }
+  if (rules_.signed_only && !HasSignature(commit)) {
+    Say(name, "the commit is not signed");
+  }
+}
+
+// Nothing: there are no patterns, or they failed and the commit is refused for that.
+std::optional<bool> PushRuleJudge::Finds(PatternSet& patterns, std::string_view text,
+                                         const std::string& commit) {
+  if (patterns.empty()) {
+    return std::nullopt;
+  }
+  const Result<bool> found = patterns.Finds(text);
+  if (!found) {
+    GiveUp(commit, found.error().message());
+    return std::nullopt;
+  }
+  return *found;
 }
 
 // What differs from every parent was not in the repository before this commit.
@@ -226,9 +217,9 @@ Status PushRuleJudge::JudgeFile(const FileChange& file, const std::string& commi
   if (gave_up_ || count_ > kLinesMax) {
     return Ok();  // This commit is refused already.
   }
-  if (FindsAny(rules_.forbidden_file, std::string(file.path))) {
-    Say(commit, fmt::format("{} is forbidden by {}", VisibleText(file.path),
-                            TextOf(rules_.forbidden_file)));
+  if (Finds(forbidden_file_, file.path, commit) == true) {
+    Say(commit,
+        fmt::format("{} is forbidden by {}", VisibleText(file.path), forbidden_file_.Describe()));
   }
   const std::optional<std::uint64_t> size =
       rules_.file_bytes_max > 0 ? QUORATE_TRY(objects_.new_size(*file.after)) : std::nullopt;
@@ -283,7 +274,7 @@ std::string PushRuleJudge::DescribeBound(DiffEnd end) const {
 
 void PushRuleJudge::GiveUp(const std::string& commit, std::string_view why) {
   if (!std::exchange(gave_up_, true)) {
-    Say(commit, fmt::format("the rules of this repository cannot judge it: {}", why));
+    Say(commit, fmt::format("{}: {}", kCannotJudge, why));
   }
 }
 

@@ -7,16 +7,18 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
+#include "env/child.h"
 #include "git/object.h"
 #include "git/object_id.h"
 #include "git/parsed_object.h"
+#include "git/pattern_set.h"
 #include "git/repository_config.h"
 #include "git/tree_diff.h"
 
@@ -24,35 +26,15 @@ namespace quorate::git {
 
 inline constexpr std::string_view kPushRuleSection = "pushrule.";
 
-// A POSIX extended regular expression.
-class Pattern {
- public:
-  // Nothing: it is none, or is empty.
-  static std::optional<Pattern> Compile(const std::string& text);
-
-  bool Finds(const std::string& text) const;
-  const std::string& text() const { return text_; }
-
- private:
-  struct Compiled;
-  Pattern(std::string text, std::shared_ptr<const Compiled> compiled)
-      : text_(std::move(text)), compiled_(std::move(compiled)) {}
-
-  std::string text_;
-  std::shared_ptr<const Compiled> compiled_;
-};
-
 struct PushRules {
-  // A text must match one of the patterns, if there are any.
-  std::vector<Pattern> message{};
-  std::vector<Pattern> email{};   // Of the author.
-  std::vector<Pattern> branch{};  // Without "refs/heads/"; only of new branches.
-  std::vector<Pattern> forbidden_file{};
+  // A text must match one of the patterns (pattern_set.h), if there are any.
+  std::vector<std::string> message{};
+  std::vector<std::string> email{};   // Of the author.
+  std::vector<std::string> branch{};  // Without "refs/heads/"; only of new branches.
+  std::vector<std::string> forbidden_file{};
   std::uint64_t file_bytes_max = 0;  // 0: any size.
   bool signed_only = false;
 
-  bool AllowBranch(const std::string& name) const;
-  std::string BranchPatterns() const;  // For people.
   bool judge_commits() const {
     return !message.empty() || !email.empty() || signed_only || judge_files();
   }
@@ -65,7 +47,8 @@ PushRules ParsePushRules(const std::vector<ConfigEntry>& entries);
 inline constexpr DiffBudget kFileRulesBudget = {
     .trees = 1'000'000, .tree_bytes = 2ULL << 30, .files = 2'000'000, .path_bytes = 512 << 20};
 
-// Judges the commits of one push. A commit that it cannot judge within its limits is not allowed.
+// Judges the commits and new branches of one push. What it cannot judge within its limits is not
+// allowed. Used by one thread; blocks.
 class PushRuleJudge {
  public:
   struct Objects {
@@ -74,10 +57,13 @@ class PushRuleJudge {
     // The size of an object that the push brings; nothing if the repository has it.
     std::function<Result<std::optional<std::uint64_t>>(const ObjectId&)> new_size;
   };
-  // `rules` outlive it.
+  // `rules` and `children` outlive it.
   PushRuleJudge(const PushRules& rules, Objects objects,
-                const DiffBudget& budget = kFileRulesBudget)
-      : rules_(rules), objects_(std::move(objects)), first_budget_(budget), budget_(budget) {}
+                env::ChildLauncher& children = PatternLauncher(),
+                const DiffBudget& budget = kFileRulesBudget);
+
+  // Returns why a new branch may not have this name, or "". The name is without "refs/heads/".
+  std::string RefusalOfBranch(std::string_view name);
 
   // Whether all new commits that `tip` reaches keep the rules. Each commit is judged once, whatever
   // leads to it. After ten lines() no other new commit is allowed.
@@ -97,6 +83,8 @@ class PushRuleJudge {
   };
   Result<std::optional<bool>> FindVerdict(const ObjectId& id);
   Result<Visit> JudgeCommit(const ObjectId& id);
+  void JudgeHeaders(const ParsedCommit& commit, const std::string& name);
+  std::optional<bool> Finds(PatternSet& patterns, std::string_view text, const std::string& commit);
   Status JudgeFiles(const ParsedCommit& commit, const std::string& name);
   Status JudgeFile(const FileChange& file, const std::string& commit);
   Result<std::vector<ObjectId>> TreesOfParents(const ParsedCommit& commit);
@@ -106,6 +94,10 @@ class PushRuleJudge {
 
   const PushRules& rules_;
   const Objects objects_;
+  PatternSet message_;
+  PatternSet email_;
+  PatternSet branch_;
+  PatternSet forbidden_file_;
   const DiffBudget first_budget_;
   DiffBudget budget_;
   std::uint64_t commits_ = 0;          // Those that have added to the budget.

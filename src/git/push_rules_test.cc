@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "git/testing/no_children.h"
 #include "git/testing/object_map.h"
 
 namespace quorate::git {
@@ -36,7 +37,7 @@ class PushRulesTest : public ::testing::Test {
     return PushRuleJudge(
         rules_,
         {.find = [this](const ObjectId& id) { return objects_.Find(id); }, .new_size = new_size},
-        budget);
+        children_, budget);
   }
   // Returns "" if the commit is allowed.
   std::string Refusal(const ObjectId& commit, const DiffBudget& budget = kFileRulesBudget) {
@@ -46,6 +47,7 @@ class PushRulesTest : public ::testing::Test {
     return judge.lines();
   }
 
+  NoChildren children_;
   ObjectMap objects_;
   std::set<ObjectId> old_;
   std::vector<ConfigEntry> entries_;
@@ -145,12 +147,21 @@ TEST_F(PushRulesTest, AHugeCommitIsRefusedButDoesNotStopItsChildrenOnceItIsOld) 
 }
 
 TEST_F(PushRulesTest, NewBranchesHaveNames) {
-  EXPECT_TRUE(rules_.AllowBranch("anything"));
+  EXPECT_EQ(Judge().RefusalOfBranch("anything"), "");
   Set("pushrule.branch", "^feature/[a-z-]+$");
-  EXPECT_TRUE(rules_.AllowBranch("feature/x-y"));
-  EXPECT_FALSE(rules_.AllowBranch("Feature/X"));
-  EXPECT_FALSE(Pattern::Compile("(").has_value());
-  EXPECT_FALSE(Pattern::Compile("").has_value());
+  EXPECT_EQ(Judge().RefusalOfBranch("feature/x-y"), "");
+  EXPECT_EQ(Judge().RefusalOfBranch("Feature/X"), "a new branch must match '^feature/[a-z-]+$'");
+}
+
+TEST_F(PushRulesTest, APatternThatFailsAllowsNothing) {
+  const ObjectId commit = Commit("aa", {});
+  for (const char* rule : {"pushrule.message", "pushrule.email", "pushrule.forbiddenfile"}) {
+    entries_.clear();
+    Set(rule, "(a)\\1");
+    EXPECT_THAT(Refusal(commit), HasSubstr("cannot judge it: pattern '(a)\\1': no child")) << rule;
+  }
+  Set("pushrule.branch", "(a)\\1");
+  EXPECT_THAT(Judge().RefusalOfBranch("aa"), HasSubstr("cannot judge it"));
 }
 
 }  // namespace

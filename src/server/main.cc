@@ -1,3 +1,4 @@
+#include "git/pattern_process.h"
 #include "server/command_line.h"
 #include "server/notify.h"
 
@@ -7,6 +8,9 @@ const char* malloc_conf = "background_thread:true,max_background_threads:1";
 }
 
 int main(int argc, char** argv) {
+  if (argc == 2 && argv[1] == quorate::git::kPatternProcessArgument) {
+    return quorate::git::RunPatternProcess();
+  }
   quorate::server::SurviveReloads();
   return quorate::server::Main(argc, argv);
 }

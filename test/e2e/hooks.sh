@@ -84,6 +84,15 @@ test_expect_success 'rules of a repository need no script' '
   test_must_fail git -C w push "$url/rules.git" main:topic 2>said && grep "a new branch must match" said &&
   test_must_fail config pushRule.mesage x 2>said && grep "there is no such rule" said && test_must_fail config pushRule.message "(" 2>said && grep "extended regular expression" said'
 
+test_expect_success 'patterns count characters, and a child process takes those that RE2 cannot express' '
+  config() { "$QUORATE" repo config set patterns --server "$url" "$@"; }
+  git init --quiet --initial-branch main p && test_commit p first && git -C p push --quiet "$url/patterns.git" main &&
+  config pushRule.message "^.{1,6}\$" "^(.+) \\1\$" &&
+  git -C p commit --quiet --allow-empty --message "привет" && git -C p commit --quiet --allow-empty --message "привет привет" &&
+  git -C p push --quiet "$url/patterns.git" main && git -C p commit --quiet --allow-empty --message "привет, мир" &&
+  test_must_fail git -C p push "$url/patterns.git" main 2>said && grep "the message does not match" said &&
+  test_must_fail config pushRule.message "((a{1,500}){1,500}){1,500}" 2>said && grep "cannot be set: pattern" said'
+
 test_expect_success 'a refused commit does not come in beside a deletion' '
   test_must_fail git -C w push "$url/rules.git" bad:feature/bad :feature/x && same "$(remote_main rules feature/x)" "" &&
   test_must_fail git -C w push "$url/rules.git" bad:feature/bad'

@@ -155,6 +155,7 @@ Awaitable<void> SetConfig(const Services& services, Exchange& exchange, std::str
     co_return;
   }
   auto stage = [&](txn::Transaction& transaction) -> Status {
+    QUORATE_TRY(git::CheckConfigPatterns(*canonical, request->values));
     const RepositoryId id = (*repository)->id();
     std::optional<Values> expected = request->expected;
     const Values before = QUORATE_TRY(transaction.FindConfig(id, *canonical));

@@ -24,6 +24,10 @@ Status PushJudge::Run() {
   }
   head_ = std::move(info->head);
   settings_ = QUORATE_TRY(ReadSettings(snapshot_, repository_.id()));
+  rules_.emplace(settings_->push_rules,
+                 git::PushRuleJudge::Objects{
+                     .find = [this](const auto& id) { return receiver_->Find(id); },
+                     .new_size = [this](const auto& id) { return receiver_->SizeIfNew(id); }});
   verdicts_.resize(request_.commands.size());
   QUORATE_TRY(JudgeCommits());
   QUORATE_TRY(JudgeAll(/*deletions=*/false));
@@ -91,14 +95,15 @@ Result<std::string> PushJudge::Judge(const git::PushCommand& command, Verdict& v
 
 Result<std::string> PushJudge::JudgeByRules(const git::PushCommand& command) {
   constexpr std::string_view kBranches = "refs/heads/";
-  const git::PushRules& rules = settings_->push_rules;
   if (command.deletes()) {
     return std::string();
   }
   const std::string branch =
       command.ref.starts_with(kBranches) ? command.ref.substr(kBranches.size()) : "";
-  if (command.old_id.IsZero() && !branch.empty() && !rules.AllowBranch(branch)) {
-    return "a new branch must match " + rules.BranchPatterns();
+  if (command.old_id.IsZero() && !branch.empty()) {
+    if (std::string refusal = rules_->RefusalOfBranch(branch); !refusal.empty()) {
+      return refusal;
+    }
   }
   return std::string(commits_allowed_ ? "" : "a commit of this push breaks a rule");
 }
@@ -109,10 +114,7 @@ Status PushJudge::JudgeCommits() {
   if (!settings_->push_rules.judge_commits() || receiver_ == nullptr) {
     return Ok();
   }
-  git::PushRuleJudge judge(
-      settings_->push_rules,
-      {.find = [this](const auto& id) { return receiver_->Find(id); },
-       .new_size = [this](const auto& id) { return receiver_->SizeIfNew(id); }});
+  git::PushRuleJudge& judge = *rules_;
   for (const git::PushCommand& command : request_.commands) {
     if (!command.deletes()) {
       const bool allowed = QUORATE_TRY(judge.Allows(command.new_id));

@@ -82,6 +82,7 @@ class PushJudge {
   const IsAmong& is_among_;
 
   git::SharedSettings settings_;
+  std::optional<git::PushRuleJudge> rules_;
   bool commits_allowed_ = true;  // By the rules of the repository.
   txn::RefValue head_;
   // What deletions treat as the current branch. Empty if HEAD is detached, or can move to another

@@ -1,0 +1,6 @@
+// The child of a PatternProcess for unit tests, whose own main() runs tests.
+#include "git/pattern_process.h"
+
+int main() {
+  return quorate::git::RunPatternProcess();
+}

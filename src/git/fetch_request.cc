@@ -39,7 +39,8 @@ Status V2RequestParser::Feed(std::string_view& input) {
     const std::optional<Packet> packet = QUORATE_TRY(decoder_.Next(input));
     bytes_.append(before.substr(0, before.size() - input.size()));
     if (bytes_.size() > kHeadBytesMax) {
-      return Error(Code::kResourceExhausted, "too long a list of capabilities");
+      return Error(Code::kResourceExhausted,
+                   "more than " + std::to_string(kHeadBytesMax) + " bytes of capabilities");
     }
     if (!packet) {
       return Ok();
@@ -153,7 +154,8 @@ Status LsRefsParser::Feed(std::string_view& input) {
     const std::optional<Packet> packet = QUORATE_TRY(decoder_.Next(input));
     argument_bytes_ += before - input.size();
     if (argument_bytes_ > kArgumentBytesMax) {
-      return Error(Code::kResourceExhausted, "too many arguments of ls-refs");
+      return Error(Code::kResourceExhausted, "more than " + std::to_string(kArgumentBytesMax) +
+                                                 " bytes of arguments of ls-refs");
     }
     if (!packet) {
       return Ok();

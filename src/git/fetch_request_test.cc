@@ -114,7 +114,7 @@ TEST(V2RequestTest, HeadIsBounded) {
     body += Pkt("server-option=" + std::string(100, 'x'));
   }
 
-  EXPECT_EQ(Parse(body, 4096), "resource_exhausted: too long a list of capabilities");
+  EXPECT_EQ(Parse(body, 4096), "resource_exhausted: more than 65536 bytes of capabilities");
 }
 
 std::string ParseLsRefs(std::string_view body, std::size_t piece) {

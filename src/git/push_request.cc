@@ -17,8 +17,9 @@ Error UnexpectedLine(std::string_view expected, std::string_view line) {
                                            ", got '" + Printable(line) + "'");
 }
 
-Error TooMuch(std::string_view what) {
-  return Error(Code::kResourceExhausted, "too " + std::string(what) + " in one push");
+Error MoreThan(std::size_t limit, std::string_view what) {
+  return Error(Code::kResourceExhausted,
+               "more than " + std::to_string(limit) + " " + std::string(what));
 }
 
 // Takes "<id> " from the front of `line`.
@@ -49,10 +50,10 @@ Status PushRequestParser::Feed(std::string_view& input) {
     const std::optional<Packet> packet = QUORATE_TRY(decoder_.Next(input));
     head_bytes_ += before - input.size();
     if (head_bytes_ > 2 * limits_.head_bytes_max) {
-      return TooMuch("many bytes of commands");
+      return MoreThan(limits_.head_bytes_max, "bytes of commands in one push");
     }
     if (head_bytes_ > limits_.head_bytes_max) {
-      QUORATE_TRY(Refuse(TooMuch("many bytes of commands")));
+      QUORATE_TRY(Refuse(MoreThan(limits_.head_bytes_max, "bytes of commands in one push")));
     }
     if (!packet) {
       return Ok();
@@ -136,7 +137,7 @@ Status PushRequestParser::OnShallow(std::string_view id) {
     return UnexpectedLine("shallow id", id);
   }
   if (request_.shallow.size() >= limits_.commands_max) {
-    return Refuse(TooMuch("many shallow lines"));
+    return Refuse(MoreThan(limits_.commands_max, "shallow lines in one push"));
   }
   request_.shallow.push_back(*parsed);
   return Ok();
@@ -153,11 +154,11 @@ Status PushRequestParser::OnCommand(std::string_view line) {
     return UnexpectedLine("old/new/ref", line);
   }
   if (rest.size() > limits_.ref_name_bytes_max) {
-    return Refuse(Error(Code::kResourceExhausted, "ref name of " + std::to_string(rest.size()) +
-                                                      " bytes: '" + Printable(rest, 40) + "...'"));
+    return Refuse(MoreThan(limits_.ref_name_bytes_max,
+                           "bytes in the ref name '" + Printable(rest, 40) + "...'"));
   }
   if (request_.commands.size() >= limits_.commands_max) {
-    return Refuse(TooMuch("many commands"));
+    return Refuse(MoreThan(limits_.commands_max, "references in one push"));
   }
   PushCommand command{.old_id = *old_id, .new_id = *new_id, .ref = std::string(rest)};
   command.repeats = !refs_seen_.insert(command.ref).second;
@@ -204,10 +205,10 @@ Status PushRequestParser::OnPushOption(std::string_view option) {
     return Ok();
   }
   if (option.size() > limits_.push_option_bytes_max) {
-    return Refuse(TooMuch("long a push option"));
+    return Refuse(MoreThan(limits_.push_option_bytes_max, "bytes in one push option"));
   }
   if (request_.push_options.size() >= limits_.push_options_max) {
-    return Refuse(TooMuch("many push options"));
+    return Refuse(MoreThan(limits_.push_options_max, "push options in one push"));
   }
   request_.push_options.emplace_back(option);
   return Ok();

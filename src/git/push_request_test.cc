@@ -192,25 +192,26 @@ TEST(PushRequestTest, EachLimitIsKept) {
 
   EXPECT_EQ(
       Parse(command + Pkt(kA + " " + kB + " refs/heads/y") + end, 10, {.commands_max = 1}).text,
-      asked + "\nrefused: resource_exhausted: too many commands in one push");
+      asked + "\nrefused: resource_exhausted: more than 1 references in one push");
   EXPECT_EQ(
       Parse(Pkt("shallow " + kA) + Pkt("shallow " + kB) + command + end, 10, {.commands_max = 1})
           .text,
       "caps: options\nshallow aaaa\n0000 0000 refs/heads/x\n"
-      "refused: resource_exhausted: too many shallow lines in one push");
+      "refused: resource_exhausted: more than 1 shallow lines in one push");
   const std::size_t one_and_end = command.size() + end.size();
   EXPECT_EQ(Parse(command + command + end, 10, {.head_bytes_max = one_and_end}).text,
-            asked + "\nrefused: resource_exhausted: too many bytes of commands in one push");
+            asked + "\nrefused: resource_exhausted: more than 119 bytes of commands in one push");
   EXPECT_EQ(Parse(command + command + command, 10, {.head_bytes_max = command.size()}).text,
-            "resource_exhausted: too many bytes of commands in one push");
+            "resource_exhausted: more than 111 bytes of commands in one push");
   EXPECT_EQ(Parse(command + end, 10, {.ref_name_bytes_max = 11}).text,
-            "caps: options\nrefused: resource_exhausted: ref name of 12 bytes: 'refs/heads/x...'");
+            "caps: options\nrefused: resource_exhausted: more than 11 bytes in the ref name "
+            "'refs/heads/x...'");
   EXPECT_EQ(Parse(command + "0000" + option + option + "0000", 10, {.push_options_max = 1}).text,
             asked +
                 "\noption 123456789\nrefused: resource_exhausted: "
-                "too many push options in one push");
+                "more than 1 push options in one push");
   EXPECT_EQ(Parse(command + "0000" + option + "0000", 10, {.push_option_bytes_max = 8}).text,
-            asked + "\nrefused: resource_exhausted: too long a push option in one push");
+            asked + "\nrefused: resource_exhausted: more than 8 bytes in one push option");
 }
 
 }  // namespace

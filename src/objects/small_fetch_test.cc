@@ -198,6 +198,18 @@ TEST_F(SmallFetchTest, OneNewCommitBringsWhatChangedAndReadsNothingBesides) {
   EXPECT_EQ(objects_.look_ups, 2 + 4 + 1);  // Commits, trees now and before, the file.
 }
 
+// Comparing with each of the parents would need more than 100 GB.
+TEST_F(SmallFetchTest, ARepeatedParentIsComparedOnce) {
+  Files files;
+  for (int i = 0; i < 20'000; ++i) {
+    files[std::to_string(i) + "/f"] = "1";
+  }
+  const ObjectId before = objects_.Commit(files, {}, 1);
+  const ObjectId after = objects_.Commit({{"a", "1"}}, std::vector(100'000, before), 2);
+
+  EXPECT_THAT(Sent({after}, {before}), testing::IsSupersetOf({after, objects_.Tree({{"a", "1"}})}));
+}
+
 TEST_F(SmallFetchTest, NothingIsSentToWhoHasItAll) {
   const ObjectId before = objects_.Commit({{"a", "1"}}, {}, 1);
   const ObjectId after = objects_.Commit({{"a", "2"}}, {before}, 2);

@@ -1,11 +1,25 @@
 #include "objects/internal/new_objects.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <optional>
 #include <utility>
 
 #include "git/parsed_object.h"
 
 namespace quorate::git::internal {
+namespace {
+
+// A commit may name thousands of parents, also the same one. Without a base the answer is only larger.
+constexpr std::size_t kBaseTreesMax = 64;
+
+void AddBaseTree(const ObjectId& id, std::vector<ObjectId>& bases) {
+  if (bases.size() < kBaseTreesMax && std::ranges::find(bases, id) == bases.end()) {
+    bases.push_back(id);
+  }
+}
+
+}  // namespace
 
 void NewObjects::Add(const ObjectId& id, const Object& object) {
   if (added_.insert(id).second) {
@@ -15,7 +29,10 @@ void NewObjects::Add(const ObjectId& id, const Object& object) {
 
 Status NewObjects::AddTree(const ObjectId& id, const std::vector<ObjectId>& bases) {
   known_.insert(bases.begin(), bases.end());
-  std::vector<Step> open{{id, bases}};
+  std::vector<Step> open{{id, {}}};
+  for (const ObjectId& base : bases) {
+    AddBaseTree(base, open.back().bases);
+  }
   while (!open.empty()) {
     const Step step = std::move(open.back());
     open.pop_back();
@@ -45,7 +62,7 @@ Status NewObjects::AddLevel(const Step& step, std::vector<Step>& next) {
     Step below{entry.id, {}};
     const auto [first, last] = base_trees.equal_range(entry.name);
     for (auto at = first; at != last; ++at) {
-      below.bases.push_back(at->second);
+      AddBaseTree(at->second, below.bases);
     }
     next.push_back(std::move(below));
   }

@@ -82,7 +82,7 @@ class Walk {
     if (const auto known = commits_.find(id); known != commits_.end()) {
       return &known->second;
     }
-    if (commits_left_ == 0) {
+    if (commits_left_ == 0 || bytes_read_ > kShortWalkBytesMax) {
       return Error(Code::kResourceExhausted, "the history is too long for a short walk");
     }
     commits_left_ -= 1;
@@ -90,12 +90,14 @@ class Walk {
     if (!object || object->type != ObjectType::kCommit) {
       return Error(Code::kNotFound, "commit " + id.ToHex() + " does not exist");
     }
+    bytes_read_ += object->content.size();
     return &commits_.emplace(id, ReadCommit(id.format(), object->content)).first->second;
   }
 
   const ObjectId ancestor_;
   const FindCommit& find_;
   std::uint32_t commits_left_;
+  std::size_t bytes_read_ = 0;
   std::map<ObjectId, Commit> commits_;
   std::set<std::pair<std::int64_t, ObjectId>> queue_;  // By date.
 };

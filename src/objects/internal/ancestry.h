@@ -1,6 +1,7 @@
 // Finds out whether one commit is an ancestor of another, like `git merge-base --is-ancestor`.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -17,7 +18,10 @@ namespace quorate::git::internal {
 
 using FindCommit = std::function<Result<std::optional<Object>>(const ObjectId&)>;
 
-// Walks from both commits, newest first, and reads at most `commits_max` commits.
+inline constexpr std::size_t kShortWalkBytesMax = 4 << 20;
+
+// Walks from both commits, newest first, and reads at most `commits_max` commits. It reads no
+// further one after kShortWalkBytesMax.
 //   kResourceExhausted  more commits would be needed
 //   kNotFound           one of the two does not exist, or is not a commit
 // Other errors are those of `find`.

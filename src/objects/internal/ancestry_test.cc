@@ -76,6 +76,16 @@ TEST(AncestryTest, TheNextCommitIsFoundWithoutReadingTheHistory) {
   EXPECT_EQ(history.IsAncestor(ObjectId::Zero(kSha1), line[99]).error().code(), Code::kNotFound);
 }
 
+TEST(AncestryTest, CommitsWithVeryManyParentsEndAShortWalk) {
+  History history;
+  const ObjectId root = history.Commit({}, 1);
+  ObjectId tip = root;
+  for (int i = 2; i <= 5; ++i) {
+    tip = history.Commit(std::vector(50'000, tip), i);
+  }
+  EXPECT_EQ(history.IsAncestor(root, tip).error().code(), Code::kResourceExhausted);
+}
+
 // Whatever the dates say.
 TEST(AncestryTest, RandomHistoriesAreJudgedAsASearchOfAllOfThemDoes) {
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {

@@ -93,6 +93,7 @@ quorate_module(objects
     drop_plan_test.cc
     fsck_test.cc
     internal/ancestry_test.cc
+    internal/links_test.cc
     internal/merge_plan_test.cc
     internal/store_context_test.cc
     object_store_check_test.cc

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "git/parsed_object.h"
 #include "objects/internal/git_step.h"
@@ -40,37 +39,27 @@ Result<BatchHead> ParseBatchHead(ObjectFormat format, std::string_view head) {
 // Reads what `git cat-file --batch` writes: "<id> <type> <size>\n<content>\n" for each object.
 class BatchReader {
  public:
-  using OnObject =
-      std::function<void(const ObjectId& id, ObjectType type, std::string_view content)>;
+  using OnLinkOf = std::function<void(const ObjectId& from, const ObjectId& to)>;
 
-  BatchReader(ObjectFormat format, OnObject on_object)
-      : format_(format), on_object_(std::move(on_object)) {}
+  BatchReader(ObjectFormat format, const OnLinkOf& on_link) : format_(format), on_link_(on_link) {}
 
   Status Add(std::string_view bytes) {
     while (!bytes.empty()) {
-      if (!type_) {
+      if (!scanner_) {
         const std::size_t end = bytes.find('\n');
         head_ += bytes.substr(0, end);
         bytes.remove_prefix(std::min(end, bytes.size() - 1) + 1);
         if (end != std::string_view::npos) {
           QUORATE_TRY(ReadHead());
         }
-        continue;
-      }
-      // The content, and the line feed after it.
-      const std::string_view some = bytes.substr(0, left_);
-      if (*type_ != ObjectType::kBlob) {
-        content_ += some;
-      }
-      left_ -= some.size();
-      bytes.remove_prefix(some.size());
-      if (left_ == 0) {
-        if (*type_ != ObjectType::kBlob) {
-          content_.pop_back();
-          on_object_(id_, *type_, content_);
-        }
-        type_.reset();
-        content_.clear();
+      } else if (left_ > 0) {
+        const std::string_view some = bytes.substr(0, left_);
+        scanner_->Add(some, [this](const ObjectId& to) { on_link_(id_, to); });
+        left_ -= some.size();
+        bytes.remove_prefix(some.size());
+      } else {
+        bytes.remove_prefix(1);  // The line feed after the content.
+        scanner_.reset();
       }
     }
     return Ok();
@@ -80,45 +69,89 @@ class BatchReader {
   Status ReadHead() {
     const BatchHead head = QUORATE_TRY(ParseBatchHead(format_, head_));
     id_ = head.id;
-    type_ = head.type;
-    left_ = head.size + 1;
+    scanner_.emplace(format_, head.type);
+    left_ = head.size;
     head_.clear();
     return Ok();
   }
 
   const ObjectFormat format_;
-  const OnObject on_object_;
+  const OnLinkOf& on_link_;
   std::string head_;
   ObjectId id_;
-  std::optional<ObjectType> type_;  // Of the object whose content comes.
+  std::optional<LinkScanner> scanner_;  // For the object whose content comes.
   std::uint64_t left_ = 0;
-  std::string content_;
 };
 
 }  // namespace
 
 void ForEachLink(ObjectFormat format, ObjectType type, std::string_view content,
                  const OnLink& on_link) {
-  if (type == ObjectType::kCommit) {
-    if (const Result<ParsedCommit> commit = ParseCommit(format, content)) {
-      on_link(commit->tree);
-      std::ranges::for_each(commit->parents, on_link);
-    }
-  } else if (type == ObjectType::kTag) {
-    if (const Result<ParsedTag> tag = ParseTag(format, content)) {
-      on_link(tag->target);
-    }
-  } else if (type == ObjectType::kTree) {
-    while (!content.empty()) {
-      const Result<TreeEntry> entry = TakeTreeEntry(format, content);
-      if (!entry) {
-        return;
-      }
-      if (entry->type()) {
-        on_link(entry->id);
-      }
+  LinkScanner(format, type).Add(content, on_link);
+}
+
+void LinkScanner::Add(std::string_view bytes, const OnLink& on_link) {
+  while (!ended_ && !bytes.empty()) {
+    if (type_ == ObjectType::kTree) {
+      ScanEntry(bytes, on_link);
+    } else {
+      ScanHeader(bytes, on_link);
     }
   }
+}
+
+// A tag begins with the line "object <id>", and a commit with "tree <id>" and "parent <id>"...
+void LinkScanner::ScanHeader(std::string_view& bytes, const OnLink& on_link) {
+  const bool is_tag = type_ == ObjectType::kTag;
+  const std::string_view name = is_tag ? "object " : (first_line_ ? "tree " : "parent ");
+  if (!Gather(bytes, name.size() + HexSize(format_) + 1)) {
+    return;
+  }
+  std::string_view line = gathered_;
+  const std::optional<ObjectId> id =
+      TakePrefix(line, name) && line.ends_with('\n')
+          ? ObjectId::FromHex(format_, line.substr(0, HexSize(format_)))
+          : std::nullopt;
+  if (id) {
+    on_link(*id);
+  }
+  ended_ = !id || is_tag;
+  first_line_ = false;
+  gathered_.clear();
+}
+
+// An entry is "<octal mode> <name>\0<raw id>".
+void LinkScanner::ScanEntry(std::string_view& bytes, const OnLink& on_link) {
+  if (part_ == EntryPart::kMode) {
+    const char c = bytes.front();
+    bytes.remove_prefix(1);
+    if (c == ' ') {
+      part_ = EntryPart::kName;
+    } else {
+      ended_ = c < '0' || c > '7';
+      mode_ = (mode_ << 3) + static_cast<std::uint32_t>(c - '0');
+    }
+  } else if (part_ == EntryPart::kName) {
+    const std::size_t end = bytes.find('\0');
+    bytes.remove_prefix(std::min(end, bytes.size() - 1) + 1);
+    part_ = end == std::string_view::npos ? EntryPart::kName : EntryPart::kId;
+  } else if (Gather(bytes, RawSize(format_))) {
+    const std::optional<ObjectId> id = ObjectId::FromRaw(format_, gathered_);
+    if (id && TreeEntry{.mode = mode_, .name = {}, .id = *id}.type()) {
+      on_link(*id);
+    }
+    part_ = EntryPart::kMode;
+    mode_ = 0;
+    gathered_.clear();
+  }
+}
+
+// Moves bytes to `gathered_`. Returns whether it has `size` of them now.
+bool LinkScanner::Gather(std::string_view& bytes, std::size_t size) {
+  const std::string_view some = bytes.substr(0, size - gathered_.size());
+  gathered_ += some;
+  bytes.remove_prefix(some.size());
+  return gathered_.size() == size;
 }
 
 Status ForEachLinkIn(const GitPlace& place, ObjectFormat format, env::ChildLauncher& children,
@@ -130,9 +163,7 @@ Status ForEachLinkIn(const GitPlace& place, ObjectFormat format, env::ChildLaunc
       GitStep::Start(children, alone, cancelled,
                      {"cat-file", "--batch-all-objects", "--batch", "--unordered", "--buffer"},
                      /*background=*/true));
-  BatchReader reader(format, [&](const ObjectId& id, ObjectType type, std::string_view content) {
-    ForEachLink(format, type, content, [&](const ObjectId& to) { on_link(id, to); });
-  });
+  BatchReader reader(format, on_link);
   return step->Finish([&reader](std::string_view bytes) { return reader.Add(bytes); });
 }
 

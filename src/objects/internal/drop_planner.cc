@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
+#include <limits>
 #include <set>
 #include <string>
 #include <string_view>
@@ -50,6 +52,10 @@ class Scratch {
   const std::string path_;
 };
 
+using Number = std::uint32_t;            // Of an object in a NameSet.
+using Link = std::pair<Number, Number>;  // To, from.
+constexpr std::size_t kLinksMax = 100'000'000;
+
 class Plan final : public DropPlan {
  public:
   explicit Plan(StoreContext& context) : context_(context) {}
@@ -67,6 +73,8 @@ class Plan final : public DropPlan {
   Result<std::string> FindUnreachable(const GitPlace& place, const std::vector<PackFile>& packs,
                                       const DropRequest& request);
   Result<std::string> KeepThoseThatNeed(const NameSet& unreachable, const DropRequest& request);
+  Result<std::deque<Link>> FindLinks(const std::string& objects, const NameSet& among,
+                                     const DropRequest& request);
   Status LookAt(const std::vector<std::string>& packs);
   void Tell(const DropRequest& request, const std::string& line) const {
     if (request.on_step) {
@@ -190,7 +198,6 @@ Result<std::string> Plan::FindUnreachable(const GitPlace& place, const std::vect
 // An object stays only with everything that it refers to. So whatever leads to one that goes must go as well.
 Result<std::string> Plan::KeepThoseThatNeed(const NameSet& unreachable,
                                             const DropRequest& request) {
-  using Number = std::uint32_t;
   const Scratch scratch(context_);
   QUORATE_TRY(PackSelected({.root = context_.root,
                             .to = scratch.path(),
@@ -198,17 +205,7 @@ Result<std::string> Plan::KeepThoseThatNeed(const NameSet& unreachable,
                             .names = unreachable.names(),
                             .cancelled = request.cancelled},
                            context_.files, context_.children));
-  std::vector<std::pair<Number, Number>> links;  // To, from.
-  QUORATE_TRY(ForEachLinkIn({.git_dir = context_.git_dir(), .objects = scratch.path()},
-                            context_.format, context_.children, request.cancelled,
-                            [&](const ObjectId& from, const ObjectId& to) {
-                              const std::size_t target = unreachable.Find(to.raw());
-                              const std::size_t source = unreachable.Find(from.raw());
-                              if (target != NameSet::kNone && source != NameSet::kNone) {
-                                links.emplace_back(target, source);
-                              }
-                            }));
-  std::ranges::sort(links);
+  const std::deque<Link> links = QUORATE_TRY(FindLinks(scratch.path(), unreachable, request));
   std::vector<bool> goes(unreachable.count());
   std::vector<Number> next;
   const auto add = [&](std::size_t number) {
@@ -235,6 +232,33 @@ Result<std::string> Plan::KeepThoseThatNeed(const NameSet& unreachable,
     }
   }
   return names;
+}
+
+// Returns the links between these objects, sorted, and each once.
+Result<std::deque<Link>> Plan::FindLinks(const std::string& objects, const NameSet& among,
+                                         const DropRequest& request) {
+  std::deque<Link> links;
+  // The links of one object arrive together.
+  std::vector<Number> last_source(among.count(), std::numeric_limits<Number>::max());
+  const auto note = [&](const ObjectId& from, const ObjectId& to) {
+    const std::size_t target = among.Find(to.raw());
+    const std::size_t source = among.Find(from.raw());
+    if (target != NameSet::kNone && source != NameSet::kNone && last_source[target] != source &&
+        links.size() <= kLinksMax) {
+      last_source[target] = static_cast<Number>(source);
+      links.emplace_back(target, source);
+    }
+  };
+  QUORATE_TRY(ForEachLinkIn({.git_dir = context_.git_dir(), .objects = objects}, context_.format,
+                            context_.children, request.cancelled, note));
+  if (links.size() > kLinksMax) {
+    return Error(Code::kResourceExhausted,
+                 fmt::format("the objects that no reference reaches have more than {} links to "
+                             "each other; prune them first",
+                             kLinksMax));
+  }
+  std::ranges::sort(links);
+  return links;
 }
 
 Result<bool> Plan::StillHolds() {

@@ -51,7 +51,7 @@ class CatFilePacks final : public PackedObjects {
     }
     const std::string hex = id.ToHex();
     if (head->size > size_max) {
-      return Error(Code::kResourceExhausted, "object " + hex + " is too large");
+      return ObjectTooLarge(id, size_max);
     }
     std::string answer = QUORATE_TRY(Ask("--batch", hex, head->size + 4096));
     const std::size_t line = answer.find('\n');

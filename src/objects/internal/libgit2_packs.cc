@@ -86,7 +86,7 @@ class Pack {
       return std::optional<Object>();
     }
     if (head->size > size_max) {
-      return Error(Code::kResourceExhausted, "object " + id.ToHex() + " is too large");
+      return ObjectTooLarge(id, size_max);
     }
     const git_oid oid = ToLibrary(id);
     git_odb_object* found = nullptr;

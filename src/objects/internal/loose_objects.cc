@@ -67,7 +67,7 @@ Result<std::optional<Object>> LooseObjects::Find(const ObjectId& id, std::uint64
   }
   const std::string hex = id.ToHex();
   if (head->size > size_max) {
-    return Error(Code::kResourceExhausted, "object " + hex + " is too large");
+    return ObjectTooLarge(id, size_max);
   }
   const std::string input = QUORATE_TRY(files_.ReadFile(Path(id)));
   const ParsedHead parsed = QUORATE_TRY(ReadHead(hex, input));

@@ -2,8 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
+#include "base/result.h"
 #include "git/object.h"
+#include "git/object_id.h"
 
 namespace quorate::git::internal {
 
@@ -11,5 +14,10 @@ struct ObjectHead {
   ObjectType type;
   std::uint64_t size = 0;
 };
+
+inline Error ObjectTooLarge(const ObjectId& id, std::uint64_t size_max) {
+  return {Code::kResourceExhausted,
+          "object " + id.ToHex() + " has more than " + std::to_string(size_max) + " bytes"};
+}
 
 }  // namespace quorate::git::internal

@@ -55,7 +55,7 @@ Result<std::optional<Object>> RecentObjects::Find(const ObjectId& id,
   }
   const UnpackedObject& object = *found->second.object;
   if (object.content.size() > size_max) {
-    return Error(Code::kResourceExhausted, "object " + id.ToHex() + " is too large");
+    return ObjectTooLarge(id, size_max);
   }
   return std::optional<Object>(Object{object.type, object.content});
 }

@@ -95,6 +95,7 @@ quorate_module(objects
     internal/ancestry_test.cc
     internal/links_test.cc
     internal/merge_plan_test.cc
+    internal/object_reader_test.cc
     internal/store_context_test.cc
     object_store_check_test.cc
     object_store_crash_test.cc

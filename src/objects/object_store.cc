@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "git/parsed_object.h"
 #include "objects/internal/ancestry.h"
 #include "objects/internal/drop_planner.h"
 #include "objects/internal/find_references.h"
@@ -83,11 +84,9 @@ Result<Object> ObjectStore::Read(const ObjectId& id) {
 Result<PackReceiver::Target> ObjectStore::Resolve(const ObjectId& id) {
   const internal::ObjectSource source{
       .find_head = [this](const ObjectId& at) { return impl_->reader.FindHead(at); },
-      .find =
-          [this](const ObjectId& at) {
-            return impl_->reader.Find(at, std::numeric_limits<std::uint64_t>::max());
-          }};
-  const internal::ResolvedTarget target = QUORATE_TRY(internal::ResolveTarget(id, source));
+      .find = [this](const ObjectId& at) { return Find(at, kParsedObjectBytesMax); }};
+  internal::PeeledTags known;
+  const internal::ResolvedTarget target = QUORATE_TRY(internal::ResolveTarget(id, source, known));
   return PackReceiver::Target{target.type, target.peeled};
 }
 

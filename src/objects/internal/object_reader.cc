@@ -2,6 +2,7 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "git/parsed_object.h"
 
@@ -82,7 +83,8 @@ Result<std::optional<Object>> ObjectReader::FindForRedo(const ObjectId& id,
   return damaged && packed ? loose : packed;
 }
 
-Result<ResolvedTarget> ResolveTarget(const ObjectId& id, const ObjectSource& source) {
+Result<ResolvedTarget> ResolveTarget(const ObjectId& id, const ObjectSource& source,
+                                     PeeledTags& known) {
   const auto missing = [](const ObjectId& object) {
     return Error(Code::kNotFound, "object " + object.ToHex() + " does not exist");
   };
@@ -90,21 +92,30 @@ Result<ResolvedTarget> ResolveTarget(const ObjectId& id, const ObjectSource& sou
   if (!head) {
     return missing(id);
   }
-  ResolvedTarget target{head->type, std::nullopt};
   ObjectType type = head->type;
   ObjectId at = id;
+  std::vector<ObjectId> inner;
   // A tag's id depends on its target's: a chain of them ends.
   while (type == ObjectType::kTag) {
+    if (const auto peeled = known.find(at); peeled != known.end()) {
+      at = peeled->second;
+      break;
+    }
     const std::optional<Object> tag = QUORATE_TRY(source.find(at));
     if (!tag) {
       return missing(at);
     }
+    if (at != id) {
+      inner.push_back(at);
+    }
     const ParsedTag parsed = QUORATE_TRY(ParseTag(at.format(), tag->content));
     at = parsed.target;
     type = parsed.type;
-    target.peeled = at;
   }
-  return target;
+  for (const ObjectId& tag : inner) {
+    known.emplace(tag, at);
+  }
+  return ResolvedTarget{head->type, at == id ? std::nullopt : std::optional(at)};
 }
 
 }  // namespace quorate::git::internal

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 
@@ -56,7 +57,11 @@ struct ResolvedTarget {
   ObjectType type;
   std::optional<ObjectId> peeled;
 };
+// What the inner tags of chains finally point at. With it, many references into one long chain read
+// that chain once.
+using PeeledTags = std::map<ObjectId, ObjectId>;
 // What `id` is and, of an annotated tag, what it finally points at. kNotFound.
-Result<ResolvedTarget> ResolveTarget(const ObjectId& id, const ObjectSource& source);
+Result<ResolvedTarget> ResolveTarget(const ObjectId& id, const ObjectSource& source,
+                                     PeeledTags& known);
 
 }  // namespace quorate::git::internal

@@ -153,7 +153,7 @@ Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishIndexed() {
 }
 
 Result<PackReceiver::Target> Receiver::Resolve(const ObjectId& id) {
-  const ResolvedTarget target = QUORATE_TRY(ResolveTarget(id, Source()));
+  const ResolvedTarget target = QUORATE_TRY(ResolveTarget(id, Source(), peeled_));
   return Target{target.type, target.peeled};
 }
 

@@ -60,6 +60,7 @@ class Receiver final : public PackReceiver {
   std::unique_ptr<IndexPack> copy_;                // Of a pack in memory; for DirectoryForGit().
   std::function<void(std::string_view)> on_progress_;
   WarningLines warnings_;
+  PeeledTags peeled_;
 };
 
 }  // namespace quorate::git::internal

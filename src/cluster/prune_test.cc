@@ -1,10 +1,13 @@
 // Objects that no reference needs leave a repository.
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <chrono>
+#include <cstdint>
 #include <future>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <thread>
 #include <utility>
@@ -21,6 +24,21 @@ namespace {
 
 using std::chrono::days;
 using std::chrono::microseconds;
+
+// Throws instead of starting `git` for one partition.
+class ThrowingLauncher final : public env::ChildLauncher {
+ public:
+  Result<std::unique_ptr<env::Child>> Launch(const env::ChildOptions& options) override {
+    if (options.directory.find("/partitions/" + std::to_string(bad) + "/") != std::string::npos) {
+      throw std::length_error("odd content");
+    }
+    return real_.Launch(options);
+  }
+  std::atomic<std::uint64_t> bad = UINT64_MAX;
+
+ private:
+  env::PosixChildLauncher real_;
+};
 
 class PruneTest : public ::testing::Test {
  protected:
@@ -68,8 +86,9 @@ class PruneTest : public ::testing::Test {
     return outcome ? kCommitted : outcome.error().code();
   }
   // A repository whose only branch came with `push`, and was deleted.
-  std::shared_ptr<Repository> CreateWithLeftover(const git::SmallPush& push) {
-    std::shared_ptr<Repository> repository = world_.Create("quiet").value();
+  std::shared_ptr<Repository> CreateWithLeftover(const git::SmallPush& push,
+                                                 const std::string& name = "quiet") {
+    std::shared_ptr<Repository> repository = world_.Create(name).value();
     Pack pack = Receive(*repository, push).value();
     EXPECT_EQ(Commit(*repository, Prepare(*repository, kMain, push.commit, std::move(pack))),
               kCommitted);
@@ -77,11 +96,18 @@ class PruneTest : public ::testing::Test {
     return repository;
   }
 
+  bool WaitForLog(const std::string& text) const {
+    for (int i = 0; i < 1200 && world_.logger.Count(text) == 0; ++i) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    }
+    return world_.logger.Count(text) > 0;
+  }
+
   static constexpr Code kCommitted = Code::kAlreadyExists;  // No transaction here fails with it.
   static constexpr const char* kMain = "refs/heads/main";
   const git::SmallPush left_ = git::MakeSmallPush(git::ObjectFormat::kSha1, "given up");
   const env::TemporaryFolder folder_;
-  env::PosixChildLauncher launcher_;
+  ThrowingLauncher launcher_;
   World world_{folder_.path() + "/data", LogMode::kRaft};
 };
 
@@ -104,10 +130,35 @@ TEST_F(PruneTest, WhatNobodyUsesIsPrunedToo) {
   world_.clock.ahead = days(11);
   ASSERT_TRUE(world_.Open());
 
-  for (int i = 0; i < 1200 && world_.logger.Count("objects removed") == 0; ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
-  }
+  EXPECT_TRUE(WaitForLog("objects removed"));
   EXPECT_FALSE(world_.Find("quiet").value()->objects().Contains(left_.blob).value());
+}
+
+TEST_F(PruneTest, UpkeepThatThrowsInOneRepositorySparesTheOthers) {
+  ASSERT_TRUE(world_.Open());
+  std::string reported;
+  std::string good_partition;
+  {
+    const std::shared_ptr<Repository> bad = CreateWithLeftover(left_, "bad");
+    launcher_.bad = bad->partition().value;
+    reported = " partition=" + std::to_string(launcher_.bad) + " reason=";
+    ASSERT_TRUE(World::Read(*bad, "k") && bad->objects().Flush());
+    const git::SmallPush next = git::MakeSmallPush(git::ObjectFormat::kSha1, "a second pack");
+    ASSERT_EQ(Commit(*bad, Prepare(*bad, kMain, next.commit, Receive(*bad, next).value())),
+              kCommitted);
+    EXPECT_TRUE(WaitForLog("packs not joined" + reported));
+
+    const std::shared_ptr<Repository> good = CreateWithLeftover(left_, "good");
+    good_partition = std::to_string(good->partition().value);
+    ASSERT_TRUE(world_.node->Prune(*good, {.grace = days(10)}));
+  }
+  world_.Close();
+  world_.clock.ahead = days(11);
+  ASSERT_TRUE(world_.Open());
+
+  EXPECT_TRUE(WaitForLog("objects not removed" + reported));
+  EXPECT_TRUE(WaitForLog("objects removed partition=" + good_partition));
+  EXPECT_GE(world_.logger.Count("unexpected exception: odd content"), 2);
 }
 
 TEST_F(PruneTest, APushPreparedOnObjectsThatWentIsRefused) {

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "base/catch_exceptions.h"
 #include "cluster/prune_due.h"
 
 namespace quorate::cluster {
@@ -98,7 +99,7 @@ void Upkeep::ForgetClosed(const std::vector<std::shared_ptr<Partition>>& open) {
 
 bool Upkeep::IsDue(Partition& partition, Seen& seen, nanoseconds now) {
   const bool quiet = now - seen.since >= kQuiet;
-  const Result<git::UpkeepNeed> need = partition.NeedsUpkeep();
+  const Result<git::UpkeepNeed> need = CatchExceptions([&] { return partition.NeedsUpkeep(); });
   if (!need) {
     env_.logger.Warn("packs not joined",
                      {{"partition", partition.id().value}, {"reason", need.error().ToString()}});
@@ -130,9 +131,10 @@ bool Upkeep::IsPruneDue(Partition& partition, Seen& seen, nanoseconds now) const
 
 // The bytes go with the next run, on every node.
 void Upkeep::Prune(Partition& partition) {
-  const Status may = may_prune_();
-  const Result<PruneReport> report =
-      may ? partition.PruneObjects({.grace = grace_}) : Result<PruneReport>(may.error());
+  const Result<PruneReport> report = CatchExceptions([&]() -> Result<PruneReport> {
+    QUORATE_TRY(may_prune_());
+    return partition.PruneObjects({.grace = grace_});
+  });
   if (report) {
     partition.RecordPruned();
   } else if (report.error().code() != Code::kNotLeader) {
@@ -157,7 +159,8 @@ void Upkeep::Start(std::shared_ptr<Partition> partition, bool prunes) {
 
 void Upkeep::Run(Partition& partition) {
   const nanoseconds begun = env_.clock.Monotonic();
-  const Result<git::UpkeepReport> report = partition.KeepUpObjects({});
+  const Result<git::UpkeepReport> report =
+      CatchExceptions([&] { return partition.KeepUpObjects({}); });
   const nanoseconds ended = env_.clock.Monotonic();
   pause_until_ = (ended + kPauseShare * (ended - begun)).count();
   if (report && report->packs_joined + report->loose_packed == 0) {

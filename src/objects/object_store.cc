@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/catch_exceptions.h"
 #include "git/parsed_object.h"
 #include "objects/internal/ancestry.h"
 #include "objects/internal/drop_planner.h"
@@ -236,7 +237,7 @@ Result<std::vector<std::string>> ObjectStore::FindReferencesTo(const ObjectId& i
 }
 
 Result<FsckReport> ObjectStore::Fsck(const FsckRequest& request) {
-  return internal::Fsck(*impl_, request).Run();
+  return CatchExceptions([&] { return internal::Fsck(*impl_, request).Run(); });
 }
 
 Status ObjectStore::DropStagedExcept(const std::vector<NamedPack>& named) {

@@ -42,7 +42,10 @@ std::optional<std::optional<txn::RefValue>> ParseValue(git::ObjectFormat format,
   txn::RefValue value;
   if (word.starts_with('@')) {
     value.symref = TextOfWord(word.substr(1)).value_or("");
-    return value.symref.empty() ? std::nullopt : std::optional(std::optional(value));
+    if (value.symref.empty()) {
+      return std::nullopt;
+    }
+    return std::optional(value);
   }
   const std::optional<git::ObjectId> id = git::ObjectId::FromHex(format, word);
   if (!id) {

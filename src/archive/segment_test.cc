@@ -54,8 +54,8 @@ TEST(SegmentTest, AChangedByteIsFound) {
 TEST(SegmentTest, ALineThatNoWriterMakesIsDamage) {
   const std::string head = "quorate changes 1\nchange 1 2 00 ann\n";
   ASSERT_TRUE(Segment::Decode(Seal(head)));
-  for (const char* const line :
-       {"format sha256", "ref HEAD - @-", "pack %zz 00", "pack a %zz", "config %zz a"}) {
+  for (const char* const line : {"format sha256", "ref HEAD - @-", "ref HEAD - @%zz", "pack %zz 00",
+                                 "pack a %zz", "config %zz a"}) {
     EXPECT_FALSE(Segment::Decode(Seal(head + line + "\n"))) << line;
   }
 }

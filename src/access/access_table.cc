@@ -136,7 +136,13 @@ void AccessTable::Set(const std::string& key, const std::optional<std::string>& 
 }
 
 Status AccessTable::CheckCurrent() const {
-  if (clock_.Monotonic() - confirmed_.load() > kUnconfirmedMax) {
+  const std::chrono::nanoseconds confirmed = confirmed_.load();
+  if (confirmed == kNever) {
+    return Error(Code::kUnavailable,
+                 "this node has not reached a majority of its cluster since it started, and does "
+                 "not know who may use it. Its administrator's socket works without that");
+  }
+  if (clock_.Monotonic() - confirmed > kUnconfirmedMax) {
     return Error(Code::kUnavailable,
                  "this node has lost its cluster, and does not know which tokens still "
                  "count. Its administrator's socket needs none");
@@ -176,11 +182,17 @@ Result<Caller> AccessTable::FindRobot(std::string_view name, std::string job) co
 }
 
 Result<Caller> AccessTable::Authenticate(std::string_view token) {
+  if (IsToken(token)) {
+    QUORATE_TRY(CheckCurrent());
+  }
+  return AuthenticateUnconfirmed(token);
+}
+
+Result<Caller> AccessTable::AuthenticateUnconfirmed(std::string_view token) {
   if (!IsToken(token)) {
     return Error(Code::kInvalidArgument,
                  "this is no token of this server. Give a token as the password");
   }
-  QUORATE_TRY(CheckCurrent());
   const std::string key = KeyOfToken(token).Encode();
   const std::int64_t now = Now();
   const MutexLock lock(mutex_);

@@ -53,7 +53,7 @@ struct Caller {
 class AccessTable {
  public:
   // `clock` outlives it.
-  explicit AccessTable(const env::Clock& clock) : clock_(clock), confirmed_(clock.Monotonic()) {}
+  explicit AccessTable(const env::Clock& clock) : clock_(clock) {}
 
   AccessTable(const AccessTable&) = delete;
   AccessTable& operator=(const AccessTable&) = delete;
@@ -64,13 +64,18 @@ class AccessTable {
   Status Load(const txn::TransactionManager& meta);
   // This node has just heard that its replica of the meta partition is current.
   void Confirm() { confirmed_.store(clock_.Monotonic()); }
+  // kUnavailable: the last Confirm() is more than five minutes old, or there was none since the
+  // start. The table may then lack any change, even the first user.
+  Status CheckCurrent() const;
 
   bool has_users() const { return has_users_.load(); }
 
   // Returns the owner of a token.
   //   kInvalidArgument   it is unknown, revoked or expired; the message says which, as far as that is known
-  //   kUnavailable       this node has not heard for five minutes which tokens were revoked
+  //   kUnavailable       see CheckCurrent()
   Result<Caller> Authenticate(std::string_view token);
+  // The same without CheckCurrent(), for what must work while the cluster has no majority.
+  Result<Caller> AuthenticateUnconfirmed(std::string_view token);
   // Returns the record of an expired token for the log, at most once a day for each token.
   std::optional<Token> TakeExpired(std::string_view token);
 
@@ -129,6 +134,8 @@ class AccessTable {
   std::vector<std::string> TakeFirstUses();
 
  private:
+  static constexpr std::chrono::nanoseconds kNever = std::chrono::nanoseconds::min();
+
   struct Event {
     Lsn lsn;
     std::string key;
@@ -146,11 +153,10 @@ class AccessTable {
   std::optional<std::int64_t> CreationOf(std::string_view name) const QUORATE_REQUIRES(mutex_);
   bool Has(const git::RefProtection::Holder& holder) const QUORATE_REQUIRES(mutex_);
   std::string NearestName(std::string_view name) const;
-  Status CheckCurrent() const;
   std::int64_t Now() const { return clock_.WallUnix() / std::chrono::seconds(1); }
 
   const env::Clock& clock_;
-  std::atomic<std::chrono::nanoseconds> confirmed_;
+  std::atomic<std::chrono::nanoseconds> confirmed_{kNever};
   std::atomic<bool> has_users_{false};
 
   mutable Mutex mutex_;  // Guards what follows.

@@ -20,6 +20,7 @@ class AccessTableTest : public ::testing::Test {
     QUORATE_CHECK(world_.Open().has_value());
     world_.Run();
     QUORATE_CHECK(table_.Load(world_.manager()).has_value());
+    table_.Confirm();
   }
 
   Lsn NextLsn() { return lsn_ = lsn_.Next(); }
@@ -173,6 +174,20 @@ TEST_F(AccessTableTest, ANodeThatHearsOfNoChangesTrustsNoToken) {
   EXPECT_EQ(table_.Authenticate(token).error().code(), Code::kUnavailable);
   table_.Confirm();
   EXPECT_TRUE(table_.Authenticate(token));
+}
+
+TEST_F(AccessTableTest, AStartIsNoConfirmation) {
+  AccessTable started(world_.env());
+  ASSERT_TRUE(started.Load(world_.manager()));
+  const std::string token = MakeToken(world_.env());
+  started.OnKey(NextLsn(), Key{.kind = Key::Kind::kUser, .first = "ann"}.Encode(), Encode(User{}));
+  started.OnKey(NextLsn(), KeyOfToken(token).Encode(), Encode(Token{.user = "ann", .name = "a"}));
+  EXPECT_EQ(started.CheckCurrent().error().code(), Code::kUnavailable);
+  EXPECT_EQ(started.Authenticate(token).error().code(), Code::kUnavailable);
+  EXPECT_EQ(started.FindAuthenticated("ann").error().code(), Code::kUnavailable);
+  EXPECT_TRUE(started.AuthenticateUnconfirmed(token));
+  started.Confirm();
+  EXPECT_TRUE(started.Authenticate(token));
 }
 
 TEST_F(AccessTableTest, WithoutUsersNobodyIsAsked) {

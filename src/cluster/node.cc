@@ -65,16 +65,20 @@ void Node::Impl::KeepHouse() {
   KeepAccess();
 }
 
-void Node::Impl::KeepAccess() {
-  if (const Status marked = access_.has_users() ? data_->MarkHasUsers() : Ok(); !marked) {
-    env_.logger.Warn("earlier releases would open this data directory, and ignore its users",
-                     {{"reason", marked.error().ToString()}});
-  }
+void Node::Impl::ConfirmAccess() {
   meta_->transactions().ReadSnapshot([this](const Result<txn::Snapshot>& current) {
     if (current) {
       access_.Confirm();
     }
   });
+}
+
+void Node::Impl::KeepAccess() {
+  if (const Status marked = access_.has_users() ? data_->MarkHasUsers() : Ok(); !marked) {
+    env_.logger.Warn("earlier releases would open this data directory, and ignore its users",
+                     {{"reason", marked.error().ToString()}});
+  }
+  ConfirmAccess();
   std::vector<std::string> uses = access_.TakeFirstUses();
   if (uses.empty()) {
     return;

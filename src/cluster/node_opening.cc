@@ -67,6 +67,9 @@ Status Node::Impl::Open() {
     // Nobody else changes the directory, so it is complete.
     QUORATE_TRY(DropStrays());
     QUORATE_TRY(repositories_->Recover());
+    access_.Confirm();
+  } else {
+    ConfirmAccess();
   }
   sweep_->Continue(kSweptAtOnce);
   maintenance_->Start();

@@ -106,6 +106,7 @@ class Node::Impl {
   void UseVersion(std::uint32_t version);
   bool MayRemove() const;
   void KeepHouse();
+  void ConfirmAccess();
   void KeepAccess();
   void DropStraysLater();
 

@@ -86,6 +86,26 @@ std::string_view UserOfProxy(const HttpOptions& options, const Exchange& exchang
              : head.Find(options.proxy_header);
 }
 
+// A node that has just started asks its cluster at once, so that a restart fails no request.
+Awaitable<Status> ConfirmAccess(const Services& services) {
+  access::AccessTable& table = services.deps.node.access();
+  auto start = [&services](Callback<Result<txn::Snapshot>> done) {
+    services.deps.node.meta().ReadSnapshot(std::move(done));
+  };
+  const Result<txn::Snapshot> current =
+      co_await AwaitCallback<Result<txn::Snapshot>>(std::move(start));
+  if (current) {
+    table.Confirm();
+  }
+  co_return table.CheckCurrent();
+}
+
+// A server without users has no other way to be watched and recovered than through its port.
+bool WorksWithoutMajority(const access::AccessTable& table, const RequestHead& head) {
+  const std::string_view target = head.target();
+  return !table.has_users() && (target == "/metrics" || target.starts_with("/api/v1/cluster"));
+}
+
 // `client` is "ann/laptop"; without users an address.
 Result<access::Caller> ForwardedCaller(const Services& services, const Exchange& exchange,
                                        const std::string& client) {
@@ -153,12 +173,21 @@ Awaitable<bool> Identify(const Services& services, Exchange& exchange, Surface s
     co_return forwarded;
   }
   const std::string_view authorization = exchange.head().Find("authorization");
+  const bool is_local = !peer.account.empty() && !peer.is_ssh && authorization.empty();
+  if (!is_local && !table.CheckCurrent() && !WorksWithoutMajority(table, exchange.head())) {
+    const Status confirmed = co_await ConfirmAccess(services);
+    if (!confirmed) {
+      Refusal refusal{.status = 503, .message = confirmed.error().message()};
+      co_await Refuse(exchange, surface, std::move(refusal));
+      co_return false;
+    }
+  }
   if (peer.is_ssh) {
     const bool known = co_await Accept(
         exchange, surface, table.AuthenticateKey(exchange.head().Find("Quorate-Ssh-Key")));
     co_return known;
   }
-  if (!peer.account.empty() && authorization.empty()) {
+  if (is_local) {
     exchange.SetCaller({.unrestricted = true}, peer.account);
     co_return true;
   }

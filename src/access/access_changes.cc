@@ -175,6 +175,21 @@ Status CheckScript(std::string_view text) {
 
 }  // namespace
 
+// The table decides, and the transaction reads the records behind that decision. If one of them
+// changes before the commit, the caller is checked again.
+void AccessChanges::OnBehalfOf(const AccessTable& table, const Caller& caller,
+                               std::function<Status()> is_allowed) {
+  check_caller_ = [&meta = meta_, &table, &caller,
+                   is_allowed = std::move(is_allowed)](txn::Transaction& transaction) -> Status {
+    QUORATE_TRY(txn::AwaitSnapshot(meta));  // The table has all that the transaction sees.
+    for (const std::string& prefix : table.RecordsOf(caller)) {
+      QUORATE_TRY(transaction.DeclareKeyPrefixRead(prefix));
+    }
+    QUORATE_TRY(table.CheckStillValid(caller));
+    return is_allowed();
+  };
+}
+
 // Everything that `stage` reads must be unchanged at the commit. Otherwise it runs again.
 Status AccessChanges::Run(const Stage& stage) {
   for (int attempt = 1;; ++attempt) {
@@ -183,6 +198,9 @@ Status AccessChanges::Run(const Stage& stage) {
     options.actor = by_;
     options.isolation = txn::Isolation::kSerializable;
     txn::Transaction transaction = QUORATE_TRY(meta_.Begin(std::move(options)));
+    if (check_caller_) {
+      QUORATE_TRY(check_caller_(transaction));
+    }
     QUORATE_TRY(stage(transaction));
     const Result<txn::CommitOutcome> outcome = txn::AwaitCommit(meta_, std::move(transaction));
     if (outcome) {

@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "access/access_table.h"
 #include "access/names.h"
 #include "access/records.h"
 #include "base/result.h"
@@ -43,6 +44,12 @@ class AccessChanges {
   AccessChanges(txn::TransactionManager& meta, env::Random& random, const env::Clock& clock,
                 std::string by)
       : meta_(meta), random_(random), clock_(clock), by_(std::move(by)) {}
+
+  // From now on a change commits only if, at that moment, the caller's credential is valid and
+  // `is_allowed` returns Ok. Otherwise it fails with kUnauthenticated or with that error. `table`
+  // follows `meta`, and `is_allowed` asks it. `table` and `caller` outlive this object.
+  void OnBehalfOf(const AccessTable& table, const Caller& caller,
+                  std::function<Status()> is_allowed);
 
   struct NewUser {
     std::string name{};
@@ -94,6 +101,7 @@ class AccessChanges {
   env::Random& random_;
   const env::Clock& clock_;
   const std::string by_;
+  Stage check_caller_;  // Null: the server itself makes the changes.
 };
 
 }  // namespace quorate::access

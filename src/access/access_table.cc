@@ -157,7 +157,10 @@ Result<Caller> AccessTable::AuthenticateKey(std::string_view digest) const {
   if (found == ssh_keys_.end() || !users_.contains(found->second.user)) {
     return Error(Code::kInvalidArgument, "the key is unknown or was removed");
   }
-  return Caller{.user = found->second.user, .credential = found->second.name, .over_ssh = true};
+  return Caller{.user = found->second.user,
+                .credential = found->second.name,
+                .over_ssh = true,
+                .record = found->first};
 }
 
 Result<Caller> AccessTable::FindAuthenticated(std::string_view name) const {
@@ -212,7 +215,47 @@ Result<Caller> AccessTable::AuthenticateUnconfirmed(std::string_view token) {
                 .credential = record.name,
                 .level_max = record.level_max,
                 .scope = record.scope,
-                .expires_unix = record.expires_unix};
+                .expires_unix = record.expires_unix,
+                .record = key};
+}
+
+Status AccessTable::CheckStillValid(const Caller& caller) const {
+  const MutexLock lock(mutex_);
+  if (caller.unrestricted) {
+    return caller.on_socket || users_.empty()
+               ? Ok()
+               : Status(Error(Code::kUnauthenticated, "this server has users now: send a token"));
+  }
+  const bool has_record =
+      caller.record.empty() || tokens_.contains(caller.record) || ssh_keys_.contains(caller.record);
+  return has_record && users_.contains(caller.user)
+             ? Ok()
+             : Status(Error(Code::kUnauthenticated, "the credential is unknown or was revoked"));
+}
+
+std::vector<std::string> AccessTable::RecordsOf(const Caller& caller) const {
+  if (caller.unrestricted) {
+    return caller.on_socket ? std::vector<std::string>() : std::vector{KeyPrefix(Key::Kind::kUser)};
+  }
+  std::vector<std::string> keys = {Key{.kind = Key::Kind::kUser, .first = caller.user}.Encode()};
+  if (!caller.record.empty()) {
+    keys.push_back(caller.record);
+  }
+  const MutexLock lock(mutex_);
+  if (const auto user = users_.find(caller.user);
+      user == users_.end() || user->second.administrator) {
+    return keys;
+  }
+  keys.push_back(KeyPrefix(Key::Kind::kGrant, caller.user));
+  keys.push_back(KeyPrefix(Key::Kind::kGrant, kAuthenticated));
+  if (const auto groups = groups_of_.find(caller.user); groups != groups_of_.end()) {
+    for (const std::string& group : groups->second) {
+      keys.push_back(KeyPrefix(Key::Kind::kGrant, group));
+      keys.push_back(
+          Key{.kind = Key::Kind::kMember, .first = group, .second = caller.user}.Encode());
+    }
+  }
+  return keys;
 }
 
 std::optional<Token> AccessTable::TakeExpired(std::string_view token) {

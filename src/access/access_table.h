@@ -45,6 +45,9 @@ struct Caller {
   bool unrestricted = false;
   std::int64_t expires_unix = 0;  // Of the token; 0: never.
   bool over_ssh = false;
+  // Has connected to the administrator's socket, and so has an account on this machine.
+  bool on_socket = false;
+  std::string record{};  // The key of the credential in the meta partition, if it has one.
 
   // As the history of a repository names it.
   std::string ToString() const { return credential.empty() ? user : user + "/" + credential; }
@@ -87,6 +90,11 @@ class AccessTable {
 
   // The same for a job that is this robot. `job` is its name in the history of repositories.
   Result<Caller> FindRobot(std::string_view name, std::string job) const;
+
+  // kUnauthenticated: the caller's credential or user is gone, or the server has got its first user.
+  Status CheckStillValid(const Caller& caller) const;
+  // The beginnings of the keys that give the caller its rights.
+  std::vector<std::string> RecordsOf(const Caller& caller) const;
 
   Level LevelOf(const Caller& caller, std::string_view repository) const;
   // Whether the caller may create this repository: a grant for a prefix of its name allows to write.

@@ -51,6 +51,47 @@ TEST_F(NodeAccessTest, StaysAfterARestart) {
   EXPECT_EQ(LevelOf("bob", "team/tool"), Level::kWrite);
 }
 
+TEST_F(NodeAccessTest, ARevokedTokenChangesNothingThoughItWasAcceptedBefore) {
+  const std::string lost = changes().CreateToken({.user = "ann", .name = "lost"}).value();
+  const access::Caller caller = table().Authenticate(lost).value();
+  access::AccessChanges by_caller = changes();
+  by_caller.OnBehalfOf(table(), caller, [] { return Ok(); });
+  ASSERT_TRUE(by_caller.CreateGroup("before"));
+  ASSERT_TRUE(changes().RevokeToken("ann", "lost"));
+  EXPECT_EQ(by_caller.CreateToken({.user = "ann", .name = "again"}).error().code(),
+            Code::kUnauthenticated);
+}
+
+TEST_F(NodeAccessTest, ARightThatEndsDuringAChangeEndsTheChange) {
+  ASSERT_TRUE(changes().CreateGroup("devs"));
+  ASSERT_TRUE(changes().CreateUser({.name = "bob"}));
+  ASSERT_TRUE(changes().AddMember("devs", "bob"));
+  ASSERT_TRUE(changes().Grant("devs", "team/", Level::kAdmin));
+  const access::Caller bob{.user = "bob"};
+  access::AccessChanges by_bob = changes();
+  by_bob.OnBehalfOf(table(), bob, [&]() -> Status {
+    if (table().LevelOf(bob, "team/") < Level::kAdmin) {
+      return Error(Code::kPermissionDenied, "no longer");
+    }
+    return changes().RemoveMember("devs", "bob");  // After the check, before the commit.
+  });
+  EXPECT_EQ(by_bob.Grant("bob", "team/", Level::kAdmin).error().code(), Code::kPermissionDenied);
+  EXPECT_EQ(LevelOf("bob", "team/tool"), Level::kNone);
+}
+
+TEST_F(NodeAccessTest, AClientFromBeforeTheFirstUserChangesNothing) {
+  const access::Caller stranger{.unrestricted = true};
+  access::AccessChanges by_stranger = changes();
+  by_stranger.OnBehalfOf(table(), stranger, [] { return Ok(); });
+  EXPECT_EQ(by_stranger.CreateUser({.name = "eve", .administrator = true}).error().code(),
+            Code::kUnauthenticated);
+
+  const access::Caller root{.unrestricted = true, .on_socket = true};
+  access::AccessChanges by_root = changes();
+  by_root.OnBehalfOf(table(), root, [] { return Ok(); });
+  EXPECT_TRUE(by_root.CreateUser({.name = "bob"}));
+}
+
 TEST_F(NodeAccessTest, WhatIsRemovedGivesNothing) {
   ASSERT_TRUE(changes().CreateGroup("devs"));
   ASSERT_TRUE(changes().CreateUser({.name = "bob"}));

@@ -86,6 +86,9 @@ Result<access::Level> LevelIn(const JsonRequest& request, access::Level otherwis
   return *level;
 }
 
+std::optional<Refusal> WhyNotAllowed(const Services& services, const Exchange& exchange,
+                                     const AccessRequest& request);
+
 // One request by its caller. Blocks.
 class AccessWork {
  public:
@@ -94,7 +97,12 @@ class AccessWork {
         table_(node_.access()),
         caller_(exchange.caller()),
         request_(request),
-        changes_(node_.ChangeAccess(exchange.actor())) {}
+        changes_(node_.ChangeAccess(exchange.actor())) {
+    changes_.OnBehalfOf(table_, caller_, [&services, &exchange, &request] {
+      const std::optional<Refusal> refusal = WhyNotAllowed(services, exchange, request);
+      return refusal ? Status(Error(Code::kPermissionDenied, refusal->message)) : Ok();
+    });
+  }
 
   // Nothing: there is no such resource, or no such method of it.
   std::optional<Result<Answer>> Run();

@@ -188,7 +188,7 @@ Awaitable<bool> Identify(const Services& services, Exchange& exchange, Surface s
     co_return known;
   }
   if (is_local) {
-    exchange.SetCaller({.unrestricted = true}, peer.account);
+    exchange.SetCaller({.unrestricted = true, .on_socket = true}, peer.account);
     co_return true;
   }
   if (!table.has_users()) {

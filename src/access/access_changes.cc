@@ -18,7 +18,9 @@ namespace quorate::access {
 namespace {
 
 constexpr int kAttempts = 20;
-constexpr std::size_t kTokensMax = 1000;  // Of one user.
+constexpr std::size_t kTokensMax = 1000;            // Of one user.
+constexpr std::size_t kSshKeysMax = 1000;           // Of one user.
+constexpr std::size_t kWebhookTextBytesMax = 8192;  // Of the URL, and of the secret.
 constexpr std::int64_t kDaySeconds = 86'400;
 
 Key UserKey(std::string_view name) {
@@ -393,7 +395,12 @@ Status AccessChanges::AddKey(std::string_view user, std::string_view name, std::
     if (QUORATE_TRY(Has(transaction, place))) {
       return Error(Code::kAlreadyExists, "the key is in use. Each user needs a key of his own");
     }
-    for (const auto& [stored, other] : QUORATE_TRY(FindSshKeys(transaction, record.user))) {
+    const auto others = QUORATE_TRY(FindSshKeys(transaction, record.user));
+    if (others.size() >= kSshKeysMax) {
+      return Error(Code::kResourceExhausted,
+                   fmt::format("{} has {} keys, which is the limit", record.user, kSshKeysMax));
+    }
+    for (const auto& [stored, other] : others) {
       if (other.name == record.name) {
         return Error(Code::kAlreadyExists,
                      fmt::format("{} has a key {} already", record.user, record.name));
@@ -418,6 +425,11 @@ Status AccessChanges::RemoveKey(std::string_view user, std::string_view name) {
 
 Status AccessChanges::AddWebhook(std::string_view name, const Webhook& webhook) {
   const Key key{.kind = Key::Kind::kWebhook, .first = QUORATE_TRY(ParseName(name))};
+  if (std::max(webhook.url.size(), webhook.secret.size()) > kWebhookTextBytesMax) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("the URL and the secret of a webhook have at most {} bytes each",
+                             kWebhookTextBytesMax));
+  }
   Webhook record = webhook;
   record.scope = QUORATE_TRY(ParseScope(webhook.scope));
   record.created_unix_micros = clock_.WallUnix().count();

@@ -92,8 +92,9 @@ void AccessTable::Set(const std::string& key, const std::optional<std::string>& 
       break;
     case Key::Kind::kGrant: {
       const Result<Level> level = DecodeGrant(value.value_or(""));
-      grants_[parsed.first].erase(parsed.second);
+      grant_count_ -= grants_[parsed.first].erase(parsed.second);
       if (value && level) {
+        grant_count_ += 1;
         grants_[parsed.first].emplace(parsed.second, *level);
       }
       break;
@@ -271,15 +272,22 @@ std::optional<Token> AccessTable::TakeExpired(std::string_view token) {
                                                           : std::optional(found->second);
 }
 
+// Looks up each scope that covers the name, so that the number of grants does not slow requests.
 Level AccessTable::Granted(std::string_view subject, std::string_view repository,
                            bool prefixes_only) const {
-  Level level = Level::kNone;
-  if (const auto grants = grants_.find(subject); grants != grants_.end()) {
-    for (const auto& [scope, granted] : grants->second) {
-      if (Covers(scope, repository) && (IsPrefix(scope) || !prefixes_only)) {
-        level = std::max(level, granted);
-      }
-    }
+  const auto grants = grants_.find(subject);
+  if (grants == grants_.end()) {
+    return Level::kNone;
+  }
+  const auto level_on = [&scopes = grants->second](std::string_view scope) {
+    const auto found = scopes.find(scope);
+    return found == scopes.end() ? Level::kNone : found->second;
+  };
+  Level level =
+      std::max(level_on(kEverything), prefixes_only ? Level::kNone : level_on(repository));
+  for (std::size_t slash = repository.find('/'); slash != std::string_view::npos;
+       slash = repository.find('/', slash + 1)) {
+    level = std::max(level, level_on(repository.substr(0, slash + 1)));
   }
   return level;
 }
@@ -433,6 +441,25 @@ std::vector<AccessTable::GrantEntry> AccessTable::Grants() const {
     }
   }
   return list;
+}
+
+Status AccessTable::CheckRoomForGrant(std::string_view subject, std::string_view scope) const {
+  const MutexLock lock(mutex_);
+  const auto grants = grants_.find(subject);
+  if (grant_count_ < kGrantsMax || (grants != grants_.end() && grants->second.contains(scope))) {
+    return Ok();
+  }
+  return Error(Code::kResourceExhausted,
+               fmt::format("the server has {} grants, which is the limit", kGrantsMax));
+}
+
+Status AccessTable::CheckRoomForWebhook() const {
+  const MutexLock lock(mutex_);
+  if (webhooks_.size() < kWebhooksMax) {
+    return Ok();
+  }
+  return Error(Code::kResourceExhausted,
+               fmt::format("the server has {} webhooks, which is the limit", kWebhooksMax));
 }
 
 std::vector<Token> AccessTable::TokensOf(std::string_view user) const {

@@ -10,6 +10,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -30,6 +31,9 @@
 #include "txn/transaction_manager.h"
 
 namespace quorate::access {
+
+inline constexpr std::size_t kGrantsMax = 1'000'000;
+inline constexpr std::size_t kWebhooksMax = 10'000;
 
 // Who makes a request.
 struct Caller {
@@ -125,6 +129,9 @@ class AccessTable {
     Level level;
   };
   std::vector<GrantEntry> Grants() const;
+  // kResourceExhausted: the server has as many grants, or webhooks, as it may have.
+  Status CheckRoomForGrant(std::string_view subject, std::string_view scope) const;
+  Status CheckRoomForWebhook() const;
   std::vector<Token> TokensOf(std::string_view user) const;
   std::map<std::string, Webhook> Webhooks() const;
   struct ScriptEntry {
@@ -174,8 +181,9 @@ class AccessTable {
   std::map<std::string, std::int64_t, std::less<>> group_creations_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::string, std::set<std::string>, std::less<>> groups_of_
       QUORATE_GUARDED_BY(mutex_);  // By user.
-  std::map<std::string, std::map<std::string, Level>, std::less<>> grants_
+  std::map<std::string, std::map<std::string, Level, std::less<>>, std::less<>> grants_
       QUORATE_GUARDED_BY(mutex_);  // By subject and scope.
+  std::size_t grant_count_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::map<std::string, Token, std::less<>> tokens_ QUORATE_GUARDED_BY(mutex_);     // By key.
   std::map<std::string, SshKey, std::less<>> ssh_keys_ QUORATE_GUARDED_BY(mutex_);  // By key.
   std::map<std::string, Webhook> webhooks_ QUORATE_GUARDED_BY(mutex_);

@@ -176,6 +176,19 @@ TEST_F(AccessTableTest, ANodeThatHearsOfNoChangesTrustsNoToken) {
   EXPECT_TRUE(table_.Authenticate(token));
 }
 
+TEST_F(AccessTableTest, WebhooksHaveALimit) {
+  const auto key = [](std::size_t i) {
+    return Key{.kind = Key::Kind::kWebhook, .first = std::to_string(i)};
+  };
+  for (std::size_t i = 0; i < kWebhooksMax; ++i) {
+    ASSERT_TRUE(table_.CheckRoomForWebhook());
+    Set(key(i), Encode(Webhook{}));
+  }
+  EXPECT_THAT(table_.CheckRoomForWebhook().error().message(), ::testing::HasSubstr("10000"));
+  Remove(key(0));
+  EXPECT_TRUE(table_.CheckRoomForWebhook());
+}
+
 TEST_F(AccessTableTest, AStartIsNoConfirmation) {
   AccessTable started(world_.env());
   ASSERT_TRUE(started.Load(world_.manager()));

@@ -331,6 +331,9 @@ Result<Answer> AccessWork::Grant() {
     const std::string why = caller_.user + " is no administrator of " + scope;
     return Answer{403, {{"error", {{"code", "forbidden"}, {"message", why}}}}};
   }
+  if (level != access::Level::kNone) {
+    QUORATE_TRY(table_.CheckRoomForGrant(QUORATE_TRY(access::ParseName(subject)), scope));
+  }
   const Status granted = changes_.Grant(subject, scope, level);
   if (!granted && granted.error().code() == Code::kNotFound && level != access::Level::kNone) {
     // Its message may say which name is meant.

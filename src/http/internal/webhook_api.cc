@@ -69,6 +69,7 @@ Awaitable<void> Add(const Services& services, Exchange& exchange) {
     co_return;
   }
   auto work = [&]() -> Status {
+    QUORATE_TRY(services.deps.node.access().CheckRoomForWebhook());
     QUORATE_TRY(services.deps.node.ChangeAccess(exchange.actor()).AddWebhook(name, webhook));
     services.deps.node.ShareAccess();
     return Ok();

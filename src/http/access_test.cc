@@ -145,6 +145,27 @@ TEST_F(AccessTest, WhoMayOnlyReadIsToldBeforeThePackIsSent) {
   EXPECT_NE(Body(pushed).find("ng refs/heads/x"), std::string::npos) << pushed;
 }
 
+TEST_F(AccessTest, ARefusedPushKeepsFewCommands) {
+  std::vector<std::string> commands;
+  commands.reserve(5000);
+  for (int i = 0; i < 5000; ++i) {
+    commands.push_back(kZero + " " + std::string(40, '1') + " refs/heads/" + std::to_string(i));
+  }
+  const auto push = [&](const std::string& name, const std::string& credential) {
+    return Request("POST", "/" + name + "/git-receive-pack",
+                   credential + "Content-Type: application/x-git-receive-pack-request\r\n",
+                   PushBody(commands, "report-status", ""));
+  };
+  EXPECT_EQ(Status(push("-invalid", "")), "401");
+  for (const std::string name : {"-invalid", "secret"}) {
+    const std::string report = Body(push(name, Basic("bob", bob_)));
+    EXPECT_THAT(report, ::testing::HasSubstr("ng refs/heads/999 ")) << name;
+    EXPECT_THAT(report, ::testing::Not(::testing::HasSubstr("refs/heads/1000 "))) << name;
+  }
+  EXPECT_THAT(push("secret", Basic("bob", bob_)),
+              ::testing::HasSubstr("unpack there is no repository secret"));
+}
+
 TEST_F(AccessTest, ARevokedTokenIsRefusedEverywhere) {
   Grant("anonymous", "read", "a");
   EXPECT_EQ(Status(InfoRefs("a", "upload-pack")), "200");

@@ -12,8 +12,9 @@ constexpr std::size_t kGatherBytesMax = 256 << 10;
 
 }  // namespace
 
-Awaitable<Result<git::PushRequest>> PushIntake::ReadRequest(git::ObjectFormat format) {
-  git::PushRequestParser parser(format);
+Awaitable<Result<git::PushRequest>> PushIntake::ReadRequest(git::ObjectFormat format,
+                                                            git::PushRequestLimits limits) {
+  git::PushRequestParser parser(format, limits);
   while (!parser.complete()) {
     Result<std::string_view> piece = co_await exchange_.body().Read();
     if (!piece) {

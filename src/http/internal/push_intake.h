@@ -22,7 +22,8 @@ class PushIntake {
       : services_(services), exchange_(exchange) {}
 
   // Reads the commands. Fails like RequestBody::Read() and PushRequestParser::Feed().
-  Awaitable<Result<git::PushRequest>> ReadRequest(git::ObjectFormat format);
+  Awaitable<Result<git::PushRequest>> ReadRequest(git::ObjectFormat format,
+                                                  git::PushRequestLimits limits);
 
   enum class Received : std::uint8_t {
     kWhole,

@@ -26,6 +26,9 @@ constexpr std::string_view kBrokenOff = "the request ends too early";
 constexpr std::string_view kClientGone = "the client went away";
 // How often the client gets progress.
 constexpr std::chrono::milliseconds kProgressPeriod{1000};
+// A push that is refused already needs its commands only for the report. Git shows the reason also
+// if the report lacks some of them.
+constexpr git::PushRequestLimits kLimitsOfRefused{.commands_max = 1000, .push_options_max = 0};
 
 // One push, from its first byte to its answer.
 //
@@ -108,8 +111,9 @@ class ReceivePack {
 Awaitable<void> ReceivePack::Run(Result<RepositoryHandle> repository) {
   const std::chrono::nanoseconds began = services_.deps.clock.Monotonic();
   const bool exists = repository && *repository != nullptr;
-  Result<git::PushRequest> request =
-      co_await intake_.ReadRequest(exists ? (*repository)->format() : git::ObjectFormat::kSha1);
+  const git::PushRequestLimits limits = repository ? git::PushRequestLimits() : kLimitsOfRefused;
+  Result<git::PushRequest> request = co_await intake_.ReadRequest(
+      exists ? (*repository)->format() : git::ObjectFormat::kSha1, limits);
   // Without the repository its object format is unknown, and parsing may fail just for that. The
   // error of the look-up is then the useful one.
   if (!request && !repository && request.error().code() != Code::kCancelled) {
@@ -175,6 +179,9 @@ Awaitable<void> ReceivePack::Run(Result<RepositoryHandle> repository) {
 // created last, so that a push that these checks refuse leaves no repository.
 Awaitable<Status> ReceivePack::Prepare(const git::PushRequest& request,
                                        Result<RepositoryHandle> repository) {
+  if (!repository) {
+    co_return std::move(repository).error();
+  }
   if (request.refusal) {
     co_return *request.refusal;
   }
@@ -187,7 +194,7 @@ Awaitable<Status> ReceivePack::Prepare(const git::PushRequest& request,
   if (!given_id_) {
     given_id_ = ForwardedId(exchange_);
   }
-  if (repository && *repository == nullptr) {
+  if (*repository == nullptr) {
     if (!request.expects_pack()) {
       co_return Error(Code::kNotFound, "there is no repository " + name_);
     }

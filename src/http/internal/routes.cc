@@ -94,10 +94,15 @@ Awaitable<void> RefusePush(const Services& services, Exchange& exchange, std::st
 Awaitable<void> RefuseTarget(const Services& services, Exchange& exchange, std::string_view path,
                              const TargetRefusal& refusal) {
   const bool push = path.ends_with("/git-receive-pack") && exchange.head().method() == "POST";
-  if (push) {
-    co_await RefusePush(services, exchange, std::string(refusal.message));
-  } else {
+  if (!push) {
     co_await SendText(exchange, StatusOf(refusal.kind), refusal.message);
+    co_return;
+  }
+  const bool identified = co_await Identify(services, exchange, Surface::kGit, "");
+  if (identified && exchange.caller().user.empty() && !exchange.caller().unrestricted) {
+    co_await Refuse(exchange, Surface::kGit, NeedsCredential());
+  } else if (identified) {
+    co_await RefusePush(services, exchange, std::string(refusal.message));
   }
 }
 

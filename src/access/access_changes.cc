@@ -141,6 +141,23 @@ Status RemoveSubject(txn::Transaction& transaction, const std::string& name) {
       })));
 }
 
+// A later user of the same name must not look like the owner.
+Status DisownWebhooks(txn::Transaction& transaction, const std::string& user) {
+  std::vector<std::pair<std::string, Webhook>> owned;
+  QUORATE_TRY(transaction.ForEachKey(KeyPrefix(Key::Kind::kWebhook), [&](std::string_view key,
+                                                                         std::string_view value) {
+    if (const Result<Webhook> webhook = DecodeWebhook(value); webhook && webhook->owner == user) {
+      owned.emplace_back(key, *webhook);
+    }
+    return true;
+  }));
+  for (auto& [key, webhook] : owned) {
+    webhook.owner = kNoOwner;
+    QUORATE_TRY(transaction.StageKey(key, std::nullopt, Encode(webhook)));
+  }
+  return Ok();
+}
+
 Result<Key> KeyOfScript(std::string_view event, std::string_view scope) {
   if (std::ranges::find(kScriptEvents, event) == kScriptEvents.end()) {
     return Error(Code::kInvalidArgument,
@@ -282,6 +299,7 @@ Status AccessChanges::DeleteUser(std::string_view user) {
       QUORATE_TRY(Remove(transaction, key));
     }
     QUORATE_TRY(RemoveSubject(transaction, name));
+    QUORATE_TRY(DisownWebhooks(transaction, name));
     return Remove(transaction, UserKey(name).Encode());
   });
 }

@@ -162,6 +162,7 @@ std::string Encode(const Webhook& webhook) {
   record.set_secret(webhook.secret);
   record.set_scope(webhook.scope);
   record.set_created_unix_micros(webhook.created_unix_micros);
+  record.set_owner(webhook.owner);
   return record.SerializeAsString();
 }
 
@@ -170,7 +171,8 @@ Result<Webhook> DecodeWebhook(std::string_view bytes) {
   return Webhook{.url = record.url(),
                  .secret = record.secret(),
                  .scope = record.scope(),
-                 .created_unix_micros = record.created_unix_micros()};
+                 .created_unix_micros = record.created_unix_micros(),
+                 .owner = record.owner()};
 }
 
 std::string Encode(const Script& script) {

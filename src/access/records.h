@@ -45,7 +45,11 @@ struct Webhook {
   std::string secret{};
   std::string scope{kEverything};
   std::int64_t created_unix_micros = 0;
+  // The user who added it, or kNoOwner. Empty: the cluster version did not allow to record that.
+  std::string owner{};
 };
+// The webhook was added through the socket or before the first user, or its owner was deleted.
+inline constexpr std::string_view kNoOwner = "-";
 
 // A program that runs on the server with each push to some repositories (hooks/scripts.h).
 struct Script {

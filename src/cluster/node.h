@@ -142,7 +142,11 @@ struct ForkOptions {
   std::string from;
   std::string to;
   std::string actor;
-  std::function<Result<bool>(const txn::Snapshot& snapshot, const std::string& ref)> takes;
+  // Stages the references of the fork, which has the objects of `origin` by then. An error ends
+  // the fork and leaves nothing.
+  std::function<Status(const txn::Snapshot& origin, const std::shared_ptr<Repository>& fork,
+                       txn::Transaction& transaction)>
+      stage_refs;
 };
 
 struct PurgeReport {

@@ -23,25 +23,6 @@ Found Await(const Begin& begin) {
   return done.get_future().get();
 }
 
-// The references, and HEAD, as they are in `origin`.
-Status StageRefs(const txn::Snapshot& origin, const ForkOptions& options, RepositoryId repository,
-                 txn::Transaction& transaction) {
-  std::vector<txn::Ref> refs;
-  QUORATE_TRY(origin.ForEachRef(kFirstRepository, "refs/", [&refs](const txn::Ref& ref) {
-    refs.push_back(ref);
-    return true;
-  }));
-  for (txn::Ref& ref : refs) {
-    if (QUORATE_TRY(options.takes(origin, ref.name))) {
-      QUORATE_TRY(transaction.StageRef({.repository = repository,
-                                        .name = std::move(ref.name),
-                                        .expected = txn::RefUpdate::Expectation{},
-                                        .value = std::move(ref.value)}));
-    }
-  }
-  return Ok();
-}
-
 }  // namespace
 
 // Each node with a replica of the origin links the objects. Only then do references need them.
@@ -75,7 +56,7 @@ Status Node::Impl::Fork(const ForkOptions& options) {
     begin.all_or_nothing = true;
     txn::Transaction transaction = QUORATE_TRY(fork->transactions().Begin(std::move(begin)));
     QUORATE_TRY(transaction.StageObjectOrigin(fork->id(), origin->partition(), snapshot.lsn()));
-    QUORATE_TRY(StageRefs(snapshot, options, fork->id(), transaction));
+    QUORATE_TRY(options.stage_refs(snapshot, fork, transaction));
     if (info->head.symref.empty()) {
       QUORATE_TRY(transaction.StageHead(fork->id(), info->head));
     }

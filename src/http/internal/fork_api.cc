@@ -19,12 +19,22 @@ Result<std::string> ParseName(const std::string& body) {
 }
 
 // What a clone has: branches and tags, but for those that are hidden.
-Result<bool> Takes(const txn::Snapshot& snapshot, RepositoryId id, const std::string& ref) {
-  if (!ref.starts_with("refs/heads/") && !ref.starts_with("refs/tags/")) {
-    return false;
+Status StageRefs(const txn::Snapshot& origin, RepositoryId origin_id, RepositoryId fork,
+                 txn::Transaction& transaction) {
+  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(origin, origin_id));
+  Status staged = Ok();
+  for (const std::string_view prefix : {"refs/heads/", "refs/tags/"}) {
+    QUORATE_TRY(origin.ForEachRef(origin_id, prefix, [&](const txn::Ref& ref) {
+      if (staged && !settings->hidden_from_fetches.Hides(ref.name)) {
+        staged = transaction.StageRef({.repository = fork,
+                                       .name = ref.name,
+                                       .expected = txn::RefUpdate::Expectation{},
+                                       .value = ref.value});
+      }
+      return staged.has_value();
+    }));
   }
-  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(snapshot, id));
-  return !settings->hidden_from_fetches.Hides(ref);
+  return staged;
 }
 
 }  // namespace
@@ -57,8 +67,9 @@ Awaitable<void> ForkRepository(const Services& services, Exchange& exchange, std
         {.from = name,
          .to = *fork,
          .actor = exchange.actor(),
-         .takes = [&origin](const txn::Snapshot& snapshot, const std::string& ref) {
-           return Takes(snapshot, (*origin)->id(), ref);
+         .stage_refs = [&origin](const txn::Snapshot& snapshot, const RepositoryHandle& made,
+                                 txn::Transaction& transaction) {
+           return StageRefs(snapshot, (*origin)->id(), made->id(), transaction);
          }});
   };
   const Status forked = co_await OnPool(services.deps.git, std::move(work));

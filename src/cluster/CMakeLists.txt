@@ -166,4 +166,4 @@ quorate_module(cluster
     volumes_test.cc
   TEST_DEPS env_testing git_testing kv_testing peer_testing
   DEPS base env peer git objects kv consensus log txn access raft
-  PRIVATE_EXTERNAL fmt::fmt nlohmann_json::nlohmann_json)
+  PRIVATE_EXTERNAL fmt::fmt quorate::proto nlohmann_json::nlohmann_json)

@@ -56,7 +56,7 @@ TEST_F(ClusterTest, ANodeWithoutAReplicaFindsOneThatHasIt) {
   ASSERT_NE(elsewhere, nullptr);
   const auto refer = [&](const std::vector<NodeId>& failed) {
     auto [done, result] = World::Promise<Result<Referral>>();
-    elsewhere->Refer("10.0.0.9", failed, std::move(done));
+    elsewhere->Refer({.actor = "10.0.0.9", .caller = "may read"}, failed, std::move(done));
     return result.get();
   };
 
@@ -66,7 +66,11 @@ TEST_F(ClusterTest, ANodeWithoutAReplicaFindsOneThatHasIt) {
   EXPECT_EQ(std::ranges::count(voters, referral->node), 1);
   EXPECT_EQ(referral->http_address, "http-" + std::to_string(referral->node.value));
   const auto repository = Open(*nodes_[referral->node.value - 1], "group/new");
-  EXPECT_EQ(RedeemTicket(*repository, referral->ticket), "10.0.0.9");
+  const ReferredClient client =
+      RedeemTicket(*repository, referral->ticket, env::PosixClock().Monotonic())
+          .value_or(ReferredClient());
+  EXPECT_EQ(client.actor, "10.0.0.9");
+  EXPECT_EQ(client.caller, "may read");
   EXPECT_EQ(refer(voters).error().code(), Code::kUnavailable);
 }
 

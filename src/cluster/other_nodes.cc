@@ -148,6 +148,8 @@ void OtherNodes::Serve(txn::TransactionManager& meta, Directory& directory,
                                                          .links = *links_});
   referrals_ =
       std::make_unique<Referrals>(Referrals::Deps{.random = env_.random,
+                                                  .clock = env_.clock,
+                                                  .version = version_,
                                                   .directory = directory,
                                                   .nodes = nodes_,
                                                   .meta = meta,

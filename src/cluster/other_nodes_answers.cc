@@ -168,8 +168,8 @@ void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std
     --calls_;
     return;
   }
-  if (method == internal::kRefer) {
-    referrals_->Answer(request,
+  if (method == internal::kRefer || method == internal::kReferCaller) {
+    referrals_->Answer(method, request,
                        [this, answer = std::move(answer)](Result<std::string> result) mutable {
                          std::move(answer)(std::move(result));
                          --calls_;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <utility>
 
 #include "base/bytes.h"
@@ -11,6 +12,7 @@
 #include "cluster/internal/refer_call.h"
 #include "cluster/replica_ids.h"
 #include "cluster/tickets.h"
+#include "proto/refer.pb.h"
 
 namespace quorate::cluster {
 namespace {
@@ -24,7 +26,7 @@ class ReferredRepository final : public Elsewhere {
   ReferredRepository(Referrals& referrals, std::string name)
       : referrals_(referrals), name_(std::move(name)) {}
 
-  void Refer(const std::string& client, const std::vector<NodeId>& failed,
+  void Refer(const ReferredClient& client, const std::vector<NodeId>& failed,
              Callback<Result<Referral>> done) const override {
     referrals_.Ask(name_, client, failed, std::move(done));
   }
@@ -34,6 +36,67 @@ class ReferredRepository final : public Elsewhere {
   Referrals& referrals_;
   const std::string name_;
 };
+
+struct ReferQuestion {
+  std::string repository;
+  ReferredClient client;
+};
+
+std::string EncodeQuestion(std::string_view method, const ReferQuestion& question) {
+  if (method == internal::kRefer) {
+    return EncodeFields(
+        internal::ReferCall{.repository = question.repository, .client = question.client.actor});
+  }
+  proto::ReferRequest request;
+  request.set_repository(question.repository);
+  request.set_actor(question.client.actor);
+  request.set_caller(question.client.caller);
+  return request.SerializeAsString();
+}
+
+std::optional<ReferQuestion> DecodeQuestion(std::string_view method, const std::string& bytes) {
+  if (method == internal::kRefer) {
+    const auto call = DecodeFields<internal::ReferCall>(bytes);
+    return call ? std::optional(ReferQuestion{call->repository, {.actor = call->client}})
+                : std::nullopt;
+  }
+  proto::ReferRequest request;
+  if (!request.ParseFromString(bytes)) {
+    return std::nullopt;
+  }
+  return ReferQuestion{request.repository(), {request.actor(), request.caller()}};
+}
+
+std::string EncodeReferral(std::string_view method, const Referral& referral) {
+  if (method == internal::kRefer) {
+    const std::string tls = referral.certificate.empty() ? "" : "#" + referral.certificate;
+    return EncodeFields(internal::ReferAnswer{referral.http_address + tls, referral.ticket});
+  }
+  proto::ReferResponse response;
+  response.set_http_address(referral.http_address);
+  response.set_certificate(referral.certificate);
+  response.set_ticket(referral.ticket);
+  return response.SerializeAsString();
+}
+
+std::optional<Referral> DecodeReferral(std::string_view method, NodeId node,
+                                       const std::string& bytes) {
+  if (method == internal::kRefer) {
+    const auto answer = DecodeFields<internal::ReferAnswer>(bytes);
+    if (!answer) {
+      return std::nullopt;
+    }
+    const std::string& address = answer->http_address;
+    const std::size_t end = std::min(address.find('#'), address.size());
+    return Referral{node, address.substr(0, end), address.substr(std::min(end + 1, address.size())),
+                    answer->ticket};
+  }
+  proto::ReferResponse response;
+  if (!response.ParseFromString(bytes)) {
+    return std::nullopt;
+  }
+  return Referral{node, response.http_address(), response.certificate(), response.ticket()};
+}
 
 }  // namespace
 
@@ -54,11 +117,13 @@ Repositories::FindDone Referrals::Wrap(const std::string& name, Repositories::Fi
   };
 }
 
-void Referrals::Ask(const std::string& name, const std::string& client,
+void Referrals::Ask(const std::string& name, const ReferredClient& client,
                     const std::vector<NodeId>& failed, Callback<Result<Referral>> done) {
   auto asking = std::make_shared<Asking>();
   asking->name = name;
-  asking->request = EncodeFields(internal::ReferCall{.repository = name, .client = client});
+  asking->method =
+      deps_.version.in_use() >= kVersionOfServiceLayer ? internal::kReferCaller : internal::kRefer;
+  asking->request = EncodeQuestion(asking->method, {.repository = name, .client = client});
   asking->nodes = NodesFor(name, failed);
   asking->done = std::move(done);
   AskNext(asking);
@@ -100,19 +165,13 @@ void Referrals::AskNext(const std::shared_ptr<Asking>& asking) {
   }
   const NodeId node = asking->nodes.front();
   asking->nodes.pop_front();
-  deps_.links.Call(node, peer::Channel::kCalls, std::string(internal::kRefer), asking->request,
+  deps_.links.Call(node, peer::Channel::kCalls, std::string(asking->method), asking->request,
                    kPatience, [this, node, asking](Result<std::string> result) {
-                     auto answer =
-                         result ? DecodeFields<internal::ReferAnswer>(*result) : std::nullopt;
-                     if (answer) {
+                     auto referral =
+                         result ? DecodeReferral(asking->method, node, *result) : std::nullopt;
+                     if (referral) {
                        Remember(asking->name, node);
-                       const std::string& address = answer->http_address;
-                       const std::size_t end = std::min(address.find('#'), address.size());
-                       std::move(asking->done)(Referral{
-                           .node = node,
-                           .http_address = address.substr(0, end),
-                           .certificate = address.substr(std::min(end + 1, address.size())),
-                           .ticket = std::move(answer->ticket)});
+                       std::move(asking->done)(*std::move(referral));
                      } else if (!result && result.error().code() == Code::kNotFound) {
                        std::move(asking->done)(std::move(result).error());  // Deleted just now.
                      } else {
@@ -129,40 +188,42 @@ void Referrals::Remember(const std::string& name, NodeId node) {
   answered_.insert_or_assign(name, node);
 }
 
-void Referrals::Answer(const std::string& request, Callback<Result<std::string>> answer) {
-  const auto call = DecodeFields<internal::ReferCall>(request);
-  if (!call) {
+void Referrals::Answer(std::string_view method, const std::string& request,
+                       Callback<Result<std::string>> answer) {
+  const std::optional<ReferQuestion> question = DecodeQuestion(method, request);
+  if (!question) {
     std::move(answer)(Error(Code::kInvalidArgument, "the call refer cannot be read"));
     return;
   }
-  Find(call->repository, [this, client = call->client, answer = std::move(answer)](
-                             const Result<std::shared_ptr<Repository>>& found) mutable {
-    std::move(answer)(found ? Admit(**found, std::move(client)) : found.error());
-  });
+  Find(question->repository,
+       [this, method = std::string(method), client = question->client,
+        answer = std::move(answer)](const Result<std::shared_ptr<Repository>>& found) mutable {
+         const Result<Referral> referral =
+             found ? Admit(**found, std::move(client)) : found.error();
+         std::move(answer)(referral ? Result<std::string>(EncodeReferral(method, *referral))
+                                    : referral.error());
+       });
 }
 
-Result<std::string> Referrals::Admit(Repository& repository, std::string client) {
-  const Referral self = deps_.self();
+Result<Referral> Referrals::Admit(Repository& repository, ReferredClient client) {
+  Referral self = deps_.self();
   if (self.http_address.empty()) {
     return Error(Code::kUnavailable, "the node is starting");
   }
   if (deps_.lagging.Lags(repository.partition())) {
     return internal::NoReplicaHere();
   }
-  internal::ReferAnswer answer{.http_address = self.http_address, .ticket = {}};
-  if (!self.certificate.empty()) {
-    answer.http_address += "#" + self.certificate;
-  }
   std::string random;
   AppendBigEndian64(random, deps_.random.Next());
   AppendBigEndian64(random, deps_.random.Next());
-  answer.ticket = HexEncode(random);
-  dynamic_cast<Tickets&>(repository).Issue(answer.ticket, std::move(client));
-  return EncodeFields(answer);
+  self.ticket = HexEncode(random);
+  dynamic_cast<Tickets&>(repository).Issue(self.ticket, std::move(client), deps_.clock.Monotonic());
+  return self;
 }
 
-std::optional<std::string> RedeemTicket(Repository& repository, std::string_view ticket) {
-  return dynamic_cast<Tickets&>(repository).Redeem(ticket);
+std::optional<ReferredClient> RedeemTicket(Repository& repository, std::string_view ticket,
+                                           std::chrono::nanoseconds now) {
+  return dynamic_cast<Tickets&>(repository).Redeem(ticket, now);
 }
 
 // The node that asks may have heard of the repository earlier.

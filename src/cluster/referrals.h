@@ -19,11 +19,13 @@
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"
+#include "cluster/cluster_version.h"
 #include "cluster/directory.h"
 #include "cluster/elsewhere.h"
 #include "cluster/lagging_replicas.h"
 #include "cluster/node_table.h"
 #include "cluster/repositories.h"
+#include "env/clock.h"
 #include "env/random.h"
 #include "peer/links.h"
 
@@ -34,6 +36,8 @@ class Referrals {
   // All references outlive it.
   struct Deps {
     env::Random& random;
+    const env::Clock& clock;
+    const ClusterVersion& version;
     const Directory& directory;
     const NodeTable& nodes;
     txn::TransactionManager& meta;
@@ -52,11 +56,12 @@ class Referrals {
   // Returns a callback that calls `done`, with an Elsewhere if only other nodes have a replica.
   Repositories::FindDone Wrap(const std::string& name, Repositories::FindDone done);
   // Elsewhere::Refer().
-  void Ask(const std::string& name, const std::string& client, const std::vector<NodeId>& failed,
+  void Ask(const std::string& name, const ReferredClient& client, const std::vector<NodeId>& failed,
            Callback<Result<Referral>> done);
   bool IsAlive(NodeId node) const { return deps_.links.IsAlive(node); }
-  // The call kRefer.
-  void Answer(const std::string& request, Callback<Result<std::string>> answer);
+  // The calls kRefer and kReferCaller.
+  void Answer(std::string_view method, const std::string& request,
+              Callback<Result<std::string>> answer);
 
   // Asks no more nodes. Before the links stop.
   void Stop() { stopping_ = true; }
@@ -64,6 +69,7 @@ class Referrals {
  private:
   struct Asking {
     std::string name;
+    std::string_view method;
     std::string request;
     std::deque<NodeId> nodes;  // That are still to be asked.
     Callback<Result<Referral>> done;
@@ -73,7 +79,7 @@ class Referrals {
   void AskNext(const std::shared_ptr<Asking>& asking);
   void Remember(const std::string& name, NodeId node);
   void Find(const std::string& name, Repositories::FindDone done);
-  Result<std::string> Admit(Repository& repository, std::string client);
+  Result<Referral> Admit(Repository& repository, ReferredClient client);
 
   const Deps deps_;
   std::atomic<bool> stopping_{false};

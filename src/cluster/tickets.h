@@ -7,6 +7,8 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
+#include <cstddef>
 #include <deque>
 #include <optional>
 #include <string>
@@ -14,37 +16,47 @@
 #include <utility>
 
 #include "base/mutex.h"
+#include "cluster/elsewhere.h"
 
 namespace quorate::cluster {
 
 class Tickets {
  public:
+  // The other node connects at once.
+  static constexpr std::chrono::minutes kLifetime{1};
+
   // `ticket` is random. Of more than a thousand that wait, the oldest are dropped.
-  void Issue(std::string ticket, std::string client) {
+  void Issue(std::string ticket, ReferredClient client, std::chrono::nanoseconds now) {
     constexpr std::size_t kTicketsMax = 1000;
     const MutexLock lock(mutex_);
     if (waiting_.size() == kTicketsMax) {
       waiting_.pop_front();
     }
-    waiting_.emplace_back(std::move(ticket), std::move(client));
+    waiting_.push_back({.ticket = std::move(ticket), .client = std::move(client), .issued = now});
   }
 
   // Returns the client, once.
-  std::optional<std::string> Redeem(std::string_view ticket) {
+  std::optional<ReferredClient> Redeem(std::string_view ticket, std::chrono::nanoseconds now) {
     const MutexLock lock(mutex_);
-    const auto found =
-        std::ranges::find(waiting_, ticket, &std::pair<std::string, std::string>::first);
+    const auto found = std::ranges::find(waiting_, ticket, &Issued::ticket);
     if (found == waiting_.end()) {
       return std::nullopt;
     }
-    std::string client = std::move(found->second);
+    Issued issued = std::move(*found);
     waiting_.erase(found);
-    return client;
+    return now - issued.issued <= kLifetime ? std::optional(std::move(issued.client))
+                                            : std::nullopt;
   }
 
  private:
-  Mutex mutex_;  // Guards waiting_.
-  std::deque<std::pair<std::string, std::string>> waiting_;
+  struct Issued {
+    std::string ticket;
+    ReferredClient client;
+    std::chrono::nanoseconds issued;
+  };
+
+  Mutex mutex_;
+  std::deque<Issued> waiting_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -20,6 +20,10 @@ struct ReferAnswer {
   std::string ticket;        // cluster/tickets.h
 };
 
+// The same with the rights of the client, in the messages of proto/refer.proto. From cluster
+// version 3 on.
+inline constexpr std::string_view kReferCaller = "refer/2";
+
 }  // namespace quorate::cluster::internal
 
 namespace quorate {

@@ -37,7 +37,7 @@ class Forwarding {
       : services_(services),
         exchange_(exchange),
         elsewhere_(elsewhere),
-        client_(exchange.actor()) {}
+        client_{.actor = exchange.actor(), .caller = FormatCaller(exchange.caller())} {}
 
   // Tries one node after the other.
   Awaitable<Status> Run();
@@ -61,7 +61,7 @@ class Forwarding {
   const Services& services_;
   Exchange& exchange_;
   const cluster::Elsewhere& elsewhere_;
-  const std::string client_;
+  const cluster::ReferredClient client_;
 
   KeptBody kept_;
   std::vector<NodeId> failed_;
@@ -114,11 +114,11 @@ Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
   begun_ = true;
   exchange_.notes().by = fmt::format("node {}", referral.node.value);
   if (id_.empty()) {
-    id_ = referral.ticket;  // It is random, and has the right length.
+    id_ = services_.deps.node.meta().NewTransactionId().ToHex();
   }
   std::vector<Header> headers = {{std::string(kForwardedHeader), std::move(referral.ticket)},
                                  {std::string(kIdHeader), id_},
-                                 {std::string(kCallerHeader), FormatCaller(exchange_.caller())}};
+                                 {std::string(kCallerHeader), client_.caller}};
   if (unknown_) {
     headers.emplace_back(kAgainHeader, "1");
   }

@@ -9,7 +9,7 @@
 
 namespace quorate::http {
 
-// Counts only beside a valid ticket (kForwardedHeader), which no client has.
+// Counts only beside a valid ticket (kForwardedHeader) that has no caller of its own: below cluster version 3.
 inline constexpr std::string_view kCallerHeader = "Quorate-Forwarded-Caller";
 
 // The value is JSON in ASCII. The reader skips members that it does not know.

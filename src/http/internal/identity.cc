@@ -106,29 +106,32 @@ bool WorksWithoutMajority(const access::AccessTable& table, const RequestHead& h
   return !table.has_users() && (target == "/metrics" || target.starts_with("/api/v1/cluster"));
 }
 
-// `client` is "ann/laptop"; without users an address.
 Result<access::Caller> ForwardedCaller(const Services& services, const Exchange& exchange,
-                                       const std::string& client) {
-  if (const std::string_view text = exchange.head().Find(kCallerHeader); !text.empty()) {
+                                       const cluster::ReferredClient& client) {
+  const std::string_view text =
+      client.caller.empty() ? exchange.head().Find(kCallerHeader) : client.caller;
+  if (!text.empty()) {
     return ParseCaller(text);
   }
-  return CallerOfActor(services.deps.node.access(), client, !services.options.proxy_header.empty());
+  return CallerOfActor(services.deps.node.access(), client.actor,
+                       !services.options.proxy_header.empty());
 }
 
 // For a request that another node has passed on. That node has found out who the client is.
 Awaitable<bool> IdentifyForwarded(const Services& services, Exchange& exchange,
                                   std::string repository) {
   const Result<RepositoryHandle> found = co_await FindRepository(services, std::move(repository));
-  std::optional<std::string> client;
+  std::optional<cluster::ReferredClient> client;
   if (found) {
-    client = cluster::RedeemTicket(**found, exchange.head().Find(kForwardedHeader));
+    client = cluster::RedeemTicket(**found, exchange.head().Find(kForwardedHeader),
+                                   services.deps.clock.Monotonic());
   }
   if (!client) {
     co_return false;
   }
   const Result<access::Caller> caller = ForwardedCaller(services, exchange, *client);
   if (caller) {
-    exchange.SetCaller(*caller, *std::move(client));
+    exchange.SetCaller(*caller, std::move(client->actor));
   }
   co_return caller.has_value();
 }

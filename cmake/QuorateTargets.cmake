@@ -34,7 +34,9 @@ target_compile_options(quorate_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -fno-omit-frame-pointer
   $<$<BOOL:${QUORATE_WERROR}>:-Werror>
   $<$<NOT:$<BOOL:${QUORATE_FULL_DEBUG_INFO}>>:-g1>
-  $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)
+  $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>
+  # With -Og, GCC 12 reports this for a new std::stop_source.
+  $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Debug>>:-Wno-maybe-uninitialized>)
 # src/base/planted.h
 target_compile_definitions(quorate_options INTERFACE $<$<NOT:$<BOOL:${BUILD_TESTING}>>:QUORATE_NO_PLANTED_MISTAKES>)
 # The gold linker takes a third of the time for unoptimised programs.

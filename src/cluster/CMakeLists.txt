@@ -140,6 +140,7 @@ quorate_module(cluster
     directory_test.cc
     disk_guard_test.cc
     group_survey_test.cc
+    internal/calls_test.cc
     leader_contact_test.cc
     leftover_sweep_test.cc
     limited_pool_test.cc
@@ -164,6 +165,6 @@ quorate_module(cluster
     tickets_test.cc
     unsynced_partitions_test.cc
     volumes_test.cc
-  TEST_DEPS env_testing git_testing kv_testing peer_testing
+  TEST_DEPS env_testing git_testing kv_testing peer_testing proto
   DEPS base env peer git objects kv consensus log txn access raft
   PRIVATE_EXTERNAL fmt::fmt quorate::proto nlohmann_json::nlohmann_json)

@@ -44,6 +44,7 @@ quorate_module(peer
     internal/connection_test.cc
     internal/frame_test.cc
     internal/hello_test.cc
+    internal/wire_bytes_test.cc
     tcp_links_test.cc
     testing/memory_links_test.cc
   TEST_DEPS peer_testing env_testing

@@ -54,6 +54,7 @@ quorate_module(txn
     internal/commit_router_test.cc
     internal/formats/entry_codec_test.cc
     internal/formats/state_codec_test.cc
+    internal/formats/transaction_bytes_test.cc
     internal/formats/transaction_codec_test.cc
     internal/verification/conflict_window_test.cc
     internal/verification/read_set_test.cc

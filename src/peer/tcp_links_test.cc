@@ -135,6 +135,14 @@ class Host {
     return future.get();
   }
 
+  // Answers the last call of "hang".
+  void AnswerHanging(const std::string& answer) {
+    std::unique_lock lock(mutex_);
+    ASSERT_TRUE(changed_.wait_for(lock, kPatience, [this] { return !unanswered_.empty(); }));
+    std::move(unanswered_.back())(answer);
+    unanswered_.pop_back();
+  }
+
   // Handlers of messages wait from now until Go().
   void Hold() { held_.lock(); }
   void Go() { held_.unlock(); }
@@ -155,6 +163,7 @@ class Host {
     if (method == "hang") {
       const std::lock_guard lock(mutex_);
       unanswered_.push_back(std::move(answer));
+      changed_.notify_all();
     } else if (method == "fail") {
       std::move(answer)(Error(Code::kNotLeader, "ask another"));
     } else {
@@ -222,6 +231,21 @@ TEST(TcpLinksTest, CarriesMessagesAndCallsOnEveryChannel) {
   EXPECT_TRUE(a.links().IsAlive(kB));
   ASSERT_EQ(a.links().Peers().size(), 1U);
   EXPECT_EQ(a.links().Peers()[0].address, b.address());
+}
+
+TEST(TcpLinksTest, ARiseOfTheVersionEndsNoCall) {
+  Host a(kA);
+  Host b(kB);
+  Connect(a, b);
+  std::future<std::string> answer = a.StartCall(kB, Channel::kCalls, "hang");
+  b.Await("hang from 1");
+
+  Identity risen = b.identity();
+  risen.versions.min = risen.versions.max;
+  b.links().SetIdentity(risen);
+  b.AnswerHanging("late");
+
+  EXPECT_EQ(answer.get(), "late");
 }
 
 TEST(TcpLinksTest, MessagesOfAChannelKeepTheirOrder) {

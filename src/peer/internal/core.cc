@@ -10,9 +10,12 @@ constexpr std::size_t kQueueBytesMax = 32 << 20;
 constexpr std::size_t kLoggedRefusalsMax = 100;
 constexpr std::chrono::minutes kLogAgain{10};
 
+// A higher minimum version is no reason to drop connections and the calls on them: the cluster version rises only when
+// all nodes understand it. A node that does not understand it leaves by itself.
 auto Parts(const Identity& identity) {
-  return std::tie(identity.cluster, identity.node, identity.incarnation, identity.peer_address,
-                  identity.http_address, identity.versions.min, identity.versions.max);
+  const bool outdated = identity.versions.min > identity.versions.max;
+  return std::tuple(identity.cluster, identity.node, identity.incarnation, identity.peer_address,
+                    identity.http_address, identity.versions.max, outdated);
 }
 
 }  // namespace

@@ -112,8 +112,10 @@ std::optional<std::string> WhyRefuse(const Identity& mine, const Hello& hello) {
   const Versions& own = mine.versions;
   const Versions& others = hello.identity.versions;
   if (!CommonVersion(own, others)) {
-    return fmt::format("this node speaks versions {} to {} of the protocol, the other one {} to {}",
-                       own.min, own.max, others.min, others.max);
+    return fmt::format(
+        "this node speaks versions {} to {} of the protocol, the other one {} to {}: upgrade the "
+        "node with the earlier release",
+        own.min, own.max, others.min, others.max);
   }
   const Identity& other = hello.identity;
   if (other.cluster.empty()) {

@@ -157,6 +157,7 @@ void Client::Begin() {
       intent_->spec.serializable ? txn::Isolation::kSerializable : txn::Isolation::kSnapshot;
   options.all_or_nothing = intent_->spec.atomic;
   options.actor = intent_->ActorOf(intent_->attempts.size());
+  options.push_options = {options.actor};  // ReplicaCheck finds them in the history.
   options.id = intent_->id;
   Result<txn::Transaction> begun = node.manager().Begin(std::move(options));
   if (!begun) {

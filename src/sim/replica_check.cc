@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <cstdint>
 #include <set>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "kv/store.h"
 
@@ -103,6 +105,7 @@ void ReplicaCheck::CheckEnd(bool restarted) {
     }
     oracle_.CheckTransactionIds(id, *snapshot);
     CheckConsumers(id, *snapshot);
+    CheckPushOptions(id, *snapshot);
     CheckLeftovers(id);
     if (restarted) {
       CheckStagedPacks(id);
@@ -118,6 +121,21 @@ void ReplicaCheck::CheckConsumers(ReplicaId at, const txn::Snapshot& snapshot) {
     for (const txn::Consumer& consumer : consumers.value()) {
       oracle_.CheckChanges(at, snapshot, repository, consumer.acknowledged, kAll,
                            txn::ReadChanges(snapshot, consumer, kAll));
+    }
+  }
+}
+
+// A client sends its actor as its only push option.
+void ReplicaCheck::CheckPushOptions(ReplicaId at, const txn::Snapshot& snapshot) {
+  for (std::uint64_t id = 1; id <= kRepositories; ++id) {
+    const RepositoryId repository{id};
+    const auto events = snapshot.History(repository, "", SIZE_MAX);
+    for (const txn::RefEvent& event : events.value()) {
+      if (snapshot.PushOptionsOf(repository, event.lsn).value() != std::vector{event.actor}) {
+        oracle_.Violate("state", fmt::format("n{} has other push options for entry {} than {} sent",
+                                             at.value, event.lsn.value, event.actor));
+        return;
+      }
     }
   }
 }

@@ -33,6 +33,7 @@ class ReplicaCheck {
  private:
   void CheckClosure(ReplicaId at, const txn::Snapshot& snapshot);
   void CheckConsumers(ReplicaId at, const txn::Snapshot& snapshot);
+  void CheckPushOptions(ReplicaId at, const txn::Snapshot& snapshot);
   void CheckLeftovers(ReplicaId at);
   void CheckStagedPacks(ReplicaId at);
 

@@ -40,6 +40,11 @@ GroupOptions GroupFor(const SimulationOptions& options, LogObserver& observer) {
   group.transactions.window.tail_entries = 0;  // So that what is left over is seen.
   group.transactions.in_flight_max = 8;
   group.transactions.log_bytes_kept = 2000;
+  // The cluster version rises during the run, so the log has entries of both formats.
+  group.transactions.stores_options_once = [asked = std::make_shared<std::uint64_t>(0),
+                                            before = options.seed % 50] {
+    return ++*asked > before;
+  };
   group.replica.testing = options.mistakes.raft;
   group.replica.election_ticks = 5;
   group.replica.heartbeat_ticks = 1;

@@ -62,6 +62,7 @@ quorate_module(txn
     internal/verification/unchanged_commits_test.cc
     internal/verification/unknown_proposals_test.cc
     internal/verification/window_determinism_test.cc
+    push_options_test.cc
     snapshot_test.cc
     testing/audit_test.cc
     testing/script_test.cc

@@ -10,6 +10,7 @@
 #include "base/fault_point.h"
 #include "base/planted.h"
 #include "txn/internal/formats/entry_codec.h"
+#include "txn/internal/formats/state_codec.h"
 #include "txn/internal/verification/window_keys.h"
 
 namespace quorate::txn::internal {
@@ -33,6 +34,20 @@ Error ConflictErrorOf(Verdict verdict) {
 
 Error Cancelled() {
   return MakeLifeCycleError(LifeCycleError::Call::kCommit, LifeCycleError::Reason::kCancelled);
+}
+
+// An entry of format 1 leaves a copy of its push options in each event, and every replica holds all copies while it
+// applies the entry.
+Status CheckCopiesOfOptions(const LogRecord& record, std::size_t bytes_max) {
+  const std::size_t bytes = SizeInEvent(record.push_options);
+  if (record.options_once || bytes * record.changes.size() <= bytes_max) {
+    return Ok();
+  }
+  return Error(
+      Code::kInvalidArgument,
+      fmt::format("{} bytes of push options are too many for {} changes: their product may "
+                  "be {} at most, until an administrator runs `quorate cluster finalize`",
+                  bytes, record.changes.size(), bytes_max));
 }
 
 }  // namespace
@@ -302,6 +317,8 @@ LogRecord Sequencer::MakeRecord(Transaction::State& transaction, Verdict& verdic
                                                  : window_->newest_time();
   record.time_unix_micros = std::max(deps_.clock.WallUnix(), earliest).count();
   record.push_options = transaction.options.push_options;
+  record.options_once = !record.push_options.empty() && options_.stores_options_once &&
+                        options_.stores_options_once();
   record.changes = std::move(verdict.changes);
   for (std::size_t i = 0; i < verdict.packs.size(); ++i) {
     if (verdict.packs[i]) {
@@ -316,17 +333,8 @@ LogRecord Sequencer::MakeRecord(Transaction::State& transaction, Verdict& verdic
 bool Sequencer::Append(Waiting commit, Verdict verdict) {
   Transaction::State& transaction = *commit.transaction;
   LogRecord record = MakeRecord(transaction, verdict);
-  // The history has the options once for each change, and each replica holds them all while it applies
-  // the entry.
-  std::size_t options = 0;
-  for (const std::string& option : record.push_options) {
-    options += option.size();
-  }
-  if (options * record.changes.size() > options_.entry_bytes_max) {
-    Refuse(std::move(commit.transaction), std::move(commit.done),
-           Error(Code::kInvalidArgument,
-                 fmt::format("{} bytes of push options are too many for {} changes", options,
-                             record.changes.size())));
+  if (Status fits = CheckCopiesOfOptions(record, options_.entry_bytes_max); !fits) {
+    Refuse(std::move(commit.transaction), std::move(commit.done), std::move(fits).error());
     return true;
   }
   std::vector<ConflictWindow::Write> writes = WindowWrites(record);

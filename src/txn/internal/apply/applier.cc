@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -88,6 +89,8 @@ class ChangeApplier {
     state_.DeletePrefix(ConfigKey(state_.partition(), change.repository, ""));
     state_.DeletePrefix(HistoryPrefix(state_.partition(), History::kRefs, change.repository));
     state_.DeletePrefix(HistoryPrefix(state_.partition(), History::kConfig, change.repository));
+    state_.DeletePrefix(PushOptionsPrefix(state_.partition(), change.repository));
+    with_options_.erase(change.repository);
     state_.DeletePrefix(ConsumerKey(state_.partition(), change.repository, ""));
     return Ok();
   }
@@ -182,8 +185,13 @@ class ChangeApplier {
                          .name = std::move(name),
                          .before = std::move(before),
                          .after = std::move(after)};
-    state_.Set(HistoryKey(state_.partition(), History::kRefs, repository, lsn_, ref_events_++),
-               EncodeEvent(event, record_.push_options));
+    state_.Set(
+        HistoryKey(state_.partition(), History::kRefs, repository, lsn_, ref_events_++),
+        record_.options_once ? EncodeEvent(event, {}) : EncodeEvent(event, record_.push_options));
+    if (record_.options_once && with_options_.insert(repository).second) {
+      state_.Set(PushOptionsKey(state_.partition(), repository, lsn_),
+                 EncodePushOptions(record_.push_options));
+    }
   }
 
   const LogRecord& record_;
@@ -192,6 +200,7 @@ class ChangeApplier {
   const UnsafeOptions& testing_;
   std::uint32_t ref_events_ = 0;
   std::uint32_t config_events_ = 0;
+  std::set<RepositoryId> with_options_;  // Their history has the push options of this entry.
 };
 
 }  // namespace

@@ -16,6 +16,7 @@ namespace quorate::txn::internal {
 namespace {
 
 constexpr std::uint32_t kFormat = 1;
+constexpr std::uint32_t kFormatWithOptionsOnce = 2;
 constexpr std::size_t kTransactionIdBytes = 16;
 
 Error Damaged(std::string_view what) {
@@ -337,7 +338,7 @@ Consumer AtEntry(Consumer after, Lsn lsn) {
 
 std::string EncodeRecord(LogRecord record) {
   proto::LogEntry entry;
-  entry.set_format(kFormat);
+  entry.set_format(record.options_once ? kFormatWithOptionsOnce : kFormat);
   entry.set_transaction_id(std::move(record.transaction_id));
   entry.set_actor(std::move(record.actor));
   entry.set_time_unix_micros(record.time_unix_micros);
@@ -358,13 +359,14 @@ Result<LogRecord> DecodeRecord(std::string_view data) {
       !entry.ParseFromArray(data.data(), static_cast<int>(data.size()))) {
     return Damaged("not readable");
   }
-  if (entry.format() != kFormat) {
+  if (entry.format() != kFormat && entry.format() != kFormatWithOptionsOnce) {
     return Damaged(fmt::format("format {} is not known to this version", entry.format()));
   }
   if (entry.transaction_id().size() != kTransactionIdBytes) {
     return Damaged("a transaction's id has not 16 bytes");
   }
   LogRecord record;
+  record.options_once = entry.format() == kFormatWithOptionsOnce;
   record.transaction_id = std::move(*entry.mutable_transaction_id());
   record.actor = std::move(*entry.mutable_actor());
   record.time_unix_micros = entry.time_unix_micros();

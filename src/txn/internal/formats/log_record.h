@@ -92,6 +92,9 @@ struct LogRecord {
   std::int64_t time_unix_micros = 0;
   std::vector<Change> changes;
   std::vector<std::string> push_options;
+  // Format 2: the history gets the push options once, and not with each event. The entry decides this, so that all
+  // replicas store the same.
+  bool options_once = false;
 };
 
 }  // namespace quorate::txn::internal

@@ -65,6 +65,7 @@ quorate_module(cluster
     tickets.h
     unsynced_partitions.h
     upkeep.h
+    version_rise.h
     volumes.h
   SOURCES
     balance_plan.cc
@@ -125,6 +126,7 @@ quorate_module(cluster
     repositories_unchanged.cc
     unsynced_partitions.cc
     upkeep.cc
+    version_rise.cc
     volumes.cc
   TESTS
     balance_plan_test.cc
@@ -164,6 +166,7 @@ quorate_module(cluster
     replica_sizes_test.cc
     tickets_test.cc
     unsynced_partitions_test.cc
+    version_rise_test.cc
     volumes_test.cc
   TEST_DEPS env_testing git_testing kv_testing peer_testing proto
   DEPS base env peer git objects kv consensus log txn access raft

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "cluster/cluster_version.h"
 
 namespace quorate::cluster {
 namespace {
@@ -19,6 +20,7 @@ constexpr int kPlain = 3;
 constexpr int kWithUsers = 4;  // Earlier releases would let everybody in.
 constexpr int kWithRemovals =
     5;  // Earlier releases would show removed objects, and fork data as their own.
+constexpr int kWithServiceLayer = 6;  // Earlier releases would be fenced by entries of format 2.
 
 std::string VersionText(int version) {
   return fmt::format("{}{}\n", kVersionPrefix, version);
@@ -26,7 +28,8 @@ std::string VersionText(int version) {
 
 // 0: this release does not know it.
 int ParseVersion(std::string_view text) {
-  for (const int version : {kWithoutIdentity, kPlain, kWithUsers, kWithRemovals}) {
+  for (const int version :
+       {kWithoutIdentity, kPlain, kWithUsers, kWithRemovals, kWithServiceLayer}) {
     if (text == VersionText(version)) {
       return version;
     }
@@ -120,7 +123,7 @@ Status DataDirectory::Check() {
     return Error(Code::kInvalidArgument,
                  fmt::format("data directory {} {} '{}'; this binary knows '{}'", path_,
                              ours ? "was written by another release:" : "has a strange VERSION:",
-                             TrimmedLine(*version), TrimmedLine(VersionText(kWithRemovals))));
+                             TrimmedLine(*version), TrimmedLine(VersionText(kWithServiceLayer))));
   }
   if (!files_.Exists(database())) {
     return Error(Code::kCorruption,
@@ -144,14 +147,14 @@ Status DataDirectory::MarkHasUsers() {
   return RaiseVersion(kWithUsers);
 }
 
-Status DataDirectory::MarkHasRemovals() {
+Status DataDirectory::MarkClusterVersion(std::uint32_t version) {
   {
     const MutexLock lock(mutex_);
-    if (!founded_) {
+    if (!founded_ || version < kVersionOfRemovals) {
       return Ok();
     }
   }
-  return RaiseVersion(kWithRemovals);
+  return RaiseVersion(version < kVersionOfServiceLayer ? kWithRemovals : kWithServiceLayer);
 }
 
 Status DataDirectory::RaiseVersion(int version) {

@@ -1,7 +1,7 @@
 // DataDirectory: DATA as files: its lock, its version, and what lies where.
 //
 //   LOCK                 flock()ed while a node runs; holds its process id
-//   VERSION              "quorate data 3"; written last when a directory is founded
+//   VERSION              "quorate data N"; written last when a directory is founded
 //   db/                  the ordered store
 //   partitions/<id>/     objects of a partition (git::ObjectStore)
 //   views/               rendered views for child processes; every start empties it
@@ -12,6 +12,7 @@
 // docs/formats/data_directory.md.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -60,9 +61,9 @@ class DataDirectory {
   // The store has users, whom releases that know none would ignore: they refuse the directory from now
   // on. Idempotent. Blocks. REQUIRES: founded().
   Status MarkHasUsers();
-  // The same for objects that were removed from repositories, and for forks. Any thread. Has no effect until founded():
-  // VERSION says that the first start is complete.
-  Status MarkHasRemovals();
+  // The same for the formats that this cluster version allows (cluster_version.h). Any thread. Has no effect until
+  // founded(): VERSION says that the first start is complete.
+  Status MarkClusterVersion(std::uint32_t version);
 
   // Partitions that have a directory, ascending. Blocks.
   Result<std::vector<PartitionId>> PartitionDirectories() const;

@@ -59,25 +59,27 @@ TEST_F(DataDirectoryTest, ASecondOneIsRefusedAndSaysWhoHasIt) {
 TEST_F(DataDirectoryTest, RefusesVersionsThatItDoesNotKnow) {
   Found();
 
-  ASSERT_TRUE(files_.WriteFile(path_ + "/VERSION", "quorate data 6\n"));
+  ASSERT_TRUE(files_.WriteFile(path_ + "/VERSION", "quorate data 7\n"));
   const Error later = OpenError();
   ASSERT_TRUE(files_.WriteFile(path_ + "/VERSION", "8\n"));
   const Error strange = OpenError();
 
   EXPECT_EQ(later.code(), Code::kInvalidArgument);
-  EXPECT_THAT(later.message(), HasSubstr("was written by another release: 'quorate data 6'"));
+  EXPECT_THAT(later.message(), HasSubstr("was written by another release: 'quorate data 7'"));
   EXPECT_EQ(strange.code(), Code::kInvalidArgument);
   EXPECT_THAT(strange.message(), HasSubstr("has a strange VERSION: '8'"));
 }
 
-TEST_F(DataDirectoryTest, RemovalsAreMarkedOnceItIsFounded) {
+TEST_F(DataDirectoryTest, TheClusterVersionIsMarkedOnceItIsFounded) {
   const auto data = Open().value();
-  ASSERT_TRUE(data->MarkHasRemovals());
+  ASSERT_TRUE(data->MarkClusterVersion(2));
   EXPECT_FALSE(files_.Exists(path_ + "/VERSION")) << "a first start that is cut off begins anew";
   ASSERT_TRUE(data->MarkFounded());
-  ASSERT_TRUE(data->MarkHasRemovals());
+  ASSERT_TRUE(data->MarkClusterVersion(2));
   ASSERT_TRUE(data->MarkHasUsers());
   EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 5\n");
+  ASSERT_TRUE(data->MarkClusterVersion(3));
+  EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 6\n");
 }
 
 TEST_F(DataDirectoryTest, ADirectoryOfTheReleaseBeforeBecomesCurrent) {

@@ -26,11 +26,9 @@ constexpr std::chrono::hours kMayGoBackFor(72);  // After an upgrade.
 }  // namespace
 
 void Node::Impl::UseVersion(std::uint32_t version) {
-  if (version >= kVersionOfRemovals) {
-    if (const Status marked = data_->MarkHasRemovals(); !marked) {
-      env_.logger.Fail("earlier releases would open this data directory, and misread it",
-                       {{"reason", marked.error().ToString()}});
-    }
+  if (const Status marked = data_->MarkClusterVersion(version); !marked) {
+    env_.logger.Fail("earlier releases would open this data directory, and misread it",
+                     {{"reason", marked.error().ToString()}});
   }
   if (others_ != nullptr) {
     others_->UseVersion(version);
@@ -62,6 +60,7 @@ void Node::Impl::KeepHouse() {
   UpdateMetrics(DescribeLedGroups(registry_), others_ == nullptr ? 0 : others_->Transfers().size(),
                 env_.metrics);
   guard_.Sample();
+  rise_->Look();
   KeepAccess();
 }
 
@@ -106,6 +105,9 @@ void Node::Impl::Stop() {
   }
   if (meta_ != nullptr) {
     StopMeta();
+  }
+  if (rise_ != nullptr) {
+    rise_->Stop();  // It calls other nodes.
   }
   if (others_ != nullptr) {
     others_->Stop();  // Its last calls may use the meta partition.
@@ -356,6 +358,9 @@ Result<FinalizeReport> Node::Finalize() {
   ClusterVersion& version = impl_->version();
   const std::uint32_t before = version.in_use();
   QUORATE_TRY(version.Require(version.own()));
+  if (OtherNodes* const others = impl_->others()) {
+    others->ShareDirectory();  // A node that misses it learns the version from the log.
+  }
   return FinalizeReport{.before = before, .version = version.own()};
 }
 

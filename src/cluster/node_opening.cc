@@ -49,11 +49,7 @@ Status Node::Impl::Open() {
       });
   QUORATE_TRY(OpenIdentity());
   QUORATE_TRY(OpenMeta());
-  QUORATE_TRY(version_.Load(meta_->transactions()));
-  if (version_.in_use() >=
-      kVersionOfRemovals) {  // It may have risen before the directory was founded.
-    QUORATE_TRY(data_->MarkHasRemovals());
-  }
+  QUORATE_TRY(OpenVersion());
   QUORATE_TRY(OpenRepositories());
   QUORATE_TRY(directory_->Load(meta_->transactions()));
   QUORATE_TRY(access_.Load(meta_->transactions()));
@@ -72,6 +68,7 @@ Status Node::Impl::Open() {
     ConfirmAccess();
   }
   sweep_->Continue(kSweptAtOnce);
+  rise_->Look();
   maintenance_->Start();
   const auto took = env_.clock.Monotonic() - begun;
   env_.logger.Info(
@@ -201,7 +198,23 @@ Status Node::Impl::OpenMeta() {
       QUORATE_TRY(StartMeta());
     }
   }
-  return data_->MarkFounded();
+  return Ok();
+}
+
+// A new cluster gets its version before the directory counts as founded: after a crash in between, the next start would
+// take it for an upgraded one.
+Status Node::Impl::OpenVersion() {
+  QUORATE_TRY(
+      version_.Load(id(), meta_->transactions(), others_ == nullptr ? nullptr : others_->links()));
+  const bool founds = !data_->founded() && id() == NodeId{1} && !meta_->has_others();
+  if (founds && version_.own() >= kVersionOfServiceLayer) {
+    QUORATE_TRY(version_.Require(version_.own()));
+  }
+  QUORATE_TRY(data_->MarkFounded());
+  QUORATE_TRY(data_->MarkClusterVersion(version_.in_use()));
+  rise_ = std::make_unique<VersionRise>(env_, version_, meta_->transactions(),
+                                        options_.may_go_back_for);
+  return Ok();
 }
 
 Status Node::Impl::StartMeta() {
@@ -238,6 +251,12 @@ void Node::Impl::StopMeta() {
   stopped.get_future().wait();
 }
 
+txn::TransactionManagerOptions Node::Impl::TransactionOptionsOfRepositories() const {
+  txn::TransactionManagerOptions options = options_.transactions;
+  options.stores_options_once = [this] { return version_.in_use() >= kVersionOfServiceLayer; };
+  return options;
+}
+
 Status Node::Impl::OpenRepositories() {
   const auto partitions = [this] {
     std::vector<std::shared_ptr<Partition>> open = repositories_->OpenPartitions();
@@ -259,7 +278,7 @@ Status Node::Impl::OpenRepositories() {
       RepositoriesOptions{
           .log_mode = options_.log_mode,
           .objects = options_.objects,
-          .transactions = options_.transactions,
+          .transactions = TransactionOptionsOfRepositories(),
           .open_max = options_.open_partitions_max,
           .openings_max = options_.openings_max,
           .on_appended = [this](std::size_t bytes) { maintenance_->NoteAppended(bytes); },

@@ -151,6 +151,9 @@ Result<ClusterDescription> Node::Impl::DescribeCluster() const {
                   [&](const auto& replica) { return is_removed(replica.node); });
   }
   cluster.version = version_.in_use();
+  if (!is_removed(id())) {
+    cluster.rise = QUORATE_TRY(rise_->Describe());
+  }
   cluster.advice = is_removed(id()) ? std::vector<std::string>{"This node was removed from its cluster. To join again, start it "
                                                       "with an empty data directory."}
                            : Advise(cluster);

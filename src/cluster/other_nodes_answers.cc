@@ -163,6 +163,11 @@ void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std
     --calls_;
     return;
   }
+  if (method == internal::kVersion) {
+    std::move(answer)(std::to_string(version_.own()));
+    --calls_;
+    return;
+  }
   if (method == internal::kCommit) {
     AnswerCommit(from.node, request, std::move(answer));
     --calls_;

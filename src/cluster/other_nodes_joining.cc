@@ -363,7 +363,7 @@ void OtherNodes::AnnounceCertificate(std::string fingerprint) {
 }
 
 Status OtherNodes::AnnounceNow() {
-  QUORATE_TRY(version_.Announce(self()));
+  QUORATE_TRY(version_.Announce());
   const peer::Identity identity = SelfForOthers();
   return nodes_.Announce(identity.node, {.incarnation = identity.incarnation,
                                          .peer_address = identity.peer_address,

@@ -271,6 +271,9 @@ struct MoveLeaderCall {
 // Asks a node for its clock and its problems. Answer: a HealthReport (node_health.h).
 inline constexpr std::string_view kHealth = "health/1";
 
+// Asks a node for the newest cluster version that it understands. Answer: a decimal number.
+inline constexpr std::string_view kVersion = "version/1";
+
 // To a node that leaves: of how many groups it is still a member. Answer: a decimal number.
 inline constexpr std::string_view kCountReplicas = "count-replicas/1";
 // As its request: the meta partition does not count.

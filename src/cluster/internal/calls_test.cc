@@ -85,6 +85,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"stop-check/1", kStopCheck},
       {"take-packs/1", kTakePacks},
       {"transfer-leadership/1", kTransferLeadership},
+      {"version/1", kVersion},
       {"written/1", kWritten},
   };
   return names;

@@ -32,6 +32,7 @@
 #include "cluster/repositories.h"
 #include "cluster/unsynced_partitions.h"
 #include "cluster/upkeep.h"
+#include "cluster/version_rise.h"
 #include "cluster/volumes.h"
 
 namespace quorate::cluster {
@@ -44,7 +45,8 @@ class Node::Impl {
         volumes_(env_.mounts),
         guard_({.reserve = {.bytes = options_.free_bytes_min, .files = options_.free_files_min}},
                volumes_, env_.clock, env_.metrics),
-        version_(options_.version, [this](std::uint32_t version) { UseVersion(version); }),
+        version_(options_.version, env_.clock, env_.logger,
+                 [this](std::uint32_t version) { UseVersion(version); }),
         begun_(env_.clock.Monotonic()) {}
 
   ~Impl() { QUORATE_CHECK(meta_ == nullptr); }
@@ -99,11 +101,13 @@ class Node::Impl {
   Status OpenRecovery();
   Status OpenMeta();
   Status StartMeta();
+  Status OpenVersion();
   void StopMeta();
   Status DropLeftovers();
   Status DropStrays();
   Status OpenRepositories();
   void UseVersion(std::uint32_t version);
+  txn::TransactionManagerOptions TransactionOptionsOfRepositories() const;
   bool MayRemove() const;
   void KeepHouse();
   void ConfirmAccess();
@@ -136,6 +140,7 @@ class Node::Impl {
   std::unique_ptr<OtherNodes> others_;  // Null for a node that stands alone for ever.
   std::stop_source give_up_;
   std::shared_ptr<Partition> meta_;
+  std::unique_ptr<VersionRise> rise_;
   std::atomic<bool> strays_dropped_{false};
   std::unique_ptr<env::Strand> directory_strand_;
   std::unique_ptr<Directory> directory_;

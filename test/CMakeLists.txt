@@ -46,6 +46,12 @@ foreach(name admin backup bad_input clients config crash documents follow hooks 
 endforeach()
 set_tests_properties(e2e.ssh_on_three_nodes PROPERTIES RUN_SERIAL ON)
 quorate_e2e(earlier_releases SCRIPT ../compat/earlier_releases.sh LABEL e2e TIMEOUT 600)
+add_test(NAME e2e.earlier_cluster COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/compat/earlier_cluster.py $<TARGET_FILE:quorate>
+                                          ${CMAKE_CURRENT_SOURCE_DIR}/compat/cluster/e5ee062.tar.xz)
+set_tests_properties(e2e.earlier_cluster PROPERTIES LABELS slow TIMEOUT 1200 SKIP_RETURN_CODE 77)
+# Builds the former release the first time.
+quorate_e2e(upgrade_from_release SCRIPT upgrade_from_release.sh LABEL slow TIMEOUT 3600)
+set_tests_properties(e2e.upgrade_from_release PROPERTIES SKIP_RETURN_CODE 77)
 quorate_e2e(crash SCRIPT crash.sh ARGUMENTS 3 LABEL e2e TIMEOUT 1200)
 quorate_e2e(crash_long SCRIPT crash.sh ARGUMENTS 50 LABEL slow TIMEOUT 3600)
 # Builds the release, which takes as long as `tools/run` the first time.

@@ -1,0 +1,112 @@
+#!/usr/bin/env bash
+# Three nodes of the real former release are upgraded, go back, and are upgraded for good, while a client pushes.
+# QUORATE_FORMER names the program of that release. Without it the test builds one (test/compat/build_release.sh).
+former=${QUORATE_FORMER:-$("$(dirname "$0")/../compat/build_release.sh" e5ee062)} || exit
+# shellcheck source=test/e2e/lib.sh
+source "$(dirname "$0")/lib.sh"
+
+former=$(realpath "$former")
+present=$(realpath "$QUORATE")
+
+# run N PROGRAM: clients find the node where it was.
+run() {
+  [[ -s $work/$1.http ]] || free_port >"$work/$1.http"
+  QUORATE=$2 start_member "$1" --create-on-push true
+}
+end() { kill -TERM "${pid[$1]}" && wait "${pid[$1]}" && unset "pid[$1]"; }
+at() { "$present" "${@:2}" --server "${url_of[$1]}"; }
+# status N EXPRESSION: prints a Python expression of the status `s`.
+status() { at "$1" cluster status --json | python3 -c "import json, sys; s = json.load(sys.stdin); print($2)"; }
+says() { [[ $(status "$1" "$2") == "$3" ]]; }
+patiently() { eventually "$@" || eventually "$@" || eventually "$@"; }
+is_whole() { says "$1" 'all(n["alive"] for n in s["nodes"]) and not any(p["fenced"] or p["replicas_missing"] for p in s["partitions"])' True; }
+
+# Pushes through the node in $work/via until that file is gone. Every eighth pack is too large for a log entry.
+keep_pushing() {
+  local number via
+  for ((number = 1; ; number++)); do
+    via=$(cat "$work/via" 2>/dev/null) || return 0
+    head --bytes $((number % 8 ? 100 : 300000)) /dev/urandom >w/file
+    git -C w add file && git -C w commit --quiet --message "$number"
+    git -C w push --quiet --push-option "number=$number" "$via/tool.git" main main:refs/heads/twin 2>>"$work/failed" || echo "push $number failed" >>"$work/failed"
+    echo "$via" >>"$work/pushed"
+  done
+}
+has_pushed() { (($(wc --lines <"$work/pushed") >= $1)); }
+# Returns when no push through another node is under way, and some have gone through this one.
+push_through() {
+  echo "${url_of[$1]}" >"$work/via.new" && mv "$work/via.new" "$work/via" && patiently has_pushed $(($(wc --lines <"$work/pushed") + 4))
+}
+no_push_failed() { ! grep . "$work/failed"; }
+
+# replace N PROGRAM: afterwards pushes go through the node, and it leads the repository and the directory.
+replace() {
+  local partition
+  push_through $(($1 % 3 + 1)) && end "$1" && push_through $(($1 % 3 + 1)) && run "$1" "$2" && patiently is_whole "$1" && push_through "$1" || return
+  for partition in 1 "$(status "$1" 's["partitions"][1]["id"]')"; do
+    eventually at "$1" cluster transfer-leader "$partition" "$1" || return
+  done
+  push_through $(($1 % 3 + 1)) && no_push_failed
+}
+replace_all() { replace 1 "$1" && replace 2 "$1" && replace 3 "$1"; }
+
+# has_every_push N: with its push option, for both references.
+has_every_push() {
+  curl --silent --fail "${url_of[$1]}/api/v1/repositories/tool/log?limit=1000" | python3 -c 'import json, sys
+options = [event["push_options"] for event in json.load(sys.stdin)["events"] if event["push_options"]]
+last = int(options[0][0].removeprefix("number="))
+assert last >= int(sys.argv[1]) and len(options) >= min(998, 2 * last), (last, len(options))
+assert options == [[f"number={last - at // 2}"] for at in range(len(options))], options' "$(wc --lines <"$work/pushed")"
+}
+
+for n in 1 2 3; do run "$n" "$former" || exit 1; done
+
+test_expect_success 'the former release takes pushes' '
+  git init --quiet w && test_commit w begin && git -C w push --quiet "${url_of[1]}/tool.git" main && patiently has_voters 3 &&
+  touch "$work/pushed" "$work/failed" && echo "${url_of[1]}" >"$work/via" && { keep_pushing & } && pid[pusher]=$! && push_through 1'
+
+test_expect_success 'the first node is upgraded, and names the others' '
+  replace 1 "$present" &&
+  test_must_fail at 1 cluster finalize 2>said && grep "node 2 runs an earlier release.*node 3 runs an earlier release" said &&
+  at 1 cluster status >said && grep "Node 3 runs an earlier release" said && grep "push options are stored once per push" said &&
+  test_must_fail at 2 cluster finalize 2>said && grep "earlier release" said'
+
+test_expect_success 'no push fails while the others are upgraded, and the version stays' '
+  replace 2 "$present" && replace 3 "$present" && says 2 "s[\"version\"]" 1 &&
+  says 2 "round(s[\"version_rise\"][\"time_unix_micros\"] / 86400e6 - $(date +%s) / 86400)" 3'
+
+test_expect_success 'what the former release can do raises the version no further than it does there' '
+  at 1 webhook add ci "http://localhost:$(free_port)/" --scope tool && at 2 repo protect tool main && at 3 repo fork tool copy && says 3 "s[\"version\"]" 2'
+
+test_expect_success 'a node that is down, or went back, holds the version back' '
+  push_through 1 && end 3 && test_must_fail at 1 cluster finalize 2>said && grep "node 3 does not answer" said &&
+  run 3 "$former" && patiently is_whole 1 && test_must_fail at 1 cluster finalize 2>said && grep "node 3 runs an earlier release" said'
+
+test_expect_success 'no push fails while all nodes go back' '
+  replace_all "$former" && for n in 1 2 3; do has_every_push "$n" || return; done && at 1 webhook list | grep ci'
+
+test_expect_success 'no push fails while they are upgraded again and finalized' '
+  replace_all "$present" && at 2 cluster finalize && at 3 cluster finalize | grep already &&
+  for n in 1 2 3; do says "$n" "s[\"version\"], s[\"version_rise\"]" "3 None" && push_through "$n" || return; done && no_push_failed'
+
+test_expect_success 'the former release refuses the data, and the cluster refuses the former release' '
+  push_through 1 && end 3 && test_must_fail run 3 "$former" && grep "was written by another release" "$work/3.log" &&
+  test_must_fail run 4 "$former" && grep "upgrade the node with the earlier release" "$work/4.log" && run 3 "$present" && patiently is_whole 3'
+
+test_expect_success 'every node has every push' '
+  rm "$work/via" && wait "${pid[pusher]}" && unset "pid[pusher]" && no_push_failed &&
+  for n in 1 2 3; do
+    has_every_push "$n" && git clone --quiet "${url_of[$n]}/tool.git" "clone$n" && git -C "clone$n" fsck --strict &&
+    same "$(git -C "clone$n" rev-parse HEAD)" "$(git -C w rev-parse HEAD)" || return
+  done && at 1 repo fsck tool && ! grep "replica fenced" "$work"/[123].log'
+
+test_expect_success 'a single node goes back, too, and then has three days anew' '
+  for n in 1 2 3; do end "$n" || return; done && rises() { status 5 "s[\"version_rise\"][\"time_unix_micros\"]"; } &&
+  announced() { [[ $(rises) == "$(rises)" ]]; } && founder=5 &&
+  run 5 "$former" && end 5 && run 5 "$present" && git -C w push --quiet --push-option one "$url/tool.git" main && eventually announced && first=$(rises) &&
+  end 5 && run 5 "$present" && same "$(rises)" "$first" &&
+  end 5 && run 5 "$former" && same "$(remote_ref tool refs/heads/main)" "$(git -C w rev-parse HEAD)" &&
+  end 5 && run 5 "$present" && later() { (($(rises) > first)); } && eventually later &&
+  at 5 cluster finalize && end 5 && test_must_fail run 5 "$former" && grep "was written by another release" "$work/5.log"'
+
+test_done

@@ -122,6 +122,34 @@ void PrintEvents(const Json& nodes) {
 
 }  // namespace
 
+std::string DescribeVersion(const Json& status) {
+  std::string text = fmt::format("Cluster version {}.", Text(status, "version"));
+  const auto rise = status.find("version_rise");  // Earlier releases do not have it.
+  if (rise == status.end() || !rise->is_object()) {
+    return text + "\n";
+  }
+  const std::string to = Text(*rise, "to");
+  const Json held_back_by = rise->value("held_back_by", Json::array());
+  if (held_back_by.empty()) {
+    text += fmt::format(
+        " It rises to {} at {} UTC, or with `quorate cluster finalize`. Until then the nodes can "
+        "go "
+        "back to the former release.\n",
+        to, EventTime(*rise));
+  } else {
+    text += fmt::format(
+        " It rises to {} three days after the last node was upgraded, if all nodes run.\n", to);
+  }
+  for (const Json& behind : held_back_by) {
+    text += fmt::format("Node {} {}.\n", Text(behind, "node"), Text(behind, "reason"));
+  }
+  text += fmt::format("These protections wait for version {}:\n", to);
+  for (const Json& protection : rise->value("waiting", Json::array())) {
+    text += fmt::format("  {}\n", protection.get<std::string>());
+  }
+  return text;
+}
+
 Status ClusterStatus(ApiClient& client, bool json) {
   const Json document = QUORATE_TRY(FetchCluster(client));
   if (json) {
@@ -143,8 +171,27 @@ Status ClusterStatus(ApiClient& client, bool json) {
                    ? "The archive is up to date."
                    : fmt::format("The archive lacks changes since {} minutes.", behind / 60 + 1));
   }
+  fmt::print("\n{}", DescribeVersion(document));
   for (const Json& advice : document.value("advice", Json::array())) {
     fmt::print("\n{}\n", advice.get<std::string>());
+  }
+  return Ok();
+}
+
+Status ClusterFinalize(ApiClient& client) {
+  const Result<Json> done = Ask(client, "POST", "/api/v1/cluster/finalize");
+  if (!done && done.error().code() == Code::kNotFound) {
+    return Error(Code::kUnavailable,
+                 "the node that was asked runs an earlier release: upgrade all nodes first");
+  }
+  if (!done) {
+    return done.error();
+  }
+  const std::string version = Text(*done, "version");
+  if (Text(*done, "before") == version) {
+    fmt::print("the cluster version is {} already\n", version);
+  } else {
+    fmt::print("the cluster version is {} now; earlier releases are refused\n", version);
   }
   return Ok();
 }

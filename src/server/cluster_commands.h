@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "base/result.h"
 #include "server/answers.h"
@@ -12,6 +13,9 @@
 namespace quorate::server {
 
 Status ClusterStatus(ApiClient& client, bool json);
+// The lines of `cluster status` about the cluster version, from the answer to GET /api/v1/cluster.
+std::string DescribeVersion(const Json& status);
+Status ClusterFinalize(ApiClient& client);
 Status ClusterTransferLeader(ApiClient& client, std::uint64_t partition, std::uint64_t node);
 
 // Returns when the node is out of the cluster, which takes as long as its replicas need to move.

@@ -39,5 +39,22 @@ TEST(ClusterCommandsTest, AMoveThatCannotEndIsAnError) {
   EXPECT_EQ(Answer(lost), "stopped");
 }
 
+TEST(ClusterCommandsTest, TheStatusSaysWhenTheVersionRises) {
+  EXPECT_EQ(DescribeVersion({{"version", 2}}), "Cluster version 2.\n");
+  EXPECT_EQ(DescribeVersion({{"version", 3}, {"version_rise", nullptr}}), "Cluster version 3.\n");
+
+  Json status = Json::parse(R"({"version":2,"version_rise":
+      {"to":3,"time_unix_micros":86400000000,"held_back_by":[],"waiting":["a","b"]}})");
+  EXPECT_EQ(DescribeVersion(status),
+            "Cluster version 2. It rises to 3 at 1970-01-02 00:00:00 UTC, or with `quorate cluster "
+            "finalize`. Until then the nodes can go back to the former release.\n"
+            "These protections wait for version 3:\n  a\n  b\n");
+
+  status["version_rise"]["time_unix_micros"] = nullptr;
+  status["version_rise"]["held_back_by"] = Json::parse(R"([{"node":4,"reason":"is away"}])");
+  EXPECT_NE(DescribeVersion(status).find("if all nodes run.\nNode 4 is away.\n"),
+            std::string::npos);
+}
+
 }  // namespace
 }  // namespace quorate::server

@@ -390,6 +390,10 @@ void AddCluster(CommandLine& line) {
                                 [&line](ApiClient& c) { return ClusterStatus(c, line.json); });
   status->add_flag("--json", line.json, "Print JSON.");
   AddClusterCertificates(line, *cluster);
+  AddCommand(line, *cluster, "finalize",
+             "End an upgrade: raise the cluster version. All nodes must run the new release, and "
+             "cannot go back afterwards.",
+             [](ApiClient& c) { return ClusterFinalize(c); });
   CLI::App* transfer = AddCommand(
       line, *cluster, "transfer-leader", "Have another node lead a partition.",
       [&line](ApiClient& c) { return ClusterTransferLeader(c, line.partition, line.node); });

@@ -1,7 +1,8 @@
 # quorate_engine: the consensus engine (engine/, Rust) as an imported static library.
 #
 # Cargo's own target directory is shared by all presets, so that the engine is compiled once; every
-# build folder has a copy of the archive, so that Ninja knows when it changed.
+# build folder has a copy of the archive, so that Ninja knows when it changed. engine.sh shares
+# the results with other clones.
 
 find_program(CARGO_EXECUTABLE cargo HINTS $ENV{CARGO_HOME}/bin $ENV{HOME}/.cargo/bin)
 set(quorate_cargo_help "The consensus engine needs cargo 1.68 or later: install Debian's cargo-web \
@@ -32,12 +33,11 @@ foreach(source abi determinism error guards input lib log node ready status stor
 endforeach()
 list(TRANSFORM engine_sources PREPEND ${engine_dir}/)
 
-set(cargo ${CMAKE_COMMAND} -E env CARGO_TARGET_DIR=${QUORATE_CARGO_TARGET_DIR} ${CARGO_EXECUTABLE})
+set(cargo ${CMAKE_COMMAND} -E env CARGO_TARGET_DIR=${QUORATE_CARGO_TARGET_DIR} ${CMAKE_CURRENT_LIST_DIR}/engine.sh ${CARGO_EXECUTABLE})
 set(engine_archive ${PROJECT_BINARY_DIR}/engine/libquorate_raft.a)
 add_custom_command(
   OUTPUT ${engine_archive}
-  COMMAND ${cargo} build --release --locked --quiet
-  COMMAND ${CMAKE_COMMAND} -E copy ${QUORATE_CARGO_TARGET_DIR}/release/libquorate_raft.a ${engine_archive}
+  COMMAND ${cargo} library ${engine_archive}
   DEPENDS ${engine_sources}
   WORKING_DIRECTORY ${engine_dir}
   COMMENT "Building the consensus engine with cargo"
@@ -55,7 +55,6 @@ add_library(quorate::engine ALIAS quorate_engine)
 
 # Compiled once more, for its tests. A sanitizer sees nothing of it.
 if(BUILD_TESTING AND NOT QUORATE_SANITIZE)
-  add_test(NAME engine.cargo_test COMMAND ${cargo} test --release --locked
-           WORKING_DIRECTORY ${engine_dir})
+  add_test(NAME engine.cargo_test COMMAND ${cargo} test WORKING_DIRECTORY ${engine_dir})
   set_tests_properties(engine.cargo_test PROPERTIES LABELS unit TIMEOUT 1200)
 endif()

@@ -3,6 +3,8 @@
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+# shellcheck source=tools/cache.sh
+source tools/cache.sh
 
 say() { printf '\n== %s\n' "$*"; }
 die() {
@@ -51,14 +53,20 @@ install_packages() {
   }
 }
 
-# What tools/python-tools.txt pins, into build/python.
+# make_python_tools FOLDER
+make_python_tools() {
+  say "installing $(grep --invert-match '^#' tools/python-tools.txt | xargs)"
+  /usr/bin/python3 -m venv "$1" && "$1/bin/pip" install --quiet --disable-pip-version-check --requirement tools/python-tools.txt
+}
+
+# What tools/python-tools.txt pins. build/python is a link to it, because a virtual environment cannot move.
 install_python_tools() {
-  local list=tools/python-tools.txt
-  cmp --quiet "$list" build/python/installed && return
-  say "installing $(grep --invert-match '^#' "$list" | xargs)"
-  /usr/bin/python3 -m venv build/python && build/python/bin/pip install --quiet --disable-pip-version-check --requirement "$list" ||
-    die "the Python tools of $list could not be installed"
-  cp "$list" build/python/installed
+  local folder
+  folder=$(cached python "$(/usr/bin/python3 --version; cat tools/python-tools.txt)" make_python_tools) ||
+    die "the Python tools of tools/python-tools.txt could not be installed"
+  [[ $(readlink build/python) != "$folder" ]] || return 0
+  rm -rf build/python
+  ln --symbolic "$folder" build/python
 }
 
 # unpack_servers PRESET: the servers that end-to-end tests start. An old list of packages names files that are gone.

@@ -1,0 +1,137 @@
+#!/usr/bin/env python3
+"""Runs ctest so that tests that only wait run side by side, and prints the time of the slowest. tools/test calls it.
+
+There are two slots for each core. A test that waits takes one slot and any other takes two. Long tests start first.
+test/schedule.txt lists the long tests and which of them wait.
+"""
+
+import argparse
+import dataclasses
+import json
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+SLOTS_PER_CORE = 2
+WAITING_SHARE_MAX = 0.4  # Of one core.
+LISTED_SECONDS_MIN = 2
+SLOWEST_COUNT = 25
+
+# Arguments: the file of times, the number of the test, its command. The processor time includes the children that the test waited for.
+LAUNCHER = """TIMEFORMAT="time $2 %R %U %S"
+{ time "${@:3}" 2>&3 3>&-; } 3>&2 2>>"$1"
+status=$?
+((status <= 128)) || echo "ended by signal $((status - 128))" >&2
+exit "$status"
+"""
+
+SCHEDULE_HEADER = """\
+# The long tests, for tools/run_tests.py: whether each mostly waits or computes, and about how many seconds it takes.
+# A test that is not listed computes. `tools/run_tests.py --save` enters the times of the last run: use it on an idle machine.
+"""
+
+
+@dataclasses.dataclass(frozen=True)
+class Plan:
+    waits: bool = False
+    seconds: int = 0
+
+
+@dataclasses.dataclass(frozen=True)
+class Time:
+    name: str
+    wall: float
+    processor: float
+
+
+def read_schedule(path: Path) -> dict[str, Plan]:
+    schedule = {}
+    for number, line in enumerate(path.read_text().splitlines(), 1):
+        if match := re.fullmatch(r"(waits|computes) +(\d+) +(.+)", line):
+            schedule[match[3]] = Plan(match[1] == "waits", int(match[2]))
+        elif line and not line.startswith("#"):
+            sys.exit(f"{path}:{number}: expected 'waits' or 'computes', the seconds, and the name of a test")
+    return schedule
+
+
+def save_schedule(path: Path, names: list[str], times: list[Time]) -> None:
+    schedule = read_schedule(path)
+    schedule.update({time.name: Plan(time.processor < time.wall * WAITING_SHARE_MAX, round(time.wall)) for time in times})
+    listed = [(name, plan) for name, plan in sorted(schedule.items()) if name in names and plan.seconds >= LISTED_SECONDS_MIN]
+    path.write_text(SCHEDULE_HEADER + "".join(f"{'waits' if plan.waits else 'computes':8} {plan.seconds:4} {name}\n" for name, plan in listed))
+
+
+def quoted(value: object) -> str:
+    """As an argument in CMake's language."""
+    text = ";".join(map(str, value)) if isinstance(value, list) else str(value)
+    return '"' + re.sub(r'([\\"$])', r"\\\1", text) + '"'
+
+
+def scheduled(properties: dict[str, Any], plan: Plan) -> dict[str, Any]:
+    cores = properties.get("PROCESSORS", 1)
+    if cores > 1:
+        # It leaves a slot to a test that waits. It starts first, because later so many slots are hardly ever free at once.
+        return properties | {"PROCESSORS": cores * SLOTS_PER_CORE - 1, "COST": 100_000 + plan.seconds}
+    return properties | {"PROCESSORS": 1 if plan.waits else SLOTS_PER_CORE, "COST": plan.seconds}
+
+
+def write_tests(build: Path, folder: Path, schedule: dict[str, Plan]) -> None:
+    """Copies the tests of `build` to `folder`, each with its slots and within the launcher."""
+    listed = subprocess.run(["ctest", "--test-dir", str(build), "--show-only=json-v1"], stdout=subprocess.PIPE, check=True)
+    tests = json.loads(listed.stdout)["tests"]
+    folder.mkdir(exist_ok=True)
+    (folder / "launch").write_text(LAUNCHER)
+    (folder / "times").write_text("")
+    (folder / "names.json").write_text(json.dumps([test["name"] for test in tests]))
+    with (folder / "CTestTestfile.cmake").open("w") as file:
+        for number, test in enumerate(tests):
+            name = test["name"]
+            command = ["bash", folder / "launch", folder / "times", number, *test.get("command", ["the-program-is-not-built"])]
+            properties = scheduled({item["name"]: item["value"] for item in test.get("properties", [])}, schedule.get(name, Plan()))
+            print(f"add_test({quoted(name)}", *map(quoted, command), ")", file=file)
+            print(f"set_tests_properties({quoted(name)} PROPERTIES", *(f"{key} {quoted(value)}" for key, value in properties.items()), ")", file=file)
+
+
+def read_times(folder: Path, names: list[str]) -> list[Time]:
+    text = (folder / "times").read_text(errors="replace").replace(",", ".")  # The locale chooses the decimal mark.
+    rows = re.findall(r"^time (\d+) (\S+) (\S+) (\S+)$", text, flags=re.MULTILINE)
+    return [Time(names[int(number)], float(wall), float(user) + float(system)) for number, wall, user, system in rows]
+
+
+def print_slowest(times: list[Time]) -> None:
+    print(f"\n{'wall':>8} {'CPU':>8}  the slowest tests, in seconds")
+    total = Time(f"all {len(times)} tests", sum(time.wall for time in times), sum(time.processor for time in times))
+    for time in [*sorted(times, key=lambda time: -time.wall)[:SLOWEST_COUNT], total]:
+        print(f"{time.wall:8.1f} {time.processor:8.1f}  {time.name}")
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(
+        description=__doc__, epilog="Other options go to ctest.", formatter_class=argparse.RawDescriptionHelpFormatter, allow_abbrev=False
+    )
+    parser.add_argument("--build", type=Path, default=Path("build/dev"), metavar="FOLDER", help="default: %(default)s")
+    parser.add_argument("--schedule", type=Path, default=Path("test/schedule.txt"), metavar="FILE", help="default: %(default)s")
+    parser.add_argument("--save", action="store_true", help="run nothing, and enter the times of the last run into the schedule")
+    options, ctest_options = parser.parse_known_args()
+    folder = options.build.resolve() / "scheduled"
+    status = 0
+    if not options.save:
+        write_tests(options.build, folder, read_schedule(options.schedule))
+        slots = SLOTS_PER_CORE * len(os.sched_getaffinity(0))
+        status = subprocess.run(["ctest", "--test-dir", str(folder), "--parallel", str(slots), *ctest_options], check=False).returncode
+    names = json.loads((folder / "names.json").read_text())
+    if times := read_times(folder, names):
+        print_slowest(times)
+    if options.save:
+        save_schedule(options.schedule, names, times)
+    return status
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except (OSError, subprocess.CalledProcessError) as error:
+        sys.exit(f"run_tests.py: {error}")

@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+"""Tests of tools/run_tests.py, with the real ctest, and of tools/cache.sh."""
+
+import json
+import os
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+TOOLS = Path(__file__).resolve().parent
+
+TESTS = r"""
+add_test([[odd "name" 100%]] bash -c [[test "$1 $WORD $PWD" = 'a;"\$ yes /']] - [[a;"\$]])
+set_tests_properties([[odd "name" 100%]] PROPERTIES ENVIRONMENT "WORD=yes;OTHER=no" WORKING_DIRECTORY / LABELS good)
+add_test(skips bash -c "exit 77")
+set_tests_properties(skips PROPERTIES SKIP_RETURN_CODE 77 PROCESSORS 2 LABELS good)
+add_test(sleeps sleep 2)
+add_test(crashes bash -c "echo last words >&2; kill -KILL $$")
+add_test(missing no-such-program)
+"""
+
+
+class FolderTest(unittest.TestCase):
+    def setUp(self) -> None:
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+
+    def call(self, *command: str) -> subprocess.CompletedProcess[str]:
+        environment = os.environ | {"XDG_CACHE_HOME": str(self.folder)}
+        return subprocess.run(command, cwd=self.folder, env=environment, capture_output=True, text=True, check=False)
+
+
+class RunTestsTest(FolderTest):
+    def setUp(self) -> None:
+        super().setUp()
+        (self.folder / "CTestTestfile.cmake").write_text(TESTS)
+        (self.folder / "schedule").write_text("waits 30 crashes\ncomputes 9 removed\n")
+
+    def run_tool(self, *arguments: str) -> subprocess.CompletedProcess[str]:
+        return self.call(sys.executable, str(TOOLS / "run_tests.py"), "--build=.", "--schedule=schedule", *arguments)
+
+    def test_keeps_arguments_and_properties(self) -> None:
+        done = self.run_tool("--label-regex", "good")
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertIn("skips (Skipped)", done.stdout)
+        self.assertIn("all 2 tests", done.stdout)
+
+    def test_a_crash_and_a_missing_program_fail(self) -> None:
+        done = self.run_tool("--output-on-failure", "-R", "crashes|missing")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("last words\nended by signal 9", done.stdout)
+        self.assertIn("2 tests failed out of 2", done.stdout)
+
+    def test_gives_slots_by_the_schedule(self) -> None:
+        tests = json.loads(self.run_tool("--show-only=json-v1").stdout)["tests"]
+        properties = {test["name"]: {item["name"]: item["value"] for item in test["properties"]} for test in tests}
+        self.assertEqual([properties[name].get("PROCESSORS", 1) for name in ("crashes", "sleeps", "skips")], [1, 2, 3])
+        self.assertEqual(properties["crashes"]["COST"], 30)
+
+    def test_saves_the_last_run_and_keeps_tests_that_did_not_run(self) -> None:
+        self.run_tool("-R", "sleeps")
+        self.run_tool("--save")
+        self.assertRegex((self.folder / "schedule").read_text(), r"machine\.\nwaits +30 crashes\nwaits +\d+ sleeps\n$")
+
+
+class CacheTest(FolderTest):
+    def cached(self, inputs: str, command: str) -> Path | None:
+        script = f'source "$0"; fill() {{ cd "$1" && {command}; }}; cached kind {inputs} fill'
+        done = self.call("bash", "-c", script, str(TOOLS / "cache.sh"))
+        return None if done.returncode else Path(done.stdout.strip())
+
+    def test_runs_the_command_once_for_the_same_inputs(self) -> None:
+        entry = self.cached("a", "touch file")
+        self.assertTrue(entry and (entry / "file").exists())
+        self.assertEqual(self.cached("a", "false"), entry)
+        self.assertIsNone(self.cached("b", "false"))
+
+    def test_forgets_an_interrupted_command(self) -> None:
+        self.assertIsNone(self.cached("a", "touch half && kill -KILL $BASHPID"))
+        self.assertIsNotNone(self.cached("a", "test ! -e half && touch file"))
+
+    def test_removes_entries_that_are_not_used(self) -> None:
+        entries = [self.cached(inputs, "true") for inputs in ("a", "b")]
+        for marker in self.folder.rglob("*.used"):
+            os.utime(marker, (0, 0))
+        self.cached("a", "false")
+        self.assertEqual([entry is not None and entry.exists() for entry in entries], [True, False])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -6,7 +6,8 @@
 namespace quorate::txn {
 namespace {
 
-constexpr std::size_t kPageMovesMax = 100'000;  // Once there is something to return.
+constexpr std::size_t kPageMovesMax = 100'000;   // Once there is something to return.
+constexpr std::size_t kPageBytesMax = 64 << 20;  // The same, for names and values.
 
 template <class Event>
 void SetOrigin(CommittedChange& change, Event& event) {
@@ -36,20 +37,37 @@ Result<CommittedChange> ChangeAt(const Snapshot& snapshot, RepositoryId reposito
   return change;
 }
 
+std::size_t TextBytesOf(const CommittedChange& change) {
+  std::size_t bytes = 0;
+  for (const CommittedChange::Move& move : change.moves) {
+    bytes += move.name.size();
+  }
+  for (const CommittedChange::ConfigMove& move : change.configs) {
+    for (const std::vector<std::string>* values : {&move.before, &move.after}) {
+      for (const std::string& value : *values) {
+        bytes += value.size();
+      }
+    }
+  }
+  return bytes;
+}
+
 }  // namespace
 
 Result<std::vector<CommittedChange>> ReadChanges(const Snapshot& snapshot, const Consumer& consumer,
                                                  std::size_t count_max) {
   std::vector<CommittedChange> changes;
   std::size_t moves = 0;
+  std::size_t bytes = 0;
   Lsn read = consumer.acknowledged;
-  while (changes.size() < count_max && moves < kPageMovesMax) {
+  while (changes.size() < count_max && moves < kPageMovesMax && bytes < kPageBytesMax) {
     const auto next = QUORATE_TRY(snapshot.FindChangeAfter(consumer.repository, read));
     if (!next) {
       break;
     }
     CommittedChange change = QUORATE_TRY(ChangeAt(snapshot, consumer.repository, *next));
     moves += change.moves.size() + change.configs.size();
+    bytes += TextBytesOf(change);
     changes.push_back(std::move(change));
     read = *next;
   }

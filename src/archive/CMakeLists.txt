@@ -1,13 +1,14 @@
 find_package(fmt REQUIRED)
 find_package(CURL REQUIRED)
 find_package(OpenSSL REQUIRED)
+find_package(nlohmann_json REQUIRED)
 
 quorate_module(archive
   HEADERS archive_files.h archiver.h bucket.h bucket_requests.h cipher.h folder.h pack_plan.h restore.h segment.h
           segment_chain.h server_records.h storage.h
   SOURCES archive_files.cc archiver.cc bucket.cc bucket_requests.cc cipher.cc folder.cc pack_plan.cc restore.cc segment.cc
           segment_chain.cc server_records.cc
-  TESTS archive_files_test.cc cipher_test.cc folder_test.cc segment_chain_test.cc segment_test.cc server_records_test.cc
+  TESTS archive_files_test.cc archiver_test.cc cipher_test.cc folder_test.cc segment_chain_test.cc segment_test.cc server_records_test.cc
   TEST_DEPS env_testing
   DEPS base env git objects txn access cluster hooks
   PRIVATE_EXTERNAL fmt::fmt CURL::libcurl OpenSSL::Crypto)
@@ -15,3 +16,7 @@ quorate_module(archive
 quorate_fuzzer(archive archive_files_fuzz.cc CORPUS archive_files
   ONLY archive_files.cc cipher.cc segment.cc segment_chain.cc server_records.cc ../git/object_id.cc ../hooks/delivery.cc
   LINK OpenSSL::Crypto)
+quorate_fuzzer(archive pushed_content_fuzz.cc CORPUS pushed_content
+  ONLY segment.cc ../hooks/commit_graph.cc ../hooks/new_commits.cc ../hooks/push_event.cc ../objects/small_fetch.cc
+       ../objects/internal/bounded_objects.cc ../objects/internal/commit_walk.cc ../objects/internal/new_objects.cc
+  LINK quorate::git nlohmann_json::nlohmann_json)

@@ -10,6 +10,7 @@
 #include "archive/pack_plan.h"
 #include "archive/segment.h"
 #include "base/bytes.h"
+#include "base/catch_exceptions.h"
 #include "base/digest.h"
 #include "txn/blocking.h"
 #include "txn/changes.h"
@@ -149,13 +150,13 @@ Status Archiver::CheckMounted() const {
 
 bool Archiver::Prepare() {
   if (Now() >= next_check_) {
-    const Status checked = CheckArchive();
+    const Status checked = CatchExceptions([this] { return CheckArchive(); });
     usable_ = checked.has_value();
     next_check_ = Now() + (usable_ ? kRetrySeconds : kPauseSeconds);
     Note(kArchive, checked);
   }
   if (usable_) {
-    Note(kServer, ArchiveServer());
+    Note(kServer, CatchExceptions([this] { return ArchiveServer(); }));
   }
   NoteWaiting();
   return usable_;
@@ -236,7 +237,8 @@ Result<hooks::FollowProgress> Archiver::Follow(const std::string& repository_nam
   if (name == kJoins) {
     return JoinSegments(*repository);
   }
-  const Result<hooks::FollowProgress> done = ArchiveRepository(*repository);
+  const Result<hooks::FollowProgress> done =
+      CatchExceptions([&] { return ArchiveRepository(*repository); });
   if (!done) {
     const MutexLock lock(mutex_);
     chains_.erase(repository->partition());
@@ -320,10 +322,11 @@ hooks::FollowProgress Archiver::JoinSegments(cluster::Repository& repository) {
     if (draft.segment.changes.empty() || (draft.lacks && !draft.all)) {
       return false;
     }
+    const bool all = draft.all;  // Otherwise the next attempt may write the same segment.
     QUORATE_TRY(WriteSegment(repository, snapshot, std::move(draft)));
-    return true;
+    return all;
   };
-  const Result<bool> joined = join();
+  const Result<bool> joined = CatchExceptions(join);
   joining_ = false;
   if (!joined && !cancelled_.stop_requested()) {
     deps_.logger.Warn("segments of the archive not joined",

@@ -10,7 +10,7 @@ quorate_module(archive
           segment_chain.cc server_records.cc
   TESTS archive_files_test.cc archiver_test.cc cipher_test.cc folder_test.cc segment_chain_test.cc segment_test.cc server_records_test.cc
   TEST_DEPS env_testing
-  DEPS base env git objects txn access cluster hooks
+  DEPS base env git objects txn access cluster changefeed hooks
   PRIVATE_EXTERNAL fmt::fmt CURL::libcurl OpenSSL::Crypto)
 
 quorate_fuzzer(archive archive_files_fuzz.cc CORPUS archive_files

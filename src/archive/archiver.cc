@@ -227,17 +227,17 @@ std::vector<std::string> Archiver::NamesFor(const std::string& /*repository*/) c
   return {std::string(kWrites), std::string(kJoins)};
 }
 
-Result<hooks::FollowProgress> Archiver::Follow(const std::string& repository_name,
-                                               const std::string& name) {
+Result<changefeed::FollowProgress> Archiver::Follow(const std::string& repository_name,
+                                                    const std::string& name) {
   const std::shared_ptr<cluster::Repository> repository =
       deps_.node.FindOpenRepository(repository_name);
   if (repository == nullptr) {
-    return hooks::FollowProgress{};
+    return changefeed::FollowProgress{};
   }
   if (name == kJoins) {
     return JoinSegments(*repository);
   }
-  const Result<hooks::FollowProgress> done =
+  const Result<changefeed::FollowProgress> done =
       CatchExceptions([&] { return ArchiveRepository(*repository); });
   if (!done) {
     const MutexLock lock(mutex_);
@@ -248,7 +248,7 @@ Result<hooks::FollowProgress> Archiver::Follow(const std::string& repository_nam
     archived_[repository->partition()] = done->seen;
   }
   Note(repository_name, done ? Ok() : Status(done.error()));
-  return done ? *done : hooks::FollowProgress{.next_unix = Now() + kRetrySeconds};
+  return done ? *done : changefeed::FollowProgress{.next_unix = Now() + kRetrySeconds};
 }
 
 // Segments are joined only while their repository is open anyway.
@@ -279,7 +279,7 @@ Result<SegmentChain> Archiver::FindChain(PartitionId partition) {
   return chains_.insert_or_assign(partition, std::move(chain)).first->second;
 }
 
-Result<hooks::FollowProgress> Archiver::ArchiveRepository(cluster::Repository& repository) {
+Result<changefeed::FollowProgress> Archiver::ArchiveRepository(cluster::Repository& repository) {
   QUORATE_TRY(CheckMounted());
   const txn::Snapshot snapshot = QUORATE_TRY(repository.transactions().LocalSnapshot());
   const Lsn end = QUORATE_TRY(FindChain(repository.partition())).end();
@@ -293,17 +293,17 @@ Result<hooks::FollowProgress> Archiver::ArchiveRepository(cluster::Repository& r
     draft = QUORATE_TRY(ReadDraft(repository, snapshot, end, kEverything));
   }
   if (draft.segment.changes.empty()) {
-    return hooks::FollowProgress{.seen = snapshot.lsn()};
+    return changefeed::FollowProgress{.seen = snapshot.lsn()};
   }
   const bool all = draft.all;
   QUORATE_TRY(WriteSegment(repository, snapshot, std::move(draft)));
-  return hooks::FollowProgress{.seen = all ? snapshot.lsn() : Lsn{},
-                               .next_unix = all ? Now() + kPauseSeconds : 0};
+  return changefeed::FollowProgress{.seen = all ? snapshot.lsn() : Lsn{},
+                                    .next_unix = all ? Now() + kPauseSeconds : 0};
 }
 
 // Beside the above, because it may take long. One at a time, so that new changes always find a thread.
-hooks::FollowProgress Archiver::JoinSegments(cluster::Repository& repository) {
-  const hooks::FollowProgress later{.next_unix = Now() + kPauseSeconds};
+changefeed::FollowProgress Archiver::JoinSegments(cluster::Repository& repository) {
+  const changefeed::FollowProgress later{.next_unix = Now() + kPauseSeconds};
   std::optional<Lsn> begin;
   {
     const MutexLock lock(mutex_);
@@ -332,7 +332,8 @@ hooks::FollowProgress Archiver::JoinSegments(cluster::Repository& repository) {
     deps_.logger.Warn("segments of the archive not joined",
                       {{"repository", repository.name()}, {"reason", joined.error().message()}});
   }
-  return joined && *joined ? later : hooks::FollowProgress{.next_unix = Now() + kJoinAgainSeconds};
+  return joined && *joined ? later
+                           : changefeed::FollowProgress{.next_unix = Now() + kJoinAgainSeconds};
 }
 
 // The changes after an entry.

@@ -20,17 +20,17 @@
 #include "archive/segment_chain.h"
 #include "archive/server_records.h"
 #include "base/mutex.h"
+#include "changefeed/follow_loop.h"
 #include "cluster/node.h"
 #include "env/clock.h"
 #include "env/logger.h"
 #include "env/metrics.h"
 #include "env/random.h"
 #include "env/strand.h"
-#include "hooks/follow_loop.h"
 
 namespace quorate::archive {
 
-class Archiver final : public hooks::Follower {
+class Archiver final : public changefeed::Follower {
  public:
   // All outlive it.
   struct Deps {
@@ -54,8 +54,8 @@ class Archiver final : public hooks::Follower {
  private:
   bool Prepare() override;
   std::vector<std::string> NamesFor(const std::string& repository) const override;
-  Result<hooks::FollowProgress> Follow(const std::string& repository,
-                                       const std::string& name) override;
+  Result<changefeed::FollowProgress> Follow(const std::string& repository,
+                                            const std::string& name) override;
   Result<std::optional<std::int64_t>> FindDue(const cluster::Node::StoredRepository& repository,
                                               const std::string& name) override;
 
@@ -64,7 +64,7 @@ class Archiver final : public hooks::Follower {
   Status CheckMounted() const;
   Result<SegmentChain> FindChain(PartitionId partition);
   Status ArchiveServer();
-  Result<hooks::FollowProgress> ArchiveRepository(cluster::Repository& repository);
+  Result<changefeed::FollowProgress> ArchiveRepository(cluster::Repository& repository);
   struct Draft {
     Segment segment{};  // Without its pack.
     bool all = false;   // Nothing follows it.
@@ -74,7 +74,7 @@ class Archiver final : public hooks::Follower {
   static Result<Draft> ReadDraft(cluster::Repository& repository, const txn::Snapshot& snapshot,
                                  Lsn after, std::size_t changes_max);
   Status WriteSegment(cluster::Repository& repository, const txn::Snapshot& snapshot, Draft draft);
-  hooks::FollowProgress JoinSegments(cluster::Repository& repository);
+  changefeed::FollowProgress JoinSegments(cluster::Repository& repository);
   void Note(std::string_view name, const Status& done);
   void NoteWaiting();
   std::uint64_t SecondsBehind() const QUORATE_REQUIRES(mutex_);
@@ -104,7 +104,7 @@ class Archiver final : public hooks::Follower {
   std::map<PartitionId, Lsn> archived_ QUORATE_GUARDED_BY(mutex_);  // Up to where.
   std::map<std::string, std::int64_t> waiting_
       QUORATE_GUARDED_BY(mutex_);  // Since when changes wait; by repository.
-  hooks::FollowLoop loop_;         // Last: its tasks use the others.
+  changefeed::FollowLoop loop_;    // Last: its tasks use the others.
 };
 
 // The segments of a partition.

@@ -25,28 +25,29 @@ std::vector<std::string> Webhooks::NamesFor(const std::string& repository) const
   return names;
 }
 
-Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
-                                        const std::string& name) {
+Result<changefeed::FollowProgress> Webhooks::Follow(const std::string& repository_name,
+                                                    const std::string& name) {
   const std::map<std::string, Target> targets = TargetsOf(deps_.node.access());
   const auto target = targets.find(name);
   const std::shared_ptr<cluster::Repository> repository =
       deps_.node.FindOpenRepository(repository_name);
   if (repository == nullptr || target == targets.end() ||
       !access::Covers(target->second.webhook.scope, repository_name)) {
-    return FollowProgress{};  // The next round knows that the repository was closed, or the webhook removed.
+    // The next round knows that the repository was closed, or the webhook removed.
+    return changefeed::FollowProgress{};
   }
   const txn::Snapshot snapshot = QUORATE_TRY(repository->transactions().LocalSnapshot());
   WebhookState state =
       QUORATE_TRY(ReadState(snapshot, repository->id(), name, target->second.webhook));
   if (state.next_unix > Now()) {
     // The next entry may be that of `webhook redeliver`.
-    return FollowProgress{.next_unix = state.next_unix, .paused_at = snapshot.lsn()};
+    return changefeed::FollowProgress{.next_unix = state.next_unix, .paused_at = snapshot.lsn()};
   }
   const auto changes = QUORATE_TRY(txn::ReadChanges(
       snapshot, {.repository = repository->id(), .name = name, .acknowledged = state.delivered},
       kChangesAtOnce));
   if (changes.empty()) {
-    return FollowProgress{.seen = snapshot.lsn()};
+    return changefeed::FollowProgress{.seen = snapshot.lsn()};
   }
   Status sent;
   std::int64_t retry_after = 0;
@@ -62,7 +63,7 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
     state = {.delivered = change.lsn};
   }
   if (loop_.stopping()) {
-    return FollowProgress{};
+    return changefeed::FollowProgress{};
   }
   if (!sent) {
     state.next_unix = Now() + PauseAfter(state.attempts, retry_after,
@@ -75,7 +76,7 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
                                                 {"reason", state.reason}});
   }
   QUORATE_TRY(WriteState(*repository, name, target->second.webhook, state, &snapshot));
-  return FollowProgress{.next_unix = state.next_unix, .paused_at = snapshot.lsn()};
+  return changefeed::FollowProgress{.next_unix = state.next_unix, .paused_at = snapshot.lsn()};
 }
 
 Result<std::optional<std::int64_t>> Webhooks::FindDue(

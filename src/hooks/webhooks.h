@@ -11,13 +11,13 @@
 #include <utility>
 #include <vector>
 
+#include "changefeed/follow_loop.h"
 #include "cluster/node.h"
 #include "env/clock.h"
 #include "env/logger.h"
 #include "env/metrics.h"
 #include "env/strand.h"
 #include "hooks/delivery.h"
-#include "hooks/follow_loop.h"
 #include "hooks/scripts.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
@@ -30,7 +30,7 @@ struct WebhooksOptions {
   AllowedHosts allowed;
 };
 
-class Webhooks final : public Follower {
+class Webhooks final : public changefeed::Follower {
  public:
   // All outlive it.
   struct Deps {
@@ -61,7 +61,8 @@ class Webhooks final : public Follower {
     return !targets_.empty();
   }
   std::vector<std::string> NamesFor(const std::string& repository) const override;
-  Result<FollowProgress> Follow(const std::string& repository, const std::string& name) override;
+  Result<changefeed::FollowProgress> Follow(const std::string& repository,
+                                            const std::string& name) override;
   Result<std::optional<std::int64_t>> FindDue(const cluster::Node::StoredRepository& repository,
                                               const std::string& name) override;
 
@@ -75,7 +76,7 @@ class Webhooks final : public Follower {
   const WebhooksOptions options_;
   const Deps deps_;
   std::map<std::string, Target> targets_;  // Of this round.
-  FollowLoop loop_;                        // Last: its tasks use the others.
+  changefeed::FollowLoop loop_;            // Last: its tasks use the others.
 };
 
 }  // namespace quorate::hooks

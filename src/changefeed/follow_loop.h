@@ -30,7 +30,7 @@
 #include "env/logger.h"
 #include "env/strand.h"
 
-namespace quorate::hooks {
+namespace quorate::changefeed {
 
 struct FollowProgress {
   Lsn seen{};                  // Everything up to here is dealt with.
@@ -118,4 +118,4 @@ class FollowLoop {
   std::map<Work, Progress> progress_ QUORATE_GUARDED_BY(mutex_);
 };
 
-}  // namespace quorate::hooks
+}  // namespace quorate::changefeed

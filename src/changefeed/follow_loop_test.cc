@@ -1,4 +1,4 @@
-#include "hooks/follow_loop.h"
+#include "changefeed/follow_loop.h"
 
 #include <gtest/gtest.h>
 
@@ -11,7 +11,7 @@
 #include "cluster/testing/world.h"
 #include "env/testing/temporary_folder.h"
 
-namespace quorate::hooks {
+namespace quorate::changefeed {
 namespace {
 
 class FollowLoopTest : public ::testing::Test, public Follower {
@@ -86,4 +86,4 @@ TEST_F(FollowLoopTest, TheNextRoundFollowsAnException) {
 }
 
 }  // namespace
-}  // namespace quorate::hooks
+}  // namespace quorate::changefeed

@@ -1,4 +1,4 @@
-#include "hooks/follow_loop.h"
+#include "changefeed/follow_loop.h"
 
 #include <algorithm>
 #include <chrono>
@@ -12,7 +12,7 @@
 #include "cluster/replica_ids.h"
 #include "txn/blocking.h"
 
-namespace quorate::hooks {
+namespace quorate::changefeed {
 namespace {
 
 constexpr std::chrono::seconds kPeriod(1);
@@ -260,4 +260,4 @@ Result<FollowProgress> FollowLoop::OpenAndFollow(const Work& work) {
   return follower_.Follow(work.first, work.second);
 }
 
-}  // namespace quorate::hooks
+}  // namespace quorate::changefeed

@@ -10,7 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "hooks/delivery.h"
+#include "base/hmac.h"
 
 namespace quorate::archive {
 namespace {
@@ -66,11 +66,11 @@ Result<Cipher> Cipher::FromText(std::string_view text) {
 
 std::string Cipher::Fingerprint(const std::string& archive_id) const {
   constexpr std::size_t kDigits = 16;
-  return HexEncode(hooks::Sign(key_, "quorate archive " + archive_id)).substr(0, kDigits);
+  return HexEncode(HmacSha256(key_, "quorate archive " + archive_id)).substr(0, kDigits);
 }
 
 std::string Cipher::KeyOf(std::string_view name, std::string_view salt) const {
-  return hooks::Sign(key_, fmt::format("quorate file {}{}", salt, name));
+  return HmacSha256(key_, fmt::format("quorate file {}{}", salt, name));
 }
 
 Cipher::Encryption::Encryption(const Cipher& cipher, std::string name, Sink sink)

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -14,7 +13,7 @@
 #include <memory>
 
 #include "base/bytes.h"
-#include "base/check.h"
+#include "base/hmac.h"
 
 namespace quorate::hooks {
 namespace {
@@ -86,15 +85,6 @@ std::int64_t PauseAfter(std::uint32_t failures, std::int64_t asked, std::size_t 
   return pause + static_cast<std::int64_t>(seed % static_cast<std::size_t>(pause / 5 + 1));
 }
 
-std::string Sign(std::string_view secret, std::string_view text) {
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned int size = 0;
-  QUORATE_CHECK(HMAC(EVP_sha256(), secret.data(), static_cast<int>(secret.size()),
-                     reinterpret_cast<const unsigned char*>(text.data()), text.size(),
-                     digest.data(), &size) != nullptr);
-  return {reinterpret_cast<const char*>(digest.data()), size};
-}
-
 Result<std::string> HostOf(const std::string& url) {
   const std::unique_ptr<CURLU, void (*)(CURLU*)> parsed(curl_url(), curl_url_cleanup);
   char* host = nullptr;
@@ -128,10 +118,10 @@ Status Send(const Delivery& delivery, const AllowedHosts& allowed, std::int64_t 
   add("webhook-id: " + delivery.id);
   add(fmt::format("webhook-timestamp: {}", now_unix));
   if (!delivery.secret.empty()) {
-    add("X-Hub-Signature-256: sha256=" + HexEncode(Sign(delivery.secret, delivery.body)));
+    add("X-Hub-Signature-256: sha256=" + HexEncode(HmacSha256(delivery.secret, delivery.body)));
     add("webhook-signature: v1," +
-        Base64(
-            Sign(delivery.secret, fmt::format("{}.{}.{}", delivery.id, now_unix, delivery.body))));
+        Base64(HmacSha256(delivery.secret,
+                          fmt::format("{}.{}.{}", delivery.id, now_unix, delivery.body))));
   }
   const std::unique_ptr<curl_slist, void (*)(curl_slist*)> owned(headers, curl_slist_free_all);
   std::array<char, CURL_ERROR_SIZE> reason{};

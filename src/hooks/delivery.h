@@ -39,7 +39,4 @@ bool IsNear(const sockaddr& address);
 // The host in a URL. kInvalidArgument: it is no http:// or https:// URL.
 Result<std::string> HostOf(const std::string& url);
 
-// HMAC-SHA256
-std::string Sign(std::string_view secret, std::string_view text);
-
 }  // namespace quorate::hooks

@@ -9,12 +9,6 @@
 namespace quorate::hooks {
 namespace {
 
-// The example of GitHub's documentation, "Validating webhook deliveries".
-TEST(DeliveryTest, IsSignedAsReceiversCheckIt) {
-  EXPECT_EQ(HexEncode(Sign("It's a Secret to Everybody", "Hello, World!")),
-            "757107ea0eb2509fc211221cce984b8a37570b6d7586c22c46f4379c8b043e17");
-}
-
 bool IsNearAddress(const char* text) {
   sockaddr_in v4{};
   v4.sin_family = AF_INET;

@@ -1,5 +1,4 @@
 find_package(fmt REQUIRED)
-find_package(CURL REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
@@ -10,11 +9,11 @@ quorate_module(archive
           segment_chain.cc server_records.cc
   TESTS archive_files_test.cc archiver_test.cc cipher_test.cc folder_test.cc segment_chain_test.cc segment_test.cc server_records_test.cc
   TEST_DEPS env_testing
-  DEPS base env git objects txn access cluster changefeed hooks
-  PRIVATE_EXTERNAL fmt::fmt CURL::libcurl OpenSSL::Crypto)
+  DEPS base env http_client git objects txn access cluster changefeed hooks
+  PRIVATE_EXTERNAL fmt::fmt OpenSSL::Crypto)
 
 quorate_fuzzer(archive archive_files_fuzz.cc CORPUS archive_files
-  ONLY archive_files.cc cipher.cc segment.cc segment_chain.cc server_records.cc ../git/object_id.cc ../hooks/delivery.cc
+  ONLY archive_files.cc cipher.cc segment.cc segment_chain.cc server_records.cc ../git/object_id.cc
   LINK OpenSSL::Crypto)
 quorate_fuzzer(archive pushed_content_fuzz.cc CORPUS pushed_content
   ONLY segment.cc ../hooks/commit_graph.cc ../hooks/new_commits.cc ../hooks/push_event.cc ../objects/small_fetch.cc

@@ -13,20 +13,18 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/digest.h"
+#include "http_client/url.h"
 
 namespace quorate::archive {
 namespace {
 
 constexpr int kAttempts = 4;
 constexpr std::chrono::milliseconds kFirstPause(200);  // Then twice as long each time.
-constexpr long kConnectSeconds = 10;
-constexpr long kSilenceSeconds = 30;
-constexpr long kGood = 200;
-constexpr long kBad = 300;
-constexpr long kNotThere = 404;
-constexpr long kTooMany = 429;
-constexpr long kBroken = 500;
-constexpr std::size_t kErrorBytesMax = 64 << 10;
+constexpr int kNotThere = 404;
+constexpr int kTooMany = 429;
+constexpr int kBroken = 500;
+// Of an answer that is kept in memory. A page of a listing has 1,000 names of at most 1 KiB.
+constexpr std::size_t kAnswerBytesMax = 16 << 20;
 
 std::string Environment(const char* name) {
   const char* const value = std::getenv(name);
@@ -51,51 +49,19 @@ std::string Md5(std::string_view bytes) {
   return {reinterpret_cast<const char*>(text.data()), static_cast<std::size_t>(length)};
 }
 
-// What curl calls back.
-struct Transfer {
-  CURL* const curl;
-  const BucketRequest& request;
-  const std::stop_token& cancelled;
-  BucketAnswer answer{};
-  std::uint64_t received = 0;  // Passed to the sink.
-  Status sunk{};
-
-  std::size_t Take(std::string_view bytes) {
-    long status = 0;
-    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
-    const bool good = status >= kGood && status < kBad;
-    if (!good || !request.sink) {
-      if (good || answer.body.size() < kErrorBytesMax) {
-        answer.body += bytes;
-      }
-      return bytes.size();
-    }
-    sunk = request.sink(bytes);
-    received += bytes.size();
-    return sunk ? bytes.size() : 0;
+std::vector<std::string> HeadersOf(const BucketRequest& request, const std::string& token) {
+  std::vector<std::string> headers = {"x-amz-content-sha256: " + Sha256(request.body).ToHex()};
+  if (!token.empty()) {
+    headers.push_back("x-amz-security-token: " + token);
   }
-};
-
-std::size_t TakeBody(const char* bytes, std::size_t one, std::size_t size, void* context) {
-  return static_cast<Transfer*>(context)->Take({bytes, one * size});
-}
-
-std::size_t TakeHeader(const char* bytes, std::size_t one, std::size_t size, void* context) {
-  constexpr std::string_view kEtag = "etag:";
-  const std::string_view line(bytes, one * size);
-  if (line.size() > kEtag.size() && curl_strnequal(line.data(), kEtag.data(), kEtag.size()) != 0) {
-    std::string_view value = line.substr(kEtag.size());
-    value = value.substr(0, value.find_last_not_of("\r\n") + 1);
-    static_cast<Transfer*>(context)->answer.etag = Trim(value);
+  if (request.method != "GET") {
+    headers.emplace_back("Content-Type: application/octet-stream");
+    headers.push_back("Content-MD5: " + Md5(request.body));
   }
-  return line.size();
+  return headers;
 }
 
-int Continue(void* context, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-  return static_cast<Transfer*>(context)->cancelled.stop_requested() ? 1 : 0;
-}
-
-Error Refusal(const std::string& url, long status, const std::string& body) {
+Error Refusal(const std::string& url, int status, const std::string& body) {
   std::size_t at = 0;
   const std::string message = NextElement(body, "Message", at).value_or("");
   const Code code = status == kNotThere                       ? Code::kNotFound
@@ -117,6 +83,16 @@ std::optional<std::string> NextElement(std::string_view xml, std::string_view na
   }
   from = end;
   return std::string(xml.substr(begin + opening.size(), end - begin - opening.size()));
+}
+
+BucketRequests::BucketRequests(Access access, env::FileSystem& files, std::stop_token cancelled)
+    : access_(std::move(access)),
+      files_(files),
+      cancelled_(std::move(cancelled)),
+      client_({.connect_timeout = std::chrono::seconds(10),
+               .idle_timeout = std::chrono::seconds(30),
+               .body_bytes_max = kAnswerBytesMax,
+               .use_proxy = true}) {
 }
 
 Result<BucketRequests::Credentials> BucketRequests::FindCredentials() const {
@@ -158,107 +134,51 @@ Result<BucketRequests::Credentials> BucketRequests::FindCredentials() const {
   return found;
 }
 
-std::string BucketRequests::UrlOf(CURL* curl, const BucketRequest& request) const {
-  const auto escape = [curl](const std::string& text) {
-    const std::unique_ptr<char, void (*)(void*)> escaped(
-        curl_easy_escape(curl, text.data(), static_cast<int>(text.size())), curl_free);
-    return std::string(escaped.get());
-  };
+std::string BucketRequests::UrlOf(const BucketRequest& request) const {
   std::string url = access_.url;
   if (!request.key.empty()) {
-    for (std::size_t at = 0; at <= request.key.size();) {  // Slashes stay.
-      const std::size_t end = std::min(request.key.find('/', at), request.key.size());
-      url += "/" + escape(request.key.substr(at, end - at));
-      at = end + 1;
-    }
+    url += "/" + http_client::PercentEncode(request.key, "/");
   }
   char separator = '?';
   for (const auto& [name, value] : request.query) {
-    url += fmt::format("{}{}={}", separator, name, escape(value));
+    url += fmt::format("{}{}={}", separator, name, http_client::PercentEncode(value));
     separator = '&';
   }
   return url;
-}
-
-BucketRequests::Handle BucketRequests::TakeHandle() {
-  const MutexLock lock(mutex_);
-  if (idle_.empty()) {
-    return {curl_easy_init(), curl_easy_cleanup};
-  }
-  Handle handle = std::move(idle_.back());
-  idle_.pop_back();
-  curl_easy_reset(handle.get());  // Keeps the connection.
-  return handle;
 }
 
 // `received` are the bytes that earlier attempts passed to the sink.
 Result<BucketAnswer> BucketRequests::SendOnce(const BucketRequest& request,
                                               std::uint64_t& received) {
   const Credentials credentials = QUORATE_TRY(FindCredentials());
-  Handle curl = TakeHandle();
-  const std::string url = UrlOf(curl.get(), request);
-  Transfer transfer{.curl = curl.get(), .request = request, .cancelled = cancelled_};
-  const auto set = [&curl](CURLoption option, auto value) {
-    curl_easy_setopt(curl.get(), option, value);
-  };
-  curl_slist* headers = nullptr;
-  const auto add = [&headers](const std::string& header) {
-    headers = curl_slist_append(headers, header.c_str());
-  };
-  add("x-amz-content-sha256: " + Sha256(request.body).ToHex());
-  if (!credentials.token.empty()) {
-    add("x-amz-security-token: " + credentials.token);
+  http_client::Request sent{
+      .method = request.method,
+      .url = UrlOf(request),
+      .headers = HeadersOf(request, credentials.token),
+      .body = request.method == "GET" ? std::nullopt : std::optional(request.body),
+      .from_byte = received,
+      .aws = http_client::AwsSigning{.region = access_.region,
+                                     .service = "s3",
+                                     .key_id = credentials.id,
+                                     .secret = credentials.secret},
+      .cancelled = [this] { return cancelled_.stop_requested(); }};
+  Status sunk;
+  if (request.sink) {
+    sent.sink = [&](std::string_view bytes) {
+      received += bytes.size();
+      sunk = request.sink(bytes);
+      return sunk;
+    };
   }
-  if (request.method != "GET") {
-    add("Content-Type: application/octet-stream");
-    add("Content-MD5: " + Md5(request.body));
-    set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
-    set(CURLOPT_POSTFIELDS, request.body.data() == nullptr ? "" : request.body.data());
+  Result<http_client::Response> response = client_.Send(sent);
+  QUORATE_TRY(sunk);
+  if (!response) {
+    return std::move(response).error().Wrap(access_.url);
   }
-  const std::unique_ptr<curl_slist, void (*)(curl_slist*)> owned(headers, curl_slist_free_all);
-  const std::string range = fmt::format("{}-", received);
-  if (received > 0) {
-    set(CURLOPT_RANGE, range.c_str());
+  if (!response->ok()) {
+    return Refusal(access_.url, response->status, response->body);
   }
-  std::array<char, CURL_ERROR_SIZE> reason{};
-  set(CURLOPT_URL, url.c_str());
-  set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
-  set(CURLOPT_HTTPHEADER, headers);
-  set(CURLOPT_AWS_SIGV4, fmt::format("aws:amz:{}:s3", access_.region).c_str());
-  set(CURLOPT_USERNAME, credentials.id.c_str());
-  set(CURLOPT_PASSWORD, credentials.secret.c_str());
-  set(CURLOPT_USERAGENT, "quorate");
-  set(CURLOPT_NOSIGNAL, 1L);
-  set(CURLOPT_CONNECTTIMEOUT, kConnectSeconds);
-  set(CURLOPT_LOW_SPEED_LIMIT, 1L);
-  set(CURLOPT_LOW_SPEED_TIME, kSilenceSeconds);
-  set(CURLOPT_WRITEFUNCTION, TakeBody);
-  set(CURLOPT_WRITEDATA, static_cast<void*>(&transfer));
-  set(CURLOPT_HEADERFUNCTION, TakeHeader);
-  set(CURLOPT_HEADERDATA, static_cast<void*>(&transfer));
-  set(CURLOPT_XFERINFOFUNCTION, Continue);
-  set(CURLOPT_XFERINFODATA, static_cast<void*>(&transfer));
-  set(CURLOPT_NOPROGRESS, 0L);
-  set(CURLOPT_ERRORBUFFER, reason.data());
-  const CURLcode done = curl_easy_perform(curl.get());
-  received += transfer.received;
-  long status = 0;
-  curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &status);
-  if (!transfer.sunk) {
-    return transfer.sunk.error();
-  }
-  if (done != CURLE_OK) {
-    const std::string_view why = reason[0] != '\0' ? reason.data() : curl_easy_strerror(done);
-    return Error(Code::kUnavailable, fmt::format("{}: {}", access_.url, why));
-  }
-  {
-    const MutexLock lock(mutex_);
-    idle_.push_back(std::move(curl));
-  }
-  if (status < kGood || status >= kBad) {
-    return Refusal(access_.url, status, transfer.answer.body);
-  }
-  return std::move(transfer.answer);
+  return BucketAnswer{.body = std::move(response->body), .etag = std::string(Trim(response->etag))};
 }
 
 Result<BucketAnswer> BucketRequests::Send(const BucketRequest& request) {

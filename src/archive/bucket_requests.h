@@ -1,11 +1,8 @@
 // BucketRequests sends single requests to an S3-compatible service, signed by libcurl.
 #pragma once
 
-#include <curl/curl.h>
-
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -13,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/mutex.h"
 #include "base/result.h"
 #include "env/file_system.h"
+#include "http_client/http_client.h"
 
 namespace quorate::archive {
 
@@ -41,8 +38,7 @@ class BucketRequests {
     std::string region;  // Not empty.
     std::string credentials_file;
   };
-  BucketRequests(Access access, env::FileSystem& files, std::stop_token cancelled)
-      : access_(std::move(access)), files_(files), cancelled_(std::move(cancelled)) {}
+  BucketRequests(Access access, env::FileSystem& files, std::stop_token cancelled);
 
   // Tries again where that can help. Safe from any thread; blocks.
   //   kNotFound          there is no such file or bucket
@@ -51,24 +47,19 @@ class BucketRequests {
   Result<BucketAnswer> Send(const BucketRequest& request);
 
  private:
-  using Handle = std::unique_ptr<CURL, void (*)(CURL*)>;
-
   struct Credentials {
     std::string id;
     std::string secret;
     std::string token;  // Empty: none.
   };
   Result<Credentials> FindCredentials() const;
-  std::string UrlOf(CURL* curl, const BucketRequest& request) const;
+  std::string UrlOf(const BucketRequest& request) const;
   Result<BucketAnswer> SendOnce(const BucketRequest& request, std::uint64_t& received);
-  Handle TakeHandle();
 
   const Access access_;
   env::FileSystem& files_;
   const std::stop_token cancelled_;
-
-  Mutex mutex_;                                          // Guards idle_.
-  std::vector<Handle> idle_ QUORATE_GUARDED_BY(mutex_);  // With their connections.
+  http_client::HttpClient client_;
 };
 
 // The text between <name> and </name>, from `from` on, which moves behind it; nothing: there is none.

@@ -1,4 +1,3 @@
-find_package(CURL REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
@@ -10,5 +9,5 @@ quorate_module(hooks
           webhook_state.cc webhooks.cc
   TESTS delivery_test.cc push_event_test.cc
   TEST_DEPS env_testing git_testing
-  DEPS base env git objects txn access cluster changefeed
-  PRIVATE_EXTERNAL CURL::libcurl OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json quorate::proto)
+  DEPS base env http_client git objects txn access cluster changefeed
+  PRIVATE_EXTERNAL OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json quorate::proto)

@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "http_client/url.h"
 
 namespace quorate::hooks {
 namespace {
@@ -23,17 +24,6 @@ std::string TimestampOf(std::uint64_t seconds) {
   constexpr std::uint64_t kYear9999 = 253'370'764'800;
   const auto shown = static_cast<std::time_t>(seconds < kYear9999 ? seconds : 0);
   return fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(shown));
-}
-
-// The page of the repository. Slashes stay, and so do the characters that RFC 3986 calls unreserved.
-std::string PageOf(const PushedRef& push) {
-  std::string url = push.server_url + "/";
-  for (const char c : push.repository) {
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       std::string_view("/-._~").find(c) != std::string_view::npos;
-    url += plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return url;
 }
 
 Json PersonJson(const CommitSummary::Person& person) {
@@ -98,7 +88,7 @@ NewCommits CommitsOf(const PushedRef& push, const FindObject& find, const EventL
 std::string RenderPushEvent(const PushedRef& push, const FindObject& find,
                             const EventLimits& limits) {
   const git::ObjectId zero = git::ObjectId::Zero(push.format);
-  const std::string page = PageOf(push);
+  const std::string page = push.server_url + "/" + http_client::PercentEncode(push.repository, "/");
   const NewCommits found = CommitsOf(push, find, limits);
   Json commits = Json::array();
   for (const CommitSummary& commit : found.commits) {

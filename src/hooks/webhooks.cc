@@ -143,7 +143,13 @@ Status Webhooks::SendChange(cluster::Repository& repository, const txn::Snapshot
                                                      .transaction = change.transaction_id,
                                                      .lsn = change.lsn},
                                                     find)};
-    const Status sent = Send(delivery, options_.allowed, Now(), loop_.stopping(), retry_after);
+    const auto response = Send(delivery, options_.allowed, Now(), loop_.stopping());
+    Status sent = response ? Ok() : response.error();
+    if (response && !response->ok()) {
+      retry_after = response->retry_after.count();
+      sent =
+          Error(Code::kUnavailable, "it answered with status " + std::to_string(response->status));
+    }
     deps_.metrics
         .GetCounter("quorate_webhooks_total", "Requests to webhooks, by outcome",
                     {{"outcome", sent ? "delivered" : "failed"}})

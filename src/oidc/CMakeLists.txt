@@ -1,4 +1,3 @@
-find_package(CURL REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
@@ -8,9 +7,9 @@ quorate_module(oidc
   SOURCES fetch.cc issuer.cc issuers.cc signed_token.cc
   TESTS issuers_test.cc signed_token_test.cc
   TEST_DEPS env_testing
-  DEPS base env access
+  DEPS base env http_client access
   EXTERNAL OpenSSL::Crypto nlohmann_json::nlohmann_json
-  PRIVATE_EXTERNAL CURL::libcurl fmt::fmt)
+  PRIVATE_EXTERNAL fmt::fmt)
 
 quorate_fuzzer(oidc signed_token_fuzz.cc CORPUS signed_token
   ONLY issuer.cc signed_token.cc LINK OpenSSL::Crypto nlohmann_json::nlohmann_json)

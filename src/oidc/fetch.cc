@@ -1,61 +1,29 @@
 #include "oidc/fetch.h"
 
-#include <curl/curl.h>
 #include <fmt/format.h>
 
-#include <array>
-#include <cstddef>
-#include <memory>
+#include <chrono>
+#include <utility>
+
+#include "http_client/http_client.h"
 
 namespace quorate::oidc {
-namespace {
-
-constexpr long kPatienceSeconds = 5;
-constexpr std::size_t kBytesMax = 1 << 20;
-constexpr long kGood = 200;
-
-// Another result than the number of bytes ends the transfer.
-std::size_t TakeBody(const char* bytes, std::size_t one, std::size_t size, void* context) {
-  auto& body = *static_cast<std::string*>(context);
-  if (body.size() + one * size > kBytesMax) {
-    return 0;
-  }
-  body.append(bytes, one * size);
-  return one * size;
-}
-
-}  // namespace
 
 Result<std::string> Fetch(const std::string& url, const std::string& ca_file) {
-  const std::unique_ptr<CURL, void (*)(CURL*)> curl(curl_easy_init(), curl_easy_cleanup);
-  const auto set = [&curl](CURLoption option, auto value) {
-    curl_easy_setopt(curl.get(), option, value);
-  };
-  std::string body;
-  std::array<char, CURL_ERROR_SIZE> reason{};
-  set(CURLOPT_URL, url.c_str());
-  set(CURLOPT_PROTOCOLS_STR, "https");
-  if (!ca_file.empty()) {
-    set(CURLOPT_CAINFO, ca_file.c_str());
+  constexpr int kGood = 200;
+  http_client::HttpClient client({.timeout = std::chrono::seconds(5),
+                                  .body_bytes_max = 1 << 20,
+                                  .https_only = true,
+                                  .ca_file = ca_file,
+                                  .use_proxy = true});
+  Result<http_client::Response> response = client.Send({.url = url});
+  if (!response) {
+    return Error(Code::kUnavailable, fmt::format("{}: {}", url, response.error().message()));
   }
-  set(CURLOPT_USERAGENT, "quorate");
-  set(CURLOPT_FOLLOWLOCATION, 0L);
-  set(CURLOPT_TIMEOUT, kPatienceSeconds);
-  set(CURLOPT_NOSIGNAL, 1L);
-  set(CURLOPT_WRITEFUNCTION, TakeBody);
-  set(CURLOPT_WRITEDATA, static_cast<void*>(&body));
-  set(CURLOPT_ERRORBUFFER, reason.data());
-  const CURLcode done = curl_easy_perform(curl.get());
-  if (done != CURLE_OK) {
-    const std::string_view why = reason[0] != '\0' ? reason.data() : curl_easy_strerror(done);
-    return Error(Code::kUnavailable, fmt::format("{}: {}", url, why));
+  if (response->status != kGood) {
+    return Error(Code::kUnavailable, fmt::format("{}: HTTP {}", url, response->status));
   }
-  long status = 0;
-  curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &status);
-  if (status != kGood) {
-    return Error(Code::kUnavailable, fmt::format("{}: HTTP {}", url, status));
-  }
-  return body;
+  return std::move(response->body);
 }
 
 }  // namespace quorate::oidc

@@ -6,6 +6,9 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <string_view>
+#include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/hmac.h"
@@ -59,9 +62,11 @@ Result<http_client::Response> Send(const Delivery& delivery, const AllowedHosts&
                                    std::int64_t now_unix, const std::atomic<bool>& stopping) {
   const std::string host = QUORATE_TRY(HostOf(delivery.url));
   http_client::ClientOptions options{.timeout = kDeliveryTimeout, .drop_body = true};
-  if (std::ranges::find(allowed, host) == allowed.end()) {
-    options.may_connect = [](std::string_view address) {
-      return !http_client::IsLocal(address, {});
+  if (!IsAllowed(delivery.url, allowed)) {
+    // Read for each request, because interfaces come and go.
+    std::vector<std::string> own = QUORATE_TRY(http_client::OwnAddresses());
+    options.may_connect = [own = std::move(own)](std::string_view address) {
+      return !http_client::IsLocal(address, own);
     };
   }
   Result<http_client::Response> response =
@@ -72,11 +77,7 @@ Result<http_client::Response> Send(const Delivery& delivery, const AllowedHosts&
                  .body = delivery.body,
                  .cancelled = [&stopping] { return stopping.load(); }});
   if (!response && response.error().code() == Code::kPermissionDenied) {
-    return Error(
-        Code::kInvalidArgument,
-        fmt::format("{} is an address of this machine or its link; [webhooks] allow in the "
-                    "configuration permits it",
-                    host));
+    return Error(Code::kInvalidArgument, NotAllowedMessage(host));
   }
   return response;
 }

@@ -4,9 +4,9 @@
 #include <atomic>
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include "base/result.h"
+#include "hooks/allowed_hosts.h"
 #include "http_client/http_client.h"
 
 namespace quorate::hooks {
@@ -17,9 +17,6 @@ struct Delivery {
   std::string id;      // The same in every attempt.
   std::string body;    // JSON
 };
-
-// Hosts that may be called although they are on this machine or on its link.
-using AllowedHosts = std::vector<std::string>;
 
 // Returns the answer, whatever its status. Blocks for ten seconds at most, or until `stopping`.
 //   kUnavailable       no answer

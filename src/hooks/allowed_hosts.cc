@@ -1,0 +1,68 @@
+#include "hooks/allowed_hosts.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string_view>
+
+#include "base/host_port.h"
+#include "http_client/local_addresses.h"
+#include "http_client/url.h"
+
+namespace quorate::hooks {
+namespace {
+
+bool EqualIgnoringCase(std::string_view a, std::string_view b) {
+  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
+  return std::ranges::equal(a, b, {}, lower, lower);
+}
+
+}  // namespace
+
+bool IsAllowed(const std::string& url, const AllowedHosts& allowed) {
+  const Result<HostPort> endpoint = http_client::EndpointOf(url);
+  if (!endpoint) {
+    return false;
+  }
+  const std::string with_port = JoinHostPort(endpoint->host, endpoint->port);
+  const std::string as_in_url = with_port.substr(0, with_port.rfind(':'));  // IPv6 has brackets.
+  return std::ranges::any_of(allowed, [&](const std::string& entry) {
+    return EqualIgnoringCase(entry, with_port) || EqualIgnoringCase(entry, as_in_url) ||
+           EqualIgnoringCase(entry, endpoint->host);
+  });
+}
+
+Status CheckWebhookUrl(const std::string& url) {
+  if (url.size() > kUrlBytesMax) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("the URL of a webhook may have at most {} bytes", kUrlBytesMax));
+  }
+  const HostPort endpoint = QUORATE_TRY(http_client::EndpointOf(url));
+  if (endpoint.port == 0) {
+    return Error(Code::kInvalidArgument, "a webhook cannot call port 0");
+  }
+  if (http_client::IsMulticast(endpoint.host)) {
+    return Error(
+        Code::kInvalidArgument,
+        fmt::format("a webhook cannot call the multicast or broadcast address {}", endpoint.host));
+  }
+  return Ok();
+}
+
+std::optional<std::string> WarningFor(const std::string& url, const AllowedHosts& allowed) {
+  const Result<HostPort> endpoint = http_client::EndpointOf(url);
+  const bool local = endpoint && (EqualIgnoringCase(endpoint->host, "localhost") ||
+                                  http_client::IsLocal(endpoint->host, {}));
+  if (!local || IsAllowed(url, allowed)) {
+    return std::nullopt;
+  }
+  return "the webhook will not be called: " + NotAllowedMessage(endpoint->host);
+}
+
+std::string NotAllowedMessage(const std::string& host) {
+  return host +
+         " is an address of this machine, or a link-local one; add it to [webhooks] allow in the "
+         "configuration to permit it";
+}
+
+}  // namespace quorate::hooks

@@ -19,6 +19,7 @@ namespace {
 
 constexpr std::size_t kSaidBytesMax = 64 << 10;
 constexpr int kCannotRun = 126;
+constexpr int kTimedOut = -1;  // No exit status is negative.
 
 using Clock = std::chrono::steady_clock;
 
@@ -131,7 +132,7 @@ Result<Scripts::Run> Scripts::Run::Of(Scripts& scripts, const Push& push) {
   return run;
 }
 
-// Returns the exit status. What the script says is also about why it could not run.
+// Returns the exit status, or kTimedOut. What the script says is also about why it could not run.
 int Scripts::Execute(const Entry& script, const Run& run, std::string& said) const {
   const std::string path = fmt::format("{}/hooks/{}", run.git_dir, script.event);
   Status written = deps_.files.CreateDirectories(run.git_dir + "/hooks");
@@ -165,7 +166,7 @@ int Scripts::Execute(const Entry& script, const Run& run, std::string& said) con
   if (guard.End()) {
     said += fmt::format("error: hook {} took longer than {} s and was ended\n", script.event,
                         std::chrono::duration<double>(options_.time_max).count());
-    return kCannotRun;
+    return kTimedOut;
   }
   return status ? *status : kCannotRun;
 }
@@ -194,7 +195,13 @@ Result<Scripts::Verdict> Scripts::Judge(const access::AccessTable& table, const 
     for (std::size_t i = 0; i < push.moves.size(); ++i) {
       const Move& move = push.moves[i];
       run.arguments = {move.ref, move.before.ToHex(), move.after.ToHex()};
-      if (verdict.refusals[i].empty() && Execute(script, run, verdict.said) != 0) {
+      const int status = verdict.refusals[i].empty() ? Execute(script, run, verdict.said) : 0;
+      if (status == kTimedOut) {
+        // The time belongs to the whole push, so the references that passed are refused too.
+        std::ranges::fill(verdict.refusals, git::reason::kHookDeclined);
+        return verdict;
+      }
+      if (status != 0) {
         verdict.refusals[i] = git::reason::kHookDeclined;
       }
     }
@@ -214,7 +221,7 @@ Status Scripts::Tell(const Entry& script, const Push& push) {
   constexpr std::size_t kLastWords = 500;
   return Error(
       Code::kUnavailable,
-      fmt::format("exit status {}: {}", status,
+      fmt::format("exit status {}: {}", status == kTimedOut ? kCannotRun : status,
                   Printable(said.substr(said.size() - std::min(said.size(), kLastWords)))));
 }
 

@@ -1,0 +1,59 @@
+#include "hooks/scripts.h"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <optional>
+
+#include "git/push_report.h"
+#include "hooks/testing/repository_fixture.h"
+
+namespace quorate::hooks {
+namespace {
+
+using ::testing::ElementsAre;
+
+class ScriptsTest : public RepositoryTest {
+ protected:
+  // For a push that creates the branches a and b.
+  Scripts::Push Prepare(const std::string& event, const std::string& text,
+                        std::chrono::milliseconds time_max = std::chrono::minutes(1)) {
+    EXPECT_TRUE(world_.node->ChangeAccess("test").SetScript(event, "*", "#!/bin/sh\n" + text));
+    world_.node->ShareAccess();
+    scripts_.emplace(
+        ScriptOptions{
+            .directory = directory_, .path_variable = "/usr/bin:/bin", .time_max = time_max},
+        Scripts::Deps{.files = world_.files, .children = launcher_, .pool = world_.remote});
+    const git::ObjectId commit = Push({"refs/heads/main"}, "text");
+    snapshot_ = Snapshot();
+    return {.repository = *repository_,
+            .snapshot = *snapshot_,
+            .moves = {{.ref = "refs/heads/a", .before = {}, .after = commit},
+                      {.ref = "refs/heads/b", .before = {}, .after = commit}}};
+  }
+  Scripts::Verdict Judge(const Scripts::Push& push) {
+    return scripts_->Judge(world_.node->access(), push).value();
+  }
+
+  const std::string directory_ = folder_.path() + "/scripts";
+  std::optional<txn::Snapshot> snapshot_;
+  std::optional<Scripts> scripts_;
+};
+
+TEST_F(ScriptsTest, UpdateRefusesSingleReferences) {
+  EXPECT_THAT(Judge(Prepare("update", "test $1 = refs/heads/a")).refusals,
+              ElementsAre("", git::reason::kHookDeclined));
+}
+
+TEST_F(ScriptsTest, ATimeoutRefusesTheWholePush) {
+  const Scripts::Verdict verdict =
+      Judge(Prepare("update", "test $1 = refs/heads/a || sleep 600", std::chrono::seconds(1)));
+  EXPECT_THAT(verdict.refusals,
+              ElementsAre(git::reason::kHookDeclined, git::reason::kHookDeclined));
+  EXPECT_THAT(verdict.said, ::testing::HasSubstr("took longer than 1 s"));
+}
+
+}  // namespace
+}  // namespace quorate::hooks

@@ -1,0 +1,72 @@
+// A node with one repository, "tool", for the tests of scripts and webhooks.
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "cluster/testing/world.h"
+#include "env/posix/child.h"
+#include "env/testing/temporary_folder.h"
+#include "git/testing/pack_builder.h"
+#include "txn/blocking.h"
+
+namespace quorate::hooks {
+
+class RepositoryTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    world_.launcher = &launcher_;
+    ASSERT_TRUE(world_.Open());
+    repository_ = world_.Create("tool").value();
+  }
+
+  txn::Snapshot Snapshot() { return txn::AwaitSnapshot(repository_->transactions()).value(); }
+
+  // Commits a transaction that `stage` has filled.
+  void Change(const std::function<Status(txn::Transaction&)>& stage) {
+    txn::Transaction transaction = repository_->transactions().Begin({}).value();
+    ASSERT_TRUE(stage(transaction));
+    ASSERT_TRUE(txn::AwaitCommit(repository_->transactions(), std::move(transaction)));
+  }
+
+  // Pushes a new commit to all of `refs`.
+  git::ObjectId Push(const std::vector<std::string>& refs, const std::string& text,
+                     const std::vector<git::ObjectId>& parents = {}) {
+    const git::SmallPush push = git::MakeSmallPush(repository_->format(), text, parents);
+    Change([&](txn::Transaction& transaction) -> Status {
+      const auto receiver = repository_->objects().NewReceiver();
+      QUORATE_TRY(receiver->Write(push.pack));
+      QUORATE_TRY(transaction.StagePack(repository_->id(), receiver->Finish().value()));
+      for (const std::string& ref : refs) {
+        QUORATE_TRY(transaction.StageRef(
+            {.repository = repository_->id(),
+             .name = ref,
+             .expected = std::nullopt,
+             .value = txn::RefValue{.id = push.commit, .peeled = std::nullopt, .symref = ""}}));
+      }
+      return Ok();
+    });
+    return push.commit;
+  }
+
+  static bool Eventually(const std::function<bool()>& condition) {
+    for (int i = 0; i < 6000 && !condition(); ++i) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    }
+    return condition();
+  }
+
+  env::TemporaryFolder folder_;
+  env::PosixChildLauncher launcher_;
+  cluster::World world_{folder_.path() + "/data", cluster::LogMode::kRaft};
+  std::shared_ptr<cluster::Repository> repository_;
+};
+
+}  // namespace quorate::hooks

@@ -117,6 +117,7 @@ Result<Scripts::Run> Scripts::Run::Of(Scripts& scripts, const Push& push) {
                      "HOME=" + run.git_dir,
                      "LANG=C.UTF-8",
                      "GIT_DIR=" + run.git_dir,
+                     "GIT_NO_REPLACE_OBJECTS=1",
                      "QUORATE_REPOSITORY=" + push.repository.name(),
                      "QUORATE_USER=" + push.user,
                      "QUORATE_TRANSACTION=" + HexEncode(push.transaction)};

@@ -55,5 +55,11 @@ TEST_F(ScriptsTest, ATimeoutRefusesTheWholePush) {
   EXPECT_THAT(verdict.said, ::testing::HasSubstr("took longer than 1 s"));
 }
 
+TEST_F(ScriptsTest, AReplacementDoesNotHideWhatIsPushed) {
+  const git::ObjectId commit = Push({"refs/heads/main"}, "text");
+  Push({"refs/replace/" + commit.ToHex()}, "harmless");
+  EXPECT_EQ(Judge(Prepare("update", "git grep -h -o 'text\\|harmless' $3")).said, "text\ntext\n");
+}
+
 }  // namespace
 }  // namespace quorate::hooks

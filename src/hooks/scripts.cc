@@ -83,6 +83,7 @@ struct Scripts::Run {
   std::vector<std::string> arguments{};
   std::string input{};
   std::shared_ptr<const void> removal{};  // Removes git_dir in the end.
+  bool may_leave_processes = false;
 
   // With a repository for `push`.
   static Result<Run> Of(Scripts& scripts, const Push& push);
@@ -134,20 +135,24 @@ Result<Scripts::Run> Scripts::Run::Of(Scripts& scripts, const Push& push) {
 }
 
 // Returns the exit status, or kTimedOut. What the script says is also about why it could not run.
-int Scripts::Execute(const Entry& script, const Run& run, std::string& said) const {
+int Scripts::Execute(const Entry& script, const Run& run, std::string& said) {
   const std::string path = fmt::format("{}/hooks/{}", run.git_dir, script.event);
   Status written = deps_.files.CreateDirectories(run.git_dir + "/hooks");
   written = written ? deps_.files.WriteFile(path, script.script->text) : std::move(written);
   // Standard output becomes standard error: one pipe keeps the lines in their order.
+  // The pipe for standard output becomes descriptor 9. Background work inherits it even if it redirects
+  // its output, so its end shows that all work has ended.
   env::ChildOptions options;
-  options.argv = {"/bin/sh", "-c", "exec \"$@\" >&2", "hook"};
+  options.argv = {"/bin/sh", "-c", "exec \"$@\" 9>&1 >&2", "hook"};
   std::ranges::move(ProgramOf(script.script->text), std::back_inserter(options.argv));
   options.argv.push_back(path);
   options.argv.insert(options.argv.end(), run.arguments.begin(), run.arguments.end());
   options.environment = run.environment;
   options.directory = run.git_dir;
   options.pipe_stdin = true;
+  options.pipe_stdout = run.may_leave_processes;
   options.pipe_stderr = true;
+  options.may_leave_processes = run.may_leave_processes;
   Result<std::unique_ptr<env::Child>> launched =
       written ? deps_.children.Launch(options) : std::move(written).error();
   if (!launched) {
@@ -168,6 +173,9 @@ int Scripts::Execute(const Entry& script, const Run& run, std::string& said) con
     said += fmt::format("error: hook {} took longer than {} s and was ended\n", script.event,
                         std::chrono::duration<double>(options_.time_max).count());
     return kTimedOut;
+  }
+  if (run.may_leave_processes) {
+    background_.Keep(*std::move(launched), run.removal);
   }
   return status ? *status : kCannotRun;
 }
@@ -214,6 +222,7 @@ Status Scripts::Tell(const Entry& script, const Push& push) {
   const auto hold = QUORATE_TRY(push.repository.objects().PrepareForGit());
   Run run = QUORATE_TRY(Run::Of(*this, push));
   run.input = LinesOf(push.moves);
+  run.may_leave_processes = true;
   std::string said;
   const int status = Execute(script, run, said);
   if (status == 0) {

@@ -24,6 +24,7 @@
 #include "env/file_system.h"
 #include "env/strand.h"
 #include "git/object_id.h"
+#include "hooks/background_work.h"
 #include "txn/snapshot.h"
 
 namespace quorate::hooks {
@@ -78,17 +79,19 @@ class Scripts {
   Result<Verdict> Judge(const access::AccessTable& table, const Push& push);
 
   // Runs one script for `post-receive`. kUnavailable: it failed; the message has its last words.
+  // Processes that the script leaves keep running, and keep GIT_DIR.
   Status Tell(const Entry& script, const Push& push);
 
  private:
   struct Run;
 
   Result<std::string> MakeRepository(const Push& push);
-  int Execute(const Entry& script, const Run& run, std::string& said) const;
+  int Execute(const Entry& script, const Run& run, std::string& said);
 
   const ScriptOptions options_;
   const Deps deps_;
   std::atomic<std::uint64_t> made_{0};  // Names the repositories.
+  BackgroundWork background_;
 };
 
 }  // namespace quorate::hooks

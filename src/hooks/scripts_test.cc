@@ -61,5 +61,18 @@ TEST_F(ScriptsTest, AReplacementDoesNotHideWhatIsPushed) {
   EXPECT_EQ(Judge(Prepare("update", "git grep -h -o 'text\\|harmless' $3")).said, "text\ntext\n");
 }
 
+TEST_F(ScriptsTest, PostReceiveMayLeaveWorkThatWritesOutputAndUsesGit) {
+  const std::string go = folder_.path() + "/go";
+  const std::string done = folder_.path() + "/done";
+  const Scripts::Push push = Prepare(
+      "post-receive", fmt::format("(for i in $(seq 600); do test -e {} && break; sleep 0.1; done\n"
+                                  " seq 100000 && git rev-parse --verify main && touch {}) &",
+                                  go, done));
+  ASSERT_TRUE(scripts_->Tell(world_.node->access().Scripts().front(), push));
+  ASSERT_TRUE(world_.files.WriteFile(go, ""));
+  EXPECT_TRUE(Eventually([&] { return std::filesystem::exists(done); }));
+  EXPECT_TRUE(Eventually([&] { return std::filesystem::is_empty(directory_); }));
+}
+
 }  // namespace
 }  // namespace quorate::hooks

@@ -2,9 +2,7 @@
 
 #include <functional>
 
-#include "base/bytes.h"
 #include "base/catch_exceptions.h"
-#include "base/digest.h"
 #include "hooks/default_branch.h"
 #include "hooks/push_event.h"
 
@@ -12,6 +10,23 @@ namespace quorate::hooks {
 namespace {
 
 constexpr std::size_t kChangesAtOnce = 20;
+
+PushedRef DescribeMove(const std::string& server_url, const cluster::Repository& repository,
+                       const txn::CommittedChange& change, const txn::CommittedChange::Move& move,
+                       const DefaultBranch& branch) {
+  return {.server_url = server_url,
+          .repository = repository.name(),
+          .repository_id = repository.partition().value,
+          .format = repository.format(),
+          .ref = move.name,
+          .before = TipOf(move.before),
+          .after = TipOf(move.after),
+          .default_branch = branch.name,
+          .default_tip = branch.tip,
+          .actor = change.actor,
+          .transaction = change.transaction_id,
+          .lsn = change.lsn};
+}
 
 }  // namespace
 
@@ -53,9 +68,9 @@ Result<changefeed::FollowProgress> Webhooks::Follow(const std::string& repositor
   std::int64_t retry_after = 0;
   for (const txn::CommittedChange& change : changes) {
     sent = CatchExceptions([&] {
-      return target->second.script
-                 ? RunScript(*repository, snapshot, target->second, change)
-                 : SendChange(*repository, snapshot, name, target->second, change, retry_after);
+      return target->second.script ? RunScript(*repository, snapshot, target->second, change)
+                                   : SendChange(*repository, snapshot, name, target->second, change,
+                                                state.attempts == 0, retry_after);
     });
     if (!sent) {
       break;
@@ -116,7 +131,8 @@ Status Webhooks::RunScript(cluster::Repository& repository, const txn::Snapshot&
 
 Status Webhooks::SendChange(cluster::Repository& repository, const txn::Snapshot& snapshot,
                             const std::string& name, const Target& target,
-                            const txn::CommittedChange& change, std::int64_t& retry_after) {
+                            const txn::CommittedChange& change, bool first_attempt,
+                            std::int64_t& retry_after) {
   const DefaultBranch branch =
       QUORATE_TRY(DefaultBranchAfter(snapshot, repository.id(), change, std::nullopt));
   const FindObject find = [&repository](const git::ObjectId& id, std::uint64_t size_max) {
@@ -126,35 +142,13 @@ Status Webhooks::SendChange(cluster::Repository& repository, const txn::Snapshot
     if (move.name == "HEAD") {
       continue;
     }
-    const std::string id = name + " " + change.transaction_id + " " + move.name;
-    const Delivery delivery{.url = target.webhook.url,
-                            .secret = target.webhook.secret,
-                            .id = HexEncode(Sha256(id).view().substr(0, 16)),
-                            .body = RenderPushEvent({.server_url = options_.url,
-                                                     .repository = repository.name(),
-                                                     .repository_id = repository.partition().value,
-                                                     .format = repository.format(),
-                                                     .ref = move.name,
-                                                     .before = TipOf(move.before),
-                                                     .after = TipOf(move.after),
-                                                     .default_branch = branch.name,
-                                                     .default_tip = branch.tip,
-                                                     .actor = change.actor,
-                                                     .transaction = change.transaction_id,
-                                                     .lsn = change.lsn},
-                                                    find)};
-    const auto response = Send(delivery, options_.allowed, Now(), loop_.stopping());
-    Status sent = response ? Ok() : response.error();
-    if (response && !response->ok()) {
-      retry_after = response->retry_after.count();
-      sent =
-          Error(Code::kUnavailable, "it answered with status " + std::to_string(response->status));
-    }
-    deps_.metrics
-        .GetCounter("quorate_webhooks_total", "Requests to webhooks, by outcome",
-                    {{"outcome", sent ? "delivered" : "failed"}})
-        .Add();
-    QUORATE_TRY(sent);
+    const PushedRef push = DescribeMove(options_.url, repository, change, move, branch);
+    QUORATE_TRY(sender_.Send({.webhook_name = name,
+                              .webhook = target.webhook,
+                              .push = push,
+                              .find = find,
+                              .first_attempt = first_attempt},
+                             loop_.stopping(), retry_after));
   }
   return Ok();
 }

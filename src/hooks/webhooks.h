@@ -17,7 +17,7 @@
 #include "env/logger.h"
 #include "env/metrics.h"
 #include "env/strand.h"
-#include "hooks/delivery.h"
+#include "hooks/event_sender.h"
 #include "hooks/scripts.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
@@ -45,6 +45,7 @@ class Webhooks final : public changefeed::Follower {
   Webhooks(WebhooksOptions options, const Deps& deps)
       : options_(std::move(options)),
         deps_(deps),
+        sender_(options_.allowed, deps.clock, deps.metrics),
         loop_(*this, {.node = deps.node,
                       .pool = deps.pool,
                       .timers = deps.timers,
@@ -70,11 +71,13 @@ class Webhooks final : public changefeed::Follower {
                    const Target& target, const txn::CommittedChange& change);
   Status SendChange(cluster::Repository& repository, const txn::Snapshot& snapshot,
                     const std::string& name, const Target& target,
-                    const txn::CommittedChange& change, std::int64_t& retry_after);
+                    const txn::CommittedChange& change, bool first_attempt,
+                    std::int64_t& retry_after);
   std::int64_t Now() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }
 
   const WebhooksOptions options_;
   const Deps deps_;
+  EventSender sender_;
   std::map<std::string, Target> targets_;  // Of this round.
   changefeed::FollowLoop loop_;            // Last: its tasks use the others.
 };

@@ -1,0 +1,81 @@
+#include "hooks/event_sender.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/catch_exceptions.h"
+#include "base/digest.h"
+
+namespace quorate::hooks {
+namespace {
+
+// Many threads may wait for receivers, but making an event takes memory. Further threads wait for their turn.
+constexpr int kRenderingMax = 8;
+constexpr int kContentTooLarge = 413;
+// Stays below 100 KiB, the lowest default of common web frameworks.
+constexpr EventLimits kBriefEvent = {.commits = 20, .text_bytes = 20 << 10, .path_bytes = 16 << 10};
+
+}  // namespace
+
+EventSender::EventSender(AllowedHosts allowed, const env::Clock& clock, env::Metrics& metrics)
+    : allowed_(std::move(allowed)), clock_(clock), metrics_(metrics) {
+}
+
+Status EventSender::Send(const Event& event, const std::atomic<bool>& stopping,
+                         std::int64_t& retry_after) {
+  http_client::Response response = QUORATE_TRY(SendWithin({}, event, stopping));
+  if (response.status == kContentTooLarge) {
+    response = QUORATE_TRY(SendWithin(kBriefEvent, event, stopping));
+  }
+  if (response.ok()) {
+    return Ok();
+  }
+  retry_after = response.retry_after.count();
+  return Error(Code::kUnavailable, fmt::format("it answered with status {}", response.status));
+}
+
+Result<http_client::Response> EventSender::SendWithin(const EventLimits& limits, const Event& event,
+                                                      const std::atomic<bool>& stopping) {
+  const std::string id = event.webhook_name + " " + event.push.transaction + " " + event.push.ref;
+  std::string body = QUORATE_TRY(Render(event, limits));
+  const Delivery delivery{.url = event.webhook.url,
+                          .secret = event.webhook.secret,
+                          .id = HexEncode(Sha256(id).view().substr(0, 16)),
+                          .body = std::move(body)};
+  Result<http_client::Response> response =
+      hooks::Send(delivery, allowed_, clock_.WallUnix() / std::chrono::seconds(1), stopping);
+  metrics_
+      .GetCounter("quorate_webhooks_total", "Requests to webhooks, by outcome",
+                  {{"outcome", response && response->ok() ? "delivered" : "failed"}})
+      .Add();
+  return response;
+}
+
+Result<std::string> EventSender::Render(const Event& event, const EventLimits& limits) {
+  Status read;
+  const FindObject find = [&](const git::ObjectId& id, std::uint64_t size_max) {
+    auto found = event.find(id, size_max);
+    if (!found && found.error().code() != Code::kResourceExhausted && event.first_attempt) {
+      read = found.error();
+    }
+    return found;
+  };
+  MutexLock lock(mutex_);
+  while (rendering_ >= kRenderingMax) {
+    rendered_.Wait(mutex_);
+  }
+  ++rendering_;
+  lock.Unlock();
+  Result<std::string> body = CatchExceptions(
+      [&]() -> Result<std::string> { return RenderPushEvent(event.push, find, limits); });
+  lock.Lock();
+  --rendering_;
+  rendered_.NotifyOne();
+  QUORATE_TRY(read);
+  return body;
+}
+
+}  // namespace quorate::hooks

@@ -20,7 +20,7 @@ struct DefaultBranch {
 // Nothing for a symbolic reference, or one that does not exist.
 std::optional<git::ObjectId> TipOf(const std::optional<txn::RefValue>& value);
 
-// `previous` is the result for the change directly before `change`. Without it, this reads the history after `change`.
+// `previous` is the result for `change` or the one directly before it. Without it, this reads the history after `change`.
 // Blocks.
 Result<DefaultBranch> DefaultBranchAfter(const txn::Snapshot& snapshot, RepositoryId repository,
                                          const txn::CommittedChange& change,

@@ -41,6 +41,7 @@ Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repos
   proto::WebhookState record;
   if (stored && record.ParseFromString(*stored) && BelongsTo(record, webhook)) {
     return WebhookState{.delivered = Lsn{record.delivered()},
+                        .moves_delivered = record.moves_delivered(),
                         .attempts = record.attempts(),
                         .next_unix = record.next_unix(),
                         .reason = record.reason()};
@@ -58,6 +59,7 @@ Status WriteState(cluster::Repository& repository, const std::string& name,
   }
   proto::WebhookState record;
   record.set_delivered(state.delivered.value);
+  record.set_moves_delivered(state.moves_delivered);
   record.set_attempts(state.attempts);
   record.set_next_unix(state.next_unix);
   record.set_reason(state.reason);

@@ -16,10 +16,14 @@
 namespace quorate::hooks {
 
 struct WebhookState {
-  Lsn delivered{};             // Every change up to here.
-  std::uint32_t attempts = 0;  // Failed ones for the next change.
+  Lsn delivered{};  // Every change up to here.
+  // And so many moves of the next change. Must be 0 for WriteState() before kVersionOfServiceLayer.
+  std::uint64_t moves_delivered = 0;
+  std::uint32_t attempts = 0;  // Failed ones for the next request.
   std::int64_t next_unix = 0;  // When the next attempt is due.
   std::string reason{};        // Why the last one failed.
+
+  friend bool operator==(const WebhookState&, const WebhookState&) = default;
 };
 
 // The stored state, or that of a webhook that has just been created: it starts with the first change after its

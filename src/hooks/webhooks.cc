@@ -1,15 +1,22 @@
 #include "hooks/webhooks.h"
 
+#include <algorithm>
 #include <functional>
 
 #include "base/catch_exceptions.h"
-#include "hooks/default_branch.h"
+#include "cluster/cluster_version.h"
+#include "hooks/delivery.h"
 #include "hooks/push_event.h"
 
 namespace quorate::hooks {
 namespace {
 
+using changefeed::FollowProgress;
+
 constexpr std::size_t kChangesAtOnce = 20;
+// Then a task stores its position, and gives its thread to the next repository.
+constexpr std::chrono::seconds kTaskTime(10);
+constexpr std::int64_t kMemoSeconds = 3600;  // Beyond the next attempt.
 
 PushedRef DescribeMove(const std::string& server_url, const cluster::Repository& repository,
                        const txn::CommittedChange& change, const txn::CommittedChange::Move& move,
@@ -30,6 +37,25 @@ PushedRef DescribeMove(const std::string& server_url, const cluster::Repository&
 
 }  // namespace
 
+struct Webhooks::Task {
+  cluster::Repository& repository;
+  const txn::Snapshot& snapshot;
+  const std::string& name;
+  const Target& target;
+  const bool stores_moves;  // The cluster version permits WebhookState::moves_delivered.
+  const std::chrono::nanoseconds deadline;
+  WebhookState state;
+  std::optional<DefaultBranch> branch{};  // After the change that was begun last.
+  std::int64_t retry_after = 0;
+};
+
+bool Webhooks::Prepare() {
+  targets_ = TargetsOf(deps_.node.access());
+  const MutexLock lock(mutex_);
+  std::erase_if(memos_, [now = Now()](const auto& memo) { return memo.second.expires_unix < now; });
+  return !targets_.empty();
+}
+
 std::vector<std::string> Webhooks::NamesFor(const std::string& repository) const {
   std::vector<std::string> names;
   for (const auto& [name, target] : targets_) {
@@ -40,8 +66,8 @@ std::vector<std::string> Webhooks::NamesFor(const std::string& repository) const
   return names;
 }
 
-Result<changefeed::FollowProgress> Webhooks::Follow(const std::string& repository_name,
-                                                    const std::string& name) {
+Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
+                                        const std::string& name) {
   const std::map<std::string, Target> targets = TargetsOf(deps_.node.access());
   const auto target = targets.find(name);
   const std::shared_ptr<cluster::Repository> repository =
@@ -49,49 +75,97 @@ Result<changefeed::FollowProgress> Webhooks::Follow(const std::string& repositor
   if (repository == nullptr || target == targets.end() ||
       !access::Covers(target->second.webhook.scope, repository_name)) {
     // The next round knows that the repository was closed, or the webhook removed.
-    return changefeed::FollowProgress{};
+    return FollowProgress{};
   }
   const txn::Snapshot snapshot = QUORATE_TRY(repository->transactions().LocalSnapshot());
-  WebhookState state =
+  const WebhookState stored =
       QUORATE_TRY(ReadState(snapshot, repository->id(), name, target->second.webhook));
-  if (state.next_unix > Now()) {
+  if (stored.next_unix > Now()) {
     // The next entry may be that of `webhook redeliver`.
-    return changefeed::FollowProgress{.next_unix = state.next_unix, .paused_at = snapshot.lsn()};
+    return FollowProgress{.next_unix = stored.next_unix, .paused_at = snapshot.lsn()};
   }
+  Task task{.repository = *repository,
+            .snapshot = snapshot,
+            .name = name,
+            .target = target->second,
+            .stores_moves = deps_.node.version_in_use() >= cluster::kVersionOfServiceLayer,
+            .deadline = deps_.clock.Monotonic() + kTaskTime,
+            .state = stored};
+  Recall(task);
   const auto changes = QUORATE_TRY(txn::ReadChanges(
-      snapshot, {.repository = repository->id(), .name = name, .acknowledged = state.delivered},
+      snapshot, {.repository = repository->id(), .name = name, .acknowledged = stored.delivered},
       kChangesAtOnce));
   if (changes.empty()) {
-    return changefeed::FollowProgress{.seen = snapshot.lsn()};
+    return FollowProgress{.seen = snapshot.lsn()};
   }
-  Status sent;
-  std::int64_t retry_after = 0;
-  for (const txn::CommittedChange& change : changes) {
-    sent = CatchExceptions([&] {
-      return target->second.script ? RunScript(*repository, snapshot, target->second, change)
-                                   : SendChange(*repository, snapshot, name, target->second, change,
-                                                state.attempts == 0, retry_after);
-    });
-    if (!sent) {
-      break;
-    }
-    state = {.delivered = change.lsn};
-  }
+  const Status sent = CatchExceptions([&] { return Deliver(task, changes); });
   if (loop_.stopping()) {
-    return changefeed::FollowProgress{};
+    return FollowProgress{};
   }
   if (!sent) {
-    state.next_unix = Now() + PauseAfter(state.attempts, retry_after,
-                                         std::hash<std::string>()(repository_name + name));
-    state.attempts += 1;
-    state.reason = sent.error().message();
-    deps_.logger.Warn("webhook not delivered", {{"webhook", name},
-                                                {"repository", repository_name},
-                                                {"attempts", state.attempts},
-                                                {"reason", state.reason}});
+    NoteFailure(task, sent.error());
   }
-  QUORATE_TRY(WriteState(*repository, name, target->second.webhook, state, &snapshot));
-  return changefeed::FollowProgress{.next_unix = state.next_unix, .paused_at = snapshot.lsn()};
+  QUORATE_TRY(Store(task));
+  return FollowProgress{.next_unix = task.state.next_unix, .paused_at = snapshot.lsn()};
+}
+
+Status Webhooks::Deliver(Task& task, const std::vector<txn::CommittedChange>& changes) {
+  for (const txn::CommittedChange& change : changes) {
+    if (task.target.script) {
+      QUORATE_TRY(RunScript(task, change));
+    } else if (const bool whole = QUORATE_TRY(SendChange(task, change)); !whole) {
+      break;
+    }
+    task.state = {.delivered = change.lsn};
+    if (deps_.clock.Monotonic() > task.deadline) {
+      break;
+    }
+  }
+  return Ok();
+}
+
+void Webhooks::NoteFailure(Task& task, const Error& error) {
+  WebhookState& state = task.state;
+  const std::size_t seed = std::hash<std::string>()(task.repository.name() + task.name);
+  state.next_unix = Now() + PauseAfter(state.attempts, task.retry_after, seed);
+  state.attempts += 1;
+  state.reason = error.message();
+  deps_.logger.Warn("webhook not delivered", {{"webhook", task.name},
+                                              {"repository", task.repository.name()},
+                                              {"attempts", state.attempts},
+                                              {"reason", state.reason}});
+}
+
+Status Webhooks::Store(const Task& task) {
+  WebhookState written = task.state;
+  if (!task.stores_moves) {
+    written.moves_delivered = 0;
+  }
+  QUORATE_TRY(WriteState(task.repository, task.name, task.target.webhook, written, &task.snapshot));
+  const MutexLock lock(mutex_);
+  memos_[{task.repository.name(), task.name}] = {
+      .partition = task.repository.partition(),
+      .created_unix_micros = task.target.webhook.created_unix_micros,
+      .written = written,
+      .moves_delivered = task.state.moves_delivered,
+      .branch = task.branch,
+      .expires_unix = std::max(Now(), written.next_unix) + kMemoSeconds};
+  return Ok();
+}
+
+// Another leader, `webhook redeliver`, or a new repository or webhook of the same name makes the memo void.
+void Webhooks::Recall(Task& task) {
+  const MutexLock lock(mutex_);
+  const auto found = memos_.extract({task.repository.name(), task.name});
+  if (found.empty()) {
+    return;
+  }
+  const Memo& memo = found.mapped();
+  if (memo.written == task.state && memo.partition == task.repository.partition() &&
+      memo.created_unix_micros == task.target.webhook.created_unix_micros) {
+    task.state.moves_delivered = memo.moves_delivered;
+    task.branch = memo.branch;
+  }
 }
 
 Result<std::optional<std::int64_t>> Webhooks::FindDue(
@@ -108,13 +182,12 @@ Result<std::optional<std::int64_t>> Webhooks::FindDue(
   return change ? std::optional(state.next_unix) : std::nullopt;
 }
 
-Status Webhooks::RunScript(cluster::Repository& repository, const txn::Snapshot& snapshot,
-                           const Target& target, const txn::CommittedChange& change) {
-  Scripts::Push push{.repository = repository,
-                     .snapshot = snapshot,
+Status Webhooks::RunScript(Task& task, const txn::CommittedChange& change) {
+  Scripts::Push push{.repository = task.repository,
+                     .snapshot = task.snapshot,
                      .user = change.actor.substr(0, change.actor.find('/')),
                      .transaction = change.transaction_id};
-  const git::ObjectId none = git::ObjectId::Zero(repository.format());
+  const git::ObjectId none = git::ObjectId::Zero(task.repository.format());
   for (const txn::CommittedChange::Move& move : change.moves) {
     if (move.name != "HEAD") {
       push.moves.push_back({.ref = move.name,
@@ -124,33 +197,40 @@ Status Webhooks::RunScript(cluster::Repository& repository, const txn::Snapshot&
   }
   return push.moves.empty() ? Ok()
                             : deps_.scripts.Tell({.event = "post-receive",
-                                                  .scope = target.webhook.scope,
-                                                  .script = target.script},
+                                                  .scope = task.target.webhook.scope,
+                                                  .script = task.target.script},
                                                  push);
 }
 
-Status Webhooks::SendChange(cluster::Repository& repository, const txn::Snapshot& snapshot,
-                            const std::string& name, const Target& target,
-                            const txn::CommittedChange& change, bool first_attempt,
-                            std::int64_t& retry_after) {
+// Returns false if the time of the task ended within the change.
+Result<bool> Webhooks::SendChange(Task& task, const txn::CommittedChange& change) {
   const DefaultBranch branch =
-      QUORATE_TRY(DefaultBranchAfter(snapshot, repository.id(), change, std::nullopt));
-  const FindObject find = [&repository](const git::ObjectId& id, std::uint64_t size_max) {
-    return repository.objects().Find(id, size_max);
+      QUORATE_TRY(DefaultBranchAfter(task.snapshot, task.repository.id(), change, task.branch));
+  task.branch = branch;
+  const FindObject find = [&task](const git::ObjectId& id, std::uint64_t size_max) {
+    return task.repository.objects().Find(id, size_max);
   };
-  for (const txn::CommittedChange::Move& move : change.moves) {
-    if (move.name == "HEAD") {
+  const std::uint64_t first = task.state.moves_delivered;
+  for (std::uint64_t i = first; i < change.moves.size(); ++i) {
+    const bool progressed = task.state.moves_delivered > first;
+    if (progressed && task.stores_moves && deps_.clock.Monotonic() > task.deadline) {
+      return false;
+    }
+    if (change.moves[i].name == "HEAD") {
       continue;
     }
-    const PushedRef push = DescribeMove(options_.url, repository, change, move, branch);
-    QUORATE_TRY(sender_.Send({.webhook_name = name,
-                              .webhook = target.webhook,
+    const PushedRef push =
+        DescribeMove(options_.url, task.repository, change, change.moves[i], branch);
+    QUORATE_TRY(sender_.Send({.webhook_name = task.name,
+                              .webhook = task.target.webhook,
                               .push = push,
                               .find = find,
-                              .first_attempt = first_attempt},
-                             loop_.stopping(), retry_after));
+                              .first_attempt = task.state.attempts == 0},
+                             loop_.stopping(), task.retry_after));
+    // This also forgets the failures: a receiver that makes progress gets the shortest pause.
+    task.state = {.delivered = task.state.delivered, .moves_delivered = i + 1};
   }
-  return Ok();
+  return true;
 }
 
 }  // namespace quorate::hooks

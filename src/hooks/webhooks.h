@@ -3,20 +3,27 @@
 // It delivers the changes of a repository in their order: one request for each reference, or one run of the
 // script. Each change arrives at least once. A target that fails delays only itself: the history of the repository
 // keeps the changes, and the next attempt comes later and later.
+//
+// The stored state has the position within a push, so the next attempt or leader goes on at the reference that failed.
+// Before kVersionOfServiceLayer only this node remembers that position.
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/mutex.h"
 #include "changefeed/follow_loop.h"
 #include "cluster/node.h"
 #include "env/clock.h"
 #include "env/logger.h"
 #include "env/metrics.h"
 #include "env/strand.h"
+#include "hooks/default_branch.h"
 #include "hooks/event_sender.h"
 #include "hooks/scripts.h"
 #include "hooks/target.h"
@@ -57,29 +64,41 @@ class Webhooks final : public changefeed::Follower {
   void Stop() { loop_.Stop(); }
 
  private:
-  bool Prepare() override {
-    targets_ = TargetsOf(deps_.node.access());
-    return !targets_.empty();
-  }
+  // One call of Follow(): a target and a repository.
+  struct Task;
+  // What a task leaves for the next one. It counts only while the stored state is `written`.
+  struct Memo {
+    PartitionId partition;
+    std::int64_t created_unix_micros = 0;  // Of the target.
+    WebhookState written;
+    std::uint64_t moves_delivered = 0;
+    std::optional<DefaultBranch> branch;
+    std::int64_t expires_unix = 0;
+  };
+
+  bool Prepare() override;
   std::vector<std::string> NamesFor(const std::string& repository) const override;
   Result<changefeed::FollowProgress> Follow(const std::string& repository,
                                             const std::string& name) override;
   Result<std::optional<std::int64_t>> FindDue(const cluster::Node::StoredRepository& repository,
                                               const std::string& name) override;
 
-  Status RunScript(cluster::Repository& repository, const txn::Snapshot& snapshot,
-                   const Target& target, const txn::CommittedChange& change);
-  Status SendChange(cluster::Repository& repository, const txn::Snapshot& snapshot,
-                    const std::string& name, const Target& target,
-                    const txn::CommittedChange& change, bool first_attempt,
-                    std::int64_t& retry_after);
+  Status Deliver(Task& task, const std::vector<txn::CommittedChange>& changes);
+  Status RunScript(Task& task, const txn::CommittedChange& change);
+  Result<bool> SendChange(Task& task, const txn::CommittedChange& change);
+  void NoteFailure(Task& task, const Error& error);
+  Status Store(const Task& task);
+  void Recall(Task& task);
   std::int64_t Now() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }
 
   const WebhooksOptions options_;
   const Deps deps_;
   EventSender sender_;
   std::map<std::string, Target> targets_;  // Of this round.
-  changefeed::FollowLoop loop_;            // Last: its tasks use the others.
+  Mutex mutex_;
+  // By repository and target.
+  std::map<std::pair<std::string, std::string>, Memo> memos_ QUORATE_GUARDED_BY(mutex_);
+  changefeed::FollowLoop loop_;  // Last: its tasks use the others.
 };
 
 }  // namespace quorate::hooks

@@ -1,0 +1,127 @@
+#include "hooks/webhooks.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <nlohmann/json.hpp>
+
+#include "cluster/cluster_version.h"
+#include "hooks/testing/repository_fixture.h"
+#include "http_client/testing/loopback_server.h"
+
+namespace quorate::hooks {
+namespace {
+
+using ::testing::ElementsAre;
+
+class WebhooksTest : public RepositoryTest {
+ protected:
+  void SetUp() override {
+    RepositoryTest::SetUp();
+    ASSERT_TRUE(world_.node->RequireVersion(world_.options.version));
+    ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook("ci", {.url = server_.url()}));
+    world_.node->ShareAccess();
+  }
+
+  // Like a restart, it forgets what is not stored.
+  void StartWebhooks() {
+    webhooks_.emplace(WebhooksOptions{.url = "https://git.example.org", .allowed = {"127.0.0.1"}},
+                      Webhooks::Deps{.node = *world_.node,
+                                     .scripts = scripts_,
+                                     .pool = pool_,
+                                     .timers = world_.timers,
+                                     .clock = clock_,
+                                     .logger = world_.logger,
+                                     .metrics = world_.metrics});
+    webhooks_->Start();
+  }
+
+  access::Webhook Webhook() { return world_.node->access().Webhooks().at("ci"); }
+  WebhookState State() { return ReadState(Snapshot(), repository_->id(), "ci", Webhook()).value(); }
+
+  // Pushes three tags, of which the receiver takes two.
+  void FailWithinAPush() {
+    Accept(2);
+    Push({"refs/tags/a", "refs/tags/b", "refs/tags/c"}, "text");
+    StartWebhooks();
+    ASSERT_TRUE(Eventually([this] { return State().attempts > 0; }));
+  }
+
+  void Accept(std::size_t count) {
+    const MutexLock lock(mutex_);
+    accepted_max_ = count;
+  }
+  // Ends the pause, and returns one member of the first `count` events.
+  std::vector<nlohmann::json> Await(std::size_t count, const std::string& pointer) {
+    Accept(count);
+    clock_.ahead = std::chrono::minutes(5);
+    std::vector<nlohmann::json> values;
+    EXPECT_TRUE(Eventually([&] {
+      const MutexLock lock(mutex_);
+      values.clear();
+      for (const nlohmann::json& event : events_) {
+        values.push_back(event.value(nlohmann::json::json_pointer(pointer), nlohmann::json()));
+      }
+      return values.size() == count;
+    }));
+    return values;
+  }
+
+  Mutex mutex_;
+  std::size_t accepted_max_ QUORATE_GUARDED_BY(mutex_) = 0;
+  std::vector<nlohmann::json> events_ QUORATE_GUARDED_BY(mutex_);
+  http_client::LoopbackServer server_{[this](const std::string& request) {
+    const MutexLock lock(mutex_);
+    const bool accepts = events_.size() < accepted_max_;
+    if (accepts) {
+      events_.push_back(nlohmann::json::parse(request.substr(request.find("\r\n\r\n"))));
+    }
+    return http_client::LoopbackServer::Reply{.status = accepts ? 204 : 429};
+  }};
+  cluster::SetClock clock_;
+  env::ThreadPool pool_{{.name = "hooks", .threads = 2}};
+  Scripts scripts_{{}, {.files = world_.files, .children = launcher_, .pool = pool_}};
+  std::optional<Webhooks> webhooks_;
+};
+
+class WebhooksBeforeUpgradeTest : public WebhooksTest {
+ protected:
+  WebhooksBeforeUpgradeTest() { world_.options.version = cluster::kVersionOfServiceLayer - 1; }
+};
+
+TEST_F(WebhooksTest, ThePositionWithinAPushOutlastsARestart) {
+  FailWithinAPush();
+  EXPECT_EQ(State().moves_delivered, 2U);
+  StartWebhooks();
+  EXPECT_THAT(Await(3, "/ref"), ElementsAre("refs/tags/a", "refs/tags/b", "refs/tags/c"));
+}
+
+TEST_F(WebhooksBeforeUpgradeTest, ThePositionWithinAPushStaysInMemory) {
+  FailWithinAPush();
+  EXPECT_EQ(State().moves_delivered, 0U);
+  EXPECT_THAT(Await(3, "/ref"), ElementsAre("refs/tags/a", "refs/tags/b", "refs/tags/c"));
+}
+
+TEST_F(WebhooksBeforeUpgradeTest, ARedeliveryBeginsWithTheFirstReference) {
+  FailWithinAPush();
+  ASSERT_TRUE(WriteState(*repository_, "ci", Webhook(), {}));
+  EXPECT_THAT(Await(3, "/ref"), ElementsAre("refs/tags/a", "refs/tags/b", "refs/tags/a"));
+}
+
+TEST_F(WebhooksTest, ALateEventHasTheDefaultBranchOfItsPush) {
+  const git::ObjectId first = Push({"refs/heads/main"}, "first");
+  const git::ObjectId second = Push({"refs/heads/topic"}, "second", {first});
+  Push({"refs/heads/main"}, "third", {second});
+  Change([this](txn::Transaction& transaction) {
+    return transaction.StageHead(repository_->id(),
+                                 {.id = {}, .peeled = std::nullopt, .symref = "refs/heads/topic"});
+  });
+  Push({"refs/heads/last"}, "fourth", {second});
+  Accept(4);
+  StartWebhooks();
+  EXPECT_THAT(Await(4, "/repository/default_branch"), ElementsAre("main", "main", "main", "topic"));
+  EXPECT_EQ(Await(4, "/commits/0/id").at(1), second.ToHex());
+}
+
+}  // namespace
+}  // namespace quorate::hooks

@@ -1,6 +1,6 @@
 quorate_module(changefeed
-  HEADERS follow_loop.h
-  SOURCES follow_loop.cc
-  TESTS follow_loop_test.cc
+  HEADERS follow_loop.h receiver_queues.h
+  SOURCES follow_loop.cc receiver_queues.cc
+  TESTS follow_loop_test.cc receiver_queues_test.cc
   TEST_DEPS env_testing
   DEPS base env txn cluster)

@@ -55,8 +55,8 @@ bool IsRoutine(Code code) {
 
 }  // namespace
 
-FollowLoop::FollowLoop(Follower& follower, const Deps& deps)
-    : follower_(follower), deps_(deps), strand_(deps.pool.NewStrand()) {
+FollowLoop::FollowLoop(Follower& follower, const Deps& deps, const TaskLimits& limits)
+    : follower_(follower), deps_(deps), strand_(deps.pool.NewStrand()), queues_(limits) {
 }
 
 FollowLoop::~FollowLoop() {
@@ -198,19 +198,35 @@ void FollowLoop::Begin(const Work& work, Progress& progress, bool led) {
   progress.running = true;
   progress.closed = false;
   ++tasks_;
-  deps_.pool.Post([this, work, led, must_open = std::exchange(progress.must_open, false)] {
-    const Result<FollowProgress> done = CatchExceptions([&] {
+  const std::string receiver = follower_.ReceiverOf(work.second);
+  const bool must_open = std::exchange(progress.must_open, false);
+  queues_.Add(receiver, [this, work, receiver, led, must_open] {
+    const Result<FollowProgress> done = CatchExceptions([&]() -> Result<FollowProgress> {
+      if (stopping_) {
+        return FollowProgress{};
+      }
       return led         ? follower_.Follow(work.first, work.second)
              : must_open ? OpenAndFollow(work)
                          : FollowClosed(work);
     });
-    Finish(work, done, must_open);
+    {
+      const MutexLock lock(mutex_);
+      Finish(work, done, must_open);
+      queues_.Finish(receiver, done ? done->contact : Contact::kNone);
+      StartWaiting();
+    }
     --tasks_;
   });
+  StartWaiting();
+}
+
+void FollowLoop::StartWaiting() {
+  while (ReceiverQueues::Task task = queues_.Next()) {
+    deps_.pool.Post(std::move(task));
+  }
 }
 
 void FollowLoop::Finish(const Work& work, const Result<FollowProgress>& done, bool must_open) {
-  const MutexLock lock(mutex_);
   Progress& after = progress_[work];
   after.running = false;
   after.at = done ? *done : FollowProgress{.next_unix = Now() + kPauseAfterError};

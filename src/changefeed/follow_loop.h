@@ -25,6 +25,7 @@
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"
+#include "changefeed/receiver_queues.h"
 #include "cluster/node.h"
 #include "env/clock.h"
 #include "env/logger.h"
@@ -36,6 +37,7 @@ struct FollowProgress {
   Lsn seen{};                  // Everything up to here is dealt with.
   std::int64_t next_unix = 0;  // Not before.
   Lsn paused_at{};             // If it is set, the pause ends when the newest entry is another one.
+  Contact contact = Contact::kNone;
 };
 
 class Follower {
@@ -46,6 +48,8 @@ class Follower {
   virtual bool Prepare() = 0;
   // Under which names it follows a repository, each on its own. Directly after Prepare().
   virtual std::vector<std::string> NamesFor(const std::string& repository) const = 0;
+  // Tasks for one receiver share its limit (receiver_queues.h). `name` is from NamesFor(), and it is called like that.
+  virtual std::string ReceiverOf(const std::string& name) const { return name; }
   // Blocks. Any thread, also during the calls above, but one at a time for a repository and a name.
   virtual Result<FollowProgress> Follow(const std::string& repository, const std::string& name) = 0;
   // When Follow() has work in a closed repository, in seconds since 1970. Nothing: it has none. Called like Follow().
@@ -63,7 +67,8 @@ class FollowLoop {
     const env::Clock& clock;
     env::Logger& logger;
   };
-  FollowLoop(Follower& follower, const Deps& deps);
+  // The rounds need a thread too, so the pool should have one more than `limits.total`.
+  FollowLoop(Follower& follower, const Deps& deps, const TaskLimits& limits = {});
   ~FollowLoop();
 
   FollowLoop(const FollowLoop&) = delete;
@@ -79,7 +84,7 @@ class FollowLoop {
  private:
   using Work = std::pair<std::string, std::string>;  // A repository and a name of the follower.
   struct Progress {
-    bool running = false;
+    bool running = false;     // Or it waits for a thread.
     bool unfinished = false;  // Changes may wait.
     bool closed = false;      // The repository was closed after the last task began.
     bool must_open = false;   // Its log may have changes that the stored state lacks.
@@ -97,7 +102,9 @@ class FollowLoop {
   void BeginOthers(const std::set<Work>& led);
   bool IsDue(const Progress& progress, bool changed) const;
   void Begin(const Work& work, Progress& progress, bool led) QUORATE_REQUIRES(mutex_);
-  void Finish(const Work& work, const Result<FollowProgress>& done, bool must_open);
+  void StartWaiting() QUORATE_REQUIRES(mutex_);
+  void Finish(const Work& work, const Result<FollowProgress>& done, bool must_open)
+      QUORATE_REQUIRES(mutex_);
   Result<FollowProgress> FollowClosed(const Work& work);
   Result<FollowProgress> OpenAndFollow(const Work& work);
   std::int64_t Now() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }
@@ -114,7 +121,8 @@ class FollowLoop {
   std::set<std::string> to_open_;  // What FindAll() has found.
   std::uint64_t closed_cursor_ = 0;
 
-  Mutex mutex_;  // Guards progress_.
+  Mutex mutex_;
+  ReceiverQueues queues_ QUORATE_GUARDED_BY(mutex_);  // At most one task for each Work.
   std::map<Work, Progress> progress_ QUORATE_GUARDED_BY(mutex_);
 };
 

@@ -23,13 +23,13 @@ class FollowLoopTest : public ::testing::Test, public Follower {
   }
 
   bool Prepare() override { return prepare_(); }
-  std::vector<std::string> NamesFor(const std::string& /*repository*/) const override {
-    return {"test"};
+  std::vector<std::string> NamesFor(const std::string& repository) const override {
+    return {repository == "good" ? "other" : "test"};
   }
   Result<FollowProgress> Follow(const std::string& repository,
                                 const std::string& /*name*/) override {
-    ++(repository == "bad" ? bad_calls_ : good_calls_);
-    return repository == "bad" ? follow_bad_() : FollowProgress{};
+    ++(repository == "good" ? good_calls_ : bad_calls_);
+    return repository == "good" ? FollowProgress{} : follow_bad_();
   }
   Result<std::optional<std::int64_t>> FindDue(const cluster::Node::StoredRepository& /*repository*/,
                                               const std::string& /*name*/) override {
@@ -38,11 +38,13 @@ class FollowLoopTest : public ::testing::Test, public Follower {
 
   // Runs the loop until `condition` holds. The clock runs fast, so pauses end at once.
   bool RunUntil(const std::function<bool()>& condition) {
-    FollowLoop loop(*this, {.node = *world_.node,
-                            .pool = pool_,
-                            .timers = world_.timers,
-                            .clock = clock_,
-                            .logger = world_.logger});
+    FollowLoop loop(*this,
+                    {.node = *world_.node,
+                     .pool = pool_,
+                     .timers = world_.timers,
+                     .clock = clock_,
+                     .logger = world_.logger},
+                    {.total = 2, .per_receiver = 1});
     loop.Start();
     for (int i = 0; i < 6000 && !condition(); ++i) {
       clock_.ahead = std::chrono::minutes(i);
@@ -54,7 +56,7 @@ class FollowLoopTest : public ::testing::Test, public Follower {
   env::TemporaryFolder folder_;
   cluster::World world_{folder_.path() + "/data", cluster::LogMode::kRaft};
   cluster::SetClock clock_;
-  env::ThreadPool pool_{{.name = "follow", .threads = 2}};
+  env::ThreadPool pool_{{.name = "follow", .threads = 3}};
   std::function<bool()> prepare_ = [] { return true; };
   std::function<Result<FollowProgress>()> follow_bad_ = [] { return FollowProgress{}; };
   std::atomic<int> bad_calls_ = 0;
@@ -72,6 +74,22 @@ TEST_F(FollowLoopTest, AnExceptionIsLoggedOnceAndSparesOtherRepositories) {
 TEST_F(FollowLoopTest, AnErrorIsLogged) {
   follow_bad_ = [] { return Error(Code::kCorruption, "damaged history"); };
   EXPECT_TRUE(RunUntil([this] { return world_.logger.Count("reason=damaged history") > 0; }));
+}
+
+TEST_F(FollowLoopTest, ASilentReceiverWithManyRepositoriesDelaysNoOther) {
+  for (const char* name : {"bad2", "bad3", "bad4"}) {
+    ASSERT_TRUE(world_.Create(name));
+  }
+  std::atomic<bool> gave_up = false;
+  follow_bad_ = [&] {
+    for (int i = 0; i < 3000 && good_calls_ < 2; ++i) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    }
+    gave_up = gave_up || good_calls_ < 2;
+    return FollowProgress{};
+  };
+  EXPECT_TRUE(RunUntil([this] { return good_calls_ >= 2; }));
+  EXPECT_FALSE(gave_up);
 }
 
 TEST_F(FollowLoopTest, TheNextRoundFollowsAnException) {

@@ -66,6 +66,12 @@ std::vector<std::string> Webhooks::NamesFor(const std::string& repository) const
   return names;
 }
 
+// Many webhooks may have one URL.
+std::string Webhooks::ReceiverOf(const std::string& name) const {
+  const Target& target = targets_.at(name);
+  return target.script ? name : target.webhook.url;
+}
+
 Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
                                         const std::string& name) {
   const std::map<std::string, Target> targets = TargetsOf(deps_.node.access());
@@ -76,6 +82,9 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
       !access::Covers(target->second.webhook.scope, repository_name)) {
     // The next round knows that the repository was closed, or the webhook removed.
     return FollowProgress{};
+  }
+  if (!repository->transactions().status().leading) {
+    return FollowProgress{};  // The leader changed while the task waited for a thread.
   }
   const txn::Snapshot snapshot = QUORATE_TRY(repository->transactions().LocalSnapshot());
   const WebhookState stored =
@@ -106,7 +115,10 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
     NoteFailure(task, sent.error());
   }
   QUORATE_TRY(Store(task));
-  return FollowProgress{.next_unix = task.state.next_unix, .paused_at = snapshot.lsn()};
+  return FollowProgress{
+      .next_unix = task.state.next_unix,
+      .paused_at = snapshot.lsn(),
+      .contact = sent ? changefeed::Contact::kSucceeded : changefeed::Contact::kFailed};
 }
 
 Status Webhooks::Deliver(Task& task, const std::vector<txn::CommittedChange>& changes) {

@@ -39,6 +39,9 @@ struct WebhooksOptions {
 
 class Webhooks final : public changefeed::Follower {
  public:
+  // For the pool. Most of these threads wait for receivers, or are the reserve that silent receivers cannot take.
+  static constexpr int kThreads = 64;
+
   // All outlive it.
   struct Deps {
     cluster::Node& node;
@@ -53,11 +56,13 @@ class Webhooks final : public changefeed::Follower {
       : options_(std::move(options)),
         deps_(deps),
         sender_(options_.allowed, deps.clock, deps.metrics),
-        loop_(*this, {.node = deps.node,
-                      .pool = deps.pool,
-                      .timers = deps.timers,
-                      .clock = deps.clock,
-                      .logger = deps.logger}) {}
+        loop_(*this,
+              {.node = deps.node,
+               .pool = deps.pool,
+               .timers = deps.timers,
+               .clock = deps.clock,
+               .logger = deps.logger},
+              {.total = kThreads - 1, .per_receiver = 8}) {}
 
   void Start() { loop_.Start(); }
   // Ends deliveries under way. Blocks. The destructor calls it.
@@ -78,6 +83,7 @@ class Webhooks final : public changefeed::Follower {
 
   bool Prepare() override;
   std::vector<std::string> NamesFor(const std::string& repository) const override;
+  std::string ReceiverOf(const std::string& name) const override;
   Result<changefeed::FollowProgress> Follow(const std::string& repository,
                                             const std::string& name) override;
   Result<std::optional<std::int64_t>> FindDue(const cluster::Node::StoredRepository& repository,

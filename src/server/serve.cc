@@ -308,7 +308,7 @@ Result<End> Run(Config& config, End before) {
   env::ThreadPool git({.name = "git", .threads = Threads(config) + 14});
   // Of its own, so that a slow disk under the pack cache delays only the cache.
   env::ThreadPool cache({.name = "cache", .threads = 4});
-  env::ThreadPool hooks({.name = "hooks", .threads = 8});  // Their targets may be slow.
+  env::ThreadPool hooks({.name = "hooks", .threads = hooks::Webhooks::kThreads});
   env::ThreadPool archiving({.name = "archive", .threads = 3});
   env::ThreadPool scripting({.name = "scripts", .threads = 16});
   curl_global_init(CURL_GLOBAL_DEFAULT);  // Before threads use it.

@@ -9,7 +9,7 @@ quorate_module(archive
           segment_chain.cc server_records.cc
   TESTS archive_files_test.cc archiver_test.cc cipher_test.cc folder_test.cc segment_chain_test.cc segment_test.cc server_records_test.cc
   TEST_DEPS env_testing
-  DEPS base env http_client git objects txn access cluster changefeed hooks
+  DEPS base env http_client git objects txn access cluster changefeed
   PRIVATE_EXTERNAL fmt::fmt OpenSSL::Crypto)
 
 quorate_fuzzer(archive archive_files_fuzz.cc CORPUS archive_files

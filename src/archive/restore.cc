@@ -18,8 +18,6 @@
 #include "base/digest.h"
 #include "cluster/directory.h"
 #include "cluster/partition.h"
-#include "hooks/target.h"
-#include "hooks/webhook_state.h"
 #include "txn/blocking.h"
 
 namespace quorate::archive {
@@ -325,24 +323,17 @@ Status CheckUntil(const ArchiveFiles& files, const ArchivedRepository& archived,
 }
 
 Restored RestoreRepository(const ArchiveFiles& files, const ArchivedRepository& archived,
-                           const Until& until, cluster::Node& node, cluster::Repository& repository,
+                           const Until& until, cluster::Repository& repository,
+                           const SkipChanges& skip,
                            const std::function<void(std::string_view)>& on_step) {
-  const auto set_told = [&](Lsn upto) -> Status {
-    for (const auto& [name, target] : hooks::TargetsOf(node.access())) {
-      if (access::Covers(target.webhook.scope, repository.name())) {
-        QUORATE_TRY(hooks::WriteState(repository, name, target.webhook, {.delivered = upto}));
-      }
-    }
-    return Ok();
-  };
   Restored restored;
-  restored.end = set_told(Lsn{std::numeric_limits<std::uint64_t>::max()});
+  restored.end = skip(Lsn{std::numeric_limits<std::uint64_t>::max()});
   if (!restored.end) {
     return restored;
   }
   restored = Restorer(files, archived, until, repository, on_step).Run();
   const Result<txn::Snapshot> now = txn::AwaitSnapshot(repository.transactions());
-  const Status told = now ? set_told(now->lsn()) : Status(now.error());
+  const Status told = now ? skip(now->lsn()) : Status(now.error());
   if (!told && restored.end) {
     restored.end = told;
   }

@@ -46,11 +46,14 @@ struct Restored {
   // restored.
   Status end{};
 };
+// Tells the followers of the repository, such as webhooks, that the entries up to `upto` are no news.
+using SkipChanges = std::function<Status(Lsn upto)>;
 // Fills a new repository with what an archived one had. Every file that it reads is verified, and so are the
-// references at the end of a segment. It may be repeated after an error. Webhooks do not hear of it. `on_step` gets
-// lines for people.
+// references at the end of a segment. It may be repeated after an error. It calls `skip` before and after
+// the changes. `on_step` gets lines for people.
 Restored RestoreRepository(const ArchiveFiles& files, const ArchivedRepository& archived,
-                           const Until& until, cluster::Node& node, cluster::Repository& repository,
+                           const Until& until, cluster::Repository& repository,
+                           const SkipChanges& skip,
                            const std::function<void(std::string_view)>& on_step);
 
 // Gives a node without users those of the archive, with their tokens, grants, webhooks and hooks.

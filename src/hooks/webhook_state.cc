@@ -1,5 +1,6 @@
 #include "hooks/webhook_state.h"
 
+#include "hooks/target.h"
 #include "proto/webhook.pb.h"
 #include "txn/blocking.h"
 
@@ -69,6 +70,15 @@ Status WriteState(cluster::Repository& repository, const std::string& name,
   txn::Transaction transaction = QUORATE_TRY(repository.transactions().Begin(std::move(options)));
   QUORATE_TRY(transaction.StageKey(KeyOf(name), std::move(expected), record.SerializeAsString()));
   QUORATE_TRY(txn::AwaitCommit(repository.transactions(), std::move(transaction)));
+  return Ok();
+}
+
+Status SkipChanges(const access::AccessTable& table, cluster::Repository& repository, Lsn upto) {
+  for (const auto& [name, target] : TargetsOf(table)) {
+    if (access::Covers(target.webhook.scope, repository.name())) {
+      QUORATE_TRY(WriteState(repository, name, target.webhook, {.delivered = upto}));
+    }
+  }
   return Ok();
 }
 

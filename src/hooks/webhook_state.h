@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "access/access_table.h"
 #include "access/records.h"
 #include "base/ids.h"
 #include "base/result.h"
@@ -34,5 +35,7 @@ Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repos
 Status WriteState(cluster::Repository& repository, const std::string& name,
                   const access::Webhook& webhook, const WebhookState& state,
                   const txn::Snapshot* unchanged_since = nullptr);
+// No webhook or script hears of the changes of `repository` up to `upto`. For a restore. Blocks.
+Status SkipChanges(const access::AccessTable& table, cluster::Repository& repository, Lsn upto);
 
 }  // namespace quorate::hooks

@@ -14,6 +14,7 @@
 
 #include "archive/restore.h"
 #include "base/time_span.h"
+#include "hooks/webhook_state.h"
 #include "server/answers.h"
 #include "server/local_node.h"
 
@@ -82,8 +83,11 @@ Result<std::size_t> RestoreAll(const archive::ArchiveFiles& archived_files,
   std::int64_t newest = 0;
   for (const archive::ArchivedRepository& archived : repositories) {
     const auto repository = QUORATE_TRY(Create(node, archived));
+    const auto skip = [&](Lsn upto) {
+      return hooks::SkipChanges(node.access(), *repository, upto);
+    };
     const archive::Restored restored = archive::RestoreRepository(
-        archived_files, archived, until, node, *repository, [shows_steps](std::string_view step) {
+        archived_files, archived, until, *repository, skip, [shows_steps](std::string_view step) {
           if (shows_steps) {
             fmt::print(stderr, "{}", step);
           }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "archive/restore.h"
+#include "hooks/webhook_state.h"
 #include "http/internal/hop.h"
 #include "http/internal/job.h"
 #include "http/internal/json_answers.h"
@@ -80,8 +81,11 @@ Awaitable<void> RestoreFromArchive(const Services& services, Exchange& exchange,
     co_return;
   }
   JobWork work = [&](const JobHandle& job) -> Result<Json> {
-    const archive::Restored restored = archive::RestoreRepository(
-        *files, *archived, wanted->until, services.deps.node, **repository, job.on_step);
+    const auto skip = [&](Lsn upto) {
+      return hooks::SkipChanges(services.deps.node.access(), **repository, upto);
+    };
+    const archive::Restored restored = archive::RestoreRepository(*files, *archived, wanted->until,
+                                                                  **repository, skip, job.on_step);
     if (!restored.end && restored.end.error().code() == Code::kUnavailable) {
       return restored.end.error();  // It is tried again.
     }

@@ -19,6 +19,9 @@ QUORATE_NODES=1 start_server --create-on-push true --config <(printf '[ssh]\nsoc
 port=$(free_port)
 ssh-keygen -q -t ed25519 -N '' -f "$work/host_key" && ssh-keygen -q -t ed25519 -N '' -C ann@laptop -f "$work/id" &&
   ssh-keygen -q -t ed25519 -N '' -f "$work/unknown"
+# The host trusts a certificate authority, and runs all commands through a wrapper, as session recorders do.
+ssh-keygen -q -t ed25519 -N '' -f "$work/authority" && ssh-keygen -q -t ed25519 -N '' -f "$work/certified" &&
+  ssh-keygen -q -s "$work/authority" -I operator -n "$(id -un)" "$work/certified.pub"
 # 200 of the usual exchanges of keys take a slow machine half a minute.
 cat >"$work/sshd_config" <<CONFIG
 ListenAddress 127.0.0.1:$port
@@ -28,6 +31,8 @@ StrictModes no
 UsePAM no
 KexAlgorithms curve25519-sha256
 SetEnv QUORATE_SSH_SOCKET=$QUORATE_SSH_SOCKET
+TrustedUserCAKeys $work/authority.pub
+ForceCommand sh -c "\$SSH_ORIGINAL_COMMAND"
 CONFIG
 echo "QUORATE_SSH_SOCKET=$QUORATE_SSH_SOCKET $program \"\$@\" | sed s#/usr/bin/quorate-ssh#$program#" >"$work/command"
 sed "s/User git/User $(id -un)/; s#/usr/bin/quorate-ssh#/bin/sh $work/command#" "$source_dir/packaging/ssh/sshd_config.conf" >>"$work/sshd_config"
@@ -56,6 +61,9 @@ test_expect_success 'other accounts may connect to the socket for SSH, and to no
 test_expect_success 'a key that the server does not know gets no session' '
   "$QUORATE" user create ann --admin --server "unix:$data/admin.sock" >/dev/null && eventually listens &&
   test_must_fail git ls-remote "$remote/team/tool" 2>err && grep "Permission denied (publickey)" err'
+
+test_expect_success 'a certificate that the host trusts gets no session' '
+  test_must_fail ${GIT_SSH_COMMAND/$work\/id/$work/certified} -p "$port" 127.0.0.1 true 2>err && grep "Permission denied (publickey)" err'
 
 test_expect_success 'push, clone and fetch over SSH, in all versions of the protocol' '
   "$QUORATE" key add laptop "$work/id.pub" --user ann --server "unix:$data/admin.sock" &&

@@ -99,6 +99,13 @@ test_expect_success 'the history names the user and the key, and refusals arrive
   test_must_fail git ls-remote "$remote/nowhere.git" 2>err && grep "there is no repository nowhere" err &&
   test_must_fail git -C w push "$remote/team/tool" main:refs/quorate/x 2>err && grep "remote rejected" err'
 
+test_expect_success 'a push beyond a limit names the limit' '
+  test_must_fail git -C w push "$remote/team/tool" "main:refs/heads/$(printf "%0200d/" {1..21})x" 2>err && grep bytes err &&
+  "$QUORATE" repo config set team/deep receive.maxInputSize 1m --server "unix:$data/admin.sock" &&
+  git init --quiet huge && head -c 80000000 /dev/zero >huge/zeros && git -C huge -c core.compression=0 add zeros &&
+  git -C huge commit --quiet --message zeros &&
+  test_must_fail git -C huge -c core.compression=0 push "$remote/team/deep" HEAD:refs/heads/huge 2>err && grep -Ei "size|bytes" err'
+
 test_expect_success 'a script learns the user and the protocol' '
   printf "#!/bin/sh\necho \$QUORATE_USER by \$QUORATE_PROTOCOL\n" | "$QUORATE" hook set update - --scope team/tool --server "unix:$data/admin.sock" &&
   git -C w push "$remote/team/tool" main:told 2>said && grep "remote: ann by ssh" said'

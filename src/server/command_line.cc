@@ -9,29 +9,31 @@
 #include <optional>
 #include <utility>
 
+#include "cli/access_command_line.h"
+#include "cli/admin_commands.h"
+#include "cli/api_client.h"
+#include "cli/cluster_commands.h"
+#include "cli/completion.h"
+#include "cli/config_commands.h"
+#include "cli/consumer_commands.h"
+#include "cli/hook_commands.h"
+#include "cli/protect_commands.h"
+#include "cli/storage_commands.h"
+#include "cli/webhook_commands.h"
 #include "cluster/node.h"
 #include "git/repository_config.h"
-#include "server/access_command_line.h"
-#include "server/admin_commands.h"
-#include "server/api_client.h"
 #include "server/cluster_certificates.h"
-#include "server/cluster_commands.h"
-#include "server/completion.h"
-#include "server/config_commands.h"
-#include "server/consumer_commands.h"
-#include "server/hook_commands.h"
 #include "server/inspect.h"
 #include "server/manual.h"
-#include "server/protect_commands.h"
 #include "server/recover.h"
 #include "server/restore_commands.h"
 #include "server/serve_command_line.h"
-#include "server/storage_commands.h"
 #include "server/version.h"
-#include "server/webhook_commands.h"
 
 namespace quorate::server {
 namespace {
+
+using namespace cli;
 
 constexpr int kExitFailed = 1;
 constexpr int kExitUsage = 2;

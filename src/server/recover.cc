@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "cli/answers.h"
 #include "cluster/data_directory.h"
 #include "cluster/recovery.h"
 #include "cluster/recovery_file.h"
@@ -21,7 +22,6 @@
 #include "env/posix/thread_pool.h"
 #include "kv/rocksdb_store.h"
 #include "log/log_store.h"
-#include "server/answers.h"
 
 namespace quorate::server {
 namespace {
@@ -126,12 +126,13 @@ bool Confirm() {
 }
 
 // Until it is part of the new cluster, and that has a leader.
-Status WaitUntilRecovered(ApiClient& client, const std::string& cluster) {
+Status WaitUntilRecovered(cli::ApiClient& client, const std::string& cluster) {
   constexpr std::chrono::minutes kPatience(10);
   const auto begun = std::chrono::steady_clock::now();
   while (std::chrono::steady_clock::now() - begun < kPatience) {
-    const Result<Json> now = Ask(client, "GET", "/api/v1/cluster");
-    const Json partitions = now ? now->value("partitions", Json::array()) : Json::array();
+    const Result<cli::Json> now = cli::Ask(client, "GET", "/api/v1/cluster");
+    const cli::Json partitions =
+        now ? now->value("partitions", cli::Json::array()) : cli::Json::array();
     if (now && now->value("id", "") == cluster && !partitions.empty() &&
         partitions.front().value("leader", 0) != 0) {
       return Ok();
@@ -144,18 +145,18 @@ Status WaitUntilRecovered(ApiClient& client, const std::string& cluster) {
 
 }  // namespace
 
-Status RecoverCluster(ApiClient& client, bool yes) {
+Status RecoverCluster(cli::ApiClient& client, bool yes) {
   constexpr const char* kPath = "/api/v1/cluster/recovery";
-  Result<Json> asked = Ask(client, "GET", kPath);
+  Result<cli::Json> asked = cli::Ask(client, "GET", kPath);
   if (!asked && asked.error().code() == Code::kNotFound) {
     return Error(
         Code::kNotFound,
         "the release of this node cannot recover while it runs. Stop all survivors, and use "
         "`quorate recover summary`, `plan` and `apply`");
   }
-  const Json answer = QUORATE_TRY(std::move(asked));
+  const cli::Json answer = QUORATE_TRY(std::move(asked));
   Survivors survivors;
-  for (const Json& summary : answer.value("summaries", Json::array())) {
+  for (const cli::Json& summary : answer.value("summaries", cli::Json::array())) {
     QUORATE_TRY(survivors.Add(summary.dump()));
   }
   const RecoveryPlan plan = QUORATE_TRY(cluster::PlanRecovery(survivors.nodes()));
@@ -167,11 +168,11 @@ Status RecoverCluster(ApiClient& client, bool yes) {
   if (!yes && !Confirm()) {
     return Error(Code::kCancelled, "nothing was changed");
   }
-  Json request = {{"survivors", Json::array()}};
+  cli::Json request = {{"survivors", cli::Json::array()}};
   for (const ListedNode& survivor : plan.survivors) {
     request["survivors"].push_back(survivor.node.value);
   }
-  const Json begun = QUORATE_TRY(Ask(client, "POST", kPath, request.dump()));
+  const cli::Json begun = QUORATE_TRY(cli::Ask(client, "POST", kPath, request.dump()));
   fmt::print("\nThe survivors restart as a new cluster.\n");
   std::fflush(stdout);
   QUORATE_TRY(WaitUntilRecovered(client, begun.value("id", "")));

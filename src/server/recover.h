@@ -7,20 +7,20 @@
 #include <vector>
 
 #include "base/result.h"
+#include "cli/api_client.h"
 #include "env/logger.h"
-#include "server/api_client.h"
 
 namespace quorate::server {
 
 struct RecoverArguments {
   std::string data;
   std::vector<std::string> summaries;  // Files, one for each survivor.
-  bool yes = false;                    // Ask nobody.
+  bool yes = false;                    // cli::Ask nobody.
 };
 
 // Prints what the survivors that run would keep and lose, asks, has them recover, and waits until the node
 // that `client` calls serves again.
-Status RecoverCluster(ApiClient& client, bool yes);
+Status RecoverCluster(cli::ApiClient& client, bool yes);
 // Carries out what the survivors decided while this node ran, if it has not been done yet. The node is
 // stopped. After a crash the next call goes on.
 Status FinishRecovery(const std::string& data, bool accept_damaged_wal, env::Logger& logger);

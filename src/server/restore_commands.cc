@@ -14,8 +14,8 @@
 
 #include "archive/restore.h"
 #include "base/time_span.h"
+#include "cli/answers.h"
 #include "hooks/webhook_state.h"
-#include "server/answers.h"
 #include "server/local_node.h"
 
 namespace quorate::server {
@@ -105,7 +105,7 @@ Result<std::size_t> RestoreAll(const archive::ArchiveFiles& archived_files,
     return Error(Code::kInvalidArgument, "the archive has no push of that time or before");
   }
   fmt::print("{} repositories with {} changes; the last one is of {} UTC\n", repositories.size(),
-             changes, TimeText(newest / 1'000'000));
+             changes, cli::TimeText(newest / 1'000'000));
   return damaged;
 }
 
@@ -190,23 +190,23 @@ Status BackupList(const RestoreArguments& arguments) {
   return Ok();
 }
 
-Status RepoRestore(ApiClient& client, const RestoreArguments& arguments) {
-  Json request = {{"from", arguments.repository}};
+Status RepoRestore(cli::ApiClient& client, const RestoreArguments& arguments) {
+  cli::Json request = {{"from", arguments.repository}};
   if (const archive::Until until = QUORATE_TRY(UntilOf(arguments)); !arguments.until.empty()) {
     request["until_unix_micros"] = until.unix_micros;
   }
   if (arguments.lsn > 0) {
     request["lsn"] = arguments.lsn;
   }
-  const Json result =
-      QUORATE_TRY(RunJob(client, arguments.as, "restore", arguments.json, request.dump()));
+  const cli::Json result =
+      QUORATE_TRY(cli::RunJob(client, arguments.as, "restore", arguments.json, request.dump()));
   if (arguments.json) {
-    PrintJson(result);
+    cli::PrintJson(result);
     return Ok();
   }
   fmt::print("{} is {} after its entry {}, of {} UTC\n", arguments.as, arguments.repository,
-             Text(result, "lsn"),
-             TimeText(result.value("unix_micros", std::int64_t{0}) / 1'000'000));
+             cli::Text(result, "lsn"),
+             cli::TimeText(result.value("unix_micros", std::int64_t{0}) / 1'000'000));
   return result.contains("incomplete")
              ? Status(Error(Code::kCorruption, result.value("incomplete", "")))
              : Ok();

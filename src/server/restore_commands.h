@@ -7,7 +7,7 @@
 
 #include "archive/archive_files.h"
 #include "base/result.h"
-#include "server/api_client.h"
+#include "cli/api_client.h"
 
 namespace quorate::server {
 
@@ -29,6 +29,6 @@ Status BackupVerify(const RestoreArguments& arguments);
 // What an archive has.
 Status BackupList(const RestoreArguments& arguments);
 
-Status RepoRestore(ApiClient& client, const RestoreArguments& arguments);
+Status RepoRestore(cli::ApiClient& client, const RestoreArguments& arguments);
 
 }  // namespace quorate::server

@@ -1,4 +1,4 @@
-#include "server/api_client.h"
+#include "cli/api_client.h"
 
 #include <curl/curl.h>
 #include <fmt/format.h>
@@ -15,7 +15,7 @@
 #include "base/bytes.h"
 #include "base/host_port.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 namespace {
 
 constexpr std::size_t kAnswerBytesMax = 256 << 20;
@@ -232,4 +232,4 @@ std::string PercentEncode(std::string_view text) {
   return escaped;
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "base/result.h"
-#include "server/api_client.h"
+#include "cli/api_client.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 
 struct RepoConfigArguments {
   std::string name;
@@ -30,4 +30,4 @@ Status RepoConfigGet(ApiClient& client, const RepoConfigArguments& arguments);
 Status RepoConfigSet(ApiClient& client, const RepoConfigArguments& arguments);
 Status RepoConfigUnset(ApiClient& client, const RepoConfigArguments& arguments);
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

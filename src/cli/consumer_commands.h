@@ -5,9 +5,9 @@
 #include <string>
 
 #include "base/result.h"
-#include "server/api_client.h"
+#include "cli/api_client.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 
 struct FollowArguments {
   std::string name;
@@ -23,4 +23,4 @@ Status ConsumerList(ApiClient& client, const std::string& name, bool json);
 Status ConsumerCreate(ApiClient& client, const std::string& name, const std::string& consumer);
 Status ConsumerRemove(ApiClient& client, const std::string& name, const std::string& consumer);
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

@@ -1,4 +1,4 @@
-#include "server/access_commands.h"
+#include "cli/access_commands.h"
 
 #include <fmt/format.h>
 
@@ -8,9 +8,9 @@
 #include <string_view>
 
 #include "base/time_span.h"
-#include "server/answers.h"
+#include "cli/answers.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 namespace {
 
 std::string UserPath(const std::string& user) {
@@ -290,4 +290,4 @@ Status WhoAmI(ApiClient& client, const AccessArguments& arguments) {
   return Ok();
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

@@ -11,9 +11,9 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "server/credentials.h"
+#include "cli/credentials.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 
 // QUORATE_SERVER, or the URL in ~/.config/quorate/server, or the socket of an installed server if this account may
 // use it, or the default port of this machine.
@@ -67,4 +67,4 @@ std::optional<Error> ErrorIn(std::string_view document);
 // slashes, so that the server does not take the end of a repository name for a resource.
 std::string PercentEncode(std::string_view text);
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

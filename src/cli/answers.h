@@ -7,9 +7,9 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "server/api_client.h"
+#include "cli/api_client.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 
 using Json = nlohmann::json;
 
@@ -33,4 +33,4 @@ std::string TimeText(std::int64_t unix_seconds);
 // The same of a member that has microseconds since 1970.
 std::string EventTime(const Json& event, const char* field = "time_unix_micros");
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

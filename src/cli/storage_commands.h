@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "base/result.h"
-#include "server/api_client.h"
+#include "cli/api_client.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 
 // `prune`: a time span as ParseTimeSpan() has it, or empty for the server's own.
 Status RepoGc(ApiClient& client, const std::string& name, const std::string& prune, bool json);
@@ -18,4 +18,4 @@ Status RepoFork(ApiClient& client, const std::string& name, const std::string& f
 // Damage is an error, too.
 Status RepoFsck(ApiClient& client, const std::string& name, bool json);
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

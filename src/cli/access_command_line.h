@@ -6,10 +6,10 @@
 #include <string>
 
 #include "base/result.h"
-#include "server/access_commands.h"
-#include "server/api_client.h"
+#include "cli/access_commands.h"
+#include "cli/api_client.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 
 // Adds a subcommand that calls a server.
 using AddClientCommand =
@@ -19,4 +19,4 @@ using AddClientCommand =
 // `arguments` outlives `app`.
 void AddAccessCommands(CLI::App& app, AccessArguments& arguments, const AddClientCommand& add);
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

@@ -7,7 +7,7 @@
 
 #include "base/result.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 
 // One command with its possible arguments.
 struct CompletionEntry {
@@ -19,4 +19,4 @@ struct CompletionEntry {
 Result<std::string> RenderCompletion(std::string_view shell,
                                      const std::vector<CompletionEntry>& entries);
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

@@ -1,4 +1,4 @@
-#include "server/cluster_commands.h"
+#include "cli/cluster_commands.h"
 
 #include <fmt/format.h>
 
@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "server/answers.h"
+#include "cli/answers.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 namespace {
 
 constexpr std::uint64_t kArchivedSeconds = 15;  // Changes arrive in pieces.
@@ -297,4 +297,4 @@ Status ClusterTransferLeader(ApiClient& client, std::uint64_t partition, std::ui
   return Ok();
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

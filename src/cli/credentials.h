@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-namespace quorate::server {
+namespace quorate::cli {
 
 struct Credential {
   std::string protocol;  // "http"
@@ -19,4 +19,4 @@ std::optional<Credential> AskGit(const Credential& wanted, bool may_prompt);
 // `git credential approve` or `reject`: helpers store the credential, or forget it.
 void TellGit(const Credential& credential, bool works);
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

@@ -1,10 +1,10 @@
-#include "server/cluster_commands.h"
+#include "cli/cluster_commands.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-namespace quorate::server {
+namespace quorate::cli {
 namespace {
 
 constexpr OrderedReplica kOrder{.partition = 2, .from = 1, .to = 4};
@@ -57,4 +57,4 @@ TEST(ClusterCommandsTest, TheStatusSaysWhenTheVersionRises) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::cli

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "base/result.h"
-#include "server/api_client.h"
+#include "cli/api_client.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 
 struct ProtectArguments {
   std::string name;       // Of the repository.
@@ -23,4 +23,4 @@ struct ProtectArguments {
 Status RepoProtect(ApiClient& client, const ProtectArguments& arguments);
 Status RepoUnprotect(ApiClient& client, const ProtectArguments& arguments);
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

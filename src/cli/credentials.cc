@@ -1,4 +1,4 @@
-#include "server/credentials.h"
+#include "cli/credentials.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -14,7 +14,7 @@
 
 extern char** environ;
 
-namespace quorate::server {
+namespace quorate::cli {
 namespace {
 
 // A file descriptor that is closed in the end.
@@ -148,4 +148,4 @@ void TellGit(const Credential& credential, bool works) {
       RunGit(works ? "approve" : "reject", Describe(credential), /*may_prompt=*/false));
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

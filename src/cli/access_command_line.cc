@@ -1,6 +1,6 @@
-#include "server/access_command_line.h"
+#include "cli/access_command_line.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 namespace {
 
 constexpr const char* kScopeHelp =
@@ -144,4 +144,4 @@ void AddAccessCommands(CLI::App& app, AccessArguments& arguments, const AddClien
   commands.AddWhoAmI();
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "base/result.h"
-#include "server/api_client.h"
+#include "cli/api_client.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 
 struct HookArguments {
   std::string event;
@@ -22,4 +22,4 @@ Status HookList(ApiClient& client, const HookArguments& arguments);
 Status HookShow(ApiClient& client, const HookArguments& arguments);
 Status HookRemove(ApiClient& client, const HookArguments& arguments);
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

@@ -8,9 +8,9 @@
 #include <string>
 
 #include "base/result.h"
-#include "server/api_client.h"
+#include "cli/api_client.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 
 struct RepoCreateArguments {
   std::string name;
@@ -42,4 +42,4 @@ struct RepoTransactionArguments {
 // Prints the outcome of a transaction. An unknown transaction is an outcome too, and not an error.
 Status RepoTransaction(ApiClient& client, const RepoTransactionArguments& arguments);
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

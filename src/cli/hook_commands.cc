@@ -1,4 +1,4 @@
-#include "server/hook_commands.h"
+#include "cli/hook_commands.h"
 
 #include <fmt/format.h>
 
@@ -7,9 +7,9 @@
 #include <sstream>
 
 #include "base/utf8.h"
-#include "server/answers.h"
+#include "cli/answers.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 namespace {
 
 constexpr std::string_view kHooks = "/api/v1/hooks";
@@ -73,4 +73,4 @@ Status HookRemove(ApiClient& client, const HookArguments& arguments) {
   return Ok();
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

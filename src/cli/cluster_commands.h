@@ -7,10 +7,10 @@
 #include <string>
 
 #include "base/result.h"
-#include "server/answers.h"
-#include "server/api_client.h"
+#include "cli/answers.h"
+#include "cli/api_client.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 
 Status ClusterStatus(ApiClient& client, bool json);
 // The lines of `cluster status` about the cluster version, from the answer to GET /api/v1/cluster.
@@ -38,4 +38,4 @@ Result<bool> HasMoved(const Json& status, const OrderedReplica& order);
 Status ClusterReplaceOne(ApiClient& client, std::uint64_t partition, std::uint64_t from,
                          std::uint64_t to);
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

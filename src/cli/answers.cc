@@ -1,4 +1,4 @@
-#include "server/answers.h"
+#include "cli/answers.h"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -7,7 +7,7 @@
 #include <cstdio>
 #include <ctime>
 
-namespace quorate::server {
+namespace quorate::cli {
 
 Result<Json> Ask(ApiClient& client, std::string_view method, std::string_view target,
                  std::string_view body) {
@@ -75,4 +75,4 @@ std::string EventTime(const Json& event, const char* field) {
   return TimeText(event.value(field, std::int64_t{0}) / kMicros);
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

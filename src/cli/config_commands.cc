@@ -1,4 +1,4 @@
-#include "server/config_commands.h"
+#include "cli/config_commands.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 
 #include "git/repository_config.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 namespace {
 
 using Json = nlohmann::json;
@@ -81,4 +81,4 @@ Status RepoConfigUnset(ApiClient& client, const RepoConfigArguments& arguments) 
   return Put(client, arguments, {});
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

@@ -1,8 +1,8 @@
-#include "server/completion.h"
+#include "cli/completion.h"
 
 #include <fmt/format.h>
 
-namespace quorate::server {
+namespace quorate::cli {
 
 Result<std::string> RenderCompletion(std::string_view shell,
                                      const std::vector<CompletionEntry>& entries) {
@@ -36,4 +36,4 @@ Result<std::string> RenderCompletion(std::string_view shell,
   return script;
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

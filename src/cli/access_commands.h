@@ -7,9 +7,9 @@
 #include <string>
 
 #include "base/result.h"
-#include "server/api_client.h"
+#include "cli/api_client.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 
 struct AccessArguments {
   std::string user;
@@ -54,4 +54,4 @@ Status KeyRemove(ApiClient& client, const AccessArguments& arguments);
 
 Status WhoAmI(ApiClient& client, const AccessArguments& arguments);
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

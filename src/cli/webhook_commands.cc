@@ -1,4 +1,4 @@
-#include "server/webhook_commands.h"
+#include "cli/webhook_commands.h"
 
 #include <fmt/format.h>
 
@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "access/names.h"
-#include "server/answers.h"
+#include "cli/answers.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 namespace {
 
 constexpr std::string_view kWebhooks = "/api/v1/webhooks";
@@ -155,4 +155,4 @@ Status WebhookRedeliver(ApiClient& client, const WebhookArguments& arguments) {
   return Ok();
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

@@ -7,9 +7,9 @@
 #include <string>
 
 #include "base/result.h"
-#include "server/api_client.h"
+#include "cli/api_client.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 
 struct WebhookArguments {
   std::string name;
@@ -27,4 +27,4 @@ Status WebhookList(ApiClient& client, const WebhookArguments& arguments);
 Status WebhookRemove(ApiClient& client, const WebhookArguments& arguments);
 Status WebhookRedeliver(ApiClient& client, const WebhookArguments& arguments);
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

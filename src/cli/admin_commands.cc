@@ -1,4 +1,4 @@
-#include "server/admin_commands.h"
+#include "cli/admin_commands.h"
 
 #include <fmt/format.h>
 
@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <cstdio>
 
-#include "server/answers.h"
+#include "cli/answers.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 namespace {
 
 constexpr std::string_view kRepositories = "/api/v1/repositories";
@@ -186,4 +186,4 @@ Status RepoTransaction(ApiClient& client, const RepoTransactionArguments& argume
   return Ok();
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

@@ -1,4 +1,4 @@
-#include "server/storage_commands.h"
+#include "cli/storage_commands.h"
 
 #include <fmt/format.h>
 
@@ -8,9 +8,9 @@
 #include <string_view>
 
 #include "base/time_span.h"
-#include "server/answers.h"
+#include "cli/answers.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 namespace {
 
 // "1 pack", "2 packs".
@@ -137,4 +137,4 @@ Status RepoFsck(ApiClient& client, const std::string& name, bool json) {
   return Ok();
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

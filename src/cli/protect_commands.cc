@@ -1,4 +1,4 @@
-#include "server/protect_commands.h"
+#include "cli/protect_commands.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -6,9 +6,9 @@
 #include <map>
 #include <set>
 
-#include "server/answers.h"
+#include "cli/answers.h"
 
-namespace quorate::server {
+namespace quorate::cli {
 namespace {
 
 constexpr std::string_view kSection = "protect.";
@@ -92,4 +92,4 @@ Status RepoUnprotect(ApiClient& client, const ProtectArguments& arguments) {
   return Ok();
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

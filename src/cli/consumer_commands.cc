@@ -1,4 +1,4 @@
-#include "server/consumer_commands.h"
+#include "cli/consumer_commands.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
-namespace quorate::server {
+namespace quorate::cli {
 namespace {
 
 using Json = nlohmann::json;
@@ -92,4 +92,4 @@ Status ConsumerRemove(ApiClient& client, const std::string& name, const std::str
   return Ok();
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

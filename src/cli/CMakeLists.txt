@@ -1,0 +1,46 @@
+find_package(CLI11 REQUIRED)
+find_package(CURL REQUIRED)
+find_package(nlohmann_json REQUIRED)
+
+# CLI11 takes long to compile, so the files that include it compile together.
+set_source_files_properties(access_command_line.cc PROPERTIES UNITY_GROUP options)
+
+quorate_module(cli
+  HEADERS
+    access_command_line.h
+    access_commands.h
+    admin_commands.h
+    answers.h
+    api_client.h
+    cluster_commands.h
+    completion.h
+    config_commands.h
+    consumer_commands.h
+    credentials.h
+    hook_commands.h
+    protect_commands.h
+    storage_commands.h
+    webhook_commands.h
+  SOURCES
+    access_command_line.cc
+    access_commands.cc
+    admin_commands.cc
+    answers.cc
+    api_client.cc
+    cluster_commands.cc
+    completion.cc
+    config_commands.cc
+    consumer_commands.cc
+    credentials.cc
+    hook_commands.cc
+    protect_commands.cc
+    storage_commands.cc
+    webhook_commands.cc
+  TESTS
+    cluster_commands_test.cc
+  DEPS base git access
+  EXTERNAL CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json
+  PRIVATE_EXTERNAL CURL::libcurl
+  PRECOMPILE <nlohmann/json.hpp>)
+# The commands wait for the server, so optimizing them would only cost build time.
+target_compile_options(quorate_cli PRIVATE -Og)

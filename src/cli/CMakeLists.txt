@@ -3,7 +3,8 @@ find_package(CURL REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
 # CLI11 takes long to compile, so the files that include it compile together.
-set_source_files_properties(access_command_line.cc PROPERTIES UNITY_GROUP options)
+set_source_files_properties(access_command_line.cc cluster_command_line.cc command_line.cc help_command_line.cc
+  hook_command_line.cc manual.cc repo_command_line.cc PROPERTIES UNITY_GROUP options)
 
 quorate_module(cli
   HEADERS
@@ -12,13 +13,19 @@ quorate_module(cli
     admin_commands.h
     answers.h
     api_client.h
+    cluster_command_line.h
     cluster_commands.h
+    command_line.h
     completion.h
     config_commands.h
     consumer_commands.h
     credentials.h
+    help_command_line.h
+    hook_command_line.h
     hook_commands.h
+    manual.h
     protect_commands.h
+    repo_command_line.h
     storage_commands.h
     webhook_commands.h
   SOURCES
@@ -27,13 +34,19 @@ quorate_module(cli
     admin_commands.cc
     answers.cc
     api_client.cc
+    cluster_command_line.cc
     cluster_commands.cc
+    command_line.cc
     completion.cc
     config_commands.cc
     consumer_commands.cc
     credentials.cc
+    help_command_line.cc
+    hook_command_line.cc
     hook_commands.cc
+    manual.cc
     protect_commands.cc
+    repo_command_line.cc
     storage_commands.cc
     webhook_commands.cc
   TESTS

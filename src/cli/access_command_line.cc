@@ -1,5 +1,9 @@
 #include "cli/access_command_line.h"
 
+#include <tuple>
+
+#include "cli/access_commands.h"
+
 namespace quorate::cli {
 namespace {
 
@@ -8,8 +12,8 @@ constexpr const char* kScopeHelp =
 
 class AccessCommands {
  public:
-  AccessCommands(CLI::App& app, AccessArguments& arguments, const AddClientCommand& add)
-      : app_(app), arguments_(arguments), add_(add) {}
+  explicit AccessCommands(CommandLine& line)
+      : line_(line), arguments_(line.NewArguments<AccessArguments>()) {}
 
   void AddUser();
   void AddGroup();
@@ -22,22 +26,20 @@ class AccessCommands {
   using Action = Status (*)(ApiClient&, const AccessArguments&);
 
   CLI::App& Parent(const char* name, const char* help) {
-    CLI::App* parent = app_.add_subcommand(name, help);
-    parent->require_subcommand(1);
-    return *parent;
+    return *cli::AddGroup(line_.app(), name, help);
   }
   CLI::App* Add(CLI::App& parent, const char* name, const char* help, Action action) {
     AccessArguments& arguments = arguments_;
-    return add_(parent, name, help,
-                [&arguments, action](ApiClient& client) { return action(client, arguments); });
+    return line_.AddClientCommand(parent, name, help, [&arguments, action](ApiClient& client) {
+      return action(client, arguments);
+    });
   }
   void AddList(CLI::App& parent, const char* help, Action action) {
     Add(parent, "list", help, action)->add_flag("--json", arguments_.json, "Print JSON.");
   }
 
-  CLI::App& app_;
+  CommandLine& line_;
   AccessArguments& arguments_;
-  const AddClientCommand& add_;
 };
 
 void AccessCommands::AddUser() {
@@ -128,14 +130,14 @@ void AccessCommands::AddKey() {
 }
 
 void AccessCommands::AddWhoAmI() {
-  Add(app_, "whoami", "Whom the server takes you for.", WhoAmI)
+  Add(line_.app(), "whoami", "Whom the server takes you for.", WhoAmI)
       ->add_flag("--json", arguments_.json, "Print JSON.");
 }
 
 }  // namespace
 
-void AddAccessCommands(CLI::App& app, AccessArguments& arguments, const AddClientCommand& add) {
-  AccessCommands commands(app, arguments, add);
+void AddAccessCommands(CommandLine& line) {
+  AccessCommands commands(line);
   commands.AddUser();
   commands.AddGroup();
   commands.AddGrant();

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <chrono>
 #include <cstdint>
 #include <cstdio>
 #include <optional>
@@ -135,6 +136,33 @@ Status RepoFsck(ApiClient& client, const std::string& name, bool json) {
                Count(result, "objects", "object"));
   }
   return Ok();
+}
+
+Result<std::int64_t> LastMicrosecondOf(const std::string& moment) {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return QUORATE_TRY(ParseMoment(moment, now / std::chrono::seconds(1))) * 1'000'000 + 999'999;
+}
+
+Status RepoRestore(ApiClient& client, const RepoRestoreArguments& arguments) {
+  Json request = {{"from", arguments.repository}};
+  if (!arguments.until.empty()) {
+    request["until_unix_micros"] = QUORATE_TRY(LastMicrosecondOf(arguments.until));
+  }
+  if (arguments.lsn > 0) {
+    request["lsn"] = arguments.lsn;
+  }
+  const Json result =
+      QUORATE_TRY(RunJob(client, arguments.as, "restore", arguments.json, request.dump()));
+  if (arguments.json) {
+    PrintJson(result);
+    return Ok();
+  }
+  fmt::print("{} is {} after its entry {}, of {} UTC\n", arguments.as, arguments.repository,
+             Text(result, "lsn"),
+             TimeText(result.value("unix_micros", std::int64_t{0}) / 1'000'000));
+  return result.contains("incomplete")
+             ? Status(Error(Code::kCorruption, result.value("incomplete", "")))
+             : Ok();
 }
 
 }  // namespace quorate::cli

@@ -2,6 +2,7 @@
 // server, which ends when the command is interrupted.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -17,5 +18,17 @@ Status RepoPurge(ApiClient& client, const std::string& name,
 Status RepoFork(ApiClient& client, const std::string& name, const std::string& fork);
 // Damage is an error, too.
 Status RepoFsck(ApiClient& client, const std::string& name, bool json);
+
+struct RepoRestoreArguments {
+  std::string repository;
+  std::string as;
+  std::string until;      // Empty: everything.
+  std::uint64_t lsn = 0;  // 0: no limit.
+  bool json = false;
+};
+Status RepoRestore(ApiClient& client, const RepoRestoreArguments& arguments);
+
+// Parses the value of `--until`, which includes its whole second. Returns microseconds since 1970.
+Result<std::int64_t> LastMicrosecondOf(const std::string& moment);
 
 }  // namespace quorate::cli

@@ -1,4 +1,3 @@
-find_package(CLI11 REQUIRED)
 find_package(CURL REQUIRED)
 find_package(tomlplusplus REQUIRED)
 find_package(nlohmann_json REQUIRED)
@@ -9,16 +8,19 @@ if(QUORATE_COMMIT)
 endif()
 configure_file(version.h.in ${PROJECT_BINARY_DIR}/generated/server/version.h @ONLY)
 
+# CLI11 takes long to compile, so the files that include it compile together.
+set_source_files_properties(command_line.cc data_command_line.cc serve_command_line.cc PROPERTIES UNITY_GROUP options)
+
 quorate_module(server
   HEADERS
     cluster_certificates.h
     command_line.h
     config.h
     config_error.h
+    data_command_line.h
     inspect.h
     listen_check.h
     local_node.h
-    manual.h
     notify.h
     oidc_config.h
     recover.h
@@ -30,10 +32,10 @@ quorate_module(server
     cluster_certificates.cc
     command_line.cc
     config.cc
+    data_command_line.cc
     inspect.cc
     listen_check.cc
     local_node.cc
-    manual.cc
     notify.cc
     oidc_config.cc
     recover.cc
@@ -45,9 +47,8 @@ quorate_module(server
     cluster_certificates_test.cc
     command_line_test.cc
     config_test.cc
-  # cli comes last: the linker keeps the first copy of a template, and those of cli are not optimized.
   DEPS base env peer kv log consensus git objects txn oidc raft cluster hooks archive http cli
-  PRIVATE_EXTERNAL CLI11::CLI11 CURL::libcurl tomlplusplus::tomlplusplus nlohmann_json::nlohmann_json)
+  PRIVATE_EXTERNAL CURL::libcurl tomlplusplus::tomlplusplus nlohmann_json::nlohmann_json)
 target_include_directories(quorate_server PRIVATE ${PROJECT_BINARY_DIR}/generated)
 
 add_executable(quorate main.cc)

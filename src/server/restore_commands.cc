@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "archive/restore.h"
-#include "base/time_span.h"
 #include "cli/answers.h"
+#include "cli/storage_commands.h"
 #include "hooks/webhook_state.h"
 #include "server/local_node.h"
 
@@ -27,12 +27,10 @@ std::int64_t Now() {
   return env::PosixClock().WallUnix() / std::chrono::seconds(1);
 }
 
-// The whole second belongs to it.
 Result<archive::Until> UntilOf(const RestoreArguments& arguments) {
   archive::Until until;
   if (!arguments.until.empty()) {
-    const std::int64_t moment = QUORATE_TRY(ParseMoment(arguments.until, Now()));
-    until.unix_micros = moment * 1'000'000 + 999'999;
+    until.unix_micros = QUORATE_TRY(cli::LastMicrosecondOf(arguments.until));
   }
   if (arguments.lsn > 0) {
     until.lsn = Lsn{arguments.lsn};
@@ -188,28 +186,6 @@ Status BackupList(const RestoreArguments& arguments) {
     fmt::print("{}\n", repository.name);
   }
   return Ok();
-}
-
-Status RepoRestore(cli::ApiClient& client, const RestoreArguments& arguments) {
-  cli::Json request = {{"from", arguments.repository}};
-  if (const archive::Until until = QUORATE_TRY(UntilOf(arguments)); !arguments.until.empty()) {
-    request["until_unix_micros"] = until.unix_micros;
-  }
-  if (arguments.lsn > 0) {
-    request["lsn"] = arguments.lsn;
-  }
-  const cli::Json result =
-      QUORATE_TRY(cli::RunJob(client, arguments.as, "restore", arguments.json, request.dump()));
-  if (arguments.json) {
-    cli::PrintJson(result);
-    return Ok();
-  }
-  fmt::print("{} is {} after its entry {}, of {} UTC\n", arguments.as, arguments.repository,
-             cli::Text(result, "lsn"),
-             cli::TimeText(result.value("unix_micros", std::int64_t{0}) / 1'000'000));
-  return result.contains("incomplete")
-             ? Status(Error(Code::kCorruption, result.value("incomplete", "")))
-             : Ok();
 }
 
 }  // namespace quorate::server

@@ -1,5 +1,4 @@
-// `quorate restore`, `quorate backup ...`: what is done with an archive alone. `quorate repo restore` asks a running
-// server.
+// `quorate restore`, `quorate backup ...`: what is done with an archive alone.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +6,6 @@
 
 #include "archive/archive_files.h"
 #include "base/result.h"
-#include "cli/api_client.h"
 
 namespace quorate::server {
 
@@ -15,10 +13,8 @@ struct RestoreArguments {
   archive::ArchivePlace archive;
   std::string data;
   std::string until;       // Empty: everything.
-  std::string repository;  // Of `repo restore`.
-  std::string as;
-  std::uint64_t lsn = 0;  // 0: no limit.
-  bool json = false;
+  std::string repository;  // Empty: all.
+  std::uint64_t lsn = 0;   // 0: no limit.
 };
 
 // Founds a data directory from an archive. Goes on after a repository that is damaged, keeps what precedes the
@@ -28,7 +24,5 @@ Status Restore(const RestoreArguments& arguments);
 Status BackupVerify(const RestoreArguments& arguments);
 // What an archive has.
 Status BackupList(const RestoreArguments& arguments);
-
-Status RepoRestore(cli::ApiClient& client, const RestoreArguments& arguments);
 
 }  // namespace quorate::server

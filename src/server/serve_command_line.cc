@@ -4,12 +4,19 @@
 
 #include <fstream>
 #include <iterator>
+#include <string>
 
 #include "base/host_port.h"
+#include "server/config.h"
 #include "server/serve.h"
 
 namespace quorate::server {
 namespace {
+
+struct ServeArguments {
+  std::string config_file;
+  Config overrides;  // Of the options that are given.
+};
 
 Result<std::string> ReadWholeFile(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
@@ -104,9 +111,10 @@ void AddCertificates(CLI::App& serve, Config& overrides) {
 
 }  // namespace
 
-void AddServe(CLI::App& app, ServeArguments& arguments, const ChooseAction& choose) {
+void AddServe(cli::CommandLine& line) {
+  auto& arguments = line.NewArguments<ServeArguments>();
   Config& overrides = arguments.overrides;
-  CLI::App* serve = app.add_subcommand("serve", "Run one node in the foreground.");
+  CLI::App* serve = line.app().add_subcommand("serve", "Run one node in the foreground.");
   serve->add_option("--data", overrides.data, "Data directory; made if it does not exist.");
   serve
       ->add_option("--http", overrides.http,
@@ -145,7 +153,7 @@ void AddServe(CLI::App& app, ServeArguments& arguments, const ChooseAction& choo
   serve->add_flag("--accept-damaged-wal", overrides.accept_damaged_wal,
                   "Open a data directory whose write-ahead log is damaged. What was written behind "
                   "the damage is lost, acknowledged or not.");
-  serve->callback([&arguments, choose, serve] {
+  serve->callback([&line, &arguments, serve] {
     const auto check = [serve]() -> Status {
       if (serve->count("--data") == 0 && serve->count("--config") == 0) {
         return Error(Code::kInvalidArgument, "no data directory: give --data DIR");
@@ -155,7 +163,7 @@ void AddServe(CLI::App& app, ServeArguments& arguments, const ChooseAction& choo
     const auto action = [&arguments, serve]() -> Status {
       return Serve(QUORATE_TRY(EffectiveConfig(*serve, arguments)));
     };
-    choose(check, action);
+    line.Choose(action, check);
   });
 }
 

@@ -1,12 +1,10 @@
-#include "server/manual.h"
+#include "cli/manual.h"
 
 #include <fmt/format.h>
 
 #include <string_view>
 
-#include "server/version.h"
-
-namespace quorate::server {
+namespace quorate::cli {
 namespace {
 
 // Text as troff prints it: no line may begin with a control character, and a minus is no hyphen.
@@ -47,13 +45,13 @@ void AddCommand(const CLI::App& command, const std::string& path, std::string& p
 
 }  // namespace
 
-std::string RenderManual(const CLI::App& app) {
+std::string RenderManual(const CLI::App& app, std::string_view version) {
   std::string page = fmt::format(
       ".TH QUORATE 1 \"\" \"quorate {}\" \"User Commands\"\n.SH NAME\nquorate \\- transactional, "
       "replicated Git server\n.SH SYNOPSIS\n.B quorate\n.I COMMAND\n[options]\n.SH "
       "DESCRIPTION\nOne "
       "program is the server (quorate serve) and the commands that speak to it.\n.SH COMMANDS\n",
-      Escaped(kVersion));
+      Escaped(version));
   for (const CLI::App* command : app.get_subcommands({})) {
     AddCommand(*command, "quorate", page);
   }
@@ -67,4 +65,4 @@ std::string RenderManual(const CLI::App& app) {
   return page;
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

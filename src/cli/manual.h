@@ -3,10 +3,11 @@
 
 #include <CLI/CLI.hpp>
 #include <string>
+#include <string_view>
 
-namespace quorate::server {
+namespace quorate::cli {
 
 // For man(1), in its format (man(7)).
-std::string RenderManual(const CLI::App& app);
+std::string RenderManual(const CLI::App& app, std::string_view version);
 
-}  // namespace quorate::server
+}  // namespace quorate::cli

@@ -1,0 +1,79 @@
+#include "cli/cluster_command_line.h"
+
+#include <cstdint>
+
+#include "cli/cluster_commands.h"
+
+namespace quorate::cli {
+namespace {
+
+struct ClusterArguments {
+  std::uint64_t partition = 0;
+  std::uint64_t node = 0;
+  std::uint64_t target = 0;  // Another node.
+  bool undo = false;
+  bool json = false;
+};
+
+void AddClusterReplace(CommandLine& line, CLI::App& cluster, ClusterArguments& arguments) {
+  CLI::App* replace = line.AddClientCommand(
+      cluster, "replace",
+      "Give the replicas of a node that cannot be reached to other nodes now, not after ten "
+      "minutes; or, with OLD and NEW, one replica to another node.",
+      [&arguments](ApiClient& c) {
+        return arguments.target == 0
+                   ? ClusterReplace(c, arguments.partition)
+                   : ClusterReplaceOne(c, arguments.partition, arguments.node, arguments.target);
+      });
+  replace
+      ->add_option(
+          "NUMBER", arguments.partition,
+          "Of the node; or, with OLD and NEW, of a partition, as `cluster status` shows it.")
+      ->required();
+  CLI::Option* old = replace->add_option("OLD", arguments.node, "The node that has the replica.");
+  old->needs(replace->add_option("NEW", arguments.target, "The node that gets it.")
+                 ->check(CLI::PositiveNumber));
+}
+
+}  // namespace
+
+CLI::App& AddClusterCommands(CommandLine& line) {
+  auto& arguments = line.NewArguments<ClusterArguments>();
+  CLI::App* cluster = AddGroup(line.app(), "cluster", "Show and steer the cluster.");
+  CLI::App* status = line.AddClientCommand(
+      *cluster, "status", "Nodes, partitions and their leaders.",
+      [&arguments](ApiClient& c) { return ClusterStatus(c, arguments.json); });
+  status->add_flag("--json", arguments.json, "Print JSON.");
+  line.AddClientCommand(
+      *cluster, "finalize",
+      "End an upgrade: raise the cluster version. All nodes must run the new release, and "
+      "cannot go back afterwards.",
+      [](ApiClient& c) { return ClusterFinalize(c); });
+  CLI::App* transfer =
+      line.AddClientCommand(*cluster, "transfer-leader", "Have another node lead a partition.",
+                            [&arguments](ApiClient& c) {
+                              return ClusterTransferLeader(c, arguments.partition, arguments.node);
+                            });
+  transfer
+      ->add_option("PARTITION", arguments.partition, "Its number, as `cluster status` shows it.")
+      ->required();
+  transfer->add_option("NODE", arguments.node, "Its number.")->required();
+  CLI::App* remove = line.AddClientCommand(
+      *cluster, "remove-node",
+      "Remove a node for good. One that runs gives its replicas to others first.",
+      [&arguments](ApiClient& c) { return ClusterRemoveNode(c, arguments.node); });
+  remove->add_option("NODE", arguments.node, "Its number.")->required();
+  CLI::App* drain = line.AddClientCommand(
+      *cluster, "drain",
+      "Move all leaderships and replicas away from a node that runs. It stays in the cluster.",
+      [&arguments](ApiClient& c) {
+        return arguments.undo ? ClusterEndDrain(c, arguments.node)
+                              : ClusterDrain(c, arguments.node);
+      });
+  drain->add_option("NODE", arguments.node, "Its number.")->required();
+  drain->add_flag("--undo", arguments.undo, "Let the node have leaderships and replicas again.");
+  AddClusterReplace(line, *cluster, arguments);
+  return *cluster;
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,65 @@
+#include "cli/hook_command_line.h"
+
+#include "cli/hook_commands.h"
+#include "cli/webhook_commands.h"
+
+namespace quorate::cli {
+
+void AddWebhookCommands(CommandLine& line) {
+  auto& arguments = line.NewArguments<WebhookArguments>();
+  CLI::App* webhook = AddGroup(line.app(), "webhook", "Other programs that hear of pushes.");
+  CLI::App* add =
+      line.AddClientCommand(*webhook, "add", "Call a URL after each push.",
+                            [&arguments](ApiClient& c) { return WebhookAdd(c, arguments); });
+  add->add_option("NAME", arguments.name)->required();
+  add->add_option("URL", arguments.url)->required();
+  add->add_option("--scope", arguments.scope,
+                  "A repository, 'group/' for all below it, or '*' for everything.")
+      ->required();
+  add->add_option("--secret", arguments.secret,
+                  "Signs the requests, so that the program can trust them.");
+  CLI::App* list =
+      line.AddClientCommand(*webhook, "list", "All webhooks.",
+                            [&arguments](ApiClient& c) { return WebhookList(c, arguments); });
+  list->add_option("REPOSITORY", arguments.repository,
+                   "Show how far they are with it. With 'group/' or '*': show what fails there.");
+  list->add_flag("--json", arguments.json, "Print JSON.");
+  CLI::App* redeliver = line.AddClientCommand(
+      *webhook, "redeliver", "Deliver what waits now, or from an entry on again.",
+      [&arguments](ApiClient& c) { return WebhookRedeliver(c, arguments); });
+  redeliver->add_option("NAME", arguments.name)->required();
+  redeliver->add_option("REPOSITORY", arguments.repository)->required();
+  redeliver->add_option("--from", arguments.from, "As `repo log` numbers them.");
+  line.AddClientCommand(*webhook, "remove", "Call the URL no longer.",
+                        [&arguments](ApiClient& c) { return WebhookRemove(c, arguments); })
+      ->add_option("NAME", arguments.name)
+      ->required();
+}
+
+void AddHookCommands(CommandLine& line) {
+  auto& arguments = line.NewArguments<HookArguments>();
+  CLI::App* hook = AddGroup(line.app(), "hook", "Scripts that the server runs with each push.");
+  CLI::App* set =
+      line.AddClientCommand(*hook, "set", "Run a script from now on, on all nodes.",
+                            [&arguments](ApiClient& c) { return HookSet(c, arguments); });
+  CLI::App* show =
+      line.AddClientCommand(*hook, "show", "Print a script.",
+                            [&arguments](ApiClient& c) { return HookShow(c, arguments); });
+  CLI::App* remove =
+      line.AddClientCommand(*hook, "remove", "Run a script no longer.",
+                            [&arguments](ApiClient& c) { return HookRemove(c, arguments); });
+  for (CLI::App* command : {set, show, remove}) {
+    command->add_option("HOOK", arguments.event, "pre-receive, update or post-receive.")
+        ->required();
+    command
+        ->add_option("--scope", arguments.scope,
+                     "A repository, 'group/' for all below it, or '*' for everything.")
+        ->capture_default_str();
+  }
+  set->add_option("FILE", arguments.file, "The script; - reads standard input.")->required();
+  line.AddClientCommand(*hook, "list", "All hooks.",
+                        [&arguments](ApiClient& c) { return HookList(c, arguments); })
+      ->add_flag("--json", arguments.json, "Print JSON.");
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,271 @@
+#include "cli/repo_command_line.h"
+
+#include <fmt/format.h>
+
+#include <string>
+#include <vector>
+
+#include "cli/admin_commands.h"
+#include "cli/config_commands.h"
+#include "cli/consumer_commands.h"
+#include "cli/protect_commands.h"
+#include "cli/storage_commands.h"
+#include "git/repository_config.h"
+#include "git/repository_name.h"
+
+namespace quorate::cli {
+namespace {
+
+// Of the commands that have few.
+struct RepoArguments {
+  std::string name;
+  std::string default_branch;
+  std::string prune;
+  std::vector<std::string> objects;
+  std::string fork;
+  bool json = false;
+};
+
+// A CLI11 validator returns an empty text if the argument is valid.
+CLI::Validator VariableName() {
+  return {[](const std::string& name) {
+            return git::CanonicalConfigName(name) ? std::string()
+                                                  : fmt::format("'{}' is no variable's name", name);
+          },
+          ""};
+}
+
+CLI::Validator RepositoryName() {
+  return {[](const std::string& name) {
+            const Status fit = git::CheckRepositoryName(name);
+            return fit ? std::string() : fit.error().message();
+          },
+          ""};
+}
+
+void AddRepoCreate(CommandLine& line, CLI::App& repo) {
+  auto& arguments = line.NewArguments<RepoCreateArguments>();
+  CLI::App* create = line.AddClientCommand(
+      repo, "create", "Create an empty repository.",
+      [&arguments](ApiClient& client) { return RepoCreate(client, arguments); });
+  create->add_option("NAME", arguments.name, "Such as group/project.")
+      ->required()
+      ->check(RepositoryName());
+  create->add_option("--object-format", arguments.object_format, "sha1 (default) or sha256.")
+      ->check(CLI::IsMember({"sha1", "sha256"}));
+  create->add_option("--default-branch", arguments.default_branch,
+                     "What HEAD names (default main).");
+  create
+      ->add_option(
+          "--replicas", arguments.replicas,
+          "3: fail unless the cluster has three nodes. It keeps three replicas whenever it can.")
+      ->check(CLI::Range(0, 7));
+}
+
+void AddRepoListAndInfo(CommandLine& line, CLI::App& repo) {
+  auto& arguments = line.NewArguments<RepoArguments>();
+  CLI::App* list =
+      line.AddClientCommand(repo, "list", "List repositories.",
+                            [&arguments](ApiClient& c) { return RepoList(c, arguments.json); });
+  list->add_flag("--json", arguments.json, "Print JSON.");
+
+  CLI::App* info = line.AddClientCommand(
+      repo, "info", "Show one repository.",
+      [&arguments](ApiClient& c) { return RepoInfo(c, arguments.name, arguments.json); });
+  info->add_option("NAME", arguments.name)->required();
+  info->add_flag("--json", arguments.json, "Print JSON.");
+}
+
+void AddRepoSet(CommandLine& line, CLI::App& repo) {
+  auto& arguments = line.NewArguments<RepoArguments>();
+  CLI::App* set = line.AddClientCommand(
+      repo, "set", "Change a repository.",
+      [&arguments](ApiClient& c) { return RepoSet(c, arguments.name, arguments.default_branch); });
+  set->add_option("NAME", arguments.name)->required();
+  set->add_option("--default-branch", arguments.default_branch,
+                  "The branch that HEAD names and clones check out.")
+      ->required();
+}
+
+void AddRepoDelete(CommandLine& line, CLI::App& repo) {
+  auto& arguments = line.NewArguments<RepoArguments>();
+  CLI::App* remove =
+      line.AddClientCommand(repo, "delete", "Delete a repository for good.",
+                            [&arguments](ApiClient& c) { return RepoDelete(c, arguments.name); });
+  remove->add_option("NAME", arguments.name)->required();
+}
+
+void AddRepoLog(CommandLine& line, CLI::App& repo) {
+  auto& arguments = line.NewArguments<RepoLogArguments>();
+  CLI::App* log =
+      line.AddClientCommand(repo, "log", "Who moved which reference, newest first.",
+                            [&arguments](ApiClient& c) { return RepoLog(c, arguments); });
+  log->add_option("NAME", arguments.name)->required();
+  log->add_option("--ref", arguments.ref, "Only this reference (full name).");
+  log->add_option("--limit", arguments.limit, "At most this many lines.")
+      ->check(CLI::Range(1, 10'000))
+      ->capture_default_str();
+  log->add_flag("--json", arguments.json, "Print JSON.");
+}
+
+void AddRepoStorage(CommandLine& line, CLI::App& repo) {
+  auto& arguments = line.NewArguments<RepoArguments>();
+  CLI::App* gc = line.AddClientCommand(
+      repo, "gc",
+      "Remove old objects that nothing needs, and join all packs into one, now. Never "
+      "necessary.",
+      [&arguments](ApiClient& c) {
+        return RepoGc(c, arguments.name, arguments.prune, arguments.json);
+      });
+  gc->add_option("--prune", arguments.prune,
+                 "Keep only what a reference pointed at within this time, such as 12h, or `now`. "
+                 "Default: that of the server, mostly 10d.");
+  CLI::App* purge = line.AddClientCommand(
+      repo, "purge", "Remove objects for good, from every node, such as a password.",
+      [&arguments](ApiClient& c) {
+        return RepoPurge(c, arguments.name, arguments.objects, arguments.json);
+      });
+  CLI::App* fork = line.AddClientCommand(
+      repo, "fork", "Make a repository that begins as another one.",
+      [&arguments](ApiClient& c) { return RepoFork(c, arguments.name, arguments.fork); });
+  fork->add_option("NAME", arguments.name)->required();
+  fork->add_option("NEW", arguments.fork)->required()->check(RepositoryName());
+  CLI::App* fsck = line.AddClientCommand(
+      repo, "fsck",
+      "Look for missing and damaged objects on all nodes. Whole nodes repair damaged ones.",
+      [&arguments](ApiClient& c) { return RepoFsck(c, arguments.name, arguments.json); });
+  for (CLI::App* command : {gc, fsck, purge}) {
+    command->add_option("NAME", arguments.name)->required();
+    command->add_flag("--json", arguments.json, "Print only the result, as JSON.");
+  }
+  purge->add_option("OBJECT", arguments.objects, "Whole ids of blobs, trees or commits.")
+      ->required();
+}
+
+void AddRepoRestore(CommandLine& line, CLI::App& repo) {
+  auto& arguments = line.NewArguments<RepoRestoreArguments>();
+  CLI::App* restore = line.AddClientCommand(
+      repo, "restore", "Bring a repository back from the archive, under another name.",
+      [&arguments](ApiClient& c) { return RepoRestore(c, arguments); });
+  restore->add_option("NAME", arguments.repository, "As it was called.")->required();
+  restore->add_option("--as", arguments.as, "The new repository.")->required();
+  restore->add_option("--until", arguments.until, kUntilHelp);
+  restore->add_option("--lsn", arguments.lsn, "Leave out what `repo log` numbers higher.")
+      ->check(CLI::PositiveNumber);
+  restore->add_flag("--json", arguments.json, "Print JSON.");
+}
+
+void AddRepoProtect(CommandLine& line, CLI::App& repo) {
+  auto& arguments = line.NewArguments<ProtectArguments>();
+  constexpr const char* kReferenceHelp = "A branch, or a full name; 'release/*' for several.";
+  constexpr const char* kWhoHelp = "Users and groups, with commas, or writers, or nobody.";
+  CLI::App* protect =
+      line.AddClientCommand(repo, "protect", "Rules for branches. Without BRANCH: list them.",
+                            [&arguments](ApiClient& c) { return RepoProtect(c, arguments); });
+  protect->add_option("NAME", arguments.name)->required();
+  protect->add_option("BRANCH", arguments.reference, kReferenceHelp);
+  protect->add_option("--push", arguments.push, kWhoHelp)->delimiter(',')->capture_default_str();
+  protect->add_option("--force", arguments.force, kWhoHelp)->delimiter(',')->capture_default_str();
+  protect->add_option("--delete", arguments.remove, kWhoHelp)
+      ->delimiter(',')
+      ->capture_default_str();
+  CLI::App* unprotect =
+      line.AddClientCommand(repo, "unprotect", "Remove the rule for a branch.",
+                            [&arguments](ApiClient& c) { return RepoUnprotect(c, arguments); });
+  unprotect->add_option("NAME", arguments.name)->required();
+  unprotect->add_option("BRANCH", arguments.reference, kReferenceHelp)->required();
+}
+
+void AddRepoTransaction(CommandLine& line, CLI::App& repo) {
+  auto& arguments = line.NewArguments<RepoTransactionArguments>();
+  CLI::App* txn =
+      line.AddClientCommand(repo, "txn", "What became of a push, by its transaction's id.",
+                            [&arguments](ApiClient& c) { return RepoTransaction(c, arguments); });
+  txn->add_option("REPOSITORY", arguments.name)->required();
+  txn->add_option("ID", arguments.id, "32 hexadecimal digits.")->required();
+  txn->add_flag("--json", arguments.json, "Print JSON.");
+}
+
+void AddRepoConsumers(CommandLine& line, CLI::App& repo) {
+  auto& arguments = line.NewArguments<FollowArguments>();
+  auto& json = line.NewArguments<bool>();
+  CLI::App* follow = line.AddClientCommand(
+      repo, "follow", "Print each change of a repository, as it is committed, once read.",
+      [&arguments](ApiClient& c) { return RepoFollow(c, arguments); });
+  follow->add_option("NAME", arguments.name)->required();
+  follow->add_option("--consumer", arguments.consumer, "Whose position; made before.")->required();
+  follow->add_flag("--once", arguments.once, "End when there is nothing more to read.");
+
+  CLI::App* consumer = AddGroup(repo, "consumer", "Named readers of a repository's changes.");
+  CLI::App* list = line.AddClientCommand(
+      *consumer, "list", "Consumers, and how far they are.",
+      [&arguments, &json](ApiClient& c) { return ConsumerList(c, arguments.name, json); });
+  list->add_option("NAME", arguments.name)->required();
+  list->add_flag("--json", json, "Print JSON.");
+  CLI::App* create = line.AddClientCommand(
+      *consumer, "create", "Make a consumer that reads what is committed from now on.",
+      [&arguments](ApiClient& c) { return ConsumerCreate(c, arguments.name, arguments.consumer); });
+  CLI::App* remove = line.AddClientCommand(
+      *consumer, "remove", "Forget a consumer.",
+      [&arguments](ApiClient& c) { return ConsumerRemove(c, arguments.name, arguments.consumer); });
+  for (CLI::App* command : {create, remove}) {
+    command->add_option("NAME", arguments.name)->required();
+    command->add_option("CONSUMER", arguments.consumer)->required();
+  }
+}
+
+void AddRepoConfig(CommandLine& line, CLI::App& repo) {
+  auto& arguments = line.NewArguments<RepoConfigArguments>();
+  CLI::App* config = AddGroup(repo, "config", "Read and change a repository's configuration.");
+  const auto add = [&](const char* name, const char* help,
+                       Status (*action)(ApiClient&, const RepoConfigArguments&)) {
+    CLI::App* command = line.AddClientCommand(
+        *config, name, help, [&arguments, action](ApiClient& c) { return action(c, arguments); });
+    command->add_option("NAME", arguments.name, "The repository.")->required();
+    return command;
+  };
+  const auto add_change = [&](const char* name, const char* help,
+                              Status (*action)(ApiClient&, const RepoConfigArguments&)) {
+    CLI::App* command = add(name, help, action);
+    command->add_option("VARIABLE", arguments.variable, "Such as uploadpack.allowAnySHA1InWant.")
+        ->required()
+        ->check(VariableName());
+    CLI::Option* expected =
+        command
+            ->add_option("--expect", arguments.expected,
+                         "Refuse unless it has this value; once for each if it has several.")
+            ->each([&arguments](const std::string&) { arguments.expected_given = true; });
+    command->add_flag("--expect-unset", arguments.expected_unset, "Refuse if it is set.")
+        ->excludes(expected);
+    return command;
+  };
+  add("list", "All variables, as variable=value.", RepoConfigList)
+      ->add_flag("--json", arguments.json, "Print JSON.");
+  add("get", "The values of one variable; fails if it is not set.", RepoConfigGet)
+      ->add_option("VARIABLE", arguments.variable)
+      ->required()
+      ->check(VariableName());
+  add_change("set", "Set a variable to a value, or to several.", RepoConfigSet)
+      ->add_option("VALUE", arguments.values)
+      ->required();
+  add_change("unset", "Remove a variable.", RepoConfigUnset);
+}
+
+}  // namespace
+
+void AddRepoCommands(CommandLine& line) {
+  CLI::App* repo = AddGroup(line.app(), "repo", "Create, list, show and delete repositories.");
+  AddRepoCreate(line, *repo);
+  AddRepoListAndInfo(line, *repo);
+  AddRepoSet(line, *repo);
+  AddRepoDelete(line, *repo);
+  AddRepoLog(line, *repo);
+  AddRepoStorage(line, *repo);
+  AddRepoRestore(line, *repo);
+  AddRepoProtect(line, *repo);
+  AddRepoTransaction(line, *repo);
+  AddRepoConsumers(line, *repo);
+  AddRepoConfig(line, *repo);
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,13 @@
+// The options of `quorate repo`.
+#pragma once
+
+#include "cli/command_line.h"
+
+namespace quorate::cli {
+
+inline constexpr const char* kUntilHelp =
+    "Leave out what came later: '2026-12-31 23:59' (in UTC), or 12h for so long ago.";
+
+void AddRepoCommands(CommandLine& line);
+
+}  // namespace quorate::cli

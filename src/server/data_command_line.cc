@@ -1,0 +1,136 @@
+#include "server/data_command_line.h"
+
+#include <chrono>
+
+#include "cli/repo_command_line.h"
+#include "server/cluster_certificates.h"
+#include "server/inspect.h"
+#include "server/recover.h"
+#include "server/restore_commands.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr std::chrono::seconds kRecoverTimeout{300};  // All survivors answer first.
+
+// The subcommands of `recover`, for nodes that are stopped.
+void AddRecoverStopped(cli::CommandLine& line, CLI::App& recover) {
+  auto& arguments = line.NewArguments<RecoverArguments>();
+  const auto add = [&](const char* name, const char* help,
+                       Status (*action)(const RecoverArguments&)) {
+    return line.AddCommand(recover, name, help, [&arguments, action] { return action(arguments); });
+  };
+  const auto add_summaries = [&arguments](CLI::App* command) {
+    command
+        ->add_option("SUMMARY", arguments.summaries,
+                     "The files that `recover summary` made, of all survivors.")
+        ->required();
+  };
+  add("summary", "Print what a stopped survivor has. Changes nothing.", RecoverSummary)
+      ->add_option("DATA", arguments.data, "Data directory.")
+      ->required();
+  add_summaries(add("plan", "Show what would be kept and lost. Changes nothing.", RecoverPlan));
+  CLI::App* apply =
+      add("apply",
+          "Make a stopped survivor part of the new cluster. Run it on each of them, with the "
+          "same summaries.",
+          RecoverApply);
+  apply->add_option("DATA", arguments.data, "Data directory.")->required();
+  add_summaries(apply);
+  apply->add_flag("--yes", arguments.yes, "Do not ask.");
+}
+
+}  // namespace
+
+void AddRestore(cli::CommandLine& line) {
+  auto& arguments = line.NewArguments<RestoreArguments>();
+  const auto act = [&line, &arguments](CLI::App* command,
+                                       Status (*action)(const RestoreArguments&)) {
+    command->callback([&line, &arguments, action] {
+      line.Choose([&arguments, action] { return action(arguments); });
+    });
+    archive::ArchivePlace& archive = arguments.archive;
+    command->add_option("ARCHIVE", archive.target, "A folder, or s3://BUCKET/PREFIX.")->required();
+    command->add_option("--key-file", archive.key_file, "The key, if the archive is encrypted.");
+    command->add_option("--s3-endpoint", archive.bucket.endpoint,
+                        "URL of the service; default: AWS.");
+    command->add_option("--s3-region", archive.bucket.region, "Region of the bucket.");
+    command->add_option("--s3-credentials", archive.bucket.credentials,
+                        "File with aws_access_key_id and aws_secret_access_key. Default: the "
+                        "environment variables of these names.");
+    command->add_option("--until", arguments.until, cli::kUntilHelp);
+  };
+  CLI::App* restore =
+      line.app().add_subcommand("restore", "Make a new data directory from an archive.");
+  act(restore, Restore);
+  restore->add_option("--data", arguments.data, "The new data directory.")->required();
+  CLI::Option* one =
+      restore->add_option("--repository", arguments.repository, "Only this one, as it was called.");
+  restore->add_option("--lsn", arguments.lsn, "Leave out what its `repo log` numbers higher.")
+      ->check(CLI::PositiveNumber)
+      ->needs(one);
+  CLI::App* backup = cli::AddGroup(line.app(), "backup", "Look into an archive.");
+  CLI::App* verify = backup->add_subcommand(
+      "verify", "Restore everything into a scratch directory, compare, and remove it.");
+  act(verify, BackupVerify);
+  verify->add_option("--scratch", arguments.data,
+                     "Where; needs as much space as the repositories.");
+  act(backup->add_subcommand("list", "The repositories in an archive."), BackupList);
+}
+
+void AddInspect(cli::CommandLine& line) {
+  auto& arguments = line.NewArguments<InspectArguments>();
+  CLI::App* inspect = line.AddCommand(line.app(), "inspect",
+                                      "Show what a stopped node has on disk; changes nothing.",
+                                      [&arguments] { return Inspect(arguments); });
+  inspect->add_option("DATA", arguments.data, "Data directory.")->required();
+  inspect->add_option("WHAT", arguments.what, "summary, log, state or packs.")
+      ->check(CLI::IsMember({"summary", "log", "state", "packs"}))
+      ->capture_default_str();
+  inspect->add_option("--partition", arguments.partition, "Only this one.");
+  inspect->add_option("--limit", arguments.limit, "At most this many lines per partition.")
+      ->capture_default_str();
+}
+
+void AddRecover(cli::CommandLine& line) {
+  auto& arguments = line.NewArguments<RecoverArguments>();
+  CLI::App* recover = line.app().add_subcommand(
+      "recover", "Go on with the survivors of a cluster that lost most of its nodes for good.");
+  recover->require_subcommand(0, 1);
+  recover
+      ->add_option(
+          "--server", line.server(),
+          "URL of any survivor, while all survivors run: http://, https://, or unix:PATH of "
+          "its socket.")
+      ->capture_default_str();
+  recover->add_flag("--yes", arguments.yes, "Do not ask.");
+  recover->callback([&line, &arguments, recover] {
+    if (!recover->get_subcommands().empty()) {  // Those are for nodes that are stopped.
+      if (recover->count("--server") + recover->count("--yes") > 0) {
+        throw CLI::ArgumentMismatch("options belong after the name of the subcommand");
+      }
+      return;
+    }
+    line.ChooseClient([&arguments](cli::ApiClient& c) { return RecoverCluster(c, arguments.yes); },
+                      kRecoverTimeout);
+  });
+  AddRecoverStopped(line, *recover);
+}
+
+void AddClusterCertificates(cli::CommandLine& line, CLI::App& cluster) {
+  auto& arguments = line.NewArguments<CertificatesArguments>();
+  CLI::App* certificates = line.AddCommand(
+      cluster, "certificates",
+      "Make certificates for the connections between nodes: DIR/ca.crt, and DIR/HOST.crt and "
+      "DIR/HOST.key for each node. An authority that is in DIR already signs those of further "
+      "nodes. Overwrites nothing.",
+      [&arguments] { return ClusterCertificates(arguments); });
+  certificates->add_option("DIR", arguments.directory, "Made if it does not exist.")->required();
+  certificates
+      ->add_option("--node", arguments.nodes,
+                   "Host names or addresses of nodes, with commas between them.")
+      ->required()
+      ->delimiter(',');
+}
+
+}  // namespace quorate::server

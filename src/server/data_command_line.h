@@ -1,0 +1,14 @@
+// The options of the commands that work on files of this machine: data directories, archives and
+// certificates.
+#pragma once
+
+#include "cli/command_line.h"
+
+namespace quorate::server {
+
+void AddRestore(cli::CommandLine& line);  // And `backup`.
+void AddInspect(cli::CommandLine& line);
+void AddRecover(cli::CommandLine& line);
+void AddClusterCertificates(cli::CommandLine& line, CLI::App& cluster);
+
+}  // namespace quorate::server

@@ -23,11 +23,14 @@ quorate_module(server
     local_node.h
     notify.h
     oidc_config.h
+    part_options.h
     recover.h
     restart.h
     restore_commands.h
     serve.h
     serve_command_line.h
+    server.h
+    stop_signals.h
   SOURCES
     cluster_certificates.cc
     command_line.cc
@@ -38,15 +41,21 @@ quorate_module(server
     local_node.cc
     notify.cc
     oidc_config.cc
+    part_options.cc
     recover.cc
     restart.cc
     restore_commands.cc
     serve.cc
     serve_command_line.cc
+    server.cc
+    stop_signals.cc
   TESTS
     cluster_certificates_test.cc
     command_line_test.cc
     config_test.cc
+    server_test.cc
+  TEST_DEPS env_testing
+  # cli comes last: the linker keeps the first copy of a template, and those of cli are not optimized.
   DEPS base env peer kv log consensus git objects txn oidc raft cluster hooks archive http cli
   PRIVATE_EXTERNAL CURL::libcurl tomlplusplus::tomlplusplus nlohmann_json::nlohmann_json)
 target_include_directories(quorate_server PRIVATE ${PROJECT_BINARY_DIR}/generated)

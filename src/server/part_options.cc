@@ -1,0 +1,147 @@
+#include "server/part_options.h"
+
+#include <fmt/format.h>
+#include <sys/un.h>
+
+#include <chrono>
+#include <cstdlib>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "server/local_node.h"
+
+namespace quorate::server {
+namespace {
+
+using std::chrono::milliseconds;
+
+std::string SocketOf(const Config& config, env::Logger& logger) {
+  if (!config.socket.empty()) {
+    return config.socket == "none" ? "" : config.socket;
+  }
+  std::string path = config.data + "/admin.sock";
+  if (path.size() < sizeof(sockaddr_un::sun_path)) {
+    return path;
+  }
+  logger.Warn("no admin socket: its path would be too long. Name a shorter one with --socket",
+              {{"path", path}});
+  return "";
+}
+
+// Who loses the data directory must not lose the archive with it.
+Status CheckArchiveIsElsewhere(const std::string& target, const std::string& data) {
+  if (target.empty() || archive::IsBucket(target)) {
+    return Ok();
+  }
+  std::error_code failed;
+  const std::filesystem::path folder = std::filesystem::weakly_canonical(target, failed);
+  const std::filesystem::path inside =
+      folder.lexically_relative(std::filesystem::weakly_canonical(data, failed));
+  return !inside.empty() && *inside.begin() != ".."
+             ? Status(Error(Code::kInvalidArgument,
+                            fmt::format("backup.target: {} lies in the data directory; an archive "
+                                        "belongs on another disk",
+                                        target)))
+             : Ok();
+}
+
+}  // namespace
+
+// Several single nodes may run on one machine with the same default port. Then only the first can
+// become a cluster.
+cluster::MakeLinks LinksOf(Config& config, const peer::TcpDeps& deps) {
+  if (config.log_mode == "local") {
+    return nullptr;
+  }
+  return [&config, deps](peer::Identity& self,
+                         peer::Handlers handlers) -> Result<std::unique_ptr<peer::Links>> {
+    const HostPort address = QUORATE_TRY(ParseHostPort(config.peer));
+    const std::string host = address.host == "localhost" ? "127.0.0.1" : address.host;
+    peer::TcpOptions options{.listen = JoinHostPort(host, address.port), .tls = std::nullopt};
+    if (!config.peer_ca.empty()) {
+      options.tls = peer::TlsOptions{
+          .files = {.ca = config.peer_ca, .cert = config.peer_cert, .key = config.peer_key}};
+    }
+    Result<std::unique_ptr<peer::TcpLinks>> links =
+        peer::TcpLinks::Start(std::move(options), deps, self, std::move(handlers));
+    if (!links && links.error().code() == Code::kUnavailable && !config.peer_given) {
+      deps.logger.Warn("no other node can join this one",
+                       {{"peer", config.peer}, {"reason", links.error().message()}});
+      return std::unique_ptr<peer::Links>();
+    }
+    std::unique_ptr<peer::TcpLinks> made = QUORATE_TRY(std::move(links));
+    if (address.port == 0) {
+      self.peer_address = JoinHostPort(host, made->port());
+      config.peer = self.peer_address;
+    }
+    return std::unique_ptr<peer::Links>(std::move(made));
+  };
+}
+
+archive::ArchivePlace ArchivePlaceOf(const Config& config) {
+  return {.target = config.backup_target.empty() ? config.backup_folder : config.backup_target,
+          .key_file = config.backup_key_file,
+          .bucket = {.endpoint = config.backup_s3_endpoint,
+                     .region = config.backup_s3_region,
+                     .credentials = config.backup_s3_credentials}};
+}
+
+Result<HostPort> AddressOf(const Config& config) {
+  HostPort address = QUORATE_TRY(ParseHostPort(config.http));
+  address.host = address.host == "localhost" ? "127.0.0.1" : address.host;
+  return address;
+}
+
+Result<http::HttpOptions> HttpOptionsOf(const Config& config, const cluster::Node& node,
+                                        env::Logger& logger) {
+  const HostPort address = QUORATE_TRY(AddressOf(config));
+  http::HttpOptions options;
+  options.host = address.host;
+  options.port = address.port;
+  options.socket = SocketOf(config, logger);
+  options.ssh_socket = config.ssh_socket;
+  options.ssh_account = config.ssh_account;
+  options.proxy_header = config.proxy_header;
+  options.proxies = QUORATE_TRY(ProxiesOf(config));
+  options.webhook_hosts = SplitList(config.webhook_hosts);
+  options.archive = ArchivePlaceOf(config);
+  QUORATE_TRY(CheckArchiveIsElsewhere(options.archive.target, config.data));
+  options.certificate = config.tls_certificate;
+  options.key = config.tls_key;
+  options.users_required = !config.tls_certificate.empty() && !config.insecure;
+  options.threads = Threads(config);
+  options.connections_max = static_cast<std::size_t>(config.connections);
+  options.idle_timeout = milliseconds(config.idle_ms);
+  options.header_timeout = milliseconds(config.header_ms);
+  options.read_timeout = milliseconds(config.body_ms);
+  options.write_timeout = milliseconds(config.body_ms);
+  options.slow_client_grace = milliseconds(config.slow_client_ms);
+  options.create_on_push = config.create_on_push;
+  options.ref_cache_bytes_max = static_cast<std::size_t>(config.advertisement_bytes);
+  options.views_max = static_cast<std::size_t>(config.views);
+  options.pack_cache_bytes_max = static_cast<std::uint64_t>(config.pack_cache_bytes);
+  options.pack_cache_answer_bytes_max = static_cast<std::uint64_t>(config.pack_cache_answer_bytes);
+  options.pack_cache_age_max = milliseconds(config.pack_cache_age_ms);
+  options.children_max = static_cast<std::size_t>(config.children);
+  options.in_process_fetch_objects_max =
+      static_cast<std::uint32_t>(config.in_process_fetch_objects);
+  options.views_directory = node.views_directory();
+  options.peer_address = config.peer;
+  if (const char* path = std::getenv("PATH"); path != nullptr) {  // NOLINT(concurrency-mt-unsafe)
+    options.path_variable = path;
+  }
+  return options;
+}
+
+// A server that listens everywhere is reached where other nodes reach it.
+std::string AddressForOthers(const Config& config, const http::HttpOptions& options,
+                             std::uint16_t port) {
+  const bool everywhere = options.host == "0.0.0.0" || options.host == "::";
+  const Result<HostPort> peer =
+      ParseHostPort(config.advertise.empty() ? config.peer : config.advertise);
+  return JoinHostPort(everywhere && peer ? peer->host : options.host, port);
+}
+
+}  // namespace quorate::server

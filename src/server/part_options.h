@@ -1,0 +1,32 @@
+// The options of the parts of a Server, derived from its configuration.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "archive/archive_files.h"
+#include "base/host_port.h"
+#include "base/result.h"
+#include "cluster/node.h"
+#include "env/logger.h"
+#include "http/server.h"
+#include "peer/tcp_links.h"
+#include "server/config.h"
+
+namespace quorate::server {
+
+// Sets `config.peer` if it names no port, so that a node that opens again keeps its port. `config`
+// outlives the node.
+cluster::MakeLinks LinksOf(Config& config, const peer::TcpDeps& deps);
+
+archive::ArchivePlace ArchivePlaceOf(const Config& config);
+
+// Where the HTTP server listens.
+Result<HostPort> AddressOf(const Config& config);
+Result<http::HttpOptions> HttpOptionsOf(const Config& config, const cluster::Node& node,
+                                        env::Logger& logger);
+// Where other nodes reach the HTTP server, which listens on `port`.
+std::string AddressForOthers(const Config& config, const http::HttpOptions& options,
+                             std::uint16_t port);
+
+}  // namespace quorate::server

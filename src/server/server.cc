@@ -1,0 +1,250 @@
+#include "server/server.h"
+
+#include <curl/curl.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+#include <utility>
+
+#include "base/fault_point.h"
+#include "base/host_port.h"
+#include "oidc/fetch.h"
+#include "peer/certificates.h"
+#include "server/listen_check.h"
+#include "server/local_node.h"
+#include "server/part_options.h"
+#include "server/recover.h"
+#include "server/restart.h"
+
+namespace quorate::server {
+namespace {
+
+using std::chrono::milliseconds;
+
+// A load balancer sends nobody to a node that was removed, or that is cut off.
+Status CheckServes(const cluster::Node& node) {
+  const std::vector<cluster::NodeDescription> nodes = node.DescribeNodes();
+  const bool removed =
+      !nodes.empty() &&
+      std::ranges::find(nodes, node.id(), &cluster::NodeDescription::id) == nodes.end();
+  return removed ? Status(Error(Code::kUnavailable,
+                                "this node was removed from its cluster; it can join again with an "
+                                "empty data directory"))
+                 : node.CheckContact();
+}
+
+// An orderly stop would write and send more, or wait for a disk that does not answer.
+void EndAtOnce(const Error& why) {
+  fmt::print(stderr, "quorate: {}\n", why.message());
+  std::_Exit(1);
+}
+
+}  // namespace
+
+Server::Server(Config& config, Deps deps)
+    : config_(config),
+      deps_(deps),
+      metrics_(config.partition_metrics
+                   ? std::vector<std::string>()
+                   : std::vector<std::string>{"quorate_partition_applied_lsn"}),
+      core_pool_({.name = "core", .threads = Threads(config)}),
+      storage_pool_({.name = "storage", .threads = StorageThreads(config)}),
+      // More threads than processors: the tasks mostly wait for child processes and disks.
+      git_pool_({.name = "git", .threads = Threads(config) + 14}) {
+  curl_global_init(CURL_GLOBAL_DEFAULT);  // Before threads use it.
+}
+
+Server::~Server() {
+  Stop();
+}
+
+Result<std::unique_ptr<Server>> Server::Start(Config& config, const Options& options, Deps deps) {
+  std::unique_ptr<Server> server(new Server(config, deps));
+  QUORATE_TRY(server->CheckBeforeJoining());
+  QUORATE_TRY(server->StartNode(options));
+  server->http_options_ = QUORATE_TRY(HttpOptionsOf(config, server->node(), deps.logger));
+  server->StartWorkers();
+  server->StartIssuers();
+  QUORATE_TRY(server->StartHttp());
+  server->StartWebhooks();
+  server->StartArchiver();
+  return server;
+}
+
+void Server::Stop() {
+  stopping_ = true;
+  for (; !running_.empty(); running_.pop_back()) {
+    deps_.logger.Log(env::Severity::kDebug, "stopping a part", {{"part", running_.back().name}});
+    running_.back().stop();
+  }
+}
+
+void Server::OnStop(std::string_view name, std::function<void()> stop) {
+  running_.push_back({.name = name, .stop = std::move(stop)});
+}
+
+// A node that fails after it has joined would leave its cluster with a member that does not run.
+Status Server::CheckBeforeJoining() {
+  if (const archive::ArchivePlace place = ArchivePlaceOf(config_); !place.target.empty()) {
+    QUORATE_TRY(archive::ArchiveFiles::Open(place, files_));
+  }
+  QUORATE_TRY(CheckCanListen(QUORATE_TRY(AddressOf(config_))));
+  if (!config_.tls_certificate.empty()) {
+    peer::Certificates certificates(
+        {.ca = "", .cert = config_.tls_certificate, .key = config_.tls_key}, files_);
+    QUORATE_TRY(certificates.Load());
+  }
+  return Ok();
+}
+
+Status Server::StartNode(const Options& options) {
+  if (!config_.fault_points.empty()) {
+    QUORATE_TRY(ArmFaultPoints(config_.fault_points));
+    deps_.logger.Warn("fault points armed: this server will fail on purpose",
+                      {{"points", config_.fault_points}});
+  }
+  QUORATE_TRY(FinishRecovery(config_.data, config_.accept_damaged_wal, deps_.logger));
+  cluster::NodeOptions node_options = NodeOptionsOf(config_);
+  node_options.cancelled = options.cancelled;
+  node_options.on_recovery = options.on_recovery;
+  node_options.on_old_directory = options.on_old_directory;
+  node_options.copies_directory = options.copies_directory;
+  node_options.on_old_copy = [this] {
+    if (!stopping_) {  // Otherwise the next start does the same.
+      RestartProcess();
+    }
+  };
+  node_options.on_fatal = EndAtOnce;
+  node_options.links =
+      LinksOf(config_, {.files = files_, .logger = deps_.logger, .metrics = metrics_});
+  node_ = QUORATE_TRY(cluster::Node::Open(std::move(node_options), {.core = core_pool_,
+                                                                    .storage = storage_pool_,
+                                                                    .log = log_pool_,
+                                                                    .remote = remote_pool_,
+                                                                    .files = files_,
+                                                                    .mounts = mounts_,
+                                                                    .children = children_,
+                                                                    .clock = deps_.clock,
+                                                                    .timers = timers_,
+                                                                    .random = random_,
+                                                                    .logger = deps_.logger,
+                                                                    .metrics = metrics_}));
+  OnStop("node", [this] { node_->Stop(); });
+  return Ok();
+}
+
+// The pools on which requests block.
+void Server::StartWorkers() {
+  scripts_.emplace(
+      hooks::ScriptOptions{.directory = http_options_.views_directory + "/scripts",
+                           .path_variable = http_options_.path_variable,
+                           .time_max = milliseconds(config_.hooks_ms)},
+      hooks::Scripts::Deps{.files = files_, .children = children_, .pool = scripts_pool_});
+  OnStop("workers", [this] {
+    scripts_pool_.Stop();
+    git_pool_.Stop();
+    cache_pool_.Stop();
+  });
+}
+
+void Server::StartIssuers() {
+  if (config_.issuers.empty()) {
+    return;
+  }
+  const auto find_robot = [this](const std::string& robot, const std::string& job) {
+    return node_->access().FindRobot(robot, job);
+  };
+  issuers_.emplace(
+      config_.issuers,
+      oidc::Issuers::Deps{
+          .pool = oidc_pool_.emplace(env::ThreadPoolOptions{.name = "oidc", .threads = 1}),
+          .reading =
+              oidc_keys_pool_.emplace(env::ThreadPoolOptions{.name = "oidc-keys", .threads = 2}),
+          .timers = timers_,
+          .clock = deps_.clock,
+          .files = files_,
+          .logger = deps_.logger,
+          .metrics = metrics_,
+          .find_robot = find_robot,
+          .fetch = oidc::Fetch});
+  issuers_->Start();
+  OnStop("issuers", [this] {
+    oidc_keys_pool_->Stop();
+    oidc_pool_->Stop();
+  });
+}
+
+Status Server::StartHttp() {
+  http_ = QUORATE_TRY(
+      http::HttpServer::Start(http_options_, {.node = *node_,
+                                              .git = git_pool_,
+                                              .cache = cache_pool_,
+                                              .timers = timers_,
+                                              .children = children_,
+                                              .files = files_,
+                                              .clock = deps_.clock,
+                                              .logger = deps_.logger,
+                                              .metrics = metrics_,
+                                              .ready = [this] { return CheckServes(*node_); },
+                                              .scripts = &*scripts_,
+                                              .issuers = issuers_ ? &*issuers_ : nullptr}));
+  OnStop("http", [this] {
+    http_->Stop(milliseconds(config_.drain_ms));
+    http_.reset();  // Closes its sockets, and frees its caches while the workers still run.
+  });
+  node_->Announce(AddressForOthers(config_, http_options_, http_->port()));
+  config_.http = JoinHostPort(http_options_.host, http_->port());
+  url_ = (http_options_.certificate.empty() ? "http://" : "https://") + config_.http;
+  return Ok();
+}
+
+void Server::StartWebhooks() {
+  webhooks_.emplace(
+      hooks::WebhooksOptions{.url = config_.webhook_url.empty() ? url_ : config_.webhook_url,
+                             .allowed = SplitList(config_.webhook_hosts)},
+      hooks::Webhooks::Deps{.node = *node_,
+                            .scripts = *scripts_,
+                            .pool = hooks_pool_,
+                            .timers = timers_,
+                            .clock = deps_.clock,
+                            .logger = deps_.logger,
+                            .metrics = metrics_});
+  webhooks_->Start();
+  OnStop("webhooks", [this] {
+    webhooks_->Stop();
+    hooks_pool_.Stop();
+  });
+}
+
+void Server::StartArchiver() {
+  if (http_options_.archive.target.empty()) {
+    return;
+  }
+  Result<archive::ArchiveFiles> files =
+      archive::ArchiveFiles::Open(http_options_.archive, files_, std::to_string(node_->id().value),
+                                  archive_cancelled_.get_token());
+  if (!files) {
+    return;
+  }
+  archiver_.emplace(*std::move(files), archive::Archiver::Deps{.node = *node_,
+                                                               .pool = archive_pool_,
+                                                               .files = files_,
+                                                               .timers = timers_,
+                                                               .clock = deps_.clock,
+                                                               .random = random_,
+                                                               .logger = deps_.logger,
+                                                               .metrics = metrics_});
+  archiver_->Start();
+  node_->SetArchive([this] { return archiver_->Describe(); });
+  OnStop("archive", [this] {
+    node_->SetArchive(nullptr);
+    archive_cancelled_.request_stop();
+    archiver_->Stop();
+    archive_pool_.Stop();
+  });
+}
+
+}  // namespace quorate::server

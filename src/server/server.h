@@ -1,0 +1,126 @@
+// Server: all parts of one running node, with their threads.
+//
+// Start() starts the parts in the order of their dependencies. Each part registers how it stops.
+// Stop() stops them in reverse order, and so does a start that fails half way. Only the HTTP server
+// is destroyed at once. The others remain until all have stopped, because the node may still call them.
+//
+// One thread calls all methods. They block.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "archive/archiver.h"
+#include "base/result.h"
+#include "cluster/node.h"
+#include "env/clock.h"
+#include "env/logger.h"
+#include "env/posix/child.h"
+#include "env/posix/file_system.h"
+#include "env/posix/mounts.h"
+#include "env/posix/prometheus_metrics.h"
+#include "env/posix/random.h"
+#include "env/posix/thread_pool.h"
+#include "env/posix/timers.h"
+#include "hooks/scripts.h"
+#include "hooks/webhooks.h"
+#include "http/server.h"
+#include "oidc/issuers.h"
+#include "server/config.h"
+
+namespace quorate::server {
+
+class Server {
+ public:
+  // Both outlive the server.
+  struct Deps {
+    env::Clock& clock;
+    env::Logger& logger;
+  };
+  // cluster::NodeOptions describes the members.
+  struct Options {
+    std::function<bool()> cancelled = [] { return false; };
+    std::function<void()> on_recovery = [] {};
+    std::function<void()> on_old_directory = [] {};
+    bool copies_directory = false;
+  };
+
+  // `config` outlives the server. It gets the ports that were chosen, so that the next Server keeps
+  // them. kCancelled: `options.cancelled` ended the wait for a cluster.
+  static Result<std::unique_ptr<Server>> Start(Config& config, const Options& options, Deps deps);
+  ~Server();  // Calls Stop().
+
+  Server(const Server&) = delete;
+  Server& operator=(const Server&) = delete;
+
+  cluster::Node& node() { return *node_; }
+  const http::HttpOptions& http_options() const { return http_options_; }
+  const std::string& url() const { return url_; }
+
+  // Reads the certificate for HTTPS again. REQUIRES: Stop() was not called.
+  void ReadCertificate() { http_->ReadCertificate(); }
+
+  // Lets running requests end, for `config.drain_ms` at most. A second call does nothing.
+  void Stop();
+
+ private:
+  struct RunningPart {
+    std::string_view name;
+    std::function<void()> stop;
+  };
+
+  Server(Config& config, Deps deps);
+
+  Status CheckBeforeJoining();
+  Status StartNode(const Options& options);
+  void StartWorkers();
+  void StartIssuers();
+  Status StartHttp();
+  void StartWebhooks();
+  void StartArchiver();
+  void OnStop(std::string_view name, std::function<void()> stop);
+
+  Config& config_;
+  const Deps deps_;
+  std::vector<RunningPart> running_;  // In the order of their start.
+  std::atomic<bool> stopping_ = false;
+
+  env::PrometheusMetrics metrics_;
+  env::PosixRandom random_;
+  env::PosixFileSystem files_;
+  env::PosixMounts mounts_;
+  env::PosixChildLauncher children_;
+  env::PosixTimers timers_;
+
+  env::ThreadPool core_pool_;
+  env::ThreadPool storage_pool_;
+  env::ThreadPool log_pool_{{.name = "log", .threads = 1}};
+  env::ThreadPool remote_pool_{{.name = "remote", .threads = 12}};
+  env::ThreadPool git_pool_;
+  // Of its own, so that a slow disk under the pack cache delays only the cache.
+  env::ThreadPool cache_pool_{{.name = "cache", .threads = 4}};
+  env::ThreadPool scripts_pool_{{.name = "scripts", .threads = 16}};
+  env::ThreadPool hooks_pool_{{.name = "hooks", .threads = hooks::Webhooks::kThreads}};
+  env::ThreadPool archive_pool_{{.name = "archive", .threads = 3}};
+  std::optional<env::ThreadPool> oidc_pool_;  // Never blocks: slow issuers delay no answers.
+  std::optional<env::ThreadPool> oidc_keys_pool_;
+
+  // The parts, in the order of their start.
+  std::unique_ptr<cluster::Node> node_;
+  http::HttpOptions http_options_;
+  std::optional<hooks::Scripts> scripts_;
+  std::optional<oidc::Issuers> issuers_;
+  std::unique_ptr<http::HttpServer> http_;
+  std::string url_;
+  std::optional<hooks::Webhooks> webhooks_;
+  std::stop_source archive_cancelled_;
+  std::optional<archive::Archiver> archiver_;
+};
+
+}  // namespace quorate::server

@@ -1,0 +1,62 @@
+#include "server/server.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "env/posix/clock.h"
+#include "env/testing/loggers.h"
+#include "env/testing/temporary_folder.h"
+
+namespace quorate::server {
+namespace {
+
+using testing::ElementsAre;
+
+class ServerTest : public testing::Test {
+ protected:
+  ServerTest() {
+    config_.data = folder_.path() + "/data";
+    config_.http = "127.0.0.1:0";
+    config_.peer = "127.0.0.1:0";
+    config_.threads = 1;
+  }
+  Result<std::unique_ptr<Server>> Start() {
+    return Server::Start(config_, {}, {.clock = clock_, .logger = logger_});
+  }
+  std::vector<std::string> StoppedParts() const {
+    std::vector<std::string> parts;
+    for (const std::string& line : logger_.lines()) {
+      if (line.find("stopping a part") != std::string::npos) {
+        parts.push_back(line.substr(line.rfind('=') + 1));
+      }
+    }
+    return parts;
+  }
+
+  const env::TemporaryFolder folder_;
+  Config config_;
+  env::PosixClock clock_;
+  env::RecordingLogger logger_;
+};
+
+TEST_F(ServerTest, StopsEachPartOnceInReverseOrder) {
+  config_.backup_target = folder_.path() + "/archive";
+  Start().value()->Stop();
+  EXPECT_THAT(StoppedParts(), ElementsAre("archive", "webhooks", "http", "workers", "node"));
+}
+
+TEST_F(ServerTest, AFailedStartStopsWhatRunsAndFreesTheDataDirectory) {
+  config_.socket = folder_.path() + "/missing/admin.sock";
+  ASSERT_FALSE(Start());
+  EXPECT_THAT(StoppedParts(), ElementsAre("workers", "node"));
+  config_.socket = "";
+  EXPECT_TRUE(Start());
+}
+
+}  // namespace
+
+}  // namespace quorate::server

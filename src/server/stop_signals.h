@@ -1,0 +1,39 @@
+// StopSignals: the signals that stop a node, and the requests of the node itself to open it again.
+#pragma once
+
+#include <atomic>
+#include <csignal>
+#include <cstdint>
+#include <functional>
+
+namespace quorate::server {
+
+// Why a node stops.
+enum class End : std::uint8_t {
+  kProcess,       // A signal ends the process.
+  kRecovery,      // It is to be recovered, and to serve again.
+  kOldDirectory,  // It is to copy the directory, and to serve again.
+};
+
+// Blocks SIGTERM and SIGINT in this thread and in all threads that it starts, so that only Wait()
+// receives them. With `hangup` also SIGHUP, which then does not end the process.
+class StopSignals {
+ public:
+  explicit StopSignals(bool hangup);
+
+  // Whether Wait() would return at once.
+  static bool Pending();
+
+  // Has Wait() return. Any thread.
+  void Reopen(End why);
+
+  // Returns at the first signal to stop. A second one then has its default effect and ends the process.
+  // After Reopen(), signals remain blocked for the next StopSignals.
+  End Wait(const std::function<void()>& on_hangup);
+
+ private:
+  std::atomic<End> reopen_{End::kProcess};
+  sigset_t set_{};
+};
+
+}  // namespace quorate::server

@@ -14,8 +14,9 @@ using std::chrono::nanoseconds;
 
 constexpr std::chrono::seconds kLookEvery(10);
 constexpr std::chrono::hours kReadEvery(1);
-constexpr std::chrono::minutes kPause(1);     // After a failure, and between two unknown keys.
-constexpr std::chrono::seconds kPatience(3);  // Of a request.
+constexpr std::chrono::minutes kRetryEvery(1);  // After a failure.
+constexpr std::chrono::seconds kPause(10);      // Between two reads that clients cause.
+constexpr std::chrono::seconds kPatience(3);    // Of a request.
 constexpr std::size_t kWaitingMax = 1000;
 
 constexpr const char* kTokens = "quorate_identity_tokens_total";
@@ -128,7 +129,10 @@ void Issuers::Wait(Issuer& issuer, Waiting waiting) {
     issuer.patience =
         deps_.timers.After(kPatience, *strand_, [this, &issuer] { AnswerWaiting(issuer); });
   }
-  BeginToRead(issuer);
+  if (!issuer.reading) {
+    issuer.not_before = deps_.clock.Monotonic() + kPause;
+    BeginToRead(issuer);
+  }
 }
 
 void Issuers::AnswerWaiting(Issuer& issuer) {
@@ -151,7 +155,6 @@ void Issuers::BeginToRead(Issuer& issuer) {
   if (std::exchange(issuer.reading, true)) {
     return;
   }
-  issuer.not_before = deps_.clock.Monotonic() + kPause;
   issuer.missing.clear();
   deps_.reading.Post([this, &issuer] {
     strand_->Post([this, &issuer, keys = Read(issuer.options)]() mutable {
@@ -178,7 +181,8 @@ Result<KeySet> Issuers::Read(const IssuerOptions& options) const {
 void Issuers::OnRead(Issuer& issuer, Result<KeySet> keys) {
   const bool failed = !keys;
   issuer.reading = false;
-  issuer.next = deps_.clock.Monotonic() + (keys ? nanoseconds(kReadEvery) : nanoseconds(kPause));
+  issuer.next =
+      deps_.clock.Monotonic() + (keys ? nanoseconds(kReadEvery) : nanoseconds(kRetryEvery));
   if (keys) {
     if (issuer.failing || KeysOf(issuer) == nullptr) {
       deps_.logger.Info("keys of an issuer of identity tokens read",

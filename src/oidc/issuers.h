@@ -3,7 +3,8 @@
 //   a token whose key is known    is answered at once
 //   a token with another key      waits while the keys are read again, for three seconds at most
 //
-// The keys are read every hour, and for an unknown key at most once a minute. If that fails, the former keys stay.
+// The keys are read every hour, and for an unknown key at most once in ten seconds. If that fails,
+// the former keys stay.
 //
 // Safe from any thread.
 #pragma once

@@ -149,18 +149,24 @@ TEST_F(IssuersTest, ATokenCountsForItsTimeAndAudienceOnly) {
             "the identity token is not signed by https://ci.example");
 }
 
-TEST_F(IssuersTest, AnUnknownKeyIsLookedForOnceAMinute) {
+TEST_F(IssuersTest, ANewKeyCountsRightAfterARegularRead) {
   Start();
   const TestKey next = TestKey::Rsa("next");
-  const int before = fetches_;
-  EXPECT_EQ(Ask(next.Token(Claims())), try_again_);
-  EXPECT_EQ(fetches_, before) << "they have just been read";
-
   Publish({key_, next});
-  env_.Advance(std::chrono::minutes(1));
   EXPECT_EQ(Ask(next.Token(Claims())), welcome_);
-  EXPECT_EQ(Ask(TestKey::Ec("made up").Token(Claims())), try_again_);
-  EXPECT_EQ(fetches_, before + 2);
+}
+
+TEST_F(IssuersTest, UnknownKeysCauseOneReadInTenSeconds) {
+  Start();
+  const int before = fetches_;
+  EXPECT_NE(Ask(TestKey::Ec("made up").Token(Claims())), welcome_);
+  const TestKey next = TestKey::Ec("next");
+  Publish({key_, next});
+  env_.Advance(std::chrono::seconds(9));
+  EXPECT_EQ(Ask(next.Token(Claims())), try_again_);
+  EXPECT_EQ(fetches_, before + 2) << "one read fetches two documents";
+  env_.Advance(std::chrono::seconds(1));
+  EXPECT_EQ(Ask(next.Token(Claims())), welcome_);
 }
 
 // Git forgets the token then.

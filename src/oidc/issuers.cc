@@ -57,6 +57,7 @@ std::shared_ptr<const KeySet> Issuers::KeysOf(Issuer& issuer) {
 void Issuers::Authenticate(std::string_view text, Done done) {
   Result<SignedToken> token = ParseSignedToken(text);
   if (!token) {
+    refusals_.Add(RefusalLog::Cause::kForm, token.error());
     Answer(token.error(), std::move(done));
     return;
   }
@@ -64,10 +65,12 @@ void Issuers::Authenticate(std::string_view text, Done done) {
   const auto found = std::ranges::find_if(
       issuers_, [&name](const auto& issuer) { return issuer->options.issuer == name; });
   if (found == issuers_.end()) {
-    Answer(Error(Code::kInvalidArgument,
-                 fmt::format("this server does not know the issuer '{}' of the identity token",
-                             Printable(name))),
-           std::move(done));
+    const Error unknown(
+        Code::kInvalidArgument,
+        fmt::format("this server does not know the issuer '{}' of the identity token",
+                    Printable(name)));
+    refusals_.Add(RefusalLog::Cause::kIssuer, unknown);
+    Answer(unknown, std::move(done));
     return;
   }
   Issuer& issuer = **found;
@@ -86,10 +89,12 @@ void Issuers::Answer(Result<access::Caller> result, Done done) {
 }
 
 Result<access::Caller> Issuers::Judge(const Issuer& issuer, const KeySet& keys,
-                                      const SignedToken& token) const {
+                                      const SignedToken& token) {
   if (!keys.Verify(token)) {
-    return Error(Code::kInvalidArgument,
+    Error forged(Code::kInvalidArgument,
                  fmt::format("the identity token is not signed by {}", issuer.options.issuer));
+    refusals_.Add(RefusalLog::Cause::kSignature, forged, issuer.options.issuer);
+    return forged;
   }
   const std::int64_t now = deps_.clock.WallUnix() / std::chrono::seconds(1);
   const Result<Job> job = JudgeClaims(issuer.options, token.claims, now);
@@ -97,16 +102,15 @@ Result<access::Caller> Issuers::Judge(const Issuer& issuer, const KeySet& keys,
       job ? deps_.find_robot(job->robot, job->name) : Result<access::Caller>(job.error());
   if (!robot) {
     // The issuer vouches for the claims, so an operator may want to know them.
-    deps_.logger.Warn("identity token refused", {{"issuer", issuer.options.issuer},
-                                                 {"subject", NameOfJob(token.claims)},
-                                                 {"reason", robot.error().message()}});
+    refusals_.Add(RefusalLog::Cause::kClaims, robot.error(), issuer.options.issuer,
+                  NameOfJob(token.claims));
   }
   return robot;
 }
 
 // Judges with the keys that there are. Runs on strand_. Git forgets a token that is refused for good. An unknown key is
 // therefore a reason for that only after a read that has not found it.
-Result<access::Caller> Issuers::JudgeNow(Issuer& issuer, const SignedToken& token) const {
+Result<access::Caller> Issuers::JudgeNow(Issuer& issuer, const SignedToken& token) {
   const std::shared_ptr<const KeySet> keys = KeysOf(issuer);
   if (keys == nullptr || (!keys->HasKeyFor(token) && !issuer.missing.contains(token.key_id))) {
     return Error(

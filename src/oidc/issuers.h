@@ -27,6 +27,7 @@
 #include "env/metrics.h"
 #include "env/strand.h"
 #include "oidc/issuer.h"
+#include "oidc/refusal_log.h"
 #include "oidc/signed_token.h"
 
 namespace quorate::oidc {
@@ -88,9 +89,8 @@ class Issuers {
   };
 
   static std::shared_ptr<const KeySet> KeysOf(Issuer& issuer);
-  Result<access::Caller> Judge(const Issuer& issuer, const KeySet& keys,
-                               const SignedToken& token) const;
-  Result<access::Caller> JudgeNow(Issuer& issuer, const SignedToken& token) const;
+  Result<access::Caller> Judge(const Issuer& issuer, const KeySet& keys, const SignedToken& token);
+  Result<access::Caller> JudgeNow(Issuer& issuer, const SignedToken& token);
   void Answer(Result<access::Caller> result, Done done);
   void Wait(Issuer& issuer, Waiting waiting);
   void AnswerWaiting(Issuer& issuer);
@@ -100,6 +100,7 @@ class Issuers {
   void OnRead(Issuer& issuer, Result<KeySet> keys);
 
   const Deps deps_;
+  RefusalLog refusals_{deps_.clock, deps_.logger};
   env::Counter& accepted_;
   env::Counter& refused_;
   env::Counter& failed_reads_;

@@ -113,7 +113,7 @@ class IssuersTest : public ::testing::Test {
   env::ManualEnv env_;
   SlowPool reading_{env_};
   env::PosixFileSystem files_;
-  env::NullLogger logger_;
+  env::RecordingLogger logger_;
   env::FakeMetrics metrics_;
   std::map<std::string, std::string> pages_;
   int fetches_ = 0;
@@ -147,6 +147,33 @@ TEST_F(IssuersTest, ATokenCountsForItsTimeAndAudienceOnly) {
             "this server does not know the issuer 'https://evil.example' of the identity token");
   EXPECT_EQ(Ask(TestKey::Ec("first").Token(Claims())),
             "the identity token is not signed by https://ci.example");
+}
+
+TEST_F(IssuersTest, EveryCauseOfARefusalIsLoggedWithoutTheToken) {
+  Start();
+  Json misspelled = Claims();
+  misspelled["iss"] = "https://ci.example/";
+  Json expired = Claims();
+  expired["exp"] = 1;
+  for (const std::string& token :
+       {std::string("eyJhbGciOiJub25lIn0.e30.c2VjcmV0"), key_.Token(misspelled),
+        TestKey::Ec("first").Token(Claims()), key_.Token(expired)}) {
+    EXPECT_EQ(logger_.Count(Ask(token).value_or("no answer")), 1) << token;
+    EXPECT_EQ(logger_.Count(token.substr(token.rfind('.') + 1)), 0);
+  }
+  EXPECT_EQ(logger_.Count("identity token refused"), 4);
+}
+
+TEST_F(IssuersTest, AFloodOfBadTokensNeitherFillsTheLogNorHidesOtherCauses) {
+  Start();
+  for (int i = 0; i < RefusalLog::kLinesPerMinute + 7; ++i) {
+    Ask("a.b.c");
+  }
+  Ask("exp", 1);
+  EXPECT_EQ(logger_.Count("identity token refused"), RefusalLog::kLinesPerMinute + 1);
+  env_.Advance(std::chrono::minutes(1));
+  Ask("a.b.c");
+  EXPECT_EQ(logger_.Count("suppressed=7"), 1);
 }
 
 TEST_F(IssuersTest, ANewKeyCountsRightAfterARegularRead) {

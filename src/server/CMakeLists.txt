@@ -24,6 +24,7 @@ quorate_module(server
     notify.h
     oidc_config.h
     part_options.h
+    private_directory.h
     recover.h
     restart.h
     restore_commands.h
@@ -42,6 +43,7 @@ quorate_module(server
     notify.cc
     oidc_config.cc
     part_options.cc
+    private_directory.cc
     recover.cc
     restart.cc
     restore_commands.cc

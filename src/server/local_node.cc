@@ -5,6 +5,8 @@
 #include <thread>
 #include <utility>
 
+#include "server/private_directory.h"
+
 namespace quorate::server {
 
 int Threads(const Config& config) {
@@ -53,6 +55,7 @@ LocalNode::LocalNode(Config config)
 }
 
 Result<std::unique_ptr<LocalNode>> LocalNode::Open(const std::string& data) {
+  QUORATE_TRY(CreatePrivateDirectory(data));
   Config config;
   config.data = data;
   std::unique_ptr<LocalNode> local(new LocalNode(std::move(config)));

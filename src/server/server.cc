@@ -16,6 +16,7 @@
 #include "server/listen_check.h"
 #include "server/local_node.h"
 #include "server/part_options.h"
+#include "server/private_directory.h"
 #include "server/recover.h"
 #include "server/restart.h"
 
@@ -106,6 +107,7 @@ Status Server::StartNode(const Options& options) {
     deps_.logger.Warn("fault points armed: this server will fail on purpose",
                       {{"points", config_.fault_points}});
   }
+  QUORATE_TRY(CreatePrivateDirectory(config_.data));
   QUORATE_TRY(FinishRecovery(config_.data, config_.accept_damaged_wal, deps_.logger));
   cluster::NodeOptions node_options = NodeOptionsOf(config_);
   node_options.cancelled = options.cancelled;
@@ -133,6 +135,10 @@ Status Server::StartNode(const Options& options) {
                                                                     .logger = deps_.logger,
                                                                     .metrics = metrics_}));
   OnStop("node", [this] { node_->Stop(); });
+  if (IsOpenToOthers(config_.data)) {
+    deps_.logger.Warn("other accounts may enter the data directory; close it with chmod o-rwx",
+                      {{"data", config_.data}});
+  }
   return Ok();
 }
 

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <vector>
@@ -10,10 +11,12 @@
 #include "env/posix/clock.h"
 #include "env/testing/loggers.h"
 #include "env/testing/temporary_folder.h"
+#include "server/local_node.h"
 
 namespace quorate::server {
 namespace {
 
+using std::filesystem::perms;
 using testing::ElementsAre;
 
 class ServerTest : public testing::Test {
@@ -36,6 +39,7 @@ class ServerTest : public testing::Test {
     }
     return parts;
   }
+  perms Mode() const { return std::filesystem::status(config_.data).permissions(); }
 
   const env::TemporaryFolder folder_;
   Config config_;
@@ -57,6 +61,28 @@ TEST_F(ServerTest, AFailedStartStopsWhatRunsAndFreesTheDataDirectory) {
   EXPECT_TRUE(Start());
 }
 
-}  // namespace
+TEST_F(ServerTest, ANewDataDirectoryIsPrivate) {
+  config_.data = folder_.path() + "/parent/data/";
+  ASSERT_TRUE(Start());
+  EXPECT_EQ(Mode(), perms::owner_all);
+  EXPECT_EQ(logger_.Count("other accounts"), 0);
+}
 
+TEST_F(ServerTest, ARestoredDataDirectoryIsPrivate) {
+  ASSERT_TRUE(LocalNode::Open(config_.data));
+  EXPECT_EQ(Mode(), perms::owner_all);
+}
+
+TEST_F(ServerTest, AnEmptyDirectoryIsClosedAndOneInUseIsReported) {
+  std::filesystem::create_directory(config_.data);
+  std::filesystem::permissions(config_.data, perms::all);
+  ASSERT_TRUE(Start());
+  EXPECT_EQ(Mode(), perms::owner_all | perms::group_all);
+  std::filesystem::permissions(config_.data, perms::all);
+  ASSERT_TRUE(Start());
+  EXPECT_EQ(Mode(), perms::all);
+  EXPECT_EQ(logger_.Count("other accounts may enter the data directory"), 1);
+}
+
+}  // namespace
 }  // namespace quorate::server

@@ -27,6 +27,7 @@ quorate_module(cli
     protect_commands.h
     repo_command_line.h
     storage_commands.h
+    terminal.h
     webhook_commands.h
   SOURCES
     access_command_line.cc
@@ -48,9 +49,11 @@ quorate_module(cli
     protect_commands.cc
     repo_command_line.cc
     storage_commands.cc
+    terminal.cc
     webhook_commands.cc
   TESTS
     cluster_commands_test.cc
+    commands_test.cc
   DEPS base git access
   EXTERNAL CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json
   PRIVATE_EXTERNAL CURL::libcurl

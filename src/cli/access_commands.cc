@@ -9,6 +9,7 @@
 
 #include "base/time_span.h"
 #include "cli/answers.h"
+#include "cli/terminal.h"
 
 namespace quorate::cli {
 namespace {
@@ -32,7 +33,7 @@ Result<std::int64_t> ExpiryOf(const std::string& text) {
 // Nodes that were away still accept what was taken back, for five minutes at most.
 void WarnOfOthers(const Json& answer) {
   for (const Json& node : answer.value("nodes_not_told", Json::array())) {
-    fmt::print(
+    Print(
         "Node {} does not answer. If it runs, it learns of this within five minutes, or refuses "
         "all "
         "tokens.\n",
@@ -41,14 +42,14 @@ void WarnOfOthers(const Json& answer) {
 }
 
 void PrintToken(const std::string& token) {
-  fmt::print(
+  Print(
       "token: {}\nIt is not shown again. Git asks for a password: give it the token, with any user "
       "name.\n",
       token);
 }
 
 void ExplainFirstUser(const std::string& name) {
-  fmt::print(
+  Print(
       "\nFrom now on every clone, push and command needs a token; before, everybody could do "
       "everything.\nTo let everybody read as before:\n  quorate grant set anonymous read '*'\nTo "
       "let all users write:\n  quorate grant set authenticated write '*'\nThe command `quorate` "
@@ -80,7 +81,7 @@ Status UserCreate(ApiClient& client, const AccessArguments& arguments) {
     request["token"] = arguments.token;
   }
   const Json user = QUORATE_TRY(Ask(client, "POST", "/api/v1/users", request.dump()));
-  fmt::print("created {}\n", Text(user, "name"));
+  Print("created {}\n", Text(user, "name"));
   if (user.value("token", Json()).is_string()) {
     PrintToken(Text(user, "token"));
   }
@@ -96,12 +97,12 @@ Status UserList(ApiClient& client, const AccessArguments& arguments) {
     PrintJson(document);
     return Ok();
   }
-  fmt::print("{:<24} {:<14} {}\n", "USER", "KIND", "GROUPS");
+  Print("{:<24} {:<14} {}\n", "USER", "KIND", "GROUPS");
   for (const Json& user : document.value("users", Json::array())) {
     const std::string kind = user.value("administrator", false) ? "administrator"
                              : user.value("robot", false)       ? "robot"
                                                                 : "user";
-    fmt::print("{:<24} {:<14} {}\n", Text(user, "name"), kind, List(user, "groups"));
+    Print("{:<24} {:<14} {}\n", Text(user, "name"), kind, List(user, "groups"));
   }
   return Ok();
 }
@@ -109,14 +110,14 @@ Status UserList(ApiClient& client, const AccessArguments& arguments) {
 Status UserSetAdministrator(ApiClient& client, const AccessArguments& arguments) {
   const Json request = {{"administrator", arguments.administrator}};
   const Json answer = QUORATE_TRY(Ask(client, "PATCH", UserPath(arguments.user), request.dump()));
-  fmt::print("{} is {} administrator\n", arguments.user, arguments.administrator ? "an" : "no");
+  Print("{} is {} administrator\n", arguments.user, arguments.administrator ? "an" : "no");
   WarnOfOthers(answer);
   return Ok();
 }
 
 Status UserDelete(ApiClient& client, const AccessArguments& arguments) {
   const Json answer = QUORATE_TRY(Ask(client, "DELETE", UserPath(arguments.user)));
-  fmt::print(
+  Print(
       "deleted {}, with its tokens and grants. Rules of branches (`quorate repo protect`) keep the "
       "name\n",
       arguments.user);
@@ -127,7 +128,7 @@ Status UserDelete(ApiClient& client, const AccessArguments& arguments) {
 Status GroupCreate(ApiClient& client, const AccessArguments& arguments) {
   const Json request = {{"name", arguments.group}};
   QUORATE_TRY(Ask(client, "POST", "/api/v1/groups", request.dump()));
-  fmt::print("created group {}\n", arguments.group);
+  Print("created group {}\n", arguments.group);
   return Ok();
 }
 
@@ -137,16 +138,16 @@ Status GroupList(ApiClient& client, const AccessArguments& arguments) {
     PrintJson(document);
     return Ok();
   }
-  fmt::print("{:<24} {}\n", "GROUP", "MEMBERS");
+  Print("{:<24} {}\n", "GROUP", "MEMBERS");
   for (const Json& group : document.value("groups", Json::array())) {
-    fmt::print("{:<24} {}\n", Text(group, "name"), List(group, "members"));
+    Print("{:<24} {}\n", Text(group, "name"), List(group, "members"));
   }
   return Ok();
 }
 
 Status GroupDelete(ApiClient& client, const AccessArguments& arguments) {
   const Json answer = QUORATE_TRY(Ask(client, "DELETE", GroupPath(arguments.group)));
-  fmt::print("deleted group {}, with its grants\n", arguments.group);
+  Print("deleted group {}, with its grants\n", arguments.group);
   WarnOfOthers(answer);
   return Ok();
 }
@@ -154,14 +155,14 @@ Status GroupDelete(ApiClient& client, const AccessArguments& arguments) {
 Status GroupAdd(ApiClient& client, const AccessArguments& arguments) {
   QUORATE_TRY(
       Ask(client, "PUT", GroupPath(arguments.group) + "/members/" + PercentEncode(arguments.user)));
-  fmt::print("{} is in {}\n", arguments.user, arguments.group);
+  Print("{} is in {}\n", arguments.user, arguments.group);
   return Ok();
 }
 
 Status GroupRemove(ApiClient& client, const AccessArguments& arguments) {
   const Json answer = QUORATE_TRY(Ask(
       client, "DELETE", GroupPath(arguments.group) + "/members/" + PercentEncode(arguments.user)));
-  fmt::print("{} is no longer in {}\n", arguments.user, arguments.group);
+  Print("{} is no longer in {}\n", arguments.user, arguments.group);
   WarnOfOthers(answer);
   return Ok();
 }
@@ -170,7 +171,7 @@ Status GrantSet(ApiClient& client, const AccessArguments& arguments) {
   const Json request = {
       {"subject", arguments.subject}, {"level", arguments.level}, {"scope", arguments.scope}};
   QUORATE_TRY(Ask(client, "PUT", "/api/v1/grants", request.dump()));
-  fmt::print("{} may {} {}\n", arguments.subject, arguments.level, arguments.scope);
+  Print("{} may {} {}\n", arguments.subject, arguments.level, arguments.scope);
   return Ok();
 }
 
@@ -180,10 +181,9 @@ Status GrantList(ApiClient& client, const AccessArguments& arguments) {
     PrintJson(document);
     return Ok();
   }
-  fmt::print("{:<24} {:<6} {}\n", "WHO", "MAY", "WHERE");
+  Print("{:<24} {:<6} {}\n", "WHO", "MAY", "WHERE");
   for (const Json& grant : document.value("grants", Json::array())) {
-    fmt::print("{:<24} {:<6} {}\n", Text(grant, "subject"), Text(grant, "level"),
-               Text(grant, "scope"));
+    Print("{:<24} {:<6} {}\n", Text(grant, "subject"), Text(grant, "level"), Text(grant, "scope"));
   }
   return Ok();
 }
@@ -192,7 +192,7 @@ Status GrantRemove(ApiClient& client, const AccessArguments& arguments) {
   const Json request = {
       {"subject", arguments.subject}, {"level", "none"}, {"scope", arguments.scope}};
   const Json answer = QUORATE_TRY(Ask(client, "PUT", "/api/v1/grants", request.dump()));
-  fmt::print("{} has no grant on {} any more\n", arguments.subject, arguments.scope);
+  Print("{} has no grant on {} any more\n", arguments.subject, arguments.scope);
   WarnOfOthers(answer);
   return Ok();
 }
@@ -225,10 +225,10 @@ Status TokenList(ApiClient& client, const AccessArguments& arguments) {
     const Json time = token.value(field, Json());
     return time.is_number_integer() ? TimeText(time.get<std::int64_t>()).substr(0, 10) : "never";
   };
-  fmt::print("{:<24} {:<6} {:<24} {:<11} {}\n", "TOKEN", "MAY", "WHERE", "EXPIRES", "LAST USED");
+  Print("{:<24} {:<6} {:<24} {:<11} {}\n", "TOKEN", "MAY", "WHERE", "EXPIRES", "LAST USED");
   for (const Json& token : document.value("tokens", Json::array())) {
-    fmt::print("{:<24} {:<6} {:<24} {:<11} {}\n", Text(token, "name"), Text(token, "level"),
-               Text(token, "scope"), day(token, "expires_unix"), day(token, "last_used_unix"));
+    Print("{:<24} {:<6} {:<24} {:<11} {}\n", Text(token, "name"), Text(token, "level"),
+          Text(token, "scope"), day(token, "expires_unix"), day(token, "last_used_unix"));
   }
   return Ok();
 }
@@ -237,7 +237,7 @@ Status TokenRevoke(ApiClient& client, const AccessArguments& arguments) {
   const std::string user = QUORATE_TRY(OwnName(client, arguments));
   const Json answer = QUORATE_TRY(
       Ask(client, "DELETE", UserPath(user) + "/tokens/" + PercentEncode(arguments.token)));
-  fmt::print("revoked {} of {}\n", arguments.token, user);
+  Print("revoked {} of {}\n", arguments.token, user);
   WarnOfOthers(answer);
   return Ok();
 }
@@ -251,7 +251,7 @@ Status KeyAdd(ApiClient& client, const AccessArguments& arguments) {
   }
   const Json request = {{"name", arguments.key}, {"key", key}};
   QUORATE_TRY(Ask(client, "POST", UserPath(user) + "/keys", request.dump()));
-  fmt::print("{} may use the key {} for SSH\n", user, arguments.key);
+  Print("{} may use the key {} for SSH\n", user, arguments.key);
   return Ok();
 }
 
@@ -263,7 +263,7 @@ Status KeyList(ApiClient& client, const AccessArguments& arguments) {
     return Ok();
   }
   for (const Json& key : document.value("keys", Json::array())) {
-    fmt::print("{:<24} {}\n", Text(key, "name"), Text(key, "key"));
+    Print("{:<24} {}\n", Text(key, "name"), Text(key, "key"));
   }
   return Ok();
 }
@@ -272,7 +272,7 @@ Status KeyRemove(ApiClient& client, const AccessArguments& arguments) {
   const std::string user = QUORATE_TRY(OwnName(client, arguments));
   const Json answer =
       QUORATE_TRY(Ask(client, "DELETE", UserPath(user) + "/keys/" + PercentEncode(arguments.key)));
-  fmt::print("removed {} of {}\n", arguments.key, user);
+  Print("removed {} of {}\n", arguments.key, user);
   WarnOfOthers(answer);
   return Ok();
 }
@@ -282,10 +282,10 @@ Status WhoAmI(ApiClient& client, const AccessArguments& arguments) {
   if (arguments.json) {
     PrintJson(caller);
   } else if (caller.value("user", Json()).is_null()) {
-    fmt::print("nobody: no token was given\n");
+    Print("nobody: no token was given\n");
   } else {
-    fmt::print("{}, with token {}{}\n", Text(caller, "user"), Text(caller, "token"),
-               caller.value("administrator", false) ? ", an administrator" : "");
+    Print("{}, with token {}{}\n", Text(caller, "user"), Text(caller, "token"),
+          caller.value("administrator", false) ? ", an administrator" : "");
   }
   return Ok();
 }

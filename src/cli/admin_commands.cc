@@ -7,6 +7,7 @@
 #include <cstdio>
 
 #include "cli/answers.h"
+#include "cli/terminal.h"
 
 namespace quorate::cli {
 namespace {
@@ -50,13 +51,13 @@ std::string DescribeUpkeep(const Json& storage) {
 
 void PrintStorage(const Json& storage) {
   const bool joined = storage.value("last_joined_unix_micros", Json()).is_number();
-  fmt::print("{:<16} {} in {} files\n", "size",
-             ReadableSize(storage.value("bytes", std::uint64_t{0})), Text(storage, "files"));
-  fmt::print("{:<16} {}\n", "packs", Text(storage, "packs"));
-  fmt::print("{:<16} {}\n", "objects", Text(storage, "objects"));
-  fmt::print("{:<16} {}\n", "packs_joined",
-             joined ? EventTime(storage, "last_joined_unix_micros") : "-");
-  fmt::print("{:<16} {}\n", "upkeep", DescribeUpkeep(storage));
+  Print("{:<16} {} in {} files\n", "size", ReadableSize(storage.value("bytes", std::uint64_t{0})),
+        Text(storage, "files"));
+  Print("{:<16} {}\n", "packs", Text(storage, "packs"));
+  Print("{:<16} {}\n", "objects", Text(storage, "objects"));
+  Print("{:<16} {}\n", "packs_joined",
+        joined ? EventTime(storage, "last_joined_unix_micros") : "-");
+  Print("{:<16} {}\n", "upkeep", DescribeUpkeep(storage));
 }
 
 }  // namespace
@@ -73,7 +74,7 @@ Status RepoCreate(ApiClient& client, const RepoCreateArguments& arguments) {
     request["default_branch"] = arguments.default_branch;
   }
   QUORATE_TRY(client.Request("POST", kRepositories, request.dump()));
-  fmt::print("created {}\n", arguments.name);
+  Print("created {}\n", arguments.name);
   return Ok();
 }
 
@@ -81,7 +82,7 @@ Status RepoSet(ApiClient& client, const std::string& name, const std::string& de
   const Json request = {{"default_branch", default_branch}};
   QUORATE_TRY(client.Request("PATCH", fmt::format("{}/{}", kRepositories, PercentEncode(name)),
                              request.dump()));
-  fmt::print("{} has default branch {}\n", name, default_branch);
+  Print("{} has default branch {}\n", name, default_branch);
   return Ok();
 }
 
@@ -92,7 +93,7 @@ Status RepoList(ApiClient& client, bool json) {
     return Ok();
   }
   for (const Json& repository : document.value("repositories", Json::array())) {
-    fmt::print("{}\n", Text(repository, "name"));
+    Print("{}\n", Text(repository, "name"));
   }
   return Ok();
 }
@@ -106,7 +107,7 @@ Status RepoInfo(ApiClient& client, const std::string& name, bool json) {
   }
   for (const auto& [field, value] : document.items()) {
     if (!value.is_object()) {
-      fmt::print("{:<16} {}\n", field, Text(document, field.c_str()));
+      Print("{:<16} {}\n", field, Text(document, field.c_str()));
     }
   }
   if (const auto storage = document.find("storage"); storage != document.end()) {
@@ -122,7 +123,7 @@ void SayWhichGrantsRemain(ApiClient& client, const std::string& name) {
   const Result<Json> answer = Ask(client, "GET", "/api/v1/grants");
   for (const Json& grant : answer ? answer->value("grants", Json::array()) : Json::array()) {
     if (grant.value("scope", "") == name) {
-      fmt::print(
+      Print(
           "{} may {} the next repository of this name, too. To end that: quorate grant remove {} "
           "{}\n",
           Text(grant, "subject"), Text(grant, "level"), Text(grant, "subject"), name);
@@ -135,7 +136,7 @@ void SayWhichGrantsRemain(ApiClient& client, const std::string& name) {
 Status RepoDelete(ApiClient& client, const std::string& name) {
   QUORATE_TRY(
       client.Request("DELETE", fmt::format("{}/{}", kRepositories, PercentEncode(name)), ""));
-  fmt::print("deleted {}\n", name);
+  Print("deleted {}\n", name);
   SayWhichGrantsRemain(client, name);
   return Ok();
 }
@@ -150,9 +151,8 @@ Status RepoLog(ApiClient& client, const RepoLogArguments& arguments) {
     return Ok();
   }
   for (const Json& event : document.value("events", Json::array())) {
-    fmt::print("{:>8}  {}  {:>12} -> {:<12}  {}  {}\n", Text(event, "lsn"), EventTime(event),
-               ShortId(event, "old"), ShortId(event, "new"), Text(event, "ref"),
-               Text(event, "actor"));
+    Print("{:>8}  {}  {:>12} -> {:<12}  {}  {}\n", Text(event, "lsn"), EventTime(event),
+          ShortId(event, "old"), ShortId(event, "new"), Text(event, "ref"), Text(event, "actor"));
   }
   return Ok();
 }
@@ -168,20 +168,20 @@ Status RepoTransaction(ApiClient& client, const RepoTransactionArguments& argume
   }
   const std::string state = Text(document, "state");
   if (state == "committed") {
-    fmt::print("committed at {}, {}, by {}\n", Text(document, "lsn"), EventTime(document),
-               Text(document, "actor"));
+    Print("committed at {}, {}, by {}\n", Text(document, "lsn"), EventTime(document),
+          Text(document, "actor"));
   } else if (state == "aborted") {
-    fmt::print("aborted, {}: {}: {}\n", EventTime(document), Text(document, "code"),
-               Text(document, "reason"));
+    Print("aborted, {}: {}: {}\n", EventTime(document), Text(document, "code"),
+          Text(document, "reason"));
   } else if (state == "in_flight") {
-    fmt::print("unknown yet: it is in flight; ask again\n");
+    Print("unknown yet: it is in flight; ask again\n");
   } else if (state == "not_found") {
-    fmt::print(
+    Print(
         "not committed; it never arrived, or it was aborted on another node or too long ago for "
         "the reason to be remembered\n");
   } else {
-    fmt::print("too old to tell: ids are known from {} on, and it is not among them\n",
-               Text(document, "known_from"));
+    Print("too old to tell: ids are known from {} on, and it is not among them\n",
+          Text(document, "known_from"));
   }
   return Ok();
 }

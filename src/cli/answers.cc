@@ -7,6 +7,8 @@
 #include <cstdio>
 #include <ctime>
 
+#include "cli/terminal.h"
+
 namespace quorate::cli {
 
 Result<Json> Ask(ApiClient& client, std::string_view method, std::string_view target,
@@ -20,7 +22,7 @@ Result<Json> Ask(ApiClient& client, std::string_view method, std::string_view ta
 }
 
 void PrintJson(const Json& document) {
-  fmt::print("{}\n", document.dump(2));
+  fmt::print("{}\n", EscapeControlsInJson(document.dump(2)));
 }
 
 std::string Text(const Json& object, const char* field) {
@@ -53,7 +55,7 @@ Result<Json> RunJob(ApiClient& client, const std::string& name, std::string_view
     const Json document = Json::parse(line, nullptr, false);
     const std::string step = document.is_object() ? document.value("progress", "") : "";
     if (!quiet && !step.empty() && step != shown) {
-      fmt::print("{}\n", step);
+      Print("{}\n", step);
       std::fflush(stdout);
       shown = step;
     }

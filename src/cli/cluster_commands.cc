@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cli/answers.h"
+#include "cli/terminal.h"
 
 namespace quorate::cli {
 namespace {
@@ -40,25 +41,25 @@ std::string Behind(const Json& partition) {
 }
 
 void PrintNodes(const Json& nodes) {
-  fmt::print("{:>6}  {:<24} {:<24} {:<6} {:<10} {}\n", "NODE", "HTTP", "PEER", "ALIVE", "SPARE",
-             "STATE");
+  Print("{:>6}  {:<24} {:<24} {:<6} {:<10} {}\n", "NODE", "HTTP", "PEER", "ALIVE", "SPARE",
+        "STATE");
   for (const Json& node : nodes) {
     const std::string_view state = node.value("leaving", false)   ? "leaves"
                                    : node.value("drained", false) ? "drained"
                                                                   : "member";
-    fmt::print("{:>6}  {:<24} {:<24} {:<6} {:<10} {}\n", Text(node, "id"), Text(node, "http"),
-               Text(node, "peer"), Text(node, "alive"), Gibibytes(node, "spare_bytes"), state);
+    Print("{:>6}  {:<24} {:<24} {:<6} {:<10} {}\n", Text(node, "id"), Text(node, "http"),
+          Text(node, "peer"), Text(node, "alive"), Gibibytes(node, "spare_bytes"), state);
   }
 }
 
 void PrintPartitions(const Json& partitions) {
-  fmt::print("\n{:>9}  {:>6}  {:<10} {:<10} {:>10}  {:<10} {:<6} {}\n", "PARTITION", "LEADER",
-             "VOTERS", "LEARNERS", "APPLIED", "BEHIND", "FENCED", "REPOSITORIES");
+  Print("\n{:>9}  {:>6}  {:<10} {:<10} {:>10}  {:<10} {:<6} {}\n", "PARTITION", "LEADER", "VOTERS",
+        "LEARNERS", "APPLIED", "BEHIND", "FENCED", "REPOSITORIES");
   for (const Json& partition : partitions) {
-    fmt::print("{:>9}  {:>6}  {:<10} {:<10} {:>10}  {:<10} {:<6} {}\n", Text(partition, "id"),
-               Text(partition, "leader"), List(partition, "voters"), List(partition, "learners"),
-               Text(partition, "applied"), Behind(partition), Text(partition, "fenced"),
-               List(partition, "repositories"));
+    Print("{:>9}  {:>6}  {:<10} {:<10} {:>10}  {:<10} {:<6} {}\n", Text(partition, "id"),
+          Text(partition, "leader"), List(partition, "voters"), List(partition, "learners"),
+          Text(partition, "applied"), Behind(partition), Text(partition, "fenced"),
+          List(partition, "repositories"));
   }
 }
 
@@ -66,10 +67,10 @@ void PrintCopies(const Json& partitions) {
   for (const Json& partition : partitions) {
     for (const Json& replica : partition.value("replicas", Json::array())) {
       if (const auto copy = replica.find("copy"); copy != replica.end()) {
-        fmt::print("\ncopying partition {} from node {} to node {}: {} of {} MiB\n",
-                   Text(partition, "id"), Text(*copy, "from"), Text(replica, "node"),
-                   copy->value("bytes_done", std::uint64_t{0}) >> 20,
-                   copy->value("bytes", std::uint64_t{0}) >> 20);
+        Print("\ncopying partition {} from node {} to node {}: {} of {} MiB\n",
+              Text(partition, "id"), Text(*copy, "from"), Text(replica, "node"),
+              copy->value("bytes_done", std::uint64_t{0}) >> 20,
+              copy->value("bytes", std::uint64_t{0}) >> 20);
       }
     }
   }
@@ -80,7 +81,7 @@ void PrintShortage(const Json& partitions) {
     return partition.value("replicas_missing", 0) > 0;
   };
   if (const auto count = std::ranges::count_if(partitions, is_short); count > 0) {
-    fmt::print("\n{} of {} partitions are short of replicas.\n", count, partitions.size());
+    Print("\n{} of {} partitions are short of replicas.\n", count, partitions.size());
   }
 }
 
@@ -114,8 +115,8 @@ void PrintEvents(const Json& nodes) {
   const char* gap = "\n";
   for (const Json& node : nodes) {
     for (const Json& event : node.value("events", Json::array())) {
-      fmt::print("{}{}  Node {} {}.\n", std::exchange(gap, ""), EventTime(event), Text(node, "id"),
-                 Text(event, "what"));
+      fmt::print("{}", std::exchange(gap, ""));
+      Print("{}  Node {} {}.\n", EventTime(event), Text(node, "id"), Text(event, "what"));
     }
   }
 }
@@ -165,15 +166,15 @@ Status ClusterStatus(ApiClient& client, bool json) {
   if (const auto archive = document.find("archive"); archive != document.end()) {
     const auto behind = archive->value("behind_seconds", std::uint64_t{0});
     const bool failing = !archive->value("failing", Json::array()).empty();
-    fmt::print("\n{}\n",
-               failing ? "The archive is not complete."
-               : behind < kArchivedSeconds
-                   ? "The archive is up to date."
-                   : fmt::format("The archive lacks changes since {} minutes.", behind / 60 + 1));
+    Print("\n{}\n",
+          failing ? "The archive is not complete."
+          : behind < kArchivedSeconds
+              ? "The archive is up to date."
+              : fmt::format("The archive lacks changes since {} minutes.", behind / 60 + 1));
   }
   fmt::print("\n{}", DescribeVersion(document));
   for (const Json& advice : document.value("advice", Json::array())) {
-    fmt::print("\n{}\n", advice.get<std::string>());
+    Print("\n{}\n", advice.get<std::string>());
   }
   return Ok();
 }
@@ -200,12 +201,12 @@ Status ClusterRemoveNode(ApiClient& client, std::uint64_t node) {
   QUORATE_TRY(client.Request("DELETE", NodePath(node), ""));
   for (bool told = false; HasNode(QUORATE_TRY(FetchCluster(client)), node); told = true) {
     if (!told) {
-      fmt::print("node {} leaves; its replicas move to other nodes\n", node);
+      Print("node {} leaves; its replicas move to other nodes\n", node);
       std::fflush(stdout);
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(500));
   }
-  fmt::print("node {} is removed\n", node);
+  Print("node {} is removed\n", node);
   return Ok();
 }
 
@@ -213,25 +214,24 @@ Status ClusterDrain(ApiClient& client, std::uint64_t node) {
   QUORATE_TRY(client.Request("POST", NodePath(node) + "/drain", ""));
   const Json load = QUORATE_TRY(WaitUntilEmpty(client, NodePath(node)));
   if (load.value("replicas", 0) > 0) {
-    fmt::print(
-        "node {} leads nothing. Its replicas stay, because fewer than three other nodes run\n",
-        node);
+    Print("node {} leads nothing. Its replicas stay, because fewer than three other nodes run\n",
+          node);
   } else {
-    fmt::print("node {} is drained\n", node);
+    Print("node {} is drained\n", node);
   }
   return Ok();
 }
 
 Status ClusterEndDrain(ApiClient& client, std::uint64_t node) {
   QUORATE_TRY(client.Request("DELETE", NodePath(node) + "/drain", ""));
-  fmt::print("node {} may have replicas and lead again\n", node);
+  Print("node {} may have replicas and lead again\n", node);
   return Ok();
 }
 
 Status ClusterReplace(ApiClient& client, std::uint64_t node) {
   QUORATE_TRY(client.Request("POST", NodePath(node) + "/replace", ""));
   QUORATE_TRY(WaitUntilEmpty(client, NodePath(node)));
-  fmt::print("other nodes have the replicas of node {}\n", node);
+  Print("other nodes have the replicas of node {}\n", node);
   return Ok();
 }
 
@@ -286,14 +286,14 @@ Status ClusterReplaceOne(ApiClient& client, std::uint64_t partition, std::uint64
     }
     std::this_thread::sleep_for(std::chrono::seconds(1));
   }
-  fmt::print("node {} has the replica of partition {} that node {} had\n", to, partition, from);
+  Print("node {} has the replica of partition {} that node {} had\n", to, partition, from);
   return Ok();
 }
 
 Status ClusterTransferLeader(ApiClient& client, std::uint64_t partition, std::uint64_t node) {
   const Json request = {{"partition", partition}, {"node", node}};
   QUORATE_TRY(client.Request("POST", "/api/v1/cluster/leader", request.dump()));
-  fmt::print("node {} takes over partition {}\n", node, partition);
+  Print("node {} takes over partition {}\n", node, partition);
   return Ok();
 }
 

@@ -6,6 +6,8 @@
 #include <exception>
 #include <utility>
 
+#include "cli/terminal.h"
+
 namespace quorate::cli {
 namespace {
 
@@ -14,7 +16,7 @@ constexpr int kExitUsage = 2;
 constexpr std::chrono::seconds kServerTimeout{60};
 
 int Complain(const Error& error, int exit_status) {
-  fmt::print(stderr, "quorate: {}\n", error.message());
+  fmt::print(stderr, "quorate: {}\n", EscapeControls(error.message()));
   return exit_status;
 }
 

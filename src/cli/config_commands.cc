@@ -3,14 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
+#include "cli/answers.h"
+#include "cli/terminal.h"
 #include "git/repository_config.h"
 
 namespace quorate::cli {
 namespace {
-
-using Json = nlohmann::json;
 
 std::string Target(const RepoConfigArguments& arguments) {
   return fmt::format("/api/v1/repositories/{}/config", PercentEncode(arguments.name));
@@ -44,12 +43,12 @@ Status Put(ApiClient& client, const RepoConfigArguments& arguments,
 Status RepoConfigList(ApiClient& client, const RepoConfigArguments& arguments) {
   const Json config = QUORATE_TRY(FetchConfig(client, arguments, ""));
   if (arguments.json) {
-    fmt::print("{}\n", config.dump(2));
+    PrintJson(config);
     return Ok();
   }
   for (const Json& entry : config) {
     for (const Json& value : entry.at("values")) {
-      fmt::print("{}={}\n", entry.at("name").get<std::string>(), value.get<std::string>());
+      Print("{}={}\n", entry.at("name").get<std::string>(), value.get<std::string>());
     }
   }
   return Ok();
@@ -68,7 +67,7 @@ Status RepoConfigGet(ApiClient& client, const RepoConfigArguments& arguments) {
     return Error(Code::kNotFound, fmt::format("{} is not set in {}", *name, arguments.name));
   }
   for (const Json& value : found->at("values")) {
-    fmt::print("{}\n", value.get<std::string>());
+    PrintData(value.get<std::string>() + "\n");
   }
   return Ok();
 }

@@ -4,13 +4,13 @@
 
 #include <cstdint>
 #include <cstdio>
-#include <nlohmann/json.hpp>
 #include <string_view>
+
+#include "cli/answers.h"
+#include "cli/terminal.h"
 
 namespace quorate::cli {
 namespace {
-
-using Json = nlohmann::json;
 
 constexpr int kWaitSeconds = 20;  // Less than the timeout of ApiClient.
 
@@ -39,7 +39,7 @@ Status RepoFollow(ApiClient& client, const FollowArguments& arguments) {
   const std::string acknowledge =
       fmt::format("{}/{}/ack", ConsumersOf(arguments.name), PercentEncode(arguments.consumer));
   for (;;) {
-    const std::string lines = QUORATE_TRY(client.Request("GET", read, ""));
+    const std::string lines = EscapeControlsInJson(QUORATE_TRY(client.Request("GET", read, "")));
     if (lines.empty() && arguments.once) {
       return Ok();
     }
@@ -62,19 +62,19 @@ Status ConsumerList(ApiClient& client, const std::string& name, bool json) {
     return Error(Code::kInternal, "the server's answer is not JSON; is it a quorate server?");
   }
   if (json) {
-    fmt::print("{}\n", document.dump(2));
+    PrintJson(document);
     return Ok();
   }
-  fmt::print("{:<24} {:>12} {:>10}  {}\n", "CONSUMER", "ACKNOWLEDGED", "LAG", "STATE");
+  Print("{:<24} {:>12} {:>10}  {}\n", "CONSUMER", "ACKNOWLEDGED", "LAG", "STATE");
   for (const Json& consumer : document.value("consumers", Json::array())) {
     const std::string state =
         consumer.value("cut_off", false)
             ? fmt::format("cut off, lost {} to {}", consumer.value("lost_first", std::uint64_t{0}),
                           consumer.value("lost_last", std::uint64_t{0}))
             : "follows";
-    fmt::print("{:<24} {:>12} {:>10}  {}\n", consumer.value("name", ""),
-               consumer.value("acknowledged", std::uint64_t{0}),
-               consumer.value("lag", std::uint64_t{0}), state);
+    Print("{:<24} {:>12} {:>10}  {}\n", consumer.value("name", ""),
+          consumer.value("acknowledged", std::uint64_t{0}), consumer.value("lag", std::uint64_t{0}),
+          state);
   }
   return Ok();
 }
@@ -82,13 +82,13 @@ Status ConsumerList(ApiClient& client, const std::string& name, bool json) {
 Status ConsumerCreate(ApiClient& client, const std::string& name, const std::string& consumer) {
   const Json request = {{"name", consumer}};
   QUORATE_TRY(client.Request("POST", ConsumersOf(name), request.dump()));
-  fmt::print("created {}\n", consumer);
+  Print("created {}\n", consumer);
   return Ok();
 }
 
 Status ConsumerRemove(ApiClient& client, const std::string& name, const std::string& consumer) {
   QUORATE_TRY(client.Request("DELETE", ConsumersOf(name) + "/" + PercentEncode(consumer), ""));
-  fmt::print("removed {}\n", consumer);
+  Print("removed {}\n", consumer);
   return Ok();
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/utf8.h"
 #include "cli/answers.h"
+#include "cli/terminal.h"
 
 namespace quorate::cli {
 namespace {
@@ -43,8 +44,8 @@ Result<std::string> ReadScript(const std::string& file) {
 Status HookSet(ApiClient& client, const HookArguments& arguments) {
   const Json request = {{"script", QUORATE_TRY(ReadScript(arguments.file))}};
   QUORATE_TRY(Ask(client, "PUT", PathOf(arguments), request.dump()));
-  fmt::print("{} runs for each push to {} from now on, on whichever node it arrives\n",
-             arguments.event, arguments.scope == "*" ? "any repository" : arguments.scope);
+  Print("{} runs for each push to {} from now on, on whichever node it arrives\n", arguments.event,
+        arguments.scope == "*" ? "any repository" : arguments.scope);
   return Ok();
 }
 
@@ -54,22 +55,22 @@ Status HookList(ApiClient& client, const HookArguments& arguments) {
     PrintJson(document);
     return Ok();
   }
-  fmt::print("{:<14} {:<30} {}\n", "HOOK", "WHERE", "BYTES");
+  Print("{:<14} {:<30} {}\n", "HOOK", "WHERE", "BYTES");
   for (const Json& hook : document.value("hooks", Json::array())) {
-    fmt::print("{:<14} {:<30} {}\n", Text(hook, "event"), Text(hook, "scope"), Text(hook, "bytes"));
+    Print("{:<14} {:<30} {}\n", Text(hook, "event"), Text(hook, "scope"), Text(hook, "bytes"));
   }
   return Ok();
 }
 
 Status HookShow(ApiClient& client, const HookArguments& arguments) {
   const Json document = QUORATE_TRY(Ask(client, "GET", PathOf(arguments)));
-  fmt::print("{}", document.value("script", ""));
+  PrintData(document.value("script", ""));
   return Ok();
 }
 
 Status HookRemove(ApiClient& client, const HookArguments& arguments) {
   QUORATE_TRY(Ask(client, "DELETE", PathOf(arguments)));
-  fmt::print("{} runs no longer for {}\n", arguments.event, arguments.scope);
+  Print("{} runs no longer for {}\n", arguments.event, arguments.scope);
   return Ok();
 }
 

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "cli/answers.h"
+#include "cli/terminal.h"
 
 namespace quorate::cli {
 namespace {
@@ -46,17 +47,16 @@ Status ListRules(ApiClient& client, const std::string& name) {
       unknown.insert(gone.get<std::string>());
     }
   }
-  fmt::print("{:<32} {:<20} {:<20} {}\n", "REFERENCES", "PUSH", "FORCE", "DELETE");
+  Print("{:<32} {:<20} {:<20} {}\n", "REFERENCES", "PUSH", "FORCE", "DELETE");
   for (auto& rule : rules) {
     const auto names = [&who = rule.second](const char* what, const char* otherwise) {
       return who[what].empty() ? otherwise : who[what];
     };
-    fmt::print("{:<32} {:<20} {:<20} {}\n", rule.first, names("push", "writers"),
-               names("force", "nobody"), names("delete", "nobody"));
+    Print("{:<32} {:<20} {:<20} {}\n", rule.first, names("push", "writers"),
+          names("force", "nobody"), names("delete", "nobody"));
   }
   if (!unknown.empty()) {
-    fmt::print("no longer there, or never were: {}. Set their rules again\n",
-               fmt::join(unknown, ", "));
+    Print("no longer there, or never were: {}. Set their rules again\n", fmt::join(unknown, ", "));
   }
   return Ok();
 }
@@ -71,9 +71,9 @@ Status RepoProtect(ApiClient& client, const ProtectArguments& arguments) {
   QUORATE_TRY(Set(client, arguments, "push", arguments.push));
   QUORATE_TRY(Set(client, arguments, "force", arguments.force));
   QUORATE_TRY(Set(client, arguments, "delete", arguments.remove));
-  fmt::print("{}: {} may push, {} may force, {} may delete\n", FullName(arguments.reference),
-             fmt::join(arguments.push, ", "), fmt::join(arguments.force, ", "),
-             fmt::join(arguments.remove, ", "));
+  Print("{}: {} may push, {} may force, {} may delete\n", FullName(arguments.reference),
+        fmt::join(arguments.push, ", "), fmt::join(arguments.force, ", "),
+        fmt::join(arguments.remove, ", "));
   return Ok();
 }
 
@@ -82,13 +82,13 @@ Status RepoUnprotect(ApiClient& client, const ProtectArguments& arguments) {
   const Json before = QUORATE_TRY(Ask(
       client, "GET", fmt::format("{}?prefix={}", ConfigPath(arguments.name), PercentEncode(rule))));
   if (before.value("config", Json::array()).empty()) {
-    fmt::print("there is no rule for {}\n", FullName(arguments.reference));
+    Print("there is no rule for {}\n", FullName(arguments.reference));
     return Ok();
   }
   for (const std::string_view what : {"delete", "force", "push"}) {
     QUORATE_TRY(Set(client, arguments, what, {}));
   }
-  fmt::print("{} is not protected any more\n", FullName(arguments.reference));
+  Print("{} is not protected any more\n", FullName(arguments.reference));
   return Ok();
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/time_span.h"
 #include "cli/answers.h"
+#include "cli/terminal.h"
 
 namespace quorate::cli {
 namespace {
@@ -26,7 +27,7 @@ Status RepoFork(ApiClient& client, const std::string& name, const std::string& f
   const Json request = {{"name", fork}};
   const std::string target = fmt::format("/api/v1/repositories/{}/fork", PercentEncode(name));
   QUORATE_TRY(client.Request("POST", target, request.dump()));
-  fmt::print("{} has what {} has\n", fork, name);
+  Print("{} has what {} has\n", fork, name);
   return Ok();
 }
 
@@ -35,13 +36,13 @@ Status RepoPurge(ApiClient& client, const std::string& name,
   const Json request = {{"objects", objects}};
   const Json result = QUORATE_TRY(RunJob(client, name, "purge", json, request.dump()));
   if (json) {
-    fmt::print("{}\n", result.dump(2));
+    PrintJson(result);
   }
   const Json reached = result.value("reached", Json::array());
   for (const Json& one : reached) {
     if (!json) {
-      fmt::print("{} is needed by {}\n", one.value("object", ""),
-                 fmt::join(one.value("references", std::vector<std::string>()), ", "));
+      Print("{} is needed by {}\n", one.value("object", ""),
+            fmt::join(one.value("references", std::vector<std::string>()), ", "));
     }
   }
   if (!reached.empty()) {
@@ -50,9 +51,9 @@ Status RepoPurge(ApiClient& client, const std::string& name,
                  "without the objects");
   }
   if (!json && result.value("objects", std::uint64_t{0}) == 0) {
-    fmt::print("{} has no such object. If you did not remove it before, check the id\n", name);
+    Print("{} has no such object. If you did not remove it before, check the id\n", name);
   } else if (!json) {
-    fmt::print("removed {}\n", Count(result, "objects", "object"));
+    Print("removed {}\n", Count(result, "objects", "object"));
   }
   const auto missed = result.value("missed_nodes", std::vector<std::uint64_t>());
   return missed.empty()
@@ -72,17 +73,17 @@ Status RepoGc(ApiClient& client, const std::string& name, const std::string& pru
   }
   const Json result = QUORATE_TRY(RunJob(client, name, "gc", json, request.dump()));
   if (json) {
-    fmt::print("{}\n", result.dump(2));
+    PrintJson(result);
     return Ok();
   }
   if (result.value("objects_removed", std::uint64_t{0}) > 0) {
-    fmt::print("removed {} that nothing needs\n", Count(result, "objects_removed", "object"));
+    Print("removed {} that nothing needs\n", Count(result, "objects_removed", "object"));
   }
   if (result.value("packs_joined", std::uint64_t{0}) == 0) {
-    fmt::print("{} has nothing to join\n", name);
+    Print("{} has nothing to join\n", name);
   } else {
-    fmt::print("joined {} with {}\n", Count(result, "packs_joined", "pack"),
-               Count(result, "objects", "object"));
+    Print("joined {} with {}\n", Count(result, "packs_joined", "pack"),
+          Count(result, "objects", "object"));
   }
   return Ok();
 }
@@ -91,7 +92,7 @@ Status RepoFsck(ApiClient& client, const std::string& name, bool json) {
   const Json result = QUORATE_TRY(RunJob(client, name, "fsck", json));
   const auto damages = result.value("damages", std::uint64_t{0});
   if (json) {
-    fmt::print("{}\n", result.dump(2));
+    PrintJson(result);
   } else {
     const Json list = result.value("list", Json::array());
     const Json replicas = result.value("replicas", Json::array());
@@ -99,24 +100,24 @@ Status RepoFsck(ApiClient& client, const std::string& name, bool json) {
       const std::string node =
           replicas.size() > 1 ? fmt::format("node {}: ", damage.value("node", std::uint64_t{0}))
                               : std::string();
-      fmt::print("{}{} {}: {}\n", node, damage.value("kind", ""), damage.value("name", ""),
-                 damage.value("reason", ""));
+      Print("{}{} {}: {}\n", node, damage.value("kind", ""), damage.value("name", ""),
+            damage.value("reason", ""));
     }
     for (const Json& replica : replicas) {
       const auto node = replica.value("node", std::uint64_t{0});
       if (replica.value("replaced", false)) {
-        fmt::print("node {} was damaged ({}), and has a whole copy now\n", node,
-                   Count(replica, "damages", "finding"));
+        Print("node {} was damaged ({}), and has a whole copy now\n", node,
+              Count(replica, "damages", "finding"));
       }
       if (replica.contains("not_checked")) {
-        fmt::print("node {} was not checked: {}\n", node, replica.value("not_checked", ""));
+        Print("node {} was not checked: {}\n", node, replica.value("not_checked", ""));
       }
     }
     if (damages > list.size()) {
-      fmt::print("and {} more\n", damages - list.size());
+      Print("and {} more\n", damages - list.size());
     }
     if (result.contains("incomplete")) {
-      fmt::print("not everything was checked: {}\n", result.value("incomplete", ""));
+      Print("not everything was checked: {}\n", result.value("incomplete", ""));
     }
   }
   if (result.value("replacing", false)) {
@@ -132,8 +133,8 @@ Status RepoFsck(ApiClient& client, const std::string& name, bool json) {
                              name, Count(result, "damages", "finding")));
   }
   if (!json) {
-    fmt::print("{} is whole: {} with {}\n", name, Count(result, "packs", "pack"),
-               Count(result, "objects", "object"));
+    Print("{} is whole: {} with {}\n", name, Count(result, "packs", "pack"),
+          Count(result, "objects", "object"));
   }
   return Ok();
 }
@@ -157,9 +158,8 @@ Status RepoRestore(ApiClient& client, const RepoRestoreArguments& arguments) {
     PrintJson(result);
     return Ok();
   }
-  fmt::print("{} is {} after its entry {}, of {} UTC\n", arguments.as, arguments.repository,
-             Text(result, "lsn"),
-             TimeText(result.value("unix_micros", std::int64_t{0}) / 1'000'000));
+  Print("{} is {} after its entry {}, of {} UTC\n", arguments.as, arguments.repository,
+        Text(result, "lsn"), TimeText(result.value("unix_micros", std::int64_t{0}) / 1'000'000));
   return result.contains("incomplete")
              ? Status(Error(Code::kCorruption, result.value("incomplete", "")))
              : Ok();

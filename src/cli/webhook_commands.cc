@@ -8,6 +8,7 @@
 
 #include "access/names.h"
 #include "cli/answers.h"
+#include "cli/terminal.h"
 
 namespace quorate::cli {
 namespace {
@@ -70,15 +71,14 @@ Result<Json> FindFailures(ApiClient& client, const std::string& prefix) {
 
 void PrintFailures(const Json& failures, const Json& errors) {
   if (failures.empty() && errors.empty()) {
-    fmt::print("no webhook fails\n");
+    Print("no webhook fails\n");
   }
   for (const Json& failure : failures) {
-    fmt::print("{:<20} {:<24} failed {} times: {}\n", Text(failure, "name"),
-               Text(failure, "repository"), Text(failure, "attempts"), Text(failure, "reason"));
+    Print("{:<20} {:<24} failed {} times: {}\n", Text(failure, "name"), Text(failure, "repository"),
+          Text(failure, "attempts"), Text(failure, "reason"));
   }
   for (const Json& error : errors) {
-    fmt::print("{:<20} {:<24} unknown: {}\n", "-", Text(error, "repository"),
-               Text(error, "message"));
+    Print("{:<20} {:<24} unknown: {}\n", "-", Text(error, "repository"), Text(error, "message"));
   }
 }
 
@@ -105,7 +105,7 @@ Status WebhookAdd(ApiClient& client, const WebhookArguments& arguments) {
                         {"scope", arguments.scope},
                         {"secret", arguments.secret}};
   QUORATE_TRY(Ask(client, "POST", kWebhooks, request.dump()));
-  fmt::print("{} hears of pushes to {} from now on\n", arguments.url, arguments.scope);
+  Print("{} hears of pushes to {} from now on\n", arguments.url, arguments.scope);
   return Ok();
 }
 
@@ -120,17 +120,16 @@ Status WebhookList(ApiClient& client, const WebhookArguments& arguments) {
     PrintJson(document);
     return Ok();
   }
-  fmt::print("{:<20} {:<24} {}\n", "WEBHOOK", states ? "STATE" : "WHERE", "URL");
+  Print("{:<20} {:<24} {}\n", "WEBHOOK", states ? "STATE" : "WHERE", "URL");
   for (const Json& webhook : document.value("webhooks", Json::array())) {
     std::string middle = Text(webhook, "scope");
     if (states) {
       const auto waiting = webhook.value("waiting", std::uint64_t{0});
       middle = waiting == 0 ? "everything delivered" : fmt::format("{} pushes wait", waiting);
     }
-    fmt::print("{:<20} {:<24} {}\n", Text(webhook, "name"), middle, Text(webhook, "url"));
+    Print("{:<20} {:<24} {}\n", Text(webhook, "name"), middle, Text(webhook, "url"));
     if (webhook.value("attempts", 0) > 0) {
-      fmt::print("{:<20} failed {} times: {}\n", "", Text(webhook, "attempts"),
-                 Text(webhook, "reason"));
+      Print("{:<20} failed {} times: {}\n", "", Text(webhook, "attempts"), Text(webhook, "reason"));
     }
   }
   return Ok();
@@ -138,7 +137,7 @@ Status WebhookList(ApiClient& client, const WebhookArguments& arguments) {
 
 Status WebhookRemove(ApiClient& client, const WebhookArguments& arguments) {
   QUORATE_TRY(Ask(client, "DELETE", PathOf(arguments.name)));
-  fmt::print("removed {}\n", arguments.name);
+  Print("removed {}\n", arguments.name);
   return Ok();
 }
 
@@ -151,7 +150,7 @@ Status WebhookRedeliver(ApiClient& client, const WebhookArguments& arguments) {
       Ask(client, "POST",
           PathOf(arguments.name) + "/redeliver?repository=" + PercentEncode(arguments.repository),
           request.dump()));
-  fmt::print("the next attempt begins now\n");
+  Print("the next attempt begins now\n");
   return Ok();
 }
 

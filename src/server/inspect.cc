@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "cli/terminal.h"
 #include "cluster/data_directory.h"
 #include "cluster/directory.h"
 #include "cluster/local_records.h"
@@ -73,7 +74,7 @@ class Inspector {
                              : name == names_.end() ? "(no repository)"
                                                     : name->second;
     const consensus::ConfState conf = QUORATE_TRY(consensus::ConfState::Decode(stored.conf_state));
-    fmt::print(
+    cli::Print(
         "partition {} {}: replica {} incarnation {:016x}, term {} vote {} commit {}, "
         "entries {}..{}, applied {}, configuration {}\n",
         partition.value, what, stored.identity.replica.value, stored.identity.incarnation,
@@ -92,19 +93,19 @@ class Inspector {
   // Prints up to which LSN each reader of the log has finished with it.
   Status ShowMarks(PartitionId partition, const log::StoredLog& stored,
                    const txn::Snapshot& snapshot) {
-    fmt::print("  low-water marks: applied {}", snapshot.lsn().value);
+    cli::Print("  low-water marks: applied {}", snapshot.lsn().value);
     if (partition != meta_) {
-      fmt::print(", objects durable {}", QUORATE_TRY(snapshot.ObjectsDurable()).value);
+      cli::Print(", objects durable {}", QUORATE_TRY(snapshot.ObjectsDurable()).value);
     }
-    fmt::print("; truncated {}\n  transaction ids: {} remembered, all from {} on\n",
+    cli::Print("; truncated {}\n  transaction ids: {} remembered, all from {} on\n",
                stored.truncated.lsn.value, QUORATE_TRY(snapshot.CountTransactions()),
                snapshot.TransactionsKnownFrom().value);
     for (const txn::Consumer& consumer : QUORATE_TRY(txn::ListConsumers(snapshot, kFirst))) {
       if (!consumer.cut_off()) {
-        fmt::print("  consumer {} has acknowledged {}\n", consumer.name,
+        cli::Print("  consumer {} has acknowledged {}\n", consumer.name,
                    consumer.acknowledged.value);
       } else {
-        fmt::print("  consumer {} was cut off at {}, lost {} to {}\n", consumer.name,
+        cli::Print("  consumer {} was cut off at {}, lost {} to {}\n", consumer.name,
                    consumer.acknowledged.value, consumer.lost_first.value,
                    consumer.lost_last.value);
       }
@@ -114,7 +115,7 @@ class Inspector {
 
   Status ShowLog(PartitionId partition, const log::StoredLog& stored) {
     if (stored.last == stored.truncated.lsn) {
-      fmt::print("  no entries: nothing needs them any more\n");
+      cli::Print("  no entries: nothing needs them any more\n");
     }
     std::uint64_t lines = 0;
     for (Lsn next = stored.truncated.lsn.Next(); next <= stored.last;) {
@@ -122,7 +123,7 @@ class Inspector {
           QUORATE_TRY(log_->Read(partition, next, stored.last.Next(), kReadBytesMax));
       for (const consensus::Entry& entry : entries) {
         if (lines++ == arguments_.limit) {
-          fmt::print("  ...\n");
+          cli::Print("  ...\n");
           return Ok();
         }
         QUORATE_TRY(ShowEntry(entry));
@@ -139,7 +140,7 @@ class Inspector {
     } else if (!entry.data.empty()) {
       text = QUORATE_TRY(txn::DescribeEntry(entry.data));
     }
-    fmt::print("  {:>8} term {:<4} {:>8} bytes  {}\n", entry.lsn.value, entry.term.value,
+    cli::Print("  {:>8} term {:<4} {:>8} bytes  {}\n", entry.lsn.value, entry.term.value,
                entry.data.size(), text);
     return Ok();
   }
@@ -149,20 +150,20 @@ class Inspector {
     const auto more = [&] { return lines++ < arguments_.limit; };
     if (partition == meta_) {
       return snapshot.ForEachKey("", [&](std::string_view key, std::string_view value) {
-        fmt::print("  key {} = {}\n", Printable(key), Printable(value));
+        cli::Print("  key {} = {}\n", Printable(key), Printable(value));
         return more();
       });
     }
     const auto info = QUORATE_TRY(snapshot.FindRepository(kFirst));
     if (!info) {
-      fmt::print("  no repository\n");
+      cli::Print("  no repository\n");
       return Ok();
     }
-    fmt::print("  repository {}: {}, created {}, ref version {}\n  HEAD {}\n", info->id.value,
+    cli::Print("  repository {}: {}, created {}, ref version {}\n  HEAD {}\n", info->id.value,
                git::FormatName(info->format), info->created.value, info->ref_version.value,
                Describe(info->head));
     return snapshot.ForEachRef(kFirst, "", [&](const txn::Ref& ref) {
-      fmt::print("  {} {}{}\n", Describe(ref.value), Printable(ref.name),
+      cli::Print("  {} {}{}\n", Describe(ref.value), Printable(ref.name),
                  ref.value.peeled ? " peeled " + ref.value.peeled->ToHex() : "");
       return more();
     });
@@ -176,7 +177,7 @@ class Inspector {
       }
       for (const std::string& file : QUORATE_TRY(files_.List(path))) {
         const auto size = files_.FileSize(path + "/" + file);
-        fmt::print("  {}/{} {}\n", folder, file,
+        cli::Print("  {}/{} {}\n", folder, file,
                    size ? fmt::format("{} bytes", *size) : "(a folder)");
       }
     }

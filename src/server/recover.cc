@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "cli/answers.h"
+#include "cli/terminal.h"
 #include "cluster/data_directory.h"
 #include "cluster/recovery.h"
 #include "cluster/recovery_file.h"
@@ -89,34 +90,34 @@ void Print(const RecoveryPlan& plan) {
   for (const ListedNode& survivor : plan.survivors) {
     survivors.push_back(survivor.node);
   }
-  fmt::print("{:>6}  {:>10}  {:<22} {}\n", "NODE", "LAST ENTRY", "LOSS", "REPOSITORY");
+  cli::Print("{:>6}  {:>10}  {:<22} {}\n", "NODE", "LAST ENTRY", "LOSS", "REPOSITORY");
   std::size_t lost = 0;
   std::size_t uncertain = 0;
   for (const RecoveryPlan::Group& group : plan.groups) {
     const std::string name = NameOf(group);
     if (group.from == NodeId{}) {
       ++lost;
-      fmt::print("{:>6}  {:>10}  {:<22} {}\n", "-", "-", "everything", name);
+      cli::Print("{:>6}  {:>10}  {:<22} {}\n", "-", "-", "everything", name);
       continue;
     }
     uncertain += group.complete ? 0 : 1;
-    fmt::print("{:>6}  {:>10}  {:<22} {}\n", group.from.value, group.last.lsn.value,
+    cli::Print("{:>6}  {:>10}  {:<22} {}\n", group.from.value, group.last.lsn.value,
                group.complete ? "none" : "perhaps the last ones", name);
   }
-  fmt::print("\nSurvivors: node {}. Given up for good: node {}.\n", List(survivors),
+  cli::Print("\nSurvivors: node {}. Given up for good: node {}.\n", List(survivors),
              List(plan.given_up));
   if (uncertain > 0) {
-    fmt::print("{} of {} may lack their last changes, if only lost nodes had them.\n", uncertain,
+    cli::Print("{} of {} may lack their last changes, if only lost nodes had them.\n", uncertain,
                plan.groups.size());
   }
   if (lost > 0) {
-    fmt::print("{} repositories have no usable copy on any survivor and are lost.\n", lost);
+    cli::Print("{} repositories have no usable copy on any survivor and are lost.\n", lost);
   }
 }
 
 // Only "yes" goes on. Without a terminal, the end of the input is a no.
 bool Confirm() {
-  fmt::print(
+  cli::Print(
       "\nThis cannot be undone. Nodes that are given up must never be started again with their "
       "data.\nType yes to go on: ");
   std::fflush(stdout);
@@ -173,10 +174,10 @@ Status RecoverCluster(cli::ApiClient& client, bool yes) {
     request["survivors"].push_back(survivor.node.value);
   }
   const cli::Json begun = QUORATE_TRY(cli::Ask(client, "POST", kPath, request.dump()));
-  fmt::print("\nThe survivors restart as a new cluster.\n");
+  cli::Print("\nThe survivors restart as a new cluster.\n");
   std::fflush(stdout);
   QUORATE_TRY(WaitUntilRecovered(client, begun.value("id", "")));
-  fmt::print("The cluster is recovered. This node serves again.\n");
+  cli::Print("The cluster is recovered. This node serves again.\n");
   return Ok();
 }
 
@@ -226,7 +227,7 @@ Status RecoverApply(const RecoverArguments& arguments) {
   QUORATE_TRY(node.Open(arguments.data, {}));
   const NodeSummary now = QUORATE_TRY(cluster::Summarize(node.store(), node.logs()));
   if (now.cluster == survivors.cluster()) {
-    fmt::print("node {} is recovered already\n", now.node.value);
+    cli::Print("node {} is recovered already\n", now.node.value);
     return Ok();
   }
   const NodeSummary* const given = survivors.Find(now.node);
@@ -245,7 +246,7 @@ Status RecoverApply(const RecoverArguments& arguments) {
     return Error(Code::kCancelled, "nothing was changed");
   }
   QUORATE_TRY(cluster::Recover(plan, survivors.cluster(), node.store(), node.logs()));
-  fmt::print("node {} is recovered. Start it when all survivors are.\n", now.node.value);
+  cli::Print("node {} is recovered. Start it when all survivors are.\n", now.node.value);
   return Ok();
 }
 

@@ -15,6 +15,7 @@
 #include "archive/restore.h"
 #include "cli/answers.h"
 #include "cli/storage_commands.h"
+#include "cli/terminal.h"
 #include "hooks/webhook_state.h"
 #include "server/local_node.h"
 
@@ -94,7 +95,7 @@ Result<std::size_t> RestoreAll(const archive::ArchiveFiles& archived_files,
     newest = std::max(newest, restored.unix_micros);
     if (!restored.end) {
       ++damaged;
-      fmt::print("{}: DAMAGED after {} pushes: {}\n", archived.name, restored.changes,
+      cli::Print("{}: DAMAGED after {} pushes: {}\n", archived.name, restored.changes,
                  restored.end.error().message());
     }
   }
@@ -102,7 +103,7 @@ Result<std::size_t> RestoreAll(const archive::ArchiveFiles& archived_files,
   if (until.unix_micros != archive::Until().unix_micros && changes == 0) {
     return Error(Code::kInvalidArgument, "the archive has no push of that time or before");
   }
-  fmt::print("{} repositories with {} changes; the last one is of {} UTC\n", repositories.size(),
+  cli::Print("{} repositories with {} changes; the last one is of {} UTC\n", repositories.size(),
              changes, cli::TimeText(newest / 1'000'000));
   return damaged;
 }
@@ -149,7 +150,7 @@ Status Restore(const RestoreArguments& arguments) {
         arguments.data));  // It was empty before, and can be used for the next attempt.
     return damaged.error();
   }
-  fmt::print("start it with: quorate serve --data {}\n", ShellWord(arguments.data));
+  cli::Print("start it with: quorate serve --data {}\n", ShellWord(arguments.data));
   return FailIfDamaged(*damaged);
 }
 
@@ -174,7 +175,7 @@ Status BackupVerify(const RestoreArguments& arguments) {
     return damaged.error();
   }
   QUORATE_TRY(FailIfDamaged(*damaged));
-  fmt::print("everything in {} can be restored\n", arguments.archive.target);
+  cli::Print("everything in {} can be restored\n", arguments.archive.target);
   return Ok();
 }
 
@@ -183,7 +184,7 @@ Status BackupList(const RestoreArguments& arguments) {
   const archive::Until until = QUORATE_TRY(UntilOf(arguments));
   const archive::ArchiveFiles archived_files = QUORATE_TRY(OpenArchive(arguments, files));
   for (const auto& repository : QUORATE_TRY(archive::ListRepositories(archived_files, until))) {
-    fmt::print("{}\n", repository.name);
+    cli::Print("{}\n", repository.name);
   }
   return Ok();
 }

@@ -1,0 +1,104 @@
+// The commands against a scripted server.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cli/access_command_line.h"
+#include "cli/answers.h"
+#include "cli/cluster_command_line.h"
+#include "cli/command_line.h"
+#include "cli/hook_command_line.h"
+#include "cli/repo_command_line.h"
+#include "env/testing/scripted_http_server.h"
+
+namespace quorate::cli {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+class CommandsTest : public testing::Test {
+ protected:
+  // Returns the exit status. Sets printed_, with standard error at its end, and requests_.
+  int Call(std::vector<std::string> words, std::vector<env::HttpReply> replies) {
+    env::ScriptedHttpServer server(std::move(replies));
+    words.insert(words.end(), {"--server", "unix:" + server.socket()});
+    std::vector<const char*> argv = {"quorate"};
+    for (const std::string& word : words) {
+      argv.push_back(word.c_str());
+    }
+    CommandLine line("test");
+    AddRepoCommands(line);
+    AddAccessCommands(line);
+    AddWebhookCommands(line);
+    AddHookCommands(line);
+    AddClusterCommands(line);
+    testing::internal::CaptureStdout();
+    testing::internal::CaptureStderr();
+    const int status = line.Run(static_cast<int>(argv.size()), argv.data());
+    printed_ = testing::internal::GetCapturedStdout();
+    printed_ += testing::internal::GetCapturedStderr();
+    requests_ = server.Finish();
+    return status;
+  }
+
+  std::string printed_;
+  std::vector<std::string> requests_;
+};
+
+// Replaces each @ with an escape, a line end, a C1 control and a letter that is not ASCII.
+std::string WithControls(const std::string& json) {
+  std::string text;
+  for (const char c : json) {
+    text += c == '@' ? R"(\u001b[2J\n\u009b\u00e9)" : std::string(1, c);
+  }
+  return text;
+}
+
+TEST_F(CommandsTest, NoCommandPrintsControlCharactersOfTheServer) {
+  const std::vector<std::pair<std::vector<std::string>, env::HttpReply>> rows = {
+      {{"repo", "config", "list", "a"}, {R"({"config":[{"name":"a.@.b","values":["@"]}]})"}},
+      {{"repo", "protect", "a"},
+       {R"({"config":[{"name":"protect.@.push","values":["@"],"unknown":["@"]}]})"}},
+      {{"repo", "log", "a"}, {R"({"events":[{"ref":"@","actor":"@"}]})"}},
+      {{"repo", "info", "a"}, {R"({"head":"@"})"}},
+      {{"repo", "txn", "a", "1"}, {R"({"state":"aborted","reason":"@"})"}},
+      {{"repo", "consumer", "list", "a"}, {R"({"consumers":[{"name":"@"}]})"}},
+      {{"repo", "purge", "a", "1"},
+       {R"({"result":{"reached":[{"references":["@"]}]}})"
+        "\n"}},
+      {{"repo", "fsck", "a"},
+       {R"({"progress":"@","result":{"list":[{"reason":"@"}]}})"
+        "\n"}},
+      {{"key", "list", "--user", "ann"}, {R"({"keys":[{"key":"@"}]})"}},
+      {{"webhook", "list", "a"}, {R"({"webhooks":[{"url":"@","attempts":1,"reason":"@"}]})"}},
+      {{"cluster", "status"}, {R"({"nodes":[{"events":[{"what":"@"}]}],"advice":["@"]})"}},
+      {{"repo", "list"}, {R"({"error":{"code":"internal","message":"@"}})", 500}},
+  };
+  for (const auto& [words, reply] : rows) {
+    SCOPED_TRACE(testing::PrintToString(words));
+    Call(words, {{WithControls(reply.body), reply.status}});
+    EXPECT_THAT(printed_, HasSubstr("\\x1b[2J\\x0a\\xc2\\x9b\u00e9"));
+    EXPECT_THAT(printed_, Not(HasSubstr("\x1b")));
+  }
+}
+
+TEST_F(CommandsTest, JsonAndPipedValuesStayExact) {
+  const std::string answer =
+      WithControls(R"({"config":[{"name":"a.b","values":["@"]}],"script":"@"})");
+  const Json document = Json::parse(answer);
+  const std::string value = document.value("script", "");
+  ASSERT_EQ(Call({"repo", "config", "list", "a", "--json"}, {{answer}}), 0);
+  EXPECT_EQ(Json::parse(printed_), document.at("config"));
+  EXPECT_THAT(printed_, Not(HasSubstr("\xc2\x9b")));
+  ASSERT_EQ(Call({"repo", "config", "get", "a", "a.b"}, {{answer}}), 0);
+  EXPECT_EQ(printed_, value + "\n");
+  ASSERT_EQ(Call({"hook", "show", "update"}, {{answer}}), 0);
+  EXPECT_EQ(printed_, value);
+}
+
+}  // namespace
+}  // namespace quorate::cli

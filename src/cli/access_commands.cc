@@ -7,6 +7,7 @@
 #include <iterator>
 #include <string_view>
 
+#include "access/ssh_keys.h"
 #include "base/time_span.h"
 #include "cli/answers.h"
 #include "cli/terminal.h"
@@ -243,12 +244,13 @@ Status TokenRevoke(ApiClient& client, const AccessArguments& arguments) {
 }
 
 Status KeyAdd(ApiClient& client, const AccessArguments& arguments) {
-  const std::string user = QUORATE_TRY(OwnName(client, arguments));
   std::ifstream file(arguments.key_file, std::ios::binary);
   const std::string key((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
   if (!file) {
     return Error(Code::kNotFound, "cannot read " + arguments.key_file);
   }
+  QUORATE_TRY(access::ParsePublicKey(key));  // A private key must not leave this machine.
+  const std::string user = QUORATE_TRY(OwnName(client, arguments));
   const Json request = {{"name", arguments.key}, {"key", key}};
   QUORATE_TRY(Ask(client, "POST", UserPath(user) + "/keys", request.dump()));
   Print("{} may use the key {} for SSH\n", user, arguments.key);

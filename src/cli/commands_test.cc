@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <fstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "cli/hook_command_line.h"
 #include "cli/repo_command_line.h"
 #include "env/testing/scripted_http_server.h"
+#include "env/testing/temporary_folder.h"
 
 namespace quorate::cli {
 namespace {
@@ -98,6 +100,17 @@ TEST_F(CommandsTest, JsonAndPipedValuesStayExact) {
   EXPECT_EQ(printed_, value + "\n");
   ASSERT_EQ(Call({"hook", "show", "update"}, {{answer}}), 0);
   EXPECT_EQ(printed_, value);
+}
+
+TEST_F(CommandsTest, APrivateKeyIsNotSent) {
+  const env::TemporaryFolder folder;
+  const std::string file = folder.path() + "/id";
+  for (const char* text : {"-----BEGIN OPENSSH PRIVATE KEY-----\nb3Bl\n",
+                           "PuTTY-User-Key-File-3: ssh-ed25519\nPrivate-Lines: 1\nb3Bl\n"}) {
+    std::ofstream(file) << text;
+    EXPECT_EQ(Call({"key", "add", "laptop", file, "--user", "ann"}, {{"{}"}}), 1);
+    EXPECT_THAT(requests_, testing::IsEmpty());
+  }
 }
 
 }  // namespace

@@ -44,6 +44,16 @@ std::string ServerOfUser() {
   return server.substr(0, server.find_last_not_of(" \t\r") + 1);
 }
 
+// The file of a certificate authority that this machine does not know, or nothing. As in Git, its
+// variable overrides its setting. OpenSSL's variable comes last.
+std::string AuthorityFor(const std::string& url) {
+  std::string file = Variable("GIT_SSL_CAINFO");
+  if (file.empty()) {
+    file = AuthorityOfGit(url);
+  }
+  return file.empty() ? Variable("SSL_CERT_FILE") : file;
+}
+
 // An answer while it arrives.
 struct Arriving {
   CURL* curl;
@@ -133,6 +143,7 @@ Result<std::string> ApiClient::Call(std::string_view method, std::string_view ta
   const std::size_t host = url_.find("://") + 3;
   const Credential wanted{.protocol = url_.substr(0, host - 3), .host = url_.substr(host)};
   if (!std::exchange(looked_, true)) {
+    authority_ = wanted.protocol == "https" ? AuthorityFor(url_) : "";
     if (std::string token = Variable("QUORATE_TOKEN"); !token.empty()) {
       credential_ = Credential{.protocol = "", .host = "", .password = std::move(token)};
     } else if (socket_.empty()) {
@@ -185,11 +196,8 @@ Result<ApiClient::Answer> ApiClient::Send(std::string_view method, std::string_v
   set(CURLOPT_ERRORBUFFER, reason.data());
   set(CURLOPT_WRITEFUNCTION, TakeBody);
   set(CURLOPT_WRITEDATA, static_cast<void*>(&arriving));
-  // Git's variable, and OpenSSL's, for a certificate authority that this machine does not know.
-  for (const char* name : {"SSL_CERT_FILE", "GIT_SSL_CAINFO"}) {
-    if (const std::string authority = Variable(name); !authority.empty()) {
-      set(CURLOPT_CAINFO, authority.c_str());
-    }
+  if (!authority_.empty()) {
+    set(CURLOPT_CAINFO, authority_.c_str());
   }
   if (!socket_.empty()) {
     set(CURLOPT_UNIX_SOCKET_PATH, socket_.c_str());

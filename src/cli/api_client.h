@@ -56,7 +56,8 @@ class ApiClient {
   std::string socket_;  // Path of a Unix socket; empty: TCP.
   std::chrono::seconds timeout_;
   std::optional<Credential> credential_;  // Whose password is the token.
-  bool looked_ = false;                   // For a credential.
+  std::string authority_;                 // PEM file; empty: those of this machine.
+  bool looked_ = false;                   // For a credential and an authority.
 };
 
 // The error of an error document, {"error":{"code":"...","message":"..."}}. Nothing: it is another

@@ -68,9 +68,9 @@ std::string ReadAll(int fd) {
   }
 }
 
-// Runs `git credential ACTION` in this process's group, so that it can ask on the terminal. A
-// description is short, so that a pipe takes it whole.
-std::optional<std::string> RunGit(const char* action, std::string_view description,
+// Runs `git WORDS` in this process's group, so that it can ask on the terminal. The input, `description`,
+// is short, so that a pipe takes it whole.
+std::optional<std::string> RunGit(std::vector<std::string> words, std::string_view description,
                                   bool may_prompt) {
   Pipe input;
   Pipe output;
@@ -93,8 +93,13 @@ std::optional<std::string> RunGit(const char* action, std::string_view descripti
     environment.push_back(*variable);
   }
   environment.push_back(nullptr);
-  std::array<std::string, 3> words = {"git", "credential", action};
-  const std::array<char*, 4> argv = {words[0].data(), words[1].data(), words[2].data(), nullptr};
+  words.insert(words.begin(), "git");
+  std::vector<char*> argv;
+  argv.reserve(words.size() + 1);
+  for (std::string& word : words) {
+    argv.push_back(word.data());
+  }
+  argv.push_back(nullptr);
   pid_t child = 0;
   const int failed =
       ::posix_spawnp(&child, "git", &files, nullptr, argv.data(), environment.data());
@@ -104,8 +109,9 @@ std::optional<std::string> RunGit(const char* action, std::string_view descripti
   }
   input.read.Close();
   output.write.Close();
-  const bool sent = ::write(input.write.get(), description.data(), description.size()) ==
-                    static_cast<ssize_t>(description.size());
+  const bool sent =
+      description.empty() || ::write(input.write.get(), description.data(), description.size()) ==
+                                 static_cast<ssize_t>(description.size());
   input.write.Close();
   std::string answer = ReadAll(output.read.get());
   int status = 0;
@@ -126,7 +132,8 @@ std::string Describe(const Credential& credential) {
 }  // namespace
 
 std::optional<Credential> AskGit(const Credential& wanted, bool may_prompt) {
-  const std::optional<std::string> answer = RunGit("fill", Describe(wanted), may_prompt);
+  const std::optional<std::string> answer =
+      RunGit({"credential", "fill"}, Describe(wanted), may_prompt);
   if (!answer) {
     return std::nullopt;
   }
@@ -144,8 +151,16 @@ std::optional<Credential> AskGit(const Credential& wanted, bool may_prompt) {
 }
 
 void TellGit(const Credential& credential, bool works) {
-  static_cast<void>(
-      RunGit(works ? "approve" : "reject", Describe(credential), /*may_prompt=*/false));
+  static_cast<void>(RunGit({"credential", works ? "approve" : "reject"}, Describe(credential),
+                           /*may_prompt=*/false));
+}
+
+std::string AuthorityOfGit(const std::string& url) {
+  const std::string line =
+      RunGit({"config", "--type=path", "--get-urlmatch", "http.sslCAInfo", url}, "",
+             /*may_prompt=*/false)
+          .value_or("");
+  return line.substr(0, line.find('\n'));
 }
 
 }  // namespace quorate::cli

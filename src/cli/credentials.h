@@ -19,4 +19,7 @@ std::optional<Credential> AskGit(const Credential& wanted, bool may_prompt);
 // `git credential approve` or `reject`: helpers store the credential, or forget it.
 void TellGit(const Credential& credential, bool works);
 
+// The file that Git's setting http.sslCAInfo, or http.URL.sslCAInfo, names for `url`. Empty: none.
+std::string AuthorityOfGit(const std::string& url);
+
 }  // namespace quorate::cli

@@ -36,6 +36,12 @@ test_expect_success 'push and clone over HTTPS, small and large' '
   git -C w push --quiet "$url/group/project.git" main && git clone --quiet "$url/group/project.git" c &&
   cmp w/large c/large && "$QUORATE" repo list --server "$url" | grep group/project'
 
+test_expect_success 'the commands trust the authority that the configuration of Git names for the server' '
+  (unset GIT_SSL_CAINFO CURL_CA_BUNDLE SSL_CERT_FILE && git init --quiet trusting && cd trusting &&
+    git config http.https://other.example.sslCAInfo "$work/tls/ca.crt" &&
+    test_must_fail "$QUORATE" repo list --server "$url" 2>err && grep -i certificate err &&
+    git config "http.$url.sslCAInfo" "$work/tls/ca.crt" && "$QUORATE" repo list --server "$url" | grep group/project)'
+
 test_expect_success 'Git refuses a certificate that it does not trust, and a URL without TLS is answered in words' '
   (unset GIT_SSL_CAINFO; test_must_fail git ls-remote "$url/group/project.git" 2>err && grep -i certificate err) &&
   curl --silent "http://${url#https://}/readyz" | grep "use a URL with https"'

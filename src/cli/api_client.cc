@@ -150,6 +150,7 @@ Result<std::string> ApiClient::Call(std::string_view method, std::string_view ta
       credential_ = AskGit(wanted, /*may_prompt=*/false);
     }
   }
+  last_status_ = 0;
   Answer answer = QUORATE_TRY(Send(method, target, body, on_body));
   const bool from_environment = credential_ && credential_->host.empty();
   if (answer.status == kUnauthorized && !from_environment && socket_.empty()) {
@@ -162,6 +163,7 @@ Result<std::string> ApiClient::Call(std::string_view method, std::string_view ta
       TellGit(*credential_, answer.status != kUnauthorized);
     }
   }
+  last_status_ = answer.status;
   if (answer.status / 100 != 2) {
     // What is no answer of the API comes from a proxy, or from a port that speaks HTTPS.
     constexpr std::size_t kShownBytes = 200;

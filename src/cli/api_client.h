@@ -37,6 +37,9 @@ class ApiClient {
   Status ReadLines(std::string_view method, std::string_view target, std::string_view body,
                    const OnLine& on_line);
 
+  // The HTTP status of the last request. 0: it got no answer.
+  long last_status() const { return last_status_; }
+
  private:
   // `on_body` is called whenever more of the body of a 2xx answer has arrived, and may take from it.
   using OnBody = std::function<void(std::string& body)>;
@@ -56,8 +59,9 @@ class ApiClient {
   std::string socket_;  // Path of a Unix socket; empty: TCP.
   std::chrono::seconds timeout_;
   std::optional<Credential> credential_;  // Whose password is the token.
-  std::string authority_;                 // PEM file; empty: those of this machine.
-  bool looked_ = false;                   // For a credential and an authority.
+  long last_status_ = 0;
+  std::string authority_;  // PEM file; empty: those of this machine.
+  bool looked_ = false;    // For a credential and an authority.
 };
 
 // The error of an error document, {"error":{"code":"...","message":"..."}}. Nothing: it is another

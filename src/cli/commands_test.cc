@@ -113,5 +113,32 @@ TEST_F(CommandsTest, APrivateKeyIsNotSent) {
   }
 }
 
+TEST_F(CommandsTest, ProtectSetsARuleInOneRequest) {
+  ASSERT_EQ(Call({"repo", "protect", "a", "main", "--force", "ann"}, {{"{}"}}), 0);
+  ASSERT_EQ(requests_.size(), 1);
+  EXPECT_THAT(requests_[0], testing::StartsWith("PATCH /api/v1/repositories/a/config "));
+  EXPECT_EQ(Json::parse(requests_[0].substr(requests_[0].find('{'))), Json::parse(R"({"config":[
+      {"name":"protect.refs/heads/main.push","values":["writers"]},
+      {"name":"protect.refs/heads/main.force","values":["ann"]},
+      {"name":"protect.refs/heads/main.delete","values":["nobody"]}]})"));
+}
+
+TEST_F(CommandsTest, ProtectUndoesARefusedRuleOnAnEarlierServer) {
+  const std::vector<std::string> words = {"repo", "protect", "a", "main", "--force", "anm"};
+  std::vector<env::HttpReply> replies = {
+      {"{}", 405},
+      {R"({"config":[{"name":"protect.refs/heads/main.push","values":["ann"]}]})"},
+      {"{}"},
+      {R"({"error":{"code":"not_found","message":"there is no user anm"}})", 404},
+      {"{}"}};
+  EXPECT_EQ(Call(words, replies), 1);
+  EXPECT_EQ(printed_, "quorate: there is no user anm\n");
+  EXPECT_THAT(requests_.back(),
+              testing::AllOf(HasSubstr("main.push "), HasSubstr(R"({"values":["ann"]})")));
+  replies.back().status = 503;
+  EXPECT_EQ(Call(words, replies), 1);
+  EXPECT_THAT(printed_, HasSubstr("Part of the rule has changed"));
+}
+
 }  // namespace
 }  // namespace quorate::cli

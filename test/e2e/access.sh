@@ -59,6 +59,7 @@ test_expect_success 'a protected branch obeys its rule, also for administrators'
   quorate repo unprotect team/tool main && git -C b push --quiet "$(as "$QUORATE_TOKEN")/team/tool.git" main'
 
 test_expect_success 'a rule names whom there is, and does not pass to the next user of that name' '
+  test_must_fail quorate repo protect team/tool main --force develpers && same "$(quorate repo protect team/tool | wc -l)" 1 &&
   test_must_fail quorate repo protect team/tool main --push develpers 2>err && grep "no user or group develpers; the nearest name is developers" err &&
   quorate user create eve >eve && quorate grant set eve write team/ && quorate repo protect team/tool main --push eve,ann &&
   test_commit b rule && git -C b push --quiet "$(as "$(token_in eve)")/team/tool.git" main &&

@@ -122,6 +122,12 @@ Status UserDelete(ApiClient& client, const AccessArguments& arguments) {
       "deleted {}, with its tokens and grants. Rules of branches (`quorate repo protect`) keep the "
       "name\n",
       arguments.user);
+  for (const Json& webhook : answer.value("webhooks", Json::array())) {
+    Print(
+        "webhook {0}, which {1} added, still reports pushes to {2}. To end that: quorate webhook "
+        "remove {0}\n",
+        Text(webhook, "name"), arguments.user, Text(webhook, "scope"));
+  }
   WarnOfOthers(answer);
   return Ok();
 }

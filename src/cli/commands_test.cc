@@ -140,5 +140,20 @@ TEST_F(CommandsTest, ProtectUndoesARefusedRuleOnAnEarlierServer) {
   EXPECT_THAT(printed_, HasSubstr("Part of the rule has changed"));
 }
 
+TEST_F(CommandsTest, UserDeleteNamesTheWebhooksThatGoOn) {
+  ASSERT_EQ(Call({"user", "delete", "bob"}, {{R"({"webhooks":[{"name":"ci","scope":"team/"}]})"}}),
+            0);
+  EXPECT_THAT(printed_, HasSubstr("pushes to team/. To end that: quorate webhook remove ci\n"));
+}
+
+TEST_F(CommandsTest, WebhookListShowsOwnersAndKeepsItsColumns) {
+  ASSERT_EQ(Call({"webhook", "list"}, {{R"({"webhooks":[
+      {"name":"ci","scope":"a","url":"http://ci.example","owner":"bob"},
+      {"name":"wide","scope":"b/","url":"","owner":null}]})"}}),
+            0);
+  EXPECT_THAT(printed_,
+              testing::ContainsRegex("OWNER\nci +a +http://ci.example +bob\nwide +b/ +- +-\n"));
+}
+
 }  // namespace
 }  // namespace quorate::cli

@@ -120,14 +120,17 @@ Status WebhookList(ApiClient& client, const WebhookArguments& arguments) {
     PrintJson(document);
     return Ok();
   }
-  Print("{:<20} {:<24} {}\n", "WEBHOOK", states ? "STATE" : "WHERE", "URL");
+  Print("{:<20} {:<24} {:<40} {}\n", "WEBHOOK", states ? "STATE" : "WHERE", "URL", "OWNER");
   for (const Json& webhook : document.value("webhooks", Json::array())) {
     std::string middle = Text(webhook, "scope");
     if (states) {
       const auto waiting = webhook.value("waiting", std::uint64_t{0});
       middle = waiting == 0 ? "everything delivered" : fmt::format("{} pushes wait", waiting);
     }
-    Print("{:<20} {:<24} {}\n", Text(webhook, "name"), middle, Text(webhook, "url"));
+    const std::string url =
+        Text(webhook, "url");  // Empty: the caller does not administer its scope.
+    Print("{:<20} {:<24} {:<40} {}\n", Text(webhook, "name"), middle, url.empty() ? "-" : url,
+          Text(webhook, "owner"));
     if (webhook.value("attempts", 0) > 0) {
       Print("{:<20} failed {} times: {}\n", "", Text(webhook, "attempts"), Text(webhook, "reason"));
     }

@@ -213,11 +213,17 @@ Status TokenCreate(ApiClient& client, const AccessArguments& arguments) {
   if (!arguments.scope.empty()) {
     request["scope"] = arguments.scope;
   }
-  if (const std::int64_t expires = QUORATE_TRY(ExpiryOf(arguments.expires)); expires > 0) {
+  const std::int64_t expires = QUORATE_TRY(ExpiryOf(arguments.expires));
+  if (expires > 0) {
     request["expires_unix"] = expires;
   }
   const Json token = QUORATE_TRY(Ask(client, "POST", UserPath(user) + "/tokens", request.dump()));
   PrintToken(Text(token, "token"));
+  if (const Json granted = token.value("expires_unix", Json());
+      granted.is_number_integer() && granted > 0 && granted != expires) {
+    Print("It expires at {} UTC, because a token cannot outlive the one that created it.\n",
+          TimeText(granted.get<std::int64_t>()));
+  }
   return Ok();
 }
 

@@ -155,5 +155,13 @@ TEST_F(CommandsTest, WebhookListShowsOwnersAndKeepsItsColumns) {
               testing::ContainsRegex("OWNER\nci +a +http://ci.example +bob\nwide +b/ +- +-\n"));
 }
 
+TEST_F(CommandsTest, TokenCreateReportsAShortenedLifetime) {
+  const std::vector<std::string> words = {"token", "create", "ci", "--user", "ann"};
+  ASSERT_EQ(Call(words, {{R"({"token":"secret","expires_unix":86400})"}}), 0);
+  EXPECT_THAT(printed_, HasSubstr("It expires at 1970-01-02 00:00:00 UTC"));
+  ASSERT_EQ(Call(words, {{R"({"token":"secret","expires_unix":null})"}}), 0);
+  EXPECT_THAT(printed_, Not(HasSubstr("expires")));
+}
+
 }  // namespace
 }  // namespace quorate::cli

@@ -20,16 +20,12 @@ quorate_module(http
     http_path.h
     internal/access_api.h
     internal/admin_api.h
-    internal/asio.h
     internal/body_framing.h
-    internal/certificate_watch.h
     internal/child_gate.h
-    internal/client.h
     internal/cluster_api.h
     internal/config_api.h
     internal/connection.h
     internal/consumers_api.h
-    internal/context_life.h
     internal/default_branch.h
     internal/exchange.h
     internal/fetch_guard.h
@@ -37,16 +33,15 @@ quorate_module(http
     internal/fork_api.h
     internal/forward.h
     internal/forwarded_caller.h
-    internal/hop.h
-    internal/identity.h
+    internal/held_commit.h
     internal/http_metrics.h
+    internal/identity.h
     internal/in_process_fetch.h
     internal/inflate.h
     internal/job.h
     internal/json_answers.h
     internal/json_request.h
-    internal/listener.h
-    internal/pace.h
+    internal/message_head.h
     internal/pack_cache.h
     internal/pack_spool.h
     internal/page.h
@@ -68,10 +63,8 @@ quorate_module(http
     internal/service_child.h
     internal/services.h
     internal/shared_fetch.h
-    internal/side_tasks.h
     internal/spool_disk.h
     internal/storage_api.h
-    internal/stream.h
     internal/transact.h
     internal/transaction_name.h
     internal/transactions_api.h
@@ -89,7 +82,6 @@ quorate_module(http
     internal/access_api.cc
     internal/admin_api.cc
     internal/body_framing.cc
-    internal/certificate_watch.cc
     internal/child_gate.cc
     internal/cluster_api.cc
     internal/config_api.cc
@@ -109,7 +101,7 @@ quorate_module(http
     internal/job.cc
     internal/json_answers.cc
     internal/json_request.cc
-    internal/listener.cc
+    internal/message_head.cc
     internal/pack_cache.cc
     internal/pack_spool.cc
     internal/page.cc
@@ -133,7 +125,6 @@ quorate_module(http
     internal/shared_fetch.cc
     internal/spool_disk.cc
     internal/storage_api.cc
-    internal/stream.cc
     internal/transaction_name.cc
     internal/transactions_api.cc
     internal/upload_pack.cc
@@ -151,11 +142,9 @@ quorate_module(http
     http_path_test.cc
     internal/body_framing_test.cc
     internal/child_gate_test.cc
-    internal/client_test.cc
     internal/default_branch_test.cc
     internal/first_push_test.cc
     internal/in_process_fetch_test.cc
-    internal/pace_test.cc
     internal/push_policy_test.cc
     internal/push_test.cc
     internal/relay_test.cc
@@ -174,9 +163,9 @@ quorate_module(http
     storage_test.cc
     view_cache_test.cc
   TEST_DEPS env_testing git_testing objects_testing http_testing
-  DEPS base env peer git objects txn access oidc cluster hooks archive
+  DEPS base env peer net git objects txn access oidc cluster hooks archive
   PRIVATE_EXTERNAL ZLIB::ZLIB fmt::fmt Boost::headers OpenSSL::SSL nlohmann_json::nlohmann_json
-  PRECOMPILE [["http/internal/stream.h"]] <nlohmann/json.hpp>)
+  PRECOMPILE [["http/internal/message_head.h"]] <nlohmann/json.hpp>)
 
 target_sources(quorate_http PRIVATE ${page_header})
 add_custom_target(quorate_page DEPENDS ${page_header})

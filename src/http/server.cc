@@ -5,15 +5,16 @@
 #include <thread>
 #include <utility>
 
-#include "http/internal/certificate_watch.h"
 #include "http/internal/child_gate.h"
+#include "http/internal/connection.h"
 #include "http/internal/http_metrics.h"
-#include "http/internal/listener.h"
 #include "http/internal/pack_cache.h"
 #include "http/internal/routes.h"
 #include "http/internal/services.h"
 #include "http/ref_cache.h"
 #include "http/view_cache.h"
+#include "net/certificate_watch.h"
+#include "net/listener.h"
 
 namespace quorate::http {
 namespace {
@@ -22,15 +23,16 @@ constexpr int kJobsMax = 2;  // Each takes a thread of the `git` pool, and git p
 
 TransportOptions TransportOptionsOf(const HttpOptions& options) {
   TransportOptions transport;
-  transport.host = options.host;
-  transport.port = options.port;
-  transport.socket = options.socket;
-  transport.ssh_socket = options.ssh_socket;
-  transport.ssh_account = options.ssh_account;
-  transport.threads = options.threads > 0
-                          ? options.threads
+  transport.listener.host = options.host;
+  transport.listener.port = options.port;
+  transport.listener.socket = options.socket;
+  transport.listener.ssh_socket = options.ssh_socket;
+  transport.listener.ssh_account = options.ssh_account;
+  transport.listener.threads =
+      options.threads > 0 ? options.threads
                           : static_cast<int>(std::max(1U, std::thread::hardware_concurrency()));
-  transport.connections_max = options.connections_max;
+  transport.listener.connections_max = options.connections_max;
+  transport.listener.threads_name = "http";
   transport.drain_bytes_max = options.drain_bytes_max;
   transport.idle_timeout = options.idle_timeout;
   transport.header_timeout = options.header_timeout;
@@ -79,14 +81,14 @@ class HttpServer::Impl {
                        .what = "large pushes"},
                       deps_.clock,
                       metrics_.indexers_running};
-  std::shared_ptr<CertificateWatch> certificate_;  // Null without TLS.
+  std::shared_ptr<net::CertificateWatch> certificate_;  // Null without TLS.
   std::unique_ptr<ViewCache> views_;
   std::shared_ptr<PackCache> packs_;
   std::atomic<bool> stopping_ = false;
   std::atomic<std::uint16_t> port_ = 0;
   std::counting_semaphore<> jobs_{kJobsMax};
   std::unique_ptr<Services> services_;
-  std::unique_ptr<Listener> listener_;  // Declared last: its threads use all other members.
+  std::unique_ptr<net::Listener> listener_;  // Declared last: its threads use all other members.
 };
 
 Status HttpServer::Impl::Open() {
@@ -114,7 +116,7 @@ Status HttpServer::Impl::Open() {
       std::make_unique<Services>(Services{options_, deps_, metrics_, refs_, *views_, *packs_,
                                           children_, indexers_, stopping_, port_, jobs_});
   if (!options_.certificate.empty()) {
-    certificate_ = QUORATE_TRY(CertificateWatch::Start(
+    certificate_ = QUORATE_TRY(net::CertificateWatch::Start(
         {.ca = "", .cert = options_.certificate, .key = options_.key},
         {.files = deps_.files, .pool = deps_.git, .timers = deps_.timers, .logger = deps_.logger},
         [&node = deps_.node](std::string fingerprint) {
@@ -133,8 +135,7 @@ Status HttpServer::Impl::Open() {
   Handler handler = [services = services_.get()](Exchange& exchange) {
     return Route(*services, exchange);
   };
-  listener_ =
-      QUORATE_TRY(Listener::Start(TransportOptionsOf(options_), transport, std::move(handler)));
+  listener_ = QUORATE_TRY(Listen(TransportOptionsOf(options_), transport, std::move(handler)));
   port_.store(listener_->port());
   return Ok();
 }

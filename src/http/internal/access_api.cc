@@ -10,11 +10,11 @@
 
 #include "access/access_changes.h"
 #include "access/access_table.h"
-#include "http/internal/hop.h"
 #include "http/internal/identity.h"
 #include "http/internal/json_answers.h"
 #include "http/internal/json_request.h"
 #include "http/internal/uri.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 namespace {
@@ -424,7 +424,8 @@ Awaitable<void> HandleAccessApi(const Services& services, Exchange& exchange,
     request.body = *std::move(body);
   }
   auto work = [&] { return AccessWork(services, exchange, request).Run(); };
-  const std::optional<Result<Answer>> done = co_await OnPool(services.deps.git, std::move(work));
+  const std::optional<Result<Answer>> done =
+      co_await net::OnPool(services.deps.git, std::move(work));
   if (!done) {
     const Error unknown(Code::kNotFound, "no such resource, or it does not know this method");
     co_await SendJsonError(exchange, unknown);

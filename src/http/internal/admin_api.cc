@@ -14,7 +14,6 @@
 #include "http/internal/default_branch.h"
 #include "http/internal/fork_api.h"
 #include "http/internal/forward.h"
-#include "http/internal/hop.h"
 #include "http/internal/identity.h"
 #include "http/internal/json_answers.h"
 #include "http/internal/repository_change.h"
@@ -24,6 +23,7 @@
 #include "http/internal/transactions_api.h"
 #include "http/internal/uri.h"
 #include "http/internal/webhook_api.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 namespace {
@@ -145,7 +145,7 @@ Awaitable<void> Create(const Services& services, Exchange& exchange) {
     services.deps.node.CreateRepository(*std::move(request), std::move(done));
   };
   const Result<RepositoryHandle> created =
-      co_await AwaitCallback<Result<RepositoryHandle>>(std::move(start));
+      co_await net::AwaitCallback<Result<RepositoryHandle>>(std::move(start));
   if (!created) {
     co_await SendJsonError(exchange, created.error());
     co_return;
@@ -158,7 +158,7 @@ Awaitable<void> Delete(const Services& services, Exchange& exchange, std::string
   auto start = [&services, &name](Callback<Status> done) {
     services.deps.node.DeleteRepository(name, std::move(done));
   };
-  const Status deleted = co_await AwaitCallback<Status>(std::move(start));
+  const Status deleted = co_await net::AwaitCallback<Status>(std::move(start));
   if (!deleted) {
     co_await SendJsonError(exchange, deleted.error());
     co_return;
@@ -268,13 +268,13 @@ Awaitable<void> List(const Services& services, Exchange& exchange) {
     services.deps.node.meta().ReadSnapshot(std::move(done));
   };
   const Result<txn::Snapshot> current =
-      co_await AwaitCallback<Result<txn::Snapshot>>(std::move(start));
+      co_await net::AwaitCallback<Result<txn::Snapshot>>(std::move(start));
   if (!current) {
     co_await SendJsonError(exchange, current.error());
     co_return;
   }
   auto work = [&services, &exchange] { return ListRepositories(services, exchange); };
-  const Result<Json> json = co_await OnPool(services.deps.git, std::move(work));
+  const Result<Json> json = co_await net::OnPool(services.deps.git, std::move(work));
   if (!json) {
     co_await SendJsonError(exchange, json.error());
     co_return;

@@ -11,7 +11,8 @@ constexpr std::chrono::seconds kRoomPeriod{1};
 
 }  // namespace
 
-Awaitable<Result<ChildGate::Permit>> ChildGate::Acquire(Client& client, std::stop_token given_up) {
+Awaitable<Result<ChildGate::Permit>> ChildGate::Acquire(net::Client& client,
+                                                        std::stop_token given_up) {
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
   std::shared_ptr<Waiter> waiter;
   {
@@ -59,17 +60,17 @@ Awaitable<bool> ChildGate::WaitFor(std::shared_ptr<Waiter> waiter, std::stop_tok
 
 void ChildGate::MakeRoom() {
   const MutexLock lock(mutex_);
-  const auto leaving = std::ranges::count_if(holders_, &Client::is_cut_off);
+  const auto leaving = std::ranges::count_if(holders_, &net::Client::is_cut_off);
   if (waiting_.size() <= static_cast<std::size_t>(leaving)) {
     return;
   }
-  if (Client* const client = MostOverdue(holders_, clock_.Monotonic())) {
+  if (net::Client* const client = net::MostOverdue(holders_, clock_.Monotonic())) {
     client->CutOff();
   }
 }
 
 // Passes the permit to the first waiting request, if there is one.
-void ChildGate::Release(Client& client) {
+void ChildGate::Release(net::Client& client) {
   const MutexLock lock(mutex_);
   holders_.erase(std::ranges::find(holders_, &client));
   if (waiting_.empty()) {

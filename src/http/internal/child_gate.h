@@ -21,8 +21,8 @@
 #include "base/result.h"
 #include "env/clock.h"
 #include "env/metrics.h"
-#include "http/internal/asio.h"
-#include "http/internal/client.h"
+#include "net/asio.h"
+#include "net/client.h"
 
 namespace quorate::http {
 
@@ -38,7 +38,7 @@ class ChildGate {
   // The right to run one child process. Returned when destroyed.
   class Permit {
    public:
-    Permit(ChildGate& gate, Client& client) : gate_(&gate), client_(client) {}
+    Permit(ChildGate& gate, net::Client& client) : gate_(&gate), client_(client) {}
     Permit(Permit&& other) noexcept
         : gate_(std::exchange(other.gate_, nullptr)), client_(other.client_) {}
     Permit& operator=(Permit&&) = delete;
@@ -50,7 +50,7 @@ class ChildGate {
 
    private:
     ChildGate* gate_;
-    Client& client_;
+    net::Client& client_;
   };
 
   ChildGate(ChildGateOptions options, const env::Clock& clock, env::Gauge& running)
@@ -62,7 +62,7 @@ class ChildGate {
   // Waits for a permit. `client` is the one that the process will work for; it outlives the permit.
   //   kUnavailable  too many requests wait already, or no permit became free in time
   //   kCancelled    `given_up` was requested during the wait; noticed within a second
-  Awaitable<Result<Permit>> Acquire(Client& client, std::stop_token given_up = {});
+  Awaitable<Result<Permit>> Acquire(net::Client& client, std::stop_token given_up = {});
 
   // Cuts off an overdue client if more requests wait than permits are about to be returned. Each
   // waiting request calls this every second.
@@ -70,15 +70,15 @@ class ChildGate {
 
  private:
   struct Waiter {
-    Waiter(const asio::any_io_executor& waiter_executor, Client& waiter_client)
+    Waiter(const asio::any_io_executor& waiter_executor, net::Client& waiter_client)
         : executor(waiter_executor), client(waiter_client), timer(waiter_executor) {}
     const asio::any_io_executor executor;
-    Client& client;
+    net::Client& client;
     asio::steady_timer timer;  // Used only on `executor`.
     bool granted = false;      // Guarded by the gate's mutex.
   };
 
-  void Release(Client& client);
+  void Release(net::Client& client);
   Awaitable<bool> WaitFor(std::shared_ptr<Waiter> waiter, std::stop_token given_up);
 
   const ChildGateOptions options_;
@@ -86,7 +86,7 @@ class ChildGate {
   env::Gauge& running_gauge_;
 
   Mutex mutex_;  // Guards the members below.
-  std::list<Client*> holders_ QUORATE_GUARDED_BY(mutex_);
+  std::list<net::Client*> holders_ QUORATE_GUARDED_BY(mutex_);
   std::list<std::shared_ptr<Waiter>> waiting_ QUORATE_GUARDED_BY(mutex_);
 };
 

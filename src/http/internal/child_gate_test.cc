@@ -30,15 +30,15 @@ class ChildGateTest : public testing::Test {
     Run();
   }
   Awaitable<void> AskFor(std::string name, std::stop_token given_up) {
-    Client& client = *clients_.try_emplace(name, MakeClient(name)).first->second;
+    net::Client& client = *clients_.try_emplace(name, MakeClient(name)).first->second;
     Result<ChildGate::Permit> permit = co_await gate_->Acquire(client, std::move(given_up));
     log_ += name + (permit ? " runs\n" : " is refused\n");
     if (permit) {
       permits_.push_back(std::make_unique<ChildGate::Permit>(std::move(*permit)));
     }
   }
-  std::unique_ptr<Client> MakeClient(const std::string& name) {
-    return std::make_unique<Client>([this, name] { log_ += name + " is cut off\n"; });
+  std::unique_ptr<net::Client> MakeClient(const std::string& name) {
+    return std::make_unique<net::Client>([this, name] { log_ += name + " is cut off\n"; });
   }
   void Run() {
     context_.restart();
@@ -46,7 +46,7 @@ class ChildGateTest : public testing::Test {
   }
 
   env::ManualEnv env_;
-  std::map<std::string, std::unique_ptr<Client>> clients_;
+  std::map<std::string, std::unique_ptr<net::Client>> clients_;
   asio::io_context context_;
   env::FakeMetrics metrics_;
   std::unique_ptr<ChildGate> gate_;
@@ -122,8 +122,8 @@ TEST_F(ChildGateTest, AnOverdueClientLosesItsPlaceToOneThatWaits) {
   Make({.running_max = 2, .waiting_max = 2, .wait_max = std::chrono::hours(1)});
   Ask("first");
   Ask("second");
-  const Client::Wait first(*clients_["first"], Client::Side::kReads, seconds(60));
-  const Client::Wait second(*clients_["second"], Client::Side::kSends, seconds(50));
+  const net::Client::Wait first(*clients_["first"], net::Client::Side::kReads, seconds(60));
+  const net::Client::Wait second(*clients_["second"], net::Client::Side::kSends, seconds(50));
   env_.Advance(seconds(100));
   gate_->MakeRoom();
   EXPECT_EQ(log_, "first runs\nsecond runs\n");  // No request waits for a permit.
@@ -140,7 +140,8 @@ TEST_F(ChildGateTest, AnOverdueClientLosesItsPlaceToOneThatWaits) {
 TEST_F(ChildGateTest, AClientThatKeepsItsPaceKeepsItsPlace) {
   Make({.running_max = 1, .waiting_max = 1, .wait_max = std::chrono::hours(1)});
   Ask("first");
-  const Client::Wait first(*clients_["first"], Client::Side::kReads, std::chrono::seconds(60));
+  const net::Client::Wait first(*clients_["first"], net::Client::Side::kReads,
+                                std::chrono::seconds(60));
   Ask("second");
   env_.Advance(std::chrono::seconds(59));
   gate_->MakeRoom();

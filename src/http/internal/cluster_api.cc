@@ -13,8 +13,8 @@
 
 #include "base/bytes.h"
 #include "base/host_port.h"
-#include "http/internal/hop.h"
 #include "http/internal/json_answers.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 namespace {
@@ -177,7 +177,7 @@ Awaitable<void> TransferLeadership(const Services& services, Exchange& exchange)
   auto work = [&services, partition, node] {
     return services.deps.node.TransferLeadership(partition, node);
   };
-  const Status transferred = co_await OnPool(services.deps.git, std::move(work));
+  const Status transferred = co_await net::OnPool(services.deps.git, std::move(work));
   if (!transferred) {
     co_await SendJsonError(exchange, transferred.error());
     co_return;
@@ -202,7 +202,7 @@ Awaitable<void> MoveReplica(const Services& services, Exchange& exchange) {
   auto work = [&services, partition, from, to] {
     return services.deps.node.MoveReplica(partition, from, to);
   };
-  const Status ordered = co_await OnPool(services.deps.git, std::move(work));
+  const Status ordered = co_await net::OnPool(services.deps.git, std::move(work));
   if (!ordered) {
     co_await SendJsonError(exchange, ordered.error());
     co_return;
@@ -213,7 +213,8 @@ Awaitable<void> MoveReplica(const Services& services, Exchange& exchange) {
 
 Awaitable<void> Finalize(const Services& services, Exchange& exchange) {
   auto work = [&services] { return services.deps.node.Finalize(); };
-  const Result<cluster::FinalizeReport> done = co_await OnPool(services.deps.git, std::move(work));
+  const Result<cluster::FinalizeReport> done =
+      co_await net::OnPool(services.deps.git, std::move(work));
   if (!done) {
     co_await SendJsonError(exchange, done.error());
     co_return;
@@ -225,7 +226,7 @@ Awaitable<void> Finalize(const Services& services, Exchange& exchange) {
 Awaitable<void> ShowRecovery(const Services& services, Exchange& exchange) {
   auto work = [&services] { return services.deps.node.AskForRecovery(); };
   const Result<std::vector<std::string>> summaries =
-      co_await OnPool(services.deps.git, std::move(work));
+      co_await net::OnPool(services.deps.git, std::move(work));
   if (!summaries) {
     co_await SendJsonError(exchange, summaries.error());
     co_return;
@@ -267,7 +268,7 @@ Awaitable<void> BeginRecovery(const Services& services, Exchange& exchange) {
     co_return;
   }
   auto work = [&services, &survivors] { return services.deps.node.BeginRecovery(survivors); };
-  const Result<std::string> cluster = co_await OnPool(services.deps.git, std::move(work));
+  const Result<std::string> cluster = co_await net::OnPool(services.deps.git, std::move(work));
   if (!cluster) {
     co_await SendJsonError(exchange, cluster.error());
     co_return;
@@ -281,7 +282,7 @@ using NodeChange = Status (cluster::Node::*)(NodeId);
 Awaitable<void> ChangeNode(const Services& services, Exchange& exchange, NodeId node,
                            NodeChange change) {
   auto work = [&services, node, change] { return (services.deps.node.*change)(node); };
-  const Status changed = co_await OnPool(services.deps.git, std::move(work));
+  const Status changed = co_await net::OnPool(services.deps.git, std::move(work));
   if (!changed) {
     co_await SendJsonError(exchange, changed.error());
     co_return;
@@ -292,7 +293,7 @@ Awaitable<void> ChangeNode(const Services& services, Exchange& exchange, NodeId 
 
 Awaitable<void> ShowNode(const Services& services, Exchange& exchange, NodeId node) {
   auto work = [&services, node] { return services.deps.node.DescribeLoad(node); };
-  const Result<cluster::NodeLoad> load = co_await OnPool(services.deps.git, std::move(work));
+  const Result<cluster::NodeLoad> load = co_await net::OnPool(services.deps.git, std::move(work));
   if (!load) {
     co_await SendJsonError(exchange, load.error());
     co_return;
@@ -338,7 +339,7 @@ Awaitable<void> HandleNode(const Services& services, Exchange& exchange, std::st
 
 Awaitable<void> ShowCluster(const Services& services, Exchange& exchange) {
   auto work = [&services] { return DescribeCluster(services); };
-  const Result<Json> json = co_await OnPool(services.deps.git, std::move(work));
+  const Result<Json> json = co_await net::OnPool(services.deps.git, std::move(work));
   if (!json) {
     co_await SendJsonError(exchange, json.error());
     co_return;

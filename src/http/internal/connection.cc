@@ -58,13 +58,23 @@ std::string_view Held(const beast::flat_buffer& buffer) {
 
 }  // namespace
 
-Connection::Connection(Stream stream, Peer peer, const TransportOptions& options,
-                       const TransportDeps& deps, const Handler& handler)
-    : stream_(std::move(stream)),
-      options_(options),
-      deps_(deps),
-      handler_(handler),
-      peer_(std::move(peer)) {
+Result<std::unique_ptr<net::Listener>> Listen(const TransportOptions& options,
+                                              const TransportDeps& deps, Handler handler) {
+  auto shared = std::make_shared<const Connection::Shared>(
+      Connection::Shared{.options = options, .deps = deps, .handler = std::move(handler)});
+  return net::Listener::Start(options.listener,
+                              {.clock = deps.clock,
+                               .logger = deps.logger,
+                               .connections = deps.connections,
+                               .connections_refused = deps.connections_refused},
+                              [shared = std::move(shared)](net::Stream stream, net::Peer peer) {
+                                return std::make_shared<Connection>(std::move(stream),
+                                                                    std::move(peer), shared);
+                              });
+}
+
+Connection::Connection(net::Stream stream, net::Peer peer, std::shared_ptr<const Shared> shared)
+    : stream_(std::move(stream)), shared_(std::move(shared)), peer_(std::move(peer)) {
   error_code ignored;  // The connection works without these options, too.
   stream_.socket().set_option(asio::ip::tcp::no_delay(true), ignored);
   stream_.socket().set_option(UnsentBytesMax(kUnsentBytesMax), ignored);
@@ -95,7 +105,7 @@ void Connection::CutOff() {
   Abort();
 }
 
-Client::Time Connection::IdleDue() const {
+net::Client::Time Connection::IdleDue() const {
   return deps_.clock.Monotonic() + options_.idle_grace;
 }
 
@@ -109,7 +119,7 @@ Awaitable<bool> Connection::StartTls(std::chrono::milliseconds patience) {
   char first = 0;
   {
     // The stream's own timeouts do not cover this wait.
-    const Client::Wait wait(client_, Client::Side::kSends, IdleDue());
+    const net::Client::Wait wait(client_, net::Client::Side::kSends, IdleDue());
     asio::steady_timer deadline(stream_.get_executor(), patience);
     deadline.async_wait([self = shared_from_this()](const error_code& ended) {
       if (!ended) {
@@ -199,7 +209,7 @@ Awaitable<bool> Connection::WaitForBytes() {
   }
   idle_ = true;
   error_code failed;
-  const Client::Wait wait(client_, Client::Side::kSends, IdleDue());
+  const net::Client::Wait wait(client_, net::Client::Side::kSends, IdleDue());
   stream_.expires_after(options_.idle_timeout);
   const std::size_t size = co_await stream_.ReadSome(buffer_.prepare(kIdleBufferBytes), failed);
   idle_ = false;
@@ -244,9 +254,9 @@ Awaitable<bool> Connection::ReadHead(RequestParser& parser) {
   parser.body_limit(boost::none);
   error_code failed;
   {
-    const Client::Wait wait(client_, Client::Side::kSends, IdleDue());
+    const net::Client::Wait wait(client_, net::Client::Side::kSends, IdleDue());
     stream_.expires_after(options_.header_timeout);
-    co_await stream_.ReadHead(buffer_, parser, failed);
+    co_await ReadMessageHead<true>(stream_, buffer_, parser, failed);
   }
   if (failed == beast_http::error::header_limit || failed == beast_http::error::buffer_overflow) {
     const bool in_first_line = parser.get().target().empty();

@@ -13,39 +13,37 @@
 #include <string>
 #include <string_view>
 
-#include "http/internal/asio.h"
-#include "http/internal/client.h"
 #include "http/internal/exchange.h"
-#include "http/internal/stream.h"
+#include "http/internal/message_head.h"
 #include "http/internal/transport.h"
+#include "net/client.h"
+#include "net/connection.h"
+#include "net/listener.h"
+#include "net/stream.h"
 
 namespace quorate::http {
 
 // All functions run on the strand of the stream's executor, except those marked "any thread".
-class Connection : public std::enable_shared_from_this<Connection> {
+class Connection final : public net::Connection, public std::enable_shared_from_this<Connection> {
  public:
-  // All arguments outlive the connection.
-  Connection(Stream stream, Peer peer, const TransportOptions& options, const TransportDeps& deps,
-             const Handler& handler);
+  // What the connections of one listener share.
+  struct Shared {
+    TransportOptions options;
+    TransportDeps deps;
+    Handler handler;
+  };
+
+  Connection(net::Stream stream, net::Peer peer, std::shared_ptr<const Shared> shared);
 
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
-  asio::any_io_executor executor() { return stream_.get_executor(); }
-  const Peer& peer() const { return peer_; }
-
-  // Serves requests until the client leaves, a limit is reached, or Drain() is called.
-  Awaitable<void> Run();
-  // Answers 503, because too many connections are open, and closes.
-  Awaitable<void> Refuse();
-
-  // Used to close the connection when another client needs its place (client.h).
-  Client& client() { return client_; }
-
-  // Any thread. Closes the connection after the current request, or at once if it is idle.
-  void Drain();
-  // Any thread. Closes the connection at once.
-  void Abort();
+  asio::any_io_executor executor() override { return stream_.get_executor(); }
+  net::Client& client() override { return client_; }
+  Awaitable<void> Run() override;
+  Awaitable<void> Refuse() override;  // With 503.
+  void Drain() override;
+  void Abort() override;
 
  private:
   struct Refusal {
@@ -64,22 +62,27 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Awaitable<void> CloseLingering();
   static std::optional<Refusal> CheckFraming(const RequestParser& parser);
   void CutOff();
-  Client::Time IdleDue() const;
+  net::Client::Time IdleDue() const;
   void LogFailure(std::string_view error);
   void LogRefusal(const Refusal& refusal);
   void LogAccess(Exchange& exchange, std::chrono::nanoseconds began);
 
-  Stream stream_;
-  const TransportOptions& options_;
-  const TransportDeps& deps_;
-  const Handler& handler_;
-  const Peer peer_;
+  net::Stream stream_;
+  const std::shared_ptr<const Shared> shared_;
+  const TransportOptions& options_ = shared_->options;
+  const TransportDeps& deps_ = shared_->deps;
+  const Handler& handler_ = shared_->handler;
+  const net::Peer peer_;
 
-  Client client_{[this] { CutOff(); }};
+  net::Client client_{[this] { CutOff(); }};
   beast::flat_buffer buffer_;
   std::function<void()> on_abort_;  // Set while the current exchange has a GoneWatch.
   bool idle_ = false;
   bool draining_ = false;
 };
+
+// Starts a listener whose connections speak HTTP. `handler` runs on its threads and must not block.
+Result<std::unique_ptr<net::Listener>> Listen(const TransportOptions& options,
+                                              const TransportDeps& deps, Handler handler);
 
 }  // namespace quorate::http

@@ -9,10 +9,10 @@
 #include "base/bytes.h"
 #include "git/ref_protection.h"
 #include "http/error_map.h"
-#include "http/internal/hop.h"
 #include "http/internal/json_answers.h"
 #include "http/internal/transact.h"
 #include "http/internal/uri.h"
+#include "net/hop.h"
 #include "txn/changes.h"
 #include "txn/consumer.h"
 
@@ -153,7 +153,7 @@ Awaitable<bool> WaitForMore(const Services& services, Exchange& exchange,
     }
     co_return;
   };
-  co_await AwaitWithTicks<bool>(kWaitTick, std::move(tick), std::move(start));
+  co_await net::AwaitWithTicks<bool>(kWaitTick, std::move(tick), std::move(start));
   co_return !over && !gone;
 }
 

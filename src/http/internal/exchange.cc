@@ -54,7 +54,7 @@ class SocketWatch final : public Exchange::GoneWatch {
     cancel_.emit(asio::cancellation_type::all);
   }
 
-  void WatchSocket(Stream& stream) {
+  void WatchSocket(net::Stream& stream) {
     stream.socket().async_wait(
         asio::socket_base::wait_read,
         asio::bind_cancellation_slot(cancel_.slot(),

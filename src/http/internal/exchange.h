@@ -10,12 +10,12 @@
 #include <string_view>
 
 #include "access/access_table.h"
-#include "http/internal/asio.h"
-#include "http/internal/client.h"
+#include "http/internal/message_head.h"
 #include "http/internal/request_body.h"
 #include "http/internal/response_writer.h"
-#include "http/internal/stream.h"
 #include "http/internal/transport.h"
+#include "net/client.h"
+#include "net/stream.h"
 
 namespace quorate::http {
 
@@ -50,9 +50,9 @@ class Exchange {
  public:
   // All references outlive the exchange. WatchGone() sets `on_abort`; the connection calls it when
   // the server closes the connection.
-  Exchange(Stream& stream, beast::flat_buffer& buffer, std::function<void()>& on_abort,
-           Client& client, const Peer& peer, const RequestParser& parser, RequestBody& body,
-           ResponseWriter& response)
+  Exchange(net::Stream& stream, beast::flat_buffer& buffer, std::function<void()>& on_abort,
+           net::Client& client, const net::Peer& peer, const RequestParser& parser,
+           RequestBody& body, ResponseWriter& response)
       : stream_(stream),
         buffer_(buffer),
         on_abort_(on_abort),
@@ -70,9 +70,9 @@ class Exchange {
   ResponseWriter& response() { return response_; }
   ExchangeNotes& notes() { return notes_; }
   // Used to close the connection when another client needs its place or its process (client.h).
-  Client& client() { return client_; }
+  net::Client& client() { return client_; }
   // Headers of proxies are ignored, because a client could forge them.
-  const Peer& peer() const { return peer_; }
+  const net::Peer& peer() const { return peer_; }
 
   // Who makes the request, and how the history names that: "ann/laptop", or the client's address.
   // Identify() finds it out (identity.h).
@@ -98,11 +98,11 @@ class Exchange {
   [[nodiscard]] std::unique_ptr<GoneWatch> WatchGone(std::function<void()> on_gone);
 
  private:
-  Stream& stream_;
+  net::Stream& stream_;
   beast::flat_buffer& buffer_;
   std::function<void()>& on_abort_;
-  Client& client_;
-  const Peer& peer_;
+  net::Client& client_;
+  const net::Peer& peer_;
   RequestHead head_;
   RequestBody& body_;
   ResponseWriter& response_;

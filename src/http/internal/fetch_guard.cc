@@ -5,7 +5,7 @@
 #include <set>
 
 #include "git/pkt_line.h"
-#include "http/internal/asio.h"
+#include "net/asio.h"
 
 namespace quorate::http {
 namespace {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "cluster/elsewhere.h"
-#include "http/internal/hop.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 namespace {
@@ -19,7 +19,7 @@ Awaitable<Result<RepositoryHandle>> Create(const Services& services, const std::
   auto start = [&services, &options](Callback<Result<RepositoryHandle>> done) {
     services.deps.node.CreateRepository(std::move(options), std::move(done));
   };
-  co_return co_await AwaitCallback<Result<RepositoryHandle>>(std::move(start));
+  co_return co_await net::AwaitCallback<Result<RepositoryHandle>>(std::move(start));
 }
 
 }  // namespace
@@ -50,7 +50,7 @@ Awaitable<void> ReleaseUnchanged(const Services& services, RepositoryHandle repo
     services.deps.node.ReleaseUnchanged(std::move(repository), std::move(done));
   };
   // If the removal fails, an empty repository may stay. The client needs the reason of the refusal, not this one.
-  const Status released = co_await AwaitCallback<Status>(std::move(start));
+  const Status released = co_await net::AwaitCallback<Status>(std::move(start));
   static_cast<void>(released);
 }
 

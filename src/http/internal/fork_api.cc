@@ -72,7 +72,7 @@ Awaitable<void> ForkRepository(const Services& services, Exchange& exchange, std
            return StageRefs(snapshot, (*origin)->id(), made->id(), transaction);
          }});
   };
-  const Status forked = co_await OnPool(services.deps.git, std::move(work));
+  const Status forked = co_await net::OnPool(services.deps.git, std::move(work));
   if (!forked) {
     co_await SendJsonError(exchange, forked.error());
     co_return;

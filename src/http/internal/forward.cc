@@ -8,10 +8,10 @@
 
 #include "cluster/elsewhere.h"
 #include "http/internal/forwarded_caller.h"
-#include "http/internal/hop.h"
 #include "http/internal/relay.h"
-#include "http/internal/side_tasks.h"
 #include "http/internal/transaction_name.h"
+#include "net/hop.h"
+#include "net/side_tasks.h"
 
 namespace quorate::http {
 namespace {
@@ -100,7 +100,7 @@ Awaitable<Result<cluster::Referral>> Forwarding::Refer() {
   auto start = [this](Callback<Result<cluster::Referral>> done) {
     elsewhere_.Refer(client_, failed_, std::move(done));
   };
-  co_return co_await AwaitCallback<Result<cluster::Referral>>(std::move(start));
+  co_return co_await net::AwaitCallback<Result<cluster::Referral>>(std::move(start));
 }
 
 Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
@@ -134,7 +134,7 @@ Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
 // A host that lost its power does not end its connections.
 Awaitable<Status> Forwarding::RunWatched(Relay& relay, NodeId node, std::vector<Header> headers) {
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
-  SideTasks watch(executor);
+  net::SideTasks watch(executor);
   asio::steady_timer tick(executor);
   bool ended = false;
   watch.Start([this, &relay, node, &tick, &ended]() -> Awaitable<void> {

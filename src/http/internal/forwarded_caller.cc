@@ -6,7 +6,7 @@
 
 #include "base/network_range.h"
 #include "http/internal/json_answers.h"
-#include "http/internal/listener.h"
+#include "net/listener.h"
 
 namespace quorate::http {
 namespace {
@@ -73,7 +73,7 @@ access::Caller CallerOfActor(const access::AccessTable& table, const std::string
     return {};
   }
   const bool is_user = table.FindUser(actor).has_value();
-  static const std::string own_account = NameOfAccount(::geteuid());
+  static const std::string own_account = net::NameOfAccount(::geteuid());
   const bool may_use_socket = actor == "root" || actor == own_account;
   return {.user = is_user ? actor : "", .unrestricted = may_use_socket && !(is_user && has_proxy)};
 }

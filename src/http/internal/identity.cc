@@ -12,9 +12,9 @@
 #include "http/error_map.h"
 #include "http/internal/forward.h"
 #include "http/internal/forwarded_caller.h"
-#include "http/internal/hop.h"
 #include "http/internal/json_answers.h"
 #include "http/internal/uri.h"
+#include "net/hop.h"
 #include "oidc/issuers.h"
 
 namespace quorate::http {
@@ -57,7 +57,7 @@ Awaitable<Result<access::Caller>> FindJob(const Services& services, const std::s
   auto start = [&](Callback<Result<access::Caller>> done) {
     services.deps.issuers->Authenticate(token, std::move(done));
   };
-  co_return co_await AwaitCallback<Result<access::Caller>>(std::move(start));
+  co_return co_await net::AwaitCallback<Result<access::Caller>>(std::move(start));
 }
 
 bool IsLoopback(const std::string& address) {
@@ -93,7 +93,7 @@ Awaitable<Status> ConfirmAccess(const Services& services) {
     services.deps.node.meta().ReadSnapshot(std::move(done));
   };
   const Result<txn::Snapshot> current =
-      co_await AwaitCallback<Result<txn::Snapshot>>(std::move(start));
+      co_await net::AwaitCallback<Result<txn::Snapshot>>(std::move(start));
   if (current) {
     table.Confirm();
   }
@@ -164,7 +164,7 @@ std::optional<std::string> TokenIn(std::string_view authorization) {
 Awaitable<bool> Identify(const Services& services, Exchange& exchange, Surface surface,
                          std::string repository) {
   access::AccessTable& table = services.deps.node.access();
-  const Peer& peer = exchange.peer();
+  const net::Peer& peer = exchange.peer();
   if (!repository.empty() && !exchange.head().Find(kForwardedHeader).empty()) {
     const bool forwarded = co_await IdentifyForwarded(services, exchange, std::move(repository));
     if (!forwarded) {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/mutex.h"
-#include "http/internal/hop.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 namespace {
@@ -141,7 +141,7 @@ Awaitable<Result<Json>> Job::Attempt() {
   };
   std::function<Awaitable<void>()> tick = [this] { return Tick(); };
   Result<Json> result =
-      co_await AwaitWithTicks<Result<Json>>(kTick, std::move(tick), std::move(start));
+      co_await net::AwaitWithTicks<Result<Json>>(kTick, std::move(tick), std::move(start));
   services_.jobs.release();
   co_return result;
 }

@@ -30,7 +30,7 @@ PackCache::PackCache(PackCacheOptions options, SpoolDiskDeps disk, env::Timers& 
       strand_(disk.pool.NewStrand()) {
 }
 
-PackCache::Place PackCache::Join(const std::string& key, Client& client) {
+PackCache::Place PackCache::Join(const std::string& key, net::Client& client) {
   std::shared_ptr<PackSpool> unfit;
   for (;;) {
     Found found = FindOrInsert(key, unfit);

@@ -51,7 +51,7 @@ class PackCache : public std::enable_shared_from_this<PackCache> {
     // Set if the answer is new: then the caller must have it filled.
     std::shared_ptr<PackSpool> to_fill;
   };
-  Place Join(const std::string& key, Client& client);
+  Place Join(const std::string& key, net::Client& client);
 
   // Makes room for one more file, for PackSpool::Append().
   bool Reserve();

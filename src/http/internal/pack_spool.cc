@@ -4,7 +4,7 @@
 #include <ranges>
 
 #include "base/check.h"
-#include "http/internal/hop.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 namespace {
@@ -23,7 +23,7 @@ PackSpool::~PackSpool() {
   disk_->RemoveLater(std::move(paths));
 }
 
-std::unique_ptr<PackSpool::Reader> PackSpool::Join(Client& client) {
+std::unique_ptr<PackSpool::Reader> PackSpool::Join(net::Client& client) {
   const MutexLock lock(mutex_);
   if (!open_ || abandoned_ || client_.is_cut_off()) {
     return nullptr;
@@ -54,7 +54,7 @@ Awaitable<Result<PackSpool::Piece>> PackSpool::Reader::Next() {
       co_return std::move(*taken);
     }
     auto start = [this](Callback<bool> done) { spool_->Await(*this, std::move(done)); };
-    co_await AwaitCallback<bool>(std::move(start));
+    co_await net::AwaitCallback<bool>(std::move(start));
   }
 }
 
@@ -190,7 +190,7 @@ Awaitable<std::span<char>> PackSpool::Room() {
     };
     const std::chrono::nanoseconds before = disk_->clock().Monotonic();
     const bool by_disk =
-        co_await AwaitWithTicks<bool>(kDiskPatience, std::move(tick), std::move(start));
+        co_await net::AwaitWithTicks<bool>(kDiskPatience, std::move(tick), std::move(start));
     const MutexLock lock(mutex_);
     if (by_disk && !waiting_.empty() && !disk_failed_) {
       held_up_by_disk_ += disk_->clock().Monotonic() - before;
@@ -219,18 +219,18 @@ void PackSpool::OnWriterStalls() {
     return;
   }
   written_before_ = written_;
-  Client::Time due = Client::Time::min();
-  std::vector<Client*> clients;
+  net::Client::Time due = net::Client::Time::min();
+  std::vector<net::Client*> clients;
   for (const Reader* reader : readers_) {
     due = std::max(due, reader->client_.due());
     clients.push_back(&reader->client_);
   }
   late_.reset();
-  if (!clients.empty() && due != Client::Time::max()) {
-    late_.emplace(client_, Client::Side::kReads, due);
+  if (!clients.empty() && due != net::Client::Time::max()) {
+    late_.emplace(client_, net::Client::Side::kReads, due);
   }
   if (!waiting_.empty()) {
-    if (Client* const overdue = MostOverdue(clients, disk_->clock().Monotonic())) {
+    if (net::Client* const overdue = net::MostOverdue(clients, disk_->clock().Monotonic())) {
       overdue->CutOff();
     }
   }

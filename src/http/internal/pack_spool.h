@@ -33,9 +33,9 @@
 #include "base/callback.h"
 #include "base/mutex.h"
 #include "base/result.h"
-#include "http/internal/asio.h"
-#include "http/internal/client.h"
 #include "http/internal/spool_disk.h"
+#include "net/asio.h"
+#include "net/client.h"
 
 namespace quorate::http {
 
@@ -60,7 +60,7 @@ class PackSpool : public std::enable_shared_from_this<PackSpool> {
   // Belongs to the strand of its client. Destroying it leaves the spool.
   class Reader {
    public:
-    Reader(std::shared_ptr<PackSpool> spool, Client& client)
+    Reader(std::shared_ptr<PackSpool> spool, net::Client& client)
         : spool_(std::move(spool)), client_(client) {}
     ~Reader() { spool_->Leave(*this); }
 
@@ -80,7 +80,7 @@ class PackSpool : public std::enable_shared_from_this<PackSpool> {
     friend class PackSpool;
 
     const std::shared_ptr<PackSpool> spool_;
-    Client& client_;
+    net::Client& client_;
     // Guarded by the spool's mutex.
     std::uint64_t position_ = 0;
     bool cancelled_ = false;
@@ -96,7 +96,7 @@ class PackSpool : public std::enable_shared_from_this<PackSpool> {
 
   // Returns null if the spool is closed, or if all readers have left before the end. `client`
   // outlives the reader.
-  std::unique_ptr<Reader> Join(Client& client);
+  std::unique_ptr<Reader> Join(net::Client& client);
 
   // The writer calls the following one after the other.
 
@@ -113,7 +113,7 @@ class PackSpool : public std::enable_shared_from_this<PackSpool> {
   // Whether more readers can join.
   bool is_open() const;
   // Represents all readers. It is overdue if each of them is, and cutting it off cuts off all.
-  Client& client() { return client_; }
+  net::Client& client() { return client_; }
 
  private:
   using Bytes = std::shared_ptr<const char>;
@@ -155,7 +155,7 @@ class PackSpool : public std::enable_shared_from_this<PackSpool> {
 
   const std::shared_ptr<SpoolDisk> disk_;
   const std::uint64_t bytes_max_;
-  Client client_{[this] { CutOffReaders(); }};
+  net::Client client_{[this] { CutOffReaders(); }};
 
   mutable Mutex mutex_;  // Guards the members below, and those of the readers.
   std::deque<Segment> segments_ QUORATE_GUARDED_BY(mutex_);
@@ -176,7 +176,7 @@ class PackSpool : public std::enable_shared_from_this<PackSpool> {
   Callback<bool> writer_;                       // Set while the writer waits for room.
   std::uint64_t written_before_ = 0;            // written_ when that wait began.
   std::chrono::nanoseconds held_up_by_disk_{};  // While readers waited, too.
-  std::optional<Client::Wait> late_;            // Set while the writer waits for late readers.
+  std::optional<net::Client::Wait> late_;       // Set while the writer waits for late readers.
 };
 
 }  // namespace quorate::http

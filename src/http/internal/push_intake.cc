@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "http/internal/hop.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 namespace {
@@ -64,7 +64,7 @@ Awaitable<PushIntake::Received> PushIntake::ReadPack(Push& push) {
       }
       return true;
     };
-    co_await OnPool(services_.deps.git, std::move(write));
+    co_await net::OnPool(services_.deps.git, std::move(write));
     written_ = true;
     gathered.clear();
   }

@@ -12,12 +12,12 @@
 #include "http/internal/first_push.h"
 #include "http/internal/forward.h"
 #include "http/internal/held_commit.h"
-#include "http/internal/hop.h"
 #include "http/internal/identity.h"
 #include "http/internal/push.h"
 #include "http/internal/push_answer.h"
 #include "http/internal/push_intake.h"
 #include "http/internal/transaction_name.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 namespace {
@@ -247,7 +247,7 @@ Awaitable<Status> ReceivePack::LookForEarlierAttempt() {
     }
     return before ? before->lsn : Lsn{};
   };
-  const Result<Lsn> lsn = co_await OnPool(services_.deps.git, std::move(look));
+  const Result<Lsn> lsn = co_await net::OnPool(services_.deps.git, std::move(look));
   if (lsn && push_->repeated()) {
     NoteLsn(*lsn);
   }
@@ -305,7 +305,7 @@ template <class T, class Start>
 Awaitable<T> ReceivePack::WaitWithTicks(Start start) {
   std::function<Awaitable<void>()> tick = [this] { return Tick(); };
   const auto period = std::min(services_.options.keepalive_period, kProgressPeriod);
-  co_return co_await AwaitWithTicks<T>(period, std::move(tick), std::move(start));
+  co_return co_await net::AwaitWithTicks<T>(period, std::move(tick), std::move(start));
 }
 
 Awaitable<void> ReceivePack::Tick() {
@@ -563,7 +563,7 @@ Awaitable<void> ReceivePack::DropPush(std::unique_ptr<Push> push) {
     push.reset();
     return true;
   };
-  co_await OnPool(services_.deps.git, std::move(drop));
+  co_await net::OnPool(services_.deps.git, std::move(drop));
 }
 
 // Nothing was done, for a reason outside of the push, for example a lost majority or a full disk.

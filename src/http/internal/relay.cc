@@ -10,8 +10,8 @@
 #include "base/host_port.h"
 #include "http/internal/forward.h"
 #include "http/internal/services.h"
-#include "http/internal/side_tasks.h"
 #include "http/internal/uri.h"
+#include "net/side_tasks.h"
 
 namespace quorate::http {
 namespace {
@@ -75,7 +75,7 @@ Awaitable<Status> Relay::Connect(std::string address, std::string fingerprint,
   }
   error_code ignored;  // The connection works without it, too.
   connecting.socket().set_option(asio::ip::tcp::no_delay(true), ignored);
-  server_ = Stream(Stream::Socket(connecting.release_socket()));
+  server_ = net::Stream(net::Stream::Socket(connecting.release_socket()));
   if (!fingerprint.empty()) {
     server_.expires_after(patience);
     Status secure = co_await server_.Secure(fingerprint);
@@ -117,7 +117,7 @@ Awaitable<Status> Relay::Run(std::vector<Header> added) {
   if (failed) {
     co_return NoAnswer(failed.message());
   }
-  SideTasks body(co_await asio::this_coro::executor);
+  net::SideTasks body(co_await asio::this_coro::executor);
   body.Start([this] { return SendBody(); });
   Status passed = co_await ReadAnswerHead();
   if (passed) {
@@ -200,7 +200,7 @@ Awaitable<Status> Relay::ReadAnswerHead() {
   parser.header_limit(kHeadBytesMax);
   parser.body_limit(boost::none);
   error_code failed;
-  co_await server_.ReadHead(buffer_, parser, failed);
+  co_await ReadMessageHead<false>(server_, buffer_, parser, failed);
   if (failed) {
     co_return NoAnswer(failed.message());
   }

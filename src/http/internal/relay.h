@@ -74,7 +74,7 @@ class Relay {
 
   Exchange& exchange_;
   KeptBody& kept_;
-  Stream server_;
+  net::Stream server_;
   beast::flat_buffer buffer_;  // Of the answer.
   std::size_t lent_ = 0;       // Bytes at the front of buffer_ that the last view refers to.
 

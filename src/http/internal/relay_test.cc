@@ -12,10 +12,11 @@
 #include "env/posix/clock.h"
 #include "env/testing/fake_metrics.h"
 #include "env/testing/loggers.h"
+#include "http/internal/connection.h"
 #include "http/internal/forward.h"
-#include "http/internal/listener.h"
 #include "http/internal/services.h"
 #include "http/testing/raw_client.h"
+#include "net/listener.h"
 
 namespace quorate::http {
 namespace {
@@ -49,9 +50,9 @@ Awaitable<void> Echo(Exchange& exchange) {
 class RelayTest : public ::testing::Test {
  protected:
   void Start(Handler server) {
-    server_ = std::move(Listener::Start(options_, deps_, std::move(server))).value();
+    server_ = std::move(Listen(options_, deps_, std::move(server))).value();
     const std::string address = "127.0.0.1:" + std::to_string(server_->port());
-    relay_ = std::move(Listener::Start(options_, deps_, [this, address](Exchange& exchange) {
+    relay_ = std::move(Listen(options_, deps_, [this, address](Exchange& exchange) {
                return Pass(exchange, address);
              })).value();
   }
@@ -81,7 +82,7 @@ class RelayTest : public ::testing::Test {
   }
 
   int attempts_ = 1;
-  TransportOptions options_{.threads = 2};
+  TransportOptions options_{.listener = {.threads = 2}};
   env::PosixClock clock_;
   env::RecordingLogger logger_;
   env::FakeMetrics metrics_;
@@ -91,8 +92,8 @@ class RelayTest : public ::testing::Test {
                       metrics_.GetCounter("refused", "", {}),
                       metrics_.GetCounter("in", "", {}),
                       metrics_.GetCounter("out", "", {})};
-  std::unique_ptr<Listener> server_;
-  std::unique_ptr<Listener> relay_;
+  std::unique_ptr<net::Listener> server_;
+  std::unique_ptr<net::Listener> relay_;
 };
 
 TEST_F(RelayTest, HeadersAndAnEncodedBodyArriveAsTheyAre) {

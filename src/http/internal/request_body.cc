@@ -15,7 +15,7 @@ BodyFraming FramingOf(const RequestParser& parser) {
 }
 
 std::string WhyItStopped(const error_code& failed) {
-  if (failed == beast::error::timeout) {
+  if (net::Stream::IsTimeout(failed)) {
     return "the client sent its body too slowly";
   }
   return failed == asio::error::eof ? "the request ends within its body" : "the client went away";
@@ -23,8 +23,9 @@ std::string WhyItStopped(const error_code& failed) {
 
 }  // namespace
 
-RequestBody::RequestBody(Stream& stream, beast::flat_buffer& buffer, const RequestParser& parser,
-                         Client& client, const TransportOptions& options, const TransportDeps& deps)
+RequestBody::RequestBody(net::Stream& stream, beast::flat_buffer& buffer,
+                         const RequestParser& parser, net::Client& client,
+                         const TransportOptions& options, const TransportDeps& deps)
     : stream_(stream),
       buffer_(buffer),
       client_(client),
@@ -137,7 +138,7 @@ Awaitable<Status> RequestBody::Fill() {
   error_code failed;
   stream_.expires_after(Patience());
   const std::chrono::nanoseconds before = deps_.clock.Monotonic();
-  const Client::Wait wait(client_, Client::Side::kSends, before + pace_.Allowance(0));
+  const net::Client::Wait wait(client_, net::Client::Side::kSends, before + pace_.Allowance(0));
   const std::size_t size = co_await stream_.ReadSome(buffer_.prepare(room), failed);
   const std::chrono::nanoseconds took = deps_.clock.Monotonic() - before;
   buffer_.commit(size);

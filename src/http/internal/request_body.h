@@ -11,21 +11,21 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "http/internal/asio.h"
 #include "http/internal/body_framing.h"
-#include "http/internal/client.h"
 #include "http/internal/inflate.h"
-#include "http/internal/pace.h"
-#include "http/internal/stream.h"
+#include "http/internal/message_head.h"
 #include "http/internal/transport.h"
+#include "net/client.h"
+#include "net/pace.h"
+#include "net/stream.h"
 
 namespace quorate::http {
 
 // Belongs to the connection's strand. Everything that it refers to outlives it.
 class RequestBody {
  public:
-  RequestBody(Stream& stream, beast::flat_buffer& buffer, const RequestParser& parser,
-              Client& client, const TransportOptions& options, const TransportDeps& deps);
+  RequestBody(net::Stream& stream, beast::flat_buffer& buffer, const RequestParser& parser,
+              net::Client& client, const TransportOptions& options, const TransportDeps& deps);
 
   RequestBody(const RequestBody&) = delete;
   RequestBody& operator=(const RequestBody&) = delete;
@@ -62,9 +62,9 @@ class RequestBody {
   std::chrono::milliseconds Patience() const;
   void Release();
 
-  Stream& stream_;
+  net::Stream& stream_;
   beast::flat_buffer& buffer_;
-  Client& client_;
+  net::Client& client_;
   const TransportOptions& options_;
   const TransportDeps& deps_;
 
@@ -78,7 +78,7 @@ class RequestBody {
   std::uint64_t bytes_ = 0;             // Returned by Read().
   std::uint64_t raw_bytes_ = 0;         // Read, without chunk framing.
   std::chrono::nanoseconds waited_{0};  // Total time spent waiting for the client.
-  Pace pace_;
+  net::Pace pace_;
 };
 
 }  // namespace quorate::http

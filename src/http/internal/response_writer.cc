@@ -42,8 +42,9 @@ ResponseHead PlainTextHead(unsigned status) {
   return {.status = status, .content_type = "text/plain; charset=utf-8", .headers = {}};
 }
 
-ResponseWriter::ResponseWriter(Stream& stream, ResponseForm form, RequestBody* body, Client& client,
-                               const TransportOptions& options, const TransportDeps& deps)
+ResponseWriter::ResponseWriter(net::Stream& stream, ResponseForm form, RequestBody* body,
+                               net::Client& client, const TransportOptions& options,
+                               const TransportDeps& deps)
     : stream_(stream),
       form_(form),
       body_(body),
@@ -76,7 +77,7 @@ std::string ResponseWriter::RenderHead(const ResponseHead& head) const {
   return text;
 }
 
-Awaitable<Status> ResponseWriter::WriteAll(Stream::Pieces pieces) {
+Awaitable<Status> ResponseWriter::WriteAll(net::Stream::Pieces pieces) {
   const std::size_t size = pieces[0].size() + pieces[1].size() + pieces[2].size();
   if (size == 0) {
     co_return Ok();
@@ -87,14 +88,14 @@ Awaitable<Status> ResponseWriter::WriteAll(Stream::Pieces pieces) {
   error_code failed;
   stream_.expires_after(options_.write_timeout);
   const std::chrono::nanoseconds before = deps_.clock.Monotonic();
-  const Client::Wait wait(client_, Client::Side::kReads, before + pace_.Allowance(size));
+  const net::Client::Wait wait(client_, net::Client::Side::kReads, before + pace_.Allowance(size));
   const std::size_t sent = co_await stream_.Write(pieces, failed);
   pace_.Count(sent, deps_.clock.Monotonic() - before);
   bytes_ += sent;
   deps_.bytes_out.Add(static_cast<double>(sent));
   if (failed) {
     form_.keep_alive = false;
-    broken_ = Error(Code::kCancelled, failed == beast::error::timeout
+    broken_ = Error(Code::kCancelled, net::Stream::IsTimeout(failed)
                                           ? "the client reads its answer too slowly"
                                           : "the client went away");
     co_return *broken_;

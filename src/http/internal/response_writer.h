@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "base/result.h"
-#include "http/internal/asio.h"
-#include "http/internal/client.h"
-#include "http/internal/pace.h"
-#include "http/internal/stream.h"
 #include "http/internal/transport.h"
+#include "net/asio.h"
+#include "net/client.h"
+#include "net/pace.h"
+#include "net/stream.h"
 
 namespace quorate::http {
 
@@ -42,7 +42,7 @@ struct ResponseForm {
 class ResponseWriter {
  public:
   // `body` is the body of the request; null if the request is refused without reading it.
-  ResponseWriter(Stream& stream, ResponseForm form, RequestBody* body, Client& client,
+  ResponseWriter(net::Stream& stream, ResponseForm form, RequestBody* body, net::Client& client,
                  const TransportOptions& options, const TransportDeps& deps);
 
   ResponseWriter(const ResponseWriter&) = delete;
@@ -79,12 +79,12 @@ class ResponseWriter {
   Awaitable<Status> SendWhole(const ResponseHead& head, std::string_view body);
   void CloseIfInDoubt();
   std::string RenderHead(const ResponseHead& head) const;
-  Awaitable<Status> WriteAll(Stream::Pieces pieces);
+  Awaitable<Status> WriteAll(net::Stream::Pieces pieces);
 
-  Stream& stream_;
+  net::Stream& stream_;
   ResponseForm form_;
   RequestBody* body_;
-  Client& client_;
+  net::Client& client_;
   const TransportOptions& options_;
   const TransportDeps& deps_;
 
@@ -95,7 +95,7 @@ class ResponseWriter {
   std::optional<Error> broken_;  // Why nothing can be sent any more.
   std::string pending_head_;     // Rendered, not yet sent.
   std::uint64_t bytes_ = 0;
-  Pace pace_;
+  net::Pace pace_;
 };
 
 // "Not Found"

@@ -7,10 +7,10 @@
 
 #include "archive/restore.h"
 #include "hooks/webhook_state.h"
-#include "http/internal/hop.h"
 #include "http/internal/job.h"
 #include "http/internal/json_answers.h"
 #include "http/internal/json_request.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 namespace {
@@ -63,7 +63,7 @@ Awaitable<void> RestoreFromArchive(const Services& services, Exchange& exchange,
     return found;
   };
   const Result<archive::ArchivedRepository> archived =
-      co_await OnPool(services.deps.git, std::move(find));
+      co_await net::OnPool(services.deps.git, std::move(find));
   if (!archived) {
     co_await SendJsonError(exchange, archived.error());
     co_return;
@@ -75,7 +75,7 @@ Awaitable<void> RestoreFromArchive(const Services& services, Exchange& exchange,
                                         std::move(done));
   };
   const Result<RepositoryHandle> repository =
-      co_await AwaitCallback<Result<RepositoryHandle>>(std::move(create));
+      co_await net::AwaitCallback<Result<RepositoryHandle>>(std::move(create));
   if (!repository) {
     co_await SendJsonError(exchange, repository.error());
     co_return;

@@ -7,12 +7,12 @@
 #include "http/http_path.h"
 #include "http/internal/admin_api.h"
 #include "http/internal/forward.h"
-#include "http/internal/hop.h"
 #include "http/internal/identity.h"
 #include "http/internal/page.h"
 #include "http/internal/receive_pack.h"
 #include "http/internal/upload_pack.h"
 #include "http/internal/uri.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 namespace {
@@ -54,7 +54,7 @@ Awaitable<void> HandleMetrics(const Services& services, Exchange& exchange) {
     co_return;
   }
   auto render = [&services] { return services.deps.metrics.Render(); };
-  const std::string text = co_await OnPool(services.deps.git, std::move(render));
+  const std::string text = co_await net::OnPool(services.deps.git, std::move(render));
   ResponseHead head;
   head.content_type = "text/plain; version=0.0.4; charset=utf-8";
   const Status sent = co_await exchange.response().Send(std::move(head), text);

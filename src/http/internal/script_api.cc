@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "access/access_changes.h"
-#include "http/internal/hop.h"
 #include "http/internal/identity.h"
 #include "http/internal/json_answers.h"
 #include "http/internal/json_request.h"
 #include "http/internal/uri.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 namespace {
@@ -60,7 +60,7 @@ Awaitable<void> Change(const Services& services, Exchange& exchange, const std::
     services.deps.node.ShareAccess();  // The next push may go to any node.
     return Ok();
   };
-  const Status done = co_await OnPool(services.deps.git, std::move(work));
+  const Status done = co_await net::OnPool(services.deps.git, std::move(work));
   if (!done) {
     co_await SendJsonError(exchange, done.error());
     co_return;

@@ -4,7 +4,7 @@
 #include <boost/asio/write.hpp>
 #include <utility>
 
-#include "http/internal/hop.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 namespace {
@@ -43,7 +43,7 @@ Awaitable<Result<std::unique_ptr<ServiceChild>>> ServiceChild::Launch(env::Child
   options.pipe_stdout = true;
   options.pipe_stderr = true;
   auto launch = [&launcher, &options] { return launcher.Launch(options); };
-  Result<std::unique_ptr<env::Child>> child = co_await OnPool(pool, std::move(launch));
+  Result<std::unique_ptr<env::Child>> child = co_await net::OnPool(pool, std::move(launch));
   if (!child) {
     co_return std::move(child).error();
   }
@@ -97,7 +97,7 @@ Awaitable<std::string> ServiceChild::CollectErrors() {
 
 Awaitable<Result<int>> ServiceChild::Wait() {
   auto wait = [this] { return child_->Wait(); };
-  co_return co_await OnPool(pool_, std::move(wait));
+  co_return co_await net::OnPool(pool_, std::move(wait));
 }
 
 }  // namespace quorate::http

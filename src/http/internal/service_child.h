@@ -12,7 +12,7 @@
 #include "env/child.h"
 #include "env/strand.h"
 #include "git/view.h"
-#include "http/internal/asio.h"
+#include "net/asio.h"
 
 namespace quorate::http {
 

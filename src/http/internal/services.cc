@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "http/error_map.h"
-#include "http/internal/hop.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 
@@ -17,14 +17,14 @@ Awaitable<Result<RepositoryHandle>> FindRepository(const Services& services, std
                 name = std::move(name)](Callback<Result<RepositoryHandle>> done) mutable {
     services.deps.node.FindRepository(std::move(name), std::move(done));
   };
-  co_return co_await AwaitCallback<Result<RepositoryHandle>>(std::move(start));
+  co_return co_await net::AwaitCallback<Result<RepositoryHandle>>(std::move(start));
 }
 
 Awaitable<Result<txn::Snapshot>> TakeSnapshot(cluster::Repository& repository) {
   auto start = [&repository](Callback<Result<txn::Snapshot>> done) {
     repository.transactions().ReadSnapshot(std::move(done));
   };
-  co_return co_await AwaitCallback<Result<txn::Snapshot>>(std::move(start));
+  co_return co_await net::AwaitCallback<Result<txn::Snapshot>>(std::move(start));
 }
 
 Result<RepositoryView> ViewOf(const cluster::Repository& repository, txn::Snapshot snapshot) {

@@ -15,12 +15,12 @@
 #include "cluster/node.h"
 #include "http/internal/child_gate.h"
 #include "http/internal/exchange.h"
-#include "http/internal/hop.h"
 #include "http/internal/http_metrics.h"
 #include "http/internal/pack_cache.h"
 #include "http/ref_cache.h"
 #include "http/server.h"
 #include "http/view_cache.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 
@@ -79,7 +79,7 @@ Awaitable<std::invoke_result_t<Read&, const RepositoryView&>> ReadRepository(
     const RepositoryView view = QUORATE_TRY(ViewOf(repository, *std::move(asked)));
     return read(view);
   };
-  co_return co_await OnPool(services.deps.git, std::move(work));
+  co_return co_await net::OnPool(services.deps.git, std::move(work));
 }
 
 // Sends an error as text, with the status of error_map.h. The connection stays open.

@@ -6,8 +6,8 @@
 
 #include "base/digest.h"
 #include "git/pkt_line.h"
-#include "http/internal/context_life.h"
-#include "http/internal/side_tasks.h"
+#include "net/context_life.h"
+#include "net/side_tasks.h"
 
 namespace quorate::http {
 namespace {
@@ -105,7 +105,7 @@ Awaitable<PackSpool::End> Filler::Answer() {
 Awaitable<PackSpool::End> Filler::Serve(ServiceChild& child) {
   PackSpool::End end;
   spool_->OnAbandoned([&child] { child.Kill(); });
-  SideTasks others(co_await asio::this_coro::executor);
+  net::SideTasks others(co_await asio::this_coro::executor);
   others.Start([this, &child] { return Feed(child); });
   others.Start(
       [&end, &child]() -> Awaitable<void> { end.errors = co_await child.CollectErrors(); });
@@ -146,7 +146,7 @@ std::optional<std::string> SharedFetchKey(git::ProtocolVersion version, std::str
 Awaitable<void> StartSharedFetch(const Services& services, SharedFetch fetch,
                                  std::shared_ptr<PackSpool> spool) {
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
-  const std::shared_ptr<asio::io_context> context = ContextLife::Hold(executor);
+  const std::shared_ptr<asio::io_context> context = net::ContextLife::Hold(executor);
   auto filler = std::make_shared<Filler>(services, std::move(fetch), std::move(spool));
   asio::co_spawn(
       asio::make_strand(*context), [filler] { return filler->Run(); },

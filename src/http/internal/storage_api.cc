@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "http/internal/hop.h"
 #include "http/internal/job.h"
 #include "http/internal/ref_answers.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 namespace {
@@ -264,7 +264,7 @@ Awaitable<void> CheckObjects(const Services& services, Exchange& exchange, std::
       services.deps.node.ReplaceReplica(*repository);
       return Ok();
     };
-    const Status given_up = co_await OnPool(services.deps.git, std::move(give_up));
+    const Status given_up = co_await net::OnPool(services.deps.git, std::move(give_up));
     static_cast<void>(given_up);
   }
 }

@@ -9,8 +9,8 @@
 #include <fstream>
 #include <string>
 
-#include "http/internal/asio.h"
 #include "http/testing/server_world.h"
+#include "net/asio.h"
 #include "peer/certificates.h"
 #include "peer/make_certificates.h"
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "http/internal/hop.h"
 #include "http/internal/services.h"
+#include "net/hop.h"
 #include "txn/transaction.h"
 
 namespace quorate::http {
@@ -35,7 +35,7 @@ Awaitable<Result<txn::CommitOutcome>> Transact(const Services& services, Exchang
       QUORATE_TRY(stage(transaction));
       return transaction;
     };
-    Result<txn::Transaction> staged = co_await OnPool(services.deps.git, std::move(begin));
+    Result<txn::Transaction> staged = co_await net::OnPool(services.deps.git, std::move(begin));
     if (!staged) {
       co_return std::move(staged).error();
     }
@@ -43,7 +43,7 @@ Awaitable<Result<txn::CommitOutcome>> Transact(const Services& services, Exchang
       repository.transactions().Commit(*std::move(staged), std::move(done));
     };
     Result<txn::CommitOutcome> outcome =
-        co_await AwaitCallback<Result<txn::CommitOutcome>>(std::move(commit));
+        co_await net::AwaitCallback<Result<txn::CommitOutcome>>(std::move(commit));
     if (outcome || outcome.error().code() != Code::kConflict || left == 1) {
       co_return outcome;
     }

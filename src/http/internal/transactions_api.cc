@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "http/internal/hop.h"
 #include "http/internal/json_answers.h"
 #include "http/internal/transaction_name.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 namespace {
@@ -34,7 +34,7 @@ Awaitable<Result<txn::TransactionOutcome>> FindOutcome(cluster::Repository& repo
                 id = std::move(id)](Callback<Result<txn::TransactionOutcome>> done) mutable {
     repository.transactions().FindOutcome(std::move(id), std::move(done));
   };
-  co_return co_await AwaitCallback<Result<txn::TransactionOutcome>>(std::move(start));
+  co_return co_await net::AwaitCallback<Result<txn::TransactionOutcome>>(std::move(start));
 }
 
 Awaitable<void> ShowTransaction(const Services& services, Exchange& exchange, std::string name,

@@ -10,19 +10,13 @@
 #include "env/clock.h"
 #include "env/logger.h"
 #include "env/metrics.h"
+#include "net/listener.h"
 #include "peer/certificates.h"
 
 namespace quorate::http {
 
 struct TransportOptions {
-  std::string host = "127.0.0.1";  // A numeric address.
-  std::uint16_t port = 0;          // 0 picks a free one.
-  std::string socket{};            // The path of a Unix socket for administrators; empty: none.
-  // The same for the program that sshd runs as this account.
-  std::string ssh_socket{};
-  std::string ssh_account{};
-  int threads = 1;
-  std::size_t connections_max = 1024;  // Beyond: 503 and the connection is closed.
+  net::ListenerOptions listener{};
   std::size_t header_bytes_max = 32 << 10;
   std::uint64_t drain_bytes_max = 64 << 20;          // The most that is read of an unneeded body.
   std::chrono::milliseconds idle_timeout{75'000};    // Between requests.
@@ -38,16 +32,6 @@ struct TransportOptions {
   // Minimum rate of a request body. It applies after the server has waited `body_grace` for it.
   std::uint64_t body_bytes_per_second_min = 256;
   std::chrono::milliseconds body_grace{60'000};
-};
-
-// Who has connected.
-struct Peer {
-  std::string address;  // Without a port. "socket" for the Unix socket.
-  std::string name;     // For the log: with the port.
-  // The name of the account behind a Unix socket.
-  std::string account{};
-  // That account speaks for others: it has checked their keys. Otherwise it may do everything.
-  bool is_ssh = false;
 };
 
 struct TransportDeps {

@@ -12,8 +12,9 @@
 #include "env/posix/clock.h"
 #include "env/testing/fake_metrics.h"
 #include "env/testing/loggers.h"
-#include "http/internal/listener.h"
+#include "http/internal/connection.h"
 #include "http/testing/raw_client.h"
+#include "net/listener.h"
 
 namespace quorate::http {
 namespace {
@@ -60,7 +61,7 @@ Awaitable<void> Echo(Exchange& exchange) {
 class TransportTest : public ::testing::Test {
  protected:
   void Start(Handler handler) {
-    listener_ = std::move(Listener::Start(options_, deps_, std::move(handler))).value();
+    listener_ = std::move(Listen(options_, deps_, std::move(handler))).value();
   }
   std::uint16_t port() const { return listener_->port(); }
 
@@ -79,7 +80,7 @@ class TransportTest : public ::testing::Test {
     return at == std::string::npos ? "" : response.substr(at + 4);
   }
 
-  TransportOptions options_{.threads = 2};
+  TransportOptions options_{.listener = {.threads = 2}};
   AdvancingClock clock_;
   env::RecordingLogger logger_;
   env::FakeMetrics metrics_;
@@ -89,7 +90,7 @@ class TransportTest : public ::testing::Test {
                       metrics_.GetCounter("refused", "", {}),
                       metrics_.GetCounter("in", "", {}),
                       metrics_.GetCounter("out", "", {})};
-  std::unique_ptr<Listener> listener_;
+  std::unique_ptr<net::Listener> listener_;
 };
 
 TEST_F(TransportTest, AConnectionServesRequestAfterRequest) {
@@ -344,7 +345,7 @@ TEST_F(TransportTest, AClientThatStopsReadingIsCutOffAfterTheWriteTimeout) {
 }
 
 TEST_F(TransportTest, AClientThatStandsStillLosesItsConnectionOnlyToAnother) {
-  options_.connections_max = 1;
+  options_.listener.connections_max = 1;
   std::promise<void> waiting;
   Start([&waiting](Exchange& exchange) -> Awaitable<void> {
     if (exchange.head().target() == "/slow") {
@@ -370,7 +371,7 @@ TEST_F(TransportTest, AClientThatStandsStillLosesItsConnectionOnlyToAnother) {
 }
 
 TEST_F(TransportTest, AnIdleConnectionGivesWayToANewOne) {
-  options_.connections_max = 1;
+  options_.listener.connections_max = 1;
   Start(Echo);
   RawClient idle(port());
   idle.Send("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\n1");
@@ -478,7 +479,7 @@ TEST_F(TransportTest, AClientThatAskedAndWasNotToldToContinueMustConnectAgain) {
 }
 
 TEST_F(TransportTest, BeyondTheLimitOfConnectionsClientsAreTurnedAway) {
-  options_.connections_max = 1;
+  options_.listener.connections_max = 1;
   Start(Echo);
   RawClient first(port());
   first.Send("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\n1");

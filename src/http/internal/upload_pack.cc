@@ -12,8 +12,8 @@
 #include "http/internal/ref_answers.h"
 #include "http/internal/service_child.h"
 #include "http/internal/shared_fetch.h"
-#include "http/internal/side_tasks.h"
 #include "http/internal/upload_pack_process.h"
+#include "net/side_tasks.h"
 
 namespace quorate::http {
 namespace {
@@ -107,7 +107,7 @@ class Fetch {
   Awaitable<bool> StreamShared(PackSpool::Reader& reader);
   Awaitable<void> RunProcess();
   Awaitable<void> Feed(ServiceChild& child);
-  Awaitable<void> Stream(ServiceChild& child);
+  Awaitable<void> net::Stream(ServiceChild& child);
   Awaitable<bool> Send(std::string_view output);
   Awaitable<void> Conclude(int status);
   void RememberOutput(std::string_view piece);
@@ -308,11 +308,11 @@ Awaitable<void> Fetch::RunProcess() {
   // Three coroutines serve stdin, stdout and stderr at the same time. The process could block on a
   // pipe that is not served.
   ServiceChild& process = (*started)->child();
-  SideTasks others(co_await asio::this_coro::executor);
+  net::SideTasks others(co_await asio::this_coro::executor);
   others.Start([this, &process] { return Feed(process); });
   others.Start(
       [this, &process]() -> Awaitable<void> { errors_ = co_await process.CollectErrors(); });
-  co_await Stream(process);
+  co_await net::Stream(process);
   co_await others.Join();
   const Result<int> status = co_await process.Wait();
   co_await Conclude(status ? *status : 128);

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "git/view.h"
-#include "http/internal/hop.h"
 #include "http/internal/ref_answers.h"
+#include "net/hop.h"
 
 namespace quorate::http {
 
@@ -20,7 +20,7 @@ Awaitable<Result<std::unique_ptr<UploadPackProcess>>> UploadPackProcess::Start(
     const Services& services, RepositoryHandle repository, View view,
     git::ProtocolVersion version) {
   // After the view: then the objects that its references need are there.
-  Result<git::ObjectStore::GitHold> hold = co_await OnPool(
+  Result<git::ObjectStore::GitHold> hold = co_await net::OnPool(
       services.deps.git, [&repository] { return repository->objects().PrepareForGit(); });
   if (!hold) {
     co_return std::move(hold).error();

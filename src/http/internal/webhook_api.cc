@@ -11,11 +11,11 @@
 #include "hooks/delivery.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
-#include "http/internal/hop.h"
 #include "http/internal/identity.h"
 #include "http/internal/json_answers.h"
 #include "http/internal/json_request.h"
 #include "http/internal/uri.h"
+#include "net/hop.h"
 #include "txn/blocking.h"
 #include "txn/changes.h"
 
@@ -74,7 +74,7 @@ Awaitable<void> Add(const Services& services, Exchange& exchange) {
     services.deps.node.ShareAccess();
     return Ok();
   };
-  const Status added = co_await OnPool(services.deps.git, std::move(work));
+  const Status added = co_await net::OnPool(services.deps.git, std::move(work));
   if (!added) {
     co_await SendJsonError(exchange, added.error());
     co_return;
@@ -89,7 +89,7 @@ Awaitable<void> Remove(const Services& services, Exchange& exchange, std::string
     services.deps.node.ShareAccess();
     return Ok();
   };
-  const Status removed = co_await OnPool(services.deps.git, std::move(work));
+  const Status removed = co_await net::OnPool(services.deps.git, std::move(work));
   if (!removed) {
     co_await SendJsonError(exchange, removed.error());
     co_return;
@@ -206,7 +206,7 @@ Awaitable<void> Redeliver(const Services& services, Exchange& exchange, std::str
     const Lsn delivered = from > 0 ? Lsn{static_cast<std::uint64_t>(from) - 1} : state.delivered;
     return hooks::WriteState(**repository, name, target->second.webhook, {.delivered = delivered});
   };
-  const Status done = co_await OnPool(services.deps.git, std::move(work));
+  const Status done = co_await net::OnPool(services.deps.git, std::move(work));
   if (!done) {
     co_await SendJsonError(exchange, done.error());
     co_return;

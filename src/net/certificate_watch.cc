@@ -1,9 +1,9 @@
-#include "http/internal/certificate_watch.h"
+#include "net/certificate_watch.h"
 
 #include <chrono>
 #include <utility>
 
-namespace quorate::http {
+namespace quorate::net {
 namespace {
 
 constexpr std::chrono::seconds kPeriod(5);
@@ -54,4 +54,4 @@ void CertificateWatch::Read() {
   }
 }
 
-}  // namespace quorate::http
+}  // namespace quorate::net

@@ -1,10 +1,10 @@
-#include "http/internal/client.h"
+#include "net/client.h"
 
 #include <gtest/gtest.h>
 
 #include <array>
 
-namespace quorate::http {
+namespace quorate::net {
 namespace {
 
 using std::chrono::seconds;
@@ -48,4 +48,4 @@ TEST(ClientTest, TheOneThatIsOverdueForLongestIsFound) {
 }
 
 }  // namespace
-}  // namespace quorate::http
+}  // namespace quorate::net

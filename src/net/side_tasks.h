@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/check.h"
-#include "http/internal/asio.h"
+#include "net/asio.h"
 
-namespace quorate::http {
+namespace quorate::net {
 
 // Belongs to one strand. REQUIRES: Join() was awaited before it is destroyed.
 class SideTasks {
@@ -44,4 +44,4 @@ class SideTasks {
   int running_ = 0;
 };
 
-}  // namespace quorate::http
+}  // namespace quorate::net

@@ -1,4 +1,4 @@
-#include "http/internal/listener.h"
+#include "net/listener.h"
 
 #include <fmt/format.h>
 #include <pthread.h>
@@ -21,13 +21,12 @@
 
 #include "base/host_port.h"
 #include "base/mutex.h"
-#include "http/internal/connection.h"
-#include "http/internal/context_life.h"
+#include "net/context_life.h"
 
-namespace quorate::http {
+namespace quorate::net {
 namespace {
 
-constexpr std::size_t kRefusalsMax = 64;  // Get a 503 at the same time; others are just closed.
+constexpr std::size_t kRefusalsMax = 64;  // Get an answer at the same time; others are just closed.
 constexpr std::chrono::milliseconds kAcceptPause{50};
 constexpr std::chrono::milliseconds kLastAnswers{1000};  // For the last answers of Stop().
 
@@ -62,8 +61,8 @@ std::string NameOfAccount(uid_t uid) {
 
 class Listener::Impl : public std::enable_shared_from_this<Listener::Impl> {
  public:
-  Impl(TransportOptions options, const TransportDeps& deps, Handler handler)
-      : options_(std::move(options)), deps_(deps), handler_(std::move(handler)) {}
+  Impl(ListenerOptions options, const ListenerDeps& deps, MakeConnection make_connection)
+      : options_(std::move(options)), deps_(deps), make_connection_(std::move(make_connection)) {}
 
   Status Open();
   std::uint16_t port() const { return port_; }
@@ -85,9 +84,9 @@ class Listener::Impl : public std::enable_shared_from_this<Listener::Impl> {
   std::vector<std::shared_ptr<Connection>> OpenConnections() const;
   bool WaitUntilEnded(std::chrono::steady_clock::time_point deadline);
 
-  const TransportOptions options_;
-  const TransportDeps deps_;
-  const Handler handler_;
+  const ListenerOptions options_;
+  const ListenerDeps deps_;
+  const MakeConnection make_connection_;
 
   const std::shared_ptr<asio::io_context> context_ = ContextLife::MakeContext();
   asio::executor_work_guard<asio::io_context::executor_type> work_{context_->get_executor()};
@@ -104,7 +103,7 @@ class Listener::Impl : public std::enable_shared_from_this<Listener::Impl> {
       QUORATE_GUARDED_BY(mutex_);
   std::uint64_t next_id_ QUORATE_GUARDED_BY(mutex_) = 1;
   std::size_t served_ QUORATE_GUARDED_BY(mutex_) = 0;    // Connections that are served.
-  std::size_t refusing_ QUORATE_GUARDED_BY(mutex_) = 0;  // Connections that get a 503.
+  std::size_t refusing_ QUORATE_GUARDED_BY(mutex_) = 0;  // Connections that are refused.
   int accepting_ QUORATE_GUARDED_BY(mutex_) = 0;         // Calls of Accept() that run.
   bool stopping_ QUORATE_GUARDED_BY(mutex_) = false;
 };
@@ -124,7 +123,7 @@ Status Listener::Impl::Open() {
   StartAccepting(ssh_acceptor_);
   for (int i = 0; i < options_.threads; ++i) {
     threads_.emplace_back([this, i] {
-      pthread_setname_np(pthread_self(), fmt::format("http-{}", i).c_str());
+      pthread_setname_np(pthread_self(), fmt::format("{}-{}", options_.threads_name, i).c_str());
       context_->run();
     });
   }
@@ -254,8 +253,9 @@ void Listener::Impl::LogAcceptFailure(const error_code& failed) {
 }
 
 void Listener::Impl::Admit(Stream::Socket socket, Peer peer) {
-  auto connection = std::make_shared<Connection>(Stream(std::move(socket)), std::move(peer),
-                                                 options_, deps_, handler_);
+  std::string name = peer.name;
+  std::shared_ptr<Connection> connection =
+      make_connection_(Stream(std::move(socket)), std::move(peer));
   std::uint64_t id = 0;
   bool refused = false;
   {
@@ -274,7 +274,6 @@ void Listener::Impl::Admit(Stream::Socket socket, Peer peer) {
     deps_.connections.Add(1);
   }
   Connection& served = *connection;
-  std::string name = served.peer().name;
   asio::co_spawn(
       served.executor(),
       [connection = std::move(connection), refused]() -> Awaitable<void> {
@@ -376,9 +375,9 @@ Listener::~Listener() {
   impl_->Stop(std::chrono::milliseconds(0), [] {});
 }
 
-Result<std::unique_ptr<Listener>> Listener::Start(TransportOptions options,
-                                                  const TransportDeps& deps, Handler handler) {
-  auto impl = std::make_shared<Impl>(std::move(options), deps, std::move(handler));
+Result<std::unique_ptr<Listener>> Listener::Start(ListenerOptions options, const ListenerDeps& deps,
+                                                  MakeConnection make_connection) {
+  auto impl = std::make_shared<Impl>(std::move(options), deps, std::move(make_connection));
   QUORATE_TRY(impl->Open());
   return std::unique_ptr<Listener>(new Listener(std::move(impl)));
 }
@@ -391,4 +390,4 @@ void Listener::Stop(std::chrono::milliseconds drain, Callback<> give_up) {
   impl_->Stop(drain, std::move(give_up));
 }
 
-}  // namespace quorate::http
+}  // namespace quorate::net

@@ -14,10 +14,10 @@
 
 #include "base/callback.h"
 #include "env/strand.h"
-#include "http/internal/asio.h"
-#include "http/internal/context_life.h"
+#include "net/asio.h"
+#include "net/context_life.h"
 
-namespace quorate::http {
+namespace quorate::net {
 
 // Posts to a coroutine's executor from a thread of another pool.
 class WayBack {
@@ -91,4 +91,4 @@ Awaitable<T> AwaitWithTicks(std::chrono::milliseconds period, std::function<Awai
   co_return std::move(*state->result);
 }
 
-}  // namespace quorate::http
+}  // namespace quorate::net

@@ -13,7 +13,7 @@
 #include "env/strand.h"
 #include "peer/certificates.h"
 
-namespace quorate::http {
+namespace quorate::net {
 
 // Safe from any thread.
 class CertificateWatch : public std::enable_shared_from_this<CertificateWatch> {
@@ -55,4 +55,4 @@ class CertificateWatch : public std::enable_shared_from_this<CertificateWatch> {
   std::unique_ptr<env::Timer> timer_;  // Used on strand_.
 };
 
-}  // namespace quorate::http
+}  // namespace quorate::net

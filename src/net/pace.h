@@ -10,7 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace quorate::http {
+namespace quorate::net {
 
 class Pace {
  public:
@@ -38,4 +38,4 @@ class Pace {
   std::chrono::nanoseconds behind_{0};
 };
 
-}  // namespace quorate::http
+}  // namespace quorate::net

@@ -13,10 +13,10 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "http/internal/asio.h"
+#include "net/asio.h"
 #include "peer/certificates.h"
 
-namespace quorate::http {
+namespace quorate::net {
 
 // Belongs to the strand of its executor.
 class Stream {
@@ -39,20 +39,16 @@ class Stream {
 
   executor_type get_executor();
   Socket& socket();
-  // The operations that follow fail with beast::error::timeout after this time.
+  // The operations that follow fail after this time, with an error for which IsTimeout() holds.
   void expires_after(std::chrono::nanoseconds time);
   void expires_never();
+  static bool IsTimeout(const error_code& failed);
   // Ends the operations that wait.
   void cancel();
   void close();
 
   // Waits for bytes, and returns how many there are now in `room`.
   Awaitable<std::size_t> ReadSome(asio::mutable_buffer room, error_code& failed);
-  // Reads the head of a request or an answer. What follows it stays in `buffer`.
-  Awaitable<void> ReadHead(beast::flat_buffer& buffer, beast::http::basic_parser<true>& parser,
-                           error_code& failed);
-  Awaitable<void> ReadHead(beast::flat_buffer& buffer, beast::http::basic_parser<false>& parser,
-                           error_code& failed);
   // Sends everything, one piece after the other. Returns how many bytes were sent, also after a failure.
   using Pieces = std::array<std::string_view, 3>;
   Awaitable<std::size_t> Write(Pieces pieces, error_code& failed);
@@ -68,4 +64,4 @@ class Stream {
   std::unique_ptr<Layers> layers_;
 };
 
-}  // namespace quorate::http
+}  // namespace quorate::net

@@ -1,8 +1,8 @@
-#include "http/internal/pace.h"
+#include "net/pace.h"
 
 #include <gtest/gtest.h>
 
-namespace quorate::http {
+namespace quorate::net {
 namespace {
 
 using std::chrono::milliseconds;
@@ -47,4 +47,4 @@ TEST(PaceTest, AtTheLeastRateAnAnswerMayTakeForEver) {
 }
 
 }  // namespace
-}  // namespace quorate::http
+}  // namespace quorate::net

@@ -1,16 +1,18 @@
-#include "http/internal/stream.h"
+#include "net/stream.h"
 
 #include <boost/asio/ssl/context.hpp>
 #include <boost/asio/write.hpp>
 #include <boost/beast/core/basic_stream.hpp>
-#include <boost/beast/http/read.hpp>
+#include <boost/beast/core/error.hpp>
 #include <boost/beast/ssl/ssl_stream.hpp>
 #include <optional>
 #include <span>
 #include <utility>
 
-namespace quorate::http {
+namespace quorate::net {
 namespace {
+
+namespace beast = boost::beast;
 
 using Plain = beast::basic_stream<asio::generic::stream_protocol, Stream::executor_type>;
 using Tls = beast::ssl_stream<Plain&>;
@@ -81,6 +83,10 @@ void Stream::expires_never() {
   layers_->plain.expires_never();
 }
 
+bool Stream::IsTimeout(const error_code& failed) {
+  return failed == beast::error::timeout;
+}
+
 void Stream::cancel() {
   layers_->plain.cancel();
 }
@@ -92,22 +98,6 @@ void Stream::close() {
 Awaitable<std::size_t> Stream::ReadSome(asio::mutable_buffer room, error_code& failed) {
   return layers_->OnTop([&](auto& layer) {
     return layer.async_read_some(room, asio::redirect_error(asio::use_awaitable, failed));
-  });
-}
-
-Awaitable<void> Stream::ReadHead(beast::flat_buffer& buffer,
-                                 beast::http::basic_parser<true>& parser, error_code& failed) {
-  co_await layers_->OnTop([&](auto& layer) {
-    return beast::http::async_read_header(layer, buffer, parser,
-                                          asio::redirect_error(asio::use_awaitable, failed));
-  });
-}
-
-Awaitable<void> Stream::ReadHead(beast::flat_buffer& buffer,
-                                 beast::http::basic_parser<false>& parser, error_code& failed) {
-  co_await layers_->OnTop([&](auto& layer) {
-    return beast::http::async_read_header(layer, buffer, parser,
-                                          asio::redirect_error(asio::use_awaitable, failed));
   });
 }
 
@@ -173,4 +163,4 @@ bool Stream::IsClosed() {
   return failed || size == 0 || (encrypted() && IsAlert(std::span(bytes).first(size)));
 }
 
-}  // namespace quorate::http
+}  // namespace quorate::net

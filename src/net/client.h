@@ -12,7 +12,7 @@
 #include <ranges>
 #include <utility>
 
-namespace quorate::http {
+namespace quorate::net {
 
 class Client {
  public:
@@ -75,4 +75,4 @@ Client* MostOverdue(Clients&& clients, Client::Time now) {
   return first == std::ranges::end(clients) || (*first)->due() > now ? nullptr : *first;
 }
 
-}  // namespace quorate::http
+}  // namespace quorate::net

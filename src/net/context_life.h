@@ -12,9 +12,9 @@
 #include <memory>
 #include <utility>
 
-#include "http/internal/asio.h"
+#include "net/asio.h"
 
-namespace quorate::http {
+namespace quorate::net {
 
 class ContextLife final : public asio::execution_context::service {
  public:
@@ -43,4 +43,4 @@ class ContextLife final : public asio::execution_context::service {
   const std::weak_ptr<asio::io_context> context_;
 };
 
-}  // namespace quorate::http
+}  // namespace quorate::net

@@ -19,21 +19,33 @@ quorate_module(http
     error_map.h
     http_path.h
     internal/access_api.h
-    internal/admin_api.h
+    internal/authenticate.h
+    internal/authorize.h
+    internal/await.h
     internal/body_framing.h
+    internal/change_access.h
+    internal/channel.h
     internal/child_gate.h
     internal/cluster_api.h
     internal/config_api.h
+    internal/configure.h
     internal/connection.h
     internal/consumers_api.h
     internal/default_branch.h
+    internal/dispatch.h
     internal/exchange.h
     internal/fetch_guard.h
+    internal/fetch_session.h
     internal/first_push.h
-    internal/fork_api.h
+    internal/fork.h
     internal/forward.h
     internal/forwarded_caller.h
+    internal/frontend.h
+    internal/git_channel.h
+    internal/git_routes.h
+    internal/health.h
     internal/held_commit.h
+    internal/history_api.h
     internal/http_metrics.h
     internal/identity.h
     internal/in_process_fetch.h
@@ -43,36 +55,46 @@ quorate_module(http
     internal/json_request.h
     internal/message_head.h
     internal/pack_cache.h
+    internal/pack_intake.h
     internal/pack_spool.h
     internal/page.h
     internal/push.h
     internal/push_answer.h
-    internal/push_intake.h
     internal/push_judge.h
     internal/push_policy.h
+    internal/push_session.h
+    internal/pusher.h
+    internal/read_repository.h
     internal/receive_pack.h
     internal/ref_answers.h
     internal/relay.h
-    internal/repository_change.h
+    internal/repositories_api.h
+    internal/repository_commands.h
     internal/repository_settings.h
+    internal/request.h
     internal/request_body.h
+    internal/request_context.h
     internal/response_writer.h
-    internal/restore_api.h
+    internal/restoration.h
+    internal/route_match.h
     internal/routes.h
     internal/script_api.h
     internal/service_child.h
+    internal/service_metrics.h
     internal/services.h
     internal/shared_fetch.h
     internal/spool_disk.h
     internal/storage_api.h
+    internal/text_answers.h
     internal/transact.h
     internal/transaction_name.h
-    internal/transactions_api.h
     internal/transport.h
     internal/upload_pack.h
     internal/upload_pack_process.h
     internal/uri.h
     internal/webhook_api.h
+    internal/webhook_commands.h
+    layer.h
     ref_cache.h
     server.h
     view_cache.h
@@ -80,20 +102,30 @@ quorate_module(http
     error_map.cc
     http_path.cc
     internal/access_api.cc
-    internal/admin_api.cc
+    internal/authenticate.cc
+    internal/authorize.cc
     internal/body_framing.cc
+    internal/change_access.cc
+    internal/channel.cc
     internal/child_gate.cc
     internal/cluster_api.cc
     internal/config_api.cc
+    internal/configure.cc
     internal/connection.cc
     internal/consumers_api.cc
     internal/default_branch.cc
+    internal/dispatch.cc
     internal/exchange.cc
     internal/fetch_guard.cc
+    internal/fetch_session.cc
     internal/first_push.cc
-    internal/fork_api.cc
+    internal/fork.cc
     internal/forward.cc
     internal/forwarded_caller.cc
+    internal/git_channel.cc
+    internal/git_routes.cc
+    internal/health.cc
+    internal/history_api.cc
     internal/http_metrics.cc
     internal/identity.cc
     internal/in_process_fetch.cc
@@ -103,34 +135,44 @@ quorate_module(http
     internal/json_request.cc
     internal/message_head.cc
     internal/pack_cache.cc
+    internal/pack_intake.cc
     internal/pack_spool.cc
     internal/page.cc
     internal/push.cc
     internal/push_answer.cc
-    internal/push_intake.cc
     internal/push_judge.cc
     internal/push_policy.cc
+    internal/push_session.cc
+    internal/pusher.cc
+    internal/read_repository.cc
     internal/receive_pack.cc
     internal/ref_answers.cc
     internal/relay.cc
-    internal/repository_change.cc
+    internal/repositories_api.cc
+    internal/repository_commands.cc
     internal/repository_settings.cc
+    internal/request.cc
     internal/request_body.cc
     internal/response_writer.cc
-    internal/restore_api.cc
+    internal/restoration.cc
+    internal/route_match.cc
     internal/routes.cc
     internal/script_api.cc
     internal/service_child.cc
+    internal/service_metrics.cc
     internal/services.cc
     internal/shared_fetch.cc
     internal/spool_disk.cc
     internal/storage_api.cc
+    internal/text_answers.cc
+    internal/transact.cc
     internal/transaction_name.cc
-    internal/transactions_api.cc
     internal/upload_pack.cc
     internal/upload_pack_process.cc
     internal/uri.cc
     internal/webhook_api.cc
+    internal/webhook_commands.cc
+    layer.cc
     ref_cache.cc
     server.cc
     view_cache.cc

@@ -261,7 +261,7 @@ class JobTest : public AccessTest {
     StartServer();
   }
   void TearDown() override {
-    server_.reset();
+    StopServer();
     reading_.Stop();
     strands_.Stop();
   }

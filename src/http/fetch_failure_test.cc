@@ -106,8 +106,8 @@ TEST_F(FetchFailureTest, AnAnswerThatBreaksOffWithinThePackIsNotFinished) {
 }
 
 TEST_F(FetchFailureTest, BeyondTheLimitOfProcessesClientsAreTurnedAwayAndADeadClientFreesItsPlace) {
-  options_.children_max = 1;
-  options_.children_waiting_max = 0;
+  service_options_.children_max = 1;
+  service_options_.children_waiting_max = 0;
   StartServer();
   children_.RunInPlace("printf '0008NAK\\n'; exec sleep 1000");
   RawClient first(server_->port());

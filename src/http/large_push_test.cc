@@ -31,8 +31,8 @@ class LargePushTest : public ServerTest {
  protected:
   LargePushTest() {
     QUORATE_CHECK(world_.Create("a").has_value());
-    options_.children_max = 1;
-    options_.children_waiting_max = 0;
+    service_options_.children_max = 1;
+    service_options_.children_waiting_max = 0;
     StartServer();
   }
 
@@ -136,7 +136,7 @@ TEST_F(LargePushTest, AStopDoesNotWaitForTheCheckOfAClientThatSentMore) {
 
 TEST_F(LargePushTest, AClientThatStopsLosesItsPlaceToThePushThatWaitsForIt) {
   options_.slow_client_grace = std::chrono::milliseconds(50);
-  options_.children_waiting_max = 1;
+  service_options_.children_waiting_max = 1;
   StartServer();
   RawClient first(server_->port());
   SendUnfinished(first);

@@ -130,7 +130,7 @@ TEST_F(PushFailureTest, AnUnknownOutcomeIsToldOnBandThreeWithTheTransaction) {
 
 TEST_F(PushFailureTest, AFullDiskRefusesPushesAndStillServesReads) {
   Push({create_}, one_.pack);
-  server_.reset();
+  StopServer();
   world_.Close();
   world_.options.free_bytes_min = UINT64_MAX;
   ASSERT_TRUE(world_.Open());
@@ -294,7 +294,7 @@ TEST_F(PushFailureTest, AClientThatAsksFirstHearsWhyItIsRefused) {
 
 TEST_F(PushFailureTest, AFencedRepositoryRefusesInAReport) {
   const PartitionId partition = (*world_.Find("a"))->partition();
-  server_.reset();
+  StopServer();
   world_.Close();
   ASSERT_TRUE(world_.DamageNewestEntry(partition));
   ASSERT_TRUE(world_.Open());

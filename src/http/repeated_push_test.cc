@@ -107,7 +107,7 @@ TEST_F(RepeatedPushTest, AfterAnUnknownOutcomeTheClientAsksOrTriesAgain) {
 
 TEST_F(RepeatedPushTest, AFullDiskDoesNotRefuseWhatIsDoneAlready) {
   Named(create_, one_.pack);
-  server_.reset();
+  StopServer();
   world_.Close();
   world_.options.free_bytes_min = UINT64_MAX;
   ASSERT_TRUE(world_.Open());

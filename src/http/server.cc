@@ -5,21 +5,15 @@
 #include <thread>
 #include <utility>
 
-#include "http/internal/child_gate.h"
 #include "http/internal/connection.h"
+#include "http/internal/dispatch.h"
+#include "http/internal/frontend.h"
 #include "http/internal/http_metrics.h"
-#include "http/internal/pack_cache.h"
-#include "http/internal/routes.h"
-#include "http/internal/services.h"
-#include "http/ref_cache.h"
-#include "http/view_cache.h"
 #include "net/certificate_watch.h"
 #include "net/listener.h"
 
 namespace quorate::http {
 namespace {
-
-constexpr int kJobsMax = 2;  // Each takes a thread of the `git` pool, and git processes.
 
 TransportOptions TransportOptionsOf(const HttpOptions& options) {
   TransportOptions transport;
@@ -57,74 +51,46 @@ class HttpServer::Impl {
     }
   }
   void Stop(std::chrono::milliseconds drain) {
-    stopping_.store(true);
+    deps_.layer.BeginStop();
     listener_->Stop(drain, [this] {
-      deps_.logger.Warn("stopping: requests still wait; they are answered with an error", {});
-      deps_.node.GiveUp();
+      node_deps_.logger.Warn("stopping: requests still wait; they are answered with an error", {});
+      node_deps_.node.GiveUp();
     });
   }
 
  private:
+  Awaitable<void> Answer(Exchange& exchange);
+
   const HttpOptions options_;
   const HttpDeps deps_;
-  HttpMetrics metrics_{deps_.metrics};
-  RefCache refs_{options_.ref_cache_bytes_max, metrics_.ref_cache_hits, metrics_.ref_cache_misses};
-  ChildGate children_{{.running_max = options_.children_max,
-                       .waiting_max = options_.children_waiting_max,
-                       .wait_max = options_.child_wait},
-                      deps_.clock,
-                      metrics_.children_running};
-  // A gate of its own: pushes must not wait for slow fetches, nor fetches for slow pushes.
-  ChildGate indexers_{{.running_max = options_.children_max,
-                       .waiting_max = options_.children_waiting_max,
-                       .wait_max = options_.child_wait,
-                       .what = "large pushes"},
-                      deps_.clock,
-                      metrics_.indexers_running};
+  const ServiceDeps& node_deps_ = deps_.layer.services().deps;
+  HttpMetrics metrics_{node_deps_.metrics};
   std::shared_ptr<net::CertificateWatch> certificate_;  // Null without TLS.
-  std::unique_ptr<ViewCache> views_;
-  std::shared_ptr<PackCache> packs_;
-  std::atomic<bool> stopping_ = false;
   std::atomic<std::uint16_t> port_ = 0;
-  std::counting_semaphore<> jobs_{kJobsMax};
-  std::unique_ptr<Services> services_;
+  const Frontend frontend_{
+      .services = deps_.layer.services(), .options = options_, .deps = deps_, .port = port_};
   std::unique_ptr<net::Listener> listener_;  // Declared last: its threads use all other members.
 };
 
+Awaitable<void> HttpServer::Impl::Answer(Exchange& exchange) {
+  co_await Dispatch(frontend_, exchange);
+  metrics_.CountRequest(exchange.notes().service, exchange.response().status());
+}
+
 Status HttpServer::Impl::Open() {
-  views_ =
-      QUORATE_TRY(ViewCache::Open(options_.views_directory, options_.views_max, deps_.files,
-                                  deps_.git, metrics_.view_cache_hits, metrics_.view_cache_misses));
-  packs_ = QUORATE_TRY(PackCache::Open(
-      {.directory = options_.views_directory + "/packs",  // Views are called <number>.git.
-       .bytes_max = options_.pack_cache_bytes_max,
-       .answer_bytes_max = options_.pack_cache_answer_bytes_max,
-       .age_max = options_.pack_cache_age_max},
-      {.files = deps_.files,
-       .pool = deps_.cache,
-       .clock = deps_.clock,
-       .logger = deps_.logger,
-       .bytes = metrics_.pack_cache_bytes,
-       .spare_bytes = [&node = deps_.node] { return node.SpareBytes(); }},
-      deps_.timers, metrics_.pack_cache_hits, metrics_.pack_cache_misses));
-  deps_.node.OnErased([weak = std::weak_ptr<PackCache>(packs_)] {
-    if (const std::shared_ptr<PackCache> packs = weak.lock()) {
-      packs->ForgetAll();
-    }
-  });
-  services_ =
-      std::make_unique<Services>(Services{options_, deps_, metrics_, refs_, *views_, *packs_,
-                                          children_, indexers_, stopping_, port_, jobs_});
   if (!options_.certificate.empty()) {
-    certificate_ = QUORATE_TRY(net::CertificateWatch::Start(
-        {.ca = "", .cert = options_.certificate, .key = options_.key},
-        {.files = deps_.files, .pool = deps_.git, .timers = deps_.timers, .logger = deps_.logger},
-        [&node = deps_.node](std::string fingerprint) {
-          node.AnnounceCertificate(std::move(fingerprint));
-        }));
+    certificate_ = QUORATE_TRY(
+        net::CertificateWatch::Start({.ca = "", .cert = options_.certificate, .key = options_.key},
+                                     {.files = node_deps_.files,
+                                      .pool = node_deps_.git,
+                                      .timers = node_deps_.timers,
+                                      .logger = node_deps_.logger},
+                                     [&node = node_deps_.node](std::string fingerprint) {
+                                       node.AnnounceCertificate(std::move(fingerprint));
+                                     }));
   }
-  TransportDeps transport{.clock = deps_.clock,
-                          .logger = deps_.logger,
+  TransportDeps transport{.clock = node_deps_.clock,
+                          .logger = node_deps_.logger,
                           .connections = metrics_.connections,
                           .connections_refused = metrics_.connections_refused,
                           .bytes_in = metrics_.bytes_in,
@@ -132,9 +98,7 @@ Status HttpServer::Impl::Open() {
   if (certificate_ != nullptr) {
     transport.tls = [watch = certificate_] { return watch->context(); };
   }
-  Handler handler = [services = services_.get()](Exchange& exchange) {
-    return Route(*services, exchange);
-  };
+  Handler handler = [this](Exchange& exchange) { return Answer(exchange); };
   listener_ = QUORATE_TRY(Listen(TransportOptionsOf(options_), transport, std::move(handler)));
   port_.store(listener_->port());
   return Ok();

@@ -96,7 +96,7 @@ TEST_F(ServerTest, HeadIsAnsweredAsGetWithoutTheBody) {
 }
 
 TEST_F(ServerTest, ARefusedNameIsExplainedToThePersonThatPushes) {
-  options_.create_on_push = true;
+  service_options_.create_on_push = true;
   StartServer();
   const std::string refs = "/info/refs?service=git-receive-pack";
 
@@ -381,7 +381,7 @@ TEST_F(ServerTest, AClientThatLeavesWithinItsPackLeavesNothing) {
 }
 
 TEST_F(ServerTest, AFirstPushCreatesItsRepositoryIfThatIsAllowed) {
-  options_.create_on_push = true;
+  service_options_.create_on_push = true;
   StartServer();
   const git::SmallPush one = git::MakeSmallPush(git::ObjectFormat::kSha1, "one");
 
@@ -432,7 +432,7 @@ TEST_F(ServerTest, RepositoriesAreAdministered) {
 TEST_F(ServerTest, ADamagedRepositoryIsRefusedAndToldToOperators) {
   const PartitionId damaged = world_.Create("a").value()->partition();
   ASSERT_TRUE(world_.Create("b"));
-  server_.reset();
+  StopServer();
   world_.Close();
   ASSERT_TRUE(world_.DamageNewestEntry(damaged));
   ASSERT_TRUE(world_.Open());

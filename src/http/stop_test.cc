@@ -16,7 +16,7 @@ using testing::StartsWith;
 class StopTest : public ServerTest, public testing::WithParamInterface<cluster::LogMode> {
  protected:
   StopTest() {
-    server_.reset();
+    StopServer();
     world_.Close();
     world_.options.data_directory = folder_.path() + "/again";
     world_.options.log_mode = GetParam();
@@ -60,7 +60,7 @@ TEST_P(StopTest, AReaderBehindAFullDiskIsAnswered) {
 
 TEST_P(StopTest, WhoWaitsForARepositoryThatCannotOpenIsAnswered) {
   PushOntoAFullDisk();
-  server_.reset();
+  StopServer();
   world_.Close();
   world_.disk.Free();
   ASSERT_TRUE(world_.Open());

@@ -67,6 +67,12 @@ class Client {
   std::atomic<bool> cut_{false};
 };
 
+// While it exists, a connection reports the departure of its client to the function that it was given.
+class GoneWatch {
+ public:
+  virtual ~GoneWatch() = default;
+};
+
 // Returns the client that is overdue for longest at `now`; null if none is. `clients` is a range of
 // pointers.
 template <std::ranges::forward_range Clients>

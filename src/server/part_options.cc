@@ -94,30 +94,12 @@ Result<HostPort> AddressOf(const Config& config) {
   return address;
 }
 
-Result<http::HttpOptions> HttpOptionsOf(const Config& config, const cluster::Node& node,
-                                        env::Logger& logger) {
-  const HostPort address = QUORATE_TRY(AddressOf(config));
-  http::HttpOptions options;
-  options.host = address.host;
-  options.port = address.port;
-  options.socket = SocketOf(config, logger);
-  options.ssh_socket = config.ssh_socket;
-  options.ssh_account = config.ssh_account;
-  options.proxy_header = config.proxy_header;
-  options.proxies = QUORATE_TRY(ProxiesOf(config));
+Result<http::ServiceOptions> ServiceOptionsOf(const Config& config, const cluster::Node& node) {
+  http::ServiceOptions options;
   options.webhook_hosts = SplitList(config.webhook_hosts);
   options.archive = ArchivePlaceOf(config);
   QUORATE_TRY(CheckArchiveIsElsewhere(options.archive.target, config.data));
-  options.certificate = config.tls_certificate;
-  options.key = config.tls_key;
   options.users_required = !config.tls_certificate.empty() && !config.insecure;
-  options.threads = Threads(config);
-  options.connections_max = static_cast<std::size_t>(config.connections);
-  options.idle_timeout = milliseconds(config.idle_ms);
-  options.header_timeout = milliseconds(config.header_ms);
-  options.read_timeout = milliseconds(config.body_ms);
-  options.write_timeout = milliseconds(config.body_ms);
-  options.slow_client_grace = milliseconds(config.slow_client_ms);
   options.create_on_push = config.create_on_push;
   options.ref_cache_bytes_max = static_cast<std::size_t>(config.advertisement_bytes);
   options.views_max = static_cast<std::size_t>(config.views);
@@ -128,10 +110,32 @@ Result<http::HttpOptions> HttpOptionsOf(const Config& config, const cluster::Nod
   options.in_process_fetch_objects_max =
       static_cast<std::uint32_t>(config.in_process_fetch_objects);
   options.views_directory = node.views_directory();
-  options.peer_address = config.peer;
   if (const char* path = std::getenv("PATH"); path != nullptr) {  // NOLINT(concurrency-mt-unsafe)
     options.path_variable = path;
   }
+  return options;
+}
+
+Result<http::HttpOptions> HttpOptionsOf(const Config& config, env::Logger& logger) {
+  const HostPort address = QUORATE_TRY(AddressOf(config));
+  http::HttpOptions options;
+  options.host = address.host;
+  options.port = address.port;
+  options.socket = SocketOf(config, logger);
+  options.ssh_socket = config.ssh_socket;
+  options.ssh_account = config.ssh_account;
+  options.proxy_header = config.proxy_header;
+  options.proxies = QUORATE_TRY(ProxiesOf(config));
+  options.certificate = config.tls_certificate;
+  options.key = config.tls_key;
+  options.threads = Threads(config);
+  options.connections_max = static_cast<std::size_t>(config.connections);
+  options.idle_timeout = milliseconds(config.idle_ms);
+  options.header_timeout = milliseconds(config.header_ms);
+  options.read_timeout = milliseconds(config.body_ms);
+  options.write_timeout = milliseconds(config.body_ms);
+  options.slow_client_grace = milliseconds(config.slow_client_ms);
+  options.peer_address = config.peer;
   return options;
 }
 

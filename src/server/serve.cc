@@ -31,9 +31,10 @@ env::SpdlogLoggerOptions LoggerOptions(const Config& config) {
 }
 
 // What to type on a server without repositories.
-std::string FirstStep(const Config& config, const http::HttpOptions& options,
-                      const std::string& url) {
-  if (options.users_required && !options.socket.empty()) {
+std::string FirstStep(const Config& config, const Server& server) {
+  const http::HttpOptions& options = server.http_options();
+  const std::string& url = server.url();
+  if (server.service_options().users_required && !options.socket.empty()) {
     return fmt::format("create the first user: quorate user create NAME --admin --server unix:{}",
                        options.socket);
   }
@@ -47,7 +48,7 @@ std::string FirstStep(const Config& config, const http::HttpOptions& options,
 void ReportReady(const Config& config, Server& server, env::Logger& logger) {
   fmt::print("quorate: serving {} from {}\n", server.url(), config.data);
   if (const auto known = server.node().ListRepositories(); known && known->empty()) {
-    fmt::print("quorate: {}\n", FirstStep(config, server.http_options(), server.url()));
+    fmt::print("quorate: {}\n", FirstStep(config, server));
   }
   std::fflush(stdout);
   NotifyManager("READY=1");

@@ -66,9 +66,11 @@ Result<std::unique_ptr<Server>> Server::Start(Config& config, const Options& opt
   std::unique_ptr<Server> server(new Server(config, deps));
   QUORATE_TRY(server->CheckBeforeJoining());
   QUORATE_TRY(server->StartNode(options));
-  server->http_options_ = QUORATE_TRY(HttpOptionsOf(config, server->node(), deps.logger));
+  server->service_options_ = QUORATE_TRY(ServiceOptionsOf(config, server->node()));
+  server->http_options_ = QUORATE_TRY(HttpOptionsOf(config, deps.logger));
   server->StartWorkers();
   server->StartIssuers();
+  QUORATE_TRY(server->StartServices());
   QUORATE_TRY(server->StartHttp());
   server->StartWebhooks();
   server->StartArchiver();
@@ -145,11 +147,12 @@ Status Server::StartNode(const Options& options) {
 // The pools on which requests block.
 void Server::StartWorkers() {
   scripts_.emplace(
-      hooks::ScriptOptions{.directory = http_options_.views_directory + "/scripts",
-                           .path_variable = http_options_.path_variable,
+      hooks::ScriptOptions{.directory = service_options_.views_directory + "/scripts",
+                           .path_variable = service_options_.path_variable,
                            .time_max = milliseconds(config_.hooks_ms)},
       hooks::Scripts::Deps{.files = files_, .children = children_, .pool = scripts_pool_});
   OnStop("workers", [this] {
+    commands_pool_.Stop();
     scripts_pool_.Stop();
     git_pool_.Stop();
     cache_pool_.Stop();
@@ -183,23 +186,30 @@ void Server::StartIssuers() {
   });
 }
 
+Status Server::StartServices() {
+  layer_ = QUORATE_TRY(
+      http::ServiceLayer::Open(service_options_, {.node = *node_,
+                                                  .git = git_pool_,
+                                                  .cache = cache_pool_,
+                                                  .commands = commands_pool_,
+                                                  .timers = timers_,
+                                                  .children = children_,
+                                                  .files = files_,
+                                                  .clock = deps_.clock,
+                                                  .logger = deps_.logger,
+                                                  .metrics = metrics_,
+                                                  .scripts = &*scripts_,
+                                                  .issuers = issuers_ ? &*issuers_ : nullptr}));
+  OnStop("services", [this] { layer_.reset(); });  // Frees the caches while the workers still run.
+  return Ok();
+}
+
 Status Server::StartHttp() {
-  http_ = QUORATE_TRY(
-      http::HttpServer::Start(http_options_, {.node = *node_,
-                                              .git = git_pool_,
-                                              .cache = cache_pool_,
-                                              .timers = timers_,
-                                              .children = children_,
-                                              .files = files_,
-                                              .clock = deps_.clock,
-                                              .logger = deps_.logger,
-                                              .metrics = metrics_,
-                                              .ready = [this] { return CheckServes(*node_); },
-                                              .scripts = &*scripts_,
-                                              .issuers = issuers_ ? &*issuers_ : nullptr}));
+  http_ = QUORATE_TRY(http::HttpServer::Start(
+      http_options_, {.layer = *layer_, .ready = [this] { return CheckServes(*node_); }}));
   OnStop("http", [this] {
     http_->Stop(milliseconds(config_.drain_ms));
-    http_.reset();  // Closes its sockets, and frees its caches while the workers still run.
+    http_.reset();  // Closes its sockets.
   });
   node_->Announce(AddressForOthers(config_, http_options_, http_->port()));
   config_.http = JoinHostPort(http_options_.host, http_->port());
@@ -226,12 +236,12 @@ void Server::StartWebhooks() {
 }
 
 void Server::StartArchiver() {
-  if (http_options_.archive.target.empty()) {
+  if (service_options_.archive.target.empty()) {
     return;
   }
-  Result<archive::ArchiveFiles> files =
-      archive::ArchiveFiles::Open(http_options_.archive, files_, std::to_string(node_->id().value),
-                                  archive_cancelled_.get_token());
+  Result<archive::ArchiveFiles> files = archive::ArchiveFiles::Open(
+      service_options_.archive, files_, std::to_string(node_->id().value),
+      archive_cancelled_.get_token());
   if (!files) {
     return;
   }

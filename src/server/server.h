@@ -1,8 +1,9 @@
 // Server: all parts of one running node, with their threads.
 //
 // Start() starts the parts in the order of their dependencies. Each part registers how it stops.
-// Stop() stops them in reverse order, and so does a start that fails half way. Only the HTTP server
-// is destroyed at once. The others remain until all have stopped, because the node may still call them.
+// Stop() stops them in reverse order, and so does a start that fails half way. The HTTP server and
+// the service layer are destroyed at once. The others remain until all have stopped, because the node
+// may still call them.
 //
 // One thread calls all methods. They block.
 #pragma once
@@ -30,6 +31,7 @@
 #include "env/posix/timers.h"
 #include "hooks/scripts.h"
 #include "hooks/webhooks.h"
+#include "http/layer.h"
 #include "http/server.h"
 #include "oidc/issuers.h"
 #include "server/config.h"
@@ -60,6 +62,7 @@ class Server {
   Server& operator=(const Server&) = delete;
 
   cluster::Node& node() { return *node_; }
+  const http::ServiceOptions& service_options() const { return service_options_; }
   const http::HttpOptions& http_options() const { return http_options_; }
   const std::string& url() const { return url_; }
 
@@ -81,6 +84,7 @@ class Server {
   Status StartNode(const Options& options);
   void StartWorkers();
   void StartIssuers();
+  Status StartServices();
   Status StartHttp();
   void StartWebhooks();
   void StartArchiver();
@@ -105,6 +109,8 @@ class Server {
   env::ThreadPool git_pool_;
   // Of its own, so that a slow disk under the pack cache delays only the cache.
   env::ThreadPool cache_pool_{{.name = "cache", .threads = 4}};
+  // Commands wait for other nodes, and must not keep pushes and fetches from their threads.
+  env::ThreadPool commands_pool_{{.name = "commands", .threads = 24}};
   env::ThreadPool scripts_pool_{{.name = "scripts", .threads = 16}};
   env::ThreadPool hooks_pool_{{.name = "hooks", .threads = hooks::Webhooks::kThreads}};
   env::ThreadPool archive_pool_{{.name = "archive", .threads = 3}};
@@ -113,9 +119,11 @@ class Server {
 
   // The parts, in the order of their start.
   std::unique_ptr<cluster::Node> node_;
+  http::ServiceOptions service_options_;
   http::HttpOptions http_options_;
   std::optional<hooks::Scripts> scripts_;
   std::optional<oidc::Issuers> issuers_;
+  std::unique_ptr<http::ServiceLayer> layer_;
   std::unique_ptr<http::HttpServer> http_;
   std::string url_;
   std::optional<hooks::Webhooks> webhooks_;

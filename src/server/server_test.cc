@@ -50,7 +50,8 @@ class ServerTest : public testing::Test {
 TEST_F(ServerTest, StopsEachPartOnceInReverseOrder) {
   config_.backup_target = folder_.path() + "/archive";
   Start().value()->Stop();
-  EXPECT_THAT(StoppedParts(), ElementsAre("archive", "webhooks", "http", "workers", "node"));
+  EXPECT_THAT(StoppedParts(),
+              ElementsAre("archive", "webhooks", "http", "services", "workers", "node"));
 }
 
 TEST_F(ServerTest, AFailedStartStopsWhatRunsAndFreesTheDataDirectory) {

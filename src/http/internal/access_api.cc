@@ -1,7 +1,7 @@
 #include "http/internal/access_api.h"
 
-#include <algorithm>
-#include <array>
+#include <fmt/format.h>
+
 #include <functional>
 #include <optional>
 #include <string>
@@ -9,51 +9,15 @@
 #include <vector>
 
 #include "access/access_changes.h"
-#include "access/access_table.h"
-#include "http/internal/identity.h"
-#include "http/internal/json_answers.h"
+#include "http/internal/change_access.h"
 #include "http/internal/json_request.h"
-#include "http/internal/uri.h"
-#include "net/hop.h"
 
 namespace quorate::http {
 namespace {
 
+using access::AccessChanges;
 using access::AccessTable;
-
-constexpr std::string_view kApi = "/api/v1/";
-constexpr std::array<std::string_view, 4> kCollections = {"users", "groups", "grants", "whoami"};
-
-// What a request asks for: "/api/v1/users/ann/tokens/laptop" has the parts users, ann, tokens, laptop.
-struct AccessRequest {
-  std::vector<std::string> parts;
-  std::string_view method;
-  std::string body;
-
-  bool Is(std::string_view wanted_method, std::string_view form) const;
-  const std::string& name() const { return parts[1]; }
-  const std::string& second() const { return parts[3]; }
-};
-
-// `form` is "users/*/tokens".
-bool AccessRequest::Is(std::string_view wanted_method, std::string_view form) const {
-  if (method != wanted_method) {
-    return false;
-  }
-  for (const std::string& part : parts) {
-    const std::string_view wanted = form.substr(0, form.find('/'));
-    if (wanted.empty() || (wanted != "*" && wanted != part)) {
-      return false;
-    }
-    form.remove_prefix(std::min(wanted.size() + 1, form.size()));
-  }
-  return form.empty();
-}
-
-struct Answer {
-  unsigned status;
-  Json json;
-};
+using Make = std::function<Status(AccessChanges&)>;
 
 Json TimeJson(std::int64_t unix) {
   return unix == 0 ? Json() : Json(unix);
@@ -86,354 +50,232 @@ Result<access::Level> LevelIn(const JsonRequest& request, access::Level otherwis
   return *level;
 }
 
-std::optional<Refusal> WhyNotAllowed(const Services& services, const Exchange& exchange,
-                                     const AccessRequest& request);
-
-// One request by its caller. Blocks.
-class AccessWork {
- public:
-  AccessWork(const Services& services, const Exchange& exchange, const AccessRequest& request)
-      : node_(services.deps.node),
-        table_(node_.access()),
-        caller_(exchange.caller()),
-        request_(request),
-        changes_(node_.ChangeAccess(exchange.actor())) {
-    changes_.OnBehalfOf(table_, caller_, [&services, &exchange, &request] {
-      const std::optional<Refusal> refusal = WhyNotAllowed(services, exchange, request);
-      return refusal ? Status(Error(Code::kPermissionDenied, refusal->message)) : Ok();
-    });
-  }
-
-  // Nothing: there is no such resource, or no such method of it.
-  std::optional<Result<Answer>> Run();
-
- private:
-  std::optional<Result<Answer>> RunForUsers();
-  std::optional<Result<Answer>> RunForGroups();
-  Result<Answer> ListUsers() const;
-  Result<Answer> CreateUser();
-  Result<Answer> ChangeUser();
-  Result<Answer> ListTokens() const;
-  Result<Answer> CreateToken();
-  Result<Answer> ListKeys() const;
-  Result<Answer> AddKey();
-  Result<Answer> ListGroups() const;
-  Result<Answer> CreateGroup();
-  Result<Answer> ListGrants() const;
-  Result<Answer> Grant();
-  Answer Added(unsigned status, Json json);
-  Result<Answer> Removed(const Status& removed, std::string_view how);
-  Json ShareWithOthers();
-
-  cluster::Node& node_;
-  const AccessTable& table_;
-  const access::Caller& caller_;
-  const AccessRequest& request_;
-  access::AccessChanges changes_;
-};
-
-std::optional<Result<Answer>> AccessWork::Run() {
-  if (request_.Is("GET", "grants")) {
-    return ListGrants();
-  }
-  if (request_.Is("PUT", "grants")) {
-    return Grant();
-  }
-  return request_.parts[0] == "users" ? RunForUsers() : RunForGroups();
-}
-
-std::optional<Result<Answer>> AccessWork::RunForUsers() {
-  if (request_.Is("GET", "users")) {
-    return ListUsers();
-  }
-  if (request_.Is("POST", "users")) {
-    return CreateUser();
-  }
-  if (request_.Is("PATCH", "users/*")) {
-    return ChangeUser();
-  }
-  if (request_.Is("DELETE", "users/*")) {
-    return Removed(changes_.DeleteUser(request_.name()), "deleted");
-  }
-  if (request_.Is("GET", "users/*/tokens")) {
-    return ListTokens();
-  }
-  if (request_.Is("POST", "users/*/tokens")) {
-    return CreateToken();
-  }
-  if (request_.Is("GET", "users/*/keys")) {
-    return ListKeys();
-  }
-  if (request_.Is("POST", "users/*/keys")) {
-    return AddKey();
-  }
-  if (request_.Is("DELETE", "users/*/keys/*")) {
-    return Removed(changes_.RemoveKey(request_.name(), request_.second()), "removed");
-  }
-  if (request_.Is("DELETE", "users/*/tokens/*")) {
-    return Removed(changes_.RevokeToken(request_.name(), request_.second()), "revoked");
-  }
-  return std::nullopt;
-}
-
-std::optional<Result<Answer>> AccessWork::RunForGroups() {
-  if (request_.Is("GET", "groups")) {
-    return ListGroups();
-  }
-  if (request_.Is("POST", "groups")) {
-    return CreateGroup();
-  }
-  if (request_.Is("DELETE", "groups/*")) {
-    return Removed(changes_.DeleteGroup(request_.name()), "deleted");
-  }
-  if (request_.Is("PUT", "groups/*/members/*")) {
-    const Status added = changes_.AddMember(request_.name(), request_.second());
-    return added ? Result<Answer>(Added(200, {{"added", request_.second()}})) : added.error();
-  }
-  if (request_.Is("DELETE", "groups/*/members/*")) {
-    return Removed(changes_.RemoveMember(request_.name(), request_.second()), "removed");
-  }
-  return std::nullopt;
-}
-
-// Waits for the other nodes. One that does not know a new token yet would answer 401, and Git would forget the token.
-Answer AccessWork::Added(unsigned status, Json json) {
-  node_.ShareAccess();
-  return Answer{status, std::move(json)};
-}
-
-// Whoever loses a right must lose it everywhere, so this waits for the other nodes.
-Result<Answer> AccessWork::Removed(const Status& removed, std::string_view how) {
-  QUORATE_TRY(removed);
-  return Answer{200, {{how, request_.parts.back()}, {"nodes_not_told", ShareWithOthers()}}};
-}
-
 // Returns the nodes that could not be told.
-Json AccessWork::ShareWithOthers() {
-  Json missed = Json::array();
-  for (const NodeId node : node_.ShareAccess()) {
-    missed.push_back(node.value);
-  }
-  return missed;
+Result<Json> Change(const Request& request, const AccessChange& change, const Make& make) {
+  return IdsJson(QUORATE_TRY(ChangeAccess(request.services, request.context, change, make)));
 }
 
-Result<Answer> AccessWork::ListUsers() const {
+AccessChange OfUsers(std::string what) {
+  return {.action = Action::kManageUsers, .what = std::move(what)};
+}
+
+// `what` concerns a token or a key of the user in the path.
+AccessChange OfCredentials(const Request& request, std::string_view what, std::string_view name) {
+  const std::string& user = request.arguments[0];
+  return {.action = Action::kManageCredentials,
+          .scope = user,
+          .what = fmt::format("{} {} of {}", what, name, user)};
+}
+
+// Answers that the last argument of the path is gone, with the member `how`.
+Result<Json> Remove(const Request& request, std::string_view how, const AccessChange& change,
+                    const Make& make) {
+  Json not_told = QUORATE_TRY(Change(request, change, make));
+  return Json{{how, request.arguments.back()}, {"nodes_not_told", std::move(not_told)}};
+}
+
+}  // namespace
+
+Result<Json> ShowCaller(Request& request) {
+  const access::Caller& caller = request.context.caller;
+  const auto text = [](const std::string& value) { return value.empty() ? Json() : Json(value); };
+  return Json{{"user", text(caller.user)},
+              {"token", text(caller.credential)},
+              {"administrator", request.Allows(Action::kManageUsers, "")}};
+}
+
+Result<Json> ListUsers(Request& request) {
   Json list = Json::array();
-  for (const AccessTable::UserEntry& entry : table_.Users()) {
+  for (const AccessTable::UserEntry& entry : request.node().access().Users()) {
     list.push_back(UserJson(entry));
   }
-  return Answer{200, {{"users", std::move(list)}}};
+  return Json{{"users", std::move(list)}};
 }
 
-Result<Answer> AccessWork::CreateUser() {
+Result<Json> CreateUser(Request& request) {
   const auto json =
-      QUORATE_TRY(JsonRequest::Parse(request_.body, {"name", "robot", "administrator", "token"}));
-  const bool first = !table_.has_users();
-  const access::AccessChanges::NewUser user{
-      .name = QUORATE_TRY(json.RequiredText("name")),
-      .robot = QUORATE_TRY(json.Flag("robot")).value_or(false),
-      .administrator = QUORATE_TRY(json.Flag("administrator")).value_or(false),
-      .token = QUORATE_TRY(json.Text("token")).value_or("")};
-  const std::string token = QUORATE_TRY(changes_.CreateUser(user));
-  return Added(201, {{"name", QUORATE_TRY(access::ParseName(user.name))},
-                     {"token", token.empty() ? Json() : Json(token)},
-                     {"first", first}});
+      QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "robot", "administrator", "token"}));
+  const bool first = !request.node().access().has_users();
+  AccessChanges::NewUser user;
+  user.name = QUORATE_TRY(access::ParseName(QUORATE_TRY(json.RequiredText("name"))));
+  user.robot = QUORATE_TRY(json.Flag("robot")).value_or(false);
+  user.administrator = QUORATE_TRY(json.Flag("administrator")).value_or(false);
+  user.token = QUORATE_TRY(json.Text("token")).value_or("");
+  std::string token;
+  const auto make = [&](AccessChanges& changes) -> Status {
+    token = QUORATE_TRY(changes.CreateUser(user));
+    return Ok();
+  };
+  const std::string what =
+      fmt::format("create {} {}", user.administrator ? "administrator" : "user", user.name);
+  QUORATE_TRY(Change(request, OfUsers(what), make));
+  return Json{
+      {"name", user.name}, {"token", token.empty() ? Json() : Json(token)}, {"first", first}};
 }
 
-Result<Answer> AccessWork::ChangeUser() {
-  const auto json = QUORATE_TRY(JsonRequest::Parse(request_.body, {"administrator"}));
+Result<Json> ChangeUser(Request& request) {
+  const std::string& user = request.arguments[0];
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"administrator"}));
   const std::optional<bool> administrator = QUORATE_TRY(json.Flag("administrator"));
   if (!administrator) {
     return Error(Code::kInvalidArgument, "\"administrator\" is missing");
   }
-  QUORATE_TRY(changes_.SetAdministrator(request_.name(), *administrator));
-  return Answer{200,
-                {{"name", request_.name()},
-                 {"administrator", *administrator},
-                 {"nodes_not_told", ShareWithOthers()}}};
+  const auto make = [&](AccessChanges& changes) {
+    return changes.SetAdministrator(user, *administrator);
+  };
+  const std::string what =
+      fmt::format("make {} {} administrator", user, *administrator ? "an" : "no");
+  Json not_told = QUORATE_TRY(Change(request, OfUsers(what), make));
+  return Json{
+      {"name", user}, {"administrator", *administrator}, {"nodes_not_told", std::move(not_told)}};
 }
 
-Result<Answer> AccessWork::ListTokens() const {
+Result<Json> DeleteUser(Request& request) {
+  const std::string& user = request.arguments[0];
+  return Remove(request, "deleted", OfUsers("delete user " + user),
+                [&](AccessChanges& changes) { return changes.DeleteUser(user); });
+}
+
+Result<Json> ListTokens(Request& request) {
   Json list = Json::array();
   for (const access::Token& token :
-       table_.TokensOf(QUORATE_TRY(access::ParseName(request_.name())))) {
+       request.node().access().TokensOf(QUORATE_TRY(access::ParseName(request.arguments[0])))) {
     list.push_back(TokenJson(token));
   }
-  return Answer{200, {{"tokens", std::move(list)}}};
+  return Json{{"tokens", std::move(list)}};
 }
 
-Result<Answer> AccessWork::CreateToken() {
+Result<Json> CreateToken(Request& request) {
   const auto json =
-      QUORATE_TRY(JsonRequest::Parse(request_.body, {"name", "level", "scope", "expires_unix"}));
-  access::NewToken token{.user = request_.name(),
-                         .name = QUORATE_TRY(json.RequiredText("name")),
-                         .level_max = QUORATE_TRY(LevelIn(json, access::Level::kAdmin)),
-                         .scope = QUORATE_TRY(json.Text("scope")).value_or("*"),
-                         .expires_unix = QUORATE_TRY(json.Number("expires_unix")).value_or(0)};
-  const std::string name = QUORATE_TRY(access::ParseName(token.name));
-  const std::string secret = QUORATE_TRY(changes_.CreateToken(token));
-  return Added(201, {{"name", name}, {"token", secret}});
+      QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "level", "scope", "expires_unix"}));
+  access::NewToken token{.user = request.arguments[0]};
+  token.name = QUORATE_TRY(access::ParseName(QUORATE_TRY(json.RequiredText("name"))));
+  token.level_max = QUORATE_TRY(LevelIn(json, access::Level::kAdmin));
+  token.scope = QUORATE_TRY(json.Text("scope")).value_or("*");
+  token.expires_unix = QUORATE_TRY(json.Number("expires_unix")).value_or(0);
+  std::string secret;
+  const auto make = [&](AccessChanges& changes) -> Status {
+    secret = QUORATE_TRY(changes.CreateToken(token));
+    return Ok();
+  };
+  QUORATE_TRY(Change(request, OfCredentials(request, "create token", token.name), make));
+  return Json{{"name", token.name}, {"token", secret}};
 }
 
-Result<Answer> AccessWork::ListKeys() const {
+Result<Json> RevokeToken(Request& request) {
+  const std::string& name = request.arguments[1];
+  return Remove(
+      request, "revoked", OfCredentials(request, "revoke token", name),
+      [&](AccessChanges& changes) { return changes.RevokeToken(request.arguments[0], name); });
+}
+
+Result<Json> ListKeys(Request& request) {
   Json list = Json::array();
-  for (const access::SshKey& key : table_.KeysOf(QUORATE_TRY(access::ParseName(request_.name())))) {
+  for (const access::SshKey& key :
+       request.node().access().KeysOf(QUORATE_TRY(access::ParseName(request.arguments[0])))) {
     list.push_back({{"name", key.name},
                     {"key", key.type + " " + key.blob},
                     {"created_unix", key.created_unix}});
   }
-  return Answer{200, {{"keys", std::move(list)}}};
+  return Json{{"keys", std::move(list)}};
 }
 
-Result<Answer> AccessWork::AddKey() {
-  const auto json = QUORATE_TRY(JsonRequest::Parse(request_.body, {"name", "key"}));
-  const std::string name = QUORATE_TRY(json.RequiredText("name"));
+Result<Json> AddKey(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "key"}));
+  const std::string name = QUORATE_TRY(access::ParseName(QUORATE_TRY(json.RequiredText("name"))));
   const std::string key = QUORATE_TRY(json.RequiredText("key"));
-  QUORATE_TRY(changes_.AddKey(request_.name(), name, key));
-  return Added(201, {{"name", QUORATE_TRY(access::ParseName(name))}});
+  const auto make = [&](AccessChanges& changes) {
+    return changes.AddKey(request.arguments[0], name, key);
+  };
+  QUORATE_TRY(Change(request, OfCredentials(request, "add key", name), make));
+  return Json{{"name", name}};
 }
 
-Result<Answer> AccessWork::ListGroups() const {
+Result<Json> RemoveKey(Request& request) {
+  const std::string& name = request.arguments[1];
+  return Remove(
+      request, "removed", OfCredentials(request, "remove key", name),
+      [&](AccessChanges& changes) { return changes.RemoveKey(request.arguments[0], name); });
+}
+
+Result<Json> ListGroups(Request& request) {
   Json list = Json::array();
-  for (const auto& [name, members] : table_.Groups()) {
+  for (const auto& [name, members] : request.node().access().Groups()) {
     list.push_back({{"name", name}, {"members", members}});
   }
-  return Answer{200, {{"groups", std::move(list)}}};
+  return Json{{"groups", std::move(list)}};
 }
 
-Result<Answer> AccessWork::CreateGroup() {
-  const auto json = QUORATE_TRY(JsonRequest::Parse(request_.body, {"name"}));
-  const std::string name = QUORATE_TRY(json.RequiredText("name"));
-  QUORATE_TRY(changes_.CreateGroup(name));
-  return Added(201, {{"name", QUORATE_TRY(access::ParseName(name))}});
+Result<Json> CreateGroup(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"name"}));
+  const std::string name = QUORATE_TRY(access::ParseName(QUORATE_TRY(json.RequiredText("name"))));
+  const auto make = [&](AccessChanges& changes) { return changes.CreateGroup(name); };
+  QUORATE_TRY(Change(request, OfUsers("create group " + name), make));
+  return Json{{"name", name}};
 }
 
-// A scope that ends with a slash is a name that everything below it begins with.
-Result<Answer> AccessWork::ListGrants() const {
+Result<Json> DeleteGroup(Request& request) {
+  const std::string& group = request.arguments[0];
+  return Remove(request, "deleted", OfUsers("delete group " + group),
+                [&](AccessChanges& changes) { return changes.DeleteGroup(group); });
+}
+
+Result<Json> AddMember(Request& request) {
+  const std::string& group = request.arguments[0];
+  const std::string& user = request.arguments[1];
+  const auto make = [&](AccessChanges& changes) { return changes.AddMember(group, user); };
+  QUORATE_TRY(Change(request, OfUsers(fmt::format("add {} to group {}", user, group)), make));
+  return Json{{"added", user}};
+}
+
+Result<Json> RemoveMember(Request& request) {
+  const std::string& group = request.arguments[0];
+  const std::string& user = request.arguments[1];
+  return Remove(request, "removed", OfUsers(fmt::format("remove {} from group {}", user, group)),
+                [&](AccessChanges& changes) { return changes.RemoveMember(group, user); });
+}
+
+Result<Json> ListGrants(Request& request) {
   Json list = Json::array();
-  for (const AccessTable::GrantEntry& grant : table_.Grants()) {
-    if (table_.LevelOf(caller_, grant.scope) == access::Level::kAdmin) {
+  for (const AccessTable::GrantEntry& grant : request.node().access().Grants()) {
+    if (request.Allows(Action::kShowSettings, grant.scope)) {
       list.push_back({{"subject", grant.subject},
                       {"level", access::LevelName(grant.level)},
                       {"scope", grant.scope}});
     }
   }
-  return Answer{200, {{"grants", std::move(list)}}};
+  return Json{{"grants", std::move(list)}};
 }
 
-Result<Answer> AccessWork::Grant() {
-  const auto json = QUORATE_TRY(JsonRequest::Parse(request_.body, {"subject", "level", "scope"}));
+Result<Json> SetGrant(Request& request) {
+  const AccessTable& table = request.node().access();
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"subject", "level", "scope"}));
   const std::string subject = QUORATE_TRY(json.RequiredText("subject"));
-  const std::string given = QUORATE_TRY(json.RequiredText("scope"));
-  const std::string scope = QUORATE_TRY(access::ParseScope(given));
+  const std::string scope =
+      QUORATE_TRY(access::ParseScope(QUORATE_TRY(json.RequiredText("scope"))));
   const access::Level level = QUORATE_TRY(LevelIn(json, access::Level::kNone));
-  if (table_.LevelOf(caller_, scope) < access::Level::kAdmin) {
-    const std::string why = caller_.user + " is no administrator of " + scope;
-    return Answer{403, {{"error", {{"code", "forbidden"}, {"message", why}}}}};
-  }
-  if (level != access::Level::kNone) {
-    QUORATE_TRY(table_.CheckRoomForGrant(QUORATE_TRY(access::ParseName(subject)), scope));
-  }
-  const Status granted = changes_.Grant(subject, scope, level);
-  if (!granted && granted.error().code() == Code::kNotFound && level != access::Level::kNone) {
+  const auto make = [&](AccessChanges& changes) -> Status {
+    if (level == access::Level::kNone) {
+      return changes.Grant(subject, scope, level);
+    }
+    QUORATE_TRY(table.CheckRoomForGrant(QUORATE_TRY(access::ParseName(subject)), scope));
+    Status granted = changes.Grant(subject, scope, level);
+    if (granted || granted.error().code() != Code::kNotFound) {
+      return granted;
+    }
     // Its message may say which name is meant.
-    const auto known = table_.FindHolders(caller_, {subject});
+    const auto known = table.FindHolders(request.context.caller, {subject});
     return Error(Code::kNotFound, known ? granted.error().message() : known.error().message());
-  }
-  QUORATE_TRY(granted);
-  return Answer{200,
-                {{"subject", subject},
-                 {"level", access::LevelName(level)},
-                 {"scope", scope},
-                 {"nodes_not_told", ShareWithOthers()}}};
-}
-
-// Everybody may look at his grants, and change his own tokens and keys. A token with limits makes no others.
-std::optional<Refusal> WhyNotAllowed(const Services& services, const Exchange& exchange,
-                                     const AccessRequest& request) {
-  const access::Caller& caller = exchange.caller();
-  const bool own = request.parts.size() >= 3 && request.parts[0] == "users" &&
-                   (request.parts[2] == "tokens" || request.parts[2] == "keys") &&
-                   !caller.user.empty() && request.name() == caller.user && !caller.is_job &&
-                   caller.level_max == access::Level::kAdmin && caller.scope == access::kEverything;
-  const bool grants = request.parts[0] == "grants" && !caller.user.empty();
-  if (grants && request.method != "GET") {
-    return WhyNotLasting(exchange);
-  }
-  return own || grants ? std::nullopt : WhyNotAdministrator(services, exchange);
-}
-
-Awaitable<void> ShowCaller(const Services& services, Exchange& exchange) {
-  const access::Caller& caller = exchange.caller();
-  if (caller.user.empty() && !caller.unrestricted) {
-    co_await Refuse(exchange, Surface::kApi, NeedsCredential());
-    co_return;
-  }
-  const auto text = [](const std::string& value) { return value.empty() ? Json() : Json(value); };
-  const Json json = {{"user", text(caller.user)},
-                     {"token", text(caller.credential)},
-                     {"administrator", services.deps.node.access().IsAdministrator(caller)}};
-  co_await SendJson(exchange, 200, json);
-}
-
-// Nothing: an escape is malformed.
-std::optional<std::vector<std::string>> SplitPath(std::string_view path) {
-  std::vector<std::string> parts;
-  for (;;) {
-    const std::size_t end = std::min(path.find('/'), path.size());
-    std::optional<std::string> part = PercentDecode(path.substr(0, end));
-    if (!part) {
-      return std::nullopt;
-    }
-    parts.push_back(*std::move(part));
-    if (end == path.size()) {
-      return parts;
-    }
-    path.remove_prefix(end + 1);
-  }
-}
-
-}  // namespace
-
-bool IsAccessPath(std::string_view path) {
-  if (!path.starts_with(kApi)) {
-    return false;
-  }
-  path.remove_prefix(kApi.size());
-  return std::ranges::find(kCollections, path.substr(0, path.find('/'))) != kCollections.end();
-}
-
-Awaitable<void> HandleAccessApi(const Services& services, Exchange& exchange,
-                                std::string_view path) {
-  if (path == "/api/v1/whoami" && exchange.head().method() == "GET") {
-    co_await ShowCaller(services, exchange);
-    co_return;
-  }
-  AccessRequest request{.parts = {}, .method = exchange.head().method(), .body = {}};
-  std::optional<std::vector<std::string>> parts = SplitPath(path.substr(kApi.size()));
-  request.parts = std::move(parts).value_or(std::vector<std::string>{""});
-  if (std::optional<Refusal> refusal = WhyNotAllowed(services, exchange, request)) {
-    co_await Refuse(exchange, Surface::kApi, *std::move(refusal));
-    co_return;
-  }
-  if (request.method == "POST" || request.method == "PATCH" || request.Is("PUT", "grants")) {
-    std::optional<std::string> body = co_await ReadJsonBody(exchange);
-    if (!body) {
-      co_return;
-    }
-    request.body = *std::move(body);
-  }
-  auto work = [&] { return AccessWork(services, exchange, request).Run(); };
-  const std::optional<Result<Answer>> done =
-      co_await net::OnPool(services.deps.git, std::move(work));
-  if (!done) {
-    const Error unknown(Code::kNotFound, "no such resource, or it does not know this method");
-    co_await SendJsonError(exchange, unknown);
-  } else if (!*done) {
-    co_await SendJsonError(exchange, done->error());
-  } else {
-    co_await SendJson(exchange, (*done)->status, (*done)->json);
-  }
+  };
+  const AccessChange change{
+      .action = Action::kGrant,
+      .scope = scope,
+      .what = fmt::format("grant {} {} on {}", subject, access::LevelName(level), scope)};
+  Json not_told = QUORATE_TRY(Change(request, change, make));
+  return Json{{"subject", subject},
+              {"level", access::LevelName(level)},
+              {"scope", scope},
+              {"nodes_not_told", std::move(not_told)}};
 }
 
 }  // namespace quorate::http

@@ -1,17 +1,20 @@
-// The part of the admin API about the cluster: its nodes, its partitions, and who leads them.
+// The cluster: its nodes, its partitions, and their leaders (docs/operating/api.md).
 #pragma once
 
-#include <string_view>
-
-#include "http/internal/exchange.h"
-#include "http/internal/services.h"
+#include "http/internal/request.h"
 
 namespace quorate::http {
 
-inline constexpr std::string_view kClusterPath = "/api/v1/cluster";
-
-// `path` is kClusterPath or lies below it.
-Awaitable<void> HandleClusterApi(const Services& services, Exchange& exchange,
-                                 std::string_view path);
+Result<Json> ShowCluster(Request& request);
+Result<Json> TransferLeadership(Request& request);
+Result<Json> MoveReplica(Request& request);
+Result<Json> Finalize(Request& request);
+Result<Json> ShowRecovery(Request& request);
+Result<Json> BeginRecovery(Request& request);
+Result<Json> ShowNode(Request& request);
+Result<Json> RemoveNode(Request& request);
+Result<Json> DrainNode(Request& request);
+Result<Json> EndDrain(Request& request);
+Result<Json> ReplaceNode(Request& request);
 
 }  // namespace quorate::http

@@ -381,7 +381,7 @@ void Connection::LogAccess(Exchange& exchange, std::chrono::nanoseconds began) {
   const std::string target = Printable(exchange.head().target(), 300);
   const std::string agent = Printable(exchange.head().Find("user-agent"), 100);
   deps_.logger.Info("request", {{"peer", std::string_view(peer_.name)},
-                                {"user", std::string_view(exchange.caller().user)},
+                                {"user", std::string_view(notes.user)},
                                 {"method", std::string_view(method)},
                                 {"target", std::string_view(target)},
                                 {"repository", std::string_view(notes.repository)},

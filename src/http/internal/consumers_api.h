@@ -1,24 +1,17 @@
-// Consumers of a repository's changes, over HTTP:
-//
-//   GET    .../changes?consumer=C&limit=N&wait=SECONDS   JSON lines
-//   GET    .../consumers     POST .../consumers {"name"}     DELETE .../consumers/C
-//   POST   .../consumers/C/ack {"lsn"}
+// The consumers of a repository's changes (docs/operating/api.md).
 #pragma once
 
-#include <string>
-#include <string_view>
-
-#include "http/internal/services.h"
+#include "http/internal/request.h"
 
 namespace quorate::http {
 
-// GET. If the client asks to wait and there are no changes, waits until there are some, the time is
-// over, the client disconnects, or the server stops.
-Awaitable<void> ShowChanges(const Services& services, Exchange& exchange, std::string name,
-                            std::string_view query);
+// If the client asks to wait and there are no changes, waits until there are some, the time is over,
+// the client disconnects, or the server stops.
+Awaitable<void> ShowChanges(Request& request, Exchange& exchange);
 
-// Any method. `rest` is the path after "/consumers/"; empty for the collection.
-Awaitable<void> HandleConsumers(const Services& services, Exchange& exchange, std::string name,
-                                std::string_view rest);
+Result<Json> ListConsumers(Request& request);
+Result<Json> CreateConsumer(Request& request);
+Result<Json> RemoveConsumer(Request& request);
+Result<Json> Acknowledge(Request& request);
 
 }  // namespace quorate::http

@@ -42,7 +42,7 @@ struct Watcher {
   std::function<void()> on_gone;
 };
 
-class SocketWatch final : public Exchange::GoneWatch {
+class SocketWatch final : public net::GoneWatch {
  public:
   SocketWatch(std::shared_ptr<Watcher> watcher, std::function<void()>& on_abort)
       : watcher_(std::move(watcher)), on_abort_(on_abort) {
@@ -78,7 +78,7 @@ void Exchange::StopReading() {
   stream_.cancel();
 }
 
-std::unique_ptr<Exchange::GoneWatch> Exchange::WatchGone(std::function<void()> on_gone) {
+std::unique_ptr<net::GoneWatch> Exchange::WatchGone(std::function<void()> on_gone) {
   auto watcher = std::make_shared<Watcher>(Watcher{.on_gone = std::move(on_gone)});
   auto watch = std::make_unique<SocketWatch>(std::move(watcher), on_abort_);
   if (buffer_.size() == 0) {  // Otherwise the next request has arrived already.

@@ -9,7 +9,6 @@
 #include <string>
 #include <string_view>
 
-#include "access/access_table.h"
 #include "http/internal/message_head.h"
 #include "http/internal/request_body.h"
 #include "http/internal/response_writer.h"
@@ -42,6 +41,7 @@ class RequestHead {
 struct ExchangeNotes {
   std::string service = "other";
   std::string repository;
+  std::string user;
   std::string session;  // The client's session id, sanitised.
   std::string by;  // What answered: "memory", "process" or "cache" for a fetch, or another node.
 };
@@ -74,15 +74,6 @@ class Exchange {
   // Headers of proxies are ignored, because a client could forge them.
   const net::Peer& peer() const { return peer_; }
 
-  // Who makes the request, and how the history names that: "ann/laptop", or the client's address.
-  // Identify() finds it out (identity.h).
-  const access::Caller& caller() const { return caller_; }
-  const std::string& actor() const { return actor_; }
-  void SetCaller(access::Caller caller, std::string actor) {
-    caller_ = std::move(caller);
-    actor_ = std::move(actor);
-  }
-
   // Ends a Read() of the body that waits in another coroutine. The connection closes after this
   // exchange.
   void StopReading();
@@ -91,11 +82,7 @@ class Exchange {
   // server closes the connection. It runs on the connection's strand. If the client has already
   // sent its next request, its departure goes unnoticed. REQUIRES: the body was read to its end,
   // and nothing reads from the connection.
-  class GoneWatch {
-   public:
-    virtual ~GoneWatch() = default;
-  };
-  [[nodiscard]] std::unique_ptr<GoneWatch> WatchGone(std::function<void()> on_gone);
+  [[nodiscard]] std::unique_ptr<net::GoneWatch> WatchGone(std::function<void()> on_gone);
 
  private:
   net::Stream& stream_;
@@ -107,8 +94,6 @@ class Exchange {
   RequestBody& body_;
   ResponseWriter& response_;
   ExchangeNotes notes_;
-  access::Caller caller_;
-  std::string actor_;
 };
 
 // Answers one request. The exchange outlives the coroutine. After a missing or unfinished answer,

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "git/pkt_line.h"
+#include "http/internal/read_repository.h"
 #include "net/asio.h"
 
 namespace quorate::http {

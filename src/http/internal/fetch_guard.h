@@ -9,6 +9,7 @@
 
 #include "git/object_id.h"
 #include "http/internal/services.h"
+#include "net/asio.h"
 
 namespace quorate::http {
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cluster/elsewhere.h"
+#include "http/internal/read_repository.h"
 #include "net/hop.h"
 
 namespace quorate::http {

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "http/internal/services.h"
+#include "net/asio.h"
 
 namespace quorate::http {
 

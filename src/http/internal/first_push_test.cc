@@ -18,11 +18,11 @@ using testing::StartsWith;
 class FirstPushTest : public ServerTest {
  protected:
   FirstPushTest() {
-    server_.reset();
+    StopServer();
     world_.Close();
     world_.options.sync_interval = std::chrono::milliseconds(10);
     QUORATE_CHECK(world_.Open().has_value());
-    options_.create_on_push = true;
+    service_options_.create_on_push = true;
     StartServer();
   }
 

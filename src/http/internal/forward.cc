@@ -33,11 +33,12 @@ void Count(const Services& services, const std::string& outcome) {
 // One request on its way to a node that answers it.
 class Forwarding {
  public:
-  Forwarding(const Services& services, Exchange& exchange, const cluster::Elsewhere& elsewhere)
+  Forwarding(const Services& services, Exchange& exchange, const RequestContext& context,
+             const cluster::Elsewhere& elsewhere)
       : services_(services),
         exchange_(exchange),
         elsewhere_(elsewhere),
-        client_{.actor = exchange.actor(), .caller = FormatCaller(exchange.caller())} {}
+        client_{.actor = context.actor, .caller = FormatCaller(context.caller)} {}
 
   // Tries one node after the other.
   Awaitable<Status> Run();
@@ -180,12 +181,13 @@ std::optional<std::string> ForwardedId(const Exchange& exchange) {
   return id ? std::optional(*std::move(id)) : std::nullopt;
 }
 
-Awaitable<Status> Forward(const Services& services, Exchange& exchange, const Error& elsewhere,
+Awaitable<Status> Forward(const Services& services, Exchange& exchange,
+                          const RequestContext& context, const Error& elsewhere,
                           SendFailure send_failure) {
   if (!exchange.head().Find(kForwardedHeader).empty()) {
     co_return elsewhere;
   }
-  Forwarding forwarding(services, exchange, *cluster::ElsewhereOf(elsewhere));
+  Forwarding forwarding(services, exchange, context, *cluster::ElsewhereOf(elsewhere));
   Status answered = co_await forwarding.Run();
   if (answered || !forwarding.begun()) {
     co_return answered;

@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "http/internal/exchange.h"
+#include "http/internal/request_context.h"
 #include "http/internal/services.h"
 
 namespace quorate::http {
@@ -22,8 +24,12 @@ using SendFailure = Awaitable<void> (*)(Exchange& exchange, const Error& error);
 // if something fails later.
 //
 // REQUIRES: cluster::ElsewhereOf() finds something, and the body was not read.
-Awaitable<Status> Forward(const Services& services, Exchange& exchange, const Error& elsewhere,
+Awaitable<Status> Forward(const Services& services, Exchange& exchange,
+                          const RequestContext& context, const Error& elsewhere,
                           SendFailure send_failure);
+
+// Names the transaction of a push, in its request and its answer.
+inline constexpr std::string_view kTransactionHeader = "Quorate-Transaction";
 
 // Marks a request that was passed on. Its value is a ticket (cluster/tickets.h), for Identify().
 inline constexpr std::string_view kForwardedHeader = "Quorate-Forwarded";

@@ -1,4 +1,4 @@
-// The metrics of this module. Their help texts are in http_metrics.cc.
+// The metrics of connections and requests.
 #pragma once
 
 #include <string>
@@ -16,26 +16,8 @@ class HttpMetrics {
   env::Counter& connections_refused;
   env::Counter& bytes_in;
   env::Counter& bytes_out;
-  env::Counter& ref_cache_hits;
-  env::Counter& ref_cache_misses;
-  env::Counter& view_cache_hits;
-  env::Counter& view_cache_misses;
-  env::Counter& pack_cache_hits;
-  env::Counter& pack_cache_misses;
-  env::Gauge& pack_cache_bytes;
-  env::Gauge& children_running;
-  env::Gauge& indexers_running;
-  env::Counter& children_started;
-  env::Counter& fetches_by_process;
-  env::Counter& fetches_by_memory;
-  env::Counter& fetches_by_cache;
-  env::Histogram& push_parse_seconds;
-  env::Histogram& push_index_seconds;
-  env::Histogram& push_commit_seconds;
 
-  void CountRequest(const std::string& service, unsigned status);
-  // `outcome`: committed, partial, refused, conflict, unpack_error, aborted, unavailable, unknown.
-  void CountPush(const std::string& outcome);
+  void CountRequest(const std::string& kind, unsigned status);
 
  private:
   env::Metrics& metrics_;

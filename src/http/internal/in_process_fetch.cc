@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "git/fetch_arguments.h"
+#include "http/internal/read_repository.h"
 #include "objects/object_store.h"
 #include "objects/small_fetch.h"
 

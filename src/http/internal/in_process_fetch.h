@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "http/internal/services.h"
+#include "net/asio.h"
 
 namespace quorate::http {
 

@@ -72,19 +72,19 @@ TEST_F(InProcessFetchTest, WhatIsNotSmallOrNotPlainIsForGit) {
 }
 
 TEST_F(InProcessFetchTest, ALimitOfNothingSwitchesItOff) {
-  options_.in_process_fetch_objects_max = 0;
+  service_options_.in_process_fetch_objects_max = 0;
   StartServer();
 
   EXPECT_EQ(AnsweredBy({"want " + second_, "have " + first_}), "process");
 }
 
 TEST_F(InProcessFetchTest, AFetchBeyondTheLimitIsForGit) {
-  options_.in_process_fetch_objects_max =
+  service_options_.in_process_fetch_objects_max =
       4;  // The fetch needs 5: two commits, two trees and a file.
   StartServer();
 
   EXPECT_EQ(AnsweredBy({"want " + second_, "have " + first_}), "process");
-  options_.in_process_fetch_objects_max = 5;
+  service_options_.in_process_fetch_objects_max = 5;
   StartServer();
   EXPECT_EQ(AnsweredBy({"want " + second_, "have " + first_}), "memory");
 }
@@ -115,8 +115,8 @@ TEST_F(InProcessFetchTest, TooManyTagsAreNotSearched) {
 }
 
 TEST_F(InProcessFetchTest, NoPlaceForAProcessIsTaken) {
-  options_.children_max = 1;
-  options_.children_waiting_max = 0;
+  service_options_.children_max = 1;
+  service_options_.children_waiting_max = 0;
   StartServer();
   children_.RunInPlace("printf '0008NAK\\n'; exec sleep 1000");
   RawClient slow(server_->port());

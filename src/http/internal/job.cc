@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/catch_exceptions.h"
 #include "base/mutex.h"
 #include "net/hop.h"
 
@@ -49,10 +50,10 @@ class Steps {
   std::string newest_ QUORATE_GUARDED_BY(mutex_);
 };
 
-class Job {
+class JobRunner {
  public:
-  Job(const Services& services, Exchange& exchange, cluster::Repository& repository, JobWork work)
-      : services_(services), exchange_(exchange), repository_(repository), work_(std::move(work)) {}
+  JobRunner(const Services& services, Exchange& exchange, const Job& job)
+      : services_(services), exchange_(exchange), repository_(*job.repository), job_(job) {}
 
   Awaitable<void> Run();
 
@@ -67,14 +68,14 @@ class Job {
   const Services& services_;
   Exchange& exchange_;
   cluster::Repository& repository_;
-  const JobWork work_;
+  const Job& job_;
 
   std::stop_source stop_;
   Steps steps_;
   std::chrono::nanoseconds last_sent_{};
 };
 
-Awaitable<void> Job::Run() {
+Awaitable<void> JobRunner::Run() {
   ResponseHead head;
   head.content_type = "application/x-ndjson";
   head.headers.emplace_back("Cache-Control", "no-store");
@@ -95,7 +96,7 @@ Awaitable<void> Job::Run() {
   static_cast<void>(sent);  // A client that left needs no answer.
 }
 
-Json Job::Conclude(Result<Json> result) const {
+Json JobRunner::Conclude(Result<Json> result) const {
   // Without its files, a repository looks damaged.
   if (repository_.closing().stop_requested()) {
     return ErrorJson(Error(Code::kUnavailable, "the repository is being closed"));
@@ -107,7 +108,7 @@ Json Job::Conclude(Result<Json> result) const {
 }
 
 // Tries again while the work is not possible yet.
-Awaitable<Result<Json>> Job::Work() {
+Awaitable<Result<Json>> JobRunner::Work() {
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
   asio::steady_timer pause(executor);
   std::string reason;
@@ -128,7 +129,7 @@ Awaitable<Result<Json>> Job::Work() {
 }
 
 // Each job takes a thread of the pool for long. Those that wait for their turn take none.
-Awaitable<Result<Json>> Job::Attempt() {
+Awaitable<Result<Json>> JobRunner::Attempt() {
   if (!services_.jobs.try_acquire()) {
     co_return Error(Code::kUnavailable, "other repositories are being joined or checked");
   }
@@ -136,7 +137,7 @@ Awaitable<Result<Json>> Job::Attempt() {
     services_.deps.git.Post([this, done = std::move(done)]() mutable {
       const JobHandle handle{.cancelled = stop_.get_token(),
                              .on_step = [this](std::string_view line) { steps_.Add(line); }};
-      std::move(done)(work_(handle));
+      std::move(done)(CatchExceptions([&] { return job_.work(handle); }));
     });
   };
   std::function<Awaitable<void>()> tick = [this] { return Tick(); };
@@ -146,7 +147,7 @@ Awaitable<Result<Json>> Job::Attempt() {
   co_return result;
 }
 
-Awaitable<void> Job::Tick() {
+Awaitable<void> JobRunner::Tick() {
   if (services_.stopping.load()) {
     stop_.request_stop();
   }
@@ -159,13 +160,13 @@ Awaitable<void> Job::Tick() {
   }
 }
 
-Awaitable<void> Job::SendProgress(std::string step) {
+Awaitable<void> JobRunner::SendProgress(std::string step) {
   Json line = Json::object();
   line["progress"] = std::move(step);
   co_await SendLine(std::move(line));
 }
 
-Awaitable<void> Job::SendLine(Json json) {
+Awaitable<void> JobRunner::SendLine(Json json) {
   last_sent_ = services_.deps.clock.Monotonic();
   const std::string line = json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
   const Status sent = co_await exchange_.response().Write(line);
@@ -176,10 +177,16 @@ Awaitable<void> Job::SendLine(Json json) {
 
 }  // namespace
 
-Awaitable<void> RunJob(const Services& services, Exchange& exchange,
-                       cluster::Repository& repository, JobWork work) {
-  Job job(services, exchange, repository, std::move(work));
-  co_await job.Run();
+Awaitable<void> RunJob(const Services& services, Exchange& exchange, Job job) {
+  JobRunner runner(services, exchange, job);
+  co_await runner.Run();
+  if (job.afterwards) {
+    auto end = [&job] {
+      job.afterwards();
+      return true;
+    };
+    co_await net::OnPool(services.deps.git, std::move(end));
+  }
 }
 
 }  // namespace quorate::http

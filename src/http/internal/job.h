@@ -21,10 +21,15 @@ struct JobHandle {
   std::function<void(std::string_view line)> on_step;
 };
 
-// `work` runs on the `git` pool and returns the result. After kUnavailable it runs again, until the
-// job is cancelled. REQUIRES: the body was read to its end.
-using JobWork = std::function<Result<Json>(const JobHandle& job)>;
-Awaitable<void> RunJob(const Services& services, Exchange& exchange,
-                       cluster::Repository& repository, JobWork work);
+struct Job {
+  RepositoryHandle repository;
+  // Runs on the `git` pool and returns the result. After kUnavailable it runs again, until the job is
+  // cancelled.
+  std::function<Result<Json>(const JobHandle& job)> work;
+  std::function<void()> afterwards{};  // On the same pool, when the answer is sent. May be null.
+};
+
+// REQUIRES: the body was read to its end.
+Awaitable<void> RunJob(const Services& services, Exchange& exchange, Job job);
 
 }  // namespace quorate::http

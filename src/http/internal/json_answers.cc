@@ -3,7 +3,10 @@
 #include <utility>
 
 #include "http/error_map.h"
+#include "http/internal/text_answers.h"
 #include "http/internal/uri.h"
+#include "txn/changes.h"
+#include "txn/consumer.h"
 
 namespace quorate::http {
 namespace {
@@ -23,6 +26,11 @@ Awaitable<Result<std::string>> ReadBody(Exchange& exchange, std::size_t bytes_ma
   }
 }
 
+Awaitable<void> SendJsonErrorAs(Exchange& exchange, unsigned status, const Error& error) {
+  const Json json = ErrorJson(error);
+  co_await SendJson(exchange, status, json);
+}
+
 }  // namespace
 
 Awaitable<void> SendJson(Exchange& exchange, unsigned status, const Json& json,
@@ -36,8 +44,7 @@ Awaitable<void> SendJson(Exchange& exchange, unsigned status, const Json& json,
   }
   // Names are bytes. Bytes that are not UTF-8 are shown as U+FFFD.
   const std::string body = json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
-  const Status sent = co_await exchange.response().Send(std::move(head), body);
-  static_cast<void>(sent);  // A client that left needs no answer.
+  co_await SendWhole(exchange, std::move(head), body);
 }
 
 Json ErrorJson(const Error& error) {
@@ -46,13 +53,16 @@ Json ErrorJson(const Error& error) {
 
 Awaitable<void> SendJsonError(Exchange& exchange, const Error& error) {
   const HttpError mapped = HttpErrorOf(error.code());
-  const Json json = ErrorJson(error);
+  if (error.code() == Code::kUnauthenticated) {
+    exchange.response().AddHeader("WWW-Authenticate", "Bearer realm=\"Quorate\"");
+  }
+  Json json = ErrorJson(error);
+  if (const txn::ConsumerCutOff* cut_off = txn::CutOffOf(error)) {
+    json["error"]["lost_first"] = cut_off->lost_first.value;
+    json["error"]["lost_last"] = cut_off->lost_last.value;
+    co_return co_await SendJson(exchange, 410, json);
+  }
   co_await SendJson(exchange, mapped.status, json, mapped.retry_after_seconds);
-}
-
-Awaitable<void> SendJsonErrorAs(Exchange& exchange, unsigned status, const Error& error) {
-  const Json json = ErrorJson(error);
-  co_await SendJson(exchange, status, json);
 }
 
 Json RefJson(const std::optional<txn::RefValue>& value) {

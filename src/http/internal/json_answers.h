@@ -4,9 +4,11 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
-#include "http/internal/services.h"
+#include "http/internal/exchange.h"
+#include "txn/snapshot.h"
 
 namespace quorate::http {
 
@@ -20,15 +22,21 @@ Awaitable<void> SendJson(Exchange& exchange, unsigned status, const Json& json,
 // {"error":{"code":...,"message":...}}
 Json ErrorJson(const Error& error);
 Awaitable<void> SendJsonError(Exchange& exchange, const Error& error);
-// Sends an error with another status than that of error_map.h.
-Awaitable<void> SendJsonErrorAs(Exchange& exchange, unsigned status, const Error& error);
 
 // Returns the JSON body of a request. Returns nullopt if it cannot be read; the function has then
 // answered the client.
-Awaitable<std::optional<std::string>> ReadJsonBody(Exchange& exchange,
-                                                   std::size_t bytes_max = 64 << 10);
+Awaitable<std::optional<std::string>> ReadJsonBody(Exchange& exchange, std::size_t bytes_max);
 
 // An object id, "ref: NAME", or null.
 Json RefJson(const std::optional<txn::RefValue>& value);
+
+template <class Id>
+Json IdsJson(const std::vector<Id>& ids) {
+  Json numbers = Json::array();
+  for (const Id id : ids) {
+    numbers.push_back(id.value);
+  }
+  return numbers;
+}
 
 }  // namespace quorate::http

@@ -1,5 +1,6 @@
 #include "http/internal/page.h"
 
+#include <algorithm>
 #include <array>
 #include <string>
 #include <utility>
@@ -46,17 +47,17 @@ Awaitable<void> SendFile(Exchange& exchange, const PageFile& file) {
 
 }  // namespace
 
-Awaitable<bool> HandlePage(Exchange& exchange, std::string_view path) {
-  if (exchange.head().method() != "GET") {
-    co_return false;
-  }
-  for (const PageFile& file : kFiles) {
-    if (path == file.path) {
-      exchange.notes().service = "page";
-      co_await SendFile(exchange, file);
-      co_return true;
-    }
-  }
+bool IsPageFile(std::string_view path) {
+  return std::ranges::find(kFiles, path, &PageFile::path) != kFiles.end();
+}
+
+Awaitable<void> ShowPageFile(Request& /*request*/, Exchange& exchange) {
+  const std::string_view target = exchange.head().target();
+  return SendFile(exchange,
+                  *std::ranges::find(kFiles, target.substr(0, target.find('?')), &PageFile::path));
+}
+
+Awaitable<bool> RedirectBrowser(Exchange& exchange, std::string_view path) {
   // People paste the URL of a repository into the browser.
   std::string_view name = path.substr(1);
   if (name.ends_with(".git")) {
@@ -64,7 +65,7 @@ Awaitable<bool> HandlePage(Exchange& exchange, std::string_view path) {
   }
   const bool browser = exchange.head().Find("accept").find("text/html") != std::string_view::npos;
   const std::optional<std::string> decoded = PercentDecode(name);
-  if (!browser || !decoded || path.ends_with("/info/refs") ||
+  if (exchange.head().method() != "GET" || !browser || !decoded || path.ends_with("/info/refs") ||
       !cluster::Node::CheckRepositoryName(*decoded)) {
     co_return false;
   }

@@ -3,12 +3,15 @@
 
 #include <string_view>
 
-#include "http/internal/services.h"
+#include "http/internal/request.h"
 
 namespace quorate::http {
 
-// Answers a request for a file of the page. Sends a browser that has the URL of a repository to the page
-// about it. Returns false, and has done nothing, if the request is for something else.
-Awaitable<bool> HandlePage(Exchange& exchange, std::string_view path);
+bool IsPageFile(std::string_view path);
+Awaitable<void> ShowPageFile(Request& request, Exchange& exchange);
+
+// Sends a browser that has the URL of a repository to the page about it. Returns false, and has done
+// nothing, if the request is for something else.
+Awaitable<bool> RedirectBrowser(Exchange& exchange, std::string_view path);
 
 }  // namespace quorate::http

@@ -1,24 +1,39 @@
 #include "http/internal/push_answer.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <utility>
 
+#include "base/bytes.h"
 #include "git/pkt_line.h"
+#include "http/internal/forward.h"
+#include "http/internal/text_answers.h"
 
 namespace quorate::http {
 namespace {
 
-ResponseHead ResultHead() {
-  return GitHead("application/x-git-receive-pack-result");
-}
+constexpr std::string_view kLsnHeader = "Quorate-Lsn";
+constexpr std::chrono::milliseconds kProgressPeriod{1000};
 
 }  // namespace
 
-PushAnswer::PushAnswer(const Services& services, Exchange& exchange,
+PushAnswer::PushAnswer(const Frontend& frontend, Exchange& exchange, GitChannel& channel,
                        git::PushCapabilities capabilities)
-    : services_(services),
+    : frontend_(frontend),
       exchange_(exchange),
+      channel_(channel),
       capabilities_(std::move(capabilities)),
-      last_sent_(services.deps.clock.Monotonic()) {
+      last_sent_(frontend.services.deps.clock.Monotonic()) {
+}
+
+// Every answer carries the transaction id, so that the client can query the outcome later.
+void PushAnswer::OnNamed(std::string_view transaction) {
+  exchange_.response().AddHeader(kTransactionHeader, HexEncode(transaction));
+}
+
+std::chrono::milliseconds PushAnswer::period() const {
+  return std::min(frontend_.options.keepalive_period, kProgressPeriod);
 }
 
 Awaitable<Status> PushAnswer::Tick(std::string_view progress) {
@@ -29,70 +44,57 @@ Awaitable<Status> PushAnswer::Tick(std::string_view progress) {
   if (!capabilities_.quiet) {
     git::AppendSideband(bytes, git::Band::kProgress, progress);
   }
-  const std::chrono::nanoseconds now = services_.deps.clock.Monotonic();
-  if (bytes.empty() && now - last_sent_ < services_.options.keepalive_period) {
+  const std::chrono::nanoseconds now = frontend_.services.deps.clock.Monotonic();
+  if (bytes.empty() && now - last_sent_ < frontend_.options.keepalive_period) {
     co_return Ok();
   }
   if (bytes.empty()) {
     git::AppendKeepalive(bytes);
   }
   last_sent_ = now;
-  co_return co_await Send(bytes);
+  co_return co_await channel_.Write(bytes);
 }
 
-Awaitable<void> PushAnswer::Report(std::string_view progress, std::string_view messages,
-                                   const git::PushReport& report) {
-  std::string bytes;
-  if (capabilities_.side_band_64k) {
-    if (!capabilities_.quiet) {
-      git::AppendSideband(bytes, git::Band::kProgress, progress);
+Awaitable<void> PushAnswer::Send(std::string_view repository, const PushOutcome& outcome) {
+  if (!outcome.report && outcome.report.error().code() != Code::kOutcomeUnknown) {
+    exchange_.response().CloseAfterwards();
+    if (!channel_.started()) {
+      co_await SendText(exchange_, 400, outcome.report.error().message());
     }
-    git::AppendSideband(bytes, git::Band::kProgress, messages);
+    co_return;
   }
-  bytes += git::RenderPushReport(capabilities_, report);
-  co_await Finish(bytes);
-}
-
-Awaitable<void> PushAnswer::ReportUnknown(std::string_view repository, const Error& error,
-                                          const std::string& id) {
-  std::string bytes;
-  if (capabilities_.side_band_64k) {
-    git::AppendSideband(bytes, git::Band::kProgress,
-                        "hint: quorate repo txn " + std::string(repository) + " " + id +
-                            " tells what became of it\n");
+  if (outcome.lsn != Lsn{} && !channel_.started()) {
+    exchange_.response().AddHeader(kLsnHeader, std::to_string(outcome.lsn.value));
   }
-  bytes += git::RenderPushFailure(
-      capabilities_, "outcome unknown: " + error.message() + "; ask for transaction " + id);
-  co_await Finish(bytes);
-}
-
-Awaitable<void> PushAnswer::AnswerProbe(Exchange& exchange) {
-  ResponseHead head = ResultHead();
-  const Status sent = co_await exchange.response().Send(std::move(head), "");
+  const std::string bytes =
+      outcome.report ? RenderReport(outcome) : RenderUnknown(repository, outcome);
+  const Status sent = co_await channel_.Finish(bytes);
   static_cast<void>(sent);  // A client that left needs no answer.
 }
 
-Awaitable<Status> PushAnswer::Send(std::string_view bytes) {
-  ResponseWriter& response = exchange_.response();
-  if (!response.started()) {
-    response.Start(ResultHead());
+std::string PushAnswer::RenderReport(const PushOutcome& outcome) const {
+  std::string bytes;
+  if (capabilities_.side_band_64k) {
+    if (!capabilities_.quiet) {
+      git::AppendSideband(bytes, git::Band::kProgress, outcome.progress);
+    }
+    git::AppendSideband(bytes, git::Band::kProgress, outcome.messages);
   }
-  co_return co_await response.Write(bytes);
+  return bytes + git::RenderPushReport(capabilities_, *outcome.report);
 }
 
-// Ignores failures: a client that left needs no answer.
-Awaitable<void> PushAnswer::Finish(std::string_view bytes) {
-  ResponseWriter& response = exchange_.response();
-  if (!response.started()) {
-    ResponseHead head = ResultHead();
-    const Status sent = co_await response.Send(std::move(head), bytes);
-    static_cast<void>(sent);
-    co_return;
+std::string PushAnswer::RenderUnknown(std::string_view repository,
+                                      const PushOutcome& outcome) const {
+  const std::string id = HexEncode(outcome.transaction);
+  std::string bytes;
+  if (capabilities_.side_band_64k) {
+    git::AppendSideband(
+        bytes, git::Band::kProgress,
+        fmt::format("hint: quorate repo txn {} {} tells what became of it\n", repository, id));
   }
-  if (const Status sent = co_await response.Write(bytes); sent) {
-    const Status finished = co_await response.Finish();
-    static_cast<void>(finished);
-  }
+  return bytes + git::RenderPushFailure(capabilities_,
+                                        fmt::format("outcome unknown: {}; ask for transaction {}",
+                                                    outcome.report.error().message(), id));
 }
 
 }  // namespace quorate::http

@@ -11,35 +11,33 @@
 
 #include "base/result.h"
 #include "git/push_report.h"
-#include "http/internal/services.h"
+#include "http/internal/frontend.h"
+#include "http/internal/git_channel.h"
+#include "http/internal/push_session.h"
 
 namespace quorate::http {
 
-class PushAnswer {
+class PushAnswer final : public ProgressSink {
  public:
-  PushAnswer(const Services& services, Exchange& exchange, git::PushCapabilities capabilities);
+  PushAnswer(const Frontend& frontend, Exchange& exchange, GitChannel& channel,
+             git::PushCapabilities capabilities);
 
+  void OnNamed(std::string_view transaction) override;
+  std::chrono::milliseconds period() const override;
   // Sends `progress`, or an empty packet if nothing was sent for a while. Sends nothing to a client
-  // without side bands. Fails if the client is gone.
-  Awaitable<Status> Tick(std::string_view progress);
+  // without side bands.
+  Awaitable<Status> Tick(std::string_view progress) override;
 
-  // Ends the answer with a report. `progress` and `messages` go to side band 2. A client that asked
-  // for quiet gets no `progress`.
-  Awaitable<void> Report(std::string_view progress, std::string_view messages,
-                         const git::PushReport& report);
-  // Ends the answer with an error: the transaction may or may not have been committed. The client
-  // can query its outcome by `id`, 32 hexadecimal digits.
-  Awaitable<void> ReportUnknown(std::string_view repository, const Error& error,
-                                const std::string& id);
-  // Before a large push Git sends an empty request, to find out whether it would be accepted.
-  static Awaitable<void> AnswerProbe(Exchange& exchange);
+  // Ends the answer.
+  Awaitable<void> Send(std::string_view repository, const PushOutcome& outcome);
 
  private:
-  Awaitable<Status> Send(std::string_view bytes);
-  Awaitable<void> Finish(std::string_view bytes);
+  std::string RenderReport(const PushOutcome& outcome) const;
+  std::string RenderUnknown(std::string_view repository, const PushOutcome& outcome) const;
 
-  const Services& services_;
+  const Frontend& frontend_;
   Exchange& exchange_;
+  GitChannel& channel_;
   const git::PushCapabilities capabilities_;
   std::chrono::nanoseconds last_sent_;
 };

@@ -13,7 +13,10 @@
 #include "base/result.h"
 #include "git/fetch_request.h"
 #include "git/protocol.h"
+#include "http/internal/read_repository.h"
 #include "http/internal/services.h"
+#include "http/ref_cache.h"
+#include "http/view_cache.h"
 
 namespace quorate::http {
 

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "base/host_port.h"
+#include "http/internal/channel.h"
 #include "http/internal/forward.h"
-#include "http/internal/services.h"
 #include "http/internal/uri.h"
 #include "net/side_tasks.h"
 

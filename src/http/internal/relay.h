@@ -84,7 +84,7 @@ class Relay {
   bool answered_ = false;             // The whole answer has arrived, or none will.
   bool moved_ = false;                // The other node has no replica, and did nothing.
   bool gone_ = false;                 // The client left.
-  std::unique_ptr<Exchange::GoneWatch> watch_;
+  std::unique_ptr<net::GoneWatch> watch_;
 
   ResponseHead head_;
   std::optional<std::uint64_t> length_;

@@ -14,7 +14,7 @@
 #include "env/testing/loggers.h"
 #include "http/internal/connection.h"
 #include "http/internal/forward.h"
-#include "http/internal/services.h"
+#include "http/internal/text_answers.h"
 #include "http/testing/raw_client.h"
 #include "net/listener.h"
 

@@ -6,6 +6,8 @@
 
 #include "base/digest.h"
 #include "git/pkt_line.h"
+#include "http/internal/child_gate.h"
+#include "http/internal/pack_cache.h"
 #include "net/context_life.h"
 #include "net/side_tasks.h"
 

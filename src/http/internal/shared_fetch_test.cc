@@ -64,7 +64,7 @@ TEST(SharedFetchKeyTest, RequestsWithObjectsOfTheClientAndBrokenOnesAreNotShared
 class SharedFetchTest : public ServerTest {
  protected:
   SharedFetchTest() {
-    options_.pack_cache_bytes_max = 256 * kMegabyte;
+    service_options_.pack_cache_bytes_max = 256 * kMegabyte;
     StartServer();
     QUORATE_CHECK(world_.Create("a").has_value());
     const git::SmallPush one = git::MakeSmallPush(git::ObjectFormat::kSha1, "one");
@@ -219,7 +219,7 @@ TEST_F(SharedFetchTest, ADiskThatHangsStopsNoClone) {
 }
 
 TEST_F(SharedFetchTest, AnAnswerThatIsTooLongIsSharedAndNotKept) {
-  options_.pack_cache_answer_bytes_max = kMegabyte;
+  service_options_.pack_cache_answer_bytes_max = kMegabyte;
   StartServer();
   AnswerWith(40);
   const auto first = AskAndWait();

@@ -3,15 +3,16 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <functional>
+#include <limits>
+#include <memory>
 #include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "http/internal/job.h"
+#include "http/internal/json_request.h"
 #include "http/internal/ref_answers.h"
-#include "net/hop.h"
+#include "http/internal/restoration.h"
 
 namespace quorate::http {
 namespace {
@@ -26,61 +27,6 @@ std::string_view NeedName(git::UpkeepNeed need) {
       return "soon";
   }
   return "none";
-}
-
-using BodyParser = std::function<Status(const Json& body)>;
-
-// Returns the repository of a request that begins a job, once `parse` has accepted the body. Returns null if it sent an
-// error.
-Awaitable<RepositoryHandle> BeginJob(const Services& services, Exchange& exchange, std::string name,
-                                     BodyParser parse) {
-  const std::optional<std::string> body = co_await ReadJsonBody(exchange);
-  if (!body) {
-    co_return nullptr;
-  }
-  const Status parsed = parse(Json::parse(*body, nullptr, /*allow_exceptions=*/false));
-  if (!parsed) {
-    co_await SendJsonError(exchange, parsed.error());
-    co_return nullptr;
-  }
-  Result<RepositoryHandle> repository = co_await FindRepository(services, std::move(name));
-  if (!repository) {
-    co_await SendJsonError(exchange, repository.error());
-    co_return nullptr;
-  }
-  co_return std::move(*repository);
-}
-
-Status ParseNothing(const Json& body) {
-  return body.is_object() && body.empty()
-             ? Ok()
-             : Status(Error(Code::kInvalidArgument, "the body must be {}"));
-}
-
-// Nothing: the grace of the server.
-Status ParseGrace(const Json& body, std::optional<std::chrono::seconds>& grace) {
-  const auto seconds = body.is_object() ? body.find("prune_seconds") : body.end();
-  const bool given = body.is_object() && seconds != body.end();
-  if (!body.is_object() || body.size() > (given ? 1U : 0U) ||
-      (given && !seconds->is_number_unsigned())) {
-    return Error(Code::kInvalidArgument, "the body must be {} or {\"prune_seconds\":NUMBER}");
-  }
-  if (given) {
-    grace = std::chrono::seconds(seconds->get<std::uint32_t>());
-  }
-  return Ok();
-}
-
-Status ParseObjects(const Json& body, std::vector<std::string>& objects) {
-  const auto list = body.is_object() ? body.find("objects") : body.end();
-  const bool good = body.is_object() && body.size() == 1 && list != body.end() &&
-                    list->is_array() && !list->empty() &&
-                    std::ranges::all_of(*list, [](const Json& id) { return id.is_string(); });
-  if (!good) {
-    return Error(Code::kInvalidArgument, "the body must be {\"objects\":[\"ID\",...]}");
-  }
-  objects = list->get<std::vector<std::string>>();
-  return Ok();
 }
 
 Result<std::vector<git::ObjectId>> IdsOf(cluster::Repository& repository,
@@ -121,11 +67,7 @@ Result<Json> Purge(const Services& services, cluster::Repository& repository,
     return Json{
         {"reached", QUORATE_TRY(ReachedJson(services, repository, report.removed.still_reached))}};
   }
-  Json missed = Json::array();
-  for (const NodeId node : report.missed) {
-    missed.push_back(node.value);
-  }
-  return Json{{"objects", report.removed.objects}, {"missed_nodes", std::move(missed)}};
+  return Json{{"objects", report.removed.objects}, {"missed_nodes", IdsJson(report.missed)}};
 }
 
 std::string_view KindName(git::Damage::Kind kind) {
@@ -176,6 +118,50 @@ Json FsckJson(const cluster::CheckReport& report) {
   return json;
 }
 
+Result<Json> Repack(cluster::Node& node, cluster::Repository& repository,
+                    std::chrono::microseconds grace, const JobHandle& job) {
+  const Result<cluster::PruneReport> removed =
+      node.Prune(repository, {.grace = grace, .cancelled = job.cancelled, .on_step = job.on_step});
+  if (!removed) {  // Packs can be joined all the same.
+    job.on_step("nothing removed: " + removed.error().message());
+  }
+  QUORATE_TRY(repository.transactions().SyncObjects());
+  const git::UpkeepReport report = QUORATE_TRY(
+      repository.KeepUp({.everything = true, .cancelled = job.cancelled, .on_step = job.on_step}));
+  return Json{{"packs_joined", report.packs_joined},
+              {"objects", report.objects},
+              {"loose_objects_packed", report.loose_packed},
+              {"objects_removed", removed ? removed->objects : 0}};
+}
+
+Result<cluster::CheckReport> CheckAndLog(const Services& services, cluster::Repository& repository,
+                                         const JobHandle& job) {
+  cluster::CheckReport report = QUORATE_TRY(
+      services.deps.node.Check(repository, {.cancelled = job.cancelled, .on_step = job.on_step}));
+  for (const cluster::CheckedReplica& replica : report.replicas) {
+    if (replica.found.found > 0 && !job.cancelled.stop_requested()) {
+      services.deps.logger.Fail("damage found",
+                                {{"repository", std::string_view(repository.name())},
+                                 {"node", replica.node.value},
+                                 {"damages", replica.found.found}});
+    }
+  }
+  return report;
+}
+
+Result<Json> RestoredJson(const archive::Restored& restored) {
+  if (!restored.end && restored.end.error().code() == Code::kUnavailable) {
+    return restored.end.error();  // It is tried again.
+  }
+  Json json = {{"changes", restored.changes},
+               {"lsn", restored.last.value},
+               {"unix_micros", restored.unix_micros}};
+  if (!restored.end) {
+    json["incomplete"] = restored.end.error().message();
+  }
+  return json;
+}
+
 }  // namespace
 
 Json StorageJson(const cluster::StorageDescription& storage) {
@@ -196,77 +182,59 @@ Json StorageJson(const cluster::StorageDescription& storage) {
   return json;
 }
 
-Awaitable<void> PurgeObjects(const Services& services, Exchange& exchange, std::string name) {
-  std::vector<std::string> objects;
-  BodyParser parse = [&objects](const Json& body) { return ParseObjects(body, objects); };
-  const RepositoryHandle repository =
-      co_await BeginJob(services, exchange, std::move(name), std::move(parse));
-  if (repository == nullptr) {
-    co_return;
+Result<Job> PurgeObjects(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"objects"}));
+  const std::vector<std::string> objects = QUORATE_TRY(json.RequiredTexts("objects"));
+  if (objects.empty()) {
+    return Error(Code::kInvalidArgument, "\"objects\" must have the id of an object");
   }
-  JobWork work = [&](const JobHandle& job) { return Purge(services, *repository, objects, job); };
-  co_await RunJob(services, exchange, *repository, std::move(work));
+  return Job{.repository = request.repository, .work = [&request, objects](const JobHandle& job) {
+               return Purge(request.services, *request.repository, objects, job);
+             }};
 }
 
-Awaitable<void> JoinPacks(const Services& services, Exchange& exchange, std::string name) {
-  std::optional<std::chrono::seconds> grace;
-  BodyParser parse = [&grace](const Json& body) { return ParseGrace(body, grace); };
-  const RepositoryHandle repository =
-      co_await BeginJob(services, exchange, std::move(name), std::move(parse));
-  if (repository == nullptr) {
-    co_return;
+Result<Job> JoinPacks(Request& request) {
+  constexpr std::uint64_t kSecondsMax = std::numeric_limits<std::uint32_t>::max();
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"prune_seconds"}));
+  std::chrono::microseconds grace = request.node().prune_grace();
+  if (const auto seconds = QUORATE_TRY(json.Count("prune_seconds"))) {
+    grace = std::chrono::seconds(std::min(*seconds, kSecondsMax));
   }
-  JobWork work = [&services, &repository, &grace](const JobHandle& job) -> Result<Json> {
-    cluster::Node& node = services.deps.node;
-    const Result<cluster::PruneReport> removed =
-        node.Prune(*repository, {.grace = grace ? *grace : node.prune_grace(),
-                                 .cancelled = job.cancelled,
-                                 .on_step = job.on_step});
-    if (!removed) {  // Packs can be joined all the same.
-      job.on_step("nothing removed: " + removed.error().message());
-    }
-    QUORATE_TRY(repository->transactions().SyncObjects());
-    const git::UpkeepReport report = QUORATE_TRY(repository->KeepUp(
-        {.everything = true, .cancelled = job.cancelled, .on_step = job.on_step}));
-    return Json{{"packs_joined", report.packs_joined},
-                {"objects", report.objects},
-                {"loose_objects_packed", report.loose_packed},
-                {"objects_removed", removed ? removed->objects : 0}};
-  };
-  co_await RunJob(services, exchange, *repository, std::move(work));
+  return Job{.repository = request.repository, .work = [&request, grace](const JobHandle& job) {
+               return Repack(request.node(), *request.repository, grace, job);
+             }};
 }
 
-Awaitable<void> CheckObjects(const Services& services, Exchange& exchange, std::string name) {
-  BodyParser parse = ParseNothing;
-  const RepositoryHandle repository =
-      co_await BeginJob(services, exchange, std::move(name), std::move(parse));
-  if (repository == nullptr) {
-    co_return;
-  }
-  bool replace = false;
-  JobWork work = [&](const JobHandle& job) -> Result<Json> {
-    const cluster::CheckReport report = QUORATE_TRY(services.deps.node.Check(
-        *repository, {.cancelled = job.cancelled, .on_step = job.on_step}));
-    for (const cluster::CheckedReplica& replica : report.replicas) {
-      if (replica.found.found > 0 && !job.cancelled.stop_requested()) {
-        services.deps.logger.Fail("damage found",
-                                  {{"repository", std::string_view(repository->name())},
-                                   {"node", replica.node.value},
-                                   {"damages", replica.found.found}});
-      }
-    }
-    replace = report.replace_here;
+Result<Job> CheckObjects(Request& request) {
+  QUORATE_TRY(JsonRequest::Parse(request.body, {}));
+  auto replace = std::make_shared<bool>(false);
+  const auto work = [&request, replace](const JobHandle& job) -> Result<Json> {
+    const cluster::CheckReport report =
+        QUORATE_TRY(CheckAndLog(request.services, *request.repository, job));
+    *replace = report.replace_here;
     return FsckJson(report);
   };
-  co_await RunJob(services, exchange, *repository, std::move(work));
-  if (replace) {  // The answer is sent: the job would end with the replica.
-    auto give_up = [&]() -> Status {
-      services.deps.node.ReplaceReplica(*repository);
-      return Ok();
-    };
-    const Status given_up = co_await net::OnPool(services.deps.git, std::move(give_up));
-    static_cast<void>(given_up);
-  }
+  // After the answer, because the job would end with the replica.
+  const auto afterwards = [&request, replace] {
+    if (*replace) {
+      request.node().ReplaceReplica(*request.repository);
+    }
+  };
+  return Job{.repository = request.repository, .work = work, .afterwards = afterwards};
+}
+
+Result<Job> RestoreFromArchive(Request& request) {
+  const auto json =
+      QUORATE_TRY(JsonRequest::Parse(request.body, {"from", "until_unix_micros", "lsn"}));
+  const std::string from = QUORATE_TRY(json.RequiredText("from"));
+  archive::Until until;
+  until.unix_micros = QUORATE_TRY(json.Number("until_unix_micros")).value_or(until.unix_micros);
+  until.lsn.value = QUORATE_TRY(json.Count("lsn")).value_or(until.lsn.value);
+  auto restoration = std::make_shared<const Restoration>(QUORATE_TRY(
+      Restoration::Begin(request.services, request.context, from, until, request.name)));
+  return Job{.repository = restoration->repository(), .work = [restoration](const JobHandle& job) {
+               return RestoredJson(restoration->Run(job.on_step));
+             }};
 }
 
 }  // namespace quorate::http

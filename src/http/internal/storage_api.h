@@ -1,21 +1,17 @@
-// The part of the admin API about the files of one repository.
+// The jobs on the files of one repository (docs/operating/api.md).
 #pragma once
 
-#include <string>
-
 #include "cluster/storage.h"
-#include "http/internal/json_answers.h"
-#include "http/internal/services.h"
+#include "http/internal/job.h"
+#include "http/internal/request.h"
 
 namespace quorate::http {
 
 Json StorageJson(const cluster::StorageDescription& storage);
 
-// POST .../gc {"prune_seconds":864000}
-Awaitable<void> JoinPacks(const Services& services, Exchange& exchange, std::string name);
-// POST .../purge {"objects":["ID"]}
-Awaitable<void> PurgeObjects(const Services& services, Exchange& exchange, std::string name);
-// POST .../fsck
-Awaitable<void> CheckObjects(const Services& services, Exchange& exchange, std::string name);
+Result<Job> JoinPacks(Request& request);
+Result<Job> PurgeObjects(Request& request);
+Result<Job> CheckObjects(Request& request);
+Result<Job> RestoreFromArchive(Request& request);
 
 }  // namespace quorate::http

@@ -13,12 +13,12 @@ Result<std::string> ParseTransactionId(std::string_view hex) {
   return *std::move(id);
 }
 
-Result<std::optional<std::string>> NamedTransaction(std::string_view header,
+Result<std::optional<std::string>> NamedTransaction(std::string_view field,
                                                     const std::vector<std::string>& push_options) {
   constexpr std::string_view kOption = "transaction=";
   std::optional<std::string> named;
-  if (!header.empty()) {
-    named = QUORATE_TRY(ParseTransactionId(header));
+  if (!field.empty()) {
+    named = QUORATE_TRY(ParseTransactionId(field));
   }
   for (const std::string& option : push_options) {
     if (!option.starts_with(kOption)) {

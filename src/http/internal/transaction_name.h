@@ -1,4 +1,4 @@
-// A client can choose the transaction id of its push, with the header `Quorate-Transaction` or the
+// A client can choose the transaction id of its push, in a field of its request or with the
 // push option `transaction=...`. The id has 32 hexadecimal digits.
 #pragma once
 
@@ -11,15 +11,12 @@
 
 namespace quorate::http {
 
-inline constexpr std::string_view kTransactionHeader = "Quorate-Transaction";
-inline constexpr std::string_view kLsnHeader = "Quorate-Lsn";
-
 // Returns the 16 raw bytes. kInvalidArgument: not 32 hexadecimal digits.
 Result<std::string> ParseTransactionId(std::string_view hex);
 
 // Returns the id that the client chose, or nothing. kInvalidArgument: an id is malformed, or there
 // are two different ones.
-Result<std::optional<std::string>> NamedTransaction(std::string_view header,
+Result<std::optional<std::string>> NamedTransaction(std::string_view field,
                                                     const std::vector<std::string>& push_options);
 
 }  // namespace quorate::http

@@ -1,22 +1,23 @@
-// Fetches. The server itself answers info/refs, ls-refs and small fetches. For every other fetch it
-// runs `git upload-pack` on a view (view_cache.h).
-//
-// Runs on the connection's strand. Work that may block runs on the `git` pool.
+// GET info/refs and POST git-upload-pack.
 #pragma once
+
+#include <string>
 
 #include "git/protocol.h"
 #include "http/internal/exchange.h"
-#include "http/internal/services.h"
+#include "http/internal/frontend.h"
+#include "http/internal/request_context.h"
 
 namespace quorate::http {
 
-// GET info/refs, for fetches and pushes. If `repository` is null, the answer is that of the empty
-// repository that a push would create. Returns false, without an answer, if this replica has just been closed.
-Awaitable<bool> HandleInfoRefs(const Services& services, Exchange& exchange,
-                               RepositoryHandle repository, git::Service service);
+// For fetches and pushes; `repository` is that of Advertise(). Returns false, without an answer, if
+// this replica has just been closed.
+Awaitable<bool> HandleInfoRefs(const Frontend& frontend, Exchange& exchange,
+                               const RequestContext& context, const std::string& name,
+                               RepositoryHandle repository, git::Service git_service);
 
-// POST git-upload-pack. REQUIRES: the decoding of the body is set up.
-Awaitable<void> HandleUploadPack(const Services& services, Exchange& exchange,
-                                 RepositoryHandle repository);
+Awaitable<void> HandleUploadPack(const Frontend& frontend, Exchange& exchange,
+                                 const RequestContext& context,
+                                 Result<RepositoryHandle> repository);
 
 }  // namespace quorate::http

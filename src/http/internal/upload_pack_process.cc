@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "git/view.h"
+#include "http/internal/read_repository.h"
 #include "http/internal/ref_answers.h"
 #include "net/hop.h"
 

@@ -7,6 +7,7 @@
 #include "git/protocol.h"
 #include "http/internal/service_child.h"
 #include "http/internal/services.h"
+#include "http/view_cache.h"
 
 namespace quorate::http {
 

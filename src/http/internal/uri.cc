@@ -1,6 +1,7 @@
 #include "http/internal/uri.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "base/bytes.h"
 
@@ -63,6 +64,13 @@ std::optional<std::string> FindQueryValue(std::string_view query, std::string_vi
     }
   }
   return std::nullopt;
+}
+
+std::optional<std::uint64_t> ParseNumber(std::string_view text) {
+  std::uint64_t number = 0;
+  const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return failed == std::errc() && end == text.data() + text.size() ? std::optional(number)
+                                                                   : std::nullopt;
 }
 
 std::string MediaType(std::string_view content_type) {

@@ -1,6 +1,7 @@
 // Parses URIs and media types in request headers.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -20,6 +21,9 @@ bool EqualsIgnoringCase(std::string_view left, std::string_view right);
 // Returns the decoded value of the first `name=value` in a query. Returns nothing if it is missing
 // or malformed.
 std::optional<std::string> FindQueryValue(std::string_view query, std::string_view name);
+
+// Returns nothing unless all of `text` is a decimal number.
+std::optional<std::uint64_t> ParseNumber(std::string_view text);
 
 // Returns the media type of a Content-Type header in lower case, without parameters.
 std::string MediaType(std::string_view content_type);

@@ -132,18 +132,33 @@ class ServerTest : public ::testing::Test {
         std::cerr << line << "\n";
       }
     }
-    server_.reset();
+    StopServer();
+    commands_.Stop();
     git_.Stop();
     cache_.Stop();
   }
 
   void StartServer() {
+    StopServer();
+    service_options_.views_directory = world_.node->views_directory();
+    layer_ = ServiceLayer::Open(service_options_, {.node = *world_.node,
+                                                   .git = pool_,
+                                                   .cache = disk_,
+                                                   .commands = commands_,
+                                                   .timers = world_.timers,
+                                                   .children = children_,
+                                                   .files = disk_full_,
+                                                   .clock = clock_,
+                                                   .logger = logger_,
+                                                   .metrics = metrics_,
+                                                   .scripts = scripts_,
+                                                   .issuers = issuers_})
+                 .value();
+    server_ = HttpServer::Start(options_, {.layer = *layer_, .ready = nullptr}).value();
+  }
+  void StopServer() {
     server_.reset();
-    options_.views_directory = world_.node->views_directory();
-    server_ = std::move(HttpServer::Start(options_, {*world_.node, pool_, disk_, world_.timers,
-                                                     children_, disk_full_, clock_, logger_,
-                                                     metrics_, nullptr, nullptr, issuers_}))
-                  .value();
+    layer_.reset();
   }
 
   // Sends a request on a new connection and returns the whole response.
@@ -207,15 +222,21 @@ class ServerTest : public ::testing::Test {
   env::ThreadPool git_{{.name = "git", .threads = 2}};
   HeldPool pool_{git_};
   env::ThreadPool cache_{{.name = "cache", .threads = 2}};
-  HeldPool disk_{cache_};           // For the files of the pack cache.
+  HeldPool disk_{cache_};  // For the files of the pack cache.
+  env::ThreadPool commands_{{.name = "commands", .threads = 4}};
   env::ScriptedChildren children_;  // For `git upload-pack`. world_ has those for `git index-pack`.
   env::PosixFileSystem files_;
   env::FullDisk disk_full_{files_};  // For the server.
   env::PosixClock clock_;
   env::RecordingLogger logger_;
   env::FakeMetrics metrics_;
+  // For the next StartServer():
+  ServiceOptions service_options_;
   HttpOptions options_;
-  oidc::Issuers* issuers_ = nullptr;  // For the next StartServer().
+  hooks::Scripts* scripts_ = nullptr;
+  oidc::Issuers* issuers_ = nullptr;
+
+  std::unique_ptr<ServiceLayer> layer_;
   std::unique_ptr<HttpServer> server_;
 };
 

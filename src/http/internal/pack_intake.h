@@ -1,8 +1,7 @@
-// PushIntake: reads the body of a push: first the commands, then the pack. It writes the pack piece
-// by piece on the `git` pool. It reads the next piece after the last one was written, so a client
-// sends no faster than the disk can write.
+// PackIntake reads the pack of a push, and writes it piece by piece on the `git` pool. It reads the
+// next piece after the last one was written, so a client sends no faster than the disk can write.
 //
-// Runs on the connection's strand.
+// Runs on the strand of its source.
 #pragma once
 
 #include <cstdint>
@@ -10,25 +9,21 @@
 #include <string>
 
 #include "base/result.h"
-#include "git/push_request.h"
+#include "http/internal/channel.h"
+#include "http/internal/child_gate.h"
 #include "http/internal/push.h"
 #include "http/internal/services.h"
 
 namespace quorate::http {
 
-class PushIntake {
+class PackIntake {
  public:
-  PushIntake(const Services& services, Exchange& exchange)
-      : services_(services), exchange_(exchange) {}
-
-  // Reads the commands. Fails like RequestBody::Read() and PushRequestParser::Feed().
-  Awaitable<Result<git::PushRequest>> ReadRequest(git::ObjectFormat format,
-                                                  git::PushRequestLimits limits);
+  PackIntake(const Services& services, Source& source) : services_(services), source_(source) {}
 
   enum class Received : std::uint8_t {
     kWhole,
     kBrokenOff,    // The client left or sent too slowly, or the body is malformed.
-    kTooMuchLeft,  // A refused push is too long to be read to its end: close the connection.
+    kTooMuchLeft,  // A refused push is too long to be read to its end.
   };
   // Writes the pack into `push`, except for its last piece. WriteRest() writes that one, so that a
   // single task on the pool can write and check a small pack. If the push is refused or needs no
@@ -48,10 +43,9 @@ class PushIntake {
   Awaitable<bool> TakePlace(Push& push);
 
   const Services& services_;
-  Exchange& exchange_;
-  // Bytes of the pack that are read and not written yet. At first those that arrived in the same
-  // read as the commands, at the end the last piece.
-  std::string begin_;
+  Source& source_;
+  // Bytes of the pack that are read and not written yet. In the end, the last piece.
+  std::string rest_;
   bool body_ended_ = false;
   bool written_ = false;
   std::optional<ChildGate::Permit> place_;  // For the process that indexes a large pack.

@@ -1,4 +1,4 @@
-#include "http/internal/push_intake.h"
+#include "http/internal/pack_intake.h"
 
 #include <utility>
 
@@ -12,36 +12,14 @@ constexpr std::size_t kGatherBytesMax = 256 << 10;
 
 }  // namespace
 
-Awaitable<Result<git::PushRequest>> PushIntake::ReadRequest(git::ObjectFormat format,
-                                                            git::PushRequestLimits limits) {
-  git::PushRequestParser parser(format, limits);
-  while (!parser.complete()) {
-    Result<std::string_view> piece = co_await exchange_.body().Read();
-    if (!piece) {
-      co_return std::move(piece).error();
-    }
-    std::string_view left = *piece;
-    body_ended_ = left.empty();
-    Status fed = body_ended_ ? parser.Finish() : parser.Feed(left);
-    if (!fed) {
-      co_return std::move(fed).error();
-    }
-    begin_ = left;
-  }
-  git::PushRequest request = parser.TakeRequest();
-  exchange_.notes().session = request.capabilities.session_id;
-  co_return request;
-}
-
-Awaitable<PushIntake::Received> PushIntake::ReadPack(Push& push) {
-  std::string gathered = std::move(begin_);
+Awaitable<PackIntake::Received> PackIntake::ReadPack(Push& push) {
+  std::string gathered;
   while (!body_ended_) {
     if (push.unpack_failed() || push.repeated() || !push.request().expects_pack()) {
       place_.reset();  // No process will index the rest.
-      begin_ = {};
       co_return co_await Drop();
     }
-    Result<std::string_view> piece = co_await exchange_.body().Read();
+    Result<std::string_view> piece = co_await source_.Read();
     if (!piece) {
       co_return Received::kBrokenOff;
     }
@@ -68,27 +46,28 @@ Awaitable<PushIntake::Received> PushIntake::ReadPack(Push& push) {
     written_ = true;
     gathered.clear();
   }
-  begin_ = std::move(gathered);
+  rest_ = std::move(gathered);
   co_return Received::kWhole;
 }
 
-void PushIntake::WriteRest(Push& push, bool keep) {
-  push.WritePack(begin_);
+void PackIntake::WriteRest(Push& push, bool keep) {
+  push.WritePack(rest_);
   if (!keep) {
-    begin_ = {};
+    rest_ = {};
   }
 }
 
-Awaitable<PushIntake::Received> PushIntake::Drop() {
+Awaitable<PackIntake::Received> PackIntake::Drop() {
   std::uint64_t dropped = 0;
   while (!body_ended_) {
-    const Result<std::string_view> piece = co_await exchange_.body().Read();
+    const Result<std::string_view> piece = co_await source_.Read();
     if (!piece) {
       co_return Received::kBrokenOff;
     }
     body_ended_ = piece->empty();
     dropped += piece->size();
-    if (dropped > services_.options.drain_bytes_max) {
+    if (dropped > services_.options.refused_pack_bytes_max) {
+      source_.StopReading();
       co_return Received::kTooMuchLeft;
     }
   }
@@ -97,9 +76,9 @@ Awaitable<PushIntake::Received> PushIntake::Drop() {
 
 // This pack is large enough for a `git index-pack` of its own, which needs a permit. If there is
 // none, refuses the push and returns false.
-Awaitable<bool> PushIntake::TakePlace(Push& push) {
+Awaitable<bool> PackIntake::TakePlace(Push& push) {
   if (!place_.has_value()) {
-    Result<ChildGate::Permit> place = co_await services_.indexers.Acquire(exchange_.client());
+    Result<ChildGate::Permit> place = co_await services_.indexers.Acquire(source_.client());
     if (!place) {
       push.RefuseAll(place.error());
       co_return false;

@@ -1,6 +1,5 @@
 find_package(fmt REQUIRED)
 find_package(OpenSSL REQUIRED)
-find_package(nlohmann_json REQUIRED)
 
 quorate_module(archive
   HEADERS archive_files.h archiver.h bucket.h bucket_requests.h cipher.h folder.h pack_plan.h restore.h segment.h
@@ -15,7 +14,3 @@ quorate_module(archive
 quorate_fuzzer(archive archive_files_fuzz.cc CORPUS archive_files
   ONLY archive_files.cc cipher.cc segment.cc segment_chain.cc server_records.cc ../git/object_id.cc
   LINK OpenSSL::Crypto)
-quorate_fuzzer(archive pushed_content_fuzz.cc CORPUS pushed_content
-  ONLY segment.cc ../hooks/commit_graph.cc ../hooks/new_commits.cc ../hooks/push_event.cc ../objects/small_fetch.cc
-       ../objects/internal/bounded_objects.cc ../objects/internal/commit_walk.cc ../objects/internal/new_objects.cc
-  LINK quorate::git nlohmann_json::nlohmann_json)

@@ -1,6 +1,6 @@
 // RepositorySettings: what the configuration of a repository means to the server.
 //
-// http/internal/repository_settings.h reads them from a snapshot. A member has the default given
+// service/repository_settings.h reads them from a snapshot. A member has the default given
 // here if its variable is not set or has a value that Git would refuse.
 // docs/operating/repository_configuration.md explains defaults that differ from Git's.
 //

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "env/testing/manual_env.h"
-#include "http/internal/forwarded_caller.h"
-#include "http/internal/identity.h"
+#include "http/common/forwarded_caller.h"
+#include "http/common/identity.h"
 #include "http/testing/server_world.h"
 #include "oidc/issuers.h"
 #include "oidc/testing/test_key.h"

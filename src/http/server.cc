@@ -5,10 +5,10 @@
 #include <thread>
 #include <utility>
 
-#include "http/internal/connection.h"
-#include "http/internal/dispatch.h"
-#include "http/internal/frontend.h"
-#include "http/internal/http_metrics.h"
+#include "http/common/frontend.h"
+#include "http/common/http_metrics.h"
+#include "http/dispatch.h"
+#include "http/transport/connection.h"
 #include "net/certificate_watch.h"
 #include "net/listener.h"
 
@@ -63,7 +63,7 @@ class HttpServer::Impl {
 
   const HttpOptions options_;
   const HttpDeps deps_;
-  const ServiceDeps& node_deps_ = deps_.layer.services().deps;
+  const service::ServiceDeps& node_deps_ = deps_.layer.services().deps;
   HttpMetrics metrics_{node_deps_.metrics};
   std::shared_ptr<net::CertificateWatch> certificate_;  // Null without TLS.
   std::atomic<std::uint16_t> port_ = 0;

@@ -18,7 +18,7 @@
 
 #include "base/network_range.h"
 #include "base/result.h"
-#include "http/layer.h"
+#include "service/layer.h"
 
 namespace quorate::http {
 
@@ -56,7 +56,7 @@ struct HttpOptions {
 };
 
 struct HttpDeps {
-  ServiceLayer& layer;            // Outlives the server.
+  service::ServiceLayer& layer;   // Outlives the server.
   std::function<Status()> ready;  // For /readyz; null: ready while not stopping.
 };
 

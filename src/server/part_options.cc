@@ -94,8 +94,8 @@ Result<HostPort> AddressOf(const Config& config) {
   return address;
 }
 
-Result<http::ServiceOptions> ServiceOptionsOf(const Config& config, const cluster::Node& node) {
-  http::ServiceOptions options;
+Result<service::ServiceOptions> ServiceOptionsOf(const Config& config, const cluster::Node& node) {
+  service::ServiceOptions options;
   options.webhook_hosts = SplitList(config.webhook_hosts);
   options.archive = ArchivePlaceOf(config);
   QUORATE_TRY(CheckArchiveIsElsewhere(options.archive.target, config.data));

@@ -9,10 +9,10 @@
 #include "base/result.h"
 #include "cluster/node.h"
 #include "env/logger.h"
-#include "http/layer.h"
 #include "http/server.h"
 #include "peer/tcp_links.h"
 #include "server/config.h"
+#include "service/layer.h"
 
 namespace quorate::server {
 
@@ -24,7 +24,7 @@ archive::ArchivePlace ArchivePlaceOf(const Config& config);
 
 // Where the HTTP server listens.
 Result<HostPort> AddressOf(const Config& config);
-Result<http::ServiceOptions> ServiceOptionsOf(const Config& config, const cluster::Node& node);
+Result<service::ServiceOptions> ServiceOptionsOf(const Config& config, const cluster::Node& node);
 Result<http::HttpOptions> HttpOptionsOf(const Config& config, env::Logger& logger);
 // Where other nodes reach the HTTP server, which listens on `port`.
 std::string AddressForOthers(const Config& config, const http::HttpOptions& options,

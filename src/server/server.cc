@@ -188,18 +188,18 @@ void Server::StartIssuers() {
 
 Status Server::StartServices() {
   layer_ = QUORATE_TRY(
-      http::ServiceLayer::Open(service_options_, {.node = *node_,
-                                                  .git = git_pool_,
-                                                  .cache = cache_pool_,
-                                                  .commands = commands_pool_,
-                                                  .timers = timers_,
-                                                  .children = children_,
-                                                  .files = files_,
-                                                  .clock = deps_.clock,
-                                                  .logger = deps_.logger,
-                                                  .metrics = metrics_,
-                                                  .scripts = &*scripts_,
-                                                  .issuers = issuers_ ? &*issuers_ : nullptr}));
+      service::ServiceLayer::Open(service_options_, {.node = *node_,
+                                                     .git = git_pool_,
+                                                     .cache = cache_pool_,
+                                                     .commands = commands_pool_,
+                                                     .timers = timers_,
+                                                     .children = children_,
+                                                     .files = files_,
+                                                     .clock = deps_.clock,
+                                                     .logger = deps_.logger,
+                                                     .metrics = metrics_,
+                                                     .scripts = &*scripts_,
+                                                     .issuers = issuers_ ? &*issuers_ : nullptr}));
   OnStop("services", [this] { layer_.reset(); });  // Frees the caches while the workers still run.
   return Ok();
 }

@@ -31,10 +31,10 @@
 #include "env/posix/timers.h"
 #include "hooks/scripts.h"
 #include "hooks/webhooks.h"
-#include "http/layer.h"
 #include "http/server.h"
 #include "oidc/issuers.h"
 #include "server/config.h"
+#include "service/layer.h"
 
 namespace quorate::server {
 
@@ -62,7 +62,7 @@ class Server {
   Server& operator=(const Server&) = delete;
 
   cluster::Node& node() { return *node_; }
-  const http::ServiceOptions& service_options() const { return service_options_; }
+  const service::ServiceOptions& service_options() const { return service_options_; }
   const http::HttpOptions& http_options() const { return http_options_; }
   const std::string& url() const { return url_; }
 
@@ -119,11 +119,11 @@ class Server {
 
   // The parts, in the order of their start.
   std::unique_ptr<cluster::Node> node_;
-  http::ServiceOptions service_options_;
+  service::ServiceOptions service_options_;
   http::HttpOptions http_options_;
   std::optional<hooks::Scripts> scripts_;
   std::optional<oidc::Issuers> issuers_;
-  std::unique_ptr<http::ServiceLayer> layer_;
+  std::unique_ptr<service::ServiceLayer> layer_;
   std::unique_ptr<http::HttpServer> http_;
   std::string url_;
   std::optional<hooks::Webhooks> webhooks_;

@@ -141,18 +141,18 @@ class ServerTest : public ::testing::Test {
   void StartServer() {
     StopServer();
     service_options_.views_directory = world_.node->views_directory();
-    layer_ = ServiceLayer::Open(service_options_, {.node = *world_.node,
-                                                   .git = pool_,
-                                                   .cache = disk_,
-                                                   .commands = commands_,
-                                                   .timers = world_.timers,
-                                                   .children = children_,
-                                                   .files = disk_full_,
-                                                   .clock = clock_,
-                                                   .logger = logger_,
-                                                   .metrics = metrics_,
-                                                   .scripts = scripts_,
-                                                   .issuers = issuers_})
+    layer_ = service::ServiceLayer::Open(service_options_, {.node = *world_.node,
+                                                            .git = pool_,
+                                                            .cache = disk_,
+                                                            .commands = commands_,
+                                                            .timers = world_.timers,
+                                                            .children = children_,
+                                                            .files = disk_full_,
+                                                            .clock = clock_,
+                                                            .logger = logger_,
+                                                            .metrics = metrics_,
+                                                            .scripts = scripts_,
+                                                            .issuers = issuers_})
                  .value();
     server_ = HttpServer::Start(options_, {.layer = *layer_, .ready = nullptr}).value();
   }
@@ -231,12 +231,12 @@ class ServerTest : public ::testing::Test {
   env::RecordingLogger logger_;
   env::FakeMetrics metrics_;
   // For the next StartServer():
-  ServiceOptions service_options_;
+  service::ServiceOptions service_options_;
   HttpOptions options_;
   hooks::Scripts* scripts_ = nullptr;
   oidc::Issuers* issuers_ = nullptr;
 
-  std::unique_ptr<ServiceLayer> layer_;
+  std::unique_ptr<service::ServiceLayer> layer_;
   std::unique_ptr<HttpServer> server_;
 };
 

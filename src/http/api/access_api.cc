@@ -1,0 +1,283 @@
+#include "http/api/access_api.h"
+
+#include <fmt/format.h>
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "access/access_changes.h"
+#include "http/common/json_request.h"
+#include "service/commands/change_access.h"
+
+namespace quorate::http {
+namespace {
+
+using access::AccessChanges;
+using access::AccessTable;
+using Make = std::function<Status(AccessChanges&)>;
+
+Json TimeJson(std::int64_t unix) {
+  return unix == 0 ? Json() : Json(unix);
+}
+
+Json UserJson(const AccessTable::UserEntry& entry) {
+  return {{"name", entry.name},
+          {"robot", entry.user.robot},
+          {"administrator", entry.user.administrator},
+          {"groups", entry.groups},
+          {"created_unix", entry.user.created_unix_micros / 1'000'000}};
+}
+
+Json TokenJson(const access::Token& token) {
+  constexpr std::int64_t kDaySeconds = 86'400;
+  return {{"name", token.name},
+          {"level", access::LevelName(token.level_max)},
+          {"scope", token.scope},
+          {"created_unix", token.created_unix},
+          {"expires_unix", TimeJson(token.expires_unix)},
+          {"last_used_unix", TimeJson(token.used_day * kDaySeconds)}};
+}
+
+Result<access::Level> LevelIn(const JsonRequest& request, access::Level otherwise) {
+  const std::optional<std::string> name = QUORATE_TRY(request.Text("level"));
+  const auto level = name ? access::ParseLevel(*name) : std::optional(otherwise);
+  if (!level) {
+    return Error(Code::kInvalidArgument, "\"level\" must be read, write or admin");
+  }
+  return *level;
+}
+
+// Returns the nodes that could not be told.
+Result<Json> Change(const Request& request, const service::AccessChange& change, const Make& make) {
+  return IdsJson(
+      QUORATE_TRY(service::ChangeAccess(request.services, request.context, change, make)));
+}
+
+service::AccessChange OfUsers(std::string what) {
+  return {.action = service::Action::kManageUsers, .what = std::move(what)};
+}
+
+// `what` concerns a token or a key of the user in the path.
+service::AccessChange OfCredentials(const Request& request, std::string_view what,
+                                    std::string_view name) {
+  const std::string& user = request.arguments[0];
+  return {.action = service::Action::kManageCredentials,
+          .scope = user,
+          .what = fmt::format("{} {} of {}", what, name, user)};
+}
+
+// Answers that the last argument of the path is gone, with the member `how`.
+Result<Json> Remove(const Request& request, std::string_view how,
+                    const service::AccessChange& change, const Make& make) {
+  Json not_told = QUORATE_TRY(Change(request, change, make));
+  return Json{{how, request.arguments.back()}, {"nodes_not_told", std::move(not_told)}};
+}
+
+}  // namespace
+
+Result<Json> ShowCaller(Request& request) {
+  const access::Caller& caller = request.context.caller;
+  const auto text = [](const std::string& value) { return value.empty() ? Json() : Json(value); };
+  return Json{{"user", text(caller.user)},
+              {"token", text(caller.credential)},
+              {"administrator", request.Allows(service::Action::kManageUsers, "")}};
+}
+
+Result<Json> ListUsers(Request& request) {
+  Json list = Json::array();
+  for (const AccessTable::UserEntry& entry : request.node().access().Users()) {
+    list.push_back(UserJson(entry));
+  }
+  return Json{{"users", std::move(list)}};
+}
+
+Result<Json> CreateUser(Request& request) {
+  const auto json =
+      QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "robot", "administrator", "token"}));
+  const bool first = !request.node().access().has_users();
+  AccessChanges::NewUser user;
+  user.name = QUORATE_TRY(access::ParseName(QUORATE_TRY(json.RequiredText("name"))));
+  user.robot = QUORATE_TRY(json.Flag("robot")).value_or(false);
+  user.administrator = QUORATE_TRY(json.Flag("administrator")).value_or(false);
+  user.token = QUORATE_TRY(json.Text("token")).value_or("");
+  std::string token;
+  const auto make = [&](AccessChanges& changes) -> Status {
+    token = QUORATE_TRY(changes.CreateUser(user));
+    return Ok();
+  };
+  const std::string what =
+      fmt::format("create {} {}", user.administrator ? "administrator" : "user", user.name);
+  QUORATE_TRY(Change(request, OfUsers(what), make));
+  return Json{
+      {"name", user.name}, {"token", token.empty() ? Json() : Json(token)}, {"first", first}};
+}
+
+Result<Json> ChangeUser(Request& request) {
+  const std::string& user = request.arguments[0];
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"administrator"}));
+  const std::optional<bool> administrator = QUORATE_TRY(json.Flag("administrator"));
+  if (!administrator) {
+    return Error(Code::kInvalidArgument, "\"administrator\" is missing");
+  }
+  const auto make = [&](AccessChanges& changes) {
+    return changes.SetAdministrator(user, *administrator);
+  };
+  const std::string what =
+      fmt::format("make {} {} administrator", user, *administrator ? "an" : "no");
+  Json not_told = QUORATE_TRY(Change(request, OfUsers(what), make));
+  return Json{
+      {"name", user}, {"administrator", *administrator}, {"nodes_not_told", std::move(not_told)}};
+}
+
+Result<Json> DeleteUser(Request& request) {
+  const std::string& user = request.arguments[0];
+  return Remove(request, "deleted", OfUsers("delete user " + user),
+                [&](AccessChanges& changes) { return changes.DeleteUser(user); });
+}
+
+Result<Json> ListTokens(Request& request) {
+  Json list = Json::array();
+  for (const access::Token& token :
+       request.node().access().TokensOf(QUORATE_TRY(access::ParseName(request.arguments[0])))) {
+    list.push_back(TokenJson(token));
+  }
+  return Json{{"tokens", std::move(list)}};
+}
+
+Result<Json> CreateToken(Request& request) {
+  const auto json =
+      QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "level", "scope", "expires_unix"}));
+  access::NewToken token{.user = request.arguments[0]};
+  token.name = QUORATE_TRY(access::ParseName(QUORATE_TRY(json.RequiredText("name"))));
+  token.level_max = QUORATE_TRY(LevelIn(json, access::Level::kAdmin));
+  token.scope = QUORATE_TRY(json.Text("scope")).value_or("*");
+  token.expires_unix = QUORATE_TRY(json.Number("expires_unix")).value_or(0);
+  std::string secret;
+  const auto make = [&](AccessChanges& changes) -> Status {
+    secret = QUORATE_TRY(changes.CreateToken(token));
+    return Ok();
+  };
+  QUORATE_TRY(Change(request, OfCredentials(request, "create token", token.name), make));
+  return Json{{"name", token.name}, {"token", secret}};
+}
+
+Result<Json> RevokeToken(Request& request) {
+  const std::string& name = request.arguments[1];
+  return Remove(
+      request, "revoked", OfCredentials(request, "revoke token", name),
+      [&](AccessChanges& changes) { return changes.RevokeToken(request.arguments[0], name); });
+}
+
+Result<Json> ListKeys(Request& request) {
+  Json list = Json::array();
+  for (const access::SshKey& key :
+       request.node().access().KeysOf(QUORATE_TRY(access::ParseName(request.arguments[0])))) {
+    list.push_back({{"name", key.name},
+                    {"key", key.type + " " + key.blob},
+                    {"created_unix", key.created_unix}});
+  }
+  return Json{{"keys", std::move(list)}};
+}
+
+Result<Json> AddKey(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "key"}));
+  const std::string name = QUORATE_TRY(access::ParseName(QUORATE_TRY(json.RequiredText("name"))));
+  const std::string key = QUORATE_TRY(json.RequiredText("key"));
+  const auto make = [&](AccessChanges& changes) {
+    return changes.AddKey(request.arguments[0], name, key);
+  };
+  QUORATE_TRY(Change(request, OfCredentials(request, "add key", name), make));
+  return Json{{"name", name}};
+}
+
+Result<Json> RemoveKey(Request& request) {
+  const std::string& name = request.arguments[1];
+  return Remove(
+      request, "removed", OfCredentials(request, "remove key", name),
+      [&](AccessChanges& changes) { return changes.RemoveKey(request.arguments[0], name); });
+}
+
+Result<Json> ListGroups(Request& request) {
+  Json list = Json::array();
+  for (const auto& [name, members] : request.node().access().Groups()) {
+    list.push_back({{"name", name}, {"members", members}});
+  }
+  return Json{{"groups", std::move(list)}};
+}
+
+Result<Json> CreateGroup(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"name"}));
+  const std::string name = QUORATE_TRY(access::ParseName(QUORATE_TRY(json.RequiredText("name"))));
+  const auto make = [&](AccessChanges& changes) { return changes.CreateGroup(name); };
+  QUORATE_TRY(Change(request, OfUsers("create group " + name), make));
+  return Json{{"name", name}};
+}
+
+Result<Json> DeleteGroup(Request& request) {
+  const std::string& group = request.arguments[0];
+  return Remove(request, "deleted", OfUsers("delete group " + group),
+                [&](AccessChanges& changes) { return changes.DeleteGroup(group); });
+}
+
+Result<Json> AddMember(Request& request) {
+  const std::string& group = request.arguments[0];
+  const std::string& user = request.arguments[1];
+  const auto make = [&](AccessChanges& changes) { return changes.AddMember(group, user); };
+  QUORATE_TRY(Change(request, OfUsers(fmt::format("add {} to group {}", user, group)), make));
+  return Json{{"added", user}};
+}
+
+Result<Json> RemoveMember(Request& request) {
+  const std::string& group = request.arguments[0];
+  const std::string& user = request.arguments[1];
+  return Remove(request, "removed", OfUsers(fmt::format("remove {} from group {}", user, group)),
+                [&](AccessChanges& changes) { return changes.RemoveMember(group, user); });
+}
+
+Result<Json> ListGrants(Request& request) {
+  Json list = Json::array();
+  for (const AccessTable::GrantEntry& grant : request.node().access().Grants()) {
+    if (request.Allows(service::Action::kShowSettings, grant.scope)) {
+      list.push_back({{"subject", grant.subject},
+                      {"level", access::LevelName(grant.level)},
+                      {"scope", grant.scope}});
+    }
+  }
+  return Json{{"grants", std::move(list)}};
+}
+
+Result<Json> SetGrant(Request& request) {
+  const AccessTable& table = request.node().access();
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"subject", "level", "scope"}));
+  const std::string subject = QUORATE_TRY(json.RequiredText("subject"));
+  const std::string scope =
+      QUORATE_TRY(access::ParseScope(QUORATE_TRY(json.RequiredText("scope"))));
+  const access::Level level = QUORATE_TRY(LevelIn(json, access::Level::kNone));
+  const auto make = [&](AccessChanges& changes) -> Status {
+    if (level == access::Level::kNone) {
+      return changes.Grant(subject, scope, level);
+    }
+    QUORATE_TRY(table.CheckRoomForGrant(QUORATE_TRY(access::ParseName(subject)), scope));
+    Status granted = changes.Grant(subject, scope, level);
+    if (granted || granted.error().code() != Code::kNotFound) {
+      return granted;
+    }
+    // Its message may say which name is meant.
+    const auto known = table.FindHolders(request.context.caller, {subject});
+    return Error(Code::kNotFound, known ? granted.error().message() : known.error().message());
+  };
+  const service::AccessChange change{
+      .action = service::Action::kGrant,
+      .scope = scope,
+      .what = fmt::format("grant {} {} on {}", subject, access::LevelName(level), scope)};
+  Json not_told = QUORATE_TRY(Change(request, change, make));
+  return Json{{"subject", subject},
+              {"level", access::LevelName(level)},
+              {"scope", scope},
+              {"nodes_not_told", std::move(not_told)}};
+}
+
+}  // namespace quorate::http

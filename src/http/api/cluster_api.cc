@@ -1,0 +1,215 @@
+#include "http/api/cluster_api.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/host_port.h"
+#include "http/common/json_request.h"
+#include "http/transport/uri.h"
+
+namespace quorate::http {
+namespace {
+
+std::string OwnAddress(const Frontend& frontend) {
+  return JoinHostPort(frontend.options.host, frontend.port.load());
+}
+
+template <class T>
+Json OrNull(const std::optional<T>& value) {
+  return value ? Json(*value) : Json();
+}
+
+Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node) {
+  const bool own = node.id == frontend.services.deps.node.id();
+  Json events = Json::array();
+  for (const cluster::NodeEvent& event : node.events) {
+    events.push_back({{"time_unix_micros", event.time}, {"what", event.what}});
+  }
+  return {{"id", node.id.value},
+          {"http", own ? OwnAddress(frontend) : node.http_address},
+          {"peer", node.peer_address.empty() ? frontend.options.peer_address : node.peer_address},
+          {"zone", node.zone},
+          {"alive", node.alive},
+          {"leaving", node.leaving},
+          {"drained", node.drained},
+          {"problems", node.problems},
+          {"join", OrNull(node.joins)},
+          {"spare_bytes", OrNull(node.spare_bytes)},
+          {"fenced_partitions", IdsJson(node.fenced)},
+          {"unreachable", node.unreachable ? Json(IdsJson(*node.unreachable)) : Json()},
+          {"events", std::move(events)}};
+}
+
+Json DescribeReplica(const cluster::ReplicaDescription& replica) {
+  Json json = {
+      {"node", replica.node.value}, {"votes", replica.votes}, {"behind", OrNull(replica.behind)}};
+  if (replica.copy) {
+    json["copy"] = {{"from", replica.copy->from.value},
+                    {"bytes_done", replica.copy->bytes_done},
+                    {"bytes", replica.copy->bytes}};
+  }
+  return json;
+}
+
+Json DescribePartition(const cluster::PartitionDescription& partition) {
+  Json replicas = Json::array();
+  for (const cluster::ReplicaDescription& replica : partition.replicas) {
+    replicas.push_back(DescribeReplica(replica));
+  }
+  Json move;
+  if (partition.move) {
+    move = {{"from", partition.move->from.value}, {"to", partition.move->to.value}};
+  }
+  return {{"id", partition.id.value},
+          {"leader", partition.leader.value},
+          {"voters", IdsJson(partition.voters)},
+          {"learners", IdsJson(partition.learners)},
+          {"applied", partition.applied.value},
+          {"fenced", partition.fenced},
+          {"repositories", partition.repositories},
+          {"available", partition.available},
+          {"replicas_missing", partition.replicas_missing},
+          {"replicas", std::move(replicas)},
+          {"move", std::move(move)}};
+}
+
+Json DescribeRise(const cluster::RiseDescription& rise) {
+  Json held_back_by = Json::array();
+  for (const cluster::NodeBehind& behind : rise.held_back_by) {
+    held_back_by.push_back({{"node", behind.node.value}, {"reason", behind.reason}});
+  }
+  return {{"to", rise.to},
+          {"time_unix_micros", OrNull(rise.time)},
+          {"held_back_by", std::move(held_back_by)},
+          {"waiting", rise.waiting}};
+}
+
+Result<Json> DescribeCluster(const Frontend& frontend) {
+  const cluster::ClusterDescription cluster =
+      QUORATE_TRY(frontend.services.deps.node.DescribeCluster());
+  Json nodes = Json::array();
+  for (const cluster::NodeDescription& node : cluster.nodes) {
+    nodes.push_back(DescribeNode(frontend, node));
+  }
+  Json partitions = Json::array();
+  for (const cluster::PartitionDescription& partition : cluster.partitions) {
+    partitions.push_back(DescribePartition(partition));
+  }
+  Json transfers = Json::array();
+  for (const cluster::TransferDescription& transfer : cluster.transfers) {
+    transfers.push_back({{"partition", transfer.partition.value},
+                         {"from", transfer.from.value},
+                         {"bytes_done", transfer.bytes_done},
+                         {"bytes", transfer.bytes}});
+  }
+  Json json = {{"nodes", std::move(nodes)},         {"partitions", std::move(partitions)},
+               {"transfers", std::move(transfers)}, {"version", cluster.version},
+               {"advice", cluster.advice},          {"id", HexEncode(cluster.id)}};
+  json["version_rise"] = cluster.rise ? DescribeRise(*cluster.rise) : Json();
+  if (cluster.archive) {
+    Json failing = Json::array();
+    for (const auto& [what, reason] : cluster.archive->failing) {
+      failing.push_back({{"what", what}, {"reason", reason}});
+    }
+    Json without = Json::array();
+    for (const NodeId node : cluster.without_archive) {
+      without.push_back(node.value);
+    }
+    json["archive"] = {{"behind_seconds", cluster.archive->seconds},
+                       {"failing", std::move(failing)},
+                       {"nodes_without", std::move(without)}};
+  }
+  return json;
+}
+
+Result<NodeId> NodeOf(const Request& request) {
+  const std::optional<std::uint64_t> number = ParseNumber(request.arguments[0]);
+  return number ? Result<NodeId>(NodeId{*number})
+                : Error(Code::kInvalidArgument, "a node has a number");
+}
+
+Result<Json> ChangeNode(const Request& request, Status (cluster::Node::*change)(NodeId)) {
+  const NodeId node = QUORATE_TRY(NodeOf(request));
+  QUORATE_TRY((request.node().*change)(node));
+  return Json{{"node", node.value}};
+}
+
+}  // namespace
+
+Result<Json> ShowCluster(Request& request) {
+  return DescribeCluster(request.frontend);
+}
+
+Result<Json> TransferLeadership(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::ParseAny(request.body));
+  const PartitionId partition{QUORATE_TRY(json.RequiredCount("partition"))};
+  const NodeId node{QUORATE_TRY(json.RequiredCount("node"))};
+  QUORATE_TRY(request.node().TransferLeadership(partition, node));
+  return Json{{"partition", partition.value}, {"leader", node.value}};
+}
+
+Result<Json> MoveReplica(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::ParseAny(request.body));
+  const PartitionId partition{QUORATE_TRY(json.RequiredCount("partition"))};
+  const NodeId from{QUORATE_TRY(json.RequiredCount("from"))};
+  const NodeId to{QUORATE_TRY(json.RequiredCount("to"))};
+  QUORATE_TRY(request.node().MoveReplica(partition, from, to));
+  return Json{{"partition", partition.value}, {"from", from.value}, {"to", to.value}};
+}
+
+Result<Json> Finalize(Request& request) {
+  const cluster::FinalizeReport done = QUORATE_TRY(request.node().Finalize());
+  return Json{{"before", done.before}, {"version", done.version}};
+}
+
+Result<Json> ShowRecovery(Request& request) {
+  Json summaries = Json::array();
+  for (const std::string& summary : QUORATE_TRY(request.node().AskForRecovery())) {
+    summaries.push_back(Json::parse(summary));
+  }
+  return Json{{"summaries", std::move(summaries)}};
+}
+
+Result<Json> BeginRecovery(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::ParseAny(request.body));
+  std::vector<NodeId> survivors;
+  for (const std::uint64_t node : QUORATE_TRY(json.RequiredCounts("survivors"))) {
+    survivors.push_back(NodeId{node});
+  }
+  if (survivors.empty()) {
+    return Error(Code::kInvalidArgument, "\"survivors\" must have the number of a node");
+  }
+  const std::string id = QUORATE_TRY(request.node().BeginRecovery(std::move(survivors)));
+  return Json{{"id", HexEncode(id)}};
+}
+
+Result<Json> ShowNode(Request& request) {
+  const NodeId node = QUORATE_TRY(NodeOf(request));
+  const cluster::NodeLoad load = QUORATE_TRY(request.node().DescribeLoad(node));
+  return Json{{"id", node.value},
+              {"replicas", load.replicas},
+              {"bytes", load.bytes},
+              {"leads", load.leads},
+              {"replicas_can_move", load.replicas_can_move}};
+}
+
+Result<Json> RemoveNode(Request& request) {
+  return ChangeNode(request, &cluster::Node::RemoveNode);
+}
+
+Result<Json> DrainNode(Request& request) {
+  return ChangeNode(request, &cluster::Node::DrainNode);
+}
+
+Result<Json> EndDrain(Request& request) {
+  return ChangeNode(request, &cluster::Node::EndDrain);
+}
+
+Result<Json> ReplaceNode(Request& request) {
+  return ChangeNode(request, &cluster::Node::ReplaceNode);
+}
+
+}  // namespace quorate::http

@@ -1,0 +1,20 @@
+// The cluster: its nodes, its partitions, and their leaders (docs/operating/api.md).
+#pragma once
+
+#include "http/common/request.h"
+
+namespace quorate::http {
+
+Result<Json> ShowCluster(Request& request);
+Result<Json> TransferLeadership(Request& request);
+Result<Json> MoveReplica(Request& request);
+Result<Json> Finalize(Request& request);
+Result<Json> ShowRecovery(Request& request);
+Result<Json> BeginRecovery(Request& request);
+Result<Json> ShowNode(Request& request);
+Result<Json> RemoveNode(Request& request);
+Result<Json> DrainNode(Request& request);
+Result<Json> EndDrain(Request& request);
+Result<Json> ReplaceNode(Request& request);
+
+}  // namespace quorate::http

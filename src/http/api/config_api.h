@@ -1,0 +1,11 @@
+// Reads and changes a repository's configuration (docs/operating/api.md).
+#pragma once
+
+#include "http/common/request.h"
+
+namespace quorate::http {
+
+Result<Json> ListConfig(Request& request);
+Result<Json> SetConfig(Request& request);
+
+}  // namespace quorate::http

@@ -1,0 +1,212 @@
+#include "http/api/consumers_api.h"
+
+#include <functional>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "git/ref_protection.h"
+#include "http/common/json_request.h"
+#include "http/common/text_answers.h"
+#include "http/transport/uri.h"
+#include "net/hop.h"
+#include "service/commands/transact.h"
+#include "txn/blocking.h"
+#include "txn/changes.h"
+#include "txn/consumer.h"
+
+namespace quorate::http {
+namespace {
+
+constexpr std::uint64_t kChangesDefault = 100;
+constexpr std::uint64_t kChangesMax = 1000;
+constexpr std::uint64_t kWaitSecondsMax = 60;
+constexpr std::chrono::milliseconds kWaitTick{200};  // Between checks whether to go on waiting.
+
+using Changes = std::vector<txn::CommittedChange>;
+
+Json ConsumerJson(const txn::Consumer& consumer, const service::RepositoryView& view) {
+  Json json = {{"name", consumer.name},
+               {"acknowledged", consumer.acknowledged.value},
+               {"created", consumer.created.value},
+               {"lag", txn::LagOf(consumer, view.info, view.snapshot.lsn())},
+               {"cut_off", consumer.cut_off()}};
+  if (consumer.cut_off()) {
+    json["lost_first"] = consumer.lost_first.value;
+    json["lost_last"] = consumer.lost_last.value;
+  }
+  return json;
+}
+
+Json ChangeJson(const txn::CommittedChange& change) {
+  Json json = {{"lsn", change.lsn.value},
+               {"transaction", HexEncode(change.transaction_id)},
+               {"actor", change.actor},
+               {"time_unix_micros", change.time_unix_micros}};
+  Json refs = Json::array();
+  for (const txn::CommittedChange::Move& move : change.moves) {
+    if (move.name == "HEAD") {
+      json["head"] = {{"old", RefJson(move.before)}, {"new", RefJson(move.after)}};
+    } else {
+      refs.push_back(
+          {{"ref", move.name}, {"old", RefJson(move.before)}, {"new", RefJson(move.after)}});
+    }
+  }
+  json["refs"] = std::move(refs);
+  for (const txn::CommittedChange::ConfigMove& move : change.configs) {
+    json["config"].push_back({{"name", move.name},
+                              {"old", git::ValuesForPeople(move.name, move.before)},
+                              {"new", git::ValuesForPeople(move.name, move.after)}});
+  }
+  return json;
+}
+
+std::string ChangeLines(const Changes& changes) {
+  std::string lines;
+  for (const txn::CommittedChange& change : changes) {
+    lines += ChangeJson(change).dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+  }
+  return lines;
+}
+
+struct ChangesQuery {
+  std::string consumer;
+  std::uint64_t limit = kChangesDefault;
+  std::uint64_t wait_seconds = 0;
+};
+
+Result<ChangesQuery> ParseChangesQuery(const Request& request) {
+  ChangesQuery parsed;
+  parsed.consumer = FindQueryValue(request.query, "consumer").value_or("");
+  QUORATE_TRY(txn::CheckConsumerName(parsed.consumer));
+  parsed.limit = QUORATE_TRY(request.QueryNumber("limit", kChangesDefault, 1, kChangesMax));
+  parsed.wait_seconds = QUORATE_TRY(request.QueryNumber("wait", 0, 0, kWaitSecondsMax));
+  return parsed;
+}
+
+struct Page {
+  Changes changes;
+  Lsn seen;  // The position of the snapshot.
+};
+
+Awaitable<Result<Page>> ReadPage(const service::Services& services, cluster::Repository& repository,
+                                 const ChangesQuery& query) {
+  auto read = [&query](const service::RepositoryView& view) -> Result<Page> {
+    const txn::Consumer consumer =
+        QUORATE_TRY(txn::FindFollowingConsumer(view.snapshot, view.info.id, query.consumer));
+    Page page{.changes = {}, .seen = view.snapshot.lsn()};
+    page.changes = QUORATE_TRY(txn::ReadChanges(view.snapshot, consumer, query.limit));
+    return page;
+  };
+  co_return co_await service::ReadRepository(services, repository, std::move(read));
+}
+
+// Waits until an entry after `seen` is applied. Returns false if the time is over, the client is
+// gone, or the server stops.
+Awaitable<bool> WaitForMore(const service::Services& services, Exchange& exchange,
+                            cluster::Repository& repository, Lsn seen,
+                            std::chrono::nanoseconds deadline) {
+  bool gone = false;
+  const auto watch =
+      exchange.body().finished() ? exchange.WatchGone([&gone] { gone = true; }) : nullptr;
+  std::uint64_t ticket = 0;
+  bool over = false;
+  auto start = [&](Callback<bool> done) {
+    ticket = repository.transactions().WatchApplied(
+        seen, [done = std::move(done)]() mutable { std::move(done)(true); });
+  };
+  std::function<Awaitable<void>()> tick = [&]() -> Awaitable<void> {
+    over = gone || services.stopping.load() || services.deps.clock.Monotonic() >= deadline;
+    if (over) {
+      repository.transactions().EndWatch(ticket);
+    }
+    co_return;
+  };
+  co_await net::AwaitWithTicks<bool>(kWaitTick, std::move(tick), std::move(start));
+  co_return !over && !gone;
+}
+
+Status ChangeConsumer(const Request& request,
+                      const std::function<Status(txn::Transaction&)>& stage) {
+  QUORATE_TRY(service::Transact(request.services, request.context, service::Action::kConsume,
+                                *request.repository, service::Attempts::kUntilNobodyIsFaster,
+                                stage));
+  return Ok();
+}
+
+Result<Json> ShowConsumer(cluster::Repository& repository, const std::string& consumer) {
+  txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
+  const service::RepositoryView view =
+      QUORATE_TRY(service::ViewOf(repository, std::move(snapshot)));
+  return ConsumerJson(QUORATE_TRY(txn::FindConsumer(view.snapshot, view.info.id, consumer)), view);
+}
+
+}  // namespace
+
+Awaitable<void> ShowChanges(Request& request, Exchange& exchange) {
+  const service::Services& services = request.services;
+  const Result<ChangesQuery> parsed = ParseChangesQuery(request);
+  if (!parsed) {
+    co_return co_await SendJsonError(exchange, parsed.error());
+  }
+  const std::chrono::nanoseconds deadline =
+      services.deps.clock.Monotonic() + std::chrono::seconds(parsed->wait_seconds);
+  Result<Page> page = co_await ReadPage(services, *request.repository, *parsed);
+  while (page && page->changes.empty() && services.deps.clock.Monotonic() < deadline) {
+    if (!co_await WaitForMore(services, exchange, *request.repository, page->seen, deadline)) {
+      break;
+    }
+    page = co_await ReadPage(services, *request.repository, *parsed);
+  }
+  if (!page) {
+    co_await SendJsonError(exchange, page.error());
+    co_return;
+  }
+  ResponseHead head;
+  head.content_type = "application/x-ndjson";
+  head.headers.emplace_back("Cache-Control", "no-store");
+  const std::string lines = ChangeLines(page->changes);
+  co_await SendWhole(exchange, std::move(head), lines);
+}
+
+Result<Json> ListConsumers(Request& request) {
+  const service::RepositoryView& view = *request.view;
+  Json list = Json::array();
+  for (const txn::Consumer& consumer :
+       QUORATE_TRY(txn::ListConsumers(view.snapshot, view.info.id))) {
+    list.push_back(ConsumerJson(consumer, view));
+  }
+  return Json{{"consumers", std::move(list)}};
+}
+
+Result<Json> CreateConsumer(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"name"}));
+  const std::string consumer = QUORATE_TRY(json.RequiredText("name"));
+  QUORATE_TRY(ChangeConsumer(request, [&](txn::Transaction& transaction) {
+    return transaction.StageConsumerCreate(request.repository->id(), consumer);
+  }));
+  return ShowConsumer(*request.repository, consumer);
+}
+
+Result<Json> RemoveConsumer(Request& request) {
+  const std::string& consumer = request.arguments[0];
+  QUORATE_TRY(txn::CheckConsumerName(consumer));
+  QUORATE_TRY(ChangeConsumer(request, [&](txn::Transaction& transaction) {
+    return transaction.StageConsumerRemove(request.repository->id(), consumer);
+  }));
+  return Json{{"removed", consumer}};
+}
+
+Result<Json> Acknowledge(Request& request) {
+  const std::string& consumer = request.arguments[0];
+  QUORATE_TRY(txn::CheckConsumerName(consumer));
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"lsn"}));
+  const Lsn lsn{QUORATE_TRY(json.RequiredCount("lsn"))};
+  QUORATE_TRY(ChangeConsumer(request, [&](txn::Transaction& transaction) {
+    return transaction.StageConsumerAck(request.repository->id(), consumer, lsn);
+  }));
+  return ShowConsumer(*request.repository, consumer);
+}
+
+}  // namespace quorate::http

@@ -1,0 +1,43 @@
+#include "http/api/health.h"
+
+#include <utility>
+
+#include "http/common/text_answers.h"
+#include "net/hop.h"
+
+namespace quorate::http {
+
+Awaitable<void> ShowReady(Request& request, Exchange& exchange) {
+  Status ready = Ok();
+  if (request.services.stopping.load()) {
+    ready = Error(Code::kUnavailable, "stopping");
+  } else if (request.frontend.deps.ready) {
+    ready = request.frontend.deps.ready();
+  }
+  if (ready) {
+    co_await SendText(exchange, 200, "ready");
+  } else {
+    co_await SendText(exchange, 503, ready.error().message());
+  }
+}
+
+Awaitable<void> ShowAlive(Request& /*request*/, Exchange& exchange) {
+  return SendText(exchange, 200, "alive");
+}
+
+Awaitable<void> ShowMetrics(Request& request, Exchange& exchange) {
+  const service::ServiceDeps& deps = request.services.deps;
+  auto render = [&deps] { return deps.metrics.Render(); };
+  const std::string text = co_await net::OnPool(deps.git, std::move(render));
+  ResponseHead head;
+  head.content_type = "text/plain; version=0.0.4; charset=utf-8";
+  co_await SendWhole(exchange, std::move(head), text);
+}
+
+Result<Json> ShowServer(Request& request) {
+  return Json{{"version", service::kAgent.substr(service::kAgent.find('/') + 1)},
+              {"ssh", !request.frontend.options.ssh_socket.empty()},
+              {"has_users", request.node().access().has_users()}};
+}
+
+}  // namespace quorate::http

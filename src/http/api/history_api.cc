@@ -1,0 +1,82 @@
+#include "http/api/history_api.h"
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "http/transport/uri.h"
+#include "service/commands/await.h"
+#include "service/push/transaction_name.h"
+
+namespace quorate::http {
+namespace {
+
+constexpr std::size_t kLogLimitDefault = 50;
+constexpr std::size_t kLogLimitMax = 10'000;
+
+Json EventJson(const txn::RefEvent& event, const std::vector<std::string>& push_options) {
+  Json json = {{"lsn", event.lsn.value},     {"transaction", HexEncode(event.transaction_id)},
+               {"actor", event.actor},       {"time_unix_micros", event.time_unix_micros},
+               {"ref", event.name},          {"old", RefJson(event.before)},
+               {"new", RefJson(event.after)}};
+  json["push_options"] = push_options;
+  return json;
+}
+
+// Whether the event dropped commits from its reference. Null if a short walk does not show it. Blocks.
+Json ForcedJson(git::ObjectStore& objects, const txn::RefEvent& event) {
+  if (!event.before || !event.after || event.name == "HEAD") {
+    return false;
+  }
+  const std::optional<bool> forward = objects.IsAncestorNearby(event.before->id, event.after->id);
+  return forward ? Json(!*forward) : Json();
+}
+
+Json OutcomeJson(const std::string& id, const txn::TransactionOutcome& outcome) {
+  Json json = {{"transaction", HexEncode(id)}, {"state", StateName(outcome.state)}};
+  if (outcome.committed) {
+    json["lsn"] = outcome.committed->lsn.value;
+    json["time_unix_micros"] = outcome.committed->time_unix_micros;
+    json["actor"] = outcome.committed->actor;
+  }
+  if (outcome.aborted) {
+    json["code"] = CodeName(outcome.aborted->code);
+    json["reason"] = outcome.aborted->reason;
+    json["time_unix_micros"] = outcome.aborted->time_unix_micros;
+  }
+  json["known_from"] = outcome.known_from.value;
+  return json;
+}
+
+}  // namespace
+
+Result<Json> ShowLog(Request& request) {
+  const service::RepositoryView& view = *request.view;
+  const std::size_t limit =
+      QUORATE_TRY(request.QueryNumber("limit", kLogLimitDefault, 1, kLogLimitMax));
+  const std::string ref = FindQueryValue(request.query, "ref").value_or("");
+  // Each of these events costs a walk of commits.
+  const std::size_t compared =
+      FindQueryValue(request.query, "forced") == "true" ? kLogLimitDefault : 0;
+  Json list = Json::array();
+  for (const txn::RefEvent& event : QUORATE_TRY(view.snapshot.History(view.info.id, ref, limit))) {
+    const auto options = QUORATE_TRY(view.snapshot.PushOptionsOf(view.info.id, event.lsn));
+    Json& json = list.emplace_back(EventJson(event, options));
+    if (list.size() <= compared) {
+      json["forced"] = ForcedJson(request.repository->objects(), event);
+    }
+  }
+  return Json{{"events", std::move(list)}};
+}
+
+Result<Json> ShowTransaction(Request& request) {
+  using Outcome = Result<txn::TransactionOutcome>;
+  const std::string id = QUORATE_TRY(service::ParseTransactionId(request.arguments[0]));
+  const auto find = [&](Callback<Outcome> done) {
+    request.repository->transactions().FindOutcome(id, std::move(done));
+  };
+  return OutcomeJson(id, QUORATE_TRY(service::Await<Outcome>(find)));
+}
+
+}  // namespace quorate::http

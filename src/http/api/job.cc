@@ -1,0 +1,192 @@
+#include "http/api/job.h"
+
+#include <chrono>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/catch_exceptions.h"
+#include "base/mutex.h"
+#include "net/hop.h"
+
+namespace quorate::http {
+namespace {
+
+constexpr std::chrono::milliseconds kTick{250};
+// After this time without a line, the newest one is sent again. So clients and proxies see that the
+// job is alive.
+constexpr std::chrono::seconds kSilenceMax{10};
+
+// The lines on their way from the thread that works to the connection.
+class Steps {
+ public:
+  // Any thread.
+  void Add(std::string_view line) {
+    const bool transient = line.ends_with('\r');
+    if (transient) {
+      line.remove_suffix(1);
+    }
+    const MutexLock lock(mutex_);
+    newest_ = line;
+    if (!transient && waiting_.size() < kWaitingMax) {
+      waiting_.emplace_back(line);
+    }
+  }
+  std::vector<std::string> Take() {
+    const MutexLock lock(mutex_);
+    return std::exchange(waiting_, {});
+  }
+  std::string newest() const {
+    const MutexLock lock(mutex_);
+    return newest_;
+  }
+
+ private:
+  static constexpr std::size_t kWaitingMax = 100;  // Later ones are left out.
+
+  mutable Mutex mutex_;  // Guards the members below.
+  std::vector<std::string> waiting_ QUORATE_GUARDED_BY(mutex_);
+  std::string newest_ QUORATE_GUARDED_BY(mutex_);
+};
+
+class JobRunner {
+ public:
+  JobRunner(const service::Services& services, Exchange& exchange, const Job& job)
+      : services_(services), exchange_(exchange), repository_(*job.repository), job_(job) {}
+
+  Awaitable<void> Run();
+
+ private:
+  Awaitable<Result<Json>> Work();
+  Awaitable<Result<Json>> Attempt();
+  Awaitable<void> Tick();
+  Awaitable<void> SendProgress(std::string step);
+  Awaitable<void> SendLine(Json json);
+  Json Conclude(Result<Json> result) const;
+
+  const service::Services& services_;
+  Exchange& exchange_;
+  cluster::Repository& repository_;
+  const Job& job_;
+
+  std::stop_source stop_;
+  Steps steps_;
+  std::chrono::nanoseconds last_sent_{};
+};
+
+Awaitable<void> JobRunner::Run() {
+  ResponseHead head;
+  head.content_type = "application/x-ndjson";
+  head.headers.emplace_back("Cache-Control", "no-store");
+  exchange_.response().Start(head);
+  last_sent_ = services_.deps.clock.Monotonic();
+  const auto cancel = [this] { stop_.request_stop(); };
+  auto watch = exchange_.WatchGone(cancel);
+  const std::stop_callback closing(repository_.closing(), cancel);
+
+  Result<Json> result = co_await Work();
+  watch.reset();
+  for (const std::string& step : steps_.Take()) {
+    co_await SendProgress(step);
+  }
+  Json last = Conclude(std::move(result));
+  co_await SendLine(std::move(last));
+  const Status sent = co_await exchange_.response().Finish();
+  static_cast<void>(sent);  // A client that left needs no answer.
+}
+
+Json JobRunner::Conclude(Result<Json> result) const {
+  // Without its files, a repository looks damaged.
+  if (repository_.closing().stop_requested()) {
+    return ErrorJson(Error(Code::kUnavailable, "the repository is being closed"));
+  }
+  if (!result && services_.stopping.load()) {
+    return ErrorJson(Error(Code::kUnavailable, "the server is stopping"));
+  }
+  return result ? Json{{"result", std::move(*result)}} : ErrorJson(result.error());
+}
+
+// Tries again while the work is not possible yet.
+Awaitable<Result<Json>> JobRunner::Work() {
+  const asio::any_io_executor executor = co_await asio::this_coro::executor;
+  asio::steady_timer pause(executor);
+  std::string reason;
+  for (;;) {
+    Result<Json> result = co_await Attempt();
+    if (result || result.error().code() != Code::kUnavailable || stop_.stop_requested()) {
+      co_return result;
+    }
+    if (reason != result.error().message()) {
+      reason = result.error().message();
+      steps_.Add("waiting: " + reason);
+    }
+    error_code ignored;
+    pause.expires_after(kTick);
+    co_await pause.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
+    co_await Tick();
+  }
+}
+
+// Each job takes a thread of the pool for long. Those that wait for their turn take none.
+Awaitable<Result<Json>> JobRunner::Attempt() {
+  if (!services_.jobs.try_acquire()) {
+    co_return Error(Code::kUnavailable, "other repositories are being joined or checked");
+  }
+  auto start = [this](Callback<Result<Json>> done) {
+    services_.deps.git.Post([this, done = std::move(done)]() mutable {
+      const JobHandle handle{.cancelled = stop_.get_token(),
+                             .on_step = [this](std::string_view line) { steps_.Add(line); }};
+      std::move(done)(CatchExceptions([&] { return job_.work(handle); }));
+    });
+  };
+  std::function<Awaitable<void>()> tick = [this] { return Tick(); };
+  Result<Json> result =
+      co_await net::AwaitWithTicks<Result<Json>>(kTick, std::move(tick), std::move(start));
+  services_.jobs.release();
+  co_return result;
+}
+
+Awaitable<void> JobRunner::Tick() {
+  if (services_.stopping.load()) {
+    stop_.request_stop();
+  }
+  for (const std::string& step : steps_.Take()) {
+    co_await SendProgress(step);
+  }
+  if (services_.deps.clock.Monotonic() - last_sent_ >= kSilenceMax) {
+    std::string newest = steps_.newest();
+    co_await SendProgress(std::move(newest));
+  }
+}
+
+Awaitable<void> JobRunner::SendProgress(std::string step) {
+  Json line = Json::object();
+  line["progress"] = std::move(step);
+  co_await SendLine(std::move(line));
+}
+
+Awaitable<void> JobRunner::SendLine(Json json) {
+  last_sent_ = services_.deps.clock.Monotonic();
+  const std::string line = json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+  const Status sent = co_await exchange_.response().Write(line);
+  if (!sent) {
+    stop_.request_stop();
+  }
+}
+
+}  // namespace
+
+Awaitable<void> RunJob(const service::Services& services, Exchange& exchange, Job job) {
+  JobRunner runner(services, exchange, job);
+  co_await runner.Run();
+  if (job.afterwards) {
+    auto end = [&job] {
+      job.afterwards();
+      return true;
+    };
+    co_await net::OnPool(services.deps.git, std::move(end));
+  }
+}
+
+}  // namespace quorate::http

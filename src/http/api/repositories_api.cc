@@ -1,0 +1,136 @@
+#include "http/api/repositories_api.h"
+
+#include <fmt/format.h>
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "http/api/storage_api.h"
+#include "http/common/json_request.h"
+#include "service/commands/fork.h"
+#include "service/commands/repository_commands.h"
+#include "service/push/default_branch.h"
+#include "txn/blocking.h"
+
+namespace quorate::http {
+namespace {
+
+constexpr std::uint64_t kListedRefsMax = 10'000;
+
+Json RepositoryJson(const std::string& name, PartitionId partition, git::ObjectFormat format) {
+  return {
+      {"name", name}, {"partition", partition.value}, {"object_format", git::FormatName(format)}};
+}
+
+Status CheckReplicas(std::int64_t replicas, const cluster::Node& node) {
+  constexpr std::int64_t kReplicas = 3;
+  if (replicas == 1 || (replicas == kReplicas && std::ssize(node.DescribeNodes()) >= kReplicas)) {
+    return Ok();
+  }
+  return Error(
+      Code::kInvalidArgument,
+      fmt::format(
+          "{} replicas: the cluster decides: three replicas, or one with fewer than three nodes",
+          replicas));
+}
+
+Result<cluster::CreateRepositoryOptions> ParseCreate(const Request& request) {
+  const auto json = QUORATE_TRY(
+      JsonRequest::Parse(request.body, {"name", "object_format", "default_branch", "replicas"}));
+  QUORATE_TRY(CheckReplicas(QUORATE_TRY(json.Number("replicas")).value_or(1), request.node()));
+  const auto format =
+      git::ParseFormatName(QUORATE_TRY(json.Text("object_format")).value_or("sha1"));
+  if (!format) {
+    return Error(Code::kInvalidArgument, "object_format must be sha1 or sha256");
+  }
+  cluster::CreateRepositoryOptions options{.name = QUORATE_TRY(json.RequiredText("name")),
+                                           .format = *format};
+  if (const auto branch = QUORATE_TRY(json.Text("default_branch"))) {
+    options.default_branch = service::FullBranchName(*branch);
+  }
+  return options;
+}
+
+// The first references with their last change. One that an import made may have no change of its own.
+Result<Json> ReferencesJson(const service::RepositoryView& view, std::size_t limit) {
+  std::vector<txn::Ref> refs;
+  QUORATE_TRY(view.snapshot.ForEachRef(view.info.id, "refs/", [&](const txn::Ref& ref) {
+    refs.push_back(ref);
+    return refs.size() < limit;
+  }));
+  Json list = Json::array();
+  for (const txn::Ref& ref : refs) {
+    Json json = {{"ref", ref.name}, {"id", RefJson(ref.value)}};
+    const auto events = QUORATE_TRY(view.snapshot.History(view.info.id, ref.name, 1));
+    if (!events.empty()) {
+      json["actor"] = events.front().actor;
+      json["time_unix_micros"] = events.front().time_unix_micros;
+    }
+    list.push_back(std::move(json));
+  }
+  return list;
+}
+
+Result<Json> Describe(const Request& request, const service::RepositoryView& view,
+                      std::size_t references) {
+  cluster::Repository& repository = *request.repository;
+  Json json = RepositoryJson(repository.name(), repository.partition(), repository.format());
+  json["head"] = RefJson(view.info.head);
+  json["ref_version"] = view.info.ref_version.value;
+  json["applied"] = view.snapshot.lsn().value;
+  if (references > 0) {
+    json["refs"] = QUORATE_TRY(ReferencesJson(view, references));
+  }
+  json["storage"] = StorageJson(QUORATE_TRY(repository.DescribeStorage()));
+  return json;
+}
+
+}  // namespace
+
+Result<Json> ListRepositories(Request& request) {
+  QUORATE_TRY(txn::AwaitSnapshot(request.node().meta()));
+  Json list = Json::array();
+  for (const cluster::RepositoryDescription& one : QUORATE_TRY(request.node().ListRepositories())) {
+    if (request.Allows(service::Action::kRead, one.name)) {
+      list.push_back(RepositoryJson(one.name, one.partition, one.format));
+    }
+  }
+  return Json{{"repositories", std::move(list)}};
+}
+
+Result<Json> PostRepository(Request& request) {
+  const cluster::CreateRepositoryOptions options = QUORATE_TRY(ParseCreate(request));
+  const service::RepositoryHandle made =
+      QUORATE_TRY(service::CreateRepository(request.services, request.context, options));
+  request.name = made->name();  // For the access log.
+  return RepositoryJson(made->name(), made->partition(), made->format());
+}
+
+Result<Json> ShowRepository(Request& request) {
+  return Describe(request, *request.view,
+                  QUORATE_TRY(request.QueryNumber("refs", 0, 1, kListedRefsMax)));
+}
+
+Result<Json> ChangeRepository(Request& request) {
+  cluster::Repository& repository = *request.repository;
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"default_branch"}));
+  const std::string branch = QUORATE_TRY(json.RequiredText("default_branch"));
+  QUORATE_TRY(service::SetDefaultBranch(request.services, request.context, repository, branch));
+  txn::Snapshot changed = QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
+  return Describe(request, QUORATE_TRY(service::ViewOf(repository, std::move(changed))), 0);
+}
+
+Result<Json> PostFork(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"name"}));
+  const std::string name = QUORATE_TRY(json.RequiredText("name"));
+  QUORATE_TRY(service::Fork(request.services, request.context, *request.repository, name));
+  return Json{{"name", name}, {"from", request.name}};
+}
+
+Result<Json> RemoveRepository(Request& request) {
+  QUORATE_TRY(service::DeleteRepository(request.services, request.context, request.name));
+  return Json{{"deleted", request.name}};
+}
+
+}  // namespace quorate::http

@@ -1,0 +1,75 @@
+#include "http/api/script_api.h"
+
+#include <fmt/format.h>
+
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "http/common/json_request.h"
+#include "http/transport/uri.h"
+#include "service/commands/change_access.h"
+
+namespace quorate::http {
+namespace {
+
+using Entry = access::AccessTable::ScriptEntry;
+
+Json ScriptJson(const Entry& entry) {
+  return {{"event", entry.event},
+          {"scope", entry.scope},
+          {"bytes", entry.script->text.size()},
+          {"created_unix", entry.script->created_unix_micros / 1'000'000}};
+}
+
+Result<std::string> ScopeOf(const Request& request) {
+  return access::ParseScope(
+      FindQueryValue(request.query, "scope").value_or(std::string(access::kEverything)));
+}
+
+// Without `script`, removes the one that is there.
+Result<Json> ChangeScript(const Request& request, const std::optional<std::string>& script) {
+  const std::string& event = request.arguments[0];
+  const std::string scope = QUORATE_TRY(ScopeOf(request));
+  const service::AccessChange change{
+      .action = service::Action::kSetScripts,
+      .what = fmt::format("{} hook {} for {}", script ? "set" : "remove", event, scope)};
+  const auto make = [&](access::AccessChanges& changes) {
+    return script ? changes.SetScript(event, scope, *script) : changes.RemoveScript(event, scope);
+  };
+  QUORATE_TRY(service::ChangeAccess(request.services, request.context, change, make));
+  return Json{{"event", event}, {"scope", scope}};
+}
+
+}  // namespace
+
+Result<Json> ListScripts(Request& request) {
+  Json list = Json::array();
+  for (const Entry& entry : request.node().access().Scripts()) {
+    list.push_back(ScriptJson(entry));
+  }
+  return Json{{"hooks", std::move(list)}};
+}
+
+Result<Json> ShowScript(Request& request) {
+  const std::string scope = QUORATE_TRY(ScopeOf(request));
+  for (const Entry& entry : request.node().access().Scripts()) {
+    if (entry.event == request.arguments[0] && entry.scope == scope) {
+      Json json = ScriptJson(entry);
+      json["script"] = entry.script->text;
+      return json;
+    }
+  }
+  return Error(Code::kNotFound, "there is no such hook");
+}
+
+Result<Json> SetScript(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"script"}));
+  return ChangeScript(request, QUORATE_TRY(json.RequiredText("script")));
+}
+
+Result<Json> RemoveScript(Request& request) {
+  return ChangeScript(request, std::nullopt);
+}
+
+}  // namespace quorate::http

@@ -1,0 +1,13 @@
+// The scripts of the server, below /api/v1/hooks (docs/operating/api.md).
+#pragma once
+
+#include "http/common/request.h"
+
+namespace quorate::http {
+
+Result<Json> ListScripts(Request& request);
+Result<Json> ShowScript(Request& request);
+Result<Json> SetScript(Request& request);
+Result<Json> RemoveScript(Request& request);
+
+}  // namespace quorate::http

@@ -1,0 +1,17 @@
+// The jobs on the files of one repository (docs/operating/api.md).
+#pragma once
+
+#include "cluster/storage.h"
+#include "http/api/job.h"
+#include "http/common/request.h"
+
+namespace quorate::http {
+
+Json StorageJson(const cluster::StorageDescription& storage);
+
+Result<Job> JoinPacks(Request& request);
+Result<Job> PurgeObjects(Request& request);
+Result<Job> CheckObjects(Request& request);
+Result<Job> RestoreFromArchive(Request& request);
+
+}  // namespace quorate::http

@@ -1,0 +1,90 @@
+#include "http/api/webhook_api.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "hooks/target.h"
+#include "hooks/webhook_state.h"
+#include "http/common/json_request.h"
+#include "service/commands/webhook_commands.h"
+#include "txn/changes.h"
+
+namespace quorate::http {
+namespace {
+
+constexpr std::size_t kWaitingMax = 1000;  // More are not counted.
+
+// The secret stays on the server.
+Json WebhookJson(const std::string& name, const access::Webhook& webhook) {
+  return {{"name", name},
+          {"url", webhook.url},
+          {"scope", webhook.scope},
+          {"signed", !webhook.secret.empty()},
+          {"created_unix", webhook.created_unix_micros / 1'000'000}};
+}
+
+}  // namespace
+
+Result<Json> ListWebhooks(Request& request) {
+  Json list = Json::array();
+  for (const auto& [name, webhook] : request.node().access().Webhooks()) {
+    if (request.Allows(service::Action::kShowSettings, webhook.scope)) {
+      list.push_back(WebhookJson(name, webhook));
+    }
+  }
+  return Json{{"webhooks", std::move(list)}};
+}
+
+// How far each webhook is with one repository.
+Result<Json> ShowWebhookStates(Request& request) {
+  const service::RepositoryView& view = *request.view;
+  Json list = Json::array();
+  for (const auto& [hook, target] : hooks::TargetsOf(request.node().access())) {
+    const access::Webhook& webhook = target.webhook;
+    if (!access::Covers(webhook.scope, request.name)) {
+      continue;
+    }
+    const hooks::WebhookState state =
+        QUORATE_TRY(hooks::ReadState(view.snapshot, view.info.id, hook, webhook));
+    const auto waiting = QUORATE_TRY(txn::ReadChanges(
+        view.snapshot, {.repository = view.info.id, .name = hook, .acknowledged = state.delivered},
+        kWaitingMax));
+    Json json = WebhookJson(hook, webhook);
+    json["delivered"] = state.delivered.value;
+    json["waiting"] = waiting.size();
+    json["attempts"] = state.attempts;
+    json["next_unix"] = state.attempts == 0 ? Json() : Json(state.next_unix);
+    json["reason"] = state.attempts == 0 ? Json() : Json(state.reason);
+    list.push_back(std::move(json));
+  }
+  return Json{{"webhooks", std::move(list)}};
+}
+
+Result<Json> PostWebhook(Request& request) {
+  const auto json =
+      QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "url", "secret", "scope"}));
+  const std::string name = QUORATE_TRY(json.RequiredText("name"));
+  access::Webhook webhook;
+  webhook.url = QUORATE_TRY(json.RequiredText("url"));
+  webhook.secret = QUORATE_TRY(json.Text("secret")).value_or("");
+  webhook.scope = QUORATE_TRY(json.RequiredText("scope"));
+  QUORATE_TRY(service::AddWebhook(request.services, request.context, name, webhook));
+  return Json{{"name", name}};
+}
+
+Result<Json> DeleteWebhook(Request& request) {
+  QUORATE_TRY(service::RemoveWebhook(request.services, request.context, request.arguments[0]));
+  return Json{{"removed", request.arguments[0]}};
+}
+
+Result<Json> PostRedelivery(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"repository", "from"}));
+  const std::string repository = QUORATE_TRY(json.RequiredText("repository"));
+  const std::int64_t from = std::max<std::int64_t>(0, QUORATE_TRY(json.Number("from")).value_or(0));
+  QUORATE_TRY(service::Redeliver(request.services, request.context, request.arguments[0],
+                                 repository, static_cast<std::uint64_t>(from)));
+  return Json{{"webhook", request.arguments[0]}, {"repository", repository}};
+}
+
+}  // namespace quorate::http

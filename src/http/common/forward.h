@@ -1,0 +1,47 @@
+// Passes requests about a repository of which this node has no replica on to a node that has one.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "http/transport/exchange.h"
+#include "service/request_context.h"
+#include "service/services.h"
+
+namespace quorate::http {
+
+// SendError() or SendJsonError().
+using SendFailure = Awaitable<void> (*)(Exchange& exchange, const Error& error);
+
+// Answers the request through another node. `elsewhere` is the error of FindRepository().
+//
+// If a node is lost before it answers, short requests are sent to the next one: those that only read,
+// and pushes, which have a transaction id that keeps them from being committed twice. A request that
+// another node has passed on is not passed on again.
+//
+// After an error nothing was done, nothing was read and nothing was answered. `send_failure` answers
+// if something fails later.
+//
+// REQUIRES: cluster::ElsewhereOf() finds something, and the body was not read.
+Awaitable<Status> Forward(const service::Services& services, Exchange& exchange,
+                          const service::RequestContext& context, const Error& elsewhere,
+                          SendFailure send_failure);
+
+// Names the transaction of a push, in its request and its answer.
+inline constexpr std::string_view kTransactionHeader = "Quorate-Transaction";
+
+// Marks a request that was passed on. Its value is a ticket (cluster/tickets.h), for Identify().
+inline constexpr std::string_view kForwardedHeader = "Quorate-Forwarded";
+
+// Returns the transaction id that another node gave to a push, unless the client names one.
+std::optional<std::string> ForwardedId(const Exchange& exchange);
+
+// In a 503 of a node that has no replica of the repository any more: nothing was done, and another node has one.
+inline constexpr std::string_view kMovedHeader = "Quorate-Moved";
+
+// Whether another node may have committed the push before it was lost. Then no failure here means that
+// nothing was done.
+bool MayBeCommitted(const Exchange& exchange);
+
+}  // namespace quorate::http

@@ -1,0 +1,150 @@
+#include "http/common/identity.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/host_port.h"
+#include "cluster/elsewhere.h"
+#include "http/common/forward.h"
+#include "http/common/forwarded_caller.h"
+#include "http/transport/uri.h"
+#include "service/authenticate.h"
+#include "service/read_repository.h"
+
+namespace quorate::http {
+namespace {
+
+// Takes "Basic " or the like from the front.
+bool TakeScheme(std::string_view& header, std::string_view scheme) {
+  if (header.size() <= scheme.size() || header[scheme.size()] != ' ' ||
+      !EqualsIgnoringCase(header.substr(0, scheme.size()), scheme)) {
+    return false;
+  }
+  header.remove_prefix(std::min(header.find_first_not_of(' ', scheme.size()), header.size()));
+  return true;
+}
+
+bool IsLoopback(const std::string& address) {
+  return address == "socket" || HostPort{.host = address}.IsLoopback();
+}
+
+// A proxy knows browsers by their cookies, which they also send when a page of another site makes the request.
+bool IsFromOtherSite(const RequestHead& head) {
+  const std::string_view site = head.Find("Sec-Fetch-Site");
+  const std::string_view origin = head.Find("Origin");
+  const std::size_t host = origin.find("://");
+  return (!site.empty() && site != "same-origin" && site != "none") ||
+         (!origin.empty() &&
+          (host == std::string_view::npos || origin.substr(host + 3) != head.Find("Host")));
+}
+
+// Whom a trusted proxy has authenticated; empty: nobody.
+std::string_view UserOfProxy(const HttpOptions& options, const Exchange& exchange) {
+  const std::string& address = exchange.peer().address;
+  const auto has_sender = [&address](const NetworkRange& range) { return range.Contains(address); };
+  const RequestHead& head = exchange.head();
+  // Of two values one is the client's own.
+  return options.proxy_header.empty() || !std::ranges::any_of(options.proxies, has_sender) ||
+                 head.Repeats(options.proxy_header) || IsFromOtherSite(head)
+             ? std::string_view()
+             : head.Find(options.proxy_header);
+}
+
+service::Credential CredentialOf(const HttpOptions& options, const Exchange& exchange) {
+  using Kind = service::Credential::Kind;
+  const net::Peer& peer = exchange.peer();
+  if (peer.is_ssh) {
+    return {.kind = Kind::kSshKey, .value = std::string(exchange.head().Find("Quorate-Ssh-Key"))};
+  }
+  if (const std::string_view header = exchange.head().Find("authorization"); !header.empty()) {
+    return {.kind = Kind::kToken, .value = TokenIn(header).value_or("")};
+  }
+  if (!peer.account.empty()) {
+    return {.kind = Kind::kLocalAccount};
+  }
+  const std::string_view user = UserOfProxy(options, exchange);
+  return {.kind = user.empty() ? Kind::kNone : Kind::kTrustedName, .value = std::string(user)};
+}
+
+Result<access::Caller> ForwardedCaller(const Frontend& frontend, const Exchange& exchange,
+                                       const cluster::ReferredClient& client) {
+  const std::string_view text =
+      client.caller.empty() ? exchange.head().Find(kCallerHeader) : client.caller;
+  if (!text.empty()) {
+    return ParseCaller(text);
+  }
+  return CallerOfActor(frontend.services.deps.node.access(), client.actor,
+                       !frontend.options.proxy_header.empty());
+}
+
+// For a request that another node has passed on. That node has authenticated the client.
+Awaitable<Result<service::RequestContext>> IdentifyForwarded(const Frontend& frontend,
+                                                             Exchange& exchange,
+                                                             const std::string& repository) {
+  const Result<service::RepositoryHandle> found =
+      co_await service::FindRepository(frontend.services, repository);
+  std::optional<cluster::ReferredClient> client;
+  if (found) {
+    client = cluster::RedeemTicket(**found, exchange.head().Find(kForwardedHeader),
+                                   frontend.services.deps.clock.Monotonic());
+  }
+  if (client) {
+    if (Result<access::Caller> caller = ForwardedCaller(frontend, exchange, *client)) {
+      service::RequestContext context{.caller = *std::move(caller),
+                                      .actor = std::move(client->actor),
+                                      .forwarded_transaction = ForwardedId(exchange),
+                                      .may_be_committed = MayBeCommitted(exchange)};
+      co_return context;
+    }
+  }
+  // Not kUnauthenticated, for which Git forgets a good token: the other node has not passed it on.
+  exchange.response().AddHeader(kMovedHeader, "1");
+  co_return Error(Code::kUnavailable, "the repository has just moved; try again");
+}
+
+}  // namespace
+
+std::optional<std::string> TokenIn(std::string_view authorization) {
+  if (TakeScheme(authorization, "Bearer")) {
+    return std::string(authorization);
+  }
+  if (!TakeScheme(authorization, "Basic")) {
+    return std::nullopt;
+  }
+  const std::optional<std::string> pair = Base64Decode(authorization);
+  const std::size_t colon = pair ? pair->find(':') : std::string::npos;
+  if (colon == std::string::npos) {
+    return std::nullopt;
+  }
+  std::string password = pair->substr(colon + 1);
+  return password.empty() || password == "x-oauth-basic" ? pair->substr(0, colon) : password;
+}
+
+Awaitable<Result<service::RequestContext>> Identify(const Frontend& frontend, Exchange& exchange,
+                                                    service::Action action,
+                                                    const std::string& repository) {
+  if (!repository.empty() && !exchange.head().Find(kForwardedHeader).empty()) {
+    co_return co_await IdentifyForwarded(frontend, exchange, repository);
+  }
+  const net::Peer& peer = exchange.peer();
+  service::Credential credential = CredentialOf(frontend.options, exchange);
+  credential.from_this_machine = IsLoopback(peer.address);
+  credential.is_for_recovery =
+      action == service::Action::kManageCluster || action == service::Action::kReadMetrics;
+  Result<access::Caller> caller = co_await service::Authenticate(frontend.services, credential);
+  if (!caller) {
+    co_return std::move(caller).error();
+  }
+  service::RequestContext context{.caller = *std::move(caller)};
+  context.caller.on_socket = !peer.account.empty() && !peer.is_ssh;
+  if (!context.caller.user.empty()) {
+    context.actor = context.caller.ToString();
+  } else {
+    context.actor =
+        credential.kind == service::Credential::Kind::kLocalAccount ? peer.account : peer.address;
+  }
+  co_return context;
+}
+
+}  // namespace quorate::http

@@ -1,0 +1,93 @@
+#include "http/common/json_answers.h"
+
+#include <utility>
+
+#include "http/common/error_map.h"
+#include "http/common/text_answers.h"
+#include "http/transport/uri.h"
+#include "txn/changes.h"
+#include "txn/consumer.h"
+
+namespace quorate::http {
+namespace {
+
+Awaitable<Result<std::string>> ReadBody(Exchange& exchange, std::size_t bytes_max) {
+  exchange.body().LimitBytes(bytes_max);
+  std::string body;
+  for (;;) {
+    Result<std::string_view> piece = co_await exchange.body().Read();
+    if (!piece) {
+      co_return std::move(piece).error();
+    }
+    if (piece->empty()) {
+      co_return body;
+    }
+    body += *piece;
+  }
+}
+
+Awaitable<void> SendJsonErrorAs(Exchange& exchange, unsigned status, const Error& error) {
+  const Json json = ErrorJson(error);
+  co_await SendJson(exchange, status, json);
+}
+
+}  // namespace
+
+Awaitable<void> SendJson(Exchange& exchange, unsigned status, const Json& json,
+                         int retry_after_seconds) {
+  ResponseHead head;
+  head.status = status;
+  head.content_type = "application/json";
+  head.headers.emplace_back("Cache-Control", "no-store");
+  if (retry_after_seconds > 0) {
+    head.headers.emplace_back("Retry-After", std::to_string(retry_after_seconds));
+  }
+  // Names are bytes. Bytes that are not UTF-8 are shown as U+FFFD.
+  const std::string body = json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+  co_await SendWhole(exchange, std::move(head), body);
+}
+
+Json ErrorJson(const Error& error) {
+  return {{"error", {{"code", CodeName(error.code())}, {"message", error.message()}}}};
+}
+
+Awaitable<void> SendJsonError(Exchange& exchange, const Error& error) {
+  const HttpError mapped = HttpErrorOf(error.code());
+  if (error.code() == Code::kUnauthenticated) {
+    exchange.response().AddHeader("WWW-Authenticate", "Bearer realm=\"Quorate\"");
+  }
+  Json json = ErrorJson(error);
+  if (const txn::ConsumerCutOff* cut_off = txn::CutOffOf(error)) {
+    json["error"]["lost_first"] = cut_off->lost_first.value;
+    json["error"]["lost_last"] = cut_off->lost_last.value;
+    co_return co_await SendJson(exchange, 410, json);
+  }
+  co_await SendJson(exchange, mapped.status, json, mapped.retry_after_seconds);
+}
+
+Json RefJson(const std::optional<txn::RefValue>& value) {
+  if (!value.has_value()) {
+    return nullptr;
+  }
+  return value->symref.empty() ? Json(value->id.ToHex()) : Json("ref: " + value->symref);
+}
+
+Awaitable<std::optional<std::string>> ReadJsonBody(Exchange& exchange, std::size_t bytes_max) {
+  // Protects against requests that a foreign web page makes in a user's browser: a form cannot send
+  // this type, and a script needs a permission that this server does not give.
+  if (MediaType(exchange.head().Find("content-type")) != "application/json") {
+    const Error error(Code::kInvalidArgument, "Content-Type must be application/json");
+    co_await SendJsonErrorAs(exchange, 415, error);
+    co_return std::nullopt;
+  }
+  Result<std::string> body = co_await ReadBody(exchange, bytes_max);
+  if (!body) {
+    const bool large = body.error().code() == Code::kResourceExhausted;
+    co_await SendJsonErrorAs(exchange, large ? 413 : HttpErrorOf(body.error().code()).status,
+                             body.error());
+    co_return std::nullopt;
+  }
+  co_return std::move(*body);
+}
+
+}  // namespace quorate::http

@@ -1,0 +1,116 @@
+#include "http/common/json_request.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+
+namespace quorate::http {
+namespace {
+
+template <class T>
+Result<T> Required(Result<std::optional<T>> found, std::string_view member) {
+  std::optional<T> value = QUORATE_TRY(std::move(found));
+  if (!value) {
+    return Error(Code::kInvalidArgument, fmt::format("\"{}\" is missing", member));
+  }
+  return *std::move(value);
+}
+
+bool IsText(const Json& json) {
+  return json.is_string();
+}
+
+bool IsCount(const Json& json) {
+  return json.is_number_unsigned();
+}
+
+template <bool (*kFits)(const Json&)>
+bool IsArrayOf(const Json& json) {
+  return json.is_array() && std::all_of(json.begin(), json.end(), kFits);
+}
+
+}  // namespace
+
+Result<JsonRequest> JsonRequest::ParseAny(const std::string& body) {
+  Json json = Json::parse(body, nullptr, /*allow_exceptions=*/false);
+  if (!json.is_object()) {
+    return Error(Code::kInvalidArgument, "the body must be a JSON object");
+  }
+  return JsonRequest(std::move(json));
+}
+
+Result<JsonRequest> JsonRequest::Parse(const std::string& body,
+                                       std::initializer_list<std::string_view> known) {
+  JsonRequest request = QUORATE_TRY(ParseAny(body));
+  QUORATE_TRY(request.CheckMembers(known));
+  return request;
+}
+
+Status JsonRequest::CheckMembers(std::initializer_list<std::string_view> known) const {
+  for (const auto& member : json_.items()) {
+    if (std::ranges::find(known, member.key()) == known.end()) {
+      return Error(Code::kInvalidArgument,
+                   fmt::format("unknown member \"{}\"; there are {}{}", Printable(member.key()),
+                               fmt::join(known, ", "), known.size() == 0 ? "none" : ""));
+    }
+  }
+  return Ok();
+}
+
+template <class T>
+Result<std::optional<T>> JsonRequest::Find(std::string_view member, bool (*fits)(const Json&),
+                                           std::string_view type) const {
+  const auto found = json_.find(member);
+  if (found == json_.end()) {
+    return std::optional<T>();
+  }
+  if (!fits(*found)) {
+    return Error(Code::kInvalidArgument, fmt::format("\"{}\" must be {}", member, type));
+  }
+  return std::optional<T>(found->template get<T>());
+}
+
+Result<std::optional<std::string>> JsonRequest::Text(std::string_view member) const {
+  return Find<std::string>(member, IsText, "a string");
+}
+
+Result<std::optional<bool>> JsonRequest::Flag(std::string_view member) const {
+  return Find<bool>(
+      member, [](const Json& json) { return json.is_boolean(); }, "true or false");
+}
+
+Result<std::optional<std::int64_t>> JsonRequest::Number(std::string_view member) const {
+  return Find<std::int64_t>(
+      member, [](const Json& json) { return json.is_number_integer(); }, "a whole number");
+}
+
+Result<std::optional<std::uint64_t>> JsonRequest::Count(std::string_view member) const {
+  return Find<std::uint64_t>(member, IsCount, "a whole number, 0 or more");
+}
+
+Result<std::optional<std::vector<std::string>>> JsonRequest::Texts(std::string_view member) const {
+  return Find<std::vector<std::string>>(member, IsArrayOf<IsText>, "an array of strings");
+}
+
+Result<std::string> JsonRequest::RequiredText(std::string_view member) const {
+  return Required(Text(member), member);
+}
+
+Result<std::uint64_t> JsonRequest::RequiredCount(std::string_view member) const {
+  return Required(Count(member), member);
+}
+
+Result<std::vector<std::string>> JsonRequest::RequiredTexts(std::string_view member) const {
+  return Required(Texts(member), member);
+}
+
+Result<std::vector<std::uint64_t>> JsonRequest::RequiredCounts(std::string_view member) const {
+  return Required(
+      Find<std::vector<std::uint64_t>>(member, IsArrayOf<IsCount>, "an array of numbers"), member);
+}
+
+}  // namespace quorate::http

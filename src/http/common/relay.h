@@ -1,0 +1,94 @@
+// Relay passes one request on to another server, and its answer back to the client.
+//
+//   client ── head, body ──► Relay ── head, body ──► server
+//          ◄─── answer ─────       ◄─── answer ─────
+//
+// Both directions are streamed, and each reads only what the other side has taken. Bodies keep their
+// coding. If the server ends its answer too early, the connection of the client is closed.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "http/transport/body_framing.h"
+#include "http/transport/exchange.h"
+
+namespace quorate::http {
+
+// A short body, kept so that its request can be sent again.
+class KeptBody {
+ public:
+  // Without `piece`, the body has ended.
+  void Add(std::string_view piece);
+
+  const std::string& bytes() const { return bytes_; }
+  bool too_long() const { return too_long_; }
+  bool whole() const { return whole_; }
+
+ private:
+  std::string bytes_;
+  bool too_long_ = false;
+  bool whole_ = false;
+};
+
+// Belongs to the connection's strand.
+class Relay {
+ public:
+  // Both outlive it. REQUIRES: nothing was answered. What was read of the body is in `kept`.
+  Relay(Exchange& exchange, KeptBody& kept, const asio::any_io_executor& executor)
+      : exchange_(exchange), kept_(kept), server_(executor) {}
+
+  Relay(const Relay&) = delete;
+  Relay& operator=(const Relay&) = delete;
+
+  // `address` is HOST:PORT. The server has a certificate with this fingerprint; empty: it has no TLS.
+  // kUnavailable: no connection within `patience`.
+  Awaitable<Status> Connect(std::string address, std::string fingerprint,
+                            std::chrono::milliseconds patience);
+
+  // Sends the request with more headers, and the answer. REQUIRES: connected; once.
+  //   kUnavailable     the server got an incomplete request, and did not answer
+  //   kOutcomeUnknown  the server got the whole request, and did not answer
+  //   kCancelled       the client left, or the server broke off its answer
+  //   other errors     those of RequestBody::Read()
+  // If the answer has not started, the client was sent nothing.
+  Awaitable<Status> Run(std::vector<Header> added);
+  // Closes the connection to the server. Run() fails.
+  void Abandon() { server_.close(); }
+
+ private:
+  std::string RenderHead(const std::vector<Header>& added) const;
+  Awaitable<void> SendBody();
+  Awaitable<bool> SendPiece(std::string_view piece);
+  Awaitable<Status> ReadAnswerHead();
+  Awaitable<Result<std::string_view>> ReadAnswer();
+  Awaitable<Status> PassAnswer();
+  Awaitable<Status> PassWhole();
+  Awaitable<Status> PassStream();
+  void StopBody();
+
+  Exchange& exchange_;
+  KeptBody& kept_;
+  net::Stream server_;
+  beast::flat_buffer buffer_;  // Of the answer.
+  std::size_t lent_ = 0;       // Bytes at the front of buffer_ that the last view refers to.
+
+  bool chunked_ = false;  // The body of the request.
+  bool body_ended_ = false;
+  std::optional<Error> body_failed_;  // Why the client's body could not be read to its end.
+  bool answered_ = false;             // The whole answer has arrived, or none will.
+  bool moved_ = false;                // The other node has no replica, and did nothing.
+  bool gone_ = false;                 // The client left.
+  std::unique_ptr<net::GoneWatch> watch_;
+
+  ResponseHead head_;
+  std::optional<std::uint64_t> length_;
+  std::optional<BodyFraming> framing_;
+};
+
+}  // namespace quorate::http

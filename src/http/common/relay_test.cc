@@ -1,0 +1,296 @@
+// A client, a listener that relays, and a listener that answers, on loopback.
+#include "http/common/relay.h"
+
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <future>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "env/posix/clock.h"
+#include "env/testing/fake_metrics.h"
+#include "env/testing/loggers.h"
+#include "http/common/forward.h"
+#include "http/common/text_answers.h"
+#include "http/testing/raw_client.h"
+#include "http/transport/connection.h"
+#include "net/listener.h"
+
+namespace quorate::http {
+namespace {
+
+constexpr std::chrono::seconds kPatience(20);
+
+// Answers with what arrived, while it arrives.
+Awaitable<void> Echo(Exchange& exchange) {
+  ResponseHead head = PlainTextHead(200);
+  head.headers.emplace_back("Quorate-Lsn", "7");
+  exchange.response().Start(head);
+  std::string text(exchange.head().sent_method());
+  text += " " + std::string(exchange.head().target()) + "\n";
+  for (const char* name : {"Git-Protocol", "Content-Encoding", "Expect", "Quorate-Forwarded"}) {
+    text += std::string(name) + "=" + std::string(exchange.head().Find(name)) + "\n";
+  }
+  Status sent = co_await exchange.response().Write(text);
+  while (sent) {
+    const Result<std::string_view> piece = co_await exchange.body().Read();
+    if (!piece) {
+      co_return;
+    }
+    if (piece->empty()) {
+      break;
+    }
+    sent = co_await exchange.response().Write(*piece);
+  }
+  sent = co_await exchange.response().Finish();
+}
+
+class RelayTest : public ::testing::Test {
+ protected:
+  void Start(Handler server) {
+    server_ = std::move(Listen(options_, deps_, std::move(server))).value();
+    const std::string address = "127.0.0.1:" + std::to_string(server_->port());
+    relay_ = std::move(Listen(options_, deps_, [this, address](Exchange& exchange) {
+               return Pass(exchange, address);
+             })).value();
+  }
+  std::uint16_t port() const { return relay_->port(); }
+
+  std::string Talk(const std::string& request) {
+    RawClient client(port());
+    client.Send(request);
+    return client.ReadToEnd();
+  }
+
+  Awaitable<void> Pass(Exchange& exchange, std::string address) {
+    KeptBody kept;
+    Status passed = Ok();
+    for (int attempt = 0; attempt == 0 || (!passed && attempt < attempts_); ++attempt) {
+      EXPECT_TRUE(attempt == 0 || kept.whole());
+      Relay relay(exchange, kept, co_await asio::this_coro::executor);
+      passed = co_await relay.Connect(address, "", kPatience);
+      if (passed) {
+        std::vector<Header> added = {{"Quorate-Forwarded", "t"}};
+        passed = co_await relay.Run(std::move(added));
+      }
+    }
+    if (!passed && !exchange.response().started()) {
+      co_await SendError(exchange, passed.error());
+    }
+  }
+
+  int attempts_ = 1;
+  TransportOptions options_{.listener = {.threads = 2}};
+  env::PosixClock clock_;
+  env::RecordingLogger logger_;
+  env::FakeMetrics metrics_;
+  TransportDeps deps_{clock_,
+                      logger_,
+                      metrics_.GetGauge("connections", "", {}),
+                      metrics_.GetCounter("refused", "", {}),
+                      metrics_.GetCounter("in", "", {}),
+                      metrics_.GetCounter("out", "", {})};
+  std::unique_ptr<net::Listener> server_;
+  std::unique_ptr<net::Listener> relay_;
+};
+
+TEST_F(RelayTest, HeadersAndAnEncodedBodyArriveAsTheyAre) {
+  Start(Echo);
+  const std::string body = Gzip("content");
+
+  const std::string answer = Talk(
+      "POST /a?b=c HTTP/1.1\r\nHost: h\r\nGit-Protocol: version=2\r\nContent-Encoding: gzip\r\n"
+      "Quorate-Forwarded: forged\r\nConnection: close\r\nContent-Length: " +
+      std::to_string(body.size()) + "\r\n\r\n" + body);
+
+  EXPECT_TRUE(answer.starts_with("HTTP/1.1 200 OK\r\n")) << answer;
+  EXPECT_NE(answer.find("\r\nQuorate-Lsn: 7\r\n"), std::string::npos) << answer;
+  EXPECT_NE(answer.find("POST /a?b=c\nGit-Protocol=version=2\nContent-Encoding=gzip\nExpect=\n"
+                        "Quorate-Forwarded=t\n"),
+            std::string::npos)
+      << answer;
+  EXPECT_NE(answer.find(body), std::string::npos);
+  EXPECT_TRUE(answer.ends_with("\r\n0\r\n\r\n"));
+}
+
+TEST_F(RelayTest, AConnectionServesRequestAfterRequest) {
+  Start([](Exchange& exchange) -> Awaitable<void> {
+    const std::string target(exchange.head().target());
+    co_await SendText(exchange, 404, target);
+  });
+  RawClient client(port());
+
+  client.Send("GET /a HTTP/1.1\r\nHost: h\r\n\r\n");
+  const std::string first = client.ReadResponse();
+  client.Send(
+      "POST /b HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n");
+  const std::string second = client.ReadResponse();
+
+  EXPECT_TRUE(first.starts_with("HTTP/1.1 404 Not Found\r\n")) << first;
+  EXPECT_TRUE(first.ends_with("\r\n\r\n/a\n")) << first;
+  EXPECT_TRUE(second.ends_with("\r\n\r\n/b\n")) << second;
+}
+
+TEST_F(RelayTest, AClientThatWaitsForContinueGetsIt) {
+  Start(Echo);
+  RawClient client(port());
+
+  client.Send(
+      "POST / HTTP/1.1\r\nHost: h\r\nExpect: 100-continue\r\nContent-Length: 4\r\n"
+      "Connection: close\r\n\r\n");
+  EXPECT_EQ(client.ReadUntil("\r\n\r\n"), "HTTP/1.1 100 Continue\r\n\r\n");
+  client.Send("body");
+
+  EXPECT_NE(client.ReadToEnd().find("body"), std::string::npos);
+}
+
+TEST_F(RelayTest, ALongChunkedBodyIsStreamedBothWays) {
+  Start(Echo);
+  constexpr std::size_t kChunk = 1 << 20;
+  constexpr int kChunks = 20;
+  RawClient client(port());
+  std::future<void> sent = std::async(std::launch::async, [&client] {
+    client.Send(
+        "POST / HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n");
+    for (int i = 0; i < kChunks; ++i) {
+      client.Send("100000\r\n" + std::string(kChunk, '#') + "\r\n");
+    }
+    client.Send("0\r\n\r\n");
+  });
+
+  const std::string answer = client.ReadToEnd();
+  sent.get();
+
+  EXPECT_EQ(std::ranges::count(answer, '#'), kChunks * kChunk);
+  EXPECT_TRUE(answer.ends_with("\r\n0\r\n\r\n"));
+}
+
+TEST_F(RelayTest, HeadGetsNoBody) {
+  Start(Echo);
+
+  const std::string answer = Talk("HEAD /a HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n");
+
+  EXPECT_TRUE(answer.starts_with("HTTP/1.1 200 OK\r\n")) << answer;
+  EXPECT_TRUE(answer.ends_with("\r\n\r\n")) << answer;
+  EXPECT_EQ(answer.find("GET /a"), std::string::npos) << answer;
+}
+
+TEST_F(RelayTest, AnAnswerThatBreaksOffDoesNotLookComplete) {
+  Start([](Exchange& exchange) -> Awaitable<void> {
+    const ResponseHead head = PlainTextHead(200);
+    exchange.response().Start(head);
+    const Status sent = co_await exchange.response().Write("the beginning");
+    static_cast<void>(sent);  // Without Finish(), the connection ends here.
+  });
+
+  const std::string answer = Talk("GET / HTTP/1.1\r\nHost: h\r\n\r\n");
+
+  EXPECT_NE(answer.find("the beginning"), std::string::npos) << answer;
+  EXPECT_FALSE(answer.ends_with("0\r\n\r\n")) << answer;
+}
+
+TEST_F(RelayTest, AnAnswerBeforeTheEndOfTheBodyIsPassedOn) {
+  Start([](Exchange& exchange) -> Awaitable<void> {
+    exchange.response().CloseAfterwards();
+    co_await SendText(exchange, 413, "too large");
+  });
+  RawClient client(port());
+
+  client.Send("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 1000000\r\n\r\nthe beginning");
+
+  EXPECT_TRUE(client.ReadToEnd().starts_with("HTTP/1.1 413 "));
+}
+
+TEST_F(RelayTest, AMalformedBodyGetsAnErrorAndNothingIsDone) {
+  std::promise<bool> whole;
+  Start([&whole](Exchange& exchange) -> Awaitable<void> {
+    const Status read = co_await exchange.body().ReadRest(1 << 20);
+    whole.set_value(read.has_value());
+  });
+
+  const std::string answer =
+      Talk("POST / HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\nno size\r\n");
+
+  EXPECT_TRUE(answer.starts_with("HTTP/1.1 400 ")) << answer;
+  EXPECT_FALSE(whole.get_future().get());
+}
+
+TEST_F(RelayTest, AShortRequestIsSentAgain) {
+  std::atomic<int> requests = 0;
+  Start([&requests](Exchange& exchange) -> Awaitable<void> {
+    if (++requests == 1) {
+      const Status read = co_await exchange.body().ReadRest(1 << 20);
+      EXPECT_TRUE(read);
+      const ResponseHead head = PlainTextHead(200);
+      exchange.response().Start(head);  // Nothing is sent, and the connection ends.
+      co_return;
+    }
+    co_await Echo(exchange);
+  });
+  attempts_ = 2;
+
+  const std::string answer = Talk(
+      "POST / HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n"
+      "7\r\ncontent\r\n0\r\n\r\n");
+
+  EXPECT_NE(answer.find("content"), std::string::npos) << answer;
+  EXPECT_TRUE(answer.ends_with("\r\n0\r\n\r\n")) << answer;
+}
+
+// The next node may have the replica. Any other refusal is for the client.
+TEST_F(RelayTest, OnlyAnAnswerThatAReplicaHasMovedIsTriedElsewhere) {
+  std::atomic<int> requests = 0;
+  Start([&requests](Exchange& exchange) -> Awaitable<void> {
+    const Status read = co_await exchange.body().ReadRest(1 << 20);
+    EXPECT_TRUE(read);
+    if (++requests == 1) {
+      exchange.response().AddHeader(kMovedHeader, "1");
+    }
+    co_await SendText(exchange, 503, "answer " + std::to_string(requests));
+  });
+  attempts_ = 3;
+
+  const std::string answer =
+      Talk("POST / HTTP/1.1\r\nHost: h\r\nConnection: close\r\nContent-Length: 1\r\n\r\nx");
+
+  EXPECT_TRUE(answer.starts_with("HTTP/1.1 503 ")) << answer;
+  EXPECT_NE(answer.find("answer 2"), std::string::npos) << answer;
+}
+
+TEST_F(RelayTest, TheServerNoticesThatTheClientLeft) {
+  std::promise<void> begun;
+  std::promise<void> gone;
+  Start([&](Exchange& exchange) -> Awaitable<void> {
+    const Status read = co_await exchange.body().ReadRest(1 << 20);
+    EXPECT_TRUE(read);
+    asio::steady_timer left(co_await asio::this_coro::executor,
+                            asio::steady_timer::time_point::max());
+    const auto watch = exchange.WatchGone([&left] { left.cancel(); });
+    begun.set_value();
+    error_code ignored;  // The end of the connection cancels the timer.
+    co_await left.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
+    gone.set_value();
+  });
+  RawClient client(port());
+
+  client.Send("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\nx");
+  begun.get_future().wait();
+  client.Close();
+
+  EXPECT_EQ(gone.get_future().wait_for(kPatience), std::future_status::ready);
+}
+
+TEST_F(RelayTest, AServerThatDoesNotListenIsReported) {
+  Start(Echo);
+  server_.reset();
+
+  const std::string answer = Talk("GET / HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n");
+
+  EXPECT_TRUE(answer.starts_with("HTTP/1.1 503 ")) << answer;
+  EXPECT_NE(answer.find("connect to 127.0.0.1:"), std::string::npos) << answer;
+}
+
+}  // namespace
+}  // namespace quorate::http

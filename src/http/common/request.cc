@@ -1,0 +1,20 @@
+#include "http/common/request.h"
+
+#include <fmt/format.h>
+
+#include "http/transport/uri.h"
+
+namespace quorate::http {
+
+Result<std::uint64_t> Request::QueryNumber(std::string_view key, std::uint64_t fallback,
+                                           std::uint64_t min, std::uint64_t max) const {
+  const std::optional<std::string> text = FindQueryValue(query, key);
+  const std::optional<std::uint64_t> number = text ? ParseNumber(*text) : fallback;
+  if (text && (!number || *number < min || *number > max)) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("{} must be between {} and {}", key, min, max));
+  }
+  return *number;
+}
+
+}  // namespace quorate::http

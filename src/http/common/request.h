@@ -1,0 +1,42 @@
+// Request: what the handler of a route gets. Its caller is identified and authorized by then.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "http/common/frontend.h"
+#include "http/common/json_answers.h"
+#include "service/authorize.h"
+#include "service/read_repository.h"
+#include "service/request_context.h"
+
+namespace quorate::http {
+
+struct Request {
+  const Frontend& frontend;
+  const service::Services& services;
+  service::RequestContext context{};
+
+  std::string name{};                    // Of the repository; empty if the route has none.
+  std::vector<std::string> arguments{};  // The other parameters of the path, decoded.
+  std::string_view query{};
+  std::string body{};
+
+  service::RepositoryHandle repository{};         // Unless the route has Runs::kHere.
+  std::optional<service::RepositoryView> view{};  // With Runs::kAtCurrentReplica.
+
+  cluster::Node& node() const { return services.deps.node; }
+  // Whether the caller may do more than its route requires.
+  bool Allows(service::Action action, std::string_view scope) const {
+    return service::Authorize(node().access(), context, action, scope).has_value();
+  }
+  // Returns a number of the query, or `fallback` if it is missing.
+  Result<std::uint64_t> QueryNumber(std::string_view key, std::uint64_t fallback, std::uint64_t min,
+                                    std::uint64_t max) const;
+};
+
+}  // namespace quorate::http

@@ -1,0 +1,256 @@
+#include "http/dispatch.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "base/catch_exceptions.h"
+#include "cluster/elsewhere.h"
+#include "http/common/forward.h"
+#include "http/common/identity.h"
+#include "http/common/text_answers.h"
+#include "http/git/http_path.h"
+#include "http/git/receive_pack.h"
+#include "http/page.h"
+#include "http/route_match.h"
+#include "net/hop.h"
+
+namespace quorate::http {
+namespace {
+
+unsigned StatusOf(TargetRefusal::Kind kind) {
+  switch (kind) {
+    case TargetRefusal::Kind::kMalformed:
+      return 400;
+    case TargetRefusal::Kind::kForbidden:
+      return 403;
+    case TargetRefusal::Kind::kNotFound:
+      return 404;
+  }
+  QUORATE_CHECK(false);
+}
+
+// Git requests for a repository "api/..." are not for the admin API. They get the error for an
+// invalid name.
+bool IsAdminApi(std::string_view path) {
+  const bool git = path.ends_with("/info/refs") || path.ends_with("/git-receive-pack") ||
+                   path.ends_with("/git-upload-pack");
+  return path.starts_with("/api/") && (!git || path.starts_with("/api/v1/repositories/"));
+}
+
+Status AuthorizeRoute(const Route& route, const Request& request) {
+  const access::AccessTable& table = request.node().access();
+  if (route.action == service::Action::kManageCredentials) {
+    return service::Authorize(table, request.context, route.action, request.arguments.front());
+  }
+  const bool scope_in_body = service::HasScope(route.action) && request.name.empty();
+  return service::Authorize(table, request.context,
+                            scope_in_body ? service::Action::kShowOwn : route.action, request.name);
+}
+
+// One request.
+class Dispatcher {
+ public:
+  Dispatcher(const Frontend& frontend, Exchange& exchange)
+      : exchange_(exchange), request_{.frontend = frontend, .services = frontend.services} {}
+
+  Awaitable<void> Run();
+
+ private:
+  Awaitable<void> RunGit(std::string_view path);
+  Awaitable<void> RefusePushTarget(std::string why);
+  Awaitable<void> RunRoute(RouteMatch match);
+  Awaitable<Status> IdentifyCaller(service::Action action);
+  Awaitable<void> Refuse(const Route& route, Error error);
+  Awaitable<bool> FindReplica();
+  Awaitable<void> RunBlocking(const Route& route);
+  template <class T>
+  Awaitable<Result<T>> Call(const Route& route, Result<T> (*handler)(Request&));
+
+  Exchange& exchange_;
+  Request request_;
+  SendFailure send_error_ = SendJsonError;
+  std::optional<txn::Snapshot> snapshot_;  // With Runs::kAtCurrentReplica.
+};
+
+Awaitable<void> Dispatcher::Run() {
+  const std::string_view target = exchange_.head().target();
+  const std::string_view path = target.substr(0, target.find('?'));
+  request_.query = target.substr(std::min(path.size() + 1, target.size()));
+  const bool is_health = path == "/readyz" || path == "/livez" || path == "/metrics";
+  if (!is_health && !IsAdminApi(path) && !IsPageFile(path)) {
+    co_return co_await RunGit(path);
+  }
+  exchange_.notes().service = is_health ? "health" : IsPageFile(path) ? "page" : "api";
+  Result<RouteMatch> match = MatchRoute(exchange_.head().method(), path, request_.query);
+  if (!match) {
+    co_return co_await SendJsonError(exchange_, match.error());
+  }
+  co_await RunRoute(*std::move(match));
+}
+
+Awaitable<void> Dispatcher::RunGit(std::string_view path) {
+  send_error_ = SendError;
+  std::variant<GitTarget, TargetRefusal> parsed = ParseGitTarget(exchange_.head().target());
+  if (auto* target = std::get_if<GitTarget>(&parsed)) {
+    const bool info_refs = target->endpoint == GitTarget::Endpoint::kInfoRefs;
+    exchange_.notes().service =
+        (info_refs ? "info/refs " : "") + std::string(git::ServiceName(target->service));
+    RouteMatch match = MatchGitRoute(exchange_.head().method(), std::move(*target));
+    co_return co_await RunRoute(std::move(match));
+  }
+  TargetRefusal& refusal = std::get<TargetRefusal>(parsed);
+  if (path.ends_with("/git-receive-pack") && exchange_.head().method() == "POST") {
+    co_return co_await RefusePushTarget(std::move(refusal.message));
+  }
+  const bool redirected = co_await RedirectBrowser(exchange_, path);
+  if (!redirected) {
+    co_await SendText(exchange_, StatusOf(refusal.kind), refusal.message);
+  }
+}
+
+// The path of a push names no repository. Only users get their commands parsed, for the report.
+Awaitable<void> Dispatcher::RefusePushTarget(std::string why) {
+  Status admitted = co_await IdentifyCaller(service::Action::kPush);
+  if (admitted) {
+    admitted =
+        service::Authorize(request_.node().access(), request_.context, service::Action::kShowOwn);
+  }
+  if (!admitted) {
+    co_return co_await SendError(exchange_, admitted.error());
+  }
+  Result<service::RepositoryHandle> refused = Error(Code::kInvalidArgument, std::move(why));
+  co_await HandleReceivePack(request_.frontend, exchange_, std::move(request_.context),
+                             request_.name, std::move(refused));
+}
+
+Awaitable<Status> Dispatcher::IdentifyCaller(service::Action action) {
+  Result<service::RequestContext> context =
+      co_await Identify(request_.frontend, exchange_, action, request_.name);
+  if (!context) {
+    co_return std::move(context).error();
+  }
+  request_.context = *std::move(context);
+  exchange_.notes().user = request_.context.caller.user;
+  co_return Ok();
+}
+
+Awaitable<void> Dispatcher::RunRoute(RouteMatch match) {
+  exchange_.notes().repository = request_.name = std::move(match.repository);
+  request_.arguments = std::move(match.arguments);
+  if (match.route == nullptr) {
+    co_return co_await SendMethodNotAllowed(exchange_, match.allowed);
+  }
+  const Route& route = *match.route;
+  if (route.action != service::Action::kProbe) {
+    const Status identified = co_await IdentifyCaller(route.action);
+    if (!identified) {
+      co_return co_await send_error_(exchange_, identified.error());
+    }
+  }
+  if (Status allowed = AuthorizeRoute(route, request_); !allowed) {
+    co_return co_await Refuse(route, std::move(allowed).error());
+  }
+  if (route.runs != Runs::kHere) {
+    const bool is_here = co_await FindReplica();
+    if (!is_here) {
+      co_return;
+    }
+  }
+  if (const auto* handler = std::get_if<Route::Streaming>(&route.handler)) {
+    co_await (*handler)(request_, exchange_);
+  } else {
+    co_await RunBlocking(route);
+  }
+}
+
+// Git shows nothing of a refused POST but a report. Only 401 makes it ask for a credential.
+Awaitable<void> Dispatcher::Refuse(const Route& route, Error error) {
+  if (route.action != service::Action::kPush || route.method != "POST" ||
+      error.code() == Code::kUnauthenticated) {
+    co_return co_await send_error_(exchange_, error);
+  }
+  Result<service::RepositoryHandle> refused = std::move(error);
+  co_await HandleReceivePack(request_.frontend, exchange_, std::move(request_.context),
+                             request_.name, std::move(refused));
+}
+
+// Returns false if the request is answered, by another node or with an error.
+Awaitable<bool> Dispatcher::FindReplica() {
+  Result<service::RepositoryHandle> found =
+      co_await service::FindRepository(request_.services, request_.name);
+  if (found) {
+    request_.repository = *std::move(found);
+    co_return true;
+  }
+  Status answered = found.error();
+  if (cluster::ElsewhereOf(found.error()) != nullptr) {
+    answered = co_await Forward(request_.services, exchange_, request_.context, found.error(),
+                                SendJsonError);
+  }
+  if (!answered) {
+    co_await SendJsonError(exchange_, answered.error());
+  }
+  co_return false;
+}
+
+// Other commands may occupy all their threads while a majority is lost. Those that watch and recover
+// the cluster must still run.
+template <class T>
+Awaitable<Result<T>> Dispatcher::Call(const Route& route, Result<T> (*handler)(Request&)) {
+  const service::ServiceDeps& deps = request_.services.deps;
+  const bool is_urgent =
+      route.action == service::Action::kManageCluster || route.action == service::Action::kProbe;
+  return net::OnPool(is_urgent ? deps.git : deps.commands, [this, handler] {
+    return CatchExceptions([this, handler]() -> Result<T> {
+      if (snapshot_) {
+        request_.view = QUORATE_TRY(
+            service::ViewOf(*request_.repository, *std::exchange(snapshot_, std::nullopt)));
+      }
+      Result<T> result = handler(request_);
+      request_.view.reset();  // A slow client must not hold a snapshot.
+      return result;
+    });
+  });
+}
+
+Awaitable<void> Dispatcher::RunBlocking(const Route& route) {
+  if (route.body_bytes_max > 0) {
+    std::optional<std::string> body = co_await ReadJsonBody(exchange_, route.body_bytes_max);
+    if (!body) {
+      co_return;
+    }
+    request_.body = *std::move(body);
+  }
+  if (route.runs == Runs::kAtCurrentReplica) {  // Waits without a thread.
+    Result<txn::Snapshot> snapshot =
+        co_await service::TakeSnapshot(request_.repository->transactions());
+    if (!snapshot) {
+      co_return co_await SendJsonError(exchange_, snapshot.error());
+    }
+    snapshot_ = *std::move(snapshot);
+  }
+  if (const auto* begin = std::get_if<Route::BeginJob>(&route.handler)) {
+    Result<Job> job = co_await Call(route, *begin);
+    if (!job) {
+      co_return co_await SendJsonError(exchange_, job.error());
+    }
+    co_return co_await RunJob(request_.services, exchange_, *std::move(job));
+  }
+  const Result<Json> json = co_await Call(route, std::get<Route::Command>(route.handler));
+  exchange_.notes().repository = request_.name;
+  if (!json) {
+    co_return co_await SendJsonError(exchange_, json.error());
+  }
+  co_await SendJson(exchange_, route.status, *json);
+}
+
+}  // namespace
+
+Awaitable<void> Dispatch(const Frontend& frontend, Exchange& exchange) {
+  Dispatcher dispatcher(frontend, exchange);
+  co_await dispatcher.Run();
+}
+
+}  // namespace quorate::http

@@ -1,0 +1,48 @@
+// GitChannel: the body of a POST of Git's smart HTTP and its answer, as a Channel.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "git/protocol.h"
+#include "http/transport/exchange.h"
+#include "service/channel.h"
+
+namespace quorate::http {
+
+// Belongs to the connection's strand.
+class GitChannel final : public service::Channel {
+ public:
+  GitChannel(Exchange& exchange, git::Service git_service)
+      : exchange_(exchange), git_service_(git_service) {}
+
+  // Checks the Content-Type and sets up the decoding of the body. If the request is not acceptable,
+  // answers it and returns false.
+  Awaitable<bool> Accept();
+  // The next Read() returns these bytes again. REQUIRES: they are the end of the last ones.
+  void Unread(std::string_view bytes) { unread_ = bytes; }
+  // Answers with the error, unless an answer has begun.
+  Awaitable<void> Fail(const Error& error);
+
+  Awaitable<Result<std::string_view>> Read() override;
+  void StopReading() override { exchange_.StopReading(); }
+  std::unique_ptr<net::GoneWatch> WatchGone(std::function<void()> on_gone) override {
+    return exchange_.WatchGone(std::move(on_gone));
+  }
+  net::Client& client() override { return exchange_.client(); }
+  Awaitable<Status> Write(std::string_view piece) override;
+  Awaitable<Status> Finish(std::string_view piece) override;
+  bool started() const override { return exchange_.response().started(); }
+
+ private:
+  std::string ContentType(std::string_view direction) const;
+
+  Exchange& exchange_;
+  const git::Service git_service_;
+  std::string_view unread_;
+  bool ended_ = false;
+};
+
+}  // namespace quorate::http

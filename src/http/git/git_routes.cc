@@ -1,0 +1,87 @@
+#include "http/git/git_routes.h"
+
+#include <utility>
+
+#include "cluster/elsewhere.h"
+#include "http/common/forward.h"
+#include "http/common/text_answers.h"
+#include "http/git/receive_pack.h"
+#include "http/git/upload_pack.h"
+#include "service/push/push_session.h"
+
+namespace quorate::http {
+namespace {
+
+// Returns nothing if another node has answered the request.
+Awaitable<std::optional<Result<service::RepositoryHandle>>> FindOrForward(
+    Request& request, Exchange& exchange, git::Service git_service) {
+  Result<service::RepositoryHandle> found =
+      co_await service::FindRepository(request.services, request.name);
+  if (!found && cluster::ElsewhereOf(found.error()) != nullptr) {
+    Status forwarded =
+        co_await Forward(request.services, exchange, request.context, found.error(), SendError);
+    if (forwarded) {
+      co_return std::nullopt;
+    }
+    found = std::move(forwarded).error();
+    // Another node has passed the request on.
+    if (cluster::ElsewhereOf(found.error()) != nullptr) {
+      exchange.response().AddHeader(kMovedHeader, "1");
+    }
+  }
+  if (git_service == git::Service::kReceivePack) {
+    found =
+        service::FoundForPush(request.services, request.context, request.name, std::move(found));
+  }
+  co_return std::optional<Result<service::RepositoryHandle>>(std::move(found));
+}
+
+// A replica may move to another node while it is asked.
+Awaitable<void> ServeRefs(Request& request, Exchange& exchange, git::Service git_service) {
+  constexpr int kAttempts = 5;
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    std::optional<Result<service::RepositoryHandle>> found =
+        co_await FindOrForward(request, exchange, git_service);
+    if (!found) {
+      co_return;
+    }
+    if (!*found) {
+      co_return co_await SendError(exchange, found->error());
+    }
+    const bool answered = co_await HandleInfoRefs(request.frontend, exchange, request.context,
+                                                  request.name, **std::move(found), git_service);
+    if (answered) {
+      co_return;
+    }
+  }
+  co_await SendText(exchange, 503, "the repository is moving; try again");
+}
+
+}  // namespace
+
+Awaitable<void> ServeFetchRefs(Request& request, Exchange& exchange) {
+  return ServeRefs(request, exchange, git::Service::kUploadPack);
+}
+
+Awaitable<void> ServePushRefs(Request& request, Exchange& exchange) {
+  return ServeRefs(request, exchange, git::Service::kReceivePack);
+}
+
+Awaitable<void> ServeFetch(Request& request, Exchange& exchange) {
+  std::optional<Result<service::RepositoryHandle>> found =
+      co_await FindOrForward(request, exchange, git::Service::kUploadPack);
+  if (found) {
+    co_await HandleUploadPack(request.frontend, exchange, request.context, *std::move(found));
+  }
+}
+
+Awaitable<void> ServePush(Request& request, Exchange& exchange) {
+  std::optional<Result<service::RepositoryHandle>> found =
+      co_await FindOrForward(request, exchange, git::Service::kReceivePack);
+  if (found) {
+    co_await HandleReceivePack(request.frontend, exchange, std::move(request.context), request.name,
+                               *std::move(found));
+  }
+}
+
+}  // namespace quorate::http

@@ -1,0 +1,75 @@
+#include "http/git/receive_pack.h"
+
+#include <utility>
+
+#include "git/push_request.h"
+#include "http/common/forward.h"
+#include "http/git/git_channel.h"
+#include "http/git/push_answer.h"
+#include "service/push/push_session.h"
+
+namespace quorate::http {
+namespace {
+
+// A push that is refused already needs its commands only for the report. Git shows the reason also
+// if the report lacks some of them.
+constexpr git::PushRequestLimits kLimitsOfRefused{.commands_max = 1000, .push_options_max = 0};
+
+// Leaves the pack in `channel`.
+Awaitable<Result<git::PushRequest>> ReadCommands(
+    GitChannel& channel, const Result<service::RepositoryHandle>& repository) {
+  const bool exists = repository && *repository != nullptr;
+  git::PushRequestParser parser(exists ? (*repository)->format() : git::ObjectFormat::kSha1,
+                                repository ? git::PushRequestLimits() : kLimitsOfRefused);
+  while (!parser.complete()) {
+    Result<std::string_view> piece = co_await channel.Read();
+    if (!piece) {
+      co_return std::move(piece).error();
+    }
+    std::string_view left = *piece;
+    Status fed = left.empty() ? parser.Finish() : parser.Feed(left);
+    if (!fed) {
+      co_return service::RequestFault(std::move(fed).error());
+    }
+    channel.Unread(left);
+  }
+  co_return parser.TakeRequest();
+}
+
+}  // namespace
+
+Awaitable<void> HandleReceivePack(const Frontend& frontend, Exchange& exchange,
+                                  service::RequestContext context, const std::string& name,
+                                  Result<service::RepositoryHandle> repository) {
+  service::PushTarget target{.name = name,
+                             .repository = std::move(repository),
+                             .began = frontend.services.deps.clock.Monotonic()};
+  GitChannel channel(exchange, git::Service::kReceivePack);
+  const bool accepted = co_await channel.Accept();
+  if (!accepted) {
+    co_return;
+  }
+  Result<git::PushRequest> request = co_await ReadCommands(channel, target.repository);
+  if (!request) {
+    // Without the repository its object format is unknown, and parsing may fail just for that. The
+    // error of the look-up is then the useful one.
+    const bool by_format = !target.repository && request.error().code() != Code::kCancelled;
+    const Error& error = by_format ? target.repository.error() : request.error();
+    co_await channel.Fail(error);
+    co_return;
+  }
+  exchange.notes().session = request->capabilities.session_id;
+  // Before a large push Git sends an empty request, to find out whether it would be accepted.
+  if (request->commands.empty() && !request->refusal) {
+    const Status sent = co_await channel.Finish("");
+    static_cast<void>(sent);  // A client that left needs no answer.
+    co_return;
+  }
+  context.named_transaction = exchange.head().Find(kTransactionHeader);
+  PushAnswer answer(frontend, exchange, channel, request->capabilities);
+  const service::PushOutcome outcome = co_await service::RunPush(
+      frontend.services, context, std::move(target), *std::move(request), channel, answer);
+  co_await answer.Send(name, outcome);
+}
+
+}  // namespace quorate::http

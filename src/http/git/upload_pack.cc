@@ -1,0 +1,62 @@
+#include "http/git/upload_pack.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "http/common/text_answers.h"
+#include "http/git/git_channel.h"
+#include "service/fetch/fetch_session.h"
+
+namespace quorate::http {
+namespace {
+
+git::ProtocolVersion VersionOf(const Exchange& exchange) {
+  return git::ParseGitProtocol(exchange.head().Find("git-protocol"));
+}
+
+}  // namespace
+
+Awaitable<bool> HandleInfoRefs(const Frontend& frontend, Exchange& exchange,
+                               const service::RequestContext& context, const std::string& name,
+                               service::RepositoryHandle repository, git::Service git_service) {
+  const Result<service::RefCache::Answer> answer = co_await service::Advertise(
+      frontend.services, context, name, repository, git_service, VersionOf(exchange));
+  if (answer) {
+    ResponseHead head =
+        GitHead(fmt::format("application/x-{}-advertisement", git::ServiceName(git_service)));
+    co_await SendWhole(exchange, std::move(head), **answer);
+    co_return true;
+  }
+  if (repository != nullptr && repository->closing().stop_requested() &&
+      !frontend.services.stopping.load()) {
+    co_return false;
+  }
+  co_await SendError(exchange, answer.error());
+  co_return true;
+}
+
+Awaitable<void> HandleUploadPack(const Frontend& frontend, Exchange& exchange,
+                                 const service::RequestContext& context,
+                                 Result<service::RepositoryHandle> repository) {
+  GitChannel channel(exchange, git::Service::kUploadPack);
+  const bool accepted = co_await channel.Accept();
+  if (!accepted) {
+    co_return;
+  }
+  if (!repository) {
+    co_await channel.Fail(repository.error());
+    co_return;
+  }
+  exchange.body().LimitBytes(frontend.options.negotiation_bytes_max);
+  service::FetchNotes notes;
+  const Status answered = co_await service::RunFetch(
+      frontend.services, context, *std::move(repository), VersionOf(exchange), channel, notes);
+  exchange.notes().session = std::move(notes.session);
+  exchange.notes().by = std::move(notes.answered_by);
+  if (!answered) {
+    co_await channel.Fail(answered.error());
+  }
+}
+
+}  // namespace quorate::http

@@ -1,0 +1,137 @@
+#include "http/route_match.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "base/check.h"
+#include "http/transport/uri.h"
+
+namespace quorate::http {
+namespace {
+
+constexpr std::string_view kRepository = "{repository}";
+constexpr std::string_view kGitPrefix = "/{repository}/";
+
+struct Parameter {
+  std::string_view name;  // With its braces.
+  std::string_view text;  // Escaped.
+};
+
+std::string_view PathOf(const Route& route) {
+  return route.path.substr(0, route.path.find('?'));
+}
+
+bool QueriesRepository(const Route& route) {
+  return route.path.ends_with("?repository={repository}");
+}
+
+// The length of the value of a parameter at the beginning of `path`. `rest` follows it in the pattern.
+std::size_t LengthOf(std::string_view parameter, std::string_view rest, std::string_view path) {
+  if (parameter != kRepository && parameter != "{webhook}") {
+    return std::min(path.find('/'), path.size());
+  }
+  std::size_t end = path.size();
+  for (auto left = std::ranges::count(rest, '/'); left > 0; --left) {
+    end = end == 0 ? std::string_view::npos : path.rfind('/', end - 1);
+    if (end == std::string_view::npos) {
+      return 0;
+    }
+  }
+  return end;
+}
+
+std::optional<std::vector<Parameter>> Fit(std::string_view pattern, std::string_view path) {
+  std::vector<Parameter> parameters;
+  for (std::size_t open = pattern.find('{'); open != std::string_view::npos;
+       open = pattern.find('{')) {
+    if (!path.starts_with(pattern.substr(0, open))) {
+      return std::nullopt;
+    }
+    const std::string_view name = pattern.substr(open, pattern.find('}') + 1 - open);
+    pattern.remove_prefix(open + name.size());
+    path.remove_prefix(open);
+    const std::size_t length = LengthOf(name, pattern, path);
+    if (length == 0) {
+      return std::nullopt;
+    }
+    parameters.push_back({.name = name, .text = path.substr(0, length)});
+    path.remove_prefix(length);
+  }
+  return pattern == path ? std::optional(std::move(parameters)) : std::nullopt;
+}
+
+// "a/gc" can only be posted to. So GET and DELETE of a repository with that name need no escape.
+bool IsVerbOfRepository(const Route& route) {
+  return route.method == "POST" &&
+         route.path.substr(0, route.path.rfind('/')).ends_with(kRepository);
+}
+
+RouteMatch ChooseMethod(std::string_view pattern, std::string_view method, bool has_repository) {
+  RouteMatch match;
+  for (const Route& route : Routes()) {
+    if (PathOf(route) != pattern || (QueriesRepository(route) && !has_repository)) {
+      continue;
+    }
+    if (route.method == method) {
+      return {.route = &route};
+    }
+    if (!QueriesRepository(route)) {
+      match.allowed.append(match.allowed.empty() ? "" : ", ").append(route.method);
+    }
+  }
+  return match;
+}
+
+Status Decode(const std::vector<Parameter>& parameters, RouteMatch& match) {
+  for (const Parameter& parameter : parameters) {
+    std::optional<std::string> text = PercentDecode(parameter.text);
+    if (!text) {
+      return Error(Code::kInvalidArgument, "malformed escape");
+    }
+    (parameter.name == kRepository ? match.repository : match.arguments.emplace_back()) =
+        *std::move(text);
+  }
+  return match.repository.empty() ? Ok() : cluster::Node::CheckRepositoryName(match.repository);
+}
+
+}  // namespace
+
+Result<RouteMatch> MatchRoute(std::string_view method, std::string_view path,
+                              std::string_view query) {
+  if (path.ends_with("/config/") || path.ends_with("/consumers/")) {
+    path.remove_suffix(1);
+  }
+  for (const Route& route : Routes()) {
+    if (route.path.starts_with(kGitPrefix) || (method != "POST" && IsVerbOfRepository(route))) {
+      continue;
+    }
+    const std::optional<std::vector<Parameter>> parameters = Fit(PathOf(route), path);
+    if (!parameters) {
+      continue;
+    }
+    std::string queried = FindQueryValue(query, "repository").value_or("");
+    RouteMatch match = ChooseMethod(PathOf(route), method, !queried.empty());
+    if (match.route != nullptr && QueriesRepository(*match.route)) {
+      match.repository = std::move(queried);
+    }
+    QUORATE_TRY(Decode(*parameters, match));
+    return match;
+  }
+  return Error(Code::kNotFound, "no such resource");
+}
+
+RouteMatch MatchGitRoute(std::string_view method, GitTarget target) {
+  const bool info_refs = target.endpoint == GitTarget::Endpoint::kInfoRefs;
+  const auto route = std::ranges::find_if(Routes(), [&](const Route& row) {
+    return row.path.ends_with(git::ServiceName(target.service)) &&
+           (row.method == "GET") == info_refs;
+  });
+  QUORATE_CHECK(route != Routes().end());
+  if (route->method != method) {
+    return {.allowed = std::string(route->method), .repository = std::move(target.repository)};
+  }
+  return {.route = &*route, .repository = std::move(target.repository)};
+}
+
+}  // namespace quorate::http

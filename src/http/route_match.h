@@ -1,0 +1,30 @@
+// Finds the row of the route table for a request. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "http/git/http_path.h"
+#include "http/routes.h"
+
+namespace quorate::http {
+
+struct RouteMatch {
+  const Route* route = nullptr;  // Null: the resource has no such method.
+  std::string allowed{};         // Then its methods, as in the header Allow.
+  std::string repository{};      // A valid name, or empty.
+  std::vector<std::string> arguments{};
+};
+
+// For all but Git's requests. If the name of a repository ends like one of its resources, clients
+// must escape its slashes: "a%2Flog".
+//   kNotFound         no row has this path
+//   kInvalidArgument  an escape is malformed, or no repository can have this name
+Result<RouteMatch> MatchRoute(std::string_view method, std::string_view path,
+                              std::string_view query);
+
+RouteMatch MatchGitRoute(std::string_view method, GitTarget target);
+
+}  // namespace quorate::http

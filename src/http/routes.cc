@@ -1,0 +1,110 @@
+#include "http/routes.h"
+
+#include "access/access_changes.h"
+#include "http/api/access_api.h"
+#include "http/api/cluster_api.h"
+#include "http/api/config_api.h"
+#include "http/api/consumers_api.h"
+#include "http/api/health.h"
+#include "http/api/history_api.h"
+#include "http/api/repositories_api.h"
+#include "http/api/script_api.h"
+#include "http/api/storage_api.h"
+#include "http/api/webhook_api.h"
+#include "http/git/git_routes.h"
+#include "http/page.h"
+
+namespace quorate::http {
+
+std::span<const Route> Routes() {
+  using enum service::Action;
+  using enum Runs;
+  constexpr std::size_t kNoBody = 0;
+  constexpr std::size_t kJson = 64 << 10;
+  constexpr std::size_t kScript =
+      6 * access::kScriptBytesMax + 4096;  // JSON may need six bytes for one.
+
+  // clang-format off
+  static constexpr Route kRoutes[] = {
+    // Git's handlers find the replica themselves, because a push may create it.
+    {"GET",    "/{repository}/info/refs?service=git-upload-pack", kRead, kHere, &ServeFetchRefs},
+    {"GET",    "/{repository}/info/refs?service=git-receive-pack", kPush, kHere, &ServePushRefs},
+    {"POST",   "/{repository}/git-upload-pack", kRead, kHere, &ServeFetch},
+    {"POST",   "/{repository}/git-receive-pack", kPush, kHere, &ServePush},
+
+    {"GET",    "/readyz", kProbe, kHere, &ShowReady},
+    {"GET",    "/livez", kProbe, kHere, &ShowAlive},
+    {"GET",    "/metrics", kReadMetrics, kHere, &ShowMetrics},
+    {"GET",    "/", kProbe, kHere, &ShowPageFile},
+    {"GET",    "/-/page.css", kProbe, kHere, &ShowPageFile},
+    {"GET",    "/-/page.js", kProbe, kHere, &ShowPageFile},
+    {"GET",    "/api/v1/server", kProbe, kHere, &ShowServer},
+
+    {"GET",    "/api/v1/repositories", kListRepositories, kHere, &ListRepositories},
+    {"POST",   "/api/v1/repositories", kCreate, kHere, &PostRepository, kJson, 201},
+    {"GET",    "/api/v1/repositories/{repository}/log", kRead, kAtCurrentReplica, &ShowLog},
+    {"GET",    "/api/v1/repositories/{repository}/changes", kRead, kAtReplica, &ShowChanges},
+    {"GET",    "/api/v1/repositories/{repository}/config", kRead, kAtCurrentReplica, &ListConfig},
+    {"GET",    "/api/v1/repositories/{repository}/consumers", kRead, kAtCurrentReplica, &ListConsumers},
+    {"POST",   "/api/v1/repositories/{repository}/consumers", kConsume, kAtCurrentReplica, &CreateConsumer, kJson, 201},
+    {"POST",   "/api/v1/repositories/{repository}/gc", kMaintain, kAtReplica, &JoinPacks, kJson},
+    {"POST",   "/api/v1/repositories/{repository}/fsck", kMaintain, kAtReplica, &CheckObjects, kJson},
+    {"POST",   "/api/v1/repositories/{repository}/purge", kMaintain, kAtReplica, &PurgeObjects, kJson},
+    {"POST",   "/api/v1/repositories/{repository}/fork", kRead, kAtCurrentReplica, &PostFork, kJson, 201},
+    {"POST",   "/api/v1/repositories/{repository}/restore", kRestore, kHere, &RestoreFromArchive, kJson},
+    {"PUT",    "/api/v1/repositories/{repository}/config/{variable}", kConfigure, kAtCurrentReplica, &SetConfig, kJson},
+    {"POST",   "/api/v1/repositories/{repository}/consumers/{consumer}/ack", kConsume, kAtCurrentReplica, &Acknowledge, kJson},
+    {"DELETE", "/api/v1/repositories/{repository}/consumers/{consumer}", kConsume, kAtCurrentReplica, &RemoveConsumer},
+    {"GET",    "/api/v1/repositories/{repository}/transactions/{id}", kRead, kAtReplica, &ShowTransaction},
+    {"GET",    "/api/v1/repositories/{repository}", kRead, kAtCurrentReplica, &ShowRepository},
+    {"PATCH",  "/api/v1/repositories/{repository}", kConfigure, kAtCurrentReplica, &ChangeRepository, kJson},
+    {"DELETE", "/api/v1/repositories/{repository}", kDelete, kHere, &RemoveRepository},
+
+    {"GET",    "/api/v1/whoami", kShowOwn, kHere, &ShowCaller},
+    {"GET",    "/api/v1/users", kManageUsers, kHere, &ListUsers},
+    {"POST",   "/api/v1/users", kManageUsers, kHere, &CreateUser, kJson, 201},
+    {"PATCH",  "/api/v1/users/{user}", kManageUsers, kHere, &ChangeUser, kJson},
+    {"DELETE", "/api/v1/users/{user}", kManageUsers, kHere, &DeleteUser},
+    {"GET",    "/api/v1/users/{user}/tokens", kManageCredentials, kHere, &ListTokens},
+    {"POST",   "/api/v1/users/{user}/tokens", kManageCredentials, kHere, &CreateToken, kJson, 201},
+    {"DELETE", "/api/v1/users/{user}/tokens/{token}", kManageCredentials, kHere, &RevokeToken},
+    {"GET",    "/api/v1/users/{user}/keys", kManageCredentials, kHere, &ListKeys},
+    {"POST",   "/api/v1/users/{user}/keys", kManageCredentials, kHere, &AddKey, kJson, 201},
+    {"DELETE", "/api/v1/users/{user}/keys/{key}", kManageCredentials, kHere, &RemoveKey},
+    {"GET",    "/api/v1/groups", kManageUsers, kHere, &ListGroups},
+    {"POST",   "/api/v1/groups", kManageUsers, kHere, &CreateGroup, kJson, 201},
+    {"DELETE", "/api/v1/groups/{group}", kManageUsers, kHere, &DeleteGroup},
+    {"PUT",    "/api/v1/groups/{group}/members/{user}", kManageUsers, kHere, &AddMember},
+    {"DELETE", "/api/v1/groups/{group}/members/{user}", kManageUsers, kHere, &RemoveMember},
+    {"GET",    "/api/v1/grants", kShowOwn, kHere, &ListGrants},
+    {"PUT",    "/api/v1/grants", kGrant, kHere, &SetGrant, kJson},
+
+    {"GET",    "/api/v1/webhooks?repository={repository}", kShowSettings, kAtCurrentReplica, &ShowWebhookStates},
+    {"GET",    "/api/v1/webhooks", kShowOwn, kHere, &ListWebhooks},
+    {"POST",   "/api/v1/webhooks", kManageWebhooks, kHere, &PostWebhook, kJson, 201},
+    {"POST",   "/api/v1/webhooks/{webhook}/redeliver?repository={repository}", kManageWebhooks, kAtReplica, &PostRedelivery, kJson, 202},
+    {"POST",   "/api/v1/webhooks/{webhook}/redeliver", kManageWebhooks, kHere, &PostRedelivery, kJson, 202},
+    {"DELETE", "/api/v1/webhooks/{webhook}", kManageWebhooks, kHere, &DeleteWebhook},
+
+    {"GET",    "/api/v1/hooks", kReadScripts, kHere, &ListScripts},
+    {"GET",    "/api/v1/hooks/{event}", kReadScripts, kHere, &ShowScript},
+    {"PUT",    "/api/v1/hooks/{event}", kSetScripts, kHere, &SetScript, kScript},
+    {"DELETE", "/api/v1/hooks/{event}", kSetScripts, kHere, &RemoveScript},
+
+    {"GET",    "/api/v1/cluster", kManageCluster, kHere, &ShowCluster},
+    {"POST",   "/api/v1/cluster/leader", kManageCluster, kHere, &TransferLeadership, kJson},
+    {"POST",   "/api/v1/cluster/move", kManageCluster, kHere, &MoveReplica, kJson, 202},
+    {"POST",   "/api/v1/cluster/finalize", kManageCluster, kHere, &Finalize},
+    {"GET",    "/api/v1/cluster/recovery", kManageCluster, kHere, &ShowRecovery},
+    {"POST",   "/api/v1/cluster/recovery", kManageCluster, kHere, &BeginRecovery, kJson, 202},
+    {"GET",    "/api/v1/cluster/nodes/{node}", kManageCluster, kHere, &ShowNode},
+    {"DELETE", "/api/v1/cluster/nodes/{node}", kManageCluster, kHere, &RemoveNode, kNoBody, 202},
+    {"POST",   "/api/v1/cluster/nodes/{node}/drain", kManageCluster, kHere, &DrainNode, kNoBody, 202},
+    {"DELETE", "/api/v1/cluster/nodes/{node}/drain", kManageCluster, kHere, &EndDrain, kNoBody, 202},
+    {"POST",   "/api/v1/cluster/nodes/{node}/replace", kManageCluster, kHere, &ReplaceNode, kNoBody, 202},
+  };
+  // clang-format on
+  return kRoutes;
+}
+
+}  // namespace quorate::http

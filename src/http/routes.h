@@ -1,0 +1,45 @@
+// The table of all routes. Each row names what its caller must be allowed to do, so no handler can
+// forget to ask (dispatch.h).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <variant>
+
+#include "http/api/job.h"
+#include "http/common/request.h"
+#include "http/transport/exchange.h"
+#include "service/authorize.h"
+
+namespace quorate::http {
+
+enum class Runs : std::uint8_t {
+  kHere,
+  kAtReplica,         // A node without a replica of the repository passes the request on.
+  kAtCurrentReplica,  // The same, and the handler gets a view with all that was committed before.
+};
+
+struct Route {
+  // The first two run on a pool and may block. The third runs on the connection's strand.
+  using Command = Result<Json> (*)(Request& request);
+  using BeginJob = Result<Job> (*)(Request& request);
+  using Streaming = Awaitable<void> (*)(Request& request, Exchange& exchange);
+
+  std::string_view method;
+  // `{repository}` and `{webhook}` may contain slashes. Other parameters are one segment.
+  std::string_view path;
+  // The scope is `{repository}`, or `{user}` for credentials. If the action needs one that only the
+  // body has, the route admits every user, and the operation authorizes.
+  service::Action action;
+  Runs runs;
+  std::variant<Command, BeginJob, Streaming> handler;
+  std::size_t body_bytes_max = 0;  // Of a JSON body; 0: none is read.
+  unsigned status = 200;           // Of a command that succeeds.
+};
+
+// The first row whose path fits a request decides which resource is meant.
+std::span<const Route> Routes();
+
+}  // namespace quorate::http

@@ -1,0 +1,399 @@
+#include "http/transport/connection.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+
+#include <algorithm>
+#include <boost/beast/http/error.hpp>
+#include <exception>
+#include <utility>
+
+#include "base/bytes.h"
+#include "http/transport/uri.h"
+
+namespace quorate::http {
+namespace {
+
+namespace beast_http = beast::http;
+
+constexpr std::size_t kIdleBufferBytes = 4 << 10;
+constexpr int kEmptyLinesMax = 8;  // Before a request.
+constexpr std::size_t kLingerBytesMax = 1 << 20;
+constexpr std::chrono::milliseconds kLingerTimeout{2000};
+constexpr int kUnsentBytesMax = 128 << 10;
+constexpr std::chrono::milliseconds kRefusalTimeout{1000};
+
+// Limits the unsent bytes that the kernel holds. Without this limit, megabytes may wait for a slow
+// client. The kernel then accepts more only in large steps, and a slow client looks like one that
+// has stopped.
+class UnsentBytesMax {
+ public:
+  explicit UnsentBytesMax(int bytes) : bytes_(bytes) {}
+
+  // The interface that Asio requires of a socket option.
+  template <class Protocol>
+  int level(const Protocol& /*protocol*/) const {
+    return IPPROTO_TCP;
+  }
+  template <class Protocol>
+  int name(const Protocol& /*protocol*/) const {
+    return TCP_NOTSENT_LOWAT;
+  }
+  template <class Protocol>
+  const int* data(const Protocol& /*protocol*/) const {
+    return &bytes_;
+  }
+  template <class Protocol>
+  std::size_t size(const Protocol& /*protocol*/) const {
+    return sizeof(bytes_);
+  }
+
+ private:
+  const int bytes_;
+};
+
+std::string_view Held(const beast::flat_buffer& buffer) {
+  return {static_cast<const char*>(buffer.data().data()), buffer.size()};
+}
+
+}  // namespace
+
+Result<std::unique_ptr<net::Listener>> Listen(const TransportOptions& options,
+                                              const TransportDeps& deps, Handler handler) {
+  auto shared = std::make_shared<const Connection::Shared>(
+      Connection::Shared{.options = options, .deps = deps, .handler = std::move(handler)});
+  return net::Listener::Start(options.listener,
+                              {.clock = deps.clock,
+                               .logger = deps.logger,
+                               .connections = deps.connections,
+                               .connections_refused = deps.connections_refused},
+                              [shared = std::move(shared)](net::Stream stream, net::Peer peer) {
+                                return std::make_shared<Connection>(std::move(stream),
+                                                                    std::move(peer), shared);
+                              });
+}
+
+Connection::Connection(net::Stream stream, net::Peer peer, std::shared_ptr<const Shared> shared)
+    : stream_(std::move(stream)), shared_(std::move(shared)), peer_(std::move(peer)) {
+  error_code ignored;  // The connection works without these options, too.
+  stream_.socket().set_option(asio::ip::tcp::no_delay(true), ignored);
+  stream_.socket().set_option(UnsentBytesMax(kUnsentBytesMax), ignored);
+}
+
+void Connection::Drain() {
+  asio::post(stream_.get_executor(), [self = shared_from_this()] {
+    self->draining_ = true;
+    if (self->idle_) {
+      self->stream_.close();
+    }
+  });
+}
+
+void Connection::Abort() {
+  asio::post(stream_.get_executor(), [self = shared_from_this()] {
+    self->draining_ = true;
+    self->stream_.close();
+    if (self->on_abort_ != nullptr) {
+      self->on_abort_();
+    }
+  });
+}
+
+// Any thread.
+void Connection::CutOff() {
+  deps_.logger.Info("slow client cut off", {{"peer", std::string_view(peer_.name)}});
+  Abort();
+}
+
+net::Client::Time Connection::IdleDue() const {
+  return deps_.clock.Monotonic() + options_.idle_grace;
+}
+
+// Returns false if the client does not speak TLS. It then gets an answer that it can read.
+Awaitable<bool> Connection::StartTls(std::chrono::milliseconds patience) {
+  if (!deps_.tls || !peer_.account.empty()) {
+    co_return true;
+  }
+  constexpr char kHandshake = 22;  // The first byte of a TLS connection (RFC 8446, 5.1).
+  error_code failed;
+  char first = 0;
+  {
+    // The stream's own timeouts do not cover this wait.
+    const net::Client::Wait wait(client_, net::Client::Side::kSends, IdleDue());
+    asio::steady_timer deadline(stream_.get_executor(), patience);
+    deadline.async_wait([self = shared_from_this()](const error_code& ended) {
+      if (!ended) {
+        error_code ignored;
+        self->stream_.socket().cancel(ignored);
+      }
+    });
+    idle_ = true;
+    co_await stream_.socket().async_wait(asio::socket_base::wait_read,
+                                         asio::redirect_error(asio::use_awaitable, failed));
+    idle_ = false;
+  }
+  if (failed) {
+    co_return false;
+  }
+  stream_.expires_after(patience);
+  stream_.socket().receive(asio::buffer(&first, 1), asio::socket_base::message_peek, failed);
+  if (!failed && first != kHandshake) {
+    const Refusal refusal{400, "this server speaks HTTPS here: use a URL with https://\n"};
+    co_await RefuseRequest(refusal, false);
+    co_return false;
+  }
+  if (!failed) {
+    failed = co_await stream_.Accept(deps_.tls());
+  }
+  co_return !failed;
+}
+
+Awaitable<void> Connection::Run() {
+  const bool ready = co_await StartTls(options_.header_timeout);
+  while (ready) {
+    const bool requested = co_await WaitForRequest();
+    if (!requested) {
+      break;
+    }
+    const bool more = co_await ServeOne();
+    if (!more) {
+      break;
+    }
+  }
+  if (stream_.encrypted() && !draining_) {
+    co_await stream_.End();  // Otherwise the client takes the end of an answer for an attack.
+  }
+  stream_.close();
+}
+
+Awaitable<void> Connection::Refuse() {
+  const bool ready = co_await StartTls(kRefusalTimeout);
+  if (!ready) {
+    stream_.close();
+    co_return;
+  }
+  ResponseWriter response(stream_, ResponseForm{}, nullptr, client_, options_, deps_);
+  stream_.expires_after(kRefusalTimeout);
+  ResponseHead head = PlainTextHead(503);
+  head.headers.emplace_back("Retry-After", "2");
+  const Status sent = co_await response.Send(std::move(head), "too many connections\n");
+  if (sent) {
+    co_await CloseLingering();
+  }
+  stream_.close();
+}
+
+Awaitable<bool> Connection::WaitForRequest() {
+  int empty_lines = 0;
+  while (!draining_) {
+    // Some old clients end a body with an empty line that they do not count (RFC 9112, 2.2).
+    while (empty_lines < kEmptyLinesMax && Held(buffer_).starts_with("\r\n")) {
+      buffer_.consume(2);
+      empty_lines += 1;
+    }
+    if (buffer_.size() != 0 && Held(buffer_) != "\r") {
+      co_return true;
+    }
+    const bool more = co_await WaitForBytes();
+    if (!more) {
+      break;
+    }
+  }
+  co_return false;
+}
+
+// Waits between requests. Returns false if the client left or the idle timeout has passed.
+Awaitable<bool> Connection::WaitForBytes() {
+  if (buffer_.size() == 0 && buffer_.capacity() > kIdleBufferBytes) {
+    buffer_.shrink_to_fit();  // Keeps the memory of idle connections small.
+  }
+  idle_ = true;
+  error_code failed;
+  const net::Client::Wait wait(client_, net::Client::Side::kSends, IdleDue());
+  stream_.expires_after(options_.idle_timeout);
+  const std::size_t size = co_await stream_.ReadSome(buffer_.prepare(kIdleBufferBytes), failed);
+  idle_ = false;
+  buffer_.commit(size);
+  co_return !failed;
+}
+
+// Refuses a request whose end is ambiguous. Beast has already refused requests that it cannot
+// parse, and those with both a length and chunked coding.
+std::optional<Connection::Refusal> Connection::CheckFraming(const RequestParser& parser) {
+  const auto& message = parser.get();
+  if (message.version() != 10 && message.version() != 11) {
+    return Refusal{505, "only HTTP/1.0 and HTTP/1.1 are spoken here\n"};
+  }
+  const std::size_t hosts = message.count(beast_http::field::host);
+  if (hosts > 1 || (hosts == 0 && message.version() == 11)) {
+    return Refusal{400, "exactly one Host header is required\n"};
+  }
+  const std::size_t codings = message.count(beast_http::field::transfer_encoding);
+  if (codings > 0) {
+    if (codings > 1 || message.version() == 10 ||
+        message.count(beast_http::field::content_length) > 0) {
+      return Refusal{400, "ambiguous length of the request\n"};
+    }
+    if (!EqualsIgnoringCase(FromBeast(message[beast_http::field::transfer_encoding]), "chunked")) {
+      return Refusal{501, "unknown Transfer-Encoding\n"};
+    }
+  }
+  const std::string_view expectation = FromBeast(message[beast_http::field::expect]);
+  if (!expectation.empty() && !EqualsIgnoringCase(expectation, "100-continue")) {
+    return Refusal{417, "unknown expectation\n"};
+  }
+  if (!OriginForm(FromBeast(message.target()))) {
+    return Refusal{400, "the request target must be a path, or an http URL\n"};
+  }
+  return std::nullopt;
+}
+
+// Returns false if there is no request, or if it was refused.
+Awaitable<bool> Connection::ReadHead(RequestParser& parser) {
+  parser.header_limit(static_cast<std::uint32_t>(options_.header_bytes_max));
+  parser.body_limit(boost::none);
+  error_code failed;
+  {
+    const net::Client::Wait wait(client_, net::Client::Side::kSends, IdleDue());
+    stream_.expires_after(options_.header_timeout);
+    co_await ReadMessageHead<true>(stream_, buffer_, parser, failed);
+  }
+  if (failed == beast_http::error::header_limit || failed == beast_http::error::buffer_overflow) {
+    const bool in_first_line = parser.get().target().empty();
+    const Refusal refusal = in_first_line ? Refusal{414, "the request target is too long\n"}
+                                          : Refusal{431, "the request header is too large\n"};
+    co_await RefuseRequest(refusal, false);
+    co_return false;
+  }
+  if (failed == beast_http::error::end_of_stream || failed == beast_http::error::partial_message ||
+      (failed && failed.category() != make_error_code(beast_http::error::bad_method).category())) {
+    co_return false;  // The client left or was too slow.
+  }
+  if (failed) {
+    const Refusal refusal{400, "malformed request\n"};
+    co_await RefuseRequest(refusal, false);
+    co_return false;
+  }
+  const std::optional<Refusal> refusal = CheckFraming(parser);
+  if (refusal.has_value()) {
+    co_await RefuseRequest(*refusal, parser.get().version() == 10);
+    co_return false;
+  }
+  co_return true;
+}
+
+// Returns whether the connection can serve another request.
+Awaitable<bool> Connection::ServeOne() {
+  RequestParser parser;
+  const bool requested = co_await ReadHead(parser);
+  if (!requested) {
+    co_return false;
+  }
+  const ResponseForm form{.http_1_0 = parser.get().version() == 10,
+                          .head = parser.get().method() == beast_http::verb::head,
+                          .keep_alive = parser.keep_alive() && !draining_};
+  RequestBody body(stream_, buffer_, parser, client_, options_, deps_);
+  ResponseWriter response(stream_, form, &body, client_, options_, deps_);
+  Exchange exchange(stream_, buffer_, on_abort_, client_, peer_, parser, body, response);
+  co_await Handle(exchange);
+  const bool more = co_await EndOfRequest(body, response);
+  co_return more;
+}
+
+Awaitable<void> Connection::Handle(Exchange& exchange) {
+  const std::chrono::nanoseconds began = deps_.clock.Monotonic();
+  std::string thrown;
+  try {
+    co_await handler_(exchange);
+  } catch (const std::exception& error) {
+    thrown = error.what();
+  }
+  ResponseWriter& response = exchange.response();
+  if (!thrown.empty() || !response.started()) {
+    LogFailure(thrown);
+  }
+  if (!response.started()) {
+    response.CloseAfterwards();
+    ResponseHead head = PlainTextHead(500);
+    const Status sent = co_await response.Send(std::move(head), "internal error\n");
+    static_cast<void>(sent);  // A client that left needs no answer.
+  }
+  LogAccess(exchange, began);
+}
+
+// Reads the connection up to the next request. Returns false if it must be closed instead.
+Awaitable<bool> Connection::EndOfRequest(RequestBody& body, ResponseWriter& response) {
+  if (!response.finished()) {
+    co_return false;  // Closing shows the client that the answer is incomplete.
+  }
+  if (response.keep_alive() && !draining_) {
+    const bool drained = body.finished() || co_await body.Drain(options_.drain_bytes_max);
+    if (drained) {
+      co_return true;
+    }
+  }
+  if (!body.finished()) {
+    co_await CloseLingering();
+  }
+  co_return false;
+}
+
+Awaitable<void> Connection::RefuseRequest(Refusal refusal, bool http_1_0) {
+  const ResponseForm form{.http_1_0 = http_1_0};
+  ResponseWriter response(stream_, form, nullptr, client_, options_, deps_);
+  ResponseHead head = PlainTextHead(refusal.status);
+  LogRefusal(refusal);
+  const Status sent = co_await response.Send(std::move(head), refusal.message);
+  if (sent) {
+    co_await CloseLingering();
+  }
+}
+
+// Closing a socket with unread bytes resets the connection, and the client may lose the answer.
+// Therefore this reads for a moment what the client still sends.
+Awaitable<void> Connection::CloseLingering() {
+  error_code failed;
+  co_await stream_.End();
+  buffer_.clear();
+  std::size_t dropped = 0;
+  stream_.expires_after(kLingerTimeout);
+  while (!failed && dropped < kLingerBytesMax) {
+    dropped += co_await stream_.ReadSome(buffer_.prepare(16 << 10), failed);
+  }
+}
+
+void Connection::LogFailure(std::string_view error) {
+  deps_.logger.Fail("request failed", {{"peer", std::string_view(peer_.name)}, {"error", error}});
+}
+
+void Connection::LogRefusal(const Refusal& refusal) {
+  deps_.logger.Info("request refused", {{"peer", std::string_view(peer_.name)},
+                                        {"status", std::uint64_t{refusal.status}}});
+}
+
+void Connection::LogAccess(Exchange& exchange, std::chrono::nanoseconds began) {
+  const ExchangeNotes& notes = exchange.notes();
+  const RequestBody& body = exchange.body();
+  const ResponseWriter& response = exchange.response();
+  const auto taken =
+      std::chrono::duration_cast<std::chrono::milliseconds>(deps_.clock.Monotonic() - began);
+  const std::string method = Printable(exchange.head().sent_method(), 16);
+  const std::string target = Printable(exchange.head().target(), 300);
+  const std::string agent = Printable(exchange.head().Find("user-agent"), 100);
+  deps_.logger.Info("request", {{"peer", std::string_view(peer_.name)},
+                                {"user", std::string_view(notes.user)},
+                                {"method", std::string_view(method)},
+                                {"target", std::string_view(target)},
+                                {"repository", std::string_view(notes.repository)},
+                                {"service", std::string_view(notes.service)},
+                                {"status", std::uint64_t{response.status()}},
+                                {"complete", std::uint64_t{response.finished() ? 1U : 0U}},
+                                {"bytes_in", body.bytes()},
+                                {"bytes_out", response.bytes()},
+                                {"ms", static_cast<std::uint64_t>(taken.count())},
+                                {"agent", std::string_view(agent)},
+                                {"session", std::string_view(notes.session)},
+                                {"by", std::string_view(notes.by)}});
+}
+
+}  // namespace quorate::http

@@ -1,0 +1,86 @@
+#include "http/transport/uri.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "base/bytes.h"
+
+namespace quorate::http {
+namespace {
+
+char Lower(char c) {
+  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+}
+
+}  // namespace
+
+bool EqualsIgnoringCase(std::string_view left, std::string_view right) {
+  return std::ranges::equal(left, right, {}, Lower, Lower);
+}
+
+std::optional<std::string_view> OriginForm(std::string_view target) {
+  if (target.starts_with('/')) {
+    return target;
+  }
+  const std::size_t colon = std::min(target.find("://"), target.size());
+  const std::string_view scheme = target.substr(0, colon);
+  if (!EqualsIgnoringCase(scheme, "http") && !EqualsIgnoringCase(scheme, "https")) {
+    return std::nullopt;
+  }
+  target.remove_prefix(std::min(colon + 3, target.size()));
+  const std::size_t authority = std::min(target.find_first_of("/?"), target.size());
+  if (authority == 0) {
+    return std::nullopt;
+  }
+  target.remove_prefix(authority);
+  return target.starts_with('/') ? target
+                                 : "/";  // No resource of this server has a query without a path.
+}
+
+std::optional<std::string> PercentDecode(std::string_view text) {
+  std::string decoded;
+  decoded.reserve(text.size());
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] != '%') {
+      decoded += text[i];
+      continue;
+    }
+    const std::optional<std::string> byte = HexDecode(text.substr(i + 1, 2));
+    if (!byte.has_value() || byte->size() != 1) {
+      return std::nullopt;
+    }
+    decoded += *byte;
+    i += 2;
+  }
+  return decoded;
+}
+
+std::optional<std::string> FindQueryValue(std::string_view query, std::string_view name) {
+  while (!query.empty()) {
+    const std::string_view pair = query.substr(0, query.find('&'));
+    query.remove_prefix(pair.size() == query.size() ? pair.size() : pair.size() + 1);
+    if (pair.starts_with(name) && pair.substr(name.size()).starts_with('=')) {
+      return PercentDecode(pair.substr(name.size() + 1));
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<std::uint64_t> ParseNumber(std::string_view text) {
+  std::uint64_t number = 0;
+  const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return failed == std::errc() && end == text.data() + text.size() ? std::optional(number)
+                                                                   : std::nullopt;
+}
+
+std::string MediaType(std::string_view content_type) {
+  content_type = content_type.substr(0, content_type.find(';'));
+  while (content_type.ends_with(' ') || content_type.ends_with('\t')) {
+    content_type.remove_suffix(1);
+  }
+  std::string lower(content_type);
+  std::ranges::transform(lower, lower.begin(), Lower);
+  return lower;
+}
+
+}  // namespace quorate::http

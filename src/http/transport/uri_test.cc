@@ -1,0 +1,47 @@
+#include "http/transport/uri.h"
+
+#include <gtest/gtest.h>
+
+namespace quorate::http {
+namespace {
+
+TEST(Uri, EscapesAreDecodedOnce) {
+  EXPECT_EQ(PercentDecode("a%2Fb"), "a/b");
+  EXPECT_EQ(PercentDecode("a%252Fb"), "a%2Fb");
+  EXPECT_EQ(PercentDecode(""), "");
+}
+
+TEST(Uri, MalformedEscapesAreRefused) {
+  EXPECT_EQ(PercentDecode("%"), std::nullopt);
+  EXPECT_EQ(PercentDecode("a%2"), std::nullopt);
+  EXPECT_EQ(PercentDecode("%zz"), std::nullopt);
+}
+
+TEST(Uri, QueryValuesAreFoundByTheirWholeName) {
+  constexpr std::string_view kQuery = "reference=x&ref=refs%2Fheads%2Fmain&limit=5&ref=second&bare";
+
+  EXPECT_EQ(FindQueryValue(kQuery, "ref"), "refs/heads/main");
+  EXPECT_EQ(FindQueryValue(kQuery, "limit"), "5");
+  EXPECT_EQ(FindQueryValue(kQuery, "bare"), std::nullopt);
+  EXPECT_EQ(FindQueryValue("", "ref"), std::nullopt);
+}
+
+TEST(Uri, MediaTypesAreComparedWithoutCaseAndParameters) {
+  EXPECT_EQ(MediaType("Application/JSON ; charset=utf-8"), "application/json");
+  EXPECT_EQ(MediaType(""), "");
+}
+
+TEST(UriTest, AnAbsoluteTargetIsReducedToItsPath) {
+  EXPECT_EQ(OriginForm("/a?b"), "/a?b");
+  EXPECT_EQ(OriginForm("http://host:80/a/b?c=http://x/"), "/a/b?c=http://x/");
+  EXPECT_EQ(OriginForm("HTTPS://user@[::1]/a"), "/a");
+  EXPECT_EQ(OriginForm("http://host"), "/");
+  EXPECT_EQ(OriginForm("http://host?a"), "/");
+  for (const std::string_view target :
+       {"", "*", "a", "host:80", "ftp://host/a", "http:/a", "http:///a", "http://", "://a/b"}) {
+    EXPECT_EQ(OriginForm(target), std::nullopt) << target;
+  }
+}
+
+}  // namespace
+}  // namespace quorate::http

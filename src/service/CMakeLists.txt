@@ -1,0 +1,101 @@
+find_package(fmt REQUIRED)
+find_package(nlohmann_json REQUIRED)
+
+quorate_module(service
+  HEADERS
+    authenticate.h
+    authorize.h
+    channel.h
+    child_gate.h
+    commands/await.h
+    commands/change_access.h
+    commands/configure.h
+    commands/fork.h
+    commands/repository_commands.h
+    commands/restoration.h
+    commands/transact.h
+    commands/webhook_commands.h
+    fetch/fetch_guard.h
+    fetch/fetch_session.h
+    fetch/in_process_fetch.h
+    fetch/pack_cache.h
+    fetch/pack_spool.h
+    fetch/ref_answers.h
+    fetch/ref_cache.h
+    fetch/shared_fetch.h
+    fetch/spool_disk.h
+    fetch/upload_pack_process.h
+    fetch/view_cache.h
+    layer.h
+    push/default_branch.h
+    push/first_push.h
+    push/held_commit.h
+    push/pack_intake.h
+    push/push.h
+    push/push_judge.h
+    push/push_policy.h
+    push/push_session.h
+    push/pusher.h
+    push/transaction_name.h
+    read_repository.h
+    repository_settings.h
+    request_context.h
+    service_child.h
+    service_metrics.h
+    services.h
+  SOURCES
+    authenticate.cc
+    authorize.cc
+    channel.cc
+    child_gate.cc
+    commands/change_access.cc
+    commands/configure.cc
+    commands/fork.cc
+    commands/repository_commands.cc
+    commands/restoration.cc
+    commands/transact.cc
+    commands/webhook_commands.cc
+    fetch/fetch_guard.cc
+    fetch/fetch_session.cc
+    fetch/in_process_fetch.cc
+    fetch/pack_cache.cc
+    fetch/pack_spool.cc
+    fetch/ref_answers.cc
+    fetch/ref_cache.cc
+    fetch/shared_fetch.cc
+    fetch/spool_disk.cc
+    fetch/upload_pack_process.cc
+    fetch/view_cache.cc
+    layer.cc
+    push/default_branch.cc
+    push/first_push.cc
+    push/pack_intake.cc
+    push/push.cc
+    push/push_judge.cc
+    push/push_policy.cc
+    push/push_session.cc
+    push/pusher.cc
+    push/transaction_name.cc
+    read_repository.cc
+    repository_settings.cc
+    service_child.cc
+    service_metrics.cc
+    services.cc
+  TESTS
+    child_gate_test.cc
+    fetch/ref_cache_test.cc
+    fetch/view_cache_test.cc
+    push/default_branch_test.cc
+    push/push_policy_test.cc
+    push/transaction_name_test.cc
+  TEST_DEPS env_testing git_testing objects_testing
+  DEPS base env net git objects txn access oidc cluster hooks archive
+  PRIVATE_EXTERNAL fmt::fmt
+  PRECOMPILE [["net/asio.h"]])
+set_source_files_properties(services.cc PROPERTIES
+  COMPILE_DEFINITIONS QUORATE_VERSION="${PROJECT_VERSION}")
+
+quorate_fuzzer(service pushed_content_fuzz.cc CORPUS pushed_content
+  ONLY ../archive/segment.cc ../hooks/commit_graph.cc ../hooks/new_commits.cc ../hooks/push_event.cc ../objects/small_fetch.cc
+       ../objects/internal/bounded_objects.cc ../objects/internal/commit_walk.cc ../objects/internal/new_objects.cc
+  LINK quorate::git quorate::http_client nlohmann_json::nlohmann_json)

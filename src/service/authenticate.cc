@@ -1,0 +1,107 @@
+#include "service/authenticate.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <utility>
+
+#include "net/hop.h"
+#include "oidc/issuers.h"
+#include "service/read_repository.h"
+
+namespace quorate::service {
+namespace {
+
+using Kind = Credential::Kind;
+
+Result<access::Caller> AsAuthentication(Result<access::Caller> caller) {
+  if (caller || caller.error().code() == Code::kUnavailable) {
+    return caller;
+  }
+  return Error(Code::kUnauthenticated, caller.error().message());
+}
+
+Result<access::Caller> OwnerOfToken(const Services& services, const std::string& token) {
+  access::AccessTable& table = services.deps.node.access();
+  Result<access::Caller> caller = table.Authenticate(token);
+  if (const auto expired = caller ? std::nullopt : table.TakeExpired(token)) {
+    services.deps.logger.Warn("token expired", {{"user", expired->user}, {"token", expired->name}});
+  }
+  return caller;
+}
+
+// For a job of another system, which shows the token that this system has given it.
+Awaitable<Result<access::Caller>> FindJob(const Services& services, const std::string& token) {
+  auto start = [&](Callback<Result<access::Caller>> done) {
+    services.deps.issuers->Authenticate(token, std::move(done));
+  };
+  co_return co_await net::AwaitCallback<Result<access::Caller>>(std::move(start));
+}
+
+// A node that has just started asks its cluster at once, so that a restart fails no request.
+Awaitable<Status> ConfirmAccess(const Services& services) {
+  access::AccessTable& table = services.deps.node.access();
+  const Result<txn::Snapshot> current = co_await TakeSnapshot(services.deps.node.meta());
+  if (current) {
+    table.Confirm();
+  }
+  co_return table.CheckCurrent();
+}
+
+Result<access::Caller> FindCaller(const Services& services, const Credential& credential) {
+  const access::AccessTable& table = services.deps.node.access();
+  if (credential.kind == Kind::kSshKey) {
+    return table.AuthenticateKey(credential.value);
+  }
+  if (!table.has_users()) {
+    if (services.options.users_required && !credential.from_this_machine) {
+      return Error(Code::kUnauthenticated,
+                   "this server has no users yet. Its administrator creates the first one there, "
+                   "with `quorate user create NAME --admin`");
+    }
+    return access::Caller{.unrestricted = true};
+  }
+  if (credential.kind == Kind::kNone) {
+    return access::Caller();
+  }
+  return credential.kind == Kind::kTrustedName ? table.FindAuthenticated(credential.value)
+                                               : OwnerOfToken(services, credential.value);
+}
+
+}  // namespace
+
+Awaitable<Result<access::Caller>> Authenticate(const Services& services,
+                                               const Credential& credential) {
+  if (credential.kind == Kind::kLocalAccount) {
+    access::Caller local{.unrestricted = true, .on_socket = true};
+    co_return local;
+  }
+  const access::AccessTable& table = services.deps.node.access();
+  if (!table.CheckCurrent() && (table.has_users() || !credential.is_for_recovery)) {
+    const Status confirmed = co_await ConfirmAccess(services);
+    if (!confirmed) {
+      co_return confirmed.error();
+    }
+  }
+  if (credential.kind == Kind::kToken && table.has_users() && services.deps.issuers != nullptr &&
+      oidc::IsSignedToken(credential.value)) {
+    Result<access::Caller> job = co_await FindJob(services, credential.value);
+    co_return AsAuthentication(std::move(job));
+  }
+  co_return AsAuthentication(FindCaller(services, credential));
+}
+
+std::string ExpiryWarning(const Services& services, const access::Caller& caller) {
+  constexpr std::chrono::days kNotice(14);
+  const auto left = std::chrono::seconds(caller.expires_unix) -
+                    std::chrono::floor<std::chrono::seconds>(services.deps.clock.WallUnix());
+  if (caller.expires_unix == 0 || left > kNotice) {
+    return "";
+  }
+  const auto days = std::chrono::ceil<std::chrono::days>(left).count();
+  return fmt::format(
+      "warning: token {} expires within {}; `quorate token create` makes a new one\n",
+      caller.ToString(), days > 1 ? fmt::format("{} days", days) : "a day");
+}
+
+}  // namespace quorate::service

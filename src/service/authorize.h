@@ -1,0 +1,56 @@
+// Authorize() is the only place that decides what a caller may do. Every operation calls it.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "access/access_table.h"
+#include "base/result.h"
+#include "service/request_context.h"
+
+namespace quorate::service {
+
+enum class Action : std::uint8_t {
+  kProbe,             // Health and the page. Needs no credential, and none is looked at.
+  kListRepositories,  // Any caller, who sees the readable ones.
+  kShowOwn,           // Any user: its name, and the grants and webhooks that it administers.
+  kReadMetrics,       // Any user, because metrics name repositories.
+
+  // The scope is a repository.
+  kRead,           // Level read: fetch, history, configuration, the origin of a fork.
+  kPush,           // Level write.
+  kConsume,        // Level write: create, advance and remove consumers.
+  kCreate,         // Level write on a prefix of the name.
+  kSeeHiddenRefs,  // Level admin, like all that follow.
+  kConfigure,
+  kMaintain,  // Repack, check, purge.
+  kDelete,
+
+  // The scope is a repository, a prefix or "*". Level admin.
+  kShowSettings,    // Grants and webhooks.
+  kManageWebhooks,  // Not for jobs: what a job sets up must end with its token.
+  kGrant,           // Not for jobs.
+
+  // The scope is a user. For administrators, and for that user with a token that has no limits.
+  kManageCredentials,
+
+  // For administrators of the server.
+  kManageUsers,
+  kManageCluster,
+  kCallAnyHost,  // With a webhook.
+  kRestore,
+  kReadScripts,
+  kSetScripts,  // Only through the socket: a script is a program that runs on this machine.
+};
+
+// Whether Authorize() looks at the scope.
+bool HasScope(Action action);
+
+// Reads memory only.
+//   kUnauthenticated   the caller is anonymous, and might be allowed as a user
+//   kNotFound          the caller may not read the repository, which so looks like a missing one
+//   kPermissionDenied  all else
+Status Authorize(const access::AccessTable& table, const RequestContext& context, Action action,
+                 std::string_view scope = {});
+
+}  // namespace quorate::service

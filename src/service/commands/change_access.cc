@@ -1,0 +1,19 @@
+#include "service/commands/change_access.h"
+
+namespace quorate::service {
+
+Result<std::vector<NodeId>> ChangeAccess(
+    const Services& services, const RequestContext& context, const AccessChange& change,
+    const std::function<Status(access::AccessChanges&)>& make) {
+  cluster::Node& node = services.deps.node;
+  const auto authorize = [&] {
+    return Authorize(node.access(), context, change.action, change.scope);
+  };
+  QUORATE_TRY(authorize());
+  access::AccessChanges changes = node.ChangeAccess(context.actor);
+  changes.OnBehalfOf(node.access(), context.caller, authorize);
+  QUORATE_TRY(make(changes));
+  return node.ShareAccess();
+}
+
+}  // namespace quorate::service

@@ -1,0 +1,67 @@
+#include "service/commands/configure.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "git/config_variables.h"
+#include "git/ref_protection.h"
+#include "service/commands/transact.h"
+#include "txn/blocking.h"
+
+namespace quorate::service {
+namespace {
+
+using Values = std::vector<std::string>;
+
+// A rule that names users and groups means those of this moment, also if others get their names later. `before` is the
+// stored rule: a name in it that is no longer there stays as it is, so that a tool can send the same rule again. Blocks.
+Result<Values> StoredValues(cluster::Node& node, const access::Caller& caller,
+                            std::string_view variable, const Values& values, const Values& before) {
+  if (!variable.starts_with(git::kProtectSection) || std::ranges::all_of(values, git::IsKeyword)) {
+    return values;
+  }
+  QUORATE_TRY(txn::AwaitSnapshot(
+      node.meta()));  // They may have been created through another node just now.
+  const git::RefProtection::Holders former = git::ParseHolders(before);
+  git::RefProtection::Holders holders;
+  for (const std::string& name : values) {
+    const auto same = std::ranges::find(former, name, &git::RefProtection::Holder::name);
+    if (same != former.end() && !node.access().IsThere({.name = name})) {
+      holders.push_back(*same);
+      continue;
+    }
+    holders.push_back(QUORATE_TRY(node.access().FindHolders(caller, {name})).front());
+  }
+  return git::FormatHolders(holders);
+}
+
+Status StageChange(cluster::Node& node, const access::Caller& caller, RepositoryId repository,
+                   const ConfigChange& change, txn::Transaction& transaction) {
+  QUORATE_TRY(git::CheckConfigValues(change.name, change.values));
+  QUORATE_TRY(git::CheckConfigPatterns(change.name, change.values));
+  std::optional<Values> expected = change.expected;
+  const Values before = QUORATE_TRY(transaction.FindConfig(repository, change.name));
+  if (expected == git::ValuesForPeople(change.name, before)) {
+    expected = before;
+  }
+  Values stored = QUORATE_TRY(StoredValues(node, caller, change.name, change.values, before));
+  return transaction.StageConfig(repository, change.name, std::move(expected), std::move(stored));
+}
+
+}  // namespace
+
+Result<Lsn> Configure(const Services& services, const RequestContext& context,
+                      cluster::Repository& repository, const std::vector<ConfigChange>& changes) {
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    for (const ConfigChange& change : changes) {
+      QUORATE_TRY(
+          StageChange(services.deps.node, context.caller, repository.id(), change, transaction));
+    }
+    return Ok();
+  };
+  const txn::CommitOutcome outcome = QUORATE_TRY(
+      Transact(services, context, Action::kConfigure, repository, Attempts::kOne, stage));
+  return outcome.lsn;
+}
+
+}  // namespace quorate::service

@@ -1,0 +1,16 @@
+// Makes a repository with the objects, branches and tags of another one.
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+#include "service/request_context.h"
+#include "service/services.h"
+
+namespace quorate::service {
+
+// The caller must be allowed to read `origin` and to create `name`. Fails like Node::Fork(). Blocks.
+Status Fork(const Services& services, const RequestContext& context,
+            const cluster::Repository& origin, const std::string& name);
+
+}  // namespace quorate::service

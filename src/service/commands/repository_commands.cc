@@ -1,0 +1,65 @@
+#include "service/commands/repository_commands.h"
+
+#include <fmt/format.h>
+
+#include <optional>
+#include <utility>
+
+#include "base/bytes.h"
+#include "service/authorize.h"
+#include "service/commands/await.h"
+#include "service/commands/transact.h"
+#include "service/push/default_branch.h"
+
+namespace quorate::service {
+namespace {
+
+// If HEAD points at a missing branch, clones check out no files. So the branch must exist, except
+// before the first push.
+Status StageDefaultBranch(txn::Transaction& transaction, const cluster::Repository& repository,
+                          const std::string& branch) {
+  const txn::Snapshot& snapshot = transaction.snapshot();
+  const bool has_branches = QUORATE_TRY(HasBranches(snapshot, repository.id()));
+  if (has_branches && !QUORATE_TRY(snapshot.FindRef(repository.id(), branch)).has_value()) {
+    return Error(Code::kNotFound, fmt::format("{} has no branch '{}'; push it first",
+                                              repository.name(), Printable(branch)));
+  }
+  txn::RefValue head;
+  head.symref = branch;
+  return transaction.StageHead(repository.id(), std::move(head), std::nullopt,
+                               has_branches ? txn::HeadTarget::kExisting : txn::HeadTarget::kAny);
+}
+
+}  // namespace
+
+Result<RepositoryHandle> CreateRepository(const Services& services, const RequestContext& context,
+                                          cluster::CreateRepositoryOptions options) {
+  cluster::Node& node = services.deps.node;
+  QUORATE_TRY(cluster::Node::CheckRepositoryName(options.name));
+  QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, options.name));
+  return Await<Result<RepositoryHandle>>([&](cluster::Node::FindDone done) {
+    node.CreateRepository(std::move(options), std::move(done));
+  });
+}
+
+Status DeleteRepository(const Services& services, const RequestContext& context,
+                        const std::string& name) {
+  cluster::Node& node = services.deps.node;
+  QUORATE_TRY(Authorize(node.access(), context, Action::kDelete, name));
+  return Await<Status>(
+      [&](Callback<Status> done) { node.DeleteRepository(name, std::move(done)); });
+}
+
+Status SetDefaultBranch(const Services& services, const RequestContext& context,
+                        cluster::Repository& repository, const std::string& branch) {
+  const std::string full_name = FullBranchName(branch);
+  QUORATE_TRY(cluster::Node::CheckDefaultBranch(full_name));
+  const auto stage = [&](txn::Transaction& transaction) {
+    return StageDefaultBranch(transaction, repository, full_name);
+  };
+  QUORATE_TRY(Transact(services, context, Action::kConfigure, repository,
+                       Attempts::kUntilNobodyIsFaster, stage));
+  return Ok();
+}
+
+}  // namespace quorate::service

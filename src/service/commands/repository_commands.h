@@ -1,0 +1,23 @@
+// Creates and deletes repositories, and sets their default branch. Each call authorizes its caller,
+// fails like the function of cluster::Node that it uses, and blocks.
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+#include "service/request_context.h"
+#include "service/services.h"
+
+namespace quorate::service {
+
+Result<RepositoryHandle> CreateRepository(const Services& services, const RequestContext& context,
+                                          cluster::CreateRepositoryOptions options);
+
+Status DeleteRepository(const Services& services, const RequestContext& context,
+                        const std::string& name);
+
+// `branch` is a short or a full name. kNotFound: the repository has branches, but not this one.
+Status SetDefaultBranch(const Services& services, const RequestContext& context,
+                        cluster::Repository& repository, const std::string& branch);
+
+}  // namespace quorate::service

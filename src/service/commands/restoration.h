@@ -1,0 +1,39 @@
+// Restoration makes a new repository from one in the archive.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "archive/restore.h"
+#include "base/result.h"
+#include "service/request_context.h"
+#include "service/services.h"
+
+namespace quorate::service {
+
+// Calls block.
+class Restoration {
+ public:
+  // Finds `from` in the archive, and creates the empty repository `name`. For administrators.
+  static Result<Restoration> Begin(const Services& services, const RequestContext& context,
+                                   const std::string& from, const archive::Until& until,
+                                   const std::string& name);
+
+  const RepositoryHandle& repository() const { return repository_; }
+  // Fills the repository. May be repeated after an error. Webhooks hear nothing of these changes.
+  archive::Restored Run(const std::function<void(std::string_view)>& on_step) const;
+
+ private:
+  Restoration(const Services& services, archive::ArchiveFiles files,
+              archive::ArchivedRepository archived, const archive::Until& until,
+              RepositoryHandle repository);
+
+  const Services& services_;
+  archive::ArchiveFiles files_;
+  archive::ArchivedRepository archived_;
+  archive::Until until_;
+  RepositoryHandle repository_;
+};
+
+}  // namespace quorate::service

@@ -1,0 +1,27 @@
+// Runs the small transactions of commands.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include "base/result.h"
+#include "service/authorize.h"
+#include "service/request_context.h"
+#include "service/services.h"
+#include "txn/transaction.h"
+
+namespace quorate::service {
+
+enum class Attempts : std::uint8_t {
+  kOne,                  // The client gets a conflict as an error.
+  kUntilNobodyIsFaster,  // After a conflict try again from a new snapshot, up to ten times in all.
+};
+
+// Authorizes `action`, runs `stage`, and commits the staged changes on behalf of the caller. Returns
+// the error of one of these steps. Blocks. REQUIRES: the caller has read a current snapshot.
+Result<txn::CommitOutcome> Transact(const Services& services, const RequestContext& context,
+                                    Action action, cluster::Repository& repository,
+                                    Attempts attempts,
+                                    const std::function<Status(txn::Transaction&)>& stage);
+
+}  // namespace quorate::service

@@ -1,0 +1,27 @@
+// Adds and removes webhooks, and has their events delivered again. The administrators of a scope
+// manage its webhooks. All calls block.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "access/records.h"
+#include "base/result.h"
+#include "service/request_context.h"
+#include "service/services.h"
+
+namespace quorate::service {
+
+// Only administrators of the whole server may have it call a host that `[webhooks] allow` lacks.
+Status AddWebhook(const Services& services, const RequestContext& context, const std::string& name,
+                  access::Webhook webhook);
+
+Status RemoveWebhook(const Services& services, const RequestContext& context,
+                     const std::string& name);
+
+// Sets the webhook back to the entry `from` of a repository; 0: to what waits. The leader of the
+// repository notices.
+Status Redeliver(const Services& services, const RequestContext& context, const std::string& name,
+                 const std::string& repository_name, std::uint64_t from);
+
+}  // namespace quorate::service

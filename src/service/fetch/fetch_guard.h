@@ -1,0 +1,25 @@
+// FetchGuard: which objects a client may not fetch although some pack has them.
+//
+//   removed     an entry of the log has removed them, and their bytes go soon
+//   strangers   a fork shares packs with its origin, and its references do not need all of that
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "git/object_id.h"
+#include "net/asio.h"
+#include "service/services.h"
+
+namespace quorate::service {
+
+// Whether any fetch must be looked at. Cheap.
+bool NeedsGuard(const cluster::Repository& repository);
+
+// `request` is the whole body of a fetch. Returns an object that the client asks for and must not get. A new fork may
+// have to finish removing strangers first: this waits a minute at most. Errors are those of ReadRepository().
+Awaitable<Result<std::optional<git::ObjectId>>> FindRefusedWant(const Services& services,
+                                                                cluster::Repository& repository,
+                                                                std::string_view request);
+
+}  // namespace quorate::service

@@ -1,0 +1,538 @@
+#include "service/fetch/fetch_session.h"
+
+#include <fmt/format.h>
+
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <utility>
+
+#include "base/bytes.h"
+#include "git/fetch_request.h"
+#include "git/pkt_line.h"
+#include "net/side_tasks.h"
+#include "service/authorize.h"
+#include "service/child_gate.h"
+#include "service/fetch/fetch_guard.h"
+#include "service/fetch/in_process_fetch.h"
+#include "service/fetch/pack_cache.h"
+#include "service/fetch/ref_answers.h"
+#include "service/fetch/shared_fetch.h"
+#include "service/fetch/upload_pack_process.h"
+#include "service/read_repository.h"
+#include "service/service_child.h"
+
+namespace quorate::service {
+namespace {
+
+// A request up to this size is read whole before a process is started for it, so that a slow client
+// does not occupy one.
+constexpr std::size_t kGatherBytesMax = 256 << 10;
+// Of a request in which each object must be looked at. Git's clients send much less.
+constexpr std::size_t kGuardedBytesMax = 64 << 20;
+// The output of a process is kept up to this size, in case the process fails. The longest packet
+// fits.
+constexpr std::size_t kSaidBytesMax = 64 << 10;
+
+// Ends the answer. A client that left needs none.
+Awaitable<Status> SendLast(Channel& channel, std::string_view bytes) {
+  const Status sent = co_await channel.Finish(bytes);
+  static_cast<void>(sent);
+  co_return Ok();
+}
+
+Awaitable<Status> SendErrorPacket(Channel& channel, std::string message) {
+  std::string packet;
+  git::AppendErrorPacket(packet, message);
+  co_return co_await SendLast(channel, packet);
+}
+
+// Sends the error of a malformed request as an ERR packet, because Git shows that to its user.
+// Returns other errors of a parser.
+Awaitable<Status> RefuseRequest(Channel& channel, Error error) {
+  if (error.code() != Code::kInvalidArgument) {
+    co_return RequestFault(std::move(error));
+  }
+  co_return co_await SendErrorPacket(channel, error.message());
+}
+
+// Returns whether an ERR packet may follow the output `said`. It may after whole packets, unless a
+// pack, a side band or another ERR has begun.
+bool MayTellError(std::string_view said) {
+  while (!said.empty()) {
+    const Result<std::optional<git::Packet>> packet = git::TakePacket(said);
+    if (!packet || !packet->has_value()) {
+      return false;
+    }
+    const std::string_view text = git::WithoutNewline((*packet)->payload);
+    const bool in_band = !text.empty() && text.front() >= 1 && text.front() <= 3;
+    if (in_band || text == "packfile" || text.starts_with("ERR ")) {
+      return false;
+    }
+  }
+  return true;
+}
+
+// Finds the reason why `git upload-pack` failed in its stderr. Empty if there is no clear one.
+std::string CauseOf(std::string_view errors) {
+  constexpr std::string_view kFatal = "fatal: ";
+  constexpr std::string_view kSelf = "git upload-pack: ";
+  const std::size_t at = errors.find(kFatal);
+  if (at == std::string_view::npos) {
+    return "";
+  }
+  errors.remove_prefix(at + kFatal.size());
+  errors = errors.substr(0, errors.find('\n'));
+  if (errors == "the remote end hung up unexpectedly") {
+    return "the request ends too early";
+  }
+  if (errors.starts_with(kSelf)) {
+    errors.remove_prefix(kSelf.size());
+  }
+  return Printable(errors);
+}
+
+// One request of a fetch. The caches answer `ls-refs`. A small fetch is answered in process, and any
+// other by `git upload-pack`, whose output equal requests share.
+class FetchSession {
+ public:
+  FetchSession(const Services& services, RepositoryHandle repository, git::ProtocolVersion version,
+               Channel& channel, FetchNotes& notes)
+      : services_(services),
+        repository_(std::move(repository)),
+        version_(version),
+        channel_(channel),
+        notes_(notes) {}
+
+  Awaitable<Status> Run() { return version_ == git::ProtocolVersion::kV2 ? RunV2() : RunV0(); }
+
+ private:
+  Awaitable<Status> RunV0();
+  Awaitable<Status> RunV2();
+  Awaitable<Status> ListRefs(std::string rest, bool has_arguments);
+  Awaitable<Status> SendObjects(std::optional<std::size_t> arguments);
+  Awaitable<Status> Gather(std::size_t bytes_max);
+  Awaitable<Result<std::string>> AskGuard();
+  Awaitable<std::optional<Status>> RunShared();
+  Awaitable<bool> StreamShared(PackSpool::Reader& reader);
+  Awaitable<Status> RunProcess();
+  Awaitable<void> Feed(ServiceChild& child);
+  Awaitable<void> StreamOutput(ServiceChild& child);
+  Awaitable<bool> Send(std::string_view output);
+  Awaitable<Status> Conclude(int status);
+  void RememberOutput(std::string_view piece);
+  Awaitable<Status> SendFailure(int status);
+  void LogFailure(int status);
+
+  const Services& services_;
+  const RepositoryHandle repository_;
+  const git::ProtocolVersion version_;
+  Channel& channel_;
+  FetchNotes& notes_;
+
+  std::string begin_;  // Read from the client, not yet written to the process.
+  bool body_ended_ = false;
+  UploadPackProcess::View view_;
+  std::string errors_;  // The stderr of the process.
+  std::unique_ptr<net::GoneWatch> watch_;
+  std::optional<Error> cut_;   // Set if the client left, or its request broke off or is too long.
+  bool output_ended_ = false;  // The process needs no more input.
+  // The output of the process; nothing after it exceeded kSaidBytesMax.
+  std::optional<std::string> said_{std::in_place};
+};
+
+Awaitable<Status> FetchSession::RunV0() {
+  git::UploadRequestProbe probe(repository_->format());
+  while (!body_ended_ && probe.kind() == git::UploadRequestProbe::Kind::kNeedsMore) {
+    Status gathered = co_await Gather(begin_.size() + 1);
+    if (!gathered) {
+      co_return gathered;
+    }
+    if (Status looked = probe.Look(begin_); !looked) {
+      co_return co_await RefuseRequest(channel_, std::move(looked).error());
+    }
+  }
+  notes_.session = probe.session_id();
+  if (probe.kind() == git::UploadRequestProbe::Kind::kNeedsMore) {
+    co_return RequestFault(
+        Error(Code::kInvalidArgument, "the request ends within its first packet"));
+  }
+  if (probe.kind() == git::UploadRequestProbe::Kind::kFlushOnly) {
+    co_return co_await SendLast(channel_, "");
+  }
+  co_return co_await SendObjects(std::nullopt);
+}
+
+Awaitable<Status> FetchSession::RunV2() {
+  git::V2RequestParser parser(repository_->format());
+  std::string rest;
+  while (!parser.complete() && !body_ended_) {
+    Result<std::string_view> piece = co_await channel_.Read();
+    if (!piece) {
+      co_return std::move(piece).error();
+    }
+    std::string_view left = *piece;
+    body_ended_ = left.empty();
+    if (Status fed = body_ended_ ? parser.Finish() : parser.Feed(left); !fed) {
+      co_return co_await RefuseRequest(channel_, std::move(fed).error());
+    }
+    rest = left;
+  }
+  const git::V2RequestHead& head = parser.head();
+  notes_.session = head.session_id;
+  if (head.command == git::V2Command::kNone) {
+    co_return co_await SendLast(channel_, "");
+  }
+  if (head.command == git::V2Command::kLsRefs) {
+    co_return co_await ListRefs(std::move(rest), head.has_arguments);
+  }
+  begin_ = parser.bytes() + rest;
+  std::optional<std::size_t> arguments;
+  if (head.command == git::V2Command::kFetch && head.has_arguments) {
+    arguments = parser.bytes().size();
+  }
+  co_return co_await SendObjects(arguments);
+}
+
+Awaitable<Status> FetchSession::ListRefs(std::string rest, bool has_arguments) {
+  git::LsRefsParser parser;
+  std::string_view left = rest;
+  Status fed = has_arguments ? parser.Feed(left) : Ok();
+  while (fed && has_arguments && !parser.complete()) {
+    Result<std::string_view> piece = co_await channel_.Read();
+    if (!piece) {
+      co_return std::move(piece).error();
+    }
+    std::string_view more = *piece;
+    fed = more.empty() ? parser.Finish() : parser.Feed(more);
+  }
+  if (!fed) {
+    co_return co_await RefuseRequest(channel_, std::move(fed).error());
+  }
+  Result<RefCache::Answer> answer = FindLsRefs(services_, *repository_, parser.request());
+  if (*answer == nullptr) {
+    auto render = [this, &parser](const RepositoryView& view) {
+      return RenderLsRefs(services_, *repository_, view, parser.request());
+    };
+    answer = co_await ReadRepository(services_, *repository_, std::move(render));
+  }
+  if (!answer) {
+    co_return std::move(answer).error();
+  }
+  co_return co_await SendLast(channel_, **answer);
+}
+
+// Returns why the request must be refused; empty: it is allowed.
+Awaitable<Result<std::string>> FetchSession::AskGuard() {
+  Status gathered = co_await Gather(kGuardedBytesMax);
+  if (!gathered) {
+    co_return std::move(gathered).error();
+  }
+  if (!body_ended_) {
+    co_return fmt::format("upload-pack: the request is too long: the limit is {} bytes",
+                          kGuardedBytesMax);
+  }
+  const Result<std::optional<git::ObjectId>> refused =
+      co_await FindRefusedWant(services_, *repository_, begin_);
+  if (!refused) {
+    co_return refused.error();
+  }
+  co_return *refused ? "upload-pack: not our ref " + (*refused)->ToHex() : std::string();
+}
+
+Awaitable<Status> FetchSession::Gather(std::size_t bytes_max) {
+  while (!body_ended_ && begin_.size() < bytes_max) {
+    Result<std::string_view> piece = co_await channel_.Read();
+    if (!piece) {
+      co_return std::move(piece).error();
+    }
+    body_ended_ = piece->empty();
+    begin_ += *piece;
+  }
+  co_return Ok();
+}
+
+// `arguments` is the offset in `begin_` at which the arguments of a v2 fetch begin; nothing for other
+// requests.
+Awaitable<Status> FetchSession::SendObjects(std::optional<std::size_t> arguments) {
+  Status gathered = co_await Gather(kGatherBytesMax);
+  if (!gathered) {
+    co_return gathered;
+  }
+  if (NeedsGuard(*repository_)) {
+    Result<std::string> refusal = co_await AskGuard();
+    if (!refusal) {
+      co_return std::move(refusal).error();
+    }
+    if (!refusal->empty()) {
+      co_return co_await SendErrorPacket(channel_, *std::move(refusal));
+    }
+  }
+  // A v2 fetch that has arrived completely may be small enough to need no process.
+  if (body_ended_ && arguments.has_value()) {
+    const std::optional<std::string> answer = co_await AnswerInProcess(
+        services_, *repository_, std::string_view(begin_).substr(*arguments));
+    if (answer.has_value()) {
+      notes_.answered_by = "memory";
+      services_.metrics.fetches_by_memory.Add();
+      co_return co_await SendLast(channel_, *answer);
+    }
+  }
+  const bool is_fetch = arguments.has_value() || version_ != git::ProtocolVersion::kV2;
+  if (body_ended_ && is_fetch && services_.packs.is_on()) {
+    std::optional<Status> shared = co_await RunShared();
+    if (shared) {
+      co_return *std::move(shared);
+    }
+  }
+  notes_.answered_by = "process";
+  services_.metrics.fetches_by_process.Add();
+  co_return co_await RunProcess();
+}
+
+// Answers from the pack cache. Returns nothing if nothing was sent, and a process must answer.
+Awaitable<std::optional<Status>> FetchSession::RunShared() {
+  const std::optional<std::string> key = SharedFetchKey(version_, begin_);
+  if (!key) {
+    co_return std::nullopt;
+  }
+  Result<UploadPackProcess::View> view =
+      co_await UploadPackProcess::FindView(services_, *repository_);
+  if (!view) {
+    co_return Status(view.error());
+  }
+  view_ = std::move(*view);
+  PackCache::Place place = services_.packs.Join(view_->path() + " " + *key, channel_.client());
+  const bool is_new = place.to_fill != nullptr;
+  if (is_new) {
+    SharedFetch fetch{
+        .repository = repository_, .view = view_, .version = version_, .body = begin_};
+    co_await StartSharedFetch(services_, std::move(fetch), std::move(place.to_fill));
+  }
+  if (!co_await StreamShared(*place.reader)) {
+    co_return std::nullopt;
+  }
+  notes_.answered_by = is_new ? "process" : "cache";
+  (is_new ? services_.metrics.fetches_by_process : services_.metrics.fetches_by_cache).Add();
+  PackSpool::End end;
+  if (!cut_) {
+    end = place.reader->end();
+  }
+  place.reader = nullptr;
+  if (end.refusal) {
+    co_return Status(*end.refusal);
+  }
+  errors_ = std::move(end.errors);
+  co_return co_await Conclude(end.status);
+}
+
+// Returns false if the file of the answer cannot be read and nothing was sent.
+Awaitable<bool> FetchSession::StreamShared(PackSpool::Reader& reader) {
+  watch_ = channel_.WatchGone([&reader] { reader.Cancel(); });
+  for (;;) {
+    const Result<PackSpool::Piece> piece = co_await reader.Next();
+    if (!piece && piece.error().code() != Code::kCancelled && !channel_.started()) {
+      watch_.reset();
+      co_return false;
+    }
+    if (!piece) {
+      cut_ = piece.error();
+      break;
+    }
+    if (piece->bytes.empty()) {
+      break;
+    }
+    if (!co_await Send(piece->bytes)) {
+      break;
+    }
+  }
+  watch_.reset();
+  co_return true;
+}
+
+// Sends output of the process. Returns false if the client is gone.
+Awaitable<bool> FetchSession::Send(std::string_view output) {
+  RememberOutput(output);
+  const Status sent = co_await channel_.Write(output);
+  if (!sent) {
+    cut_ = sent.error();
+  }
+  co_return sent.has_value();
+}
+
+Awaitable<Status> FetchSession::RunProcess() {
+  // A client that leaves while it waits for a permit also leaves the queue. Its departure is
+  // visible only if it has nothing more to send.
+  std::stop_source gone;
+  if (body_ended_) {
+    watch_ = channel_.WatchGone([&gone] { gone.request_stop(); });
+  }
+  Result<ChildGate::Permit> permit =
+      co_await services_.children.Acquire(channel_.client(), gone.get_token());
+  watch_.reset();
+  if (!permit) {
+    co_return permit.error();
+  }
+  Result<UploadPackProcess::View> view =
+      co_await UploadPackProcess::FindView(services_, *repository_);
+  if (!view) {
+    co_return view.error();
+  }
+  view_ = std::move(*view);
+  Result<std::unique_ptr<UploadPackProcess>> started =
+      co_await UploadPackProcess::Start(services_, repository_, view_, version_);
+  if (!started) {
+    co_return started.error();
+  }
+
+  // Three coroutines serve stdin, stdout and stderr at the same time. The process could block on a
+  // pipe that is not served.
+  ServiceChild& process = (*started)->child();
+  net::SideTasks others(co_await asio::this_coro::executor);
+  others.Start([this, &process] { return Feed(process); });
+  others.Start(
+      [this, &process]() -> Awaitable<void> { errors_ = co_await process.CollectErrors(); });
+  co_await StreamOutput(process);
+  co_await others.Join();
+  const Result<int> status = co_await process.Wait();
+  co_return co_await Conclude(status ? *status : 128);
+}
+
+Awaitable<void> FetchSession::Feed(ServiceChild& child) {
+  Status fed = co_await child.WriteInput(begin_);
+  begin_ = {};
+  while (fed && !body_ended_) {
+    Result<std::string_view> piece = co_await channel_.Read();
+    if (!piece) {
+      if (!output_ended_) {
+        cut_ = std::move(piece).error();
+        child.Kill();
+      }
+      break;
+    }
+    body_ended_ = piece->empty();
+    if (!body_ended_) {
+      fed = co_await child.WriteInput(*piece);
+    }
+  }
+  child.CloseInput();
+  // Notices a disconnect also while the process is silent. Otherwise git could spend minutes
+  // packing for a client that has left.
+  if (body_ended_ && !output_ended_) {
+    watch_ = channel_.WatchGone([this, &child] {
+      cut_ = ClientGone();
+      child.Kill();
+    });
+  }
+}
+
+Awaitable<void> FetchSession::StreamOutput(ServiceChild& child) {
+  for (;;) {
+    const std::string_view piece = co_await child.ReadOutput();
+    if (piece.empty()) {
+      break;
+    }
+    if (!co_await Send(piece)) {
+      child.Kill();
+      break;
+    }
+  }
+  output_ended_ = true;
+  watch_.reset();
+  if (!body_ended_) {
+    channel_.StopReading();  // Feed() may wait for input that the process does not need.
+  }
+}
+
+void FetchSession::RememberOutput(std::string_view piece) {
+  if (said_.has_value() && said_->size() + piece.size() <= kSaidBytesMax) {
+    *said_ += piece;
+  } else {
+    said_.reset();
+  }
+}
+
+// `status` is how the process ended, whose output was sent.
+Awaitable<Status> FetchSession::Conclude(int status) {
+  if (cut_.has_value()) {
+    co_return RequestFault(*cut_);
+  }
+  if (status != 0) {
+    LogFailure(status);
+    co_return co_await SendFailure(status);
+  }
+  co_return co_await SendLast(channel_, "");
+}
+
+// `git upload-pack` refuses most malformed requests without a message to the client. This sends its
+// reason in an ERR packet, which Git shows.
+Awaitable<Status> FetchSession::SendFailure(int status) {
+  const bool killed = status > 128;
+  const bool may_tell = said_.has_value() && MayTellError(*said_);
+  if (killed && (!channel_.started() || !may_tell)) {
+    co_return Error(Code::kUnavailable, "git upload-pack was killed");
+  }
+  if (!may_tell) {
+    co_return co_await SendLast(channel_, "");
+  }
+  const std::string cause = CauseOf(errors_);
+  // A reason that contains paths of the server belongs in the log only.
+  const bool unfit = killed || cause.empty() || cause.find(view_->path()) != std::string::npos ||
+                     cause.find(repository_->objects().objects_directory()) != std::string::npos;
+  std::string message = "upload-pack: " + (unfit ? "failed on the server" : cause);
+  co_return co_await SendErrorPacket(channel_, std::move(message));
+}
+
+void FetchSession::LogFailure(int status) {
+  const std::string errors = Printable(errors_, 500);
+  services_.deps.logger.Warn("git upload-pack failed",
+                             {{"repository", std::string_view(repository_->name())},
+                              {"status", static_cast<std::uint64_t>(status)},
+                              {"stderr", std::string_view(errors)}});
+}
+
+}  // namespace
+
+Awaitable<Result<RefCache::Answer>> Advertise(const Services& services,
+                                              const RequestContext& context, std::string_view name,
+                                              const RepositoryHandle& repository,
+                                              git::Service git_service,
+                                              git::ProtocolVersion version) {
+  const bool pushes = git_service == git::Service::kReceivePack;
+  const Action action = repository == nullptr ? Action::kCreate
+                        : pushes              ? Action::kPush
+                                              : Action::kRead;
+  if (Status allowed = Authorize(services.deps.node.access(), context, action,
+                                 repository == nullptr ? name : repository->name());
+      !allowed) {
+    co_return std::move(allowed).error();
+  }
+  if (pushes && version == git::ProtocolVersion::kV2) {
+    version = git::ProtocolVersion::kV0;  // Protocol v2 has no push.
+  }
+  if (repository == nullptr) {
+    co_return std::make_shared<const std::string>(
+        RenderEmptyAdvertisement(git::ObjectFormat::kSha1, version));
+  }
+  if (RefCache::Answer known = FindAdvertisement(services, *repository, git_service, version)) {
+    co_return known;
+  }
+  auto render = [&](const RepositoryView& view) {
+    return RenderAdvertisement(services, *repository, view, git_service, version);
+  };
+  co_return co_await ReadRepository(services, *repository, std::move(render));
+}
+
+Awaitable<Status> RunFetch(const Services& services, const RequestContext& context,
+                           RepositoryHandle repository, git::ProtocolVersion version,
+                           Channel& channel, FetchNotes& notes) {
+  if (Status allowed =
+          Authorize(services.deps.node.access(), context, Action::kRead, repository->name());
+      !allowed) {
+    co_return allowed;
+  }
+  FetchSession session(services, std::move(repository), version, channel, notes);
+  co_return co_await session.Run();
+}
+
+}  // namespace quorate::service

@@ -1,0 +1,46 @@
+#include "service/fetch/upload_pack_process.h"
+
+#include <utility>
+
+#include "git/view.h"
+#include "net/hop.h"
+#include "service/fetch/ref_answers.h"
+#include "service/read_repository.h"
+
+namespace quorate::service {
+
+Awaitable<Result<UploadPackProcess::View>> UploadPackProcess::FindView(
+    const Services& services, cluster::Repository& repository) {
+  auto render = [&services, &repository](const RepositoryView& read) {
+    return RenderView(services, repository, read);
+  };
+  co_return co_await ReadRepository(services, repository, std::move(render));
+}
+
+Awaitable<Result<std::unique_ptr<UploadPackProcess>>> UploadPackProcess::Start(
+    const Services& services, RepositoryHandle repository, View view,
+    git::ProtocolVersion version) {
+  // After the view: then the objects that its references need are there.
+  Result<git::ObjectStore::GitHold> hold = co_await net::OnPool(
+      services.deps.git, [&repository] { return repository->objects().PrepareForGit(); });
+  if (!hold) {
+    co_return std::move(hold).error();
+  }
+  git::UploadPackOptions options;
+  options.view = view->path();
+  options.objects_directory = repository->objects().objects_directory();
+  options.version = version;
+  options.path_variable = services.options.path_variable;
+  options.pack_threads = services.options.pack_threads;
+  git::CommandLine command = git::UploadPackCommand(options);
+  Result<std::unique_ptr<ServiceChild>> child =
+      co_await ServiceChild::Launch(services.deps.children, services.deps.git, std::move(command));
+  if (!child) {
+    co_return std::move(child).error();
+  }
+  services.metrics.children_started.Add();
+  co_return std::unique_ptr<UploadPackProcess>(new UploadPackProcess(
+      std::move(repository), std::move(view), *std::move(hold), *std::move(child)));
+}
+
+}  // namespace quorate::service

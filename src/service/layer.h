@@ -1,0 +1,99 @@
+// ServiceLayer owns what the pushes, fetches and commands of all protocols share: caches, limits on
+// child processes, and metrics. Each protocol's server gets the same one.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "archive/archive_files.h"
+#include "base/result.h"
+#include "cluster/node.h"
+#include "env/child.h"
+#include "env/clock.h"
+#include "env/file_system.h"
+#include "env/logger.h"
+#include "env/metrics.h"
+#include "env/strand.h"
+
+namespace quorate::hooks {
+class Scripts;
+}
+namespace quorate::oidc {
+class Issuers;
+}
+
+namespace quorate::service {
+
+struct Services;
+
+struct ServiceOptions {
+  bool users_required = false;  // Until there is a user, only clients on this machine are served.
+  bool create_on_push = false;
+  // The most that is read of the pack of a refused push, so that its client gets the reason.
+  std::uint64_t refused_pack_bytes_max = 64 << 20;
+
+  std::size_t ref_cache_bytes_max = 64 << 20;
+  std::size_t views_max = 256;
+  // The files of the pack cache (fetch/pack_cache.h). 0 switches it off.
+  std::uint64_t pack_cache_bytes_max = 0;
+  std::uint64_t pack_cache_answer_bytes_max = 1 << 30;  // Longer answers are not kept.
+  std::chrono::milliseconds pack_cache_age_max{300'000};
+  // Limits the `git upload-pack` processes that run at the same time. The same limit applies
+  // separately to the `git index-pack` processes that receive large pushes.
+  std::size_t children_max = 16;
+  std::size_t children_waiting_max = 4096;        // Requests that wait for a process; beyond: 503.
+  std::chrono::milliseconds child_wait{600'000};  // The longest such wait; then 503.
+  // A fetch that reads more objects than this runs `git upload-pack`. 0: every fetch does.
+  std::uint32_t in_process_fetch_objects_max = 256;
+  std::size_t pack_threads = 1;                                // For one `git pack-objects`.
+  std::string path_variable = "/usr/local/bin:/usr/bin:/bin";  // PATH of child processes.
+
+  archive::ArchivePlace archive;           // Without a target there is none.
+  std::vector<std::string> webhook_hosts;  // hooks::AllowedHosts
+
+  std::string views_directory;  // Absolute; emptied at start. Also holds the pack cache.
+};
+
+// All outlive the layer.
+struct ServiceDeps {
+  cluster::Node& node;
+  env::StrandPool& git;       // For pushes and fetches; may block.
+  env::StrandPool& cache;     // For the files of the pack cache; may block.
+  env::StrandPool& commands;  // For commands, which block while they wait for other nodes.
+  env::Timers& timers;
+  env::ChildLauncher& children;
+  env::FileSystem& files;
+  const env::Clock& clock;
+  env::Logger& logger;
+  env::Metrics& metrics;
+  hooks::Scripts* scripts = nullptr;  // Null: pushes run none.
+  oidc::Issuers* issuers = nullptr;   // Null: identity tokens of other systems do not count.
+};
+
+// Safe from any thread. Destroy it after the last request has ended, and before its pools stop.
+class ServiceLayer {
+ public:
+  // Errors are those of env::FileSystem for the directory of views. Blocks.
+  static Result<std::unique_ptr<ServiceLayer>> Open(ServiceOptions options,
+                                                    const ServiceDeps& deps);
+  ~ServiceLayer();
+
+  ServiceLayer(const ServiceLayer&) = delete;
+  ServiceLayer& operator=(const ServiceLayer&) = delete;
+
+  const Services& services() const;
+  // Jobs, and requests that wait for changes, end soon.
+  void BeginStop();
+
+ private:
+  struct Parts;
+  explicit ServiceLayer(std::unique_ptr<Parts> parts);
+
+  std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace quorate::service

@@ -1,0 +1,58 @@
+#include "service/push/first_push.h"
+
+#include <utility>
+
+#include "cluster/elsewhere.h"
+#include "net/hop.h"
+#include "service/read_repository.h"
+
+namespace quorate::service {
+namespace {
+
+// Another push may create the repository and remove it again before FindRepository() gets it.
+constexpr int kAttemptsMax = 5;
+
+Awaitable<Result<RepositoryHandle>> Create(const Services& services, const std::string& name) {
+  cluster::CreateRepositoryOptions options;
+  options.name = name;
+  options.format = git::ObjectFormat::kSha1;
+  options.removed_if_unchanged = true;
+  auto start = [&services, &options](Callback<Result<RepositoryHandle>> done) {
+    services.deps.node.CreateRepository(std::move(options), std::move(done));
+  };
+  co_return co_await net::AwaitCallback<Result<RepositoryHandle>>(std::move(start));
+}
+
+}  // namespace
+
+Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services, std::string name) {
+  for (int left = kAttemptsMax;; --left) {
+    Result<RepositoryHandle> made = co_await Create(services, name);
+    if (made || made.error().code() != Code::kAlreadyExists) {
+      co_return made;
+    }
+    Result<RepositoryHandle> found = co_await FindRepository(services, name);
+    if (!found && cluster::ElsewhereOf(found.error()) != nullptr) {
+      // The request cannot go there any more, because its first part has been read.
+      co_return Error(Code::kUnavailable,
+                      "another push has just created the repository; push again");
+    }
+    if (found || found.error().code() != Code::kNotFound) {
+      co_return found;
+    }
+    if (left == 1) {
+      co_return made;  // An old repository of this name is still being deleted.
+    }
+  }
+}
+
+Awaitable<void> ReleaseUnchanged(const Services& services, RepositoryHandle repository) {
+  auto start = [&services, &repository](Callback<Status> done) {
+    services.deps.node.ReleaseUnchanged(std::move(repository), std::move(done));
+  };
+  // If the removal fails, an empty repository may stay. The client needs the reason of the refusal, not this one.
+  const Status released = co_await net::AwaitCallback<Status>(std::move(start));
+  static_cast<void>(released);
+}
+
+}  // namespace quorate::service

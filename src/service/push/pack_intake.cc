@@ -1,0 +1,91 @@
+#include "service/push/pack_intake.h"
+
+#include <utility>
+
+#include "net/hop.h"
+
+namespace quorate::service {
+namespace {
+
+// Small reads are gathered up to this size, because a hop to the pool costs more than a copy.
+constexpr std::size_t kGatherBytesMax = 256 << 10;
+
+}  // namespace
+
+Awaitable<PackIntake::Received> PackIntake::ReadPack(Push& push) {
+  std::string gathered;
+  while (!body_ended_) {
+    if (push.unpack_failed() || push.repeated() || !push.request().expects_pack()) {
+      place_.reset();  // No process will index the rest.
+      co_return co_await Drop();
+    }
+    Result<std::string_view> piece = co_await source_.Read();
+    if (!piece) {
+      co_return Received::kBrokenOff;
+    }
+    body_ended_ = piece->empty();
+    gathered += *piece;
+    if (gathered.size() < kGatherBytesMax) {
+      continue;
+    }
+    const bool may_write = co_await TakePlace(push);
+    if (!may_write) {
+      continue;
+    }
+    // Checks the disk for every piece: this pack and others may use up the space that the log
+    // needs.
+    auto write = [this, &push, &gathered] {
+      if (const Status writable = services_.deps.node.CheckWritable(); writable) {
+        push.WritePack(gathered);
+      } else {
+        push.RefuseAll(writable.error());
+      }
+      return true;
+    };
+    co_await net::OnPool(services_.deps.git, std::move(write));
+    written_ = true;
+    gathered.clear();
+  }
+  rest_ = std::move(gathered);
+  co_return Received::kWhole;
+}
+
+void PackIntake::WriteRest(Push& push, bool keep) {
+  push.WritePack(rest_);
+  if (!keep) {
+    rest_ = {};
+  }
+}
+
+Awaitable<PackIntake::Received> PackIntake::Drop() {
+  std::uint64_t dropped = 0;
+  while (!body_ended_) {
+    const Result<std::string_view> piece = co_await source_.Read();
+    if (!piece) {
+      co_return Received::kBrokenOff;
+    }
+    body_ended_ = piece->empty();
+    dropped += piece->size();
+    if (dropped > services_.options.refused_pack_bytes_max) {
+      source_.StopReading();
+      co_return Received::kTooMuchLeft;
+    }
+  }
+  co_return Received::kWhole;
+}
+
+// This pack is large enough for a `git index-pack` of its own, which needs a permit. If there is
+// none, refuses the push and returns false.
+Awaitable<bool> PackIntake::TakePlace(Push& push) {
+  if (!place_.has_value()) {
+    Result<ChildGate::Permit> place = co_await services_.indexers.Acquire(source_.client());
+    if (!place) {
+      push.RefuseAll(place.error());
+      co_return false;
+    }
+    place_.emplace(std::move(*place));
+  }
+  co_return true;
+}
+
+}  // namespace quorate::service

@@ -1,0 +1,471 @@
+#include "service/push/push.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/bytes.h"
+#include "service/repository_settings.h"
+
+namespace quorate::service {
+namespace {
+
+namespace reason = git::reason;
+
+constexpr std::string_view kNotPartOfTransaction =
+    "the transaction of this id is committed, and did not do this";
+constexpr std::size_t kProgressBytesMax = 16 << 10;  // Between two calls of TakeProgress().
+
+// Describes a conflict in one line for side band 2, worded like `git receive-pack`.
+std::string Describe(std::string_view ref, const txn::Conflict& conflict) {
+  switch (conflict.kind) {
+    case txn::Conflict::Kind::kNameConflict:
+      return fmt::format("error: cannot lock ref '{0}': '{1}' exists; cannot create '{0}'\n", ref,
+                         conflict.key.name);
+    case txn::Conflict::Kind::kRepositoryGone:
+      return "error: the repository was deleted\n";
+    case txn::Conflict::Kind::kRepositoryExists:
+    case txn::Conflict::Kind::kReadChanged:
+      return fmt::format("error: cannot lock ref '{}': another push was faster\n", ref);
+    case txn::Conflict::Kind::kValueChanged:
+      break;
+  }
+  if (!conflict.found.has_value()) {
+    return fmt::format("error: cannot lock ref '{0}': unable to resolve reference '{0}'\n", ref);
+  }
+  if (!conflict.expected.has_value()) {
+    return fmt::format("error: cannot lock ref '{}': reference already exists\n", ref);
+  }
+  return fmt::format("error: cannot lock ref '{}': is at {} but expected {}\n", ref,
+                     conflict.found->id.ToHex(), conflict.expected->id.ToHex());
+}
+
+std::string_view ReasonOf(const txn::Conflict& conflict) {
+  const bool exists = conflict.kind == txn::Conflict::Kind::kValueChanged &&
+                      conflict.found.has_value() && !conflict.expected.has_value();
+  return exists ? reason::kReferenceAlreadyExists : reason::kFailedToUpdateRef;
+}
+
+}  // namespace
+
+Push::Push(std::shared_ptr<cluster::Repository> repository, git::PushRequest request,
+           std::string transaction, txn::NamedBy named_by)
+    : repository_(std::move(repository)),
+      request_(std::move(request)),
+      transaction_(std::move(transaction)),
+      named_by_(named_by),
+      commands_(request_.commands.size()),
+      peeled_(request_.commands.size()) {
+}
+
+void Push::WritePack(std::string_view bytes) {
+  QUORATE_CHECK(request_.expects_pack());
+  if (unpack_failed() || bytes.empty()) {
+    return;
+  }
+  Status written = receiver_ == nullptr ? BeginPack() : Ok();
+  if (written) {
+    written = CheckInputSize(bytes.size());
+  }
+  if (written) {
+    written = receiver_->Write(bytes);
+  }
+  if (!written) {
+    RefuseAll(written.error());
+  }
+}
+
+// Reads the repository's settings for packs once, when the first bytes arrive.
+Status Push::BeginPack() {
+  const txn::Snapshot snapshot = QUORATE_TRY(repository_->transactions().LocalSnapshot());
+  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(snapshot, repository_->id()));
+  input_bytes_max_ = settings->max_input_bytes;
+  newest_drop_ = repository_->objects().newest_drop();
+  fsck_rules_ = git::FsckRulesOf(*settings);
+  receiver_ = repository_->objects().NewReceiver(cancel_.get_token(), fsck_rules_);
+  receiver_->OnProgress([this](std::string_view line) { AddProgress(line); });
+  return Ok();
+}
+
+void Push::FinishPack() {
+  if (unpack_failed()) {
+    return;
+  }
+  if (receiver_ == nullptr) {
+    RefuseAll(Error(Code::kInvalidArgument, "the request has no pack"));
+    return;
+  }
+  Result<std::unique_ptr<git::QuarantinedPack>> finished = receiver_->Finish();
+  messages_ += receiver_->warnings();
+  if (!finished) {
+    // A shallow client leaves out the history beyond its boundary. If the store lacks it too, the
+    // pack breaks the closure rule.
+    if (!request_.shallow.empty() && finished.error().code() == Code::kInvalidArgument) {
+      RefuseRest(reason::kShallowUpdateNotAllowed);
+    }
+    RefuseAll(finished.error());
+    return;
+  }
+  pack_ = std::move(*finished);
+}
+
+// Checks receive.maxInputSize. PackReceiver checks the limits of the server.
+Status Push::CheckInputSize(std::size_t more) {
+  input_bytes_ += more;
+  if (input_bytes_max_ > 0 && input_bytes_ > input_bytes_max_) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("pack exceeds maximum allowed size ({} bytes)", input_bytes_max_));
+  }
+  return Ok();
+}
+
+// A line that ends with CR is replaced by the next one, as on the client's terminal.
+void Push::AddProgress(std::string_view line) {
+  const MutexLock lock(progress_mutex_);
+  if (progress_.ends_with('\r')) {
+    const std::size_t before = progress_.rfind('\n');
+    progress_.resize(before == std::string::npos ? 0 : before + 1);
+  }
+  if (progress_.size() + line.size() <= kProgressBytesMax) {
+    progress_ += line;
+  }
+}
+
+std::string Push::TakeProgress() {
+  const MutexLock lock(progress_mutex_);
+  return std::exchange(progress_, {});
+}
+
+void Push::RefuseAll(const Error& error) {
+  unpack_error_ = error.message();
+  may_retry_ = error.code() == Code::kResourceExhausted || error.code() == Code::kUnavailable;
+  pack_.reset();
+  receiver_.reset();
+  RefuseRest(reason::kUnpackerError);
+}
+
+void Push::RefuseRest(std::string_view why) {
+  for (Command& command : commands_) {
+    if (command.refusal.empty()) {
+      command.refusal = why;
+    }
+  }
+}
+
+Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
+  txn::TransactionOptions options;
+  options.id = transaction_;
+  options.named_by = named_by_;
+  options.actor = pusher.actor;
+  options.push_options = request_.push_options;
+  options.all_or_nothing = request_.capabilities.atomic;
+  options.isolation = txn::Isolation::kSerializable;
+  txn::Transaction transaction = QUORATE_TRY(repository_->transactions().Begin(options));
+  // What is removed from now on is a conflict.
+  const auto check_again = [this] {
+    return receiver_ != nullptr && repository_->objects().newest_drop() != newest_drop_
+               ? receiver_->CheckAgain()
+               : Ok();
+  };
+  QUORATE_TRY(check_again());
+  QUORATE_TRY(DeclareUnknownValues(transaction));
+  QUORATE_TRY(Judge(transaction.snapshot(), pusher.is_among));
+  if (pusher.scripts) {
+    QUORATE_TRY(AskScripts(transaction.snapshot(), pusher));
+  }
+  const auto refused = [](const Command& command) { return !command.refusal.empty(); };
+  if (request_.capabilities.atomic && std::ranges::any_of(commands_, refused)) {
+    RefuseRest(reason::kAtomicPushFailure);
+    return std::optional<txn::Transaction>();
+  }
+  if (head_move_ && head_move_->replaces && !options.all_or_nothing) {
+    // Deleting the old default branch, writing the new one and moving HEAD must happen together.
+    // That is an option of Begin(), so begin again.
+    options.all_or_nothing = true;
+    transaction = QUORATE_TRY(repository_->transactions().Begin(options));
+    QUORATE_TRY(check_again());
+  }
+  // A push that was judged by rules that have changed since is a conflict. Other settings count as of its beginning, if
+  // that is known to be the newest state.
+  for (const std::string_view rules : {git::kProtectSection, git::kPushRuleSection}) {
+    QUORATE_TRY(transaction.DeclareConfigPrefixRead(repository_->id(), rules));
+  }
+  if (pusher.is_tentative) {
+    QUORATE_TRY(transaction.DeclareConfigPrefixRead(repository_->id(), "receive."));
+    QUORATE_TRY(transaction.DeclareConfigPrefixRead(repository_->id(), "transfer."));
+  }
+  QUORATE_TRY(transaction.DeclareObjectsRead());
+  QUORATE_TRY(StageRefs(transaction));
+  if (staged_.empty()) {
+    return std::optional<txn::Transaction>();
+  }
+  checked_by_commit_ = pusher.is_tentative && staged_.size() == commands_.size() && !head_move_ &&
+                       !may_lack_branches_ && !transaction.has_counted_names();
+  // Deletions need no objects. Those of refused commands would not be new to the rules at the next push.
+  const bool needs_pack = std::ranges::any_of(
+      staged_, [this](std::size_t i) { return !request_.commands[i].deletes(); });
+  if (needs_pack && pack_ != nullptr && pack_->record().objects > 0) {
+    // The log entry of a large pack contains only its digest. So the pack must be durable before
+    // the commit.
+    QUORATE_TRY(pack_->Persist());
+    QUORATE_TRY(transaction.StagePack(repository_->id(), std::move(pack_)));
+  }
+  return std::optional<txn::Transaction>(std::move(transaction));
+}
+
+// Without the old commit of an update nobody can tell whether it is forced, so the update counts as allowed. It must not
+// succeed because that commit arrives before this one. Then it is judged again.
+Status Push::DeclareUnknownValues(txn::Transaction& transaction) {
+  for (const git::PushCommand& command : request_.commands) {
+    if (!command.deletes() && !command.old_id.IsZero() &&
+        !QUORATE_TRY(repository_->objects().Contains(command.old_id))) {
+      QUORATE_TRY(transaction.DeclareRefRead(repository_->id(), command.ref));
+    }
+  }
+  return Ok();
+}
+
+Status Push::StageRefs(txn::Transaction& transaction) {
+  bool any_deleted = false;
+  for (std::size_t i = 0; i < commands_.size(); ++i) {
+    if (commands_[i].staged) {
+      QUORATE_TRY(StageOne(transaction, i));
+      any_deleted = any_deleted || request_.commands[i].deletes();
+    }
+  }
+  if (head_move_) {
+    return StageHead(transaction, *head_move_);
+  }
+  // A deletion was allowed because HEAD points at another branch. Commit only if it still does.
+  return any_deleted ? transaction.VerifyRef(repository_->id(), "HEAD", head_) : Ok();
+}
+
+Status Push::Judge(const txn::Snapshot& snapshot, const PushJudge::IsAmong& is_among) {
+  PushJudge judge(*repository_, snapshot, receiver_.get(), request_, is_among);
+  QUORATE_TRY(judge.Run());
+  // The pack was checked by the settings of an earlier moment.
+  const git::RepositorySettings& settings = judge.settings();
+  if (receiver_ != nullptr &&
+      (settings.max_input_bytes != input_bytes_max_ || git::FsckRulesOf(settings) != fsck_rules_)) {
+    return Error(Code::kConflict, "the settings of the repository have just changed; push again");
+  }
+  for (std::size_t i = 0; i < commands_.size(); ++i) {
+    const PushJudge::Verdict& verdict = judge.verdicts()[i];
+    commands_[i].refusal = verdict.refusal;
+    commands_[i].staged = verdict.refusal.empty() && !verdict.needless;
+    peeled_[i] = verdict.peeled;
+  }
+  head_ = judge.head();
+  head_move_ = judge.head_move();
+  may_lack_branches_ = judge.may_lack_branches();
+  messages_ += judge.messages();
+  return Ok();
+}
+
+// What the scripts judge is what the transaction will do: it compares the old values again.
+Status Push::AskScripts(const txn::Snapshot& snapshot, const Pusher& pusher) {
+  hooks::Scripts::Push push{.repository = *repository_,
+                            .snapshot = snapshot,
+                            .user = pusher.actor.substr(0, pusher.actor.find('/')),
+                            .transaction = transaction_,
+                            .options = request_.push_options};
+  std::vector<Command*> asked;
+  for (std::size_t i = 0; i < commands_.size(); ++i) {
+    if (commands_[i].staged) {
+      const git::PushCommand& command = request_.commands[i];
+      push.moves.push_back({.ref = command.ref, .before = command.old_id, .after = command.new_id});
+      asked.push_back(&commands_[i]);
+    }
+  }
+  if (asked.empty()) {
+    return Ok();
+  }
+  if (pack_ != nullptr && pack_->record().objects > 0) {
+    push.new_objects = QUORATE_TRY(receiver_->DirectoryForGit(pack_->record()));
+  }
+  const hooks::Scripts::Verdict verdict = QUORATE_TRY(pusher.scripts(push));
+  messages_ += verdict.said;
+  for (std::size_t i = 0; i < asked.size(); ++i) {
+    asked[i]->refusal = verdict.refusals[i];
+    asked[i]->staged = verdict.refusals[i].empty();
+  }
+  KeepDefaultBranch();
+  return Ok();
+}
+
+// HEAD was to move from a branch that goes to one that comes. Unless the scripts allow both, it stays, and so does its
+// branch.
+void Push::KeepDefaultBranch() {
+  const auto find = [this](std::string_view ref, bool deletes) {
+    for (std::size_t i = 0; i < commands_.size(); ++i) {
+      if (request_.commands[i].ref == ref && request_.commands[i].deletes() == deletes) {
+        return &commands_[i];
+      }
+    }
+    return static_cast<Command*>(nullptr);
+  };
+  if (!head_move_) {
+    return;
+  }
+  Command* const comes = find(head_move_->branch, /*deletes=*/false);
+  Command* const goes = head_move_->replaces ? find(head_.symref, /*deletes=*/true) : nullptr;
+  const bool both = (comes == nullptr || comes->staged) && (goes == nullptr || goes->staged);
+  if (both) {
+    return;
+  }
+  if (goes != nullptr && goes->staged) {
+    *goes = {.refusal = std::string(reason::kDeletionOfCurrentBranchProhibited)};
+  }
+  head_move_.reset();
+}
+
+// If two first pushes run concurrently, the first to commit sets HEAD. The second keeps that value
+// and is not refused for it.
+Status Push::StageHead(txn::Transaction& transaction, const PushJudge::HeadMove& move) const {
+  const auto target =
+      move.replaces ? txn::HeadTarget::kExisting : txn::HeadTarget::kExistingElseKeep;
+  txn::RefValue value;
+  value.symref = move.branch;
+  return transaction.StageHead(repository_->id(), std::move(value), head_, target);
+}
+
+Status Push::StageOne(txn::Transaction& transaction, std::size_t index) {
+  const git::PushCommand& command = request_.commands[index];
+  txn::RefUpdate update;
+  update.repository = repository_->id();
+  update.name = command.ref;
+  update.expected.emplace();
+  if (!command.old_id.IsZero()) {
+    update.expected->value =
+        txn::RefValue{.id = command.old_id, .peeled = std::nullopt, .symref = ""};
+  }
+  if (!command.deletes()) {
+    update.value = txn::RefValue{.id = command.new_id, .peeled = peeled_[index], .symref = ""};
+  }
+  QUORATE_TRY(transaction.StageRef(std::move(update)));
+  staged_.push_back(index);
+  return Ok();
+}
+
+void Push::OnCommitted(const txn::CommitOutcome& outcome) {
+  committed_ = outcome.lsn.value != 0;
+  QUORATE_CHECK(outcome.refs.empty() || outcome.refs.size() == staged_.size());
+  for (std::size_t i = 0; i < outcome.refs.size(); ++i) {
+    if (outcome.refs[i].has_value()) {
+      RefuseConflict(staged_[i], *outcome.refs[i]);
+    }
+  }
+}
+
+void Push::RefuseConflict(std::size_t index, const txn::Conflict& conflict) {
+  commands_[index].conflicted = true;
+  commands_[index].refusal = ReasonOf(conflict);
+  messages_ += Describe(request_.commands[index].ref, conflict);
+  if (conflict.winner.has_value()) {
+    messages_ +=
+        fmt::format("note: '{}' was written by transaction {}, entry {}\n", conflict.key.ToString(),
+                    conflict.winner->transaction.ToHex(), conflict.winner->lsn.value);
+  }
+}
+
+void Push::OnNothingDone(const Error& error) {
+  const txn::Conflicts* conflicts = txn::ConflictOf(error);
+  if (conflicts == nullptr) {
+    RefuseRest(error.message());
+    return;
+  }
+  bool told = false;
+  for (std::size_t i = 0; i < conflicts->refs.size() && i < staged_.size(); ++i) {
+    if (conflicts->refs[i].has_value()) {
+      RefuseConflict(staged_[i], *conflicts->refs[i]);
+      told = true;
+    }
+  }
+  if (!told) {  // The conflict is not about a reference.
+    commands_.front().conflicted = true;
+    messages_ += "error: " + error.message() + "\n";
+  }
+  RefuseRest(request_.capabilities.atomic ? reason::kAtomicPushFailure
+                                          : reason::kTransactionFailed);
+}
+
+Status Push::AnswerAsBefore(const txn::Snapshot& snapshot,
+                            const txn::CommittedTransaction& before) {
+  repeated_ = true;
+  unpack_error_.clear();
+  pack_.reset();
+  receiver_.reset();
+  messages_.clear();
+  std::map<std::string, std::optional<txn::RefValue>> done;
+  for (txn::RefEvent& event : QUORATE_TRY(snapshot.EventsOf(repository_->id(), before.lsn))) {
+    done.emplace(std::move(event.name), std::move(event.after));
+  }
+  for (std::size_t i = 0; i < commands_.size(); ++i) {
+    const git::PushCommand& command = request_.commands[i];
+    commands_[i] = {};
+    const auto event = done.find(command.ref);
+    const std::optional<txn::RefValue> made =
+        event != done.end()
+            ? event->second
+            : QUORATE_TRY(snapshot.FindRefAt(repository_->id(), command.ref, before.lsn));
+    const bool was_applied = command.deletes() ? !made : made && made->id == command.new_id;
+    if (!was_applied) {
+      commands_[i].refusal = kNotPartOfTransaction;
+    }
+  }
+  return Ok();
+}
+
+std::optional<Error> Push::ReasonOfAbort() const {
+  if (repeated_ || committed_ || !staged_.empty()) {
+    return std::nullopt;
+  }
+  if (unpack_failed()) {
+    return Error(may_retry_ ? Code::kUnavailable : Code::kInvalidArgument, unpack_error_);
+  }
+  for (std::size_t i = 0; i < commands_.size(); ++i) {
+    if (!commands_[i].refusal.empty()) {
+      return Error(
+          Code::kInvalidArgument,
+          fmt::format("{}: {}", Printable(request_.commands[i].ref), commands_[i].refusal));
+    }
+  }
+  return std::nullopt;
+}
+
+git::PushReport Push::Report() const {
+  git::PushReport report;
+  report.unpack_error = unpack_error_;
+  for (std::size_t i = 0; i < commands_.size(); ++i) {
+    git::CommandReport& line = report.commands.emplace_back();
+    line.ref = request_.commands[i].ref;
+    line.refusal = commands_[i].refusal;
+  }
+  return report;
+}
+
+std::string_view Push::OutcomeName() const {
+  if (repeated_) {
+    return "repeated";
+  }
+  if (unpack_failed()) {
+    return "unpack_error";
+  }
+  std::size_t refused = 0;
+  bool conflicted = false;
+  for (const Command& command : commands_) {
+    refused += command.refusal.empty() ? 0 : 1;
+    conflicted = conflicted || command.conflicted;
+  }
+  if (refused == 0) {
+    return "committed";
+  }
+  if (committed_) {
+    return "partial";
+  }
+  return conflicted ? "conflict" : "refused";
+}
+
+}  // namespace quorate::service

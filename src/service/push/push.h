@@ -1,0 +1,138 @@
+// Push: the part of a push that needs no network. It checks the pack, stages the commands that
+// PushJudge allows, and turns the outcome into Git's report.
+//
+// Used by one thread at a time. Calls marked "blocks" belong on the `git` pool. Destroying it drops
+// a pack that was not committed, and blocks too.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/mutex.h"
+#include "base/result.h"
+#include "cluster/node.h"
+#include "git/push_report.h"
+#include "git/push_request.h"
+#include "hooks/scripts.h"
+#include "objects/object_store.h"
+#include "service/push/push_judge.h"
+#include "txn/transaction.h"
+
+namespace quorate::service {
+
+class Push {
+ public:
+  // Holds `repository` until it is destroyed. `transaction` is the transaction id, 16 raw bytes.
+  Push(std::shared_ptr<cluster::Repository> repository, git::PushRequest request,
+       std::string transaction, txn::NamedBy named_by);
+
+  const git::PushRequest& request() const { return request_; }
+  const std::string& transaction() const { return transaction_; }
+
+  // Blocks. Takes the next bytes of the pack. After an error it ignores them. REQUIRES: the request
+  // expects a pack.
+  void WritePack(std::string_view bytes);
+  // Blocks. Checks the pack after its last byte.
+  void FinishPack();
+  // Any thread, also during other calls. Those end soon, and the pack is refused.
+  void CancelPack() { cancel_.request_stop(); }
+  // The pack was refused, and with it every command. The report has the reason.
+  bool unpack_failed() const { return !unpack_error_.empty(); }
+  // Any thread, also during other calls. Returns the progress lines that are new since the last
+  // call.
+  std::string TakeProgress();
+
+  struct Pusher {
+    std::string actor;
+    PushJudge::IsAmong is_among;  // Who that is, for the repository's rules.
+    // Asks the scripts of the server; null if there are none.
+    std::function<Result<hooks::Scripts::Verdict>(const hooks::Scripts::Push&)> scripts = nullptr;
+    bool is_tentative = false;  // Others may know of newer commits than this node.
+  };
+  // Blocks. Begins the transaction, judges the commands and stages the allowed ones. Returns
+  // nothing if no command is left to commit. After an error nothing was done.
+  Result<std::optional<txn::Transaction>> Stage(const Pusher& pusher);
+
+  // After a tentative Stage(): the commit compares all that this push depends on with the newest state.
+  bool is_checked_by_commit() const { return checked_by_commit_; }
+
+  // The commit succeeded. Single references may still have lost a race.
+  void OnCommitted(const txn::CommitOutcome& outcome);
+  // The commit failed with kConflict, or with another error that promises that nothing was done.
+  void OnNothingDone(const Error& error);
+
+  // Blocks. An earlier attempt committed the transaction with this id. Reports each command that it
+  // carried out as done, and refuses the others: the id may have been used for a different push.
+  // Drops the pack.
+  Status AnswerAsBefore(const txn::Snapshot& snapshot, const txn::CommittedTransaction& before);
+  bool repeated() const { return repeated_; }
+
+  // Refuses every command for the same reason. REQUIRES: nothing is staged.
+  void RefuseAll(const Error& error);
+
+  git::PushReport Report() const;
+  // Warnings and errors for side band 2, worded like Git's.
+  const std::string& messages() const { return messages_; }
+  // Why no change was staged, although the client asked for one. Nothing if a change was staged, or
+  // if there was nothing to do.
+  std::optional<Error> ReasonOfAbort() const;
+  // For the metrics: committed, partial, refused, conflict, unpack_error, repeated.
+  std::string_view OutcomeName() const;
+  // Neither this push nor an earlier attempt of it committed a change.
+  bool changed_nothing() const { return !committed_ && !repeated_; }
+
+ private:
+  struct Command {
+    std::string refusal;  // Empty: not refused so far.
+    bool staged = false;
+    bool conflicted = false;
+  };
+
+  Status BeginPack();
+  Status CheckInputSize(std::size_t more);
+  void AddProgress(std::string_view line);
+  Status Judge(const txn::Snapshot& snapshot, const PushJudge::IsAmong& is_among);
+  Status AskScripts(const txn::Snapshot& snapshot, const Pusher& pusher);
+  void KeepDefaultBranch();
+  Status DeclareUnknownValues(txn::Transaction& transaction);
+  Status StageRefs(txn::Transaction& transaction);
+  Status StageHead(txn::Transaction& transaction, const PushJudge::HeadMove& move) const;
+  Status StageOne(txn::Transaction& transaction, std::size_t index);
+  void RefuseConflict(std::size_t index, const txn::Conflict& conflict);
+  void RefuseRest(std::string_view reason);
+
+  const std::shared_ptr<cluster::Repository> repository_;
+  const git::PushRequest request_;
+  const std::string transaction_;
+  const txn::NamedBy named_by_;
+  std::stop_source cancel_;
+  std::unique_ptr<git::PackReceiver> receiver_;
+  std::unique_ptr<git::QuarantinedPack> pack_;
+  Lsn newest_drop_;                    // Of the store, when the check of the pack began.
+  git::FsckRules fsck_rules_;          // By which it is checked.
+  std::uint64_t input_bytes_ = 0;      // Bytes of the pack that have arrived.
+  std::uint64_t input_bytes_max_ = 0;  // receive.maxInputSize; 0: no limit.
+  std::string unpack_error_;
+  bool may_retry_ = false;  // The cause of unpack_error_ may be temporary.
+  Mutex progress_mutex_;
+  std::string progress_ QUORATE_GUARDED_BY(progress_mutex_);
+  std::string messages_;
+
+  txn::RefValue head_;                                // PushJudge::head()
+  std::optional<PushJudge::HeadMove> head_move_;      // PushJudge::head_move()
+  std::vector<Command> commands_;                     // In the order of request_.commands.
+  std::vector<std::optional<git::ObjectId>> peeled_;  // In the same order.
+  std::vector<std::size_t> staged_;  // Indices of commands, in the order of StageRef().
+  bool may_lack_branches_ = false;   // PushJudge::may_lack_branches()
+  bool checked_by_commit_ = false;
+  bool committed_ = false;
+  bool repeated_ = false;
+};
+
+}  // namespace quorate::service

@@ -1,0 +1,33 @@
+#include "service/read_repository.h"
+
+#include <utility>
+
+namespace quorate::service {
+
+Awaitable<Result<RepositoryHandle>> FindRepository(const Services& services, std::string name) {
+  if (RepositoryHandle open = services.deps.node.FindOpenRepository(name)) {
+    co_return open;
+  }
+  auto start = [&services,
+                name = std::move(name)](Callback<Result<RepositoryHandle>> done) mutable {
+    services.deps.node.FindRepository(std::move(name), std::move(done));
+  };
+  co_return co_await net::AwaitCallback<Result<RepositoryHandle>>(std::move(start));
+}
+
+Awaitable<Result<txn::Snapshot>> TakeSnapshot(txn::TransactionManager& transactions) {
+  auto start = [&transactions](Callback<Result<txn::Snapshot>> done) {
+    transactions.ReadSnapshot(std::move(done));
+  };
+  co_return co_await net::AwaitCallback<Result<txn::Snapshot>>(std::move(start));
+}
+
+Result<RepositoryView> ViewOf(const cluster::Repository& repository, txn::Snapshot snapshot) {
+  auto info = QUORATE_TRY(snapshot.FindRepository(repository.id()));
+  if (!info.has_value()) {
+    return Error(Code::kNotFound, "no repository " + repository.name());
+  }
+  return RepositoryView{std::move(snapshot), std::move(*info)};
+}
+
+}  // namespace quorate::service

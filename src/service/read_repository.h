@@ -1,0 +1,55 @@
+// Finds a repository and reads it, from a coroutine.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <type_traits>
+#include <utility>
+
+#include "base/result.h"
+#include "cluster/node.h"
+#include "net/hop.h"
+#include "service/services.h"
+
+namespace quorate::service {
+
+// Returns the repository, and opens it if necessary. Fails like Node::FindRepository().
+Awaitable<Result<RepositoryHandle>> FindRepository(const Services& services, std::string name);
+
+// A snapshot, and the record of the repository in it.
+struct RepositoryView {
+  txn::Snapshot snapshot;
+  txn::RepositoryInfo info;
+};
+Result<RepositoryView> ViewOf(const cluster::Repository& repository, txn::Snapshot snapshot);
+// Returns a snapshot with everything that was committed before this call.
+Awaitable<Result<txn::Snapshot>> TakeSnapshot(txn::TransactionManager& transactions);
+
+// Calls `read(const RepositoryView&)` on the `git` pool and returns its Result. The view contains
+// everything that was committed before this call. Also fails like ReadSnapshot(), and with
+// kNotFound if the repository was deleted.
+template <class Read>
+Awaitable<std::invoke_result_t<Read&, const RepositoryView&>> ReadRepository(
+    const Services& services, cluster::Repository& repository, Read read) {
+  using T = std::invoke_result_t<Read&, const RepositoryView&>;
+  // A hop between threads costs as much as a small answer. If this replica knows that it is
+  // current, one task on the pool takes the snapshot and reads it.
+  std::optional<txn::Snapshot> asked;
+  if (!repository.transactions().CurrentLsn()) {
+    Result<txn::Snapshot> snapshot = co_await TakeSnapshot(repository.transactions());
+    if (!snapshot) {
+      co_return std::move(snapshot).error();
+    }
+    asked = *std::move(snapshot);
+  }
+  auto work = [&repository, &asked, &read]() -> T {
+    if (!asked) {
+      asked = QUORATE_TRY(repository.transactions().LocalSnapshot());
+    }
+    const RepositoryView view = QUORATE_TRY(ViewOf(repository, *std::move(asked)));
+    return read(view);
+  };
+  co_return co_await net::OnPool(services.deps.git, std::move(work));
+}
+
+}  // namespace quorate::service

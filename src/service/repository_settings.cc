@@ -1,0 +1,22 @@
+#include "service/repository_settings.h"
+
+#include <memory>
+#include <vector>
+
+namespace quorate::service {
+
+Result<git::SharedSettings> ReadSettings(const txn::Snapshot& snapshot, RepositoryId repository) {
+  static const auto defaults = std::make_shared<const git::RepositorySettings>();
+  std::vector<git::ConfigEntry> entries;
+  QUORATE_TRY(snapshot.ForEachConfig(repository, "", [&entries](const git::ConfigEntry& entry) {
+    entries.push_back(entry);
+    return true;
+  }));
+  if (entries.empty()) {
+    return git::SharedSettings(defaults);
+  }
+  return git::SharedSettings(
+      std::make_shared<const git::RepositorySettings>(git::ParseRepositorySettings(entries)));
+}
+
+}  // namespace quorate::service

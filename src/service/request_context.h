@@ -1,0 +1,23 @@
+// RequestContext: what every operation knows of the request that it serves, whatever its protocol.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "access/access_table.h"
+
+namespace quorate::service {
+
+struct RequestContext {
+  access::Caller caller{};
+  // How the history names the caller: "ann/laptop", an account, or the client's address.
+  std::string actor{};
+  // The id that the client gave its transaction, unchecked; empty: none.
+  std::string named_transaction{};
+  // The id that the node which passed the request on gave it, as 16 raw bytes.
+  std::optional<std::string> forwarded_transaction{};
+  // A node that was lost may have committed the request. Then no failure means that nothing was done.
+  bool may_be_committed = false;
+};
+
+}  // namespace quorate::service

@@ -1,0 +1,50 @@
+#include "service/service_metrics.h"
+
+namespace quorate::service {
+namespace {
+
+env::Histogram& StageSeconds(env::Metrics& metrics, const char* stage) {
+  return metrics.GetHistogram("quorate_push_stage_seconds", "Time that pushes spend in each stage",
+                              {{"stage", stage}}, env::LatencyBounds());
+}
+
+env::Counter& Fetches(env::Metrics& metrics, const char* by) {
+  return metrics.GetCounter("quorate_fetches_total", "Fetches by what answered them", {{"by", by}});
+}
+
+}  // namespace
+
+ServiceMetrics::ServiceMetrics(env::Metrics& metrics)
+    : ref_cache_hits(metrics.GetCounter("quorate_ref_cache_hits_total",
+                                        "Reference answers served from the cache", {})),
+      ref_cache_misses(metrics.GetCounter("quorate_ref_cache_misses_total",
+                                          "Reference answers that were rendered", {})),
+      view_cache_hits(
+          metrics.GetCounter("quorate_view_cache_hits_total", "Fetches on a cached view", {})),
+      view_cache_misses(
+          metrics.GetCounter("quorate_view_cache_misses_total", "Views that were rendered", {})),
+      pack_cache_hits(metrics.GetCounter("quorate_pack_cache_hits_total",
+                                         "Fetches that shared the answer of another one", {})),
+      pack_cache_misses(metrics.GetCounter("quorate_pack_cache_misses_total",
+                                           "Fetches that began an answer to share", {})),
+      pack_cache_bytes(metrics.GetGauge("quorate_pack_cache_bytes",
+                                        "Disk space reserved by the pack cache", {})),
+      children_running(metrics.GetGauge("quorate_git_children", "git processes running", {})),
+      indexers_running(metrics.GetGauge("quorate_git_indexers",
+                                        "Places for git index-pack taken by pushes.", {})),
+      children_started(metrics.GetCounter("quorate_git_children_started_total",
+                                          "git processes started for fetches", {})),
+      fetches_by_process(Fetches(metrics, "process")),
+      fetches_by_memory(Fetches(metrics, "memory")),
+      fetches_by_cache(Fetches(metrics, "cache")),
+      push_parse_seconds(StageSeconds(metrics, "parse")),
+      push_index_seconds(StageSeconds(metrics, "index")),
+      push_commit_seconds(StageSeconds(metrics, "commit")),
+      metrics_(metrics) {
+}
+
+void ServiceMetrics::CountPush(const std::string& outcome) {
+  metrics_.GetCounter("quorate_pushes_total", "Pushes by outcome", {{"outcome", outcome}}).Add();
+}
+
+}  // namespace quorate::service

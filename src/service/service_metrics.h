@@ -1,0 +1,39 @@
+// The metrics of pushes, fetches and their caches. Their help texts are in service_metrics.cc.
+#pragma once
+
+#include <string>
+
+#include "env/metrics.h"
+
+namespace quorate::service {
+
+class ServiceMetrics {
+ public:
+  // `metrics` outlives it.
+  explicit ServiceMetrics(env::Metrics& metrics);
+
+  env::Counter& ref_cache_hits;
+  env::Counter& ref_cache_misses;
+  env::Counter& view_cache_hits;
+  env::Counter& view_cache_misses;
+  env::Counter& pack_cache_hits;
+  env::Counter& pack_cache_misses;
+  env::Gauge& pack_cache_bytes;
+  env::Gauge& children_running;
+  env::Gauge& indexers_running;
+  env::Counter& children_started;
+  env::Counter& fetches_by_process;
+  env::Counter& fetches_by_memory;
+  env::Counter& fetches_by_cache;
+  env::Histogram& push_parse_seconds;
+  env::Histogram& push_index_seconds;
+  env::Histogram& push_commit_seconds;
+
+  // `outcome`: committed, partial, refused, conflict, unpack_error, aborted, unavailable, unknown.
+  void CountPush(const std::string& outcome);
+
+ private:
+  env::Metrics& metrics_;
+};
+
+}  // namespace quorate::service

@@ -1,0 +1,38 @@
+// Services: what all operations share. ServiceLayer owns it.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <semaphore>
+#include <string_view>
+
+#include "cluster/node.h"
+#include "service/layer.h"
+#include "service/service_metrics.h"
+
+namespace quorate::service {
+
+class ChildGate;
+class PackCache;
+class RefCache;
+class ViewCache;
+
+extern const std::string_view kAgent;  // What this server calls itself.
+
+// Safe from any thread. Outlives all requests.
+struct Services {
+  const ServiceOptions& options;
+  const ServiceDeps& deps;
+  ServiceMetrics& metrics;
+  RefCache& refs;
+  ViewCache& views;
+  PackCache& packs;
+  ChildGate& children;  // For `git upload-pack`.
+  ChildGate& indexers;  // For `git index-pack` while a pack arrives.
+  const std::atomic<bool>& stopping;
+  std::counting_semaphore<>& jobs;  // How many more long jobs, such as repacking, may run.
+};
+
+using RepositoryHandle = std::shared_ptr<cluster::Repository>;
+
+}  // namespace quorate::service

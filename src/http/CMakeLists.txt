@@ -112,6 +112,8 @@ quorate_module(http
     page_test.cc
     push_failure_test.cc
     repeated_push_test.cc
+    route_match_test.cc
+    routes_test.cc
     server_test.cc
     shared_fetch_test.cc
     staged_push_test.cc
@@ -132,7 +134,7 @@ add_dependencies(quorate_generated quorate_page)
 target_include_directories(quorate_http PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/made)
 
 quorate_testing(http
-  HEADERS testing/raw_client.h testing/server_world.h
+  HEADERS testing/access_world.h testing/raw_client.h testing/server_world.h
   SOURCES testing/raw_client.cc
   DEPS env_testing)
 if(BUILD_TESTING)

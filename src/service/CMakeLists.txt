@@ -85,6 +85,7 @@ quorate_module(service
     child_gate_test.cc
     fetch/ref_cache_test.cc
     fetch/view_cache_test.cc
+    layer_test.cc
     push/default_branch_test.cc
     push/push_policy_test.cc
     push/transaction_name_test.cc

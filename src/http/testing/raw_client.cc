@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/time.h>
+#include <sys/un.h>
 #include <unistd.h>
 #include <zlib.h>
 
@@ -17,11 +18,29 @@
 
 namespace quorate::http {
 
-RawClient::RawClient(std::uint16_t port) : socket_(::socket(AF_INET, SOCK_STREAM, 0)) {
-  QUORATE_CHECK(socket_ >= 0);
+namespace {
+
+int OpenSocket(int domain) {
+  const int opened = ::socket(domain, SOCK_STREAM, 0);
+  QUORATE_CHECK(opened >= 0);
   const timeval limit{.tv_sec = 20, .tv_usec = 0};
-  QUORATE_CHECK(::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit) == 0);
-  QUORATE_CHECK(::setsockopt(socket_, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0);
+  QUORATE_CHECK(::setsockopt(opened, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit) == 0);
+  QUORATE_CHECK(::setsockopt(opened, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0);
+  return opened;
+}
+
+}  // namespace
+
+RawClient::RawClient(const std::string& unix_socket) : socket_(OpenSocket(AF_UNIX)) {
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  QUORATE_CHECK(unix_socket.copy(address.sun_path, sizeof address.sun_path - 1) ==
+                unix_socket.size());
+  QUORATE_CHECK(::connect(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof address) ==
+                0);
+}
+
+RawClient::RawClient(std::uint16_t port) : socket_(OpenSocket(AF_INET)) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_port = htons(port);

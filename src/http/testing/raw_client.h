@@ -11,6 +11,7 @@ namespace quorate::http {
 class RawClient {
  public:
   explicit RawClient(std::uint16_t port);
+  explicit RawClient(const std::string& unix_socket);
   ~RawClient();
 
   RawClient(const RawClient&) = delete;

@@ -1,0 +1,64 @@
+#include "http/route_match.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace quorate::http {
+namespace {
+
+std::string Matched(std::string_view method, const std::string& rest, std::string_view query = "") {
+  const Result<RouteMatch> match = MatchRoute(method, "/api/v1/" + rest, query);
+  if (!match) {
+    return std::string(CodeName(match.error().code()));
+  }
+  if (match->route == nullptr) {
+    return "only " + match->allowed;
+  }
+  return fmt::format("{} [{}] [{}]", match->route->path.substr(match->route->path.rfind('/') + 1),
+                     match->repository, fmt::join(match->arguments, " "));
+}
+
+TEST(RouteMatchTest, AResourceComesBeforeARepositoryOfThatName) {
+  EXPECT_EQ(Matched("GET", "repositories/a/b/log"), "log [a/b] []");
+  EXPECT_EQ(Matched("GET", "repositories/a%2Flog"), "{repository} [a/log] []");
+  EXPECT_EQ(Matched("GET", "repositories/log"), "{repository} [log] []");
+  EXPECT_EQ(Matched("GET", "repositories/a/config/log"), "log [a/config] []");
+  EXPECT_EQ(Matched("DELETE", "repositories/a/log"), "only GET");
+}
+
+TEST(RouteMatchTest, AJobIsOnlyBegun) {
+  EXPECT_EQ(Matched("POST", "repositories/a/gc"), "gc [a] []");
+  EXPECT_EQ(Matched("DELETE", "repositories/a/gc"), "{repository} [a/gc] []");
+  EXPECT_EQ(Matched("DELETE", "repositories/a/consumers"), "only GET, POST");
+  EXPECT_EQ(Matched("DELETE", "repositories/a/consumers/c/ack"), "only POST");
+}
+
+TEST(RouteMatchTest, ParametersAreDecoded) {
+  EXPECT_EQ(Matched("PUT", "repositories/a/config/protect.refs%2Fx.push"),
+            "{variable} [a] [protect.refs/x.push]");
+  EXPECT_EQ(Matched("PUT", "groups/g/members/ann%40x"), "{user} [] [g ann@x]");
+  EXPECT_EQ(Matched("POST", "webhooks/post-receive:a/b/redeliver"),
+            "redeliver [] [post-receive:a/b]");
+  EXPECT_EQ(Matched("DELETE", "users/%zz"), "invalid_argument");
+}
+
+TEST(RouteMatchTest, AQueryMayNameTheRepository) {
+  EXPECT_EQ(Matched("GET", "webhooks", "repository=a%2Fb"),
+            "webhooks?repository={repository} [a/b] []");
+  EXPECT_EQ(Matched("GET", "webhooks", "repository="), "webhooks [] []");
+  EXPECT_EQ(Matched("POST", "webhooks", "repository=a"), "webhooks [] []");
+  EXPECT_EQ(Matched("PUT", "webhooks", "repository=a"), "only GET, POST");
+}
+
+TEST(RouteMatchTest, AnUnfinishedPathNamesNothing) {
+  for (const char* rest : {"", "repositories/", "users/", "users//tokens", "cluster/nodes/1/x"}) {
+    EXPECT_EQ(Matched("GET", rest), "not_found") << rest;
+  }
+  EXPECT_EQ(Matched("DELETE", "repositories/team/"), "invalid_argument");
+}
+
+}  // namespace
+}  // namespace quorate::http

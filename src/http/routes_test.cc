@@ -1,0 +1,239 @@
+// Tries every row of the route table with every kind of caller. The rights here repeat the manual
+// and not the table: a new route fails until it is entered.
+#include "http/routes.h"
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/digest.h"
+#include "http/testing/access_world.h"
+
+namespace quorate::http {
+namespace {
+
+enum class Need : std::uint8_t {
+  kNothing,
+  kNoBadToken,
+  kUser,
+  kRead,
+  kWrite,
+  kAdmin,
+  kAdminButNoJob,
+  kToBeTheOwner,  // Of the tokens and keys in the path.
+  kServer,
+  kSocket,
+};
+
+struct Expectation {
+  Need need;
+  std::string body = "{}";  // One that changes nothing, if possible.
+};
+
+std::map<std::string, Expectation> Expectations() {
+  std::map<std::string, Expectation> all;
+  const auto add = [&all](Need need, const std::string& prefix,
+                          const std::vector<std::string>& rows, const std::string& body = "{}") {
+    for (std::string row : rows) {
+      all.emplace(row.insert(row.find(' ') + 1, prefix), Expectation{.need = need, .body = body});
+    }
+  };
+  const std::string api = "/api/v1/";
+  const std::string one = api + "repositories/{repository}";
+  add(Need::kNothing, "/",
+      {"GET ", "GET -/page.css", "GET -/page.js", "GET readyz", "GET livez", "GET api/v1/server"});
+  add(Need::kNoBadToken, api, {"GET repositories"});
+  add(Need::kUser, "/",
+      {"GET metrics", "GET api/v1/whoami", "GET api/v1/grants", "GET api/v1/webhooks"});
+  add(Need::kRead, "/{repository}/",
+      {"GET info/refs?service=git-upload-pack", "POST git-upload-pack"}, "0000");
+  add(Need::kWrite, "/{repository}/",
+      {"GET info/refs?service=git-receive-pack", "POST git-receive-pack"},
+      Packets({kZero + " " + kZero + " refs/heads/none" + std::string(1, '\0') + "report-status"}));
+  add(Need::kRead, one,
+      {"GET ", "GET /log", "GET /changes", "GET /config", "GET /consumers",
+       "GET /transactions/{id}"});
+  add(Need::kWrite, one,
+      {"POST /consumers", "POST /consumers/{consumer}/ack", "DELETE /consumers/{consumer}"});
+  add(Need::kWrite, api, {"POST repositories", "POST repositories/{repository}/fork"},
+      R"({"name":"team/tool"})");
+  add(Need::kAdmin, one,
+      {"PATCH ", "DELETE ", "PUT /config/{variable}", "POST /gc", "POST /fsck", "POST /purge"},
+      R"({"unknown":0})");
+  add(Need::kAdmin, api, {"GET webhooks?repository={repository}"});
+  add(Need::kAdminButNoJob, api, {"PUT grants"},
+      R"({"subject":"reader","level":"read","scope":"team/"})");
+  add(Need::kAdminButNoJob, api, {"POST webhooks"},
+      R"({"name":"ci","url":"https://ci.example/","scope":"team/"})");
+  add(Need::kAdminButNoJob, api + "webhooks/{webhook}",
+      {"DELETE ", "POST /redeliver", "POST /redeliver?repository={repository}"},
+      R"({"repository":"team/tool"})");
+  add(Need::kToBeTheOwner, api + "users/{user}/",
+      {"GET tokens", "POST tokens", "DELETE tokens/{token}", "GET keys", "POST keys",
+       "DELETE keys/{key}"});
+  add(Need::kServer, api,
+      {"GET users", "POST users", "PATCH users/{user}", "DELETE users/{user}", "GET groups",
+       "POST groups", "DELETE groups/{group}", "PUT groups/{group}/members/{user}",
+       "DELETE groups/{group}/members/{user}", "GET hooks", "GET hooks/{event}",
+       "POST repositories/{repository}/restore"});
+  add(Need::kServer, api + "cluster",
+      {"GET ", "POST /leader", "POST /move", "POST /finalize", "GET /recovery", "POST /recovery",
+       "GET /nodes/{node}", "DELETE /nodes/{node}", "POST /nodes/{node}/drain",
+       "DELETE /nodes/{node}/drain", "POST /nodes/{node}/replace"});
+  add(Need::kSocket, api, {"PUT hooks/{event}", "DELETE hooks/{event}"});
+  return all;
+}
+
+struct Role {
+  std::string name;
+  std::string headers;
+  Need highest;  // It meets all needs up to this one.
+  std::string socket{};
+};
+
+class RouteTableTest : public JobTest {
+ protected:
+  void SetUp() override {
+    options_.socket = folder_.path() + "/admin";
+    options_.ssh_socket = folder_.path() + "/ssh";
+    service_options_.webhook_hosts = {"ci.example"};
+    JobTest::SetUp();
+    PublishKeys();
+    Grant("build", "admin", "team/");
+  }
+
+  static std::string Bearer(const std::string& token) {
+    return "Authorization: Bearer " + token + "\r\n";
+  }
+  std::string NewUser(const std::string& name, const std::string& level) {
+    const std::string token =
+        TokenOf(As(ann_, "POST", "/api/v1/users", R"({"token":"t","name":")" + name + "\"}"));
+    if (!level.empty()) {
+      Grant(name, level, "team/");
+    }
+    return Bearer(token);
+  }
+  std::string TokenOfAnn(const std::string& json) {
+    return Bearer(TokenOf(As(ann_, "POST", "/api/v1/users/ann/tokens", json)));
+  }
+  std::string KeyOf(const std::string& user) {
+    const std::string blob =
+        Base64(std::string("\0\0\0\13ssh-ed25519\0\0\0\40", 19) + std::string(32, 'k'));
+    EXPECT_TRUE(world_.node->ChangeAccess("test").AddKey(user, "laptop", "ssh-ed25519 " + blob));
+    return "Quorate-Ssh-Key: " + Sha256(blob).ToHex() + "\r\n";
+  }
+
+  std::vector<Role> Roles() {
+    std::vector<Role> roles = {
+        {"revoked", TokenOfAnn(R"({"name":"old"})"), Need::kNothing},
+        {"expired", TokenOfAnn(R"({"name":"past","expires_unix":1})"), Need::kNothing},
+        {"unknown key", "Quorate-Ssh-Key: 00\r\n", Need::kNothing, options_.ssh_socket},
+        {"anonymous", "", Need::kNoBadToken},
+        {"stranger", NewUser("stranger", ""), Need::kUser},
+        {"token for elsewhere", TokenOfAnn(R"({"name":"e","scope":"tea/"})"), Need::kUser},
+        {"reader", NewUser("reader", "read"), Need::kRead},
+        {"token that reads", TokenOfAnn(R"({"name":"r","level":"read"})"), Need::kRead},
+        {"writer", NewUser("writer", "write"), Need::kWrite},
+        {"key of the writer", KeyOf("writer"), Need::kWrite, options_.ssh_socket},
+        {"job", Bearer(Job()), Need::kAdmin},
+        {"token for the team", TokenOfAnn(R"({"name":"s","scope":"team/"})"), Need::kAdminButNoJob},
+        {"owner", NewUser("owner", "admin"), Need::kToBeTheOwner},
+        {"administrator", Bearer(ann_), Need::kServer},
+        {"socket", "", Need::kSocket, options_.socket}};
+    EXPECT_EQ(As(ann_, "DELETE", "/api/v1/users/ann/tokens/old").substr(0, 3), "200");
+    return roles;
+  }
+
+  // Undoes what an allowed request has deleted.
+  void Prepare() {
+    if (!world_.Find("team/tool")) {
+      ASSERT_TRUE(world_.Create("team/tool"));
+    }
+    if (world_.node->access().Webhooks().empty()) {
+      ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook(
+          "ci", {.url = "https://ci.example/", .scope = "team/"}));
+    }
+  }
+
+  static std::string TargetOf(const Route& route, Need need) {
+    const std::map<std::string, std::string> values = {
+        {"{repository}", "team/tool"},
+        {"{webhook}", "ci"},
+        {"{node}", "9"},
+        {"{user}", need == Need::kToBeTheOwner ? "owner" : "none"}};
+    std::string target(route.path);
+    for (std::size_t open = target.find('{'); open != std::string::npos; open = target.find('{')) {
+      const std::string name = target.substr(open, target.find('}') + 1 - open);
+      target.replace(open, name.size(), values.contains(name) ? values.at(name) : "none");
+    }
+    return target;
+  }
+
+  // Returns "allowed", or the status of the refusal.
+  std::string Try(const Role& role, const Route& route, const Expectation& expected) {
+    const std::string target = TargetOf(route, expected.need);
+    const bool is_git = route.method == "POST" && target.ends_with("-pack");
+    const std::string type =
+        is_git ? "x-" + target.substr(target.rfind('/') + 1) + "-request" : "json";
+    const auto client = role.socket.empty() ? std::make_unique<RawClient>(server_->port())
+                                            : std::make_unique<RawClient>(role.socket);
+    client->Send(
+        fmt::format("{} {} HTTP/1.1\r\nHost: h\r\nConnection: close\r\n{}Content-Type: "
+                    "application/{}\r\nContent-Length: {}\r\n\r\n{}",
+                    route.method, target, role.headers, type, expected.body.size(), expected.body));
+    const std::string answer = client->ReadToEnd();
+    const auto says = [&answer](std::string_view text) {
+      return answer.find(text) != std::string::npos;
+    };
+    EXPECT_FALSE(says("no such resource") || Status(answer) == "405" || Status(answer) == "500")
+        << answer;
+    if (says("there is no repository team/")) {
+      return "404";
+    }
+    if (says("ng refs/heads/none")) {  // Git shows a report, and no status.
+      return "403";
+    }
+    return Status(answer) == "401" || Status(answer) == "403" ? Status(answer) : "allowed";
+  }
+
+  static std::set<std::string> RightAnswers(const Role& role, const Route& route, Need need) {
+    if (role.highest >= need) {
+      return {"allowed"};
+    }
+    if (role.highest < Need::kUser) {
+      return {"401"};
+    }
+    if (role.highest >= Need::kRead || need > Need::kAdminButNoJob) {
+      return {"403"};
+    }
+    // A repository that may not be read looks like a missing one.
+    const bool names_it = route.path.find("{repository}") != std::string_view::npos;
+    return names_it ? std::set<std::string>{"404"} : std::set<std::string>{"403", "404"};
+  }
+};
+
+TEST_F(RouteTableTest, EveryRowAdmitsExactlyThoseWhoHaveItsRight) {
+  std::map<std::string, Expectation> expectations = Expectations();
+  const std::vector<Role> roles = Roles();
+  for (const Route& route : Routes()) {
+    const std::string row = fmt::format("{} {}", route.method, route.path);
+    const auto expected = expectations.extract(row);
+    ASSERT_TRUE(expected) << "enter the rights of " << row;
+    for (const Role& role : roles) {
+      Prepare();
+      const std::string answer = Try(role, route, expected.mapped());
+      EXPECT_TRUE(RightAnswers(role, route, expected.mapped().need).contains(answer))
+          << role.name << " gets " << answer << " for " << row;
+    }
+  }
+  for (const auto& [row, expected] : expectations) {
+    ADD_FAILURE() << "there is no route " << row;
+  }
+}
+
+}  // namespace
+}  // namespace quorate::http

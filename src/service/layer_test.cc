@@ -1,0 +1,101 @@
+// Pushes, fetches and commands without a protocol.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "git/pkt_line.h"
+#include "service/commands/change_access.h"
+#include "service/commands/configure.h"
+#include "service/commands/fork.h"
+#include "service/commands/repository_commands.h"
+#include "service/commands/restoration.h"
+#include "service/commands/webhook_commands.h"
+#include "service/fetch/fetch_session.h"
+#include "service/testing/service_world.h"
+
+namespace quorate::service {
+namespace {
+
+using testing::HasSubstr;
+
+std::string V2Request(const std::string& command, const std::vector<std::string>& arguments) {
+  std::string request;
+  git::AppendPacket(request, "command=" + command + "\n");
+  git::AppendDelimiter(request);
+  for (const std::string& argument : arguments) {
+    git::AppendPacket(request, argument + "\n");
+  }
+  git::AppendFlush(request);
+  return request;
+}
+
+template <class T>
+std::string_view CodeOf(const Result<T>& result) {
+  return result ? "ok" : CodeName(result.error().code());
+}
+
+class LayerTest : public ServiceTest {
+ protected:
+  Result<std::string> Fetch(const RequestContext& context, std::string request) {
+    MemoryChannel client(std::move(request));
+    QUORATE_TRY(
+        Run(RunFetch(services(), context, repository_, git::ProtocolVersion::kV2, client, notes_)));
+    return client.answer();
+  }
+
+  const git::SmallPush first_ = Commit("first");
+  FetchNotes notes_;
+};
+
+TEST_F(LayerTest, FetchesWhatWasPushed) {
+  const PushOutcome pushed = Push(ann_, "refs/heads/main", first_);
+  ASSERT_EQ(Verdict(pushed), "ok");
+  EXPECT_NE(pushed.lsn, Lsn{});
+
+  const std::string id = first_.commit.ToHex();
+  EXPECT_THAT(Fetch(bob_, V2Request("ls-refs", {})).value(), HasSubstr(id + " refs/heads/main"));
+  EXPECT_THAT(Fetch(bob_, V2Request("fetch", {"want " + id, "done"})).value(), HasSubstr("PACK"));
+  EXPECT_EQ(notes_.answered_by, "memory");
+  EXPECT_THAT(Fetch(bob_, V2Request("fetch", {"want " + id, "deepen 1", "done"})).value(),
+              HasSubstr("PACK"));
+}
+
+TEST_F(LayerTest, PushesAndFetchesAuthorizeTheirCaller) {
+  EXPECT_EQ(Verdict(Push(bob_, "refs/heads/main", first_)),
+            "bob may only read team/tool; this needs write");
+  EXPECT_EQ(CodeOf(Fetch(anonymous_, V2Request("ls-refs", {}))), "unauthenticated");
+  const auto advertise = [this](const RepositoryHandle& repository, git::Service git_service) {
+    return CodeOf(Run(
+        Advertise(services(), bob_, "new", repository, git_service, git::ProtocolVersion::kV0)));
+  };
+  EXPECT_EQ(advertise(repository_, git::Service::kUploadPack), "ok");
+  EXPECT_EQ(advertise(repository_, git::Service::kReceivePack), "forbidden");
+  EXPECT_EQ(advertise(nullptr, git::Service::kReceivePack), "forbidden");
+}
+
+TEST_F(LayerTest, CommandsAuthorizeTheirCaller) {
+  const access::Webhook webhook{.url = "https://ci.example/", .scope = "team/tool"};
+  ASSERT_TRUE(AddWebhook(services(), ann_, "ci", webhook));
+  const auto make = [](access::AccessChanges& changes) { return changes.CreateGroup("g"); };
+  for (const RequestContext* context : {&bob_, &anonymous_}) {
+    const std::vector<std::string_view> codes = {
+        CodeOf(CreateRepository(services(), *context, {.name = "team/new"})),
+        CodeOf(DeleteRepository(services(), *context, "team/tool")),
+        CodeOf(SetDefaultBranch(services(), *context, *repository_, "trunk")),
+        CodeOf(Fork(services(), *context, *repository_, "team/new")),
+        CodeOf(Configure(services(), *context, *repository_,
+                         {{.name = "a.b", .values = {"c"}, .expected = {}}})),
+        CodeOf(Restoration::Begin(services(), *context, "team/tool", {}, "team/new")),
+        CodeOf(AddWebhook(services(), *context, "other", webhook)),
+        CodeOf(RemoveWebhook(services(), *context, "ci")),
+        CodeOf(Redeliver(services(), *context, "ci", "team/tool", 0)),
+        CodeOf(ChangeAccess(services(), *context,
+                            {.action = Action::kManageUsers, .what = "create group g"}, make))};
+    EXPECT_THAT(codes, testing::Each(context == &bob_ ? "forbidden" : "unauthenticated"));
+  }
+}
+
+}  // namespace
+}  // namespace quorate::service

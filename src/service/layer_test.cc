@@ -97,5 +97,15 @@ TEST_F(LayerTest, CommandsAuthorizeTheirCaller) {
   }
 }
 
+TEST_F(LayerTest, EveryMoveOfAProtectedTagIsForced) {
+  ASSERT_TRUE(Configure(services(), ann_, *repository_,
+                        {{.name = "protect.refs/*.push", .values = {"writers"}, .expected = {}}}));
+  const git::SmallPush second = Commit("second", {first_.commit});
+  ASSERT_EQ(Verdict(Push(ann_, "refs/tags/v1", first_)), "ok");
+  ASSERT_EQ(Verdict(Push(ann_, "refs/heads/main", first_)), "ok");
+  EXPECT_THAT(Verdict(Push(ann_, "refs/tags/v1", second, &first_)), HasSubstr("force"));
+  EXPECT_EQ(Verdict(Push(ann_, "refs/heads/main", second, &first_)), "ok");
+}
+
 }  // namespace
 }  // namespace quorate::service

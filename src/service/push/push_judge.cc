@@ -138,6 +138,9 @@ Result<std::string> PushJudge::JudgeByProtection(const git::PushCommand& command
     if (command.old_id.IsZero()) {
       return false;
     }
+    if (command.ref.starts_with("refs/tags/")) {  // As in Git, every move of a tag is forced.
+      return command.old_id != command.new_id;
+    }
     const Result<bool> forward = receiver_->IsAncestor(command.old_id, command.new_id);
     if (forward || forward.error().code() != Code::kNotFound) {
       return forward ? Result<bool>(!*forward) : forward;

@@ -107,5 +107,14 @@ TEST_F(LayerTest, EveryMoveOfAProtectedTagIsForced) {
   EXPECT_EQ(Verdict(Push(ann_, "refs/heads/main", second, &first_)), "ok");
 }
 
+TEST_F(LayerTest, ARefusalPromisesNothingIfALostNodeMayHaveCommitted) {
+  RequestContext again = bob_;
+  again.forwarded_transaction = std::string(16, 't');
+  again.may_be_committed = true;
+  const PushOutcome outcome = Push(again, "refs/heads/main", first_);
+  EXPECT_EQ(CodeOf(outcome.report), "outcome_unknown");
+  EXPECT_EQ(outcome.transaction, again.forwarded_transaction);
+}
+
 }  // namespace
 }  // namespace quorate::service

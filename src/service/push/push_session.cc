@@ -196,6 +196,13 @@ Awaitable<void> PushSession::RefuseUnprepared(const git::PushRequest& request, c
     co_await EndBrokenOff();
     co_return;
   }
+  if (context_
+          .may_be_committed) {  // Perhaps before the caller lost its right, or the replica moved.
+    const auto named = NamedTransaction(context_.named_transaction, request.push_options);
+    outcome_.transaction = named && *named ? **named : context_.forwarded_transaction.value_or("");
+    AnswerUnknown(error);
+    co_return;
+  }
   const bool refused = error.code() == Code::kInvalidArgument || error.code() == Code::kNotFound ||
                        error.code() == Code::kPermissionDenied ||
                        error.code() == Code::kUnauthenticated;

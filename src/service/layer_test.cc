@@ -116,5 +116,20 @@ TEST_F(LayerTest, ARefusalPromisesNothingIfALostNodeMayHaveCommitted) {
   EXPECT_EQ(outcome.transaction, again.forwarded_transaction);
 }
 
+TEST_F(LayerTest, TheScriptsForItsNameJudgeAFork) {
+  ASSERT_EQ(Verdict(Push(ann_, "refs/heads/main", first_)), "ok");
+  access::AccessChanges changes = world_.node->ChangeAccess("test");
+  const std::string script =
+      "#!/bin/sh\nread old new ref\necho \"no $(git rev-list $new --not --all)\"\nexit 1\n";
+  ASSERT_TRUE(changes.SetScript("pre-receive", "strict/", script));
+  ASSERT_TRUE(changes.SetScript("update", "easy/", "#!/bin/sh\n"));
+
+  const Status refused = Fork(services(), ann_, *repository_, "strict/tool");
+  ASSERT_EQ(CodeOf(refused), "forbidden");
+  EXPECT_THAT(refused.error().message(), HasSubstr("no " + first_.commit.ToHex()));
+  EXPECT_EQ(CodeOf(world_.Find("strict/tool")), "not_found");
+  EXPECT_EQ(CodeOf(Fork(services(), ann_, *repository_, "easy/tool")), "ok");
+}
+
 }  // namespace
 }  // namespace quorate::service

@@ -1,28 +1,37 @@
 #include "service/commands/fork.h"
 
+#include <optional>
+#include <utility>
+#include <vector>
+
 #include "service/authorize.h"
+#include "service/push/pusher.h"
 #include "service/repository_settings.h"
 
 namespace quorate::service {
 namespace {
 
+struct CopiedRefs {
+  git::PushRequest request;
+  std::vector<std::optional<git::ObjectId>> peeled;
+};
+
 // What a clone has: branches and tags, but for those that are hidden.
-Status StageRefs(const txn::Snapshot& origin, RepositoryId origin_id, RepositoryId fork,
-                 txn::Transaction& transaction) {
-  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(origin, origin_id));
-  Status staged = Ok();
-  for (const std::string_view prefix : {"refs/heads/", "refs/tags/"}) {
-    QUORATE_TRY(origin.ForEachRef(origin_id, prefix, [&](const txn::Ref& ref) {
-      if (staged && !settings->hidden_from_fetches.Hides(ref.name)) {
-        staged = transaction.StageRef({.repository = fork,
-                                       .name = ref.name,
-                                       .expected = txn::RefUpdate::Expectation{},
-                                       .value = ref.value});
-      }
-      return staged.has_value();
-    }));
-  }
-  return staged;
+Result<CopiedRefs> ReadRefs(const txn::Snapshot& snapshot, const cluster::Repository& origin) {
+  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(snapshot, origin.id()));
+  CopiedRefs refs;
+  const auto add = [&](const txn::Ref& ref) {
+    if (!settings->hidden_from_fetches.Hides(ref.name)) {
+      refs.request.commands.push_back({.old_id = git::ObjectId::Zero(origin.format()),
+                                       .new_id = ref.value.id,
+                                       .ref = ref.name});
+      refs.peeled.push_back(ref.value.peeled);
+    }
+    return true;
+  };
+  QUORATE_TRY(snapshot.ForEachRef(origin.id(), "refs/heads/", add));
+  QUORATE_TRY(snapshot.ForEachRef(origin.id(), "refs/tags/", add));
+  return refs;
 }
 
 }  // namespace
@@ -33,8 +42,11 @@ Status Fork(const Services& services, const RequestContext& context,
   QUORATE_TRY(Authorize(node.access(), context, Action::kRead, origin.name()));
   QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, name));
   const auto stage = [&](const txn::Snapshot& snapshot, const RepositoryHandle& made,
-                         txn::Transaction& transaction) {
-    return StageRefs(snapshot, origin.id(), made->id(), transaction);
+                         txn::Transaction& transaction) -> Status {
+    CopiedRefs refs = QUORATE_TRY(ReadRefs(snapshot, origin));
+    Push push(made, std::move(refs.request), transaction.id().bytes, txn::NamedBy::kServer);
+    return push.StageCopy(transaction, std::move(refs.peeled),
+                          PusherOf(services, context, RunsScripts(services, name)));
   };
   return node.Fork(
       {.from = origin.name(), .to = name, .actor = context.actor, .stage_refs = stage});

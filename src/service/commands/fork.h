@@ -1,4 +1,5 @@
-// Makes a repository with the objects, branches and tags of another one.
+// Makes a repository with the objects, branches and tags of another one. The scripts for the new name
+// judge these references like a first push. If they refuse one, no fork is made.
 #pragma once
 
 #include <string>

@@ -215,6 +215,24 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
   return std::optional<txn::Transaction>(std::move(transaction));
 }
 
+Status Push::StageCopy(txn::Transaction& transaction,
+                       std::vector<std::optional<git::ObjectId>> peeled, const Pusher& pusher) {
+  constexpr std::size_t kSaidBytesMax = 2000;
+  peeled_ = std::move(peeled);
+  std::ranges::fill(commands_, Command{.refusal = "", .staged = true});
+  if (pusher.scripts) {
+    QUORATE_TRY(AskScripts(transaction.snapshot(), pusher));
+  }
+  if (const std::optional<Error> reason = ReasonOfAbort()) {
+    std::string said = messages_.substr(0, messages_.find_last_not_of('\n') + 1);
+    std::ranges::replace(said, '\n', ' ');
+    return Error(Code::kPermissionDenied,
+                 fmt::format("{} refuses {}{}{}", repository_->name(), reason->message(),
+                             said.empty() ? "" : ": ", said.substr(0, kSaidBytesMax)));
+  }
+  return StageRefs(transaction);
+}
+
 // Without the old commit of an update nobody can tell whether it is forced, so the update counts as allowed. It must not
 // succeed because that commit arrives before this one. Then it is judged again.
 Status Push::DeclareUnknownValues(txn::Transaction& transaction) {

@@ -59,6 +59,11 @@ class Push {
   // nothing if no command is left to commit. After an error nothing was done.
   Result<std::optional<txn::Transaction>> Stage(const Pusher& pusher);
 
+  // Blocks. Stages the first references of a new repository that has their objects already, but no
+  // rules. `peeled` is in the order of the commands. kPermissionDenied: a script refuses one of them.
+  Status StageCopy(txn::Transaction& transaction, std::vector<std::optional<git::ObjectId>> peeled,
+                   const Pusher& pusher);
+
   // After a tentative Stage(): the commit compares all that this push depends on with the newest state.
   bool is_checked_by_commit() const { return checked_by_commit_; }
 

@@ -101,6 +101,7 @@ quorate_module(http
     transport/uri.cc
   TESTS
     access_test.cc
+    api/history_test.cc
     common/error_map_test.cc
     common/relay_test.cc
     consumers_test.cc

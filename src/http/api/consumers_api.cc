@@ -90,16 +90,21 @@ struct Page {
   Lsn seen;  // The position of the snapshot.
 };
 
-Awaitable<Result<Page>> ReadPage(const service::Services& services, cluster::Repository& repository,
-                                 const ChangesQuery& query) {
-  auto read = [&query](const service::RepositoryView& view) -> Result<Page> {
+// A change of hidden references alone keeps its line, so that the consumer can acknowledge it.
+Awaitable<Result<Page>> ReadPage(const Request& request, const ChangesQuery& query) {
+  auto read = [&request, &query](const service::RepositoryView& view) -> Result<Page> {
     const txn::Consumer consumer =
         QUORATE_TRY(txn::FindFollowingConsumer(view.snapshot, view.info.id, query.consumer));
     Page page{.changes = {}, .seen = view.snapshot.lsn()};
     page.changes = QUORATE_TRY(txn::ReadChanges(view.snapshot, consumer, query.limit));
+    const git::HiddenRefs hidden = QUORATE_TRY(request.HiddenRefsIn(view));
+    for (txn::CommittedChange& change : page.changes) {
+      std::erase_if(change.moves, [&hidden](const auto& move) { return hidden.Hides(move.name); });
+    }
     return page;
   };
-  co_return co_await service::ReadRepository(services, repository, std::move(read));
+  co_return co_await service::ReadRepository(request.services, *request.repository,
+                                             std::move(read));
 }
 
 // Waits until an entry after `seen` is applied. Returns false if the time is over, the client is
@@ -152,12 +157,12 @@ Awaitable<void> ShowChanges(Request& request, Exchange& exchange) {
   }
   const std::chrono::nanoseconds deadline =
       services.deps.clock.Monotonic() + std::chrono::seconds(parsed->wait_seconds);
-  Result<Page> page = co_await ReadPage(services, *request.repository, *parsed);
+  Result<Page> page = co_await ReadPage(request, *parsed);
   while (page && page->changes.empty() && services.deps.clock.Monotonic() < deadline) {
     if (!co_await WaitForMore(services, exchange, *request.repository, page->seen, deadline)) {
       break;
     }
-    page = co_await ReadPage(services, *request.repository, *parsed);
+    page = co_await ReadPage(request, *parsed);
   }
   if (!page) {
     co_await SendJsonError(exchange, page.error());

@@ -33,6 +33,21 @@ Json ForcedJson(git::ObjectStore& objects, const txn::RefEvent& event) {
   return forward ? Json(!*forward) : Json();
 }
 
+// The newest events that the caller may see; only those of `ref` unless it is empty.
+Result<std::vector<txn::RefEvent>> ReadEvents(const Request& request, std::string_view ref,
+                                              std::size_t limit) {
+  const git::HiddenRefs hidden = QUORATE_TRY(request.HiddenRefsIn(*request.view));
+  std::vector<txn::RefEvent> events;
+  const auto add = [&](const txn::RefEvent& event) {
+    if ((ref.empty() || event.name == ref) && !hidden.Hides(event.name)) {
+      events.push_back(event);
+    }
+    return events.size() < limit;
+  };
+  QUORATE_TRY(request.view->snapshot.ForEachEvent(request.view->info.id, add));
+  return events;
+}
+
 Json OutcomeJson(const std::string& id, const txn::TransactionOutcome& outcome) {
   Json json = {{"transaction", HexEncode(id)}, {"state", StateName(outcome.state)}};
   if (outcome.committed) {
@@ -60,7 +75,7 @@ Result<Json> ShowLog(Request& request) {
   const std::size_t compared =
       FindQueryValue(request.query, "forced") == "true" ? kLogLimitDefault : 0;
   Json list = Json::array();
-  for (const txn::RefEvent& event : QUORATE_TRY(view.snapshot.History(view.info.id, ref, limit))) {
+  for (const txn::RefEvent& event : QUORATE_TRY(ReadEvents(request, ref, limit))) {
     const auto options = QUORATE_TRY(view.snapshot.PushOptionsOf(view.info.id, event.lsn));
     Json& json = list.emplace_back(EventJson(event, options));
     if (list.size() <= compared) {

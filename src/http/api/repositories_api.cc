@@ -53,10 +53,13 @@ Result<cluster::CreateRepositoryOptions> ParseCreate(const Request& request) {
 }
 
 // The first references with their last change. One that an import made may have no change of its own.
-Result<Json> ReferencesJson(const service::RepositoryView& view, std::size_t limit) {
+Result<Json> ReferencesJson(const service::RepositoryView& view, const git::HiddenRefs& hidden,
+                            std::size_t limit) {
   std::vector<txn::Ref> refs;
   QUORATE_TRY(view.snapshot.ForEachRef(view.info.id, "refs/", [&](const txn::Ref& ref) {
-    refs.push_back(ref);
+    if (!hidden.Hides(ref.name)) {
+      refs.push_back(ref);
+    }
     return refs.size() < limit;
   }));
   Json list = Json::array();
@@ -80,7 +83,8 @@ Result<Json> Describe(const Request& request, const service::RepositoryView& vie
   json["ref_version"] = view.info.ref_version.value;
   json["applied"] = view.snapshot.lsn().value;
   if (references > 0) {
-    json["refs"] = QUORATE_TRY(ReferencesJson(view, references));
+    const git::HiddenRefs hidden = QUORATE_TRY(request.HiddenRefsIn(view));
+    json["refs"] = QUORATE_TRY(ReferencesJson(view, hidden, references));
   }
   json["storage"] = StorageJson(QUORATE_TRY(repository.DescribeStorage()));
   return json;

@@ -3,8 +3,18 @@
 #include <fmt/format.h>
 
 #include "http/transport/uri.h"
+#include "service/repository_settings.h"
 
 namespace quorate::http {
+
+Result<git::HiddenRefs> Request::HiddenRefsIn(const service::RepositoryView& read) const {
+  if (Allows(service::Action::kSeeHiddenRefs, name)) {
+    return git::HiddenRefs();
+  }
+  const git::SharedSettings settings =
+      QUORATE_TRY(service::ReadSettings(read.snapshot, read.info.id));
+  return settings->hidden_from_fetches;
+}
 
 Result<std::uint64_t> Request::QueryNumber(std::string_view key, std::uint64_t fallback,
                                            std::uint64_t min, std::uint64_t max) const {

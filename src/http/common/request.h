@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "git/hidden_refs.h"
 #include "http/common/frontend.h"
 #include "http/common/json_answers.h"
 #include "service/authorize.h"
@@ -34,6 +35,8 @@ struct Request {
   bool Allows(service::Action action, std::string_view scope) const {
     return service::Authorize(node().access(), context, action, scope).has_value();
   }
+  // The references that the answer must not name. Blocks.
+  Result<git::HiddenRefs> HiddenRefsIn(const service::RepositoryView& read) const;
   // Returns a number of the query, or `fallback` if it is missing.
   Result<std::uint64_t> QueryNumber(std::string_view key, std::uint64_t fallback, std::uint64_t min,
                                     std::uint64_t max) const;

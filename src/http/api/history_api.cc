@@ -1,5 +1,7 @@
 #include "http/api/history_api.h"
 
+#include <fmt/format.h>
+
 #include <optional>
 #include <utility>
 #include <vector>
@@ -14,6 +16,8 @@ namespace {
 
 constexpr std::size_t kLogLimitDefault = 50;
 constexpr std::size_t kLogLimitMax = 10'000;
+// In one answer, which repeats the options of a push for each of its references.
+constexpr std::size_t kOptionBytesMax = 32 << 20;
 
 Json EventJson(const txn::RefEvent& event, const std::vector<std::string>& push_options) {
   Json json = {{"lsn", event.lsn.value},     {"transaction", HexEncode(event.transaction_id)},
@@ -75,8 +79,19 @@ Result<Json> ShowLog(Request& request) {
   const std::size_t compared =
       FindQueryValue(request.query, "forced") == "true" ? kLogLimitDefault : 0;
   Json list = Json::array();
+  std::size_t option_bytes = 0;
   for (const txn::RefEvent& event : QUORATE_TRY(ReadEvents(request, ref, limit))) {
     const auto options = QUORATE_TRY(view.snapshot.PushOptionsOf(view.info.id, event.lsn));
+    for (const std::string& option : options) {
+      option_bytes += sizeof(Json) + sizeof(option) + option.size();
+    }
+    if (option_bytes > kOptionBytesMax) {
+      return Error(
+          Code::kResourceExhausted,
+          fmt::format(
+              "these events have more than {} MiB of push options; ask with a limit of {} or less",
+              kOptionBytesMax >> 20, list.size()));
+    }
     Json& json = list.emplace_back(EventJson(event, options));
     if (list.size() <= compared) {
       json["forced"] = ForcedJson(request.repository->objects(), event);

@@ -55,5 +55,18 @@ TEST_F(HistoryTest, HiddenReferencesAreShownToAdministratorsOnly) {
   EXPECT_EQ(As(bob_, "GET", path_ + "/log?ref=refs/embargo/fix"), "200 {\"events\":[]}\n");
 }
 
+TEST_F(HistoryTest, TooManyPushOptionsAreRefusedAndNotShortened) {
+  std::vector<std::string> refs(40);
+  for (std::size_t i = 0; i < refs.size(); ++i) {
+    refs[i] = fmt::format("refs/heads/{}", i);
+  }
+  Create(refs, std::vector<std::string>(64, std::string(16'000, 'o')));
+
+  const std::string refused = As(bob_, "GET", path_ + "/log");
+  EXPECT_THAT(refused.substr(0, 200),
+              testing::AllOf(testing::StartsWith("429"), HasSubstr("a limit of 32 or less")));
+  EXPECT_GT(As(bob_, "GET", path_ + "/log?limit=2").size(), 2 * 64 * 16'000U);
+}
+
 }  // namespace
 }  // namespace quorate::http

@@ -215,5 +215,14 @@ TEST_F(AccessTest, SaysWhoIsAsking) {
   EXPECT_EQ(Json("GET", "/api/v1/whoami").substr(0, 3), "401") << "so that `quorate` asks Git";
 }
 
+TEST_F(AccessTest, TheUrlOfAWiderWebhookStaysWithItsAdministrators) {
+  Grant("bob", "admin", "a");
+  As(ann_, "POST", "/api/v1/webhooks",
+     R"({"name":"x","url":"https://ci:sesame@ci.example/","scope":"*"})");
+  EXPECT_THAT(As(ann_, "GET", "/api/v1/webhooks?repository=a"), ::testing::HasSubstr("sesame"));
+  EXPECT_THAT(As(bob_, "GET", "/api/v1/webhooks?repository=a"),
+              ::testing::HasSubstr(R"("name":"x","url":"",)"));
+}
+
 }  // namespace
 }  // namespace quorate::http

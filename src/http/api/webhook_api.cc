@@ -51,6 +51,9 @@ Result<Json> ShowWebhookStates(Request& request) {
         view.snapshot, {.repository = view.info.id, .name = hook, .acknowledged = state.delivered},
         kWaitingMax));
     Json json = WebhookJson(hook, webhook);
+    if (!request.Allows(service::Action::kShowSettings, webhook.scope)) {
+      json["url"] = "";  // It may contain a password.
+    }
     json["delivered"] = state.delivered.value;
     json["waiting"] = waiting.size();
     json["attempts"] = state.attempts;

@@ -104,8 +104,11 @@ Status WebhookAdd(ApiClient& client, const WebhookArguments& arguments) {
                         {"url", arguments.url},
                         {"scope", arguments.scope},
                         {"secret", arguments.secret}};
-  QUORATE_TRY(Ask(client, "POST", kWebhooks, request.dump()));
+  const Json answer = QUORATE_TRY(Ask(client, "POST", kWebhooks, request.dump()));
   Print("{} hears of pushes to {} from now on\n", arguments.url, arguments.scope);
+  if (answer.contains("warning")) {
+    Print("warning: {}\n", Text(answer, "warning"));
+  }
   return Ok();
 }
 

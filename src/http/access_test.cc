@@ -224,5 +224,13 @@ TEST_F(AccessTest, TheUrlOfAWiderWebhookStaysWithItsAdministrators) {
               ::testing::HasSubstr(R"("name":"x","url":"",)"));
 }
 
+TEST_F(AccessTest, AWebhookThatCannotBeCalledIsReportedAtOnce) {
+  const auto add = [this](const std::string& url) {
+    return As(ann_, "POST", "/api/v1/webhooks", R"({"name":"x","scope":"*","url":")" + url + "\"}");
+  };
+  EXPECT_EQ(add("http://ci.example:0/").substr(0, 3), "400");
+  EXPECT_THAT(add("http://127.0.0.1:9/"), ::testing::StartsWith(R"(201 {"name":"x","warning":)"));
+}
+
 }  // namespace
 }  // namespace quorate::http

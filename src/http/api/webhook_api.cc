@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "hooks/allowed_hosts.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
 #include "http/common/json_request.h"
@@ -73,7 +74,11 @@ Result<Json> PostWebhook(Request& request) {
   webhook.secret = QUORATE_TRY(json.Text("secret")).value_or("");
   webhook.scope = QUORATE_TRY(json.RequiredText("scope"));
   QUORATE_TRY(service::AddWebhook(request.services, request.context, name, webhook));
-  return Json{{"name", name}};
+  Json answer = {{"name", name}};
+  if (const auto warning = hooks::WarningFor(webhook.url, request.services.options.webhook_hosts)) {
+    answer["warning"] = *warning;
+  }
+  return answer;
 }
 
 Result<Json> DeleteWebhook(Request& request) {

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "hooks/allowed_hosts.h"
-#include "hooks/delivery.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
 #include "service/commands/await.h"
@@ -35,7 +34,7 @@ Result<hooks::Target> FindManaged(const Services& services, const RequestContext
 Status AddWebhook(const Services& services, const RequestContext& context, const std::string& name,
                   access::Webhook webhook) {
   cluster::Node& node = services.deps.node;
-  QUORATE_TRY(hooks::HostOf(webhook.url));
+  QUORATE_TRY(hooks::CheckWebhookUrl(webhook.url));
   webhook.scope = QUORATE_TRY(access::ParseScope(webhook.scope));
   const bool is_allowed = hooks::IsAllowed(webhook.url, services.options.webhook_hosts);
   const AccessChange change{.action = is_allowed ? Action::kManageWebhooks : Action::kCallAnyHost,

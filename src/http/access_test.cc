@@ -232,5 +232,16 @@ TEST_F(AccessTest, AWebhookThatCannotBeCalledIsReportedAtOnce) {
   EXPECT_THAT(add("http://127.0.0.1:9/"), ::testing::StartsWith(R"(201 {"name":"x","warning":)"));
 }
 
+TEST_F(AccessTest, DeletingAUserNamesItsWebhooks) {
+  service_options_.webhook_hosts = {"ci.example"};
+  StartServer();
+  Grant("bob", "admin", "a");
+  As(bob_, "POST", "/api/v1/webhooks", R"({"name":"x","url":"https://ci.example/","scope":"a"})");
+  EXPECT_THAT(As(ann_, "GET", "/api/v1/webhooks"), ::testing::HasSubstr(R"("owner":"bob")"));
+  EXPECT_THAT(As(ann_, "DELETE", "/api/v1/users/Bob"),
+              ::testing::HasSubstr(R"("webhooks":[{"name":"x","scope":"a"}])"));
+  EXPECT_THAT(As(ann_, "GET", "/api/v1/webhooks"), ::testing::HasSubstr(R"("owner":null)"));
+}
+
 }  // namespace
 }  // namespace quorate::http

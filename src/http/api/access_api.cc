@@ -11,6 +11,7 @@
 #include "access/access_changes.h"
 #include "http/common/json_request.h"
 #include "service/commands/change_access.h"
+#include "txn/blocking.h"
 
 namespace quorate::http {
 namespace {
@@ -132,10 +133,22 @@ Result<Json> ChangeUser(Request& request) {
       {"name", user}, {"administrator", *administrator}, {"nodes_not_told", std::move(not_told)}};
 }
 
+// The user's webhooks go on, because others may depend on them. The answer names them.
 Result<Json> DeleteUser(Request& request) {
-  const std::string& user = request.arguments[0];
-  return Remove(request, "deleted", OfUsers("delete user " + user),
-                [&](AccessChanges& changes) { return changes.DeleteUser(user); });
+  const std::string user = QUORATE_TRY(access::ParseName(request.arguments[0]));
+  Json webhooks = Json::array();
+  const auto make = [&](AccessChanges& changes) -> Status {
+    QUORATE_TRY(txn::AwaitSnapshot(request.node().meta()));
+    for (const auto& [name, webhook] : request.node().access().Webhooks()) {
+      if (webhook.owner == user) {
+        webhooks.push_back({{"name", name}, {"scope", webhook.scope}});
+      }
+    }
+    return changes.DeleteUser(user);
+  };
+  Json answer = QUORATE_TRY(Remove(request, "deleted", OfUsers("delete user " + user), make));
+  answer["webhooks"] = std::move(webhooks);
+  return answer;
 }
 
 Result<Json> ListTokens(Request& request) {

@@ -18,11 +18,13 @@ constexpr std::size_t kWaitingMax = 1000;  // More are not counted.
 
 // The secret stays on the server.
 Json WebhookJson(const std::string& name, const access::Webhook& webhook) {
+  const bool has_owner = !webhook.owner.empty() && webhook.owner != access::kNoOwner;
   return {{"name", name},
           {"url", webhook.url},
           {"scope", webhook.scope},
           {"signed", !webhook.secret.empty()},
-          {"created_unix", webhook.created_unix_micros / 1'000'000}};
+          {"created_unix", webhook.created_unix_micros / 1'000'000},
+          {"owner", has_owner ? Json(webhook.owner) : Json()}};
 }
 
 }  // namespace

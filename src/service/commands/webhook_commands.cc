@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/cluster_version.h"
 #include "hooks/allowed_hosts.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
@@ -36,6 +37,9 @@ Status AddWebhook(const Services& services, const RequestContext& context, const
   cluster::Node& node = services.deps.node;
   QUORATE_TRY(hooks::CheckWebhookUrl(webhook.url));
   webhook.scope = QUORATE_TRY(access::ParseScope(webhook.scope));
+  if (node.version_in_use() >= cluster::kVersionOfServiceLayer) {
+    webhook.owner = context.caller.user.empty() ? access::kNoOwner : context.caller.user;
+  }
   const bool is_allowed = hooks::IsAllowed(webhook.url, services.options.webhook_hosts);
   const AccessChange change{.action = is_allowed ? Action::kManageWebhooks : Action::kCallAnyHost,
                             .scope = webhook.scope,

@@ -198,6 +198,7 @@ Status CheckScript(std::string_view text) {
 // changes before the commit, the caller is checked again.
 void AccessChanges::OnBehalfOf(const AccessTable& table, const Caller& caller,
                                std::function<Status()> is_allowed) {
+  caller_expires_ = caller.expires_unix;
   check_caller_ = [&meta = meta_, &table, &caller,
                    is_allowed = std::move(is_allowed)](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(txn::AwaitSnapshot(meta));  // The table has all that the transaction sees.
@@ -251,7 +252,7 @@ Status AccessChanges::StageToken(txn::Transaction& transaction, const Token& rec
 
 Result<std::string> AccessChanges::CreateUser(const NewUser& user) {
   const std::string name = QUORATE_TRY(ParseName(user.name));
-  Token record{.user = name, .name = {}, .created_unix = Now()};
+  Token record{.user = name, .name = {}, .created_unix = Now(), .expires_unix = ExpiryOf(0)};
   std::string token;
   if (!user.token.empty()) {
     record.name = QUORATE_TRY(ParseName(user.token));
@@ -369,13 +370,18 @@ Status AccessChanges::Grant(std::string_view subject, std::string_view scope, Le
   });
 }
 
+std::int64_t AccessChanges::ExpiryOf(std::int64_t wanted) const {
+  return wanted == 0 || (caller_expires_ != 0 && caller_expires_ < wanted) ? caller_expires_
+                                                                           : wanted;
+}
+
 Result<std::string> AccessChanges::CreateToken(const NewToken& token) {
   const Token record{.user = QUORATE_TRY(ParseName(token.user)),
                      .name = QUORATE_TRY(ParseName(token.name)),
                      .level_max = token.level_max,
                      .scope = QUORATE_TRY(ParseScope(token.scope)),
                      .created_unix = Now(),
-                     .expires_unix = token.expires_unix};
+                     .expires_unix = ExpiryOf(token.expires_unix)};
   if (record.level_max == Level::kNone) {
     return Error(Code::kInvalidArgument, "a token allows to read, at least");
   }

@@ -72,6 +72,8 @@ class AccessChanges {
   // `subject` is a user, a group, `authenticated` or `anonymous`, who can only read. kNone takes back.
   Status Grant(std::string_view subject, std::string_view scope, Level level);
 
+  // When a new token expires that is meant to expire at `wanted`: no later than the caller's own.
+  std::int64_t ExpiryOf(std::int64_t wanted) const;
   // Returns the token, which nobody can ask for again.
   Result<std::string> CreateToken(const NewToken& token);
   Status RevokeToken(std::string_view user, std::string_view name);
@@ -101,7 +103,8 @@ class AccessChanges {
   env::Random& random_;
   const env::Clock& clock_;
   const std::string by_;
-  Stage check_caller_;  // Null: the server itself makes the changes.
+  std::int64_t caller_expires_ = 0;  // 0: never.
+  Stage check_caller_;               // Null: the server itself makes the changes.
 };
 
 }  // namespace quorate::access

@@ -49,6 +49,15 @@ void PrintToken(const std::string& token) {
       token);
 }
 
+// `wanted` is the expiry that was asked for; 0: none.
+void PrintEarlierExpiry(const Json& token, std::int64_t wanted) {
+  if (const Json granted = token.value("expires_unix", Json());
+      granted.is_number_integer() && granted > 0 && granted != wanted) {
+    Print("It expires at {} UTC, because a token cannot outlive the one that created it.\n",
+          TimeText(granted.get<std::int64_t>()));
+  }
+}
+
 void ExplainFirstUser(const std::string& name) {
   Print(
       "\nFrom now on every clone, push and command needs a token; before, everybody could do "
@@ -85,6 +94,7 @@ Status UserCreate(ApiClient& client, const AccessArguments& arguments) {
   Print("created {}\n", Text(user, "name"));
   if (user.value("token", Json()).is_string()) {
     PrintToken(Text(user, "token"));
+    PrintEarlierExpiry(user, 0);
   }
   if (user.value("first", false)) {
     ExplainFirstUser(Text(user, "name"));
@@ -219,11 +229,7 @@ Status TokenCreate(ApiClient& client, const AccessArguments& arguments) {
   }
   const Json token = QUORATE_TRY(Ask(client, "POST", UserPath(user) + "/tokens", request.dump()));
   PrintToken(Text(token, "token"));
-  if (const Json granted = token.value("expires_unix", Json());
-      granted.is_number_integer() && granted > 0 && granted != expires) {
-    Print("It expires at {} UTC, because a token cannot outlive the one that created it.\n",
-          TimeText(granted.get<std::int64_t>()));
-  }
+  PrintEarlierExpiry(token, expires);
   return Ok();
 }
 

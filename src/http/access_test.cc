@@ -243,5 +243,21 @@ TEST_F(AccessTest, DeletingAUserNamesItsWebhooks) {
   EXPECT_THAT(As(ann_, "GET", "/api/v1/webhooks"), ::testing::HasSubstr(R"("owner":null)"));
 }
 
+TEST_F(AccessTest, NoTokenOutlivesTheOneThatCreatedIt) {
+  const std::string tokens = "/api/v1/users/ann/tokens";
+  const std::string brief =
+      TokenOf(As(ann_, "POST", tokens, R"({"name":"brief","expires_unix":9000000000})"));
+  const auto expires = [](const std::string& at) {
+    return ::testing::HasSubstr(R"("expires_unix":)" + at);
+  };
+  EXPECT_THAT(As(brief, "POST", tokens, R"({"name":"never"})"), expires("9000000000"));
+  EXPECT_THAT(As(brief, "POST", tokens, R"({"name":"later","expires_unix":9000000001})"),
+              expires("9000000000"));
+  EXPECT_THAT(As(brief, "POST", tokens, R"({"name":"sooner","expires_unix":8000000000})"),
+              expires("8000000000"));
+  As(brief, "POST", "/api/v1/users", R"({"name":"eve","token":"first"})");
+  EXPECT_THAT(As(ann_, "GET", "/api/v1/users/eve/tokens"), expires("9000000000"));
+}
+
 }  // namespace
 }  // namespace quorate::http

@@ -105,15 +105,19 @@ Result<Json> CreateUser(Request& request) {
   user.administrator = QUORATE_TRY(json.Flag("administrator")).value_or(false);
   user.token = QUORATE_TRY(json.Text("token")).value_or("");
   std::string token;
+  std::int64_t expires = 0;
   const auto make = [&](AccessChanges& changes) -> Status {
+    expires = user.token.empty() ? 0 : changes.ExpiryOf(0);
     token = QUORATE_TRY(changes.CreateUser(user));
     return Ok();
   };
   const std::string what =
       fmt::format("create {} {}", user.administrator ? "administrator" : "user", user.name);
   QUORATE_TRY(Change(request, OfUsers(what), make));
-  return Json{
-      {"name", user.name}, {"token", token.empty() ? Json() : Json(token)}, {"first", first}};
+  return Json{{"name", user.name},
+              {"token", token.empty() ? Json() : Json(token)},
+              {"first", first},
+              {"expires_unix", TimeJson(expires)}};
 }
 
 Result<Json> ChangeUser(Request& request) {
@@ -170,11 +174,13 @@ Result<Json> CreateToken(Request& request) {
   token.expires_unix = QUORATE_TRY(json.Number("expires_unix")).value_or(0);
   std::string secret;
   const auto make = [&](AccessChanges& changes) -> Status {
+    token.expires_unix = changes.ExpiryOf(token.expires_unix);
     secret = QUORATE_TRY(changes.CreateToken(token));
     return Ok();
   };
   QUORATE_TRY(Change(request, OfCredentials(request, "create token", token.name), make));
-  return Json{{"name", token.name}, {"token", secret}};
+  return Json{
+      {"name", token.name}, {"token", secret}, {"expires_unix", TimeJson(token.expires_unix)}};
 }
 
 Result<Json> RevokeToken(Request& request) {

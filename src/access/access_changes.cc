@@ -382,6 +382,11 @@ Result<std::string> AccessChanges::CreateToken(const NewToken& token) {
                      .scope = QUORATE_TRY(ParseScope(token.scope)),
                      .created_unix = Now(),
                      .expires_unix = ExpiryOf(token.expires_unix)};
+  if (token.expires_unix < 0 || token.expires_unix > kExpiryMax) {
+    return Error(
+        Code::kInvalidArgument,
+        fmt::format("a token expires between 1 and {} seconds after 1970, or never", kExpiryMax));
+  }
   if (record.level_max == Level::kNone) {
     return Error(Code::kInvalidArgument, "a token allows to read, at least");
   }

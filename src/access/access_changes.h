@@ -30,6 +30,8 @@ inline constexpr std::array<std::string_view, 3> kScriptEvents = {"pre-receive",
                                                                   "post-receive"};
 inline constexpr std::size_t kScriptBytesMax = 1 << 20;
 
+inline constexpr std::int64_t kExpiryMax = 253'402'300'799;  // The end of the year 9999.
+
 struct NewToken {
   std::string user{};
   std::string name{};

@@ -259,5 +259,14 @@ TEST_F(AccessTest, NoTokenOutlivesTheOneThatCreatedIt) {
   EXPECT_THAT(As(ann_, "GET", "/api/v1/users/eve/tokens"), expires("9000000000"));
 }
 
+TEST_F(AccessTest, AnExpiryIsADate) {
+  for (const std::string expiry : {"-1", "1900000000000000000"}) {
+    EXPECT_EQ(As(bob_, "POST", "/api/v1/users/bob/tokens",
+                 R"({"name":"x","expires_unix":)" + expiry + "}")
+                  .substr(0, 3),
+              "400");
+  }
+}
+
 }  // namespace
 }  // namespace quorate::http

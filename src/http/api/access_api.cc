@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <string>
@@ -38,7 +39,7 @@ Json TokenJson(const access::Token& token) {
           {"level", access::LevelName(token.level_max)},
           {"scope", token.scope},
           {"created_unix", token.created_unix},
-          {"expires_unix", TimeJson(token.expires_unix)},
+          {"expires_unix", TimeJson(std::min(token.expires_unix, access::kExpiryMax))},
           {"last_used_unix", TimeJson(token.used_day * kDaySeconds)}};
 }
 

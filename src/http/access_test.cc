@@ -268,5 +268,11 @@ TEST_F(AccessTest, AnExpiryIsADate) {
   }
 }
 
+TEST_F(AccessTest, AGrantWithoutALevelRemovesNothing) {
+  EXPECT_EQ(As(ann_, "PUT", "/api/v1/grants", R"({"subject":"bob","scope":"a"})").substr(0, 3),
+            "400");
+  EXPECT_EQ(As(bob_, "GET", "/api/v1/repositories/a").substr(0, 3), "200");
+}
+
 }  // namespace
 }  // namespace quorate::http

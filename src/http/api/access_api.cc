@@ -275,6 +275,7 @@ Result<Json> SetGrant(Request& request) {
   const std::string subject = QUORATE_TRY(json.RequiredText("subject"));
   const std::string scope =
       QUORATE_TRY(access::ParseScope(QUORATE_TRY(json.RequiredText("scope"))));
+  QUORATE_TRY(json.RequiredText("level"));
   const access::Level level = QUORATE_TRY(LevelIn(json, access::Level::kNone));
   const auto make = [&](AccessChanges& changes) -> Status {
     if (level == access::Level::kNone) {

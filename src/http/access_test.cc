@@ -274,5 +274,9 @@ TEST_F(AccessTest, AGrantWithoutALevelRemovesNothing) {
   EXPECT_EQ(As(bob_, "GET", "/api/v1/repositories/a").substr(0, 3), "200");
 }
 
+TEST_F(AccessTest, CapitalsInTheOwnNameDoNotMatter) {
+  EXPECT_EQ(As(bob_, "GET", "/api/v1/users/Bob/tokens").substr(0, 3), "200");
+}
+
 }  // namespace
 }  // namespace quorate::http

@@ -48,7 +48,8 @@ Status NeedLasting(const RequestContext& context) {
 
 // A token with limits could otherwise make one without them.
 bool ManagesOwnCredentials(const access::Caller& caller, std::string_view user) {
-  return user == caller.user && !caller.is_job && caller.level_max == Level::kAdmin &&
+  const Result<std::string> name = access::ParseName(user);
+  return name && *name == caller.user && !caller.is_job && caller.level_max == Level::kAdmin &&
          caller.scope == access::kEverything;
 }
 

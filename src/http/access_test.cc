@@ -278,5 +278,17 @@ TEST_F(AccessTest, CapitalsInTheOwnNameDoNotMatter) {
   EXPECT_EQ(As(bob_, "GET", "/api/v1/users/Bob/tokens").substr(0, 3), "200");
 }
 
+TEST_F(AccessTest, ARuleIsSetAsAWholeOrNotAtAll) {
+  const std::string config = "/api/v1/repositories/a/config";
+  const auto rule = [](const std::string& forcer) {
+    return R"({"config":[{"name":"protect.refs/heads/x.push","values":["bob"]},{"name":"protect.refs/heads/x.force","values":[")" +
+           forcer + R"("]}]})";
+  };
+  EXPECT_EQ(As(ann_, "PATCH", config, rule("nn")).substr(0, 3), "400");
+  EXPECT_THAT(As(ann_, "GET", config), ::testing::HasSubstr(R"("config":[])"));
+  EXPECT_EQ(As(ann_, "PATCH", config, rule("ann")).substr(0, 3), "200");
+  EXPECT_THAT(As(ann_, "GET", config), ::testing::ContainsRegex("x.force.*ann.*x.push.*bob"));
+}
+
 }  // namespace
 }  // namespace quorate::http

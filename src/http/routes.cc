@@ -45,6 +45,7 @@ std::span<const Route> Routes() {
     {"GET",    "/api/v1/repositories/{repository}/log", kRead, kAtCurrentReplica, &ShowLog},
     {"GET",    "/api/v1/repositories/{repository}/changes", kRead, kAtReplica, &ShowChanges},
     {"GET",    "/api/v1/repositories/{repository}/config", kRead, kAtCurrentReplica, &ListConfig},
+    {"PATCH",  "/api/v1/repositories/{repository}/config", kConfigure, kAtCurrentReplica, &ChangeConfig, kJson},
     {"GET",    "/api/v1/repositories/{repository}/consumers", kRead, kAtCurrentReplica, &ListConsumers},
     {"POST",   "/api/v1/repositories/{repository}/consumers", kConsume, kAtCurrentReplica, &CreateConsumer, kJson, 201},
     {"POST",   "/api/v1/repositories/{repository}/gc", kMaintain, kAtReplica, &JoinPacks, kJson},

@@ -62,7 +62,8 @@ std::map<std::string, Expectation> Expectations() {
   add(Need::kWrite, api, {"POST repositories", "POST repositories/{repository}/fork"},
       R"({"name":"team/tool"})");
   add(Need::kAdmin, one,
-      {"PATCH ", "DELETE ", "PUT /config/{variable}", "POST /gc", "POST /fsck", "POST /purge"},
+      {"PATCH ", "DELETE ", "PATCH /config", "PUT /config/{variable}", "POST /gc", "POST /fsck",
+       "POST /purge"},
       R"({"unknown":0})");
   add(Need::kAdmin, api, {"GET webhooks?repository={repository}"});
   add(Need::kAdminButNoJob, api, {"PUT grants"},

@@ -67,4 +67,19 @@ Result<Json> SetConfig(Request& request) {
   return Json{{"name", change.name}, {"values", change.values}, {"lsn", lsn.value}};
 }
 
+Result<Json> ChangeConfig(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"config"}));
+  std::vector<service::ConfigChange> changes;
+  Json list = Json::array();
+  for (const JsonRequest& one :
+       QUORATE_TRY(json.RequiredObjects("config", {"name", "values", "expected"}))) {
+    const std::string name = QUORATE_TRY(one.RequiredText("name"));
+    changes.push_back(QUORATE_TRY(ParseChange(name, one)));
+    list.push_back({{"name", changes.back().name}, {"values", changes.back().values}});
+  }
+  const Lsn lsn = QUORATE_TRY(
+      service::Configure(request.services, request.context, *request.repository, changes));
+  return Json{{"config", std::move(list)}, {"lsn", lsn.value}};
+}
+
 }  // namespace quorate::http

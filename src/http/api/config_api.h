@@ -7,5 +7,6 @@ namespace quorate::http {
 
 Result<Json> ListConfig(Request& request);
 Result<Json> SetConfig(Request& request);
+Result<Json> ChangeConfig(Request& request);  // Several variables in one transaction.
 
 }  // namespace quorate::http

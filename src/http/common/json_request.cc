@@ -24,6 +24,10 @@ bool IsText(const Json& json) {
   return json.is_string();
 }
 
+bool IsObject(const Json& json) {
+  return json.is_object();
+}
+
 bool IsCount(const Json& json) {
   return json.is_number_unsigned();
 }
@@ -111,6 +115,18 @@ Result<std::vector<std::string>> JsonRequest::RequiredTexts(std::string_view mem
 Result<std::vector<std::uint64_t>> JsonRequest::RequiredCounts(std::string_view member) const {
   return Required(
       Find<std::vector<std::uint64_t>>(member, IsArrayOf<IsCount>, "an array of numbers"), member);
+}
+
+Result<std::vector<JsonRequest>> JsonRequest::RequiredObjects(
+    std::string_view member, std::initializer_list<std::string_view> known) const {
+  Json array =
+      QUORATE_TRY(Required(Find<Json>(member, IsArrayOf<IsObject>, "an array of objects"), member));
+  std::vector<JsonRequest> objects;
+  for (Json& json : array) {
+    objects.push_back(JsonRequest(std::move(json)));
+    QUORATE_TRY(objects.back().CheckMembers(known));
+  }
+  return objects;
 }
 
 }  // namespace quorate::http

@@ -33,6 +33,9 @@ class JsonRequest {
   Result<std::uint64_t> RequiredCount(std::string_view member) const;
   Result<std::vector<std::string>> RequiredTexts(std::string_view member) const;
   Result<std::vector<std::uint64_t>> RequiredCounts(std::string_view member) const;
+  // An array of objects, whose members must be among `known`.
+  Result<std::vector<JsonRequest>> RequiredObjects(
+      std::string_view member, std::initializer_list<std::string_view> known) const;
 
  private:
   explicit JsonRequest(Json json) : json_(std::move(json)) {}

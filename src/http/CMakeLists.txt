@@ -103,6 +103,7 @@ quorate_module(http
     access_test.cc
     api/history_test.cc
     common/error_map_test.cc
+    common/json_request_test.cc
     common/relay_test.cc
     consumers_test.cc
     fetch_failure_test.cc

@@ -40,7 +40,22 @@ bool IsArrayOf(const Json& json) {
 }  // namespace
 
 Result<JsonRequest> JsonRequest::ParseAny(const std::string& body) {
-  Json json = Json::parse(body, nullptr, /*allow_exceptions=*/false);
+  // The library copies values by recursion, and finds a member by comparing all names.
+  constexpr int kDepthMax = 16;
+  constexpr int kMembersMax = 1000;
+  int members = 0;
+  bool is_within_limits = true;
+  const auto keep = [&](int depth, Json::parse_event_t event, const Json& /*parsed*/) {
+    members += event == Json::parse_event_t::key ? 1 : 0;
+    is_within_limits = is_within_limits && depth <= kDepthMax && members <= kMembersMax;
+    return is_within_limits;
+  };
+  Json json = Json::parse(body, keep, /*allow_exceptions=*/false);
+  if (!is_within_limits) {
+    return Error(
+        Code::kInvalidArgument,
+        fmt::format("the body may have {} members and {} levels at most", kMembersMax, kDepthMax));
+  }
   if (!json.is_object()) {
     return Error(Code::kInvalidArgument, "the body must be a JSON object");
   }

@@ -1,0 +1,36 @@
+#include "http/common/json_request.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace quorate::http {
+namespace {
+
+std::string RefusalOf(const std::string& body) {
+  const Result<JsonRequest> request = JsonRequest::ParseAny(body);
+  return request ? "" : request.error().message();
+}
+
+TEST(JsonRequestTest, DepthAndMembersAreBounded) {
+  const std::string deep = std::string(500'000, '[') + std::string(500'000, ']');
+  EXPECT_THAT(RefusalOf(R"({"a":)" + deep + R"(,"b":1,"c":2})"), testing::HasSubstr("16 levels"));
+  std::string wide = R"({"0":0)";
+  for (int i = 1; i < 1000; ++i) {
+    wide.append(",\"").append(std::to_string(i)).append("\":0");
+  }
+  EXPECT_EQ(RefusalOf(wide + "}"), "");
+  EXPECT_THAT(RefusalOf(wide + R"(,"more":0})"), testing::HasSubstr("1000 members"));
+}
+
+TEST(JsonRequestTest, NamesTheMemberThatIsWrong) {
+  const JsonRequest request =
+      JsonRequest::Parse(R"({"n":-1,"list":["a",1]})", {"n", "list"}).value();
+  EXPECT_EQ(request.Count("n").error().message(), "\"n\" must be a whole number, 0 or more");
+  EXPECT_EQ(request.Texts("list").error().message(), "\"list\" must be an array of strings");
+  EXPECT_EQ(request.RequiredText("name").error().message(), "\"name\" is missing");
+}
+
+}  // namespace
+}  // namespace quorate::http

@@ -131,5 +131,20 @@ TEST_F(LayerTest, TheScriptsForItsNameJudgeAFork) {
   EXPECT_EQ(CodeOf(Fork(services(), ann_, *repository_, "easy/tool")), "ok");
 }
 
+TEST_F(LayerTest, AConfigurationIsBounded) {
+  const auto set = [this](int number, std::size_t values) {
+    return CodeOf(Configure(services(), ann_, *repository_,
+                            {{.name = "tool.v" + std::to_string(number),
+                              .values = std::vector(values, std::string(4000, 'v')),
+                              .expected = {}}}));
+  };
+  for (int number = 0; number < 4; ++number) {
+    ASSERT_EQ(set(number, 256), "ok");
+  }
+  EXPECT_EQ(set(4, 256), "resource_exhausted");
+  EXPECT_EQ(set(0, 0), "ok");
+  EXPECT_EQ(set(4, 256), "ok");
+}
+
 }  // namespace
 }  // namespace quorate::service

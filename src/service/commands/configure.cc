@@ -1,5 +1,7 @@
 #include "service/commands/configure.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -35,6 +37,38 @@ Result<Values> StoredValues(cluster::Node& node, const access::Caller& caller,
   return git::FormatHolders(holders);
 }
 
+struct ConfigSize {
+  std::size_t variables = 0;
+  std::size_t bytes = 0;
+};
+
+Result<ConfigSize> SizeOf(txn::Transaction& transaction, RepositoryId repository) {
+  ConfigSize size;
+  const auto add = [&size](const git::ConfigEntry& entry) {
+    size.variables += 1;
+    size.bytes += entry.name.size();
+    for (const std::string& value : entry.values) {
+      size.bytes += value.size();
+    }
+    return true;
+  };
+  QUORATE_TRY(transaction.ForEachConfig(repository, "", add));
+  return size;
+}
+
+// Every push and fetch reads the whole configuration. One that is too large already may shrink.
+Status CheckGrowth(const ConfigSize& before, const ConfigSize& after) {
+  constexpr std::size_t kVariablesMax = 10'000;
+  constexpr std::size_t kBytesMax = 4 << 20;
+  if (after.variables <= std::max(kVariablesMax, before.variables) &&
+      after.bytes <= std::max(kBytesMax, before.bytes)) {
+    return Ok();
+  }
+  return Error(Code::kResourceExhausted,
+               fmt::format("the configuration of a repository has at most {} variables and {} MiB",
+                           kVariablesMax, kBytesMax >> 20));
+}
+
 Status StageChange(cluster::Node& node, const access::Caller& caller, RepositoryId repository,
                    const ConfigChange& change, txn::Transaction& transaction) {
   QUORATE_TRY(git::CheckConfigValues(change.name, change.values));
@@ -53,11 +87,12 @@ Status StageChange(cluster::Node& node, const access::Caller& caller, Repository
 Result<Lsn> Configure(const Services& services, const RequestContext& context,
                       cluster::Repository& repository, const std::vector<ConfigChange>& changes) {
   const auto stage = [&](txn::Transaction& transaction) -> Status {
+    const ConfigSize before = QUORATE_TRY(SizeOf(transaction, repository.id()));
     for (const ConfigChange& change : changes) {
       QUORATE_TRY(
           StageChange(services.deps.node, context.caller, repository.id(), change, transaction));
     }
-    return Ok();
+    return CheckGrowth(before, QUORATE_TRY(SizeOf(transaction, repository.id())));
   };
   const txn::CommitOutcome outcome = QUORATE_TRY(
       Transact(services, context, Action::kConfigure, repository, Attempts::kOne, stage));

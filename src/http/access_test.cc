@@ -290,5 +290,22 @@ TEST_F(AccessTest, ARuleIsSetAsAWholeOrNotAtAll) {
   EXPECT_THAT(As(ann_, "GET", config), ::testing::ContainsRegex("x.force.*ann.*x.push.*bob"));
 }
 
+TEST_F(AccessTest, ChangesAreLoggedWithTheirAuthorAndWithoutSecrets) {
+  const std::string token =
+      TokenOf(As(bob_, "POST", "/api/v1/users/bob/tokens", R"({"name":"second"})"));
+  As(bob_, "DELETE", "/api/v1/users/ann");
+  As(ann_, "PUT", "/api/v1/repositories/a/config/protect.refs%2Fheads%2Fmain.push",
+     R"({"values":["bob"]})");
+  As(ann_, "PUT", "/api/v1/repositories/a/config/tool.password", R"({"values":["sesame"]})");
+
+  EXPECT_EQ(logger_.Count("access changed by=ann/laptop change=grant bob write on a"), 1);
+  EXPECT_EQ(logger_.Count("access changed by=bob/ci change=create token second of bob"), 1);
+  EXPECT_EQ(
+      logger_.Count("by=ann/laptop repository=a variable=protect.refs/heads/main.push values=bob"),
+      1);
+  EXPECT_EQ(logger_.Count("delete user"), 0);
+  EXPECT_EQ(logger_.Count("sesame") + logger_.Count(token), 0);
+}
+
 }  // namespace
 }  // namespace quorate::http

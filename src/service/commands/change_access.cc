@@ -12,7 +12,13 @@ Result<std::vector<NodeId>> ChangeAccess(
   QUORATE_TRY(authorize());
   access::AccessChanges changes = node.ChangeAccess(context.actor);
   changes.OnBehalfOf(node.access(), context.caller, authorize);
-  QUORATE_TRY(make(changes));
+  const Status made = make(changes);
+  if (made || made.error().code() == Code::kOutcomeUnknown) {
+    services.deps.logger.Info("access changed", {{"by", context.actor},
+                                                 {"change", change.what},
+                                                 {"outcome", made ? "committed" : "unknown"}});
+  }
+  QUORATE_TRY(made);
   return node.ShareAccess();
 }
 

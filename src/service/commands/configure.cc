@@ -1,11 +1,13 @@
 #include "service/commands/configure.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
 
 #include "git/config_variables.h"
+#include "git/push_rules.h"
 #include "git/ref_protection.h"
 #include "service/commands/transact.h"
 #include "txn/blocking.h"
@@ -69,6 +71,16 @@ Status CheckGrowth(const ConfigSize& before, const ConfigSize& after) {
                            kVariablesMax, kBytesMax >> 20));
 }
 
+// Variables that other programs store here may hold secrets. Rules do not.
+std::string ValuesForLog(const ConfigChange& change) {
+  constexpr std::size_t kShownBytesMax = 1000;
+  if (change.name.starts_with(git::kProtectSection) ||
+      change.name.starts_with(git::kPushRuleSection)) {
+    return fmt::format("{}", fmt::join(change.values, ", ")).substr(0, kShownBytesMax);
+  }
+  return change.values.empty() ? "" : "(not shown)";
+}
+
 Status StageChange(cluster::Node& node, const access::Caller& caller, RepositoryId repository,
                    const ConfigChange& change, txn::Transaction& transaction) {
   QUORATE_TRY(git::CheckConfigValues(change.name, change.values));
@@ -94,9 +106,19 @@ Result<Lsn> Configure(const Services& services, const RequestContext& context,
     }
     return CheckGrowth(before, QUORATE_TRY(SizeOf(transaction, repository.id())));
   };
-  const txn::CommitOutcome outcome = QUORATE_TRY(
-      Transact(services, context, Action::kConfigure, repository, Attempts::kOne, stage));
-  return outcome.lsn;
+  const Result<txn::CommitOutcome> outcome =
+      Transact(services, context, Action::kConfigure, repository, Attempts::kOne, stage);
+  if (outcome ? outcome->lsn != Lsn{} : outcome.error().code() == Code::kOutcomeUnknown) {
+    for (const ConfigChange& change : changes) {
+      services.deps.logger.Info("configuration changed",
+                                {{"by", context.actor},
+                                 {"repository", repository.name()},
+                                 {"variable", change.name},
+                                 {"values", ValuesForLog(change)},
+                                 {"outcome", outcome ? "committed" : "unknown"}});
+    }
+  }
+  return QUORATE_TRY(outcome).lsn;
 }
 
 }  // namespace quorate::service

@@ -99,7 +99,9 @@ std::variant<GitTarget, TargetRefusal> ParseGitTarget(std::string_view target) {
   const std::string_view raw = target.substr(0, question);
   const std::string_view query = target.substr(std::min(question + 1, target.size()));
   if (raw.size() > kPathBytesMax) {
-    return TargetRefusal{TargetRefusal::Kind::kMalformed, "the request path is too long"};
+    return TargetRefusal{
+        TargetRefusal::Kind::kMalformed,
+        "the request path is longer than " + std::to_string(kPathBytesMax) + " bytes"};
   }
   const std::optional<std::string> path = raw.starts_with('/') ? DecodePath(raw) : std::nullopt;
   if (!path) {

@@ -1,5 +1,6 @@
 #include "http/transport/connection.h"
 
+#include <fmt/format.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 
@@ -260,8 +261,10 @@ Awaitable<bool> Connection::ReadHead(RequestParser& parser) {
   }
   if (failed == beast_http::error::header_limit || failed == beast_http::error::buffer_overflow) {
     const bool in_first_line = parser.get().target().empty();
-    const Refusal refusal = in_first_line ? Refusal{414, "the request target is too long\n"}
-                                          : Refusal{431, "the request header is too large\n"};
+    const std::string text = fmt::format(
+        "the request {} is too {}: the limit is {} bytes\n", in_first_line ? "target" : "header",
+        in_first_line ? "long" : "large", options_.header_bytes_max);
+    const Refusal refusal{in_first_line ? 414U : 431U, text};
     co_await RefuseRequest(refusal, false);
     co_return false;
   }

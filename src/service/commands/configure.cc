@@ -110,7 +110,7 @@ Result<Lsn> Configure(const Services& services, const RequestContext& context,
       Transact(services, context, Action::kConfigure, repository, Attempts::kOne, stage);
   if (outcome ? outcome->lsn != Lsn{} : outcome.error().code() == Code::kOutcomeUnknown) {
     for (const ConfigChange& change : changes) {
-      services.deps.logger.Info("configuration changed",
+      services.deps.logger.Info("repository configured",
                                 {{"by", context.actor},
                                  {"repository", repository.name()},
                                  {"variable", change.name},

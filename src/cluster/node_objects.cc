@@ -43,7 +43,7 @@ Status Node::Impl::Fork(const ForkOptions& options) {
   if (const auto members = origin->transactions().members(); members.voters.size() > 1) {
     create.members = NodesOf(members.voters);
   }
-  const std::shared_ptr<Repository> fork = QUORATE_TRY(
+  std::shared_ptr<Repository> fork = QUORATE_TRY(
       Await([&](FindDone done) { repositories_->Create(std::move(create), std::move(done)); }));
   const auto fill = [&]() -> Status {
     QUORATE_TRY(object_tasks_->Share(*origin, snapshot.lsn(), *fork));
@@ -65,7 +65,12 @@ Status Node::Impl::Fork(const ForkOptions& options) {
   };
   Status filled = fill();
   if (!filled) {
-    repositories_->ReleaseUnchanged(fork, [](const Status&) {});
+    // Waits, so that the name is free when the caller tries again. If the removal fails, the caller
+    // still needs the first error.
+    std::promise<void> released;
+    repositories_->ReleaseUnchanged(std::move(fork),
+                                    [&released](const Status&) { released.set_value(); });
+    released.get_future().wait();
   }
   return filled;
 }

@@ -12,6 +12,7 @@ Result<txn::CommitOutcome> Transact(const Services& services, const RequestConte
                                     const std::function<Status(txn::Transaction&)>& stage) {
   QUORATE_TRY(Authorize(services.deps.node.access(), context, action, repository.name()));
   for (int left = attempts == Attempts::kOne ? 1 : 10;; --left) {
+    QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
     txn::TransactionOptions options;
     options.actor = context.actor;
     txn::Transaction transaction = QUORATE_TRY(repository.transactions().Begin(std::move(options)));
@@ -21,7 +22,6 @@ Result<txn::CommitOutcome> Transact(const Services& services, const RequestConte
     if (outcome || outcome.error().code() != Code::kConflict || left == 1) {
       return outcome;
     }
-    QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
   }
 }
 

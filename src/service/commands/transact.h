@@ -18,7 +18,7 @@ enum class Attempts : std::uint8_t {
 };
 
 // Authorizes `action`, runs `stage`, and commits the staged changes on behalf of the caller. Returns
-// the error of one of these steps. Blocks. REQUIRES: the caller has read a current snapshot.
+// the error of one of these steps. Blocks. `stage` sees all that was committed before.
 Result<txn::CommitOutcome> Transact(const Services& services, const RequestContext& context,
                                     Action action, cluster::Repository& repository,
                                     Attempts attempts,

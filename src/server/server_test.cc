@@ -57,7 +57,7 @@ TEST_F(ServerTest, StopsEachPartOnceInReverseOrder) {
 TEST_F(ServerTest, AFailedStartStopsWhatRunsAndFreesTheDataDirectory) {
   config_.socket = folder_.path() + "/missing/admin.sock";
   ASSERT_FALSE(Start());
-  EXPECT_THAT(StoppedParts(), ElementsAre("workers", "node"));
+  EXPECT_THAT(StoppedParts(), ElementsAre("services", "workers", "node"));
   config_.socket = "";
   EXPECT_TRUE(Start());
 }

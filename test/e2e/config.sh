@@ -88,7 +88,7 @@ test_expect_success 'capabilities are offered as configured' '
   git clone --quiet --filter=blob:none "$url/r.git" p 2>err && grep "filtering not recognized" err'
 
 test_expect_success 'a terminal gets no control characters of a script' '
-  printf "#!/bin/sh\n\t# \033[2J\n" | "$QUORATE" hook set update - --scope nowhere --server "$url" &&
+  printf "#!/bin/sh\n\t# \033[2J\n" | "$QUORATE" hook set update - --scope nowhere --server "unix:$data/admin.sock" &&
   python3 -c "import pty, sys; pty.spawn(sys.argv[1:])" "$QUORATE" hook show update --scope nowhere --server "$url" </dev/null >shown &&
   grep --fixed-strings "$(printf "\t# \\\\x1b[2J")" shown'
 

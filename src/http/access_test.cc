@@ -307,5 +307,13 @@ TEST_F(AccessTest, ChangesAreLoggedWithTheirAuthorAndWithoutSecrets) {
   EXPECT_EQ(logger_.Count("sesame") + logger_.Count(token), 0);
 }
 
+TEST_F(AccessTest, WhatNeedsNoMajorityDoesNotWaitForOtherCommands) {
+  held_commands_.Hold();
+  for (const std::string path : {"whoami", "users", "grants", "webhooks", "cluster", "server"}) {
+    EXPECT_EQ(As(ann_, "GET", "/api/v1/" + path).substr(0, 3), "200") << path;
+  }
+  held_commands_.Release();
+}
+
 }  // namespace
 }  // namespace quorate::http

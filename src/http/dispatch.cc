@@ -152,7 +152,7 @@ Awaitable<void> Dispatcher::RunRoute(RouteMatch match) {
   if (Status allowed = AuthorizeRoute(route, request_); !allowed) {
     co_return co_await Refuse(route, std::move(allowed).error());
   }
-  if (route.runs != Runs::kHere) {
+  if (route.runs == Runs::kAtReplica || route.runs == Runs::kAtCurrentReplica) {
     const bool is_here = co_await FindReplica();
     if (!is_here) {
       co_return;
@@ -195,13 +195,10 @@ Awaitable<bool> Dispatcher::FindReplica() {
   co_return false;
 }
 
-// Other commands may occupy all their threads while a majority is lost. Those that watch and recover
-// the cluster must still run.
 template <class T>
 Awaitable<Result<T>> Dispatcher::Call(const Route& route, Result<T> (*handler)(Request&)) {
   const service::ServiceDeps& deps = request_.services.deps;
-  const bool is_urgent =
-      route.action == service::Action::kManageCluster || route.action == service::Action::kProbe;
+  const bool is_urgent = route.runs == Runs::kWithoutMajority;
   return net::OnPool(is_urgent ? deps.git : deps.commands, [this, handler] {
     return CatchExceptions([this, handler]() -> Result<T> {
       if (snapshot_) {

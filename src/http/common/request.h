@@ -27,7 +27,7 @@ struct Request {
   std::string_view query{};
   std::string body{};
 
-  service::RepositoryHandle repository{};         // Unless the route has Runs::kHere.
+  service::RepositoryHandle repository{};         // If the route runs at a replica.
   std::optional<service::RepositoryView> view{};  // With Runs::kAtCurrentReplica.
 
   cluster::Node& node() const { return services.deps.node; }

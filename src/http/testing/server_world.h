@@ -144,7 +144,7 @@ class ServerTest : public ::testing::Test {
     layer_ = service::ServiceLayer::Open(service_options_, {.node = *world_.node,
                                                             .git = pool_,
                                                             .cache = disk_,
-                                                            .commands = commands_,
+                                                            .commands = held_commands_,
                                                             .timers = world_.timers,
                                                             .children = children_,
                                                             .files = disk_full_,
@@ -224,6 +224,7 @@ class ServerTest : public ::testing::Test {
   env::ThreadPool cache_{{.name = "cache", .threads = 2}};
   HeldPool disk_{cache_};  // For the files of the pack cache.
   env::ThreadPool commands_{{.name = "commands", .threads = 4}};
+  HeldPool held_commands_{commands_};
   env::ScriptedChildren children_;  // For `git upload-pack`. world_ has those for `git index-pack`.
   env::PosixFileSystem files_;
   env::FullDisk disk_full_{files_};  // For the server.

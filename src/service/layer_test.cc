@@ -146,5 +146,11 @@ TEST_F(LayerTest, AConfigurationIsBounded) {
   EXPECT_EQ(set(4, 256), "ok");
 }
 
+TEST_F(LayerTest, CapitalsInTheNameOfAWebhookDoNotMatter) {
+  ASSERT_TRUE(AddWebhook(services(), ann_, "Jenkins", {.url = "https://ci.example/"}));
+  EXPECT_EQ(CodeOf(Redeliver(services(), ann_, "Jenkins", "team/tool", 0)), "ok");
+  EXPECT_EQ(CodeOf(RemoveWebhook(services(), ann_, "JENKINS")), "ok");
+}
+
 }  // namespace
 }  // namespace quorate::service

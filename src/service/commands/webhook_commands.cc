@@ -16,12 +16,18 @@
 namespace quorate::service {
 namespace {
 
+// Webhooks are stored in lower case. The name of a script has its scope, in which capitals count.
+std::string StoredName(const std::string& name) {
+  const Result<std::string> parsed = access::ParseName(name);
+  return parsed ? *parsed : name;
+}
+
 // Only administrators of the whole server learn that a name is free.
 Result<hooks::Target> FindManaged(const Services& services, const RequestContext& context,
                                   const std::string& name) {
   const access::AccessTable& table = services.deps.node.access();
   auto targets = hooks::TargetsOf(table);
-  const auto found = targets.find(name);
+  const auto found = targets.find(StoredName(name));
   if (found == targets.end()) {
     QUORATE_TRY(Authorize(table, context, Action::kManageUsers));
     return Error(Code::kNotFound, "there is no webhook " + name);
@@ -77,12 +83,12 @@ Status Redeliver(const Services& services, const RequestContext& context, const 
   const RepositoryHandle repository = QUORATE_TRY(Await<Result<RepositoryHandle>>(find));
   const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository->transactions()));
   const hooks::WebhookState state =
-      QUORATE_TRY(hooks::ReadState(snapshot, repository->id(), name, webhook));
+      QUORATE_TRY(hooks::ReadState(snapshot, repository->id(), StoredName(name), webhook));
   if (Lsn{from} > snapshot.lsn().Next()) {
     return Error(Code::kInvalidArgument,
                  fmt::format("the last entry of {} is {}", repository_name, snapshot.lsn().value));
   }
-  return hooks::WriteState(*repository, name, webhook,
+  return hooks::WriteState(*repository, StoredName(name), webhook,
                            {.delivered = from > 0 ? Lsn{from - 1} : state.delivered});
 }
 

@@ -53,6 +53,9 @@ class Child {
   // Kills the child and its process group. Safe from any thread, even during another call, which
   // then returns.
   virtual void Kill() = 0;
+
+  // After Wait(): whether the child's process group still has a process.
+  virtual bool HasLeftProcesses() const = 0;
 };
 
 class ChildLauncher {

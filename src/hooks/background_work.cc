@@ -34,7 +34,7 @@ void BackgroundWork::Keep(std::unique_ptr<env::Child> script,
                           std::shared_ptr<const void> repository) {
   Pipes pipes = {pollfd{.fd = script->stdout_fd(), .events = POLLIN, .revents = 0},
                  pollfd{.fd = script->stderr_fd(), .events = POLLIN, .revents = 0}};
-  if (!Drain(pipes, 0)) {
+  if (!Drain(pipes, 0) && !script->HasLeftProcesses()) {
     return;  // Most scripts leave nothing.
   }
   const MutexLock lock(mutex_);
@@ -46,7 +46,8 @@ void BackgroundWork::Keep(std::unique_ptr<env::Child> script,
   watcher.thread =
       std::jthread([pipes, script = std::move(script), repository = std::move(repository),
                     &done = watcher.done](const std::stop_token& stop) mutable {
-        while (!stop.stop_requested() && Drain(pipes, kPollMilliseconds)) {
+        while (!stop.stop_requested() &&
+               (Drain(pipes, kPollMilliseconds) || script->HasLeftProcesses())) {
         }
         script.reset();
         repository.reset();

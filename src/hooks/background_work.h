@@ -20,7 +20,8 @@ class BackgroundWork {
   // Beyond, the work of the oldest script loses its output and its repository.
   static constexpr std::size_t kScriptsMax = 100;
 
-  // `script` has ended. Keeps it and `repository` until no process has its pipes for stdout and stderr open.
+  // `script` has ended. Keeps it and `repository` until its process group is empty, and no process that has left the
+  // group has its pipes open.
   void Keep(std::unique_ptr<env::Child> script, std::shared_ptr<const void> repository);
 
  private:

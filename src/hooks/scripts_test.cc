@@ -74,5 +74,18 @@ TEST_F(ScriptsTest, PostReceiveMayLeaveWorkThatWritesOutputAndUsesGit) {
   EXPECT_TRUE(Eventually([&] { return std::filesystem::is_empty(directory_); }));
 }
 
+TEST_F(ScriptsTest, WorkThatClosesItsDescriptorsKeepsItsRepository) {
+  const std::string go = folder_.path() + "/go";
+  const std::string done = folder_.path() + "/done";
+  const Scripts::Push push = Prepare(
+      "post-receive", fmt::format("exec 9>&- >/dev/null 2>&1\n"
+                                  "(for i in $(seq 600); do test -e {} && break; sleep 0.1; done\n"
+                                  " git rev-parse --verify main && touch {}) &",
+                                  go, done));
+  ASSERT_TRUE(scripts_->Tell(world_.node->access().Scripts().front(), push));
+  ASSERT_TRUE(world_.files.WriteFile(go, ""));
+  EXPECT_TRUE(Eventually([&] { return std::filesystem::exists(done); }));
+}
+
 }  // namespace
 }  // namespace quorate::hooks

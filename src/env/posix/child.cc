@@ -124,6 +124,7 @@ class PosixChild final : public Child {
   PosixChild(pid_t pid, FileDescriptor in, FileDescriptor out, FileDescriptor err,
              bool may_leave_processes)
       : may_leave_processes_(may_leave_processes),
+        group_(pid),
         pid_(pid),
         in_(std::move(in)),
         out_(std::move(out)),
@@ -147,6 +148,7 @@ class PosixChild final : public Child {
   void OnStderr(std::function<void(std::string_view)> sink) override;
   Result<int> Wait() override;
   void Kill() override;
+  bool HasLeftProcesses() const override { return ::kill(-group_, 0) == 0 || errno == EPERM; }
 
  private:
   void AwaitReady(int fd, short events);
@@ -154,6 +156,7 @@ class PosixChild final : public Child {
   int Reap();
 
   const bool may_leave_processes_;
+  const pid_t group_;
   Mutex reap_mutex_;  // A reaped process id may already belong to another process.
   pid_t pid_;         // 0 once reaped; changed with reap_mutex_ held.
   FileDescriptor in_;

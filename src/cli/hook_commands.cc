@@ -44,8 +44,10 @@ Result<std::string> ReadScript(const std::string& file) {
 Status HookSet(ApiClient& client, const HookArguments& arguments) {
   const Json request = {{"script", QUORATE_TRY(ReadScript(arguments.file))}};
   QUORATE_TRY(Ask(client, "PUT", PathOf(arguments), request.dump()));
-  Print("{} runs for each push to {} from now on, on whichever node it arrives\n", arguments.event,
-        arguments.scope == "*" ? "any repository" : arguments.scope);
+  Print("{} runs for each push to {} from now on, on {}\n", arguments.event,
+        arguments.scope == "*" ? "any repository" : arguments.scope,
+        arguments.event == "post-receive" ? "the node that leads the repository"
+                                          : "whichever node it arrives");
   return Ok();
 }
 

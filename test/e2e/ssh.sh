@@ -63,7 +63,7 @@ test_expect_success 'a key that the server does not know gets no session' '
   test_must_fail git ls-remote "$remote/team/tool" 2>err && grep "Permission denied (publickey)" err'
 
 test_expect_success 'a certificate that the host trusts gets no session' '
-  test_must_fail ${GIT_SSH_COMMAND/$work\/id/$work/certified} -p "$port" 127.0.0.1 true 2>err && grep "Permission denied (publickey)" err'
+  ! ${GIT_SSH_COMMAND/$work\/id/$work/certified} -p "$port" 127.0.0.1 true 2>err && grep "Permission denied (publickey)" err'
 
 test_expect_success 'push, clone and fetch over SSH, in all versions of the protocol' '
   "$QUORATE" key add laptop "$work/id.pub" --user ann --server "unix:$data/admin.sock" &&

@@ -35,8 +35,8 @@ class AccessTableTest : public ::testing::Test {
     Set({.kind = Key::Kind::kGrant, .first = subject, .second = scope}, Encode(level));
   }
   // Returns the token.
-  std::string AddToken(Token token) {
-    const std::string text = MakeToken(world_.env());
+  std::string AddToken(const Token& token) {
+    std::string text = MakeToken(world_.env());
     Set(KeyOfToken(text), Encode(token));
     return text;
   }

@@ -24,7 +24,7 @@ using testing::StartsWith;
 class HeldStrand {
  public:
   explicit HeldStrand(txn::TransactionManager& transactions) {
-    transactions.Commit(transactions.Begin({}).value(), [this](Result<txn::CommitOutcome>) {
+    transactions.Commit(transactions.Begin({}).value(), [this](const Result<txn::CommitOutcome>&) {
       reached_.set_value();
       released_.get_future().wait();
     });
@@ -38,9 +38,11 @@ class HeldStrand {
 };
 
 class PushFailureTest : public ServerTest {
+ public:
+  ~PushFailureTest() override { QUORATE_CHECK(ArmFaultPoints("").has_value()); }
+
  protected:
   PushFailureTest() { QUORATE_CHECK(world_.Create("a").has_value()); }
-  ~PushFailureTest() override { QUORATE_CHECK(ArmFaultPoints("").has_value()); }
 
   // Sends a push with Content-Length `size`. `body` may be shorter.
   static void Send(RawClient& client, const std::string& body, std::size_t size) {
@@ -237,8 +239,8 @@ std::string PushFailureTest::PushWhile(
   HeldStrand strand(repository.transactions());
   txn::Transaction change = repository.transactions().Begin({}).value();
   EXPECT_TRUE(stage(change));
-  repository.transactions().Commit(std::move(change),
-                                   [](Result<txn::CommitOutcome> done) { EXPECT_TRUE(done); });
+  repository.transactions().Commit(
+      std::move(change), [](const Result<txn::CommitOutcome>& done) { EXPECT_TRUE(done); });
   pool_.Release();
   ServeUntil([] { return FaultPointPassages("http.before_commit") == 1; });
   strand.Release();

@@ -35,9 +35,11 @@ class HeldThreads {
 };
 
 class RepeatedPushTest : public ServerTest {
+ public:
+  ~RepeatedPushTest() override { QUORATE_CHECK(ArmFaultPoints("").has_value()); }
+
  protected:
   RepeatedPushTest() { QUORATE_CHECK(world_.Create("a").has_value()); }
-  ~RepeatedPushTest() override { QUORATE_CHECK(ArmFaultPoints("").has_value()); }
 
   // Returns the whole response to a push with the transaction id kName.
   std::string Named(const std::string& command, const std::string& pack,

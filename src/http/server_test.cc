@@ -300,7 +300,7 @@ TEST_F(ServerTest, ANameThatClonesCannotStoreIsRefusedAndCanBeDeleted) {
                               .value = txn::RefValue{one.commit, std::nullopt, ""}}));
   }
   std::promise<bool> committed;
-  repository->transactions().Commit(std::move(old), [&](Result<txn::CommitOutcome> outcome) {
+  repository->transactions().Commit(std::move(old), [&](const Result<txn::CommitOutcome>& outcome) {
     committed.set_value(outcome.has_value());
   });
   ASSERT_TRUE(committed.get_future().get());

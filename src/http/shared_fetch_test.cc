@@ -63,6 +63,9 @@ TEST(SharedFetchKeyTest, RequestsWithObjectsOfTheClientAndBrokenOnesAreNotShared
 }
 
 class SharedFetchTest : public ServerTest {
+ public:
+  ~SharedFetchTest() override { disk_.Release(); }
+
  protected:
   SharedFetchTest() {
     service_options_.pack_cache_bytes_max = 256 * kMegabyte;
@@ -72,7 +75,6 @@ class SharedFetchTest : public ServerTest {
     commit_ = one.commit.ToHex();
     Push({kZero + " " + commit_ + " refs/heads/main"}, one.pack);
   }
-  ~SharedFetchTest() override { disk_.Release(); }
 
   // The process prints NAK and `megabytes`. In between it waits for GoOn().
   void AnswerWith(std::uint64_t megabytes) {

@@ -183,7 +183,7 @@ class Transfer {
 
 HttpClient::HttpClient(ClientOptions options) : options_(std::move(options)) {
   // Once, before any thread makes a handle.
-  [[maybe_unused]] static const CURLcode kInitialized = curl_global_init(CURL_GLOBAL_DEFAULT);
+  [[maybe_unused]] static const CURLcode initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
 }
 
 HttpClient::Handle HttpClient::TakeHandle() {

@@ -355,6 +355,7 @@ struct History {
         }
       }
       std::vector<ObjectId> parent_ids;
+      parent_ids.reserve(parents.size());
       for (const std::size_t parent : parents) {
         parent_ids.push_back(commits[parent]);
       }

@@ -64,7 +64,8 @@ class Host {
                  .http_address = "http" + std::to_string(id.value)};
     auto started = TcpLinks::Start(
         std::move(options), {files_, logger_, metrics_}, identity_,
-        {.on_message = [this](NodeId from, std::string message) { OnMessage(from, message); },
+        {.on_message = [this](NodeId from,
+                              const std::string& message) { OnMessage(from, message); },
          .on_call = [this](const Identity& from, std::string_view method,
                            const std::string& request,
                            auto answer) { OnCall(from, method, request, std::move(answer)); },

@@ -29,8 +29,7 @@
 namespace quorate::service {
 namespace {
 
-using namespace archive;
-
+using archive::Segment;
 using git::Object;
 using git::ObjectId;
 using git::ObjectType;

@@ -197,7 +197,7 @@ void Client::Commit() {
   oracle_.Ask(*intent_, attempt_);
   pending_ = group_.node(at_).manager().Commit(
       std::move(transaction),
-      [this, intent = intent_, attempt = attempt_](Result<txn::CommitOutcome> answer) {
+      [this, intent = intent_, attempt = attempt_](const Result<txn::CommitOutcome>& answer) {
         oracle_.Answer(*intent, attempt, answer);
         if (intent == intent_ && attempt == attempt_ && phase_ == Phase::kWaiting) {
           OnAnswer(answer);

@@ -14,6 +14,7 @@
 namespace quorate::http {
 namespace {
 
+constexpr std::size_t kStringBytes = sizeof(std::string);  // Without its characters.
 constexpr std::size_t kLogLimitDefault = 50;
 constexpr std::size_t kLogLimitMax = 10'000;
 // In one answer, which repeats the options of a push for each of its references.
@@ -83,7 +84,7 @@ Result<Json> ShowLog(Request& request) {
   for (const txn::RefEvent& event : QUORATE_TRY(ReadEvents(request, ref, limit))) {
     const auto options = QUORATE_TRY(view.snapshot.PushOptionsOf(view.info.id, event.lsn));
     for (const std::string& option : options) {
-      option_bytes += sizeof(Json) + sizeof(option) + option.size();
+      option_bytes += sizeof(Json) + kStringBytes + option.size();
     }
     if (option_bytes > kOptionBytesMax) {
       return Error(

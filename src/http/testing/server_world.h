@@ -120,12 +120,7 @@ class HeldPool final : public env::StrandPool {
 };
 
 class ServerTest : public ::testing::Test {
- protected:
-  ServerTest() {
-    options_.threads = 2;
-    QUORATE_CHECK(world_.Open().has_value());
-    StartServer();
-  }
+ public:
   ~ServerTest() override {
     if (HasFailure()) {
       for (const std::string& line : logger_.lines()) {
@@ -136,6 +131,13 @@ class ServerTest : public ::testing::Test {
     commands_.Stop();
     git_.Stop();
     cache_.Stop();
+  }
+
+ protected:
+  ServerTest() {
+    options_.threads = 2;
+    QUORATE_CHECK(world_.Open().has_value());
+    StartServer();
   }
 
   void StartServer() {

@@ -28,7 +28,7 @@ std::string Decode(std::string_view wire, std::size_t piece) {
 
 // The sizes of the pieces must not change the result.
 std::string Decode(std::string_view wire) {
-  const std::string whole = Decode(wire, wire.size());
+  std::string whole = Decode(wire, wire.size());
   for (std::size_t piece = 1; piece < 8; ++piece) {
     EXPECT_EQ(Decode(wire, piece), whole) << wire << " in pieces of " << piece;
   }

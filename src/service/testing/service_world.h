@@ -57,6 +57,12 @@ class MemoryChannel final : public Channel, public ProgressSink {
 
 // Ann is an administrator. Bob may read "team/tool", which exists and is empty.
 class ServiceTest : public ::testing::Test {
+ public:
+  ~ServiceTest() override {
+    layer_.reset();
+    pool_.Stop();
+  }
+
  protected:
   ServiceTest() {
     QUORATE_CHECK(world_.Open().has_value());
@@ -86,10 +92,6 @@ class ServiceTest : public ::testing::Test {
         changes.CreateUser({.name = "ann", .administrator = true, .token = "t"}).has_value());
     QUORATE_CHECK(changes.CreateUser({.name = "bob"}).has_value());
     QUORATE_CHECK(changes.Grant("bob", "team/tool", access::Level::kRead).has_value());
-  }
-  ~ServiceTest() override {
-    layer_.reset();
-    pool_.Stop();
   }
 
   const Services& services() const { return layer_->services(); }

@@ -128,7 +128,7 @@ TEST(EntryCodecTest, TheBytesAreThoseOfTheDocument) {
             "22160a141111111111111111111111111111111111111111");
 }
 
-void ExpectRefused(std::string data, std::string_view why) {
+void ExpectRefused(const std::string& data, std::string_view why) {
   const Result<LogRecord> record = DecodeRecord(data);
   ASSERT_FALSE(record) << why;
   EXPECT_EQ(record.error().code(), Code::kCorruption);

@@ -29,11 +29,12 @@ class RepositoryTest : public ::testing::Test {
 
   txn::Snapshot Snapshot() { return txn::AwaitSnapshot(repository_->transactions()).value(); }
 
-  // Commits a transaction that `stage` has filled.
+  // Commits a transaction that `stage` has filled, and waits until it is applied.
   void Change(const std::function<Status(txn::Transaction&)>& stage) {
     txn::Transaction transaction = repository_->transactions().Begin({}).value();
     ASSERT_TRUE(stage(transaction));
     ASSERT_TRUE(txn::AwaitCommit(repository_->transactions(), std::move(transaction)));
+    Snapshot();  // A commit is acknowledged before its objects can be read.
   }
 
   // Pushes a new commit to all of `refs`.

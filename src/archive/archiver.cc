@@ -252,8 +252,8 @@ Result<changefeed::FollowProgress> Archiver::Follow(const std::string& repositor
 }
 
 // Segments are joined only while their repository is open anyway.
-Result<std::optional<std::int64_t>> Archiver::FindDue(
-    const cluster::Node::StoredRepository& repository, const std::string& name) {
+Result<std::optional<std::int64_t>> Archiver::FindDue(const cluster::StoredRepository& repository,
+                                                      const std::string& name) {
   if (name == kJoins) {
     return std::optional<std::int64_t>();
   }

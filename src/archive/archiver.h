@@ -56,7 +56,7 @@ class Archiver final : public changefeed::Follower {
   std::vector<std::string> NamesFor(const std::string& repository) const override;
   Result<changefeed::FollowProgress> Follow(const std::string& repository,
                                             const std::string& name) override;
-  Result<std::optional<std::int64_t>> FindDue(const cluster::Node::StoredRepository& repository,
+  Result<std::optional<std::int64_t>> FindDue(const cluster::StoredRepository& repository,
                                               const std::string& name) override;
 
   Status CheckArchive();

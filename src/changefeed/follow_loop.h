@@ -53,8 +53,8 @@ class Follower {
   // Blocks. Any thread, also during the calls above, but one at a time for a repository and a name.
   virtual Result<FollowProgress> Follow(const std::string& repository, const std::string& name) = 0;
   // When Follow() has work in a closed repository, in seconds since 1970. Nothing: it has none. Called like Follow().
-  virtual Result<std::optional<std::int64_t>> FindDue(
-      const cluster::Node::StoredRepository& repository, const std::string& name) = 0;
+  virtual Result<std::optional<std::int64_t>> FindDue(const cluster::StoredRepository& repository,
+                                                      const std::string& name) = 0;
 };
 
 class FollowLoop {

@@ -31,7 +31,7 @@ class FollowLoopTest : public ::testing::Test, public Follower {
     ++(repository == "good" ? good_calls_ : bad_calls_);
     return repository == "good" ? FollowProgress{} : follow_bad_();
   }
-  Result<std::optional<std::int64_t>> FindDue(const cluster::Node::StoredRepository& /*repository*/,
+  Result<std::optional<std::int64_t>> FindDue(const cluster::StoredRepository& /*repository*/,
                                               const std::string& /*name*/) override {
     return std::optional<std::int64_t>(0);
   }

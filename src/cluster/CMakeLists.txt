@@ -7,11 +7,13 @@ quorate_module(cluster
     checkpoint_client.h
     checkpoint_copy.h
     checkpoint_source.h
+    cluster_admin.h
     cluster_status.h
     cluster_version.h
     copy_pace.h
     damaged_log.h
     data_directory.h
+    descriptions.h
     directory.h
     disk_guard.h
     elsewhere.h
@@ -21,6 +23,7 @@ quorate_module(cluster
     internal/accepted_links.h
     internal/calls.h
     internal/node_impl.h
+    internal/open_now.h
     internal/open_repository.h
     internal/refer_call.h
     internal/wait_for_call.h
@@ -34,38 +37,42 @@ quorate_module(cluster
     log_watch.h
     maintenance.h
     member_plan.h
+    move_plan.h
     node.h
     node_addresses.h
     node_env.h
     node_events.h
     node_health.h
+    node_options.h
     node_rooms.h
-    move_plan.h
     node_table.h
     object_tasks.h
-    prune_due.h
-    replica_checks.h
     old_copy_check.h
     ordered_moves.h
     other_nodes.h
     partition.h
     partition_registry.h
+    partition_times.h
     placement.h
+    prune_due.h
     recovery.h
     recovery_file.h
     referrals.h
+    replica_checks.h
     replica_ids.h
     replica_keeper.h
     replica_repair.h
     replica_sizes.h
     replica_switch.h
     repositories.h
+    repository.h
     storage.h
-    unsafe_options.h
     tickets.h
+    unsafe_options.h
     unsynced_partitions.h
     upkeep.h
     version_rise.h
+    versions.h
     volumes.h
   SOURCES
     balance_plan.cc
@@ -73,6 +80,7 @@ quorate_module(cluster
     checkpoint_client.cc
     checkpoint_copy.cc
     checkpoint_source.cc
+    cluster_admin.cc
     cluster_status.cc
     cluster_version.cc
     damaged_log.cc
@@ -94,15 +102,13 @@ quorate_module(cluster
     move_plan.cc
     node.cc
     node_addresses.cc
+    node_health.cc
     node_objects.cc
     node_opening.cc
-    node_status.cc
-    node_health.cc
     node_rooms.cc
+    node_status.cc
     node_table.cc
     object_tasks.cc
-    prune_due.cc
-    replica_checks.cc
     old_copy_check.cc
     ordered_moves.cc
     other_nodes.cc
@@ -114,9 +120,11 @@ quorate_module(cluster
     partition_prune.cc
     partition_storage.cc
     placement.cc
+    prune_due.cc
     recovery.cc
     recovery_file.cc
     referrals.cc
+    replica_checks.cc
     replica_keeper.cc
     replica_repair.cc
     replica_sizes.cc
@@ -134,8 +142,8 @@ quorate_module(cluster
     cluster_disk_test.cc
     cluster_identity_test.cc
     cluster_names_test.cc
-    cluster_test.cc
     cluster_status_test.cc
+    cluster_test.cc
     copy_pace_test.cc
     damaged_log_test.cc
     data_directory_test.cc
@@ -151,12 +159,12 @@ quorate_module(cluster
     log_watch_test.cc
     member_plan_test.cc
     move_plan_test.cc
+    node_access_test.cc
     node_crash_test.cc
     node_faults_test.cc
     node_health_test.cc
     node_rooms_test.cc
     node_table_test.cc
-    node_access_test.cc
     node_test.cc
     old_copy_check_test.cc
     prune_test.cc

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/cluster_admin.h"
 #include "cluster/elsewhere.h"
 #include "cluster/testing/cluster_fixture.h"
 
@@ -30,7 +31,8 @@ class ClusterDiskTest : public ClusterTest {
     int value = 100;
     return Eventually([&] {
       EXPECT_TRUE(Write(*nodes_[0], "a", "k", std::to_string(++value)));
-      return nodes_[0]->node->DescribeCluster()->partitions.back().replicas.back().behind > 20U;
+      return nodes_[0]->node->admin().DescribeCluster()->partitions.back().replicas.back().behind >
+             20U;
     });
   }
 };

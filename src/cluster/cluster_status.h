@@ -16,7 +16,7 @@
 
 #include "base/fields.h"
 #include "base/ids.h"
-#include "cluster/node.h"
+#include "cluster/descriptions.h"
 #include "cluster/partition_registry.h"
 #include "env/metrics.h"
 #include "peer/links.h"

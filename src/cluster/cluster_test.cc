@@ -11,6 +11,7 @@
 #include <thread>
 #include <vector>
 
+#include "cluster/cluster_admin.h"
 #include "cluster/elsewhere.h"
 #include "cluster/recovery.h"
 #include "cluster/testing/cluster_fixture.h"
@@ -43,7 +44,8 @@ TEST_F(ClusterTest, ANodeWithoutAReplicaFindsOneThatHasIt) {
   for (std::size_t index = 0; index < 4; ++index) {
     Start(index).node->Announce("http-" + std::to_string(index + 1));
   }
-  ASSERT_TRUE(Eventually([&] { return nodes_[0]->node->DescribeCluster()->nodes.size() == 4; }));
+  ASSERT_TRUE(
+      Eventually([&] { return nodes_[0]->node->admin().DescribeCluster()->nodes.size() == 4; }));
   ASSERT_TRUE(nodes_[0]->Create("group/new"));
   std::vector<NodeId> voters = nodes_[0]->node->DescribePartitions()->back().voters;
   ASSERT_EQ(voters.size(), 3);
@@ -134,7 +136,7 @@ TEST_F(ClusterTest, AFourthNodeGetsItsShare) {
   }
   World& fourth = Start(3);
   const auto replicas = [&](std::uint64_t node) {
-    const Result<NodeLoad> load = first.node->DescribeLoad(NodeId{node});
+    const Result<NodeLoad> load = first.node->admin().DescribeLoad(NodeId{node});
     return load ? load->replicas : 0;
   };
   EXPECT_TRUE(
@@ -166,7 +168,7 @@ TEST_F(ClusterTest, ANodeLeavesThatHasMissedItsRemoval) {
   // It answers calls, but stores no entries.
   std::promise<void> disk_answers;
   fourth.log.Post([answers = disk_answers.get_future()] { answers.wait(); });
-  EXPECT_TRUE(nodes_[0]->node->RemoveNode(NodeId{4}));
+  EXPECT_TRUE(nodes_[0]->node->admin().RemoveNode(NodeId{4}));
   EXPECT_TRUE(Eventually([&] { return nodes_[0]->node->DescribeNodes().size() == 3; }));
   disk_answers.set_value();
 }
@@ -178,12 +180,12 @@ TEST_F(ClusterTest, AnOrderedMoveEnds) {
   ASSERT_TRUE(first.Create("a"));
   World& fourth = Start(3);
   const auto describe = [&first] {
-    const Result<ClusterDescription> cluster = first.node->DescribeCluster();
+    const Result<ClusterDescription> cluster = first.node->admin().DescribeCluster();
     return cluster ? cluster->partitions.back() : PartitionDescription{};
   };
   const PartitionId partition = describe().id;
   ASSERT_TRUE(Eventually([&] {  // The fourth node must be known, and the group have three votes.
-    return first.node->MoveReplica(partition, NodeId{2}, NodeId{4}).has_value();
+    return first.node->admin().MoveReplica(partition, NodeId{2}, NodeId{4}).has_value();
   }));
   EXPECT_TRUE(Eventually([&] {
     const PartitionDescription group = describe();
@@ -200,7 +202,7 @@ TEST_F(ClusterTest, ANodeWithAWrongClockDoesNotLead) {
   ASSERT_TRUE(first.Create("a"));
   first.clock.ahead = seconds(5);
   EXPECT_TRUE(Eventually([&] {
-    const Result<NodeLoad> load = second.node->DescribeLoad(NodeId{1});
+    const Result<NodeLoad> load = second.node->admin().DescribeLoad(NodeId{1});
     return load && load->leads == 0 && !second.node->DescribeNodes().front().problems.empty();
   }));
   EXPECT_TRUE(Write(first, "a", "k", "v"));

@@ -22,18 +22,14 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "cluster/node.h"
+#include "cluster/descriptions.h"
+#include "cluster/versions.h"
 #include "env/clock.h"
 #include "env/logger.h"
 #include "peer/links.h"
 #include "txn/transaction_manager.h"
 
 namespace quorate::cluster {
-
-// 2: objects can be removed (docs/formats/objects.md), and repositories forked.
-inline constexpr std::uint32_t kVersionOfRemovals = 2;
-// 3: webhooks have an owner and a position within a push, and the history has the options of a push once.
-inline constexpr std::uint32_t kVersionOfServiceLayer = 3;
 
 class ClusterVersion {
  public:

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "cluster/cluster_version.h"
+#include "cluster/versions.h"
 
 namespace quorate::cluster {
 namespace {

@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "cluster/node_rooms.h"
 #include "consensus/conf_state.h"
 #include "consensus/raw_node.h"
 
@@ -29,10 +30,6 @@ namespace quorate::cluster {
 inline constexpr std::size_t kVoters = 3;  // Of a group, if there are as many nodes.
 
 using Zones = std::map<NodeId, std::string>;  // A node without a zone has the name "".
-
-// How many of the new replicas a node should get, compared with others. A node that is not listed has 1. With 0
-// it has no room: a group that exists goes without rather than there, and a new one takes it last.
-using Weights = std::map<NodeId, double>;
 
 // In the order of ids. Nodes that were not heard of for a short while, or whose disks are full, are in
 // none of the lists: their replicas stay where they are.

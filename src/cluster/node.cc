@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "cluster/cluster_admin.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/replica_ids.h"
 #include "cluster/unsafe_options.h"
@@ -167,55 +168,6 @@ void Node::Impl::DeleteRepository(std::string name, Callback<Status> done) {
   });
 }
 
-Status Node::Impl::TransferLeadership(PartitionId id, NodeId to) {
-  const std::shared_ptr<Partition> partition = registry_.Find(id);
-  if (partition == nullptr && others_ != nullptr) {
-    return TransferElsewhere(id, to);
-  }
-  if (partition == nullptr || others_ == nullptr) {
-    return Error(Code::kNotFound, fmt::format("partition {} is not open here", id.value));
-  }
-  const txn::TransactionManager::Members members = partition->transactions().members();
-  const auto target = std::ranges::find(members.voters, to, NodeOf);
-  if (target == members.voters.end()) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("node {} has no voting replica of partition {}", to.value, id.value));
-  }
-  if (members.leader == *target) {
-    return Ok();
-  }
-  return members.leader == partition->replica()
-             ? partition->TransferLeadership(*target)
-             : others_->TransferLeadership(id, members.leader, *target);
-}
-
-// This node has no replica of it.
-Status Node::Impl::TransferElsewhere(PartitionId id, NodeId to) {
-  const ClusterDescription cluster = QUORATE_TRY(DescribeCluster());
-  const auto partition = std::ranges::find(cluster.partitions, id, &PartitionDescription::id);
-  if (partition == cluster.partitions.end()) {
-    return Error(Code::kNotFound, fmt::format("there is no partition {}", id.value));
-  }
-  if (partition->leader == NodeId{}) {
-    return Error(Code::kNotFound, fmt::format("partition {} has no leader now", id.value));
-  }
-  if (std::ranges::count(partition->voters, to) == 0) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("node {} has no voting replica of partition {}", to.value, id.value));
-  }
-  return partition->leader == to ? Ok()
-                                 : others_->TransferLeadership(
-                                       id, FirstReplicaId(partition->leader), FirstReplicaId(to));
-}
-
-namespace {
-
-Error StandsAlone() {
-  return Error(Code::kInvalidArgument, "this node stands alone");
-}
-
-}  // namespace
-
 Node::Node(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {
 }
 
@@ -299,51 +251,8 @@ void Node::AnnounceCertificate(std::string fingerprint) {
   }
 }
 
-Status Node::TransferLeadership(PartitionId partition, NodeId to) {
-  return impl_->TransferLeadership(partition, to);
-}
-
-Status Node::RemoveNode(NodeId node) {
-  return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->placement().RemoveNode(node);
-}
-
-Status Node::DrainNode(NodeId node) {
-  return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->placement().Drain(node);
-}
-
-Status Node::EndDrain(NodeId node) {
-  return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->placement().EndDrain(node);
-}
-
-Status Node::ReplaceNode(NodeId node) {
-  return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->placement().Replace(node);
-}
-
-Status Node::MoveReplica(PartitionId partition, NodeId from, NodeId to) {
-  return impl_->others() == nullptr
-             ? Status(StandsAlone())
-             : impl_->others()->placement().OrderMove(partition, {.from = from, .to = to});
-}
-
-Result<NodeLoad> Node::DescribeLoad(NodeId node) const {
-  return impl_->others() == nullptr ? Result<NodeLoad>(StandsAlone())
-                                    : impl_->others()->placement().DescribeLoad(node);
-}
-
 access::AccessTable& Node::access() {
   return impl_->access();
-}
-
-Result<std::vector<std::string>> Node::AskForRecovery() {
-  return impl_->recovery().Ask();
-}
-
-Result<std::string> Node::BeginRecovery(std::vector<NodeId> survivors) {
-  return impl_->recovery().Begin(std::move(survivors));
 }
 
 Status Node::RequireVersion(std::uint32_t version) {
@@ -354,14 +263,8 @@ std::uint32_t Node::version_in_use() const {
   return impl_->version().in_use();
 }
 
-Result<FinalizeReport> Node::Finalize() {
-  ClusterVersion& version = impl_->version();
-  const std::uint32_t before = version.in_use();
-  QUORATE_TRY(version.Require(version.own()));
-  if (OtherNodes* const others = impl_->others()) {
-    others->ShareDirectory();  // A node that misses it learns the version from the log.
-  }
-  return FinalizeReport{.before = before, .version = version.own()};
+ClusterAdmin Node::admin() {
+  return ClusterAdmin(*this);
 }
 
 txn::TransactionManager& Node::meta() {

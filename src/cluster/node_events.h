@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/mutex.h"
-#include "cluster/node.h"
+#include "cluster/descriptions.h"
 #include "env/clock.h"
 
 namespace quorate::cluster {

@@ -14,7 +14,6 @@
 #include "base/mutex.h"
 #include "cluster/disk_guard.h"
 #include "cluster/local_records.h"
-#include "cluster/member_plan.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {
@@ -27,6 +26,10 @@ struct NodeRoom {
   friend bool operator==(const NodeRoom&, const NodeRoom&) = default;
 };
 using NodeRoomMap = std::map<NodeId, NodeRoom>;
+
+// How many of the new replicas a node should get, compared with others. A node that is not listed has 1. With 0
+// it has no room: a group that exists goes without rather than there, and a new one takes it last.
+using Weights = std::map<NodeId, double>;
 
 // As much room as makes no difference: ten times what a node has on average. So the size of disks counts
 // only once they are filled to some extent.

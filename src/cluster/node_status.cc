@@ -193,7 +193,7 @@ std::vector<std::string> Node::ClosedSince(std::uint64_t& cursor) const {
   return names;
 }
 
-Result<Node::StoredRepository> Node::ReadStored(const std::string& name) const {
+Result<StoredRepository> Node::ReadStored(const std::string& name) const {
   return impl_->repositories().ReadStored(name);
 }
 
@@ -213,10 +213,6 @@ Status Node::CheckContact() const {
 
 void Node::SetArchive(std::function<ArchiveDescription()> describe) {
   impl_->SetArchive(std::move(describe));
-}
-
-Result<ClusterDescription> Node::DescribeCluster() const {
-  return impl_->DescribeCluster();
 }
 
 }  // namespace quorate::cluster

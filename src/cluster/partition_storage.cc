@@ -1,8 +1,9 @@
 // The files of a partition's objects, as its users see them, and when upkeep last did something for them.
+#include <charconv>
 #include <string>
 
 #include "cluster/partition.h"
-#include "cluster/prune_due.h"
+#include "cluster/partition_times.h"
 
 namespace quorate::cluster {
 namespace {
@@ -11,6 +12,16 @@ namespace {
 constexpr const char* kJoinedFile = "/joined";
 
 }  // namespace
+
+std::optional<std::chrono::microseconds> ReadTime(env::FileSystem& files, const std::string& path) {
+  const Result<std::string> text = files.ReadFile(path);
+  std::int64_t micros = 0;
+  if (!text ||
+      std::from_chars(text->data(), text->data() + text->size(), micros).ec != std::errc()) {
+    return std::nullopt;
+  }
+  return std::chrono::microseconds(micros);
+}
 
 Result<StorageDescription> Partition::DescribeStorage() {
   return StorageDescription{.files = QUORATE_TRY(objects_->Measure()),

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "cluster/partition_times.h"
 #include "cluster/replica_ids.h"
 #include "consensus/conf_state.h"
 
@@ -41,16 +42,6 @@ bool IsPruneDue(const txn::Snapshot& snapshot, std::optional<std::chrono::micros
   const Result<ChangeTimes> changes = FindChangeTimes(snapshot);
   return changes && changes->first + grace <= now &&
          (!last || (*last + kPruneEvery <= now && *last <= changes->last + grace));
-}
-
-std::optional<std::chrono::microseconds> ReadTime(env::FileSystem& files, const std::string& path) {
-  const Result<std::string> text = files.ReadFile(path);
-  std::int64_t micros = 0;
-  if (!text ||
-      std::from_chars(text->data(), text->data() + text->size(), micros).ec != std::errc()) {
-    return std::nullopt;
-  }
-  return std::chrono::microseconds(micros);
 }
 
 void PruneSweep::Continue(std::size_t looks_max) {

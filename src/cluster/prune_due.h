@@ -24,11 +24,6 @@ namespace quorate::cluster {
 bool IsPruneDue(const txn::Snapshot& snapshot, std::optional<std::chrono::microseconds> last,
                 std::chrono::microseconds grace, std::chrono::microseconds now);
 
-// In the partition's root: when this node last pruned it, in microseconds since 1970, in decimal. Not synced.
-inline constexpr const char* kPrunedFile = "/pruned";
-// Reads such a file. Nothing: there is none, or a crash has damaged it.
-std::optional<std::chrono::microseconds> ReadTime(env::FileSystem& files, const std::string& path);
-
 // Upkeep prunes only what is open. This opens what is due, a few repositories at a time. Of the nodes that have a replica
 // and run, the one with the lowest id does it: its replica then leads, and keeps the record.
 //

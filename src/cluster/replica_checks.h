@@ -26,9 +26,9 @@
 #include "cluster/directory.h"
 #include "cluster/internal/calls.h"
 #include "cluster/internal/wait_for_call.h"
-#include "cluster/node.h"
 #include "cluster/node_env.h"
 #include "cluster/repositories.h"
+#include "cluster/repository.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {

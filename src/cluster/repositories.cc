@@ -513,16 +513,16 @@ std::vector<PartitionId> Repositories::ClosedSince(std::uint64_t& cursor) const 
   return closed;
 }
 
-Result<Node::StoredRepository> Repositories::ReadStored(const std::string& name) const {
+Result<StoredRepository> Repositories::ReadStored(const std::string& name) const {
   const std::optional<DirectoryRecord> record = directory_.Find(name);
   if (!record) {
     return NoSuch(name);
   }
   txn::Snapshot snapshot =
       QUORATE_TRY(txn::Snapshot::Take(records_.StoredAs(record->partition), *stores_->store));
-  return Node::StoredRepository{.partition = record->partition,
-                                .id = internal::kFirstRepository,
-                                .snapshot = std::move(snapshot)};
+  return StoredRepository{.partition = record->partition,
+                          .id = internal::kFirstRepository,
+                          .snapshot = std::move(snapshot)};
 }
 
 bool Repositories::IsServing(const std::string& name) const {

@@ -27,10 +27,10 @@
 #include "cluster/directory.h"
 #include "cluster/limited_pool.h"
 #include "cluster/local_records.h"
-#include "cluster/node.h"
 #include "cluster/node_env.h"
 #include "cluster/partition.h"
 #include "cluster/partition_registry.h"
+#include "cluster/repository.h"
 #include "cluster/unsynced_partitions.h"
 #include "cluster/volumes.h"
 #include "env/strand.h"
@@ -66,7 +66,7 @@ struct RepositoriesOptions {
 // Safe from any thread.
 class Repositories {
  public:
-  using FindDone = Node::FindDone;
+  using FindDone = FindDone;
 
   // All outlive it.
   Repositories(RepositoriesOptions options, const NodeEnv& env,
@@ -114,7 +114,7 @@ class Repositories {
   // As Node::ClosedSince().
   std::vector<PartitionId> ClosedSince(std::uint64_t& cursor) const;
   // As Node::ReadStored().
-  Result<Node::StoredRepository> ReadStored(const std::string& name) const;
+  Result<StoredRepository> ReadStored(const std::string& name) const;
   bool IsServing(const std::string& name) const;
   // Whether it could not be opened because of damage.
   bool IsFenced(const std::string& name) const;

@@ -11,7 +11,7 @@
 
 #include "base/result.h"
 #include "cluster/cluster_version.h"
-#include "cluster/node.h"
+#include "cluster/descriptions.h"
 #include "cluster/node_env.h"
 #include "txn/transaction_manager.h"
 

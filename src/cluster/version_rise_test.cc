@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "cluster/cluster_admin.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "txn/blocking.h"
 
@@ -50,7 +51,9 @@ class VersionRiseTest : public ClusterTest {
     }
   }
 
-  static RiseDescription RiseAt(World& node) { return node.node->DescribeCluster()->rise.value(); }
+  static RiseDescription RiseAt(World& node) {
+    return node.node->admin().DescribeCluster()->rise.value();
+  }
   static std::string Announced(World& node) {
     const std::string key = "cluster/version/" + std::to_string(node.node->id().value);
     return node.node->meta().LocalSnapshot()->FindKey(key)->value_or("");
@@ -66,7 +69,7 @@ class VersionRiseTest : public ClusterTest {
     return node.files.ReadFile(node.options.data_directory + "/VERSION").value();
   }
   static bool FinalizeSays(World& node, const std::string& text) {
-    const Result<FinalizeReport> done = node.node->Finalize();
+    const Result<FinalizeReport> done = node.node->admin().Finalize();
     return !done && done.error().code() == Code::kUnavailable &&
            done.error().message().find(text) != std::string::npos;
   }
@@ -77,7 +80,7 @@ TEST_F(VersionRiseTest, ANewClusterBeginsAtTheNewestVersion) {
   EXPECT_EQ(Start(1).node->version_in_use(), kNewest);
   EXPECT_EQ(VersionFile(*nodes_[0]), "quorate data 6\n");
   EXPECT_EQ(VersionFile(*nodes_[1]), "quorate data 6\n");
-  EXPECT_FALSE(nodes_[1]->node->DescribeCluster()->rise);
+  EXPECT_FALSE(nodes_[1]->node->admin().DescribeCluster()->rise);
 }
 
 TEST_F(VersionRiseTest, ASingleNodeCanGoBackUntilItIsFinalized) {
@@ -90,8 +93,8 @@ TEST_F(VersionRiseTest, ASingleNodeCanGoBackUntilItIsFinalized) {
   Restart(node, kFormer);
   Restart(node, kNewest);
 
-  EXPECT_EQ(node.node->Finalize()->before, 1U);
-  EXPECT_EQ(node.node->Finalize()->before, kNewest);
+  EXPECT_EQ(node.node->admin().Finalize()->before, 1U);
+  EXPECT_EQ(node.node->admin().Finalize()->before, kNewest);
   EXPECT_EQ(VersionFile(node), "quorate data 6\n");
   EXPECT_EQ(node.logger.Count("cluster version raised"), 1);
   node.Close();
@@ -167,8 +170,9 @@ TEST_F(VersionRiseTest, ARemovedNodeHoldsNothingBack) {
   nodes_[2]->Close();
   Restart(*nodes_[0], kNewest);
   Restart(*nodes_[1], kNewest);
-  ASSERT_TRUE(Eventually([&] { return nodes_[0]->node->RemoveNode(NodeId{3}).has_value(); }));
-  EXPECT_TRUE(Eventually([&] { return nodes_[0]->node->Finalize().has_value(); }));
+  ASSERT_TRUE(
+      Eventually([&] { return nodes_[0]->node->admin().RemoveNode(NodeId{3}).has_value(); }));
+  EXPECT_TRUE(Eventually([&] { return nodes_[0]->node->admin().Finalize().has_value(); }));
   EXPECT_TRUE(Eventually([&] { return nodes_[1]->node->version_in_use() == kNewest; }));
 }
 
@@ -187,7 +191,7 @@ TEST_F(VersionRiseTest, PushOptionsAreStoredOnceFromVersion3) {
     return txn::AwaitCommit(repository->transactions(), std::move(transaction));
   };
   EXPECT_THAT(push().error().message(), testing::HasSubstr("cluster finalize"));
-  ASSERT_TRUE(node.node->Finalize());
+  ASSERT_TRUE(node.node->admin().Finalize());
   EXPECT_TRUE(push());
 }
 

@@ -180,8 +180,8 @@ void Webhooks::Recall(Task& task) {
   }
 }
 
-Result<std::optional<std::int64_t>> Webhooks::FindDue(
-    const cluster::Node::StoredRepository& repository, const std::string& name) {
+Result<std::optional<std::int64_t>> Webhooks::FindDue(const cluster::StoredRepository& repository,
+                                                      const std::string& name) {
   const std::map<std::string, Target> targets = TargetsOf(deps_.node.access());
   const auto target = targets.find(name);
   if (target == targets.end()) {

@@ -86,7 +86,7 @@ class Webhooks final : public changefeed::Follower {
   std::string ReceiverOf(const std::string& name) const override;
   Result<changefeed::FollowProgress> Follow(const std::string& repository,
                                             const std::string& name) override;
-  Result<std::optional<std::int64_t>> FindDue(const cluster::Node::StoredRepository& repository,
+  Result<std::optional<std::int64_t>> FindDue(const cluster::StoredRepository& repository,
                                               const std::string& name) override;
 
   Status Deliver(Task& task, const std::vector<txn::CommittedChange>& changes);

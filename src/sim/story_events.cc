@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "cluster/cluster_admin.h"
 #include "sim/story.h"
 
 namespace quorate::sim {
@@ -157,7 +158,7 @@ void Story::ReplaceNode() {
     node.LoseDisk();
   }
   Eventually([&]() -> std::string {
-    const Status removed = other.life()->node().RemoveNode(id);
+    const Status removed = other.life()->node().admin().RemoveNode(id);
     return removed || removed.error().code() == Code::kNotFound ? "" : removed.error().ToString();
   });
   Eventually([&]() -> std::string {
@@ -186,7 +187,7 @@ void Story::MoveLeadership() {
   const cluster::PartitionDescription& one = (*partitions)[prng_.Below(partitions->size())];
   if (!one.voters.empty()) {
     const NodeId to = one.voters[prng_.Below(one.voters.size())];
-    const Status moved = life->node().TransferLeadership(one.id, to);
+    const Status moved = life->node().admin().TransferLeadership(one.id, to);
     Tell(fmt::format("node {} shall lead partition {}: {}", to.value, one.id.value,
                      moved ? "ok" : moved.error().ToString()));
   }

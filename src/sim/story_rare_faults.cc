@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "cluster/cluster_admin.h"
 #include "sim/story.h"
 #include "sim/story_checks.h"
 
@@ -172,14 +173,14 @@ void Story::DrainNode() {
     return;
   }
   const NodeId id = node->life()->node().id();
-  const Status drained = AnyNode().life()->node().DrainNode(id);
+  const Status drained = AnyNode().life()->node().admin().DrainNode(id);
   Tell(fmt::format("{} is drained: {}", node->name(), drained ? "ok" : drained.error().ToString()));
   if (drained) {
     ExpectNotToLead(*node);
     Pause(milliseconds(prng_.Below(2000)));
   }
   Eventually([&] {
-    const Status ended = node->life()->node().EndDrain(id);
+    const Status ended = node->life()->node().admin().EndDrain(id);
     return ended || ended.error().code() == Code::kConflict ? "" : ended.error().ToString();
   });
 }
@@ -193,7 +194,7 @@ void Story::StayAway() {
   Tell(node->name() + " stays away");
   node->CutPower(prng_);
   Eventually([&, &other = AnyOther(*node)] {
-    const Result<cluster::NodeLoad> load = other.life()->node().DescribeLoad(id);
+    const Result<cluster::NodeLoad> load = other.life()->node().admin().DescribeLoad(id);
     return load && load->replicas == 0 ? "" : node->name() + " is not replaced";
   });
 }
@@ -205,7 +206,7 @@ std::optional<cluster::TransferDescription> Story::CauseCopy(const StoryNode& no
   Mend();
   for (int look = 0; look < 50; ++look) {
     Pause(milliseconds(10));
-    const auto cluster = node.life()->node().DescribeCluster();
+    const auto cluster = node.life()->node().admin().DescribeCluster();
     if (cluster && !cluster->transfers.empty()) {
       return cluster->transfers.front();
     }
@@ -220,7 +221,7 @@ void Story::OvertakeCopy() {
   for (const auto& other : place_.nodes) {
     const NodeId next = copy ? other->life()->node().id() : NodeId{};
     if (copy && other.get() != node && next != copy->from &&
-        other->life()->node().TransferLeadership(copy->partition, next)) {
+        other->life()->node().admin().TransferLeadership(copy->partition, next)) {
       Tell(fmt::format("{} shall lead partition {} during a copy", other->name(),
                        copy->partition.value));
       return;

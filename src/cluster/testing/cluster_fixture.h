@@ -11,6 +11,7 @@
 #include <thread>
 #include <vector>
 
+#include "cluster/cluster_admin.h"
 #include "cluster/testing/world.h"
 #include "env/posix/child.h"
 #include "env/testing/temporary_folder.h"
@@ -111,7 +112,7 @@ class ClusterTest : public ::testing::Test {
   }
 
   static std::vector<NodeId> VotersOfLast(World& node) {
-    std::vector<NodeId> voters = node.node->DescribeCluster()->partitions.back().voters;
+    std::vector<NodeId> voters = node.node->admin().DescribeCluster()->partitions.back().voters;
     std::ranges::sort(voters);
     return voters;
   }

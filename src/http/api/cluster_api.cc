@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/host_port.h"
+#include "cluster/cluster_admin.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
 
@@ -89,7 +90,7 @@ Json DescribeRise(const cluster::RiseDescription& rise) {
 
 Result<Json> DescribeCluster(const Frontend& frontend) {
   const cluster::ClusterDescription cluster =
-      QUORATE_TRY(frontend.services.deps.node.DescribeCluster());
+      QUORATE_TRY(frontend.services.deps.node.admin().DescribeCluster());
   Json nodes = Json::array();
   for (const cluster::NodeDescription& node : cluster.nodes) {
     nodes.push_back(DescribeNode(frontend, node));
@@ -131,9 +132,9 @@ Result<NodeId> NodeOf(const Request& request) {
                 : Error(Code::kInvalidArgument, "a node has a number");
 }
 
-Result<Json> ChangeNode(const Request& request, Status (cluster::Node::*change)(NodeId)) {
+Result<Json> ChangeNode(const Request& request, Status (cluster::ClusterAdmin::*change)(NodeId)) {
   const NodeId node = QUORATE_TRY(NodeOf(request));
-  QUORATE_TRY((request.node().*change)(node));
+  QUORATE_TRY((request.node().admin().*change)(node));
   return Json{{"node", node.value}};
 }
 
@@ -147,7 +148,7 @@ Result<Json> TransferLeadership(Request& request) {
   const auto json = QUORATE_TRY(JsonRequest::ParseAny(request.body));
   const PartitionId partition{QUORATE_TRY(json.RequiredCount("partition"))};
   const NodeId node{QUORATE_TRY(json.RequiredCount("node"))};
-  QUORATE_TRY(request.node().TransferLeadership(partition, node));
+  QUORATE_TRY(request.node().admin().TransferLeadership(partition, node));
   return Json{{"partition", partition.value}, {"leader", node.value}};
 }
 
@@ -156,18 +157,18 @@ Result<Json> MoveReplica(Request& request) {
   const PartitionId partition{QUORATE_TRY(json.RequiredCount("partition"))};
   const NodeId from{QUORATE_TRY(json.RequiredCount("from"))};
   const NodeId to{QUORATE_TRY(json.RequiredCount("to"))};
-  QUORATE_TRY(request.node().MoveReplica(partition, from, to));
+  QUORATE_TRY(request.node().admin().MoveReplica(partition, from, to));
   return Json{{"partition", partition.value}, {"from", from.value}, {"to", to.value}};
 }
 
 Result<Json> Finalize(Request& request) {
-  const cluster::FinalizeReport done = QUORATE_TRY(request.node().Finalize());
+  const cluster::FinalizeReport done = QUORATE_TRY(request.node().admin().Finalize());
   return Json{{"before", done.before}, {"version", done.version}};
 }
 
 Result<Json> ShowRecovery(Request& request) {
   Json summaries = Json::array();
-  for (const std::string& summary : QUORATE_TRY(request.node().AskForRecovery())) {
+  for (const std::string& summary : QUORATE_TRY(request.node().admin().AskForRecovery())) {
     summaries.push_back(Json::parse(summary));
   }
   return Json{{"summaries", std::move(summaries)}};
@@ -182,13 +183,13 @@ Result<Json> BeginRecovery(Request& request) {
   if (survivors.empty()) {
     return Error(Code::kInvalidArgument, "\"survivors\" must have the number of a node");
   }
-  const std::string id = QUORATE_TRY(request.node().BeginRecovery(std::move(survivors)));
+  const std::string id = QUORATE_TRY(request.node().admin().BeginRecovery(std::move(survivors)));
   return Json{{"id", HexEncode(id)}};
 }
 
 Result<Json> ShowNode(Request& request) {
   const NodeId node = QUORATE_TRY(NodeOf(request));
-  const cluster::NodeLoad load = QUORATE_TRY(request.node().DescribeLoad(node));
+  const cluster::NodeLoad load = QUORATE_TRY(request.node().admin().DescribeLoad(node));
   return Json{{"id", node.value},
               {"replicas", load.replicas},
               {"bytes", load.bytes},
@@ -197,19 +198,19 @@ Result<Json> ShowNode(Request& request) {
 }
 
 Result<Json> RemoveNode(Request& request) {
-  return ChangeNode(request, &cluster::Node::RemoveNode);
+  return ChangeNode(request, &cluster::ClusterAdmin::RemoveNode);
 }
 
 Result<Json> DrainNode(Request& request) {
-  return ChangeNode(request, &cluster::Node::DrainNode);
+  return ChangeNode(request, &cluster::ClusterAdmin::DrainNode);
 }
 
 Result<Json> EndDrain(Request& request) {
-  return ChangeNode(request, &cluster::Node::EndDrain);
+  return ChangeNode(request, &cluster::ClusterAdmin::EndDrain);
 }
 
 Result<Json> ReplaceNode(Request& request) {
-  return ChangeNode(request, &cluster::Node::ReplaceNode);
+  return ChangeNode(request, &cluster::ClusterAdmin::ReplaceNode);
 }
 
 }  // namespace quorate::http

@@ -37,9 +37,8 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
   cluster::Node& node = services.deps.node;
   QUORATE_TRY(cluster::Node::CheckRepositoryName(options.name));
   QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, options.name));
-  return Await<Result<RepositoryHandle>>([&](cluster::Node::FindDone done) {
-    node.CreateRepository(std::move(options), std::move(done));
-  });
+  return Await<Result<RepositoryHandle>>(
+      [&](cluster::FindDone done) { node.CreateRepository(std::move(options), std::move(done)); });
 }
 
 Status DeleteRepository(const Services& services, const RequestContext& context,

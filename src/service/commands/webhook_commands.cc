@@ -77,7 +77,7 @@ Status Redeliver(const Services& services, const RequestContext& context, const 
     // The caller administers the scope, and may know nothing of other repositories.
     return Error(Code::kNotFound, fmt::format("{} has no webhook {}", repository_name, name));
   }
-  const auto find = [&](cluster::Node::FindDone done) {
+  const auto find = [&](cluster::FindDone done) {
     services.deps.node.FindRepository(repository_name, std::move(done));
   };
   const RepositoryHandle repository = QUORATE_TRY(Await<Result<RepositoryHandle>>(find));

@@ -1,0 +1,118 @@
+#include "cluster/cluster_admin.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/internal/node_impl.h"
+#include "cluster/replica_ids.h"
+
+namespace quorate::cluster {
+namespace {
+
+Error StandsAlone() {
+  return Error(Code::kInvalidArgument, "this node stands alone");
+}
+
+}  // namespace
+
+Status Node::Impl::TransferLeadership(PartitionId id, NodeId to) {
+  const std::shared_ptr<Partition> partition = registry_.Find(id);
+  if (partition == nullptr && others_ != nullptr) {
+    return TransferElsewhere(id, to);
+  }
+  if (partition == nullptr || others_ == nullptr) {
+    return Error(Code::kNotFound, fmt::format("partition {} is not open here", id.value));
+  }
+  const txn::TransactionManager::Members members = partition->transactions().members();
+  const auto target = std::ranges::find(members.voters, to, NodeOf);
+  if (target == members.voters.end()) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("node {} has no voting replica of partition {}", to.value, id.value));
+  }
+  if (members.leader == *target) {
+    return Ok();
+  }
+  return members.leader == partition->replica()
+             ? partition->TransferLeadership(*target)
+             : others_->TransferLeadership(id, members.leader, *target);
+}
+
+// This node has no replica of it.
+Status Node::Impl::TransferElsewhere(PartitionId id, NodeId to) {
+  const ClusterDescription cluster = QUORATE_TRY(DescribeCluster());
+  const auto partition = std::ranges::find(cluster.partitions, id, &PartitionDescription::id);
+  if (partition == cluster.partitions.end()) {
+    return Error(Code::kNotFound, fmt::format("there is no partition {}", id.value));
+  }
+  if (partition->leader == NodeId{}) {
+    return Error(Code::kNotFound, fmt::format("partition {} has no leader now", id.value));
+  }
+  if (std::ranges::count(partition->voters, to) == 0) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("node {} has no voting replica of partition {}", to.value, id.value));
+  }
+  return partition->leader == to ? Ok()
+                                 : others_->TransferLeadership(
+                                       id, FirstReplicaId(partition->leader), FirstReplicaId(to));
+}
+
+Status ClusterAdmin::TransferLeadership(PartitionId partition, NodeId to) {
+  return impl_->TransferLeadership(partition, to);
+}
+
+Status ClusterAdmin::RemoveNode(NodeId node) {
+  return impl_->others() == nullptr ? Status(StandsAlone())
+                                    : impl_->others()->placement().RemoveNode(node);
+}
+
+Status ClusterAdmin::DrainNode(NodeId node) {
+  return impl_->others() == nullptr ? Status(StandsAlone())
+                                    : impl_->others()->placement().Drain(node);
+}
+
+Status ClusterAdmin::EndDrain(NodeId node) {
+  return impl_->others() == nullptr ? Status(StandsAlone())
+                                    : impl_->others()->placement().EndDrain(node);
+}
+
+Status ClusterAdmin::ReplaceNode(NodeId node) {
+  return impl_->others() == nullptr ? Status(StandsAlone())
+                                    : impl_->others()->placement().Replace(node);
+}
+
+Status ClusterAdmin::MoveReplica(PartitionId partition, NodeId from, NodeId to) {
+  return impl_->others() == nullptr
+             ? Status(StandsAlone())
+             : impl_->others()->placement().OrderMove(partition, {.from = from, .to = to});
+}
+
+Result<NodeLoad> ClusterAdmin::DescribeLoad(NodeId node) const {
+  return impl_->others() == nullptr ? Result<NodeLoad>(StandsAlone())
+                                    : impl_->others()->placement().DescribeLoad(node);
+}
+
+Result<std::vector<std::string>> ClusterAdmin::AskForRecovery() {
+  return impl_->recovery().Ask();
+}
+
+Result<std::string> ClusterAdmin::BeginRecovery(std::vector<NodeId> survivors) {
+  return impl_->recovery().Begin(std::move(survivors));
+}
+
+Result<FinalizeReport> ClusterAdmin::Finalize() {
+  ClusterVersion& version = impl_->version();
+  const std::uint32_t before = version.in_use();
+  QUORATE_TRY(version.Require(version.own()));
+  if (OtherNodes* const others = impl_->others()) {
+    others->ShareDirectory();  // A node that misses it learns the version from the log.
+  }
+  return FinalizeReport{.before = before, .version = version.own()};
+}
+
+Result<ClusterDescription> ClusterAdmin::DescribeCluster() const {
+  return impl_->DescribeCluster();
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,59 @@
+// ClusterAdmin: what administrators do with a cluster through one of its nodes. It only refers to that
+// node. Safe from any thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/descriptions.h"
+#include "cluster/node.h"
+
+namespace quorate::cluster {
+
+class ClusterAdmin {
+ public:
+  explicit ClusterAdmin(Node& node) : impl_(node.impl_.get()) {}
+
+  // The partitions and nodes, with what the other nodes report. Blocks for two seconds at most if
+  // one of them does not answer.
+  Result<ClusterDescription> DescribeCluster() const;
+
+  // Makes the replica on `to` the leader of a partition. Ok: the leader has begun to hand over. Blocks.
+  //   kNotFound          there is no such partition
+  //   kInvalidArgument   the node has no voting replica of it
+  Status TransferLeadership(PartitionId partition, NodeId to);
+  // Removes a node from the cluster: at once if it cannot be reached, otherwise once other nodes have
+  // its replicas. Its id is never used again. Blocks.
+  //   kNotFound          there is no such node
+  //   kInvalidArgument   no other node would be left
+  //   kConflict          a group that has a member there has no majority; the message names it
+  Status RemoveNode(NodeId node);
+  // Leaderships and replicas leave a node that runs, and it remains a member. Replicas stay if fewer than
+  // three other nodes run. Errors as above. Blocks.
+  Status DrainNode(NodeId node);
+  // It may have leaderships and replicas again. kConflict: it is not drained. Blocks.
+  Status EndDrain(NodeId node);
+  // Other nodes get the replicas of a node that cannot be reached, at once. It is a member without
+  // replicas if it comes back. Errors as above, and kConflict: it runs, or no other node is free. Blocks.
+  Status ReplaceNode(NodeId node);
+  // Has one replica move from a node to another one that has none. Ok: it will begin within seconds. Errors as above,
+  // and kConflict: it cannot move now; the message says why. Blocks.
+  Status MoveReplica(PartitionId partition, NodeId from, NodeId to);
+  // kNotFound: there is no such node. Asks all other nodes. Blocks.
+  Result<NodeLoad> DescribeLoad(NodeId node) const;
+
+  // For a cluster that has lost its majority for good: LiveRecovery::Ask() and Begin(). Block.
+  Result<std::vector<std::string>> AskForRecovery();
+  Result<std::string> BeginRecovery(std::vector<NodeId> survivors);
+
+  // Raises the cluster version to the newest one of this release, if it is lower. Blocks.
+  //   kUnavailable   a node runs an earlier release or does not answer; the message names it
+  Result<FinalizeReport> Finalize();
+
+ private:
+  Node::Impl* impl_;
+};
+
+}  // namespace quorate::cluster

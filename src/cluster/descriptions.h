@@ -1,0 +1,126 @@
+// What a node reports of itself, its partitions and its cluster. Plain values.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/ids.h"
+
+namespace quorate::cluster {
+
+// A partition that is being copied to a node.
+struct TransferDescription {
+  PartitionId partition;
+  NodeId from;
+  std::uint64_t bytes_done = 0;
+  std::uint64_t bytes = 0;
+};
+
+struct ReplicaDescription {
+  NodeId node;
+  bool votes = false;
+  // How many entries it lacks; nothing if the group has no leader that can be asked.
+  std::optional<std::uint64_t> behind{};
+  std::optional<TransferDescription> copy{};  // Its node is copying the state.
+};
+
+// One replica goes to another node.
+struct MoveDescription {
+  NodeId from;
+  NodeId to;
+};
+
+struct PartitionDescription {
+  PartitionId id;
+  NodeId leader{};  // 0 if unknown.
+  std::vector<NodeId> voters{};
+  std::vector<NodeId> learners{};
+  Lsn applied{};
+  std::vector<std::string> repositories{};
+  bool fenced = false;
+
+  // Only with DescribeCluster():
+  std::vector<ReplicaDescription> replicas{};
+  bool available = true;                  // A majority of the voters can be reached.
+  std::size_t replicas_missing = 0;       // Voters that are not reachable, or not there yet.
+  std::optional<MoveDescription> move{};  // That a person has ordered, until it ends.
+};
+
+// A fault that a node has mended by itself.
+struct NodeEvent {
+  std::int64_t time = 0;  // Microseconds since 1970.
+  std::string what;       // A sentence without its subject, the node.
+};
+
+struct NodeDescription {
+  NodeId id;
+  std::string http_address;
+  std::string peer_address;
+  std::string zone{};
+  bool alive = false;
+  bool leaving = false;  // Its replicas move to other nodes.
+  bool drained = false;  // The same, but it remains a member.
+  // Why it does not lead groups now, such as "its disk is almost full".
+  std::vector<std::string> problems{};
+
+  // Only with DescribeCluster(), and only of nodes that answer:
+  std::optional<std::uint64_t> spare_bytes{};  // That may be written before it refuses pushes.
+  std::optional<bool> joins{};                 // It was started with --join.
+  std::vector<PartitionId> fenced{};           // Its replicas that serve nothing.
+  std::optional<std::vector<NodeId>> unreachable{};  // From there.
+  std::vector<NodeEvent> events{};                   // Of the last day, the oldest first.
+};
+
+// What a node has to do for the cluster.
+struct NodeLoad {
+  std::size_t replicas = 0;  // Without that of the directory.
+  std::uint64_t bytes = 0;   // Of their objects, about. Small replicas count as none.
+  std::size_t leads = 0;     // Groups that have a leader now.
+  // Its replicas leave it if it is drained. Otherwise too few others run.
+  bool replicas_can_move = false;
+};
+
+// How far the archive is behind (archive/archiver.h).
+struct ArchiveDescription {
+  std::uint64_t seconds = 0;  // Since the oldest change that is not in it; 0 if all are.
+  // What could not be archived at the last attempt, and why.
+  std::vector<std::pair<std::string, std::string>> failing{};
+};
+
+// A node that keeps the cluster version from rising.
+struct NodeBehind {
+  NodeId node;
+  std::string reason;  // A sentence without its subject, the node.
+};
+
+// The next rise of the cluster version (cluster_version.h).
+struct RiseDescription {
+  std::uint32_t to = 0;
+  // When it happens by itself, in microseconds since 1970. Nothing while a node holds it back.
+  std::optional<std::int64_t> time{};
+  std::vector<NodeBehind> held_back_by{};
+  std::vector<std::string> waiting{};  // The protections that begin with it.
+};
+
+struct FinalizeReport {
+  std::uint32_t before = 0;
+  std::uint32_t version = 0;
+};
+
+struct ClusterDescription {
+  std::string id;                      // 16 bytes.
+  std::vector<NodeDescription> nodes;  // In the order of ids, this one among them.
+  std::vector<PartitionDescription> partitions;
+  std::vector<TransferDescription> transfers;   // To this node.
+  std::optional<ArchiveDescription> archive{};  // Nothing: there is none.
+  std::vector<NodeId> without_archive{};        // Nodes that write none, although others do.
+  std::uint32_t version = 1;                    // cluster_version.h
+  std::optional<RiseDescription> rise{};        // Nothing: this release knows no newer version.
+  std::vector<std::string> advice;              // What a person must do.
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,17 @@
+// The files in which a partition records when something was last done for its objects.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+#include "env/file_system.h"
+
+namespace quorate::cluster {
+
+// In the partition's root: when this node last pruned it, in microseconds since 1970, in decimal. Not synced.
+inline constexpr const char* kPrunedFile = "/pruned";
+// Reads such a file. Nothing: there is none, or a crash has damaged it.
+std::optional<std::chrono::microseconds> ReadTime(env::FileSystem& files, const std::string& path);
+
+}  // namespace quorate::cluster

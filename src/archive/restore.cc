@@ -16,8 +16,8 @@
 #include "archive/segment.h"
 #include "archive/server_records.h"
 #include "base/digest.h"
-#include "cluster/directory.h"
-#include "cluster/partition.h"
+#include "cluster/meta/directory.h"
+#include "cluster/partition/partition.h"
 #include "txn/blocking.h"
 
 namespace quorate::archive {

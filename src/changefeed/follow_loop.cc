@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "base/catch_exceptions.h"
-#include "cluster/elsewhere.h"
-#include "cluster/replica_ids.h"
+#include "cluster/common/elsewhere.h"
+#include "cluster/common/replica_ids.h"
 #include "txn/blocking.h"
 
 namespace quorate::changefeed {

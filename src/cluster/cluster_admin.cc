@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/common/replica_ids.h"
 #include "cluster/internal/node_impl.h"
-#include "cluster/replica_ids.h"
 
 namespace quorate::cluster {
 namespace {

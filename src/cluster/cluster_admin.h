@@ -7,7 +7,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "cluster/descriptions.h"
+#include "cluster/common/descriptions.h"
 #include "cluster/node.h"
 
 namespace quorate::cluster {

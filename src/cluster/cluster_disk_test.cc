@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cluster/cluster_admin.h"
-#include "cluster/elsewhere.h"
+#include "cluster/common/elsewhere.h"
 #include "cluster/testing/cluster_fixture.h"
 
 namespace quorate::cluster {

@@ -6,10 +6,10 @@
 #include <chrono>
 #include <string_view>
 
-#include "cluster/internal/calls.h"
-#include "cluster/internal/wait_for_call.h"
-#include "cluster/partition.h"
-#include "cluster/replica_ids.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/partition/partition.h"
+#include "cluster/rpc/calls.h"
+#include "cluster/rpc/wait_for_call.h"
 
 namespace quorate::cluster {
 namespace {

@@ -16,8 +16,8 @@
 
 #include "base/fields.h"
 #include "base/ids.h"
-#include "cluster/descriptions.h"
-#include "cluster/partition_registry.h"
+#include "cluster/common/descriptions.h"
+#include "cluster/partition/partition_registry.h"
 #include "env/metrics.h"
 #include "peer/links.h"
 

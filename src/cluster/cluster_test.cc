@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "cluster/cluster_admin.h"
-#include "cluster/elsewhere.h"
-#include "cluster/recovery.h"
+#include "cluster/common/elsewhere.h"
+#include "cluster/recovery/recovery.h"
 #include "cluster/testing/cluster_fixture.h"
 
 namespace quorate::cluster {

@@ -10,9 +10,9 @@
 
 #include "base/planted.h"
 #include "cluster/cluster_admin.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
 #include "cluster/internal/node_impl.h"
-#include "cluster/replica_ids.h"
-#include "cluster/unsafe_options.h"
 #include "git/ref_name.h"
 #include "git/repository_name.h"
 

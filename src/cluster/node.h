@@ -32,10 +32,10 @@
 #include "base/callback.h"
 #include "base/ids.h"
 #include "base/result.h"
-#include "cluster/descriptions.h"
-#include "cluster/node_env.h"
-#include "cluster/node_options.h"
-#include "cluster/repository.h"
+#include "cluster/common/descriptions.h"
+#include "cluster/common/node_env.h"
+#include "cluster/common/node_options.h"
+#include "cluster/common/repository.h"
 #include "txn/transaction_manager.h"
 
 namespace quorate::cluster {

@@ -14,9 +14,9 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/directory.h"
+#include "cluster/meta/directory.h"
 #include "cluster/node.h"
-#include "cluster/partition.h"
+#include "cluster/partition/partition.h"
 #include "cluster/testing/world.h"
 #include "env/testing/file_system_wrapper.h"
 #include "env/testing/temporary_folder.h"

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/common/replica_ids.h"
 #include "cluster/internal/node_impl.h"
-#include "cluster/replica_ids.h"
 #include "txn/blocking.h"
 
 namespace quorate::cluster {

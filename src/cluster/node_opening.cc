@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "cluster/damaged_log.h"
+#include "cluster/common/replica_ids.h"
 #include "cluster/internal/node_impl.h"
-#include "cluster/replica_ids.h"
+#include "cluster/recovery/damaged_log.h"
 #include "kv/rocksdb_store.h"
 
 namespace quorate::cluster {

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/common/replica_ids.h"
 #include "cluster/internal/node_impl.h"
-#include "cluster/replica_ids.h"
 #include "consensus/conf_state.h"
 
 namespace quorate::cluster {

@@ -5,13 +5,13 @@
 #include <chrono>
 #include <utility>
 
-#include "cluster/internal/calls.h"
-#include "cluster/internal/refer_call.h"
-#include "cluster/internal/wait_until_current.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
 #include "cluster/other_nodes.h"
-#include "cluster/partition.h"
-#include "cluster/replica_ids.h"
-#include "cluster/unsafe_options.h"
+#include "cluster/partition/partition.h"
+#include "cluster/rpc/calls.h"
+#include "cluster/rpc/refer_call.h"
+#include "cluster/rpc/wait_until_current.h"
 #include "consensus/message.h"
 
 namespace quorate::cluster {

@@ -9,13 +9,13 @@
 #include "base/bytes.h"
 #include "base/fault_point.h"
 #include "base/planted.h"
-#include "cluster/damaged_log.h"
-#include "cluster/internal/accepted_links.h"
-#include "cluster/internal/calls.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
+#include "cluster/liveness/accepted_links.h"
 #include "cluster/other_nodes.h"
-#include "cluster/replica_ids.h"
-#include "cluster/replica_switch.h"
-#include "cluster/unsafe_options.h"
+#include "cluster/recovery/damaged_log.h"
+#include "cluster/replication/replica_switch.h"
+#include "cluster/rpc/calls.h"
 
 namespace quorate::cluster {
 namespace {

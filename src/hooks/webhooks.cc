@@ -4,7 +4,7 @@
 #include <functional>
 
 #include "base/catch_exceptions.h"
-#include "cluster/cluster_version.h"
+#include "cluster/meta/cluster_version.h"
 #include "hooks/delivery.h"
 #include "hooks/push_event.h"
 

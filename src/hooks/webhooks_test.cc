@@ -5,7 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "cluster/cluster_version.h"
+#include "cluster/meta/cluster_version.h"
 #include "hooks/testing/repository_fixture.h"
 #include "http_client/testing/loopback_server.h"
 

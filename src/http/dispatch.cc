@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "base/catch_exceptions.h"
-#include "cluster/elsewhere.h"
+#include "cluster/common/elsewhere.h"
 #include "http/common/forward.h"
 #include "http/common/identity.h"
 #include "http/common/text_answers.h"

@@ -27,7 +27,7 @@
 
 namespace quorate::peer {
 
-// The versions that a node understands (cluster/cluster_version.h). Raise the maximum with every change that an
+// The versions that a node understands (cluster/meta/cluster_version.h). Raise the maximum with every change that an
 // earlier release would misread, and the minimum when the code for an old version goes.
 struct Versions {
   std::uint32_t min = 1;

@@ -9,9 +9,9 @@
 
 #include "base/bytes.h"
 #include "cli/terminal.h"
-#include "cluster/data_directory.h"
-#include "cluster/directory.h"
-#include "cluster/local_records.h"
+#include "cluster/disk/data_directory.h"
+#include "cluster/disk/local_records.h"
+#include "cluster/meta/directory.h"
 #include "consensus/conf_state.h"
 #include "env/posix/clock.h"
 #include "env/posix/file_system.h"

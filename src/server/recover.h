@@ -1,5 +1,5 @@
 // `quorate recover`: the survivors of a cluster that lost its majority for good become a cluster of
-// their own. They run (cluster/live_recovery.h), or all of them are stopped. cluster/recovery.h does the
+// their own. They run (cluster/recovery/live_recovery.h), or all of them are stopped. cluster/recovery/recovery.h does the
 // work; docs/operating/cluster.md has examples.
 #pragma once
 

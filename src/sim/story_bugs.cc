@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "cluster/unsafe_options.h"
+#include "cluster/common/unsafe_options.h"
 
 namespace quorate::sim {
 namespace {

@@ -7,7 +7,7 @@
 #include <memory>
 #include <set>
 
-#include "cluster/directory.h"
+#include "cluster/meta/directory.h"
 
 namespace quorate::sim {
 namespace {

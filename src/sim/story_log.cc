@@ -5,7 +5,7 @@
 #include <cstdlib>
 
 #include "base/check.h"
-#include "cluster/local_records.h"
+#include "cluster/disk/local_records.h"
 
 namespace quorate::sim {
 

@@ -12,7 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "cluster/local_records.h"
+#include "cluster/disk/local_records.h"
 #include "cluster/node.h"
 #include "env/posix/clock.h"
 #include "env/posix/file_system.h"

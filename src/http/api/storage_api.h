@@ -1,7 +1,7 @@
 // The jobs on the files of one repository (docs/operating/api.md).
 #pragma once
 
-#include "cluster/storage.h"
+#include "cluster/common/storage.h"
 #include "http/api/job.h"
 #include "http/common/request.h"
 

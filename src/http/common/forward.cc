@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/elsewhere.h"
+#include "cluster/common/elsewhere.h"
 #include "http/common/forwarded_caller.h"
 #include "http/common/relay.h"
 #include "net/hop.h"

@@ -31,7 +31,7 @@ Awaitable<Status> Forward(const service::Services& services, Exchange& exchange,
 // Names the transaction of a push, in its request and its answer.
 inline constexpr std::string_view kTransactionHeader = "Quorate-Transaction";
 
-// Marks a request that was passed on. Its value is a ticket (cluster/tickets.h), for Identify().
+// Marks a request that was passed on. Its value is a ticket (cluster/common/tickets.h), for Identify().
 inline constexpr std::string_view kForwardedHeader = "Quorate-Forwarded";
 
 // Returns the transaction id that another node gave to a push, unless the client names one.

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "cluster/elsewhere.h"
+#include "cluster/common/elsewhere.h"
 #include "http/common/forward.h"
 #include "http/common/text_answers.h"
 #include "http/git/receive_pack.h"

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "cluster/cluster_version.h"
+#include "cluster/meta/cluster_version.h"
 #include "hooks/allowed_hosts.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "cluster/elsewhere.h"
+#include "cluster/common/elsewhere.h"
 #include "net/hop.h"
 #include "service/read_repository.h"
 

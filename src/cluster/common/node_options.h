@@ -1,0 +1,78 @@
+// How a node is set up.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "cluster/common/node_env.h"
+#include "objects/object_store.h"
+#include "peer/links.h"
+#include "txn/transaction_manager.h"
+
+namespace quorate::cluster {
+
+// Makes the links to other nodes. Sets `self.peer_address` if it is chosen only now.
+using MakeLinks =
+    std::function<Result<std::unique_ptr<peer::Links>>(peer::Identity& self, peer::Handlers)>;
+
+struct NodeOptions {
+  std::string data_directory;
+  // Null: the node stands alone for ever.
+  MakeLinks links{};
+  std::string peer_address{};  // HOST:PORT at which other nodes reach this one.
+  // Where the node is, as its operator names it. Replicas of a group are in different zones if they can.
+  std::string zone{};
+  // Other nodes. A new data directory becomes part of their cluster, and a member asks them for nodes that it misses.
+  std::vector<std::string> join{};
+  // Joining waits for other nodes until this says otherwise.
+  std::function<bool()> cancelled = [] { return false; };
+  // The survivors of the cluster have decided to go on in a new one: the node is to be stopped, recovered
+  // (recovery_file.h) and opened again. Any thread; must not block.
+  std::function<void()> on_recovery = [] {};
+  // The directory must be copied: the node is to be stopped, and opened again with `copies_directory`. The same threads.
+  std::function<void()> on_old_directory = [] {};
+  bool copies_directory = false;
+  // This node was started from an old copy of its disk: the process is to end, and to start again with the same
+  // options. Returns only if it cannot. Any thread.
+  std::function<void()> on_old_copy = [] {};
+  // The node must not go on: the process is to end at once, without an orderly stop. Any thread.
+  std::function<void(const Error&)> on_fatal = [](const Error&) {};
+  // The newest one that the node understands. Lower: it behaves like an earlier release.
+  std::uint32_t version = peer::Versions().max;
+  // The cluster version rises by itself so long after the last node was upgraded.
+  std::chrono::microseconds may_go_back_for = std::chrono::days(3);
+  LogMode log_mode = LogMode::kRaft;
+  bool accept_damaged_wal = false;  // kv::RocksDbOptions
+  git::ObjectStoreOptions objects{};
+  txn::TransactionManagerOptions transactions{};
+  // Objects that no reference has needed for so long are removed.
+  std::chrono::microseconds prune_grace = std::chrono::days(10);
+  // With less room on one of its file systems, the node refuses pushes.
+  std::uint64_t free_bytes_min = 64 << 20;
+  std::uint64_t free_files_min = 10'000;
+
+  // Other nodes get the replicas of a node that is away, or has a full disk, for so long.
+  std::chrono::milliseconds replace_after = std::chrono::minutes(10);
+  // Of all copies of partitions to this node together. 0: no limit.
+  std::uint64_t copy_bytes_per_second = 0;
+
+  // Partitions open at once. Beyond, the one that was unused for longest is closed; if all are in
+  // use, FindRepository() of a closed one is refused with kResourceExhausted.
+  std::size_t open_partitions_max = 4096;
+  // So many repositories are opened or deleted at once, each on a thread of the storage pool: at
+  // most half of them, so that the others go on applying.
+  int openings_max = 1;
+  std::chrono::nanoseconds idle_close_after = std::chrono::minutes(5);
+
+  // Objects applied are made durable, so that logs can be truncated, after that time or that many
+  // bytes of log.
+  std::chrono::nanoseconds sync_interval = std::chrono::seconds(5);
+  std::size_t sync_bytes = 64 << 20;
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,112 @@
+// An open repository, and the options and reports of what a node does with one.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/common/storage.h"
+#include "objects/object_store.h"
+#include "txn/transaction_manager.h"
+
+namespace quorate::cluster {
+
+// An open repository. Held while it is used: its partition is not closed under the holder's feet,
+// but when the repository is deleted or the node stops; then its calls fail with errors. Let go of
+// before the pools and the other things of NodeEnv end.
+class Repository {
+ public:
+  virtual ~Repository() = default;
+  virtual const std::string& name() const = 0;
+  virtual PartitionId partition() const = 0;
+  virtual RepositoryId id() const = 0;
+  virtual git::ObjectFormat format() const = 0;
+  virtual txn::TransactionManager& transactions() = 0;
+  virtual git::ObjectStore& objects() = 0;
+  // Blocks; reads directories.
+  virtual Result<StorageDescription> DescribeStorage() = 0;
+  // Joins packs. Blocks, for minutes with a large repository.
+  //   kUnavailable         retry later: the objects of an earlier opening are not synced yet
+  //   kResourceExhausted   the disk has no room for a second copy
+  //   kCancelled           `options.cancelled` or closing() was requested
+  virtual Result<git::UpkeepReport> KeepUp(UpkeepOptions options) = 0;
+  // Partition::PruneObjects(). REQUIRES: Node::RequireVersion(kVersionOfRemovals).
+  virtual Result<PruneReport> Prune(PruneOptions options) = 0;
+  // Removes the bytes of all objects that entries up to this one have removed, from packs, log and store. Blocks, until
+  // no `git` process can read them any more.
+  virtual Status EraseRemoved(Lsn entry) = 0;
+  // Requested when the repository is deleted or the node stops. Then its files may disappear.
+  virtual std::stop_token closing() const = 0;
+};
+
+struct CreateRepositoryOptions {
+  std::string name;  // "group/project", without ".git".
+  git::ObjectFormat format = git::ObjectFormat::kSha1;
+  std::string default_branch = "refs/heads/main";
+  // See Node::ReleaseUnchanged().
+  bool removed_if_unchanged = false;
+  // The nodes that get a replica, this one among them; none: the cluster chooses.
+  std::vector<NodeId> members{};
+};
+
+// What a fork takes over, and who makes it.
+struct ForkOptions {
+  std::string from;
+  std::string to;
+  std::string actor;
+  // Stages the references of the fork, which has the objects of `origin` by then. An error ends
+  // the fork and leaves nothing.
+  std::function<Status(const txn::Snapshot& origin, const std::shared_ptr<Repository>& fork,
+                       txn::Transaction& transaction)>
+      stage_refs;
+};
+
+struct PurgeReport {
+  PruneReport removed;
+  std::vector<NodeId> missed;  // Nodes that may still have the bytes.
+};
+
+struct CheckOptions {
+  std::stop_token cancelled{};
+  std::function<void(std::string_view)> on_step = [](std::string_view) {};
+};
+
+struct CheckedReplica {
+  NodeId node;
+  git::FsckReport found{};
+  std::string not_checked{};  // Why.
+  bool replaced = false;      // By a copy, in which no damage was found.
+};
+
+struct CheckReport {
+  std::vector<CheckedReplica> replicas{};  // That of this node first.
+  bool replace_here = false;               // The caller should call Node::ReplaceReplica().
+};
+
+struct RepositoryDescription {
+  std::string name;
+  PartitionId partition;
+  git::ObjectFormat format;
+};
+
+// A repository whose group this node leads, and the newest entry that it has applied.
+struct LedRepository {
+  std::string name;
+  PartitionId partition;
+  Lsn applied;
+};
+
+using FindDone = Callback<Result<std::shared_ptr<Repository>>>;
+
+struct StoredRepository {
+  PartitionId partition;
+  RepositoryId id;
+  txn::Snapshot snapshot;
+};
+
+}  // namespace quorate::cluster

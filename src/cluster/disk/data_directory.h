@@ -1,0 +1,88 @@
+// DataDirectory: DATA as files: its lock, its version, and what lies where.
+//
+//   LOCK                 flock()ed while a node runs; holds its process id
+//   VERSION              "quorate data N"; written last when a directory is founded
+//   db/                  the ordered store
+//   partitions/<id>/     objects of a partition (git::ObjectStore)
+//   views/               rendered views for child processes; every start empties it
+//
+// db/, partitions/ and each partitions/<id>/ may be a mount or a symbolic link, hence lie on
+// another file system.
+//
+// docs/formats/data_directory.md.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "env/file_system.h"
+
+namespace quorate::cluster {
+
+// Safe from any thread. The lock is held as long as it lives.
+class DataDirectory {
+ public:
+  // Locks `path`, which is made if it does not exist, and checks its VERSION. Blocks.
+  //   kAlreadyExists    another process has it open; the message says which;
+  //   kInvalidArgument  another program's files, or a VERSION that this binary does not know;
+  //   kCorruption       a VERSION without db/: the store was taken away.
+  static Result<std::unique_ptr<DataDirectory>> Open(std::string path, env::FileSystem& files);
+
+  // The same for a directory whose node is stopped, to look at it: makes nothing, changes nothing
+  // but the lock. kNotFound: there is no founded data directory.
+  static Result<std::unique_ptr<DataDirectory>> OpenStopped(std::string path,
+                                                            env::FileSystem& files);
+
+  DataDirectory(const DataDirectory&) = delete;
+  DataDirectory& operator=(const DataDirectory&) = delete;
+
+  const std::string& path() const { return path_; }
+  std::string database() const { return path_ + "/db"; }
+  std::string views() const { return path_ + "/views"; }
+  // Both: cluster/recovery/damaged_log.h.
+  std::string lost_writes() const { return path_ + "/lost-writes"; }
+  std::string damaged_store() const { return path_ + "/damaged-store"; }
+  std::string partition(PartitionId id) const;
+
+  // The data directory, and the folders in it that may lie on other file systems, as far as they
+  // exist. A partition's folder may, too: it is looked at when the partition is opened. Blocks.
+  Result<std::vector<std::string>> Places() const;
+
+  // VERSION is there: the directory was founded completely once.
+  bool founded() const { return founded_; }
+  // The store has its first records, and those that an earlier release lacks: writes VERSION, durably.
+  // Idempotent. Blocks.
+  Status MarkFounded();
+  // The store has users, whom releases that know none would ignore: they refuse the directory from now
+  // on. Idempotent. Blocks. REQUIRES: founded().
+  Status MarkHasUsers();
+  // The same for the formats that this cluster version allows (cluster_version.h). Any thread. Has no effect until
+  // founded(): VERSION says that the first start is complete.
+  Status MarkClusterVersion(std::uint32_t version);
+
+  // Partitions that have a directory, ascending. Blocks.
+  Result<std::vector<PartitionId>> PartitionDirectories() const;
+  Status RemovePartition(PartitionId id);
+
+ private:
+  DataDirectory(std::string path, env::FileSystem& files, std::unique_ptr<env::FileLock> lock)
+      : path_(std::move(path)), files_(files), lock_(std::move(lock)) {}
+
+  Status Check();
+  Status Prepare();
+  Status RaiseVersion(int version);
+
+  const std::string path_;
+  env::FileSystem& files_;
+  const std::unique_ptr<env::FileLock> lock_;
+  Mutex mutex_;  // Held while VERSION is written.
+  bool founded_ = false;
+  int version_ = 0;  // That of VERSION.
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,69 @@
+#include "cluster/disk/disk_guard.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace quorate::cluster {
+
+Status DiskGuard::Check() const {
+  if (TimeToSample()) {
+    Sample();
+  }
+  if (const std::uint64_t bytes = bytes_; bytes < options_.reserve.bytes) {
+    return Error(Code::kResourceExhausted,
+                 fmt::format("disk is almost full: {} MiB free, {} MiB are kept", bytes >> 20,
+                             options_.reserve.bytes >> 20));
+  }
+  if (const std::uint64_t files = files_; files < options_.reserve.files) {
+    return Error(Code::kResourceExhausted,
+                 fmt::format("disk is almost full: room for {} more files, {} are kept", files,
+                             options_.reserve.files));
+  }
+  return Ok();
+}
+
+std::uint64_t DiskGuard::Spare() const {
+  Sample();
+  return LastSpare();
+}
+
+std::uint64_t DiskGuard::LastSpare() const {
+  const std::uint64_t free = bytes_;
+  return free > options_.reserve.bytes ? free - options_.reserve.bytes : 0;
+}
+
+std::uint64_t DiskGuard::LastSpareInNeed() const {
+  const std::uint64_t free = bytes_;
+  return free - std::min(free, options_.reserve.bytes / 2);
+}
+
+bool DiskGuard::TimeToSample() const {
+  const std::int64_t now = clock_.Monotonic().count();
+  std::int64_t last = sampled_at_;
+  const bool fresh = last != kNever && now - last < options_.sample_age_max.count();
+  return !fresh && sampled_at_.compare_exchange_strong(last, now);
+}
+
+void DiskGuard::Sample() const {
+  env::Room least;  // Without limits: a guess must not stop a node that can still write.
+  for (const Volumes::Left& left : volumes_.RoomLeft()) {
+    least.bytes = std::min(least.bytes, left.room.bytes);
+    least.files = std::min(least.files, left.room.files);
+    const env::Labels labels = {{"path", left.path}};
+    metrics_
+        .GetGauge("quorate_disk_free_bytes", "Bytes that may still be written to a file system.",
+                  labels)
+        .Set(static_cast<double>(left.room.bytes));
+    if (left.room.files != env::Room::kNoLimit) {
+      metrics_
+          .GetGauge("quorate_disk_free_files", "Files that may still be made on a file system.",
+                    labels)
+          .Set(static_cast<double>(left.room.files));
+    }
+  }
+  bytes_ = least.bytes;
+  files_ = least.files;
+}
+
+}  // namespace quorate::cluster

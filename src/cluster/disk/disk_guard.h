@@ -1,0 +1,63 @@
+// DiskGuard: whether there is room for another push.
+//
+// A push that was acknowledged is installed as files later. So pushes are refused while there is
+// still room for those under way, on every file system that holds the node's data: room for bytes,
+// and for new files, of which many file systems can only have so many.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+
+#include "base/result.h"
+#include "cluster/disk/volumes.h"
+#include "env/clock.h"
+#include "env/metrics.h"
+#include "env/volume.h"
+
+namespace quorate::cluster {
+
+struct DiskGuardOptions {
+  env::Room reserve{.bytes = 0, .files = 0};  // What is kept free on each file system.
+  std::chrono::nanoseconds sample_age_max = std::chrono::milliseconds(200);
+};
+
+// Safe from any thread.
+class DiskGuard {
+ public:
+  // All outlive it.
+  DiskGuard(DiskGuardOptions options, const Volumes& volumes, const env::Clock& clock,
+            env::Metrics& metrics)
+      : options_(options), volumes_(volumes), clock_(clock), metrics_(metrics) {}
+
+  // kResourceExhausted: "disk is almost full: ...". Ok again as soon as there is room again, or
+  // when the system does not know how much there is. One caller in a while asks the system; the
+  // others use its answer.
+  Status Check() const;
+
+  // Bytes that may be written before pushes are refused.
+  std::uint64_t Spare() const;
+  // As of the last sample, without a question to the system.
+  std::uint64_t LastSpare() const;
+  // The same with half of the reserve.
+  std::uint64_t LastSpareInNeed() const;
+
+  // Asks the system, and updates the metrics.
+  void Sample() const;
+
+ private:
+  bool TimeToSample() const;
+
+  const DiskGuardOptions options_;
+  const Volumes& volumes_;
+  const env::Clock& clock_;
+  env::Metrics& metrics_;
+
+  static constexpr std::int64_t kNever = -1;
+  mutable std::atomic<std::int64_t> sampled_at_{kNever};  // Nanoseconds; claims the next sample.
+  // Of the fullest file system.
+  mutable std::atomic<std::uint64_t> bytes_{env::Room::kNoLimit};
+  mutable std::atomic<std::uint64_t> files_{env::Room::kNoLimit};
+};
+
+}  // namespace quorate::cluster

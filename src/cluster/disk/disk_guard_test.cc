@@ -1,0 +1,107 @@
+#include "cluster/disk/disk_guard.h"
+
+#include <gtest/gtest.h>
+
+#include "env/testing/fake_metrics.h"
+#include "env/testing/fake_mounts.h"
+#include "env/testing/manual_env.h"
+
+namespace quorate::cluster {
+namespace {
+
+using env::Room;
+using std::chrono::milliseconds;
+
+class DiskGuardTest : public testing::Test {
+ protected:
+  DiskGuardTest() {
+    disks_.Mount("/usr");
+    EXPECT_TRUE(volumes_.Use("/"));
+    EXPECT_TRUE(volumes_.Use("/usr"));
+  }
+
+  // What a push is told when the sample is due again.
+  std::string Answer() {
+    env_.Advance(milliseconds(200));
+    const Status checked = guard_.Check();
+    return checked
+               ? "ok"
+               : std::string(CodeName(checked.error().code())) + ": " + checked.error().message();
+  }
+
+  env::ManualEnv env_;
+  env::FakeMetrics metrics_;
+  env::FakeMounts disks_;
+  Volumes volumes_{disks_};
+  const DiskGuard guard_{{.reserve = {.bytes = 64 << 20, .files = 1000}}, volumes_, env_, metrics_};
+};
+
+TEST_F(DiskGuardTest, RefusesBelowTheReserveAndWorksAgainWithSpace) {
+  disks_.SetRoom("", Room{.bytes = (12 << 20) + 1});
+  EXPECT_EQ(Answer(), "resource_exhausted: disk is almost full: 12 MiB free, 64 MiB are kept");
+
+  disks_.SetRoom("", Room{.bytes = 64 << 20});
+  EXPECT_EQ(Answer(), "ok");
+}
+
+TEST_F(DiskGuardTest, RefusesBeforeNoMoreFilesCanBeMade) {
+  disks_.SetRoom("", Room{.files = 999});
+  EXPECT_EQ(Answer(),
+            "resource_exhausted: disk is almost full: room for 999 more files, 1000 are kept");
+
+  disks_.SetRoom("", Room{.files = 1000});
+  EXPECT_EQ(Answer(), "ok");
+}
+
+TEST_F(DiskGuardTest, TheFullestFileSystemDecides) {
+  disks_.SetRoom("", Room{.bytes = 1 << 30, .files = 5000});
+  disks_.SetRoom("/usr", Room{.bytes = 1 << 20, .files = 5000});
+
+  EXPECT_EQ(Answer(), "resource_exhausted: disk is almost full: 1 MiB free, 64 MiB are kept");
+}
+
+TEST_F(DiskGuardTest, AsksTheSystemOnlyNowAndThen) {
+  for (int i = 0; i < 100; ++i) {
+    EXPECT_TRUE(guard_.Check());
+  }
+  EXPECT_EQ(disks_.Look("").questions, 1);
+
+  env_.Advance(milliseconds(199));
+  EXPECT_TRUE(guard_.Check());
+  EXPECT_EQ(disks_.Look("").questions, 1);
+
+  env_.Advance(milliseconds(1));
+  EXPECT_TRUE(guard_.Check());
+  EXPECT_EQ(disks_.Look("").questions, 2);
+}
+
+TEST_F(DiskGuardTest, TheLastSampleAsksNobody) {
+  guard_.Sample();
+  const int questions = disks_.Look("").questions;
+  const std::uint64_t spare = guard_.LastSpare();
+  EXPECT_EQ(disks_.Look("").questions, questions);
+  EXPECT_EQ(spare, guard_.Spare());
+}
+
+TEST_F(DiskGuardTest, ASystemThatDoesNotSayStopsNobody) {
+  for (const std::string disk : {"", "/usr"}) {
+    disks_.SetRoom(disk, Error(Code::kInternal, "statvfs"));
+  }
+
+  EXPECT_EQ(Answer(), "ok");
+}
+
+TEST_F(DiskGuardTest, MetricsSayWhatIsLeftOnEachFileSystem) {
+  disks_.SetRoom("", Room{.bytes = 70, .files = 80});
+  disks_.SetRoom("/usr", Room{.bytes = 90});  // It has no limit of files.
+
+  guard_.Sample();
+
+  EXPECT_EQ(metrics_.Value("quorate_disk_free_bytes", {{"path", "/"}}), 70);
+  EXPECT_EQ(metrics_.Value("quorate_disk_free_files", {{"path", "/"}}), 80);
+  EXPECT_EQ(metrics_.Value("quorate_disk_free_bytes", {{"path", "/usr"}}), 90);
+  EXPECT_EQ(metrics_.Value("quorate_disk_free_files", {{"path", "/usr"}}), std::nullopt);
+}
+
+}  // namespace
+}  // namespace quorate::cluster

@@ -1,0 +1,40 @@
+#include "cluster/disk/unsynced_partitions.h"
+
+#include <utility>
+
+#include "txn/transaction_manager.h"
+
+namespace quorate::cluster {
+
+void UnsyncedPartitions::Add(PartitionId partition, Lsn applied) {
+  const MutexLock lock(mutex_);
+  applied_.insert_or_assign(partition, applied);
+}
+
+Lsn UnsyncedPartitions::Take(PartitionId partition) {
+  const MutexLock lock(mutex_);
+  const auto found = applied_.extract(partition);
+  return found ? found.mapped() : Lsn{};
+}
+
+UnsyncedPartitions::Applied UnsyncedPartitions::List() const {
+  const MutexLock lock(mutex_);
+  return applied_;
+}
+
+// One that was opened since keeps its own record, which must not go back. One that was closed anew
+// has applied more than this sync covered.
+Status UnsyncedPartitions::Synced(const Applied& synced) {
+  const MutexLock lock(mutex_);
+  kv::WriteBatch records;
+  for (const auto& [partition, applied] : synced) {
+    const auto found = applied_.find(partition);
+    if (found != applied_.end() && found->second == applied) {
+      txn::RecordObjectsDurable(partition, applied, records);
+      applied_.erase(found);
+    }
+  }
+  return records.empty() ? Ok() : store_.Write(std::move(records), {.sync = false});
+}
+
+}  // namespace quorate::cluster

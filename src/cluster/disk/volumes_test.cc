@@ -1,0 +1,45 @@
+#include "cluster/disk/volumes.h"
+
+#include <gtest/gtest.h>
+
+#include "env/testing/fake_mounts.h"
+
+namespace quorate::cluster {
+namespace {
+
+class VolumesTest : public testing::Test {
+ protected:
+  VolumesTest() { mounts_.Mount("/data/far"); }
+
+  env::FakeMounts mounts_;
+  Volumes volumes_{mounts_};
+};
+
+TEST_F(VolumesTest, EachFileSystemIsSyncedOnce) {
+  for (const std::string path : {"/data", "/data/near", "/data/far", "/data/far/7"}) {
+    ASSERT_TRUE(volumes_.Use(path));
+  }
+
+  ASSERT_TRUE(volumes_.Sync());
+
+  EXPECT_EQ(mounts_.Look("").syncs, 1);
+  EXPECT_EQ(mounts_.Look("/data/far").syncs, 1);
+}
+
+TEST_F(VolumesTest, RoomIsToldByTheFirstPathOnAVolume) {
+  mounts_.SetRoom("", env::Room{.bytes = 7, .files = 8});
+  mounts_.SetRoom("/data/far", Error(Code::kInternal, "statvfs"));
+  for (const std::string path : {"/data/near", "/data/far", "/data"}) {
+    ASSERT_TRUE(volumes_.Use(path));
+  }
+
+  const std::vector<Volumes::Left> left = volumes_.RoomLeft();
+
+  ASSERT_EQ(left.size(), 1U);
+  EXPECT_EQ(left[0].path, "/data/near");
+  EXPECT_EQ(left[0].room.bytes, 7U);
+  EXPECT_EQ(left[0].room.files, 8U);
+}
+
+}  // namespace
+}  // namespace quorate::cluster

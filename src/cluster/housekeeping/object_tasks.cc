@@ -1,0 +1,116 @@
+#include "cluster/housekeeping/object_tasks.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "cluster/common/replica_ids.h"
+#include "cluster/repositories/open_now.h"
+#include "cluster/rpc/calls.h"
+#include "cluster/rpc/wait_for_call.h"
+#include "cluster/rpc/wait_until_current.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kCurrentPatience(10);
+constexpr std::chrono::minutes kPatience(30);
+
+}  // namespace
+
+Status ObjectTasks::Share(Repository& origin, Lsn lsn, Repository& fork) {
+  const std::string request = EncodeFields(internal::ShareObjectsCall{
+      .origin = origin.partition(), .lsn = lsn, .fork = fork.partition()});
+  const std::size_t members = std::max<std::size_t>(fork.transactions().members().voters.size(), 1);
+  const std::vector<NodeId> failed = OnAll(fork, internal::kShareObjects, request, [&] {
+    return ShareHere(origin.partition(), lsn, fork.partition());
+  });
+  const bool here = std::ranges::find(failed, deps_.self) == failed.end();
+  return here && failed.size() <= (members - 1) / 2
+             ? Ok()
+             : Status(Error(Code::kUnavailable,
+                            "most nodes could not share the objects; the log "
+                            "of each says why"));
+}
+
+std::vector<NodeId> ObjectTasks::Erase(Repository& repository, Lsn entry,
+                                       const std::function<void(std::string_view)>& on_step) {
+  on_step("removing the bytes from packs and log");
+  const std::string request =
+      EncodeFields(internal::EraseObjectsCall{.partition = repository.partition(), .entry = entry});
+  return OnAll(repository, internal::kEraseObjects, request,
+               [&] { return EraseHere(repository.partition(), entry); });
+}
+
+std::vector<NodeId> ObjectTasks::OnAll(Repository& repository, std::string_view method,
+                                       const std::string& request,
+                                       const std::function<Status()>& here) {
+  const txn::TransactionManager::Members members = repository.transactions().members();
+  internal::Answers answers;
+  if (deps_.links != nullptr) {
+    answers =
+        internal::CallAll(*deps_.links, NodesBut(deps_.self, members.voters, members.learners),
+                          method, request, kPatience);
+  }
+  std::vector<NodeId> failed;
+  const auto note = [&](NodeId node, const Status& done) {
+    if (!done) {
+      deps_.env.logger.Warn("objects not changed on a node",
+                            {{"repository", std::string_view(repository.name())},
+                             {"node", node.value},
+                             {"reason", done.error().ToString()}});
+      failed.push_back(node);
+    }
+  };
+  note(deps_.self, here());
+  for (auto& [node, answer] : answers) {
+    const Result<std::string> result = answer.get();
+    note(node, result ? Ok() : Status(result.error()));
+  }
+  return failed;
+}
+
+void ObjectTasks::OnErased(std::function<void()> forget) {
+  const MutexLock lock(mutex_);
+  forget_ = std::move(forget);
+}
+
+void ObjectTasks::ForgetCopies() {
+  const MutexLock lock(mutex_);
+  if (forget_) {
+    forget_();
+  }
+}
+
+Result<std::string> ObjectTasks::Answer(std::string_view method, const std::string& request) {
+  if (method == internal::kShareObjects) {
+    const auto call = DecodeFields<internal::ShareObjectsCall>(request);
+    QUORATE_TRY(call ? ShareHere(call->origin, call->lsn, call->fork)
+                     : Status(Error(Code::kInvalidArgument, "the call cannot be read")));
+  } else {
+    const auto call = DecodeFields<internal::EraseObjectsCall>(request);
+    QUORATE_TRY(call ? EraseHere(call->partition, call->entry)
+                     : Status(Error(Code::kInvalidArgument, "the call cannot be read")));
+  }
+  return std::string();
+}
+
+// The objects of `lsn` are there once this replica is current.
+Status ObjectTasks::ShareHere(PartitionId origin, Lsn lsn, PartitionId fork) {
+  const std::shared_ptr<Repository> from =
+      QUORATE_TRY(internal::OpenNow(deps_.directory, deps_.repositories, origin));
+  const std::shared_ptr<Repository> to =
+      QUORATE_TRY(internal::OpenNow(deps_.directory, deps_.repositories, fork));
+  QUORATE_TRY(internal::WaitUntilCurrent(from->transactions(), kCurrentPatience));
+  return to->objects().ShareWith(from->objects(), origin, lsn);
+}
+
+Status ObjectTasks::EraseHere(PartitionId partition, Lsn entry) {
+  const std::shared_ptr<Repository> repository =
+      QUORATE_TRY(internal::OpenNow(deps_.directory, deps_.repositories, partition));
+  QUORATE_TRY(internal::WaitUntilCurrent(repository->transactions(), kCurrentPatience));
+  ForgetCopies();
+  return repository->EraseRemoved(entry);
+}
+
+}  // namespace quorate::cluster

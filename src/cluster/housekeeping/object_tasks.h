@@ -1,0 +1,62 @@
+// ObjectTasks has every node that has a replica do something with its objects, which are files of its own:
+//
+//   Share   links the objects of a repository for a fork of it
+//   Erase   removes the bytes of objects that an entry of the log has removed
+//
+// Safe from any thread; calls block, Erase for minutes.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "cluster/common/node_env.h"
+#include "cluster/meta/directory.h"
+#include "cluster/repositories/repositories.h"
+#include "peer/links.h"
+
+namespace quorate::cluster {
+
+class ObjectTasks {
+ public:
+  // All outlive it.
+  struct Deps {
+    const NodeEnv& env;
+    Directory& directory;
+    Repositories& repositories;
+    NodeId self;
+    peer::Links* links;  // Null: there are no other nodes.
+  };
+  explicit ObjectTasks(const Deps& deps) : deps_(deps) {}
+
+  // Every member of the fork's group gets the objects that the origin had at `lsn`. kUnavailable: most of them did not.
+  Status Share(Repository& origin, Lsn lsn, Repository& fork);
+  // Returns the members that did not answer, or failed.
+  std::vector<NodeId> Erase(Repository& repository, Lsn entry,
+                            const std::function<void(std::string_view)>& on_step);
+
+  // Called after Erase on this node: others may have copies of the objects. Any thread.
+  void OnErased(std::function<void()> forget);
+  // Calls that.
+  void ForgetCopies();
+
+  // A call of another node: kShareObjects, kEraseObjects.
+  Result<std::string> Answer(std::string_view method, const std::string& request);
+
+ private:
+  Status ShareHere(PartitionId origin, Lsn lsn, PartitionId fork);
+  Status EraseHere(PartitionId partition, Lsn entry);
+  // Does `here`, and has the other members do the same. Returns those that failed.
+  std::vector<NodeId> OnAll(Repository& repository, std::string_view method,
+                            const std::string& request, const std::function<Status()>& here);
+
+  const Deps deps_;
+  Mutex mutex_;  // Guards forget_, and its calls.
+  std::function<void()> forget_ QUORATE_GUARDED_BY(mutex_);
+};
+
+}  // namespace quorate::cluster

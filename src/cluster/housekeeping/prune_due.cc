@@ -1,0 +1,89 @@
+#include "cluster/housekeeping/prune_due.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+#include <vector>
+
+#include "cluster/common/replica_ids.h"
+#include "cluster/partition/partition_times.h"
+#include "consensus/conf_state.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::hours kPruneEvery(24);
+constexpr std::chrono::hours kRoundEvery(1);
+constexpr int kOpenedAtOnce = 5;
+
+struct ChangeTimes {
+  std::chrono::microseconds first;
+  std::chrono::microseconds last;
+};
+// Of references. kNotFound: there were none.
+Result<ChangeTimes> FindChangeTimes(const txn::Snapshot& snapshot) {
+  const std::optional<Lsn> first = QUORATE_TRY(snapshot.FindChangeAfter(kFirstRepository, Lsn{0}));
+  const std::vector<txn::RefEvent> newest = QUORATE_TRY(snapshot.History(kFirstRepository, "", 1));
+  const std::vector<txn::RefEvent> oldest =
+      first ? QUORATE_TRY(snapshot.EventsOf(kFirstRepository, *first)) : newest;
+  if (newest.empty()) {
+    return Error(Code::kNotFound, "no reference was changed");
+  }
+  // The first change may be one of the configuration alone.
+  const txn::RefEvent& begin = oldest.empty() ? newest.front() : oldest.front();
+  return ChangeTimes{.first = std::chrono::microseconds(begin.time_unix_micros),
+                     .last = std::chrono::microseconds(newest.front().time_unix_micros)};
+}
+
+}  // namespace
+
+bool IsPruneDue(const txn::Snapshot& snapshot, std::optional<std::chrono::microseconds> last,
+                std::chrono::microseconds grace, std::chrono::microseconds now) {
+  const Result<ChangeTimes> changes = FindChangeTimes(snapshot);
+  return changes && changes->first + grace <= now &&
+         (!last || (*last + kPruneEvery <= now && *last <= changes->last + grace));
+}
+
+void PruneSweep::Continue(std::size_t looks_max) {
+  if (deps_.env.clock.Monotonic() < next_round_) {
+    return;
+  }
+  std::size_t looks = 0;
+  int opened = 0;
+  for (const auto& [name, record] : deps_.directory.List()) {
+    if (name <= after_ || record.state != DirectoryRecord::State::kReady ||
+        deps_.registry.Find(record.partition)) {
+      continue;
+    }
+    if (looks == looks_max || opened == kOpenedAtOnce) {
+      return;
+    }
+    ++looks;
+    after_ = name;
+    const Result<bool> due = IsDue(record.partition);
+    if (due && *due) {
+      deps_.repositories.Open(name, [](const auto&) {});
+      ++opened;
+    }
+  }
+  after_.clear();
+  next_round_ = deps_.env.clock.Monotonic() + kRoundEvery;
+}
+
+Result<bool> PruneSweep::IsDue(PartitionId partition) const {
+  const PartitionId number = deps_.records.StoredAs(partition);
+  const log::Member stored = QUORATE_TRY(deps_.stores.logs->FindMember(number));
+  const auto conf = QUORATE_TRY(consensus::ConfState::Decode(stored.conf_state));
+  const NodeId self = NodeOf(stored.identity.replica);
+  const std::vector<NodeId> nodes = NodesOf(conf.voters);
+  const bool ours =
+      std::ranges::none_of(nodes, [&](NodeId node) { return node < self && deps_.is_alive(node); });
+  if (!ours) {
+    return false;
+  }
+  const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(number, *deps_.stores.store));
+  return IsPruneDue(snapshot, ReadTime(deps_.env.files, deps_.find_root(number) + kPrunedFile),
+                    deps_.grace, deps_.env.clock.WallUnix());
+}
+
+}  // namespace quorate::cluster

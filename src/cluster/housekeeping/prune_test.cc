@@ -1,0 +1,206 @@
+// Objects that no reference needs leave a repository.
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <future>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "cluster/housekeeping/prune_due.h"
+#include "cluster/testing/world.h"
+#include "env/posix/child.h"
+#include "env/testing/temporary_folder.h"
+#include "git/testing/pack_builder.h"
+
+namespace quorate::cluster {
+namespace {
+
+using std::chrono::days;
+using std::chrono::microseconds;
+
+// Throws instead of starting `git` for one partition.
+class ThrowingLauncher final : public env::ChildLauncher {
+ public:
+  Result<std::unique_ptr<env::Child>> Launch(const env::ChildOptions& options) override {
+    if (options.directory.find("/partitions/" + std::to_string(bad) + "/") != std::string::npos) {
+      throw std::length_error("odd content");
+    }
+    return real_.Launch(options);
+  }
+  std::atomic<std::uint64_t> bad = UINT64_MAX;
+
+ private:
+  env::PosixChildLauncher real_;
+};
+
+class PruneTest : public ::testing::Test {
+ protected:
+  PruneTest() {
+    world_.launcher = &launcher_;
+    world_.options.sync_interval = std::chrono::milliseconds(300);
+  }
+
+  using Pack = std::unique_ptr<git::QuarantinedPack>;
+
+  static Result<Pack> Receive(Repository& repository, const git::SmallPush& push) {
+    const auto receiver = repository.objects().NewReceiver();
+    QUORATE_TRY(receiver->Write(push.pack));
+    return receiver->Finish();
+  }
+  // A push that is ready to be committed. Without `to` it deletes the reference.
+  static Result<txn::Transaction> Prepare(Repository& repository, const std::string& reference,
+                                          std::optional<git::ObjectId> to, Pack pack = nullptr) {
+    QUORATE_TRY(World::Read(repository, "k"));  // It begins with what is committed.
+    txn::TransactionOptions options;
+    options.isolation = txn::Isolation::kSerializable;
+    txn::Transaction transaction = QUORATE_TRY(repository.transactions().Begin(std::move(options)));
+    QUORATE_TRY(transaction.DeclareObjectsRead());
+    txn::RefUpdate update{.repository = repository.id(),
+                          .name = reference,
+                          .expected = std::nullopt,
+                          .value = std::nullopt};
+    if (to) {
+      update.value = txn::RefValue{.id = *to, .peeled = std::nullopt, .symref = ""};
+    }
+    if (pack != nullptr) {
+      QUORATE_TRY(pack->Persist());
+      QUORATE_TRY(transaction.StagePack(repository.id(), std::move(pack)));
+    }
+    QUORATE_TRY(transaction.StageRef(std::move(update)));
+    return transaction;
+  }
+  static Code Commit(Repository& repository, Result<txn::Transaction> transaction) {
+    if (!transaction) {
+      return transaction.error().code();
+    }
+    auto [done, result] = World::Promise<Result<txn::CommitOutcome>>();
+    repository.transactions().Commit(*std::move(transaction), std::move(done));
+    const Result<txn::CommitOutcome> outcome = result.get();
+    return outcome ? kCommitted : outcome.error().code();
+  }
+  // A repository whose only branch came with `push`, and was deleted.
+  std::shared_ptr<Repository> CreateWithLeftover(const git::SmallPush& push,
+                                                 const std::string& name = "quiet") {
+    std::shared_ptr<Repository> repository = world_.Create(name).value();
+    Pack pack = Receive(*repository, push).value();
+    EXPECT_EQ(Commit(*repository, Prepare(*repository, kMain, push.commit, std::move(pack))),
+              kCommitted);
+    EXPECT_EQ(Commit(*repository, Prepare(*repository, kMain, std::nullopt)), kCommitted);
+    return repository;
+  }
+
+  bool WaitForLog(const std::string& text) const {
+    for (int i = 0; i < 1200 && world_.logger.Count(text) == 0; ++i) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    }
+    return world_.logger.Count(text) > 0;
+  }
+
+  static constexpr Code kCommitted = Code::kAlreadyExists;  // No transaction here fails with it.
+  static constexpr const char* kMain = "refs/heads/main";
+  const git::SmallPush left_ = git::MakeSmallPush(git::ObjectFormat::kSha1, "given up");
+  const env::TemporaryFolder folder_;
+  ThrowingLauncher launcher_;
+  World world_{folder_.path() + "/data", LogMode::kRaft};
+};
+
+TEST_F(PruneTest, WhatNobodyUsesIsPrunedToo) {
+  ASSERT_TRUE(world_.Open());
+  {
+    const std::shared_ptr<Repository> repository = CreateWithLeftover(left_);
+    const txn::Snapshot snapshot = repository->transactions().LocalSnapshot().value();
+    // From now on older releases are refused, so that objects may be removed without being asked to.
+    ASSERT_TRUE(world_.node->Prune(*repository, {.grace = days(10)}));
+    const microseconds now = world_.clock.WallUnix();
+    EXPECT_FALSE(IsPruneDue(snapshot, std::nullopt, days(10), now + days(9)));
+    EXPECT_TRUE(IsPruneDue(snapshot, std::nullopt, days(10), now + days(11)));
+    EXPECT_TRUE(IsPruneDue(snapshot, now + days(9), days(10), now + days(11)));
+    EXPECT_FALSE(IsPruneDue(snapshot, now + days(11), days(10), now + days(11)));
+    EXPECT_FALSE(IsPruneDue(snapshot, now + days(11), days(10), now + days(30)))
+        << "nothing was given up since";
+  }
+  world_.Close();
+  world_.clock.ahead = days(11);
+  ASSERT_TRUE(world_.Open());
+
+  EXPECT_TRUE(WaitForLog("objects removed"));
+  EXPECT_FALSE(world_.Find("quiet").value()->objects().Contains(left_.blob).value());
+}
+
+TEST_F(PruneTest, UpkeepThatThrowsInOneRepositorySparesTheOthers) {
+  ASSERT_TRUE(world_.Open());
+  std::string reported;
+  std::string good_partition;
+  {
+    const std::shared_ptr<Repository> bad = CreateWithLeftover(left_, "bad");
+    launcher_.bad = bad->partition().value;
+    reported = " partition=" + std::to_string(launcher_.bad) + " reason=";
+    ASSERT_TRUE(World::Read(*bad, "k") && bad->objects().Flush());
+    const git::SmallPush next = git::MakeSmallPush(git::ObjectFormat::kSha1, "a second pack");
+    ASSERT_EQ(Commit(*bad, Prepare(*bad, kMain, next.commit, Receive(*bad, next).value())),
+              kCommitted);
+    EXPECT_TRUE(WaitForLog("packs not joined" + reported));
+
+    const std::shared_ptr<Repository> good = CreateWithLeftover(left_, "good");
+    good_partition = std::to_string(good->partition().value);
+    ASSERT_TRUE(world_.node->Prune(*good, {.grace = days(10)}));
+  }
+  world_.Close();
+  world_.clock.ahead = days(11);
+  ASSERT_TRUE(world_.Open());
+
+  EXPECT_TRUE(WaitForLog("objects not removed" + reported));
+  EXPECT_TRUE(WaitForLog("objects removed partition=" + good_partition));
+  EXPECT_GE(world_.logger.Count("unexpected exception: odd content"), 2);
+}
+
+TEST_F(PruneTest, APushPreparedOnObjectsThatWentIsRefused) {
+  ASSERT_TRUE(world_.Open());
+  const std::shared_ptr<Repository> repository = CreateWithLeftover(left_);
+  const git::SmallPush next =
+      git::MakeSmallPush(git::ObjectFormat::kSha1, "builds on it", {left_.commit});
+  Result<txn::Transaction> back = Prepare(*repository, "refs/heads/back", left_.commit);
+  Result<txn::Transaction> on_it =
+      Prepare(*repository, "refs/heads/next", next.commit, Receive(*repository, next).value());
+
+  const Result<PruneReport> pruned = world_.node->Prune(*repository, {});
+  ASSERT_TRUE(pruned) << pruned.error().ToString();
+  EXPECT_GE(pruned->objects, 3U);
+
+  EXPECT_EQ(Commit(*repository, std::move(back)), Code::kConflict);
+  EXPECT_EQ(Commit(*repository, std::move(on_it)), Code::kConflict);
+}
+
+TEST_F(PruneTest, RunsAtTheSameTimeComeOneAfterTheOther) {
+  ASSERT_TRUE(world_.Open());
+  const std::shared_ptr<Repository> repository = world_.Create("busy").value();
+  std::vector<git::SmallPush> pushes;
+  for (int i = 0; i < 4; ++i) {
+    pushes.push_back(git::MakeSmallPush(git::ObjectFormat::kSha1, std::to_string(i)));
+    const std::string branch = "refs/heads/" + std::to_string(i);
+    Pack pack = Receive(*repository, pushes.back()).value();
+    ASSERT_EQ(
+        Commit(*repository, Prepare(*repository, branch, pushes.back().commit, std::move(pack))),
+        kCommitted);
+    const Status synced = repository->transactions().SyncObjects();
+    ASSERT_TRUE(synced) << synced.error().ToString();
+  }
+  const auto keep_up = [&repository] { return repository->KeepUp({.everything = true}); };
+  auto other = std::async(std::launch::async, keep_up);
+  EXPECT_TRUE(keep_up());
+  EXPECT_TRUE(world_.node->Prune(*repository, {}));
+  EXPECT_TRUE(other.get());
+  for (const git::SmallPush& push : pushes) {
+    EXPECT_TRUE(repository->objects().Contains(push.blob).value());
+  }
+}
+
+}  // namespace
+}  // namespace quorate::cluster

@@ -1,0 +1,49 @@
+// AcceptedLinks sends messages only to nodes that have accepted this process (OldCopyCheck). It drops
+// the others, as any link may.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cluster/liveness/old_copy_check.h"
+#include "peer/links.h"
+
+namespace quorate::cluster::internal {
+
+class AcceptedLinks final : public peer::Links {
+ public:
+  // `check` outlives it.
+  AcceptedLinks(std::unique_ptr<peer::Links> links, const OldCopyCheck& check)
+      : links_(std::move(links)), check_(check) {}
+
+  void Send(NodeId to, peer::Channel channel, std::string message) override {
+    if (check_.IsAcceptedBy(to)) {
+      links_->Send(to, channel, std::move(message));
+    }
+  }
+
+  void SetIdentity(peer::Identity identity) override { links_->SetIdentity(std::move(identity)); }
+  void SetAddress(NodeId node, std::string address) override {
+    links_->SetAddress(node, std::move(address));
+  }
+  std::vector<peer::PeerState> Peers() const override { return links_->Peers(); }
+  bool IsAlive(NodeId node) const override { return links_->IsAlive(node); }
+  void Call(NodeId to, peer::Channel channel, std::string method, std::string request,
+            std::chrono::milliseconds patience, Callback<Result<std::string>> done) override {
+    links_->Call(to, channel, std::move(method), std::move(request), patience, std::move(done));
+  }
+  void CallAddress(std::string address, std::string method, std::string request,
+                   std::chrono::milliseconds patience, Callback<Result<Answer>> done) override {
+    links_->CallAddress(std::move(address), std::move(method), std::move(request), patience,
+                        std::move(done));
+  }
+  void Stop() override { links_->Stop(); }
+
+ private:
+  const std::unique_ptr<peer::Links> links_;
+  const OldCopyCheck& check_;
+};
+
+}  // namespace quorate::cluster::internal

@@ -1,0 +1,25 @@
+#include "cluster/liveness/leader_contact.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::nanoseconds kWithoutLeaderMax = std::chrono::seconds(5);
+
+}  // namespace
+
+void LeaderContact::Note(bool in_contact) {
+  if (in_contact) {
+    last_ = clock_.Monotonic().count();
+  }
+}
+
+Status LeaderContact::Check() const {
+  const std::chrono::nanoseconds::rep last = last_;
+  if (last == kNever || clock_.Monotonic().count() - last <= kWithoutLeaderMax.count()) {
+    return Ok();
+  }
+  return Error(Code::kUnavailable,
+               "this node is cut off from most other nodes of its cluster, or too few of them run");
+}
+
+}  // namespace quorate::cluster

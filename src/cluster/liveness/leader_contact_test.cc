@@ -1,0 +1,44 @@
+#include "cluster/liveness/leader_contact.h"
+
+#include <gtest/gtest.h>
+
+#include "env/testing/manual_env.h"
+
+namespace quorate::cluster {
+namespace {
+
+using std::chrono::seconds;
+
+TEST(LeaderContactTest, AChangeOfLeaderIsNoReason) {
+  env::ManualEnv env;
+  LeaderContact contact(env);
+  EXPECT_TRUE(contact.Check()) << "it starts";
+  for (int i = 0; i < 10; ++i) {
+    env.Pass(seconds(4));
+    contact.Note(false);
+    EXPECT_TRUE(contact.Check());
+    contact.Note(true);
+  }
+}
+
+TEST(LeaderContactTest, TheFirstNodeAfterAFullStopIsReady) {
+  env::ManualEnv env;
+  LeaderContact contact(env);
+  env.Pass(seconds(600));
+  contact.Note(false);
+  EXPECT_TRUE(contact.Check());
+}
+
+TEST(LeaderContactTest, ANodeThatIsCutOffSaysSoUntilItHasALeader) {
+  env::ManualEnv env;
+  LeaderContact contact(env);
+  contact.Note(true);
+  env.Pass(seconds(6));
+  contact.Note(false);
+  EXPECT_EQ(contact.Check().error().code(), Code::kUnavailable);
+  contact.Note(true);
+  EXPECT_TRUE(contact.Check());
+}
+
+}  // namespace
+}  // namespace quorate::cluster

@@ -1,0 +1,59 @@
+#include "cluster/liveness/node_health.h"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+
+#include "cluster/disk/volumes.h"
+#include "env/testing/fake_metrics.h"
+#include "env/testing/fake_mounts.h"
+#include "env/testing/manual_env.h"
+#include "peer/testing/memory_links.h"
+
+namespace quorate::cluster {
+namespace {
+
+using std::chrono::microseconds;
+using std::chrono::seconds;
+
+TEST(AheadOfMostTest, MostClocksAreRight) {
+  EXPECT_EQ(AheadOfMost({}), seconds(0));
+  EXPECT_EQ(AheadOfMost({seconds(5)}), seconds(0)) << "one against one";
+  EXPECT_EQ(AheadOfMost({seconds(5), seconds(5)}), seconds(5));
+  EXPECT_EQ(AheadOfMost({seconds(0), seconds(5)}), seconds(0)) << "the other one is wrong";
+  EXPECT_EQ(AheadOfMost({seconds(-3), seconds(-3), seconds(0), seconds(-3)}), seconds(-3));
+}
+
+TEST(HealthReportTest, SaysWhatIsWrong) {
+  EXPECT_TRUE(HealthReport().MayLead());
+  const HealthReport report{.ahead = -5'200'000, .full_disk = true};
+  EXPECT_FALSE(report.MayLead());
+  EXPECT_EQ(report.Problems(), (std::vector<std::string>{"its clock is 5.2 s behind most others",
+                                                         "its disk is almost full"}));
+}
+
+TEST(NodeHealthTest, ASlowWriteOfTheLogIsNoticedBeforeItEnds) {
+  env::ManualEnv env;
+  env::FakeMounts mounts;
+  env::FakeMetrics metrics;
+  const Volumes volumes(mounts);
+  const DiskGuard guard({}, volumes, env, metrics);
+  peer::MemoryNetwork network(env, env, env);
+  const auto links = network.NewLinks(
+      {.cluster = "c", .node = NodeId{1}, .peer_address = "a:1", .http_address = {}},
+      {.on_message = [](NodeId, const std::string&) {},
+       .on_call = [](const peer::Identity&, std::string_view, const std::string&, auto) {},
+       .on_change = [](NodeId, bool, bool) {}});
+  LogWatch log(env);
+  const NodeHealth health({.clock = env, .log = log, .guard = guard, .links = *links});
+  EXPECT_TRUE(health.Here().MayLead());
+  for (int tick = 0; tick < 20; ++tick) {
+    log.Tick();  // The log's thread is busy.
+  }
+  EXPECT_TRUE(health.Here().slow_log);
+  EXPECT_FALSE(health.Here().MayLead());
+  links->Stop();
+}
+
+}  // namespace
+}  // namespace quorate::cluster

@@ -1,0 +1,245 @@
+#include "cluster/meta/cluster_version.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <sstream>
+#include <string_view>
+
+#include "cluster/meta/node_table.h"
+#include "cluster/rpc/calls.h"
+#include "cluster/rpc/wait_for_call.h"
+#include "txn/blocking.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::string_view kKey = "cluster/version";
+constexpr int kAttempts = 20;
+constexpr std::chrono::seconds kAnswerPatience(2);
+
+constexpr std::string_view kRunsEarlierRelease = "runs an earlier release: upgrade it";
+constexpr std::string_view kDoesNotAnswer = "does not answer: start it, or remove it if it is lost";
+
+std::string KeyOf(NodeId node) {
+  return fmt::format("{}/{}", kKey, node.value);
+}
+
+// The value of a node's key. Releases before version 3 write and read the first number only.
+struct Announcement {
+  std::uint32_t version = 1;
+  std::int64_t since = 0;  // Microseconds since 1970.
+  Term term{};             // Of the meta partition, at the last start of a node without others.
+
+  static Announcement Parse(const std::optional<std::string>& value) {
+    Announcement read;
+    std::istringstream(value.value_or("1")) >> read.version >> read.since >> read.term.value;
+    return read;
+  }
+
+  std::string ToString() const {
+    return version < kVersionOfServiceLayer ? std::to_string(version)
+                                            : fmt::format("{} {} {}", version, since, term.value);
+  }
+};
+
+std::uint32_t NumberIn(const std::optional<std::string>& value) {
+  return Announcement::Parse(value).version;
+}
+
+txn::TransactionOptions Serializable() {
+  txn::TransactionOptions options;
+  options.isolation = txn::Isolation::kSerializable;
+  options.actor = "quorate";
+  return options;
+}
+
+// `meta` is a snapshot or a transaction. A record that cannot be read counts as that of a member.
+template <class Meta>
+Result<std::vector<NodeId>> ListMembers(Meta& meta) {
+  std::vector<NodeId> nodes;
+  QUORATE_TRY(meta.ForEachKey(kNodeKeys, [&nodes](std::string_view key, std::string_view value) {
+    const std::optional<NodeId> id = ParseNodeKey(key);
+    const Result<NodeRecord> record = NodeRecord::Decode(value);
+    if (id && (!record || record->state != NodeRecord::State::kRemoved)) {
+      nodes.push_back(*id);
+    }
+    return true;
+  }));
+  return nodes;
+}
+
+Status CheckAnnounced(txn::Transaction& transaction, const std::vector<NodeId>& nodes,
+                      std::uint32_t version) {
+  for (const NodeId node : nodes) {
+    const std::optional<std::string> known = QUORATE_TRY(transaction.FindKey(KeyOf(node)));
+    if (NumberIn(known) < version) {
+      return Error(Code::kUnavailable,
+                   fmt::format("node {} runs an earlier release, which does not know this: upgrade "
+                               "it, or remove it if it is lost",
+                               node.value));
+    }
+  }
+  return Ok();
+}
+
+Status CheckNoneBehind(const std::vector<NodeBehind>& behind, std::uint32_t version) {
+  std::vector<std::string> reasons;
+  reasons.reserve(behind.size());
+  for (const NodeBehind& one : behind) {
+    reasons.push_back(fmt::format("node {} {}", one.node.value, one.reason));
+  }
+  if (reasons.empty()) {
+    return Ok();
+  }
+  return Error(Code::kUnavailable, fmt::format("the cluster version cannot rise to {}; {}", version,
+                                               fmt::join(reasons, "; ")));
+}
+
+}  // namespace
+
+void ClusterVersion::OnKey(const std::string& key, const std::optional<std::string>& value) {
+  if (key == kKey && NumberIn(value) > in_use_) {
+    in_use_ = NumberIn(value);
+    on_rise_(in_use_);
+  }
+}
+
+Status ClusterVersion::Load(NodeId self, txn::TransactionManager& meta, peer::Links* links) {
+  self_ = self;
+  meta_ = &meta;
+  links_ = links;
+  const txn::Snapshot snapshot = QUORATE_TRY(meta.LocalSnapshot());
+  OnKey(std::string(kKey), QUORATE_TRY(snapshot.FindKey(kKey)));
+  if (in_use_ > own_) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("the cluster uses version {}, and this release knows versions up to "
+                             "{}: install a newer one",
+                             in_use_.load(), own_));
+  }
+  return Ok();
+}
+
+// A node that goes back overwrites its announcement, so the time begins anew with the next upgrade.
+Status ClusterVersion::Announce() {
+  const txn::Snapshot snapshot = QUORATE_TRY(meta_->LocalSnapshot());
+  const std::optional<std::string> before = QUORATE_TRY(snapshot.FindKey(KeyOf(self_)));
+  if (NumberIn(before) == own_) {
+    return Ok();
+  }
+  return Store(before,
+               Announcement{.version = own_, .since = clock_.WallUnix().count()}.ToString());
+}
+
+// Earlier releases announce nothing while they are alone. But every start of a sole voter begins the next term, so a
+// gap in the terms shows that another release may have run in between.
+Status ClusterVersion::AnnounceAlone() {
+  const std::vector<NodeId> members = QUORATE_TRY(ListLocalMembers());
+  if (!members.empty() && members != std::vector{self_}) {
+    return Ok();
+  }
+  const txn::Snapshot snapshot = QUORATE_TRY(meta_->LocalSnapshot());
+  const std::optional<std::string> stored = QUORATE_TRY(snapshot.FindKey(KeyOf(self_)));
+  const Announcement before = Announcement::Parse(stored);
+  const Term term = snapshot.position().term;
+  if (before.version == own_ && before.term == term) {
+    return Ok();
+  }
+  const bool continues = before.version == own_ && before.term.Next() == term;
+  const Announcement now{
+      .version = own_, .since = continues ? before.since : clock_.WallUnix().count(), .term = term};
+  return Store(stored, now.ToString());
+}
+
+Status ClusterVersion::Store(const std::optional<std::string>& before,
+                             const std::string& announcement) {
+  txn::Transaction transaction = QUORATE_TRY(meta_->Begin(Serializable()));
+  QUORATE_TRY(transaction.StageKey(KeyOf(self_), before, announcement));
+  QUORATE_TRY(txn::AwaitCommit(*meta_, std::move(transaction)));
+  QUORATE_TRY(txn::AwaitSnapshot(*meta_));  // It is applied here.
+  return Ok();
+}
+
+Status ClusterVersion::Require(std::uint32_t version) {
+  if (in_use_ < version && version >= kVersionOfServiceLayer) {
+    // Without a majority the attempt would fail before it can name a node.
+    const std::vector<NodeBehind> behind = QUORATE_TRY(FindNodesBehind(version));
+    QUORATE_TRY(CheckNoneBehind(behind, version));
+  }
+  for (int attempt = 0;; ++attempt) {
+    if (in_use_ >= version) {
+      return Ok();
+    }
+    Status required = TryRequire(version);
+    if (required || required.error().code() != Code::kConflict || attempt == kAttempts) {
+      return required;
+    }
+  }
+}
+
+// Reads all nodes: one that joins meanwhile is a conflict.
+Status ClusterVersion::TryRequire(std::uint32_t version) {
+  QUORATE_TRY(txn::AwaitSnapshot(*meta_));  // An old copy may lack a node.
+  txn::Transaction transaction = QUORATE_TRY(meta_->Begin(Serializable()));
+  const std::optional<std::string> before = QUORATE_TRY(transaction.FindKey(kKey));
+  if (NumberIn(before) >= version) {
+    return Ok();
+  }
+  const std::vector<NodeId> nodes = QUORATE_TRY(ListMembers(transaction));
+  QUORATE_TRY(version < kVersionOfServiceLayer ? CheckAnnounced(transaction, nodes, version)
+                                               : CheckNoneBehind(Ask(nodes, version), version));
+  QUORATE_TRY(transaction.StageKey(std::string(kKey), before, std::to_string(version)));
+  QUORATE_TRY(txn::AwaitCommit(*meta_, std::move(transaction)));
+  QUORATE_TRY(txn::AwaitSnapshot(*meta_));  // It is applied here.
+  logger_.Info("cluster version raised", {{"version", std::uint64_t{version}}});
+  return Ok();
+}
+
+Result<std::vector<NodeId>> ClusterVersion::ListLocalMembers() const {
+  const txn::Snapshot snapshot = QUORATE_TRY(meta_->LocalSnapshot());
+  return ListMembers(snapshot);
+}
+
+Result<std::optional<std::chrono::microseconds>> ClusterVersion::LastUpgrade() const {
+  const txn::Snapshot snapshot = QUORATE_TRY(meta_->LocalSnapshot());
+  std::vector<NodeId> nodes = QUORATE_TRY(ListMembers(snapshot));
+  nodes.push_back(self_);  // A node that was always alone has no record.
+  std::chrono::microseconds last(0);
+  for (const NodeId node : nodes) {
+    const Announcement known = Announcement::Parse(QUORATE_TRY(snapshot.FindKey(KeyOf(node))));
+    if (known.version < own_) {
+      return std::optional<std::chrono::microseconds>();
+    }
+    last = std::max(last, std::chrono::microseconds(known.since));
+  }
+  return std::optional(last);
+}
+
+Result<std::vector<NodeBehind>> ClusterVersion::FindNodesBehind(std::uint32_t version) const {
+  return Ask(QUORATE_TRY(ListLocalMembers()), version);
+}
+
+std::vector<NodeBehind> ClusterVersion::Ask(std::vector<NodeId> nodes,
+                                            std::uint32_t version) const {
+  std::erase(nodes, self_);
+  internal::Answers answers;
+  if (links_ != nullptr) {
+    answers = internal::CallAll(*links_, nodes, internal::kVersion, "", kAnswerPatience);
+  }
+  std::vector<NodeBehind> behind;
+  std::ranges::sort(nodes);
+  for (const NodeId node : nodes) {
+    const Result<std::string> answer =
+        links_ != nullptr ? answers.at(node).get() : Error(Code::kUnavailable, "no peer address");
+    // Releases before version 3 do not know the call.
+    const bool earlier =
+        answer ? NumberIn(*answer) < version : answer.error().code() == Code::kInvalidArgument;
+    if (earlier || !answer) {
+      behind.push_back(
+          {.node = node, .reason = std::string(earlier ? kRunsEarlierRelease : kDoesNotAnswer)});
+    }
+  }
+  return behind;
+}
+
+}  // namespace quorate::cluster

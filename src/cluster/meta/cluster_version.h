@@ -1,0 +1,86 @@
+// ClusterVersion records which formats the nodes of a cluster may write, so that nodes of two releases work together
+// while one after the other is upgraded. Its keys in the meta partition (docs/formats/directory.md):
+//
+//   cluster/version        the version that is in use; missing: 1. It only rises
+//   cluster/version/NODE   the newest version that a node understands, and since when; missing: 1
+//
+// A new cluster begins at the newest version. An upgrade alone changes nothing, so the nodes can go back. The version
+// rises with Require(), and from then on earlier releases are refused. VersionRise calls it when the time to go back
+// is over.
+//
+// Safe from any thread.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/common/descriptions.h"
+#include "cluster/common/versions.h"
+#include "env/clock.h"
+#include "env/logger.h"
+#include "peer/links.h"
+#include "txn/transaction_manager.h"
+
+namespace quorate::cluster {
+
+class ClusterVersion {
+ public:
+  // `own` is the newest version that this node understands. `on_rise` gets the version in use when it is known and
+  // when it rises.
+  ClusterVersion(std::uint32_t own, const env::Clock& clock, env::Logger& logger,
+                 std::function<void(std::uint32_t)> on_rise)
+      : own_(own), clock_(clock), logger_(logger), on_rise_(std::move(on_rise)) {}
+
+  // txn::TransactionManagerDeps::on_key of the meta partition.
+  void OnKey(const std::string& key, const std::optional<std::string>& value);
+  // Before the calls below. `links` is null for a node that stands alone for ever.
+  // kInvalidArgument: the cluster uses a newer version than this node understands.
+  Status Load(NodeId self, txn::TransactionManager& meta, peer::Links* links);
+
+  std::uint32_t own() const { return own_; }
+  std::uint32_t in_use() const { return in_use_; }
+
+  // These block on the group of the meta partition.
+
+  // Records what this node understands, for the other nodes.
+  Status Announce();
+  // The same for a node without others, once in each process. Has no effect on a node with others.
+  Status AnnounceAlone();
+  // From now on `version` is in use, if all nodes understand it. kUnavailable names those that do not. From version 3
+  // on a node that does not answer is among them: it may have gone back since it announced itself.
+  Status Require(std::uint32_t version);
+
+  // These read this node's replica of the meta partition.
+
+  // When the last node announced own(), in microseconds since 1970. Nothing if a node has not done so.
+  Result<std::optional<std::chrono::microseconds>> LastUpgrade() const;
+  // Asks the other nodes whether they understand `version`. Blocks for two seconds at most.
+  Result<std::vector<NodeBehind>> FindNodesBehind(std::uint32_t version) const;
+
+ private:
+  Status TryRequire(std::uint32_t version);
+  Result<std::vector<NodeId>> ListLocalMembers() const;
+  std::vector<NodeBehind> Ask(std::vector<NodeId> nodes, std::uint32_t version) const;
+  Status Store(const std::optional<std::string>& before, const std::string& announcement);
+
+  const std::uint32_t own_;
+  const env::Clock& clock_;
+  env::Logger& logger_;
+  const std::function<void(std::uint32_t)> on_rise_;
+  std::atomic<std::uint32_t> in_use_{1};
+
+  // Set by Load().
+  NodeId self_;
+  txn::TransactionManager* meta_ = nullptr;
+  peer::Links* links_ = nullptr;
+};
+
+}  // namespace quorate::cluster

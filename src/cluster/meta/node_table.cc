@@ -1,0 +1,193 @@
+#include "cluster/meta/node_table.h"
+
+#include <fmt/format.h>
+
+#include <charconv>
+#include <utility>
+
+#include "base/bytes.h"
+#include "txn/blocking.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr char kWithoutZone = 1;  // The versions of the format.
+constexpr char kWithZone = 2;
+constexpr std::size_t kFixedBytes = 1 + 1 + 8 + 1;  // Up to the size of the first address.
+constexpr int kAttempts = 20;
+
+std::string KeyOf(NodeId id) {
+  return fmt::format("{}{}", kNodeKeys, id.value);
+}
+
+}  // namespace
+
+std::optional<NodeId> ParseNodeKey(std::string_view key) {
+  if (!key.starts_with(kNodeKeys)) {
+    return std::nullopt;
+  }
+  key.remove_prefix(kNodeKeys.size());
+  NodeId id;
+  const auto parsed = std::from_chars(key.data(), key.data() + key.size(), id.value);
+  return parsed.ec == std::errc() && parsed.ptr == key.data() + key.size() ? std::optional(id)
+                                                                           : std::nullopt;
+}
+
+std::string NodeRecord::Encode() const {
+  std::string bytes = {zone.empty() ? kWithoutZone : kWithZone, static_cast<char>(state)};
+  AppendBigEndian64(bytes, incarnation);
+  bytes.push_back(static_cast<char>(peer_address.size()));
+  bytes += peer_address;
+  if (!zone.empty()) {
+    bytes.push_back(static_cast<char>(zone.size()));
+    bytes += zone;
+  }
+  return bytes + http_address;
+}
+
+Result<NodeRecord> NodeRecord::Decode(std::string_view bytes) {
+  const std::size_t size =
+      bytes.size() < kFixedBytes ? 0 : static_cast<std::uint8_t>(bytes[kFixedBytes - 1]);
+  const bool has_zone = !bytes.empty() && bytes[0] == kWithZone;
+  const std::size_t zone_at = kFixedBytes + size + 1;
+  if (bytes.size() < (has_zone ? zone_at : kFixedBytes + size) ||
+      (bytes[0] != kWithoutZone && !has_zone)) {
+    return Error(Code::kCorruption, "the record of a node cannot be read");
+  }
+  const std::size_t zone_size = has_zone ? static_cast<std::uint8_t>(bytes[zone_at - 1]) : 0;
+  const std::size_t rest = has_zone ? zone_at + zone_size : kFixedBytes + size;
+  if (bytes.size() < rest) {
+    return Error(Code::kCorruption, "the record of a node ends too early");
+  }
+  const auto state = static_cast<NodeRecord::State>(bytes[1]);
+  if (state < NodeRecord::State::kMember || state > NodeRecord::State::kReplaced) {
+    return Error(Code::kCorruption, "the state of a node is unknown");
+  }
+  return NodeRecord{.state = state,
+                    .incarnation = ReadBigEndian64(bytes.substr(2)),
+                    .peer_address = std::string(bytes.substr(kFixedBytes, size)),
+                    .http_address = std::string(bytes.substr(rest)),
+                    .zone = std::string(has_zone ? bytes.substr(zone_at, zone_size) : "")};
+}
+
+Result<NodeTable::Nodes> ReadNodes(const txn::Snapshot& meta) {
+  NodeTable::Nodes nodes;
+  QUORATE_TRY(meta.ForEachKey(kNodeKeys, [&nodes](std::string_view key, std::string_view value) {
+    const std::optional<NodeId> id = ParseNodeKey(key);
+    const Result<NodeRecord> record = NodeRecord::Decode(value);
+    if (id && record) {
+      nodes.emplace(*id, *record);
+    }
+    return true;
+  }));
+  return nodes;
+}
+
+void NodeTable::OnKey(const std::string& key, const std::optional<std::string>& value) {
+  const std::optional<NodeId> id = ParseNodeKey(key);
+  if (!id || !value) {
+    return;
+  }
+  if (const Result<NodeRecord> record = NodeRecord::Decode(*value)) {
+    Set(*id, *record);
+  }
+}
+
+Status NodeTable::Load(txn::TransactionManager& meta) {
+  meta_ = &meta;
+  const txn::Snapshot snapshot = QUORATE_TRY(meta.LocalSnapshot());
+  return snapshot.ForEachKey(kNodeKeys, [this](std::string_view key, std::string_view value) {
+    OnKey(std::string(key), std::string(value));
+    return true;
+  });
+}
+
+void NodeTable::Set(NodeId id, const NodeRecord& record) {
+  {
+    const MutexLock lock(mutex_);
+    nodes_.insert_or_assign(id, record);
+  }
+  on_change_(id, record);
+}
+
+void NodeTable::SetRemovedHere(NodeId self) {
+  Nodes nodes = List();
+  nodes[self].state = NodeRecord::State::kRemoved;
+  Set(self, nodes[self]);
+}
+
+NodeTable::Nodes NodeTable::List() const {
+  const MutexLock lock(mutex_);
+  return nodes_;
+}
+
+Result<NodeId> NodeTable::Join(const NodeRecord& node) {
+  for (int attempt = 0;; ++attempt) {
+    Result<NodeId> id = TryJoin(node);
+    if (id || id.error().code() != Code::kConflict || attempt == kAttempts) {
+      return id;
+    }
+  }
+}
+
+Result<NodeId> NodeTable::TryJoin(const NodeRecord& node) {
+  const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(*meta_));
+  const Nodes known = QUORATE_TRY(ReadNodes(snapshot));
+  for (const auto& [id, record] : known) {
+    if (record.incarnation == node.incarnation && record.state != NodeRecord::State::kRemoved) {
+      QUORATE_TRY(record == node ? Ok() : Store(id, record, node));
+      return id;
+    }
+  }
+  // Ids are never used again: the record of a node that was removed stays. The first node has not
+  // announced itself, perhaps.
+  const NodeId id = known.empty() ? NodeId{2} : known.rbegin()->first.Next();
+  QUORATE_TRY(Store(id, std::nullopt, node));
+  return id;
+}
+
+Status NodeTable::Announce(NodeId node, NodeRecord record) {
+  const Nodes known = List();
+  const auto found = known.find(node);
+  if (found != known.end()) {
+    record.state = found->second.state;
+    if (record.http_address.empty()) {
+      record.http_address = found->second.http_address;  // Its server starts a moment later.
+    }
+  }
+  if (found != known.end() && found->second == record) {
+    return Ok();
+  }
+  return Store(node, found == known.end() ? std::nullopt : std::optional(found->second), record);
+}
+
+Status NodeTable::SetState(NodeId node, NodeRecord::State state) {
+  const Nodes known = List();
+  const auto found = known.find(node);
+  if (found == known.end() || found->second.state == NodeRecord::State::kRemoved) {
+    return Error(Code::kNotFound, fmt::format("there is no node {}", node.value));
+  }
+  NodeRecord record = found->second;
+  record.state = state;
+  return Store(node, found->second, record);
+}
+
+Status NodeTable::Store(NodeId id, const std::optional<NodeRecord>& before,
+                        const NodeRecord& record) {
+  txn::TransactionOptions options;
+  options.actor = "quorate";
+  txn::Transaction transaction = QUORATE_TRY(meta_->Begin(std::move(options)));
+  std::optional<std::string> expected;
+  if (before) {
+    expected = before->Encode();
+  }
+  QUORATE_TRY(transaction.StageKey(
+      KeyOf(id), std::optional<std::optional<std::string>>(std::in_place, expected),
+      record.Encode()));
+  QUORATE_TRY(txn::AwaitCommit(*meta_, std::move(transaction)));
+  // OnKey() has seen it, and whatever came after it, when this replica is current.
+  QUORATE_TRY(txn::AwaitSnapshot(*meta_));
+  return Ok();
+}
+
+}  // namespace quorate::cluster

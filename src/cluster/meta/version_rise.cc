@@ -1,0 +1,82 @@
+#include "cluster/meta/version_rise.h"
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+#include <thread>
+#include <utility>
+
+namespace quorate::cluster {
+namespace {
+
+struct Protection {
+  std::uint32_t version;  // With which it begins.
+  std::string_view what;
+};
+
+constexpr std::array<Protection, 3> kProtections = {{
+    {kVersionOfServiceLayer, "webhooks have an owner"},
+    {kVersionOfServiceLayer, "a webhook's position within a push is stored"},
+    {kVersionOfServiceLayer, "push options are stored once per push"},
+}};
+
+}  // namespace
+
+// A node that behaves like a release before version 3 knows no such rise.
+bool VersionRise::IsPending() const {
+  return version_.own() >= kVersionOfServiceLayer && version_.in_use() < version_.own();
+}
+
+void VersionRise::Look() {
+  if (!IsPending() || looking_.exchange(true)) {
+    return;
+  }
+  env_.remote.Post([this] {
+    const Status done = RaiseIfDue();
+    std::string failure = done ? std::string() : done.error().message();
+    if (!done && failure != logged_) {
+      env_.logger.Info("cluster version not raised yet", {{"reason", failure}});
+    }
+    logged_ = std::move(failure);
+    looking_ = false;
+  });
+}
+
+void VersionRise::Stop() {
+  while (looking_) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  }
+}
+
+Status VersionRise::RaiseIfDue() {
+  if (!meta_.status().leading) {
+    return Ok();
+  }
+  QUORATE_TRY(version_.AnnounceAlone());
+  const auto upgraded = QUORATE_TRY(version_.LastUpgrade());
+  if (!upgraded || env_.clock.WallUnix() - *upgraded < may_go_back_for_) {
+    return Ok();
+  }
+  return version_.Require(version_.own());
+}
+
+Result<std::optional<RiseDescription>> VersionRise::Describe() const {
+  if (!IsPending()) {
+    return std::optional<RiseDescription>();
+  }
+  RiseDescription rise{.to = version_.own()};
+  rise.held_back_by = QUORATE_TRY(version_.FindNodesBehind(rise.to));
+  if (rise.held_back_by.empty()) {
+    // A node that answers and has not announced itself is about to.
+    const auto upgraded = QUORATE_TRY(version_.LastUpgrade());
+    rise.time = (upgraded.value_or(env_.clock.WallUnix()) + may_go_back_for_).count();
+  }
+  for (const Protection& protection : kProtections) {
+    if (protection.version > version_.in_use()) {
+      rise.waiting.emplace_back(protection.what);
+    }
+  }
+  return std::optional(std::move(rise));
+}
+
+}  // namespace quorate::cluster

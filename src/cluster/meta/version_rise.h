@@ -1,0 +1,48 @@
+// VersionRise ends the time in which an upgraded cluster can go back: the node that leads the meta partition raises the
+// cluster version once all nodes have run this release for a while. It also describes the rise for `cluster status`.
+//
+// Safe from any thread. The times are in the meta partition, so a restart or another leader continues the wait.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <optional>
+#include <string>
+
+#include "base/result.h"
+#include "cluster/common/descriptions.h"
+#include "cluster/common/node_env.h"
+#include "cluster/meta/cluster_version.h"
+#include "txn/transaction_manager.h"
+
+namespace quorate::cluster {
+
+class VersionRise {
+ public:
+  // `version` and `meta` outlive it.
+  VersionRise(const NodeEnv& env, ClusterVersion& version, txn::TransactionManager& meta,
+              std::chrono::microseconds may_go_back_for)
+      : env_(env), version_(version), meta_(meta), may_go_back_for_(may_go_back_for) {}
+
+  // Now and then: does what is due, on the remote pool.
+  void Look();
+  // Waits for that work. Blocks. REQUIRES: the meta partition has stopped, and Look() is not called any more.
+  void Stop();
+
+  // Nothing if no rise is pending. Blocks for two seconds at most.
+  Result<std::optional<RiseDescription>> Describe() const;
+
+ private:
+  bool IsPending() const;
+  Status RaiseIfDue();
+
+  const NodeEnv env_;
+  ClusterVersion& version_;
+  txn::TransactionManager& meta_;
+  const std::chrono::microseconds may_go_back_for_;
+
+  std::atomic<bool> looking_{false};
+  std::string logged_;  // The last failure. Used by the task that has set looking_.
+};
+
+}  // namespace quorate::cluster

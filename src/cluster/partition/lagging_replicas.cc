@@ -1,0 +1,181 @@
+#include "cluster/partition/lagging_replicas.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/planted.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
+#include "cluster/meta/directory.h"
+#include "consensus/message.h"
+
+namespace quorate::cluster {
+namespace {
+
+// Longer than the pause between two offers, or two elections.
+constexpr std::chrono::seconds kStreakPauseMax(6);
+// Then the replica tries to rest again, which may stop its group for some seconds.
+constexpr std::chrono::minutes kNeededFor(1);
+// Most copies and elections take less time.
+constexpr std::chrono::seconds kLongStreak(2);
+// For requests that began here before the disk was full.
+constexpr std::chrono::seconds kRestsAfter(1);
+// The repository may shrink, too.
+constexpr std::chrono::minutes kTooLargeFor(10);
+
+}  // namespace
+
+void LaggingReplicas::Streak::Note(std::chrono::nanoseconds now) {
+  first = GoesOn(now) ? first : now;
+  last = now;
+}
+
+bool LaggingReplicas::Streak::GoesOn(std::chrono::nanoseconds now) const {
+  return now - last < kStreakPauseMax;
+}
+
+bool LaggingReplicas::Streak::IsLong(std::chrono::nanoseconds now) const {
+  return GoesOn(now) && last - first >= kLongStreak;
+}
+
+LaggingReplicas::Lag LaggingReplicas::Find(PartitionId partition) const {
+  const MutexLock lock(mutex_);
+  const auto found = lags_.find(partition);
+  return found == lags_.end() ? Lag() : found->second;
+}
+
+LaggingReplicas::Lag& LaggingReplicas::Use(PartitionId partition) {
+  any_ = true;
+  return lags_[partition];
+}
+
+bool LaggingReplicas::Lags(PartitionId partition) const {
+  const std::shared_ptr<Partition> open = AllKeepUp() ? nullptr : deps_.registry.Find(partition);
+  return open != nullptr &&
+         (Find(partition).offers.IsLong(deps_.clock.Monotonic()) || Rests(*open));
+}
+
+// A group that keeps electing needs this replica, although it does not seem so from here: the others may not reach each
+// other, have a damaged replica, or have changed the members.
+void LaggingReplicas::NoteElection(PartitionId partition) {
+  const std::chrono::nanoseconds now = deps_.clock.Monotonic();
+  const MutexLock lock(mutex_);
+  Lag& lag = Use(partition);
+  lag.elections.Note(now);
+  if (lag.elections.IsLong(now)) {
+    lag.needed_until = now + kNeededFor;
+  }
+}
+
+bool LaggingReplicas::IsNeeded(const Partition& partition) const {
+  const txn::TransactionManager::Members members = partition.transactions().members();
+  const bool others_suffice = CountOthersWithRoom(members.voters) > members.voters.size() / 2 &&
+                              Find(partition.id()).needed_until <= deps_.clock.Monotonic();
+  return members.leader == partition.replica() ||
+         (!others_suffice && !QUORATE_PLANTED(mistakes, always_rest));
+}
+
+bool LaggingReplicas::Rests(const Partition& partition) const {
+  return partition.id() != kMetaPartition && LacksRoom(partition.id()) && !IsNeeded(partition);
+}
+
+bool LaggingReplicas::Drops(const Partition& partition, std::string_view message) {
+  if (AllKeepUp() || !LacksRoom(partition.id()) || QUORATE_PLANTED(mistakes, never_rest)) {
+    return false;
+  }
+  const auto header = consensus::PeekMessage(message);
+  if (!header) {
+    return false;
+  }
+  switch (static_cast<consensus::MessageType>(header->type)) {
+    case consensus::MessageType::kRequestPreVote:
+      NoteElection(partition.id());
+      return false;
+    case consensus::MessageType::kAppend:
+    case consensus::MessageType::kHeartbeat:
+    case consensus::MessageType::kSnapshot:
+      return deps_.health.FullHere().value_or(kRestsAfter) >= kRestsAfter && Rests(partition);
+    default:
+      return false;
+  }
+}
+
+void LaggingReplicas::NoteOffer(PartitionId partition) {
+  const MutexLock lock(mutex_);
+  Use(partition).offers.Note(deps_.clock.Monotonic());
+}
+
+void LaggingReplicas::NoteCopied(PartitionId partition) {
+  const MutexLock lock(mutex_);
+  Lag& lag = Use(partition);
+  lag.offers = {};
+  lag.too_large = 0;
+}
+
+void LaggingReplicas::NoteAsleep(PartitionId partition) {
+  const MutexLock lock(mutex_);
+  lags_.erase(partition);
+}
+
+void LaggingReplicas::NoteTooLarge(PartitionId partition, std::uint64_t bytes) {
+  const MutexLock lock(mutex_);
+  Lag& lag = Use(partition);
+  lag.too_large = bytes;
+  lag.too_large_at = deps_.clock.Monotonic();
+}
+
+std::uint64_t LaggingReplicas::RoomForCopy(PartitionId partition) const {
+  const std::shared_ptr<Partition> open = deps_.registry.Find(partition);
+  if (open != nullptr && IsNeeded(*open)) {
+    return deps_.guard.LastSpareInNeed();
+  }
+  return deps_.health.FullHere() ? 0 : deps_.guard.LastSpare();
+}
+
+bool LaggingReplicas::MayCopy(PartitionId partition) const {
+  return RoomForCopy(partition) > Find(partition).too_large;
+}
+
+bool LaggingReplicas::LacksRoom(PartitionId partition) const {
+  return deps_.health.FullHere() || Find(partition).too_large > deps_.guard.LastSpare();
+}
+
+std::size_t LaggingReplicas::CountOthersWithRoom(const std::vector<ReplicaId>& voters) const {
+  return static_cast<std::size_t>(std::ranges::count_if(NodesOf(voters), [this](NodeId node) {
+    return node != deps_.self && deps_.links.IsAlive(node) && !deps_.health.FullAt(node);
+  }));
+}
+
+Status LaggingReplicas::CheckMajorityHasRoom(const txn::TransactionManager& group) const {
+  if (!deps_.health.IsAnyOtherFull()) {
+    return Ok();
+  }
+  const std::vector<ReplicaId> voters = group.members().voters;
+  const auto full = std::ranges::find_if(
+      voters, [this](ReplicaId voter) { return deps_.health.FullAt(NodeOf(voter)).has_value(); });
+  const auto own = static_cast<std::size_t>(std::ranges::count(voters, deps_.self, NodeOf));
+  if (full == voters.end() || CountOthersWithRoom(voters) + own > voters.size() / 2) {
+    return Ok();
+  }
+  return Error(
+      Code::kResourceExhausted,
+      fmt::format("disk is almost full on node {}, and too few other nodes can take the push",
+                  NodeOf(*full).value));
+}
+
+void LaggingReplicas::KeepHouse() {
+  const std::chrono::nanoseconds now = deps_.clock.Monotonic();
+  const MutexLock lock(mutex_);
+  for (auto& [partition, lag] : lags_) {
+    lag.too_large = now - lag.too_large_at > kTooLargeFor ? 0 : lag.too_large;
+  }
+  std::erase_if(lags_, [this, now](const auto& one) {
+    const Lag& lag = one.second;
+    const bool needed = lag.needed_until > now && deps_.health.FullHere();
+    return lag.too_large == 0 && !needed && !lag.offers.GoesOn(now) && !lag.elections.GoesOn(now);
+  });
+  any_ = !lags_.empty();
+}
+
+}  // namespace quorate::cluster

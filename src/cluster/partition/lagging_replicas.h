@@ -1,0 +1,100 @@
+// LaggingReplicas knows which replicas of this node do not keep up with their groups. Requests for their repositories go
+// to other nodes (Referrals) instead of waiting here. A replica lags for one of two reasons:
+//
+//   it waits for a copy   the leader has dropped entries that it lacks
+//   it rests              the disk has no room for it, and the other voters can go on without it
+//
+// A resting replica drops what its leader sends, as a network may, so the log does not fill the rest of the disk. It
+// still votes. The leader sees a member that is away, and keeps no log for it.
+//
+// Safe from any thread. Nothing blocks. Lags() and Drops() take no lock while all replicas keep up.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "cluster/disk/disk_guard.h"
+#include "cluster/liveness/node_health.h"
+#include "cluster/partition/partition.h"
+#include "cluster/partition/partition_registry.h"
+#include "env/clock.h"
+#include "peer/links.h"
+
+namespace quorate::cluster {
+
+class LaggingReplicas {
+ public:
+  // All references outlive it.
+  struct Deps {
+    NodeId self;
+    const env::Clock& clock;
+    const DiskGuard& guard;
+    const NodeHealth& health;
+    const PartitionRegistry& registry;
+    const peer::Links& links;
+  };
+
+  explicit LaggingReplicas(const Deps& deps) : deps_(deps) {}
+
+  bool Lags(PartitionId partition) const;
+  // Whether the open replica must not get this message of the engine.
+  bool Drops(const Partition& partition, std::string_view message);
+
+  // The leader has offered a copy. It repeats that until the replica has one.
+  void NoteOffer(PartitionId partition);
+  void NoteCopied(PartitionId partition);
+  // The election that wakes the group again is no sign of trouble.
+  void NoteAsleep(PartitionId partition);
+  // A copy of so many bytes did not fit.
+  void NoteTooLarge(PartitionId partition, std::uint64_t bytes);
+  // What a copy may still write. It may use half of the reserve if the group can answer no read without this replica.
+  std::uint64_t RoomForCopy(PartitionId partition) const;
+  bool MayCopy(PartitionId partition) const;
+
+  // kResourceExhausted: a majority of the group would need a voter whose disk is full.
+  Status CheckMajorityHasRoom(const txn::TransactionManager& group) const;
+
+  // Now and then. Forgets what has ended.
+  void KeepHouse();
+
+ private:
+  // An event that repeats without long pauses.
+  struct Streak {
+    void Note(std::chrono::nanoseconds now);
+    bool GoesOn(std::chrono::nanoseconds now) const;
+    bool IsLong(std::chrono::nanoseconds now) const;
+
+    std::chrono::nanoseconds first{0};
+    std::chrono::nanoseconds last{0};
+  };
+  struct Lag {
+    Streak offers;
+    Streak elections;
+    std::chrono::nanoseconds needed_until{0};
+    std::uint64_t too_large = 0;
+    std::chrono::nanoseconds too_large_at{0};
+  };
+
+  bool AllKeepUp() const { return !any_ && !deps_.health.FullHere(); }
+  Lag Find(PartitionId partition) const;
+  Lag& Use(PartitionId partition) QUORATE_REQUIRES(mutex_);
+  void NoteElection(PartitionId partition);
+  bool LacksRoom(PartitionId partition) const;
+  bool IsNeeded(const Partition& partition) const;
+  bool Rests(const Partition& partition) const;
+  std::size_t CountOthersWithRoom(const std::vector<ReplicaId>& voters) const;
+
+  const Deps deps_;
+  std::atomic<bool> any_{false};  // lags_ is not empty.
+  mutable Mutex mutex_;
+  std::map<PartitionId, Lag> lags_ QUORATE_GUARDED_BY(mutex_);
+};
+
+}  // namespace quorate::cluster

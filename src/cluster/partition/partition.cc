@@ -1,0 +1,333 @@
+#include "cluster/partition/partition.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/check.h"
+#include "consensus/conf_state.h"
+#include "log/local_log.h"
+#include "raft/replica.h"
+
+namespace quorate::cluster {
+namespace {
+
+// A read or write waits so long for a leader.
+constexpr std::uint32_t kReadPatienceTicks = 100;
+// A push through another node may wait for its packs to reach the members, while others are committed.
+constexpr std::uint64_t kEntriesForOthers = 16384;
+constexpr const char* kAppliedGauge = "quorate_partition_applied_lsn";
+
+// A group of one sends nothing. Whatever else there may be to send is dropped, as any transport
+// may.
+class NoPeers final : public raft::Transport {
+ public:
+  void Send(raft::Message /*message*/) override {}
+};
+
+env::Labels PartitionLabels(PartitionId id) {
+  return {{"partition", std::to_string(id.value)}};
+}
+
+}  // namespace
+
+Status Partition::Bootstrap(PartitionId id, ReplicaId self, const std::vector<ReplicaId>& voters,
+                            log::LogStore& logs, env::Random& random) {
+  consensus::ConfState first;
+  first.voters = voters;
+  const log::Identity identity{.replica = self, .incarnation = random.Next()};
+  Status written = logs.Bootstrap(id, identity, first.Encode());
+  if (!written && written.error().code() == Code::kAlreadyExists) {
+    QUORATE_TRY(logs.FindMember(id));  // Unless it is the tombstone of an earlier one.
+    return Ok();
+  }
+  return written;
+}
+
+void Partition::Open(PartitionOptions options, const NodeEnv& env,
+                     std::shared_ptr<const NodeStores> stores, OpenDone done) {
+  const std::shared_ptr<Partition> partition(
+      new Partition(std::move(options), env, std::move(stores)), &Partition::Retire);
+  {
+    const MutexLock lock(partition->mutex_);
+    partition->opening_ = {.done = std::move(done), .self = partition};
+  }
+  Status opened = partition->OpenParts();
+  if (!opened) {
+    partition->Opened(std::move(opened));
+  }
+}
+
+// The last user may have posted tasks a moment ago, also after Stop(). They hold the manager, which therefore gets the
+// other parts. If the storage pool has stopped, no task runs any more, and everything is destroyed in place.
+void Partition::Retire(Partition* partition) {
+  partition->env_.storage.Post([owned = std::unique_ptr<Partition>(partition)]() mutable {
+    if (const auto manager = std::move(owned->transactions_)) {
+      manager->KeepAlive(std::shared_ptr<Partition>(owned.release(), &Partition::Destroy));
+    }
+  });
+}
+
+// After the tasks that discard the packs of refused pushes.
+void Partition::Destroy(Partition* partition) {
+  partition->env_.storage.Post([owned = std::unique_ptr<Partition>(partition)]() mutable {
+    env::Strand& storage = *owned->storage_;
+    storage.Post([last = std::move(owned)]() mutable { last.reset(); });
+  });
+}
+
+Partition::Partition(PartitionOptions options, const NodeEnv& env,
+                     std::shared_ptr<const NodeStores> stores)
+    : options_(std::move(options)),
+      env_(env),
+      presence_(stores->partition_count),
+      stores_(std::move(stores)),
+      strand_(env_.core.NewStrand()),
+      storage_(env_.storage.NewStrand()),
+      heard_at_(env_.clock.Monotonic()),
+      applied_gauge_(&env_.metrics.GetGauge(kAppliedGauge,
+                                            "Newest entry that an open partition has applied.",
+                                            PartitionLabels(options_.id))) {
+}
+
+Partition::~Partition() {
+  QUORATE_CHECK(!opening_.has_value());
+}
+
+Status Partition::OpenParts() {
+  const log::Member member = QUORATE_TRY(stores_->logs->FindMember(stored_as()));
+  const auto members = QUORATE_TRY(consensus::ConfState::Decode(member.conf_state));
+  replica_ = member.identity.replica;
+  alone_at_start_ = members.voters == std::vector{replica_} && !members.joint();
+  if (!options_.root.empty()) {
+    objects_ = QUORATE_TRY(git::ObjectStore::Open(options_.root, options_.format, env_.files,
+                                                  env_.children, env_.random, options_.objects));
+  }
+  log_ = MakeLog();
+  txn::TransactionManagerOptions options = options_.transactions;
+  if (link_ != nullptr) {
+    options.window.entries_for_others = kEntriesForOthers;
+  }
+  transactions_ = txn::TransactionManager::Create(
+      txn::TransactionManagerDeps{.partition = stored_as(),
+                                  .strand = *strand_,
+                                  .storage = *storage_,
+                                  .log = *log_,
+                                  .store = *stores_->store,
+                                  .states = *stores_->states,
+                                  .packs = objects_.get(),
+                                  .files = objects_ == nullptr ? nullptr : &env_.files,
+                                  .root = options_.root,
+                                  .clock = env_.clock,
+                                  .random = env_.random,
+                                  .logger = env_.logger,
+                                  .metrics = env_.metrics,
+                                  .log_store = *stores_->logs,
+                                  .objects_installed = options_.installed,
+                                  .drop_staged_except = DropStagedExcept(),
+                                  .on_key = options_.on_key,
+                                  .peers = link_.get(),
+                                  .on_appended = options_.on_appended},
+      options);
+  QUORATE_TRY(transactions_->Open());
+  if (options_.registry != nullptr) {
+    options_.registry->Add(options_.id, weak_from_this());
+  }
+  // Stop() stops it again.
+  give_up_.emplace(options_.give_up, [this] { transactions_->Stop([] {}); });
+  WaitUntilOpen();
+  return Ok();
+}
+
+// A replica that has to ask others may never lead. Its log has started when the next task runs.
+void Partition::WaitUntilOpen() {
+  if (alone_at_start_) {
+    transactions_->WaitWritable([this](Status writable) {
+      storage_->Post(
+          [this, writable = std::move(writable)]() mutable { Opened(std::move(writable)); });
+    });
+    return;
+  }
+  strand_->Post([this] {
+    storage_->Post([this] {
+      const Result<txn::Snapshot> serves = transactions_->LocalSnapshot();
+      Opened(serves ? Ok() : Status(serves.error()));
+    });
+  });
+}
+
+std::function<Status(const std::vector<git::NamedPack>&)> Partition::DropStagedExcept() {
+  if (objects_ == nullptr) {
+    return {};
+  }
+  return [this](const std::vector<git::NamedPack>& named) {
+    return objects_->DropStagedExcept(named);
+  };
+}
+
+std::unique_ptr<log::LogManager> Partition::MakeLog() {
+  if (options_.log_mode == LogMode::kLocal) {
+    return std::make_unique<log::LocalLog>(stored_as(), *strand_, *stores_->logs,
+                                           log::LocalLogOptions{});
+  }
+  std::unique_ptr<raft::Replica> replica = MakeReplica();
+  raft_ = replica.get();
+  return replica;
+}
+
+std::unique_ptr<raft::Replica> Partition::MakeReplica() {
+  raft::ReplicaOptions options;
+  options.offers_checkpoints = options_.links != nullptr;
+  options.reads.wait_ticks_max = kReadPatienceTicks;
+  if (options_.links != nullptr) {
+    const auto members = [this] {
+      txn::TransactionManager::Members now = transactions_->members();
+      return GroupLink::Members{now.leader, std::move(now.voters), std::move(now.learners)};
+    };
+    link_ = std::make_unique<GroupLink>(options_.id, replica_, *options_.links, members,
+                                        options_.durable);
+  } else {
+    transport_ = std::make_unique<NoPeers>();
+  }
+  raft::Transport& transport =
+      link_ != nullptr ? static_cast<raft::Transport&>(*link_) : *transport_;
+  return std::make_unique<raft::Replica>(
+      stored_as(),
+      raft::Replica::Environment{.strand = *strand_,
+                                 .logs = *stores_->logs,
+                                 .transport = transport,
+                                 .random = env_.random,
+                                 .logger = env_.logger,
+                                 .metrics = env_.metrics,
+                                 .on_behind =
+                                     [this](const raft::Message& offer) {
+                                       if (options_.on_behind) {
+                                         options_.on_behind(options_.id, offer.from);
+                                       }
+                                     }},
+      options);
+}
+
+// Answers the caller of Open(), once; later news find nobody waiting. What cannot be opened is
+// stopped first, because its log may already have work under way.
+void Partition::Opened(Status status) {
+  std::optional<Opening> opening;
+  {
+    const MutexLock lock(mutex_);
+    opening = std::exchange(opening_, std::nullopt);
+  }
+  if (!opening) {
+    return;
+  }
+  if (status) {
+    std::move(opening->done)(std::move(opening->self));
+    return;
+  }
+  if (transactions_ == nullptr) {
+    std::move(opening->done)(std::move(status).error());
+    return;
+  }
+  Stop([waiting = *std::move(opening), error = std::move(status).error()]() mutable {
+    std::move(waiting.done)(std::move(error));
+  });
+}
+
+Result<Lsn> Partition::FlushObjects() {
+  const Lsn applied = transactions_->status().applied;
+  return objects_ == nullptr ? applied : std::max(applied, QUORATE_TRY(objects_->Flush()));
+}
+
+Result<git::UpkeepNeed> Partition::NeedsUpkeep() {
+  return objects_ == nullptr ? git::UpkeepNeed::kNone : objects_->NeedsUpkeep();
+}
+
+Result<git::UpkeepReport> Partition::KeepUpObjects(UpkeepOptions options) {
+  const MutexLock lock(upkeep_mutex_);
+  if (objects_ == nullptr || end_upkeep_.stop_requested()) {
+    return Error(Code::kUnavailable, "the repository is being closed");
+  }
+  const Lsn durable = QUORATE_TRY(transactions_->SyncObjectsDurable());
+  if (objects_->newest_drop() > Lsn{} && objects_->newest_drop() <= durable) {
+    transactions_->ForgetLog();  // Its entries name packs that should be written anew.
+  }
+  if (durable < options_.installed) {
+    // The store does not know which packs came with these entries when it was open before, and a
+    // start may need them.
+    return Error(Code::kUnavailable, "the newest objects are not durable yet");
+  }
+  // Another member may still need a pack by the name that its entry has.
+  const Lsn in_no_log =
+      has_others() ? QUORATE_TRY(stores_->logs->FindTruncated(stored_as())).lsn : durable;
+  std::stop_source cancelled;
+  const auto cancel = [&cancelled] { cancelled.request_stop(); };
+  const std::stop_callback by_caller(options.cancelled, cancel);
+  const std::stop_callback by_stop(end_upkeep_.get_token(), cancel);
+  git::UpkeepRequest request{
+      .durable = std::min(durable, in_no_log),
+      .durable_here = durable,
+      .unshares = options.unshares,
+      .everything = options.everything,
+      .bytes_max = options_.spare_bytes ? options_.spare_bytes() : env::Room::kNoLimit,
+      .cancelled = cancelled.get_token(),
+      .on_step = std::move(options.on_step)};
+  request.tips = QUORATE_TRY(ListTips());
+  const git::UpkeepReport report = QUORATE_TRY(objects_->KeepUp(request));
+  if (report.packs_joined > 0) {
+    RecordJoined();
+  }
+  return report;
+}
+
+// Its snapshot ends here: joining packs may take long, and purged bytes stay on the disk while one is held.
+Result<std::vector<git::ObjectId>> Partition::ListTips() const {
+  std::vector<git::ObjectId> tips;
+  const txn::Snapshot snapshot = QUORATE_TRY(transactions_->LocalSnapshot());
+  QUORATE_TRY(snapshot.ForEachRef(kFirstRepository, "", [&tips](const txn::Ref& ref) {
+    if (ref.value.symref.empty()) {
+      tips.push_back(ref.value.id);
+    }
+    return true;
+  }));
+  std::ranges::sort(tips);
+  tips.erase(std::unique(tips.begin(), tips.end()), tips.end());
+  return tips;
+}
+
+void Partition::UpdateMetrics() {
+  const double applied = static_cast<double>(transactions_->status().applied.value);
+  const MutexLock lock(mutex_);
+  if (applied_gauge_ != nullptr) {
+    applied_gauge_->Set(applied);
+  }
+}
+
+void Partition::Stop(Callback<> done) {
+  leader_at_stop_ = transactions_->members().leader;
+  end_upkeep_.request_stop();
+  give_up_.reset();  // Waits for a call under way; what it posted stands before our own hops.
+  {
+    const MutexLock lock(mutex_);
+    QUORATE_CHECK(applied_gauge_ != nullptr);
+    applied_gauge_ = nullptr;
+    env_.metrics.RemoveGauge(kAppliedGauge, PartitionLabels(options_.id));
+  }
+  // Once through either strand, so that no task of theirs is still on its way out when the caller
+  // lets go of us.
+  transactions_->Stop([this, done = std::move(done)]() mutable {
+    CloseGroup();  // Not before: without a majority only time ends what is in flight.
+    strand_->Post([this, done = std::move(done)]() mutable {
+      storage_->Post([this, done = std::move(done)]() mutable {
+        { const MutexLock upkeep(upkeep_mutex_); }  // It ends soon.
+        {
+          const MutexLock fetching(fetching_mutex_);
+          while (!fetching_.empty()) {
+            fetched_.Wait(fetching_mutex_);
+          }
+        }
+        std::move(done)();
+      });
+    });
+  });
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,268 @@
+// Partition is one open partition of this node: its two strands, its log, its transactions and its
+// objects.
+//
+//   core strand      TransactionManager's sequencing, raft::Replica or log::LocalLog
+//   storage strand   apply
+//
+// partition_group.cc has what it does as a member of a group on several nodes.
+//
+// Its users share ownership. The node calls Stop() once; later calls of other users return errors.
+// The last user may release it on any thread. Its parts are destroyed on the storage pool, after the
+// tasks that its users have posted.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/callback.h"
+#include "base/digest.h"
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "base/thread_annotations.h"
+#include "cluster/common/node_env.h"
+#include "cluster/common/storage.h"
+#include "cluster/partition/group_link.h"
+#include "cluster/partition/partition_registry.h"
+#include "consensus/conf_state.h"
+#include "consensus/raw_node.h"
+#include "log/log_manager.h"
+#include "objects/object_store.h"
+#include "peer/links.h"
+#include "raft/replica.h"
+#include "raft/transport.h"
+#include "txn/transaction_manager.h"
+
+namespace quorate::cluster {
+
+inline constexpr RepositoryId kFirstRepository{1};  // The only repository of a partition.
+// A key of a partition that is there while a repository is brought back: it has objects that no reference needs yet.
+inline constexpr std::string_view kRestoreKey = "restore/active";
+
+struct PartitionOptions {
+  PartitionId id;
+  PartitionId stored_as{};  // The number of its data (LocalRecords); 0: its id.
+  LogMode log_mode = LogMode::kRaft;
+  std::string root{};  // Where its objects are; empty for a partition without (meta).
+  git::ObjectFormat format = git::ObjectFormat::kSha1;
+  git::ObjectStoreOptions objects{};
+  txn::TransactionManagerOptions transactions{};
+  std::function<void(std::size_t)> on_appended{};  // Bytes of every entry; on the core strand.
+  std::function<std::uint64_t()>
+      spare_bytes{};  // What upkeep and copies may write; null: any number.
+  // Without spare bytes: whether the group cannot do without this replica, so that it may use the disk's reserve.
+  std::function<bool(PartitionId)> may_use_reserve{};
+  Lsn installed{};               // TransactionManagerDeps::objects_installed
+  peer::Links* links = nullptr;  // To the nodes of other members. Null: the group never has any.
+  std::function<std::uint64_t()> durable{};  // OldCopyCheck::durable(). Set if there are links.
+  // This replica lacks entries that `leader` has dropped: it must copy the state from there. Runs on
+  // the core strand.
+  std::function<void(PartitionId id, ReplicaId leader)> on_behind{};
+  PartitionRegistry* registry = nullptr;  // Has it while it runs. May be null.
+  // txn::TransactionManagerDeps::on_key
+  std::function<void(Lsn, const std::string& key, const std::optional<std::string>& value)>
+      on_key{};
+  // Once requested, callers that wait for the partition to open, lead or apply get kUnavailable,
+  // now and later, and no transaction begins. Stop() must still be called.
+  std::stop_token give_up{};
+};
+
+class Partition final : public std::enable_shared_from_this<Partition> {
+ public:
+  using OpenDone = Callback<Result<std::shared_ptr<Partition>>>;
+
+  // Writes the first records of a new group with these voters, of which `self` is this node's, with
+  // a sync. Every member writes the same. Blocks. Has no effect if they exist.
+  static Status Bootstrap(PartitionId id, ReplicaId self, const std::vector<ReplicaId>& voters,
+                          log::LogStore& logs, env::Random& random);
+
+  // Opens an existing partition. Blocks on reads; REQUIRES: on the storage pool or the main thread.
+  // `done` runs on the storage pool, or at once if nothing could be opened. If this node is the only
+  // voter, the partition then accepts transactions and has applied its log. Otherwise it follows, and
+  // transactions and reads wait for a leader.
+  //   kCorruption   the replica is fenced
+  //   kNotFound     the partition does not exist
+  static void Open(PartitionOptions options, const NodeEnv& env,
+                   std::shared_ptr<const NodeStores> stores, OpenDone done);
+
+  ~Partition();
+
+  Partition(const Partition&) = delete;
+  Partition& operator=(const Partition&) = delete;
+
+  PartitionId id() const { return options_.id; }
+  git::ObjectFormat format() const { return options_.format; }
+  ReplicaId replica() const { return replica_; }
+
+  // Any thread.
+  txn::TransactionManager& transactions() { return *transactions_; }
+  const txn::TransactionManager& transactions() const { return *transactions_; }
+  bool has_objects() const { return objects_ != nullptr; }
+  git::ObjectStore& objects() { return *objects_; }  // REQUIRES: has_objects().
+  // Whether other nodes have replicas of it, or voted in its group when it was opened.
+  bool has_others() const;
+
+  // Any thread. Writes its objects to files. After a sync that begins later, the objects of all
+  // entries up to the result are durable, once this entry is applied. Blocks.
+  Result<Lsn> FlushObjects();
+
+  // Any thread. Joins packs: git::ObjectStore::KeepUp(), with the references as they are. Callers
+  // run one after the other. Blocks, for minutes with a large repository.
+  //   kUnavailable   the partition stops, or it was closed and opened again since the last sync
+  //   kCancelled     `options.cancelled` was requested, or the partition stops
+  Result<git::UpkeepReport> KeepUpObjects(UpkeepOptions options);
+  Result<git::UpkeepNeed> NeedsUpkeep();
+  // Removes objects that nobody needs from every replica. Their bytes go with the next upkeep of each. Blocks as the
+  // above.
+  //   kNotLeader     another node has to do it
+  //   kUnavailable   try again later
+  Result<PruneReport> PruneObjects(const PruneOptions& options);
+  // When that was last done here, since 1970. Nothing: never, or a crash lost the record.
+  std::optional<std::chrono::microseconds> LastPruned() const;
+  void RecordPruned();
+  // Repository::EraseRemoved()
+  Status EraseRemoved(Lsn entry);
+  // Requested when the partition stops.
+  std::stop_token stopping() const { return end_upkeep_.get_token(); }
+  // Any thread. Whether a pack is arriving that is too large for the log. Reads a directory.
+  bool IsReceiving() const;
+  // Any thread. Reads the directories of its objects. REQUIRES: it has a root.
+  Result<StorageDescription> DescribeStorage();
+
+  // The group, if it has other members. Any thread; nothing blocks.
+
+  // A message from another member. One with entries that name packs that are not here is dropped, and
+  // the packs are fetched: the leader sends it again.
+  void Step(raft::Message message);
+  // How long no other member has written. Any thread.
+  std::chrono::nanoseconds silent_for() const { return env_.clock.Monotonic() - heard_at_.load(); }
+  // A tenth of a second has passed.
+  void Tick();
+  // The process on `node` has ended. If it led, the others need not wait for a timeout.
+  void ForgetLeader(NodeId node);
+  // After it was opened: sees to it that the group has a leader soon. kNow: this replica tries at once, because
+  // the group may sleep. A group that has a leader keeps it.
+  enum class Hurry { kNow, kSoon };
+  void FindLeader(Hurry hurry);
+  // These three block, and are not for the core pool.
+  Status TransferLeadership(ReplicaId to);
+  // The group as its leader knows it.
+  struct Group {
+    bool leading = false;
+    bool settled = false;  // No change of members is under way.
+    consensus::ConfState members;
+    Lsn applied;
+    Lsn last;
+    std::vector<consensus::PeerProgress> progress;  // Empty unless it leads.
+  };
+  Group DescribeGroup();
+  // The state with the members as of the same entry.
+  struct GroupSnapshot {
+    txn::Snapshot snapshot;
+    consensus::ConfState members;
+  };
+  Result<GroupSnapshot> TakeGroupSnapshot();
+  Status ChangeMembers(const consensus::ConfChange& change);
+
+  // Fetches packs that lie beside the log from `node`. Ok: all are durable here. Blocks.
+  Status TakePacks(NodeId node, const std::vector<git::NamedPack>& packs);
+
+  // Any thread.
+  void UpdateMetrics();
+  // Now and then. Removes packs that other nodes have copied here for pushes that were refused. Blocks.
+  void DropRefusedPacks();
+
+  // Any thread, once. Lets running transactions end. `done` runs on the storage pool when no task
+  // of the partition is left.
+  void Stop(Callback<> done);
+
+ private:
+  Partition(PartitionOptions options, const NodeEnv& env, std::shared_ptr<const NodeStores> stores);
+
+  static void Retire(Partition* partition);
+  static void Destroy(Partition* partition);
+
+  Status OpenParts();
+  Result<std::optional<Lsn>> CommitDrop(git::DropPlan& plan, Lsn planned_at);
+  Result<std::vector<git::ObjectId>> ListTips() const;  // What references point at, in order.
+  std::unique_ptr<log::LogManager> MakeLog();
+  std::unique_ptr<raft::Replica> MakeReplica();
+  PartitionId stored_as() const {
+    return options_.stored_as.value == 0 ? options_.id : options_.stored_as;
+  }
+  void WaitUntilOpen();
+  void
+  TakeTurns();  // On the core strand: has this replica campaign, with the others, until one leads.
+  bool PostToGroup(env::Task task);
+  void CloseGroup();
+  template <class T, class Ask>
+  T AskGroup(Ask ask, T closed);
+  void FetchForLog(ReplicaId leader, const std::vector<git::NamedPack>& packs, env::Task step);
+  Status FetchPack(NodeId node, const git::NamedPack& pack);
+  void Opened(Status status);
+  void RecordJoined();
+  void RecordTime(const char* file);
+  std::function<Status(const std::vector<git::NamedPack>&)> DropStagedExcept();
+
+  const PartitionOptions options_;
+  const NodeEnv env_;
+  // Destroyed after stores_, because a count of 0 means that the stores may be opened again.
+  const PartitionCount::Presence presence_;
+  const std::shared_ptr<const NodeStores> stores_;
+  ReplicaId replica_;
+  bool alone_at_start_ = true;
+
+  const std::unique_ptr<env::Strand> strand_;
+  const std::unique_ptr<env::Strand> storage_;
+  std::unique_ptr<GroupLink> link_;             // Null without other members.
+  std::unique_ptr<raft::Transport> transport_;  // Null with a link, and with LogMode::kLocal.
+  std::unique_ptr<git::ObjectStore> objects_;
+  std::unique_ptr<log::LogManager> log_;
+  raft::Replica* raft_ = nullptr;  // That is log_; null with LogMode::kLocal.
+  std::shared_ptr<txn::TransactionManager> transactions_;
+  std::optional<std::stop_callback<std::function<void()>>> give_up_;
+
+  // Set while the caller of Open() waits. The partition keeps itself alive until then.
+  struct Opening {
+    OpenDone done;
+    std::shared_ptr<Partition> self;
+  };
+
+  // On the core strand.
+  int campaign_in_ = 0;  // Ticks until this replica campaigns if nobody leads; 0: it does not.
+  int campaigns_left_ = 0;
+  bool had_leader_ = false;  // At the last tick.
+
+  std::atomic<std::chrono::nanoseconds> heard_at_;
+
+  ReplicaId leader_at_stop_;  // Written by Stop().
+
+  Mutex group_mutex_;  // Guards what follows.
+  bool group_closed_ QUORATE_GUARDED_BY(group_mutex_) = false;
+
+  std::atomic<bool> fetches_for_log_{false};   // One thread copies packs for entries that wait.
+  std::chrono::nanoseconds packs_dropped_{0};  // When DropRefusedPacks() last did.
+
+  Mutex fetching_mutex_;  // Guards what follows.
+  Condition fetched_;
+  std::set<Sha256Digest> fetching_
+      QUORATE_GUARDED_BY(fetching_mutex_);  // Packs that a thread is copying from another node.
+
+  std::stop_source end_upkeep_;  // Ends copies of packs, too.
+  Mutex upkeep_mutex_;           // Held while packs are joined.
+
+  Mutex mutex_;  // Guards the members below.
+  std::optional<Opening> opening_ QUORATE_GUARDED_BY(mutex_);
+  env::Gauge* applied_gauge_ QUORATE_GUARDED_BY(mutex_) = nullptr;  // Null once stopped.
+};
+
+}  // namespace quorate::cluster

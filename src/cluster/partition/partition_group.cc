@@ -1,0 +1,306 @@
+// What a partition does as a member of a group on several nodes.
+#include <algorithm>
+#include <chrono>
+#include <future>
+#include <optional>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "cluster/common/replica_ids.h"
+#include "cluster/partition/partition.h"
+#include "cluster/rpc/calls.h"
+#include "cluster/rpc/wait_for_call.h"
+#include "consensus/message.h"
+#include "txn/entry_packs.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kPiecePatience(30);
+constexpr int kTicksPerCandidate = 3;
+constexpr int kCampaigns = 3;  // Then elections are slow here, and timeouts disturb them less.
+constexpr std::chrono::hours kPushTakesAtMost(1);
+
+// Those of entries that are not applied. The packs of others may have been joined since.
+std::vector<git::NamedPack> SidePacksOf(const raft::Message& message, Lsn applied) {
+  std::vector<git::NamedPack> packs;
+  consensus::VisitEntries(message.bytes, [&packs, applied](Lsn lsn, std::string_view data) {
+    if (lsn <= applied) {
+      return;
+    }
+    for (const Sha256Digest& pack : txn::SidePacksOfEntry(data)) {
+      packs.push_back({.digest = pack, .entry = lsn});
+    }
+  });
+  return packs;
+}
+
+}  // namespace
+
+void Partition::Step(raft::Message message) {
+  if (raft_ == nullptr) {
+    return;
+  }
+  heard_at_ = env_.clock.Monotonic();
+  const ReplicaId leader = message.from;
+  message.partition = stored_as();
+  std::vector<git::NamedPack> packs = SidePacksOf(message, transactions_->status().applied);
+  auto step = [this, message = std::move(message)] { raft_->Step(message); };
+  if (packs.empty() || objects_ == nullptr) {
+    PostToGroup(std::move(step));
+    return;
+  }
+  env_.storage.Post([weak = weak_from_this(), leader, packs = std::move(packs),
+                     step = std::move(step)]() mutable {
+    const std::shared_ptr<Partition> self = weak.lock();
+    if (self == nullptr) {
+      return;
+    }
+    const auto is_here = [&self](const git::NamedPack& pack) {
+      return self->objects_->KeepSidePack(pack);
+    };
+    if (std::ranges::all_of(packs, is_here)) {
+      self->PostToGroup(std::move(step));
+      return;
+    }
+    // The leader repeats the message every now and then while the packs are on their way.
+    if (!self->fetches_for_log_.exchange(true)) {
+      self->env_.remote.Post(
+          [self, leader, packs = std::move(packs), step = std::move(step)]() mutable {
+            self->FetchForLog(leader, packs, std::move(step));
+          });
+    }
+  });
+}
+
+void Partition::FetchForLog(ReplicaId leader, const std::vector<git::NamedPack>& packs,
+                            env::Task step) {
+  const Status taken = TakePacks(NodeOf(leader), packs);
+  fetches_for_log_ = false;
+  if (taken) {
+    PostToGroup(std::move(step));
+  } else if ((taken.error().code() == Code::kNotFound ||
+              taken.error().code() == Code::kResourceExhausted) &&
+             options_.on_behind) {
+    // The leader has joined a pack with others, and only its whole state has the objects. Or the pack does not fit: a copy
+    // of the state knows its size, and waits for room.
+    options_.on_behind(options_.id, leader);
+  }
+}
+
+// After Stop() there may be no strand to run it on.
+bool Partition::PostToGroup(env::Task task) {
+  const MutexLock lock(group_mutex_);
+  if (raft_ == nullptr || group_closed_) {
+    return false;
+  }
+  strand_->Post(std::move(task));
+  return true;
+}
+
+void Partition::CloseGroup() {
+  if (options_.registry != nullptr) {
+    options_.registry->Remove(options_.id, leader_at_stop_);
+  }
+  const MutexLock lock(group_mutex_);
+  group_closed_ = true;
+}
+
+void Partition::Tick() {
+  if (raft_ == nullptr || raft_->CommitsAlone()) {
+    return;  // Time means nothing to it.
+  }
+  const bool runs = PostToGroup([this] {
+    if (raft_->WantsTicks()) {
+      raft_->Tick();
+    }
+    const bool has_leader = raft_->status().leader != ReplicaId{};
+    if (std::exchange(had_leader_, has_leader) && !has_leader && campaign_in_ == 0) {
+      TakeTurns();  // The election that begins may end without a winner.
+    }
+    if (campaign_in_ > 0 && --campaign_in_ == 0 && !has_leader) {
+      static_cast<void>(raft_->Campaign());
+      if (campaigns_left_ > 0) {
+        --campaigns_left_;
+        campaign_in_ = kTicksPerCandidate * static_cast<int>(raft_->conf().voters.size());
+      }
+    }
+  });
+  if (runs && link_ != nullptr) {
+    transactions_->RetryCommits();
+  }
+}
+
+void Partition::ForgetLeader(NodeId node) {
+  PostToGroup([this, node] {
+    const consensus::ConfState& members = raft_->conf();
+    const ReplicaId leader = raft_->status().leader;
+    if (NodeOf(leader) != node || leader == replica_) {
+      return;
+    }
+    raft_->ForgetLeader(leader);
+    // One after the other, so that they do not divide the votes. The first may lack entries that
+    // another one has.
+    std::vector<ReplicaId> left = members.voters;
+    std::erase(left, leader);
+    std::ranges::sort(left);
+    const auto self = std::ranges::find(left, replica_);
+    if (self == left.begin() && !left.empty()) {
+      static_cast<void>(raft_->Campaign());
+    } else if (self != left.end()) {
+      campaign_in_ = kTicksPerCandidate * static_cast<int>(self - left.begin());
+    }
+  });
+}
+
+// Runs `ask` on the core strand and waits for the answer.
+template <class T, class Ask>
+T Partition::AskGroup(Ask ask, T closed) {
+  std::promise<T> answer;
+  const bool runs = PostToGroup([&] { answer.set_value(ask()); });
+  return runs ? answer.get_future().get() : std::move(closed);
+}
+
+void Partition::FindLeader(Hurry hurry) {
+  if (hurry == Hurry::kNow && options_.spare_bytes && options_.spare_bytes() == 0) {
+    // As the leader it would refuse the push. The node that gets the request from here campaigns.
+    hurry = Hurry::kSoon;
+  }
+  PostToGroup([this, hurry] {
+    if (hurry == Hurry::kNow) {
+      static_cast<void>(raft_->Campaign());
+    }
+    TakeTurns();
+  });
+}
+
+// Members that begin at once divide the votes, and the first one may lack entries. They try one after the other, which
+// takes less time than the timeout of an election.
+void Partition::TakeTurns() {
+  std::vector<ReplicaId> voters = raft_->conf().voters;
+  std::ranges::sort(voters);
+  const auto self = std::ranges::find(voters, replica_);
+  if (self != voters.end()) {
+    campaign_in_ = kTicksPerCandidate * static_cast<int>(self - voters.begin() + 1);
+    campaigns_left_ = kCampaigns;
+  }
+}
+
+Status Partition::TransferLeadership(ReplicaId to) {
+  return AskGroup<Status>([this, to] { return raft_->TransferLeadership(to); },
+                          Error(Code::kUnavailable, "the partition is closed"));
+}
+
+Partition::Group Partition::DescribeGroup() {
+  return AskGroup<Group>(
+      [this] {
+        const log::LogStatus status = raft_->status();
+        return Group{.leading = status.leading,
+                     .settled = raft_->IsSettled(),
+                     .members = raft_->conf(),
+                     .applied = status.applied,
+                     .last = status.last,
+                     .progress = raft_->Progress()};
+      },
+      Group());
+}
+
+// The store has an entry a moment before the group knows that it is applied.
+Result<Partition::GroupSnapshot> Partition::TakeGroupSnapshot() {
+  constexpr int kAttempts = 5000;
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    using Taken = Result<std::optional<GroupSnapshot>>;
+    Taken taken = AskGroup<Taken>(
+        [this]() -> Taken {
+          txn::Snapshot snapshot = QUORATE_TRY(transactions_->LocalSnapshot());
+          if (snapshot.lsn() != raft_->status().applied) {
+            return std::optional<GroupSnapshot>();
+          }
+          return std::optional(
+              GroupSnapshot{.snapshot = std::move(snapshot), .members = raft_->conf()});
+        },
+        Error(Code::kUnavailable, "the partition is closed"));
+    if (!taken) {
+      return std::move(taken).error();
+    }
+    if (taken->has_value()) {
+      return **std::move(taken);
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
+  return Error(Code::kUnavailable, "the partition applies entries without a pause");
+}
+
+// An entry that names a pack which is gone makes a follower copy it again.
+void Partition::DropRefusedPacks() {
+  const std::chrono::nanoseconds now = env_.clock.Monotonic();
+  if (objects_ == nullptr || link_ == nullptr || now - packs_dropped_ < kPushTakesAtMost) {
+    return;
+  }
+  const Group group = DescribeGroup();
+  if (group.last == Lsn{} || group.applied < group.last) {
+    return;
+  }
+  packs_dropped_ = now;
+  if (const Status dropped = objects_->DropRefusedPacks(); !dropped) {
+    env_.logger.Warn("the pack of a refused push is left over",
+                     {{"partition", options_.id.value}, {"error", dropped.error().message()}});
+  }
+}
+
+bool Partition::has_others() const {
+  if (!alone_at_start_) {
+    return true;
+  }
+  const txn::TransactionManager::Members members = transactions_->members();
+  return members.voters.size() + members.learners.size() > 1;
+}
+
+Status Partition::ChangeMembers(const consensus::ConfChange& change) {
+  return AskGroup<Status>(
+      [this, &change]() -> Status {
+        QUORATE_TRY(raft_->ProposeConfChange(change));
+        return Ok();
+      },
+      Error(Code::kUnavailable, "the partition is closed"));
+}
+
+Status Partition::TakePacks(NodeId node, const std::vector<git::NamedPack>& packs) {
+  for (const git::NamedPack& pack : packs) {
+    MutexLock lock(fetching_mutex_);
+    while (fetching_.contains(pack.digest)) {
+      fetched_.Wait(fetching_mutex_);
+    }
+    fetching_.insert(pack.digest);
+    lock.Unlock();
+    const Status fetched = FetchPack(node, pack);
+    lock.Lock();
+    fetching_.erase(pack.digest);
+    fetched_.NotifyAll();
+    QUORATE_TRY(fetched);
+  }
+  return Ok();
+}
+
+Status Partition::FetchPack(NodeId node, const git::NamedPack& pack) {
+  return objects_->CopySidePack(pack, [&](git::PackPart part, std::uint64_t offset) {
+    if (end_upkeep_.stop_requested()) {
+      return Result<std::string>(Error(Code::kCancelled, "the partition is being closed"));
+    }
+    // No copy of the state has an entry that cannot be committed without this replica.
+    if (options_.spare_bytes && options_.spare_bytes() == 0 &&
+        (pack.entry == Lsn{} || !options_.may_use_reserve(options_.id))) {
+      return Result<std::string>(Error(Code::kResourceExhausted, "disk is almost full"));
+    }
+    return internal::WaitForCall(
+        *options_.links, node, peer::Channel::kBulk, internal::kReadPack,
+        EncodeFields(internal::ReadPackCall{.partition = options_.id,
+                                            .digest = std::string(pack.digest.view()),
+                                            .part = static_cast<std::uint8_t>(part),
+                                            .offset = offset}),
+        kPiecePatience);
+  });
+}
+
+}  // namespace quorate::cluster

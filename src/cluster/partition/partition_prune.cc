@@ -1,0 +1,201 @@
+// How objects are removed that nobody needs: the leader finds them, and an entry of the log removes them on every
+// replica.
+#include <algorithm>
+#include <chrono>
+#include <limits>
+#include <set>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "base/planted.h"
+#include "cluster/common/unsafe_options.h"
+#include "cluster/partition/partition.h"
+#include "txn/blocking.h"
+#include "txn/consumer.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr int kAttempts = 5;                  // To find objects that no push wants meanwhile.
+constexpr int kCommits = 1000;                // To find a moment without a push.
+constexpr std::size_t kNamesMax = 100 << 20;  // Of one entry.
+
+struct Tips {
+  std::vector<git::ObjectId> references;  // What references and HEAD point at.
+  // What they pointed at lately: a clone may be reading it, and somebody may want it back.
+  std::vector<git::ObjectId> recent;
+};
+
+// `since` is a time.
+Result<Tips> FindTips(const txn::Snapshot& snapshot, std::int64_t since) {
+  std::set<git::ObjectId> references;
+  std::set<git::ObjectId> recent;
+  const auto add = [](const std::optional<txn::RefValue>& value, std::set<git::ObjectId>& to) {
+    if (value && value->symref.empty()) {
+      to.insert(value->id);
+    }
+  };
+  const auto info = QUORATE_TRY(snapshot.FindRepository(kFirstRepository));
+  add(info ? std::optional(info->head) : std::nullopt, references);
+  QUORATE_TRY(snapshot.ForEachRef(kFirstRepository, "", [&](const txn::Ref& ref) {
+    add(ref.value, references);
+    return true;
+  }));
+  if (since != std::numeric_limits<std::int64_t>::max()) {
+    // Consumers read older changes, too.
+    Lsn unread = snapshot.lsn();
+    for (const txn::Consumer& consumer :
+         QUORATE_TRY(txn::ListConsumers(snapshot, kFirstRepository))) {
+      unread = consumer.cut_off() ? unread : std::min(unread, consumer.acknowledged);
+    }
+    QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&](const txn::RefEvent& event) {
+      const bool counts = event.time_unix_micros >= since || event.lsn > unread;
+      if (counts) {
+        add(event.before, recent);
+        add(event.after, recent);
+      }
+      return counts;
+    }));
+  }
+  return Tips{.references = {references.begin(), references.end()},
+              .recent = {recent.begin(), recent.end()}};
+}
+
+// Whether a reference was moved after an entry to an object of the plan.
+Result<bool> IsWanted(const txn::Snapshot& snapshot, Lsn after, const git::DropPlan& plan) {
+  bool wanted = false;
+  QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&](const txn::RefEvent& event) {
+    if (event.lsn <= after) {
+      return false;
+    }
+    wanted = event.after && event.after->symref.empty() && plan.Contains(event.after->id);
+    return !wanted;
+  }));
+  return wanted;
+}
+
+Error BeingRestored() {
+  return Error(Code::kUnavailable, "the repository is being restored");
+}
+
+}  // namespace
+
+Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
+  if (objects_ != nullptr && QUORATE_TRY(objects_->HasLooseObjects())) {
+    QUORATE_TRY(KeepUpObjects({.cancelled = options.cancelled}));
+  }
+  const MutexLock lock(upkeep_mutex_);  // Packs must stay as they are.
+  if (objects_ == nullptr || end_upkeep_.stop_requested()) {
+    return Error(Code::kUnavailable, "the repository is being closed");
+  }
+  std::stop_source cancelled;
+  const auto cancel = [&cancelled] { cancelled.request_stop(); };
+  const std::stop_callback by_caller(options.cancelled, cancel);
+  const std::stop_callback by_stop(end_upkeep_.get_token(), cancel);
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(*transactions_));
+    if (!transactions_->status().leading) {
+      return Error(Code::kNotLeader, "another node leads the repository");
+    }
+    if (QUORATE_TRY(snapshot.FindKey(kRestoreKey))) {
+      return BeingRestored();
+    }
+    // Named ones go at once, even if a reference pointed at them a moment ago.
+    const std::int64_t since = options.named.empty()
+                                   ? (env_.clock.WallUnix() - options.grace).count()
+                                   : std::numeric_limits<std::int64_t>::max();
+    Tips tips = QUORATE_TRY(FindTips(snapshot, since));
+    const std::unique_ptr<git::DropPlan> plan =
+        QUORATE_TRY(objects_->PlanDrop({.references = std::move(tips.references),
+                                        .tips = std::move(tips.recent),
+                                        .named = options.named,
+                                        .cancelled = cancelled.get_token(),
+                                        .on_step = options.on_step}));
+    PruneReport report{.objects = plan->names().size() / git::RawSize(format()),
+                       .entry = {},
+                       .still_reached = plan->still_reached()};
+    const bool strangers = objects_->has_strangers() && options.named.empty();
+    if ((report.objects == 0 && !strangers) || !report.still_reached.empty()) {
+      return report;
+    }
+    if (plan->names().size() > kNamesMax) {
+      return Error(Code::kResourceExhausted, "more objects than fit into one entry of the log");
+    }
+    if (const std::optional<Lsn> entry = QUORATE_TRY(CommitDrop(*plan, snapshot.lsn()))) {
+      report.entry = *entry;
+      env_.logger.Info(
+          "objects removed",
+          {{"partition", id().value}, {"objects", report.objects}, {"entry", entry->value}});
+      return report;
+    }
+  }
+  return Error(Code::kUnavailable, "pushes kept needing what was to be removed");
+}
+
+// Nothing: a push needs an object of the plan.
+Result<std::optional<Lsn>> Partition::CommitDrop(git::DropPlan& plan, Lsn planned_at) {
+  for (int attempt = 0; attempt < kCommits; ++attempt) {
+    txn::TransactionOptions options;
+    options.actor = "quorate";
+    options.isolation = txn::Isolation::kSerializable;
+    txn::Transaction transaction = QUORATE_TRY(transactions_->Begin(std::move(options)));
+    const bool holds = QUORATE_TRY(plan.StillHolds());
+    const bool wanted = QUORATE_TRY(IsWanted(transaction.snapshot(), planned_at, plan));
+    if ((!holds || wanted) && !QUORATE_PLANTED(mistakes, drop_wanted_objects)) {
+      return std::optional<Lsn>();
+    }
+    // Every push moves a reference, so one that comes in between is a conflict.
+    QUORATE_TRY(transaction.DeclareRefPrefixRead(kFirstRepository, ""));
+    QUORATE_TRY(transaction.FindHead(kFirstRepository));
+    if (QUORATE_TRY(transaction.FindKey(kRestoreKey))) {
+      return BeingRestored();
+    }
+    QUORATE_TRY(transaction.StageObjectDrop(kFirstRepository, plan.names()));
+    const Result<txn::CommitOutcome> outcome =
+        txn::AwaitCommit(*transactions_, std::move(transaction));
+    if (outcome) {
+      return std::optional(outcome->lsn);
+    }
+    if (outcome.error().code() != Code::kConflict) {
+      return outcome.error();
+    }
+  }
+  return std::optional<Lsn>();
+}
+
+Status Partition::EraseRemoved(Lsn entry) {
+  constexpr std::chrono::minutes kPatience(20);  // For clones that read the old packs.
+  constexpr std::chrono::milliseconds kPause(100);
+  const std::chrono::nanoseconds begun = env_.clock.Monotonic();
+  const auto wait = [&]() -> Status {
+    if (end_upkeep_.stop_requested()) {
+      return Error(Code::kUnavailable, "the repository is being closed");
+    }
+    if (env_.clock.Monotonic() - begun > kPatience) {
+      return Error(
+          Code::kDeadlineExceeded,
+          "a clone, a check or a backup still reads an older state, or a node lacks the entry");
+    }
+    std::this_thread::sleep_for(kPause);
+    return Ok();
+  };
+  for (;;) {
+    QUORATE_TRY(transactions_->SyncObjects());
+    transactions_->ForgetLog();
+    const Result<git::UpkeepReport> swept = KeepUpObjects({.unshares = true});
+    const Lsn truncated = QUORATE_TRY(stores_->logs->FindTruncated(stored_as())).lsn;
+    if (swept && truncated >= entry && !objects_->has_dropped()) {
+      break;
+    }
+    if (!swept && swept.error().code() != Code::kUnavailable) {
+      return swept.error();
+    }
+    QUORATE_TRY(wait());
+  }
+  QUORATE_TRY(objects_->DropRefusedPacks());
+  return stores_->store->EraseDeleted(kv::Family::kLog, wait);
+}
+
+}  // namespace quorate::cluster

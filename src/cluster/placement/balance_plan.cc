@@ -1,0 +1,250 @@
+#include "cluster/placement/balance_plan.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string_view>
+
+#include "cluster/liveness/node_rooms.h"
+
+namespace quorate::cluster {
+namespace {
+
+using Counts = std::map<NodeId, int>;
+
+// By how many leaderships two nodes must differ before one moves. With 1, the same one could go to and fro.
+constexpr int kDifferenceMin = 2;
+
+// What a replica must gain before it moves. One without data goes to a node that has two fewer, which gains
+// 2. With data, the two nodes must differ by one and a half times its size at least, and by its size and this
+// part of what a node has on average.
+constexpr double kGainMin = 1;
+constexpr double kDifferenceLeft = 0.1;
+
+// Nodes without room cannot be divided by.
+constexpr double kShareMin = 0.001;
+
+// Of one node, or of one replica.
+struct Load {
+  double replicas = 0;
+  double data = 0;  // In replicas of average size, so that data and numbers count equally.
+
+  friend Load operator+(const Load& a, const Load& b) {
+    return {.replicas = a.replicas + b.replicas, .data = a.data + b.data};
+  }
+  friend Load operator-(const Load& a, const Load& b) {
+    return {.replicas = a.replicas - b.replicas, .data = a.data - b.data};
+  }
+};
+
+// Of all nodes, as they are.
+class Loads {
+ public:
+  Loads(const Groups& groups, const std::vector<BalancedNode>& nodes) {
+    NodeRoomMap rooms;
+    for (const BalancedNode& node : nodes) {
+      rooms.emplace(node.node, NodeRoom{.held = 0, .spare = node.spare});
+      loads_.emplace(node.node, Load{});
+    }
+    double replicas = 0;
+    double bytes = 0;
+    const auto for_each = [&](auto&& use) {
+      for (const auto& [partition, group] : groups) {
+        for (const std::vector<NodeId>* members : {&group.voters, &group.learners}) {
+          for (const NodeId node : *members) {
+            if (partition != kMetaPartition && loads_.contains(node)) {
+              use(node, group);
+            }
+          }
+        }
+      }
+    };
+    for_each([&](NodeId node, const SurveyedGroup& group) {
+      rooms.at(node).held += group.bytes;
+      bytes += static_cast<double>(group.bytes);
+      ++replicas;
+    });
+    mean_bytes_ = bytes > 0 ? bytes / replicas : 1;
+    mean_replicas_ = replicas / static_cast<double>(std::max<std::size_t>(1, nodes.size()));
+    for_each([&](NodeId node, const SurveyedGroup& group) {
+      loads_.at(node) = loads_.at(node) + Of(group);
+    });
+    SetShares(rooms);
+  }
+
+  Load Of(const SurveyedGroup& group) const {
+    return {.replicas = 1, .data = static_cast<double>(group.bytes) / mean_bytes_};
+  }
+
+  // The sum over all nodes is lowest when each has its share.
+  double Cost(NodeId node, const Load& load) const {
+    return (load.replicas * load.replicas + load.data * load.data) / shares_.at(node);
+  }
+  double Cost() const {
+    double sum = 0;
+    for (const auto& [node, load] : loads_) {
+      sum += Cost(node, load);
+    }
+    return sum;
+  }
+
+  // By how much that falls when a replica moves. `begun`: it counts already on both nodes.
+  double Gain(const Load& replica, NodeId from, NodeId to, bool begun) const {
+    const Load& source = loads_.at(from);
+    const Load target = begun ? loads_.at(to) - replica : loads_.at(to);
+    return Cost(from, source) - Cost(from, source - replica) + Cost(to, target) -
+           Cost(to, target + replica);
+  }
+  double GainNeeded(const Load& replica) const {
+    return kGainMin + replica.data * std::max(replica.data, 2 * kDifferenceLeft * mean_replicas_);
+  }
+
+ private:
+  // Each node's part of replicas and data, 1 on average. It is the same before and after a move: what a
+  // node gives away becomes spare.
+  void SetShares(const NodeRoomMap& rooms) {
+    const std::uint64_t plenty = PlentyOfRoom(rooms);
+    double sum = 0;
+    for (const auto& [node, room] : rooms) {
+      const std::uint64_t size = room.spare ? std::min(plenty, room.held + *room.spare) : plenty;
+      shares_[node] = static_cast<double>(size);
+      sum += static_cast<double>(size);
+    }
+    for (auto& [node, share] : shares_) {
+      share = std::max(kShareMin, share * static_cast<double>(rooms.size()) / std::max(1.0, sum));
+    }
+  }
+
+  std::map<NodeId, Load> loads_;
+  std::map<NodeId, double> shares_;
+  double mean_bytes_ = 1;     // Of a replica.
+  double mean_replicas_ = 0;  // Of a node.
+};
+
+class ReplicaPlanner {
+ public:
+  ReplicaPlanner(const Groups& groups, const std::vector<BalancedNode>& nodes)
+      : groups_(groups), loads_(groups, nodes) {
+    for (const BalancedNode& node : nodes) {
+      nodes_.emplace(node.node, &node);
+    }
+  }
+
+  std::optional<ReplicaMove> Run() {
+    for (const auto& [partition, group] : groups_) {
+      if (partition != kMetaPartition && MayMove(group) && !group.learners.empty()) {
+        Consider(group, group.learners.front(), /*begun=*/true);
+      }
+    }
+    for (const auto& [partition, group] : groups_) {
+      if (best_ && best_gain_.begun) {
+        break;  // One at a time.
+      }
+      if (partition == kMetaPartition || !MayMove(group) || !group.learners.empty()) {
+        continue;
+      }
+      for (const auto& [to, node] : nodes_) {
+        if (!group.HasMember(to) && (!node->spare || group.bytes < *node->spare)) {
+          Consider(group, to, /*begun=*/false);
+        }
+      }
+    }
+    return best_;
+  }
+
+ private:
+  // Compared field by field.
+  struct Gain {
+    bool begun = false;
+    int zones = 0;
+    double balance = 0;     // Beyond what is needed.
+    bool follower = false;  // The replica that goes does not lead.
+
+    friend auto operator<=>(const Gain&, const Gain&) = default;
+  };
+
+  bool MayMove(const SurveyedGroup& group) const {
+    const auto runs = [this](NodeId node) { return nodes_.contains(node); };
+    return !group.stays && group.voters.size() == kVoters &&
+           std::ranges::all_of(group.voters, runs) && std::ranges::all_of(group.learners, runs);
+  }
+
+  int ZonesOf(const std::vector<NodeId>& nodes) const {
+    std::set<std::string_view> zones;
+    for (const NodeId node : nodes) {
+      zones.insert(nodes_.at(node)->zone);
+    }
+    return static_cast<int>(zones.size());
+  }
+
+  // A move that has begun ends unless it makes things worse: its data is copied already.
+  void Consider(const SurveyedGroup& group, NodeId to, bool begun) {
+    const Load replica = loads_.Of(group);
+    const double needed = begun ? 0 : loads_.GainNeeded(replica);
+    for (const NodeId from : group.voters) {
+      std::vector<NodeId> after = group.voters;
+      std::ranges::replace(after, from, to);
+      const Gain gain{.begun = begun,
+                      .zones = ZonesOf(after) - ZonesOf(group.voters),
+                      .balance = loads_.Gain(replica, from, to, begun) - needed,
+                      .follower = group.leader != from};
+      const bool better = gain.zones > 0 || (gain.zones == 0 && gain.balance > 0);
+      if (better && (!best_ || gain > best_gain_)) {
+        best_ = ReplicaMove{.partition = group.partition, .move = {.from = from, .to = to}};
+        best_gain_ = gain;
+      }
+    }
+  }
+
+  const Groups& groups_;
+  const Loads loads_;
+  std::map<NodeId, const BalancedNode*> nodes_;  // Those that run.
+  std::optional<ReplicaMove> best_;
+  Gain best_gain_;
+};
+
+}  // namespace
+
+double Imbalance(const Groups& groups, const std::vector<BalancedNode>& nodes) {
+  return Loads(groups, nodes).Cost();
+}
+
+std::optional<ReplicaMove> PlanReplicaMove(const Groups& groups,
+                                           const std::vector<BalancedNode>& nodes) {
+  return ReplicaPlanner(groups, nodes).Run();
+}
+
+std::optional<LeaderMove> PlanLeaderMove(const Groups& groups,
+                                         const std::vector<BalancedNode>& nodes) {
+  Counts leads;
+  for (const BalancedNode& node : nodes) {
+    if (node.may_lead) {
+      leads.emplace(node.node, 0);
+    }
+  }
+  for (const auto& [partition, group] : groups) {
+    if (const auto found = leads.find(group.leader); found != leads.end()) {
+      ++found->second;
+    }
+  }
+  std::optional<LeaderMove> best;
+  int best_difference = kDifferenceMin - 1;
+  for (const auto& [partition, group] : groups) {
+    const auto from = leads.find(group.leader);
+    if (from == leads.end()) {
+      continue;  // It sleeps, or its leader hands over anyway.
+    }
+    for (const NodeId voter : group.voters) {
+      const auto to = leads.find(voter);
+      if (to != leads.end() && from->second - to->second > best_difference) {
+        best = LeaderMove{.partition = partition, .from = group.leader, .to = voter};
+        best_difference = from->second - to->second;
+      }
+    }
+  }
+  return best;
+}
+
+}  // namespace quorate::cluster

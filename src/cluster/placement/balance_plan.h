@@ -1,0 +1,55 @@
+// Decides which replica and which leadership should move next, so that the nodes have about as much data,
+// as many replicas and as many leaderships, and the replicas of a group are in different zones.
+//
+// Every step makes the cluster better by the same measure: more zones for a group first, then a lower
+// Imbalance(). So the steps end, whatever the cluster looks like. A replica moves only if that gains
+// more than copying its data is worth.
+//
+// Pure. The node that leads the meta partition asks.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "cluster/partition/group_survey.h"
+#include "cluster/placement/member_plan.h"
+
+namespace quorate::cluster {
+
+struct BalancedNode {
+  NodeId node;
+  std::string zone{};
+  bool may_lead = true;
+  // Bytes that fit on its disks; nothing if unknown. Without them all nodes count as equally large.
+  std::optional<std::uint64_t> spare{};
+
+  friend bool operator==(const BalancedNode&, const BalancedNode&) = default;
+};
+
+struct ReplicaMove {
+  PartitionId partition;
+  MemberMove move;
+};
+
+// How unevenly replicas and their data are spread. Each replica that goes from a node with much to one with
+// little lowers it. Without the directory.
+double Imbalance(const Groups& groups, const std::vector<BalancedNode>& nodes);
+
+// `nodes` are those that run and can take replicas. Only groups whose members are all among them are
+// touched. A move that has begun comes first: its new replica is in the group, and does not vote yet.
+std::optional<ReplicaMove> PlanReplicaMove(const Groups& groups,
+                                           const std::vector<BalancedNode>& nodes);
+
+struct LeaderMove {
+  PartitionId partition;
+  NodeId from;
+  NodeId to;
+};
+
+std::optional<LeaderMove> PlanLeaderMove(const Groups& groups,
+                                         const std::vector<BalancedNode>& nodes);
+
+}  // namespace quorate::cluster

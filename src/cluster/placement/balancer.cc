@@ -1,0 +1,115 @@
+#include "cluster/placement/balancer.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "cluster/placement/move_plan.h"
+#include "cluster/rpc/calls.h"
+#include "cluster/rpc/wait_for_call.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kPatience(10);
+// Asking every node about every group costs something, so a balanced cluster is asked seldom.
+constexpr std::chrono::seconds kRest(60);
+
+}  // namespace
+
+void Balancer::Continue() {
+  if (!deps_.meta.status().leading) {
+    return;
+  }
+  std::vector<BalancedNode> nodes = deps_.placement.NodesToBalance();
+  const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
+  OrderedMoves::Moves orders = deps_.orders.List();
+  if (nodes.size() < 2 || (nodes == nodes_ && orders == orders_ && now < rests_until_)) {
+    return;
+  }
+  nodes_ = std::move(nodes);
+  orders_ = std::move(orders);
+  deps_.orders.Forget();
+  Groups groups = deps_.survey.Ask();
+  deps_.survey.AddSizes(groups);
+  const bool replica = MoveReplicas(groups);
+  const bool leader = MoveLeader(groups);
+  rests_until_ = replica || leader ? now : now + kRest;
+}
+
+std::vector<BalancedNode> Balancer::NodesWithRooms() const {
+  const NodeRoomMap rooms = deps_.rooms.List();
+  std::vector<BalancedNode> nodes = nodes_;
+  for (BalancedNode& node : nodes) {
+    if (const auto room = rooms.find(node.node); room != rooms.end()) {
+      node.spare = room->second.spare;
+    }
+  }
+  return nodes;
+}
+
+bool Balancer::MoveReplicas(const Groups& groups) {
+  const MovePlan plan = PlanMoves(groups, NodesWithRooms(), orders_, moving_);
+  if (!plan.ended.empty()) {
+    deps_.orders.End(plan.ended, orders_);
+  }
+  moving_.clear();
+  for (const ReplicaMove& move : plan.moves) {
+    moving_.emplace(move.partition, move.move);
+    Order(groups.at(move.partition), move.move);
+  }
+  return !plan.moves.empty();
+}
+
+void Balancer::Order(const SurveyedGroup& group, const MemberMove& move) {
+  deps_.env.logger.Info(
+      "replica moves",
+      {{"partition", group.partition.value}, {"from", move.from.value}, {"to", move.to.value}});
+  const ReplicaMove order{.partition = group.partition, .move = move};
+  // Any of them may lead before the move ends.
+  for (const NodeId voter : group.voters) {
+    OrderAt(voter, order);
+  }
+  OrderAt(move.to, order);
+}
+
+void Balancer::OrderAt(NodeId node, const ReplicaMove& move) {
+  if (node == self()) {
+    deps_.placement.MoveReplica(move.partition, move.move);
+    return;
+  }
+  deps_.links.Call(node, peer::Channel::kCalls, std::string(internal::kMoveReplica),
+                   EncodeFields(internal::MoveReplicaCall{
+                       .partition = move.partition, .from = move.move.from, .to = move.move.to}),
+                   kPatience, [](const Result<std::string>&) {});
+}
+
+// If one leader is busy, another group may do as well.
+bool Balancer::MoveLeader(Groups groups) {
+  bool wanted = false;
+  while (const std::optional<LeaderMove> move = PlanLeaderMove(groups, nodes_)) {
+    wanted = true;
+    if (AskLeader(*move)) {
+      deps_.env.logger.Info("leadership moves", {{"partition", move->partition.value},
+                                                 {"from", move->from.value},
+                                                 {"to", move->to.value}});
+      break;
+    }
+    groups.erase(move->partition);
+  }
+  return wanted;
+}
+
+Status Balancer::AskLeader(const LeaderMove& move) {
+  if (move.from == self()) {
+    return deps_.placement.MoveLeader(move.partition, move.to);
+  }
+  QUORATE_TRY(internal::WaitForCall(
+      deps_.links, move.from, peer::Channel::kCalls, internal::kMoveLeader,
+      EncodeFields(internal::MoveLeaderCall{.partition = move.partition, .to = move.to}),
+      kPatience));
+  return Ok();
+}
+
+}  // namespace quorate::cluster

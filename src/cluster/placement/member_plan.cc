@@ -1,0 +1,367 @@
+#include "cluster/placement/member_plan.h"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdint>
+#include <iterator>
+#include <limits>
+#include <tuple>
+#include <utility>
+
+#include "cluster/common/replica_ids.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::size_t kMetaVoters = 5;
+// A learner may vote when it lacks no more than it gets with the next message or two.
+constexpr std::uint64_t kBehindMax = 100;
+
+std::size_t VotersFor(std::size_t nodes, std::size_t most) {
+  const std::size_t odd = nodes % 2 == 0 && nodes > 0 ? nodes - 1 : nodes;
+  return std::min(odd, most);
+}
+
+// Spreads the partitions over the nodes: each node has its own place in the order of each partition.
+std::uint64_t Rank(NodeId node, std::uint64_t salt) {
+  std::uint64_t mixed =
+      (node.value + 1) * 0x9e3779b97f4a7c15ULL ^ (salt + 1) * 0xbf58476d1ce4e5b9ULL;
+  mixed ^= mixed >> 31U;
+  mixed *= 0x94d049bb133111ebULL;
+  return mixed ^ (mixed >> 29U);
+}
+
+// A node with twice the weight comes first twice as often: the ranks become waiting times of random events.
+void SortByRank(std::vector<NodeId>& nodes, std::uint64_t salt, const Weights& weights = {}) {
+  std::ranges::sort(nodes, {}, [salt, &weights](NodeId node) {
+    const std::uint64_t rank = Rank(node, salt);
+    const auto weight = weights.find(node);
+    const double chance = std::ldexp(static_cast<double>(rank >> 11U), -53);  // Below 1.
+    const double share = weight == weights.end() ? 1 : weight->second;
+    const double wait =
+        share > 0 ? -std::log1p(-chance) / share : std::numeric_limits<double>::infinity();
+    return std::tuple(wait, rank, node);
+  });
+}
+
+// A node that is not listed has no zone.
+std::string ZoneOf(const Zones& zones, NodeId node) {
+  const auto found = zones.find(node);
+  return found == zones.end() ? std::string() : found->second;
+}
+
+// Of `nodes`, the one that comes first, and if possible one in a zone where none of `members` is.
+std::optional<NodeId> ChooseByZone(const std::vector<NodeId>& nodes,
+                                   const std::vector<NodeId>& members, const Zones& zones) {
+  const auto is_new = [&](NodeId node) {
+    return std::ranges::none_of(
+        members, [&](NodeId member) { return ZoneOf(zones, member) == ZoneOf(zones, node); });
+  };
+  const auto found = std::ranges::find_if(nodes, is_new);
+  if (found != nodes.end()) {
+    return *found;
+  }
+  return nodes.empty() ? std::nullopt : std::optional(nodes.front());
+}
+
+bool Has(const std::vector<NodeId>& nodes, ReplicaId replica) {
+  return std::ranges::find(nodes, NodeOf(replica)) != nodes.end();
+}
+
+// The engine goes on probing a member whose copy has the last entry, until there is another one.
+bool HasTheLog(const consensus::PeerProgress& peer, Lsn last) {
+  const bool follows = peer.state == consensus::ProgressState::kReplicate &&
+                       peer.matched.value + kBehindMax >= last.value;
+  return peer.recent_active && (follows || peer.matched == last);
+}
+
+// To this group a drained node is either as good as any or leaves. A group prefers those that it has.
+NodesForReplicas SortOutDrained(const GroupState& group, NodesForReplicas nodes) {
+  std::vector<NodeId> drained = std::exchange(nodes.drained, {});
+  const std::size_t kept = group.partition == kMetaPartition
+                               ? drained.size()
+                               : kVoters - std::min(kVoters, nodes.usable.size());
+  const auto is_member = [&group](NodeId node) {
+    const auto lives_there = [node](ReplicaId replica) { return NodeOf(replica) == node; };
+    return std::ranges::any_of(group.members.voters, lives_there) ||
+           std::ranges::any_of(group.members.learners, lives_there);
+  };
+  SortByRank(drained, group.partition.value);
+  std::stable_partition(drained.begin(), drained.end(), is_member);
+  for (std::size_t i = 0; i < drained.size(); ++i) {
+    (i < kept ? nodes.usable : nodes.leaving).push_back(drained[i]);
+  }
+  return nodes;
+}
+
+bool IsActive(const GroupState& group, ReplicaId replica) {
+  const auto peer = std::ranges::find(group.progress, replica, &consensus::PeerProgress::id);
+  return replica == group.leader || (peer != group.progress.end() && peer->recent_active);
+}
+
+struct View {
+  NodesForReplicas nodes;
+  bool waits = false;  // A move, for members that are away.
+};
+
+// While a replica moves, its group sees only the nodes that it is to have.
+View ViewOf(const GroupState& group, const NodesForReplicas& nodes) {
+  View view{.nodes = SortOutDrained(group, nodes)};
+  const std::vector<ReplicaId>& voters = group.members.voters;
+  const auto is_usable = [&view](ReplicaId replica) { return Has(view.nodes.usable, replica); };
+  const auto is_unwanted = [&view](ReplicaId replica) {
+    return Has(view.nodes.gone, replica) || Has(view.nodes.leaving, replica);
+  };
+  const auto votes = [&voters](NodeId node) {
+    return std::ranges::find(voters, node, NodeOf) != voters.end();
+  };
+  const auto is_other = [&group](ReplicaId voter) { return NodeOf(voter) != group.move->from; };
+  if (!group.move || group.partition == kMetaPartition || voters.size() < kVoters ||
+      std::ranges::any_of(voters,
+                          [&](ReplicaId voter) { return is_other(voter) && is_unwanted(voter); }) ||
+      std::ranges::count(view.nodes.usable, group.move->to) == 0 || !votes(group.move->from) ||
+      group.move->from == group.move->to || (votes(group.move->to) && voters.size() == kVoters)) {
+    return view;
+  }
+  view.waits = !std::ranges::all_of(voters, [&](ReplicaId voter) {
+    return !is_other(voter) || (is_usable(voter) && IsActive(group, voter));
+  });
+  if (view.waits) {
+    return view;
+  }
+  view.nodes = {.usable = {group.move->to}, .leaving = {group.move->from}, .gone = {}};
+  for (const NodeId node : NodesOf(voters)) {
+    if (node != group.move->from && node != group.move->to) {
+      view.nodes.usable.push_back(node);
+    }
+  }
+  for (const NodeId node : NodesOf(group.members.learners)) {
+    if (node != group.move->to) {
+      view.nodes.leaving.push_back(node);  // Of a move that was given up.
+    }
+  }
+  return view;
+}
+
+class Planner {
+ public:
+  Planner(const GroupState& group, const NodesForReplicas& nodes, const Weights& weights)
+      : Planner(group, ViewOf(group, nodes), weights) {}
+
+  Planner(const GroupState& group, View view, const Weights& weights)
+      : group_(group),
+        weights_(weights),
+        nodes_(std::move(view.nodes)),
+        waits_(view.waits),
+        meta_(group.partition == kMetaPartition),
+        voters_(VotersFor(nodes_.usable.size(), meta_ ? kMetaVoters : kVoters)),
+        members_(meta_ ? nodes_.usable.size() : std::min(nodes_.usable.size(), kVoters)) {
+    for (const ReplicaId voter : group.members.voters) {
+      (IsUnwanted(voter) ? unwanted_voters_ : good_voters_).push_back(voter);
+    }
+    for (const ReplicaId learner : group.members.learners) {
+      (IsUnwanted(learner) ? unwanted_learners_ : good_learners_).push_back(learner);
+    }
+  }
+
+  MemberPlan Run() const {
+    if (group_.members.joint() || waits_) {
+      return {};
+    }
+    if (!unwanted_learners_.empty()) {
+      return Change({{consensus::ConfChangeKind::kRemove, unwanted_learners_.front()}});
+    }
+    // The directory is on every node, however many of its members are away.
+    if (const std::optional<NodeId> free = FreeNode();
+        free && (meta_ || members_ > GoodMembers())) {
+      return Change(
+          {{consensus::ConfChangeKind::kAddLearner, NewReplicaId(*free, group_.last.Next())}});
+    }
+    if (Has(nodes_.leaving, group_.leader) && good_voters_.empty() && good_learners_.empty()) {
+      return {};  // There is no other node.
+    }
+    if (good_voters_.size() < voters_) {
+      return Promote();
+    }
+    const std::optional<MemberPlan> vote = MoveAbsentVote();
+    if (vote && (vote->change || unwanted_voters_.empty())) {
+      return *vote;
+    }
+    const bool leaves = std::ranges::any_of(
+        unwanted_voters_, [this](ReplicaId voter) { return Has(nodes_.leaving, voter); });
+    if (leaves) {
+      return nodes_.others && good_voters_.size() > voters_ ? MemberPlan()
+                                                            : DropUnwanted(DemoteSurplus());
+    }
+    // With an even number left, as many may fail as with the one that is gone.
+    if (!unwanted_voters_.empty() && good_voters_.size() % 2 == 1) {
+      return DropUnwanted({});
+    }
+    if (!meta_ && !nodes_.others && good_voters_.size() >= kVoters && GoodMembers() > kVoters) {
+      return DropSurplus();
+    }
+    // Until the others are back. A group that sleeps would stay as it is.
+    const bool lacks_voters = nodes_.silent && good_voters_.size() < kVoters;
+    const bool has_surplus = nodes_.others && !meta_ && GoodMembers() > kVoters;
+    return {.change = std::nullopt,
+            .complete = GoodMembers() >= members_ && !lacks_voters && !has_surplus};
+  }
+
+ private:
+  using Steps = std::vector<consensus::ConfChange::Single>;
+
+  bool IsUnwanted(ReplicaId replica) const {
+    return Has(nodes_.gone, replica) || Has(nodes_.leaving, replica);
+  }
+  std::size_t GoodMembers() const { return good_voters_.size() + good_learners_.size(); }
+
+  static MemberPlan Change(Steps steps) {
+    return {.change = consensus::ConfChange{.changes = std::move(steps), .context = {}}};
+  }
+
+  std::optional<NodeId> FreeNode() const {
+    std::vector<NodeId> free = nodes_.usable;
+    std::erase_if(free, [this](NodeId node) {
+      const auto lives_there = [node](ReplicaId replica) { return NodeOf(replica) == node; };
+      const auto weight = weights_.find(node);
+      const bool fits = meta_ || weight == weights_.end() || weight->second > 0;
+      return !fits || std::ranges::any_of(good_voters_, lives_there) ||
+             std::ranges::any_of(good_learners_, lives_there);
+    });
+    SortByRank(free, group_.partition.value, weights_);
+    std::vector<NodeId> members = NodesOf(good_voters_);
+    for (const ReplicaId learner : good_learners_) {
+      members.push_back(NodeOf(learner));
+    }
+    return ChooseByZone(free, members, nodes_.zones);
+  }
+
+  bool MayVote(ReplicaId learner) const {
+    const auto peer = std::ranges::find(group_.progress, learner, &consensus::PeerProgress::id);
+    return peer != group_.progress.end() && HasTheLog(*peer, group_.last);
+  }
+
+  // All at once: with an even number of voters in between, one lost node could stop the group.
+  MemberPlan Promote() const {
+    const std::size_t missing = voters_ - good_voters_.size();
+    Steps steps;
+    for (const ReplicaId learner : good_learners_) {
+      if (steps.size() < missing && MayVote(learner)) {
+        steps.push_back({consensus::ConfChangeKind::kAddVoter, learner});
+      }
+    }
+    return steps.size() < missing ? MemberPlan() : DropUnwanted(std::move(steps));
+  }
+
+  // One vote at a time goes from an absent member to one that runs and has the log.
+  std::optional<MemberPlan> MoveAbsentVote() const {
+    const auto is_absent = [this](ReplicaId replica) { return Has(nodes_.absent, replica); };
+    const auto voter = std::ranges::find_if(good_voters_, is_absent);
+    if (voter == good_voters_.end() || std::ranges::all_of(good_learners_, is_absent)) {
+      return std::nullopt;
+    }
+    for (const ReplicaId learner : good_learners_) {
+      if (!is_absent(learner) && MayVote(learner)) {
+        return Change({{consensus::ConfChangeKind::kAddVoter, learner},
+                       {consensus::ConfChangeKind::kAddLearner, *voter}});
+      }
+    }
+    return MemberPlan();  // It is not complete until then.
+  }
+
+  // What a move that was given up has left.
+  MemberPlan DropSurplus() const {
+    const ReplicaId surplus =
+        good_learners_.empty() ? VotersToLose().front() : good_learners_.front();
+    return Change({{consensus::ConfChangeKind::kRemove, surplus}});
+  }
+
+  // Those that are away first, and never the leader.
+  std::vector<ReplicaId> VotersToLose() const {
+    std::vector<ReplicaId> voters = good_voters_;
+    std::erase(voters, group_.leader);
+    std::stable_partition(voters.begin(), voters.end(),
+                          [this](ReplicaId voter) { return !IsActive(group_, voter); });
+    return voters;
+  }
+
+  Steps DemoteSurplus() const {
+    Steps steps;
+    for (const ReplicaId voter : VotersToLose()) {
+      if (good_voters_.size() - steps.size() > voters_) {
+        steps.push_back({consensus::ConfChangeKind::kAddLearner, voter});
+      }
+    }
+    return steps;
+  }
+
+  // Those that leave go in the same change in which others take their votes.
+  MemberPlan DropUnwanted(Steps steps) const {
+    if (Has(nodes_.leaving, group_.leader)) {
+      // A leader cannot remove itself. First the others get their votes, then one of them leads.
+      const bool promotes = good_voters_.size() < voters_;
+      return promotes ? Change(std::move(steps))
+                      : MemberPlan{.change = std::nullopt, .complete = false, .hand_over = true};
+    }
+    for (const ReplicaId voter : unwanted_voters_) {
+      steps.push_back({consensus::ConfChangeKind::kRemove, voter});
+    }
+    return Change(std::move(steps));
+  }
+
+  const GroupState& group_;
+  const Weights& weights_;
+  const NodesForReplicas nodes_;
+  const bool waits_;
+  const bool meta_;
+  const std::size_t voters_;
+  const std::size_t members_;
+  std::vector<ReplicaId> good_voters_;
+  std::vector<ReplicaId> unwanted_voters_;
+  std::vector<ReplicaId> good_learners_;
+  std::vector<ReplicaId> unwanted_learners_;
+};
+
+}  // namespace
+
+MemberPlan PlanMembers(const GroupState& group, const NodesForReplicas& nodes,
+                       const Weights& weights) {
+  return Planner(group, nodes, weights).Run();
+}
+
+std::optional<ReplicaId> ChooseNextLeader(const GroupState& group,
+                                          const std::vector<NodeId>& may_lead) {
+  std::optional<ReplicaId> next;
+  Lsn matched;
+  for (const consensus::PeerProgress& peer : group.progress) {
+    const bool fit = peer.id != group.leader && !peer.learner && Has(may_lead, peer.id) &&
+                     HasTheLog(peer, group.last);
+    if (fit && (!next || peer.matched > matched)) {
+      next = peer.id;
+      matched = peer.matched;
+    }
+  }
+  return next;
+}
+
+std::vector<ReplicaId> ChooseFirstMembers(NodeId self, std::vector<NodeId> others,
+                                          std::vector<NodeId> away, std::uint64_t salt,
+                                          const Zones& zones, const Weights& weights) {
+  std::vector<NodeId> nodes = {self};
+  if (others.size() + away.size() + 1 >= kVoters) {
+    SortByRank(others, salt, weights);
+    SortByRank(away, salt);
+    while (nodes.size() < kVoters) {
+      std::vector<NodeId>& choice = others.empty() ? away : others;
+      const NodeId next = *ChooseByZone(choice, nodes, zones);
+      std::erase(choice, next);
+      nodes.push_back(next);
+    }
+  }
+  std::vector<ReplicaId> members;
+  std::ranges::transform(nodes, std::back_inserter(members), FirstReplicaId);
+  std::ranges::sort(members);
+  return members;
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,98 @@
+// Decides how a group should change its members, given the nodes of the cluster.
+//
+//   one node      one voter
+//   two nodes     one voter and one learner: two voters would stop as soon as either is lost
+//   three nodes   three voters. They are learners first, and vote once they have the log
+//
+// The meta partition has a member on every node: up to five vote, the others learn.
+//
+// A replica on a node that is gone is replaced in one change with the vote of the new one. If no other
+// node is free it stays: two of three still decide. Only a node that leaves in peace makes a group
+// smaller.
+//
+// Pure. The leader of each group asks; nobody plans for all.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "cluster/liveness/node_rooms.h"
+#include "consensus/conf_state.h"
+#include "consensus/raw_node.h"
+
+namespace quorate::cluster {
+
+inline constexpr std::size_t kVoters = 3;  // Of a group, if there are as many nodes.
+
+using Zones = std::map<NodeId, std::string>;  // A node without a zone has the name "".
+
+// In the order of ids. Nodes that were not heard of for a short while, or whose disks are full, are in
+// none of the lists: their replicas stay where they are.
+struct NodesForReplicas {
+  std::vector<NodeId> usable;   // They can take replicas. The leader's is among them, or leaves.
+  std::vector<NodeId> leaving;  // They run, and should have none soon.
+  std::vector<NodeId> gone;     // They were removed, or not heard of for long.
+  // They run, and have replicas only if there are too few others. They stay in the meta partition.
+  std::vector<NodeId> drained{};
+  // Only for the directory: nodes that are gone, but were not removed. They keep their replicas, which learn and do not
+  // vote as soon as others can.
+  std::vector<NodeId> absent{};
+  // Some nodes are in none of the lists. A group loses no vote and no copy on their account.
+  bool others = false;
+  bool silent = false;  // Some of those are away, and expected back.
+  Zones zones{};
+
+  friend bool operator==(const NodesForReplicas&, const NodesForReplicas&) = default;
+};
+
+// One replica goes to another node, for balance.
+struct MemberMove {
+  NodeId from;
+  NodeId to;
+
+  friend bool operator==(const MemberMove&, const MemberMove&) = default;
+};
+
+struct GroupState {
+  PartitionId partition;
+  ReplicaId leader;  // Who asks.
+  consensus::ConfState members{};
+  Lsn last{};  // Of the leader's log.
+  std::vector<consensus::PeerProgress> progress{};
+  // Waits while a member is away. It has an effect only on a group with all its voters.
+  std::optional<MemberMove> move{};
+};
+
+struct MemberPlan {
+  // The next step; nothing if there is none now.
+  std::optional<consensus::ConfChange> change{};
+  // As many replicas as the cluster can have and no more, none of them where it should not be, and
+  // all of them vote that should.
+  bool complete = false;
+  // The leader's node leaves: another voter must lead before anything else can change.
+  bool hand_over = false;
+};
+
+// A new member is on one of the free nodes, by chance and `weights`.
+MemberPlan PlanMembers(const GroupState& group, const NodesForReplicas& nodes,
+                       const Weights& weights = {});
+
+// The voter that should take over from the leader: one that runs, has the log, and is on one of these
+// nodes.
+std::optional<ReplicaId> ChooseNextLeader(const GroupState& group,
+                                          const std::vector<NodeId>& may_lead);
+
+// The first members of a new group that `self` creates: itself and two others, or itself alone if the
+// cluster has fewer nodes. A node that is `away` is chosen only if there is no other: the group then
+// begins with two of three, and neither of them alone can accept anything. Members are in different zones
+// if there are enough.
+std::vector<ReplicaId> ChooseFirstMembers(NodeId self, std::vector<NodeId> others,
+                                          std::vector<NodeId> away, std::uint64_t salt,
+                                          const Zones& zones = {}, const Weights& weights = {});
+
+}  // namespace quorate::cluster

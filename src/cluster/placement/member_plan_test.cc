@@ -1,0 +1,353 @@
+#include "cluster/placement/member_plan.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "cluster/common/replica_ids.h"
+
+namespace quorate::cluster {
+namespace {
+
+NodesForReplicas Nodes(std::uint64_t count) {
+  NodesForReplicas nodes;
+  for (std::uint64_t id = 1; id <= count; ++id) {
+    nodes.usable.push_back(NodeId{id});
+  }
+  return nodes;
+}
+
+// A group that begins on node 1, and whose members have the whole log unless a test says otherwise.
+class MemberPlanTest : public ::testing::Test {
+ protected:
+  // Takes steps until there is none. Leadership moves when the plan asks for it.
+  MemberPlan Settle(std::uint64_t count) { return Settle(Nodes(count)); }
+  MemberPlan Settle(const NodesForReplicas& nodes) {
+    MemberPlan plan = PlanMembers(group_, nodes);
+    for (; (plan.change || plan.hand_over) && steps_ < 50; plan = PlanMembers(group_, nodes)) {
+      ++steps_;
+      if (plan.hand_over) {
+        group_.leader = *std::ranges::find_if(group_.members.voters, [&nodes](ReplicaId voter) {
+          return std::ranges::count(nodes.usable, NodeOf(voter)) > 0;
+        });
+        continue;
+      }
+      for (const auto& change : plan.change->changes) {
+        Apply(change);
+      }
+      group_.last = Lsn{group_.last.value + 1};
+    }
+    EXPECT_LT(steps_, 50) << "it never ends";
+    return plan;
+  }
+
+  void Apply(const consensus::ConfChange::Single& change) {
+    std::erase(group_.members.voters, change.replica);
+    std::erase(group_.members.learners, change.replica);
+    for (consensus::PeerProgress& peer : group_.progress) {
+      peer.learner = peer.learner && peer.id != change.replica;
+    }
+    if (change.kind == consensus::ConfChangeKind::kAddVoter) {
+      group_.members.voters.push_back(change.replica);
+    } else if (change.kind == consensus::ConfChangeKind::kAddLearner) {
+      group_.members.learners.push_back(change.replica);
+      consensus::PeerProgress& peer = group_.progress.emplace_back();
+      peer.id = change.replica;
+      peer.matched = copied_ ? group_.last : Lsn{};
+      peer.state = consensus::ProgressState::kReplicate;
+      peer.recent_active = true;
+      peer.learner = true;
+    } else {
+      EXPECT_NE(change.replica, group_.leader) << "a leader cannot remove itself";
+    }
+  }
+
+  std::vector<NodeId> Voters() const {
+    std::vector<NodeId> nodes = NodesOf(group_.members.voters);
+    std::ranges::sort(nodes);
+    return nodes;
+  }
+
+  static GroupState OnNodeOne(PartitionId partition) {
+    GroupState group{.partition = partition, .leader = FirstReplicaId(NodeId{1})};
+    group.members.voters = {group.leader};
+    group.last = Lsn{1000};
+    return group;
+  }
+
+  GroupState group_ = OnNodeOne(PartitionId{7});
+  bool copied_ = true;
+  int steps_ = 0;
+};
+
+TEST_F(MemberPlanTest, LearnersOfAnIdleGroupGetTheirVotes) {
+  copied_ = false;
+  Settle(3);
+  for (consensus::PeerProgress& peer : group_.progress) {
+    peer.matched = group_.last;
+    peer.state = consensus::ProgressState::kProbe;
+  }
+  EXPECT_TRUE(Settle(3).complete);
+  EXPECT_EQ(Voters().size(), 3U);
+}
+
+TEST_F(MemberPlanTest, ANodeAloneIsComplete) {
+  EXPECT_TRUE(Settle(1).complete);
+  EXPECT_EQ(steps_, 0);
+}
+
+TEST_F(MemberPlanTest, TheSecondNodeLearns) {
+  EXPECT_TRUE(Settle(2).complete);
+  EXPECT_EQ(group_.members.voters.size(), 1U);
+  EXPECT_EQ(group_.members.learners.size(), 1U);
+}
+
+TEST_F(MemberPlanTest, ThreeNodesVoteTogether) {
+  Settle(2);
+  EXPECT_TRUE(Settle(3).complete);
+  EXPECT_EQ(group_.members.voters.size(), 3U);
+  EXPECT_TRUE(group_.members.learners.empty());
+}
+
+TEST_F(MemberPlanTest, NobodyVotesWithoutTheLog) {
+  copied_ = false;
+  EXPECT_FALSE(Settle(3).complete);
+  EXPECT_EQ(group_.members.voters.size(), 1U);
+  EXPECT_EQ(group_.members.learners.size(), 2U);
+}
+
+TEST_F(MemberPlanTest, MoreNodesGetOnlyTheMetaPartition) {
+  EXPECT_TRUE(Settle(6).complete);
+  EXPECT_EQ(group_.members.voters.size() + group_.members.learners.size(), 3U);
+
+  group_ = OnNodeOne(kMetaPartition);
+  EXPECT_TRUE(Settle(6).complete);
+  EXPECT_EQ(group_.members.voters.size(), 5U);
+  EXPECT_EQ(group_.members.learners.size(), 1U);
+}
+
+TEST_F(MemberPlanTest, ANodeThatIsGoneIsReplacedAtOnce) {
+  Settle(3);
+  steps_ = 0;
+  const MemberPlan plan =
+      Settle({.usable = {NodeId{1}, NodeId{2}, NodeId{4}}, .leaving = {}, .gone = {NodeId{3}}});
+  EXPECT_TRUE(plan.complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, NodeId{4}}));
+  EXPECT_EQ(steps_, 2);
+}
+
+TEST_F(MemberPlanTest, APersonChoosesWhoReplacesALostNode) {
+  for (const bool gone : {false, true}) {
+    group_ = OnNodeOne(PartitionId{7});
+    Settle(3);
+    for (consensus::PeerProgress& peer : group_.progress) {
+      peer.recent_active = NodeOf(peer.id) != NodeId{3};
+    }
+    group_.move = MemberMove{.from = NodeId{3}, .to = NodeId{9}};
+    NodesForReplicas nodes = Nodes(2);
+    nodes.usable.insert(nodes.usable.end(), {NodeId{4}, NodeId{5}, NodeId{9}});
+    nodes.others = !gone;
+    if (gone) {
+      nodes.gone.push_back(NodeId{3});
+    }
+    Settle(nodes);
+    EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, NodeId{9}})) << gone;
+  }
+}
+
+TEST_F(MemberPlanTest, AReplicaGoesNowhereRatherThanWhereItDoesNotFit) {
+  Settle(3);
+  NodesForReplicas nodes = Nodes(4);
+  nodes.usable = {NodeId{1}, NodeId{2}, NodeId{4}};
+  nodes.gone = {NodeId{3}};
+  nodes.zones = {{NodeId{1}, "a"}, {NodeId{2}, "a"}, {NodeId{4}, "b"}};
+  EXPECT_TRUE(PlanMembers(group_, nodes).change);
+  const MemberPlan plan = PlanMembers(group_, nodes, {{NodeId{4}, 0}});
+  EXPECT_FALSE(plan.change);
+  EXPECT_FALSE(plan.complete) << "there may be room later";
+}
+
+TEST_F(MemberPlanTest, WithoutAFreeNodeItsVoteStays) {
+  Settle(3);
+  Settle({.usable = {NodeId{1}, NodeId{2}}, .leaving = {}, .gone = {NodeId{3}}});
+  EXPECT_EQ(Voters().size(), 3U);
+}
+
+TEST_F(MemberPlanTest, ANodeThatLeavesTakesNothingWithIt) {
+  Settle(3);
+  const MemberPlan plan =
+      Settle({.usable = {NodeId{1}, NodeId{2}}, .leaving = {NodeId{3}}, .gone = {}});
+  EXPECT_TRUE(plan.complete);
+  EXPECT_EQ(Voters().size(), 1U);
+  EXPECT_EQ(group_.members.learners.size(), 1U);
+}
+
+TEST_F(MemberPlanTest, ALeaderThatLeavesHandsOverFirst) {
+  Settle(3);
+  const MemberPlan plan =
+      Settle({.usable = {NodeId{2}, NodeId{3}, NodeId{4}}, .leaving = {NodeId{1}}, .gone = {}});
+  EXPECT_TRUE(plan.complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{2}, NodeId{3}, NodeId{4}}));
+}
+
+TEST_F(MemberPlanTest, ReplicasLeaveADrainedNodeIfThereAreOthers) {
+  Settle(3);
+  NodesForReplicas nodes = Nodes(2);
+  nodes.drained = {NodeId{3}};
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), NodesOf({FirstReplicaId(NodeId{1}), FirstReplicaId(NodeId{2}),
+                               FirstReplicaId(NodeId{3})}));
+
+  nodes.usable.push_back(NodeId{4});
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, NodeId{4}}));
+}
+
+TEST_F(MemberPlanTest, ANewNodeGetsTheDirectoryWhileAnotherIsAway) {
+  group_.partition = kMetaPartition;
+  Settle(3);
+  NodesForReplicas nodes = Nodes(4);
+  std::erase(nodes.usable, NodeId{3});
+  nodes.others = true;
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, NodeId{3}}));
+  EXPECT_EQ(NodesOf(group_.members.learners), std::vector{NodeId{4}});
+}
+
+TEST_F(MemberPlanTest, TheDirectoryTakesTheVoteOfANodeThatIsAwayForLong) {
+  group_.partition = kMetaPartition;
+  Settle(3);
+  NodesForReplicas nodes = Nodes(4);
+  std::erase(nodes.usable, NodeId{3});
+  nodes.absent = {NodeId{3}};
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, NodeId{4}}));
+  EXPECT_EQ(NodesOf(group_.members.learners), std::vector{NodeId{3}});
+  EXPECT_TRUE(Settle(4).complete);  // It is back.
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, NodeId{4}}));
+}
+
+TEST_F(MemberPlanTest, ADrainedNodeKeepsTheDirectory) {
+  group_ = OnNodeOne(kMetaPartition);
+  Settle(4);
+  NodesForReplicas nodes = Nodes(3);
+  nodes.drained = {NodeId{4}};
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(group_.members.voters.size() + group_.members.learners.size(), 4U);
+}
+
+TEST_F(MemberPlanTest, TheNextLeaderHasTheLogAndMayLead) {
+  Settle(3);
+  const auto next = [this](std::uint64_t node) { return ChooseNextLeader(group_, {NodeId{node}}); };
+  EXPECT_EQ(next(1), std::nullopt) << "it leads already";
+  ASSERT_TRUE(next(2));
+  EXPECT_EQ(NodeOf(*next(2)), NodeId{2});
+  EXPECT_EQ(next(4), std::nullopt);
+  for (consensus::PeerProgress& peer : group_.progress) {
+    peer.recent_active = false;
+  }
+  EXPECT_EQ(next(2), std::nullopt);
+}
+
+// Otherwise one node alone would acknowledge pushes until the fourth is back.
+TEST_F(MemberPlanTest, AGroupDoesNotShrinkBecauseANodeRestarts) {
+  Settle(3);
+  NodesForReplicas nodes{.usable = {NodeId{1}, NodeId{2}}, .leaving = {NodeId{3}}, .gone = {}};
+  nodes.others = true;
+  EXPECT_FALSE(PlanMembers(group_, nodes).change);
+  nodes.others = false;
+  EXPECT_TRUE(PlanMembers(group_, nodes).change);
+}
+
+// Otherwise it would sleep, and nobody would have its learners vote when their nodes are back.
+TEST_F(MemberPlanTest, AGroupThatWaitsForVotersIsNotComplete) {
+  Settle(2);
+  ASSERT_EQ(group_.members.learners.size(), 1U);
+  NodesForReplicas nodes{.usable = {NodeId{1}, NodeId{3}}, .leaving = {}, .gone = {}};
+  EXPECT_TRUE(PlanMembers(group_, nodes).complete);
+  nodes.others = true;  // A disk is full.
+  EXPECT_TRUE(PlanMembers(group_, nodes).complete);
+  nodes.silent = true;
+  EXPECT_FALSE(PlanMembers(group_, nodes).complete);
+}
+
+// After a move that was given up.
+TEST_F(MemberPlanTest, AGroupWithAVoterTooManyIsNotComplete) {
+  Settle(3);
+  group_.members.voters.push_back(FirstReplicaId(NodeId{4}));
+  NodesForReplicas nodes = Nodes(4);
+  EXPECT_TRUE(PlanMembers(group_, nodes).change);
+  nodes.usable.pop_back();
+  nodes.others = true;
+  const MemberPlan plan = PlanMembers(group_, nodes);
+  EXPECT_FALSE(plan.change);
+  EXPECT_FALSE(plan.complete);
+}
+
+TEST_F(MemberPlanTest, TheLastNodeCannotLeave) {
+  const MemberPlan plan = Settle({.usable = {}, .leaving = {NodeId{1}}, .gone = {}});
+  EXPECT_FALSE(plan.complete);
+  EXPECT_EQ(Voters(), std::vector{NodeId{1}});
+}
+
+TEST_F(MemberPlanTest, AChangeUnderWayIsAwaited) {
+  group_.members.voters_outgoing = {FirstReplicaId(NodeId{1})};
+  const MemberPlan plan = PlanMembers(group_, Nodes(3));
+  EXPECT_FALSE(plan.change);
+  EXPECT_FALSE(plan.complete);
+}
+
+TEST(ChooseFirstMembersTest, TwoNodesAreNoGroup) {
+  EXPECT_EQ(ChooseFirstMembers(NodeId{2}, {NodeId{1}}, {}, 5),
+            std::vector{FirstReplicaId(NodeId{2})});
+  EXPECT_EQ(ChooseFirstMembers(NodeId{5}, Nodes(4).usable, {}, 5).size(), 3U);
+}
+
+TEST(ChooseFirstMembersTest, ANodeThatIsAwayIsTheLastChoice) {
+  const auto members = ChooseFirstMembers(NodeId{1}, {NodeId{2}}, {NodeId{3}}, 5);
+  EXPECT_EQ(members.size(), 3U);
+  for (std::uint64_t salt = 0; salt < 20; ++salt) {
+    const auto chosen = ChooseFirstMembers(NodeId{1}, {NodeId{2}, NodeId{4}}, {NodeId{3}}, salt);
+    EXPECT_EQ(std::ranges::count(chosen, FirstReplicaId(NodeId{3})), 0);
+  }
+}
+
+TEST_F(MemberPlanTest, ReplicasAreInDifferentZones) {
+  NodesForReplicas nodes = Nodes(6);
+  nodes.zones = {{NodeId{1}, "a"}, {NodeId{2}, "a"}, {NodeId{3}, "a"},
+                 {NodeId{4}, "b"}, {NodeId{5}, "a"}, {NodeId{6}, "c"}};
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{4}, NodeId{6}}));
+}
+
+TEST(ChooseFirstMembersTest, NodesWithMoreRoomAreChosenMoreOften) {
+  int small = 0;
+  for (std::uint64_t salt = 0; salt < 1000; ++salt) {
+    const auto members = ChooseFirstMembers(NodeId{1}, {NodeId{2}, NodeId{3}, NodeId{4}}, {}, salt,
+                                            {}, {{NodeId{4}, 0.1}});
+    small += std::ranges::count(members, NodeId{4}, NodeOf) > 0 ? 1 : 0;
+  }
+  EXPECT_GT(small, 50);
+  EXPECT_LT(small, 250) << "without weights it is two thirds";
+}
+
+TEST(ChooseFirstMembersTest, TheyAreInDifferentZones) {
+  const Zones zones = {{NodeId{1}, "a"}, {NodeId{2}, "a"}, {NodeId{3}, "b"}, {NodeId{4}, "b"}};
+  for (std::uint64_t salt = 0; salt < 20; ++salt) {
+    const auto members =
+        ChooseFirstMembers(NodeId{1}, {NodeId{2}, NodeId{3}, NodeId{4}}, {}, salt, zones);
+    EXPECT_EQ(members.size(), kVoters);
+    EXPECT_GT(std::ranges::count(members, FirstReplicaId(NodeId{3})) +
+                  std::ranges::count(members, FirstReplicaId(NodeId{4})),
+              0);
+  }
+}
+
+TEST(ReplicaIdTest, SaysItsNode) {
+  EXPECT_EQ(NodeOf(ReplicaId{1}), NodeId{1});
+  EXPECT_EQ(NodeOf(NewReplicaId(NodeId{300}, Lsn{1ULL << 30})), NodeId{300});
+  EXPECT_EQ(NodeOf(ReplicaId{}), NodeId{});
+}
+
+}  // namespace
+}  // namespace quorate::cluster

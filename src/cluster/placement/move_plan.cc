@@ -1,0 +1,64 @@
+#include "cluster/placement/move_plan.h"
+
+#include <algorithm>
+#include <optional>
+
+namespace quorate::cluster {
+namespace {
+
+bool Votes(const SurveyedGroup& group, NodeId node) {
+  return std::ranges::count(group.voters, node) > 0;
+}
+
+bool HasEnded(const SurveyedGroup& group, const MemberMove& move) {
+  return Votes(group, move.to) || !Votes(group, move.from);
+}
+
+// The node that gives its replica away may be lost.
+bool CanMove(const SurveyedGroup& group, const MemberMove& move,
+             const std::vector<BalancedNode>& nodes) {
+  const auto runs = [&nodes](NodeId node) {
+    return std::ranges::find(nodes, node, &BalancedNode::node) != nodes.end();
+  };
+  return !HasEnded(group, move) && runs(move.to) &&
+         std::ranges::all_of(group.voters,
+                             [&](NodeId node) { return node == move.from || runs(node); });
+}
+
+}  // namespace
+
+MovePlan PlanMoves(Groups groups, const std::vector<BalancedNode>& nodes,
+                   const OrderedMoves::Moves& orders, const OrderedMoves::Moves& moving) {
+  MovePlan plan;
+  bool begins = false;
+  const auto add = [&](const ReplicaMove& move) {
+    const auto last = moving.find(move.partition);
+    const bool begun = groups.at(move.partition).HasMember(move.move.to) ||
+                       (last != moving.end() && last->second == move.move);
+    if (begun || !begins) {
+      plan.moves.push_back(move);
+    }
+    begins = begins || !begun;
+  };
+  for (const auto& [partition, move] : orders) {
+    const auto found = groups.find(partition);
+    if (found == groups.end()) {
+      continue;
+    }
+    SurveyedGroup& group = found->second;
+    if (move != kRests && HasEnded(group, move)) {
+      plan.ended.push_back(partition);
+    }
+    const bool moves = CanMove(group, move, nodes);
+    group.stays = moves || group.learners.empty();  // Otherwise the balance ends what it has begun.
+    if (moves) {
+      add({.partition = partition, .move = move});
+    }
+  }
+  if (const std::optional<ReplicaMove> move = PlanReplicaMove(groups, nodes)) {
+    add(*move);
+  }
+  return plan;
+}
+
+}  // namespace quorate::cluster

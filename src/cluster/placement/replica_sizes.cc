@@ -1,0 +1,75 @@
+#include "cluster/placement/replica_sizes.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <set>
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::minutes kAgain(1);  // While a partition changes; and for lost replicas.
+constexpr int kLooksMax = 100;             // In one call.
+constexpr std::uint64_t kLarge = 1 << 20;  // Smaller replicas have no record.
+constexpr std::uint64_t kNoticeable = 16;  // A change by less than this part is not stored.
+
+bool Differs(std::uint64_t a, std::uint64_t b) {
+  return (a > b ? a - b : b - a) > b / kNoticeable;
+}
+
+}  // namespace
+
+void ReplicaSizes::Look(std::vector<std::shared_ptr<Partition>> open) {
+  const std::chrono::nanoseconds now = env_.clock.Monotonic();
+  if (now >= drops_at_) {
+    DropLost();
+    drops_at_ = now + kAgain;
+  }
+  // Goes on where the last call ended, so that every partition has its turn.
+  std::stable_partition(open.begin(), open.end(),
+                        [this](const auto& partition) { return partition->id() > last_; });
+  std::set<PartitionId> present;
+  int looks = 0;
+  for (const std::shared_ptr<Partition>& partition : open) {
+    present.insert(partition->id());
+    const Lsn applied = partition->transactions().status().applied;
+    const auto seen = seen_.find(partition->id());
+    const bool known =
+        seen != seen_.end() && (seen->second.applied == applied || now - seen->second.at < kAgain);
+    if (known || !partition->has_objects() || looks == kLooksMax) {
+      continue;
+    }
+    ++looks;
+    last_ = partition->id();
+    seen_.insert_or_assign(partition->id(), Seen{.applied = applied, .at = now});
+    Measure(*partition);
+  }
+  std::erase_if(seen_, [&present](const auto& item) { return !present.contains(item.first); });
+}
+
+// A replica may be removed while it is measured, and its record is written after that.
+void ReplicaSizes::DropLost() {
+  for (const auto& [partition, bytes] : records_.sizes()) {
+    const auto member = stores_.logs->FindMember(records_.StoredAs(partition));
+    if (!member && member.error().code() == Code::kNotFound) {
+      static_cast<void>(records_.SaveSize(partition, 0));
+    }
+  }
+}
+
+// Without the result the record stays as it is. Upkeep may remove files meanwhile, for example.
+void ReplicaSizes::Measure(Partition& partition) {
+  const Result<std::vector<git::StoredFile>> files = partition.objects().ListFiles();
+  if (!files) {
+    return;
+  }
+  std::uint64_t bytes = 0;
+  for (const git::StoredFile& file : *files) {
+    bytes += file.size;
+  }
+  bytes = bytes < kLarge ? 0 : bytes;
+  if (Differs(bytes, records_.SizeOf(partition.id()))) {
+    static_cast<void>(records_.SaveSize(partition.id(), bytes));
+  }
+}
+
+}  // namespace quorate::cluster

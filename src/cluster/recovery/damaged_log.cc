@@ -1,0 +1,108 @@
+#include "cluster/recovery/damaged_log.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <utility>
+
+#include "base/ids.h"
+#include "cluster/disk/local_records.h"
+#include "cluster/recovery/recovery_file.h"
+#include "env/posix/hard_link.h"
+#include "kv/rocksdb_store.h"
+#include "log/log_store.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::size_t kCopiedAtOnce = 1 << 20;
+constexpr std::size_t kVotersMin = 3;
+
+Result<NodeSummary> SummarizeDamaged(const std::string& database, const NodeEnv& env) {
+  const std::unique_ptr<kv::RocksDbStore> store = QUORATE_TRY(kv::RocksDbStore::Open(
+      database, {.read_only = true, .accept_damaged_wal = true}, env.logger));
+  const log::LogStore logs(*store, env.log.NewStrand(), log::LogStoreOptions{}, env.logger,
+                           env.metrics);
+  return Summarize(*store, logs);
+}
+
+// Two other voters have each entry that this one acknowledged, or this one does not vote.
+bool IsSafeWithoutThisNode(const ReplicaSummary& replica) {
+  const bool votes = std::ranges::find(replica.voters, replica.replica) != replica.voters.end();
+  return replica.damage.empty() && !replica.voters.empty() &&
+         (!votes || replica.voters.size() >= kVotersMin);
+}
+
+Status Copy(const std::string& from, const std::string& to, env::FileSystem& files) {
+  const std::uint64_t size = QUORATE_TRY(files.FileSize(from));
+  const std::unique_ptr<env::WritableFile> copy = QUORATE_TRY(files.NewFile(to));
+  for (std::uint64_t at = 0; at < size; at += kCopiedAtOnce) {
+    const std::string piece = QUORATE_TRY(files.ReadRange(from, at, kCopiedAtOnce));
+    QUORATE_TRY(copy->Append(piece));
+  }
+  QUORATE_TRY(copy->Close());
+  return files.Sync(to);
+}
+
+}  // namespace
+
+std::vector<std::string> OthersWithEverything(const NodeSummary& summary) {
+  std::vector<std::string> others;
+  if (!summary.replicas.empty() && std::ranges::all_of(summary.replicas, IsSafeWithoutThisNode)) {
+    for (const ListedNode& listed : summary.nodes) {
+      if (listed.node != summary.node && !listed.address.empty()) {
+        others.push_back(listed.address);
+      }
+    }
+  }
+  return others;
+}
+
+std::vector<std::string> OthersWithEverything(const DataDirectory& data, const NodeEnv& env) {
+  // A recovery may count on what this node had.
+  const auto recovery = LoadRecovery(data.path(), env.files);
+  if (!recovery || *recovery) {
+    return {};
+  }
+  const Result<NodeSummary> summary = SummarizeDamaged(data.database(), env);
+  return summary ? OthersWithEverything(*summary) : std::vector<std::string>{};
+}
+
+Status KeepDamagedStore(const DataDirectory& data, env::FileSystem& files) {
+  if (files.Exists(data.damaged_store()) && files.Exists(data.lost_writes())) {
+    return Ok();  // An opening was interrupted, which may have changed the store.
+  }
+  const std::string unfinished = data.damaged_store() + ".tmp";
+  QUORATE_TRY(files.RemoveAll(data.damaged_store()));
+  QUORATE_TRY(files.RemoveAll(unfinished));
+  QUORATE_TRY(files.CreateDirectories(unfinished));
+  for (const std::string& name : QUORATE_TRY(files.List(data.database()))) {
+    const std::string from = data.database() + "/" + name;
+    const std::string to = unfinished + "/" + name;
+    if (name != "LOCK" && !(name.ends_with(".sst") && env::MakeHardLink(from, to))) {
+      QUORATE_TRY(Copy(from, to, files));
+    }
+  }
+  QUORATE_TRY(files.Sync(unfinished));
+  QUORATE_TRY(files.Rename(unfinished, data.damaged_store()));
+  return files.Sync(data.path());
+}
+
+Status MarkLostWrites(const DataDirectory& data, const std::vector<std::string>& others,
+                      env::FileSystem& files) {
+  std::string text;
+  AppendAddresses(text, others);
+  QUORATE_TRY(files.WriteFile(data.lost_writes(), text));
+  QUORATE_TRY(files.Sync(data.lost_writes()));
+  return files.Sync(data.path());
+}
+
+Result<LostWrites> FindLostWrites(const DataDirectory& data, env::FileSystem& files) {
+  LostWrites lost{.any = files.Exists(data.lost_writes()), .others = {}};
+  if (lost.any) {
+    lost.others = ReadAddresses(QUORATE_TRY(files.ReadFile(data.lost_writes())));
+  }
+  return lost;
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,273 @@
+#include "cluster/recovery/recovery.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "cluster/disk/local_records.h"
+#include "cluster/meta/directory.h"
+#include "cluster/meta/node_table.h"
+#include "consensus/conf_state.h"
+#include "log/forced_members.h"
+#include "txn/snapshot.h"
+
+namespace quorate::cluster {
+namespace {
+
+// A replica's log, and how much of it the state has.
+struct CheckedLog {
+  log::StoredLog stored;
+  Lsn applied;
+  bool members_change = false;  // By an entry that is not applied yet.
+};
+
+// Reads what a start would need of the log, with the same checks.
+Result<CheckedLog> CheckLog(PartitionId partition, PartitionId number, const kv::Store& store,
+                            const log::LogStore& logs) {
+  const txn::Snapshot state = QUORATE_TRY(txn::Snapshot::Take(number, store));
+  const Lsn durable =
+      partition == kMetaPartition ? state.lsn() : QUORATE_TRY(state.ObjectsDurable());
+  const log::Member member = QUORATE_TRY(logs.FindMember(number));
+  CheckedLog checked{.stored = {}, .applied = state.lsn()};
+  checked.stored = QUORATE_TRY(logs.Load(number, {.applied = state.position(), .durable = durable},
+                                         [&](const consensus::Entry& entry) {
+                                           checked.members_change |=
+                                               entry.type != consensus::EntryType::kNormal &&
+                                               entry.lsn > member.conf_state_lsn;
+                                           return Ok();
+                                         }));
+  QUORATE_TRY(logs.CheckContinues(number, checked.stored, state.position()));
+  return checked;
+}
+
+ReplicaSummary SummarizeReplica(PartitionId partition, PartitionId number, const kv::Store& store,
+                                const log::LogStore& logs) {
+  ReplicaSummary summary{
+      .partition = partition, .replica = {}, .last = {}, .voters = {}, .damage = {}};
+  const auto read = [&]() -> Status {
+    const CheckedLog log = QUORATE_TRY(CheckLog(partition, number, store, logs));
+    const auto members = QUORATE_TRY(consensus::ConfState::Decode(log.stored.conf_state));
+    summary.replica = log.stored.identity.replica;
+    summary.last = {.lsn = log.stored.last, .term = log.stored.last_term};
+    if (!log.members_change && !members.joint()) {
+      summary.voters = members.voters;
+    }
+    return Ok();
+  };
+  if (const Status done = read(); !done) {
+    summary.damage = done.error().message();
+  }
+  return summary;
+}
+
+Status ReadMeta(PartitionId number, const kv::Store& store, NodeSummary& summary) {
+  const txn::Snapshot meta = QUORATE_TRY(txn::Snapshot::Take(number, store));
+  for (const auto& [name, record] : QUORATE_TRY(ReadDirectory(meta))) {
+    summary.repositories.push_back({.partition = record.partition, .name = name});
+  }
+  for (const auto& [node, record] : QUORATE_TRY(ReadNodes(meta))) {
+    if (record.state != NodeRecord::State::kRemoved) {
+      summary.nodes.push_back(
+          {.node = node, .incarnation = record.incarnation, .address = record.peer_address});
+    }
+  }
+  return Ok();
+}
+
+Error CannotPlan(std::string why) {
+  return Error(Code::kInvalidArgument, std::move(why));
+}
+
+Status CheckFit(const std::vector<NodeSummary>& survivors) {
+  if (survivors.empty()) {
+    return CannotPlan("no survivor is given");
+  }
+  std::set<NodeId> seen;
+  for (const NodeSummary& survivor : survivors) {
+    if (survivor.cluster != survivors.front().cluster) {
+      return CannotPlan(fmt::format("nodes {} and {} belong to different clusters",
+                                    survivors.front().node.value, survivor.node.value));
+    }
+    if (!seen.insert(survivor.node).second) {
+      return CannotPlan(fmt::format("node {} is given twice", survivor.node.value));
+    }
+  }
+  return Ok();
+}
+
+// Of the usable replicas of a group the one with the longest log; of equal ones that on the first node.
+RecoveryPlan::Group Choose(PartitionId partition, const std::vector<NodeSummary>& survivors) {
+  RecoveryPlan::Group group{.partition = partition, .repository = {}, .from = {}, .last = {}};
+  std::set<ReplicaId> usable;
+  const ReplicaSummary* chosen = nullptr;
+  for (const NodeSummary& survivor : survivors) {
+    const auto replica =
+        std::ranges::find(survivor.replicas, partition, &ReplicaSummary::partition);
+    if (replica == survivor.replicas.end() || !replica->damage.empty()) {
+      continue;
+    }
+    usable.insert(replica->replica);
+    const auto length = [](const Position& last) { return std::pair(last.term, last.lsn); };
+    if (chosen == nullptr || length(replica->last) > length(chosen->last)) {
+      chosen = &*replica;
+      group.from = survivor.node;
+      group.last = replica->last;
+    }
+  }
+  if (chosen != nullptr && !chosen->voters.empty()) {
+    const auto voters = std::ranges::count_if(
+        chosen->voters, [&usable](ReplicaId voter) { return usable.contains(voter); });
+    group.complete = static_cast<std::size_t>(voters) > chosen->voters.size() / 2;
+  }
+  return group;
+}
+
+// The members of the new cluster. The chosen directory must know each of them.
+Status ListNodes(const std::vector<NodeSummary>& survivors, const NodeSummary& directory,
+                 RecoveryPlan& plan) {
+  for (const NodeSummary& survivor : survivors) {
+    const auto listed = std::ranges::find(directory.nodes, survivor.node, &ListedNode::node);
+    const bool known =
+        listed != directory.nodes.end() && listed->incarnation == survivor.incarnation;
+    if (!known && survivors.size() > 1) {
+      return CannotPlan(fmt::format("node {} is no member of the cluster any more. Leave it out",
+                                    survivor.node.value));
+    }
+    plan.survivors.push_back(known ? *listed
+                                   : ListedNode{.node = survivor.node,
+                                                .incarnation = survivor.incarnation,
+                                                .address = {}});
+  }
+  for (const ListedNode& listed : directory.nodes) {
+    if (std::ranges::find(survivors, listed.node, &NodeSummary::node) == survivors.end()) {
+      plan.given_up.push_back(listed.node);
+    }
+  }
+  return Ok();
+}
+
+// The end of the directory's log may create repositories that its state does not list yet. They have
+// replicas.
+void AddUnlisted(const std::vector<NodeSummary>& survivors, RecoveryPlan& plan) {
+  std::set<PartitionId> planned;
+  for (const RecoveryPlan::Group& group : plan.groups) {
+    planned.insert(group.partition);
+  }
+  for (const NodeSummary& survivor : survivors) {
+    for (const ReplicaSummary& replica : survivor.replicas) {
+      if (planned.insert(replica.partition).second) {
+        plan.groups.push_back(Choose(replica.partition, survivors));
+      }
+    }
+  }
+}
+
+// The data of `partition` on this node: its replica, or the newest one that was set aside.
+PartitionId NumberOf(PartitionId partition, const LocalRecords& records,
+                     const log::LogStore& logs) {
+  const PartitionId in_use = records.StoredAs(partition);
+  const Result<log::Member> member = logs.FindMember(in_use);
+  if (member || member.error().code() != Code::kNotFound) {
+    return in_use;
+  }
+  PartitionId newest{};
+  for (const PartitionId number : records.SetAside()) {
+    if (LocalRecords::PartitionOf(number) == partition && logs.FindMember(number)) {
+      newest = std::max(newest, number);
+    }
+  }
+  return newest == PartitionId{} ? in_use : newest;
+}
+
+}  // namespace
+
+Result<NodeSummary> Summarize(kv::Store& store, const log::LogStore& logs) {
+  LocalRecords records(store);
+  QUORATE_TRY(records.Load());
+  if (!records.identity()) {
+    return CannotPlan("the data directory has never been part of a cluster");
+  }
+  NodeSummary summary{.cluster = records.identity()->cluster,
+                      .node = records.identity()->node,
+                      .incarnation = records.identity()->incarnation,
+                      .replicas = {},
+                      .nodes = {},
+                      .repositories = {}};
+  std::set<PartitionId> partitions;
+  for (const PartitionId number : QUORATE_TRY(logs.Partitions())) {
+    const PartitionId partition = LocalRecords::PartitionOf(number);
+    if (NumberOf(partition, records, logs) == number) {  // Not a copy that was cut off.
+      partitions.insert(partition);
+    }
+  }
+  for (const PartitionId partition : partitions) {
+    summary.replicas.push_back(
+        SummarizeReplica(partition, NumberOf(partition, records, logs), store, logs));
+  }
+  if (partitions.contains(kMetaPartition) && summary.replicas.front().damage.empty()) {
+    const Status read = ReadMeta(NumberOf(kMetaPartition, records, logs), store, summary);
+    if (!read) {
+      summary.replicas.front().damage = read.error().message();
+    }
+  }
+  return summary;
+}
+
+Result<RecoveryPlan> PlanRecovery(const std::vector<NodeSummary>& given) {
+  std::vector<NodeSummary> survivors = given;
+  std::ranges::sort(survivors, {}, &NodeSummary::node);
+  QUORATE_TRY(CheckFit(survivors));
+  RecoveryPlan plan;
+  plan.groups.push_back(Choose(kMetaPartition, survivors));
+  const auto directory = std::ranges::find(survivors, plan.groups.front().from, &NodeSummary::node);
+  if (directory == survivors.end()) {
+    return CannotPlan("no survivor has a readable directory of repositories");
+  }
+  QUORATE_TRY(ListNodes(survivors, *directory, plan));
+  for (const ListedRepository& repository : directory->repositories) {
+    plan.groups.push_back(Choose(repository.partition, survivors));
+    plan.groups.back().repository = repository.name;
+  }
+  AddUnlisted(survivors, plan);
+  return plan;
+}
+
+Status Recover(const RecoveryPlan& plan, const std::string& cluster, kv::Store& store,
+               const log::LogStore& logs) {
+  LocalRecords records(store);
+  QUORATE_TRY(records.Load());
+  NodeIdentity identity = records.identity().value();
+  identity.cluster = cluster;
+  RecoveryRest rest{.given_up = plan.given_up, .addresses = {}};
+  for (const ListedNode& survivor : plan.survivors) {
+    if (survivor.node != identity.node) {
+      rest.addresses.push_back(survivor.address);
+    }
+  }
+  kv::WriteBatch batch;
+  LocalRecords::PutRecovery(identity, rest, batch);
+  for (const RecoveryPlan::Group& group : plan.groups) {
+    const PartitionId number = NumberOf(group.partition, records, logs);
+    if (group.from == identity.node) {
+      if (number != records.StoredAs(group.partition)) {
+        LocalRecords::PutBack(group.partition, number, batch);
+      }
+      const CheckedLog log = QUORATE_TRY(CheckLog(group.partition, number, store, logs));
+      consensus::ConfState alone;
+      alone.voters = {log.stored.identity.replica};
+      log::ForceMembers(number, log.stored, log.applied, alone.Encode(), batch);
+    } else if (group.from != NodeId{}) {
+      // The old data may be needed if the chosen replica turns out to be damaged.
+      if (group.partition != kMetaPartition && logs.FindMember(number)) {
+        LocalRecords::PutSetAside(number, batch);
+      }
+      LocalRecords::PutNumber(group.partition, records.NumberOfNextCopy(group.partition), batch);
+    }
+  }
+  return store.Write(std::move(batch), {.sync = true});
+}
+
+}  // namespace quorate::cluster

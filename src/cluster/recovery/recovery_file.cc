@@ -1,0 +1,181 @@
+#include "cluster/recovery/recovery_file.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/digest.h"
+
+namespace quorate::cluster {
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr int kFormat = 1;
+constexpr std::size_t kClusterBytes = 16;
+
+std::string PathIn(const std::string& data) {
+  return data + "/recovery";
+}
+
+Json ToJson(const NodeSummary& summary) {
+  Json replicas = Json::array();
+  for (const ReplicaSummary& replica : summary.replicas) {
+    Json voters = Json::array();
+    for (const ReplicaId voter : replica.voters) {
+      voters.push_back(voter.value);
+    }
+    replicas.push_back({{"partition", replica.partition.value},
+                        {"replica", replica.replica.value},
+                        {"term", replica.last.term.value},
+                        {"lsn", replica.last.lsn.value},
+                        {"voters", voters},
+                        {"damage", Printable(replica.damage)}});
+  }
+  Json nodes = Json::array();
+  for (const ListedNode& node : summary.nodes) {
+    nodes.push_back(
+        {{"id", node.node.value}, {"incarnation", node.incarnation}, {"peer", node.address}});
+  }
+  Json repositories = Json::array();
+  for (const ListedRepository& repository : summary.repositories) {
+    repositories.push_back({{"partition", repository.partition.value}, {"name", repository.name}});
+  }
+  return {{"format", kFormat},
+          {"cluster", HexEncode(summary.cluster)},
+          {"node", summary.node.value},
+          {"incarnation", summary.incarnation},
+          {"replicas", std::move(replicas)},
+          {"nodes", std::move(nodes)},
+          {"repositories", std::move(repositories)}};
+}
+
+// Throws what the JSON library throws if a field is missing or has another type.
+NodeSummary FromJson(const Json& json) {
+  const auto number = [](const Json& object, const char* field) {
+    return object.at(field).get<std::uint64_t>();
+  };
+  NodeSummary summary{.cluster = HexDecode(json.at("cluster").get<std::string>()).value_or(""),
+                      .node = NodeId{number(json, "node")},
+                      .incarnation = number(json, "incarnation"),
+                      .replicas = {},
+                      .nodes = {},
+                      .repositories = {}};
+  for (const Json& replica : json.at("replicas")) {
+    ReplicaSummary& read = summary.replicas.emplace_back();
+    read = {.partition = PartitionId{number(replica, "partition")},
+            .replica = ReplicaId{number(replica, "replica")},
+            .last = {.lsn = Lsn{number(replica, "lsn")}, .term = Term{number(replica, "term")}},
+            .voters = {},
+            .damage = replica.at("damage").get<std::string>()};
+    for (const Json& voter : replica.at("voters")) {
+      read.voters.push_back(ReplicaId{voter.get<std::uint64_t>()});
+    }
+  }
+  for (const Json& node : json.at("nodes")) {
+    summary.nodes.push_back({.node = NodeId{number(node, "id")},
+                             .incarnation = number(node, "incarnation"),
+                             .address = node.at("peer").get<std::string>()});
+  }
+  for (const Json& repository : json.at("repositories")) {
+    summary.repositories.push_back({.partition = PartitionId{number(repository, "partition")},
+                                    .name = repository.at("name").get<std::string>()});
+  }
+  return summary;
+}
+
+Error OtherRelease() {
+  return Error(Code::kInvalidArgument, "was written by another release");
+}
+
+}  // namespace
+
+std::string EncodeSummary(const NodeSummary& summary) {
+  return ToJson(summary).dump(1);
+}
+
+Status Survivors::Add(std::string_view text) {
+  try {
+    const Json json = Json::parse(text);
+    if (json.at("format").get<int>() != kFormat) {
+      return OtherRelease();
+    }
+    nodes_.push_back(FromJson(json));
+    texts_.push_back(json.dump());
+    return Ok();
+  } catch (const Json::exception&) {
+    return Error(Code::kInvalidArgument,
+                 "is no summary; `quorate recover summary DATA > FILE` makes one");
+  }
+}
+
+const NodeSummary* Survivors::Find(NodeId node) const {
+  const auto found = std::ranges::find(nodes_, node, &NodeSummary::node);
+  return found == nodes_.end() ? nullptr : &*found;
+}
+
+std::string Survivors::cluster() const {
+  std::vector<std::string> sorted = texts_;
+  std::ranges::sort(sorted);
+  Sha256Hasher hasher;
+  for (const std::string& text : sorted) {
+    hasher.Update(text);
+  }
+  return std::string(hasher.Finish().view().substr(0, kClusterBytes));
+}
+
+std::string EncodeRecovery(const StoredRecovery& recovery) {
+  const Json json = {{"format", kFormat},
+                     {"coordinator", recovery.coordinator.value},
+                     {"decided", recovery.decided},
+                     {"summaries", recovery.survivors.texts()}};
+  return json.dump(1) + "\n";
+}
+
+Result<StoredRecovery> DecodeRecovery(std::string_view text) {
+  try {
+    const Json json = Json::parse(text);
+    if (json.at("format").get<int>() != kFormat) {
+      return OtherRelease();
+    }
+    StoredRecovery recovery{.coordinator = NodeId{json.at("coordinator").get<std::uint64_t>()},
+                            .decided = json.at("decided").get<bool>()};
+    for (const Json& summary : json.at("summaries")) {
+      QUORATE_TRY(recovery.survivors.Add(summary.get<std::string>()));
+    }
+    return recovery;
+  } catch (const Json::exception&) {
+    return Error(Code::kInvalidArgument, "is damaged");
+  }
+}
+
+Result<std::optional<StoredRecovery>> LoadRecovery(const std::string& data,
+                                                   env::FileSystem& files) {
+  const std::string path = PathIn(data);
+  if (!files.Exists(path)) {
+    return std::optional<StoredRecovery>();
+  }
+  Result<StoredRecovery> recovery = DecodeRecovery(QUORATE_TRY(files.ReadFile(path)));
+  if (!recovery) {
+    return Error(Code::kCorruption, path + " " + recovery.error().message());
+  }
+  return std::optional<StoredRecovery>(*std::move(recovery));
+}
+
+Status SaveRecovery(const StoredRecovery& recovery, const std::string& data,
+                    env::FileSystem& files) {
+  // Synced before it gets its name: a power cut may not replace a promise by an empty file.
+  const std::string next = PathIn(data) + ".new";
+  QUORATE_TRY(files.WriteFile(next, EncodeRecovery(recovery)));
+  QUORATE_TRY(files.Sync(next));
+  QUORATE_TRY(files.Rename(next, PathIn(data)));
+  return files.Sync(data);
+}
+
+Status RemoveRecovery(const std::string& data, env::FileSystem& files) {
+  QUORATE_TRY(files.RemoveAll(PathIn(data)));
+  return files.Sync(data);
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,61 @@
+// The summaries of a recovery as text, and the file in a data directory that has a running node take part
+// in one.
+//
+//   DATA/recovery    every survivor stores it before any of them goes on (LiveRecovery). Once it is
+//                    decided, the next start carries it out and removes the file.
+//
+// docs/formats/data_directory.md.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/recovery/recovery.h"
+#include "env/file_system.h"
+
+namespace quorate::cluster {
+
+// JSON of several lines, without a final line feed.
+std::string EncodeSummary(const NodeSummary& summary);
+
+// The summaries with which a recovery is planned.
+class Survivors {
+ public:
+  // `text` is what EncodeSummary() returned. kInvalidArgument: it is something else, or was written by
+  // another release.
+  Status Add(std::string_view text);
+
+  const std::vector<NodeSummary>& nodes() const { return nodes_; }
+  const std::vector<std::string>& texts() const { return texts_; }
+  const NodeSummary* Find(NodeId node) const;
+  // The id of the cluster that they become. It follows from the summaries, in whatever order, so that
+  // each survivor finds the same.
+  std::string cluster() const;
+
+ private:
+  std::vector<NodeSummary> nodes_;
+  std::vector<std::string> texts_;  // Each on one line.
+};
+
+struct StoredRecovery {
+  NodeId coordinator;    // The node that decides.
+  bool decided = false;  // Every survivor has stored it, so nothing can prevent it any more.
+  Survivors survivors{};
+};
+
+std::string EncodeRecovery(const StoredRecovery& recovery);
+// kInvalidArgument.
+Result<StoredRecovery> DecodeRecovery(std::string_view text);
+
+// Each blocks. `data` is the data directory. A change is durable when the function returns; after a crash
+// the file is the old or the new one.
+Result<std::optional<StoredRecovery>> LoadRecovery(const std::string& data, env::FileSystem& files);
+Status SaveRecovery(const StoredRecovery& recovery, const std::string& data,
+                    env::FileSystem& files);
+Status RemoveRecovery(const std::string& data, env::FileSystem& files);
+
+}  // namespace quorate::cluster

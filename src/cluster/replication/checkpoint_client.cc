@@ -1,0 +1,144 @@
+#include "cluster/replication/checkpoint_client.h"
+
+#include <future>
+#include <memory>
+#include <optional>
+#include <thread>
+#include <utility>
+
+namespace quorate::cluster {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+constexpr seconds kPatience(30);
+constexpr seconds kPackPatience(600);  // Other objects than those of small pushes take a while.
+constexpr milliseconds kPause(300);
+
+template <class Answer>
+Result<Answer> Decode(const Result<std::string>& bytes) {
+  if (!bytes) {
+    return bytes.error();
+  }
+  std::optional<Answer> answer = DecodeFields<Answer>(*bytes);
+  if (!answer) {
+    return Error(Code::kInvalidArgument, "the answer about a checkpoint cannot be read");
+  }
+  return *std::move(answer);
+}
+
+std::vector<git::StoredFile> FilesOf(const std::vector<internal::CheckpointFile>& files) {
+  std::vector<git::StoredFile> stored;
+  stored.reserve(files.size());
+  for (const internal::CheckpointFile& file : files) {
+    stored.push_back({.name = file.name, .size = file.size});
+  }
+  return stored;
+}
+
+}  // namespace
+
+Status CheckpointClient::Open(PartitionId partition, bool complete, milliseconds lost_max) {
+  const internal::OpenCheckpointCall call{
+      .partition = partition, .ticket = random_.Next(), .complete = complete};
+  while (true) {
+    opened_ = QUORATE_TRY(Decode<internal::OpenCheckpointAnswer>(
+        Ask(internal::kOpenCheckpoint, call, kPatience, lost_max)));
+    if (opened_.checkpoint != 0) {
+      files_ = FilesOf(opened_.files);
+      return Ok();
+    }
+    QUORATE_TRY(Pause(kPause));
+  }
+}
+
+void CheckpointClient::Close() {
+  static_cast<void>(AskOnce(
+      internal::kCloseCheckpoint,
+      EncodeFields(internal::CloseCheckpointCall{.checkpoint = opened_.checkpoint}), kPatience));
+}
+
+Result<internal::ReadStateAnswer> CheckpointClient::ReadState(const std::string& after) {
+  const internal::ReadStateCall call{.checkpoint = opened_.checkpoint, .after = after};
+  return Decode<internal::ReadStateAnswer>(Ask(internal::kReadState, call, kPatience));
+}
+
+Result<git::ObjectSource::Comparison> CheckpointClient::Compare(std::uint8_t first,
+                                                                const git::GroupedNames& other) {
+  const internal::CompareObjectsCall call{.checkpoint = opened_.checkpoint,
+                                          .first = first,
+                                          .bits = other.bits,
+                                          .salt = other.salt,
+                                          .digests = other.digests};
+  auto answer = QUORATE_TRY(
+      Decode<internal::CompareObjectsAnswer>(Ask(internal::kCompareObjects, call, kPatience)));
+  return Comparison{.objects = answer.objects, .names = std::move(answer.names)};
+}
+
+Result<std::vector<git::StoredFile>> CheckpointClient::Pack(std::string_view names) {
+  const internal::PackObjectsCall call{.checkpoint = opened_.checkpoint,
+                                       .names = std::string(names)};
+  const auto answer = QUORATE_TRY(
+      Decode<internal::PackObjectsAnswer>(Ask(internal::kPackObjects, call, kPackPatience)));
+  return FilesOf(answer.files);
+}
+
+Result<std::string> CheckpointClient::Read(const std::string& name, std::uint64_t offset) {
+  Result<std::string> piece =
+      Ask(internal::kReadFile,
+          internal::ReadFileCall{.checkpoint = opened_.checkpoint, .name = name, .offset = offset},
+          kPatience);
+  if (piece && on_piece_) {
+    QUORATE_TRY(on_piece_(piece->size()));
+  }
+  return piece;
+}
+
+// The answer may come after the caller has given up.
+Result<std::string> CheckpointClient::AskOnce(std::string_view method, const std::string& request,
+                                              milliseconds patience) {
+  QUORATE_TRY(CheckCancelled());
+  const auto answer = std::make_shared<std::promise<Result<std::string>>>();
+  std::future<Result<std::string>> answered = answer->get_future();
+  // A record is sent whole, and may be larger than a piece of a file.
+  const auto channel =
+      method == internal::kReadState ? peer::Channel::kCalls : peer::Channel::kBulk;
+  links_.Call(from_, channel, std::string(method), request, patience,
+              [answer](Result<std::string> result) { answer->set_value(std::move(result)); });
+  while (answered.wait_for(kPause) != std::future_status::ready) {
+    QUORATE_TRY(CheckCancelled());
+  }
+  return answered.get();
+}
+
+template <class Call>
+Result<std::string> CheckpointClient::Ask(std::string_view method, const Call& call,
+                                          milliseconds patience, milliseconds lost_max) {
+  const std::string request = EncodeFields(call);
+  std::optional<std::chrono::nanoseconds> lost_since;
+  while (true) {
+    Result<std::string> answer = AskOnce(method, request, patience);
+    const bool lost = !answer && (answer.error().code() == Code::kUnavailable ||
+                                  answer.error().code() == Code::kOutcomeUnknown);
+    const std::chrono::nanoseconds now = clock_.Monotonic();
+    if (!lost || now - lost_since.value_or(now) >= lost_max) {
+      return answer;
+    }
+    lost_since = lost_since.value_or(now);
+    QUORATE_TRY(Pause(kPause));
+  }
+}
+
+Status CheckpointClient::Pause(milliseconds time) const {
+  std::this_thread::sleep_for(time);
+  return CheckCancelled();
+}
+
+Status CheckpointClient::CheckCancelled() const {
+  return cancelled_ && cancelled_()
+             ? Status(Error(Code::kCancelled, "the copy of a partition was given up"))
+             : Ok();
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,83 @@
+#include "cluster/replication/checkpoint_copy.h"
+
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/fault_point.h"
+#include "cluster/replication/checkpoint_client.h"
+#include "objects/store_copy.h"
+#include "txn/transaction_manager.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr int kCheckpointsMax = 5;
+
+// In pieces and unsynced. The caller's next synced write covers them, because the store keeps a prefix
+// of what was written.
+Status CopyRecords(CheckpointClient& source, PartitionId number, kv::Store& store) {
+  std::string prefix;
+  AppendBigEndian64(prefix, number.value);
+  kv::WriteBatch empty;
+  txn::EraseState(number, empty);  // Of a copy that was cut off.
+  QUORATE_TRY(store.Write(std::move(empty), {}));
+  std::string after;
+  for (bool last = false; !last;) {
+    auto page = QUORATE_TRY(source.ReadState(after));
+    last = page.last;
+    if (!page.records.empty()) {
+      after = page.records.back().first;
+    } else if (!last) {
+      return Error(Code::kUnavailable, "a page of the checkpoint is empty");
+    }
+    kv::WriteBatch batch;
+    for (auto& [key, value] : page.records) {
+      batch.Put(kv::Family::kState, prefix + key, std::move(value));
+    }
+    QUORATE_TRY(store.Write(std::move(batch), {}));
+  }
+  kv::WriteBatch durable;
+  txn::RecordObjectsDurable(number, source.opened().lsn, durable);
+  return store.Write(std::move(durable), {});
+}
+
+Status CopyAll(CheckpointClient& source, git::StoreCopy& objects, PartitionId number,
+               kv::Store& store) {
+  QUORATE_TRY(objects.Run(source));
+  QUORATE_FAULT("cluster.copy_after_files");
+  return CopyRecords(source, number, store);
+}
+
+}  // namespace
+
+Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env, kv::Store& store,
+                              const DataDirectory& data, peer::Links& links) {
+  const bool has_old = request.old != nullptr && request.old->has_objects();
+  git::StoreCopy objects({.to = data.partition(request.number) + "/objects",
+                          .format = request.format,
+                          .old = has_old ? &request.old->objects() : nullptr,
+                          .on_progress = request.on_progress},
+                         env.files, env.random);
+  for (int checkpoint = 1;; ++checkpoint) {
+    CheckpointClient source(links, env.clock, env.random, request.from, request.cancelled,
+                            request.on_piece);
+    QUORATE_TRY(
+        source.Open(request.partition, request.complete,
+                    checkpoint == 1 ? std::chrono::seconds(0) : CheckpointClient::kLostMax));
+    const Status copied = CopyAll(source, objects, request.number, store);
+    if (copied) {
+      source.Close();
+      return CopiedState{.position = {.lsn = source.opened().lsn, .term = source.opened().term},
+                         .conf_state = source.opened().conf_state,
+                         .object_bytes = objects.bytes_copied()};
+    }
+    // The other node was restarted, or has closed the partition. The files that are here stay.
+    const bool again = copied.error().code() == Code::kNotFound && checkpoint < kCheckpointsMax;
+    if (!again) {
+      source.Close();
+      return copied.error();
+    }
+  }
+}
+
+}  // namespace quorate::cluster

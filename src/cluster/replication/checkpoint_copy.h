@@ -1,0 +1,49 @@
+// Copies the state of a partition from another node, for a replica that lacks entries of the log, or
+// that does not exist yet.
+//
+// The copy is made under a number of its own (LocalRecords), beside the replica that it replaces. Until
+// LocalRecords::Switch() it is not used, and the next start removes it. It has second names for the
+// packs of that replica, so only new objects are sent (objects/store_copy.h). A copy goes on after a
+// lost connection, and after a restart of the other node.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/common/node_env.h"
+#include "cluster/disk/data_directory.h"
+#include "cluster/partition/partition.h"
+#include "consensus/entry.h"
+#include "peer/links.h"
+
+namespace quorate::cluster {
+
+struct CopyRequest {
+  PartitionId partition;
+  PartitionId number;  // Where the copy is made.
+  NodeId from;         // Its replica is open and has every entry that was dropped.
+  git::ObjectFormat format = git::ObjectFormat::kSha1;
+  std::shared_ptr<Partition> old{};  // The replica that it replaces, if that is open and sound.
+  bool complete = false;             // internal::OpenCheckpointCall
+  std::function<bool()> cancelled{};
+  std::function<void(std::uint64_t done, std::uint64_t all)> on_progress{};  // Bytes of objects.
+  // Runs after each piece of a file has arrived. It may block, and an error ends the copy.
+  std::function<Status(std::size_t bytes)> on_piece{};
+};
+
+// What the log of the copied replica begins with.
+struct CopiedState {
+  Position position;
+  std::string conf_state;          // As of that position.
+  std::uint64_t object_bytes = 0;  // That were sent.
+};
+
+// Everything is durable when it returns, but for the replica's log (LogStore::Install()). Blocks.
+//   kUnavailable, kOutcomeUnknown, kNotFound   the other node cannot serve it now
+Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env, kv::Store& store,
+                              const DataDirectory& data, peer::Links& links);
+
+}  // namespace quorate::cluster

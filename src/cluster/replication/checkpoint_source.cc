@@ -1,0 +1,269 @@
+#include "cluster/replication/checkpoint_source.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <future>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "cluster/rpc/calls.h"
+#include "cluster/rpc/wait_until_current.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kUnusedMax(120);
+constexpr std::size_t kPageBytes = 1 << 20;
+constexpr long kTurnsMax = 2;
+constexpr std::chrono::seconds kBarrierPatience(20);
+constexpr int kApplyAttempts = 1000;             // Every 10 ms.
+constexpr std::chrono::seconds kWaitingMax(10);  // Without being asked again.
+
+Error Malformed() {
+  return Error(Code::kInvalidArgument, "a call about a checkpoint cannot be read");
+}
+
+std::string PrefixOf(PartitionId stored_as) {
+  std::string prefix;
+  AppendBigEndian64(prefix, stored_as.value);
+  return prefix;
+}
+
+// Another replica of the group was closed before this call. The barrier shows that no later leader has
+// got entries to it, and those of this leader are in its log.
+Status ApplyWholeLog(Partition& partition) {
+  QUORATE_TRY(internal::WaitUntilCurrent(partition.transactions(), kBarrierPatience));
+  const Partition::Group group = partition.DescribeGroup();
+  for (int attempt = 0; group.leading && attempt < kApplyAttempts; ++attempt) {
+    if (partition.DescribeGroup().applied >= group.last) {
+      return Ok();
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  }
+  return Error(Code::kUnavailable, "this replica does not lead, or does not apply its log");
+}
+
+std::vector<internal::CheckpointFile> Described(const std::vector<git::StoredFile>& files) {
+  std::vector<internal::CheckpointFile> described;
+  described.reserve(files.size());
+  for (const git::StoredFile& file : files) {
+    described.push_back({.name = file.name, .size = file.size});
+  }
+  return described;
+}
+
+}  // namespace
+
+Result<std::string> CheckpointSource::Answer(NodeId from, std::string_view method,
+                                             std::string_view request) {
+  if (method == internal::kOpenCheckpoint) {
+    return Open(from, request);
+  }
+  if (method == internal::kReadState) {
+    return ReadState(request);
+  }
+  if (method == internal::kCompareObjects) {
+    return CompareObjects(request);
+  }
+  if (method == internal::kPackObjects) {
+    return PackObjects(request);
+  }
+  if (method == internal::kReadFile) {
+    return ReadFile(request);
+  }
+  if (method == internal::kCloseCheckpoint) {
+    return Close(request);
+  }
+  return Error(Code::kInvalidArgument, fmt::format("this release does not know {}", method));
+}
+
+Result<std::string> CheckpointSource::Open(NodeId from, std::string_view request) {
+  const auto call = DecodeFields<internal::OpenCheckpointCall>(request);
+  if (!call) {
+    return Malformed();
+  }
+  const std::shared_ptr<Partition> partition = find_(call->partition);
+  if (partition == nullptr) {
+    return Error(Code::kUnavailable, "the partition is not open here");
+  }
+  // A node copies a partition once at a time. If it asks again, it has lost the answer, or has given up.
+  ReleaseIf([&](const Checkpoint& one) {
+    return one.from == from && one.partition->id() == call->partition;
+  });
+  Turn turn;
+  if (partition->has_objects()) {
+    turn = TakeTurn(call->ticket);
+    if (turn == nullptr) {
+      return EncodeFields(internal::OpenCheckpointAnswer{});
+    }
+  }
+  if (call->complete) {
+    QUORATE_TRY(ApplyWholeLog(*partition));
+  }
+  // The snapshot first: the files then have all objects of its entries, and perhaps more.
+  const Partition::GroupSnapshot state = QUORATE_TRY(partition->TakeGroupSnapshot());
+  std::unique_ptr<git::StoreSource> objects;
+  internal::OpenCheckpointAnswer answer{.lsn = state.snapshot.lsn(),
+                                        .term = state.snapshot.position().term,
+                                        .conf_state = state.members.Encode(),
+                                        .files = {}};
+  if (partition->has_objects()) {
+    objects = QUORATE_TRY(git::StoreSource::Open(
+        partition->objects(),
+        {.files = env_.files, .children = env_.children, .random = env_.random},
+        partition->stopping()));
+    answer.files = Described(objects->files());
+  }
+  answer.checkpoint = env_.random.Next() | 1;
+  const MutexLock lock(mutex_);
+  checkpoints_.emplace(answer.checkpoint, std::make_shared<Checkpoint>(
+                                              Checkpoint{.from = from,
+                                                         .turn = std::move(turn),
+                                                         .partition = partition,
+                                                         .snapshot = state.snapshot,
+                                                         .objects = std::move(objects),
+                                                         .last_used = env_.clock.Monotonic()}));
+  return EncodeFields(answer);
+}
+
+// Null: others are before the caller.
+CheckpointSource::Turn CheckpointSource::TakeTurn(std::uint64_t ticket) {
+  const std::chrono::nanoseconds now = env_.clock.Monotonic();
+  const MutexLock lock(mutex_);
+  std::erase_if(waiting_, [&](const Waiting& caller) {
+    return caller.ticket != ticket && now - caller.last_asked > kWaitingMax;
+  });
+  auto place = std::ranges::find(waiting_, ticket, &Waiting::ticket);
+  if (place == waiting_.end()) {
+    place = waiting_.insert(place, Waiting{.ticket = ticket, .last_asked = now});
+  }
+  place->last_asked = now;
+  const long taken = turns_.use_count() - 1;
+  if (place - waiting_.begin() >= kTurnsMax - taken) {
+    return nullptr;
+  }
+  waiting_.erase(place);
+  return turns_;
+}
+
+Result<std::shared_ptr<CheckpointSource::Checkpoint>> CheckpointSource::Use(std::uint64_t id) {
+  const MutexLock lock(mutex_);
+  const auto found = checkpoints_.find(id);
+  if (found == checkpoints_.end()) {
+    return Error(Code::kNotFound, "the checkpoint was released");
+  }
+  found->second->last_used = env_.clock.Monotonic();
+  return found->second;
+}
+
+Result<std::shared_ptr<CheckpointSource::Checkpoint>> CheckpointSource::UseObjects(
+    std::uint64_t id) {
+  std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(Use(id));
+  if (checkpoint->objects == nullptr) {
+    return Error(Code::kInvalidArgument, "the checkpoint has no objects");
+  }
+  return checkpoint;
+}
+
+Result<std::string> CheckpointSource::ReadState(std::string_view request) {
+  const auto call = DecodeFields<internal::ReadStateCall>(request);
+  if (!call) {
+    return Malformed();
+  }
+  const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(Use(call->checkpoint));
+  const PartitionId stored_as = checkpoint->snapshot.partition();
+  const std::string prefix = PrefixOf(stored_as);
+  std::string first = prefix + call->after;
+  if (!call->after.empty()) {
+    first.push_back('\0');  // The next key.
+  }
+  internal::ReadStateAnswer answer;
+  const auto it = checkpoint->snapshot.view().NewIterator(kv::Family::kState, first,
+                                                          PrefixOf(stored_as.Next()));
+  std::size_t bytes = 0;
+  for (; it->Valid() && bytes < kPageBytes; it->Next()) {
+    answer.records.emplace_back(it->key().substr(prefix.size()), it->value());
+    bytes += it->key().size() + it->value().size();
+  }
+  QUORATE_TRY(it->status());
+  answer.last = !it->Valid();
+  return EncodeFields(answer);
+}
+
+Result<std::string> CheckpointSource::ReadFile(std::string_view request) {
+  const auto call = DecodeFields<internal::ReadFileCall>(request);
+  if (!call) {
+    return Malformed();
+  }
+  const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call->checkpoint));
+  return checkpoint->objects->Read(call->name, call->offset);
+}
+
+Result<std::string> CheckpointSource::CompareObjects(std::string_view request) {
+  const auto call = DecodeFields<internal::CompareObjectsCall>(request);
+  if (!call) {
+    return Malformed();
+  }
+  const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call->checkpoint));
+  auto compared = QUORATE_TRY(checkpoint->objects->Compare(
+      call->first, {.bits = call->bits, .salt = call->salt, .digests = call->digests}));
+  return EncodeFields(internal::CompareObjectsAnswer{.objects = compared.objects,
+                                                     .names = std::move(compared.names)});
+}
+
+Result<std::string> CheckpointSource::PackObjects(std::string_view request) {
+  const auto call = DecodeFields<internal::PackObjectsCall>(request);
+  if (!call) {
+    return Malformed();
+  }
+  const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call->checkpoint));
+  return EncodeFields(internal::PackObjectsAnswer{
+      .files = Described(QUORATE_TRY(checkpoint->objects->Pack(call->names)))});
+}
+
+Result<std::string> CheckpointSource::Close(std::string_view request) {
+  const auto call = DecodeFields<internal::CloseCheckpointCall>(request);
+  if (!call) {
+    return Malformed();
+  }
+  std::shared_ptr<Checkpoint> closed;  // Released without the mutex.
+  const MutexLock lock(mutex_);
+  if (const auto found = checkpoints_.find(call->checkpoint); found != checkpoints_.end()) {
+    closed = std::move(found->second);
+    checkpoints_.erase(found);
+  }
+  return std::string();
+}
+
+void CheckpointSource::Expire(bool all) {
+  const std::chrono::nanoseconds now = env_.clock.Monotonic();
+  ReleaseIf([&](const Checkpoint& one) { return all || now - one.last_used > kUnusedMax; });
+}
+
+template <class Condition>
+void CheckpointSource::ReleaseIf(Condition condition) {
+  std::vector<std::shared_ptr<Checkpoint>> released;  // Without the mutex.
+  const std::chrono::nanoseconds now = env_.clock.Monotonic();
+  const MutexLock lock(mutex_);
+  for (auto at = checkpoints_.begin(); at != checkpoints_.end();) {
+    if (at->second.use_count() > 1) {  // A call runs.
+      at->second->last_used = now;
+    }
+    if (condition(std::as_const(*at->second))) {
+      released.push_back(std::move(at->second));
+      at = checkpoints_.erase(at);
+    } else {
+      ++at;
+    }
+  }
+}
+
+std::size_t CheckpointSource::open() const {
+  const MutexLock lock(mutex_);
+  return checkpoints_.size();
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,86 @@
+// CheckpointSource serves the state of partitions to other nodes whose replicas lack entries of the
+// log.
+//
+// The other node asks for one piece after the other, so a slow link holds up nothing here, and a
+// transfer goes on after a lost connection. A checkpoint is a snapshot of the records and the objects of
+// the store (objects/store_source.h); it is released when the other node closes it, or has not asked for
+// a while. Two at most have objects to send. Other callers wait in line.
+//
+// Safe from any thread; calls block.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "cluster/common/node_env.h"
+#include "cluster/partition/partition.h"
+#include "objects/store_source.h"
+
+namespace quorate::cluster {
+
+class CheckpointSource {
+ public:
+  // Finds an open partition; null if it is not open.
+  using Find = std::function<std::shared_ptr<Partition>(PartitionId)>;
+
+  CheckpointSource(const NodeEnv& env, Find find) : env_(env), find_(std::move(find)) {}
+
+  CheckpointSource(const CheckpointSource&) = delete;
+  CheckpointSource& operator=(const CheckpointSource&) = delete;
+
+  // Answers the calls of internal/calls.h about checkpoints. kInvalidArgument: it is none of them.
+  Result<std::string> Answer(NodeId from, std::string_view method, std::string_view request);
+
+  // Releases checkpoints that nobody reads any more. To be called now and then, and with `all` before
+  // the partitions stop.
+  void Expire(bool all = false);
+
+  // Checkpoints that other nodes are copying.
+  std::size_t open() const;
+
+ private:
+  using Turn = std::shared_ptr<const void>;
+  struct Checkpoint {
+    NodeId from;  // Who copies it.
+    Turn turn;    // Null without objects.
+    std::shared_ptr<Partition> partition;
+    txn::Snapshot snapshot;
+    std::unique_ptr<git::StoreSource> objects;  // May be null.
+    std::chrono::nanoseconds last_used{0};
+  };
+  struct Waiting {
+    std::uint64_t ticket;
+    std::chrono::nanoseconds last_asked;
+  };
+
+  Result<std::string> Open(NodeId from, std::string_view request);
+  template <class Condition>
+  void ReleaseIf(Condition condition);
+  Turn TakeTurn(std::uint64_t ticket);
+  Result<std::string> CompareObjects(std::string_view request);
+  Result<std::string> PackObjects(std::string_view request);
+  Result<std::string> ReadState(std::string_view request);
+  Result<std::string> ReadFile(std::string_view request);
+  Result<std::string> Close(std::string_view request);
+  Result<std::shared_ptr<Checkpoint>> Use(std::uint64_t id);
+  Result<std::shared_ptr<Checkpoint>> UseObjects(std::uint64_t id);
+
+  const NodeEnv env_;
+  const Find find_;
+
+  mutable Mutex mutex_;  // Guards what follows.
+  std::map<std::uint64_t, std::shared_ptr<Checkpoint>> checkpoints_ QUORATE_GUARDED_BY(mutex_);
+  std::vector<Waiting> waiting_ QUORATE_GUARDED_BY(mutex_);  // In the order in which they came.
+  const Turn turns_ = std::make_shared<int>(0);              // Each turn shares it.
+};
+
+}  // namespace quorate::cluster

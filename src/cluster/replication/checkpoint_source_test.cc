@@ -1,0 +1,69 @@
+#include "cluster/replication/checkpoint_source.h"
+
+#include <gtest/gtest.h>
+
+#include "cluster/partition/partition.h"
+#include "cluster/rpc/calls.h"
+#include "cluster/testing/world.h"
+#include "env/testing/temporary_folder.h"
+#include "kv/testing/memory_store.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr PartitionId kPartition{5};
+constexpr NodeId kOne{2};
+constexpr NodeId kOther{3};
+
+class CheckpointSourceTest : public ::testing::Test {
+ protected:
+  CheckpointSourceTest() {
+    stores_->store = std::make_unique<kv::MemoryStore>();
+    stores_->states = std::make_unique<kv::GroupWriter>(*stores_->store, env_.storage.NewStrand());
+    stores_->logs = std::make_unique<log::LogStore>(
+        *stores_->store, env_.log.NewStrand(), log::LogStoreOptions{}, env_.logger, env_.metrics);
+    const ReplicaId self{1};
+    EXPECT_TRUE(Partition::Bootstrap(kPartition, self, {self}, *stores_->logs, env_.random));
+    auto [done, opened] = World::Promise<Result<std::shared_ptr<Partition>>>();
+    Partition::Open({.id = kPartition, .root = folder_.path() + "/a"}, env_, stores_,
+                    std::move(done));
+    partition_ = opened.get().value();
+  }
+  ~CheckpointSourceTest() override {
+    source_.Expire(/*all=*/true);
+    std::promise<void> stopped;
+    partition_->Stop([&stopped] { stopped.set_value(); });
+    stopped.get_future().wait();
+    partition_.reset();
+    EXPECT_TRUE(stores_->partition_count->WaitUntilNone(std::chrono::minutes(1)));
+  }
+
+  // Whether it may copy now. Each question is that of a new attempt.
+  bool Open(NodeId from) {
+    const auto answer = source_.Answer(
+        from, internal::kOpenCheckpoint,
+        EncodeFields(internal::OpenCheckpointCall{.partition = kPartition, .ticket = ++ticket_}));
+    EXPECT_TRUE(answer) << answer.error().ToString();
+    return DecodeFields<internal::OpenCheckpointAnswer>(*answer)->checkpoint != 0;
+  }
+
+  const env::TemporaryFolder folder_;
+  World world_{folder_.path() + "/unused", LogMode::kRaft};
+  const NodeEnv env_ = world_.env();
+  const std::shared_ptr<NodeStores> stores_ = std::make_shared<NodeStores>();
+  std::shared_ptr<Partition> partition_;
+  CheckpointSource source_{env_, [this](PartitionId) { return partition_; }};
+  std::uint64_t ticket_ = 0;
+};
+
+TEST_F(CheckpointSourceTest, WhoLostTheAnswerAsksAgainAndKeepsNobodyWaiting) {
+  EXPECT_TRUE(Open(kOne));
+  EXPECT_TRUE(Open(kOne));
+  EXPECT_TRUE(Open(kOne));
+  EXPECT_EQ(source_.open(), 1U);
+  EXPECT_TRUE(Open(kOther));
+  EXPECT_EQ(source_.open(), 2U);
+}
+
+}  // namespace
+}  // namespace quorate::cluster

@@ -1,0 +1,262 @@
+#include "cluster/replication/replica_checks.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <future>
+#include <thread>
+#include <utility>
+
+#include "base/digest.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/repositories/open_now.h"
+#include "cluster/rpc/wait_for_call.h"
+#include "cluster/rpc/wait_until_current.h"
+#include "txn/git_view.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::hours kPatience(24);
+constexpr std::chrono::seconds kShortPatience(10);
+constexpr std::chrono::seconds kCurrentPatience(10);
+constexpr std::chrono::milliseconds kPause(200);
+constexpr std::chrono::minutes kReplacedWithin(60);
+constexpr std::size_t kRunningMax = 2;  // For other nodes. Pushes need threads of the same pool.
+
+using Answer = std::future<Result<std::string>>;
+
+Result<std::string> Await(Answer& answer, const std::stop_token& cancelled) {
+  while (answer.wait_for(kPause) != std::future_status::ready) {
+    if (cancelled.stop_requested()) {
+      return Error(Code::kCancelled, "the check was stopped");
+    }
+  }
+  return answer.get();
+}
+
+Result<std::string> DigestOfReferences(const txn::Snapshot& snapshot) {
+  Sha256Hasher hasher;
+  QUORATE_TRY(snapshot.ForEachRef(kFirstRepository, "", [&hasher](const txn::Ref& ref) {
+    hasher.Update(fmt::format("{} {} {}\n", ref.name, ref.value.id.ToHex(), ref.value.symref));
+    return true;
+  }));
+  return hasher.Finish().ToHex();
+}
+
+bool IsWhole(const CheckedReplica& replica) {
+  return replica.not_checked.empty() && replica.found.found == 0;
+}
+
+}  // namespace
+
+void CompareReferences(const std::vector<internal::CheckReplicaAnswer>& answers,
+                       std::vector<CheckedReplica*>& replicas) {
+  const auto count = [&answers](const internal::CheckReplicaAnswer& wanted) {
+    return std::ranges::count_if(answers, [&wanted](const internal::CheckReplicaAnswer& answer) {
+      return answer.lsn == wanted.lsn && answer.references == wanted.references;
+    });
+  };
+  for (const internal::CheckReplicaAnswer& usual : answers) {
+    if (2 * count(usual) <= static_cast<std::ptrdiff_t>(answers.size())) {
+      continue;
+    }
+    for (std::size_t i = 0; i < answers.size(); ++i) {
+      if (answers[i].lsn == usual.lsn && answers[i].references != usual.references) {
+        git::FsckReport& report = replicas[i]->found;
+        report.found += 1;
+        report.damages.push_back({.kind = git::Damage::Kind::kReference,
+                                  .name = "refs",
+                                  .reason = "the references are not those of the other nodes"});
+      }
+    }
+    return;
+  }
+}
+
+Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOptions& options) {
+  const txn::TransactionManager::Members members = repository.transactions().members();
+  const std::string request =
+      EncodeFields(internal::CheckReplicaCall{.partition = repository.partition()});
+  internal::Answers others;
+  if (deps_.links != nullptr) {
+    others = internal::CallAll(*deps_.links, NodesBut(deps_.self, members.voters, members.learners),
+                               internal::kCheckReplica, request, kPatience);
+  }
+  Result<Checked> here = CheckHere(repository, options);
+  if (!here) {
+    StopOthers(others, request);
+    return std::move(here).error();
+  }
+  std::vector<Checked> answers = {*std::move(here)};
+  CheckReport report;
+  report.replicas.reserve(others.size() + 1);  // Others point into it.
+  report.replicas.push_back({.node = deps_.self, .found = answers.front().objects});
+  std::vector<CheckedReplica*> checked = {&report.replicas.front()};
+  for (auto& [node, answer] : others) {
+    options.on_step(fmt::format("waiting for node {}", node.value));
+    const Result<std::string> bytes = Await(answer, options.cancelled);
+    if (!bytes && bytes.error().code() == Code::kCancelled) {
+      StopOthers(others, request);
+      return bytes.error();
+    }
+    const auto decoded = bytes ? DecodeFields<Checked>(*bytes) : std::optional<Checked>();
+    CheckedReplica& replica = report.replicas.emplace_back(CheckedReplica{.node = node});
+    if (decoded) {
+      replica.found = decoded->objects;
+      answers.push_back(*decoded);
+      checked.push_back(&replica);
+    } else {
+      replica.not_checked = bytes ? "its answer cannot be read" : bytes.error().message();
+    }
+  }
+  CompareReferences(answers, checked);
+  // Without the damaged one, the others must still be most. So all must answer.
+  const bool all = checked.size() == report.replicas.size();
+  if (!all || std::ranges::none_of(report.replicas, IsWhole)) {
+    return report;
+  }
+  // Of two that stop at the same entry none would be replaced: the entry might be the cause.
+  for (CheckedReplica& replica : report.replicas) {
+    if (!IsWhole(replica) && replica.node != deps_.self) {
+      Replace(repository.partition(), options, replica);
+      if (!replica.replaced) {
+        return report;
+      }
+    }
+  }
+  report.replace_here = !IsWhole(report.replicas.front()) && !options.cancelled.stop_requested();
+  return report;
+}
+
+// Their checks take a thread each, perhaps for hours.
+void ReplicaChecks::StopOthers(const internal::Answers& others, const std::string& request) {
+  for (const auto& [node, answer] : others) {
+    deps_.links->Call(node, peer::Channel::kCalls, std::string(internal::kStopCheck), request,
+                      kShortPatience, [](const Result<std::string>&) {});
+  }
+}
+
+void ReplicaChecks::Replace(PartitionId partition, const CheckOptions& options,
+                            CheckedReplica& replica) {
+  options.on_step(fmt::format("the replica of node {} is damaged, and is being replaced by a copy",
+                              replica.node.value));
+  const auto replace = [&]() -> Result<Checked> {
+    QUORATE_TRY(Ask(replica.node, internal::kGiveUpReplica, partition, options.cancelled));
+    QUORATE_TRY(WaitUntilWhole(replica.node, partition, options.cancelled));
+    const std::string bytes =
+        QUORATE_TRY(Ask(replica.node, internal::kCheckReplica, partition, options.cancelled));
+    const auto again = DecodeFields<Checked>(bytes);
+    return again ? Result<Checked>(*again)
+                 : Result<Checked>(Error(Code::kInternal, "its answer cannot be read"));
+  };
+  const Result<Checked> again = replace();
+  if (!again) {
+    deps_.env.logger.Warn("damaged replica not replaced yet",
+                          {{"partition", partition.value},
+                           {"node", replica.node.value},
+                           {"reason", again.error().ToString()}});
+    return;
+  }
+  replica.replaced = again->objects.found == 0;
+  if (!replica.replaced) {
+    replica.found = again->objects;
+  }
+}
+
+Result<std::string> ReplicaChecks::Ask(NodeId node, std::string_view method, PartitionId partition,
+                                       const std::stop_token& cancelled) {
+  if (cancelled.stop_requested()) {
+    return Error(Code::kCancelled, "the check was stopped");
+  }
+  const std::string request = EncodeFields(internal::CheckReplicaCall{.partition = partition});
+  internal::Answers answer = internal::CallAll(*deps_.links, {node}, method, request, kPatience);
+  return Await(answer.begin()->second, cancelled);
+}
+
+Status ReplicaChecks::WaitUntilWhole(NodeId node, PartitionId partition,
+                                     const std::stop_token& cancelled) {
+  const std::chrono::nanoseconds end = deps_.env.clock.Monotonic() + kReplacedWithin;
+  while (deps_.env.clock.Monotonic() < end && !cancelled.stop_requested()) {
+    const Result<std::string> bytes = internal::WaitForCall(
+        *deps_.links, node, peer::Channel::kCalls, internal::kDescribeReplica,
+        EncodeFields(internal::DescribeReplicaCall{.partition = partition}), kShortPatience);
+    const auto answer =
+        bytes ? DecodeFields<internal::DescribeReplicaAnswer>(*bytes) : std::nullopt;
+    if (answer && answer->open && !answer->damaged) {
+      return Ok();
+    }
+    std::this_thread::sleep_for(kPause);
+  }
+  return Error(Code::kUnavailable, "the copy is not complete yet");
+}
+
+Result<std::string> ReplicaChecks::Answer(std::string_view method, const std::string& request) {
+  const auto call = DecodeFields<internal::CheckReplicaCall>(request);
+  if (!call) {
+    return Error(Code::kInvalidArgument, "the call cannot be read");
+  }
+  if (method == internal::kStopCheck) {
+    const MutexLock lock(mutex_);
+    if (const auto running = running_.find(call->partition); running != running_.end()) {
+      running->second.request_stop();
+    }
+    return std::string();
+  }
+  const std::shared_ptr<Repository> repository =
+      QUORATE_TRY(internal::OpenNow(deps_.directory, deps_.repositories, call->partition));
+  if (method == internal::kGiveUpReplica) {
+    GiveUp(*repository);
+    return std::string();
+  }
+  return CheckForOthers(*repository);
+}
+
+void ReplicaChecks::GiveUp(Repository& repository) {
+  std::promise<void> done;
+  repository.transactions().GiveUp("objects are missing or damaged", [&done] { done.set_value(); });
+  done.get_future().get();
+  deps_.forget_answers();
+}
+
+Result<std::string> ReplicaChecks::CheckForOthers(Repository& repository) {
+  std::stop_source stop;
+  {
+    const MutexLock lock(mutex_);
+    if (running_.size() >= kRunningMax || !running_.emplace(repository.partition(), stop).second) {
+      return Error(Code::kUnavailable, "other checks run there; try again later");
+    }
+  }
+  const std::stop_callback closing(repository.closing(), [&stop] { stop.request_stop(); });
+  const Result<Checked> checked = CheckHere(repository, {.cancelled = stop.get_token()});
+  const MutexLock lock(mutex_);
+  running_.erase(repository.partition());
+  return checked ? EncodeFields(*checked) : Result<std::string>(checked.error());
+}
+
+Result<ReplicaChecks::Checked> ReplicaChecks::CheckHere(Repository& repository,
+                                                        const CheckOptions& options) {
+  // Without a leader it can be checked all the same.
+  static_cast<void>(internal::WaitUntilCurrent(repository.transactions(), kCurrentPatience));
+  std::optional<txn::Snapshot> snapshot = QUORATE_TRY(repository.transactions().LocalSnapshot());
+  const auto info = QUORATE_TRY(snapshot->FindRepository(repository.id()));
+  if (!info) {
+    return Error(Code::kNotFound, "the repository was deleted");
+  }
+  Checked checked{.objects = {},
+                  .lsn = snapshot->lsn(),
+                  .references = QUORATE_TRY(DigestOfReferences(*snapshot))};
+  const std::string view =
+      fmt::format("{}/check-{:016x}.git", deps_.views, deps_.env.random.Next());
+  QUORATE_TRY(txn::WriteGitView(deps_.env.files, *snapshot, *info, view,
+                                {repository.objects().objects_directory()}));
+  snapshot
+      .reset();  // The check may take long, and purged bytes stay on the disk while one is held.
+  Result<git::FsckReport> found = repository.objects().Fsck(
+      {.view = view, .cancelled = options.cancelled, .on_step = options.on_step});
+  static_cast<void>(deps_.env.files.RemoveAll(view));  // The next start removes what is left.
+  checked.objects = QUORATE_TRY(std::move(found));
+  return checked;
+}
+
+}  // namespace quorate::cluster

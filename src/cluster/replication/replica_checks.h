@@ -1,0 +1,81 @@
+// ReplicaChecks looks for damage in the objects of a repository on every node that has a replica, and has damaged
+// replicas replaced by copies of whole ones.
+//
+//   check all at the same time ──► a replica is damaged, and another one is whole
+//                                    │
+//   it stops serving ◄───────────────┘      ReplicaRepair copies the state of the leader, as after any damage
+//     │
+//     └──► wait until it serves again, and check it once more
+//
+// One replica at a time. That of this node comes last, after the caller has its answer.
+//
+// Safe from any thread. Everything blocks, for hours with a very large repository.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "cluster/common/node_env.h"
+#include "cluster/common/repository.h"
+#include "cluster/meta/directory.h"
+#include "cluster/repositories/repositories.h"
+#include "cluster/rpc/calls.h"
+#include "cluster/rpc/wait_for_call.h"
+#include "peer/links.h"
+
+namespace quorate::cluster {
+
+class ReplicaChecks {
+ public:
+  // All outlive it.
+  struct Deps {
+    const NodeEnv& env;
+    const Directory& directory;
+    Repositories& repositories;
+    NodeId self;
+    std::string views;   // A folder for views (git/view.h).
+    peer::Links* links;  // Null: there are no other nodes.
+    // Answers that were made of damaged objects.
+    std::function<void()> forget_answers;
+  };
+  explicit ReplicaChecks(const Deps& deps) : deps_(deps) {}
+
+  Result<CheckReport> Run(Repository& repository, const CheckOptions& options);
+
+  // The replica of this node is damaged.
+  void GiveUp(Repository& repository);
+
+  // A call of another node: kCheckReplica, kStopCheck, kGiveUpReplica.
+  Result<std::string> Answer(std::string_view method, const std::string& request);
+
+ private:
+  using Checked = internal::CheckReplicaAnswer;
+
+  Result<Checked> CheckHere(Repository& repository, const CheckOptions& options);
+  Result<std::string> Ask(NodeId node, std::string_view method, PartitionId partition,
+                          const std::stop_token& cancelled);
+  Status WaitUntilWhole(NodeId node, PartitionId partition, const std::stop_token& cancelled);
+  void Replace(PartitionId partition, const CheckOptions& options, CheckedReplica& replica);
+
+  void StopOthers(const internal::Answers& others, const std::string& request);
+  Result<std::string> CheckForOthers(Repository& repository);
+
+  const Deps deps_;
+  Mutex mutex_;  // Guards what follows.
+  std::map<PartitionId, std::stop_source> running_
+      QUORATE_GUARDED_BY(mutex_);  // Checks for other nodes.
+};
+
+// Adds a damage to replicas whose references are not those that most have. `replicas` and `answers` go together.
+void CompareReferences(const std::vector<internal::CheckReplicaAnswer>& answers,
+                       std::vector<CheckedReplica*>& replicas);
+
+}  // namespace quorate::cluster

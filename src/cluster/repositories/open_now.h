@@ -1,0 +1,31 @@
+// Opens the replica of a partition for work that another node has asked for. Blocks.
+#pragma once
+
+#include <future>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/meta/directory.h"
+#include "cluster/repositories/repositories.h"
+
+namespace quorate::cluster::internal {
+
+inline Result<std::shared_ptr<Repository>> OpenNow(const Directory& directory,
+                                                   Repositories& repositories,
+                                                   PartitionId partition) {
+  const std::optional<std::string> name = directory.FindName(partition);
+  if (!name) {
+    return Error(Code::kNotFound, "the repository was deleted");
+  }
+  std::promise<Result<std::shared_ptr<Repository>>> opened;
+  repositories.Open(*name, [&opened](Result<std::shared_ptr<Repository>> found) {
+    opened.set_value(std::move(found));
+  });
+  return opened.get_future().get();
+}
+
+}  // namespace quorate::cluster::internal

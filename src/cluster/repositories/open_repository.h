@@ -1,0 +1,90 @@
+// Types shared by the two source files of Repositories.
+#pragma once
+
+#include <fmt/format.h>
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/common/tickets.h"
+#include "cluster/partition/partition.h"
+#include "cluster/repositories/repositories.h"
+
+namespace quorate::cluster {
+
+namespace internal {
+
+using cluster::kFirstRepository;
+
+// A key of a partition whose unchanged repository was removed. Nobody creates one there again.
+inline constexpr std::string_view kRemovedKey = "removed";
+
+inline Error NoSuch(const std::string& name) {
+  return Error(Code::kNotFound, fmt::format("there is no repository {}", name));
+}
+
+inline Error Exists(const std::string& name) {
+  return Error(Code::kAlreadyExists, fmt::format("repository {} exists already", name));
+}
+
+inline Error BeingDeleted(const std::string& name) {
+  return Error(Code::kAlreadyExists, fmt::format("repository {} is still being deleted", name));
+}
+
+inline Error Stopping() {
+  return Error(Code::kUnavailable, "the node is stopping");
+}
+
+// Marks errors that Node::FindRepository() turns into Elsewhere.
+class NoReplica final : public ErrorDetail {};
+
+inline Error NoReplicaHere() {
+  return Error(Code::kUnavailable, "this node has no replica of it")
+      .WithDetail(std::make_shared<NoReplica>());
+}
+inline bool IsNoReplica(const Error& error) {
+  return dynamic_cast<const NoReplica*>(error.detail()) != nullptr;
+}
+
+// Whether the repository exists in its partition.
+inline Result<bool> IsInside(Partition& partition) {
+  const txn::Snapshot snapshot = QUORATE_TRY(partition.transactions().LocalSnapshot());
+  const auto info = QUORATE_TRY(snapshot.FindRepository(kFirstRepository));
+  return info.has_value();
+}
+
+}  // namespace internal
+
+class Repositories::OpenRepository final : public Repository, public Tickets {
+ public:
+  OpenRepository(std::string name, std::shared_ptr<Partition> partition)
+      : name_(std::move(name)), partition_(std::move(partition)) {}
+
+  const std::string& name() const override { return name_; }
+  PartitionId partition() const override { return partition_->id(); }
+  RepositoryId id() const override { return internal::kFirstRepository; }
+  git::ObjectFormat format() const override { return partition_->format(); }
+  txn::TransactionManager& transactions() override { return partition_->transactions(); }
+  git::ObjectStore& objects() override { return partition_->objects(); }
+  Result<StorageDescription> DescribeStorage() override { return partition_->DescribeStorage(); }
+  Result<git::UpkeepReport> KeepUp(UpkeepOptions options) override {
+    return partition_->KeepUpObjects(std::move(options));
+  }
+  Result<PruneReport> Prune(PruneOptions options) override {
+    return partition_->PruneObjects(options);
+  }
+  Status EraseRemoved(Lsn entry) override { return partition_->EraseRemoved(entry); }
+  std::stop_token closing() const override { return partition_->stopping(); }
+
+  const std::shared_ptr<Partition>& partition_handle() const { return partition_; }
+
+ private:
+  const std::string name_;
+  const std::shared_ptr<Partition> partition_;
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,586 @@
+#include "cluster/repositories/repositories.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <future>
+#include <map>
+#include <utility>
+
+#include "base/check.h"
+#include "cluster/repositories/open_repository.h"
+
+namespace quorate::cluster {
+
+using internal::IsInside;
+using internal::NoSuch;
+using internal::Stopping;
+
+namespace {
+
+constexpr std::chrono::seconds kMarkingPatience(1);
+constexpr std::size_t kSurplusMax = 4096;
+
+}  // namespace
+
+Repositories::Repositories(RepositoriesOptions options, const NodeEnv& env,
+                           std::shared_ptr<const NodeStores> stores, DataDirectory& data,
+                           LocalRecords& records, Directory& directory,
+                           UnsyncedPartitions& unsynced, Volumes& volumes)
+    : options_(std::move(options)),
+      env_(env),
+      stores_(std::move(stores)),
+      data_(data),
+      records_(records),
+      directory_(directory),
+      unsynced_(unsynced),
+      volumes_(volumes),
+      openings_(env_.storage, options_.openings_max),
+      open_gauge_(env_.metrics.GetGauge("quorate_partitions_open",
+                                        "Partitions of repositories that are open here.", {})) {
+}
+
+Repositories::~Repositories() {
+  QUORATE_CHECK(slots_.empty());
+}
+
+void Repositories::Find(std::string name, FindDone done) {
+  FindOrOpen(std::move(name), Want::kRepository, std::move(done));
+}
+
+void Repositories::Open(std::string name, FindDone done) {
+  FindOrOpen(std::move(name), Want::kReplica, std::move(done));
+}
+
+void Repositories::FindOrOpen(std::string name, Want want, FindDone done) {
+  const MutexLock lock(mutex_);
+  if (stopping_) {
+    Answer(std::move(done), Stopping());
+    return;
+  }
+  const auto found = slots_.find(name);
+  if (found == slots_.end()) {
+    FindClosed(std::move(name), want, std::move(done));
+    return;
+  }
+  Slot& slot = found->second;
+  slot.has_clients = slot.has_clients || want == Want::kRepository;
+  if (MayRecover(slot)) {
+    StartClosing(name, slot);
+  }
+  switch (slot.doing) {
+    case Doing::kServing:
+      Answer(std::move(done), Serve(slot));
+      break;
+    case Doing::kOpening:
+    case Doing::kCreating:
+      Join(slot, std::move(done));
+      break;
+    case Doing::kClosing:
+    case Doing::kRemoving:
+      if (slot.retries.size() >= options_.waiters_max) {
+        Answer(std::move(done), Error(Code::kResourceExhausted, "too many wait for " + name));
+        break;
+      }
+      Wait(slot, [this, name, want, done = std::move(done)]() mutable {
+        FindOrOpen(std::move(name), want, std::move(done));
+      });
+      break;
+    case Doing::kFenced:
+      Answer(std::move(done), *slot.fenced);
+      break;
+    case Doing::kDeleting:
+      Answer(std::move(done), NoSuch(name));
+      break;
+  }
+}
+
+std::shared_ptr<Repository> Repositories::FindOpen(const std::string& name) {
+  const MutexLock lock(mutex_);
+  const auto found = slots_.find(name);
+  if (stopping_ || found == slots_.end() || found->second.doing != Doing::kServing) {
+    return nullptr;
+  }
+  found->second.has_clients = true;
+  Result<Handle> handle = Serve(found->second);
+  return handle ? *std::move(handle) : nullptr;
+}
+
+void Repositories::FindClosed(std::string name, Want want, FindDone done) {
+  const std::optional<DirectoryRecord> record = directory_.Find(name);
+  if (!record || record->state == DirectoryRecord::State::kDeleting) {
+    Answer(std::move(done), NoSuch(name));
+    return;
+  }
+  // A group needs its members. The nodes of the clients limit how many groups are awake.
+  if (!MakeRoom() && want == Want::kRepository) {
+    Answer(std::move(done),
+           Error(Code::kResourceExhausted,
+                 fmt::format("{} repositories are open and in use", slots_.size())));
+    return;
+  }
+  const bool created = record->state == DirectoryRecord::State::kReady || want == Want::kReplica;
+  Slot slot{.doing = created ? Doing::kOpening : Doing::kCreating,
+            .has_clients = want == Want::kRepository};
+  slot.finds.push_back(std::move(done));
+  slots_.emplace(name, std::move(slot));
+  openings_.Post([this, name = std::move(name), record = *record, created, want]() mutable {
+    if (created) {
+      StartOpening(std::move(name), record, want);
+    } else {
+      ContinueCreating(std::move(name), record, Creation::kResumed);
+    }
+  });
+}
+
+Result<Repositories::Handle> Repositories::Serve(Slot& slot) {
+  const auto status = slot.open->transactions().status();
+  if (status.fenced) {
+    return status.damaged ? Error(Code::kCorruption,
+                                  fmt::format("the replica of {} is fenced; the log says why",
+                                              slot.open->name()))
+                          : Error(Code::kUnavailable,
+                                  fmt::format("{} is opened again when running requests end",
+                                              slot.open->name()));
+  }
+  slot.last_used = env_.clock.Monotonic();
+  return slot.open;
+}
+
+void Repositories::Join(Slot& slot, FindDone done) {
+  if (slot.finds.size() >= options_.waiters_max) {
+    Answer(std::move(done), Error(Code::kResourceExhausted, "too many wait for this repository"));
+    return;
+  }
+  slot.finds.push_back(std::move(done));
+}
+
+void Repositories::Wait(Slot& slot, Callback<> retry) {
+  slot.retries.push_back(std::move(retry));
+}
+
+// Busy: somebody will call Settle() or Forget(), or MarkedReady().
+bool Repositories::IsBusy(const Slot& slot) {
+  return slot.marking_ready || (slot.doing != Doing::kServing && slot.doing != Doing::kFenced);
+}
+
+// It was fenced by a read or write that failed, not by damage: opening it again may help.
+bool Repositories::MayRecover(const Slot& slot) {
+  // While somebody holds the old partition, a second one may not use the same files.
+  if (IsBusy(slot) || slot.open == nullptr || slot.open.use_count() > 1) {
+    return false;
+  }
+  const auto status = slot.open->transactions().status();
+  return status.fenced && !status.damaged;
+}
+
+// Only a whole group can sleep (GroupSleep), which takes a moment. Until then its replica is open beyond the limit.
+bool Repositories::MakeRoom() {
+  if (slots_.size() < options_.open_max) {
+    return true;
+  }
+  auto oldest = slots_.end();
+  std::size_t in_use = 0;
+  for (auto it = slots_.begin(); it != slots_.end(); ++it) {
+    const Slot& slot = it->second;
+    if (IsBusy(slot) || slot.open == nullptr || slot.open.use_count() > 1) {
+      in_use += slot.doing == Doing::kClosing ? 0 : 1;
+    } else if ((oldest == slots_.end() || slot.last_used < oldest->second.last_used) &&
+               !slot.open->partition_handle()->has_others()) {
+      oldest = it;
+    }
+  }
+  if (oldest == slots_.end()) {
+    return in_use < options_.open_max && slots_.size() < options_.open_max + kSurplusMax;
+  }
+  StartClosing(oldest->first, oldest->second);
+  return true;
+}
+
+void Repositories::StartClosing(const std::string& name, Slot& slot, std::function<void()> then) {
+  slot.doing = Doing::kClosing;
+  const std::shared_ptr<Partition> partition = slot.open->partition_handle();
+  slot.open.reset();
+  UpdateGauge();
+  const bool led = partition->transactions().status().leading || !partition->has_others();
+  partition->Stop([this, name, partition, led, then = std::move(then)] {
+    const auto status = partition->transactions().status();
+    // If its objects cannot be written, the next opening takes them from the log.
+    if (status.applied > status.objects_durable && !status.fenced && partition->FlushObjects()) {
+      unsynced_.Add(records_.StoredAs(partition->id()), status.applied);
+    }
+    if (then) {
+      then();
+    }
+    if (led) {
+      const MutexLock lock(mutex_);
+      last_closing_[partition->id()] = ++closings_;
+    }
+    Forget(name);
+  });
+}
+
+void Repositories::Replace(std::string name, std::function<Status()> replace,
+                           Callback<Status> done) {
+  const MutexLock lock(mutex_);
+  if (stopping_) {
+    Answer(std::move(done), Stopping());
+    return;
+  }
+  const auto found = slots_.find(name);
+  if (found != slots_.end() && IsBusy(found->second)) {
+    Wait(found->second,
+         [this, name, replace = std::move(replace), done = std::move(done)]() mutable {
+           Replace(std::move(name), std::move(replace), std::move(done));
+         });
+    return;
+  }
+  auto result = std::make_shared<Callback<Status>>(std::move(done));
+  std::function<void()> run = [this, replace = std::move(replace), result = std::move(result)] {
+    Answer(std::move(*result), replace());
+  };
+  if (found != slots_.end() && found->second.open != nullptr) {
+    StartClosing(name, found->second, std::move(run));
+    return;
+  }
+  slots_.insert_or_assign(name, Slot{.doing = Doing::kClosing});
+  openings_.Post([this, name = std::move(name), run = std::move(run)] {
+    run();
+    Forget(name);
+  });
+}
+
+// Another request may open it again before the slot says why not.
+Status Repositories::KeepClosed(const std::string& name, const Error& why) {
+  while (true) {
+    std::promise<Status> closed;
+    Replace(
+        name, [] { return Ok(); },
+        [&closed](Status status) { closed.set_value(std::move(status)); });
+    QUORATE_TRY(closed.get_future().get());
+    const MutexLock lock(mutex_);
+    if (stopping_) {
+      return Stopping();
+    }
+    if (slots_.try_emplace(name, Slot{.doing = Doing::kFenced, .fenced = why}).second) {
+      return Ok();
+    }
+  }
+}
+
+void Repositories::CloseIdle(std::chrono::nanoseconds before) {
+  const MutexLock lock(mutex_);
+  if (stopping_) {
+    return;
+  }
+  for (auto& [name, slot] : slots_) {
+    // Only the table copies a handle that nobody else holds, and it does so under the mutex.
+    const bool unused = !IsBusy(slot) && slot.open != nullptr && slot.open.use_count() == 1;
+    if (unused && slot.released) {
+      StartRemoving(name, slot, [](const Status&) {});
+    } else if (unused && slot.last_used <= before &&
+               !slot.open->partition_handle()->has_others()) {  // The others rely on it.
+      StartClosing(name, slot);
+    }
+  }
+}
+
+bool Repositories::IsUnused(const Slot& slot, std::chrono::nanoseconds before) {
+  return !IsBusy(slot) && slot.open != nullptr && slot.open.use_count() == 1 && !slot.released &&
+         (slot.last_used <= before || !slot.has_clients);
+}
+
+std::vector<std::string> Repositories::ListUnused(std::chrono::nanoseconds before) const {
+  std::multimap<std::chrono::nanoseconds, std::string> by_age;
+  {
+    const MutexLock lock(mutex_);
+    for (const auto& [name, slot] : slots_) {
+      if (IsUnused(slot, before)) {
+        by_age.emplace(slot.last_used, name);
+      }
+    }
+  }
+  std::vector<std::string> unused;
+  unused.reserve(by_age.size());
+  for (auto& [used, name] : by_age) {
+    unused.push_back(std::move(name));
+  }
+  return unused;
+}
+
+// Some more, so that the next requests find room.
+std::size_t Repositories::CountSurplus() const {
+  const MutexLock lock(mutex_);
+  return slots_.size() > options_.open_max
+             ? slots_.size() - options_.open_max + options_.open_max / 8
+             : 0;
+}
+
+bool Repositories::IsUsedSince(const std::string& name, std::chrono::nanoseconds before) const {
+  const MutexLock lock(mutex_);
+  const auto found = slots_.find(name);
+  return found != slots_.end() && found->second.doing != Doing::kClosing &&
+         !IsUnused(found->second, before);
+}
+
+Status Repositories::CloseUnused(const std::string& name, std::chrono::nanoseconds before) {
+  const MutexLock lock(mutex_);
+  const auto found = slots_.find(name);
+  if (stopping_ || found == slots_.end() || found->second.doing == Doing::kClosing) {
+    return Ok();
+  }
+  if (!IsUnused(found->second, before)) {
+    return Error(Code::kUnavailable, "the repository is in use");
+  }
+  StartClosing(name, found->second);
+  return Ok();
+}
+
+void Repositories::StartOpening(std::string name, const DirectoryRecord& record, Want want) {
+  OpenPartition(record, [this, name = std::move(name),
+                         want](Result<std::shared_ptr<Partition>> opened) mutable {
+    if (!opened) {
+      // A repository that should be there is not: that is damage, whatever it is called below.
+      Error why = std::move(opened).error();
+      if (why.code() == Code::kNotFound && options_.links != nullptr) {
+        Settle(name, internal::NoReplicaHere());
+        return;
+      }
+      if (why.code() == Code::kNotFound) {
+        why = Error(Code::kCorruption, why.message());
+      }
+      env_.logger.Fail("repository cannot be opened",
+                       {{"repository", name}, {"reason", why.ToString()}});
+      Settle(name, std::move(why));
+      return;
+    }
+    const std::shared_ptr<Partition> partition = *std::move(opened);
+    if (partition->has_others()) {
+      partition->FindLeader(want == Want::kRepository ? Partition::Hurry::kNow
+                                                      : Partition::Hurry::kSoon);
+    }
+    // Another member may know of entries that are not here yet.
+    const Result<bool> inside = partition->has_others() ? true : IsInside(*partition);
+    if (inside && *inside) {
+      Settle(name, std::make_shared<OpenRepository>(name, partition));
+      return;
+    }
+    Error why = inside ? Error(Code::kCorruption,
+                               fmt::format("partition {} has no repository", partition->id().value))
+                       : inside.error();
+    partition->Stop(
+        [this, name, partition, why = std::move(why)]() mutable { Settle(name, std::move(why)); });
+  });
+}
+
+// A disk may have been mounted there since the node started. It must be known before anything is
+// written to it, or the log would be cut although nobody synced the objects.
+//
+// A repository without objects has no folder. When it gets one, it lies where the others are.
+Status Repositories::UseVolumeOf(const std::string& root) {
+  const std::string parent = std::filesystem::path(root).parent_path().string();
+  return volumes_.Use(env_.files.Exists(root) ? root : parent);
+}
+
+void Repositories::OpenPartition(const DirectoryRecord& record, Partition::OpenDone done) {
+  if (options_.on_opening) {
+    options_.on_opening(records_.StoredAs(record.partition));
+  }
+  const PartitionId number = records_.StoredAs(record.partition);
+  if (Status used = UseVolumeOf(data_.partition(number)); !used) {
+    std::move(done)(std::move(used).error());
+    return;
+  }
+  Partition::Open({.id = record.partition,
+                   .stored_as = number,
+                   .log_mode = options_.log_mode,
+                   .root = data_.partition(number),
+                   .format = record.format,
+                   .objects = options_.objects,
+                   .transactions = options_.transactions,
+                   .on_appended = options_.on_appended,
+                   .spare_bytes = options_.spare_bytes,
+                   .may_use_reserve = options_.may_use_reserve,
+                   .installed = unsynced_.Take(number),
+                   .links = options_.links,
+                   .durable = options_.durable,
+                   .on_behind = options_.on_behind,
+                   .registry = options_.registry,
+                   .give_up = give_up_.get_token()},
+                  env_, stores_, std::move(done));
+}
+
+// Opening or creating is through.
+void Repositories::Settle(const std::string& name, Result<Handle> outcome, bool marking_ready) {
+  const MutexLock lock(mutex_);
+  const auto found = slots_.find(name);
+  QUORATE_CHECK(found != slots_.end());
+  Slot& slot = found->second;
+  QUORATE_CHECK(slot.doing == Doing::kOpening || slot.doing == Doing::kCreating);
+  if (outcome) {
+    slot.doing = Doing::kServing;
+    slot.open = *outcome;
+    slot.marking_ready = marking_ready;
+    slot.last_used = env_.clock.Monotonic();
+    Release(slot, outcome);
+  } else if (slot.doing == Doing::kOpening && outcome.error().code() == Code::kCorruption) {
+    slot.doing = Doing::kFenced;
+    slot.fenced = outcome.error();
+    Release(slot, outcome);
+  } else {
+    Release(slot, outcome);
+    slots_.erase(found);
+  }
+  UpdateGauge();
+}
+
+// Closing or deleting is through.
+void Repositories::Forget(const std::string& name) {
+  const MutexLock lock(mutex_);
+  const auto found = slots_.find(name);
+  QUORATE_CHECK(found != slots_.end());
+  Release(found->second, NoSuch(name));
+  slots_.erase(found);
+  UpdateGauge();
+}
+
+// Everything is posted before Stop() can see that the slot is not busy any more.
+void Repositories::Release(Slot& slot, const Result<Handle>& outcome) {
+  for (FindDone& done : std::exchange(slot.finds, {})) {
+    Answer(std::move(done), outcome);
+  }
+  for (Callback<>& retry : std::exchange(slot.retries, {})) {
+    ++retries_posted_;
+    env_.core.Post([this, retry = std::move(retry)]() mutable {
+      std::move(retry)();
+      const MutexLock lock(mutex_);
+      --retries_posted_;
+      idle_.NotifyAll();
+    });
+  }
+  idle_.NotifyAll();
+}
+
+void Repositories::UpdateGauge() {
+  open_gauge_.Set(static_cast<double>(
+      std::ranges::count_if(slots_, [](const auto& item) { return item.second.open != nullptr; })));
+}
+
+void Repositories::Answer(FindDone done, Result<Handle> result) {
+  env_.core.Post([done = std::move(done), result = std::move(result)]() mutable {
+    if (!result) {
+      std::move(done)(std::move(result).error());
+      return;
+    }
+    std::move(done)(std::shared_ptr<Repository>(*std::move(result)));
+  });
+}
+
+void Repositories::Answer(Callback<Status> done, Status status) {
+  env_.core.Post([done = std::move(done), status = std::move(status)]() mutable {
+    std::move(done)(std::move(status));
+  });
+}
+
+void Repositories::Refuse(FindDone done, Error error) {
+  Answer(std::move(done), std::move(error));
+}
+
+std::vector<std::shared_ptr<Partition>> Repositories::OpenPartitions() const {
+  const MutexLock lock(mutex_);
+  std::vector<std::shared_ptr<Partition>> open;
+  for (const auto& [name, slot] : slots_) {
+    if (slot.doing == Doing::kServing) {
+      open.push_back(slot.open->partition_handle());
+    }
+  }
+  return open;
+}
+
+std::vector<PartitionId> Repositories::ClosedSince(std::uint64_t& cursor) const {
+  const MutexLock lock(mutex_);
+  std::vector<PartitionId> closed;
+  if (cursor == closings_) {
+    return closed;
+  }
+  for (const auto& [partition, closing] : last_closing_) {
+    if (closing > cursor) {
+      closed.push_back(partition);
+    }
+  }
+  cursor = closings_;
+  return closed;
+}
+
+Result<StoredRepository> Repositories::ReadStored(const std::string& name) const {
+  const std::optional<DirectoryRecord> record = directory_.Find(name);
+  if (!record) {
+    return NoSuch(name);
+  }
+  txn::Snapshot snapshot =
+      QUORATE_TRY(txn::Snapshot::Take(records_.StoredAs(record->partition), *stores_->store));
+  return StoredRepository{.partition = record->partition,
+                          .id = internal::kFirstRepository,
+                          .snapshot = std::move(snapshot)};
+}
+
+bool Repositories::IsServing(const std::string& name) const {
+  const MutexLock lock(mutex_);
+  const auto found = slots_.find(name);
+  return found != slots_.end() && found->second.doing == Doing::kServing;
+}
+
+bool Repositories::IsFenced(const std::string& name) const {
+  const MutexLock lock(mutex_);
+  const auto found = slots_.find(name);
+  return found != slots_.end() && found->second.doing == Doing::kFenced;
+}
+
+std::vector<std::string> Repositories::ListDamaged() const {
+  std::vector<std::string> damaged;
+  const MutexLock lock(mutex_);
+  for (const auto& [name, slot] : slots_) {
+    const bool open = slot.doing == Doing::kServing && slot.open != nullptr;
+    if (slot.doing == Doing::kFenced || (open && slot.open->transactions().status().damaged)) {
+      damaged.push_back(name);
+    }
+  }
+  return damaged;
+}
+
+void Repositories::Stop() {
+  const MutexLock lock(mutex_);
+  QUORATE_CHECK(!stopping_);
+  stopping_ = true;
+  // Without a majority nothing can be marked. The next start does it.
+  const auto patience = std::chrono::steady_clock::now() + kMarkingPatience;
+  while (!IsSettled() && idle_.WaitUntil(mutex_, patience)) {
+  }
+  for (auto& [name, slot] : slots_) {
+    if (std::exchange(slot.marking_ready, false)) {
+      Release(slot, Result<Handle>(slot.open));
+    }
+  }
+  WaitUntilSettled();
+  for (auto& [name, slot] : slots_) {
+    if (slot.open != nullptr) {
+      StartClosing(name, slot);
+    }
+  }
+  WaitUntilSettled();
+  slots_.clear();  // What is fenced.
+}
+
+bool Repositories::IsSettled() const {
+  return retries_posted_ == 0 &&
+         std::ranges::none_of(slots_, [](const auto& item) { return IsBusy(item.second); });
+}
+
+void Repositories::WaitUntilSettled() {
+  while (!IsSettled()) {
+    idle_.Wait(mutex_);
+  }
+}
+
+}  // namespace quorate::cluster

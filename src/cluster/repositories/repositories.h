@@ -1,0 +1,244 @@
+// Repositories owns the open repositories, and opens, creates, deletes and closes them.
+//
+// At most one operation runs per repository name. Callers that arrive while a repository is being
+// opened or created queue in its slot and share the result. Callbacks run on the core pool.
+//
+//   (no slot) ──Find──► opening ──► serving ──idle──► closing ──► (no slot)
+//             ─Create─► creating ─► serving           (or fenced, from opening, until deleted)
+//             ─Delete─► deleting ─► (no slot)
+//             serving ─ReleaseUnchanged─► removing ─► (no slot), or serving again
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "base/callback.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "cluster/common/limited_pool.h"
+#include "cluster/common/node_env.h"
+#include "cluster/common/repository.h"
+#include "cluster/disk/data_directory.h"
+#include "cluster/disk/local_records.h"
+#include "cluster/disk/unsynced_partitions.h"
+#include "cluster/disk/volumes.h"
+#include "cluster/meta/directory.h"
+#include "cluster/partition/partition.h"
+#include "cluster/partition/partition_registry.h"
+#include "env/strand.h"
+
+namespace quorate::cluster {
+
+struct RepositoriesOptions {
+  LogMode log_mode = LogMode::kRaft;
+  git::ObjectStoreOptions objects{};
+  txn::TransactionManagerOptions transactions{};
+  std::size_t open_max = 4096;
+  int openings_max = 1;              // NodeOptions::openings_max
+  std::size_t waiters_max = 10'000;  // For one name; beyond, kResourceExhausted.
+  std::function<void(std::size_t)> on_appended{};
+  std::function<std::uint64_t()> spare_bytes{};        // As PartitionOptions has it.
+  std::function<bool(PartitionId)> may_use_reserve{};  // The same.
+  // Called before anything of a partition is touched.
+  std::function<void(PartitionId)> on_opening{};
+
+  // The cluster. Without links the node stands alone.
+  peer::Links* links = nullptr;
+  std::function<std::uint64_t()> durable{};  // As PartitionOptions has it.
+  PartitionRegistry* registry = nullptr;
+  // Chooses the first members of a new group, this node among them. Empty: this node alone.
+  std::function<std::vector<ReplicaId>()> choose_members{};
+  // Has the other first members of a new group create and open their replicas. `done` runs soon, on
+  // any thread: those that do not answer do it when the group writes to them.
+  std::function<void(const std::string& name, const DirectoryRecord& record, Callback<> done)>
+      found_elsewhere{};
+  std::function<void(PartitionId id, ReplicaId leader)> on_behind{};
+};
+
+// Safe from any thread.
+class Repositories {
+ public:
+  using FindDone = FindDone;
+
+  // All outlive it.
+  Repositories(RepositoriesOptions options, const NodeEnv& env,
+               std::shared_ptr<const NodeStores> stores, DataDirectory& data, LocalRecords& records,
+               Directory& directory, UnsyncedPartitions& unsynced, Volumes& volumes);
+  ~Repositories();
+
+  Repositories(const Repositories&) = delete;
+  Repositories& operator=(const Repositories&) = delete;
+
+  void Find(std::string name, FindDone done);
+  // Null unless it is open and serves.
+  std::shared_ptr<Repository> FindOpen(const std::string& name);
+  // REQUIRES: name and branch were checked.
+  void Create(CreateRepositoryOptions options, FindDone done);
+  // Deletes only `meant`, or without it what has the name at this call: it may have to wait, and the name be used again.
+  void Delete(std::string name, Callback<Status> done,
+              std::optional<PartitionId> meant = std::nullopt);
+  // As Node::ReleaseUnchanged().
+  void ReleaseUnchanged(std::shared_ptr<Repository> repository, Callback<Status> done);
+
+  // Opens the replica of a repository that this node has, also one whose creation is not finished.
+  // Otherwise as Find().
+  void Open(std::string name, FindDone done);
+  // Stops the replica of `name`, if it is open, and runs `replace` on the storage pool before anybody
+  // can open it again. `done` gets the result of `replace`.
+  void Replace(std::string name, std::function<Status()> replace, Callback<Status> done);
+  // Stops the replica of `name`, if it is open. Until Replace(), requests get `why`. Blocks.
+  // kUnavailable: the node is stopping.
+  Status KeepClosed(const std::string& name, const Error& why);
+  // Another node has deleted the repository, or its group has removed the replica `only`: removes this node's
+  // replica of it.
+  void Drop(const std::string& name, PartitionId partition,
+            std::optional<ReplicaId> only = std::nullopt);
+  // This node leads a group whose creation was cut off: finishes it.
+  void Finish(const std::string& name);
+  // Now and then. Marks names as "deleting" whose unchanged repository a node has removed before it failed. Blocks on the store.
+  void MarkRemoved();
+
+  // Finishes creations and deletions that a crash interrupted. Blocks. REQUIRES: the first call.
+  Status Recover();
+
+  // Returns the partitions of the repositories that are open and serve.
+  std::vector<std::shared_ptr<Partition>> OpenPartitions() const;
+  // As Node::ClosedSince().
+  std::vector<PartitionId> ClosedSince(std::uint64_t& cursor) const;
+  // As Node::ReadStored().
+  Result<StoredRepository> ReadStored(const std::string& name) const;
+  bool IsServing(const std::string& name) const;
+  // Whether it could not be opened because of damage.
+  bool IsFenced(const std::string& name) const;
+  // The names of repositories whose replicas serve nothing because of damage.
+  std::vector<std::string> ListDamaged() const;
+
+  // Answers a call with `error`, as if it had been made.
+  void Refuse(FindDone done, Error error);
+
+  // Removes everything that is stored under a partition's number (LocalRecords). Idempotent. Blocks.
+  Status DestroyData(PartitionId number);
+
+  // Closes repositories without users that were last requested before `before`
+  // (Clock::Monotonic()). Removes those that were released unchanged while they had other users.
+  void CloseIdle(std::chrono::nanoseconds before);
+
+  // The names of repositories without users that no client has requested since `before`, the oldest first.
+  std::vector<std::string> ListUnused(std::chrono::nanoseconds before) const;
+  bool IsUsedSince(const std::string& name, std::chrono::nanoseconds before) const;
+  // Closes such a repository although its group has other members. kUnavailable: it is in use.
+  Status CloseUnused(const std::string& name, std::chrono::nanoseconds before);
+
+  // So many should be closed, because more than `open_max` are open.
+  std::size_t CountSurplus() const;
+
+  // Requests PartitionOptions::give_up of all partitions, also of later ones. Stop() must follow.
+  void GiveUp() { give_up_.request_stop(); }
+
+  // Refuses new operations, waits for running ones and closes all repositories. Blocks. Once.
+  void Stop();
+
+ private:
+  class OpenRepository;
+  using Handle = std::shared_ptr<OpenRepository>;
+
+  enum class Doing { kOpening, kCreating, kServing, kFenced, kClosing, kDeleting, kRemoving };
+  struct Slot {
+    Doing doing;
+    Handle open{};                          // While serving.
+    std::optional<Error> fenced{};          // Why.
+    bool marking_ready = false;             // Serving, and its record is about to say so.
+    std::chrono::nanoseconds last_used{0};  // While serving.
+    bool has_clients = true;                // False while only other members have asked for it.
+    bool removed_if_unchanged = false;      // As it was created.
+    bool released = false;                  // Unchanged, by one of several users.
+    std::vector<FindDone> finds{};          // Want what is being opened or created.
+    std::vector<Callback<>> retries{};      // Ask again when this is through.
+  };
+  using Slots = std::unordered_map<std::string, Slot>;
+
+  static bool IsBusy(const Slot& slot);
+  static bool MayRecover(const Slot& slot);
+  static bool IsUnused(const Slot& slot, std::chrono::nanoseconds before);
+
+  enum class Want : std::uint8_t { kRepository, kReplica };
+  void FindOrOpen(std::string name, Want want, FindDone done);
+  void FindClosed(std::string name, Want want, FindDone done) QUORATE_REQUIRES(mutex_);
+  Result<Handle> Serve(Slot& slot) QUORATE_REQUIRES(mutex_);
+  void Join(Slot& slot, FindDone done) QUORATE_REQUIRES(mutex_);
+  void Wait(Slot& slot, Callback<> retry) QUORATE_REQUIRES(mutex_);
+  bool MakeRoom() QUORATE_REQUIRES(mutex_);
+  void StartClosing(const std::string& name, Slot& slot, std::function<void()> then = {})
+      QUORATE_REQUIRES(mutex_);
+  void Release(Slot& slot, const Result<Handle>& outcome) QUORATE_REQUIRES(mutex_);
+  void UpdateGauge() QUORATE_REQUIRES(mutex_);
+  bool IsSettled() const QUORATE_REQUIRES(mutex_);
+  void WaitUntilSettled() QUORATE_REQUIRES(mutex_);
+
+  // Called with or without it; never runs `done` inline.
+  void Answer(FindDone done, Result<Handle> result);
+  void Answer(Callback<Status> done, Status status);
+
+  // Steps of operations; each ends in the next, or in Settle() or Forget(). Without mutex_.
+  void StartOpening(std::string name, const DirectoryRecord& record, Want want);
+  enum class Creation : std::uint8_t { kNew, kResumed };
+  void ContinueCreating(std::string name, const DirectoryRecord& record, Creation creation);
+  Status BootstrapFirst(const DirectoryRecord& record);
+  void OpenNew(std::string name, const DirectoryRecord& record, Creation creation);
+  void CreateInside(std::string name, const DirectoryRecord& record,
+                    std::shared_ptr<Partition> partition, Creation creation);
+  void AwaitApply(std::string name, std::shared_ptr<Partition> partition, Creation creation);
+  void FinishCreating(std::string name, std::shared_ptr<Partition> partition);
+  void FailCreating(std::string name, std::shared_ptr<Partition> partition, Error why,
+                    Creation creation);
+  void StartDeleting(std::string name, PartitionId id, std::shared_ptr<Partition> partition,
+                     Callback<Status> done);
+  void FinishDeleting(std::string name, PartitionId id, std::shared_ptr<Partition> partition,
+                      Callback<Status> done);
+  void OpenPartition(const DirectoryRecord& record, Partition::OpenDone done);
+  Status UseVolumeOf(const std::string& root);
+
+  // REQUIRES: the slot serves, is not busy, and nobody holds its repository.
+  void StartRemoving(const std::string& name, Slot& slot, Callback<Status> done)
+      QUORATE_REQUIRES(mutex_);
+  void RemoveUnchanged(const std::string& name, const std::shared_ptr<Partition>& partition,
+                       Callback<Status> done);
+  void FinishRemoving(const std::string& name, const std::shared_ptr<Partition>& partition,
+                      Callback<Status> done);
+
+  void Settle(const std::string& name, Result<Handle> outcome, bool marking_ready = false);
+  void MarkedReady(const std::string& name, const Status& marked);
+  void Deleted(const std::string& name, Callback<Status> done, Status status);
+  void Forget(const std::string& name);
+
+  std::stop_source give_up_;
+  const RepositoriesOptions options_;
+  const NodeEnv env_;
+  const std::shared_ptr<const NodeStores> stores_;
+  DataDirectory& data_;
+  LocalRecords& records_;
+  Directory& directory_;
+  UnsyncedPartitions& unsynced_;
+  Volumes& volumes_;
+  LimitedPool openings_;  // Runs what opens a partition or removes one.
+  env::Gauge& open_gauge_;
+
+  mutable Mutex mutex_;  // Guards the members below. Locked before the directory's.
+  Condition idle_;
+  Slots slots_ QUORATE_GUARDED_BY(mutex_);
+  // The closings of partitions that this node led are numbered. Each partition keeps the number of its last one.
+  std::uint64_t closings_ QUORATE_GUARDED_BY(mutex_) = 0;
+  std::map<PartitionId, std::uint64_t> last_closing_ QUORATE_GUARDED_BY(mutex_);
+  int retries_posted_ QUORATE_GUARDED_BY(mutex_) = 0;  // On their way through the core pool.
+  bool stopping_ QUORATE_GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,521 @@
+// Creating and deleting repositories, and finishing after a crash what was begun.
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <future>
+#include <iterator>
+#include <utility>
+#include <vector>
+
+#include "base/check.h"
+#include "base/fault_point.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/repositories/open_repository.h"
+#include "cluster/repositories/repositories.h"
+
+namespace quorate::cluster {
+
+using internal::BeingDeleted;
+using internal::Exists;
+using internal::IsInside;
+using internal::kFirstRepository;
+using internal::NoSuch;
+using internal::Stopping;
+
+namespace {
+
+using Found = Result<std::shared_ptr<Repository>>;
+
+// kNotFound: it was there, and has been removed.
+Result<txn::Transaction> StageCreation(txn::TransactionManager& transactions,
+                                       const std::string& name, const DirectoryRecord& record) {
+  txn::TransactionOptions options;
+  options.actor = "quorate";
+  options.isolation = txn::Isolation::kSerializable;
+  txn::Transaction transaction = QUORATE_TRY(transactions.Begin(std::move(options)));
+  if (QUORATE_TRY(transaction.FindKey(internal::kRemovedKey))) {
+    return NoSuch(name);
+  }
+  QUORATE_TRY(
+      transaction.StageRepositoryCreate(kFirstRepository, record.format, record.default_branch));
+  return transaction;
+}
+
+// Passes a repository on once its replica has applied what is committed.
+Callback<Found> AnswerWhenCurrent(Callback<Found> done, Code failure, env::StrandPool& core) {
+  return [done = std::move(done), failure, &core](Found found) mutable {
+    if (!found) {
+      std::move(done)(std::move(found));
+      return;
+    }
+    txn::TransactionManager& transactions = (*found)->transactions();
+    transactions.ReadSnapshot([done = std::move(done), failure, &core, found = std::move(found)](
+                                  const Result<txn::Snapshot>& snapshot) mutable {
+      Status read =
+          snapshot ? Ok()
+                   : Status(Error(failure,
+                                  "the repository was created, but this node cannot read it yet: " +
+                                      snapshot.error().message()));
+
+      core.Post(
+          [done = std::move(done), found = std::move(found), read = std::move(read)]() mutable {
+            std::move(done)(read ? std::move(found) : Found(read.error()));
+          });
+    });
+  };
+}
+
+}  // namespace
+
+void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
+  const MutexLock lock(mutex_);
+  if (stopping_) {
+    Answer(std::move(done), Stopping());
+    return;
+  }
+  std::string name = options.name;
+  if (const auto found = slots_.find(name); found != slots_.end()) {
+    Slot& slot = found->second;
+    // One that another node has deleted is being closed here, or is about to be.
+    const bool deleted = slot.doing != Doing::kDeleting && !directory_.Find(name);
+    const bool ends_soon =
+        slot.doing == Doing::kCreating || slot.doing == Doing::kRemoving || deleted;
+    if (ends_soon && slot.retries.size() < options_.waiters_max) {
+      Wait(slot, [this, options = std::move(options), done = std::move(done)]() mutable {
+        Create(std::move(options), std::move(done));
+      });
+      return;
+    }
+    Answer(std::move(done), slot.doing == Doing::kDeleting ? BeingDeleted(name) : Exists(name));
+    return;
+  }
+  if (const std::optional<DirectoryRecord> record = directory_.Find(name)) {
+    const bool deleting = record->state == DirectoryRecord::State::kDeleting;
+    Answer(std::move(done), deleting ? BeingDeleted(name) : Exists(name));
+    return;
+  }
+  if (!MakeRoom()) {
+    Answer(std::move(done),
+           Error(Code::kResourceExhausted,
+                 fmt::format("{} repositories are open and in use", slots_.size())));
+    return;
+  }
+  Slot slot{.doing = Doing::kCreating, .removed_if_unchanged = options.removed_if_unchanged};
+  slot.finds.push_back(std::move(done));
+  slots_.emplace(name, std::move(slot));
+  DirectoryRecord record{.state = DirectoryRecord::State::kCreating,
+                         .format = options.format,
+                         .default_branch = std::move(options.default_branch)};
+  if (!options.members.empty()) {
+    std::ranges::transform(options.members, std::back_inserter(record.first_members),
+                           FirstReplicaId);
+    std::ranges::sort(record.first_members);
+  } else if (options_.choose_members) {
+    record.first_members = options_.choose_members();
+  }
+  directory_.Add(name, std::move(record), [this, name](Result<DirectoryRecord> added) mutable {
+    if (!added) {
+      // Another node has created it in the same moment.
+      const bool exists = added.error().code() == Code::kConflict;
+      Settle(name, exists ? Exists(name) : std::move(added).error());
+      return;
+    }
+    QUORATE_FAULT("cluster.create_after_meta");
+    openings_.Post([this, name = std::move(name), record = *std::move(added)]() mutable {
+      ContinueCreating(std::move(name), record, Creation::kNew);
+    });
+  });
+}
+
+// Also where a creation goes on that a crash or an error cut off: every step may have been made.
+void Repositories::ContinueCreating(std::string name, const DirectoryRecord& record,
+                                    Creation creation) {
+  Status bootstrapped = BootstrapFirst(record);
+  if (!bootstrapped && internal::IsNoReplica(bootstrapped.error())) {
+    Settle(name, std::move(bootstrapped).error());  // Another node creates it.
+    return;
+  }
+  if (!bootstrapped) {
+    FailCreating(std::move(name), nullptr, std::move(bootstrapped).error(), creation);
+    return;
+  }
+  QUORATE_FAULT("cluster.create_after_bootstrap");
+  if (record.first_members.size() < 2 || !options_.found_elsewhere) {
+    OpenNew(std::move(name), record, creation);
+    return;
+  }
+  options_.found_elsewhere(name, record, [this, name, record, creation] {
+    openings_.Post([this, name, record, creation] { OpenNew(name, record, creation); });
+  });
+}
+
+void Repositories::OpenNew(std::string name, const DirectoryRecord& record, Creation creation) {
+  OpenPartition(record, [this, name = std::move(name), record,
+                         creation](Result<std::shared_ptr<Partition>> opened) mutable {
+    if (!opened) {
+      FailCreating(std::move(name), nullptr, std::move(opened).error(), creation);
+      return;
+    }
+    const std::shared_ptr<Partition> partition = *std::move(opened);
+    if (record.first_members.size() > 1) {
+      partition->FindLeader(Partition::Hurry::kNow);  // Nobody else has a reason to lead.
+    }
+    CreateInside(std::move(name), record, partition, creation);
+  });
+}
+
+Status Repositories::BootstrapFirst(const DirectoryRecord& record) {
+  constexpr ReplicaId kOnlyReplica{1};  // Of groups without members in their record.
+  std::vector<ReplicaId> members = record.first_members;
+  if (members.empty()) {
+    members = {kOnlyReplica};
+  }
+  const std::optional<NodeIdentity>& node = records_.identity();
+  const auto self = std::ranges::find_if(
+      members, [&node](ReplicaId member) { return !node || NodeOf(member) == node->node; });
+  if (self == members.end()) {
+    return internal::NoReplicaHere();
+  }
+  return Partition::Bootstrap(record.partition, *self, members, *stores_->logs, env_.random);
+}
+
+void Repositories::CreateInside(std::string name, const DirectoryRecord& record,
+                                std::shared_ptr<Partition> partition, Creation creation) {
+  const Result<bool> inside = IsInside(*partition);
+  if (inside && *inside) {
+    FinishCreating(std::move(name), std::move(partition));
+    return;
+  }
+  Result<txn::Transaction> staged =
+      inside ? StageCreation(partition->transactions(), name, record) : inside.error();
+  if (!staged) {
+    FailCreating(std::move(name), std::move(partition), std::move(staged).error(), creation);
+    return;
+  }
+  txn::TransactionManager& transactions = partition->transactions();
+  transactions.Commit(
+      *std::move(staged), [this, name = std::move(name), partition = std::move(partition),
+                           creation](Result<txn::CommitOutcome> outcome) mutable {
+        // Another member may have finished the same creation.
+        const bool conflict = !outcome && outcome.error().code() == Code::kConflict;
+        if (!outcome && !conflict) {
+          FailCreating(std::move(name), std::move(partition), std::move(outcome).error(), creation);
+          return;
+        }
+        AwaitApply(std::move(name), std::move(partition), creation);
+      });
+}
+
+// Usable means that a transaction begun now sees the repository. In a group with others the entry may arrive only with a copy,
+// which cannot replace the replica of a busy slot. So there the callers wait, and the slot does not.
+void Repositories::AwaitApply(std::string name, std::shared_ptr<Partition> partition,
+                              Creation creation) {
+  if (partition->has_others()) {
+    {
+      const MutexLock lock(mutex_);
+      // The creator comes first. To it, kUnavailable would promise that nothing was done.
+      Code failure = creation == Creation::kNew ? Code::kOutcomeUnknown : Code::kUnavailable;
+      for (FindDone& done : slots_.at(name).finds) {
+        done = AnswerWhenCurrent(std::move(done), std::exchange(failure, Code::kUnavailable),
+                                 env_.core);
+      }
+    }
+    FinishCreating(std::move(name), std::move(partition));
+    return;
+  }
+  txn::TransactionManager& transactions = partition->transactions();
+  transactions.ReadSnapshot([this, name = std::move(name), partition = std::move(partition),
+                             creation](Result<txn::Snapshot> snapshot) mutable {
+    if (!snapshot) {
+      FailCreating(std::move(name), std::move(partition), std::move(snapshot).error(), creation);
+      return;
+    }
+    FinishCreating(std::move(name), std::move(partition));
+  });
+}
+
+// The creator need not wait until the record says "ready": after a crash the next start finds a
+// finished repository behind a record that says "creating", and corrects it.
+void Repositories::FinishCreating(std::string name, std::shared_ptr<Partition> partition) {
+  env_.logger.Info("repository created",
+                   {{"repository", name},
+                    {"partition", partition->id().value},
+                    {"lsn", partition->transactions().status().applied.value}});
+  const PartitionId id = partition->id();
+  Settle(name, std::make_shared<OpenRepository>(name, std::move(partition)),
+         /*marking_ready=*/true);
+  directory_.SetState(name, id, DirectoryRecord::State::kReady,
+                      [this, name](const Status& marked) { MarkedReady(name, marked); });
+}
+
+void Repositories::MarkedReady(const std::string& name, const Status& marked) {
+  if (!marked) {
+    env_.logger.Warn("repository not marked as ready",
+                     {{"repository", name}, {"reason", marked.error().ToString()}});
+  }
+  const MutexLock lock(mutex_);
+  const auto found = slots_.find(name);
+  if (found == slots_.end() || !found->second.marking_ready) {
+    return;  // Stop() did not wait for it.
+  }
+  found->second.marking_ready = false;
+  Release(found->second, Result<Handle>(found->second.open));
+}
+
+// A new one is undone. One that an earlier run began may be finished, and hold what was pushed
+// since, behind a record that never came to say so: it is left as it is, for the next who asks.
+void Repositories::FailCreating(std::string name, std::shared_ptr<Partition> partition, Error why,
+                                Creation creation) {
+  env_.logger.Warn("repository not created", {{"repository", name}, {"reason", why.ToString()}});
+  // In a group with others somebody may have finished it, and taken pushes.
+  const std::optional<DirectoryRecord> record = directory_.Find(name);
+  const bool alone = record && record->first_members.size() < 2;
+  if (creation == Creation::kNew && alone) {
+    StartDeleting(name, record->partition, std::move(partition),
+                  [this, name, why = std::move(why)](const Status& undone) mutable {
+                    if (!undone) {
+                      env_.logger.Fail(
+                          "unfinished repository left behind",
+                          {{"repository", name}, {"reason", undone.error().ToString()}});
+                    }
+                    Settle(name, std::move(why));
+                  });
+  } else if (partition == nullptr) {
+    Settle(name, std::move(why));
+  } else {
+    partition->Stop([this, name = std::move(name), partition, why = std::move(why)]() mutable {
+      Settle(name, std::move(why));
+    });
+  }
+}
+
+void Repositories::Delete(std::string name, Callback<Status> done,
+                          std::optional<PartitionId> meant) {
+  const MutexLock lock(mutex_);
+  if (stopping_) {
+    Answer(std::move(done), Stopping());
+    return;
+  }
+  const std::optional<DirectoryRecord> record = directory_.Find(name);
+  if (meant && (!record || record->partition != *meant)) {
+    Answer(std::move(done), NoSuch(name));
+    return;
+  }
+  if (record) {
+    meant = record->partition;
+  }
+  std::shared_ptr<Partition> partition;
+  if (const auto found = slots_.find(name); found != slots_.end()) {
+    Slot& slot = found->second;
+    if (slot.doing == Doing::kDeleting || (!record && slot.doing != Doing::kCreating)) {
+      Answer(std::move(done), NoSuch(name));
+      return;
+    }
+    if (IsBusy(slot)) {
+      if (slot.retries.size() >= options_.waiters_max) {
+        Answer(std::move(done), Error(Code::kResourceExhausted, "too many wait for " + name));
+        return;
+      }
+      Wait(slot, [this, name, meant, done = std::move(done)]() mutable {
+        Delete(std::move(name), std::move(done), meant);
+      });
+      return;
+    }
+    slot.doing = Doing::kDeleting;
+    if (slot.open != nullptr) {
+      partition = slot.open->partition_handle();
+    }
+  } else if (record) {
+    slots_.emplace(name, Slot{.doing = Doing::kDeleting});
+  } else {
+    Answer(std::move(done), NoSuch(name));
+    return;
+  }
+  StartDeleting(name, meant.value_or(PartitionId{}), std::move(partition),
+                [this, name, done = std::move(done)](Status status) mutable {
+                  Deleted(name, std::move(done), std::move(status));
+                });
+}
+
+void Repositories::StartDeleting(std::string name, PartitionId id,
+                                 std::shared_ptr<Partition> partition, Callback<Status> done) {
+  const std::optional<DirectoryRecord> record = directory_.Find(name);
+  if (!record || record->partition != id || (partition != nullptr && partition->id() != id)) {
+    Answer(std::move(done), NoSuch(name));  // Another node has deleted it.
+    return;
+  }
+  if (record->state == DirectoryRecord::State::kDeleting) {
+    FinishDeleting(std::move(name), record->partition, std::move(partition), std::move(done));
+    return;
+  }
+  directory_.SetState(name, record->partition, DirectoryRecord::State::kDeleting,
+                      [this, name, id, partition = std::move(partition),
+                       done = std::move(done)](Status marked) mutable {
+                        if (!marked) {
+                          std::move(done)(std::move(marked));
+                          return;
+                        }
+                        QUORATE_FAULT("cluster.delete_after_mark");
+                        FinishDeleting(std::move(name), id, std::move(partition), std::move(done));
+                      });
+}
+
+void Repositories::FinishDeleting(std::string name, PartitionId id,
+                                  std::shared_ptr<Partition> partition, Callback<Status> done) {
+  auto destroy = [this, name = std::move(name), id, done = std::move(done)]() mutable {
+    Status destroyed = DestroyData(records_.StoredAs(id));
+    if (!destroyed) {
+      std::move(done)(std::move(destroyed));
+      return;
+    }
+    directory_.Remove(std::move(name), id, std::move(done));
+  };
+  if (partition == nullptr) {
+    openings_.Post(std::move(destroy));
+    return;
+  }
+  Partition& stopping = *partition;
+  stopping.Stop([this, partition = std::move(partition), destroy = std::move(destroy)]() mutable {
+    openings_.Post(
+        [partition = std::move(partition), destroy = std::move(destroy)]() mutable { destroy(); });
+  });
+}
+
+// Blocks. Idempotent.
+Status Repositories::DestroyData(PartitionId number) {
+  unsynced_.Take(number);
+  if (const PartitionId id = LocalRecords::PartitionOf(number); records_.StoredAs(id) == number) {
+    QUORATE_TRY(records_.SaveSize(id, 0));
+  }
+  Status destroyed = stores_->logs->Destroy(number);
+  if (!destroyed && destroyed.error().code() != Code::kNotFound) {  // It was never bootstrapped.
+    return destroyed;
+  }
+  kv::WriteBatch state;
+  txn::EraseState(number, state);
+  QUORATE_TRY(stores_->store->Write(std::move(state), {}));
+  QUORATE_FAULT("cluster.delete_after_destroy");
+  return data_.RemovePartition(number);
+}
+
+void Repositories::Drop(const std::string& name, PartitionId partition,
+                        std::optional<ReplicaId> only) {
+  const MutexLock lock(mutex_);
+  if (stopping_) {
+    return;  // The next start does it.
+  }
+  const auto destroy = [this, partition, only] {
+    const PartitionId number = records_.StoredAs(partition);
+    const Result<log::Member> stored = stores_->logs->FindMember(number);
+    if (only && (!stored || stored->identity.replica != *only)) {
+      return;  // Another replica has taken its place meanwhile.
+    }
+    if (const Status destroyed = DestroyData(number); !destroyed) {
+      env_.logger.Warn("data of a deleted repository left behind",
+                       {{"partition", partition.value}, {"reason", destroyed.error().ToString()}});
+    }
+  };
+  const auto found = slots_.find(name);
+  if (found == slots_.end()) {
+    openings_.Post(destroy);
+  } else if (IsBusy(found->second)) {
+    Wait(found->second, [this, name, partition, only] { Drop(name, partition, only); });
+  } else if (found->second.open == nullptr) {  // Fenced.
+    if (!directory_.Find(name)) {
+      Release(found->second, NoSuch(name));
+      slots_.erase(found);
+    }
+    openings_.Post(destroy);
+  } else if (found->second.open->partition_handle()->id() != partition) {
+    openings_.Post(destroy);  // Another repository has the name now.
+  } else {
+    StartClosing(name, found->second, destroy);
+  }
+}
+
+// The slot may serve already, because this node opened its replica before the repository was in it.
+void Repositories::Finish(const std::string& name) {
+  const std::optional<DirectoryRecord> record = directory_.Find(name);
+  if (!record || record->state != DirectoryRecord::State::kCreating) {
+    return;
+  }
+  const std::shared_ptr<Repository> open = FindOpen(name);
+  if (open == nullptr) {
+    return;
+  }
+
+  auto mark = [this, name, id = open->partition()] {
+    directory_.SetState(name, id, DirectoryRecord::State::kReady, [](const Status&) {});
+  };
+  const txn::TransactionManager::ManagerStatus status = open->transactions().status();
+  const Result<txn::Snapshot> snapshot = open->transactions().LocalSnapshot();
+  if (!status.leading || !snapshot) {
+    return;
+  }
+  const auto inside = snapshot->FindRepository(kFirstRepository);
+  if (inside && inside->has_value()) {
+    mark();
+    return;
+  }
+  Result<txn::Transaction> staged = StageCreation(open->transactions(), name, *record);
+  if (staged) {
+    open->transactions().Commit(*std::move(staged),
+                                [open, mark](const Result<txn::CommitOutcome>& outcome) {
+                                  if (outcome) {
+                                    mark();
+                                  }
+                                });
+  }
+}
+
+void Repositories::Deleted(const std::string& name, Callback<Status> done, Status status) {
+  if (status) {
+    env_.logger.Info("repository deleted", {{"repository", name}});
+  } else {
+    env_.logger.Fail("repository not deleted",
+                     {{"repository", name}, {"reason", status.error().ToString()}});
+  }
+  const MutexLock lock(mutex_);
+  const auto found = slots_.find(name);
+  QUORATE_CHECK(found != slots_.end());
+  Slot& slot = found->second;
+  const bool runs = slot.open != nullptr && !slot.open->closing().stop_requested();
+  Answer(std::move(done), std::move(status));
+  Handle open = slot.open;
+  if (runs) {  // This node has not marked it. If another has, Drop() follows.
+    slot.doing = Doing::kServing;
+    Release(slot, open);
+    return;
+  }
+  Release(slot, NoSuch(name));
+  slots_.erase(found);
+  UpdateGauge();
+}
+
+Status Repositories::Recover() {
+  std::vector<std::future<void>> finished;
+  for (const auto& [name, record] : directory_.List()) {
+    auto done = std::make_unique<std::promise<void>>();
+    if (record.state == DirectoryRecord::State::kReady) {
+      continue;
+    }
+    env_.logger.Info(
+        "finishing what was cut off",
+        {{"repository", name},
+         {"partition", record.partition.value},
+         {"was", record.state == DirectoryRecord::State::kCreating ? "creating" : "deleting"}});
+    finished.push_back(done->get_future());
+    if (record.state == DirectoryRecord::State::kCreating) {
+      Find(name, [done = std::move(done)](auto) { done->set_value(); });
+    } else {
+      Delete(name, [done = std::move(done)](const Status&) { done->set_value(); });
+    }
+  }
+  for (std::future<void>& one : finished) {
+    one.wait();
+  }
+  return Ok();
+}
+
+}  // namespace quorate::cluster

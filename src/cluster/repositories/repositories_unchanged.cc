@@ -1,0 +1,135 @@
+// Removing a repository that a refused push created.
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/check.h"
+#include "base/fault_point.h"
+#include "cluster/repositories/open_repository.h"
+#include "cluster/repositories/repositories.h"
+#include "txn/consumer.h"
+
+namespace quorate::cluster {
+namespace {
+
+// No transaction followed the one that created it. Blocks on the store.
+Result<bool> IsUnchanged(const txn::Snapshot& snapshot) {
+  const auto info = QUORATE_TRY(snapshot.FindRepository(internal::kFirstRepository));
+  const auto consumers = QUORATE_TRY(ListConsumers(snapshot, internal::kFirstRepository));
+  return info && info->ref_version == info->created && consumers.empty();
+}
+
+// The transaction conflicts with pushes that come before it in the log, and those after it fail. kConflict: it was changed.
+Result<txn::Transaction> StageRemoval(txn::TransactionManager& transactions) {
+  const bool idle = transactions.status().in_flight == 0;
+  txn::TransactionOptions options;
+  options.actor = "quorate";
+  options.isolation = txn::Isolation::kSerializable;
+  txn::Transaction transaction = QUORATE_TRY(transactions.Begin(std::move(options)));
+  if (!idle || !QUORATE_TRY(IsUnchanged(transaction.snapshot()))) {
+    return Error(Code::kConflict, "the repository was changed");
+  }
+  QUORATE_TRY(transaction.FindHead(kFirstRepository));
+  QUORATE_TRY(transaction.DeclareRefPrefixRead(kFirstRepository, "refs/"));
+  QUORATE_TRY(transaction.DeclareConfigPrefixRead(kFirstRepository, ""));
+  QUORATE_TRY(transaction.StageRepositoryDelete(kFirstRepository));
+  QUORATE_TRY(transaction.StageKey(std::string(internal::kRemovedKey), std::nullopt, "unchanged"));
+  return transaction;
+}
+
+Result<bool> IsRemoved(Partition& partition) {
+  const txn::Snapshot snapshot = QUORATE_TRY(partition.transactions().LocalSnapshot());
+  if (QUORATE_TRY(snapshot.FindRepository(kFirstRepository))) {
+    return false;
+  }
+  return QUORATE_TRY(snapshot.FindKey(internal::kRemovedKey)).has_value();
+}
+
+}  // namespace
+
+void Repositories::ReleaseUnchanged(std::shared_ptr<Repository> repository, Callback<Status> done) {
+  const MutexLock lock(mutex_);
+  const std::string name = repository->name();
+  const auto found = slots_.find(name);
+  const bool ours = found != slots_.end() && found->second.open == repository;
+  if (stopping_ || !ours || !found->second.removed_if_unchanged) {
+    Answer(std::move(done), Ok());
+    return;
+  }
+  Slot& slot = found->second;
+  if (IsBusy(slot)) {  // Its record is about to say that it is ready.
+    Wait(slot, [this, repository = std::move(repository), done = std::move(done)]() mutable {
+      ReleaseUnchanged(std::move(repository), std::move(done));
+    });
+    return;
+  }
+  repository.reset();
+  if (slot.open.use_count() > 1) {
+    slot.released = true;
+    Answer(std::move(done), Ok());
+    return;
+  }
+  StartRemoving(name, slot, std::move(done));
+}
+
+void Repositories::StartRemoving(const std::string& name, Slot& slot, Callback<Status> done) {
+  slot.doing = Doing::kRemoving;
+  env_.storage.Post(
+      [this, name, partition = slot.open->partition_handle(), done = std::move(done)]() mutable {
+        RemoveUnchanged(name, partition, std::move(done));
+      });
+}
+
+// Callers that ask for this name wait in its slot until it is decided. Those on other nodes do not, so the log of the group decides.
+void Repositories::RemoveUnchanged(const std::string& name,
+                                   const std::shared_ptr<Partition>& partition,
+                                   Callback<Status> done) {
+  Result<txn::Transaction> removal = StageRemoval(partition->transactions());
+  if (!removal || !partition->has_others()) {
+    FinishRemoving(name, removal ? partition : nullptr, std::move(done));
+    return;
+  }
+  partition->transactions().Commit(
+      *std::move(removal), [this, name, partition, done = std::move(done)](
+                               const Result<txn::CommitOutcome>& outcome) mutable {
+        const bool removed = outcome && QUORATE_FAULT_STATUS("cluster.remove_after_entry");
+        FinishRemoving(name, removed ? partition : nullptr, std::move(done));
+      });
+}
+
+// Without a partition the repository stays.
+void Repositories::FinishRemoving(const std::string& name,
+                                  const std::shared_ptr<Partition>& partition,
+                                  Callback<Status> done) {
+  if (partition != nullptr) {
+    StartDeleting(name, partition->id(), partition,
+                  [this, name, done = std::move(done)](Status status) mutable {
+                    Deleted(name, std::move(done), std::move(status));
+                  });
+    return;
+  }
+  const MutexLock lock(mutex_);
+  const auto found = slots_.find(name);
+  QUORATE_CHECK(found != slots_.end());
+  Slot& slot = found->second;
+  slot.doing = Doing::kServing;
+  slot.released = false;
+  slot.removed_if_unchanged = false;
+  Answer(std::move(done), Ok());
+  Release(slot, Result<Handle>(slot.open));
+}
+
+void Repositories::MarkRemoved() {
+  for (const std::shared_ptr<Partition>& partition : OpenPartitions()) {
+    const Result<bool> removed =
+        partition->transactions().status().leading ? IsRemoved(*partition) : false;
+    if (const auto name =
+            removed && *removed ? directory_.FindName(partition->id()) : std::nullopt) {
+      directory_.SetState(*name, partition->id(), DirectoryRecord::State::kDeleting,
+                          [](const Status&) {});
+    }
+  }
+}
+
+}  // namespace quorate::cluster

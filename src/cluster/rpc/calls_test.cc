@@ -1,0 +1,317 @@
+// The bytes of all calls and answers between nodes. Earlier releases send and expect exactly these, so a test here never
+// changes: a changed message needs a call with a new name.
+#include "cluster/rpc/calls.h"
+
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <optional>
+#include <sstream>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/testing/pinned_bytes.h"
+#include "cluster/cluster_status.h"
+#include "cluster/disk/local_records.h"
+#include "cluster/liveness/node_health.h"
+#include "cluster/liveness/node_rooms.h"
+#include "cluster/partition/group_survey.h"
+#include "cluster/recovery/recovery_file.h"
+#include "cluster/rpc/refer_call.h"
+#include "proto/refer.pb.h"
+
+namespace quorate::cluster::internal {
+namespace {
+
+template <class T>
+void Pin(const T& value, std::string_view notation) {
+  SCOPED_TRACE(notation);
+  const std::string bytes = PinnedBytes(notation);
+  EXPECT_EQ(HexEncode(EncodeFields(value)), HexEncode(bytes));
+  const std::optional<T> read = DecodeFields<T>(bytes);
+  ASSERT_TRUE(read);
+  EXPECT_EQ(HexEncode(EncodeFields(*read)), HexEncode(bytes));
+}
+
+const std::map<std::string_view, std::string_view>& PinnedNames() {
+  static const std::map<std::string_view, std::string_view> names = {
+      {"addresses/1", kAddresses},
+      {"am-i-removed/1", kAmIRemoved},
+      {"ask-for-sleep/1", kAskForSleep},
+      {"check-replica/1", kCheckReplica},
+      {"close-checkpoint/1", kCloseCheckpoint},
+      {"commit/1", kCommit},
+      {"compare-objects/1", kCompareObjects},
+      {"count-replicas/1", kCountReplicas},
+      {"describe-archive/1", kDescribeArchive},
+      {"describe-faults/1", kDescribeFaults},
+      {"describe-replica/1", kDescribeReplica},
+      {"describe/1", kDescribe},
+      {"drop-replica/1", kDropReplica},
+      {"erase-objects/1", kEraseObjects},
+      {"found/1", kFound},
+      {"give-up-replica/1", kGiveUpReplica},
+      {"health/1", kHealth},
+      {"join", kJoin},
+      {"list-groups/1", kListGroups},
+      {"list-sizes/1", kListSizes},
+      {"move-leader/1", kMoveLeader},
+      {"move-replica/1", kMoveReplica},
+      {"open-checkpoint/2", kOpenCheckpoint},
+      {"pack-objects/1", kPackObjects},
+      {"read-file/1", kReadFile},
+      {"read-pack/1", kReadPack},
+      {"read-state/1", kReadState},
+      {"recover-", kRecoverCalls},
+      {"recover-drop/1", kRecoverDrop},
+      {"recover-go-on/1", kRecoverGoOn},
+      {"recover-hold/1", kRecoverHold},
+      {"recover-outcome/1", kRecoverOutcome},
+      {"recover-store/1", kRecoverStore},
+      {"recover-summary/1", kRecoverSummary},
+      {"refer/1", kRefer},
+      {"refer/2", kReferCaller},
+      {"removed/1", kRemoved},
+      {"replica-is-gone/1", kReplicaIsGone},
+      {"repositories", kOfRepositories},
+      {"room/1", kRoom},
+      {"share-objects/1", kShareObjects},
+      {"sleep-early/1", kSleepEarly},
+      {"sleep/1", kSleep},
+      {"stop-check/1", kStopCheck},
+      {"take-packs/1", kTakePacks},
+      {"transfer-leadership/1", kTransferLeadership},
+      {"version/1", kVersion},
+      {"written/1", kWritten},
+  };
+  return names;
+}
+
+TEST(CallBytesTest, Names) {
+  for (const auto& [pinned, name] : PinnedNames()) {
+    EXPECT_EQ(name, pinned);
+  }
+}
+
+TEST(CallBytesTest, MessagesOfGroups) {
+  GroupMessage message{.partition = PartitionId{1},
+                       .from = ReplicaId{2},
+                       .to = ReplicaId{3},
+                       .truncated = Lsn{4},
+                       .is_checkpoint = false,
+                       .checkpoint = {.lsn = Lsn{5}, .term = Term{6}},
+                       .durable = 7,
+                       .bytes = "raft"};
+  Pin(message, "01 02 03 04 00 07 06 04'raft'");
+  message.is_checkpoint = true;
+  Pin(message, "01 02 03 04 01 05 06 04'raft'");
+}
+
+TEST(CallBytesTest, Joining) {
+  Pin(JoinCall{.incarnation = 300, .peer_address = "p:1", .http_address = "h:2"},
+      "ac02 03'p:1' 03'h:2'");
+  const Addresses addresses = {{NodeId{2}, "a"}, {NodeId{3}, "b"}};
+  Pin(addresses, "02 02 01'a' 03 01'b'");
+  Pin(JoinAnswer{.cluster = "id", .node = NodeId{4}, .addresses = addresses},
+      "02'id' 04 02 02 01'a' 03 01'b'");
+  Pin(WrittenCall{.run = UINT64_MAX, .begun_at = 2, .synced = 3}, "ff*9 01 02 03");
+}
+
+TEST(CallBytesTest, Pushes) {
+  Pin(CommitCall{.partition = PartitionId{1}, .leader = ReplicaId{2}, .transaction = "txn"},
+      "01 02 03'txn'");
+  Pin(TakePacksCall{.partition = PartitionId{3}, .digests = {"a", "bc"}}, "03 02 01'a' 02'bc'");
+  Pin(ReadPackCall{.partition = PartitionId{2},
+                   .digest = "d",
+                   .part = static_cast<std::uint8_t>(git::PackPart::kIndex),
+                   .offset = 4},
+      "02 01'd' 01 04");
+  Pin(FoundCall{.repository = "a/b"}, "03'a/b'");
+  Pin(ReferCall{.repository = "a/b", .client = "ann"}, "03'a/b' 03'ann'");
+  Pin(ReferAnswer{.http_address = "h:1", .ticket = "t"}, "03'h:1' 01't'");
+}
+
+TEST(CallBytesTest, ReferralsWithTheCaller) {
+  proto::ReferRequest request;
+  request.set_repository("a/b");
+  request.set_actor("ann");
+  request.set_caller("c");
+  EXPECT_EQ(request.SerializeAsString(), PinnedBytes("0a 03'a/b' 12 03'ann' 1a 01'c'"));
+  proto::ReferResponse response;
+  response.set_http_address("h:1");
+  response.set_certificate("ce");
+  response.set_ticket("t");
+  EXPECT_EQ(response.SerializeAsString(), PinnedBytes("0a 03'h:1' 12 02'ce' 1a 01't'"));
+}
+
+TEST(CallBytesTest, Checkpoints) {
+  Pin(OpenCheckpointCall{.partition = PartitionId{2}, .ticket = 3, .complete = true}, "02 03 01");
+  const CheckpointFile file{.name = "f", .size = 9};
+  Pin(
+      OpenCheckpointAnswer{
+          .checkpoint = 2, .lsn = Lsn{3}, .term = Term{4}, .conf_state = "c", .files = {file}},
+      "02 03 04 01'c' 01 01'f' 09");
+  Pin(ReadStateCall{.checkpoint = 2, .after = "key"}, "02 03'key'");
+  Pin(ReadStateAnswer{.records = {{"k", "v"}, {"l", "w"}}, .last = true},
+      "02 01'k' 01'v' 01'l' 01'w' 01");
+  Pin(ReadFileCall{.checkpoint = 2, .name = "f", .offset = 3}, "02 01'f' 03");
+  Pin(CompareObjectsCall{.checkpoint = 2, .first = 200, .bits = 4, .salt = 5, .digests = "d"},
+      "02 c801 04 05 01'd'");
+  Pin(CompareObjectsAnswer{.objects = 2, .names = "n"}, "02 01'n'");
+  Pin(PackObjectsCall{.checkpoint = 2, .names = "n"}, "02 01'n'");
+  Pin(PackObjectsAnswer{.files = {file}}, "01 01'f' 09");
+  Pin(CloseCheckpointCall{.checkpoint = 2}, "02");
+}
+
+TEST(CallBytesTest, Replicas) {
+  Pin(DescribeReplicaCall{.partition = PartitionId{2}}, "02");
+  Pin(DescribeReplicaAnswer{.open = true, .applied = Lsn{5}}, "01 00 00 05");
+  Pin(DescribeReplicaAnswer{.leading = true, .applied = Lsn{5}}, "00 01 00 05");
+  Pin(DescribeReplicaAnswer{.damaged = true, .applied = Lsn{5}}, "00 00 01 05");
+  Pin(DropReplicaCall{.partition = PartitionId{2}, .replica = ReplicaId{3}}, "02 03");
+  Pin(SleepCall{.partition = PartitionId{2}, .applied = Lsn{3}, .close = true}, "02 03 01");
+  Pin(MoveReplicaCall{.partition = PartitionId{2}, .from = NodeId{3}, .to = NodeId{4}}, "02 03 04");
+  Pin(MoveLeaderCall{.partition = PartitionId{2}, .to = NodeId{3}}, "02 03");
+  Pin(TransferLeadershipCall{.partition = PartitionId{2}, .to = ReplicaId{3}}, "02 03");
+}
+
+TEST(CallBytesTest, Objects) {
+  Pin(ShareObjectsCall{.origin = PartitionId{2}, .lsn = Lsn{3}, .fork = PartitionId{4}},
+      "02 03 04");
+  Pin(EraseObjectsCall{.partition = PartitionId{2}, .entry = Lsn{3}}, "02 03");
+  Pin(CheckReplicaCall{.partition = PartitionId{2}}, "02");
+  using Kind = git::Damage::Kind;
+  const git::FsckReport found{.packs = 4,
+                              .objects = 5,
+                              .found = 6,
+                              .damages = {{.kind = Kind::kReference, .name = "a", .reason = "b"},
+                                          {.kind = Kind::kObject, .name = "c", .reason = "d"},
+                                          {.kind = Kind::kPack, .name = "e", .reason = "f"}},
+                              .incomplete = "why"};
+  Pin(CheckReplicaAnswer{.objects = found, .lsn = Lsn{7}, .references = "r"},
+      "04 05 06 03 00 01'a' 01'b' 01 01'c' 01'd' 02 01'e' 01'f' 03'why' 07 01'r'");
+}
+
+TEST(CallBytesTest, Status) {
+  Pin(DescribeCall{.partitions = {PartitionId{3}, PartitionId{4}}}, "02 03 04");
+  const GroupReport group{.partition = PartitionId{2},
+                          .leader = NodeId{3},
+                          .voters = {NodeId{4}, NodeId{5}},
+                          .learners = {NodeId{6}},
+                          .behind = {{NodeId{7}, 8}},
+                          .applied = Lsn{9}};
+  const TransferDescription copy{
+      .partition = PartitionId{10}, .from = NodeId{11}, .bytes_done = 12, .bytes = 13};
+  Pin(NodeReport{.groups = {group},
+                 .copies = {copy},
+                 .fenced = {PartitionId{14}},
+                 .spare_bytes = 15,
+                 .joins = true},
+      "01 02 03 02 04 05 01 06 01 07 08 09  01 0a 0b 0c 0d  01 0e  01 0f  01");
+  Pin(ArchiveDescription{.seconds = 2, .failing = {{"a/b", "why"}}}, "02 01 03'a/b' 03'why'");
+  Pin(FaultReport{.unreachable = std::vector{NodeId{2}},
+                  .events = {NodeEvent{.time = 3, .what = "w"}}},
+      "01 01 02 01 03 01'w'");
+  Pin(FaultReport{}, "00 00");
+}
+
+TEST(CallBytesTest, Surveys) {
+  Pin(std::vector{SurveyedGroup{.partition = PartitionId{2},
+                                .voters = {NodeId{3}, NodeId{4}},
+                                .learners = {NodeId{5}},
+                                .leader = NodeId{6},
+                                .known_at = Lsn{7},
+                                .bytes = 8,
+                                .stays = true}},
+      "01 02 02 03 04 01 05 06 07");
+  Pin(LocalRecords::Sizes{{PartitionId{3}, 4}, {PartitionId{5}, 6}}, "02 03 04 05 06");
+  Pin(NodeRoom{.held = 2, .spare = 3}, "02 01 03");
+  Pin(HealthReport{.wall = 2, .ahead = -2, .slow_log = true}, "02 fe ff*8 01 01 00");
+  Pin(HealthReport{.wall = 2, .ahead = 3, .full_disk = true}, "02 03 00 01");
+}
+
+// The id of the recovered cluster is a digest of this text, so all survivors must write the same.
+TEST(CallBytesTest, Recovery) {
+  const NodeSummary summary{.cluster = "id",
+                            .node = NodeId{2},
+                            .incarnation = 3,
+                            .replicas = {{.partition = PartitionId{4},
+                                          .replica = ReplicaId{5},
+                                          .last = {.lsn = Lsn{6}, .term = Term{7}},
+                                          .voters = {ReplicaId{8}},
+                                          .damage = "gap"}},
+                            .nodes = {{.node = NodeId{9}, .incarnation = 10, .address = "p:1"}},
+                            .repositories = {{.partition = PartitionId{11}, .name = "a/b"}}};
+  const std::string text =
+      R"({"cluster":"6964","format":1,"incarnation":3,"node":2,)"
+      R"("nodes":[{"id":9,"incarnation":10,"peer":"p:1"}],)"
+      R"("replicas":[{"damage":"gap","lsn":6,"partition":4,"replica":5,"term":7,"voters":[8]}],)"
+      R"("repositories":[{"name":"a/b","partition":11}]})";
+  Survivors written;
+  ASSERT_TRUE(written.Add(EncodeSummary(summary)));
+  EXPECT_EQ(written.texts(), std::vector{text});
+  Survivors read;
+  ASSERT_TRUE(read.Add(text));
+  EXPECT_EQ(read.nodes(), std::vector{summary});
+
+  const std::string plan =
+      "{\n \"coordinator\": 2,\n \"decided\": true,\n \"format\": 1,\n \"summaries\": []\n}\n";
+  EXPECT_EQ(EncodeRecovery({.coordinator = NodeId{2}, .decided = true}), plan);
+  EXPECT_EQ(EncodeRecovery(DecodeRecovery(plan).value()), plan);
+}
+
+std::string TextOfSource(const std::filesystem::path& path) {
+  std::ostringstream text;
+  text << std::ifstream(path).rdbuf();
+  return text.str();
+}
+
+// What stands between each `open` and the next `close` in the sources below `folder`, tests excepted.
+std::vector<std::string> FindInSources(const std::string& folder, std::string_view open,
+                                       char close) {
+  std::vector<std::string> found;
+  for (const auto& file : std::filesystem::recursive_directory_iterator(folder)) {
+    const std::string path = file.path();
+    if (path.ends_with("_test.cc") || !(path.ends_with(".h") || path.ends_with(".cc"))) {
+      continue;
+    }
+    const std::string text = TextOfSource(path);
+    for (auto at = text.find(open); at != std::string::npos; at = text.find(open, at)) {
+      at += open.size();
+      found.push_back(text.substr(at, text.find(close, at) - at));
+    }
+  }
+  return found;
+}
+
+TEST(CallBytesTest, EveryCallIsPinned) {
+  const auto constants = FindInSources("src/cluster/rpc", "constexpr std::string_view ", ';');
+  EXPECT_GE(constants.size(), PinnedNames().size());
+  for (const std::string& constant : constants) {
+    const std::size_t quote = constant.find('"');
+    if (quote != std::string::npos) {
+      const std::string name = constant.substr(quote + 1, constant.size() - quote - 2);
+      EXPECT_TRUE(PinnedNames().contains(name)) << name << ": pin its name and its bytes";
+    }
+  }
+}
+
+TEST(CallBytesTest, EveryTypeWithFieldsIsPinned) {
+  const std::string pins = TextOfSource("src/cluster/rpc/calls_test.cc") +
+                           TextOfSource("src/txn/internal/formats/transaction_bytes_test.cc");
+  const auto types = FindInSources("src", "\nstruct Fields<", ' ');
+  EXPECT_FALSE(types.empty());
+  for (const std::string& type : types) {
+    const std::size_t begin = type.rfind(':') + 1;  // 0 without a namespace.
+    const std::string name = type.substr(begin, type.size() - begin - 1);
+    EXPECT_TRUE(name == "StrongId<Tag>" || pins.find(name) != std::string::npos)
+        << name << ": pin its bytes";
+  }
+}
+
+}  // namespace
+}  // namespace quorate::cluster::internal

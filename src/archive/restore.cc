@@ -16,7 +16,7 @@
 #include "archive/segment.h"
 #include "archive/server_records.h"
 #include "base/digest.h"
-#include "cluster/meta/directory.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/partition/partition.h"
 #include "txn/blocking.h"
 
@@ -285,8 +285,8 @@ Result<std::vector<ArchivedRepository>> ListRepositories(const ArchiveFiles& fil
     if (!key.starts_with(kRepositoryKeys)) {
       continue;
     }
-    const auto record = QUORATE_TRY(cluster::DirectoryRecord::Decode(value));
-    if (record.state != cluster::DirectoryRecord::State::kDeleting) {
+    const auto record = QUORATE_TRY(cluster::CatalogRecord::Decode(value));
+    if (record.state != cluster::CatalogRecord::State::kDeleting) {
       repositories.push_back({.name = key.substr(kRepositoryKeys.size()),
                               .partition = record.partition,
                               .format = record.format,

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/catch_exceptions.h"
-#include "cluster/common/elsewhere.h"
+#include "cluster/common/no_local_replica.h"
 #include "cluster/common/replica_ids.h"
 #include "txn/blocking.h"
 
@@ -265,7 +265,7 @@ Result<FollowProgress> FollowLoop::OpenAndFollow(const Work& work) {
   if (!repository) {
     const Error& error = repository.error();
     const bool lasts = error.code() == Code::kNotFound || error.code() == Code::kCorruption ||
-                       cluster::ElsewhereOf(error) != nullptr;
+                       cluster::NoLocalReplicaOf(error) != nullptr;
     return lasts ? kFinished : Result<FollowProgress>(Error(error));
   }
   // Only its leader puts a group to sleep, so the loop of that node learns of it.

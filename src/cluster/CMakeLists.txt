@@ -5,8 +5,8 @@ quorate_module(cluster
     cluster_admin.h
     cluster_status.h
     common/descriptions.h
-    common/elsewhere.h
     common/limited_pool.h
+    common/no_local_replica.h
     common/node_env.h
     common/node_events.h
     common/node_options.h
@@ -18,23 +18,23 @@ quorate_module(cluster
     common/versions.h
     disk/data_directory.h
     disk/disk_guard.h
+    disk/disk_stall_detector.h
     disk/leftover_sweep.h
     disk/local_records.h
-    disk/log_watch.h
     disk/unsynced_partitions.h
     disk/volumes.h
+    housekeeping/housekeeping.h
     housekeeping/object_tasks.h
     housekeeping/prune_due.h
-    housekeeping/upkeep.h
     internal/node_impl.h
     liveness/accepted_links.h
     liveness/leader_contact.h
     liveness/node_addresses.h
+    liveness/node_capacity.h
     liveness/node_health.h
-    liveness/node_rooms.h
-    liveness/old_copy_check.h
+    liveness/rollback_detector.h
+    meta/catalog.h
     meta/cluster_version.h
-    meta/directory.h
     meta/node_table.h
     meta/version_rise.h
     node.h
@@ -42,16 +42,16 @@ quorate_module(cluster
     partition/group_link.h
     partition/group_survey.h
     partition/lagging_replicas.h
-    partition/maintenance.h
+    partition/object_syncer.h
     partition/partition.h
     partition/partition_registry.h
     partition/partition_times.h
     placement/balance_plan.h
     placement/balancer.h
-    placement/group_sleep.h
+    placement/hibernation.h
+    placement/manual_moves.h
     placement/member_plan.h
     placement/move_plan.h
-    placement/ordered_moves.h
     placement/placement.h
     placement/replica_sizes.h
     recovery/damaged_log.h
@@ -61,14 +61,14 @@ quorate_module(cluster
     replication/checkpoint_client.h
     replication/checkpoint_copy.h
     replication/checkpoint_source.h
-    replication/copy_pace.h
+    replication/rate_limiter.h
     replication/replica_checks.h
-    replication/replica_keeper.h
+    replication/replica_provisioner.h
     replication/replica_repair.h
     replication/replica_switch.h
     repositories/open_now.h
     repositories/open_repository.h
-    repositories/referrals.h
+    repositories/replica_locator.h
     repositories/repositories.h
     rpc/calls.h
     rpc/refer_call.h
@@ -80,21 +80,21 @@ quorate_module(cluster
     common/limited_pool.cc
     disk/data_directory.cc
     disk/disk_guard.cc
+    disk/disk_stall_detector.cc
     disk/leftover_sweep.cc
     disk/local_records.cc
-    disk/log_watch.cc
     disk/unsynced_partitions.cc
     disk/volumes.cc
+    housekeeping/housekeeping.cc
     housekeeping/object_tasks.cc
     housekeeping/prune_due.cc
-    housekeeping/upkeep.cc
     liveness/leader_contact.cc
     liveness/node_addresses.cc
+    liveness/node_capacity.cc
     liveness/node_health.cc
-    liveness/node_rooms.cc
-    liveness/old_copy_check.cc
+    liveness/rollback_detector.cc
+    meta/catalog.cc
     meta/cluster_version.cc
-    meta/directory.cc
     meta/node_table.cc
     meta/version_rise.cc
     node.cc
@@ -108,17 +108,17 @@ quorate_module(cluster
     partition/group_link.cc
     partition/group_survey.cc
     partition/lagging_replicas.cc
-    partition/maintenance.cc
+    partition/object_syncer.cc
     partition/partition.cc
     partition/partition_group.cc
     partition/partition_prune.cc
     partition/partition_storage.cc
     placement/balance_plan.cc
     placement/balancer.cc
-    placement/group_sleep.cc
+    placement/hibernation.cc
+    placement/manual_moves.cc
     placement/member_plan.cc
     placement/move_plan.cc
-    placement/ordered_moves.cc
     placement/placement.cc
     placement/replica_sizes.cc
     recovery/damaged_log.cc
@@ -129,10 +129,10 @@ quorate_module(cluster
     replication/checkpoint_copy.cc
     replication/checkpoint_source.cc
     replication/replica_checks.cc
-    replication/replica_keeper.cc
+    replication/replica_provisioner.cc
     replication/replica_repair.cc
     replication/replica_switch.cc
-    repositories/referrals.cc
+    repositories/replica_locator.cc
     repositories/repositories.cc
     repositories/repositories_changes.cc
     repositories/repositories_unchanged.cc
@@ -146,17 +146,17 @@ quorate_module(cluster
     common/tickets_test.cc
     disk/data_directory_test.cc
     disk/disk_guard_test.cc
+    disk/disk_stall_detector_test.cc
     disk/leftover_sweep_test.cc
     disk/local_records_test.cc
-    disk/log_watch_test.cc
     disk/unsynced_partitions_test.cc
     disk/volumes_test.cc
     housekeeping/prune_test.cc
     liveness/leader_contact_test.cc
+    liveness/node_capacity_test.cc
     liveness/node_health_test.cc
-    liveness/node_rooms_test.cc
-    liveness/old_copy_check_test.cc
-    meta/directory_test.cc
+    liveness/rollback_detector_test.cc
+    meta/catalog_test.cc
     meta/node_table_test.cc
     meta/version_rise_test.cc
     node_access_test.cc
@@ -173,7 +173,7 @@ quorate_module(cluster
     recovery/recovery_file_test.cc
     recovery/recovery_test.cc
     replication/checkpoint_source_test.cc
-    replication/copy_pace_test.cc
+    replication/rate_limiter_test.cc
     replication/replica_checks_test.cc
     rpc/calls_test.cc
   TEST_DEPS env_testing git_testing kv_testing peer_testing proto

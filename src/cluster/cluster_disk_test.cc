@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cluster/cluster_admin.h"
-#include "cluster/common/elsewhere.h"
+#include "cluster/common/no_local_replica.h"
 #include "cluster/testing/cluster_fixture.h"
 
 namespace quorate::cluster {
@@ -23,7 +23,7 @@ class ClusterDiskTest : public ClusterTest {
 
   bool Refers(std::size_t index) {
     const World::Found found = nodes_[index]->Find("a");
-    return !found && ElsewhereOf(found.error()) != nullptr;
+    return !found && NoLocalReplicaOf(found.error()) != nullptr;
   }
 
   // Writes until the last node stays far behind the first.

@@ -14,7 +14,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kPatience(2);
+constexpr std::chrono::seconds kTimeout(2);
 constexpr std::size_t kReplicas = 3;
 constexpr std::uint64_t kBehindNormally = 100;  // Entries, while clients push.
 constexpr std::uint64_t kSpareBytesLow = 1 << 30;
@@ -198,13 +198,13 @@ void UpdateMetrics(const std::vector<GroupReport>& led, std::size_t copies, env:
 
 NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
                           const std::vector<PartitionId>& unknown) {
-  const std::string request = EncodeFields(internal::DescribeCall{.partitions = unknown});
+  const std::string request = EncodeFields(internal::DescribeRequest{.partitions = unknown});
   internal::Answers answers =
-      internal::CallAll(links, nodes, internal::kDescribe, request, kPatience);
+      internal::CallAll(links, nodes, internal::kDescribe, request, kTimeout);
   internal::Answers archives =
-      internal::CallAll(links, nodes, internal::kDescribeArchive, "", kPatience);
+      internal::CallAll(links, nodes, internal::kDescribeArchive, "", kTimeout);
   internal::Answers faults =
-      internal::CallAll(links, nodes, internal::kDescribeFaults, "", kPatience);
+      internal::CallAll(links, nodes, internal::kDescribeFaults, "", kTimeout);
   NodeReports reports;
   for (auto& [node, answer] : answers) {
     const Result<std::string> bytes = answer.get();

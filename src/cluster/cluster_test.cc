@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "cluster/cluster_admin.h"
-#include "cluster/common/elsewhere.h"
+#include "cluster/common/no_local_replica.h"
 #include "cluster/recovery/recovery.h"
 #include "cluster/testing/cluster_fixture.h"
 
@@ -54,7 +54,7 @@ TEST_F(ClusterTest, ANodeWithoutAReplicaFindsOneThatHasIt) {
 
   const World::Found found = fourth.Find("group/new");
   ASSERT_FALSE(found);
-  const Elsewhere* elsewhere = ElsewhereOf(found.error());
+  const NoLocalReplica* elsewhere = NoLocalReplicaOf(found.error());
   ASSERT_NE(elsewhere, nullptr);
   const auto refer = [&](const std::vector<NodeId>& failed) {
     auto [done, result] = World::Promise<Result<Referral>>();

@@ -20,7 +20,7 @@ namespace quorate::cluster {
 namespace {
 
 // How long Stop() waits for users of repositories to let go of them.
-constexpr std::chrono::milliseconds kHandlesPatience(1000);
+constexpr std::chrono::milliseconds kHandlesTimeout(1000);
 constexpr std::size_t kPruneLooksAtOnce = 200;
 constexpr std::chrono::hours kMayGoBackFor(72);  // After an upgrade.
 
@@ -52,7 +52,7 @@ void Node::Impl::KeepHouse() {
     partition->UpdateMetrics();
     partition->DropRefusedPacks();
   }
-  upkeep_->Look(open);
+  housekeeping_->Poll(open);
   sweep_->Continue(kSweptAtOnce);
   if (version_.in_use() >= kVersionOfRemovals) {
     prune_sweep_->Continue(kPruneLooksAtOnce);
@@ -61,7 +61,7 @@ void Node::Impl::KeepHouse() {
   UpdateMetrics(DescribeLedGroups(registry_), others_ == nullptr ? 0 : others_->Transfers().size(),
                 env_.metrics);
   guard_.Sample();
-  rise_->Look();
+  rise_->Poll();
   KeepAccess();
 }
 
@@ -98,11 +98,11 @@ void Node::Impl::Stop() {
     others_->StopServing();
   }
   if (repositories_ != nullptr) {
-    maintenance_->SyncNow();  // While the logs can be cut.
+    syncer_->SyncNow();  // While the logs can be cut.
     repositories_->Stop();
-    maintenance_->SyncNow();  // What they applied since.
-    maintenance_->Stop();
-    upkeep_->Stop();
+    syncer_->SyncNow();  // What they applied since.
+    syncer_->Stop();
+    housekeeping_->Stop();
   }
   if (meta_ != nullptr) {
     StopMeta();
@@ -119,14 +119,14 @@ void Node::Impl::Stop() {
   meta_.reset();
   // Their parts are destroyed on the storage pool; whoever opens the store anew must find it
   // closed.
-  if (stores_ != nullptr && !stores_->partition_count->WaitUntilNone(kHandlesPatience)) {
+  if (stores_ != nullptr && !stores_->partition_count->WaitUntilNone(kHandlesTimeout)) {
     env_.logger.Warn("repositories are still held while the node stops");
   }
 }
 
 // Another node may have created it a moment ago.
 void Node::Impl::LookFor(const std::string& name, Callback<Status> then) {
-  if (directory_->Find(name) || !meta_->has_others() ||
+  if (catalog_->Find(name) || !meta_->has_others() ||
       QUORATE_PLANTED(mistakes, trust_old_directory)) {
     std::move(then)(Ok());
     return;

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/meta/directory.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/node.h"
 #include "cluster/partition/partition.h"
 #include "cluster/testing/world.h"
@@ -90,14 +90,13 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
 
   // Makes the directory name repositories "name0" ... that have no partition. The node is closed.
   void NameWithoutMaking(int count) {
-    ChangeDirectory([count](Directory& directory) {
-      std::vector<std::future<Result<DirectoryRecord>>> adding;
+    ChangeDirectory([count](Catalog& catalog) {
+      std::vector<std::future<Result<CatalogRecord>>> adding;
       for (int i = 0; i < count; ++i) {
-        auto [done, added] = World::Promise<Result<DirectoryRecord>>();
-        directory.Add(
-            "name" + std::to_string(i),
-            {.state = DirectoryRecord::State::kReady, .default_branch = "refs/heads/main"},
-            std::move(done));
+        auto [done, added] = World::Promise<Result<CatalogRecord>>();
+        catalog.Add("name" + std::to_string(i),
+                    {.state = CatalogRecord::State::kReady, .default_branch = "refs/heads/main"},
+                    std::move(done));
         adding.push_back(std::move(added));
       }
       for (auto& one : adding) {
@@ -108,16 +107,16 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
 
   // As if marking it as ready had failed.
   void MarkAsCreating(const std::string& name) {
-    ChangeDirectory([&name](Directory& directory) {
+    ChangeDirectory([&name](Catalog& catalog) {
       auto [done, marked] = World::Promise<Status>();
-      directory.SetState(name, directory.Find(name)->partition, DirectoryRecord::State::kCreating,
-                         std::move(done));
+      catalog.SetState(name, catalog.Find(name)->partition, CatalogRecord::State::kCreating,
+                       std::move(done));
       ASSERT_TRUE(marked.get());
     });
   }
 
   // The node is closed.
-  void ChangeDirectory(const std::function<void(Directory&)>& change) {
+  void ChangeDirectory(const std::function<void(Catalog&)>& change) {
     const auto stores = std::make_shared<NodeStores>();
     stores->store =
         kv::RocksDbStore::Open(world_.options.data_directory + "/db", {}, world_.logger).value();
@@ -131,9 +130,9 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
     std::shared_ptr<Partition> meta = opening.get().value();
     {
       const auto strand = world_.storage.NewStrand();
-      Directory directory(*strand);
-      ASSERT_TRUE(directory.Load(meta->transactions()));
-      change(directory);
+      Catalog catalog(*strand);
+      ASSERT_TRUE(catalog.Load(meta->transactions()));
+      change(catalog);
     }
     std::promise<void> stopped;
     meta->Stop([&stopped] { stopped.set_value(); });
@@ -160,24 +159,24 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
 };
 
 TEST_P(NodeFaultsTest, ALateStepOfADeletionOrCreationChangesNoRecord) {
-  using State = DirectoryRecord::State;
+  using State = CatalogRecord::State;
   ASSERT_TRUE(world_.Open());
   const PartitionId old = world_.Create("a").value()->partition();
   ASSERT_TRUE(world_.Delete("a"));
   const PartitionId present = world_.Create("a").value()->partition();
   world_.Close();
 
-  ChangeDirectory([&](Directory& directory) {
+  ChangeDirectory([&](Catalog& catalog) {
     const auto set = [&](PartitionId partition, State state) {
       auto [done, marked] = World::Promise<Status>();
-      directory.SetState("a", partition, state, std::move(done));
+      catalog.SetState("a", partition, state, std::move(done));
       return marked.get();
     };
     EXPECT_FALSE(set(old, State::kDeleting));
     auto [done, removed] = World::Promise<Status>();
-    directory.Remove("a", old, std::move(done));
+    catalog.Remove("a", old, std::move(done));
     EXPECT_TRUE(removed.get());
-    EXPECT_EQ(directory.Find("a").value().state, State::kReady);
+    EXPECT_EQ(catalog.Find("a").value().state, State::kReady);
 
     EXPECT_TRUE(set(present, State::kDeleting));
     EXPECT_FALSE(set(present, State::kReady));

@@ -37,12 +37,12 @@ Status Node::Impl::Open() {
     QUORATE_TRY(volumes_.Use(place));
   }
   QUORATE_TRY(OpenStore());
-  directory_strand_ = env_.storage.NewStrand();
-  directory_ = std::make_unique<Directory>(
-      *directory_strand_, [this](const std::string& name, const DirectoryRecord& before,
-                                 const std::optional<DirectoryRecord>& now) {
+  catalog_strand_ = env_.storage.NewStrand();
+  catalog_ = std::make_unique<Catalog>(
+      *catalog_strand_, [this](const std::string& name, const CatalogRecord& before,
+                               const std::optional<CatalogRecord>& now) {
         // Another node deletes the repository.
-        const bool deleted = !now || now->state == DirectoryRecord::State::kDeleting;
+        const bool deleted = !now || now->state == CatalogRecord::State::kDeleting;
         if (deleted && repositories_ != nullptr) {
           repositories_->Drop(name, before.partition);
         }
@@ -51,11 +51,11 @@ Status Node::Impl::Open() {
   QUORATE_TRY(OpenMeta());
   QUORATE_TRY(OpenVersion());
   QUORATE_TRY(OpenRepositories());
-  QUORATE_TRY(directory_->Load(meta_->transactions()));
+  QUORATE_TRY(catalog_->Load(meta_->transactions()));
   QUORATE_TRY(access_.Load(meta_->transactions()));
   QUORATE_TRY(DropLeftovers());  // Before anything is copied here.
   if (others_ != nullptr) {
-    others_->Serve(meta_->transactions(), *directory_, *repositories_, *object_tasks_,
+    others_->Serve(meta_->transactions(), *catalog_, *repositories_, *object_tasks_,
                    *replica_checks_,
                    [this](const std::vector<PartitionId>& asked_for) { return Report(asked_for); });
   }
@@ -68,13 +68,13 @@ Status Node::Impl::Open() {
     ConfirmAccess();
   }
   sweep_->Continue(kSweptAtOnce);
-  rise_->Look();
-  maintenance_->Start();
+  rise_->Poll();
+  syncer_->Start();
   const auto took = env_.clock.Monotonic() - begun;
   env_.logger.Info(
       "node ready",
       {{"node", id().value},
-       {"repositories", directory_->size()},
+       {"repositories", catalog_->size()},
        {"milliseconds", static_cast<std::uint64_t>(took / std::chrono::milliseconds(1))}});
   return Ok();
 }
@@ -229,7 +229,7 @@ Status Node::Impl::StartMeta() {
        .registry = &registry_,
        .on_key =
            [this](Lsn lsn, const std::string& key, const std::optional<std::string>& value) {
-             directory_->OnKey(lsn, key, value);
+             catalog_->OnKey(lsn, key, value);
              access_.OnKey(lsn, key, value);
              version_.OnKey(key, value);
              if (others_ != nullptr) {
@@ -264,11 +264,11 @@ Status Node::Impl::OpenRepositories() {
     return open;
   };
   unsynced_ = std::make_unique<UnsyncedPartitions>(*stores_->store);
-  maintenance_ = std::make_unique<Maintenance>(
-      MaintenanceOptions{
+  syncer_ = std::make_unique<ObjectSyncer>(
+      ObjectSyncerOptions{
           .volumes = volumes_, .interval = options_.sync_interval, .bytes = options_.sync_bytes},
       env_, partitions, *unsynced_, [this] { KeepHouse(); });
-  upkeep_ = std::make_unique<Upkeep>(
+  housekeeping_ = std::make_unique<Housekeeping>(
       env_, options_.prune_grace, [this] { return MayRemove(); },
       [this] { return version_.Require(kVersionOfRemovals); });
   sweep_ = std::make_unique<LeftoverSweep>(
@@ -281,7 +281,7 @@ Status Node::Impl::OpenRepositories() {
           .transactions = TransactionOptionsOfRepositories(),
           .open_max = options_.open_partitions_max,
           .openings_max = options_.openings_max,
-          .on_appended = [this](std::size_t bytes) { maintenance_->NoteAppended(bytes); },
+          .on_appended = [this](std::size_t bytes) { syncer_->NoteAppended(bytes); },
           .spare_bytes = [this] { return guard_.Spare(); },
           .may_use_reserve =
               [this](PartitionId id) { return others_->lagging().RoomForCopy(id) > 0; },
@@ -294,15 +294,15 @@ Status Node::Impl::OpenRepositories() {
                 return others_ == nullptr ? std::vector<ReplicaId>()
                                           : others_->ChooseFirstMembers();
               },
-          .found_elsewhere =
-              [this](const std::string& name, const DirectoryRecord& record, Callback<> done) {
-                others_->FoundElsewhere(name, record, std::move(done));
+          .bootstrap_on_peers =
+              [this](const std::string& name, const CatalogRecord& record, Callback<> done) {
+                others_->BootstrapOnPeers(name, record, std::move(done));
               },
           .on_behind = [this](PartitionId id, ReplicaId leader) { others_->Behind(id, leader); }},
-      env_, stores_, *data_, *records_, *directory_, *unsynced_, volumes_);
+      env_, stores_, *data_, *records_, *catalog_, *unsynced_, volumes_);
   object_tasks_ = std::make_unique<ObjectTasks>(
       ObjectTasks::Deps{.env = env_,
-                        .directory = *directory_,
+                        .catalog = *catalog_,
                         .repositories = *repositories_,
                         .self = id(),
                         .links = others_ == nullptr ? nullptr : others_->links()});
@@ -311,7 +311,7 @@ Status Node::Impl::OpenRepositories() {
       .stores = *stores_,
       .records = *records_,
       .registry = registry_,
-      .directory = *directory_,
+      .catalog = *catalog_,
       .repositories = *repositories_,
       .grace = options_.prune_grace,
       .find_root = [this](PartitionId id) { return data_->partition(id); },
@@ -319,7 +319,7 @@ Status Node::Impl::OpenRepositories() {
           [this](NodeId node) { return others_ != nullptr && others_->links()->IsAlive(node); }});
   replica_checks_ = std::make_unique<ReplicaChecks>(
       ReplicaChecks::Deps{.env = env_,
-                          .directory = *directory_,
+                          .catalog = *catalog_,
                           .repositories = *repositories_,
                           .self = id(),
                           .views = data_->views(),
@@ -363,14 +363,14 @@ Status Node::Impl::DropStrays() {
   }
   // After that: a replica has data only when the directory names its partition.
   std::set<PartitionId> known = {kMetaPartition};
-  for (const auto& [name, record] : directory_->List()) {
+  for (const auto& [name, record] : catalog_->List()) {
     known.insert(record.partition);
   }
   for (const PartitionId id : stray) {
     if (known.contains(id)) {
       continue;
     }
-    if (id >= directory_->next_partition()) {
+    if (id >= catalog_->next_partition()) {
       env_.logger.Warn("unknown partition left alone", {{"partition", id.value}});
       continue;
     }
@@ -391,7 +391,7 @@ void Node::Impl::DropStraysLater() {
       strays_dropped_ = false;
       return;
     }
-    directory_strand_->Post([this] {
+    catalog_strand_->Post([this] {
       if (const Status dropped = DropStrays(); !dropped) {
         env_.logger.Warn("deleted repositories left behind",
                          {{"reason", dropped.error().ToString()}});

@@ -46,15 +46,15 @@ Result<std::vector<PartitionDescription>> Node::Impl::DescribePartitions() const
     open.emplace(partition->id(), partition);
   }
   std::vector<PartitionDescription> all = {DescribeOpen(*meta_)};
-  for (const auto& [name, record] : directory_->List()) {
-    if (record.state != DirectoryRecord::State::kReady && !open.contains(record.partition)) {
+  for (const auto& [name, record] : catalog_->List()) {
+    if (record.state != CatalogRecord::State::kReady && !open.contains(record.partition)) {
       continue;
     }
     if (const auto found = open.find(record.partition); found != open.end()) {
       all.push_back(DescribeOpen(*found->second));
     } else {
       Result<PartitionDescription> closed = DescribeClosed(record.partition);
-      if (!closed && closed.error().code() == Code::kNotFound && !directory_->Find(name)) {
+      if (!closed && closed.error().code() == Code::kNotFound && !catalog_->Find(name)) {
         continue;  // Deleted while we looked.
       }
       const bool readable = closed.has_value();
@@ -93,7 +93,7 @@ NodeReport Node::Impl::Report(const std::vector<PartitionId>& asked_for) const {
       report.fenced.push_back(open->id());
     }
   }
-  for (const auto& [name, record] : directory_->List()) {
+  for (const auto& [name, record] : catalog_->List()) {
     if (repositories_->IsFenced(name)) {  // It could not be opened.
       report.fenced.push_back(record.partition);
     }
@@ -138,8 +138,8 @@ Result<ClusterDescription> Node::Impl::DescribeCluster() const {
   const auto is_removed = [&cluster](NodeId node) {
     return std::ranges::find(cluster.nodes, node, &NodeDescription::id) == cluster.nodes.end();
   };
-  const OrderedMoves::Moves orders =
-      others_ == nullptr ? OrderedMoves::Moves() : others_->orders().List();
+  const ManualMoves::Moves orders =
+      others_ == nullptr ? ManualMoves::Moves() : others_->orders().List();
   for (PartitionDescription& partition : cluster.partitions) {
     if (const auto order = orders.find(partition.id);
         order != orders.end() && order->second != kRests) {
@@ -162,9 +162,9 @@ Result<ClusterDescription> Node::Impl::DescribeCluster() const {
 
 Result<std::vector<RepositoryDescription>> Node::ListRepositories() const {
   std::vector<RepositoryDescription> list;
-  for (auto& [name, record] : impl_->directory().List()) {
+  for (auto& [name, record] : impl_->catalog().List()) {
     // An acknowledged creation counts at once, though its record may not say so yet.
-    if (record.state == DirectoryRecord::State::kReady || impl_->repositories().IsServing(name)) {
+    if (record.state == CatalogRecord::State::kReady || impl_->repositories().IsServing(name)) {
       list.push_back({.name = name, .partition = record.partition, .format = record.format});
     }
   }
@@ -175,7 +175,7 @@ std::vector<LedRepository> Node::LedRepositories() const {
   std::vector<LedRepository> led;
   for (const std::shared_ptr<Partition>& partition : impl_->repositories().OpenPartitions()) {
     const auto status = partition->transactions().status();
-    const std::optional<std::string> name = impl_->directory().FindName(partition->id());
+    const std::optional<std::string> name = impl_->catalog().FindName(partition->id());
     if (status.leading && name) {
       led.push_back({.name = *name, .partition = partition->id(), .applied = status.applied});
     }
@@ -186,7 +186,7 @@ std::vector<LedRepository> Node::LedRepositories() const {
 std::vector<std::string> Node::ClosedSince(std::uint64_t& cursor) const {
   std::vector<std::string> names;
   for (const PartitionId partition : impl_->repositories().ClosedSince(cursor)) {
-    if (std::optional<std::string> name = impl_->directory().FindName(partition)) {
+    if (std::optional<std::string> name = impl_->catalog().FindName(partition)) {
       names.push_back(*std::move(name));
     }
   }

@@ -23,9 +23,9 @@ constexpr milliseconds kTick(100);
 constexpr int kTicksPerPlacement = 5;
 constexpr int kTicksPerQuestion = 10;
 constexpr int kTicksPerRoom = 100;
-constexpr seconds kReportPatience(2);
-constexpr seconds kTransferPatience(10);
-constexpr milliseconds kFoundPatience(2000);
+constexpr seconds kReportTimeout(2);
+constexpr seconds kTransferTimeout(10);
+constexpr milliseconds kFoundTimeout(2000);
 constexpr milliseconds kHandOverMax(2000);
 
 }  // namespace
@@ -59,14 +59,13 @@ OtherNodes::~OtherNodes() {
   stores_->logs->JoinSyncs(nullptr);
 }
 
-void OtherNodes::Serve(txn::TransactionManager& meta, Directory& directory,
-                       Repositories& repositories, ObjectTasks& object_tasks,
-                       ReplicaChecks& replica_checks, Reporter report) {
+void OtherNodes::Serve(txn::TransactionManager& meta, Catalog& catalog, Repositories& repositories,
+                       ObjectTasks& object_tasks, ReplicaChecks& replica_checks, Reporter report) {
   object_tasks_ = &object_tasks;
   replica_checks_ = &replica_checks;
   report_ = std::move(report);
   meta_ = &meta;
-  directory_ = &directory;
+  catalog_ = &catalog;
   repositories_ = &repositories;
   if (const Status loaded = nodes_.Load(meta); !loaded) {
     env_.logger.Warn("nodes not read", {{"reason", loaded.error().ToString()}});
@@ -82,44 +81,44 @@ void OtherNodes::Serve(txn::TransactionManager& meta, Directory& directory,
                                                                      .health = *health_,
                                                                      .registry = registry_,
                                                                      .links = *links_});
-  keeper_ = std::make_unique<ReplicaKeeper>(
-      ReplicaKeeper::Deps{.env = env_,
-                          .stores = stores_,
-                          .data = data_,
-                          .records = records_,
-                          .directory = directory,
-                          .repositories = repositories,
-                          .links = *links_,
-                          .registry = registry_,
-                          .guard = guard_,
-                          .lagging = *lagging_,
-                          .events = events_,
-                          .copy_bytes_per_second = options_.copy_bytes_per_second});
+  keeper_ = std::make_unique<ReplicaProvisioner>(
+      ReplicaProvisioner::Deps{.env = env_,
+                               .stores = stores_,
+                               .data = data_,
+                               .records = records_,
+                               .catalog = catalog,
+                               .repositories = repositories,
+                               .links = *links_,
+                               .registry = registry_,
+                               .guard = guard_,
+                               .lagging = *lagging_,
+                               .events = events_,
+                               .copy_bytes_per_second = options_.copy_bytes_per_second});
   survey_ = std::make_unique<GroupSurvey>(GroupSurvey::Deps{.env = env_,
                                                             .stores = *stores_,
                                                             .records = records_,
                                                             .registry = registry_,
-                                                            .directory = directory,
+                                                            .catalog = catalog,
                                                             .links = *links_});
-  rooms_ = std::make_unique<NodeRooms>(
-      NodeRooms::Deps{.guard = guard_, .records = records_, .links = *links_});
+  rooms_ = std::make_unique<NodeCapacity>(
+      NodeCapacity::Deps{.guard = guard_, .records = records_, .links = *links_});
   sizes_ = std::make_unique<ReplicaSizes>(env_, *stores_, records_);
   repair_ = std::make_unique<ReplicaRepair>(ReplicaRepair::Deps{.env = env_,
                                                                 .stores = *stores_,
                                                                 .records = records_,
                                                                 .registry = registry_,
-                                                                .directory = directory,
+                                                                .catalog = catalog,
                                                                 .repositories = repositories,
                                                                 .keeper = *keeper_,
                                                                 .survey = *survey_,
                                                                 .links = *links_});
-  orders_ = std::make_unique<OrderedMoves>(meta, env_.clock);
+  orders_ = std::make_unique<ManualMoves>(meta, env_.clock);
   placement_ =
       std::make_unique<Placement>(Placement::Deps{.env = env_,
                                                   .stores = *stores_,
                                                   .records = records_,
                                                   .registry = registry_,
-                                                  .directory = directory,
+                                                  .catalog = catalog,
                                                   .nodes = nodes_,
                                                   .meta = meta,
                                                   .repositories = repositories,
@@ -137,26 +136,26 @@ void OtherNodes::Serve(txn::TransactionManager& meta, Directory& directory,
                                                         .orders = *orders_,
                                                         .placement = *placement_,
                                                         .links = *links_});
-  sleep_ = std::make_unique<GroupSleep>(GroupSleep::Deps{.env = env_,
-                                                         .records = records_,
-                                                         .registry = registry_,
-                                                         .directory = directory,
-                                                         .placement = *placement_,
-                                                         .lagging = *lagging_,
-                                                         .health = *health_,
-                                                         .repositories = repositories,
-                                                         .links = *links_});
-  referrals_ =
-      std::make_unique<Referrals>(Referrals::Deps{.random = env_.random,
-                                                  .clock = env_.clock,
-                                                  .version = version_,
-                                                  .directory = directory,
-                                                  .nodes = nodes_,
-                                                  .meta = meta,
-                                                  .repositories = repositories,
-                                                  .lagging = *lagging_,
-                                                  .links = *links_,
-                                                  .self = [this] { return SelfForRequests(); }});
+  sleep_ = std::make_unique<Hibernation>(Hibernation::Deps{.env = env_,
+                                                           .records = records_,
+                                                           .registry = registry_,
+                                                           .catalog = catalog,
+                                                           .placement = *placement_,
+                                                           .lagging = *lagging_,
+                                                           .health = *health_,
+                                                           .repositories = repositories,
+                                                           .links = *links_});
+  referrals_ = std::make_unique<ReplicaLocator>(
+      ReplicaLocator::Deps{.random = env_.random,
+                           .clock = env_.clock,
+                           .version = version_,
+                           .catalog = catalog,
+                           .nodes = nodes_,
+                           .meta = meta,
+                           .repositories = repositories,
+                           .lagging = *lagging_,
+                           .links = *links_,
+                           .self = [this] { return SelfForRequests(); }});
   serving_ = true;
   StoreAnnouncement();
 }
@@ -261,8 +260,8 @@ std::vector<ReplicaId> OtherNodes::ChooseFirstMembers() {
 }
 
 // Goes on when a majority has its replica. The others create theirs meanwhile.
-void OtherNodes::FoundElsewhere(const std::string& name, const DirectoryRecord& record,
-                                Callback<> done) {
+void OtherNodes::BootstrapOnPeers(const std::string& name, const CatalogRecord& record,
+                                  Callback<> done) {
   std::vector<NodeId> others = NodesOf(record.first_members);
   std::erase(others, self());
   TellOfRepository(name, others, record.first_members.size() / 2, std::move(done));
@@ -286,7 +285,7 @@ void OtherNodes::TellOfRepository(const std::string& name, const std::vector<Nod
     std::move(done)();
     return;
   }
-  const std::string request = EncodeFields(internal::FoundCall{.repository = name});
+  const std::string request = EncodeFields(internal::BootstrapRequest{.repository = name});
   struct Waiting {
     Mutex mutex{};
     std::size_t answers;  // That are to come.
@@ -312,15 +311,15 @@ void OtherNodes::TellOfRepository(const std::string& name, const std::vector<Nod
     }
   };
   for (const NodeId node : nodes) {
-    links_->Call(node, peer::Channel::kCalls, std::string(internal::kFound), request,
-                 kFoundPatience, answered);
+    links_->Call(node, peer::Channel::kCalls, std::string(internal::kBootstrap), request,
+                 kFoundTimeout, answered);
   }
 }
 
 // A node answers a question about a repository when its directory is current. No repository has this
 // name.
 std::vector<NodeId> OtherNodes::ShareDirectory() {
-  const std::string request = EncodeFields(internal::FoundCall{.repository = ""});
+  const std::string request = EncodeFields(internal::BootstrapRequest{.repository = ""});
   std::vector<NodeId> missed;
   for (const auto& [node, record] : nodes_.List()) {
     if (node == self() || record.state == NodeRecord::State::kRemoved) {
@@ -328,7 +327,7 @@ std::vector<NodeId> OtherNodes::ShareDirectory() {
     }
     const bool told =
         links_->IsAlive(node) && internal::WaitForCall(*links_, node, peer::Channel::kCalls,
-                                                       internal::kFound, request, kFoundPatience)
+                                                       internal::kBootstrap, request, kFoundTimeout)
                                          .error()
                                          .code() == Code::kNotFound;
     if (!told) {
@@ -341,8 +340,8 @@ std::vector<NodeId> OtherNodes::ShareDirectory() {
 Status OtherNodes::TransferLeadership(PartitionId partition, ReplicaId leader, ReplicaId to) {
   QUORATE_TRY(internal::WaitForCall(
       *links_, NodeOf(leader), peer::Channel::kCalls, internal::kTransferLeadership,
-      EncodeFields(internal::TransferLeadershipCall{.partition = partition, .to = to}),
-      kTransferPatience));
+      EncodeFields(internal::TransferLeadershipRequest{.partition = partition, .to = to}),
+      kTransferTimeout));
   return Ok();
 }
 
@@ -368,7 +367,7 @@ void OtherNodes::Tick() {
   if (serving_) {
     contact_.Note(ReachesLeader());
     AnswerQuestions();
-    health_->Look();
+    health_->Poll();
     if (ticks_ % kTicksPerQuestion == 0) {
       HeedRefusals();
     }
@@ -403,7 +402,8 @@ void OtherNodes::WatchLog() {
   if (serving_ && ++watches_ % kTicksPerQuestion == 0) {
     health_->AskOthers();
   }
-  watch_timer_ = env_.timers.After(LogWatch::kPeriod, *watch_strand_, [this] { WatchLog(); });
+  watch_timer_ =
+      env_.timers.After(DiskStallDetector::kPeriod, *watch_strand_, [this] { WatchLog(); });
 }
 
 Status OtherNodes::CheckContact() const {
@@ -427,14 +427,14 @@ void OtherNodes::ReportWrites() {
       continue;
     }
     links_->Call(peer.node, peer::Channel::kControl, std::string(internal::kWritten), *report,
-                 kReportPatience, [this, node = peer.node](const Result<std::string>& answer) {
-                   const OldCopyCheck::Verdict verdict = old_copies_.Answered(node, answer);
-                   if (verdict == OldCopyCheck::Verdict::kNothingNew) {
+                 kReportTimeout, [this, node = peer.node](const Result<std::string>& answer) {
+                   const RollbackDetector::Verdict verdict = old_copies_.Answered(node, answer);
+                   if (verdict == RollbackDetector::Verdict::kNothingNew) {
                      return;
                    }
                    ++calls_;
                    env_.storage.Post([this, node, verdict] {
-                     if (verdict == OldCopyCheck::Verdict::kForgotten) {
+                     if (verdict == RollbackDetector::Verdict::kForgotten) {
                        StartAnew(node);
                      }
                      old_copies_.NoteAccepted();
@@ -451,13 +451,13 @@ void OtherNodes::KeepHouse(std::chrono::nanoseconds unused_since) {
 }
 
 void OtherNodes::KeepHouseNow(std::chrono::nanoseconds unused_since) {
-  recovery_.Look();
+  recovery_.Poll();
   checkpoints_->Expire();
   lagging_->KeepHouse();
   StoreAnnouncement();
   old_copies_.Save();
-  StartChore(repairing_, [this] { repair_->Look(); });
-  sizes_->Look(registry_.List());
+  StartChore(repairing_, [this] { repair_->Poll(); });
+  sizes_->Poll(registry_.List());
   placement_->KeepHouse();
   balancer_->Continue();
   AskAboutRemoved();
@@ -465,10 +465,10 @@ void OtherNodes::KeepHouseNow(std::chrono::nanoseconds unused_since) {
   sleep_->WakeForReturned();
   if (nodes_.List().size() > 1) {
     repositories_->MarkRemoved();
-    for (const auto& [name, record] : directory_->List()) {
-      if (record.state == DirectoryRecord::State::kCreating) {
+    for (const auto& [name, record] : catalog_->List()) {
+      if (record.state == CatalogRecord::State::kCreating) {
         repositories_->Finish(name);
-      } else if (record.state == DirectoryRecord::State::kDeleting && meta_->status().leading) {
+      } else if (record.state == CatalogRecord::State::kDeleting && meta_->status().leading) {
         // The node that began it may be gone.
         repositories_->Delete(
             name, [](const Status&) {}, record.partition);

@@ -1,7 +1,7 @@
 // OtherNodes is everything between this node and the others of its cluster: it takes their messages and
 // calls, lets time pass for the groups, and has the groups that this node leads grow with the cluster.
 //
-//   messages ─► the partition, or ReplicaKeeper if it does not run here
+//   messages ─► the partition, or ReplicaProvisioner if it does not run here
 //   calls    ─► join, transactions for a leader, packs, checkpoints, new groups
 //   time     ─► a tick for each partition, every 100 ms; now and then MemberPlan for those led here
 //
@@ -24,13 +24,13 @@
 #include "cluster/cluster_status.h"
 #include "cluster/common/node_env.h"
 #include "cluster/common/node_events.h"
-#include "cluster/disk/log_watch.h"
+#include "cluster/disk/disk_stall_detector.h"
 #include "cluster/housekeeping/object_tasks.h"
 #include "cluster/liveness/leader_contact.h"
 #include "cluster/liveness/node_addresses.h"
+#include "cluster/liveness/node_capacity.h"
 #include "cluster/liveness/node_health.h"
-#include "cluster/liveness/node_rooms.h"
-#include "cluster/liveness/old_copy_check.h"
+#include "cluster/liveness/rollback_detector.h"
 #include "cluster/meta/cluster_version.h"
 #include "cluster/meta/node_table.h"
 #include "cluster/node.h"
@@ -38,16 +38,16 @@
 #include "cluster/partition/lagging_replicas.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/placement/balancer.h"
-#include "cluster/placement/group_sleep.h"
-#include "cluster/placement/ordered_moves.h"
+#include "cluster/placement/hibernation.h"
+#include "cluster/placement/manual_moves.h"
 #include "cluster/placement/placement.h"
 #include "cluster/placement/replica_sizes.h"
 #include "cluster/recovery/live_recovery.h"
 #include "cluster/replication/checkpoint_source.h"
 #include "cluster/replication/replica_checks.h"
-#include "cluster/replication/replica_keeper.h"
+#include "cluster/replication/replica_provisioner.h"
 #include "cluster/replication/replica_repair.h"
-#include "cluster/repositories/referrals.h"
+#include "cluster/repositories/replica_locator.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {
@@ -82,7 +82,7 @@ class OtherNodes {
   // `report` describes this node, and the partitions of the list. Blocks.
   using Reporter = std::function<NodeReport(const std::vector<PartitionId>&)>;
   // From now on calls of all kinds are answered.
-  void Serve(txn::TransactionManager& meta, Directory& directory, Repositories& repositories,
+  void Serve(txn::TransactionManager& meta, Catalog& catalog, Repositories& repositories,
              ObjectTasks& object_tasks, ReplicaChecks& replica_checks, Reporter report);
   // What the meta partition says of nodes.
   void OnKey(const std::string& key, const std::optional<std::string>& value) {
@@ -90,10 +90,10 @@ class OtherNodes {
   }
 
   peer::Links* links() { return links_.get(); }
-  // OldCopyCheck::durable()
+  // RollbackDetector::durable()
   std::uint64_t durable() const { return old_copies_.durable(); }
   // REQUIRES: Serve() was called.
-  Referrals& referrals() { return *referrals_; }
+  ReplicaLocator& referrals() { return *referrals_; }
   std::vector<NodeDescription> List() const;
   std::vector<TransferDescription> Transfers() const;
   FaultReport Faults() const;
@@ -109,7 +109,7 @@ class OtherNodes {
 
   // RepositoriesOptions
   std::vector<ReplicaId> ChooseFirstMembers();
-  void FoundElsewhere(const std::string& name, const DirectoryRecord& record, Callback<> done);
+  void BootstrapOnPeers(const std::string& name, const CatalogRecord& record, Callback<> done);
   // Runs `done` when all nodes that can be reached have seen that the repository is deleted, so that
   // none of them serves it any more.
   void DeletedElsewhere(const std::string& name, Callback<> done);
@@ -122,8 +122,8 @@ class OtherNodes {
   // Once it serves.
   Placement& placement() { return *placement_; }
   const LaggingReplicas& lagging() const { return *lagging_; }
-  const OrderedMoves& orders() const { return *orders_; }
-  // Whether this node can serve clients: LogWatch::Check() and LeaderContact::Check().
+  const ManualMoves& orders() const { return *orders_; }
+  // Whether this node can serve clients: DiskStallDetector::Check() and LeaderContact::Check().
   Status CheckContact() const;
   // Has `leader` make `to` the leader of its group. Blocks.
   Status TransferLeadership(PartitionId partition, ReplicaId leader, ReplicaId to);
@@ -202,27 +202,27 @@ class OtherNodes {
   const std::unique_ptr<env::Strand> clock_strand_;
   const std::unique_ptr<env::Strand> watch_strand_ =
       env_.core.NewStrand();  // Runs while the disk hangs.
-  LogWatch log_watch_{env_.log};
+  DiskStallDetector log_watch_{env_.log};
   NodeTable nodes_;
-  OldCopyCheck old_copies_;
+  RollbackDetector old_copies_;
   std::unique_ptr<peer::Links> links_;
   std::unique_ptr<NodeAddresses> addresses_;
   std::unique_ptr<CheckpointSource> checkpoints_;
   std::unique_ptr<NodeHealth> health_;
   std::unique_ptr<LaggingReplicas> lagging_;
-  std::unique_ptr<ReplicaKeeper> keeper_;
+  std::unique_ptr<ReplicaProvisioner> keeper_;
   std::unique_ptr<GroupSurvey> survey_;
   LeaderContact contact_;
-  std::unique_ptr<NodeRooms> rooms_;
+  std::unique_ptr<NodeCapacity> rooms_;
   std::unique_ptr<ReplicaSizes> sizes_;
   std::unique_ptr<ReplicaRepair> repair_;
-  std::unique_ptr<OrderedMoves> orders_;
+  std::unique_ptr<ManualMoves> orders_;
   std::unique_ptr<Placement> placement_;
   std::unique_ptr<Balancer> balancer_;
-  std::unique_ptr<GroupSleep> sleep_;
-  std::unique_ptr<Referrals> referrals_;
+  std::unique_ptr<Hibernation> sleep_;
+  std::unique_ptr<ReplicaLocator> referrals_;
   txn::TransactionManager* meta_ = nullptr;
-  Directory* directory_ = nullptr;
+  Catalog* catalog_ = nullptr;
   Repositories* repositories_ = nullptr;
   ObjectTasks* object_tasks_ = nullptr;
   ReplicaChecks* replica_checks_ = nullptr;

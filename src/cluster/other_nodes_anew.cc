@@ -1,4 +1,4 @@
-// How a node that was started from an old copy of its disk becomes another node of its cluster (OldCopyCheck).
+// How a node that was started from an old copy of its disk becomes another node of its cluster (RollbackDetector).
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -17,8 +17,8 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kNoticePatience(10);
-constexpr std::chrono::seconds kCurrentPatience(2);
+constexpr std::chrono::seconds kNoticeTimeout(10);
+constexpr std::chrono::seconds kCurrentTimeout(2);
 constexpr std::chrono::seconds kSilentMin(3);  // A leader writes far more often.
 
 Error Malformed(std::string_view method) {
@@ -48,7 +48,7 @@ Result<Sha256Digest> DigestOf(std::string_view raw) {
 
 Result<std::string> TakePacks(const PartitionRegistry& registry, NodeId from,
                               const std::string& request) {
-  const auto call = DecodeFields<internal::TakePacksCall>(request);
+  const auto call = DecodeFields<internal::TakePacksRequest>(request);
   const auto partition = call ? registry.Find(call->partition) : std::shared_ptr<Partition>();
   if (partition == nullptr || !partition->has_objects()) {
     return NotOpen();
@@ -63,7 +63,7 @@ Result<std::string> TakePacks(const PartitionRegistry& registry, NodeId from,
 
 Result<std::string> ReadPack(const PartitionRegistry& registry, const std::string& request) {
   constexpr std::size_t kPieceBytes = 1 << 20;
-  const auto call = DecodeFields<internal::ReadPackCall>(request);
+  const auto call = DecodeFields<internal::ReadPackRequest>(request);
   const auto partition = call ? registry.Find(call->partition) : std::shared_ptr<Partition>();
   if (partition == nullptr || !partition->has_objects()) {
     return NotOpen();
@@ -74,7 +74,7 @@ Result<std::string> ReadPack(const PartitionRegistry& registry, const std::strin
 }
 
 Result<std::string> PassLeadership(const PartitionRegistry& registry, const std::string& request) {
-  const auto call = DecodeFields<internal::TransferLeadershipCall>(request);
+  const auto call = DecodeFields<internal::TransferLeadershipRequest>(request);
   const auto partition = call ? registry.Find(call->partition) : std::shared_ptr<Partition>();
   if (partition == nullptr) {
     return NotOpen();
@@ -182,12 +182,12 @@ void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std
     return;
   }
   const bool reads = method == internal::kReadPack || method == internal::kReadState ||
-                     method == internal::kReadFile || method == internal::kFound ||
+                     method == internal::kReadFile || method == internal::kBootstrap ||
                      method.starts_with(internal::kRecoverCalls);
   env::StrandPool& pool = reads ? env_.storage : env_.remote;
   pool.Post([this, from, method = std::string(method), request = std::move(request),
              answer = std::move(answer)]() mutable {
-    if (method == internal::kFound) {
+    if (method == internal::kBootstrap) {
       AnswerFound(request, std::move(answer));
     } else {
       std::move(answer)(AnswerBlocking(from, method, request));
@@ -198,9 +198,9 @@ void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std
 
 // The directory's entry was committed before the call. This node may have to wait for it.
 void OtherNodes::AnswerFound(const std::string& request, Answer answer) {
-  const auto call = DecodeFields<internal::FoundCall>(request);
+  const auto call = DecodeFields<internal::BootstrapRequest>(request);
   if (!call) {
-    std::move(answer)(Malformed(internal::kFound));
+    std::move(answer)(Malformed(internal::kBootstrap));
     return;
   }
   ++calls_;
@@ -212,9 +212,9 @@ void OtherNodes::AnswerFound(const std::string& request, Answer answer) {
       return;
     }
     env_.storage.Post([this, name = std::move(name), answer = std::move(answer)]() mutable {
-      const std::optional<DirectoryRecord> record = directory_->Find(name);
+      const std::optional<CatalogRecord> record = catalog_->Find(name);
       if (record) {
-        keeper_->Found(name, *record, [answer = std::move(answer)](Status opened) mutable {
+        keeper_->Bootstrap(name, *record, [answer = std::move(answer)](Status opened) mutable {
           std::move(answer)(opened ? Result<std::string>(std::string())
                                    : std::move(opened).error());
         });
@@ -227,7 +227,7 @@ void OtherNodes::AnswerFound(const std::string& request, Answer answer) {
 }
 
 void OtherNodes::AnswerCommit(NodeId from, const std::string& request, Answer answer) {
-  std::optional<internal::CommitCall> call = DecodeFields<internal::CommitCall>(request);
+  std::optional<internal::CommitRequest> call = DecodeFields<internal::CommitRequest>(request);
   const std::shared_ptr<Partition> partition =
       call ? registry_.Find(call->partition) : std::shared_ptr<Partition>();
   if (partition == nullptr || partition->replica() != call->leader) {
@@ -281,7 +281,7 @@ Result<std::string> OtherNodes::AnswerBlocking(const peer::Identity& from, std::
     return sleep_->Answer(method, request);
   }
   if (method == internal::kDescribe) {
-    const auto call = DecodeFields<internal::DescribeCall>(request);
+    const auto call = DecodeFields<internal::DescribeRequest>(request);
     return call ? EncodeFields(report_(call->partitions)) : Result<std::string>(Malformed(method));
   }
   if (method == internal::kShareObjects || method == internal::kEraseObjects) {
@@ -305,19 +305,19 @@ Result<std::string> OtherNodes::AnswerBlocking(const peer::Identity& from, std::
     return DropReplica(request);
   }
   if (method == internal::kAmIRemoved) {
-    const auto call = DecodeFields<internal::DropReplicaCall>(request);
+    const auto call = DecodeFields<internal::DropReplicaRequest>(request);
     if (!call || NodeOf(call->replica) != from.node) {
       return std::string();
     }
     NoteQuestion(call->partition, call->replica);
-    const std::optional<std::string> name = directory_->FindName(call->partition);
+    const std::optional<std::string> name = catalog_->FindName(call->partition);
     if (name && registry_.Find(call->partition) == nullptr) {  // It sleeps.
       repositories_->Find(*name, [](const auto&) {});
     }
     return std::string();
   }
   if (method == internal::kReplicaIsGone) {
-    const auto call = DecodeFields<internal::DropReplicaCall>(request);
+    const auto call = DecodeFields<internal::DropReplicaRequest>(request);
     if (call && NodeOf(call->replica) == from.node) {
       placement_->ReplaceDeleted(call->partition, call->replica);
     }
@@ -333,7 +333,7 @@ Result<std::string> OtherNodes::AnswerBlocking(const peer::Identity& from, std::
     return rooms_->Answer();
   }
   if (method == internal::kMoveReplica) {
-    const auto call = DecodeFields<internal::MoveReplicaCall>(request);
+    const auto call = DecodeFields<internal::MoveReplicaRequest>(request);
     if (!call) {
       return Malformed(method);
     }
@@ -341,7 +341,7 @@ Result<std::string> OtherNodes::AnswerBlocking(const peer::Identity& from, std::
     return std::string();
   }
   if (method == internal::kMoveLeader) {
-    const auto call = DecodeFields<internal::MoveLeaderCall>(request);
+    const auto call = DecodeFields<internal::MoveLeaderRequest>(request);
     if (!call) {
       return Malformed(method);
     }
@@ -363,7 +363,7 @@ Result<std::string> OtherNodes::AnswerBlocking(const peer::Identity& from, std::
 }
 
 Result<std::string> OtherNodes::AnswerJoin(const std::string& request) {
-  const auto call = DecodeFields<internal::JoinCall>(request);
+  const auto call = DecodeFields<internal::JoinRequest>(request);
   if (!call || call->peer_address.empty()) {
     return Malformed(internal::kJoin);
   }
@@ -372,7 +372,7 @@ Result<std::string> OtherNodes::AnswerJoin(const std::string& request) {
                                                .peer_address = call->peer_address,
                                                .http_address = call->http_address}));
   env_.logger.Info("node joined", {{"node", node.value}, {"address", call->peer_address}});
-  internal::JoinAnswer answer{
+  internal::JoinResponse answer{
       .cluster = records_.identity()->cluster, .node = node, .addresses = {}};
   for (const auto& [id, record] : nodes_.List()) {
     answer.addresses.emplace_back(id, record.peer_address);
@@ -422,7 +422,7 @@ void OtherNodes::TellRemoved(const std::shared_ptr<Partition>& partition, Replic
   ++calls_;
   env_.remote.Post([this, partition, replica] {
     // Others may have elected a new leader, who has added the replica.
-    if (!internal::WaitUntilCurrent(partition->transactions(), kCurrentPatience)) {
+    if (!internal::WaitUntilCurrent(partition->transactions(), kCurrentTimeout)) {
       --calls_;
       return;
     }
@@ -437,9 +437,10 @@ void OtherNodes::TellRemoved(const std::shared_ptr<Partition>& partition, Replic
 }
 
 void OtherNodes::TellRemovedNow(PartitionId partition, ReplicaId replica) {
-  links_->Call(NodeOf(replica), peer::Channel::kCalls, std::string(internal::kDropReplica),
-               EncodeFields(internal::DropReplicaCall{.partition = partition, .replica = replica}),
-               kNoticePatience, [](const Result<std::string>&) {});
+  links_->Call(
+      NodeOf(replica), peer::Channel::kCalls, std::string(internal::kDropReplica),
+      EncodeFields(internal::DropReplicaRequest{.partition = partition, .replica = replica}),
+      kNoticeTimeout, [](const Result<std::string>&) {});
 }
 
 // A replica asks for no votes if it has applied its own removal, or was removed as one that learns. No member
@@ -453,19 +454,19 @@ void OtherNodes::AskAboutRemoved() {
         (learns && partition->silent_for() < kSilentMin)) {
       continue;
     }
-    const std::string request = EncodeFields(
-        internal::DropReplicaCall{.partition = partition->id(), .replica = partition->replica()});
+    const std::string request = EncodeFields(internal::DropReplicaRequest{
+        .partition = partition->id(), .replica = partition->replica()});
     for (const ReplicaId voter : members.voters) {
       links_->Call(NodeOf(voter), peer::Channel::kCalls, std::string(internal::kAmIRemoved),
-                   request, kNoticePatience, [](const Result<std::string>&) {});
+                   request, kNoticeTimeout, [](const Result<std::string>&) {});
     }
   }
 }
 
 Result<std::string> OtherNodes::DropReplica(const std::string& request) {
-  const auto call = DecodeFields<internal::DropReplicaCall>(request);
+  const auto call = DecodeFields<internal::DropReplicaRequest>(request);
   const std::optional<std::string> name =
-      call ? directory_->FindName(call->partition) : std::optional<std::string>();
+      call ? catalog_->FindName(call->partition) : std::optional<std::string>();
   if (!name) {
     return std::string();
   }

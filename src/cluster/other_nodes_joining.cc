@@ -23,11 +23,11 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr seconds kJoinPatience(10);
-constexpr seconds kMetaPatience(2);
-constexpr seconds kOfferPatience(10);    // Of a start that expects to copy the directory.
+constexpr seconds kJoinTimeout(10);
+constexpr seconds kMetaTimeout(2);
+constexpr seconds kOfferTimeout(10);     // Of a start that expects to copy the directory.
 constexpr seconds kBetweenRestarts(60);  // If that has not helped.
-constexpr seconds kAnewPatience(60);
+constexpr seconds kAnewTimeout(60);
 // Seconds. Others hold the connections of a process whose machine has failed for two of them.
 constexpr int kRefusedAsTwinMax = 6;
 
@@ -107,7 +107,7 @@ bool OtherNodes::HasMeta() const {
 // node that has an id already keeps it.
 Status OtherNodes::Join(const std::vector<std::string>& addresses, std::uint64_t incarnation,
                         const std::function<bool()>& cancelled) {
-  internal::JoinCall call{.incarnation = incarnation, .peer_address = {}, .http_address = {}};
+  internal::JoinRequest call{.incarnation = incarnation, .peer_address = {}, .http_address = {}};
   {
     const MutexLock lock(mutex_);
     call.peer_address = peer_address_;
@@ -118,10 +118,10 @@ Status OtherNodes::Join(const std::vector<std::string>& addresses, std::uint64_t
     const std::string& address = addresses[attempt % addresses.size()];
     std::promise<Result<peer::Links::Answer>> promise;
     links_->CallAddress(
-        address, std::string(internal::kJoin), request, kJoinPatience,
+        address, std::string(internal::kJoin), request, kJoinTimeout,
         [&promise](Result<peer::Links::Answer> result) { promise.set_value(std::move(result)); });
     const Result<peer::Links::Answer> result = promise.get_future().get();
-    const auto answer = result ? DecodeFields<internal::JoinAnswer>(result->bytes) : std::nullopt;
+    const auto answer = result ? DecodeFields<internal::JoinResponse>(result->bytes) : std::nullopt;
     const std::optional<NodeIdentity>& known = records_.identity();
     if (answer && known && !JoinsAnew() && answer->node != known->node) {
       return Error(Code::kInternal, fmt::format("{} knows this node as node {}, but it is node {}",
@@ -152,7 +152,7 @@ Status OtherNodes::Join(const std::vector<std::string>& addresses, std::uint64_t
     if (cancelled()) {
       return Error(Code::kCancelled, "the node is stopping");
     }
-    if (JoinsAnew() && env_.clock.Monotonic() - begun > kAnewPatience) {
+    if (JoinsAnew() && env_.clock.Monotonic() - begun > kAnewTimeout) {
       return Error(
           Code::kUnavailable,
           "this data directory is an old copy or had a damaged log, and the other nodes cannot "
@@ -249,7 +249,7 @@ Status OtherNodes::FindOthers(Partition& meta) {
   const std::chrono::nanoseconds begun = env_.clock.Monotonic();
   while (meta.transactions().members().voters == std::vector{meta.replica()} &&
          !records_.recovery() && !links_->Peers().empty() && old_copies_.durable() == 0 &&
-         env_.clock.Monotonic() - begun < kMetaPatience) {
+         env_.clock.Monotonic() - begun < kMetaTimeout) {
     std::this_thread::sleep_for(milliseconds(10));
   }
   return Ok();
@@ -260,8 +260,8 @@ std::optional<ReplicaId> OtherNodes::FindMetaBehind(Partition& meta) {
   const auto answered = std::make_shared<std::atomic<bool>>(false);
   meta.transactions().ReadSnapshot([answered](const Result<txn::Snapshot>&) { *answered = true; });
   const std::chrono::nanoseconds begun = env_.clock.Monotonic();
-  const seconds patience = options_.copies_directory ? kOfferPatience : kMetaPatience;
-  while (!*answered && env_.clock.Monotonic() - begun < patience) {
+  const seconds timeout = options_.copies_directory ? kOfferTimeout : kMetaTimeout;
+  while (!*answered && env_.clock.Monotonic() - begun < timeout) {
     {
       const MutexLock lock(mutex_);
       if (meta_behind_) {

@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "base/catch_exceptions.h"
-#include "cluster/common/elsewhere.h"
+#include "cluster/common/no_local_replica.h"
 #include "http/common/forward.h"
 #include "http/common/identity.h"
 #include "http/common/text_answers.h"
@@ -185,7 +185,7 @@ Awaitable<bool> Dispatcher::FindReplica() {
     co_return true;
   }
   Status answered = found.error();
-  if (cluster::ElsewhereOf(found.error()) != nullptr) {
+  if (cluster::NoLocalReplicaOf(found.error()) != nullptr) {
     answered = co_await Forward(request_.services, exchange_, request_.context, found.error(),
                                 SendJsonError);
   }

@@ -11,7 +11,7 @@
 #include "cli/terminal.h"
 #include "cluster/disk/data_directory.h"
 #include "cluster/disk/local_records.h"
-#include "cluster/meta/directory.h"
+#include "cluster/meta/catalog.h"
 #include "consensus/conf_state.h"
 #include "env/posix/clock.h"
 #include "env/posix/file_system.h"

@@ -6,7 +6,6 @@ quorate_module(service
     authenticate.h
     authorize.h
     channel.h
-    child_gate.h
     commands/await.h
     commands/change_access.h
     commands/configure.h
@@ -27,14 +26,15 @@ quorate_module(service
     fetch/upload_pack_process.h
     fetch/view_cache.h
     layer.h
+    process_limiter.h
     push/default_branch.h
     push/first_push.h
     push/held_commit.h
     push/pack_intake.h
     push/push.h
-    push/push_judge.h
     push/push_policy.h
     push/push_session.h
+    push/push_validator.h
     push/pusher.h
     push/transaction_name.h
     read_repository.h
@@ -47,7 +47,6 @@ quorate_module(service
     authenticate.cc
     authorize.cc
     channel.cc
-    child_gate.cc
     commands/change_access.cc
     commands/configure.cc
     commands/fork.cc
@@ -67,13 +66,14 @@ quorate_module(service
     fetch/upload_pack_process.cc
     fetch/view_cache.cc
     layer.cc
+    process_limiter.cc
     push/default_branch.cc
     push/first_push.cc
     push/pack_intake.cc
     push/push.cc
-    push/push_judge.cc
     push/push_policy.cc
     push/push_session.cc
+    push/push_validator.cc
     push/pusher.cc
     push/transaction_name.cc
     read_repository.cc
@@ -82,10 +82,10 @@ quorate_module(service
     service_metrics.cc
     services.cc
   TESTS
-    child_gate_test.cc
     fetch/ref_cache_test.cc
     fetch/view_cache_test.cc
     layer_test.cc
+    process_limiter_test.cc
     push/default_branch_test.cc
     push/push_policy_test.cc
     push/transaction_name_test.cc

@@ -5,10 +5,10 @@
 #include <semaphore>
 #include <utility>
 
-#include "service/child_gate.h"
 #include "service/fetch/pack_cache.h"
 #include "service/fetch/ref_cache.h"
 #include "service/fetch/view_cache.h"
+#include "service/process_limiter.h"
 #include "service/service_metrics.h"
 #include "service/services.h"
 
@@ -29,18 +29,18 @@ struct ServiceLayer::Parts {
   const ServiceDeps deps;
   ServiceMetrics metrics{deps.metrics};
   RefCache refs{options.ref_cache_bytes_max, metrics.ref_cache_hits, metrics.ref_cache_misses};
-  ChildGate children{{.running_max = options.children_max,
-                      .waiting_max = options.children_waiting_max,
-                      .wait_max = options.child_wait},
-                     deps.clock,
-                     metrics.children_running};
+  ProcessLimiter children{{.running_max = options.children_max,
+                           .waiting_max = options.children_waiting_max,
+                           .wait_max = options.child_wait},
+                          deps.clock,
+                          metrics.children_running};
   // A gate of its own: pushes must not wait for slow fetches, nor fetches for slow pushes.
-  ChildGate indexers{{.running_max = options.children_max,
-                      .waiting_max = options.children_waiting_max,
-                      .wait_max = options.child_wait,
-                      .what = "large pushes"},
-                     deps.clock,
-                     metrics.indexers_running};
+  ProcessLimiter indexers{{.running_max = options.children_max,
+                           .waiting_max = options.children_waiting_max,
+                           .wait_max = options.child_wait,
+                           .what = "large pushes"},
+                          deps.clock,
+                          metrics.indexers_running};
   std::unique_ptr<ViewCache> views;
   std::shared_ptr<PackCache> packs;
   std::atomic<bool> stopping = false;

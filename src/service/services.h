@@ -12,7 +12,7 @@
 
 namespace quorate::service {
 
-class ChildGate;
+class ProcessLimiter;
 class PackCache;
 class RefCache;
 class ViewCache;
@@ -27,8 +27,8 @@ struct Services {
   RefCache& refs;
   ViewCache& views;
   PackCache& packs;
-  ChildGate& children;  // For `git upload-pack`.
-  ChildGate& indexers;  // For `git index-pack` while a pack arrives.
+  ProcessLimiter& children;  // For `git upload-pack`.
+  ProcessLimiter& indexers;  // For `git index-pack` while a pack arrives.
   const std::atomic<bool>& stopping;
   std::counting_semaphore<>& jobs;  // How many more long jobs, such as repacking, may run.
 };

@@ -187,7 +187,7 @@ std::function<bool()> GroupStage::WatchWrites() {
 
 txn::Node& GroupStage::ChooseHome(bool far) {
   if (!at_rest_ || !level_) {
-    return front();  // Elsewhere the snapshot would be an older one.
+    return front();  // NoLocalReplica the snapshot would be an older one.
   }
   for (;;) {
     const ReplicaId id{1 + prng_.Below(kReplicas)};

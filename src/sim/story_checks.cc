@@ -7,7 +7,7 @@
 #include <memory>
 #include <set>
 
-#include "cluster/meta/directory.h"
+#include "cluster/meta/catalog.h"
 
 namespace quorate::sim {
 namespace {

@@ -62,10 +62,10 @@ class PartitionCount {
     const std::shared_ptr<PartitionCount> count_;
   };
 
-  // False if some are still there after `patience`. Blocks.
-  bool WaitUntilNone(std::chrono::milliseconds patience) {
+  // False if some are still there after `timeout`. Blocks.
+  bool WaitUntilNone(std::chrono::milliseconds timeout) {
     MutexLock lock(mutex_);
-    const auto deadline = std::chrono::steady_clock::now() + patience;
+    const auto deadline = std::chrono::steady_clock::now() + timeout;
     while (present_ > 0 && changed_.WaitUntil(mutex_, deadline)) {
     }
     return present_ == 0;

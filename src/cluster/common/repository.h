@@ -34,7 +34,7 @@ class Repository {
   //   kUnavailable         retry later: the objects of an earlier opening are not synced yet
   //   kResourceExhausted   the disk has no room for a second copy
   //   kCancelled           `options.cancelled` or closing() was requested
-  virtual Result<git::UpkeepReport> KeepUp(UpkeepOptions options) = 0;
+  virtual Result<git::UpkeepReport> Repack(UpkeepOptions options) = 0;
   // Partition::PruneObjects(). REQUIRES: Node::RequireVersion(kVersionOfRemovals).
   virtual Result<PruneReport> Prune(PruneOptions options) = 0;
   // Removes the bytes of all objects that entries up to this one have removed, from packs, log and store. Blocks, until

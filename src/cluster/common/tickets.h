@@ -1,7 +1,7 @@
 // Tickets tell a node for whom another node passes a request on.
 //
 // The node that serves a repository issues one when another node asks for the repository
-// (cluster/repositories/referrals.h). That node sends it with the request. So a client cannot pose as another one.
+// (cluster/repositories/replica_locator.h). That node sends it with the request. So a client cannot pose as another one.
 //
 // Safe from any thread.
 #pragma once
@@ -16,7 +16,7 @@
 #include <utility>
 
 #include "base/mutex.h"
-#include "cluster/common/elsewhere.h"
+#include "cluster/common/no_local_replica.h"
 
 namespace quorate::cluster {
 

@@ -38,7 +38,7 @@ struct RecoveryRest {
   friend bool operator==(const RecoveryRest&, const RecoveryRest&) = default;
 };
 
-// A node that was started from an old copy of its disk becomes another node of its cluster (OldCopyCheck). It has when its
+// A node that was started from an old copy of its disk becomes another node of its cluster (RollbackDetector). It has when its
 // identity has this incarnation.
 struct JoiningAnew {
   std::vector<NodeId> before;          // The nodes that it was, which are to be removed.
@@ -116,7 +116,7 @@ class LocalRecords {
   // Unsynced. 0 removes the record.
   Status SaveSize(PartitionId partition, std::uint64_t bytes);
 
-  // For OldCopyCheck. As Load() found them.
+  // For RollbackDetector. As Load() found them.
   const Heard& heard() const { return heard_; }
   std::optional<std::uint64_t> begun_at() const { return begun_at_; }
   // Unsynced.

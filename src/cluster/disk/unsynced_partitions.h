@@ -1,7 +1,7 @@
 // UnsyncedPartitions remembers partitions that were closed before the file system was synced.
 //
 // Such a partition has applied entries whose objects a power cut may still take; its record of how
-// far they are durable (docs/formats/state.md) is behind. Maintenance brings the record up to date
+// far they are durable (docs/formats/state.md) is behind. ObjectSyncer brings the record up to date
 // with its next sync. If the partition is opened before, this process knows that the objects are in
 // place, so that nothing is installed again.
 //

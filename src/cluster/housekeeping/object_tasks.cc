@@ -13,13 +13,13 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kCurrentPatience(10);
-constexpr std::chrono::minutes kPatience(30);
+constexpr std::chrono::seconds kCurrentTimeout(10);
+constexpr std::chrono::minutes kTimeout(30);
 
 }  // namespace
 
 Status ObjectTasks::Share(Repository& origin, Lsn lsn, Repository& fork) {
-  const std::string request = EncodeFields(internal::ShareObjectsCall{
+  const std::string request = EncodeFields(internal::ShareObjectsRequest{
       .origin = origin.partition(), .lsn = lsn, .fork = fork.partition()});
   const std::size_t members = std::max<std::size_t>(fork.transactions().members().voters.size(), 1);
   const std::vector<NodeId> failed = OnAll(fork, internal::kShareObjects, request, [&] {
@@ -36,8 +36,8 @@ Status ObjectTasks::Share(Repository& origin, Lsn lsn, Repository& fork) {
 std::vector<NodeId> ObjectTasks::Erase(Repository& repository, Lsn entry,
                                        const std::function<void(std::string_view)>& on_step) {
   on_step("removing the bytes from packs and log");
-  const std::string request =
-      EncodeFields(internal::EraseObjectsCall{.partition = repository.partition(), .entry = entry});
+  const std::string request = EncodeFields(
+      internal::EraseObjectsRequest{.partition = repository.partition(), .entry = entry});
   return OnAll(repository, internal::kEraseObjects, request,
                [&] { return EraseHere(repository.partition(), entry); });
 }
@@ -50,7 +50,7 @@ std::vector<NodeId> ObjectTasks::OnAll(Repository& repository, std::string_view 
   if (deps_.links != nullptr) {
     answers =
         internal::CallAll(*deps_.links, NodesBut(deps_.self, members.voters, members.learners),
-                          method, request, kPatience);
+                          method, request, kTimeout);
   }
   std::vector<NodeId> failed;
   const auto note = [&](NodeId node, const Status& done) {
@@ -84,11 +84,11 @@ void ObjectTasks::ForgetCopies() {
 
 Result<std::string> ObjectTasks::Answer(std::string_view method, const std::string& request) {
   if (method == internal::kShareObjects) {
-    const auto call = DecodeFields<internal::ShareObjectsCall>(request);
+    const auto call = DecodeFields<internal::ShareObjectsRequest>(request);
     QUORATE_TRY(call ? ShareHere(call->origin, call->lsn, call->fork)
                      : Status(Error(Code::kInvalidArgument, "the call cannot be read")));
   } else {
-    const auto call = DecodeFields<internal::EraseObjectsCall>(request);
+    const auto call = DecodeFields<internal::EraseObjectsRequest>(request);
     QUORATE_TRY(call ? EraseHere(call->partition, call->entry)
                      : Status(Error(Code::kInvalidArgument, "the call cannot be read")));
   }
@@ -98,17 +98,17 @@ Result<std::string> ObjectTasks::Answer(std::string_view method, const std::stri
 // The objects of `lsn` are there once this replica is current.
 Status ObjectTasks::ShareHere(PartitionId origin, Lsn lsn, PartitionId fork) {
   const std::shared_ptr<Repository> from =
-      QUORATE_TRY(internal::OpenNow(deps_.directory, deps_.repositories, origin));
+      QUORATE_TRY(internal::OpenNow(deps_.catalog, deps_.repositories, origin));
   const std::shared_ptr<Repository> to =
-      QUORATE_TRY(internal::OpenNow(deps_.directory, deps_.repositories, fork));
-  QUORATE_TRY(internal::WaitUntilCurrent(from->transactions(), kCurrentPatience));
+      QUORATE_TRY(internal::OpenNow(deps_.catalog, deps_.repositories, fork));
+  QUORATE_TRY(internal::WaitUntilCurrent(from->transactions(), kCurrentTimeout));
   return to->objects().ShareWith(from->objects(), origin, lsn);
 }
 
 Status ObjectTasks::EraseHere(PartitionId partition, Lsn entry) {
   const std::shared_ptr<Repository> repository =
-      QUORATE_TRY(internal::OpenNow(deps_.directory, deps_.repositories, partition));
-  QUORATE_TRY(internal::WaitUntilCurrent(repository->transactions(), kCurrentPatience));
+      QUORATE_TRY(internal::OpenNow(deps_.catalog, deps_.repositories, partition));
+  QUORATE_TRY(internal::WaitUntilCurrent(repository->transactions(), kCurrentTimeout));
   ForgetCopies();
   return repository->EraseRemoved(entry);
 }

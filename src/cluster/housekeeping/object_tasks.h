@@ -15,7 +15,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/common/node_env.h"
-#include "cluster/meta/directory.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/repositories/repositories.h"
 #include "peer/links.h"
 
@@ -26,7 +26,7 @@ class ObjectTasks {
   // All outlive it.
   struct Deps {
     const NodeEnv& env;
-    Directory& directory;
+    Catalog& catalog;
     Repositories& repositories;
     NodeId self;
     peer::Links* links;  // Null: there are no other nodes.

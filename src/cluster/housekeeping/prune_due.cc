@@ -50,8 +50,8 @@ void PruneSweep::Continue(std::size_t looks_max) {
   }
   std::size_t looks = 0;
   int opened = 0;
-  for (const auto& [name, record] : deps_.directory.List()) {
-    if (name <= after_ || record.state != DirectoryRecord::State::kReady ||
+  for (const auto& [name, record] : deps_.catalog.List()) {
+    if (name <= after_ || record.state != CatalogRecord::State::kReady ||
         deps_.registry.Find(record.partition)) {
       continue;
     }

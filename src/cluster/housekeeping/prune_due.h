@@ -11,7 +11,7 @@
 #include "base/result.h"
 #include "cluster/common/node_env.h"
 #include "cluster/disk/local_records.h"
-#include "cluster/meta/directory.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/repositories/repositories.h"
 #include "env/file_system.h"
@@ -24,7 +24,7 @@ namespace quorate::cluster {
 bool IsPruneDue(const txn::Snapshot& snapshot, std::optional<std::chrono::microseconds> last,
                 std::chrono::microseconds grace, std::chrono::microseconds now);
 
-// Upkeep prunes only what is open. This opens what is due, a few repositories at a time. Of the nodes that have a replica
+// Housekeeping prunes only what is open. This opens what is due, a few repositories at a time. Of the nodes that have a replica
 // and run, the one with the lowest id does it: its replica then leads, and keeps the record.
 //
 // For one thread at a time. Blocks.
@@ -36,7 +36,7 @@ class PruneSweep {
     const NodeStores& stores;
     const LocalRecords& records;
     const PartitionRegistry& registry;
-    const Directory& directory;
+    const Catalog& catalog;
     Repositories& repositories;
     std::chrono::microseconds grace;
     std::function<std::string(PartitionId)> find_root;

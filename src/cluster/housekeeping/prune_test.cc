@@ -192,7 +192,7 @@ TEST_F(PruneTest, RunsAtTheSameTimeComeOneAfterTheOther) {
     const Status synced = repository->transactions().SyncObjects();
     ASSERT_TRUE(synced) << synced.error().ToString();
   }
-  const auto keep_up = [&repository] { return repository->KeepUp({.everything = true}); };
+  const auto keep_up = [&repository] { return repository->Repack({.everything = true}); };
   auto other = std::async(std::launch::async, keep_up);
   EXPECT_TRUE(keep_up());
   EXPECT_TRUE(world_.node->Prune(*repository, {}));

@@ -20,15 +20,15 @@
 #include "cluster/disk/local_records.h"
 #include "cluster/disk/unsynced_partitions.h"
 #include "cluster/disk/volumes.h"
+#include "cluster/housekeeping/housekeeping.h"
 #include "cluster/housekeeping/object_tasks.h"
 #include "cluster/housekeeping/prune_due.h"
-#include "cluster/housekeeping/upkeep.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/meta/cluster_version.h"
-#include "cluster/meta/directory.h"
 #include "cluster/meta/version_rise.h"
 #include "cluster/node.h"
 #include "cluster/other_nodes.h"
-#include "cluster/partition/maintenance.h"
+#include "cluster/partition/object_syncer.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/recovery/live_recovery.h"
@@ -67,7 +67,7 @@ class Node::Impl {
   Status TransferElsewhere(PartitionId id, NodeId to);
   const DiskGuard& guard() const { return guard_; }
   Repositories& repositories() { return *repositories_; }
-  const Directory& directory() const { return *directory_; }
+  const Catalog& catalog() const { return *catalog_; }
   txn::TransactionManager& meta() { return meta_->transactions(); }
   access::AccessTable& access() { return access_; }
   ClusterVersion& version() { return version_; }
@@ -142,11 +142,11 @@ class Node::Impl {
   std::shared_ptr<Partition> meta_;
   std::unique_ptr<VersionRise> rise_;
   std::atomic<bool> strays_dropped_{false};
-  std::unique_ptr<env::Strand> directory_strand_;
-  std::unique_ptr<Directory> directory_;
+  std::unique_ptr<env::Strand> catalog_strand_;
+  std::unique_ptr<Catalog> catalog_;
   std::unique_ptr<UnsyncedPartitions> unsynced_;
-  std::unique_ptr<Maintenance> maintenance_;
-  std::unique_ptr<Upkeep> upkeep_;
+  std::unique_ptr<ObjectSyncer> syncer_;
+  std::unique_ptr<Housekeeping> housekeeping_;
   std::unique_ptr<LeftoverSweep> sweep_;
   std::unique_ptr<PruneSweep> prune_sweep_;
   std::unique_ptr<Repositories> repositories_;

@@ -1,4 +1,4 @@
-// AcceptedLinks sends messages only to nodes that have accepted this process (OldCopyCheck). It drops
+// AcceptedLinks sends messages only to nodes that have accepted this process (RollbackDetector). It drops
 // the others, as any link may.
 #pragma once
 
@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/liveness/old_copy_check.h"
+#include "cluster/liveness/rollback_detector.h"
 #include "peer/links.h"
 
 namespace quorate::cluster::internal {
@@ -15,7 +15,7 @@ namespace quorate::cluster::internal {
 class AcceptedLinks final : public peer::Links {
  public:
   // `check` outlives it.
-  AcceptedLinks(std::unique_ptr<peer::Links> links, const OldCopyCheck& check)
+  AcceptedLinks(std::unique_ptr<peer::Links> links, const RollbackDetector& check)
       : links_(std::move(links)), check_(check) {}
 
   void Send(NodeId to, peer::Channel channel, std::string message) override {
@@ -31,19 +31,19 @@ class AcceptedLinks final : public peer::Links {
   std::vector<peer::PeerState> Peers() const override { return links_->Peers(); }
   bool IsAlive(NodeId node) const override { return links_->IsAlive(node); }
   void Call(NodeId to, peer::Channel channel, std::string method, std::string request,
-            std::chrono::milliseconds patience, Callback<Result<std::string>> done) override {
-    links_->Call(to, channel, std::move(method), std::move(request), patience, std::move(done));
+            std::chrono::milliseconds timeout, Callback<Result<std::string>> done) override {
+    links_->Call(to, channel, std::move(method), std::move(request), timeout, std::move(done));
   }
   void CallAddress(std::string address, std::string method, std::string request,
-                   std::chrono::milliseconds patience, Callback<Result<Answer>> done) override {
-    links_->CallAddress(std::move(address), std::move(method), std::move(request), patience,
+                   std::chrono::milliseconds timeout, Callback<Result<Answer>> done) override {
+    links_->CallAddress(std::move(address), std::move(method), std::move(request), timeout,
                         std::move(done));
   }
   void Stop() override { links_->Stop(); }
 
  private:
   const std::unique_ptr<peer::Links> links_;
-  const OldCopyCheck& check_;
+  const RollbackDetector& check_;
 };
 
 }  // namespace quorate::cluster::internal

@@ -13,7 +13,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kAddressPatience(2);
+constexpr std::chrono::seconds kAddressTimeout(2);
 
 }  // namespace
 
@@ -58,7 +58,7 @@ void NodeAddresses::Search() {
   lock.Unlock();
   if (!reached.empty()) {
     links_.Call(reached[turn % reached.size()].node, peer::Channel::kCalls,
-                std::string(internal::kAddresses), "", kAddressPatience,
+                std::string(internal::kAddresses), "", kAddressTimeout,
                 [this](const Result<std::string>& answer) {
                   if (answer) {
                     Learn(*answer);
@@ -93,7 +93,7 @@ std::vector<Error> NodeAddresses::AskJoinAddresses() {
 
 void NodeAddresses::Ask(const std::string& address, Callback<Status> done) {
   links_.CallAddress(
-      address, std::string(internal::kAddresses), "", kAddressPatience,
+      address, std::string(internal::kAddresses), "", kAddressTimeout,
       [this, done = std::move(done)](const Result<peer::Links::Answer>& answer) mutable {
         if (answer) {
           Heard(answer->from.node, answer->from.peer_address);

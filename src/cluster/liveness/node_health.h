@@ -6,7 +6,7 @@
 //
 // Nodes ask one another every second. The first two are measured, not configured.
 //
-// Safe from any thread. Nothing blocks, except that Look() may ask the system for the room on disks.
+// Safe from any thread. Nothing blocks, except that Poll() may ask the system for the room on disks.
 #pragma once
 
 #include <atomic>
@@ -22,7 +22,7 @@
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "cluster/disk/disk_guard.h"
-#include "cluster/disk/log_watch.h"
+#include "cluster/disk/disk_stall_detector.h"
 #include "env/clock.h"
 #include "peer/links.h"
 
@@ -48,7 +48,7 @@ class NodeHealth {
   // All outlive it.
   struct Deps {
     const env::Clock& clock;
-    const LogWatch& log;
+    const DiskStallDetector& log;
     const DiskGuard& guard;
     peer::Links& links;
   };
@@ -59,7 +59,7 @@ class NodeHealth {
   NodeHealth& operator=(const NodeHealth&) = delete;
 
   // Every tenth of a second.
-  void Look();
+  void Poll();
   // Every second.
   void AskOthers();
 

@@ -44,7 +44,7 @@ TEST(NodeHealthTest, ASlowWriteOfTheLogIsNoticedBeforeItEnds) {
       {.on_message = [](NodeId, const std::string&) {},
        .on_call = [](const peer::Identity&, std::string_view, const std::string&, auto) {},
        .on_change = [](NodeId, bool, bool) {}});
-  LogWatch log(env);
+  DiskStallDetector log(env);
   const NodeHealth health({.clock = env, .log = log, .guard = guard, .links = *links});
   EXPECT_TRUE(health.Here().MayLead());
   for (int tick = 0; tick < 20; ++tick) {

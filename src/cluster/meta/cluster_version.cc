@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::string_view kKey = "cluster/version";
 constexpr int kAttempts = 20;
-constexpr std::chrono::seconds kAnswerPatience(2);
+constexpr std::chrono::seconds kAnswerTimeout(2);
 
 constexpr std::string_view kRunsEarlierRelease = "runs an earlier release: upgrade it";
 constexpr std::string_view kDoesNotAnswer = "does not answer: start it, or remove it if it is lost";
@@ -224,7 +224,7 @@ std::vector<NodeBehind> ClusterVersion::Ask(std::vector<NodeId> nodes,
   std::erase(nodes, self_);
   internal::Answers answers;
   if (links_ != nullptr) {
-    answers = internal::CallAll(*links_, nodes, internal::kVersion, "", kAnswerPatience);
+    answers = internal::CallAll(*links_, nodes, internal::kVersion, "", kAnswerTimeout);
   }
   std::vector<NodeBehind> behind;
   std::ranges::sort(nodes);

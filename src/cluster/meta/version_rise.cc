@@ -27,7 +27,7 @@ bool VersionRise::IsPending() const {
   return version_.own() >= kVersionOfServiceLayer && version_.in_use() < version_.own();
 }
 
-void VersionRise::Look() {
+void VersionRise::Poll() {
   if (!IsPending() || looking_.exchange(true)) {
     return;
   }

@@ -25,8 +25,8 @@ class VersionRise {
       : env_(env), version_(version), meta_(meta), may_go_back_for_(may_go_back_for) {}
 
   // Now and then: does what is due, on the remote pool.
-  void Look();
-  // Waits for that work. Blocks. REQUIRES: the meta partition has stopped, and Look() is not called any more.
+  void Poll();
+  // Waits for that work. Blocks. REQUIRES: the meta partition has stopped, and Poll() is not called any more.
   void Stop();
 
   // Nothing if no rise is pending. Blocks for two seconds at most.

@@ -14,8 +14,8 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kCommitPatience(10);
-constexpr std::chrono::minutes kPackPatience(30);
+constexpr std::chrono::seconds kCommitTimeout(10);
+constexpr std::chrono::minutes kPackTimeout(30);
 
 bool CarriesEntries(const raft::Message& message) {
   const auto header = consensus::PeekMessage(message.bytes);
@@ -87,15 +87,15 @@ void GroupLink::Commit(ReplicaId leader, std::string transaction,
                        Callback<Result<std::string>> done) {
   links_.Call(
       NodeOf(leader), peer::Channel::kCalls, std::string(internal::kCommit),
-      EncodeFields(internal::CommitCall{
+      EncodeFields(internal::CommitRequest{
           .partition = partition_, .leader = leader, .transaction = std::move(transaction)}),
-      kCommitPatience, std::move(done));
+      kCommitTimeout, std::move(done));
 }
 
 // The others get them, too, but nobody waits for a learner. A voter that is too slow fetches what it
 // lacks when the entry arrives.
 void GroupLink::Share(std::vector<git::PackRecord> packs, Callback<Status> done) {
-  internal::TakePacksCall call{.partition = partition_, .digests = {}};
+  internal::TakePacksRequest call{.partition = partition_, .digests = {}};
   for (const git::PackRecord& pack : packs) {
     call.digests.emplace_back(pack.digest.view());
   }
@@ -112,7 +112,7 @@ void GroupLink::Share(std::vector<git::PackRecord> packs, Callback<Status> done)
   const std::string request = EncodeFields(call);
   const auto ask = [&](ReplicaId member, Callback<Result<std::string>> answered) {
     links_.Call(NodeOf(member), peer::Channel::kCalls, std::string(internal::kTakePacks), request,
-                kPackPatience, std::move(answered));
+                kPackTimeout, std::move(answered));
   };
   for (const ReplicaId voter : voters) {
     ask(voter, [copies, leads = voter == leader](Result<std::string> taken) {

@@ -25,7 +25,7 @@ class GroupLink final : public raft::Transport, public txn::Peers {
     std::vector<ReplicaId> learners;
   };
 
-  // `links` outlives it. `members` returns the group's, and `durable` is OldCopyCheck::durable(). Any thread.
+  // `links` outlives it. `members` returns the group's, and `durable` is RollbackDetector::durable(). Any thread.
   GroupLink(PartitionId partition, ReplicaId self, peer::Links& links,
             std::function<Members()> members, std::function<std::uint64_t()> durable)
       : partition_(partition),

@@ -17,7 +17,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kPatience(10);
+constexpr std::chrono::seconds kTimeout(10);
 
 bool Has(const std::vector<NodeId>& nodes, NodeId node) {
   return std::ranges::find(nodes, node) != nodes.end();
@@ -72,7 +72,7 @@ Status CheckCanLose(const SurveyedGroup& report, const std::string& group, NodeI
 
 std::vector<SurveyedGroup> GroupSurvey::ListHere() const {
   std::vector<PartitionId> partitions = {kMetaPartition};
-  for (const auto& [name, record] : deps_.directory.List()) {
+  for (const auto& [name, record] : deps_.catalog.List()) {
     partitions.push_back(record.partition);
   }
   std::vector<SurveyedGroup> reports;
@@ -106,7 +106,7 @@ Groups GroupSurvey::Ask() const {
       continue;
     }
     const Result<std::string> answer = internal::WaitForCall(
-        deps_.links, peer.node, peer::Channel::kCalls, internal::kListGroups, "", kPatience);
+        deps_.links, peer.node, peer::Channel::kCalls, internal::kListGroups, "", kTimeout);
     auto reports = answer ? DecodeFields<std::vector<SurveyedGroup>>(*answer) : std::nullopt;
     if (reports) {
       MergeReports(*std::move(reports), groups);
@@ -131,7 +131,7 @@ void GroupSurvey::AddSizes(Groups& groups) const {
     }
   }
   for (auto& [node, answer] :
-       internal::CallAll(deps_.links, others, internal::kListSizes, "", kPatience)) {
+       internal::CallAll(deps_.links, others, internal::kListSizes, "", kTimeout)) {
     const Result<std::string> sizes = answer.get();
     if (const auto known = sizes ? DecodeFields<LocalRecords::Sizes>(*sizes) : std::nullopt) {
       add(*known);
@@ -150,7 +150,7 @@ Status GroupSurvey::CheckCanLose(NodeId node) const {
   if (const auto meta = groups.find(kMetaPartition); meta != groups.end()) {
     QUORATE_TRY(cluster::CheckCanLose(meta->second, "the directory", node, alive));
   }
-  for (const auto& [name, record] : deps_.directory.List()) {
+  for (const auto& [name, record] : deps_.catalog.List()) {
     const auto found = groups.find(record.partition);
     const SurveyedGroup report =
         found != groups.end()

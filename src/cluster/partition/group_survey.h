@@ -15,7 +15,7 @@
 #include "base/result.h"
 #include "cluster/common/node_env.h"
 #include "cluster/disk/local_records.h"
-#include "cluster/meta/directory.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/partition/partition_registry.h"
 #include "peer/links.h"
 
@@ -56,7 +56,7 @@ class GroupSurvey {
     const NodeStores& stores;
     const LocalRecords& records;
     const PartitionRegistry& registry;
-    const Directory& directory;
+    const Catalog& catalog;
     peer::Links& links;
   };
 

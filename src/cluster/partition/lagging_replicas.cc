@@ -7,7 +7,7 @@
 #include "base/planted.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
-#include "cluster/meta/directory.h"
+#include "cluster/meta/catalog.h"
 #include "consensus/message.h"
 
 namespace quorate::cluster {

@@ -1,5 +1,5 @@
 // LaggingReplicas knows which replicas of this node do not keep up with their groups. Requests for their repositories go
-// to other nodes (Referrals) instead of waiting here. A replica lags for one of two reasons:
+// to other nodes (ReplicaLocator) instead of waiting here. A replica lags for one of two reasons:
 //
 //   it waits for a copy   the leader has dropped entries that it lacks
 //   it rests              the disk has no room for it, and the other voters can go on without it

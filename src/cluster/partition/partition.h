@@ -63,7 +63,7 @@ struct PartitionOptions {
   std::function<bool(PartitionId)> may_use_reserve{};
   Lsn installed{};               // TransactionManagerDeps::objects_installed
   peer::Links* links = nullptr;  // To the nodes of other members. Null: the group never has any.
-  std::function<std::uint64_t()> durable{};  // OldCopyCheck::durable(). Set if there are links.
+  std::function<std::uint64_t()> durable{};  // RollbackDetector::durable(). Set if there are links.
   // This replica lacks entries that `leader` has dropped: it must copy the state from there. Runs on
   // the core strand.
   std::function<void(PartitionId id, ReplicaId leader)> on_behind{};

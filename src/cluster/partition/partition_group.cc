@@ -17,7 +17,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kPiecePatience(30);
+constexpr std::chrono::seconds kPieceTimeout(30);
 constexpr int kTicksPerCandidate = 3;
 constexpr int kCampaigns = 3;  // Then elections are slow here, and timeouts disturb them less.
 constexpr std::chrono::hours kPushTakesAtMost(1);
@@ -295,11 +295,11 @@ Status Partition::FetchPack(NodeId node, const git::NamedPack& pack) {
     }
     return internal::WaitForCall(
         *options_.links, node, peer::Channel::kBulk, internal::kReadPack,
-        EncodeFields(internal::ReadPackCall{.partition = options_.id,
-                                            .digest = std::string(pack.digest.view()),
-                                            .part = static_cast<std::uint8_t>(part),
-                                            .offset = offset}),
-        kPiecePatience);
+        EncodeFields(internal::ReadPackRequest{.partition = options_.id,
+                                               .digest = std::string(pack.digest.view()),
+                                               .part = static_cast<std::uint8_t>(part),
+                                               .offset = offset}),
+        kPieceTimeout);
   });
 }
 

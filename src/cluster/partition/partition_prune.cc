@@ -166,14 +166,14 @@ Result<std::optional<Lsn>> Partition::CommitDrop(git::DropPlan& plan, Lsn planne
 }
 
 Status Partition::EraseRemoved(Lsn entry) {
-  constexpr std::chrono::minutes kPatience(20);  // For clones that read the old packs.
+  constexpr std::chrono::minutes kTimeout(20);  // For clones that read the old packs.
   constexpr std::chrono::milliseconds kPause(100);
   const std::chrono::nanoseconds begun = env_.clock.Monotonic();
   const auto wait = [&]() -> Status {
     if (end_upkeep_.stop_requested()) {
       return Error(Code::kUnavailable, "the repository is being closed");
     }
-    if (env_.clock.Monotonic() - begun > kPatience) {
+    if (env_.clock.Monotonic() - begun > kTimeout) {
       return Error(
           Code::kDeadlineExceeded,
           "a clone, a check or a backup still reads an older state, or a node lacks the entry");

@@ -7,7 +7,7 @@
 #include <set>
 #include <string_view>
 
-#include "cluster/liveness/node_rooms.h"
+#include "cluster/liveness/node_capacity.h"
 
 namespace quorate::cluster {
 namespace {

@@ -12,7 +12,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kPatience(10);
+constexpr std::chrono::seconds kTimeout(10);
 // Asking every node about every group costs something, so a balanced cluster is asked seldom.
 constexpr std::chrono::seconds kRest(60);
 
@@ -24,7 +24,7 @@ void Balancer::Continue() {
   }
   std::vector<BalancedNode> nodes = deps_.placement.NodesToBalance();
   const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
-  OrderedMoves::Moves orders = deps_.orders.List();
+  ManualMoves::Moves orders = deps_.orders.List();
   if (nodes.size() < 2 || (nodes == nodes_ && orders == orders_ && now < rests_until_)) {
     return;
   }
@@ -80,9 +80,9 @@ void Balancer::OrderAt(NodeId node, const ReplicaMove& move) {
     return;
   }
   deps_.links.Call(node, peer::Channel::kCalls, std::string(internal::kMoveReplica),
-                   EncodeFields(internal::MoveReplicaCall{
+                   EncodeFields(internal::MoveReplicaRequest{
                        .partition = move.partition, .from = move.move.from, .to = move.move.to}),
-                   kPatience, [](const Result<std::string>&) {});
+                   kTimeout, [](const Result<std::string>&) {});
 }
 
 // If one leader is busy, another group may do as well.
@@ -107,8 +107,8 @@ Status Balancer::AskLeader(const LeaderMove& move) {
   }
   QUORATE_TRY(internal::WaitForCall(
       deps_.links, move.from, peer::Channel::kCalls, internal::kMoveLeader,
-      EncodeFields(internal::MoveLeaderCall{.partition = move.partition, .to = move.to}),
-      kPatience));
+      EncodeFields(internal::MoveLeaderRequest{.partition = move.partition, .to = move.to}),
+      kTimeout));
   return Ok();
 }
 

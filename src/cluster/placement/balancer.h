@@ -18,7 +18,7 @@
 #include "cluster/disk/local_records.h"
 #include "cluster/partition/group_survey.h"
 #include "cluster/placement/balance_plan.h"
-#include "cluster/placement/ordered_moves.h"
+#include "cluster/placement/manual_moves.h"
 #include "cluster/placement/placement.h"
 #include "peer/links.h"
 #include "txn/transaction_manager.h"
@@ -33,8 +33,8 @@ class Balancer {
     const LocalRecords& records;
     const txn::TransactionManager& meta;
     const GroupSurvey& survey;
-    const NodeRooms& rooms;
-    OrderedMoves& orders;
+    const NodeCapacity& rooms;
+    ManualMoves& orders;
     Placement& placement;
     peer::Links& links;
   };
@@ -58,8 +58,8 @@ class Balancer {
 
   const Deps deps_;
   std::vector<BalancedNode> nodes_;          // As they were in the last round,
-  OrderedMoves::Moves orders_;               // and these, too.
-  OrderedMoves::Moves moving_;               // What it moved in that round.
+  ManualMoves::Moves orders_;                // and these, too.
+  ManualMoves::Moves moving_;                // What it moved in that round.
   std::chrono::nanoseconds rests_until_{0};  // Unless they change.
 };
 

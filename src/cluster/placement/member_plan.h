@@ -21,7 +21,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "cluster/liveness/node_rooms.h"
+#include "cluster/liveness/node_capacity.h"
 #include "consensus/conf_state.h"
 #include "consensus/raw_node.h"
 

@@ -28,7 +28,7 @@ bool CanMove(const SurveyedGroup& group, const MemberMove& move,
 }  // namespace
 
 MovePlan PlanMoves(Groups groups, const std::vector<BalancedNode>& nodes,
-                   const OrderedMoves::Moves& orders, const OrderedMoves::Moves& moving) {
+                   const ManualMoves::Moves& orders, const ManualMoves::Moves& moving) {
   MovePlan plan;
   bool begins = false;
   const auto add = [&](const ReplicaMove& move) {

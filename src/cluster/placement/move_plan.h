@@ -12,7 +12,7 @@
 #include "base/ids.h"
 #include "cluster/partition/group_survey.h"
 #include "cluster/placement/balance_plan.h"
-#include "cluster/placement/ordered_moves.h"
+#include "cluster/placement/manual_moves.h"
 
 namespace quorate::cluster {
 
@@ -25,6 +25,6 @@ struct MovePlan {
 // `nodes` as for PlanReplicaMove(). `moving` are the moves of the last round: their replicas may not be in the
 // group yet.
 MovePlan PlanMoves(Groups groups, const std::vector<BalancedNode>& nodes,
-                   const OrderedMoves::Moves& orders, const OrderedMoves::Moves& moving);
+                   const ManualMoves::Moves& orders, const ManualMoves::Moves& moving);
 
 }  // namespace quorate::cluster

@@ -30,8 +30,8 @@ Groups CrowdedGroups() {
   return groups;
 }
 
-OrderedMoves::Moves Moves(const MovePlan& plan) {
-  OrderedMoves::Moves moves;
+ManualMoves::Moves Moves(const MovePlan& plan) {
+  ManualMoves::Moves moves;
   for (const ReplicaMove& move : plan.moves) {
     moves.emplace(move.partition, move.move);
   }
@@ -41,7 +41,7 @@ OrderedMoves::Moves Moves(const MovePlan& plan) {
 TEST(MovePlanTest, AnOrderEndsWhenTheNewReplicaVotes) {
   Groups groups = {{kFirst, {.partition = kFirst, .voters = {NodeId{1}, NodeId{2}, NodeId{3}}}}};
   MovePlan plan = PlanMoves(groups, Nodes(4), {{kFirst, kOrder}}, {});
-  EXPECT_EQ(Moves(plan), (OrderedMoves::Moves{{kFirst, kOrder}}));
+  EXPECT_EQ(Moves(plan), (ManualMoves::Moves{{kFirst, kOrder}}));
   EXPECT_TRUE(plan.ended.empty());
 
   // The old node may have a replica again since then.
@@ -59,15 +59,15 @@ TEST(MovePlanTest, AnOrderEndsWhenTheNewReplicaVotes) {
 TEST(MovePlanTest, AnOrderDoesNotInterruptTheBalance) {
   Groups groups = CrowdedGroups();
   groups.at(kSecond).learners = {NodeId{4}};
-  const OrderedMoves::Moves moves = Moves(PlanMoves(groups, Nodes(4), {{kFirst, kOrder}}, {}));
+  const ManualMoves::Moves moves = Moves(PlanMoves(groups, Nodes(4), {{kFirst, kOrder}}, {}));
   EXPECT_TRUE(moves.contains(kFirst));
   EXPECT_TRUE(moves.contains(kSecond));
 }
 
 TEST(MovePlanTest, OneMoveBeginsAtATimeAndNoneHoldsBackTheNext) {
   const Groups groups = CrowdedGroups();
-  const OrderedMoves::Moves orders = {{kFirst, kOrder}, {kSecond, kOrder}};
-  OrderedMoves::Moves moving;
+  const ManualMoves::Moves orders = {{kFirst, kOrder}, {kSecond, kOrder}};
+  ManualMoves::Moves moving;
   for (std::size_t round = 1; round <= 3; ++round) {  // Neither replica ever gets into its group.
     moving = Moves(PlanMoves(groups, Nodes(4), orders, moving));
     EXPECT_EQ(moving.size(), round);

@@ -21,8 +21,8 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr int kOpenedMax = 150;  // In one round.
-constexpr seconds kCountPatience(10);
-constexpr seconds kCurrentPatience(2);
+constexpr seconds kCountTimeout(10);
+constexpr seconds kCurrentTimeout(2);
 constexpr seconds kGivenUpAfter(10);  // Without a word of a node that leaves.
 constexpr seconds kMoveOrdered(60);   // Balancer repeats the order long before that.
 
@@ -255,7 +255,7 @@ void Placement::MoveReplica(PartitionId partition, const MemberMove& move) {
         partition, OrderedMove{.move = move, .until = deps_.env.clock.Monotonic() + kMoveOrdered});
     complete_.erase(partition);
   }
-  const std::optional<std::string> name = deps_.directory.FindName(partition);
+  const std::optional<std::string> name = deps_.catalog.FindName(partition);
   if (name && !deps_.registry.Find(partition) &&
       deps_.stores.logs->FindMember(deps_.records.StoredAs(partition))) {
     deps_.repositories.Open(*name, [](const auto&) {});
@@ -308,8 +308,8 @@ void Placement::OpenClosed(const NodesForReplicas& nodes) {
     return;
   }
   int opened = 0;
-  for (const auto& [name, record] : deps_.directory.List()) {
-    if (name <= after || record.state != DirectoryRecord::State::kReady ||
+  for (const auto& [name, record] : deps_.catalog.List()) {
+    if (name <= after || record.state != CatalogRecord::State::kReady ||
         deps_.registry.Find(record.partition) ||
         !deps_.stores.logs->FindMember(deps_.records.StoredAs(record.partition))) {
       continue;
@@ -328,7 +328,7 @@ void Placement::OpenClosed(const NodesForReplicas& nodes) {
 // An earlier command may have gone through another node. Without a majority the checks that follow say
 // what is missing.
 Result<NodeRecord> Placement::FindNode(NodeId node) const {
-  static_cast<void>(internal::WaitUntilCurrent(deps_.meta, kCurrentPatience));
+  static_cast<void>(internal::WaitUntilCurrent(deps_.meta, kCurrentTimeout));
   const NodeTable::Nodes nodes = deps_.nodes.List();
   const auto found = nodes.find(node);
   if (found == nodes.end() || found->second.state == NodeRecord::State::kRemoved) {
@@ -420,7 +420,7 @@ Status Placement::OrderMove(PartitionId partition, const MemberMove& move) {
   Groups groups = deps_.survey.Ask();
   const auto group = groups.find(partition);
   if (group == groups.end()) {
-    return deps_.directory.FindName(partition)
+    return deps_.catalog.FindName(partition)
                ? Error(Code::kUnavailable,
                        fmt::format("no replica of partition {} can be reached", partition.value))
                : Error(Code::kNotFound, fmt::format("there is no partition {}", partition.value));
@@ -536,10 +536,10 @@ void Placement::FinishLeaving(const NodesForReplicas& nodes) {
     }
     const Result<std::string> replicas =
         internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kCountReplicas,
-                              std::string(internal::kOfRepositories), kCountPatience);
+                              std::string(internal::kOfRepositories), kCountTimeout);
     if (replicas && *replicas == "0" &&
         internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kRemoved, "",
-                              kCountPatience)) {
+                              kCountTimeout)) {
       const Status removed = deps_.nodes.SetState(node, NodeRecord::State::kRemoved);
       deps_.env.logger.Info("node removed", {{"node", node.value}, {"noted", removed.has_value()}});
     }
@@ -548,7 +548,7 @@ void Placement::FinishLeaving(const NodesForReplicas& nodes) {
 
 std::size_t Placement::CountReplicas(bool with_meta) const {
   std::size_t count = 0;
-  for (const auto& [name, record] : deps_.directory.List()) {
+  for (const auto& [name, record] : deps_.catalog.List()) {
     const auto partition = deps_.registry.Find(record.partition);
     count +=
         partition != nullptr

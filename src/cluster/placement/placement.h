@@ -19,15 +19,15 @@
 #include "base/result.h"
 #include "cluster/common/node_env.h"
 #include "cluster/disk/local_records.h"
+#include "cluster/liveness/node_capacity.h"
 #include "cluster/liveness/node_health.h"
-#include "cluster/liveness/node_rooms.h"
-#include "cluster/meta/directory.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/meta/node_table.h"
 #include "cluster/partition/group_survey.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/placement/balance_plan.h"
+#include "cluster/placement/manual_moves.h"
 #include "cluster/placement/member_plan.h"
-#include "cluster/placement/ordered_moves.h"
 #include "cluster/repositories/repositories.h"
 #include "peer/links.h"
 
@@ -41,14 +41,14 @@ class Placement {
     const NodeStores& stores;
     const LocalRecords& records;
     const PartitionRegistry& registry;
-    const Directory& directory;
+    const Catalog& catalog;
     NodeTable& nodes;
     txn::TransactionManager& meta;
     Repositories& repositories;
     const GroupSurvey& survey;
     const NodeHealth& health;
-    const NodeRooms& rooms;
-    OrderedMoves& orders;
+    const NodeCapacity& rooms;
+    ManualMoves& orders;
     peer::Links& links;
     std::chrono::milliseconds replace_after;  // NodeOptions
   };

@@ -18,7 +18,7 @@ bool Differs(std::uint64_t a, std::uint64_t b) {
 
 }  // namespace
 
-void ReplicaSizes::Look(std::vector<std::shared_ptr<Partition>> open) {
+void ReplicaSizes::Poll(std::vector<std::shared_ptr<Partition>> open) {
   const std::chrono::nanoseconds now = env_.clock.Monotonic();
   if (now >= drops_at_) {
     DropLost();

@@ -27,7 +27,7 @@ class ReplicaSizes {
 
   // Every few seconds, on one thread. Reads the directories of some partitions that have changed.
   // `open` is in the order of ids. Now and then, records without a replica are dropped.
-  void Look(std::vector<std::shared_ptr<Partition>> open);
+  void Poll(std::vector<std::shared_ptr<Partition>> open);
 
  private:
   struct Seen {

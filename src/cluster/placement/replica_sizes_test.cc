@@ -24,7 +24,7 @@ TEST(ReplicaSizesTest, ARecordWithoutAReplicaIsDropped) {
   ASSERT_TRUE(records.Load());
   ASSERT_TRUE(records.SaveSize(PartitionId{5}, 1ULL << 30));
   ASSERT_TRUE(records.SaveSize(PartitionId{6}, 1ULL << 30));
-  ReplicaSizes(env, stores, records).Look({});
+  ReplicaSizes(env, stores, records).Poll({});
   EXPECT_EQ(records.sizes(), (LocalRecords::Sizes{{PartitionId{5}, 1ULL << 30}}));
 }
 

@@ -2,7 +2,7 @@
 //
 // It may have lost entries that it acknowledged, and votes that it gave. If every group in which it votes has two other voters
 // or more, a majority knows each acknowledged entry without this node. So it opens its store up to the damage, and joins its
-// cluster anew, as with an old copy of its disk (OldCopyCheck). Otherwise it may have the only copy, and a person decides.
+// cluster anew, as with an old copy of its disk (RollbackDetector). Otherwise it may have the only copy, and a person decides.
 //
 //   DATA/damaged-store/   the store before that opening, until the node has joined
 //   DATA/lost-writes      made before the opening, and removed when the node knows that it joins anew

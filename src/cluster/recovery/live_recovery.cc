@@ -20,9 +20,9 @@ using std::chrono::seconds;
 
 // A node that was heard of more recently may only be slow, or restarting.
 constexpr seconds kSilentMin(5);
-constexpr seconds kPatience(30);
-constexpr seconds kQuestionPatience(5);
-constexpr seconds kDecisionPatience(10);
+constexpr seconds kTimeout(30);
+constexpr seconds kQuestionTimeout(5);
+constexpr seconds kDecisionTimeout(10);
 // A coordinator that needs longer between its first two steps has crashed.
 constexpr std::chrono::minutes kHoldMax(2);
 constexpr int kSummaryAttempts = 50;
@@ -93,7 +93,7 @@ std::vector<NodeId> LiveRecovery::FindOthers() const {
 Result<std::vector<std::string>> LiveRecovery::AskAll(const std::vector<NodeId>& others) {
   internal::Answers answers;
   if (!others.empty()) {
-    answers = internal::CallAll(*links(), others, internal::kRecoverSummary, "", kPatience);
+    answers = internal::CallAll(*links(), others, internal::kRecoverSummary, "", kTimeout);
   }
   std::vector<std::string> summaries = {QUORATE_TRY(Summary())};
   for (auto& [node, answer] : answers) {
@@ -139,7 +139,7 @@ Status LiveRecovery::Tell(const std::vector<NodeId>& others, std::string_view me
     return Ok();
   }
   Status told = Ok();
-  for (auto& [node, answer] : internal::CallAll(*links(), others, method, request, kPatience)) {
+  for (auto& [node, answer] : internal::CallAll(*links(), others, method, request, kTimeout)) {
     if (const Result<std::string> result = answer.get(); !result && told) {
       told = CannotTakePart(node, result.error());
     }
@@ -193,7 +193,7 @@ std::string LiveRecovery::OwnUndecided() {
 }
 
 Result<std::string> LiveRecovery::Decide(const std::vector<NodeId>& survivors) {
-  Look();  // This node may have missed a decision.
+  Poll();  // This node may have missed a decision.
   {
     const MutexLock lock(mutex_);
     if (stored_ && stored_->decided) {
@@ -237,9 +237,9 @@ Result<std::string> LiveRecovery::Decide(const std::vector<NodeId>& survivors) {
 void LiveRecovery::TellDecision(const std::vector<NodeId>& others, const std::string& decision) {
   std::vector<NodeId> left = others;
   const auto begun = deps_.env.clock.Monotonic();
-  while (!left.empty() && deps_.env.clock.Monotonic() - begun < kDecisionPatience) {
+  while (!left.empty() && deps_.env.clock.Monotonic() - begun < kDecisionTimeout) {
     auto answers =
-        internal::CallAll(*links(), left, internal::kRecoverGoOn, decision, kQuestionPatience);
+        internal::CallAll(*links(), left, internal::kRecoverGoOn, decision, kQuestionTimeout);
     std::erase_if(left, [&](NodeId node) {
       return answers.at(node).get().has_value() || !links()->IsAlive(node);
     });
@@ -347,7 +347,7 @@ Result<std::string> LiveRecovery::Answer(NodeId from, std::string_view method,
   return std::string();
 }
 
-void LiveRecovery::Look() {
+void LiveRecovery::Poll() {
   if (const std::string own = OwnUndecided(); !own.empty()) {
     if (!coordinating_) {
       DropOwn(own);
@@ -374,7 +374,7 @@ void LiveRecovery::Look() {
     }
     std::promise<Result<peer::Links::Answer>> promise;
     links()->CallAddress(
-        survivor.address, std::string(internal::kRecoverOutcome), cluster, kQuestionPatience,
+        survivor.address, std::string(internal::kRecoverOutcome), cluster, kQuestionTimeout,
         [&promise](Result<peer::Links::Answer> result) { promise.set_value(std::move(result)); });
     const Result<peer::Links::Answer> answer = promise.get_future().get();
     // A refusal names the cluster of the node that refuses by its first bytes.

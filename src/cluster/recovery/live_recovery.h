@@ -68,7 +68,7 @@ class LiveRecovery {
   Result<std::string> Answer(NodeId from, std::string_view method, const std::string& request);
 
   // Now and then. Finds out what was decided.
-  void Look();
+  void Poll();
 
   // Messages of groups are to be dropped, and pushes refused.
   bool held() const { return held_; }

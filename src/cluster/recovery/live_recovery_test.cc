@@ -111,9 +111,9 @@ class LiveRecoveryTest : public ::testing::Test {
 };
 
 TEST_F(LiveRecoveryTest, WaitsWhileNobodyKnowsTheDecision) {
-  recovery_->Look();
+  recovery_->Poll();
   links_.answer = std::string("not decided");
-  recovery_->Look();
+  recovery_->Poll();
   EXPECT_TRUE(recovery_->held());
   EXPECT_FALSE(Stored()->decided);
   EXPECT_EQ(goes_on_, 0);
@@ -123,14 +123,14 @@ TEST_F(LiveRecoveryTest, GoesOnWhenTheOthersBelongToTheNewCluster) {
   links_.answer = Error(Code::kInvalidArgument,
                         "refused: cluster " + HexEncode(stored_.survivors.cluster().substr(0, 4)) +
                             " got a connection");
-  recovery_->Look();
+  recovery_->Poll();
   EXPECT_TRUE(Stored()->decided);
   EXPECT_EQ(goes_on_, 1);
 }
 
 TEST_F(LiveRecoveryTest, ForgetsWhatTheCoordinatorGaveUp) {
   links_.answer = std::string("dropped");
-  recovery_->Look();
+  recovery_->Poll();
   EXPECT_FALSE(recovery_->held());
   EXPECT_FALSE(Stored());
   EXPECT_EQ(goes_on_, 0);
@@ -197,10 +197,10 @@ TEST_F(CoordinatorTest, SaysNothingWhileItsOwnDecisionMayBeOnTheDisk) {
   ASSERT_FALSE(begun);
   EXPECT_EQ(begun.error().code(), Code::kInternal) << begun.error().ToString();
   EXPECT_TRUE(recovery.held());
-  recovery.Look();
+  recovery.Poll();
   EXPECT_TRUE(recovery.held());
   files_.bad.clear();
-  recovery.Look();
+  recovery.Poll();
   EXPECT_FALSE(recovery.held());
   EXPECT_EQ(goes_on_, 0);
   EXPECT_TRUE(recovery.Begin({kSelf}));

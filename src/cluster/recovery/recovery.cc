@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "cluster/disk/local_records.h"
-#include "cluster/meta/directory.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/meta/node_table.h"
 #include "consensus/conf_state.h"
 #include "log/forced_members.h"

@@ -12,8 +12,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr seconds kPatience(30);
-constexpr seconds kPackPatience(600);  // Other objects than those of small pushes take a while.
+constexpr seconds kTimeout(30);
+constexpr seconds kPackTimeout(600);  // Other objects than those of small pushes take a while.
 constexpr milliseconds kPause(300);
 
 template <class Answer>
@@ -40,11 +40,11 @@ std::vector<git::StoredFile> FilesOf(const std::vector<internal::CheckpointFile>
 }  // namespace
 
 Status CheckpointClient::Open(PartitionId partition, bool complete, milliseconds lost_max) {
-  const internal::OpenCheckpointCall call{
+  const internal::OpenCheckpointRequest call{
       .partition = partition, .ticket = random_.Next(), .complete = complete};
   while (true) {
-    opened_ = QUORATE_TRY(Decode<internal::OpenCheckpointAnswer>(
-        Ask(internal::kOpenCheckpoint, call, kPatience, lost_max)));
+    opened_ = QUORATE_TRY(Decode<internal::OpenCheckpointResponse>(
+        Ask(internal::kOpenCheckpoint, call, kTimeout, lost_max)));
     if (opened_.checkpoint != 0) {
       files_ = FilesOf(opened_.files);
       return Ok();
@@ -56,39 +56,39 @@ Status CheckpointClient::Open(PartitionId partition, bool complete, milliseconds
 void CheckpointClient::Close() {
   static_cast<void>(AskOnce(
       internal::kCloseCheckpoint,
-      EncodeFields(internal::CloseCheckpointCall{.checkpoint = opened_.checkpoint}), kPatience));
+      EncodeFields(internal::CloseCheckpointRequest{.checkpoint = opened_.checkpoint}), kTimeout));
 }
 
-Result<internal::ReadStateAnswer> CheckpointClient::ReadState(const std::string& after) {
-  const internal::ReadStateCall call{.checkpoint = opened_.checkpoint, .after = after};
-  return Decode<internal::ReadStateAnswer>(Ask(internal::kReadState, call, kPatience));
+Result<internal::ReadStateResponse> CheckpointClient::ReadState(const std::string& after) {
+  const internal::ReadStateRequest call{.checkpoint = opened_.checkpoint, .after = after};
+  return Decode<internal::ReadStateResponse>(Ask(internal::kReadState, call, kTimeout));
 }
 
 Result<git::ObjectSource::Comparison> CheckpointClient::Compare(std::uint8_t first,
                                                                 const git::GroupedNames& other) {
-  const internal::CompareObjectsCall call{.checkpoint = opened_.checkpoint,
-                                          .first = first,
-                                          .bits = other.bits,
-                                          .salt = other.salt,
-                                          .digests = other.digests};
+  const internal::CompareObjectsRequest call{.checkpoint = opened_.checkpoint,
+                                             .first = first,
+                                             .bits = other.bits,
+                                             .salt = other.salt,
+                                             .digests = other.digests};
   auto answer = QUORATE_TRY(
-      Decode<internal::CompareObjectsAnswer>(Ask(internal::kCompareObjects, call, kPatience)));
+      Decode<internal::CompareObjectsResponse>(Ask(internal::kCompareObjects, call, kTimeout)));
   return Comparison{.objects = answer.objects, .names = std::move(answer.names)};
 }
 
 Result<std::vector<git::StoredFile>> CheckpointClient::Pack(std::string_view names) {
-  const internal::PackObjectsCall call{.checkpoint = opened_.checkpoint,
-                                       .names = std::string(names)};
+  const internal::PackObjectsRequest call{.checkpoint = opened_.checkpoint,
+                                          .names = std::string(names)};
   const auto answer = QUORATE_TRY(
-      Decode<internal::PackObjectsAnswer>(Ask(internal::kPackObjects, call, kPackPatience)));
+      Decode<internal::PackObjectsResponse>(Ask(internal::kPackObjects, call, kPackTimeout)));
   return FilesOf(answer.files);
 }
 
 Result<std::string> CheckpointClient::Read(const std::string& name, std::uint64_t offset) {
-  Result<std::string> piece =
-      Ask(internal::kReadFile,
-          internal::ReadFileCall{.checkpoint = opened_.checkpoint, .name = name, .offset = offset},
-          kPatience);
+  Result<std::string> piece = Ask(
+      internal::kReadFile,
+      internal::ReadFileRequest{.checkpoint = opened_.checkpoint, .name = name, .offset = offset},
+      kTimeout);
   if (piece && on_piece_) {
     QUORATE_TRY(on_piece_(piece->size()));
   }
@@ -97,14 +97,14 @@ Result<std::string> CheckpointClient::Read(const std::string& name, std::uint64_
 
 // The answer may come after the caller has given up.
 Result<std::string> CheckpointClient::AskOnce(std::string_view method, const std::string& request,
-                                              milliseconds patience) {
+                                              milliseconds timeout) {
   QUORATE_TRY(CheckCancelled());
   const auto answer = std::make_shared<std::promise<Result<std::string>>>();
   std::future<Result<std::string>> answered = answer->get_future();
   // A record is sent whole, and may be larger than a piece of a file.
   const auto channel =
       method == internal::kReadState ? peer::Channel::kCalls : peer::Channel::kBulk;
-  links_.Call(from_, channel, std::string(method), request, patience,
+  links_.Call(from_, channel, std::string(method), request, timeout,
               [answer](Result<std::string> result) { answer->set_value(std::move(result)); });
   while (answered.wait_for(kPause) != std::future_status::ready) {
     QUORATE_TRY(CheckCancelled());
@@ -114,11 +114,11 @@ Result<std::string> CheckpointClient::AskOnce(std::string_view method, const std
 
 template <class Call>
 Result<std::string> CheckpointClient::Ask(std::string_view method, const Call& call,
-                                          milliseconds patience, milliseconds lost_max) {
+                                          milliseconds timeout, milliseconds lost_max) {
   const std::string request = EncodeFields(call);
   std::optional<std::chrono::nanoseconds> lost_since;
   while (true) {
-    Result<std::string> answer = AskOnce(method, request, patience);
+    Result<std::string> answer = AskOnce(method, request, timeout);
     const bool lost = !answer && (answer.error().code() == Code::kUnavailable ||
                                   answer.error().code() == Code::kOutcomeUnknown);
     const std::chrono::nanoseconds now = clock_.Monotonic();

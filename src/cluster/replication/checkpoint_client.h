@@ -37,14 +37,14 @@ class CheckpointClient final : public git::ObjectSource {
   // The source keeps a checkpoint longer than this without being asked.
   static constexpr std::chrono::seconds kLostMax{60};
 
-  // Waits until the other node has time for it. `complete` is that of internal::OpenCheckpointCall.
+  // Waits until the other node has time for it. `complete` is that of internal::OpenCheckpointRequest.
   // kUnavailable: the partition was not open there for `lost_max`.
   Status Open(PartitionId partition, bool complete, std::chrono::milliseconds lost_max);
   // The source releases it later, too.
   void Close();
 
-  const internal::OpenCheckpointAnswer& opened() const { return opened_; }
-  Result<internal::ReadStateAnswer> ReadState(const std::string& after);
+  const internal::OpenCheckpointResponse& opened() const { return opened_; }
+  Result<internal::ReadStateResponse> ReadState(const std::string& after);
 
   // git::ObjectSource
   const std::vector<git::StoredFile>& files() const override { return files_; }
@@ -54,10 +54,10 @@ class CheckpointClient final : public git::ObjectSource {
 
  private:
   Result<std::string> AskOnce(std::string_view method, const std::string& request,
-                              std::chrono::milliseconds patience);
+                              std::chrono::milliseconds timeout);
   template <class Call>
   Result<std::string> Ask(std::string_view method, const Call& call,
-                          std::chrono::milliseconds patience,
+                          std::chrono::milliseconds timeout,
                           std::chrono::milliseconds lost_max = kLostMax);
   Status Pause(std::chrono::milliseconds time) const;
   Status CheckCancelled() const;
@@ -68,7 +68,7 @@ class CheckpointClient final : public git::ObjectSource {
   const NodeId from_;
   const std::function<bool()> cancelled_;
   const std::function<Status(std::size_t)> on_piece_;
-  internal::OpenCheckpointAnswer opened_;
+  internal::OpenCheckpointResponse opened_;
   std::vector<git::StoredFile> files_;
 };
 

@@ -27,7 +27,7 @@ struct CopyRequest {
   NodeId from;         // Its replica is open and has every entry that was dropped.
   git::ObjectFormat format = git::ObjectFormat::kSha1;
   std::shared_ptr<Partition> old{};  // The replica that it replaces, if that is open and sound.
-  bool complete = false;             // internal::OpenCheckpointCall
+  bool complete = false;             // internal::OpenCheckpointRequest
   std::function<bool()> cancelled{};
   std::function<void(std::uint64_t done, std::uint64_t all)> on_progress{};  // Bytes of objects.
   // Runs after each piece of a file has arrived. It may block, and an error ends the copy.

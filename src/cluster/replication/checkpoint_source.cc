@@ -18,7 +18,7 @@ namespace {
 constexpr std::chrono::seconds kUnusedMax(120);
 constexpr std::size_t kPageBytes = 1 << 20;
 constexpr long kTurnsMax = 2;
-constexpr std::chrono::seconds kBarrierPatience(20);
+constexpr std::chrono::seconds kBarrierTimeout(20);
 constexpr int kApplyAttempts = 1000;             // Every 10 ms.
 constexpr std::chrono::seconds kWaitingMax(10);  // Without being asked again.
 
@@ -35,7 +35,7 @@ std::string PrefixOf(PartitionId stored_as) {
 // Another replica of the group was closed before this call. The barrier shows that no later leader has
 // got entries to it, and those of this leader are in its log.
 Status ApplyWholeLog(Partition& partition) {
-  QUORATE_TRY(internal::WaitUntilCurrent(partition.transactions(), kBarrierPatience));
+  QUORATE_TRY(internal::WaitUntilCurrent(partition.transactions(), kBarrierTimeout));
   const Partition::Group group = partition.DescribeGroup();
   for (int attempt = 0; group.leading && attempt < kApplyAttempts; ++attempt) {
     if (partition.DescribeGroup().applied >= group.last) {
@@ -81,7 +81,7 @@ Result<std::string> CheckpointSource::Answer(NodeId from, std::string_view metho
 }
 
 Result<std::string> CheckpointSource::Open(NodeId from, std::string_view request) {
-  const auto call = DecodeFields<internal::OpenCheckpointCall>(request);
+  const auto call = DecodeFields<internal::OpenCheckpointRequest>(request);
   if (!call) {
     return Malformed();
   }
@@ -97,7 +97,7 @@ Result<std::string> CheckpointSource::Open(NodeId from, std::string_view request
   if (partition->has_objects()) {
     turn = TakeTurn(call->ticket);
     if (turn == nullptr) {
-      return EncodeFields(internal::OpenCheckpointAnswer{});
+      return EncodeFields(internal::OpenCheckpointResponse{});
     }
   }
   if (call->complete) {
@@ -106,10 +106,10 @@ Result<std::string> CheckpointSource::Open(NodeId from, std::string_view request
   // The snapshot first: the files then have all objects of its entries, and perhaps more.
   const Partition::GroupSnapshot state = QUORATE_TRY(partition->TakeGroupSnapshot());
   std::unique_ptr<git::StoreSource> objects;
-  internal::OpenCheckpointAnswer answer{.lsn = state.snapshot.lsn(),
-                                        .term = state.snapshot.position().term,
-                                        .conf_state = state.members.Encode(),
-                                        .files = {}};
+  internal::OpenCheckpointResponse answer{.lsn = state.snapshot.lsn(),
+                                          .term = state.snapshot.position().term,
+                                          .conf_state = state.members.Encode(),
+                                          .files = {}};
   if (partition->has_objects()) {
     objects = QUORATE_TRY(git::StoreSource::Open(
         partition->objects(),
@@ -169,7 +169,7 @@ Result<std::shared_ptr<CheckpointSource::Checkpoint>> CheckpointSource::UseObjec
 }
 
 Result<std::string> CheckpointSource::ReadState(std::string_view request) {
-  const auto call = DecodeFields<internal::ReadStateCall>(request);
+  const auto call = DecodeFields<internal::ReadStateRequest>(request);
   if (!call) {
     return Malformed();
   }
@@ -180,7 +180,7 @@ Result<std::string> CheckpointSource::ReadState(std::string_view request) {
   if (!call->after.empty()) {
     first.push_back('\0');  // The next key.
   }
-  internal::ReadStateAnswer answer;
+  internal::ReadStateResponse answer;
   const auto it = checkpoint->snapshot.view().NewIterator(kv::Family::kState, first,
                                                           PrefixOf(stored_as.Next()));
   std::size_t bytes = 0;
@@ -194,7 +194,7 @@ Result<std::string> CheckpointSource::ReadState(std::string_view request) {
 }
 
 Result<std::string> CheckpointSource::ReadFile(std::string_view request) {
-  const auto call = DecodeFields<internal::ReadFileCall>(request);
+  const auto call = DecodeFields<internal::ReadFileRequest>(request);
   if (!call) {
     return Malformed();
   }
@@ -203,29 +203,29 @@ Result<std::string> CheckpointSource::ReadFile(std::string_view request) {
 }
 
 Result<std::string> CheckpointSource::CompareObjects(std::string_view request) {
-  const auto call = DecodeFields<internal::CompareObjectsCall>(request);
+  const auto call = DecodeFields<internal::CompareObjectsRequest>(request);
   if (!call) {
     return Malformed();
   }
   const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call->checkpoint));
   auto compared = QUORATE_TRY(checkpoint->objects->Compare(
       call->first, {.bits = call->bits, .salt = call->salt, .digests = call->digests}));
-  return EncodeFields(internal::CompareObjectsAnswer{.objects = compared.objects,
-                                                     .names = std::move(compared.names)});
+  return EncodeFields(internal::CompareObjectsResponse{.objects = compared.objects,
+                                                       .names = std::move(compared.names)});
 }
 
 Result<std::string> CheckpointSource::PackObjects(std::string_view request) {
-  const auto call = DecodeFields<internal::PackObjectsCall>(request);
+  const auto call = DecodeFields<internal::PackObjectsRequest>(request);
   if (!call) {
     return Malformed();
   }
   const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call->checkpoint));
-  return EncodeFields(internal::PackObjectsAnswer{
+  return EncodeFields(internal::PackObjectsResponse{
       .files = Described(QUORATE_TRY(checkpoint->objects->Pack(call->names)))});
 }
 
 Result<std::string> CheckpointSource::Close(std::string_view request) {
-  const auto call = DecodeFields<internal::CloseCheckpointCall>(request);
+  const auto call = DecodeFields<internal::CloseCheckpointRequest>(request);
   if (!call) {
     return Malformed();
   }

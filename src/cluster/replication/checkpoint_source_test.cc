@@ -40,11 +40,11 @@ class CheckpointSourceTest : public ::testing::Test {
 
   // Whether it may copy now. Each question is that of a new attempt.
   bool Open(NodeId from) {
-    const auto answer = source_.Answer(
-        from, internal::kOpenCheckpoint,
-        EncodeFields(internal::OpenCheckpointCall{.partition = kPartition, .ticket = ++ticket_}));
+    const auto answer = source_.Answer(from, internal::kOpenCheckpoint,
+                                       EncodeFields(internal::OpenCheckpointRequest{
+                                           .partition = kPartition, .ticket = ++ticket_}));
     EXPECT_TRUE(answer) << answer.error().ToString();
-    return DecodeFields<internal::OpenCheckpointAnswer>(*answer)->checkpoint != 0;
+    return DecodeFields<internal::OpenCheckpointResponse>(*answer)->checkpoint != 0;
   }
 
   const env::TemporaryFolder folder_;

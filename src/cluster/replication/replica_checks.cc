@@ -17,9 +17,9 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::hours kPatience(24);
-constexpr std::chrono::seconds kShortPatience(10);
-constexpr std::chrono::seconds kCurrentPatience(10);
+constexpr std::chrono::hours kTimeout(24);
+constexpr std::chrono::seconds kShortTimeout(10);
+constexpr std::chrono::seconds kCurrentTimeout(10);
 constexpr std::chrono::milliseconds kPause(200);
 constexpr std::chrono::minutes kReplacedWithin(60);
 constexpr std::size_t kRunningMax = 2;  // For other nodes. Pushes need threads of the same pool.
@@ -50,14 +50,14 @@ bool IsWhole(const CheckedReplica& replica) {
 
 }  // namespace
 
-void CompareReferences(const std::vector<internal::CheckReplicaAnswer>& answers,
+void CompareReferences(const std::vector<internal::CheckReplicaResponse>& answers,
                        std::vector<CheckedReplica*>& replicas) {
-  const auto count = [&answers](const internal::CheckReplicaAnswer& wanted) {
-    return std::ranges::count_if(answers, [&wanted](const internal::CheckReplicaAnswer& answer) {
+  const auto count = [&answers](const internal::CheckReplicaResponse& wanted) {
+    return std::ranges::count_if(answers, [&wanted](const internal::CheckReplicaResponse& answer) {
       return answer.lsn == wanted.lsn && answer.references == wanted.references;
     });
   };
-  for (const internal::CheckReplicaAnswer& usual : answers) {
+  for (const internal::CheckReplicaResponse& usual : answers) {
     if (2 * count(usual) <= static_cast<std::ptrdiff_t>(answers.size())) {
       continue;
     }
@@ -77,11 +77,11 @@ void CompareReferences(const std::vector<internal::CheckReplicaAnswer>& answers,
 Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOptions& options) {
   const txn::TransactionManager::Members members = repository.transactions().members();
   const std::string request =
-      EncodeFields(internal::CheckReplicaCall{.partition = repository.partition()});
+      EncodeFields(internal::CheckReplicaRequest{.partition = repository.partition()});
   internal::Answers others;
   if (deps_.links != nullptr) {
     others = internal::CallAll(*deps_.links, NodesBut(deps_.self, members.voters, members.learners),
-                               internal::kCheckReplica, request, kPatience);
+                               internal::kCheckReplica, request, kTimeout);
   }
   Result<Checked> here = CheckHere(repository, options);
   if (!here) {
@@ -133,7 +133,7 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
 void ReplicaChecks::StopOthers(const internal::Answers& others, const std::string& request) {
   for (const auto& [node, answer] : others) {
     deps_.links->Call(node, peer::Channel::kCalls, std::string(internal::kStopCheck), request,
-                      kShortPatience, [](const Result<std::string>&) {});
+                      kShortTimeout, [](const Result<std::string>&) {});
   }
 }
 
@@ -169,8 +169,8 @@ Result<std::string> ReplicaChecks::Ask(NodeId node, std::string_view method, Par
   if (cancelled.stop_requested()) {
     return Error(Code::kCancelled, "the check was stopped");
   }
-  const std::string request = EncodeFields(internal::CheckReplicaCall{.partition = partition});
-  internal::Answers answer = internal::CallAll(*deps_.links, {node}, method, request, kPatience);
+  const std::string request = EncodeFields(internal::CheckReplicaRequest{.partition = partition});
+  internal::Answers answer = internal::CallAll(*deps_.links, {node}, method, request, kTimeout);
   return Await(answer.begin()->second, cancelled);
 }
 
@@ -180,9 +180,9 @@ Status ReplicaChecks::WaitUntilWhole(NodeId node, PartitionId partition,
   while (deps_.env.clock.Monotonic() < end && !cancelled.stop_requested()) {
     const Result<std::string> bytes = internal::WaitForCall(
         *deps_.links, node, peer::Channel::kCalls, internal::kDescribeReplica,
-        EncodeFields(internal::DescribeReplicaCall{.partition = partition}), kShortPatience);
+        EncodeFields(internal::DescribeReplicaRequest{.partition = partition}), kShortTimeout);
     const auto answer =
-        bytes ? DecodeFields<internal::DescribeReplicaAnswer>(*bytes) : std::nullopt;
+        bytes ? DecodeFields<internal::DescribeReplicaResponse>(*bytes) : std::nullopt;
     if (answer && answer->open && !answer->damaged) {
       return Ok();
     }
@@ -192,7 +192,7 @@ Status ReplicaChecks::WaitUntilWhole(NodeId node, PartitionId partition,
 }
 
 Result<std::string> ReplicaChecks::Answer(std::string_view method, const std::string& request) {
-  const auto call = DecodeFields<internal::CheckReplicaCall>(request);
+  const auto call = DecodeFields<internal::CheckReplicaRequest>(request);
   if (!call) {
     return Error(Code::kInvalidArgument, "the call cannot be read");
   }
@@ -204,7 +204,7 @@ Result<std::string> ReplicaChecks::Answer(std::string_view method, const std::st
     return std::string();
   }
   const std::shared_ptr<Repository> repository =
-      QUORATE_TRY(internal::OpenNow(deps_.directory, deps_.repositories, call->partition));
+      QUORATE_TRY(internal::OpenNow(deps_.catalog, deps_.repositories, call->partition));
   if (method == internal::kGiveUpReplica) {
     GiveUp(*repository);
     return std::string();
@@ -237,7 +237,7 @@ Result<std::string> ReplicaChecks::CheckForOthers(Repository& repository) {
 Result<ReplicaChecks::Checked> ReplicaChecks::CheckHere(Repository& repository,
                                                         const CheckOptions& options) {
   // Without a leader it can be checked all the same.
-  static_cast<void>(internal::WaitUntilCurrent(repository.transactions(), kCurrentPatience));
+  static_cast<void>(internal::WaitUntilCurrent(repository.transactions(), kCurrentTimeout));
   std::optional<txn::Snapshot> snapshot = QUORATE_TRY(repository.transactions().LocalSnapshot());
   const auto info = QUORATE_TRY(snapshot->FindRepository(repository.id()));
   if (!info) {

@@ -25,7 +25,7 @@
 #include "base/result.h"
 #include "cluster/common/node_env.h"
 #include "cluster/common/repository.h"
-#include "cluster/meta/directory.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
@@ -38,7 +38,7 @@ class ReplicaChecks {
   // All outlive it.
   struct Deps {
     const NodeEnv& env;
-    const Directory& directory;
+    const Catalog& catalog;
     Repositories& repositories;
     NodeId self;
     std::string views;   // A folder for views (git/view.h).
@@ -57,7 +57,7 @@ class ReplicaChecks {
   Result<std::string> Answer(std::string_view method, const std::string& request);
 
  private:
-  using Checked = internal::CheckReplicaAnswer;
+  using Checked = internal::CheckReplicaResponse;
 
   Result<Checked> CheckHere(Repository& repository, const CheckOptions& options);
   Result<std::string> Ask(NodeId node, std::string_view method, PartitionId partition,
@@ -75,7 +75,7 @@ class ReplicaChecks {
 };
 
 // Adds a damage to replicas whose references are not those that most have. `replicas` and `answers` go together.
-void CompareReferences(const std::vector<internal::CheckReplicaAnswer>& answers,
+void CompareReferences(const std::vector<internal::CheckReplicaResponse>& answers,
                        std::vector<CheckedReplica*>& replicas);
 
 }  // namespace quorate::cluster

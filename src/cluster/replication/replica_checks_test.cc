@@ -13,7 +13,7 @@ namespace {
 // Each replica has its entry, and the digest of its references. Returns how many damages each gets.
 std::vector<std::uint64_t> Compare(
     const std::vector<std::pair<std::uint64_t, std::string>>& found) {
-  std::vector<internal::CheckReplicaAnswer> answers;
+  std::vector<internal::CheckReplicaResponse> answers;
   std::vector<CheckedReplica> replicas(found.size());
   std::vector<CheckedReplica*> pointers;
   for (std::size_t i = 0; i < found.size(); ++i) {

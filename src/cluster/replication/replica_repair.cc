@@ -14,14 +14,14 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kPatience(5);
+constexpr std::chrono::seconds kTimeout(5);
 
 }  // namespace
 
-void ReplicaRepair::Look() {
+void ReplicaRepair::Poll() {
   for (const std::string& name : deps_.repositories.ListDamaged()) {
-    const std::optional<DirectoryRecord> record = deps_.directory.Find(name);
-    if (!record || record->state == DirectoryRecord::State::kDeleting) {
+    const std::optional<CatalogRecord> record = deps_.catalog.Find(name);
+    if (!record || record->state == CatalogRecord::State::kDeleting) {
       continue;
     }
     const Result<bool> begun = Repair(name, record->partition);
@@ -52,12 +52,12 @@ Result<std::vector<ReplicaRepair::Member>> ReplicaRepair::AskOthers(PartitionId 
   return others;
 }
 
-std::optional<internal::DescribeReplicaAnswer> ReplicaRepair::Ask(NodeId node,
-                                                                  PartitionId partition) const {
+std::optional<internal::DescribeReplicaResponse> ReplicaRepair::Ask(NodeId node,
+                                                                    PartitionId partition) const {
   const Result<std::string> answer = internal::WaitForCall(
       deps_.links, node, peer::Channel::kCalls, internal::kDescribeReplica,
-      EncodeFields(internal::DescribeReplicaCall{.partition = partition}), kPatience);
-  return answer ? DecodeFields<internal::DescribeReplicaAnswer>(*answer) : std::nullopt;
+      EncodeFields(internal::DescribeReplicaRequest{.partition = partition}), kTimeout);
+  return answer ? DecodeFields<internal::DescribeReplicaResponse>(*answer) : std::nullopt;
 }
 
 // Returns whether a copy begins. An error needs a person.
@@ -120,7 +120,7 @@ Result<bool> ReplicaRepair::IsWhole(PartitionId partition, const log::Member& se
   }
   const std::shared_ptr<Partition> own = deps_.registry.Find(partition);
   if (own == nullptr || own->transactions().status().fenced) {
-    if (const auto name = deps_.directory.FindName(partition)) {
+    if (const auto name = deps_.catalog.FindName(partition)) {
       deps_.repositories.Find(*name, [](const auto&) {});  // The group may sleep.
     }
     return false;
@@ -140,8 +140,7 @@ void ReplicaRepair::DropSetAside() {
   for (const PartitionId number : deps_.records.SetAside()) {
     const PartitionId partition = LocalRecords::PartitionOf(number);
     const Result<log::Member> member = deps_.stores.logs->FindMember(number);
-    if (deps_.directory.FindName(partition) &&
-        (member || member.error().code() != Code::kNotFound)) {
+    if (deps_.catalog.FindName(partition) && (member || member.error().code() != Code::kNotFound)) {
       const Result<bool> whole = member ? IsWhole(partition, *member) : Result<bool>(false);
       if (!whole || !*whole) {
         continue;
@@ -155,14 +154,14 @@ void ReplicaRepair::DropSetAside() {
 }
 
 Result<std::string> ReplicaRepair::Describe(const std::string& request) {
-  const auto call = DecodeFields<internal::DescribeReplicaCall>(request);
+  const auto call = DecodeFields<internal::DescribeReplicaRequest>(request);
   const std::optional<std::string> name =
-      call ? deps_.directory.FindName(call->partition) : std::optional<std::string>();
+      call ? deps_.catalog.FindName(call->partition) : std::optional<std::string>();
   if (!name) {
     return Error(Code::kNotFound, "there is no such partition");
   }
   const std::shared_ptr<Partition> open = deps_.registry.Find(call->partition);
-  internal::DescribeReplicaAnswer answer;
+  internal::DescribeReplicaResponse answer;
   answer.open = open != nullptr;
   if (open != nullptr) {
     const auto status = open->transactions().status();

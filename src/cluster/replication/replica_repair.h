@@ -21,10 +21,10 @@
 #include "base/result.h"
 #include "cluster/common/node_env.h"
 #include "cluster/disk/local_records.h"
-#include "cluster/meta/directory.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/partition/group_survey.h"
 #include "cluster/partition/partition_registry.h"
-#include "cluster/replication/replica_keeper.h"
+#include "cluster/replication/replica_provisioner.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/calls.h"
 #include "peer/links.h"
@@ -39,9 +39,9 @@ class ReplicaRepair {
     const NodeStores& stores;
     LocalRecords& records;
     const PartitionRegistry& registry;
-    Directory& directory;
+    Catalog& catalog;
     Repositories& repositories;
-    ReplicaKeeper& keeper;
+    ReplicaProvisioner& keeper;
     const GroupSurvey& survey;
     peer::Links& links;
   };
@@ -53,7 +53,7 @@ class ReplicaRepair {
 
   // Looks for damaged replicas, and for data that was set aside. To be called now and then, one call at
   // a time. Blocks on other nodes.
-  void Look();
+  void Poll();
 
   // Answers internal::kDescribeReplica. Any thread.
   Result<std::string> Describe(const std::string& request);
@@ -61,12 +61,12 @@ class ReplicaRepair {
  private:
   struct Member {
     ReplicaId replica;
-    std::optional<internal::DescribeReplicaAnswer> answer;  // Nothing: it cannot be asked now.
+    std::optional<internal::DescribeReplicaResponse> answer;  // Nothing: it cannot be asked now.
   };
 
   Result<std::vector<Member>> AskOthers(PartitionId partition, PartitionId number);
   // Opens the replica if it sleeps, for the next time.
-  std::optional<internal::DescribeReplicaAnswer> Ask(NodeId node, PartitionId partition) const;
+  std::optional<internal::DescribeReplicaResponse> Ask(NodeId node, PartitionId partition) const;
   Result<bool> Repair(const std::string& name, PartitionId partition);
   Result<bool> IsWhole(PartitionId partition, const log::Member& set_aside);
   bool IsWholeElsewhere(PartitionId partition, std::size_t voters);
@@ -75,7 +75,7 @@ class ReplicaRepair {
   NodeId self() const { return deps_.records.identity()->node; }
 
   const Deps deps_;
-  // Used by Look().
+  // Used by Poll().
   std::set<PartitionId> reported_;  // Those that need a person.
   std::optional<Groups> groups_;    // Asked for once in each round, if at all.
 };

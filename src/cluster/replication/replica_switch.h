@@ -16,7 +16,7 @@ struct ReplicaSwitch {
   ReplicaId replica;
   CopiedState state{};
   // The replica is damaged. Its data stays until LocalRecords::DropSetAside(). REQUIRES: the copy has
-  // every entry that the replica can have acknowledged (OpenCheckpointCall::complete).
+  // every entry that the replica can have acknowledged (OpenCheckpointRequest::complete).
   bool damaged = false;
 };
 

@@ -9,15 +9,15 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "cluster/meta/directory.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/repositories/repositories.h"
 
 namespace quorate::cluster::internal {
 
-inline Result<std::shared_ptr<Repository>> OpenNow(const Directory& directory,
+inline Result<std::shared_ptr<Repository>> OpenNow(const Catalog& catalog,
                                                    Repositories& repositories,
                                                    PartitionId partition) {
-  const std::optional<std::string> name = directory.FindName(partition);
+  const std::optional<std::string> name = catalog.FindName(partition);
   if (!name) {
     return Error(Code::kNotFound, "the repository was deleted");
   }

@@ -39,7 +39,7 @@ inline Error Stopping() {
   return Error(Code::kUnavailable, "the node is stopping");
 }
 
-// Marks errors that Node::FindRepository() turns into Elsewhere.
+// Marks errors that Node::FindRepository() turns into NoLocalReplica.
 class NoReplica final : public ErrorDetail {};
 
 inline Error NoReplicaHere() {
@@ -71,7 +71,7 @@ class Repositories::OpenRepository final : public Repository, public Tickets {
   txn::TransactionManager& transactions() override { return partition_->transactions(); }
   git::ObjectStore& objects() override { return partition_->objects(); }
   Result<StorageDescription> DescribeStorage() override { return partition_->DescribeStorage(); }
-  Result<git::UpkeepReport> KeepUp(UpkeepOptions options) override {
+  Result<git::UpkeepReport> Repack(UpkeepOptions options) override {
     return partition_->KeepUpObjects(std::move(options));
   }
   Result<PruneReport> Prune(PruneOptions options) override {

@@ -19,21 +19,21 @@ using internal::Stopping;
 
 namespace {
 
-constexpr std::chrono::seconds kMarkingPatience(1);
+constexpr std::chrono::seconds kMarkingTimeout(1);
 constexpr std::size_t kSurplusMax = 4096;
 
 }  // namespace
 
 Repositories::Repositories(RepositoriesOptions options, const NodeEnv& env,
                            std::shared_ptr<const NodeStores> stores, DataDirectory& data,
-                           LocalRecords& records, Directory& directory,
-                           UnsyncedPartitions& unsynced, Volumes& volumes)
+                           LocalRecords& records, Catalog& catalog, UnsyncedPartitions& unsynced,
+                           Volumes& volumes)
     : options_(std::move(options)),
       env_(env),
       stores_(std::move(stores)),
       data_(data),
       records_(records),
-      directory_(directory),
+      catalog_(catalog),
       unsynced_(unsynced),
       volumes_(volumes),
       openings_(env_.storage, options_.openings_max),
@@ -108,8 +108,8 @@ std::shared_ptr<Repository> Repositories::FindOpen(const std::string& name) {
 }
 
 void Repositories::FindClosed(std::string name, Want want, FindDone done) {
-  const std::optional<DirectoryRecord> record = directory_.Find(name);
-  if (!record || record->state == DirectoryRecord::State::kDeleting) {
+  const std::optional<CatalogRecord> record = catalog_.Find(name);
+  if (!record || record->state == CatalogRecord::State::kDeleting) {
     Answer(std::move(done), NoSuch(name));
     return;
   }
@@ -120,7 +120,7 @@ void Repositories::FindClosed(std::string name, Want want, FindDone done) {
                  fmt::format("{} repositories are open and in use", slots_.size())));
     return;
   }
-  const bool created = record->state == DirectoryRecord::State::kReady || want == Want::kReplica;
+  const bool created = record->state == CatalogRecord::State::kReady || want == Want::kReplica;
   Slot slot{.doing = created ? Doing::kOpening : Doing::kCreating,
             .has_clients = want == Want::kRepository};
   slot.finds.push_back(std::move(done));
@@ -175,7 +175,7 @@ bool Repositories::MayRecover(const Slot& slot) {
   return status.fenced && !status.damaged;
 }
 
-// Only a whole group can sleep (GroupSleep), which takes a moment. Until then its replica is open beyond the limit.
+// Only a whole group can sleep (Hibernation), which takes a moment. Until then its replica is open beyond the limit.
 bool Repositories::MakeRoom() {
   if (slots_.size() < options_.open_max) {
     return true;
@@ -337,7 +337,7 @@ Status Repositories::CloseUnused(const std::string& name, std::chrono::nanosecon
   return Ok();
 }
 
-void Repositories::StartOpening(std::string name, const DirectoryRecord& record, Want want) {
+void Repositories::StartOpening(std::string name, const CatalogRecord& record, Want want) {
   OpenPartition(record, [this, name = std::move(name),
                          want](Result<std::shared_ptr<Partition>> opened) mutable {
     if (!opened) {
@@ -383,7 +383,7 @@ Status Repositories::UseVolumeOf(const std::string& root) {
   return volumes_.Use(env_.files.Exists(root) ? root : parent);
 }
 
-void Repositories::OpenPartition(const DirectoryRecord& record, Partition::OpenDone done) {
+void Repositories::OpenPartition(const CatalogRecord& record, Partition::OpenDone done) {
   if (options_.on_opening) {
     options_.on_opening(records_.StoredAs(record.partition));
   }
@@ -514,7 +514,7 @@ std::vector<PartitionId> Repositories::ClosedSince(std::uint64_t& cursor) const 
 }
 
 Result<StoredRepository> Repositories::ReadStored(const std::string& name) const {
-  const std::optional<DirectoryRecord> record = directory_.Find(name);
+  const std::optional<CatalogRecord> record = catalog_.Find(name);
   if (!record) {
     return NoSuch(name);
   }
@@ -554,8 +554,8 @@ void Repositories::Stop() {
   QUORATE_CHECK(!stopping_);
   stopping_ = true;
   // Without a majority nothing can be marked. The next start does it.
-  const auto patience = std::chrono::steady_clock::now() + kMarkingPatience;
-  while (!IsSettled() && idle_.WaitUntil(mutex_, patience)) {
+  const auto timeout = std::chrono::steady_clock::now() + kMarkingTimeout;
+  while (!IsSettled() && idle_.WaitUntil(mutex_, timeout)) {
   }
   for (auto& [name, slot] : slots_) {
     if (std::exchange(slot.marking_ready, false)) {

@@ -30,7 +30,7 @@
 #include "cluster/disk/local_records.h"
 #include "cluster/disk/unsynced_partitions.h"
 #include "cluster/disk/volumes.h"
-#include "cluster/meta/directory.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/partition_registry.h"
 #include "env/strand.h"
@@ -58,8 +58,8 @@ struct RepositoriesOptions {
   std::function<std::vector<ReplicaId>()> choose_members{};
   // Has the other first members of a new group create and open their replicas. `done` runs soon, on
   // any thread: those that do not answer do it when the group writes to them.
-  std::function<void(const std::string& name, const DirectoryRecord& record, Callback<> done)>
-      found_elsewhere{};
+  std::function<void(const std::string& name, const CatalogRecord& record, Callback<> done)>
+      bootstrap_on_peers{};
   std::function<void(PartitionId id, ReplicaId leader)> on_behind{};
 };
 
@@ -71,7 +71,7 @@ class Repositories {
   // All outlive it.
   Repositories(RepositoriesOptions options, const NodeEnv& env,
                std::shared_ptr<const NodeStores> stores, DataDirectory& data, LocalRecords& records,
-               Directory& directory, UnsyncedPartitions& unsynced, Volumes& volumes);
+               Catalog& catalog, UnsyncedPartitions& unsynced, Volumes& volumes);
   ~Repositories();
 
   Repositories(const Repositories&) = delete;
@@ -188,12 +188,12 @@ class Repositories {
   void Answer(Callback<Status> done, Status status);
 
   // Steps of operations; each ends in the next, or in Settle() or Forget(). Without mutex_.
-  void StartOpening(std::string name, const DirectoryRecord& record, Want want);
+  void StartOpening(std::string name, const CatalogRecord& record, Want want);
   enum class Creation : std::uint8_t { kNew, kResumed };
-  void ContinueCreating(std::string name, const DirectoryRecord& record, Creation creation);
-  Status BootstrapFirst(const DirectoryRecord& record);
-  void OpenNew(std::string name, const DirectoryRecord& record, Creation creation);
-  void CreateInside(std::string name, const DirectoryRecord& record,
+  void ContinueCreating(std::string name, const CatalogRecord& record, Creation creation);
+  Status BootstrapFirst(const CatalogRecord& record);
+  void OpenNew(std::string name, const CatalogRecord& record, Creation creation);
+  void CreateInside(std::string name, const CatalogRecord& record,
                     std::shared_ptr<Partition> partition, Creation creation);
   void AwaitApply(std::string name, std::shared_ptr<Partition> partition, Creation creation);
   void FinishCreating(std::string name, std::shared_ptr<Partition> partition);
@@ -203,7 +203,7 @@ class Repositories {
                      Callback<Status> done);
   void FinishDeleting(std::string name, PartitionId id, std::shared_ptr<Partition> partition,
                       Callback<Status> done);
-  void OpenPartition(const DirectoryRecord& record, Partition::OpenDone done);
+  void OpenPartition(const CatalogRecord& record, Partition::OpenDone done);
   Status UseVolumeOf(const std::string& root);
 
   // REQUIRES: the slot serves, is not busy, and nobody holds its repository.
@@ -225,7 +225,7 @@ class Repositories {
   const std::shared_ptr<const NodeStores> stores_;
   DataDirectory& data_;
   LocalRecords& records_;
-  Directory& directory_;
+  Catalog& catalog_;
   UnsyncedPartitions& unsynced_;
   Volumes& volumes_;
   LimitedPool openings_;  // Runs what opens a partition or removes one.

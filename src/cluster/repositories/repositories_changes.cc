@@ -29,7 +29,7 @@ using Found = Result<std::shared_ptr<Repository>>;
 
 // kNotFound: it was there, and has been removed.
 Result<txn::Transaction> StageCreation(txn::TransactionManager& transactions,
-                                       const std::string& name, const DirectoryRecord& record) {
+                                       const std::string& name, const CatalogRecord& record) {
   txn::TransactionOptions options;
   options.actor = "quorate";
   options.isolation = txn::Isolation::kSerializable;
@@ -78,7 +78,7 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
   if (const auto found = slots_.find(name); found != slots_.end()) {
     Slot& slot = found->second;
     // One that another node has deleted is being closed here, or is about to be.
-    const bool deleted = slot.doing != Doing::kDeleting && !directory_.Find(name);
+    const bool deleted = slot.doing != Doing::kDeleting && !catalog_.Find(name);
     const bool ends_soon =
         slot.doing == Doing::kCreating || slot.doing == Doing::kRemoving || deleted;
     if (ends_soon && slot.retries.size() < options_.waiters_max) {
@@ -90,8 +90,8 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
     Answer(std::move(done), slot.doing == Doing::kDeleting ? BeingDeleted(name) : Exists(name));
     return;
   }
-  if (const std::optional<DirectoryRecord> record = directory_.Find(name)) {
-    const bool deleting = record->state == DirectoryRecord::State::kDeleting;
+  if (const std::optional<CatalogRecord> record = catalog_.Find(name)) {
+    const bool deleting = record->state == CatalogRecord::State::kDeleting;
     Answer(std::move(done), deleting ? BeingDeleted(name) : Exists(name));
     return;
   }
@@ -104,9 +104,9 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
   Slot slot{.doing = Doing::kCreating, .removed_if_unchanged = options.removed_if_unchanged};
   slot.finds.push_back(std::move(done));
   slots_.emplace(name, std::move(slot));
-  DirectoryRecord record{.state = DirectoryRecord::State::kCreating,
-                         .format = options.format,
-                         .default_branch = std::move(options.default_branch)};
+  CatalogRecord record{.state = CatalogRecord::State::kCreating,
+                       .format = options.format,
+                       .default_branch = std::move(options.default_branch)};
   if (!options.members.empty()) {
     std::ranges::transform(options.members, std::back_inserter(record.first_members),
                            FirstReplicaId);
@@ -114,7 +114,7 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
   } else if (options_.choose_members) {
     record.first_members = options_.choose_members();
   }
-  directory_.Add(name, std::move(record), [this, name](Result<DirectoryRecord> added) mutable {
+  catalog_.Add(name, std::move(record), [this, name](Result<CatalogRecord> added) mutable {
     if (!added) {
       // Another node has created it in the same moment.
       const bool exists = added.error().code() == Code::kConflict;
@@ -129,7 +129,7 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
 }
 
 // Also where a creation goes on that a crash or an error cut off: every step may have been made.
-void Repositories::ContinueCreating(std::string name, const DirectoryRecord& record,
+void Repositories::ContinueCreating(std::string name, const CatalogRecord& record,
                                     Creation creation) {
   Status bootstrapped = BootstrapFirst(record);
   if (!bootstrapped && internal::IsNoReplica(bootstrapped.error())) {
@@ -141,16 +141,16 @@ void Repositories::ContinueCreating(std::string name, const DirectoryRecord& rec
     return;
   }
   QUORATE_FAULT("cluster.create_after_bootstrap");
-  if (record.first_members.size() < 2 || !options_.found_elsewhere) {
+  if (record.first_members.size() < 2 || !options_.bootstrap_on_peers) {
     OpenNew(std::move(name), record, creation);
     return;
   }
-  options_.found_elsewhere(name, record, [this, name, record, creation] {
+  options_.bootstrap_on_peers(name, record, [this, name, record, creation] {
     openings_.Post([this, name, record, creation] { OpenNew(name, record, creation); });
   });
 }
 
-void Repositories::OpenNew(std::string name, const DirectoryRecord& record, Creation creation) {
+void Repositories::OpenNew(std::string name, const CatalogRecord& record, Creation creation) {
   OpenPartition(record, [this, name = std::move(name), record,
                          creation](Result<std::shared_ptr<Partition>> opened) mutable {
     if (!opened) {
@@ -165,7 +165,7 @@ void Repositories::OpenNew(std::string name, const DirectoryRecord& record, Crea
   });
 }
 
-Status Repositories::BootstrapFirst(const DirectoryRecord& record) {
+Status Repositories::BootstrapFirst(const CatalogRecord& record) {
   constexpr ReplicaId kOnlyReplica{1};  // Of groups without members in their record.
   std::vector<ReplicaId> members = record.first_members;
   if (members.empty()) {
@@ -180,7 +180,7 @@ Status Repositories::BootstrapFirst(const DirectoryRecord& record) {
   return Partition::Bootstrap(record.partition, *self, members, *stores_->logs, env_.random);
 }
 
-void Repositories::CreateInside(std::string name, const DirectoryRecord& record,
+void Repositories::CreateInside(std::string name, const CatalogRecord& record,
                                 std::shared_ptr<Partition> partition, Creation creation) {
   const Result<bool> inside = IsInside(*partition);
   if (inside && *inside) {
@@ -245,8 +245,8 @@ void Repositories::FinishCreating(std::string name, std::shared_ptr<Partition> p
   const PartitionId id = partition->id();
   Settle(name, std::make_shared<OpenRepository>(name, std::move(partition)),
          /*marking_ready=*/true);
-  directory_.SetState(name, id, DirectoryRecord::State::kReady,
-                      [this, name](const Status& marked) { MarkedReady(name, marked); });
+  catalog_.SetState(name, id, CatalogRecord::State::kReady,
+                    [this, name](const Status& marked) { MarkedReady(name, marked); });
 }
 
 void Repositories::MarkedReady(const std::string& name, const Status& marked) {
@@ -269,7 +269,7 @@ void Repositories::FailCreating(std::string name, std::shared_ptr<Partition> par
                                 Creation creation) {
   env_.logger.Warn("repository not created", {{"repository", name}, {"reason", why.ToString()}});
   // In a group with others somebody may have finished it, and taken pushes.
-  const std::optional<DirectoryRecord> record = directory_.Find(name);
+  const std::optional<CatalogRecord> record = catalog_.Find(name);
   const bool alone = record && record->first_members.size() < 2;
   if (creation == Creation::kNew && alone) {
     StartDeleting(name, record->partition, std::move(partition),
@@ -297,7 +297,7 @@ void Repositories::Delete(std::string name, Callback<Status> done,
     Answer(std::move(done), Stopping());
     return;
   }
-  const std::optional<DirectoryRecord> record = directory_.Find(name);
+  const std::optional<CatalogRecord> record = catalog_.Find(name);
   if (meant && (!record || record->partition != *meant)) {
     Answer(std::move(done), NoSuch(name));
     return;
@@ -340,25 +340,25 @@ void Repositories::Delete(std::string name, Callback<Status> done,
 
 void Repositories::StartDeleting(std::string name, PartitionId id,
                                  std::shared_ptr<Partition> partition, Callback<Status> done) {
-  const std::optional<DirectoryRecord> record = directory_.Find(name);
+  const std::optional<CatalogRecord> record = catalog_.Find(name);
   if (!record || record->partition != id || (partition != nullptr && partition->id() != id)) {
     Answer(std::move(done), NoSuch(name));  // Another node has deleted it.
     return;
   }
-  if (record->state == DirectoryRecord::State::kDeleting) {
+  if (record->state == CatalogRecord::State::kDeleting) {
     FinishDeleting(std::move(name), record->partition, std::move(partition), std::move(done));
     return;
   }
-  directory_.SetState(name, record->partition, DirectoryRecord::State::kDeleting,
-                      [this, name, id, partition = std::move(partition),
-                       done = std::move(done)](Status marked) mutable {
-                        if (!marked) {
-                          std::move(done)(std::move(marked));
-                          return;
-                        }
-                        QUORATE_FAULT("cluster.delete_after_mark");
-                        FinishDeleting(std::move(name), id, std::move(partition), std::move(done));
-                      });
+  catalog_.SetState(name, record->partition, CatalogRecord::State::kDeleting,
+                    [this, name, id, partition = std::move(partition),
+                     done = std::move(done)](Status marked) mutable {
+                      if (!marked) {
+                        std::move(done)(std::move(marked));
+                        return;
+                      }
+                      QUORATE_FAULT("cluster.delete_after_mark");
+                      FinishDeleting(std::move(name), id, std::move(partition), std::move(done));
+                    });
 }
 
 void Repositories::FinishDeleting(std::string name, PartitionId id,
@@ -369,7 +369,7 @@ void Repositories::FinishDeleting(std::string name, PartitionId id,
       std::move(done)(std::move(destroyed));
       return;
     }
-    directory_.Remove(std::move(name), id, std::move(done));
+    catalog_.Remove(std::move(name), id, std::move(done));
   };
   if (partition == nullptr) {
     openings_.Post(std::move(destroy));
@@ -422,7 +422,7 @@ void Repositories::Drop(const std::string& name, PartitionId partition,
   } else if (IsBusy(found->second)) {
     Wait(found->second, [this, name, partition, only] { Drop(name, partition, only); });
   } else if (found->second.open == nullptr) {  // Fenced.
-    if (!directory_.Find(name)) {
+    if (!catalog_.Find(name)) {
       Release(found->second, NoSuch(name));
       slots_.erase(found);
     }
@@ -436,8 +436,8 @@ void Repositories::Drop(const std::string& name, PartitionId partition,
 
 // The slot may serve already, because this node opened its replica before the repository was in it.
 void Repositories::Finish(const std::string& name) {
-  const std::optional<DirectoryRecord> record = directory_.Find(name);
-  if (!record || record->state != DirectoryRecord::State::kCreating) {
+  const std::optional<CatalogRecord> record = catalog_.Find(name);
+  if (!record || record->state != CatalogRecord::State::kCreating) {
     return;
   }
   const std::shared_ptr<Repository> open = FindOpen(name);
@@ -446,7 +446,7 @@ void Repositories::Finish(const std::string& name) {
   }
 
   auto mark = [this, name, id = open->partition()] {
-    directory_.SetState(name, id, DirectoryRecord::State::kReady, [](const Status&) {});
+    catalog_.SetState(name, id, CatalogRecord::State::kReady, [](const Status&) {});
   };
   const txn::TransactionManager::ManagerStatus status = open->transactions().status();
   const Result<txn::Snapshot> snapshot = open->transactions().LocalSnapshot();
@@ -495,18 +495,18 @@ void Repositories::Deleted(const std::string& name, Callback<Status> done, Statu
 
 Status Repositories::Recover() {
   std::vector<std::future<void>> finished;
-  for (const auto& [name, record] : directory_.List()) {
+  for (const auto& [name, record] : catalog_.List()) {
     auto done = std::make_unique<std::promise<void>>();
-    if (record.state == DirectoryRecord::State::kReady) {
+    if (record.state == CatalogRecord::State::kReady) {
       continue;
     }
     env_.logger.Info(
         "finishing what was cut off",
         {{"repository", name},
          {"partition", record.partition.value},
-         {"was", record.state == DirectoryRecord::State::kCreating ? "creating" : "deleting"}});
+         {"was", record.state == CatalogRecord::State::kCreating ? "creating" : "deleting"}});
     finished.push_back(done->get_future());
-    if (record.state == DirectoryRecord::State::kCreating) {
+    if (record.state == CatalogRecord::State::kCreating) {
       Find(name, [done = std::move(done)](auto) { done->set_value(); });
     } else {
       Delete(name, [done = std::move(done)](const Status&) { done->set_value(); });

@@ -124,10 +124,9 @@ void Repositories::MarkRemoved() {
   for (const std::shared_ptr<Partition>& partition : OpenPartitions()) {
     const Result<bool> removed =
         partition->transactions().status().leading ? IsRemoved(*partition) : false;
-    if (const auto name =
-            removed && *removed ? directory_.FindName(partition->id()) : std::nullopt) {
-      directory_.SetState(*name, partition->id(), DirectoryRecord::State::kDeleting,
-                          [](const Status&) {});
+    if (const auto name = removed && *removed ? catalog_.FindName(partition->id()) : std::nullopt) {
+      catalog_.SetState(*name, partition->id(), CatalogRecord::State::kDeleting,
+                        [](const Status&) {});
     }
   }
 }

@@ -25,7 +25,7 @@ struct GroupMessage {
   Lsn truncated;
   bool is_checkpoint = false;
   Position checkpoint;        // Only with `is_checkpoint`.
-  std::uint64_t durable = 0;  // Only without: OldCopyCheck::durable(). Earlier releases say 0.
+  std::uint64_t durable = 0;  // Only without: RollbackDetector::durable(). Earlier releases say 0.
   std::string bytes;
 };
 
@@ -33,22 +33,22 @@ struct GroupMessage {
 inline constexpr std::string_view kAddresses = "addresses/1";
 using Addresses = std::vector<std::pair<NodeId, std::string>>;
 
-// To a node of which a newcomer knows only the address. Answer: JoinAnswer.
+// To a node of which a newcomer knows only the address. Answer: JoinResponse.
 inline constexpr std::string_view kJoin = peer::kJoinMethod;
-struct JoinCall {
+struct JoinRequest {
   std::uint64_t incarnation = 0;  // Repeating the call with the same one returns the same node id.
   std::string peer_address;
   std::string http_address;
 };
-struct JoinAnswer {
+struct JoinResponse {
   std::string cluster;
   NodeId node;
   Addresses addresses;  // Of all nodes.
 };
 
-// To each other node: what the calling process has written (OldCopyCheck, which has the answers).
+// To each other node: what the calling process has written (RollbackDetector, which has the answers).
 inline constexpr std::string_view kWritten = "written/1";
-struct WrittenCall {
+struct WrittenRequest {
   std::uint64_t run = 0;
   std::uint64_t begun_at = 0;
   std::uint64_t synced = 0;
@@ -57,7 +57,7 @@ struct WrittenCall {
 // To the node that leads a group: a transaction that was staged elsewhere. Answer: that of
 // txn::TransactionManager::CommitForwarded().
 inline constexpr std::string_view kCommit = "commit/1";
-struct CommitCall {
+struct CommitRequest {
   PartitionId partition;
   ReplicaId leader;
   std::string transaction;
@@ -66,7 +66,7 @@ struct CommitCall {
 // To a member of a group: the caller has packs that an entry is about to name. Answered with nothing,
 // once they are durable there.
 inline constexpr std::string_view kTakePacks = "take-packs/1";
-struct TakePacksCall {
+struct TakePacksRequest {
   PartitionId partition;
   std::vector<std::string> digests;
 };
@@ -83,7 +83,7 @@ inline constexpr std::string_view kRecoverOutcome = "recover-outcome/1";  // The
 
 // A piece of a pack or of its index. Answer: the bytes; none at the end.
 inline constexpr std::string_view kReadPack = "read-pack/1";
-struct ReadPackCall {
+struct ReadPackRequest {
   PartitionId partition;
   std::string digest;
   std::uint8_t part = 0;
@@ -91,14 +91,14 @@ struct ReadPackCall {
 };
 
 // To the other first members of a new group. Answered with nothing, once the replica exists.
-inline constexpr std::string_view kFound = "found/1";
-struct FoundCall {
+inline constexpr std::string_view kBootstrap = "found/1";
+struct BootstrapRequest {
   std::string repository;
 };
 
 // The state of a partition, for a member that lacks entries of the log.
 inline constexpr std::string_view kOpenCheckpoint = "open-checkpoint/2";
-struct OpenCheckpointCall {
+struct OpenCheckpointRequest {
   PartitionId partition;
   std::uint64_t ticket = 0;  // Random. The same one keeps the caller's place in the line.
   // The caller's replica is closed, and lost: the checkpoint has every entry that it can have
@@ -109,7 +109,7 @@ struct CheckpointFile {
   std::string name;  // Below the directory of the objects.
   std::uint64_t size = 0;
 };
-struct OpenCheckpointAnswer {
+struct OpenCheckpointResponse {
   // Names it in the calls that follow. 0: others are being served. The caller asks again soon.
   std::uint64_t checkpoint = 0;
   Lsn lsn;
@@ -119,54 +119,54 @@ struct OpenCheckpointAnswer {
 };
 // A page of the records, in the order of their keys.
 inline constexpr std::string_view kReadState = "read-state/1";
-struct ReadStateCall {
+struct ReadStateRequest {
   std::uint64_t checkpoint = 0;
   std::string after;  // The last key of the page before.
 };
-struct ReadStateAnswer {
+struct ReadStateResponse {
   std::vector<std::pair<std::string, std::string>> records;  // Keys without the partition.
   bool last = false;
 };
 inline constexpr std::string_view kReadFile = "read-file/1";
-struct ReadFileCall {
+struct ReadFileRequest {
   std::uint64_t checkpoint = 0;
   std::string name;
   std::uint64_t offset = 0;
 };
 // The objects whose names begin with `first`: git::ObjectSource::Compare().
 inline constexpr std::string_view kCompareObjects = "compare-objects/1";
-struct CompareObjectsCall {
+struct CompareObjectsRequest {
   std::uint64_t checkpoint = 0;
   std::uint8_t first = 0;
   std::uint8_t bits = 0;
   std::uint64_t salt = 0;
   std::string digests;
 };
-struct CompareObjectsAnswer {
+struct CompareObjectsResponse {
   std::uint64_t objects = 0;
   std::string names;
 };
 // git::ObjectSource::Pack(). The files are read as those of the checkpoint.
 inline constexpr std::string_view kPackObjects = "pack-objects/1";
-struct PackObjectsCall {
+struct PackObjectsRequest {
   std::uint64_t checkpoint = 0;
   std::string names;
 };
-struct PackObjectsAnswer {
+struct PackObjectsResponse {
   std::vector<CheckpointFile> files;
 };
 inline constexpr std::string_view kCloseCheckpoint = "close-checkpoint/1";
-struct CloseCheckpointCall {
+struct CloseCheckpointRequest {
   std::uint64_t checkpoint = 0;
 };
 
 // To the other members of a group in which the caller has a damaged replica: how are theirs? If the
 // group sleeps, it wakes.
 inline constexpr std::string_view kDescribeReplica = "describe-replica/1";
-struct DescribeReplicaCall {
+struct DescribeReplicaRequest {
   PartitionId partition;
 };
-struct DescribeReplicaAnswer {
+struct DescribeReplicaResponse {
   bool open = false;
   bool leading = false;
   bool damaged = false;
@@ -175,7 +175,7 @@ struct DescribeReplicaAnswer {
 
 // To a node whose replica is no longer a member of its group, from the leader: it removes its data.
 inline constexpr std::string_view kDropReplica = "drop-replica/1";
-struct DropReplicaCall {
+struct DropReplicaRequest {
   PartitionId partition;
   ReplicaId replica;
 };
@@ -187,7 +187,7 @@ inline constexpr std::string_view kSleep = "sleep/1";
 inline constexpr std::string_view kSleepEarly = "sleep-early/1";
 // To the leader, from such a node: put the group to sleep now. Only `partition` counts.
 inline constexpr std::string_view kAskForSleep = "ask-for-sleep/1";
-struct SleepCall {
+struct SleepRequest {
   PartitionId partition;
   Lsn applied;
   bool close = false;
@@ -196,29 +196,29 @@ struct SleepCall {
 // To any node, which answers with a NodeReport (cluster_status.h). It also describes these partitions,
 // if it has a replica of them.
 inline constexpr std::string_view kDescribe = "describe/1";
-struct DescribeCall {
+struct DescribeRequest {
   std::vector<PartitionId> partitions;
 };
 
 // To the members of a fork's group (ObjectTasks). Answered with nothing, once it is done.
 inline constexpr std::string_view kShareObjects = "share-objects/1";
-struct ShareObjectsCall {
+struct ShareObjectsRequest {
   PartitionId origin;
   Lsn lsn;
   PartitionId fork;
 };
 inline constexpr std::string_view kEraseObjects = "erase-objects/1";
-struct EraseObjectsCall {
+struct EraseObjectsRequest {
   PartitionId partition;
   Lsn entry;
 };
 
-// To a member of a group: check the objects of your replica. Answer: CheckReplicaAnswer. May take hours.
+// To a member of a group: check the objects of your replica. Answer: CheckReplicaResponse. May take hours.
 inline constexpr std::string_view kCheckReplica = "check-replica/1";
-struct CheckReplicaCall {
+struct CheckReplicaRequest {
   PartitionId partition;
 };
-struct CheckReplicaAnswer {
+struct CheckReplicaResponse {
   git::FsckReport objects;
   Lsn lsn;
   std::string references;  // A digest of what they are at `lsn`.
@@ -235,11 +235,11 @@ inline constexpr std::string_view kDescribeFaults = "describe-faults/1";
 
 // To a node that may still have a replica which its group has removed, from that node itself: the leader
 // answers with kDropReplica. A member whose group sleeps wakes it, and the node asks again. The request is a
-// DropReplicaCall; answered with nothing.
+// DropReplicaRequest; answered with nothing.
 inline constexpr std::string_view kAmIRemoved = "am-i-removed/1";
 
 // To the leader of a group, from a node that was asked for the replica and has deleted it: if the group counts on it
-// still, it gets another one. The request is a DropReplicaCall; answered with nothing.
+// still, it gets another one. The request is a DropReplicaRequest; answered with nothing.
 inline constexpr std::string_view kReplicaIsGone = "replica-is-gone/1";
 
 // What the node knows of the groups that have a replica there. Answer: SurveyedGroups (group_survey.h).
@@ -248,13 +248,13 @@ inline constexpr std::string_view kListGroups = "list-groups/1";
 // How large the large replicas of the node are. Answer: LocalRecords::Sizes.
 inline constexpr std::string_view kListSizes = "list-sizes/1";
 
-// How much data the node has, and how much more it can take. Answer: a NodeRoom (node_rooms.h).
+// How much data the node has, and how much more it can take. Answer: a NodeRoom (node_capacity.h).
 inline constexpr std::string_view kRoom = "room/1";
 
 // To all members of a group, for balance: whichever leads moves a replica, if the group is whole. Repeated
 // until it is done. Answered with nothing.
 inline constexpr std::string_view kMoveReplica = "move-replica/1";
-struct MoveReplicaCall {
+struct MoveReplicaRequest {
   PartitionId partition;
   NodeId from;
   NodeId to;
@@ -263,7 +263,7 @@ struct MoveReplicaCall {
 // To the leader of a group, for balance: another node should lead it. kUnavailable: a large push is
 // arriving here. Answered with nothing.
 inline constexpr std::string_view kMoveLeader = "move-leader/1";
-struct MoveLeaderCall {
+struct MoveLeaderRequest {
   PartitionId partition;
   NodeId to;
 };
@@ -284,7 +284,7 @@ inline constexpr std::string_view kRemoved = "removed/1";
 
 // Asks a node to make `replica` the leader of a group that it leads. Answered with nothing.
 inline constexpr std::string_view kTransferLeadership = "transfer-leadership/1";
-struct TransferLeadershipCall {
+struct TransferLeadershipRequest {
   PartitionId partition;
   ReplicaId to;
 };
@@ -306,43 +306,43 @@ struct Fields<cluster::internal::GroupMessage> {
   }
 };
 template <>
-struct Fields<cluster::internal::JoinCall> {
+struct Fields<cluster::internal::JoinRequest> {
   static void Visit(auto& archive, auto& call) {
     archive(call.incarnation, call.peer_address, call.http_address);
   }
 };
 template <>
-struct Fields<cluster::internal::JoinAnswer> {
+struct Fields<cluster::internal::JoinResponse> {
   static void Visit(auto& archive, auto& answer) {
     archive(answer.cluster, answer.node, answer.addresses);
   }
 };
 template <>
-struct Fields<cluster::internal::WrittenCall> {
+struct Fields<cluster::internal::WrittenRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.run, call.begun_at, call.synced); }
 };
 template <>
-struct Fields<cluster::internal::CommitCall> {
+struct Fields<cluster::internal::CommitRequest> {
   static void Visit(auto& archive, auto& call) {
     archive(call.partition, call.leader, call.transaction);
   }
 };
 template <>
-struct Fields<cluster::internal::TakePacksCall> {
+struct Fields<cluster::internal::TakePacksRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.partition, call.digests); }
 };
 template <>
-struct Fields<cluster::internal::ReadPackCall> {
+struct Fields<cluster::internal::ReadPackRequest> {
   static void Visit(auto& archive, auto& call) {
     archive(call.partition, call.digest, call.part, call.offset);
   }
 };
 template <>
-struct Fields<cluster::internal::FoundCall> {
+struct Fields<cluster::internal::BootstrapRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.repository); }
 };
 template <>
-struct Fields<cluster::internal::OpenCheckpointCall> {
+struct Fields<cluster::internal::OpenCheckpointRequest> {
   static void Visit(auto& archive, auto& call) {
     archive(call.partition, call.ticket, call.complete);
   }
@@ -352,71 +352,71 @@ struct Fields<cluster::internal::CheckpointFile> {
   static void Visit(auto& archive, auto& file) { archive(file.name, file.size); }
 };
 template <>
-struct Fields<cluster::internal::OpenCheckpointAnswer> {
+struct Fields<cluster::internal::OpenCheckpointResponse> {
   static void Visit(auto& archive, auto& answer) {
     archive(answer.checkpoint, answer.lsn, answer.term, answer.conf_state, answer.files);
   }
 };
 template <>
-struct Fields<cluster::internal::ReadStateCall> {
+struct Fields<cluster::internal::ReadStateRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.checkpoint, call.after); }
 };
 template <>
-struct Fields<cluster::internal::ReadStateAnswer> {
+struct Fields<cluster::internal::ReadStateResponse> {
   static void Visit(auto& archive, auto& answer) { archive(answer.records, answer.last); }
 };
 template <>
-struct Fields<cluster::internal::ReadFileCall> {
+struct Fields<cluster::internal::ReadFileRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.checkpoint, call.name, call.offset); }
 };
 template <>
-struct Fields<cluster::internal::CompareObjectsCall> {
+struct Fields<cluster::internal::CompareObjectsRequest> {
   static void Visit(auto& archive, auto& call) {
     archive(call.checkpoint, call.first, call.bits, call.salt, call.digests);
   }
 };
 template <>
-struct Fields<cluster::internal::CompareObjectsAnswer> {
+struct Fields<cluster::internal::CompareObjectsResponse> {
   static void Visit(auto& archive, auto& answer) { archive(answer.objects, answer.names); }
 };
 template <>
-struct Fields<cluster::internal::PackObjectsCall> {
+struct Fields<cluster::internal::PackObjectsRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.checkpoint, call.names); }
 };
 template <>
-struct Fields<cluster::internal::PackObjectsAnswer> {
+struct Fields<cluster::internal::PackObjectsResponse> {
   static void Visit(auto& archive, auto& answer) { archive(answer.files); }
 };
 template <>
-struct Fields<cluster::internal::CloseCheckpointCall> {
+struct Fields<cluster::internal::CloseCheckpointRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.checkpoint); }
 };
 template <>
-struct Fields<cluster::internal::DescribeReplicaCall> {
+struct Fields<cluster::internal::DescribeReplicaRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.partition); }
 };
 template <>
-struct Fields<cluster::internal::DescribeReplicaAnswer> {
+struct Fields<cluster::internal::DescribeReplicaResponse> {
   static void Visit(auto& archive, auto& answer) {
     archive(answer.open, answer.leading, answer.damaged, answer.applied);
   }
 };
 template <>
-struct Fields<cluster::internal::SleepCall> {
+struct Fields<cluster::internal::SleepRequest> {
   static void Visit(auto& archive, auto& call) {
     archive(call.partition, call.applied, call.close);
   }
 };
 template <>
-struct Fields<cluster::internal::DescribeCall> {
+struct Fields<cluster::internal::DescribeRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.partitions); }
 };
 template <>
-struct Fields<cluster::internal::ShareObjectsCall> {
+struct Fields<cluster::internal::ShareObjectsRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.origin, call.lsn, call.fork); }
 };
 template <>
-struct Fields<cluster::internal::EraseObjectsCall> {
+struct Fields<cluster::internal::EraseObjectsRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.partition, call.entry); }
 };
 template <>
@@ -432,29 +432,29 @@ struct Fields<git::FsckReport> {
   }
 };
 template <>
-struct Fields<cluster::internal::CheckReplicaCall> {
+struct Fields<cluster::internal::CheckReplicaRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.partition); }
 };
 template <>
-struct Fields<cluster::internal::CheckReplicaAnswer> {
+struct Fields<cluster::internal::CheckReplicaResponse> {
   static void Visit(auto& archive, auto& answer) {
     archive(answer.objects, answer.lsn, answer.references);
   }
 };
 template <>
-struct Fields<cluster::internal::DropReplicaCall> {
+struct Fields<cluster::internal::DropReplicaRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.partition, call.replica); }
 };
 template <>
-struct Fields<cluster::internal::MoveReplicaCall> {
+struct Fields<cluster::internal::MoveReplicaRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.partition, call.from, call.to); }
 };
 template <>
-struct Fields<cluster::internal::MoveLeaderCall> {
+struct Fields<cluster::internal::MoveLeaderRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.partition, call.to); }
 };
 template <>
-struct Fields<cluster::internal::TransferLeadershipCall> {
+struct Fields<cluster::internal::TransferLeadershipRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.partition, call.to); }
 };
 

@@ -17,8 +17,8 @@
 #include "base/testing/pinned_bytes.h"
 #include "cluster/cluster_status.h"
 #include "cluster/disk/local_records.h"
+#include "cluster/liveness/node_capacity.h"
 #include "cluster/liveness/node_health.h"
-#include "cluster/liveness/node_rooms.h"
 #include "cluster/partition/group_survey.h"
 #include "cluster/recovery/recovery_file.h"
 #include "cluster/rpc/refer_call.h"
@@ -53,7 +53,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"describe/1", kDescribe},
       {"drop-replica/1", kDropReplica},
       {"erase-objects/1", kEraseObjects},
-      {"found/1", kFound},
+      {"found/1", kBootstrap},
       {"give-up-replica/1", kGiveUpReplica},
       {"health/1", kHealth},
       {"join", kJoin},
@@ -112,25 +112,25 @@ TEST(CallBytesTest, MessagesOfGroups) {
 }
 
 TEST(CallBytesTest, Joining) {
-  Pin(JoinCall{.incarnation = 300, .peer_address = "p:1", .http_address = "h:2"},
+  Pin(JoinRequest{.incarnation = 300, .peer_address = "p:1", .http_address = "h:2"},
       "ac02 03'p:1' 03'h:2'");
   const Addresses addresses = {{NodeId{2}, "a"}, {NodeId{3}, "b"}};
   Pin(addresses, "02 02 01'a' 03 01'b'");
-  Pin(JoinAnswer{.cluster = "id", .node = NodeId{4}, .addresses = addresses},
+  Pin(JoinResponse{.cluster = "id", .node = NodeId{4}, .addresses = addresses},
       "02'id' 04 02 02 01'a' 03 01'b'");
-  Pin(WrittenCall{.run = UINT64_MAX, .begun_at = 2, .synced = 3}, "ff*9 01 02 03");
+  Pin(WrittenRequest{.run = UINT64_MAX, .begun_at = 2, .synced = 3}, "ff*9 01 02 03");
 }
 
 TEST(CallBytesTest, Pushes) {
-  Pin(CommitCall{.partition = PartitionId{1}, .leader = ReplicaId{2}, .transaction = "txn"},
+  Pin(CommitRequest{.partition = PartitionId{1}, .leader = ReplicaId{2}, .transaction = "txn"},
       "01 02 03'txn'");
-  Pin(TakePacksCall{.partition = PartitionId{3}, .digests = {"a", "bc"}}, "03 02 01'a' 02'bc'");
-  Pin(ReadPackCall{.partition = PartitionId{2},
-                   .digest = "d",
-                   .part = static_cast<std::uint8_t>(git::PackPart::kIndex),
-                   .offset = 4},
+  Pin(TakePacksRequest{.partition = PartitionId{3}, .digests = {"a", "bc"}}, "03 02 01'a' 02'bc'");
+  Pin(ReadPackRequest{.partition = PartitionId{2},
+                      .digest = "d",
+                      .part = static_cast<std::uint8_t>(git::PackPart::kIndex),
+                      .offset = 4},
       "02 01'd' 01 04");
-  Pin(FoundCall{.repository = "a/b"}, "03'a/b'");
+  Pin(BootstrapRequest{.repository = "a/b"}, "03'a/b'");
   Pin(ReferCall{.repository = "a/b", .client = "ann"}, "03'a/b' 03'ann'");
   Pin(ReferAnswer{.http_address = "h:1", .ticket = "t"}, "03'h:1' 01't'");
 }
@@ -149,41 +149,43 @@ TEST(CallBytesTest, ReferralsWithTheCaller) {
 }
 
 TEST(CallBytesTest, Checkpoints) {
-  Pin(OpenCheckpointCall{.partition = PartitionId{2}, .ticket = 3, .complete = true}, "02 03 01");
+  Pin(OpenCheckpointRequest{.partition = PartitionId{2}, .ticket = 3, .complete = true},
+      "02 03 01");
   const CheckpointFile file{.name = "f", .size = 9};
   Pin(
-      OpenCheckpointAnswer{
+      OpenCheckpointResponse{
           .checkpoint = 2, .lsn = Lsn{3}, .term = Term{4}, .conf_state = "c", .files = {file}},
       "02 03 04 01'c' 01 01'f' 09");
-  Pin(ReadStateCall{.checkpoint = 2, .after = "key"}, "02 03'key'");
-  Pin(ReadStateAnswer{.records = {{"k", "v"}, {"l", "w"}}, .last = true},
+  Pin(ReadStateRequest{.checkpoint = 2, .after = "key"}, "02 03'key'");
+  Pin(ReadStateResponse{.records = {{"k", "v"}, {"l", "w"}}, .last = true},
       "02 01'k' 01'v' 01'l' 01'w' 01");
-  Pin(ReadFileCall{.checkpoint = 2, .name = "f", .offset = 3}, "02 01'f' 03");
-  Pin(CompareObjectsCall{.checkpoint = 2, .first = 200, .bits = 4, .salt = 5, .digests = "d"},
+  Pin(ReadFileRequest{.checkpoint = 2, .name = "f", .offset = 3}, "02 01'f' 03");
+  Pin(CompareObjectsRequest{.checkpoint = 2, .first = 200, .bits = 4, .salt = 5, .digests = "d"},
       "02 c801 04 05 01'd'");
-  Pin(CompareObjectsAnswer{.objects = 2, .names = "n"}, "02 01'n'");
-  Pin(PackObjectsCall{.checkpoint = 2, .names = "n"}, "02 01'n'");
-  Pin(PackObjectsAnswer{.files = {file}}, "01 01'f' 09");
-  Pin(CloseCheckpointCall{.checkpoint = 2}, "02");
+  Pin(CompareObjectsResponse{.objects = 2, .names = "n"}, "02 01'n'");
+  Pin(PackObjectsRequest{.checkpoint = 2, .names = "n"}, "02 01'n'");
+  Pin(PackObjectsResponse{.files = {file}}, "01 01'f' 09");
+  Pin(CloseCheckpointRequest{.checkpoint = 2}, "02");
 }
 
 TEST(CallBytesTest, Replicas) {
-  Pin(DescribeReplicaCall{.partition = PartitionId{2}}, "02");
-  Pin(DescribeReplicaAnswer{.open = true, .applied = Lsn{5}}, "01 00 00 05");
-  Pin(DescribeReplicaAnswer{.leading = true, .applied = Lsn{5}}, "00 01 00 05");
-  Pin(DescribeReplicaAnswer{.damaged = true, .applied = Lsn{5}}, "00 00 01 05");
-  Pin(DropReplicaCall{.partition = PartitionId{2}, .replica = ReplicaId{3}}, "02 03");
-  Pin(SleepCall{.partition = PartitionId{2}, .applied = Lsn{3}, .close = true}, "02 03 01");
-  Pin(MoveReplicaCall{.partition = PartitionId{2}, .from = NodeId{3}, .to = NodeId{4}}, "02 03 04");
-  Pin(MoveLeaderCall{.partition = PartitionId{2}, .to = NodeId{3}}, "02 03");
-  Pin(TransferLeadershipCall{.partition = PartitionId{2}, .to = ReplicaId{3}}, "02 03");
+  Pin(DescribeReplicaRequest{.partition = PartitionId{2}}, "02");
+  Pin(DescribeReplicaResponse{.open = true, .applied = Lsn{5}}, "01 00 00 05");
+  Pin(DescribeReplicaResponse{.leading = true, .applied = Lsn{5}}, "00 01 00 05");
+  Pin(DescribeReplicaResponse{.damaged = true, .applied = Lsn{5}}, "00 00 01 05");
+  Pin(DropReplicaRequest{.partition = PartitionId{2}, .replica = ReplicaId{3}}, "02 03");
+  Pin(SleepRequest{.partition = PartitionId{2}, .applied = Lsn{3}, .close = true}, "02 03 01");
+  Pin(MoveReplicaRequest{.partition = PartitionId{2}, .from = NodeId{3}, .to = NodeId{4}},
+      "02 03 04");
+  Pin(MoveLeaderRequest{.partition = PartitionId{2}, .to = NodeId{3}}, "02 03");
+  Pin(TransferLeadershipRequest{.partition = PartitionId{2}, .to = ReplicaId{3}}, "02 03");
 }
 
 TEST(CallBytesTest, Objects) {
-  Pin(ShareObjectsCall{.origin = PartitionId{2}, .lsn = Lsn{3}, .fork = PartitionId{4}},
+  Pin(ShareObjectsRequest{.origin = PartitionId{2}, .lsn = Lsn{3}, .fork = PartitionId{4}},
       "02 03 04");
-  Pin(EraseObjectsCall{.partition = PartitionId{2}, .entry = Lsn{3}}, "02 03");
-  Pin(CheckReplicaCall{.partition = PartitionId{2}}, "02");
+  Pin(EraseObjectsRequest{.partition = PartitionId{2}, .entry = Lsn{3}}, "02 03");
+  Pin(CheckReplicaRequest{.partition = PartitionId{2}}, "02");
   using Kind = git::Damage::Kind;
   const git::FsckReport found{.packs = 4,
                               .objects = 5,
@@ -192,12 +194,12 @@ TEST(CallBytesTest, Objects) {
                                           {.kind = Kind::kObject, .name = "c", .reason = "d"},
                                           {.kind = Kind::kPack, .name = "e", .reason = "f"}},
                               .incomplete = "why"};
-  Pin(CheckReplicaAnswer{.objects = found, .lsn = Lsn{7}, .references = "r"},
+  Pin(CheckReplicaResponse{.objects = found, .lsn = Lsn{7}, .references = "r"},
       "04 05 06 03 00 01'a' 01'b' 01 01'c' 01'd' 02 01'e' 01'f' 03'why' 07 01'r'");
 }
 
 TEST(CallBytesTest, Status) {
-  Pin(DescribeCall{.partitions = {PartitionId{3}, PartitionId{4}}}, "02 03 04");
+  Pin(DescribeRequest{.partitions = {PartitionId{3}, PartitionId{4}}}, "02 03 04");
   const GroupReport group{.partition = PartitionId{2},
                           .leader = NodeId{3},
                           .voters = {NodeId{4}, NodeId{5}},

@@ -1,4 +1,4 @@
-// The call with which Referrals asks other nodes. See calls.h for the other calls.
+// The call with which ReplicaLocator asks other nodes. See calls.h for the other calls.
 #pragma once
 
 #include <string>

@@ -17,9 +17,9 @@ namespace quorate::cluster::internal {
 // Blocks.
 inline Result<std::string> WaitForCall(peer::Links& links, NodeId to, peer::Channel channel,
                                        std::string_view method, std::string request,
-                                       std::chrono::milliseconds patience) {
+                                       std::chrono::milliseconds timeout) {
   std::promise<Result<std::string>> answer;
-  links.Call(to, channel, std::string(method), std::move(request), patience,
+  links.Call(to, channel, std::string(method), std::move(request), timeout,
              [&answer](Result<std::string> result) { answer.set_value(std::move(result)); });
   return answer.get_future().get();
 }
@@ -29,12 +29,12 @@ using Answers = std::map<NodeId, std::future<Result<std::string>>>;
 // All at the same time. Nothing has to wait for the answers.
 inline Answers CallAll(peer::Links& links, const std::vector<NodeId>& nodes,
                        std::string_view method, const std::string& request,
-                       std::chrono::milliseconds patience) {
+                       std::chrono::milliseconds timeout) {
   Answers answers;
   for (const NodeId node : nodes) {
     const auto answer = std::make_shared<std::promise<Result<std::string>>>();
     answers.emplace(node, answer->get_future());
-    links.Call(node, peer::Channel::kCalls, std::string(method), request, patience,
+    links.Call(node, peer::Channel::kCalls, std::string(method), request, timeout,
                [answer](Result<std::string> result) { answer->set_value(std::move(result)); });
   }
   return answers;

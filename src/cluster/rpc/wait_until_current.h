@@ -11,13 +11,13 @@
 namespace quorate::cluster::internal {
 
 inline Status WaitUntilCurrent(txn::TransactionManager& transactions,
-                               std::chrono::milliseconds patience) {
+                               std::chrono::milliseconds timeout) {
   const auto current = std::make_shared<std::promise<Status>>();
   std::future<Status> answer = current->get_future();
   transactions.ReadSnapshot([current](const Result<txn::Snapshot>& snapshot) {
     current->set_value(snapshot ? Ok() : Status(snapshot.error()));
   });
-  return answer.wait_for(patience) == std::future_status::ready
+  return answer.wait_for(timeout) == std::future_status::ready
              ? answer.get()
              : Error(Code::kUnavailable, "the group has no leader now");
 }

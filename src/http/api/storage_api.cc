@@ -128,7 +128,7 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository,
   }
   QUORATE_TRY(repository.transactions().SyncObjects());
   const git::UpkeepReport report = QUORATE_TRY(
-      repository.KeepUp({.everything = true, .cancelled = job.cancelled, .on_step = job.on_step}));
+      repository.Repack({.everything = true, .cancelled = job.cancelled, .on_step = job.on_step}));
   return Json{{"packs_joined", report.packs_joined},
               {"objects", report.objects},
               {"loose_objects_packed", report.loose_packed},

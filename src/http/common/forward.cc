@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/common/elsewhere.h"
+#include "cluster/common/no_local_replica.h"
 #include "http/common/forwarded_caller.h"
 #include "http/common/relay.h"
 #include "net/hop.h"
@@ -34,7 +34,7 @@ void Count(const service::Services& services, const std::string& outcome) {
 class Forwarding {
  public:
   Forwarding(const service::Services& services, Exchange& exchange,
-             const service::RequestContext& context, const cluster::Elsewhere& elsewhere)
+             const service::RequestContext& context, const cluster::NoLocalReplica& elsewhere)
       : services_(services),
         exchange_(exchange),
         elsewhere_(elsewhere),
@@ -61,7 +61,7 @@ class Forwarding {
 
   const service::Services& services_;
   Exchange& exchange_;
-  const cluster::Elsewhere& elsewhere_;
+  const cluster::NoLocalReplica& elsewhere_;
   const cluster::ReferredClient client_;
 
   KeptBody kept_;
@@ -187,7 +187,7 @@ Awaitable<Status> Forward(const service::Services& services, Exchange& exchange,
   if (!exchange.head().Find(kForwardedHeader).empty()) {
     co_return elsewhere;
   }
-  Forwarding forwarding(services, exchange, context, *cluster::ElsewhereOf(elsewhere));
+  Forwarding forwarding(services, exchange, context, *cluster::NoLocalReplicaOf(elsewhere));
   Status answered = co_await forwarding.Run();
   if (answered || !forwarding.begun()) {
     co_return answered;

@@ -23,7 +23,7 @@ using SendFailure = Awaitable<void> (*)(Exchange& exchange, const Error& error);
 // After an error nothing was done, nothing was read and nothing was answered. `send_failure` answers
 // if something fails later.
 //
-// REQUIRES: cluster::ElsewhereOf() finds something, and the body was not read.
+// REQUIRES: cluster::NoLocalReplicaOf() finds something, and the body was not read.
 Awaitable<Status> Forward(const service::Services& services, Exchange& exchange,
                           const service::RequestContext& context, const Error& elsewhere,
                           SendFailure send_failure);

@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/host_port.h"
-#include "cluster/common/elsewhere.h"
+#include "cluster/common/no_local_replica.h"
 #include "http/common/forward.h"
 #include "http/common/forwarded_caller.h"
 #include "http/transport/uri.h"

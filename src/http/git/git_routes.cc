@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "cluster/common/elsewhere.h"
+#include "cluster/common/no_local_replica.h"
 #include "http/common/forward.h"
 #include "http/common/text_answers.h"
 #include "http/git/receive_pack.h"
@@ -17,7 +17,7 @@ Awaitable<std::optional<Result<service::RepositoryHandle>>> FindOrForward(
     Request& request, Exchange& exchange, git::Service git_service) {
   Result<service::RepositoryHandle> found =
       co_await service::FindRepository(request.services, request.name);
-  if (!found && cluster::ElsewhereOf(found.error()) != nullptr) {
+  if (!found && cluster::NoLocalReplicaOf(found.error()) != nullptr) {
     Status forwarded =
         co_await Forward(request.services, exchange, request.context, found.error(), SendError);
     if (forwarded) {
@@ -25,7 +25,7 @@ Awaitable<std::optional<Result<service::RepositoryHandle>>> FindOrForward(
     }
     found = std::move(forwarded).error();
     // Another node has passed the request on.
-    if (cluster::ElsewhereOf(found.error()) != nullptr) {
+    if (cluster::NoLocalReplicaOf(found.error()) != nullptr) {
       exchange.response().AddHeader(kMovedHeader, "1");
     }
   }

@@ -12,13 +12,13 @@
 #include "git/pkt_line.h"
 #include "net/side_tasks.h"
 #include "service/authorize.h"
-#include "service/child_gate.h"
 #include "service/fetch/fetch_guard.h"
 #include "service/fetch/in_process_fetch.h"
 #include "service/fetch/pack_cache.h"
 #include "service/fetch/ref_answers.h"
 #include "service/fetch/shared_fetch.h"
 #include "service/fetch/upload_pack_process.h"
+#include "service/process_limiter.h"
 #include "service/read_repository.h"
 #include "service/service_child.h"
 
@@ -367,7 +367,7 @@ Awaitable<Status> FetchSession::RunProcess() {
   if (body_ended_) {
     watch_ = channel_.WatchGone([&gone] { gone.request_stop(); });
   }
-  Result<ChildGate::Permit> permit =
+  Result<ProcessLimiter::Permit> permit =
       co_await services_.children.Acquire(channel_.client(), gone.get_token());
   watch_.reset();
   if (!permit) {

@@ -8,8 +8,8 @@
 #include "git/pkt_line.h"
 #include "net/context_life.h"
 #include "net/side_tasks.h"
-#include "service/child_gate.h"
 #include "service/fetch/pack_cache.h"
+#include "service/process_limiter.h"
 
 namespace quorate::service {
 namespace {
@@ -90,7 +90,7 @@ class Filler {
 Awaitable<PackSpool::End> Filler::Answer() {
   std::stop_source gone;
   spool_->OnAbandoned([&gone] { gone.request_stop(); });
-  Result<ChildGate::Permit> permit =
+  Result<ProcessLimiter::Permit> permit =
       co_await services_.children.Acquire(spool_->client(), gone.get_token());
   spool_->OnAbandoned(nullptr);
   if (!permit) {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "cluster/common/elsewhere.h"
+#include "cluster/common/no_local_replica.h"
 #include "net/hop.h"
 #include "service/read_repository.h"
 
@@ -32,7 +32,7 @@ Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services, std:
       co_return made;
     }
     Result<RepositoryHandle> found = co_await FindRepository(services, name);
-    if (!found && cluster::ElsewhereOf(found.error()) != nullptr) {
+    if (!found && cluster::NoLocalReplicaOf(found.error()) != nullptr) {
       // The request cannot go there any more, because its first part has been read.
       co_return Error(Code::kUnavailable,
                       "another push has just created the repository; push again");

@@ -260,8 +260,8 @@ Status Push::StageRefs(txn::Transaction& transaction) {
   return any_deleted ? transaction.VerifyRef(repository_->id(), "HEAD", head_) : Ok();
 }
 
-Status Push::Judge(const txn::Snapshot& snapshot, const PushJudge::IsAmong& is_among) {
-  PushJudge judge(*repository_, snapshot, receiver_.get(), request_, is_among);
+Status Push::Judge(const txn::Snapshot& snapshot, const PushValidator::IsAmong& is_among) {
+  PushValidator judge(*repository_, snapshot, receiver_.get(), request_, is_among);
   QUORATE_TRY(judge.Run());
   // The pack was checked by the settings of an earlier moment.
   const git::RepositorySettings& settings = judge.settings();
@@ -270,7 +270,7 @@ Status Push::Judge(const txn::Snapshot& snapshot, const PushJudge::IsAmong& is_a
     return Error(Code::kConflict, "the settings of the repository have just changed; push again");
   }
   for (std::size_t i = 0; i < commands_.size(); ++i) {
-    const PushJudge::Verdict& verdict = judge.verdicts()[i];
+    const PushValidator::Verdict& verdict = judge.verdicts()[i];
     commands_[i].refusal = verdict.refusal;
     commands_[i].staged = verdict.refusal.empty() && !verdict.needless;
     peeled_[i] = verdict.peeled;
@@ -341,7 +341,7 @@ void Push::KeepDefaultBranch() {
 
 // If two first pushes run concurrently, the first to commit sets HEAD. The second keeps that value
 // and is not refused for it.
-Status Push::StageHead(txn::Transaction& transaction, const PushJudge::HeadMove& move) const {
+Status Push::StageHead(txn::Transaction& transaction, const PushValidator::HeadMove& move) const {
   const auto target =
       move.replaces ? txn::HeadTarget::kExisting : txn::HeadTarget::kExistingElseKeep;
   txn::RefValue value;

@@ -1,5 +1,5 @@
 // Push: the part of a push that needs no network. It checks the pack, stages the commands that
-// PushJudge allows, and turns the outcome into Git's report.
+// PushValidator allows, and turns the outcome into Git's report.
 //
 // Used by one thread at a time. Calls marked "blocks" belong on the `git` pool. Destroying it drops
 // a pack that was not committed, and blocks too.
@@ -21,7 +21,7 @@
 #include "git/push_request.h"
 #include "hooks/scripts.h"
 #include "objects/object_store.h"
-#include "service/push/push_judge.h"
+#include "service/push/push_validator.h"
 #include "txn/transaction.h"
 
 namespace quorate::service {
@@ -50,7 +50,7 @@ class Push {
 
   struct Pusher {
     std::string actor;
-    PushJudge::IsAmong is_among;  // Who that is, for the repository's rules.
+    PushValidator::IsAmong is_among;  // Who that is, for the repository's rules.
     // Asks the scripts of the server; null if there are none.
     std::function<Result<hooks::Scripts::Verdict>(const hooks::Scripts::Push&)> scripts = nullptr;
     bool is_tentative = false;  // Others may know of newer commits than this node.
@@ -102,12 +102,12 @@ class Push {
   Status BeginPack();
   Status CheckInputSize(std::size_t more);
   void AddProgress(std::string_view line);
-  Status Judge(const txn::Snapshot& snapshot, const PushJudge::IsAmong& is_among);
+  Status Judge(const txn::Snapshot& snapshot, const PushValidator::IsAmong& is_among);
   Status AskScripts(const txn::Snapshot& snapshot, const Pusher& pusher);
   void KeepDefaultBranch();
   Status DeclareUnknownValues(txn::Transaction& transaction);
   Status StageRefs(txn::Transaction& transaction);
-  Status StageHead(txn::Transaction& transaction, const PushJudge::HeadMove& move) const;
+  Status StageHead(txn::Transaction& transaction, const PushValidator::HeadMove& move) const;
   Status StageOne(txn::Transaction& transaction, std::size_t index);
   void RefuseConflict(std::size_t index, const txn::Conflict& conflict);
   void RefuseRest(std::string_view reason);
@@ -129,12 +129,12 @@ class Push {
   std::string progress_ QUORATE_GUARDED_BY(progress_mutex_);
   std::string messages_;
 
-  txn::RefValue head_;                                // PushJudge::head()
-  std::optional<PushJudge::HeadMove> head_move_;      // PushJudge::head_move()
+  txn::RefValue head_;                                // PushValidator::head()
+  std::optional<PushValidator::HeadMove> head_move_;  // PushValidator::head_move()
   std::vector<Command> commands_;                     // In the order of request_.commands.
   std::vector<std::optional<git::ObjectId>> peeled_;  // In the same order.
   std::vector<std::size_t> staged_;  // Indices of commands, in the order of StageRef().
-  bool may_lack_branches_ = false;   // PushJudge::may_lack_branches()
+  bool may_lack_branches_ = false;   // PushValidator::may_lack_branches()
   bool checked_by_commit_ = false;
   bool committed_ = false;
   bool repeated_ = false;

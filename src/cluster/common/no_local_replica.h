@@ -1,0 +1,57 @@
+// NoLocalReplica: what an error of Node::FindRepository() knows if only other nodes have a replica of the
+// repository. Below it: how the node that has one learns who the client is.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/callback.h"
+#include "base/ids.h"
+#include "base/result.h"
+
+namespace quorate::cluster {
+
+class Repository;
+
+// A node that has opened its replica of a repository.
+struct Referral {
+  NodeId node;
+  std::string http_address{};  // HOST:PORT
+  std::string certificate{};   // The fingerprint of its certificate; empty if it has no TLS.
+  std::string ticket{};        // Goes with the request.
+};
+
+// The client of a request that one node passes on to another.
+struct ReferredClient {
+  std::string actor{};  // As the history names it.
+  // Its rights, in a form that only the front ends read. Below cluster version 3 the other node
+  // does not get them with the referral, and finds this empty.
+  std::string caller{};
+};
+
+class NoLocalReplica : public ErrorDetail {
+ public:
+  // Finds a node that has a replica, for a request of `client`. Nodes in `failed` are not asked.
+  // `done` runs on any thread.
+  //   kNotFound     the repository was deleted meanwhile
+  //   kUnavailable  no node with a replica answers
+  // REQUIRES: the cluster::Node that returned the error still runs.
+  virtual void Refer(const ReferredClient& client, const std::vector<NodeId>& failed,
+                     Callback<Result<Referral>> done) const = 0;
+  // Whether this node hears from the other one. After a short pause a node counts as lost.
+  virtual bool IsAlive(NodeId node) const = 0;
+};
+
+// Null if the error has another reason.
+const NoLocalReplica* NoLocalReplicaOf(const Error& error);
+
+// On the node that issued the ticket: returns the client, once. Returns nothing if the ticket is
+// not valid, if it has expired at `now` (env::Clock::Monotonic()), or if the repository was closed
+// meanwhile.
+std::optional<ReferredClient> RedeemTicket(Repository& repository, std::string_view ticket,
+                                           std::chrono::nanoseconds now);
+
+}  // namespace quorate::cluster

@@ -1,0 +1,182 @@
+#include "cluster/housekeeping/housekeeping.h"
+
+#include <algorithm>
+#include <latch>
+#include <set>
+#include <utility>
+
+#include "base/catch_exceptions.h"
+#include "cluster/housekeeping/prune_due.h"
+
+namespace quorate::cluster {
+namespace {
+
+using std::chrono::nanoseconds;
+using std::chrono::seconds;
+
+// While pushes arrive, only a store with very many packs is worth the work.
+constexpr nanoseconds kQuiet = seconds(5);
+constexpr int kPauseShare = 4;  // Pause this many times as long as the job took.
+constexpr nanoseconds kRetryAfter = seconds(60);
+constexpr int kRetryDoublings = 6;
+constexpr nanoseconds kIdleFor = seconds(5);  // The log or a reader may still need what waits.
+constexpr std::chrono::hours kPruneLook(1);
+constexpr int kLooksMax = 100;  // Stores whose directory is read in one call.
+
+}  // namespace
+
+Housekeeping::Housekeeping(const NodeEnv& env, std::chrono::microseconds grace,
+                           std::function<bool()> prunes, std::function<Status()> may_prune)
+    : env_(env),
+      grace_(grace),
+      prunes_(std::move(prunes)),
+      may_prune_(std::move(may_prune)),
+      runs_(env_.metrics.GetCounter("quorate_upkeep_runs_total",
+                                    "Times that the packs of a repository were joined.", {})),
+      failures_(env_.metrics.GetCounter("quorate_upkeep_failures_total",
+                                        "Times that joining packs failed.", {})),
+      strand_(env_.storage.NewStrand()) {
+}
+
+void Housekeeping::Poll(const std::vector<std::shared_ptr<Partition>>& open) {
+  const nanoseconds now = env_.clock.Monotonic();
+  if (running_) {
+    return;
+  }
+  if (failed_.exchange(false)) {
+    Seen& seen = seen_[last_];
+    seen.not_before = now + kRetryAfter * (1 << std::min(seen.failures++, kRetryDoublings));
+  }
+  if (idle_.exchange(false)) {
+    seen_[last_].not_before = now + kIdleFor;
+  }
+  ForgetClosed(open);
+  // Begins after the one that had the last job, so that each gets its turn.
+  std::vector<std::shared_ptr<Partition>> order = open;
+  std::ranges::sort(order, {}, [this](const std::shared_ptr<Partition>& partition) {
+    return std::pair(partition->id() <= last_, partition->id());
+  });
+  int looks = 0;
+  std::shared_ptr<Partition> due;
+  bool prunes = false;
+  for (const std::shared_ptr<Partition>& partition : order) {
+    const Lsn applied = partition->transactions().status().applied;
+    Seen& seen = seen_[partition->id()];
+    if (seen.applied != applied) {
+      seen.applied = applied;
+      seen.since = now;
+      seen.done = false;
+    }
+    if (due == nullptr && now >= seen.not_before && now.count() >= pause_until_ &&
+        IsPruneDue(*partition, seen, now)) {
+      due = partition;
+      prunes = true;
+    }
+    if (due == nullptr && !seen.done && now >= seen.not_before && looks < kLooksMax &&
+        now.count() >= pause_until_) {
+      ++looks;
+      due = IsDue(*partition, seen, now) ? partition : nullptr;
+    }
+  }
+  if (due != nullptr) {
+    Start(std::move(due), prunes);
+  }
+}
+
+void Housekeeping::Stop() {
+  std::latch ended(1);
+  strand_->Post([&ended] { ended.count_down(); });
+  ended.wait();
+}
+
+void Housekeeping::ForgetClosed(const std::vector<std::shared_ptr<Partition>>& open) {
+  std::set<PartitionId> present;
+  for (const std::shared_ptr<Partition>& partition : open) {
+    present.insert(partition->id());
+  }
+  std::erase_if(seen_, [&present](const auto& item) { return !present.contains(item.first); });
+}
+
+bool Housekeeping::IsDue(Partition& partition, Seen& seen, nanoseconds now) {
+  const bool quiet = now - seen.since >= kQuiet;
+  const Result<git::UpkeepNeed> need = CatchExceptions([&] { return partition.NeedsUpkeep(); });
+  if (!need) {
+    env_.logger.Warn("packs not joined",
+                     {{"partition", partition.id().value}, {"reason", need.error().ToString()}});
+    seen.not_before = now + kRetryAfter;
+    return false;
+  }
+  if (*need == git::UpkeepNeed::kNone) {
+    seen.done = quiet;  // What is in memory may still become a pack.
+    return false;
+  }
+  return *need == git::UpkeepNeed::kSoon || quiet;
+}
+
+bool Housekeeping::IsPruneDue(Partition& partition, Seen& seen, nanoseconds now) const {
+  if (!prunes_() || !partition.has_objects() || !partition.transactions().status().leading) {
+    return false;
+  }
+  if (partition.objects().has_strangers()) {
+    return true;
+  }
+  if (now < seen.prune_look) {
+    return false;
+  }
+  seen.prune_look = now + kPruneLook;
+  const Result<txn::Snapshot> snapshot = partition.transactions().LocalSnapshot();
+  return snapshot &&
+         cluster::IsPruneDue(*snapshot, partition.LastPruned(), grace_, env_.clock.WallUnix());
+}
+
+// The bytes go with the next run, on every node.
+void Housekeeping::Prune(Partition& partition) {
+  const Result<PruneReport> report = CatchExceptions([&]() -> Result<PruneReport> {
+    QUORATE_TRY(may_prune_());
+    return partition.PruneObjects({.grace = grace_});
+  });
+  if (report) {
+    partition.RecordPruned();
+  } else if (report.error().code() != Code::kNotLeader) {
+    failed_ = true;
+    env_.logger.Warn("objects not removed",
+                     {{"partition", partition.id().value}, {"reason", report.error().ToString()}});
+  }
+}
+
+void Housekeeping::Start(std::shared_ptr<Partition> partition, bool prunes) {
+  running_ = true;
+  last_ = partition->id();
+  strand_->Post([this, partition = std::move(partition), prunes]() mutable {
+    if (prunes) {
+      Prune(*partition);
+    }
+    Run(*partition);
+    partition.reset();
+    running_ = false;
+  });
+}
+
+void Housekeeping::Run(Partition& partition) {
+  const nanoseconds begun = env_.clock.Monotonic();
+  const Result<git::UpkeepReport> report =
+      CatchExceptions([&] { return partition.KeepUpObjects({}); });
+  const nanoseconds ended = env_.clock.Monotonic();
+  pause_until_ = (ended + kPauseShare * (ended - begun)).count();
+  if (report && report->packs_joined + report->loose_packed == 0) {
+    idle_ = true;
+  } else if (report) {
+    runs_.Add();
+    env_.logger.Info("packs joined", {{"partition", partition.id().value},
+                                      {"packs", report->packs_joined},
+                                      {"objects", report->objects}});
+  } else if (report.error().code() != Code::kCancelled &&
+             report.error().code() != Code::kUnavailable) {
+    failures_.Add();
+    failed_ = true;
+    env_.logger.Warn("packs not joined",
+                     {{"partition", partition.id().value}, {"reason", report.error().ToString()}});
+  }
+}
+
+}  // namespace quorate::cluster

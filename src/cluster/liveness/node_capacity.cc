@@ -1,0 +1,76 @@
+#include "cluster/liveness/node_capacity.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "cluster/rpc/calls.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kTimeout(10);
+constexpr std::uint64_t kPlenty = 10;
+constexpr double kWeightMin = 1e-6;          // Of a node on which it fits.
+constexpr std::uint64_t kHeldMin = 1 << 30;  // A cluster with less is as good as empty.
+
+}  // namespace
+
+std::uint64_t PlentyOfRoom(const NodeRoomMap& rooms) {
+  std::uint64_t held = 0;
+  for (const auto& [node, room] : rooms) {
+    held += room.held;
+  }
+  return kPlenty * std::max(kHeldMin, held / std::max<std::size_t>(1, rooms.size()));
+}
+
+Weights WeighRooms(const NodeRoomMap& rooms, std::uint64_t bytes) {
+  const std::uint64_t plenty = PlentyOfRoom(rooms);
+  Weights weights;
+  for (const auto& [node, room] : rooms) {
+    const bool fits = !room.spare || *room.spare > bytes;
+    const std::uint64_t counts = std::min(room.spare.value_or(plenty), plenty);
+    const double part = static_cast<double>(counts) / static_cast<double>(plenty);
+    weights.emplace(node, fits ? std::max(part, kWeightMin) : 0);
+  }
+  return weights;
+}
+
+void NodeCapacity::AskOthers() {
+  for (const peer::PeerState& peer : deps_.links.Peers()) {
+    if (!peer.alive) {
+      continue;
+    }
+    deps_.links.Call(peer.node, peer::Channel::kCalls, std::string(internal::kRoom), "", kTimeout,
+                     [heard = heard_, node = peer.node](const Result<std::string>& answer) {
+                       const auto room = answer ? DecodeFields<NodeRoom>(*answer) : std::nullopt;
+                       if (room) {
+                         const MutexLock lock(heard->mutex);
+                         heard->rooms.insert_or_assign(node, *room);
+                       }
+                     });
+  }
+}
+
+NodeRoom NodeCapacity::Here() const {
+  NodeRoom room;
+  for (const auto& [partition, bytes] : deps_.records.sizes()) {
+    room.held += bytes;
+  }
+  const std::uint64_t spare = deps_.guard.LastSpare();
+  if (spare < env::Room::kNoLimit / 2) {
+    room.spare = spare;
+  }
+  return room;
+}
+
+NodeRoomMap NodeCapacity::List() const {
+  NodeRoomMap rooms;
+  {
+    const MutexLock lock(heard_->mutex);
+    rooms = heard_->rooms;
+  }
+  rooms.insert_or_assign(deps_.records.identity()->node, Here());
+  return rooms;
+}
+
+}  // namespace quorate::cluster

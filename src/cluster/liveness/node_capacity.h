@@ -1,0 +1,85 @@
+// NodeCapacity knows how much data each node of the cluster has, and how much more fits on its disks. Nodes
+// ask one another now and then.
+//
+// Safe from any thread. The room on this node's disks is that of DiskGuard's last sample, so nothing blocks.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "base/fields.h"
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "cluster/disk/disk_guard.h"
+#include "cluster/disk/local_records.h"
+#include "peer/links.h"
+
+namespace quorate::cluster {
+
+struct NodeRoom {
+  std::uint64_t held = 0;  // The objects of its large replicas.
+  std::optional<std::uint64_t>
+      spare{};  // What can be written before it refuses pushes; nothing if unknown.
+
+  friend bool operator==(const NodeRoom&, const NodeRoom&) = default;
+};
+using NodeRoomMap = std::map<NodeId, NodeRoom>;
+
+// How many of the new replicas a node should get, compared with others. A node that is not listed has 1. With 0
+// it has no room: a group that exists goes without rather than there, and a new one takes it last.
+using Weights = std::map<NodeId, double>;
+
+// As much room as makes no difference: ten times what a node has on average. So the size of disks counts
+// only once they are filled to some extent.
+std::uint64_t PlentyOfRoom(const NodeRoomMap& rooms);
+
+// For a new replica of so many bytes: the more room a node has, the more of them it gets. Not simply the node with
+// the most, because all groups of a lost node choose at the same time. 0: it does not fit there.
+Weights WeighRooms(const NodeRoomMap& rooms, std::uint64_t bytes);
+
+class NodeCapacity {
+ public:
+  // All outlive it.
+  struct Deps {
+    const DiskGuard& guard;
+    const LocalRecords& records;
+    peer::Links& links;
+  };
+
+  explicit NodeCapacity(const Deps& deps) : deps_(deps) {}
+
+  NodeCapacity(const NodeCapacity&) = delete;
+  NodeCapacity& operator=(const NodeCapacity&) = delete;
+
+  // Every few seconds.
+  void AskOthers();
+  // Answers the call kRoom.
+  std::string Answer() const { return EncodeFields(Here()); }
+
+  // This node, and the others as they were heard last. Those of earlier releases say nothing.
+  NodeRoomMap List() const;
+
+ private:
+  struct Heard {
+    Mutex mutex;
+    NodeRoomMap rooms QUORATE_GUARDED_BY(mutex);
+  };
+
+  NodeRoom Here() const;
+
+  const Deps deps_;
+  const std::shared_ptr<Heard> heard_ = std::make_shared<Heard>();  // Shared with late answers.
+};
+
+}  // namespace quorate::cluster
+
+namespace quorate {
+
+template <>
+struct Fields<cluster::NodeRoom> {
+  static void Visit(auto& archive, auto& room) { archive(room.held, room.spare); }
+};
+
+}  // namespace quorate

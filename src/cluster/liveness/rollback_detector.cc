@@ -1,0 +1,151 @@
+#include "cluster/liveness/rollback_detector.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/planted.h"
+#include "cluster/common/unsafe_options.h"
+#include "cluster/rpc/calls.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::string_view kForgottenAnswer = "forgotten";
+
+}  // namespace
+
+Status RollbackDetector::Begin(bool lost_writes) {
+  begun_at_ =
+      lost_writes ? 0 : std::min(writes_.newest(), records_.begun_at().value_or(writes_.newest()));
+  {
+    const MutexLock lock(mutex_);
+    heard_ = saved_ = records_.heard();
+  }
+  return records_.SaveBegin(begun_at_);
+}
+
+// Reports nothing durable before NoteAccepted(): after a crash in between, the next process would begin
+// before what the others have heard.
+std::optional<std::string> RollbackDetector::NextReport(NodeId node) {
+  const MutexLock lock(mutex_);
+  Listener& listener = listeners_[node];
+  const std::uint64_t synced = durable();
+  if (listener.asked || (listener.accepted && synced <= listener.told)) {
+    return std::nullopt;
+  }
+  listener.asked = true;
+  listener.telling = synced;
+  return EncodeFields(
+      internal::WrittenRequest{.run = run_, .begun_at = begun_at_, .synced = synced});
+}
+
+RollbackDetector::Verdict RollbackDetector::Answered(NodeId node,
+                                                     const Result<std::string>& answer) {
+  const MutexLock lock(mutex_);
+  Listener& listener = listeners_[node];
+  listener.asked = false;
+  if (!answer) {
+    return Verdict::kNothingNew;  // The next report repeats it.
+  }
+  if (*answer == kForgottenAnswer) {
+    return forgotten_.exchange(true) ? Verdict::kNothingNew : Verdict::kForgotten;
+  }
+  listener.told = listener.telling;
+  return std::exchange(listener.accepted, true) ? Verdict::kNothingNew : Verdict::kAccepted;
+}
+
+void RollbackDetector::Reconnected(NodeId node) {
+  const MutexLock lock(mutex_);
+  listeners_[node].told = 0;
+}
+
+bool RollbackDetector::IsAcceptedBy(NodeId node) const {
+  const MutexLock lock(mutex_);
+  const auto listener = listeners_.find(node);
+  return !forgotten_ && listener != listeners_.end() && listener->second.accepted;
+}
+
+void RollbackDetector::NoteAccepted() {
+  const MutexLock begin(begin_mutex_);
+  if (!forgotten_ && records_.SaveBegin(std::nullopt)) {
+    noted_ = true;
+  }
+}
+
+Status RollbackDetector::NoteJoinsAnew(std::vector<std::string> addresses) {
+  // The node may have become this one just now, and not have removed the former one yet.
+  std::vector<NodeId> before = records_.joining_anew().value_or(JoiningAnew()).before;
+  const NodeId node = records_.identity()->node;
+  if (std::ranges::find(before, node) == before.end()) {
+    before.push_back(node);
+  }
+  return records_.SaveJoiningAnew(
+      {.before = std::move(before), .incarnation = run_, .addresses = std::move(addresses)});
+}
+
+Status RollbackDetector::StartAnew(std::vector<std::string> addresses) {
+  const MutexLock begin(begin_mutex_);
+  QUORATE_TRY(
+      records_.SaveBegin(begun_at_));  // A node that knew less may have accepted this process.
+  if (addresses.empty()) {
+    return Error(Code::kUnavailable, "no other node is known");
+  }
+  return NoteJoinsAnew(std::move(addresses));
+}
+
+Result<std::string> RollbackDetector::Answer(NodeId from, const std::string& report) {
+  const auto call = DecodeFields<internal::WrittenRequest>(report);
+  if (!call) {
+    return Error(Code::kInvalidArgument, "a report of writes cannot be read");
+  }
+  const MutexLock lock(mutex_);
+  HeardOfNode& known = heard_[from];
+  runs_.erase(from);
+  if (known.run != call->run && known.synced > call->begun_at &&
+      !QUORATE_PLANTED(mistakes, accept_old_disks)) {
+    logger_.Warn("node refused: it was started from an old copy of its data directory",
+                 {{"node", from.value}});
+    return std::string(kForgottenAnswer);
+  }
+  runs_.insert_or_assign(from, call->run);
+  if (call->synced > known.synced) {
+    known = {.run = call->run, .synced = call->synced};
+  }
+  return std::string();
+}
+
+void RollbackDetector::Heard(NodeId from, std::uint64_t synced) {
+  const MutexLock lock(mutex_);
+  const auto run = runs_.find(from);
+  if (run == runs_.end()) {
+    return;  // It has not said where it began.
+  }
+  HeardOfNode& known = heard_[from];
+  if (synced > known.synced) {
+    known = {.run = run->second, .synced = synced};
+  }
+}
+
+void RollbackDetector::SaveWith(kv::WriteBatch& batch) {
+  const MutexLock lock(mutex_);
+  if (saved_ != heard_) {
+    LocalRecords::PutHeard(heard_, batch);
+    saved_ = heard_;
+  }
+}
+
+void RollbackDetector::Save() {
+  LocalRecords::Heard heard;
+  {
+    const MutexLock lock(mutex_);
+    if (saved_ == heard_) {
+      return;
+    }
+    heard = heard_;
+  }
+  static_cast<void>(records_.SaveHeard(heard));  // A store that fails ends the process.
+  const MutexLock lock(mutex_);
+  saved_ = std::move(heard);  // It may have replaced what SaveWith() wrote meanwhile.
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,394 @@
+#include "cluster/meta/catalog.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "base/check.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr char kWithoutMembers = 1;  // Format versions.
+constexpr char kWithMembers = 2;
+constexpr std::string_view kNamePrefix = "repository/";
+constexpr std::string_view kNextPartitionKey = "next-partition";
+constexpr std::uint64_t kReservedIds = 64;  // At once, so that not every creation writes the key.
+constexpr int kAttemptsMax = 20;
+constexpr std::size_t kFixedBytes = 1 + 1 + 1 + 8;  // Version, state, object format, partition.
+
+std::string NameKey(std::string_view name) {
+  return std::string(kNamePrefix).append(name);
+}
+
+std::string EncodeId(PartitionId id) {
+  std::string bytes;
+  AppendBigEndian64(bytes, id.value);
+  return bytes;
+}
+
+std::optional<std::string> Encoded(const std::optional<CatalogRecord>& record) {
+  return record ? std::optional(record->Encode()) : std::nullopt;
+}
+
+// The key must have this value (or not exist) at commit.
+using Expectation = std::optional<std::optional<std::string>>;
+Expectation Expect(const std::optional<CatalogRecord>& record) {
+  return Expectation(std::in_place, Encoded(record));
+}
+
+Error Damaged(std::string_view what) {
+  return Error(Code::kCorruption, fmt::format("directory record: {}", what));
+}
+
+}  // namespace
+
+std::string CatalogRecord::Encode() const {
+  std::string bytes = {first_members.empty() ? kWithoutMembers : kWithMembers,
+                       static_cast<char>(state), static_cast<char>(format)};
+  AppendBigEndian64(bytes, partition.value);
+  if (!first_members.empty()) {
+    bytes.push_back(static_cast<char>(first_members.size()));
+    for (const ReplicaId member : first_members) {
+      AppendBigEndian64(bytes, member.value);
+    }
+  }
+  bytes += default_branch;
+  return bytes;
+}
+
+Result<CatalogRecord> CatalogRecord::Decode(std::string_view bytes) {
+  if (bytes.size() < kFixedBytes) {
+    return Damaged(fmt::format("{} bytes are too few", bytes.size()));
+  }
+  if (bytes[0] != kWithoutMembers && bytes[0] != kWithMembers) {
+    return Damaged(fmt::format("format {} is unknown", static_cast<unsigned char>(bytes[0])));
+  }
+  CatalogRecord record;
+  record.state = static_cast<State>(bytes[1]);
+  if (record.state < State::kCreating || record.state > State::kDeleting) {
+    return Damaged("its state is unknown");
+  }
+  record.format = static_cast<git::ObjectFormat>(bytes[2]);
+  if (record.format != git::ObjectFormat::kSha1 && record.format != git::ObjectFormat::kSha256) {
+    return Damaged("its object format is unknown");
+  }
+  record.partition = PartitionId{ReadBigEndian64(bytes.substr(3))};
+  if (record.partition <= kMetaPartition) {
+    return Damaged("its partition cannot hold a repository");
+  }
+  std::string_view rest = bytes.substr(kFixedBytes);
+  if (bytes[0] == kWithMembers) {
+    const std::size_t count = rest.empty() ? 0 : static_cast<std::uint8_t>(rest[0]);
+    if (count == 0 || rest.size() < 1 + 8 * count) {
+      return Damaged("its members cannot be read");
+    }
+    rest.remove_prefix(1);
+    for (std::size_t i = 0; i < count; ++i, rest.remove_prefix(8)) {
+      record.first_members.push_back(ReplicaId{ReadBigEndian64(rest)});
+    }
+  }
+  record.default_branch = std::string(rest);
+  return record;
+}
+
+Catalog::Catalog(env::Strand& strand, Observer on_change)
+    : strand_(strand), on_change_(std::move(on_change)) {
+}
+
+Result<std::vector<std::pair<std::string, CatalogRecord>>> ReadDirectory(
+    const txn::Snapshot& meta) {
+  std::vector<std::pair<std::string, CatalogRecord>> records;
+  Status decoded;
+  const auto visit = [&](std::string_view key, std::string_view value) {
+    Result<CatalogRecord> record = CatalogRecord::Decode(value);
+    if (!record) {
+      decoded = std::move(record).error().Wrap(Printable(key));
+      return false;
+    }
+    records.emplace_back(key.substr(kNamePrefix.size()), *std::move(record));
+    return true;
+  };
+  QUORATE_TRY(meta.ForEachKey(kNamePrefix, visit));
+  QUORATE_TRY(decoded);
+  return records;
+}
+
+Status Catalog::Load(txn::TransactionManager& meta) {
+  meta_ = &meta;
+  const txn::Snapshot snapshot = QUORATE_TRY(meta.LocalSnapshot());
+  const auto stored = QUORATE_TRY(ReadDirectory(snapshot));
+  const std::optional<std::string> next = QUORATE_TRY(snapshot.FindKey(kNextPartitionKey));
+  if (next && next->size() != 8) {
+    return Damaged("next-partition is not a number");
+  }
+  std::vector<KeyEvent> early;
+  {
+    const MutexLock lock(mutex_);
+    for (const auto& [name, record] : stored) {
+      Set(name, record);
+    }
+    if (next) {
+      next_partition_ = std::max(next_partition_, PartitionId{ReadBigEndian64(*next)});
+    }
+    loaded_ = true;
+    early = std::exchange(early_, {});
+  }
+  for (const KeyEvent& event : early) {
+    if (event.lsn > snapshot.lsn()) {
+      OnKey(event.lsn, event.key, event.value);
+    }
+  }
+  return Ok();
+}
+
+void Catalog::OnKey(Lsn lsn, const std::string& key, const std::optional<std::string>& value) {
+  std::string name;
+  std::optional<CatalogRecord> before;
+  std::optional<CatalogRecord> now;
+  {
+    const MutexLock lock(mutex_);
+    if (!loaded_) {
+      early_.push_back({.lsn = lsn, .key = key, .value = value});
+      return;
+    }
+    seen_ = std::max(seen_, lsn);
+    if (key == kNextPartitionKey && value && value->size() == 8) {
+      next_partition_ = std::max(next_partition_, PartitionId{ReadBigEndian64(*value)});
+      return;
+    }
+    if (!key.starts_with(kNamePrefix)) {
+      return;
+    }
+    name = key.substr(kNamePrefix.size());
+    if (const auto ahead = ahead_.find(name); ahead != ahead_.end()) {
+      const bool ours = lsn <= ahead->second;
+      if (lsn >= ahead->second) {
+        ahead_.erase(ahead);
+      }
+      if (ours) {
+        return;
+      }
+    }
+    if (value) {
+      Result<CatalogRecord> record = CatalogRecord::Decode(*value);
+      if (!record) {
+        return;  // The next start reports it.
+      }
+      now = *std::move(record);
+    }
+    if (const auto found = records_.find(name); found != records_.end()) {
+      before = found->second;
+    }
+    Set(name, now);
+  }
+  if (before && before != now && on_change_) {
+    on_change_(name, *before, now);
+  }
+}
+
+void Catalog::Set(const std::string& name, const std::optional<CatalogRecord>& record) {
+  if (const auto found = records_.find(name); found != records_.end()) {
+    names_.erase(found->second.partition);
+    records_.erase(found);
+  }
+  if (record) {
+    records_.emplace(name, *record);
+    names_.emplace(record->partition, name);
+    next_partition_ = std::max(next_partition_, record->partition.Next());
+  }
+}
+
+std::optional<CatalogRecord> Catalog::Find(const std::string& name) const {
+  const MutexLock lock(mutex_);
+  const auto found = records_.find(name);
+  return found == records_.end() ? std::nullopt : std::optional(found->second);
+}
+
+std::optional<std::string> Catalog::FindName(PartitionId partition) const {
+  const MutexLock lock(mutex_);
+  const auto found = names_.find(partition);
+  return found == names_.end() ? std::nullopt : std::optional(found->second);
+}
+
+std::vector<std::pair<std::string, CatalogRecord>> Catalog::List() const {
+  const MutexLock lock(mutex_);
+  return {records_.begin(), records_.end()};
+}
+
+std::size_t Catalog::size() const {
+  const MutexLock lock(mutex_);
+  return records_.size();
+}
+
+PartitionId Catalog::next_partition() const {
+  const MutexLock lock(mutex_);
+  return next_partition_;
+}
+
+Result<txn::Transaction> Catalog::Begin() {
+  txn::TransactionOptions options;
+  options.actor = "quorate";
+  return meta_->Begin(std::move(options));
+}
+
+// Each node hands out ids of blocks that it has reserved for itself, so that two nodes never hand out
+// the same.
+void Catalog::Add(std::string name, CatalogRecord record, Callback<Result<CatalogRecord>> done) {
+  strand_.Post(
+      [this, name = std::move(name), record = std::move(record), done = std::move(done)]() mutable {
+        if (Find(name)) {
+          std::move(done)(Error(Code::kAlreadyExists, fmt::format("repository {} exists", name)));
+          return;
+        }
+        waiting_.push_back(
+            {.name = std::move(name), .record = std::move(record), .done = std::move(done)});
+        TakeIds();
+      });
+}
+
+void Catalog::TakeIds() {
+  while (!waiting_.empty() && next_id_ < end_of_ids_) {
+    Addition addition = std::move(waiting_.front());
+    waiting_.pop_front();
+    AddUnder(std::exchange(next_id_, next_id_.Next()), std::move(addition));
+  }
+  if (!waiting_.empty() && !std::exchange(reserving_, true)) {
+    ReserveIds(/*attempts=*/0);
+  }
+}
+
+void Catalog::ReserveIds(int attempts) {
+  Result<txn::Transaction> transaction = Begin();
+  const auto stage = [&]() -> Result<PartitionId> {
+    if (!transaction) {
+      return transaction.error();
+    }
+    const auto stored = QUORATE_TRY(transaction->snapshot().FindKey(kNextPartitionKey));
+    const PartitionId first =
+        stored ? PartitionId{ReadBigEndian64(*stored)} : PartitionId{kMetaPartition.value + 1};
+    QUORATE_TRY(transaction->StageKey(std::string(kNextPartitionKey),
+                                      Expectation(std::in_place, stored),
+                                      EncodeId(PartitionId{first.value + kReservedIds})));
+    return first;
+  };
+  const Result<PartitionId> first = stage();
+  if (!first) {
+    Reserved(first.error(), PartitionId{}, attempts);
+    return;
+  }
+  meta_->Commit(*std::move(transaction), [this, first = *first,
+                                          attempts](const Result<txn::CommitOutcome>& outcome) {
+    strand_.Post([this, first, attempts, committed = outcome ? Ok() : Status(outcome.error())] {
+      Reserved(committed, first, attempts);
+    });
+  });
+}
+
+void Catalog::Reserved(const Status& committed, PartitionId first, int attempts) {
+  // Another node was faster; its block shows in the next snapshot, perhaps not in the first one.
+  if (!committed && committed.error().code() == Code::kConflict && attempts < kAttemptsMax) {
+    meta_->ReadSnapshot([this, attempts](const Result<txn::Snapshot>&) {
+      strand_.Post([this, attempts] { ReserveIds(attempts + 1); });
+    });
+    return;
+  }
+  reserving_ = false;
+  if (committed) {
+    next_id_ = first;
+    end_of_ids_ = PartitionId{first.value + kReservedIds};
+    TakeIds();
+    return;
+  }
+  for (Addition& addition : std::exchange(waiting_, {})) {
+    std::move(addition.done)(committed.error());
+  }
+}
+
+void Catalog::AddUnder(PartitionId id, Addition addition) {
+  addition.record.partition = id;
+  CatalogRecord record = addition.record;
+  Change(std::move(addition.name), std::nullopt, addition.record,
+         [record = std::move(record), done = std::move(addition.done)](Status added) mutable {
+           std::move(done)(added ? Result<CatalogRecord>(std::move(record))
+                                 : std::move(added).error());
+         });
+}
+
+void Catalog::SetState(std::string name, PartitionId partition, CatalogRecord::State state,
+                       ChangeDone done) {
+  Update(std::move(name), partition, state, /*attempt=*/0, std::move(done));
+}
+
+void Catalog::Remove(std::string name, PartitionId partition, ChangeDone done) {
+  Update(std::move(name), partition, std::nullopt, /*attempt=*/0, std::move(done));
+}
+
+// Without a state the record is removed. Another node may have changed the record, which this one has
+// not applied yet: then it waits until it has.
+void Catalog::Update(std::string name, PartitionId partition,
+                     std::optional<CatalogRecord::State> state, int attempt, ChangeDone done) {
+  strand_.Post([this, name = std::move(name), partition, state, attempt,
+                done = std::move(done)]() mutable {
+    const std::optional<CatalogRecord> before = Find(name);
+    constexpr auto kDeleting = CatalogRecord::State::kDeleting;
+    if (!before || before->partition != partition ||
+        (before->state == kDeleting && state.value_or(kDeleting) != kDeleting)) {
+      std::move(done)(
+          state ? Status(Error(Code::kNotFound, fmt::format("there is no repository {}", name)))
+                : Ok());
+      return;
+    }
+    std::optional<CatalogRecord> after = before;
+    if (state) {
+      after->state = *state;
+    } else {
+      after.reset();
+    }
+    Change(name, before, std::move(after),
+           [this, name, partition, state, attempt, done = std::move(done)](Status changed) mutable {
+             if (changed || changed.error().code() != Code::kConflict || attempt == kAttemptsMax) {
+               std::move(done)(std::move(changed));
+               return;
+             }
+             meta_->ReadSnapshot([this, name = std::move(name), partition, state, attempt,
+                                  done = std::move(done)](const Result<txn::Snapshot>&) mutable {
+               Update(std::move(name), partition, state, attempt + 1, std::move(done));
+             });
+           });
+  });
+}
+
+void Catalog::Change(std::string name, const std::optional<CatalogRecord>& before,
+                     std::optional<CatalogRecord> after, ChangeDone done) {
+  Result<txn::Transaction> transaction = Begin();
+  const auto stage = [&]() -> Status {
+    if (!transaction) {
+      return transaction.error();
+    }
+    return transaction->StageKey(NameKey(name), Expect(before), Encoded(after));
+  };
+  if (Status staged = stage(); !staged) {
+    std::move(done)(std::move(staged));
+    return;
+  }
+  meta_->Commit(*std::move(transaction),
+                [this, name = std::move(name), after = std::move(after),
+                 done = std::move(done)](Result<txn::CommitOutcome> outcome) mutable {
+                  if (!outcome) {
+                    std::move(done)(std::move(outcome).error());
+                    return;
+                  }
+                  {
+                    const MutexLock lock(mutex_);
+                    if (outcome->lsn > seen_) {
+                      Set(name, after);
+                      ahead_[name] = outcome->lsn;
+                    }
+                  }
+                  std::move(done)(Ok());
+                });
+}
+
+}  // namespace quorate::cluster

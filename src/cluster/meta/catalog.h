@@ -1,0 +1,139 @@
+// Directory maps repository names to partitions and records unfinished operations on them.
+//
+// The meta partition's keys hold the truth. A copy in memory answers all questions. It is loaded when
+// the node opens. From then on it follows the entries that this node's replica of the meta partition
+// applies, and the node's own changes, which it knows a little earlier. docs/formats/directory.md.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/callback.h"
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "env/strand.h"
+#include "git/object_id.h"
+#include "txn/transaction_manager.h"
+
+namespace quorate::cluster {
+
+struct CatalogRecord {
+  // A record that is not kReady names an operation that a crash may have interrupted. The next
+  // start finishes it.
+  enum class State : std::uint8_t { kCreating = 1, kReady = 2, kDeleting = 3 };
+
+  State state = State::kCreating;
+  git::ObjectFormat format = git::ObjectFormat::kSha1;
+  PartitionId partition{};
+  std::string default_branch{};
+  // The replicas with which the group began: its first voters. Each of them creates the group with
+  // exactly these. Empty for a group of an earlier release, whose one replica is 1.
+  std::vector<ReplicaId> first_members{};
+
+  std::string Encode() const;
+  // kCorruption: Encode() cannot have written the bytes, or the format is newer.
+  static Result<CatalogRecord> Decode(std::string_view bytes);
+
+  friend bool operator==(const CatalogRecord&, const CatalogRecord&) = default;
+};
+
+// Reads all records from a snapshot of the meta partition, in the order of names. Blocks.
+// kCorruption.
+Result<std::vector<std::pair<std::string, CatalogRecord>>> ReadDirectory(const txn::Snapshot& meta);
+
+// Safe from any thread. The caller changes one name at a time; changes of different names may run
+// together.
+class Catalog {
+ public:
+  using ChangeDone = Callback<Status>;
+  // Told of a record that was changed by another node, or removed (`now` is empty).
+  using Observer = std::function<void(const std::string& name, const CatalogRecord& before,
+                                      const std::optional<CatalogRecord>& now)>;
+
+  // `strand` outlives it and may block: changes are staged on it.
+  explicit Catalog(env::Strand& strand, Observer on_change = {});
+
+  Catalog(const Catalog&) = delete;
+  Catalog& operator=(const Catalog&) = delete;
+
+  // txn::TransactionManagerDeps::on_key of the meta partition, also before Load().
+  void OnKey(Lsn lsn, const std::string& key, const std::optional<std::string>& value);
+
+  // Reads everything. Before any call below. Blocks. `done` callbacks of later calls run before
+  // `meta` has stopped.
+  Status Load(txn::TransactionManager& meta);
+
+  std::optional<CatalogRecord> Find(const std::string& name) const;
+  // The name that leads to a partition.
+  std::optional<std::string> FindName(PartitionId partition) const;
+  // In the order of names.
+  std::vector<std::pair<std::string, CatalogRecord>> List() const;
+  std::size_t size() const;
+  // Ids below it were handed out once, and are never handed out again.
+  PartitionId next_partition() const;
+
+  // Takes `record` in under a partition id of its own, which `done` gets. kAlreadyExists. `done` of
+  // all three runs on the meta partition's strand, or on `strand` if nothing could be staged; the
+  // errors are those of TransactionManager::Commit().
+  void Add(std::string name, CatalogRecord record, Callback<Result<CatalogRecord>> done);
+  // Several nodes may work on one deletion, and the name may be in use again before the slowest is through. So these change a
+  // record only while it leads to `partition`. kNotFound: it does not, or its deletion has begun, which nothing undoes.
+  void SetState(std::string name, PartitionId partition, CatalogRecord::State state,
+                ChangeDone done);
+  // Ok, too, if there is no such record.
+  void Remove(std::string name, PartitionId partition, ChangeDone done);
+
+ private:
+  struct Addition {
+    std::string name;
+    CatalogRecord record;
+    Callback<Result<CatalogRecord>> done;
+  };
+
+  void TakeIds();
+  void ReserveIds(int attempts);
+  void Reserved(const Status& committed, PartitionId first, int attempts);
+  void Update(std::string name, PartitionId partition, std::optional<CatalogRecord::State> state,
+              int attempt, ChangeDone done);
+  void AddUnder(PartitionId id, Addition addition);
+  void Change(std::string name, const std::optional<CatalogRecord>& before,
+              std::optional<CatalogRecord> after, ChangeDone done);
+  Result<txn::Transaction> Begin();
+  void Set(const std::string& name, const std::optional<CatalogRecord>& record)
+      QUORATE_REQUIRES(mutex_);
+
+  txn::TransactionManager* meta_ = nullptr;  // Set by Load().
+  env::Strand& strand_;
+  const Observer on_change_;
+
+  // Used on strand_ alone.
+  std::deque<Addition> waiting_;  // For ids.
+  bool reserving_ = false;
+  PartitionId next_id_;  // The block of ids that this node may hand out: [next_id_, end_of_ids_).
+  PartitionId end_of_ids_;
+
+  mutable Mutex mutex_;  // Guards the members below.
+  std::map<std::string, CatalogRecord> records_ QUORATE_GUARDED_BY(mutex_);
+  std::map<PartitionId, std::string> names_ QUORATE_GUARDED_BY(mutex_);
+  PartitionId next_partition_ QUORATE_GUARDED_BY(mutex_){kMetaPartition.value + 1};
+  // Names that this node has changed, until its replica of the meta partition applies the change.
+  std::map<std::string, Lsn> ahead_ QUORATE_GUARDED_BY(mutex_);
+  Lsn seen_ QUORATE_GUARDED_BY(mutex_);  // The newest entry of which OnKey() was told.
+  struct KeyEvent {
+    Lsn lsn;
+    std::string key;
+    std::optional<std::string> value;
+  };
+  std::vector<KeyEvent> early_ QUORATE_GUARDED_BY(mutex_);  // Before Load().
+  bool loaded_ QUORATE_GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,43 @@
+#include "cluster/meta/catalog.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "base/bytes.h"
+
+namespace quorate::cluster {
+namespace {
+
+using State = CatalogRecord::State;
+
+// The worked bytes of docs/formats/directory.md.
+TEST(CatalogRecordTest, BytesAreAsDocumented) {
+  const CatalogRecord record{.state = State::kReady,
+                             .format = git::ObjectFormat::kSha256,
+                             .partition = PartitionId{0x0102},
+                             .default_branch = "refs/heads/main"};
+
+  EXPECT_EQ(HexEncode(record.Encode()), "0102020000000000000102726566732f68656164732f6d61696e");
+  EXPECT_EQ(CatalogRecord::Decode(record.Encode()).value(), record);
+}
+
+TEST(CatalogRecordTest, RefusesWhatItDidNotWrite) {
+  const std::string good = CatalogRecord{.partition = PartitionId{2}}.Encode();
+  ASSERT_TRUE(CatalogRecord::Decode(good));
+  const auto changed = [&](std::size_t at, char to) {
+    std::string bytes = good;
+    bytes[at] = to;
+    return bytes;
+  };
+
+  for (const std::string& bad : {std::string(), good.substr(0, 10), changed(0, 2), changed(1, 0),
+                                 changed(1, 4), changed(2, 0), changed(2, 3), changed(10, 1)}) {
+    const Result<CatalogRecord> decoded = CatalogRecord::Decode(bad);
+    ASSERT_FALSE(decoded) << HexEncode(bad);
+    EXPECT_EQ(decoded.error().code(), Code::kCorruption);
+  }
+}
+
+}  // namespace
+}  // namespace quorate::cluster

@@ -1,0 +1,163 @@
+#include "cluster/placement/hibernation.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "base/planted.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
+#include "cluster/partition/partition.h"
+#include "cluster/rpc/calls.h"
+#include "cluster/rpc/wait_for_call.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kTimeout(10);
+constexpr std::size_t kWokenMax = 150;  // In one round.
+// After the last request of a client here, unless idle repositories are closed earlier.
+constexpr std::chrono::nanoseconds kAwakeAtLeast = std::chrono::seconds(30);
+// The same on a node with too many open repositories. A Git command makes several requests.
+constexpr std::chrono::nanoseconds kAwakeIfCrowded = std::chrono::seconds(1);
+
+}  // namespace
+
+Hibernation::Hibernation(const Deps& deps) : deps_(deps), awake_(kAwakeAtLeast) {
+}
+
+void Hibernation::PutToSleep(std::chrono::nanoseconds unused_since) {
+  awake_ = std::min(kAwakeAtLeast, deps_.env.clock.Monotonic() - unused_since);
+  for (const std::string& name : deps_.repositories.ListUnused(unused_since)) {
+    TrySleep(name, unused_since, internal::kSleep);
+  }
+}
+
+void Hibernation::WakeForReturned() {
+  std::vector<PartitionId> woken;
+  {
+    const MutexLock lock(mutex_);
+    for (auto& [node, partitions] : left_behind_) {
+      while (!partitions.empty() && woken.size() < kWokenMax && deps_.links.IsAlive(node) &&
+             !deps_.health.FullAt(node)) {
+        woken.push_back(partitions.extract(partitions.begin()).value());
+      }
+    }
+  }
+  for (const PartitionId partition : woken) {
+    if (const std::optional<std::string> name = deps_.catalog.FindName(partition)) {
+      deps_.repositories.Open(*name, [](const auto&) {});
+    }
+  }
+}
+
+void Hibernation::MakeRoom() {
+  std::size_t surplus = deps_.repositories.CountSurplus();
+  if (surplus == 0) {
+    return;
+  }
+  const std::chrono::nanoseconds unused_since = deps_.env.clock.Monotonic() - kAwakeIfCrowded;
+  for (const std::string& name : deps_.repositories.ListUnused(unused_since)) {
+    const std::shared_ptr<Partition> partition = FindOpen(name);
+    if (partition == nullptr) {
+      continue;
+    }
+    const NodeId leader = NodeOf(partition->transactions().members().leader);
+    const bool sleeps =
+        leader == self()
+            ? TrySleep(name, unused_since, internal::kSleepEarly)
+            : deps_.links.IsAlive(leader) &&
+                  internal::WaitForCall(deps_.links, leader, peer::Channel::kCalls,
+                                        internal::kAskForSleep,
+                                        EncodeFields(internal::SleepRequest{
+                                            .partition = partition->id(), .applied = {}}),
+                                        kTimeout)
+                      .has_value();
+    if (sleeps && --surplus == 0) {
+      return;
+    }
+  }
+}
+
+std::shared_ptr<Partition> Hibernation::FindOpen(const std::string& name) const {
+  const std::optional<CatalogRecord> record = deps_.catalog.Find(name);
+  return record ? deps_.registry.Find(record->partition) : nullptr;
+}
+
+bool Hibernation::TrySleep(const std::string& name, std::chrono::nanoseconds unused_since,
+                           std::string_view method) {
+  const std::shared_ptr<Partition> partition = FindOpen(name);
+  if (partition == nullptr || !partition->transactions().status().leading ||
+      !partition->has_others() || deps_.repositories.IsUsedSince(name, unused_since) ||
+      !deps_.placement.IsStillComplete(partition->id())) {
+    return false;
+  }
+  const Partition::Group group = partition->DescribeGroup();
+  const bool everywhere =
+      std::ranges::all_of(group.progress, [&group](const consensus::PeerProgress& peer) {
+        return !peer.recent_active || peer.matched == group.last;
+      });
+  // The members are asked first, so that none is closed only to be opened again.
+  if (!group.leading || !group.settled || !everywhere || group.applied != group.last ||
+      !AllAgree(partition->id(), group, method, /*close=*/false) ||
+      !AllAgree(partition->id(), group, method, /*close=*/true)) {
+    return false;
+  }
+  for (const consensus::PeerProgress& peer : group.progress) {
+    if (peer.matched < group.last && !QUORATE_PLANTED(mistakes, forget_left_behind)) {
+      const MutexLock lock(mutex_);
+      left_behind_[NodeOf(peer.id)].insert(partition->id());
+    }
+  }
+  // If a client has come meanwhile, its requests wake the others.
+  const Status closed = deps_.repositories.CloseUnused(name, unused_since);
+  // OpenClosed() may have passed it by while it was open, because of a change that came now.
+  if (!deps_.placement.IsStillComplete(partition->id())) {
+    deps_.repositories.Open(name, [](const auto&) {});
+  }
+  return closed.has_value();
+}
+
+bool Hibernation::AllAgree(PartitionId partition, const Partition::Group& group,
+                           std::string_view method, bool close) {
+  const std::string request = EncodeFields(
+      internal::SleepRequest{.partition = partition, .applied = group.applied, .close = close});
+  return std::ranges::all_of(group.progress, [&](const consensus::PeerProgress& peer) {
+    const NodeId node = NodeOf(peer.id);
+    return node == self() || !deps_.links.IsAlive(node) ||
+           internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, method, request,
+                                 kTimeout)
+               .has_value();
+  });
+}
+
+Result<std::string> Hibernation::Answer(std::string_view method, const std::string& request) {
+  const auto call = DecodeFields<internal::SleepRequest>(request);
+  const auto partition = call ? deps_.registry.Find(call->partition) : std::shared_ptr<Partition>();
+  const std::optional<std::string> name =
+      call ? deps_.catalog.FindName(call->partition) : std::optional<std::string>();
+  if (partition == nullptr || !name) {
+    return std::string();  // It sleeps.
+  }
+  const std::chrono::nanoseconds before =
+      deps_.env.clock.Monotonic() - (method == internal::kSleep ? awake_.load() : kAwakeIfCrowded);
+  if (method == internal::kAskForSleep) {
+    return TrySleep(*name, before, internal::kSleepEarly)
+               ? std::string()
+               : Result<std::string>(Error(Code::kUnavailable, "the group stays awake"));
+  }
+  if (partition->transactions().status().applied < call->applied && !deps_.health.FullHere()) {
+    return Error(Code::kUnavailable, "this replica has not applied everything");
+  }
+  if (!call->close) {
+    return deps_.repositories.IsUsedSince(*name, before)
+               ? Result<std::string>(Error(Code::kUnavailable, "the repository is in use"))
+               : std::string();
+  }
+  QUORATE_TRY(deps_.repositories.CloseUnused(*name, before));
+  deps_.lagging.NoteAsleep(call->partition);
+  return std::string();
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,338 @@
+#include "cluster/replication/replica_provisioner.h"
+
+#include <algorithm>
+#include <chrono>
+#include <future>
+#include <thread>
+#include <utility>
+
+#include "base/planted.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
+#include "cluster/partition/partition.h"
+#include "cluster/rpc/calls.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr int kOpeningsMax = 2;
+constexpr int kCopiesMax = 2;
+constexpr std::chrono::seconds kNoticeTimeout(10);
+
+}  // namespace
+
+ReplicaProvisioner::ReplicaProvisioner(Deps deps)
+    : deps_(std::move(deps)),
+      openings_(deps_.env.storage, kOpeningsMax),
+      copies_(deps_.env.remote, kCopiesMax) {
+}
+
+// One piece of work for each partition. Messages that ask for more of it are repeated anyway.
+void ReplicaProvisioner::Start(PartitionId partition, Request request, Work work) {
+  {
+    const MutexLock lock(mutex_);
+    if (stopping_) {
+      return;
+    }
+    if (const auto [busy, is_new] = busy_.try_emplace(partition, request); !is_new) {
+      busy->second.by = request.by;
+      return;
+    }
+  }
+  openings_.Post([this, partition, work = std::move(work)] {
+    std::function<void()> copy = stopping_ ? nullptr : work();
+    if (copy == nullptr || !deps_.lagging.MayCopy(partition)) {
+      End(partition);
+      return;
+    }
+    copies_.Post([this, partition, copy = std::move(copy)] {
+      if (!stopping_) {
+        copy();
+      }
+      End(partition);
+    });
+  });
+}
+
+void ReplicaProvisioner::End(PartitionId partition) {
+  const MutexLock lock(mutex_);
+  busy_.erase(partition);
+  transfers_.erase(partition);
+  ended_.NotifyAll();
+}
+
+void ReplicaProvisioner::Wanted(raft::Message message) {
+  const PartitionId partition = message.partition;
+  const NodeId sender = NodeOf(message.from);
+  Start(partition, {.by = sender}, [this, message = std::move(message)] { return Open(message); });
+}
+
+std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
+  const PartitionId partition = message.partition;
+  const ReplicaId replica = message.to;
+  const ReplicaId from = message.from;
+  const std::optional<std::string> name = deps_.catalog.FindName(partition);
+  const std::optional<CatalogRecord> record =
+      name ? deps_.catalog.Find(*name) : std::optional<CatalogRecord>();
+  // This node's copy of the directory may be behind; or the repository was deleted, and the sender
+  // does not know it yet.
+  if (!record || record->state == CatalogRecord::State::kDeleting) {
+    return nullptr;
+  }
+  const log::LogStore& logs = *deps_.stores->logs;
+  const PartitionId number = deps_.records.StoredAs(partition);
+  const Result<log::Member> stored = logs.FindMember(number);
+  if (stored && stored->identity.replica == replica) {
+    // A group that sleeps wakes with the first vote that is asked for.
+    deps_.repositories.Open(*name, [this, message](const auto&) {
+      if (const std::shared_ptr<Partition> open = deps_.registry.Find(message.partition)) {
+        open->Step(message);
+      }
+    });
+    return nullptr;
+  }
+  const auto removed = logs.FindTombstone(number);
+  if (!stored && removed && *removed && **removed == replica) {
+    // It may not come back, because it has forgotten its votes.
+    deps_.links.Call(
+        NodeOf(from), peer::Channel::kCalls, std::string(internal::kReplicaIsGone),
+        EncodeFields(internal::DropReplicaRequest{.partition = partition, .replica = replica}),
+        kNoticeTimeout, [](const Result<std::string>&) {});
+    return nullptr;
+  }
+  if ((!stored && stored.error().code() != Code::kNotFound) || !removed ||
+      (stored && stored->identity.replica > replica) || (*removed && **removed >= replica)) {
+    return nullptr;  // Unreadable, or the message is for a replica that was removed.
+  }
+  if (!stored && !*removed && std::ranges::count(record->first_members, replica) > 0) {
+    Bootstrap(*name, *record, [this, partition](const Status& founded) {
+      if (!founded) {
+        deps_.env.logger.Warn("replica not created", {{"partition", partition.value},
+                                                      {"reason", founded.error().ToString()}});
+      }
+    });
+    return nullptr;
+  }
+  return [this, partition, replica, from] {
+    CopyAndInstall(partition, replica, NodeOf(from), Old::kSound);
+  };
+}
+
+void ReplicaProvisioner::Bootstrap(const std::string& name, const CatalogRecord& record,
+                                   Callback<Status> done) {
+  const auto self = std::ranges::find_if(record.first_members, [this](ReplicaId member) {
+    return NodeOf(member) == deps_.records.identity()->node;
+  });
+  if (self == record.first_members.end()) {
+    std::move(done)(Error(Code::kInvalidArgument, "this node is no member of the group"));
+    return;
+  }
+  Status written = Partition::Bootstrap(record.partition, *self, record.first_members,
+                                        *deps_.stores->logs, deps_.env.random);
+  if (!written) {
+    std::move(done)(std::move(written));
+    return;
+  }
+  deps_.repositories.Open(
+      name, [done = std::move(done)](const Result<std::shared_ptr<Repository>>& opened) mutable {
+        std::move(done)(opened ? Ok() : Status(opened.error()));
+      });
+}
+
+void ReplicaProvisioner::Behind(PartitionId partition, ReplicaId leader) {
+  deps_.lagging.NoteOffer(partition);
+  Start(partition, {.by = NodeOf(leader), .urgent = true},
+        [this, partition, leader]() -> std::function<void()> {
+          const PartitionId stored_as = deps_.records.StoredAs(partition);
+          const Result<log::Member> stored = deps_.stores->logs->FindMember(stored_as);
+          if (!stored) {
+            return nullptr;
+          }
+          return [this, partition, replica = stored->identity.replica, leader] {
+            CopyAndInstall(partition, replica, NodeOf(leader), Old::kSound);
+          };
+        });
+}
+
+// What it had acknowledged must be in the copy, so it is closed before the leader is asked.
+void ReplicaProvisioner::Damaged(PartitionId partition, ReplicaId leader) {
+  Start(partition, {.by = NodeOf(leader), .urgent = true},
+        [this, partition, leader]() -> std::function<void()> {
+          const std::optional<std::string> name = deps_.catalog.FindName(partition);
+          const Result<log::Member> stored =
+              deps_.stores->logs->FindMember(deps_.records.StoredAs(partition));
+          if (!stored || !name) {
+            return nullptr;
+          }
+          return [this, partition, name = *name, replica = stored->identity.replica, leader] {
+            const Error why(Code::kCorruption, "the replica is damaged, and is being replaced");
+            if (deps_.repositories.KeepClosed(name, why)) {
+              CopyAndInstall(partition, replica, NodeOf(leader), Old::kDamaged);
+            }
+          };
+        });
+}
+
+// Data under the partition's own id means that nothing was there before.
+PartitionId ReplicaProvisioner::NumberForCopy(PartitionId partition) const {
+  const PartitionId number = deps_.records.StoredAs(partition);
+  const auto removed = deps_.stores->logs->FindTombstone(number);
+  const bool used = deps_.stores->logs->FindMember(number).has_value() || !removed || *removed;
+  return used ? deps_.records.NumberOfNextCopy(partition) : number;
+}
+
+void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica, NodeId from,
+                                        Old old) {
+  const PartitionId number = NumberForCopy(partition);
+  deps_.env.logger.Info("copying a partition",
+                        {{"partition", partition.value}, {"from", from.value}});
+  const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
+  const Result<CopiedState> copied = Copy(partition, number, from, old);
+  if (!copied) {
+    deps_.env.logger.Warn("partition not copied", {{"partition", partition.value},
+                                                   {"from", from.value},
+                                                   {"reason", copied.error().ToString()}});
+    static_cast<void>(deps_.repositories.DestroyData(number));  // The next start does it, too.
+    return;
+  }
+  const std::optional<std::string> name = deps_.catalog.FindName(partition);
+  std::promise<Status> replaced;
+  if (name) {
+    deps_.repositories.Replace(
+        *name,
+        [&] {
+          return Replace({.partition = partition,
+                          .number = number,
+                          .replica = replica,
+                          .state = *copied,
+                          .damaged = old == Old::kDamaged});
+        },
+        [&replaced](Status status) { replaced.set_value(std::move(status)); });
+  } else {
+    replaced.set_value(Error(Code::kNotFound, "the repository was deleted"));
+  }
+  const Status installed = replaced.get_future().get();
+  const auto took = deps_.env.clock.Monotonic() - begun;
+  if (installed) {
+    deps_.lagging.NoteCopied(partition);
+    if (old == Old::kDamaged) {
+      deps_.events.Add("replaced its damaged replica of " + *name + " by a copy");
+    }
+    deps_.env.logger.Info(
+        "partition copied",
+        {{"partition", partition.value},
+         {"lsn", copied->position.lsn.value},
+         {"object_bytes", copied->object_bytes},
+         {"milliseconds", static_cast<std::uint64_t>(took / std::chrono::milliseconds(1))}});
+    deps_.repositories.Open(*name, [](const auto&) {});
+  } else {
+    deps_.env.logger.Warn("copy not used", {{"partition", partition.value},
+                                            {"reason", installed.error().ToString()}});
+    static_cast<void>(deps_.repositories.DestroyData(number));
+  }
+}
+
+Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, PartitionId number, NodeId from,
+                                             Old old) {
+  {
+    const MutexLock lock(mutex_);
+    transfers_.insert_or_assign(partition,
+                                TransferDescription{.partition = partition, .from = from});
+  }
+  const std::optional<std::string> name = deps_.catalog.FindName(partition);
+  const std::optional<CatalogRecord> record =
+      name ? deps_.catalog.Find(*name) : std::optional<CatalogRecord>();
+  if (!record) {
+    return Error(Code::kNotFound, "the repository was deleted");
+  }
+  // What is open has all objects that its log named.
+  std::shared_ptr<Partition> open = deps_.registry.Find(partition);
+  if (open != nullptr && (old == Old::kDamaged || open->transactions().status().fenced)) {
+    open = nullptr;
+  }
+  return CopyState({.partition = partition,
+                    .number = number,
+                    .from = from,
+                    .format = record->format,
+                    .old = std::move(open),
+                    .complete = old == Old::kDamaged,
+                    .cancelled = [this, partition,
+                                  from] { return stopping_ || HasBetterSource(partition, from); },
+                    .on_progress =
+                        [this, partition](std::uint64_t done, std::uint64_t all) {
+                          const MutexLock lock(mutex_);
+                          TransferDescription& transfer = transfers_[partition];
+                          transfer.bytes_done = done;
+                          transfer.bytes = all;
+                        },
+                    .on_piece =
+                        [this, partition](std::size_t bytes) {
+                          KeepPace(bytes);
+                          return CheckRoom(partition);
+                        }},
+                   deps_.env, *deps_.stores->store, deps_.data, deps_.links);
+}
+
+// A copy waits for a source that may come back. But the next leader may need this replica to commit anything, or
+// another one that waits in line.
+bool ReplicaProvisioner::HasBetterSource(PartitionId partition, NodeId from) const {
+  if (deps_.links.IsAlive(from) || QUORATE_PLANTED(mistakes, wait_for_lost_source)) {
+    return false;
+  }
+  const MutexLock lock(mutex_);
+  return busy_.at(partition).by != from &&
+         std::ranges::any_of(busy_, [](const auto& one) { return one.second.urgent; });
+}
+
+void ReplicaProvisioner::KeepPace(std::size_t bytes) {
+  constexpr std::chrono::nanoseconds kNapMax = std::chrono::milliseconds(100);
+  const env::Clock& clock = deps_.env.clock;
+  const std::chrono::nanoseconds until = pace_.Add(bytes, clock.Monotonic());
+  while (!stopping_ && clock.Monotonic() < until) {
+    std::this_thread::sleep_for(std::min(kNapMax, until - clock.Monotonic()));
+  }
+}
+
+Status ReplicaProvisioner::CheckRoom(PartitionId partition) {
+  deps_.guard.Sample();
+  const std::uint64_t spare = deps_.lagging.RoomForCopy(partition);
+  MutexLock lock(mutex_);
+  const TransferDescription copy = transfers_[partition];
+  lock.Unlock();
+  if (copy.bytes - std::min(copy.bytes, copy.bytes_done) <= spare) {
+    return Ok();
+  }
+  deps_.lagging.NoteTooLarge(partition, copy.bytes);
+  deps_.events.Add("had no room for a copy of partition " + std::to_string(partition.value));
+  return Error(Code::kResourceExhausted,
+               "the disk has no room for " + std::to_string(copy.bytes) + " bytes");
+}
+
+Status ReplicaProvisioner::Replace(const ReplicaSwitch& change) {
+  const PartitionId before = deps_.records.StoredAs(change.partition);
+  QUORATE_TRY(SwitchReplica(change, *deps_.stores->logs, deps_.records, deps_.env.random));
+  if (before != change.number && !change.damaged) {
+    // The next start removes what is left over.
+    static_cast<void>(deps_.repositories.DestroyData(before));
+  }
+  return Ok();
+}
+
+std::vector<TransferDescription> ReplicaProvisioner::Transfers() const {
+  const MutexLock lock(mutex_);
+  std::vector<TransferDescription> transfers;
+  for (const auto& [partition, transfer] : transfers_) {
+    transfers.push_back(transfer);
+  }
+  return transfers;
+}
+
+void ReplicaProvisioner::Stop() {
+  stopping_ = true;
+  const MutexLock lock(mutex_);
+  while (!busy_.empty()) {
+    ended_.Wait(mutex_);
+  }
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,116 @@
+// ReplicaProvisioner gives this node the replicas that other nodes expect of it.
+//
+// Replicas begin with a message: a member of a group writes to a replica that is closed here, or that
+// does not exist yet. The keeper then opens it, creates it as one of the group's first, or copies its
+// state from the sender. It also replaces replicas that lack entries which the others have dropped.
+//
+//   message for ──► open                      its data is here
+//   a replica      create, open               the directory names it among the first members
+//   that is not    copy, install, open        otherwise
+//   open
+//
+// A replica with data is never removed on the word of a message.
+//
+// Safe from any thread. Two copies run at once, on the pool for work that waits for other nodes. The
+// others wait in order. Meanwhile replicas open on the storage pool.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "cluster/common/limited_pool.h"
+#include "cluster/common/node_env.h"
+#include "cluster/common/node_events.h"
+#include "cluster/disk/data_directory.h"
+#include "cluster/disk/local_records.h"
+#include "cluster/meta/catalog.h"
+#include "cluster/partition/lagging_replicas.h"
+#include "cluster/replication/checkpoint_copy.h"
+#include "cluster/replication/rate_limiter.h"
+#include "cluster/replication/replica_switch.h"
+#include "cluster/repositories/repositories.h"
+#include "peer/links.h"
+#include "raft/transport.h"
+
+namespace quorate::cluster {
+
+class ReplicaProvisioner {
+ public:
+  // All outlive it.
+  struct Deps {
+    const NodeEnv& env;
+    std::shared_ptr<const NodeStores> stores;
+    DataDirectory& data;
+    LocalRecords& records;
+    Catalog& catalog;
+    Repositories& repositories;
+    peer::Links& links;
+    const PartitionRegistry& registry;
+    const DiskGuard& guard;
+    LaggingReplicas& lagging;
+    NodeEvents& events;
+    std::uint64_t copy_bytes_per_second;  // NodeOptions
+  };
+
+  explicit ReplicaProvisioner(Deps deps);
+
+  ReplicaProvisioner(const ReplicaProvisioner&) = delete;
+  ReplicaProvisioner& operator=(const ReplicaProvisioner&) = delete;
+
+  // A message for a replica that is not open here. It gets the message when it is, unless it has to be
+  // copied first.
+  void Wanted(raft::Message message);
+  // The open replica lacks entries that `leader` has dropped.
+  void Behind(PartitionId partition, ReplicaId leader);
+  // The replica is damaged: closes it, and copies the state of `leader`.
+  void Damaged(PartitionId partition, ReplicaId leader);
+  // This node is one of the first members of the new group behind `name`, which its directory has.
+  // Blocks for a synced write; `done` runs when the replica is open.
+  void Bootstrap(const std::string& name, const CatalogRecord& record, Callback<Status> done);
+
+  std::vector<TransferDescription> Transfers() const;
+
+  // Ends copies under way. Blocks.
+  void Stop();
+
+ private:
+  enum class Old : std::uint8_t { kSound, kDamaged };
+  struct Request {
+    NodeId by;
+    bool urgent = false;  // The replica exists, so its group may count on it.
+  };
+
+  // Runs on the storage pool. Returns the copy that has to be made next, if any.
+  using Work = std::function<std::function<void()>()>;
+  void Start(PartitionId partition, Request request, Work work);
+  void End(PartitionId partition);
+  std::function<void()> Open(const raft::Message& message);
+  void CopyAndInstall(PartitionId partition, ReplicaId replica, NodeId from, Old old);
+  Result<CopiedState> Copy(PartitionId partition, PartitionId number, NodeId from, Old old);
+  bool HasBetterSource(PartitionId partition, NodeId from) const;
+  void KeepPace(std::size_t bytes);
+  Status CheckRoom(PartitionId partition);
+  Status Replace(const ReplicaSwitch& change);
+  PartitionId NumberForCopy(PartitionId partition) const;
+
+  const Deps deps_;
+  LimitedPool openings_;
+  LimitedPool copies_;
+  RateLimiter pace_{deps_.copy_bytes_per_second};
+  std::atomic<bool> stopping_{false};
+
+  mutable Mutex mutex_;  // Guards what follows.
+  Condition ended_;
+  // `by` is the node that has asked last.
+  std::map<PartitionId, Request> busy_ QUORATE_GUARDED_BY(mutex_);
+  std::map<PartitionId, TransferDescription> transfers_ QUORATE_GUARDED_BY(mutex_);
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,245 @@
+#include "cluster/repositories/replica_locator.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include "base/bytes.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/common/tickets.h"
+#include "cluster/repositories/open_repository.h"
+#include "cluster/rpc/refer_call.h"
+#include "proto/refer.pb.h"
+
+namespace quorate::cluster {
+namespace {
+
+// The other node may have to open its replica.
+constexpr std::chrono::seconds kTimeout(5);
+constexpr std::size_t kAnsweredMax = 10'000;
+
+class ReferredRepository final : public NoLocalReplica {
+ public:
+  ReferredRepository(ReplicaLocator& referrals, std::string name)
+      : referrals_(referrals), name_(std::move(name)) {}
+
+  void Refer(const ReferredClient& client, const std::vector<NodeId>& failed,
+             Callback<Result<Referral>> done) const override {
+    referrals_.Ask(name_, client, failed, std::move(done));
+  }
+  bool IsAlive(NodeId node) const override { return referrals_.IsAlive(node); }
+
+ private:
+  ReplicaLocator& referrals_;
+  const std::string name_;
+};
+
+struct ReferQuestion {
+  std::string repository;
+  ReferredClient client;
+};
+
+std::string EncodeQuestion(std::string_view method, const ReferQuestion& question) {
+  if (method == internal::kRefer) {
+    return EncodeFields(
+        internal::ReferCall{.repository = question.repository, .client = question.client.actor});
+  }
+  proto::ReferRequest request;
+  request.set_repository(question.repository);
+  request.set_actor(question.client.actor);
+  request.set_caller(question.client.caller);
+  return request.SerializeAsString();
+}
+
+std::optional<ReferQuestion> DecodeQuestion(std::string_view method, const std::string& bytes) {
+  if (method == internal::kRefer) {
+    const auto call = DecodeFields<internal::ReferCall>(bytes);
+    return call ? std::optional(ReferQuestion{call->repository, {.actor = call->client}})
+                : std::nullopt;
+  }
+  proto::ReferRequest request;
+  if (!request.ParseFromString(bytes)) {
+    return std::nullopt;
+  }
+  return ReferQuestion{request.repository(), {request.actor(), request.caller()}};
+}
+
+std::string EncodeReferral(std::string_view method, const Referral& referral) {
+  if (method == internal::kRefer) {
+    const std::string tls = referral.certificate.empty() ? "" : "#" + referral.certificate;
+    return EncodeFields(internal::ReferAnswer{referral.http_address + tls, referral.ticket});
+  }
+  proto::ReferResponse response;
+  response.set_http_address(referral.http_address);
+  response.set_certificate(referral.certificate);
+  response.set_ticket(referral.ticket);
+  return response.SerializeAsString();
+}
+
+std::optional<Referral> DecodeReferral(std::string_view method, NodeId node,
+                                       const std::string& bytes) {
+  if (method == internal::kRefer) {
+    const auto answer = DecodeFields<internal::ReferAnswer>(bytes);
+    if (!answer) {
+      return std::nullopt;
+    }
+    const std::string& address = answer->http_address;
+    const std::size_t end = std::min(address.find('#'), address.size());
+    return Referral{node, address.substr(0, end), address.substr(std::min(end + 1, address.size())),
+                    answer->ticket};
+  }
+  proto::ReferResponse response;
+  if (!response.ParseFromString(bytes)) {
+    return std::nullopt;
+  }
+  return Referral{node, response.http_address(), response.certificate(), response.ticket()};
+}
+
+}  // namespace
+
+const NoLocalReplica* NoLocalReplicaOf(const Error& error) {
+  return dynamic_cast<const NoLocalReplica*>(error.detail());
+}
+
+Repositories::FindDone ReplicaLocator::Wrap(const std::string& name, Repositories::FindDone done) {
+  return [this, name, done = std::move(done)](Result<std::shared_ptr<Repository>> found) mutable {
+    if (found && deps_.lagging.Lags((*found)->partition())) {
+      found = internal::NoReplicaHere();
+    }
+    if (!found && internal::IsNoReplica(found.error())) {
+      found =
+          std::move(found).error().WithDetail(std::make_shared<ReferredRepository>(*this, name));
+    }
+    std::move(done)(std::move(found));
+  };
+}
+
+void ReplicaLocator::Ask(const std::string& name, const ReferredClient& client,
+                         const std::vector<NodeId>& failed, Callback<Result<Referral>> done) {
+  auto asking = std::make_shared<Asking>();
+  asking->name = name;
+  asking->method =
+      deps_.version.in_use() >= kVersionOfServiceLayer ? internal::kReferCaller : internal::kRefer;
+  asking->request = EncodeQuestion(asking->method, {.repository = name, .client = client});
+  asking->nodes = NodesFor(name, failed);
+  asking->done = std::move(done);
+  AskNext(asking);
+}
+
+// The first members are only where the group began, so all other nodes are asked after them.
+std::deque<NodeId> ReplicaLocator::NodesFor(const std::string& name,
+                                            const std::vector<NodeId>& failed) const {
+  std::vector<NodeId> likely;
+  if (const std::optional<CatalogRecord> record = deps_.catalog.Find(name)) {
+    likely = NodesOf(record->first_members);
+  }
+  {
+    const MutexLock lock(mutex_);
+    if (const auto found = answered_.find(name); found != answered_.end()) {
+      likely.insert(likely.begin(), found->second);
+    }
+  }
+  std::deque<NodeId> nodes;
+  for (const auto& [node, record] : deps_.nodes.List()) {
+    if (record.state != NodeRecord::State::kRemoved && deps_.links.IsAlive(node) &&
+        std::ranges::count(failed, node) == 0) {
+      nodes.push_back(node);
+    }
+  }
+  std::ranges::stable_sort(nodes, {}, [&likely](NodeId node) {
+    return std::ranges::find(likely, node) - likely.begin();
+  });
+  return nodes;
+}
+
+void ReplicaLocator::AskNext(const std::shared_ptr<Asking>& asking) {
+  if (stopping_ || asking->nodes.empty()) {
+    std::move(asking->done)(
+        Error(Code::kUnavailable,
+              fmt::format("this node has no replica of {}, and no node that has one answers",
+                          asking->name)));
+    return;
+  }
+  const NodeId node = asking->nodes.front();
+  asking->nodes.pop_front();
+  deps_.links.Call(node, peer::Channel::kCalls, std::string(asking->method), asking->request,
+                   kTimeout, [this, node, asking](Result<std::string> result) {
+                     auto referral =
+                         result ? DecodeReferral(asking->method, node, *result) : std::nullopt;
+                     if (referral) {
+                       Remember(asking->name, node);
+                       std::move(asking->done)(*std::move(referral));
+                     } else if (!result && result.error().code() == Code::kNotFound) {
+                       std::move(asking->done)(std::move(result).error());  // Deleted just now.
+                     } else {
+                       AskNext(asking);
+                     }
+                   });
+}
+
+void ReplicaLocator::Remember(const std::string& name, NodeId node) {
+  const MutexLock lock(mutex_);
+  if (answered_.size() >= kAnsweredMax) {
+    answered_.clear();
+  }
+  answered_.insert_or_assign(name, node);
+}
+
+void ReplicaLocator::Answer(std::string_view method, const std::string& request,
+                            Callback<Result<std::string>> answer) {
+  const std::optional<ReferQuestion> question = DecodeQuestion(method, request);
+  if (!question) {
+    std::move(answer)(Error(Code::kInvalidArgument, "the call refer cannot be read"));
+    return;
+  }
+  Find(question->repository,
+       [this, method = std::string(method), client = question->client,
+        answer = std::move(answer)](const Result<std::shared_ptr<Repository>>& found) mutable {
+         const Result<Referral> referral =
+             found ? Admit(**found, std::move(client)) : found.error();
+         std::move(answer)(referral ? Result<std::string>(EncodeReferral(method, *referral))
+                                    : referral.error());
+       });
+}
+
+Result<Referral> ReplicaLocator::Admit(Repository& repository, ReferredClient client) {
+  Referral self = deps_.self();
+  if (self.http_address.empty()) {
+    return Error(Code::kUnavailable, "the node is starting");
+  }
+  if (deps_.lagging.Lags(repository.partition())) {
+    return internal::NoReplicaHere();
+  }
+  std::string random;
+  AppendBigEndian64(random, deps_.random.Next());
+  AppendBigEndian64(random, deps_.random.Next());
+  self.ticket = HexEncode(random);
+  dynamic_cast<Tickets&>(repository).Issue(self.ticket, std::move(client), deps_.clock.Monotonic());
+  return self;
+}
+
+std::optional<ReferredClient> RedeemTicket(Repository& repository, std::string_view ticket,
+                                           std::chrono::nanoseconds now) {
+  return dynamic_cast<Tickets&>(repository).Redeem(ticket, now);
+}
+
+// The node that asks may have heard of the repository earlier.
+void ReplicaLocator::Find(const std::string& name, Repositories::FindDone done) {
+  if (deps_.catalog.Find(name)) {
+    deps_.repositories.Find(name, std::move(done));
+    return;
+  }
+  deps_.meta.ReadSnapshot(
+      [this, name, done = std::move(done)](const Result<txn::Snapshot>& current) mutable {
+        if (current) {
+          deps_.repositories.Find(name, std::move(done));
+        } else {
+          deps_.repositories.Refuse(std::move(done), current.error());
+        }
+      });
+}
+
+}  // namespace quorate::cluster

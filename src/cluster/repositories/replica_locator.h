@@ -1,0 +1,92 @@
+// ReplicaLocator finds nodes for requests about repositories of which this node has no replica.
+//
+//   this node    Wrap()     gives the error "no replica here" its detail, an NoLocalReplica
+//                Ask()      asks other nodes in turn, those first that probably have a replica
+//   other node   Answer()   opens its replica, and answers with its address for HTTP and a ticket
+//
+// Safe from any thread. Nothing blocks.
+#pragma once
+
+#include <atomic>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/callback.h"
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "cluster/common/no_local_replica.h"
+#include "cluster/meta/catalog.h"
+#include "cluster/meta/cluster_version.h"
+#include "cluster/meta/node_table.h"
+#include "cluster/partition/lagging_replicas.h"
+#include "cluster/repositories/repositories.h"
+#include "env/clock.h"
+#include "env/random.h"
+#include "peer/links.h"
+
+namespace quorate::cluster {
+
+class ReplicaLocator {
+ public:
+  // All references outlive it.
+  struct Deps {
+    env::Random& random;
+    const env::Clock& clock;
+    const ClusterVersion& version;
+    const Catalog& catalog;
+    const NodeTable& nodes;
+    txn::TransactionManager& meta;
+    Repositories& repositories;
+    const LaggingReplicas& lagging;
+    peer::Links& links;
+    // Where this node takes requests; without an address while it does not listen.
+    std::function<Referral()> self;
+  };
+
+  explicit ReplicaLocator(Deps deps) : deps_(std::move(deps)) {}
+
+  ReplicaLocator(const ReplicaLocator&) = delete;
+  ReplicaLocator& operator=(const ReplicaLocator&) = delete;
+
+  // Returns a callback that calls `done`, with an NoLocalReplica if only other nodes have a replica.
+  Repositories::FindDone Wrap(const std::string& name, Repositories::FindDone done);
+  // NoLocalReplica::Refer().
+  void Ask(const std::string& name, const ReferredClient& client, const std::vector<NodeId>& failed,
+           Callback<Result<Referral>> done);
+  bool IsAlive(NodeId node) const { return deps_.links.IsAlive(node); }
+  // The calls kRefer and kReferCaller.
+  void Answer(std::string_view method, const std::string& request,
+              Callback<Result<std::string>> answer);
+
+  // Asks no more nodes. Before the links stop.
+  void Stop() { stopping_ = true; }
+
+ private:
+  struct Asking {
+    std::string name;
+    std::string_view method;
+    std::string request;
+    std::deque<NodeId> nodes;  // That are still to be asked.
+    Callback<Result<Referral>> done;
+  };
+
+  std::deque<NodeId> NodesFor(const std::string& name, const std::vector<NodeId>& failed) const;
+  void AskNext(const std::shared_ptr<Asking>& asking);
+  void Remember(const std::string& name, NodeId node);
+  void Find(const std::string& name, Repositories::FindDone done);
+  Result<Referral> Admit(Repository& repository, ReferredClient client);
+
+  const Deps deps_;
+  std::atomic<bool> stopping_{false};
+
+  mutable Mutex mutex_;  // Guards answered_.
+  std::map<std::string, NodeId> answered_
+      QUORATE_GUARDED_BY(mutex_);  // The node that had a replica last, by repository.
+};
+
+}  // namespace quorate::cluster

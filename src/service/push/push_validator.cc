@@ -1,0 +1,232 @@
+#include "service/push/push_validator.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/bytes.h"
+#include "git/push_report.h"
+#include "git/ref_name.h"
+#include "service/push/default_branch.h"
+#include "service/push/push_policy.h"
+#include "service/repository_settings.h"
+
+namespace quorate::service {
+
+namespace reason = git::reason;
+
+// Deletions are judged last: the default branch may be deleted if this push has another branch that
+// can replace it.
+Status PushValidator::Run() {
+  auto info = QUORATE_TRY(snapshot_.FindRepository(repository_.id()));
+  if (!info.has_value()) {
+    return Error(Code::kNotFound, "no repository " + repository_.name());
+  }
+  head_ = std::move(info->head);
+  settings_ = QUORATE_TRY(ReadSettings(snapshot_, repository_.id()));
+  rules_.emplace(settings_->push_rules,
+                 git::PushRuleJudge::Objects{
+                     .find = [this](const auto& id) { return receiver_->Find(id); },
+                     .new_size = [this](const auto& id) { return receiver_->SizeIfNew(id); }});
+  verdicts_.resize(request_.commands.size());
+  QUORATE_TRY(JudgeCommits());
+  QUORATE_TRY(JudgeAll(/*deletions=*/false));
+
+  std::optional<std::string> chosen = ChooseBranch();
+  const bool refuses =
+      settings_->deny_delete_current == git::RepositorySettings::DenyAction::kRefuse;
+  protected_branch_ = chosen && !refuses ? "" : head_.symref;
+  QUORATE_TRY(JudgeAll(/*deletions=*/true));
+
+  if (chosen && DeletesHead()) {
+    head_move_ = {.branch = *std::move(chosen), .replaces = true};
+  } else if (chosen && *chosen != head_.symref && QUORATE_TRY(HasNoDefaultBranch())) {
+    // The first push decides what the default branch is called.
+    head_move_ = {.branch = *std::move(chosen), .replaces = false};
+  } else {
+    using DenyAction = git::RepositorySettings::DenyAction;
+    const DenyAction deletion = settings_->deny_delete_current;
+    may_lack_branches_ =
+        chosen && (deletion == DenyAction::kIgnore || deletion == DenyAction::kWarn);
+  }
+  return Ok();
+}
+
+Status PushValidator::JudgeAll(bool deletions) {
+  for (std::size_t i = 0; i < verdicts_.size(); ++i) {
+    const git::PushCommand& command = request_.commands[i];
+    if (command.deletes() == deletions) {
+      verdicts_[i].refusal = QUORATE_TRY(Judge(command, verdicts_[i]));
+    }
+  }
+  return Ok();
+}
+
+Result<std::string> PushValidator::Judge(const git::PushCommand& command, Verdict& verdict) {
+  if (command.repeats) {
+    return std::string(reason::kMultipleUpdates);
+  }
+  if (std::string refusal = JudgeName(command); !refusal.empty()) {
+    return refusal;
+  }
+  if (command.ref.starts_with(kReservedRefPrefix)) {
+    return std::string(command.deletes() ? reason::kDeletingHiddenRef : reason::kHiddenRef);
+  }
+  if (!command.deletes()) {
+    if (std::string refusal = QUORATE_TRY(JudgeTarget(command, verdict)); !refusal.empty()) {
+      return refusal;
+    }
+  } else if (command.old_id.IsZero() && !settings_->hidden_from_pushes.Hides(command.ref) &&
+             !QUORATE_TRY(snapshot_.FindRef(repository_.id(), command.ref)).has_value()) {
+    // Only without an old value. Otherwise the transaction compares it, so that the second of two
+    // concurrent deletions is refused.
+    messages_ += "warning: deleting a non-existent ref\n";
+    verdict.needless = true;
+    return std::string();
+  }
+  if (std::string refusal = QUORATE_TRY(JudgeByProtection(command)); !refusal.empty()) {
+    return refusal;
+  }
+  if (std::string refusal = QUORATE_TRY(JudgeByRules(command)); !refusal.empty()) {
+    return refusal;
+  }
+  return JudgeBySettings(command);
+}
+
+Result<std::string> PushValidator::JudgeByRules(const git::PushCommand& command) {
+  constexpr std::string_view kBranches = "refs/heads/";
+  if (command.deletes()) {
+    return std::string();
+  }
+  const std::string branch =
+      command.ref.starts_with(kBranches) ? command.ref.substr(kBranches.size()) : "";
+  if (command.old_id.IsZero() && !branch.empty()) {
+    if (std::string refusal = rules_->RefusalOfBranch(branch); !refusal.empty()) {
+      return refusal;
+    }
+  }
+  return std::string(commits_allowed_ ? "" : "a commit of this push breaks a rule");
+}
+
+// All commits of the push, whatever else is wrong with it: what the repository has taken in once is not new at the
+// next push.
+Status PushValidator::JudgeCommits() {
+  if (!settings_->push_rules.judge_commits() || receiver_ == nullptr) {
+    return Ok();
+  }
+  git::PushRuleJudge& judge = *rules_;
+  for (const git::PushCommand& command : request_.commands) {
+    if (!command.deletes()) {
+      const bool allowed = QUORATE_TRY(judge.Allows(command.new_id));
+      commits_allowed_ = commits_allowed_ && allowed;
+    }
+  }
+  const auto judge_object = [&](const git::ObjectId& id, git::ObjectType type,
+                                std::uint64_t size) -> Status {
+    commits_allowed_ = commits_allowed_ && QUORATE_TRY(judge.AllowsObject(id, type, size));
+    return Ok();
+  };
+  if (commits_allowed_) {
+    QUORATE_TRY(receiver_->ForEachObject(judge_object));
+  }
+  messages_ += judge.lines();
+  return Ok();
+}
+
+Result<std::string> PushValidator::JudgeByProtection(const git::PushCommand& command) {
+  const auto forces = [this, &command]() -> Result<bool> {
+    if (command.old_id.IsZero()) {
+      return false;
+    }
+    if (command.ref.starts_with("refs/tags/")) {  // As in Git, every move of a tag is forced.
+      return command.old_id != command.new_id;
+    }
+    const Result<bool> forward = receiver_->IsAncestor(command.old_id, command.new_id);
+    if (forward || forward.error().code() != Code::kNotFound) {
+      return forward ? Result<bool>(!*forward) : forward;
+    }
+    // One of them is no commit, such as an annotated tag. Without the old value the transaction refuses the
+    // command as a conflict.
+    const auto old = QUORATE_TRY(receiver_->Find(command.old_id));
+    return old.has_value();
+  };
+  return git::JudgeProtection(settings_->protections,
+                              {.ref = command.ref, .deletes = command.deletes(), .forces = forces},
+                              is_among_);
+}
+
+// A push may delete references whose names it could not create today.
+std::string PushValidator::JudgeName(const git::PushCommand& command) {
+  const bool refused = !git::IsValidRefName(command.ref) ||
+                       (!command.deletes() && git::IsOneLevelRefName(command.ref));
+  if (refused) {
+    messages_ +=
+        fmt::format("error: refusing to update funny ref '{}' remotely\n", Printable(command.ref));
+    return std::string(reason::kFunnyRefName);
+  }
+  if (!command.deletes() && git::HasLongRefComponent(command.ref)) {
+    return fmt::format("a component of the name is longer than {} bytes",
+                       git::kRefComponentBytesMax);
+  }
+  return std::string();
+}
+
+Result<std::string> PushValidator::JudgeTarget(const git::PushCommand& command, Verdict& verdict) {
+  QUORATE_CHECK(receiver_ != nullptr);
+  const Result<git::PackReceiver::Target> target = receiver_->Resolve(command.new_id);
+  if (!target && target.error().code() == Code::kNotFound) {
+    return std::string(reason::kMissingNecessaryObjects);
+  }
+  if (!target) {
+    return Error(target.error());
+  }
+  if (command.ref.starts_with("refs/heads/") && target->type != git::ObjectType::kCommit) {
+    messages_ += fmt::format(
+        "error: cannot update ref '{0}': trying to write non-commit object {1} to branch '{0}'\n",
+        command.ref, command.new_id.ToHex());
+    return std::string(reason::kFailedToUpdateRef);
+  }
+  verdict.peeled = target->peeled;
+  return std::string();
+}
+
+Result<std::string> PushValidator::JudgeBySettings(const git::PushCommand& command) {
+  const IsAncestor is_ancestor = [this](const git::ObjectId& ancestor,
+                                        const git::ObjectId& descendant) {
+    return receiver_->IsAncestor(ancestor, descendant);  // Only updates need it; they have a pack.
+  };
+  const PolicyVerdict verdict =
+      QUORATE_TRY(JudgeByPolicy(*settings_, command, protected_branch_, is_ancestor));
+  messages_ += verdict.message;
+  return std::string(verdict.refusal);
+}
+
+// Chooses a default branch among those that this push creates or moves.
+std::optional<std::string> PushValidator::ChooseBranch() const {
+  std::vector<std::string_view> pushed;
+  for (std::size_t i = 0; i < verdicts_.size(); ++i) {
+    if (!request_.commands[i].deletes() && verdicts_[i].refusal.empty()) {
+      pushed.push_back(request_.commands[i].ref);
+    }
+  }
+  return ChooseDefaultBranch(pushed);
+}
+
+bool PushValidator::DeletesHead() const {
+  for (std::size_t i = 0; i < verdicts_.size(); ++i) {
+    const git::PushCommand& command = request_.commands[i];
+    if (command.deletes() && command.ref == head_.symref && verdicts_[i].refusal.empty() &&
+        !verdicts_[i].needless) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// Returns whether the repository has no branch and HEAD still has its initial value.
+Result<bool> PushValidator::HasNoDefaultBranch() const {
+  return head_.symref == cluster::CreateRepositoryOptions().default_branch &&
+         !QUORATE_TRY(HasBranches(snapshot_, repository_.id()));
+}
+
+}  // namespace quorate::service

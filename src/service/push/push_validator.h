@@ -1,0 +1,98 @@
+// PushValidator: decides which commands of a push are allowed. It checks the names of the references,
+// the objects that they will point at, and the repository's settings. It also decides where HEAD
+// points afterwards. It does not compare old values: the transaction does that when it commits.
+//
+// Used by one thread. Blocks on reads of the store.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "cluster/node.h"
+#include "git/push_request.h"
+#include "git/repository_settings.h"
+#include "objects/object_store.h"
+#include "txn/snapshot.h"
+
+namespace quorate::service {
+
+// Quorate's own references. Clients cannot write them.
+inline constexpr std::string_view kReservedRefPrefix = "refs/quorate/";
+
+class PushValidator {
+ public:
+  struct Verdict {
+    std::string refusal{};                  // Empty: the command is allowed.
+    bool needless = false;                  // Allowed, but there is nothing to do.
+    std::optional<git::ObjectId> peeled{};  // What an annotated tag finally points at.
+  };
+  struct HeadMove {
+    std::string branch;
+    bool replaces = false;  // The push deletes the branch that HEAD points at.
+  };
+
+  // Whether the one who pushes is among these users and groups.
+  using IsAmong = std::function<bool(const git::RefProtection::Holders& holders)>;
+
+  // All arguments outlive the judge. `receiver` holds the pack; null if the push has none.
+  PushValidator(const cluster::Repository& repository, const txn::Snapshot& snapshot,
+                git::PackReceiver* receiver, const git::PushRequest& request,
+                const IsAmong& is_among)
+      : repository_(repository),
+        snapshot_(snapshot),
+        receiver_(receiver),
+        request_(request),
+        is_among_(is_among) {}
+
+  // Judges all commands. Call it once, before the functions below. Fails if the repository is gone
+  // or damaged.
+  Status Run();
+
+  // The repository's settings in the snapshot.
+  const git::RepositorySettings& settings() const { return *settings_; }
+  // In the order of the commands.
+  const std::vector<Verdict>& verdicts() const { return verdicts_; }
+  // HEAD in the snapshot, and where it moves, if it does.
+  const txn::RefValue& head() const { return head_; }
+  const std::optional<HeadMove>& head_move() const { return head_move_; }
+  // HEAD stays, because there are branches. But they may have been deleted since, and then it would move.
+  bool may_lack_branches() const { return may_lack_branches_; }
+  const std::string& messages() const { return messages_; }  // For side band 2.
+
+ private:
+  Result<std::string> Judge(const git::PushCommand& command, Verdict& verdict);
+  std::string JudgeName(const git::PushCommand& command);
+  Result<std::string> JudgeTarget(const git::PushCommand& command, Verdict& verdict);
+  Status JudgeCommits();
+  Result<std::string> JudgeByRules(const git::PushCommand& command);
+  Result<std::string> JudgeByProtection(const git::PushCommand& command);
+  Result<std::string> JudgeBySettings(const git::PushCommand& command);
+  Status JudgeAll(bool deletions);
+  std::optional<std::string> ChooseBranch() const;
+  bool DeletesHead() const;
+  Result<bool> HasNoDefaultBranch() const;
+
+  const cluster::Repository& repository_;
+  const txn::Snapshot& snapshot_;
+  git::PackReceiver* const receiver_;
+  const git::PushRequest& request_;
+  const IsAmong& is_among_;
+
+  git::SharedSettings settings_;
+  std::optional<git::PushRuleJudge> rules_;
+  bool commits_allowed_ = true;  // By the rules of the repository.
+  txn::RefValue head_;
+  // What deletions treat as the current branch. Empty if HEAD is detached, or can move to another
+  // branch of this push.
+  std::string protected_branch_;
+  std::vector<Verdict> verdicts_;
+  std::optional<HeadMove> head_move_;
+  bool may_lack_branches_ = false;
+  std::string messages_;
+};
+
+}  // namespace quorate::service

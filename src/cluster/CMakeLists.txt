@@ -3,6 +3,7 @@ find_package(nlohmann_json REQUIRED)
 quorate_module(cluster
   HEADERS
     cluster_admin.h
+    cluster_services.h
     cluster_status.h
     common/descriptions.h
     common/limited_pool.h
@@ -10,9 +11,11 @@ quorate_module(cluster
     common/node_env.h
     common/node_events.h
     common/node_options.h
+    common/periodic_tasks.h
     common/replica_ids.h
     common/repository.h
     common/storage.h
+    common/task_group.h
     common/tickets.h
     common/unsafe_options.h
     common/versions.h
@@ -27,6 +30,7 @@ quorate_module(cluster
     housekeeping/object_tasks.h
     housekeeping/prune_due.h
     internal/node_impl.h
+    joiner.h
     liveness/accepted_links.h
     liveness/leader_contact.h
     liveness/node_addresses.h
@@ -37,32 +41,39 @@ quorate_module(cluster
     meta/cluster_version.h
     meta/node_table.h
     meta/version_rise.h
+    meta_copier.h
     node.h
     other_nodes.h
+    own_identity.h
     partition/group_link.h
     partition/group_survey.h
     partition/lagging_replicas.h
     partition/object_syncer.h
     partition/partition.h
+    partition/partition_calls.h
     partition/partition_registry.h
     partition/partition_times.h
     placement/balance_plan.h
     placement/balancer.h
+    placement/first_members.h
     placement/hibernation.h
     placement/manual_moves.h
     placement/member_plan.h
     placement/move_plan.h
     placement/placement.h
     placement/replica_sizes.h
+    raft_router.h
     recovery/damaged_log.h
     recovery/live_recovery.h
     recovery/recovery.h
     recovery/recovery_file.h
+    replication/catalog_notices.h
     replication/checkpoint_client.h
     replication/checkpoint_copy.h
     replication/checkpoint_source.h
     replication/rate_limiter.h
     replication/replica_checks.h
+    replication/replica_gc.h
     replication/replica_provisioner.h
     replication/replica_repair.h
     replication/replica_switch.h
@@ -72,12 +83,15 @@ quorate_module(cluster
     repositories/repositories.h
     rpc/calls.h
     rpc/refer_call.h
+    rpc/rpc_server.h
     rpc/wait_for_call.h
     rpc/wait_until_current.h
   SOURCES
     cluster_admin.cc
+    cluster_services.cc
     cluster_status.cc
     common/limited_pool.cc
+    common/periodic_tasks.cc
     disk/data_directory.cc
     disk/disk_guard.cc
     disk/disk_stall_detector.cc
@@ -88,6 +102,7 @@ quorate_module(cluster
     housekeeping/housekeeping.cc
     housekeeping/object_tasks.cc
     housekeeping/prune_due.cc
+    joiner.cc
     liveness/leader_contact.cc
     liveness/node_addresses.cc
     liveness/node_capacity.cc
@@ -97,38 +112,42 @@ quorate_module(cluster
     meta/cluster_version.cc
     meta/node_table.cc
     meta/version_rise.cc
+    meta_copier.cc
     node.cc
     node_objects.cc
     node_opening.cc
     node_status.cc
     other_nodes.cc
-    other_nodes_anew.cc
-    other_nodes_answers.cc
-    other_nodes_joining.cc
+    own_identity.cc
     partition/group_link.cc
     partition/group_survey.cc
     partition/lagging_replicas.cc
     partition/object_syncer.cc
     partition/partition.cc
+    partition/partition_calls.cc
     partition/partition_group.cc
     partition/partition_prune.cc
     partition/partition_storage.cc
     placement/balance_plan.cc
     placement/balancer.cc
+    placement/first_members.cc
     placement/hibernation.cc
     placement/manual_moves.cc
     placement/member_plan.cc
     placement/move_plan.cc
     placement/placement.cc
     placement/replica_sizes.cc
+    raft_router.cc
     recovery/damaged_log.cc
     recovery/live_recovery.cc
     recovery/recovery.cc
     recovery/recovery_file.cc
+    replication/catalog_notices.cc
     replication/checkpoint_client.cc
     replication/checkpoint_copy.cc
     replication/checkpoint_source.cc
     replication/replica_checks.cc
+    replication/replica_gc.cc
     replication/replica_provisioner.cc
     replication/replica_repair.cc
     replication/replica_switch.cc
@@ -136,6 +155,7 @@ quorate_module(cluster
     repositories/repositories.cc
     repositories/repositories_changes.cc
     repositories/repositories_unchanged.cc
+    rpc/rpc_server.cc
   TESTS
     cluster_disk_test.cc
     cluster_identity_test.cc
@@ -143,6 +163,7 @@ quorate_module(cluster
     cluster_status_test.cc
     cluster_test.cc
     common/limited_pool_test.cc
+    common/periodic_tasks_test.cc
     common/tickets_test.cc
     disk/data_directory_test.cc
     disk/disk_guard_test.cc

@@ -7,6 +7,7 @@
 
 #include "cluster/common/replica_ids.h"
 #include "cluster/internal/node_impl.h"
+#include "cluster/partition/partition_calls.h"
 
 namespace quorate::cluster {
 namespace {
@@ -36,7 +37,7 @@ Status Node::Impl::TransferLeadership(PartitionId id, NodeId to) {
   }
   return members.leader == partition->replica()
              ? partition->TransferLeadership(*target)
-             : others_->TransferLeadership(id, members.leader, *target);
+             : AskToTransferLeadership(*others_->links(), id, members.leader, *target);
 }
 
 // This node has no replica of it.
@@ -53,9 +54,10 @@ Status Node::Impl::TransferElsewhere(PartitionId id, NodeId to) {
     return Error(Code::kInvalidArgument,
                  fmt::format("node {} has no voting replica of partition {}", to.value, id.value));
   }
-  return partition->leader == to ? Ok()
-                                 : others_->TransferLeadership(
-                                       id, FirstReplicaId(partition->leader), FirstReplicaId(to));
+  return partition->leader == to
+             ? Ok()
+             : AskToTransferLeadership(*others_->links(), id, FirstReplicaId(partition->leader),
+                                       FirstReplicaId(to));
 }
 
 Status ClusterAdmin::TransferLeadership(PartitionId partition, NodeId to) {
@@ -64,33 +66,33 @@ Status ClusterAdmin::TransferLeadership(PartitionId partition, NodeId to) {
 
 Status ClusterAdmin::RemoveNode(NodeId node) {
   return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->placement().RemoveNode(node);
+                                    : impl_->others()->services().placement().RemoveNode(node);
 }
 
 Status ClusterAdmin::DrainNode(NodeId node) {
   return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->placement().Drain(node);
+                                    : impl_->others()->services().placement().Drain(node);
 }
 
 Status ClusterAdmin::EndDrain(NodeId node) {
   return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->placement().EndDrain(node);
+                                    : impl_->others()->services().placement().EndDrain(node);
 }
 
 Status ClusterAdmin::ReplaceNode(NodeId node) {
   return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->placement().Replace(node);
+                                    : impl_->others()->services().placement().Replace(node);
 }
 
 Status ClusterAdmin::MoveReplica(PartitionId partition, NodeId from, NodeId to) {
-  return impl_->others() == nullptr
-             ? Status(StandsAlone())
-             : impl_->others()->placement().OrderMove(partition, {.from = from, .to = to});
+  return impl_->others() == nullptr ? Status(StandsAlone())
+                                    : impl_->others()->services().placement().OrderMove(
+                                          partition, {.from = from, .to = to});
 }
 
 Result<NodeLoad> ClusterAdmin::DescribeLoad(NodeId node) const {
   return impl_->others() == nullptr ? Result<NodeLoad>(StandsAlone())
-                                    : impl_->others()->placement().DescribeLoad(node);
+                                    : impl_->others()->services().placement().DescribeLoad(node);
 }
 
 Result<std::vector<std::string>> ClusterAdmin::AskForRecovery() {
@@ -106,7 +108,9 @@ Result<FinalizeReport> ClusterAdmin::Finalize() {
   const std::uint32_t before = version.in_use();
   QUORATE_TRY(version.Require(version.own()));
   if (OtherNodes* const others = impl_->others()) {
-    others->ShareDirectory();  // A node that misses it learns the version from the log.
+    others->services()
+        .notices()
+        .ShareCatalog();  // A node that misses it learns the version from the log.
   }
   return FinalizeReport{.before = before, .version = version.own()};
 }

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <chrono>
 #include <future>
-#include <thread>
 #include <utility>
 
 #include "base/planted.h"
@@ -41,28 +40,54 @@ bool Node::Impl::MayRemove() const {
   return version_.in_use() >= kVersionOfRemovals || env_.clock.Monotonic() - begun_ > kMayGoBackFor;
 }
 
-void Node::Impl::KeepHouse() {
+// docs/operating/metrics.md lists the names.
+void Node::Impl::StartTasks() {
+  const PeriodicTasks::Schedule round{.period = options_.sync_interval};
   if (others_ != nullptr) {
-    others_->KeepHouse(env_.clock.Monotonic() - options_.idle_close_after);
-    DropStraysLater();
+    local_tasks_.Add("drop_strays", round, [this] { DropStraysLater(); });
   }
-  repositories_->CloseIdle(env_.clock.Monotonic() - options_.idle_close_after);
-  const std::vector<std::shared_ptr<Partition>> open = repositories_->OpenPartitions();
-  for (const std::shared_ptr<Partition>& partition : open) {
+  local_tasks_.Add("close_idle", round, [this] {
+    repositories_->CloseIdle(env_.clock.Monotonic() - options_.idle_close_after);
+  });
+  local_tasks_.Add("drop_refused_packs", round, [this] {
+    for (const std::shared_ptr<Partition>& partition : repositories_->OpenPartitions()) {
+      partition->DropRefusedPacks();
+    }
+  });
+  local_tasks_.Add("choose_repack", round,
+                   [this] { housekeeping_->Poll(repositories_->OpenPartitions()); });
+  local_tasks_.Add("sweep_leftovers", round, [this] { sweep_->Continue(kSweptAtOnce); });
+  local_tasks_.Add("find_prunable", round, [this] {
+    if (version_.in_use() >= kVersionOfRemovals) {
+      prune_sweep_->Continue(kPruneLooksAtOnce);
+    }
+  });
+  local_tasks_.Add("update_metrics", round, [this] { UpdateAllMetrics(); });
+  local_tasks_.Add("confirm_access", round, [this] {
+    ConfirmAccess();
+    return MarkUsers();
+  });
+  local_tasks_.Start();
+
+  meta_tasks_.Add("raise_version", {.period = round.period, .first = {}},
+                  [this] { return rise_->Poll(); });
+  meta_tasks_.Add("note_token_uses", round, [this] {
+    // A use that is not noted now is noted when the token is used again.
+    const std::vector<std::string> uses = access_.TakeFirstUses();
+    return uses.empty() ? Ok() : ChangeAccess("quorate").NoteUses(uses);
+  });
+  meta_tasks_.Start();
+}
+
+void Node::Impl::UpdateAllMetrics() {
+  for (const std::shared_ptr<Partition>& partition : repositories_->OpenPartitions()) {
     partition->UpdateMetrics();
-    partition->DropRefusedPacks();
-  }
-  housekeeping_->Poll(open);
-  sweep_->Continue(kSweptAtOnce);
-  if (version_.in_use() >= kVersionOfRemovals) {
-    prune_sweep_->Continue(kPruneLooksAtOnce);
   }
   meta_->UpdateMetrics();
-  UpdateMetrics(DescribeLedGroups(registry_), others_ == nullptr ? 0 : others_->Transfers().size(),
-                env_.metrics);
+  const std::size_t copies =
+      others_ == nullptr ? 0 : others_->services().provisioner().Transfers().size();
+  UpdateMetrics(DescribeLedGroups(registry_), copies, env_.metrics);
   guard_.Sample();
-  rise_->Poll();
-  KeepAccess();
 }
 
 void Node::Impl::ConfirmAccess() {
@@ -73,22 +98,13 @@ void Node::Impl::ConfirmAccess() {
   });
 }
 
-void Node::Impl::KeepAccess() {
-  if (const Status marked = access_.has_users() ? data_->MarkHasUsers() : Ok(); !marked) {
+Status Node::Impl::MarkUsers() {
+  Status marked = access_.has_users() ? data_->MarkHasUsers() : Ok();
+  if (!marked) {
     env_.logger.Warn("earlier releases would open this data directory, and ignore its users",
                      {{"reason", marked.error().ToString()}});
   }
-  ConfirmAccess();
-  std::vector<std::string> uses = access_.TakeFirstUses();
-  if (uses.empty()) {
-    return;
-  }
-  ++noting_uses_;
-  env_.remote.Post([this, uses = std::move(uses)] {
-    // A use that is not noted now is noted when the token is used again.
-    static_cast<void>(ChangeAccess("quorate").NoteUses(uses));
-    --noting_uses_;
-  });
+  return marked;
 }
 
 // Also what ends an Open() that failed half way.
@@ -102,19 +118,17 @@ void Node::Impl::Stop() {
     repositories_->Stop();
     syncer_->SyncNow();  // What they applied since.
     syncer_->Stop();
+    local_tasks_.Stop();
     housekeeping_->Stop();
   }
+  meta_tasks_.Cancel();
   if (meta_ != nullptr) {
     StopMeta();
   }
-  if (rise_ != nullptr) {
-    rise_->Stop();  // It calls other nodes.
-  }
+  meta_tasks_
+      .Stop();  // They wait for the meta partition, which answers no more, and call other nodes.
   if (others_ != nullptr) {
     others_->Stop();  // Its last calls may use the meta partition.
-  }
-  while (noting_uses_ > 0) {  // They wait for the meta partition, which answers no more.
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
   meta_.reset();
   // Their parts are destroyed on the storage pool; whoever opens the store anew must find it
@@ -140,7 +154,7 @@ void Node::Impl::LookFor(const std::string& name, Callback<Status> then) {
 void Node::Impl::FindRepository(std::string name, FindDone done) {
   LookFor(name, [this, name, done = std::move(done)](const Status& current) mutable {
     if (current && others_ != nullptr) {
-      repositories_->Find(name, others_->referrals().Wrap(name, std::move(done)));
+      repositories_->Find(name, others_->services().locator().Wrap(name, std::move(done)));
     } else if (current) {
       repositories_->Find(std::move(name), std::move(done));
     } else {
@@ -157,8 +171,8 @@ void Node::Impl::DeleteRepository(std::string name, Callback<Status> done) {
           std::move(done)(std::move(deleted));
           return;
         }
-        others_->DeletedElsewhere(name,
-                                  [done = std::move(done)]() mutable { std::move(done)(Ok()); });
+        others_->services().notices().DeletedElsewhere(
+            name, [done = std::move(done)]() mutable { std::move(done)(Ok()); });
       });
     } else if (current) {
       repositories_->Delete(std::move(name), std::move(done));
@@ -211,7 +225,7 @@ void Node::FindRepository(std::string name, FindDone done) {
 std::shared_ptr<Repository> Node::FindOpenRepository(const std::string& name) {
   std::shared_ptr<Repository> open = impl_->repositories().FindOpen(name);
   if (open != nullptr && impl_->others() != nullptr &&
-      impl_->others()->lagging().Lags(open->partition())) {
+      impl_->others()->services().lagging().Lags(open->partition())) {
     return nullptr;
   }
   return open;
@@ -276,7 +290,8 @@ access::AccessChanges Node::ChangeAccess(std::string by) {
 }
 
 std::vector<NodeId> Node::ShareAccess() {
-  return impl_->others() == nullptr ? std::vector<NodeId>() : impl_->others()->ShareDirectory();
+  return impl_->others() == nullptr ? std::vector<NodeId>()
+                                    : impl_->others()->services().notices().ShareCatalog();
 }
 
 Status Node::CheckWritable() const {
@@ -288,9 +303,9 @@ Status Node::CheckWritable() const {
 
 Status Node::CheckWritable(Repository& repository) const {
   QUORATE_TRY(CheckWritable());
-  return impl_->others() == nullptr
-             ? Ok()
-             : impl_->others()->lagging().CheckMajorityHasRoom(repository.transactions());
+  return impl_->others() == nullptr ? Ok()
+                                    : impl_->others()->services().lagging().CheckMajorityHasRoom(
+                                          repository.transactions());
 }
 
 std::uint64_t Node::SpareBytes() const {

@@ -55,9 +55,14 @@ Status Node::Impl::Open() {
   QUORATE_TRY(access_.Load(meta_->transactions()));
   QUORATE_TRY(DropLeftovers());  // Before anything is copied here.
   if (others_ != nullptr) {
-    others_->Serve(meta_->transactions(), *catalog_, *repositories_, *object_tasks_,
-                   *replica_checks_,
-                   [this](const std::vector<PartitionId>& asked_for) { return Report(asked_for); });
+    others_->Serve({.meta = meta_->transactions(),
+                    .catalog = *catalog_,
+                    .repositories = *repositories_,
+                    .object_tasks = *object_tasks_,
+                    .replica_checks = *replica_checks_,
+                    .report = [this](const std::vector<PartitionId>& asked_for) {
+                      return Report(asked_for);
+                    }});
   }
   if (!meta_->has_others()) {
     // Nobody else changes the directory, so it is complete.
@@ -68,8 +73,8 @@ Status Node::Impl::Open() {
     ConfirmAccess();
   }
   sweep_->Continue(kSweptAtOnce);
-  rise_->Poll();
   syncer_->Start();
+  StartTasks();
   const auto took = env_.clock.Monotonic() - begun;
   env_.logger.Info(
       "node ready",
@@ -161,8 +166,17 @@ Status Node::Impl::OpenIdentity() {
   }
   QUORATE_TRY(OpenRecovery());
   if (options_.links != nullptr) {
-    others_ = std::make_unique<OtherNodes>(options_, env_, guard_, stores_, *writes_, *data_,
-                                           *records_, registry_, version_, *recovery_, events_);
+    others_ = std::make_unique<OtherNodes>(ClusterServices::Base{.options = options_,
+                                                                 .env = env_,
+                                                                 .guard = guard_,
+                                                                 .stores = stores_,
+                                                                 .data = *data_,
+                                                                 .records = *records_,
+                                                                 .registry = registry_,
+                                                                 .version = version_,
+                                                                 .recovery = *recovery_,
+                                                                 .events = events_},
+                                           *writes_);
     QUORATE_TRY(others_->Open());
     if (others_->links() == nullptr) {
       others_.reset();
@@ -181,18 +195,18 @@ Status Node::Impl::OpenMeta() {
   if (!stored && id() == NodeId{1} && !data_->founded()) {
     QUORATE_TRY(Partition::Bootstrap(kMetaPartition, first, {first}, *stores_->logs, env_.random));
   } else if (!stored && others_ != nullptr && (id() != NodeId{1} || records_->recovery())) {
-    QUORATE_TRY(others_->CopyMeta(options_.cancelled));
+    QUORATE_TRY(others_->meta_copier().CopyMeta(options_.cancelled));
   }
   QUORATE_TRY(StartMeta());
   if (others_ != nullptr) {
     QUORATE_TRY(others_->FindOthers(*meta_));
   }
   if (others_ != nullptr && meta_->has_others()) {
-    const std::optional<ReplicaId> leader = others_->FindMetaBehind(*meta_);
+    const std::optional<ReplicaId> leader = others_->meta_copier().FindMetaBehind(*meta_);
     if (leader) {
       StopMeta();
       meta_.reset();
-      if (const Status copied = others_->ReplaceMeta(*leader); !copied) {
+      if (const Status copied = others_->meta_copier().ReplaceMeta(*leader); !copied) {
         env_.logger.Warn("directory not copied", {{"reason", copied.error().ToString()}});
       }
       QUORATE_TRY(StartMeta());
@@ -225,7 +239,8 @@ Status Node::Impl::StartMeta() {
        .transactions = {.log_bytes_kept = kMetaLogFactor * options_.transactions.log_bytes_kept},
        .links = others_ == nullptr ? nullptr : others_->links(),
        .durable = [this] { return others_->durable(); },
-       .on_behind = [this](PartitionId, ReplicaId leader) { others_->MetaBehind(leader); },
+       .on_behind = [this](PartitionId,
+                           ReplicaId leader) { others_->meta_copier().MetaBehind(leader); },
        .registry = &registry_,
        .on_key =
            [this](Lsn lsn, const std::string& key, const std::optional<std::string>& value) {
@@ -267,7 +282,7 @@ Status Node::Impl::OpenRepositories() {
   syncer_ = std::make_unique<ObjectSyncer>(
       ObjectSyncerOptions{
           .volumes = volumes_, .interval = options_.sync_interval, .bytes = options_.sync_bytes},
-      env_, partitions, *unsynced_, [this] { KeepHouse(); });
+      env_, partitions, *unsynced_);
   housekeeping_ = std::make_unique<Housekeeping>(
       env_, options_.prune_grace, [this] { return MayRemove(); },
       [this] { return version_.Require(kVersionOfRemovals); });
@@ -284,7 +299,7 @@ Status Node::Impl::OpenRepositories() {
           .on_appended = [this](std::size_t bytes) { syncer_->NoteAppended(bytes); },
           .spare_bytes = [this] { return guard_.Spare(); },
           .may_use_reserve =
-              [this](PartitionId id) { return others_->lagging().RoomForCopy(id) > 0; },
+              [this](PartitionId id) { return others_->services().lagging().RoomForCopy(id) > 0; },
           .on_opening = [this](PartitionId id) { sweep_->LeaveAlone(id); },
           .links = others_ == nullptr ? nullptr : others_->links(),
           .durable = [this] { return others_->durable(); },
@@ -292,11 +307,11 @@ Status Node::Impl::OpenRepositories() {
           .choose_members =
               [this] {
                 return others_ == nullptr ? std::vector<ReplicaId>()
-                                          : others_->ChooseFirstMembers();
+                                          : others_->services().ChooseFirstMembers();
               },
           .bootstrap_on_peers =
               [this](const std::string& name, const CatalogRecord& record, Callback<> done) {
-                others_->BootstrapOnPeers(name, record, std::move(done));
+                others_->services().notices().BootstrapOnPeers(name, record, std::move(done));
               },
           .on_behind = [this](PartitionId id, ReplicaId leader) { others_->Behind(id, leader); }},
       env_, stores_, *data_, *records_, *catalog_, *unsynced_, volumes_);

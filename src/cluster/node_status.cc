@@ -80,8 +80,8 @@ NodeReport Node::Impl::Report(const std::vector<PartitionId>& asked_for) const {
     report.spare_bytes.reset();
   }
   if (others_ != nullptr) {
-    report.copies = others_->Transfers();
-    report.faults = others_->Faults();
+    report.copies = others_->services().provisioner().Transfers();
+    report.faults = others_->services().Faults();
   } else {
     report.faults.events = events_.List();
   }
@@ -119,8 +119,8 @@ Result<ClusterDescription> Node::Impl::DescribeCluster() const {
   cluster.id = records_->identity()->cluster;
   cluster.partitions = QUORATE_TRY(DescribePartitions());
   if (others_ != nullptr) {
-    cluster.nodes = others_->List();
-    cluster.transfers = others_->Transfers();
+    cluster.nodes = others_->services().ListNodes();
+    cluster.transfers = others_->services().provisioner().Transfers();
   }
   if (cluster.nodes.empty()) {
     cluster.nodes.push_back({.id = id(), .http_address = {}, .peer_address = {}, .alive = true});
@@ -139,7 +139,7 @@ Result<ClusterDescription> Node::Impl::DescribeCluster() const {
     return std::ranges::find(cluster.nodes, node, &NodeDescription::id) == cluster.nodes.end();
   };
   const ManualMoves::Moves orders =
-      others_ == nullptr ? ManualMoves::Moves() : others_->orders().List();
+      others_ == nullptr ? ManualMoves::Moves() : others_->services().orders().List();
   for (PartitionDescription& partition : cluster.partitions) {
     if (const auto order = orders.find(partition.id);
         order != orders.end() && order->second != kRests) {
@@ -203,12 +203,12 @@ Result<std::vector<PartitionDescription>> Node::DescribePartitions() const {
 
 std::vector<NodeDescription> Node::DescribeNodes() const {
   OtherNodes* const others = impl_->others();
-  return others == nullptr ? std::vector<NodeDescription>() : others->List();
+  return others == nullptr ? std::vector<NodeDescription>() : others->services().ListNodes();
 }
 
 Status Node::CheckContact() const {
   OtherNodes* const others = impl_->others();
-  return others == nullptr ? Ok() : others->CheckContact();
+  return others == nullptr ? Ok() : others->services().CheckContact();
 }
 
 void Node::SetArchive(std::function<ArchiveDescription()> describe) {

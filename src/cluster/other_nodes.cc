@@ -1,225 +1,238 @@
 #include "cluster/other_nodes.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
-#include <latch>
-#include <map>
 #include <thread>
 #include <utility>
 
-#include "base/mutex.h"
-#include "cluster/common/replica_ids.h"
+#include "cluster/liveness/accepted_links.h"
 #include "cluster/partition/partition.h"
+#include "cluster/recovery/damaged_log.h"
 #include "cluster/rpc/calls.h"
-#include "cluster/rpc/wait_for_call.h"
 
 namespace quorate::cluster {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 
-constexpr milliseconds kTick(100);
-constexpr int kTicksPerPlacement = 5;
-constexpr int kTicksPerQuestion = 10;
-constexpr int kTicksPerRoom = 100;
-constexpr seconds kReportTimeout(2);
-constexpr seconds kTransferTimeout(10);
-constexpr milliseconds kFoundTimeout(2000);
+constexpr milliseconds kReportTimeout(2000);
+constexpr milliseconds kObjectionTimeout(2000);
 constexpr milliseconds kHandOverMax(2000);
 
 }  // namespace
 
-OtherNodes::OtherNodes(const NodeOptions& options, const NodeEnv& env, const DiskGuard& guard,
-                       std::shared_ptr<const NodeStores> stores, const kv::WriteNumbers& writes,
-                       DataDirectory& data, LocalRecords& records, PartitionRegistry& registry,
-                       ClusterVersion& version, LiveRecovery& recovery, NodeEvents& events)
-    : options_(options),
-      env_(env),
-      guard_(guard),
-      stores_(std::move(stores)),
-      data_(data),
-      records_(records),
-      registry_(registry),
-      version_(version),
-      recovery_(recovery),
-      events_(events),
-      clock_strand_(env_.storage.NewStrand()),
+OtherNodes::OtherNodes(ClusterServices::Base base, const kv::WriteNumbers& writes)
+    : base_(std::move(base)),
       nodes_([this](NodeId node, const NodeRecord& record) {
         if (joined_) {
           const bool removed = record.state == NodeRecord::State::kRemoved;
           addresses_->Listed(node, removed ? std::string() : record.peer_address);
         }
       }),
-      old_copies_(writes, records_, env_.logger, env_.random.Next()),
-      contact_(env_.clock) {
+      rollback_(writes, base_.records, env_.logger, env_.random.Next()) {
 }
 
 OtherNodes::~OtherNodes() {
-  stores_->logs->JoinSyncs(nullptr);
+  base_.stores->logs->JoinSyncs(nullptr);
 }
 
-void OtherNodes::Serve(txn::TransactionManager& meta, Catalog& catalog, Repositories& repositories,
-                       ObjectTasks& object_tasks, ReplicaChecks& replica_checks, Reporter report) {
-  object_tasks_ = &object_tasks;
-  replica_checks_ = &replica_checks;
-  report_ = std::move(report);
-  meta_ = &meta;
-  catalog_ = &catalog;
-  repositories_ = &repositories;
+Status OtherNodes::Open() {
+  peer::Identity self{.cluster = {},
+                      .node = {},
+                      .peer_address = base_.options.peer_address,
+                      .http_address = {},
+                      .versions = identity_.versions()};
+  if (const std::optional<NodeIdentity>& known = base_.records.identity()) {
+    self.cluster = known->cluster;
+    self.node = known->node;
+    self.incarnation = known->incarnation;
+  } else {
+    self.incarnation = QUORATE_TRY(base_.records.ChooseIncarnation(env_.random.Next()));
+  }
+  QUORATE_TRY(CheckForLostWrites());
+  QUORATE_TRY(Connect(self));
+  if (links_ == nullptr) {
+    return Ok();
+  }
+  joiner_.emplace(Joiner::Deps{.options = base_.options,
+                               .env = base_.env,
+                               .stores = *base_.stores,
+                               .data = base_.data,
+                               .records = base_.records,
+                               .nodes = nodes_,
+                               .events = base_.events,
+                               .rollback = rollback_,
+                               .identity = identity_,
+                               .links = *links_});
+  meta_copier_.emplace(MetaCopier::Deps{.options = base_.options,
+                                        .env = base_.env,
+                                        .stores = *base_.stores,
+                                        .guard = base_.guard,
+                                        .data = base_.data,
+                                        .records = base_.records,
+                                        .router = router_,
+                                        .rpc = rpc_,
+                                        .links = *links_});
+  QUORATE_TRY(joiner_->JoinIfNecessary(self.incarnation));
+  std::vector<std::string> join = base_.options.join;
+  std::erase(join, self.peer_address);  // All nodes may have the same list.
+  addresses_.emplace(base_.records.identity()->node, std::move(join), *links_, env_.logger);
+  joined_ = true;
+  StartTasks();
+  return Ok();
+}
+
+Status OtherNodes::CheckForLostWrites() {
+  const LostWrites lost = QUORATE_TRY(FindLostWrites(base_.data, env_.files));
+  QUORATE_TRY(rollback_.Begin(lost.any));
+  if (!lost.others.empty()) {
+    QUORATE_TRY(rollback_.NoteJoinsAnew(lost.others));
+  }
+  if (lost.any) {
+    QUORATE_TRY(env_.files.RemoveAll(base_.data.lost_writes()));
+    QUORATE_TRY(env_.files.Sync(base_.data.path()));
+  }
+  return Ok();
+}
+
+Status OtherNodes::Connect(peer::Identity& self) {
+  peer::Handlers handlers{
+      .on_message = [this](NodeId from,
+                           const std::string& bytes) { router_.OnMessage(from, bytes); },
+      .on_call =
+          [this](const peer::Identity& from, std::string_view method, std::string request,
+                 Respond respond) { OnCall(from, method, std::move(request), std::move(respond)); },
+      .on_change = [this](NodeId node, bool alive,
+                          bool refused) { OnChange(node, alive, refused); }};
+  std::unique_ptr<peer::Links> made = QUORATE_TRY(base_.options.links(self, std::move(handlers)));
+  if (made == nullptr) {
+    return Ok();
+  }
+  links_ = std::make_unique<internal::AcceptedLinks>(std::move(made), rollback_);
+  links_->SetIdentity(self);  // Its port may have been chosen just now.
+  identity_.SetPeerAddress(self.peer_address);
+  base_.stores->logs->JoinSyncs([this](kv::WriteBatch& batch) { rollback_.SaveWith(batch); });
+  return Ok();
+}
+
+void OtherNodes::StartTasks() {
+  using namespace std::chrono_literals;
+  const PeriodicTasks::Schedule tick{.period = 100ms, .first = 0ms};
+  ticking_.Add("tick", tick, [this] {
+    for (const std::shared_ptr<Partition>& partition : base_.registry.List()) {
+      partition->Tick();
+    }
+  });
+  ticking_.Add("report_writes", tick, [this] { ReportWrites(); });
+  ticking_.Add("find_addresses", {1s}, [this] { addresses_->Search(); });
+  watching_.Add("watch_disk", {.period = DiskStallDetector::kPeriod, .first = 0ms},
+                [this] { disk_stalls_.Tick(); });
+  ticking_.Start();
+  watching_.Start();
+}
+
+void OtherNodes::LoadNodes(txn::TransactionManager& meta) {
   if (const Status loaded = nodes_.Load(meta); !loaded) {
     env_.logger.Warn("nodes not read", {{"reason", loaded.error().ToString()}});
   }
-  FinishRecovery();
-  checkpoints_ = std::make_unique<CheckpointSource>(
-      env_, [this](PartitionId id) { return registry_.Find(id); });
-  health_ = std::make_unique<NodeHealth>(
-      NodeHealth::Deps{.clock = env_.clock, .log = log_watch_, .guard = guard_, .links = *links_});
-  lagging_ = std::make_unique<LaggingReplicas>(LaggingReplicas::Deps{.self = self(),
-                                                                     .clock = env_.clock,
-                                                                     .guard = guard_,
-                                                                     .health = *health_,
-                                                                     .registry = registry_,
-                                                                     .links = *links_});
-  keeper_ = std::make_unique<ReplicaProvisioner>(
-      ReplicaProvisioner::Deps{.env = env_,
-                               .stores = stores_,
-                               .data = data_,
-                               .records = records_,
-                               .catalog = catalog,
-                               .repositories = repositories,
-                               .links = *links_,
-                               .registry = registry_,
-                               .guard = guard_,
-                               .lagging = *lagging_,
-                               .events = events_,
-                               .copy_bytes_per_second = options_.copy_bytes_per_second});
-  survey_ = std::make_unique<GroupSurvey>(GroupSurvey::Deps{.env = env_,
-                                                            .stores = *stores_,
-                                                            .records = records_,
-                                                            .registry = registry_,
-                                                            .catalog = catalog,
-                                                            .links = *links_});
-  rooms_ = std::make_unique<NodeCapacity>(
-      NodeCapacity::Deps{.guard = guard_, .records = records_, .links = *links_});
-  sizes_ = std::make_unique<ReplicaSizes>(env_, *stores_, records_);
-  repair_ = std::make_unique<ReplicaRepair>(ReplicaRepair::Deps{.env = env_,
-                                                                .stores = *stores_,
-                                                                .records = records_,
-                                                                .registry = registry_,
-                                                                .catalog = catalog,
-                                                                .repositories = repositories,
-                                                                .keeper = *keeper_,
-                                                                .survey = *survey_,
-                                                                .links = *links_});
-  orders_ = std::make_unique<ManualMoves>(meta, env_.clock);
-  placement_ =
-      std::make_unique<Placement>(Placement::Deps{.env = env_,
-                                                  .stores = *stores_,
-                                                  .records = records_,
-                                                  .registry = registry_,
-                                                  .catalog = catalog,
-                                                  .nodes = nodes_,
-                                                  .meta = meta,
-                                                  .repositories = repositories,
-                                                  .survey = *survey_,
-                                                  .health = *health_,
-                                                  .rooms = *rooms_,
-                                                  .orders = *orders_,
-                                                  .links = *links_,
-                                                  .replace_after = options_.replace_after});
-  balancer_ = std::make_unique<Balancer>(Balancer::Deps{.env = env_,
-                                                        .records = records_,
-                                                        .meta = meta,
-                                                        .survey = *survey_,
-                                                        .rooms = *rooms_,
-                                                        .orders = *orders_,
-                                                        .placement = *placement_,
-                                                        .links = *links_});
-  sleep_ = std::make_unique<Hibernation>(Hibernation::Deps{.env = env_,
-                                                           .records = records_,
-                                                           .registry = registry_,
-                                                           .catalog = catalog,
-                                                           .placement = *placement_,
-                                                           .lagging = *lagging_,
-                                                           .health = *health_,
-                                                           .repositories = repositories,
-                                                           .links = *links_});
-  referrals_ = std::make_unique<ReplicaLocator>(
-      ReplicaLocator::Deps{.random = env_.random,
-                           .clock = env_.clock,
-                           .version = version_,
-                           .catalog = catalog,
-                           .nodes = nodes_,
-                           .meta = meta,
-                           .repositories = repositories,
-                           .lagging = *lagging_,
-                           .links = *links_,
-                           .self = [this] { return SelfForRequests(); }});
-  serving_ = true;
-  StoreAnnouncement();
+}
+
+Status OtherNodes::FindOthers(Partition& meta) {
+  LoadNodes(meta.transactions());
+  // The data may be a copy from before the others joined, or its first start may have lacked --join. A node that has or had
+  // others goes on whatever answers there: one of them may have founded a cluster by mistake.
+  if (nodes_.List().size() <= 1) {
+    for (const Error& error : addresses_->AskJoinAddresses()) {
+      if (peer::RefusalIn(error.message()) == peer::Refusal::kOtherCluster) {
+        return Error(
+            Code::kInvalidArgument,
+            fmt::format("data directory {} has a cluster of its own, and --join names another one "
+                        "({}). To join that one, start with an empty directory",
+                        base_.data.path(), error.message()));
+      }
+    }
+  }
+  // A sole voter would serve an old copy until another node objects.
+  const std::chrono::nanoseconds begun = env_.clock.Monotonic();
+  while (meta.transactions().members().voters == std::vector{meta.replica()} &&
+         !base_.records.recovery() && !links_->Peers().empty() && rollback_.durable() == 0 &&
+         env_.clock.Monotonic() - begun < kObjectionTimeout) {
+    std::this_thread::sleep_for(milliseconds(10));
+  }
+  return Ok();
+}
+
+void OtherNodes::Serve(ClusterServices::Local local) {
+  LoadNodes(local.meta);
+  joiner_->FinishRecovery();
+  const ClusterServices::Network network{.links = *links_,
+                                         .rpc = rpc_,
+                                         .router = router_,
+                                         .nodes = nodes_,
+                                         .identity = identity_,
+                                         .joiner = *joiner_,
+                                         .rollback = rollback_,
+                                         .disk_stalls = disk_stalls_};
+  services_.emplace(base_, network, std::move(local)).Start();
+}
+
+// Two calls are answered also while the node starts and stops.
+void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std::string request,
+                        Respond respond) {
+  // A node makes one of these calls every second.
+  if (joined_ && (method == internal::kWritten || method == internal::kHealth ||
+                  method == internal::kAddresses)) {
+    addresses_->Heard(from.node, from.peer_address);
+  }
+  if (joined_ && method == internal::kAddresses) {
+    std::move(respond)(addresses_->Answer());
+  } else if (method == internal::kWritten) {
+    std::move(respond)(rollback_.Answer(from.node, request));
+  } else {
+    rpc_.OnCall(from.node, method, std::move(request), std::move(respond));
+  }
 }
 
 void OtherNodes::OnChange(NodeId node, bool alive, bool refused) {
   env_.logger.Info(alive ? "node reachable" : "node not reachable",
                    {{"node", node.value}, {"refused", refused}});
   if (alive) {
-    old_copies_.Reconnected(node);
-    ++calls_;
-    clock_strand_->Post([this] {
-      if (!stopped_) {
-        ReportWrites();  // Until then it gets no messages.
-      }
-      --calls_;
-    });
+    rollback_.Reconnected(node);
+    if (joined_) {
+      ticking_.Post([this] { ReportWrites(); });  // Until then it gets no messages.
+    }
   }
   if (alive || !refused) {
     return;
   }
-  for (const std::shared_ptr<Partition>& partition : registry_.List()) {
+  for (const std::shared_ptr<Partition>& partition : base_.registry.List()) {
     partition->ForgetLeader(node);
   }
 }
 
-// --- The cluster ---
-
-std::vector<NodeDescription> OtherNodes::List() const {
-  std::vector<NodeDescription> list;
-  for (const auto& [node, record] : nodes_.List()) {
-    if (record.state == NodeRecord::State::kRemoved) {
+void OtherNodes::ReportWrites() {
+  for (const peer::PeerState& peer : links_->Peers()) {
+    const std::optional<std::string> report =
+        peer.alive ? rollback_.NextReport(peer.node) : std::nullopt;
+    if (!report) {
       continue;
     }
-    list.push_back({.id = node,
-                    .http_address = record.http_address,
-                    .peer_address = record.peer_address,
-                    .zone = record.zone,
-                    .alive = node == self() || links_->IsAlive(node),
-                    .leaving = record.state == NodeRecord::State::kLeaving,
-                    .drained = record.state == NodeRecord::State::kDrained,
-                    .problems = ProblemsOf(node)});
+    links_->Call(peer.node, peer::Channel::kControl, std::string(internal::kWritten), *report,
+                 kReportTimeout, [this, node = peer.node](const Result<std::string>& answer) {
+                   const RollbackDetector::Verdict verdict = rollback_.Answered(node, answer);
+                   if (verdict == RollbackDetector::Verdict::kNothingNew) {
+                     return;
+                   }
+                   rpc_.tasks().Post(env_.storage, [this, node, verdict] {
+                     if (verdict == RollbackDetector::Verdict::kForgotten) {
+                       joiner_->StartAnew(node);
+                     }
+                     rollback_.NoteAccepted();
+                   });
+                 });
   }
-  return list;
-}
-
-std::vector<std::string> OtherNodes::ProblemsOf(NodeId node) const {
-  if (health_ == nullptr) {
-    return {};
-  }
-  return (node == self() ? health_->Here() : health_->Of(node)).Problems();
-}
-
-std::vector<TransferDescription> OtherNodes::Transfers() const {
-  return keeper_ == nullptr ? std::vector<TransferDescription>() : keeper_->Transfers();
-}
-
-FaultReport OtherNodes::Faults() const {
-  std::vector<NodeId> unreachable;
-  for (const peer::PeerState& peer : links_->Peers()) {
-    if (!peer.alive) {
-      unreachable.push_back(peer.node);
-    }
-  }
-  return {.unreachable = std::move(unreachable), .events = events_.List()};
 }
 
 NodeReports OtherNodes::AskForReports(const std::vector<PartitionId>& unknown) {
@@ -232,271 +245,31 @@ NodeReports OtherNodes::AskForReports(const std::vector<PartitionId>& unknown) {
   return cluster::AskForReports(*links_, others, unknown);
 }
 
-std::vector<ReplicaId> OtherNodes::ChooseFirstMembers() {
-  std::vector<NodeId> others;
-  std::vector<NodeId> away;
-  std::vector<NodeId> drained;
-  Zones zones = {{self(), options_.zone}};
-  for (const auto& [node, record] : nodes_.List()) {
-    const bool alive = links_->IsAlive(node);
-    zones.insert_or_assign(node, record.zone);
-    if (node == self()) {
-      continue;
-    }
-    if (record.state == NodeRecord::State::kMember) {
-      (alive ? others : away).push_back(node);
-    } else if (record.state == NodeRecord::State::kDrained && alive) {
-      drained.push_back(node);
-    }
-  }
-  if (others.size() < 2) {  // Better than a node that is away.
-    others.insert(others.end(), drained.begin(), drained.end());
-  }
-  if (others.empty() && away.empty() && self() == NodeId{1}) {
-    return {};  // As a node without a cluster writes it: replica 1, which is on node 1.
-  }
-  return cluster::ChooseFirstMembers(self(), std::move(others), std::move(away), env_.random.Next(),
-                                     zones, WeighRooms(rooms_->List(), /*bytes=*/0));
-}
-
-// Goes on when a majority has its replica. The others create theirs meanwhile.
-void OtherNodes::BootstrapOnPeers(const std::string& name, const CatalogRecord& record,
-                                  Callback<> done) {
-  std::vector<NodeId> others = NodesOf(record.first_members);
-  std::erase(others, self());
-  TellOfRepository(name, others, record.first_members.size() / 2, std::move(done));
-}
-
-void OtherNodes::DeletedElsewhere(const std::string& name, Callback<> done) {
-  std::vector<NodeId> others;
-  for (const peer::PeerState& peer : links_->Peers()) {
-    if (peer.alive) {
-      others.push_back(peer.node);
-    }
-  }
-  TellOfRepository(name, others, others.size(), std::move(done));
-}
-
-// The directory has another record of the repository, or none, since before this call. Runs `done` when
-// `needed` of the nodes have opened it, or all have answered.
-void OtherNodes::TellOfRepository(const std::string& name, const std::vector<NodeId>& nodes,
-                                  std::size_t needed, Callback<> done) {
-  if (nodes.empty()) {
-    std::move(done)();
-    return;
-  }
-  const std::string request = EncodeFields(internal::BootstrapRequest{.repository = name});
-  struct Waiting {
-    Mutex mutex{};
-    std::size_t answers;  // That are to come.
-    std::size_t needed;
-    Callback<> done;
-  };
-  const auto waiting = std::make_shared<Waiting>();
-  waiting->answers = nodes.size();
-  waiting->needed = needed;
-  waiting->done = std::move(done);
-  const auto answered = [waiting](const Result<std::string>& result) {
-    Callback<> go_on;
-    {
-      const MutexLock lock(waiting->mutex);
-      --waiting->answers;
-      waiting->needed -= result && waiting->needed > 0 ? 1 : 0;
-      if (waiting->needed == 0 || waiting->answers == 0) {
-        go_on = std::exchange(waiting->done, nullptr);
-      }
-    }
-    if (go_on != nullptr) {
-      std::move(go_on)();
-    }
-  };
-  for (const NodeId node : nodes) {
-    links_->Call(node, peer::Channel::kCalls, std::string(internal::kBootstrap), request,
-                 kFoundTimeout, answered);
-  }
-}
-
-// A node answers a question about a repository when its directory is current. No repository has this
-// name.
-std::vector<NodeId> OtherNodes::ShareDirectory() {
-  const std::string request = EncodeFields(internal::BootstrapRequest{.repository = ""});
-  std::vector<NodeId> missed;
-  for (const auto& [node, record] : nodes_.List()) {
-    if (node == self() || record.state == NodeRecord::State::kRemoved) {
-      continue;
-    }
-    const bool told =
-        links_->IsAlive(node) && internal::WaitForCall(*links_, node, peer::Channel::kCalls,
-                                                       internal::kBootstrap, request, kFoundTimeout)
-                                         .error()
-                                         .code() == Code::kNotFound;
-    if (!told) {
-      missed.push_back(node);
-    }
-  }
-  return missed;
-}
-
-Status OtherNodes::TransferLeadership(PartitionId partition, ReplicaId leader, ReplicaId to) {
-  QUORATE_TRY(internal::WaitForCall(
-      *links_, NodeOf(leader), peer::Channel::kCalls, internal::kTransferLeadership,
-      EncodeFields(internal::TransferLeadershipRequest{.partition = partition, .to = to}),
-      kTransferTimeout));
-  return Ok();
-}
-
 void OtherNodes::Behind(PartitionId partition, ReplicaId leader) {
-  if (serving_ && partition != kMetaPartition) {
-    keeper_->Behind(partition, leader);
+  if (rpc_.is_open() && partition != kMetaPartition) {
+    services_->provisioner().Behind(partition, leader);
   }
 }
 
-// --- Time ---
-
-void OtherNodes::Tick() {
-  if (stopped_) {
-    return;
-  }
-  for (const std::shared_ptr<Partition>& partition : registry_.List()) {
-    partition->Tick();
-  }
-  ++ticks_;
-  if (ticks_ % kTicksPerQuestion == 0) {
-    addresses_->Search();
-  }
-  if (serving_) {
-    contact_.Note(ReachesLeader());
-    AnswerQuestions();
-    health_->Poll();
-    if (ticks_ % kTicksPerQuestion == 0) {
-      HeedRefusals();
-    }
-    if (ticks_ % kTicksPerRoom == kTicksPerQuestion) {
-      rooms_->AskOthers();
-    }
-  }
-  if (ticks_ % kTicksPerPlacement == 0 && serving_) {
-    StartChore(placing_, [this] {
-      RemoveFormerNodes();
-      placement_->PlaceMembers();
-    });
-    StartChore(making_room_, [this] { sleep_->MakeRoom(); });
-  }
-  ReportWrites();
-  timer_ = env_.timers.After(kTick, *clock_strand_, [this] { Tick(); });
-}
-
-// A process whose disk hangs still answers other nodes, so they would never replace it. Ending it helps only if they can
-// go on without it.
-void OtherNodes::WatchLog() {
-  if (stopped_) {
-    return;
-  }
-  log_watch_.Tick();
-  if (serving_ && log_watch_.Hangs() && health_->CountOthersWithFastLogs() >= 2) {
-    options_.on_fatal(
-        Error(Code::kUnavailable,
-              "the disk has not answered for 30 seconds; the other nodes go on without this one"));
-    return;
-  }
-  if (serving_ && ++watches_ % kTicksPerQuestion == 0) {
-    health_->AskOthers();
-  }
-  watch_timer_ =
-      env_.timers.After(DiskStallDetector::kPeriod, *watch_strand_, [this] { WatchLog(); });
-}
-
-Status OtherNodes::CheckContact() const {
-  if (!links_->Peers().empty()) {  // Otherwise clients have no other node to turn to.
-    QUORATE_TRY(log_watch_.Check());
-  }
-  return contact_.Check();
-}
-
-// Of the directory. A learner does not notice by itself that its leader is lost.
-bool OtherNodes::ReachesLeader() const {
-  const NodeId leader = NodeOf(meta_->members().leader);
-  return leader.value != 0 && (leader == self() || links_->IsAlive(leader));
-}
-
-void OtherNodes::ReportWrites() {
-  for (const peer::PeerState& peer : links_->Peers()) {
-    const std::optional<std::string> report =
-        peer.alive ? old_copies_.NextReport(peer.node) : std::nullopt;
-    if (!report) {
-      continue;
-    }
-    links_->Call(peer.node, peer::Channel::kControl, std::string(internal::kWritten), *report,
-                 kReportTimeout, [this, node = peer.node](const Result<std::string>& answer) {
-                   const RollbackDetector::Verdict verdict = old_copies_.Answered(node, answer);
-                   if (verdict == RollbackDetector::Verdict::kNothingNew) {
-                     return;
-                   }
-                   ++calls_;
-                   env_.storage.Post([this, node, verdict] {
-                     if (verdict == RollbackDetector::Verdict::kForgotten) {
-                       StartAnew(node);
-                     }
-                     old_copies_.NoteAccepted();
-                     --calls_;
-                   });
-                 });
+void OtherNodes::UseVersion(std::uint32_t version) {
+  identity_.SetOldestVersion(version);
+  if (links_ != nullptr) {
+    links_->SetIdentity(identity_.ForPeers());
   }
 }
 
-void OtherNodes::KeepHouse(std::chrono::nanoseconds unused_since) {
-  if (serving_) {
-    StartChore(keeping_house_, [this, unused_since] { KeepHouseNow(unused_since); });
-  }
+void OtherNodes::Announce(std::string http_address) {
+  identity_.SetHttpAddress(std::move(http_address));
+  links_->SetIdentity(identity_.ForPeers());
+  services_->AnnounceSoon();
 }
-
-void OtherNodes::KeepHouseNow(std::chrono::nanoseconds unused_since) {
-  recovery_.Poll();
-  checkpoints_->Expire();
-  lagging_->KeepHouse();
-  StoreAnnouncement();
-  old_copies_.Save();
-  StartChore(repairing_, [this] { repair_->Poll(); });
-  sizes_->Poll(registry_.List());
-  placement_->KeepHouse();
-  balancer_->Continue();
-  AskAboutRemoved();
-  sleep_->PutToSleep(unused_since);
-  sleep_->WakeForReturned();
-  if (nodes_.List().size() > 1) {
-    repositories_->MarkRemoved();
-    for (const auto& [name, record] : catalog_->List()) {
-      if (record.state == CatalogRecord::State::kCreating) {
-        repositories_->Finish(name);
-      } else if (record.state == CatalogRecord::State::kDeleting && meta_->status().leading) {
-        // The node that began it may be gone.
-        repositories_->Delete(
-            name, [](const Status&) {}, record.partition);
-      }
-    }
-  }
-}
-
-void OtherNodes::StartChore(std::atomic<bool>& running, env::Task chore) {
-  if (running.exchange(true)) {
-    return;
-  }
-  ++calls_;
-  env_.remote.Post([this, &running, chore = std::move(chore)]() mutable {
-    std::move(chore)();
-    running = false;
-    --calls_;
-  });
-}
-
-// --- Stop ---
 
 void OtherNodes::HandOver() {
-  if (recovery_.held()) {  // No other node would notice.
+  if (base_.recovery.held()) {  // No other node would notice.
     return;
   }
   std::vector<std::shared_ptr<Partition>> handed;
-  for (const std::shared_ptr<Partition>& partition : registry_.List()) {
+  for (const std::shared_ptr<Partition>& partition : base_.registry.List()) {
     if (!partition->transactions().status().leading) {
       continue;
     }
@@ -520,36 +293,23 @@ void OtherNodes::HandOver() {
 }
 
 void OtherNodes::StopServing() {
-  serving_ = false;
-  if (keeper_ != nullptr) {
-    keeper_->Stop();
-  }
-  if (checkpoints_ != nullptr) {
-    checkpoints_->Expire(/*all=*/true);
-  }
-  if (referrals_ != nullptr) {
-    referrals_->Stop();
+  if (services_) {
+    services_->StopServing();
   }
 }
 
 void OtherNodes::Stop() {
-  stopped_ = true;
-  std::latch stopped(2);
-  clock_strand_->Post([this, &stopped] {
-    timer_.reset();
-    stopped.count_down();
-  });
-  watch_strand_->Post([this, &stopped] {
-    watch_timer_.reset();
-    stopped.count_down();
-  });
-  stopped.wait();
+  ticking_.Stop();
+  watching_.Stop();
   if (links_ != nullptr) {
     links_->Stop();
+    ticking_.Stop();  // OnChange() may have posted meanwhile.
   }
-  while (calls_ > 0) {  // They wait for partitions and other nodes, which answer no more.
-    std::this_thread::sleep_for(milliseconds(5));
+  // These wait for partitions and other nodes, which answer no more.
+  if (services_) {
+    services_->Stop();
   }
+  rpc_.tasks().Wait();
 }
 
 }  // namespace quorate::cluster

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/mutex.h"
+#include "cluster/common/periodic_tasks.h"
 #include "env/child.h"
 #include "env/clock.h"
 #include "env/file_system.h"
@@ -43,6 +44,11 @@ struct NodeEnv {
   env::Random& random;
   env::Logger& logger;
   env::Metrics& metrics;
+
+  // For background work on one of the pools above.
+  PeriodicTasks::Deps TasksOn(env::StrandPool& pool) const {
+    return {.pool = pool, .timers = timers, .clock = clock, .logger = logger, .metrics = metrics};
+  }
 };
 
 // Counts the partitions that exist, open or about to be destroyed. Safe from any thread.

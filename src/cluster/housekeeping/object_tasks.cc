@@ -113,4 +113,9 @@ Status ObjectTasks::EraseHere(PartitionId partition, Lsn entry) {
   return repository->EraseRemoved(entry);
 }
 
+void ObjectTasks::Register(RpcServer& rpc) {
+  rpc.Handle({internal::kShareObjects, internal::kEraseObjects}, Pool::kRemote,
+             [this](const Call& call) { return Answer(call.method, call.request); });
+}
+
 }  // namespace quorate::cluster

@@ -17,6 +17,7 @@
 #include "cluster/common/node_env.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/repositories/repositories.h"
+#include "cluster/rpc/rpc_server.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {
@@ -44,10 +45,11 @@ class ObjectTasks {
   // Calls that.
   void ForgetCopies();
 
-  // A call of another node: kShareObjects, kEraseObjects.
-  Result<std::string> Answer(std::string_view method, const std::string& request);
+  // Answers the calls of other nodes from now on.
+  void Register(RpcServer& rpc);
 
  private:
+  Result<std::string> Answer(std::string_view method, const std::string& request);
   Status ShareHere(PartitionId origin, Lsn lsn, PartitionId fork);
   Status EraseHere(PartitionId partition, Lsn entry);
   // Does `here`, and has the other members do the same. Returns those that failed.

@@ -109,9 +109,10 @@ class Node::Impl {
   void UseVersion(std::uint32_t version);
   txn::TransactionManagerOptions TransactionOptionsOfRepositories() const;
   bool MayRemove() const;
-  void KeepHouse();
+  void StartTasks();
+  void UpdateAllMetrics();
   void ConfirmAccess();
-  void KeepAccess();
+  Status MarkUsers();
   void DropStraysLater();
 
   PartitionDescription DescribeOpen(const Partition& partition) const;
@@ -129,7 +130,8 @@ class Node::Impl {
   NodeEvents events_{env_.clock};
   mutable Mutex archive_mutex_;  // Guards the next one, and its calls.
   std::function<ArchiveDescription()> describe_archive_ QUORATE_GUARDED_BY(archive_mutex_);
-  std::atomic<int> noting_uses_{0};  // Tasks on the remote pool.
+  PeriodicTasks local_tasks_{env_.TasksOn(env_.storage)};
+  PeriodicTasks meta_tasks_{env_.TasksOn(env_.remote)};  // They commit to the meta partition.
 
   std::unique_ptr<DataDirectory> data_;
   std::shared_ptr<const NodeStores> stores_;

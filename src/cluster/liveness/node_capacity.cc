@@ -73,4 +73,8 @@ NodeRoomMap NodeCapacity::List() const {
   return rooms;
 }
 
+void NodeCapacity::Register(RpcServer& rpc) {
+  rpc.Handle({internal::kRoom}, Pool::kRemote, [this](const Call&) { return Answer(); });
+}
+
 }  // namespace quorate::cluster

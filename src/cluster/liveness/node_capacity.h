@@ -14,6 +14,7 @@
 #include "base/mutex.h"
 #include "cluster/disk/disk_guard.h"
 #include "cluster/disk/local_records.h"
+#include "cluster/rpc/rpc_server.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {
@@ -60,6 +61,9 @@ class NodeCapacity {
 
   // This node, and the others as they were heard last. Those of earlier releases say nothing.
   NodeRoomMap List() const;
+
+  // Answers the calls of other nodes from now on.
+  void Register(RpcServer& rpc);
 
  private:
   struct Heard {

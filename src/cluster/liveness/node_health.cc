@@ -155,4 +155,9 @@ std::size_t NodeHealth::CountOthersWithFastLogs() const {
   }));
 }
 
+void NodeHealth::Register(RpcServer& rpc) {
+  // At once: the time that it takes makes the clock uncertain.
+  rpc.Handle({internal::kHealth}, Pool::kNone, [this](const Call&) { return Answer(); });
+}
+
 }  // namespace quorate::cluster

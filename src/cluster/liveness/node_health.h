@@ -23,6 +23,7 @@
 #include "base/mutex.h"
 #include "cluster/disk/disk_guard.h"
 #include "cluster/disk/disk_stall_detector.h"
+#include "cluster/rpc/rpc_server.h"
 #include "env/clock.h"
 #include "peer/links.h"
 
@@ -75,6 +76,9 @@ class NodeHealth {
   bool IsAnyOtherFull() const;
   // Other nodes that have said lately that their log is not slow.
   std::size_t CountOthersWithFastLogs() const;
+
+  // Answers the calls of other nodes from now on.
+  void Register(RpcServer& rpc);
 
  private:
   struct Heard {

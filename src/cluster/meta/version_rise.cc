@@ -3,7 +3,6 @@
 #include <array>
 #include <cstdint>
 #include <string_view>
-#include <thread>
 #include <utility>
 
 namespace quorate::cluster {
@@ -27,25 +26,14 @@ bool VersionRise::IsPending() const {
   return version_.own() >= kVersionOfServiceLayer && version_.in_use() < version_.own();
 }
 
-void VersionRise::Poll() {
-  if (!IsPending() || looking_.exchange(true)) {
-    return;
+Status VersionRise::Poll() {
+  Status done = IsPending() ? RaiseIfDue() : Ok();
+  std::string failure = done ? std::string() : done.error().message();
+  if (!done && failure != logged_) {
+    env_.logger.Info("cluster version not raised yet", {{"reason", failure}});
   }
-  env_.remote.Post([this] {
-    const Status done = RaiseIfDue();
-    std::string failure = done ? std::string() : done.error().message();
-    if (!done && failure != logged_) {
-      env_.logger.Info("cluster version not raised yet", {{"reason", failure}});
-    }
-    logged_ = std::move(failure);
-    looking_ = false;
-  });
-}
-
-void VersionRise::Stop() {
-  while (looking_) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
+  logged_ = std::move(failure);
+  return done;
 }
 
 Status VersionRise::RaiseIfDue() {

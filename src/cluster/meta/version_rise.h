@@ -4,7 +4,6 @@
 // Safe from any thread. The times are in the meta partition, so a restart or another leader continues the wait.
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <optional>
 #include <string>
@@ -24,10 +23,8 @@ class VersionRise {
               std::chrono::microseconds may_go_back_for)
       : env_(env), version_(version), meta_(meta), may_go_back_for_(may_go_back_for) {}
 
-  // Now and then: does what is due, on the remote pool.
-  void Poll();
-  // Waits for that work. Blocks. REQUIRES: the meta partition has stopped, and Poll() is not called any more.
-  void Stop();
+  // Now and then, by one thread at a time: raises the version if that is due. Blocks.
+  Status Poll();
 
   // Nothing if no rise is pending. Blocks for two seconds at most.
   Result<std::optional<RiseDescription>> Describe() const;
@@ -41,8 +38,7 @@ class VersionRise {
   txn::TransactionManager& meta_;
   const std::chrono::microseconds may_go_back_for_;
 
-  std::atomic<bool> looking_{false};
-  std::string logged_;  // The last failure. Used by the task that has set looking_.
+  std::string logged_;  // The last failure of Poll().
 };
 
 }  // namespace quorate::cluster

@@ -161,4 +161,9 @@ Status GroupSurvey::CheckCanLose(NodeId node) const {
   return Ok();
 }
 
+void GroupSurvey::Register(RpcServer& rpc) {
+  rpc.Handle({internal::kListGroups}, Pool::kRemote, [this](const Call&) { return Answer(); });
+  rpc.Handle({internal::kListSizes}, Pool::kRemote, [this](const Call&) { return AnswerSizes(); });
+}
+
 }  // namespace quorate::cluster

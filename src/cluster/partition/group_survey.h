@@ -17,6 +17,7 @@
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/partition/partition_registry.h"
+#include "cluster/rpc/rpc_server.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {
@@ -76,6 +77,9 @@ class GroupSurvey {
   void AddSizes(Groups& groups) const;
   // Of every group, as above.
   Status CheckCanLose(NodeId node) const;
+
+  // Answers the calls of other nodes from now on.
+  void Register(RpcServer& rpc);
 
  private:
   std::vector<SurveyedGroup> ListHere() const;

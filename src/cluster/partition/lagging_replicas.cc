@@ -164,7 +164,7 @@ Status LaggingReplicas::CheckMajorityHasRoom(const txn::TransactionManager& grou
                   NodeOf(*full).value));
 }
 
-void LaggingReplicas::KeepHouse() {
+void LaggingReplicas::Expire() {
   const std::chrono::nanoseconds now = deps_.clock.Monotonic();
   const MutexLock lock(mutex_);
   for (auto& [partition, lag] : lags_) {

@@ -62,7 +62,7 @@ class LaggingReplicas {
   Status CheckMajorityHasRoom(const txn::TransactionManager& group) const;
 
   // Now and then. Forgets what has ended.
-  void KeepHouse();
+  void Expire();
 
  private:
   // An event that repeats without long pauses.

@@ -7,12 +7,11 @@
 namespace quorate::cluster {
 
 ObjectSyncer::ObjectSyncer(ObjectSyncerOptions options, const NodeEnv& env, Partitions partitions,
-                           UnsyncedPartitions& closed, Housekeeping housekeeping)
+                           UnsyncedPartitions& closed)
     : options_(options),
       env_(env),
       partitions_(std::move(partitions)),
       closed_(closed),
-      housekeeping_(std::move(housekeeping)),
       rounds_(env_.metrics.GetCounter("quorate_object_syncs_total",
                                       "Syncs of the file systems that hold the objects.", {})),
       strand_(env_.storage.NewStrand()) {
@@ -36,7 +35,6 @@ void ObjectSyncer::ArmTimer() {
 void ObjectSyncer::RunTimed() {
   strand_->AssertCurrent();
   Sync();
-  housekeeping_();
   ArmTimer();
 }
 

@@ -30,14 +30,12 @@ struct ObjectSyncerOptions {
 // Rounds run one at a time on a strand of the storage pool. NoteAppended() is safe from any thread.
 class ObjectSyncer {
  public:
-  // What the node does besides, after each timed round.
-  using Housekeeping = std::function<void()>;
   // The partitions that are open.
   using Partitions = std::function<std::vector<std::shared_ptr<Partition>>()>;
 
   // `env` and `closed` outlive it.
   ObjectSyncer(ObjectSyncerOptions options, const NodeEnv& env, Partitions partitions,
-               UnsyncedPartitions& closed, Housekeeping housekeeping);
+               UnsyncedPartitions& closed);
   ~ObjectSyncer();
 
   ObjectSyncer(const ObjectSyncer&) = delete;
@@ -65,7 +63,6 @@ class ObjectSyncer {
   const NodeEnv env_;
   const Partitions partitions_;
   UnsyncedPartitions& closed_;
-  const Housekeeping housekeeping_;
   env::Counter& rounds_;
   const std::unique_ptr<env::Strand> strand_;
 

@@ -160,4 +160,9 @@ Result<std::string> Hibernation::Answer(std::string_view method, const std::stri
   return std::string();
 }
 
+void Hibernation::Register(RpcServer& rpc) {
+  rpc.Handle({internal::kSleep, internal::kSleepEarly, internal::kAskForSleep}, Pool::kRemote,
+             [this](const Call& call) { return Answer(call.method, call.request); });
+}
+
 }  // namespace quorate::cluster

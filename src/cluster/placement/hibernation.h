@@ -24,6 +24,7 @@
 #include "cluster/partition/partition_registry.h"
 #include "cluster/placement/placement.h"
 #include "cluster/repositories/repositories.h"
+#include "cluster/rpc/rpc_server.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {
@@ -57,10 +58,12 @@ class Hibernation {
   // Twice a second. If too many repositories are open here, those that were unused for longest sleep early, wherever they
   // are led.
   void MakeRoom();
-  // The calls kSleep, kSleepEarly and kAskForSleep. kUnavailable: the replica is in use, or not up to date.
-  Result<std::string> Answer(std::string_view method, const std::string& request);
+
+  // Answers the calls of other nodes from now on.
+  void Register(RpcServer& rpc);
 
  private:
+  Result<std::string> Answer(std::string_view method, const std::string& request);
   std::shared_ptr<Partition> FindOpen(const std::string& name) const;
   // `method` asks the other members. False: the group stays awake, or is not led here.
   bool TrySleep(const std::string& name, std::chrono::nanoseconds unused_since,

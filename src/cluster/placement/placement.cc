@@ -559,11 +559,33 @@ std::size_t Placement::CountReplicas(bool with_meta) const {
   return count + (with_meta && meta != nullptr && IsMember(*meta) ? 1 : 0);
 }
 
-void Placement::KeepHouse() {
+void Placement::FollowNodes() {
   // A node that is away for a moment wakes nothing.
   OpenClosed(Nodes(Silent::kUsable));
   FinishLeaving(Nodes(Silent::kLeftOut));
   TakeBack();
+}
+
+void Placement::Register(RpcServer& rpc) {
+  rpc.HandleFields<internal::DropReplicaRequest>(internal::kReplicaIsGone, Pool::kRemote,
+                                                 [this](const auto& gone, NodeId from) {
+                                                   if (NodeOf(gone.replica) == from) {
+                                                     ReplaceDeleted(gone.partition, gone.replica);
+                                                   }
+                                                   return std::string();
+                                                 });
+  rpc.HandleFields<internal::MoveReplicaRequest>(
+      internal::kMoveReplica, Pool::kRemote, [this](const auto& move, NodeId) {
+        MoveReplica(move.partition, {.from = move.from, .to = move.to});
+        return std::string();
+      });
+  rpc.HandleFields<internal::MoveLeaderRequest>(
+      internal::kMoveLeader, Pool::kRemote, [this](const auto& move, NodeId) {
+        return EmptyResponse(MoveLeader(move.partition, move.to));
+      });
+  rpc.Handle({internal::kCountReplicas}, Pool::kRemote, [this](const Call& call) {
+    return std::to_string(CountReplicas(/*with_meta=*/call.request != internal::kOfRepositories));
+  });
 }
 
 }  // namespace quorate::cluster

@@ -17,6 +17,7 @@
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"
+#include "cluster/common/descriptions.h"
 #include "cluster/common/node_env.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/liveness/node_capacity.h"
@@ -29,6 +30,7 @@
 #include "cluster/placement/manual_moves.h"
 #include "cluster/placement/member_plan.h"
 #include "cluster/repositories/repositories.h"
+#include "cluster/rpc/rpc_server.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {
@@ -62,7 +64,7 @@ class Placement {
   void PlaceMembers();
   // Now and then, on one thread. Opens partitions that need a change of members, and ends the removal of
   // nodes that have no replica left.
-  void KeepHouse();
+  void FollowNodes();
 
   // Whether the group, which is led here, has all its members where they should be.
   bool IsComplete(PartitionId partition) const;
@@ -87,6 +89,9 @@ class Placement {
   Result<NodeLoad> DescribeLoad(NodeId node) const;
   // Of this node that are members of their groups. Those of closed partitions count, too.
   std::size_t CountReplicas(bool with_meta) const;
+
+  // Answers the calls of other nodes from now on.
+  void Register(RpcServer& rpc);
 
  private:
   struct OrderedMove {

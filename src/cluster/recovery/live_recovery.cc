@@ -396,4 +396,11 @@ void LiveRecovery::Poll() {
   }
 }
 
+void LiveRecovery::Register(RpcServer& rpc) {
+  rpc.Handle({internal::kRecoverHold, internal::kRecoverSummary, internal::kRecoverStore,
+              internal::kRecoverGoOn, internal::kRecoverDrop, internal::kRecoverOutcome},
+             Pool::kStorage,
+             [this](const Call& call) { return Answer(call.from, call.method, call.request); });
+}
+
 }  // namespace quorate::cluster

@@ -33,6 +33,7 @@
 #include "cluster/common/node_env.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/recovery/recovery_file.h"
+#include "cluster/rpc/rpc_server.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {
@@ -64,14 +65,15 @@ class LiveRecovery {
   // by themselves. Errors as above, and kConflict: other nodes can be reached now.
   Result<std::string> Begin(std::vector<NodeId> survivors);
 
-  // Calls of other nodes: those whose names begin with internal::kRecoverCalls.
-  Result<std::string> Answer(NodeId from, std::string_view method, const std::string& request);
-
   // Now and then. Finds out what was decided.
   void Poll();
 
   // Messages of groups are to be dropped, and pushes refused.
   bool held() const { return held_; }
+
+  // Answers the calls of other nodes from now on.
+  void Register(RpcServer& rpc);
+  Result<std::string> Answer(NodeId from, std::string_view method, const std::string& request);
 
  private:
   NodeId self() const { return deps_.records.identity()->node; }

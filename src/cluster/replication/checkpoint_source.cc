@@ -266,4 +266,13 @@ std::size_t CheckpointSource::open() const {
   return checkpoints_.size();
 }
 
+void CheckpointSource::Register(RpcServer& rpc) {
+  rpc.Handle({internal::kReadState, internal::kReadFile}, Pool::kStorage,
+             [this](const Call& call) { return Answer(call.from, call.method, call.request); });
+  rpc.Handle({internal::kOpenCheckpoint, internal::kCompareObjects, internal::kPackObjects,
+              internal::kCloseCheckpoint},
+             Pool::kRemote,
+             [this](const Call& call) { return Answer(call.from, call.method, call.request); });
+}
+
 }  // namespace quorate::cluster

@@ -23,6 +23,7 @@
 #include "base/result.h"
 #include "cluster/common/node_env.h"
 #include "cluster/partition/partition.h"
+#include "cluster/rpc/rpc_server.h"
 #include "objects/store_source.h"
 
 namespace quorate::cluster {
@@ -46,6 +47,9 @@ class CheckpointSource {
 
   // Checkpoints that other nodes are copying.
   std::size_t open() const;
+
+  // Answers the calls of other nodes from now on.
+  void Register(RpcServer& rpc);
 
  private:
   using Turn = std::shared_ptr<const void>;

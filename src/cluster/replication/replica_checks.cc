@@ -10,6 +10,7 @@
 #include "base/digest.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/repositories/open_now.h"
+#include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "cluster/rpc/wait_until_current.h"
 #include "txn/git_view.h"
@@ -257,6 +258,11 @@ Result<ReplicaChecks::Checked> ReplicaChecks::CheckHere(Repository& repository,
   static_cast<void>(deps_.env.files.RemoveAll(view));  // The next start removes what is left.
   checked.objects = QUORATE_TRY(std::move(found));
   return checked;
+}
+
+void ReplicaChecks::Register(RpcServer& rpc) {
+  rpc.Handle({internal::kCheckReplica, internal::kStopCheck, internal::kGiveUpReplica},
+             Pool::kRemote, [this](const Call& call) { return Answer(call.method, call.request); });
 }
 
 }  // namespace quorate::cluster

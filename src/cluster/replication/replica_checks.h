@@ -28,6 +28,7 @@
 #include "cluster/meta/catalog.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/calls.h"
+#include "cluster/rpc/rpc_server.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "peer/links.h"
 
@@ -53,10 +54,11 @@ class ReplicaChecks {
   // The replica of this node is damaged.
   void GiveUp(Repository& repository);
 
-  // A call of another node: kCheckReplica, kStopCheck, kGiveUpReplica.
-  Result<std::string> Answer(std::string_view method, const std::string& request);
+  // Answers the calls of other nodes from now on.
+  void Register(RpcServer& rpc);
 
  private:
+  Result<std::string> Answer(std::string_view method, const std::string& request);
   using Checked = internal::CheckReplicaResponse;
 
   Result<Checked> CheckHere(Repository& repository, const CheckOptions& options);

@@ -8,6 +8,7 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
+#include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "consensus/conf_state.h"
 
@@ -18,7 +19,8 @@ constexpr std::chrono::seconds kTimeout(5);
 
 }  // namespace
 
-void ReplicaRepair::Poll() {
+Status ReplicaRepair::Poll() {
+  Status failure = Ok();
   for (const std::string& name : deps_.repositories.ListDamaged()) {
     const std::optional<CatalogRecord> record = deps_.catalog.Find(name);
     if (!record || record->state == CatalogRecord::State::kDeleting) {
@@ -26,7 +28,10 @@ void ReplicaRepair::Poll() {
     }
     const Result<bool> begun = Repair(name, record->partition);
     if (begun && *begun) {
-      return;
+      return failure;
+    }
+    if (!begun) {
+      failure = begun.error();
     }
     if (!begun && reported_.insert(record->partition).second) {
       deps_.env.logger.Fail("damaged replica not replaced", {{"repository", name},
@@ -35,6 +40,7 @@ void ReplicaRepair::Poll() {
     }
   }
   DropSetAside();
+  return failure;
 }
 
 // The members are those that this replica knew of. A group that sleeps wakes when it is asked.
@@ -175,6 +181,11 @@ Result<std::string> ReplicaRepair::Describe(const std::string& request) {
     deps_.repositories.Find(*name, [](const auto&) {});
   }
   return EncodeFields(answer);
+}
+
+void ReplicaRepair::Register(RpcServer& rpc) {
+  rpc.Handle({internal::kDescribeReplica}, Pool::kRemote,
+             [this](const Call& call) { return Describe(call.request); });
 }
 
 }  // namespace quorate::cluster

@@ -27,6 +27,7 @@
 #include "cluster/replication/replica_provisioner.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/calls.h"
+#include "cluster/rpc/rpc_server.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {
@@ -53,12 +54,13 @@ class ReplicaRepair {
 
   // Looks for damaged replicas, and for data that was set aside. To be called now and then, one call at
   // a time. Blocks on other nodes.
-  void Poll();
+  Status Poll();
 
-  // Answers internal::kDescribeReplica. Any thread.
-  Result<std::string> Describe(const std::string& request);
+  // Answers the calls of other nodes from now on.
+  void Register(RpcServer& rpc);
 
  private:
+  Result<std::string> Describe(const std::string& request);
   struct Member {
     ReplicaId replica;
     std::optional<internal::DescribeReplicaResponse> answer;  // Nothing: it cannot be asked now.

@@ -11,6 +11,7 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/tickets.h"
 #include "cluster/repositories/open_repository.h"
+#include "cluster/rpc/calls.h"
 #include "cluster/rpc/refer_call.h"
 #include "proto/refer.pb.h"
 
@@ -104,7 +105,7 @@ const NoLocalReplica* NoLocalReplicaOf(const Error& error) {
   return dynamic_cast<const NoLocalReplica*>(error.detail());
 }
 
-Repositories::FindDone ReplicaLocator::Wrap(const std::string& name, Repositories::FindDone done) {
+FindDone ReplicaLocator::Wrap(const std::string& name, FindDone done) {
   return [this, name, done = std::move(done)](Result<std::shared_ptr<Repository>> found) mutable {
     if (found && deps_.lagging.Lags((*found)->partition())) {
       found = internal::NoReplicaHere();
@@ -227,7 +228,7 @@ std::optional<ReferredClient> RedeemTicket(Repository& repository, std::string_v
 }
 
 // The node that asks may have heard of the repository earlier.
-void ReplicaLocator::Find(const std::string& name, Repositories::FindDone done) {
+void ReplicaLocator::Find(const std::string& name, FindDone done) {
   if (deps_.catalog.Find(name)) {
     deps_.repositories.Find(name, std::move(done));
     return;
@@ -240,6 +241,18 @@ void ReplicaLocator::Find(const std::string& name, Repositories::FindDone done) 
           deps_.repositories.Refuse(std::move(done), current.error());
         }
       });
+}
+
+void ReplicaLocator::Register(RpcServer& rpc) {
+  rpc.HandleLater({internal::kRefer, internal::kReferCaller}, Pool::kNone,
+                  [this, &rpc](const Call& call, Respond respond) {
+                    Answer(call.method, call.request,
+                           [ticket = rpc.tasks().Enter(),
+                            respond = std::move(respond)](Result<std::string> response) mutable {
+                             const TaskGroup::Ticket held = std::move(ticket);
+                             std::move(respond)(std::move(response));
+                           });
+                  });
 }
 
 }  // namespace quorate::cluster

@@ -25,6 +25,7 @@
 #include "cluster/meta/node_table.h"
 #include "cluster/partition/lagging_replicas.h"
 #include "cluster/repositories/repositories.h"
+#include "cluster/rpc/rpc_server.h"
 #include "env/clock.h"
 #include "env/random.h"
 #include "peer/links.h"
@@ -54,19 +55,21 @@ class ReplicaLocator {
   ReplicaLocator& operator=(const ReplicaLocator&) = delete;
 
   // Returns a callback that calls `done`, with an NoLocalReplica if only other nodes have a replica.
-  Repositories::FindDone Wrap(const std::string& name, Repositories::FindDone done);
+  FindDone Wrap(const std::string& name, FindDone done);
   // NoLocalReplica::Refer().
   void Ask(const std::string& name, const ReferredClient& client, const std::vector<NodeId>& failed,
            Callback<Result<Referral>> done);
   bool IsAlive(NodeId node) const { return deps_.links.IsAlive(node); }
-  // The calls kRefer and kReferCaller.
-  void Answer(std::string_view method, const std::string& request,
-              Callback<Result<std::string>> answer);
 
   // Asks no more nodes. Before the links stop.
   void Stop() { stopping_ = true; }
 
+  // Answers the calls of other nodes from now on.
+  void Register(RpcServer& rpc);
+
  private:
+  void Answer(std::string_view method, const std::string& request,
+              Callback<Result<std::string>> answer);
   struct Asking {
     std::string name;
     std::string_view method;
@@ -78,7 +81,7 @@ class ReplicaLocator {
   std::deque<NodeId> NodesFor(const std::string& name, const std::vector<NodeId>& failed) const;
   void AskNext(const std::shared_ptr<Asking>& asking);
   void Remember(const std::string& name, NodeId node);
-  void Find(const std::string& name, Repositories::FindDone done);
+  void Find(const std::string& name, FindDone done);
   Result<Referral> Admit(Repository& repository, ReferredClient client);
 
   const Deps deps_;

@@ -66,8 +66,6 @@ struct RepositoriesOptions {
 // Safe from any thread.
 class Repositories {
  public:
-  using FindDone = FindDone;
-
   // All outlive it.
   Repositories(RepositoriesOptions options, const NodeEnv& env,
                std::shared_ptr<const NodeStores> stores, DataDirectory& data, LocalRecords& records,

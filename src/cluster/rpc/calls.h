@@ -72,7 +72,6 @@ struct TakePacksRequest {
 };
 
 // The calls of LiveRecovery, in their order. A recovery has the id of the cluster to which it leads.
-inline constexpr std::string_view kRecoverCalls = "recover-";
 inline constexpr std::string_view kRecoverHold = "recover-hold/1";
 inline constexpr std::string_view kRecoverSummary =
     "recover-summary/1";                                              // Answer: EncodeSummary().

@@ -22,6 +22,7 @@
 #include "cluster/partition/group_survey.h"
 #include "cluster/recovery/recovery_file.h"
 #include "cluster/rpc/refer_call.h"
+#include "objects/object_store.h"
 #include "proto/refer.pb.h"
 
 namespace quorate::cluster::internal {
@@ -66,7 +67,6 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"read-file/1", kReadFile},
       {"read-pack/1", kReadPack},
       {"read-state/1", kReadState},
-      {"recover-", kRecoverCalls},
       {"recover-drop/1", kRecoverDrop},
       {"recover-go-on/1", kRecoverGoOn},
       {"recover-hold/1", kRecoverHold},

@@ -1,0 +1,294 @@
+#include "cluster/cluster_services.h"
+
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "cluster/common/replica_ids.h"
+#include "cluster/partition/partition_calls.h"
+#include "cluster/placement/first_members.h"
+#include "cluster/rpc/calls.h"
+
+namespace quorate::cluster {
+
+ClusterServices::ClusterServices(Base base, const Network& network, Local local)
+    : base_(std::move(base)),
+      network_(network),
+      local_(std::move(local)),
+      checkpoints_(base_.env, [this](PartitionId id) { return base_.registry.Find(id); }),
+      health_({.clock = base_.env.clock,
+               .log = network_.disk_stalls,
+               .guard = base_.guard,
+               .links = network_.links}),
+      lagging_({.self = self_,
+                .clock = base_.env.clock,
+                .guard = base_.guard,
+                .health = health_,
+                .registry = base_.registry,
+                .links = network_.links}),
+      provisioner_({.env = base_.env,
+                    .stores = base_.stores,
+                    .data = base_.data,
+                    .records = base_.records,
+                    .catalog = local_.catalog,
+                    .repositories = local_.repositories,
+                    .links = network_.links,
+                    .registry = base_.registry,
+                    .guard = base_.guard,
+                    .lagging = lagging_,
+                    .events = base_.events,
+                    .copy_bytes_per_second = base_.options.copy_bytes_per_second}),
+      survey_({.env = base_.env,
+               .stores = *base_.stores,
+               .records = base_.records,
+               .registry = base_.registry,
+               .catalog = local_.catalog,
+               .links = network_.links}),
+      capacity_({.guard = base_.guard, .records = base_.records, .links = network_.links}),
+      sizes_(base_.env, *base_.stores, base_.records),
+      repair_({.env = base_.env,
+               .stores = *base_.stores,
+               .records = base_.records,
+               .registry = base_.registry,
+               .catalog = local_.catalog,
+               .repositories = local_.repositories,
+               .keeper = provisioner_,
+               .survey = survey_,
+               .links = network_.links}),
+      orders_(local_.meta, base_.env.clock),
+      placement_({.env = base_.env,
+                  .stores = *base_.stores,
+                  .records = base_.records,
+                  .registry = base_.registry,
+                  .catalog = local_.catalog,
+                  .nodes = network_.nodes,
+                  .meta = local_.meta,
+                  .repositories = local_.repositories,
+                  .survey = survey_,
+                  .health = health_,
+                  .rooms = capacity_,
+                  .orders = orders_,
+                  .links = network_.links,
+                  .replace_after = base_.options.replace_after}),
+      balancer_({.env = base_.env,
+                 .records = base_.records,
+                 .meta = local_.meta,
+                 .survey = survey_,
+                 .rooms = capacity_,
+                 .orders = orders_,
+                 .placement = placement_,
+                 .links = network_.links}),
+      hibernation_({.env = base_.env,
+                    .records = base_.records,
+                    .registry = base_.registry,
+                    .catalog = local_.catalog,
+                    .placement = placement_,
+                    .lagging = lagging_,
+                    .health = health_,
+                    .repositories = local_.repositories,
+                    .links = network_.links}),
+      locator_({.random = base_.env.random,
+                .clock = base_.env.clock,
+                .version = base_.version,
+                .catalog = local_.catalog,
+                .nodes = network_.nodes,
+                .meta = local_.meta,
+                .repositories = local_.repositories,
+                .lagging = lagging_,
+                .links = network_.links,
+                .self = [this] { return network_.identity.ForRequests(); }}),
+      gc_({.env = base_.env,
+           .stores = *base_.stores,
+           .records = base_.records,
+           .registry = base_.registry,
+           .catalog = local_.catalog,
+           .repositories = local_.repositories,
+           .links = network_.links,
+           .tasks = network_.rpc.tasks()}),
+      notices_({.self = self_,
+                .env = base_.env,
+                .meta = local_.meta,
+                .catalog = local_.catalog,
+                .nodes = network_.nodes,
+                .provisioner = provisioner_,
+                .links = network_.links,
+                .tasks = network_.rpc.tasks()}) {
+  RegisterCalls();
+  AddTasks();
+}
+
+void ClusterServices::RegisterCalls() {
+  RpcServer& rpc = network_.rpc;
+  const auto add = [&rpc](auto&... parts) { (parts.Register(rpc), ...); };
+  add(network_.joiner, base_.recovery, local_.object_tasks, local_.replica_checks, checkpoints_,
+      health_, survey_, capacity_, repair_, placement_, hibernation_, locator_, gc_, notices_);
+  RegisterPartitionCalls(rpc, base_.env, base_.registry);
+  rpc.Handle({internal::kVersion}, Pool::kNone,
+             [this](const Call&) { return std::to_string(base_.version.own()); });
+  rpc.HandleFields<internal::DescribeRequest>(
+      internal::kDescribe, Pool::kRemote,
+      [this](const auto& asked, NodeId) { return EncodeFields(local_.report(asked.partitions)); });
+  rpc.Handle({internal::kDescribeArchive}, Pool::kRemote, [this](const Call&) {
+    const auto archive = local_.report({}).archive;
+    return archive ? EncodeFields(*archive) : std::string();
+  });
+  rpc.Handle({internal::kDescribeFaults}, Pool::kRemote,
+             [this](const Call&) { return EncodeFields(Faults()); });
+}
+
+// docs/operating/metrics.md lists the names.
+void ClusterServices::AddTasks() {
+  using namespace std::chrono_literals;
+  const PeriodicTasks::Schedule round{.period = base_.options.sync_interval};
+  watching_.Add("end_if_disk_hangs", {DiskStallDetector::kPeriod}, [this] { EndIfDiskHangs(); });
+  watching_.Add("ask_health", {10 * DiskStallDetector::kPeriod}, [this] { health_.AskOthers(); });
+
+  polling_.Add("check_contact", {.period = 100ms, .first = 0ms},
+               [this] { contact_.Note(ReachesLeader()); });
+  polling_.Add("answer_removed_replicas", {.period = 100ms, .first = 0ms},
+               [this] { gc_.AnswerQuestions(); });
+  polling_.Add("check_health", {.period = 100ms, .first = 0ms}, [this] { health_.Poll(); });
+  polling_.Add("heed_refusals", {1s}, [this] { network_.joiner.HeedRefusals(); });
+  polling_.Add("ask_capacity", {.period = 10s, .first = 1s}, [this] { capacity_.AskOthers(); });
+
+  placing_.Add("remove_former_nodes", {500ms}, [this] {
+    return network_.joiner.RemoveFormerNodes(
+        [this](NodeId node) { return placement_.RemoveNode(node); });
+  });
+  placing_.Add("place_members", {500ms}, [this] { placement_.PlaceMembers(); });
+  making_room_.Add("close_surplus", {500ms}, [this] { hibernation_.MakeRoom(); });
+  announcing_.Add("announce", {.period = round.period, .first = 0ms},
+                  [this] { return Announce(); });
+  repairing_.Add("repair_replicas", round, [this] { return repair_.Poll(); });
+
+  tending_.Add("learn_of_recovery", round, [this] { base_.recovery.Poll(); });
+  tending_.Add("expire_checkpoints", round, [this] { checkpoints_.Expire(); });
+  tending_.Add("expire_lags", round, [this] { lagging_.Expire(); });
+  tending_.Add("save_write_numbers", round, [this] { network_.rollback.Save(); });
+  tending_.Add("measure_replicas", round, [this] { sizes_.Poll(base_.registry.List()); });
+  tending_.Add("follow_nodes", round, [this] { placement_.FollowNodes(); });
+  tending_.Add("balance", round, [this] { balancer_.Continue(); });
+  tending_.Add("ask_if_removed", round, [this] { gc_.AskAboutRemoved(); });
+  tending_.Add("hibernate", round, [this] {
+    hibernation_.PutToSleep(base_.env.clock.Monotonic() - base_.options.idle_close_after);
+    hibernation_.WakeForReturned();
+  });
+  tending_.Add("finish_names", round, [this] { FinishChangesOfNames(); });
+}
+
+void ClusterServices::Start() {
+  network_.router.SetHelpers(&helpers_);
+  network_.rpc.Open();
+  for (PeriodicTasks* tasks : all_tasks_) {
+    tasks->Start();
+  }
+}
+
+void ClusterServices::StopServing() {
+  network_.rpc.Close();
+  network_.router.SetHelpers(nullptr);
+  for (PeriodicTasks* tasks : all_tasks_) {
+    tasks->Cancel();
+  }
+  provisioner_.Stop();
+  checkpoints_.Expire(/*all=*/true);
+  locator_.Stop();
+}
+
+void ClusterServices::Stop() {
+  for (PeriodicTasks* tasks : all_tasks_) {
+    tasks->Stop();
+  }
+}
+
+// A process whose disk hangs still answers other nodes, so they would never replace it. Ending it helps only if they can
+// go on without it.
+void ClusterServices::EndIfDiskHangs() {
+  if (network_.disk_stalls.Hangs() && health_.CountOthersWithFastLogs() >= 2) {
+    watching_.Cancel();
+    base_.options.on_fatal(
+        Error(Code::kUnavailable,
+              "the disk has not answered for 30 seconds; the other nodes go on without this one"));
+  }
+}
+
+// A node that stands alone writes nothing: no other node would read it.
+Status ClusterServices::Announce() {
+  const NodeTable::Nodes known = network_.nodes.List();
+  if (known.empty() || (known.size() == 1 && known.contains(self_))) {
+    return Ok();
+  }
+  Status stored = network_.identity.Announce();
+  if (!stored) {
+    base_.env.logger.Info("addresses not announced yet", {{"reason", stored.error().ToString()}});
+  }
+  return stored;
+}
+
+// The node that began a creation or a deletion may be gone.
+void ClusterServices::FinishChangesOfNames() {
+  if (network_.nodes.List().size() <= 1) {
+    return;
+  }
+  local_.repositories.MarkRemoved();
+  for (const auto& [name, record] : local_.catalog.List()) {
+    if (record.state == CatalogRecord::State::kCreating) {
+      local_.repositories.Finish(name);
+    } else if (record.state == CatalogRecord::State::kDeleting && local_.meta.status().leading) {
+      local_.repositories.Delete(
+          name, [](const Status&) {}, record.partition);
+    }
+  }
+}
+
+std::vector<ReplicaId> ClusterServices::ChooseFirstMembers() const {
+  return PlaceNewGroup({.self = self_,
+                        .zone = base_.options.zone,
+                        .nodes = network_.nodes,
+                        .capacity = capacity_,
+                        .links = network_.links},
+                       base_.env.random);
+}
+
+std::vector<NodeDescription> ClusterServices::ListNodes() const {
+  std::vector<NodeDescription> list;
+  for (const auto& [node, record] : network_.nodes.List()) {
+    if (record.state == NodeRecord::State::kRemoved) {
+      continue;
+    }
+    list.push_back({.id = node,
+                    .http_address = record.http_address,
+                    .peer_address = record.peer_address,
+                    .zone = record.zone,
+                    .alive = node == self_ || network_.links.IsAlive(node),
+                    .leaving = record.state == NodeRecord::State::kLeaving,
+                    .drained = record.state == NodeRecord::State::kDrained,
+                    .problems = (node == self_ ? health_.Here() : health_.Of(node)).Problems()});
+  }
+  return list;
+}
+
+FaultReport ClusterServices::Faults() const {
+  std::vector<NodeId> unreachable;
+  for (const peer::PeerState& peer : network_.links.Peers()) {
+    if (!peer.alive) {
+      unreachable.push_back(peer.node);
+    }
+  }
+  return {.unreachable = std::move(unreachable), .events = base_.events.List()};
+}
+
+Status ClusterServices::CheckContact() const {
+  if (!network_.links.Peers().empty()) {  // Otherwise clients have no other node to turn to.
+    QUORATE_TRY(network_.disk_stalls.Check());
+  }
+  return contact_.Check();
+}
+
+// Of the directory. A learner does not notice by itself that its leader is lost.
+bool ClusterServices::ReachesLeader() const {
+  const NodeId leader = NodeOf(local_.meta.members().leader);
+  return leader.value != 0 && (leader == self_ || network_.links.IsAlive(leader));
+}
+
+}  // namespace quorate::cluster

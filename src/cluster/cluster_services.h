@@ -1,0 +1,142 @@
+// ClusterServices: the parts of a node that work with other nodes once its repositories can be opened. It
+// connects them, registers their calls, and has the table of their background work.
+//
+// Safe from any thread.
+#pragma once
+
+#include <array>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "cluster/cluster_status.h"
+#include "cluster/common/periodic_tasks.h"
+#include "cluster/housekeeping/object_tasks.h"
+#include "cluster/joiner.h"
+#include "cluster/liveness/leader_contact.h"
+#include "cluster/liveness/node_capacity.h"
+#include "cluster/liveness/node_health.h"
+#include "cluster/partition/group_survey.h"
+#include "cluster/partition/lagging_replicas.h"
+#include "cluster/placement/balancer.h"
+#include "cluster/placement/hibernation.h"
+#include "cluster/placement/manual_moves.h"
+#include "cluster/placement/placement.h"
+#include "cluster/placement/replica_sizes.h"
+#include "cluster/raft_router.h"
+#include "cluster/replication/catalog_notices.h"
+#include "cluster/replication/checkpoint_source.h"
+#include "cluster/replication/replica_checks.h"
+#include "cluster/replication/replica_gc.h"
+#include "cluster/replication/replica_provisioner.h"
+#include "cluster/replication/replica_repair.h"
+#include "cluster/repositories/replica_locator.h"
+
+namespace quorate::cluster {
+
+class ClusterServices {
+ public:
+  // What exists before this node serves. All outlive it.
+  struct Base {
+    const NodeOptions& options;
+    const NodeEnv& env;
+    const DiskGuard& guard;
+    std::shared_ptr<const NodeStores> stores;
+    DataDirectory& data;
+    LocalRecords& records;
+    PartitionRegistry& registry;
+    ClusterVersion& version;
+    LiveRecovery& recovery;
+    NodeEvents& events;
+  };
+  struct Network {
+    peer::Links& links;
+    RpcServer& rpc;
+    RaftRouter& router;
+    NodeTable& nodes;
+    OwnIdentity& identity;
+    Joiner& joiner;
+    RollbackDetector& rollback;
+    const DiskStallDetector& disk_stalls;
+  };
+  struct Local {
+    txn::TransactionManager& meta;
+    Catalog& catalog;
+    Repositories& repositories;
+    ObjectTasks& object_tasks;
+    ReplicaChecks& replica_checks;
+    // Describes this node, and the partitions of the list. Blocks.
+    std::function<NodeReport(const std::vector<PartitionId>&)> report;
+  };
+
+  ClusterServices(Base base, const Network& network, Local local);
+
+  ClusterServices(const ClusterServices&) = delete;
+  ClusterServices& operator=(const ClusterServices&) = delete;
+
+  // From now on calls of all kinds are answered, and background work runs.
+  void Start();
+  // Refuses calls, and ends copies. Before the partitions stop. Blocks.
+  void StopServing();
+  // Waits for the background work. REQUIRES: the partitions and the links have stopped, for which it may wait.
+  void Stop();
+
+  Placement& placement() { return placement_; }
+  ReplicaLocator& locator() { return locator_; }
+  ReplicaProvisioner& provisioner() { return provisioner_; }
+  CatalogNotices& notices() { return notices_; }
+  const LaggingReplicas& lagging() const { return lagging_; }
+  const ManualMoves& orders() const { return orders_; }
+
+  std::vector<NodeDescription> ListNodes() const;
+  FaultReport Faults() const;
+  // Whether this node can serve clients: DiskStallDetector::Check() and LeaderContact::Check().
+  Status CheckContact() const;
+  std::vector<ReplicaId> ChooseFirstMembers() const;
+  // OwnIdentity has changed.
+  void AnnounceSoon() { announcing_.RunNow(); }
+
+ private:
+  void RegisterCalls();
+  void AddTasks();
+  void EndIfDiskHangs();
+  bool ReachesLeader() const;
+  Status Announce();
+  void FinishChangesOfNames();
+
+  const Base base_;
+  const Network network_;
+  const Local local_;
+  const NodeId self_ = base_.records.identity()->node;
+
+  CheckpointSource checkpoints_;
+  NodeHealth health_;
+  LaggingReplicas lagging_;
+  ReplicaProvisioner provisioner_;
+  GroupSurvey survey_;
+  NodeCapacity capacity_;
+  ReplicaSizes sizes_;
+  ReplicaRepair repair_;
+  ManualMoves orders_;
+  Placement placement_;
+  Balancer balancer_;
+  Hibernation hibernation_;
+  ReplicaLocator locator_;
+  ReplicaGc gc_;
+  CatalogNotices notices_;
+  LeaderContact contact_{base_.env.clock};
+  const RaftRouter::Helpers helpers_{.provisioner = provisioner_, .lagging = lagging_, .gc = gc_};
+
+  PeriodicTasks watching_{base_.env.TasksOn(base_.env.core)};  // Runs while the disk hangs.
+  PeriodicTasks polling_{base_.env.TasksOn(base_.env.storage)};
+  // Each of these may wait for other nodes.
+  PeriodicTasks placing_{base_.env.TasksOn(base_.env.remote)};
+  PeriodicTasks making_room_{base_.env.TasksOn(base_.env.remote)};
+  PeriodicTasks announcing_{base_.env.TasksOn(base_.env.remote)};
+  PeriodicTasks repairing_{base_.env.TasksOn(base_.env.remote)};
+  PeriodicTasks tending_{base_.env.TasksOn(base_.env.remote)};
+  const std::array<PeriodicTasks*, 7> all_tasks_ = {
+      &watching_, &polling_, &placing_, &making_room_, &announcing_, &repairing_, &tending_};
+};
+
+}  // namespace quorate::cluster

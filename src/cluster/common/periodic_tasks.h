@@ -1,0 +1,96 @@
+// PeriodicTasks is the shape of a node's background work. Each task has a name and a period, and counts
+// its runs, its failures and its time.
+//
+// The tasks of one object run one after the other, so a task that waits for other nodes belongs to
+// another object than one that must be on time. The period counts from the end of a run, which bounds
+// the pace: runs never pile up. A task that fails or throws runs again after its period.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <functional>
+#include <list>
+#include <memory>
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "base/result.h"
+#include "env/clock.h"
+#include "env/logger.h"
+#include "env/metrics.h"
+#include "env/strand.h"
+
+namespace quorate::cluster {
+
+class PeriodicTasks {
+ public:
+  // All outlive it.
+  struct Deps {
+    env::StrandPool& pool;
+    env::Timers& timers;
+    const env::Clock& clock;
+    env::Logger& logger;
+    env::Metrics& metrics;
+  };
+  struct Schedule {
+    std::chrono::nanoseconds period;
+    std::chrono::nanoseconds first = period;  // The time from Start() to the first run.
+
+    friend bool operator==(const Schedule&, const Schedule&) = default;
+  };
+
+  explicit PeriodicTasks(const Deps& deps) : deps_(deps), strand_(deps.pool.NewStrand()) {}
+
+  PeriodicTasks(const PeriodicTasks&) = delete;
+  PeriodicTasks& operator=(const PeriodicTasks&) = delete;
+
+  // Before Start(). `run` returns a Status, or nothing if it only looks or asks. It logs its own
+  // failures. Tasks with one schedule run in the order in which they were added.
+  template <class Run>
+  void Add(std::string name, Schedule schedule, Run run) {
+    if constexpr (std::is_void_v<std::invoke_result_t<Run&>>) {
+      AddTask(std::move(name), schedule, [run = std::move(run)] { return run(), Ok(); });
+    } else {
+      AddTask(std::move(name), schedule, std::move(run));
+    }
+  }
+  void Start();
+
+  // Any thread, after Start(). Runs all tasks once more, as soon as the running one has ended.
+  void RunNow();
+  // Any thread. Runs `work` between two tasks, unless they are cancelled.
+  void Post(env::Task work);
+
+  // Any thread. No further task begins.
+  void Cancel() { cancelled_ = true; }
+  // Cancels, and waits for the running task. Blocks; not on a thread of the pool. Must precede the
+  // destructor if Start() or Post() was called.
+  void Stop();
+
+ private:
+  struct Task {
+    std::string name;
+    std::function<Status()> run;
+    env::Counter& runs;
+    env::Counter& failures;
+    env::Counter& microseconds;
+  };
+  struct Round {
+    Schedule schedule;
+    std::vector<Task> tasks{};
+    std::unique_ptr<env::Timer> timer{};  // Used on strand_.
+  };
+
+  void AddTask(std::string name, Schedule schedule, std::function<Status()> run);
+  void Arm(Round& round, std::chrono::nanoseconds delay);
+  void RunTasks(const Round& round);
+
+  const Deps deps_;
+  const std::unique_ptr<env::Strand> strand_;
+  std::list<Round> rounds_;
+  std::atomic<bool> cancelled_{false};
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,280 @@
+#include "cluster/joiner.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <future>
+#include <map>
+#include <set>
+#include <thread>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/fault_point.h"
+#include "cluster/rpc/calls.h"
+
+namespace quorate::cluster {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr std::chrono::seconds kJoinTimeout(10);
+constexpr std::chrono::seconds kAnewTimeout(60);
+constexpr std::chrono::seconds kRemovalPauseMax(30);
+// Seconds. Others hold the connections of a process whose machine has failed for two of them.
+constexpr int kRefusedAsTwinMax = 6;
+
+}  // namespace
+
+void Joiner::Register(RpcServer& rpc) {
+  rpc.Handle({internal::kJoin}, Pool::kRemote,
+             [this](const Call& call) { return AnswerJoin(call.request); });
+  rpc.Handle({internal::kRemoved}, Pool::kRemote, [this](const Call&) {
+    NoteRemoved();
+    return std::string();
+  });
+}
+
+Status Joiner::JoinIfNecessary(std::uint64_t incarnation) {
+  const std::optional<NodeIdentity>& known = deps_.records.identity();
+  // A node that was stopped before it had a copy of the directory knows no addresses.
+  const bool joining = !known || (known->node != NodeId{1} && !deps_.data.founded());
+  if (const auto anew = deps_.records.joining_anew(); anew && (JoinsAnew() || !HasMeta())) {
+    std::vector<std::string> others = anew->addresses;
+    others.insert(others.end(), deps_.options.join.begin(), deps_.options.join.end());
+    QUORATE_TRY(Join(others, anew->incarnation, deps_.options.cancelled));
+  } else if (deps_.records.recovery() && !HasMeta()) {
+    std::vector<std::string> survivors = deps_.records.recovery()->addresses;
+    survivors.insert(survivors.end(), deps_.options.join.begin(), deps_.options.join.end());
+    QUORATE_TRY(Join(survivors, incarnation, deps_.options.cancelled));
+  } else if (joining && !deps_.options.join.empty()) {
+    QUORATE_TRY(Join(deps_.options.join, incarnation, deps_.options.cancelled));
+  }
+  return Ok();
+}
+
+bool Joiner::HasMeta() const {
+  return deps_.stores.logs->FindMember(deps_.records.StoredAs(kMetaPartition)).has_value();
+}
+
+// Repeated with the same incarnation until it succeeds, so that a lost answer makes no second node. A
+// node that has an id already keeps it.
+Status Joiner::Join(const std::vector<std::string>& addresses, std::uint64_t incarnation,
+                    const std::function<bool()>& cancelled) {
+  internal::JoinRequest call{.incarnation = incarnation, .peer_address = {}, .http_address = {}};
+  call.peer_address = deps_.identity.peer_address();
+  const std::string request = EncodeFields(call);
+  const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
+  for (std::size_t attempt = 0;; ++attempt) {
+    const std::string& address = addresses[attempt % addresses.size()];
+    std::promise<Result<peer::Links::Answer>> promise;
+    deps_.links.CallAddress(
+        address, std::string(internal::kJoin), request, kJoinTimeout,
+        [&promise](Result<peer::Links::Answer> result) { promise.set_value(std::move(result)); });
+    const Result<peer::Links::Answer> result = promise.get_future().get();
+    const auto answer = result ? DecodeFields<internal::JoinResponse>(result->bytes) : std::nullopt;
+    const std::optional<NodeIdentity>& known = deps_.records.identity();
+    if (answer && known && !JoinsAnew() && answer->node != known->node) {
+      return Error(Code::kInternal, fmt::format("{} knows this node as node {}, but it is node {}",
+                                                address, answer->node.value, known->node.value));
+    }
+    if (answer) {
+      QUORATE_FAULT("cluster.join_before_identity");
+      QUORATE_TRY(NoteJoined(
+          {.cluster = answer->cluster, .node = answer->node, .incarnation = incarnation}));
+      deps_.links.SetIdentity(deps_.identity.ForPeers());
+      for (const auto& [node, its_address] : answer->addresses) {
+        deps_.links.SetAddress(node, its_address);
+      }
+      deps_.env.logger.Info("joined a cluster", {{"node", answer->node.value},
+                                                 {"cluster", HexEncode(answer->cluster)},
+                                                 {"through", address}});
+      return Ok();
+    }
+    // A node of a cluster tries the others, too: one that was given up may be back at its address.
+    if (!known && (result || result.error().code() == Code::kInvalidArgument)) {
+      return Error(Code::kInvalidArgument,
+                   fmt::format("{} does not take this node in: {}", address,
+                               result ? "its answer cannot be read" : result.error().message()));
+    }
+    deps_.env.logger.Warn("cannot join yet", {{"address", address},
+                                              {"reason", result ? "its answer cannot be read"
+                                                                : result.error().ToString()}});
+    if (cancelled()) {
+      return Error(Code::kCancelled, "the node is stopping");
+    }
+    if (JoinsAnew() && deps_.env.clock.Monotonic() - begun > kAnewTimeout) {
+      return Error(
+          Code::kUnavailable,
+          "this data directory is an old copy or had a damaged log, and the other nodes cannot "
+          "take "
+          "this one in again: most of them must run, with data of their own. If they do, start "
+          "with "
+          "an empty directory and --join. If they never will, see `quorate recover --help`");
+    }
+    std::this_thread::sleep_for(milliseconds(500));
+  }
+}
+
+// Until it has joined, it calls itself what it was. So no other cluster takes it in, and its own one does not while another
+// machine runs with the same data.
+bool Joiner::JoinsAnew() const {
+  const std::optional<JoiningAnew> joining = deps_.records.joining_anew();
+  return joining && joining->incarnation != deps_.records.identity()->incarnation;
+}
+
+// An old copy of the data is set aside only now: if most nodes had one, `quorate recover` would need it.
+Status Joiner::NoteJoined(const NodeIdentity& identity) {
+  if (!JoinsAnew()) {
+    return deps_.records.SaveIdentity(identity);
+  }
+  std::set<PartitionId> numbers;
+  for (const PartitionId number : QUORATE_TRY(deps_.stores.logs->Partitions())) {
+    numbers.insert(number);
+  }
+  for (const PartitionId number : QUORATE_TRY(deps_.data.PartitionDirectories())) {
+    numbers.insert(number);
+  }
+  // Of each partition. The start removes those that are neither in use nor set aside.
+  std::map<PartitionId, PartitionId> newest;
+  for (const PartitionId number : numbers) {
+    newest.insert_or_assign(LocalRecords::PartitionOf(number), number);
+  }
+  std::map<PartitionId, PartitionId> replaced;
+  for (const auto& [partition, number] : newest) {
+    const PartitionId in_use = deps_.records.StoredAs(partition);
+    if (numbers.contains(in_use)) {
+      replaced.emplace(in_use, LocalRecords::NextNumber(number));
+    }
+  }
+  deps_.events.Add(
+      fmt::format("joined anew in place of node {}, whose data directory was an old copy or had "
+                  "lost a part of its log",
+                  self().value));
+  return deps_.records.SaveJoinedAnew(identity, replaced);
+}
+
+Result<std::string> Joiner::AnswerJoin(const std::string& request) {
+  const auto call = DecodeFields<internal::JoinRequest>(request);
+  if (!call || call->peer_address.empty()) {
+    return MalformedCall(internal::kJoin);
+  }
+  QUORATE_TRY(deps_.identity.Announce());
+  const NodeId node = QUORATE_TRY(deps_.nodes.Join({.incarnation = call->incarnation,
+                                                    .peer_address = call->peer_address,
+                                                    .http_address = call->http_address}));
+  deps_.env.logger.Info("node joined", {{"node", node.value}, {"address", call->peer_address}});
+  internal::JoinResponse answer{
+      .cluster = deps_.records.identity()->cluster, .node = node, .addresses = {}};
+  for (const auto& [id, record] : deps_.nodes.List()) {
+    answer.addresses.emplace_back(id, record.peer_address);
+  }
+  return EncodeFields(answer);
+}
+
+// Nodes that a recovery gave up are still listed as members.
+void Joiner::FinishRecovery() {
+  if (!deps_.records.recovery()) {
+    return;
+  }
+  for (const NodeId node : deps_.records.recovery()->given_up) {
+    const Status removed = deps_.nodes.SetState(node, NodeRecord::State::kRemoved);
+    if (!removed && removed.error().code() != Code::kNotFound) {
+      deps_.env.logger.Warn("recovery goes on at the next start",
+                            {{"node", node.value}, {"reason", removed.error().ToString()}});
+      return;
+    }
+  }
+  const std::size_t given_up = deps_.records.recovery()->given_up.size();
+  const Status forgotten = deps_.records.ForgetRecovery();
+  deps_.env.logger.Info("recovered: this is a new cluster",
+                        {{"given_up", given_up}, {"noted", forgotten.has_value()}});
+}
+
+void Joiner::StartAnew(NodeId told_by) {
+  std::vector<std::string> addresses;
+  for (const peer::PeerState& peer : deps_.links.Peers()) {
+    if (!peer.address.empty()) {
+      addresses.push_back(peer.address);
+    }
+  }
+  deps_.env.logger.Fail(
+      "old copy of a data directory: this node starts again, and joins its cluster anew",
+      {{"node", self().value}, {"told_by", told_by.value}});
+  if (deps_.rollback.StartAnew(std::move(addresses))) {
+    deps_.options.on_old_copy();
+  }
+  deps_.options.on_fatal(Error(
+      Code::kCorruption,
+      fmt::format(
+          "this data directory is an old copy: node {} knows that node {} had written more. It has "
+          "forgotten what it promised to the others. Start it again, and it joins its cluster anew",
+          told_by.value, self().value)));
+}
+
+// Their groups then replace their replicas. Repeated until it succeeds, one call at a time.
+Status Joiner::RemoveFormerNodes(const std::function<Status(NodeId)>& remove) {
+  const std::optional<JoiningAnew> joined = deps_.records.joining_anew();
+  const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
+  if (!joined || now < removal_due_) {
+    return Ok();
+  }
+  for (const NodeId node : joined->before) {
+    Status removed = RemoveFormerNode(node, remove);
+    if (!removed) {
+      deps_.env.logger.Info("former node not removed yet",
+                            {{"node", node.value}, {"reason", removed.error().ToString()}});
+      removal_pause_ = std::min<std::chrono::nanoseconds>(2 * removal_pause_, kRemovalPauseMax);
+      removal_due_ = now + removal_pause_;
+      return removed;
+    }
+  }
+  // The damaged store was kept for `quorate recover`. Deleting it is safe: a majority has taken this node in
+  // and removed the former one, so the groups no longer count on that data.
+  QUORATE_TRY(deps_.env.files.RemoveAll(deps_.data.damaged_store()));
+  return deps_.records.ForgetJoiningAnew();
+}
+
+Status Joiner::RemoveFormerNode(NodeId node, const std::function<Status(NodeId)>& remove) {
+  const NodeTable::Nodes known = deps_.nodes.List();
+  const auto found = known.find(node);
+  if (found == known.end() || found->second.state == NodeRecord::State::kRemoved) {
+    return Ok();
+  }
+  if (found->second.peer_address != deps_.identity.peer_address()) {
+    deps_.env.logger.Warn("former node not removed: it may run where it was",
+                          {{"node", node.value}, {"address", found->second.peer_address}});
+    return Ok();
+  }
+  return remove(node);
+}
+
+// Every second. A node that the others refuse gets no entries, so only their refusals can tell it why.
+void Joiner::HeedRefusals() {
+  const std::vector<peer::PeerState> peers = deps_.links.Peers();
+  const auto refused = [&peers](peer::Refusal why) {
+    return std::ranges::count(peers, why, &peer::PeerState::refusal) > 0;
+  };
+  if (refused(peer::Refusal::kRemoved)) {
+    NoteRemoved();
+  }
+  const bool twin =
+      refused(peer::Refusal::kIdInUse) && std::ranges::none_of(peers, &peer::PeerState::alive);
+  refused_as_twin_ = twin ? refused_as_twin_ + 1 : 0;
+  if (refused_as_twin_ == kRefusedAsTwinMax) {
+    deps_.options.on_fatal(
+        Error(Code::kAlreadyExists,
+              fmt::format("another process runs as node {}, with a copy of this data directory. To "
+                          "add a node, start it with an empty directory and --join",
+                          self().value)));
+  }
+}
+
+void Joiner::NoteRemoved() {
+  if (deps_.nodes.List()[self()].state != NodeRecord::State::kRemoved) {
+    deps_.env.logger.Info("this node is removed from its cluster, and can be stopped", {});
+    deps_.nodes.SetRemovedHere(self());
+  }
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,79 @@
+// Joiner makes this node a member of its cluster, and takes other nodes in. A node joins for the first time,
+// after a recovery, or anew if it was started from an old copy of its disk (RollbackDetector). It also
+// notices when this node is no member any more.
+//
+// Calls block. Each method is for one thread at a time.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "cluster/common/node_env.h"
+#include "cluster/common/node_events.h"
+#include "cluster/common/node_options.h"
+#include "cluster/disk/data_directory.h"
+#include "cluster/disk/local_records.h"
+#include "cluster/liveness/rollback_detector.h"
+#include "cluster/meta/node_table.h"
+#include "cluster/own_identity.h"
+#include "cluster/rpc/rpc_server.h"
+
+namespace quorate::cluster {
+
+class Joiner {
+ public:
+  // All outlive it.
+  struct Deps {
+    const NodeOptions& options;
+    const NodeEnv& env;
+    const NodeStores& stores;
+    DataDirectory& data;
+    LocalRecords& records;
+    NodeTable& nodes;
+    NodeEvents& events;
+    RollbackDetector& rollback;
+    OwnIdentity& identity;
+    peer::Links& links;
+  };
+
+  explicit Joiner(const Deps& deps) : deps_(deps) {}
+
+  Joiner(const Joiner&) = delete;
+  Joiner& operator=(const Joiner&) = delete;
+
+  void Register(RpcServer& rpc);
+
+  // Returns when this node has an identity in a cluster. `incarnation` is the one that it has chosen.
+  Status JoinIfNecessary(std::uint64_t incarnation);
+  // Marks the nodes as removed that a recovery has given up.
+  void FinishRecovery();
+
+  // `told_by` knows that this node had written more than its disk has. Ends the process.
+  void StartAnew(NodeId told_by);
+  // Now and then. After this node has joined anew, removes the nodes that it was with `remove`.
+  Status RemoveFormerNodes(const std::function<Status(NodeId)>& remove);
+
+  // Every second. Does not block.
+  void HeedRefusals();
+
+ private:
+  Status Join(const std::vector<std::string>& addresses, std::uint64_t incarnation,
+              const std::function<bool()>& cancelled);
+  bool JoinsAnew() const;
+  bool HasMeta() const;
+  Status NoteJoined(const NodeIdentity& identity);
+  Result<std::string> AnswerJoin(const std::string& request);
+  Status RemoveFormerNode(NodeId node, const std::function<Status(NodeId)>& remove);
+  void NoteRemoved();
+  NodeId self() const { return deps_.records.identity()->node; }
+
+  const Deps deps_;
+  std::chrono::nanoseconds removal_due_{0};
+  std::chrono::nanoseconds removal_pause_ = std::chrono::milliseconds(500);
+  int refused_as_twin_ = 0;  // For so many calls of HeedRefusals() in a row.
+};
+
+}  // namespace quorate::cluster

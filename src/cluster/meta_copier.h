@@ -1,0 +1,61 @@
+// MetaCopier gets this node its replica of the meta partition: a first one, or one in place of a replica that
+// lacks entries which the others have dropped. Everything in a node uses that partition, so only a start can
+// replace it.
+//
+// MetaBehind() is safe from any thread. The other calls belong to the start, and block.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <optional>
+
+#include "base/mutex.h"
+#include "cluster/common/node_env.h"
+#include "cluster/common/node_options.h"
+#include "cluster/disk/data_directory.h"
+#include "cluster/disk/disk_guard.h"
+#include "cluster/disk/local_records.h"
+#include "cluster/partition/partition.h"
+#include "cluster/raft_router.h"
+#include "cluster/rpc/rpc_server.h"
+
+namespace quorate::cluster {
+
+class MetaCopier {
+ public:
+  // All outlive it.
+  struct Deps {
+    const NodeOptions& options;
+    const NodeEnv& env;
+    const NodeStores& stores;
+    const DiskGuard& guard;
+    DataDirectory& data;
+    LocalRecords& records;
+    RaftRouter& router;
+    const RpcServer& rpc;
+    peer::Links& links;
+  };
+
+  explicit MetaCopier(const Deps& deps) : deps_(deps) {}
+
+  MetaCopier(const MetaCopier&) = delete;
+  MetaCopier& operator=(const MetaCopier&) = delete;
+
+  // A new node waits until it is a member of the meta partition, and copies that.
+  Status CopyMeta(const std::function<bool()>& cancelled);
+  // This node's replica lacks entries that `leader` has dropped.
+  void MetaBehind(ReplicaId leader);
+  // Waits until the open replica is current, or for a moment. Returns the leader if it is behind.
+  std::optional<ReplicaId> FindMetaBehind(Partition& meta);
+  // Copies the meta partition from `leader` in place of this node's replica, which is closed.
+  Status ReplaceMeta(ReplicaId leader);
+
+ private:
+  const Deps deps_;
+  const std::chrono::nanoseconds begun_ = deps_.env.clock.Monotonic();
+  Mutex mutex_;                                                      // Guards what follows.
+  std::optional<ReplicaId> meta_behind_ QUORATE_GUARDED_BY(mutex_);  // The leader that said so.
+  bool reopens_ QUORATE_GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,130 @@
+#include "cluster/partition/partition_calls.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "cluster/common/replica_ids.h"
+#include "cluster/partition/partition.h"
+#include "cluster/rpc/calls.h"
+#include "cluster/rpc/wait_for_call.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kTransferTimeout(10);
+
+Error NotOpen() {
+  return Error(Code::kUnavailable, "the replica is not open here");
+}
+
+Result<Sha256Digest> DigestOf(std::string_view raw) {
+  Sha256Digest digest;
+  if (raw.size() != digest.bytes.size()) {
+    return Error(Code::kInvalidArgument, "a digest has another size");
+  }
+  std::ranges::copy(raw, digest.bytes.begin());
+  return digest;
+}
+
+Result<std::string> TakePacks(const PartitionRegistry& registry, NodeId from,
+                              const std::string& request) {
+  const auto call = DecodeFields<internal::TakePacksRequest>(request);
+  const auto partition = call ? registry.Find(call->partition) : std::shared_ptr<Partition>();
+  if (partition == nullptr || !partition->has_objects()) {
+    return NotOpen();
+  }
+  std::vector<git::NamedPack> packs;
+  for (const std::string& raw : call->digests) {
+    packs.push_back({.digest = QUORATE_TRY(DigestOf(raw))});
+  }
+  QUORATE_TRY(partition->TakePacks(from, packs));
+  return std::string();
+}
+
+Result<std::string> ReadPack(const PartitionRegistry& registry, const std::string& request) {
+  constexpr std::size_t kPieceBytes = 1 << 20;
+  const auto call = DecodeFields<internal::ReadPackRequest>(request);
+  const auto partition = call ? registry.Find(call->partition) : std::shared_ptr<Partition>();
+  if (partition == nullptr || !partition->has_objects()) {
+    return NotOpen();
+  }
+  return partition->objects().ReadSidePack(QUORATE_TRY(DigestOf(call->digest)),
+                                           static_cast<git::PackPart>(call->part), call->offset,
+                                           kPieceBytes);
+}
+
+Result<std::string> PassLeadership(const PartitionRegistry& registry, const std::string& request) {
+  const auto call = DecodeFields<internal::TransferLeadershipRequest>(request);
+  const auto partition = call ? registry.Find(call->partition) : std::shared_ptr<Partition>();
+  if (partition == nullptr) {
+    return NotOpen();
+  }
+  // The asking node may know only where the replica is.
+  const std::vector<ReplicaId> voters = partition->transactions().members().voters;
+  const auto target = std::ranges::find(voters, NodeOf(call->to), NodeOf);
+  QUORATE_TRY(partition->TransferLeadership(target != voters.end() ? *target : call->to));
+  return std::string();
+}
+
+void AnswerCommit(const PartitionRegistry& registry, TaskGroup& tasks, env::StrandPool& remote,
+                  const Call& forwarded, Respond answer) {
+  std::optional<internal::CommitRequest> call =
+      DecodeFields<internal::CommitRequest>(forwarded.request);
+  const std::shared_ptr<Partition> partition =
+      call ? registry.Find(call->partition) : std::shared_ptr<Partition>();
+  if (partition == nullptr || partition->replica() != call->leader) {
+    std::move(answer)(call ? NotOpen() : MalformedCall(internal::kCommit));
+    return;
+  }
+  const auto packs = txn::TransactionManager::SidePacksOf(call->transaction);
+  auto commit = [partition, transaction = std::move(call->transaction),
+                 answer = std::move(answer)](const Status& ready) mutable {
+    if (!ready) {
+      std::move(answer)(ready.error());
+      return;
+    }
+    partition->transactions().CommitForwarded(
+        std::move(transaction), [partition, answer = std::move(answer)](std::string done) mutable {
+          std::move(answer)(std::move(done));
+        });
+  };
+  if (!packs || packs->empty()) {
+    commit(packs ? Ok() : Status(packs.error()));
+    return;
+  }
+  std::vector<git::NamedPack> named;
+  for (const git::PackRecord& pack : *packs) {
+    named.push_back({.digest = pack.digest});
+  }
+  tasks.Post(remote,
+             [from = forwarded.from, partition, named = std::move(named),
+              commit = std::move(commit)]() mutable { commit(partition->TakePacks(from, named)); });
+}
+
+}  // namespace
+
+void RegisterPartitionCalls(RpcServer& rpc, const NodeEnv& env, const PartitionRegistry& registry) {
+  rpc.HandleLater({internal::kCommit}, Pool::kNone,
+                  [&registry, &rpc, &remote = env.remote](const Call& call, Respond respond) {
+                    AnswerCommit(registry, rpc.tasks(), remote, call, std::move(respond));
+                  });
+  rpc.Handle({internal::kTakePacks}, Pool::kRemote, [&registry](const Call& call) {
+    return TakePacks(registry, call.from, call.request);
+  });
+  rpc.Handle({internal::kReadPack}, Pool::kStorage,
+             [&registry](const Call& call) { return ReadPack(registry, call.request); });
+  rpc.Handle({internal::kTransferLeadership}, Pool::kRemote,
+             [&registry](const Call& call) { return PassLeadership(registry, call.request); });
+}
+
+Status AskToTransferLeadership(peer::Links& links, PartitionId partition, ReplicaId leader,
+                               ReplicaId to) {
+  QUORATE_TRY(internal::WaitForCall(
+      links, NodeOf(leader), peer::Channel::kCalls, internal::kTransferLeadership,
+      EncodeFields(internal::TransferLeadershipRequest{.partition = partition, .to = to}),
+      kTransferTimeout));
+  return Ok();
+}
+
+}  // namespace quorate::cluster

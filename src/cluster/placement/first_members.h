@@ -1,0 +1,26 @@
+// Chooses the first members of a new group from the nodes as this one sees them now.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "cluster/liveness/node_capacity.h"
+#include "cluster/meta/node_table.h"
+#include "env/random.h"
+#include "peer/links.h"
+
+namespace quorate::cluster {
+
+struct ClusterView {
+  NodeId self;
+  const std::string& zone;
+  const NodeTable& nodes;
+  const NodeCapacity& capacity;
+  peer::Links& links;
+};
+
+// None: the group is that of a node without a cluster.
+std::vector<ReplicaId> PlaceNewGroup(const ClusterView& view, env::Random& random);
+
+}  // namespace quorate::cluster

@@ -1,0 +1,74 @@
+#include "cluster/raft_router.h"
+
+#include <utility>
+
+#include "cluster/common/replica_ids.h"
+#include "cluster/partition/partition.h"
+#include "cluster/rpc/calls.h"
+#include "consensus/message.h"
+
+namespace quorate::cluster {
+namespace {
+
+// A replica that was removed while it was away hears of no leader, and asks for votes.
+bool IsVoteRequest(std::string_view message) {
+  const auto header = consensus::PeekMessage(message);
+  return header &&
+         (header->type == static_cast<std::uint32_t>(consensus::MessageType::kRequestVote) ||
+          header->type == static_cast<std::uint32_t>(consensus::MessageType::kRequestPreVote));
+}
+
+}  // namespace
+
+std::future<RaftRouter::MetaOffer> RaftRouter::ExpectMetaOffer() {
+  const MutexLock lock(mutex_);
+  return meta_wanted_.emplace().get_future();
+}
+
+// A leader counts on the entries that an old copy has forgotten, and its messages would fence the replica.
+void RaftRouter::OnMessage(NodeId from, const std::string& bytes) {
+  if (deps_.recovery.held() || !deps_.rollback.IsAcceptedBy(from)) {
+    return;
+  }
+  std::optional<internal::GroupMessage> message = DecodeFields<internal::GroupMessage>(bytes);
+  if (!message || NodeOf(message->from) != from) {
+    return;
+  }
+  if (message->durable > 0) {
+    deps_.rollback.Heard(from, message->durable);
+  }
+  raft::Message received{.partition = message->partition,
+                         .from = message->from,
+                         .to = message->to,
+                         .bytes = std::move(message->bytes),
+                         .is_checkpoint = message->is_checkpoint,
+                         .checkpoint = message->checkpoint,
+                         .truncated = message->truncated};
+  Deliver(std::move(received));
+}
+
+void RaftRouter::Deliver(raft::Message message) {
+  const Helpers* const helpers = helpers_;
+  if (helpers != nullptr && IsVoteRequest(message.bytes)) {
+    helpers->gc.NoteQuestion(message.partition, message.from);
+  }
+  const std::shared_ptr<Partition> partition = deps_.registry.Find(message.partition);
+  if (partition != nullptr && partition->replica() == message.to) {
+    if (helpers == nullptr || !helpers->lagging.Drops(*partition, message.bytes)) {
+      partition->Step(std::move(message));
+    }
+  } else if (message.partition != kMetaPartition) {
+    // The replica is closed or missing. Or the group has removed the open one, and added a new one here.
+    if (helpers != nullptr && (partition == nullptr || message.to > partition->replica())) {
+      helpers->provisioner.Wanted(std::move(message));
+    }
+  } else if (partition == nullptr) {
+    const MutexLock lock(mutex_);
+    if (meta_wanted_) {
+      meta_wanted_->set_value({.replica = message.to, .from = message.from});
+      meta_wanted_.reset();
+    }
+  }
+}
+
+}  // namespace quorate::cluster

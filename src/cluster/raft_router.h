@@ -1,0 +1,61 @@
+// RaftRouter brings the messages of Raft groups to their replicas on this node. Safe from any thread.
+#pragma once
+
+#include <atomic>
+#include <future>
+#include <optional>
+#include <string>
+
+#include "base/mutex.h"
+#include "cluster/liveness/rollback_detector.h"
+#include "cluster/partition/lagging_replicas.h"
+#include "cluster/partition/partition_registry.h"
+#include "cluster/recovery/live_recovery.h"
+#include "cluster/replication/replica_gc.h"
+#include "cluster/replication/replica_provisioner.h"
+
+namespace quorate::cluster {
+
+class RaftRouter {
+ public:
+  // All outlive it.
+  struct Deps {
+    const PartitionRegistry& registry;
+    RollbackDetector& rollback;
+    const LiveRecovery& recovery;
+  };
+
+  explicit RaftRouter(const Deps& deps) : deps_(deps) {}
+
+  RaftRouter(const RaftRouter&) = delete;
+  RaftRouter& operator=(const RaftRouter&) = delete;
+
+  // For messages that no open replica takes as they are.
+  struct Helpers {
+    ReplicaProvisioner& provisioner;
+    LaggingReplicas& lagging;
+    ReplicaGc& gc;
+  };
+  // Null: the node does not serve. Otherwise they outlive the connections.
+  void SetHelpers(const Helpers* helpers) { helpers_ = helpers; }
+
+  // The leader of the meta partition writes to a replica that this node lacks.
+  struct MetaOffer {
+    ReplicaId replica;
+    ReplicaId from;
+  };
+  // Returns the next one.
+  std::future<MetaOffer> ExpectMetaOffer();
+
+  void OnMessage(NodeId from, const std::string& bytes);
+
+ private:
+  void Deliver(raft::Message message);
+
+  const Deps deps_;
+  std::atomic<const Helpers*> helpers_{nullptr};
+  Mutex mutex_;
+  std::optional<std::promise<MetaOffer>> meta_wanted_ QUORATE_GUARDED_BY(mutex_);
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,137 @@
+#include "cluster/replication/catalog_notices.h"
+
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "base/mutex.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/rpc/calls.h"
+#include "cluster/rpc/wait_for_call.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::milliseconds kFoundTimeout(2000);
+
+}  // namespace
+
+void CatalogNotices::Register(RpcServer& rpc) {
+  rpc.HandleLater({internal::kBootstrap}, Pool::kStorage,
+                  [this](const Call& call, Respond respond) {
+                    AnswerBootstrap(call.request, std::move(respond));
+                  });
+}
+
+void CatalogNotices::BootstrapOnPeers(const std::string& name, const CatalogRecord& record,
+                                      Callback<> done) {
+  std::vector<NodeId> others = NodesOf(record.first_members);
+  std::erase(others, deps_.self);
+  TellOfRepository(name, others, record.first_members.size() / 2, std::move(done));
+}
+
+void CatalogNotices::DeletedElsewhere(const std::string& name, Callback<> done) {
+  std::vector<NodeId> others;
+  for (const peer::PeerState& peer : deps_.links.Peers()) {
+    if (peer.alive) {
+      others.push_back(peer.node);
+    }
+  }
+  TellOfRepository(name, others, others.size(), std::move(done));
+}
+
+// The directory has another record of the repository, or none, since before this call. Runs `done` when
+// `needed` of the nodes have opened it, or all have answered.
+void CatalogNotices::TellOfRepository(const std::string& name, const std::vector<NodeId>& nodes,
+                                      std::size_t needed, Callback<> done) {
+  if (nodes.empty()) {
+    std::move(done)();
+    return;
+  }
+  const std::string request = EncodeFields(internal::BootstrapRequest{.repository = name});
+  struct Waiting {
+    Mutex mutex{};
+    std::size_t answers;  // That are to come.
+    std::size_t needed;
+    Callback<> done;
+  };
+  const auto waiting = std::make_shared<Waiting>();
+  waiting->answers = nodes.size();
+  waiting->needed = needed;
+  waiting->done = std::move(done);
+  const auto answered = [waiting](const Result<std::string>& result) {
+    Callback<> go_on;
+    {
+      const MutexLock lock(waiting->mutex);
+      --waiting->answers;
+      waiting->needed -= result && waiting->needed > 0 ? 1 : 0;
+      if (waiting->needed == 0 || waiting->answers == 0) {
+        go_on = std::exchange(waiting->done, nullptr);
+      }
+    }
+    if (go_on != nullptr) {
+      std::move(go_on)();
+    }
+  };
+  for (const NodeId node : nodes) {
+    deps_.links.Call(node, peer::Channel::kCalls, std::string(internal::kBootstrap), request,
+                     kFoundTimeout, answered);
+  }
+}
+
+// A node answers a question about a repository when its directory is current. No repository has this
+// name.
+std::vector<NodeId> CatalogNotices::ShareCatalog() {
+  const std::string request = EncodeFields(internal::BootstrapRequest{.repository = ""});
+  std::vector<NodeId> missed;
+  for (const auto& [node, record] : deps_.nodes.List()) {
+    if (node == deps_.self || record.state == NodeRecord::State::kRemoved) {
+      continue;
+    }
+    const bool told = deps_.links.IsAlive(node) &&
+                      internal::WaitForCall(deps_.links, node, peer::Channel::kCalls,
+                                            internal::kBootstrap, request, kFoundTimeout)
+                              .error()
+                              .code() == Code::kNotFound;
+    if (!told) {
+      missed.push_back(node);
+    }
+  }
+  return missed;
+}
+
+// The catalog's entry was committed before the call. This node may have to wait for it.
+void CatalogNotices::AnswerBootstrap(const std::string& request, Respond respond) {
+  const auto call = DecodeFields<internal::BootstrapRequest>(request);
+  if (!call) {
+    std::move(respond)(MalformedCall(internal::kBootstrap));
+    return;
+  }
+  deps_.meta.ReadSnapshot(
+      [this, ticket = deps_.tasks.Enter(), name = call->repository,
+       respond = std::move(respond)](const Result<txn::Snapshot>& current) mutable {
+        const TaskGroup::Ticket held = std::move(ticket);
+        if (!current) {
+          std::move(respond)(current.error());
+          return;
+        }
+        deps_.tasks.Post(deps_.env.storage,
+                         [this, name = std::move(name), respond = std::move(respond)]() mutable {
+                           Bootstrap(name, std::move(respond));
+                         });
+      });
+}
+
+void CatalogNotices::Bootstrap(const std::string& name, Respond respond) {
+  const std::optional<CatalogRecord> record = deps_.catalog.Find(name);
+  if (!record) {
+    std::move(respond)(Error(Code::kNotFound, "the repository was deleted"));
+    return;
+  }
+  deps_.provisioner.Bootstrap(name, *record,
+                              [respond = std::move(respond)](const Status& opened) mutable {
+                                std::move(respond)(EmptyResponse(opened));
+                              });
+}
+
+}  // namespace quorate::cluster

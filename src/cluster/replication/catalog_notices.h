@@ -1,0 +1,57 @@
+// CatalogNotices tells other nodes of a change of the catalog and waits for them, so that a client which
+// goes to another node next finds the change there. A node that misses a notice learns it from the log.
+//
+// Safe from any thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cluster/common/node_env.h"
+#include "cluster/meta/catalog.h"
+#include "cluster/meta/node_table.h"
+#include "cluster/replication/replica_provisioner.h"
+#include "cluster/rpc/rpc_server.h"
+
+namespace quorate::cluster {
+
+class CatalogNotices {
+ public:
+  // All outlive it.
+  struct Deps {
+    NodeId self;
+    const NodeEnv& env;
+    txn::TransactionManager& meta;
+    const Catalog& catalog;
+    const NodeTable& nodes;
+    ReplicaProvisioner& provisioner;
+    peer::Links& links;
+    TaskGroup& tasks;
+  };
+
+  explicit CatalogNotices(const Deps& deps) : deps_(deps) {}
+
+  CatalogNotices(const CatalogNotices&) = delete;
+  CatalogNotices& operator=(const CatalogNotices&) = delete;
+
+  void Register(RpcServer& rpc);
+
+  // Has the other first members of a new group create their replicas. Runs `done` when a majority has one.
+  void BootstrapOnPeers(const std::string& name, const CatalogRecord& record, Callback<> done);
+  // Runs `done` when all nodes that can be reached have seen that the repository is deleted, so that
+  // none of them serves it any more.
+  void DeletedElsewhere(const std::string& name, Callback<> done);
+  // Returns once all nodes that can be reached have applied what was committed to the meta partition
+  // before this call. Returns the others. Blocks.
+  std::vector<NodeId> ShareCatalog();
+
+ private:
+  void TellOfRepository(const std::string& name, const std::vector<NodeId>& nodes,
+                        std::size_t needed, Callback<> done);
+  void AnswerBootstrap(const std::string& request, Respond respond);
+  void Bootstrap(const std::string& name, Respond respond);
+
+  const Deps deps_;
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,142 @@
+#include "cluster/replication/replica_gc.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "base/planted.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
+#include "cluster/partition/partition.h"
+#include "cluster/rpc/wait_until_current.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kNoticeTimeout(10);
+constexpr std::chrono::seconds kCurrentTimeout(2);
+constexpr std::chrono::seconds kSilentMin(3);  // A leader writes far more often.
+
+}  // namespace
+
+void ReplicaGc::Register(RpcServer& rpc) {
+  rpc.HandleFields<internal::DropReplicaRequest>(internal::kDropReplica, Pool::kRemote,
+                                                 [this](const auto& removed, NodeId) {
+                                                   DropReplica(removed);
+                                                   return std::string();
+                                                 });
+  rpc.HandleFields<internal::DropReplicaRequest>(internal::kAmIRemoved, Pool::kRemote,
+                                                 [this](const auto& asked, NodeId from) {
+                                                   if (NodeOf(asked.replica) == from) {
+                                                     OnAsked(asked);
+                                                   }
+                                                   return std::string();
+                                                 });
+}
+
+void ReplicaGc::OnAsked(const internal::DropReplicaRequest& asked) {
+  NoteQuestion(asked.partition, asked.replica);
+  const std::optional<std::string> name = deps_.catalog.FindName(asked.partition);
+  if (name && deps_.registry.Find(asked.partition) == nullptr) {  // It sleeps.
+    deps_.repositories.Find(*name, [](const auto&) {});
+  }
+}
+
+void ReplicaGc::NoteQuestion(PartitionId partition, ReplicaId replica) {
+  const MutexLock lock(mutex_);
+  questions_.insert_or_assign(partition, replica);
+}
+
+// The question may have woken the group, which has no leader yet, and may sleep again before the next one.
+void ReplicaGc::AnswerQuestions() {
+  std::map<PartitionId, ReplicaId> questions;
+  {
+    const MutexLock lock(mutex_);
+    questions.swap(questions_);
+  }
+  std::erase_if(questions, [this](const auto& question) {
+    const std::shared_ptr<Partition> partition = deps_.registry.Find(question.first);
+    if (partition == nullptr) {
+      return false;
+    }
+    if (partition->transactions().status().leading) {
+      TellRemoved(partition, question.second);
+      return true;
+    }
+    const ReplicaId leader = partition->transactions().members().leader;
+    return leader != ReplicaId{} && leader != partition->replica();  // That one answers.
+  });
+  const MutexLock lock(mutex_);
+  questions_.merge(questions);  // Newer ones stay.
+}
+
+// Only the leader knows for certain: it has applied every change of the members that came before its
+// term, and a replica that was added since has heard from nobody else.
+void ReplicaGc::TellRemoved(const std::shared_ptr<Partition>& partition, ReplicaId replica) {
+  if (!partition->transactions().status().leading) {
+    return;
+  }
+  const txn::TransactionManager::Members members = partition->transactions().members();
+  if (std::ranges::count(members.voters, replica) > 0 ||
+      std::ranges::count(members.learners, replica) > 0) {
+    return;
+  }
+  deps_.tasks.Post(deps_.env.remote, [this, partition, replica] {
+    // Others may have elected a new leader, who has added the replica.
+    if (!internal::WaitUntilCurrent(partition->transactions(), kCurrentTimeout)) {
+      return;
+    }
+    // While two configurations hold, a member may be in the other one, or become one that learns.
+    const Partition::Group group = partition->DescribeGroup();
+    if (group.leading && group.settled && !group.members.joint() &&
+        !group.members.Contains(replica)) {
+      TellRemovedNow(partition->id(), replica);
+    }
+  });
+}
+
+void ReplicaGc::TellRemovedNow(PartitionId partition, ReplicaId replica) {
+  deps_.links.Call(
+      NodeOf(replica), peer::Channel::kCalls, std::string(internal::kDropReplica),
+      EncodeFields(internal::DropReplicaRequest{.partition = partition, .replica = replica}),
+      kNoticeTimeout, [](const Result<std::string>&) {});
+}
+
+// A replica asks for no votes if it has applied its own removal, or was removed as one that learns. No member
+// writes to it any more, so it asks for the call that removes its data.
+void ReplicaGc::AskAboutRemoved() {
+  for (const std::shared_ptr<Partition>& partition : deps_.registry.List()) {
+    const txn::TransactionManager::Members members = partition->transactions().members();
+    const bool learns = std::ranges::count(members.learners, partition->replica()) > 0;
+    if (partition->id() == kMetaPartition || members.voters.empty() ||
+        std::ranges::count(members.voters, partition->replica()) > 0 ||
+        (learns && partition->silent_for() < kSilentMin)) {
+      continue;
+    }
+    const std::string request = EncodeFields(internal::DropReplicaRequest{
+        .partition = partition->id(), .replica = partition->replica()});
+    for (const ReplicaId voter : members.voters) {
+      deps_.links.Call(NodeOf(voter), peer::Channel::kCalls, std::string(internal::kAmIRemoved),
+                       request, kNoticeTimeout, [](const Result<std::string>&) {});
+    }
+  }
+}
+
+// Deleting is safe: a leader that has confirmed its term has applied a configuration without this replica, and
+// the id of a replica is never used again. A newer replica of the group on this node has another id.
+void ReplicaGc::DropReplica(const internal::DropReplicaRequest& removed) {
+  const std::optional<std::string> name = deps_.catalog.FindName(removed.partition);
+  if (!name) {
+    return;
+  }
+  const Result<log::Member> stored =
+      deps_.stores.logs->FindMember(deps_.records.StoredAs(removed.partition));
+  if (!stored || stored->identity.replica != removed.replica ||
+      QUORATE_PLANTED(mistakes, keep_removed_replicas)) {
+    return;
+  }
+  deps_.env.logger.Info("replica removed: its group has replaced it",
+                        {{"partition", removed.partition.value}});
+  deps_.repositories.Drop(*name, removed.partition, removed.replica);
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,56 @@
+#include "cluster/rpc/rpc_server.h"
+
+#include <fmt/format.h>
+
+#include "base/check.h"
+
+namespace quorate::cluster {
+
+Error MalformedCall(std::string_view method) {
+  return Error(Code::kInvalidArgument, fmt::format("the call {} cannot be read", method));
+}
+
+Result<std::string> EmptyResponse(const Status& done) {
+  QUORATE_TRY(done);
+  return std::string();
+}
+
+void RpcServer::Handle(Methods methods, Pool pool, Handler handler) {
+  HandleLater(methods, pool, [handler = std::move(handler)](const Call& call, Respond respond) {
+    std::move(respond)(handler(call));
+  });
+}
+
+void RpcServer::HandleLater(Methods methods, Pool pool, const LateHandler& handler) {
+  QUORATE_CHECK(!open_);
+  for (const std::string_view method : methods) {
+    const bool is_new = entries_.emplace(method, Entry{.pool = pool, .handler = handler}).second;
+    QUORATE_CHECK(is_new);
+  }
+}
+
+void RpcServer::OnCall(NodeId from, std::string_view method, std::string request, Respond respond) {
+  const TaskGroup::Ticket ticket =
+      tasks_.Enter();  // Before the check, so that a stop waits for this call.
+  if (!open_) {
+    std::move(respond)(Error(Code::kUnavailable, "the node is starting or stopping"));
+    return;
+  }
+  const auto entry = entries_.find(method);
+  if (entry == entries_.end()) {
+    std::move(respond)(
+        Error(Code::kInvalidArgument, fmt::format("this release does not know {}", method)));
+    return;
+  }
+  auto run = [entry, from, request = std::move(request), respond = std::move(respond)]() mutable {
+    entry->second.handler({.from = from, .method = entry->first, .request = request},
+                          std::move(respond));
+  };
+  if (entry->second.pool == Pool::kNone) {
+    run();
+  } else {
+    tasks_.Post(entry->second.pool == Pool::kStorage ? env_.storage : env_.remote, std::move(run));
+  }
+}
+
+}  // namespace quorate::cluster

@@ -317,7 +317,6 @@ Status Node::Impl::OpenRepositories() {
       env_, stores_, *data_, *records_, *catalog_, *unsynced_, volumes_);
   object_tasks_ = std::make_unique<ObjectTasks>(
       ObjectTasks::Deps{.env = env_,
-                        .catalog = *catalog_,
                         .repositories = *repositories_,
                         .self = id(),
                         .links = others_ == nullptr ? nullptr : others_->links()});
@@ -334,7 +333,6 @@ Status Node::Impl::OpenRepositories() {
           [this](NodeId node) { return others_ != nullptr && others_->links()->IsAlive(node); }});
   replica_checks_ = std::make_unique<ReplicaChecks>(
       ReplicaChecks::Deps{.env = env_,
-                          .catalog = *catalog_,
                           .repositories = *repositories_,
                           .self = id(),
                           .views = data_->views(),

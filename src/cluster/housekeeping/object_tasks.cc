@@ -98,16 +98,15 @@ Result<std::string> ObjectTasks::Answer(std::string_view method, const std::stri
 // The objects of `lsn` are there once this replica is current.
 Status ObjectTasks::ShareHere(PartitionId origin, Lsn lsn, PartitionId fork) {
   const std::shared_ptr<Repository> from =
-      QUORATE_TRY(internal::OpenNow(deps_.catalog, deps_.repositories, origin));
-  const std::shared_ptr<Repository> to =
-      QUORATE_TRY(internal::OpenNow(deps_.catalog, deps_.repositories, fork));
+      QUORATE_TRY(internal::OpenNow(deps_.repositories, origin));
+  const std::shared_ptr<Repository> to = QUORATE_TRY(internal::OpenNow(deps_.repositories, fork));
   QUORATE_TRY(internal::WaitUntilCurrent(from->transactions(), kCurrentTimeout));
   return to->objects().ShareWith(from->objects(), origin, lsn);
 }
 
 Status ObjectTasks::EraseHere(PartitionId partition, Lsn entry) {
   const std::shared_ptr<Repository> repository =
-      QUORATE_TRY(internal::OpenNow(deps_.catalog, deps_.repositories, partition));
+      QUORATE_TRY(internal::OpenNow(deps_.repositories, partition));
   QUORATE_TRY(internal::WaitUntilCurrent(repository->transactions(), kCurrentTimeout));
   ForgetCopies();
   return repository->EraseRemoved(entry);

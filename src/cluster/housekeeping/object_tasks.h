@@ -27,7 +27,6 @@ class ObjectTasks {
   // All outlive it.
   struct Deps {
     const NodeEnv& env;
-    Catalog& catalog;
     Repositories& repositories;
     NodeId self;
     peer::Links* links;  // Null: there are no other nodes.

@@ -62,7 +62,7 @@ void PruneSweep::Continue(std::size_t looks_max) {
     after_ = name;
     const Result<bool> due = IsDue(record.partition);
     if (due && *due) {
-      deps_.repositories.Open(name, [](const auto&) {});
+      deps_.repositories.Wake(record.partition);
       ++opened;
     }
   }

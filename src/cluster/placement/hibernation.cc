@@ -46,9 +46,7 @@ void Hibernation::WakeForReturned() {
     }
   }
   for (const PartitionId partition : woken) {
-    if (const std::optional<std::string> name = deps_.catalog.FindName(partition)) {
-      deps_.repositories.Open(*name, [](const auto&) {});
-    }
+    deps_.repositories.Wake(partition);
   }
 }
 
@@ -114,7 +112,7 @@ bool Hibernation::TrySleep(const std::string& name, std::chrono::nanoseconds unu
   const Status closed = deps_.repositories.CloseUnused(name, unused_since);
   // OpenClosed() may have passed it by while it was open, because of a change that came now.
   if (!deps_.placement.IsStillComplete(partition->id())) {
-    deps_.repositories.Open(name, [](const auto&) {});
+    deps_.repositories.Wake(partition->id());
   }
   return closed.has_value();
 }

@@ -255,10 +255,9 @@ void Placement::MoveReplica(PartitionId partition, const MemberMove& move) {
         partition, OrderedMove{.move = move, .until = deps_.env.clock.Monotonic() + kMoveOrdered});
     complete_.erase(partition);
   }
-  const std::optional<std::string> name = deps_.catalog.FindName(partition);
-  if (name && !deps_.registry.Find(partition) &&
+  if (!deps_.registry.Find(partition) &&
       deps_.stores.logs->FindMember(deps_.records.StoredAs(partition))) {
-    deps_.repositories.Open(*name, [](const auto&) {});
+    deps_.repositories.Wake(partition);
   }
 }
 
@@ -314,7 +313,7 @@ void Placement::OpenClosed(const NodesForReplicas& nodes) {
         !deps_.stores.logs->FindMember(deps_.records.StoredAs(record.partition))) {
       continue;
     }
-    deps_.repositories.Open(name, [](const auto&) {});
+    deps_.repositories.Wake(record.partition);
     if (++opened == kOpenedMax) {
       const MutexLock lock(mutex_);
       opened_up_to_ = name;

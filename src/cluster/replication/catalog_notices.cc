@@ -128,7 +128,7 @@ void CatalogNotices::Bootstrap(const std::string& name, Respond respond) {
     std::move(respond)(Error(Code::kNotFound, "the repository was deleted"));
     return;
   }
-  deps_.provisioner.Bootstrap(name, *record,
+  deps_.provisioner.Bootstrap(*record,
                               [respond = std::move(respond)](const Status& opened) mutable {
                                 std::move(respond)(EmptyResponse(opened));
                               });

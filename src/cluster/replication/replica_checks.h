@@ -39,7 +39,6 @@ class ReplicaChecks {
   // All outlive it.
   struct Deps {
     const NodeEnv& env;
-    const Catalog& catalog;
     Repositories& repositories;
     NodeId self;
     std::string views;   // A folder for views (git/view.h).

@@ -35,9 +35,8 @@ void ReplicaGc::Register(RpcServer& rpc) {
 
 void ReplicaGc::OnAsked(const internal::DropReplicaRequest& asked) {
   NoteQuestion(asked.partition, asked.replica);
-  const std::optional<std::string> name = deps_.catalog.FindName(asked.partition);
-  if (name && deps_.registry.Find(asked.partition) == nullptr) {  // It sleeps.
-    deps_.repositories.Find(*name, [](const auto&) {});
+  if (deps_.registry.Find(asked.partition) == nullptr) {  // It sleeps.
+    deps_.repositories.WakeAndCampaign(asked.partition);
   }
 }
 

@@ -84,7 +84,7 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
   const Result<log::Member> stored = logs.FindMember(number);
   if (stored && stored->identity.replica == replica) {
     // A group that sleeps wakes with the first vote that is asked for.
-    deps_.repositories.Open(*name, [this, message](const auto&) {
+    deps_.repositories.Open(partition, [this, message](const auto&) {
       if (const std::shared_ptr<Partition> open = deps_.registry.Find(message.partition)) {
         open->Step(message);
       }
@@ -105,7 +105,7 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
     return nullptr;  // Unreadable, or the message is for a replica that was removed.
   }
   if (!stored && !*removed && std::ranges::count(record->first_members, replica) > 0) {
-    Bootstrap(*name, *record, [this, partition](const Status& founded) {
+    Bootstrap(*record, [this, partition](const Status& founded) {
       if (!founded) {
         deps_.env.logger.Warn("replica not created", {{"partition", partition.value},
                                                       {"reason", founded.error().ToString()}});
@@ -118,8 +118,7 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
   };
 }
 
-void ReplicaProvisioner::Bootstrap(const std::string& name, const CatalogRecord& record,
-                                   Callback<Status> done) {
+void ReplicaProvisioner::Bootstrap(const CatalogRecord& record, Callback<Status> done) {
   const auto self = std::ranges::find_if(record.first_members, [this](ReplicaId member) {
     return NodeOf(member) == deps_.records.identity()->node;
   });
@@ -134,7 +133,8 @@ void ReplicaProvisioner::Bootstrap(const std::string& name, const CatalogRecord&
     return;
   }
   deps_.repositories.Open(
-      name, [done = std::move(done)](const Result<std::shared_ptr<Repository>>& opened) mutable {
+      record.partition,
+      [done = std::move(done)](const Result<std::shared_ptr<Repository>>& opened) mutable {
         std::move(done)(opened ? Ok() : Status(opened.error()));
       });
 }
@@ -158,15 +158,14 @@ void ReplicaProvisioner::Behind(PartitionId partition, ReplicaId leader) {
 void ReplicaProvisioner::Damaged(PartitionId partition, ReplicaId leader) {
   Start(partition, {.by = NodeOf(leader), .urgent = true},
         [this, partition, leader]() -> std::function<void()> {
-          const std::optional<std::string> name = deps_.catalog.FindName(partition);
           const Result<log::Member> stored =
               deps_.stores->logs->FindMember(deps_.records.StoredAs(partition));
-          if (!stored || !name) {
+          if (!stored) {
             return nullptr;
           }
-          return [this, partition, name = *name, replica = stored->identity.replica, leader] {
+          return [this, partition, replica = stored->identity.replica, leader] {
             const Error why(Code::kCorruption, "the replica is damaged, and is being replaced");
-            if (deps_.repositories.KeepClosed(name, why)) {
+            if (deps_.repositories.KeepClosed(partition, why)) {
               CopyAndInstall(partition, replica, NodeOf(leader), Old::kDamaged);
             }
           };
@@ -199,7 +198,7 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
   std::promise<Status> replaced;
   if (name) {
     deps_.repositories.Replace(
-        *name,
+        partition,
         [&] {
           return Replace({.partition = partition,
                           .number = number,
@@ -224,7 +223,7 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
          {"lsn", copied->position.lsn.value},
          {"object_bytes", copied->object_bytes},
          {"milliseconds", static_cast<std::uint64_t>(took / std::chrono::milliseconds(1))}});
-    deps_.repositories.Open(*name, [](const auto&) {});
+    deps_.repositories.Wake(partition);
   } else {
     deps_.env.logger.Warn("copy not used", {{"partition", partition.value},
                                             {"reason", installed.error().ToString()}});

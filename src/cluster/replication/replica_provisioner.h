@@ -71,9 +71,9 @@ class ReplicaProvisioner {
   void Behind(PartitionId partition, ReplicaId leader);
   // The replica is damaged: closes it, and copies the state of `leader`.
   void Damaged(PartitionId partition, ReplicaId leader);
-  // This node is one of the first members of the new group behind `name`, which its directory has.
+  // This node is one of the first members of a new group, which its directory has.
   // Blocks for a synced write; `done` runs when the replica is open.
-  void Bootstrap(const std::string& name, const CatalogRecord& record, Callback<Status> done);
+  void Bootstrap(const CatalogRecord& record, Callback<Status> done);
 
   std::vector<TransferDescription> Transfers() const;
 

@@ -126,9 +126,7 @@ Result<bool> ReplicaRepair::IsWhole(PartitionId partition, const log::Member& se
   }
   const std::shared_ptr<Partition> own = deps_.registry.Find(partition);
   if (own == nullptr || own->transactions().status().fenced) {
-    if (const auto name = deps_.catalog.FindName(partition)) {
-      deps_.repositories.Find(*name, [](const auto&) {});  // The group may sleep.
-    }
+    deps_.repositories.WakeAndCampaign(partition);  // The group may sleep.
     return false;
   }
   const std::vector<Member> others =
@@ -178,7 +176,7 @@ Result<std::string> ReplicaRepair::Describe(const std::string& request) {
     answer.damaged = true;
     answer.applied = QUORATE_TRY(AppliedAt(call->partition));
   } else {
-    deps_.repositories.Find(*name, [](const auto&) {});
+    deps_.repositories.WakeAndCampaign(call->partition);
   }
   return EncodeFields(answer);
 }

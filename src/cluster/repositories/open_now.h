@@ -14,15 +14,11 @@
 
 namespace quorate::cluster::internal {
 
-inline Result<std::shared_ptr<Repository>> OpenNow(const Catalog& catalog,
-                                                   Repositories& repositories,
+// Opens the replica of a partition for work that another node has asked for. Blocks.
+inline Result<std::shared_ptr<Repository>> OpenNow(Repositories& repositories,
                                                    PartitionId partition) {
-  const std::optional<std::string> name = catalog.FindName(partition);
-  if (!name) {
-    return Error(Code::kNotFound, "the repository was deleted");
-  }
   std::promise<Result<std::shared_ptr<Repository>>> opened;
-  repositories.Open(*name, [&opened](Result<std::shared_ptr<Repository>> found) {
+  repositories.Open(partition, [&opened](Result<std::shared_ptr<Repository>> found) {
     opened.set_value(std::move(found));
   });
   return opened.get_future().get();

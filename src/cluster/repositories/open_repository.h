@@ -27,6 +27,10 @@ inline Error NoSuch(const std::string& name) {
   return Error(Code::kNotFound, fmt::format("there is no repository {}", name));
 }
 
+inline Error WasDeleted() {
+  return Error(Code::kNotFound, "the repository was deleted");
+}
+
 inline Error Exists(const std::string& name) {
   return Error(Code::kAlreadyExists, fmt::format("repository {} exists already", name));
 }

@@ -49,8 +49,27 @@ void Repositories::Find(std::string name, FindDone done) {
   FindOrOpen(std::move(name), Want::kRepository, std::move(done));
 }
 
-void Repositories::Open(std::string name, FindDone done) {
-  FindOrOpen(std::move(name), Want::kReplica, std::move(done));
+// The name may lead to another partition by the time the slot answers.
+void Repositories::Open(PartitionId partition, FindDone done) {
+  std::optional<std::string> name = catalog_.FindName(partition);
+  if (!name) {
+    Refuse(std::move(done), internal::WasDeleted());
+    return;
+  }
+  FindOrOpen(
+      *std::move(name), Want::kReplica,
+      [partition, done = std::move(done)](Result<std::shared_ptr<Repository>> found) mutable {
+        if (found && (*found)->partition() != partition) {
+          found = internal::WasDeleted();
+        }
+        std::move(done)(std::move(found));
+      });
+}
+
+void Repositories::WakeAndCampaign(PartitionId partition) {
+  if (std::optional<std::string> name = catalog_.FindName(partition)) {
+    Find(*std::move(name), [](const auto&) {});
+  }
 }
 
 void Repositories::FindOrOpen(std::string name, Want want, FindDone done) {
@@ -221,18 +240,20 @@ void Repositories::StartClosing(const std::string& name, Slot& slot, std::functi
   });
 }
 
-void Repositories::Replace(std::string name, std::function<Status()> replace,
+void Repositories::Replace(PartitionId partition, std::function<Status()> replace,
                            Callback<Status> done) {
   const MutexLock lock(mutex_);
-  if (stopping_) {
-    Answer(std::move(done), Stopping());
+  const std::optional<std::string> known = catalog_.FindName(partition);
+  if (stopping_ || !known) {
+    Answer(std::move(done), stopping_ ? Stopping() : internal::WasDeleted());
     return;
   }
+  std::string name = *known;
   const auto found = slots_.find(name);
   if (found != slots_.end() && IsBusy(found->second)) {
     Wait(found->second,
-         [this, name, replace = std::move(replace), done = std::move(done)]() mutable {
-           Replace(std::move(name), std::move(replace), std::move(done));
+         [this, partition, replace = std::move(replace), done = std::move(done)]() mutable {
+           Replace(partition, std::move(replace), std::move(done));
          });
     return;
   }
@@ -252,18 +273,19 @@ void Repositories::Replace(std::string name, std::function<Status()> replace,
 }
 
 // Another request may open it again before the slot says why not.
-Status Repositories::KeepClosed(const std::string& name, const Error& why) {
+Status Repositories::KeepClosed(PartitionId partition, const Error& why) {
   while (true) {
     std::promise<Status> closed;
     Replace(
-        name, [] { return Ok(); },
+        partition, [] { return Ok(); },
         [&closed](Status status) { closed.set_value(std::move(status)); });
     QUORATE_TRY(closed.get_future().get());
     const MutexLock lock(mutex_);
-    if (stopping_) {
-      return Stopping();
+    const std::optional<std::string> name = catalog_.FindName(partition);
+    if (stopping_ || !name) {
+      return stopping_ ? Stopping() : internal::WasDeleted();
     }
-    if (slots_.try_emplace(name, Slot{.doing = Doing::kFenced, .fenced = why}).second) {
+    if (slots_.try_emplace(*name, Slot{.doing = Doing::kFenced, .fenced = why}).second) {
       return Ok();
     }
   }

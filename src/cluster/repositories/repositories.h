@@ -88,13 +88,19 @@ class Repositories {
 
   // Opens the replica of a repository that this node has, also one whose creation is not finished.
   // Otherwise as Find().
-  void Open(std::string name, FindDone done);
-  // Stops the replica of `name`, if it is open, and runs `replace` on the storage pool before anybody
+  void Open(PartitionId partition, FindDone done);
+  // Open(), for a caller that does not wait.
+  void Wake(PartitionId partition) {
+    Open(partition, [](const auto&) {});
+  }
+  // The same, but a closed replica campaigns at once, as it does for a client.
+  void WakeAndCampaign(PartitionId partition);
+  // Stops the replica, if it is open, and runs `replace` on the storage pool before anybody
   // can open it again. `done` gets the result of `replace`.
-  void Replace(std::string name, std::function<Status()> replace, Callback<Status> done);
-  // Stops the replica of `name`, if it is open. Until Replace(), requests get `why`. Blocks.
+  void Replace(PartitionId partition, std::function<Status()> replace, Callback<Status> done);
+  // Stops the replica, if it is open. Until Replace(), requests get `why`. Blocks.
   // kUnavailable: the node is stopping.
-  Status KeepClosed(const std::string& name, const Error& why);
+  Status KeepClosed(PartitionId partition, const Error& why);
   // Another node has deleted the repository, or its group has removed the replica `only`: removes this node's
   // replica of it.
   void Drop(const std::string& name, PartitionId partition,

@@ -3,7 +3,7 @@
 find_package(Protobuf REQUIRED)
 
 set(generated)
-foreach(name access log_entry peer_hello refer webhook)
+foreach(name access cluster log_entry peer_hello refer webhook)
   set(out ${CMAKE_CURRENT_BINARY_DIR}/proto/${name})
   add_custom_command(
     OUTPUT ${out}.pb.cc ${out}.pb.h

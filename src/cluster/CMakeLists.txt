@@ -82,6 +82,7 @@ quorate_module(cluster
     repositories/replica_locator.h
     repositories/repositories.h
     rpc/calls.h
+    rpc/proto_calls.h
     rpc/refer_call.h
     rpc/rpc_server.h
     rpc/wait_for_call.h

@@ -7,6 +7,7 @@
 #include "base/mutex.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/rpc/calls.h"
+#include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/wait_for_call.h"
 
 namespace quorate::cluster {
@@ -17,6 +18,12 @@ constexpr std::chrono::milliseconds kFoundTimeout(2000);
 }  // namespace
 
 void CatalogNotices::Register(RpcServer& rpc) {
+  rpc.HandleLater({internal::kWaitApplied}, Pool::kNone, [this](const Call&, Respond respond) {
+    deps_.meta.ReadSnapshot(
+        [respond = std::move(respond)](const Result<txn::Snapshot>& current) mutable {
+          std::move(respond)(EmptyResponse(current ? Ok() : Status(current.error())));
+        });
+  });
   rpc.HandleLater({internal::kBootstrap}, Pool::kStorage,
                   [this](const Call& call, Respond respond) {
                     AnswerBootstrap(call.request, std::move(respond));
@@ -79,25 +86,30 @@ void CatalogNotices::TellOfRepository(const std::string& name, const std::vector
   }
 }
 
-// A node answers a question about a repository when its directory is current. No repository has this
-// name.
 std::vector<NodeId> CatalogNotices::ShareCatalog() {
-  const std::string request = EncodeFields(internal::BootstrapRequest{.repository = ""});
   std::vector<NodeId> missed;
   for (const auto& [node, record] : deps_.nodes.List()) {
-    if (node == deps_.self || record.state == NodeRecord::State::kRemoved) {
-      continue;
-    }
-    const bool told = deps_.links.IsAlive(node) &&
-                      internal::WaitForCall(deps_.links, node, peer::Channel::kCalls,
-                                            internal::kBootstrap, request, kFoundTimeout)
-                              .error()
-                              .code() == Code::kNotFound;
-    if (!told) {
+    if (node != deps_.self && record.state != NodeRecord::State::kRemoved &&
+        !(deps_.links.IsAlive(node) && WaitUntilApplied(node))) {
       missed.push_back(node);
     }
   }
   return missed;
+}
+
+bool CatalogNotices::WaitUntilApplied(NodeId node) {
+  const auto call = [&](std::string_view method, std::string request) {
+    return internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, method,
+                                 std::move(request), kFoundTimeout);
+  };
+  const Result<std::string> applied = call(internal::kWaitApplied, "");
+  if (!internal::IsUnknownCall(applied)) {
+    return applied.has_value();
+  }
+  // An earlier release answers a question about a repository when its catalog is current. None has this name.
+  const Result<std::string> found =
+      call(internal::kBootstrap, EncodeFields(internal::BootstrapRequest{.repository = ""}));
+  return !found && found.error().code() == Code::kNotFound;
 }
 
 // The catalog's entry was committed before the call. This node may have to wait for it.

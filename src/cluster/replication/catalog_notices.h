@@ -48,6 +48,7 @@ class CatalogNotices {
  private:
   void TellOfRepository(const std::string& name, const std::vector<NodeId>& nodes,
                         std::size_t needed, Callback<> done);
+  bool WaitUntilApplied(NodeId node);
   void AnswerBootstrap(const std::string& request, Respond respond);
   void Bootstrap(const std::string& name, Respond respond);
 

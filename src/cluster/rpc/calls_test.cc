@@ -21,6 +21,7 @@
 #include "cluster/liveness/node_health.h"
 #include "cluster/partition/group_survey.h"
 #include "cluster/recovery/recovery_file.h"
+#include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/refer_call.h"
 #include "objects/object_store.h"
 #include "proto/refer.pb.h"
@@ -86,6 +87,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"take-packs/1", kTakePacks},
       {"transfer-leadership/1", kTransferLeadership},
       {"version/1", kVersion},
+      {"wait-applied/1", kWaitApplied},
       {"written/1", kWritten},
   };
   return names;

@@ -62,6 +62,17 @@ class RpcServer {
     });
   }
 
+  // The same for a protobuf message.
+  template <class Request, class Typed>
+  void HandleProto(std::string_view method, Pool pool, Typed handler) {
+    Handle({method}, pool, [handler = std::move(handler)](const Call& call) -> Result<std::string> {
+      Request request;
+      return request.ParseFromString(call.request)
+                 ? Result<std::string>(handler(request, call.from))
+                 : MalformedCall(call.method);
+    });
+  }
+
   // Before Open() and after Close(), calls fail with kUnavailable.
   void Open() { open_ = true; }
   void Close() { open_ = false; }

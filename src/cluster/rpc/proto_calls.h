@@ -1,0 +1,29 @@
+// The calls between nodes whose messages are in proto/cluster.proto. calls.h has the older ones.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+
+namespace quorate::cluster::internal {
+
+// Releases before cluster version 3 know none of these calls.
+inline bool IsUnknownCall(const Result<std::string>& answer) {
+  return !answer && answer.error().code() == Code::kInvalidArgument;
+}
+
+template <class Response>
+Result<Response> ParseResponse(const Result<std::string>& answer) {
+  QUORATE_TRY(answer);
+  Response response;
+  if (!response.ParseFromString(*answer)) {
+    return Error(Code::kInternal, "the answer of another node cannot be read");
+  }
+  return response;
+}
+
+// Answered with nothing, once the node has applied what the meta partition had committed before the call.
+inline constexpr std::string_view kWaitApplied = "wait-applied/1";
+
+}  // namespace quorate::cluster::internal

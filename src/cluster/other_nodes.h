@@ -91,7 +91,8 @@ class OtherNodes {
   RpcServer rpc_{env_};
   RaftRouter router_{
       {.registry = base_.registry, .rollback = rollback_, .recovery = base_.recovery}};
-  PeriodicTasks ticking_{env_.TasksOn(env_.storage)};
+  PeriodicTasks ticking_{
+      env_.TasksOn(env_.core)};  // A slow disk of objects must not stop heartbeats.
   PeriodicTasks watching_{env_.TasksOn(env_.core)};  // Runs while the disk hangs.
 
   // Set by Open().

@@ -495,6 +495,7 @@ void Replica::Tick() {
   if (!FenceOnError(FlushBurst()) || !FenceOnError(node_->Tick())) {
     return;
   }
+  ++ticks_;
   reads_.Tick();
   hand_over_.Tick();
   RepeatOffers();

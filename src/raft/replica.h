@@ -79,7 +79,7 @@ struct ReplicaOptions {
   bool offers_checkpoints = false;
   // An offer is repeated after so many ticks, until the member has entries again.
   std::uint32_t offer_ticks = 5;
-  // So long entries are kept for a member that copies the state.
+  // So long entries are kept for a member that copies the state, or that answers and does not advance.
   std::uint32_t offer_kept_ticks = 6000;
 
   std::uint64_t seed = 0;  // For simulation: unless 0, it determines the elections.
@@ -196,6 +196,7 @@ class Replica final : public log::LogManager {
   void OnPersisted();
   void SettleDurable() QUORATE_REQUIRES(strand_);
   Lsn CompactionFloor() QUORATE_REQUIRES(strand_);
+  bool IsStuck(const consensus::PeerProgress& peer, Lsn applied) QUORATE_REQUIRES(strand_);
 
   // The ready loop
   void ScheduleDrain() QUORATE_REQUIRES(strand_);
@@ -272,6 +273,13 @@ class Replica final : public log::LogManager {
     bool sent = false;        // And its fate was not reported to the engine.
   };
   std::map<ReplicaId, Offer> offers_ QUORATE_GUARDED_BY(strand_);
+  // Where each member was when the log was last cut, and since which tick.
+  struct Standstill {
+    Lsn matched{};
+    std::uint64_t since = 0;
+  };
+  std::map<ReplicaId, Standstill> standstills_ QUORATE_GUARDED_BY(strand_);
+  std::uint64_t ticks_ QUORATE_GUARDED_BY(strand_) = 0;
 
   internal::Leadership leadership_ QUORATE_GUARDED_BY(strand_);
   internal::HandOver hand_over_ QUORATE_GUARDED_BY(strand_);

@@ -40,15 +40,26 @@ Lsn Replica::CompactionFloor() {
   }
   const auto peers = node_->Progress();
   if (!peers) {
+    standstills_.clear();
     return options_.offers_checkpoints ? floor : std::min(floor, everywhere_);
   }
   for (const consensus::PeerProgress& peer : *peers) {
-    const bool copies = offers_.contains(peer.id) || !peer.recent_active;
+    const bool copies =
+        offers_.contains(peer.id) || !peer.recent_active || IsStuck(peer, now.applied);
     if (!options_.offers_checkpoints || !copies) {
       floor = std::min(floor, peer.matched);
     }
   }
   return std::min(floor, KeptForOffers());
+}
+
+bool Replica::IsStuck(const consensus::PeerProgress& peer, Lsn applied) {
+  const Standstill now{.matched = peer.matched, .since = ticks_};
+  Standstill& known = standstills_.try_emplace(peer.id, now).first->second;
+  if (known.matched != peer.matched || peer.matched >= applied) {
+    known = now;
+  }
+  return ticks_ - known.since > options_.offer_kept_ticks;
 }
 
 // The member copies the state as it is then, and needs the entries after it.

@@ -193,7 +193,7 @@ class ObjectStore final : public PackInstaller {
                                    std::size_t size_max) const;
   // Takes in a copy, which is durable afterwards and stays until it is installed, or until the next
   // start finds no entry that names it. One call at a time for each pack. kCorruption: its bytes do
-  // not have the digest.
+  // not have the digest, or its index is damaged.
   Status CopySidePack(const NamedPack& pack, const ReadPiece& read);
 
   // Removes packs that were here at the last call already, and that no entry has installed: those of

@@ -7,6 +7,8 @@
 
 #include "base/bytes.h"
 #include "env/posix/hard_link.h"
+#include "git/pack_format.h"
+#include "objects/internal/loose_objects.h"
 #include "objects/object_names.h"
 
 namespace quorate::git {
@@ -196,19 +198,38 @@ Status StoreCopy::CopyFile(ObjectSource& source, const StoredFile& file, const s
   const std::string path = options_.to + "/" + name;
   QUORATE_TRY(MakeFolderOf(name));
   const std::unique_ptr<env::WritableFile> out = QUORATE_TRY(files_.NewFile(path));
+  TrailerCheck check(options_.format);
   for (std::uint64_t at = 0; at < file.size;) {
     const std::string piece = QUORATE_TRY(source.Read(file.name, at));
     if (piece.empty()) {
       return Error(Code::kNotFound, "a file of the other store became shorter");
     }
+    check.Update(piece);
     QUORATE_TRY(out->Append(piece));
     at += piece.size();
     Report(piece.size());
   }
   QUORATE_TRY(out->Close());
+  const bool intact =
+      name.starts_with("pack/") ? check.Finish() : IsRecord(name) || IsIntactLoose(name);
+  if (!intact && options_.checks) {
+    QUORATE_TRY(files_.RemoveAll(path));
+    return Error(Code::kCorruption,
+                 "the file " + Printable(file.name) + " of the other store is damaged");
+  }
   QUORATE_TRY(files_.Sync(path));
   have_.emplace(name, file.size);
   return Ok();
+}
+
+// Reading it checks the checksum of its compressed bytes.
+bool StoreCopy::IsIntactLoose(const std::string& name) const {
+  constexpr std::uint64_t kSizeMax = 1 << 30;
+  const std::optional<ObjectId> id =
+      ObjectId::FromHex(options_.format, name.substr(0, 2) + name.substr(3));
+  return id && internal::LooseObjects(options_.to, options_.format, files_)
+                   .Find(*id, kSizeMax)
+                   .has_value();
 }
 
 // Packs of the same name and size are the same: they are named after their bytes.

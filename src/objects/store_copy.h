@@ -35,6 +35,7 @@ struct StoreCopyOptions {
   ObjectStore* old = nullptr;
   // Bytes of the files that are being copied.
   std::function<void(std::uint64_t done, std::uint64_t all)> on_progress{};
+  bool checks = true;  // False only for a planted mistake.
 };
 
 class StoreCopy {
@@ -43,7 +44,8 @@ class StoreCopy {
   StoreCopy(StoreCopyOptions options, env::FileSystem& files, env::Random& random);
 
   // Afterwards every object of `source` is in the new store, and durable. After an error another call
-  // goes on, also with another source of the same partition.
+  // goes on, also with another source of the same partition. Each file is checked while it arrives.
+  //   kCorruption   a file of the source is damaged
   Status Run(ObjectSource& source);
 
   std::uint64_t bytes_copied() const { return copied_; }
@@ -56,6 +58,7 @@ class StoreCopy {
   Status CheckPack(const std::vector<StoredFile>& pack, std::string_view names) const;
   Status CopyFiles(ObjectSource& source, const std::vector<StoredFile>& files);
   Status CopyFile(ObjectSource& source, const StoredFile& file, const std::string& name);
+  bool IsIntactLoose(const std::string& name) const;
   Status RemoveExcept(const std::vector<StoredFile>& files);
   Status RemoveHalves();
   Status MakeFolderOf(const std::string& name);

@@ -120,6 +120,25 @@ TEST_P(StoreCopyTest, AnOlderStoreGetsOnlyWhatItLacks) {
   EXPECT_LT(link.bytes(), 50'000U);  // Of four million.
 }
 
+TEST_P(StoreCopyTest, NoDamagedFileIsTaken) {
+  Install(Large(200, 20'000));
+  const auto source = Source(*store_);
+  ASSERT_EQ(source->files().size(), 2U);
+  for (const StoredFile& file : source->files()) {
+    const std::string path = store_->objects_directory() + "/" + file.name;
+    const std::string intact = files_.ReadFile(path).value();
+    for (const std::size_t at : {std::size_t{0}, intact.size() / 2, intact.size() - 1}) {
+      std::string rotten = intact;
+      rotten[at] = static_cast<char>(rotten[at] ^ 1);
+      ASSERT_TRUE(files_.WriteFile(path, rotten));
+      EXPECT_EQ(Copy(nullptr).Run(*source).error().code(), Code::kCorruption) << file.name << at;
+    }
+    ASSERT_TRUE(files_.WriteFile(path, intact));
+  }
+  ASSERT_TRUE(Copy(nullptr).Run(*source));
+  ExpectComplete();
+}
+
 TEST_P(StoreCopyTest, ABrokenConnectionCostsOnePiece) {
   Install(Large(200, 20'000));
   Install(Small("another").pack);

@@ -22,6 +22,7 @@ struct UnsafeOptions {
   bool forget_left_behind = false;   // Wakes no group for a member that lacks entries.
   bool keep_damaged_replicas = false;
   bool wait_for_lost_source = false;  // Of a copy, although another node leads now.
+  bool install_unchecked = false;     // A copy takes packs without checking them.
 #endif
 };
 

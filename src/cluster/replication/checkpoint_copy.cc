@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/fault_point.h"
+#include "cluster/common/unsafe_options.h"
 #include "cluster/replication/checkpoint_client.h"
 #include "objects/store_copy.h"
 #include "txn/transaction_manager.h"
@@ -56,7 +57,8 @@ Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env, kv
   git::StoreCopy objects({.to = data.partition(request.number) + "/objects",
                           .format = request.format,
                           .old = has_old ? &request.old->objects() : nullptr,
-                          .on_progress = request.on_progress},
+                          .on_progress = request.on_progress,
+                          .checks = !QUORATE_PLANTED(mistakes, install_unchecked)},
                          env.files, env.random);
   for (int checkpoint = 1;; ++checkpoint) {
     CheckpointClient source(links, env.clock, env.random, request.from, request.cancelled,

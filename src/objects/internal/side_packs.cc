@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/fault_point.h"
+#include "git/pack_format.h"
 #include "objects/internal/pack_names.h"
 #include "objects/internal/store_context.h"
 
@@ -16,23 +17,22 @@ constexpr std::string_view SuffixOf(PackPart part) {
   return part == PackPart::kPack ? ".pack" : ".idx";
 }
 
-// Writes one part to `path`. Returns the digest of its bytes.
-Result<Sha256Digest> Receive(StoreContext& context, const std::string& path, PackPart part,
-                             const ReadPiece& read) {
+// Writes one part to `path`, and passes its bytes to `check`.
+template <class Check>
+Status Receive(StoreContext& context, const std::string& path, PackPart part, const ReadPiece& read,
+               Check& check) {
   const std::unique_ptr<env::WritableFile> file = QUORATE_TRY(context.files.NewFile(path));
-  Sha256Hasher hasher;
   for (std::uint64_t at = 0;;) {
     const std::string piece = QUORATE_TRY(read(part, at));
     if (piece.empty()) {
       break;
     }
-    hasher.Update(piece);
+    check.Update(piece);
     QUORATE_TRY(file->Append(piece));
     at += piece.size();
   }
   QUORATE_TRY(file->Close());
-  QUORATE_TRY(context.files.Sync(path));
-  return hasher.Finish();
+  return context.files.Sync(path);
 }
 
 bool IsHex(std::string_view text) {
@@ -84,12 +84,16 @@ Status CopySidePack(StoreContext& context, const NamedPack& pack, const ReadPiec
   QUORATE_TRY(context.Prepare());
   const std::string scratch = context.incoming() + "/copy-" + digest.ToHex();
   const auto copy = [&]() -> Status {
-    const Sha256Digest received =
-        QUORATE_TRY(Receive(context, scratch + ".pack", PackPart::kPack, read));
-    if (received != digest) {
+    Sha256Hasher hasher;
+    QUORATE_TRY(Receive(context, scratch + ".pack", PackPart::kPack, read, hasher));
+    if (hasher.Finish() != digest) {
       return Error(Code::kCorruption, "the copy of pack " + digest.ToHex() + " has other bytes");
     }
-    QUORATE_TRY(Receive(context, scratch + ".idx", PackPart::kIndex, read));
+    TrailerCheck index(context.format);
+    QUORATE_TRY(Receive(context, scratch + ".idx", PackPart::kIndex, read, index));
+    if (!index.Finish()) {
+      return Error(Code::kCorruption, "the index of pack " + digest.ToHex() + " is damaged");
+    }
     QUORATE_FAULT("git.copy_before_place");
     context.staged_packs.Keep(digest);  // Before anything could remove it.
     QUORATE_TRY(context.files.Rename(scratch + ".pack", context.StagedPath(digest, ".pack")));

@@ -207,6 +207,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   template <class T, class Ask>
   T AskGroup(Ask ask, T closed);
   void FetchForLog(ReplicaId leader, const std::vector<git::NamedPack>& packs, env::Task step);
+  Status TakeIntactPacks(NodeId first, const std::vector<git::NamedPack>& packs);
   Status FetchPack(NodeId node, const git::NamedPack& pack);
   void Opened(Status status);
   void RecordJoined();
@@ -249,8 +250,9 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   Mutex group_mutex_;  // Guards what follows.
   bool group_closed_ QUORATE_GUARDED_BY(group_mutex_) = false;
 
-  std::atomic<bool> fetches_for_log_{false};   // One thread copies packs for entries that wait.
-  std::chrono::nanoseconds packs_dropped_{0};  // When DropRefusedPacks() last did.
+  std::atomic<bool> fetches_for_log_{false};  // One thread copies packs for entries that wait.
+  std::atomic<std::chrono::nanoseconds> fetches_again_at_{};  // After no member had an intact pack.
+  std::chrono::nanoseconds packs_dropped_{0};                 // When DropRefusedPacks() last did.
 
   Mutex fetching_mutex_;  // Guards what follows.
   Condition fetched_;

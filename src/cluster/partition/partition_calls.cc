@@ -7,7 +7,9 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/calls.h"
+#include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/wait_for_call.h"
+#include "proto/cluster.pb.h"
 
 namespace quorate::cluster {
 namespace {
@@ -125,6 +127,13 @@ Status AskToTransferLeadership(peer::Links& links, PartitionId partition, Replic
       EncodeFields(internal::TransferLeadershipRequest{.partition = partition, .to = to}),
       kTransferTimeout));
   return Ok();
+}
+
+void ReportDamage(peer::Links& links, NodeId source, PartitionId partition) {
+  proto::PartitionRequest request;
+  request.set_partition(partition.value);
+  links.Call(source, peer::Channel::kCalls, std::string(internal::kSuspectReplica),
+             request.SerializeAsString(), kTransferTimeout, [](const Result<std::string>&) {});
 }
 
 }  // namespace quorate::cluster

@@ -17,4 +17,7 @@ void RegisterPartitionCalls(RpcServer& rpc, const NodeEnv& env, const PartitionR
 Status AskToTransferLeadership(peer::Links& links, PartitionId partition, ReplicaId leader,
                                ReplicaId to);
 
+// Tells `source` that a file of its replica has arrived damaged.
+void ReportDamage(peer::Links& links, NodeId source, PartitionId partition);
+
 }  // namespace quorate::cluster

@@ -9,6 +9,7 @@
 
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
+#include "cluster/partition/partition_calls.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "consensus/message.h"
@@ -21,6 +22,7 @@ constexpr std::chrono::seconds kPieceTimeout(30);
 constexpr int kTicksPerCandidate = 3;
 constexpr int kCampaigns = 3;  // Then elections are slow here, and timeouts disturb them less.
 constexpr std::chrono::hours kPushTakesAtMost(1);
+constexpr std::chrono::seconds kPauseAfterDamage(10);
 
 // Those of entries that are not applied. The packs of others may have been joined since.
 std::vector<git::NamedPack> SidePacksOf(const raft::Message& message, Lsn applied) {
@@ -65,7 +67,8 @@ void Partition::Step(raft::Message message) {
       return;
     }
     // The leader repeats the message every now and then while the packs are on their way.
-    if (!self->fetches_for_log_.exchange(true)) {
+    if (self->env_.clock.Monotonic() >= self->fetches_again_at_.load() &&
+        !self->fetches_for_log_.exchange(true)) {
       self->env_.remote.Post(
           [self, leader, packs = std::move(packs), step = std::move(step)]() mutable {
             self->FetchForLog(leader, packs, std::move(step));
@@ -76,17 +79,36 @@ void Partition::Step(raft::Message message) {
 
 void Partition::FetchForLog(ReplicaId leader, const std::vector<git::NamedPack>& packs,
                             env::Task step) {
-  const Status taken = TakePacks(NodeOf(leader), packs);
+  const Status taken = TakeIntactPacks(NodeOf(leader), packs);
+  const Code code = taken ? Code::kInternal : taken.error().code();
+  if (code == Code::kCorruption) {
+    fetches_again_at_ = env_.clock.Monotonic() + kPauseAfterDamage;
+  }
   fetches_for_log_ = false;
   if (taken) {
     PostToGroup(std::move(step));
-  } else if ((taken.error().code() == Code::kNotFound ||
-              taken.error().code() == Code::kResourceExhausted) &&
+  } else if ((code == Code::kNotFound || code == Code::kResourceExhausted ||
+              code == Code::kCorruption) &&
              options_.on_behind) {
-    // The leader has joined a pack with others, and only its whole state has the objects. Or the pack does not fit: a copy
+    // The members have repacked, and only their whole state has the objects. Or the pack does not fit: a copy
     // of the state knows its size, and waits for room.
     options_.on_behind(options_.id, leader);
   }
+}
+
+// Asks the other members if the packs of `first` are damaged. Returns the result of `first` if none has them.
+Status Partition::TakeIntactPacks(NodeId first, const std::vector<git::NamedPack>& packs) {
+  Status taken = TakePacks(first, packs);
+  if (taken || taken.error().code() != Code::kCorruption) {
+    return taken;
+  }
+  const txn::TransactionManager::Members members = transactions_->members();
+  for (const NodeId node : NodesBut(NodeOf(replica_), members.voters, members.learners)) {
+    if (node != first && TakePacks(node, packs)) {
+      return Ok();
+    }
+  }
+  return taken;
 }
 
 // After Stop() there may be no strand to run it on.
@@ -275,6 +297,12 @@ Status Partition::TakePacks(NodeId node, const std::vector<git::NamedPack>& pack
     fetching_.insert(pack.digest);
     lock.Unlock();
     const Status fetched = FetchPack(node, pack);
+    if (!fetched && fetched.error().code() == Code::kCorruption) {
+      env_.logger.Warn("damaged pack refused", {{"partition", options_.id.value},
+                                                {"from", node.value},
+                                                {"reason", fetched.error().message()}});
+      ReportDamage(*options_.links, node, options_.id);
+    }
     lock.Lock();
     fetching_.erase(pack.digest);
     fetched_.NotifyAll();

@@ -10,7 +10,9 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
+#include "cluster/partition/partition_calls.h"
 #include "cluster/rpc/calls.h"
+#include "consensus/conf_state.h"
 
 namespace quorate::cluster {
 namespace {
@@ -18,6 +20,7 @@ namespace {
 constexpr int kOpeningsMax = 2;
 constexpr int kCopiesMax = 2;
 constexpr std::chrono::seconds kNoticeTimeout(10);
+constexpr std::chrono::seconds kPauseAfterDamage(10);
 
 }  // namespace
 
@@ -41,7 +44,7 @@ void ReplicaProvisioner::Start(PartitionId partition, Request request, Work work
   }
   openings_.Post([this, partition, work = std::move(work)] {
     std::function<void()> copy = stopping_ ? nullptr : work();
-    if (copy == nullptr || !deps_.lagging.MayCopy(partition)) {
+    if (copy == nullptr || !deps_.lagging.MayCopy(partition) || IsPaused(partition)) {
       End(partition);
       return;
     }
@@ -186,7 +189,7 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
   deps_.env.logger.Info("copying a partition",
                         {{"partition", partition.value}, {"from", from.value}});
   const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
-  const Result<CopiedState> copied = Copy(partition, number, from, old);
+  const Result<CopiedState> copied = CopyIntact(partition, number, replica, from, old);
   if (!copied) {
     deps_.env.logger.Warn("partition not copied", {{"partition", partition.value},
                                                    {"from", from.value},
@@ -231,6 +234,40 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
   }
 }
 
+// If the files of `from` are damaged, any node will do whose replica knows of `replica`: its state is a committed one.
+Result<CopiedState> ReplicaProvisioner::CopyIntact(PartitionId partition, PartitionId number,
+                                                   ReplicaId replica, NodeId from, Old old) {
+  Result<CopiedState> copied = Copy(partition, number, from, old);
+  if (copied || copied.error().code() != Code::kCorruption) {
+    return copied;
+  }
+  for (const peer::PeerState& peer : deps_.links.Peers()) {
+    // No record refers to the number of an unfinished copy, so its data can go.
+    if (!peer.alive || peer.node == from || !deps_.repositories.DestroyData(number)) {
+      continue;
+    }
+    Result<CopiedState> other = Copy(partition, number, peer.node, old);
+    const auto members = consensus::ConfState::Decode(other ? other->conf_state : "");
+    if (other && members && members->Contains(replica)) {
+      return other;
+    }
+  }
+  Pause(partition);
+  return copied;
+}
+
+void ReplicaProvisioner::Pause(PartitionId partition) {
+  const MutexLock lock(mutex_);
+  paused_until_.insert_or_assign(partition, deps_.env.clock.Monotonic() + kPauseAfterDamage);
+}
+
+bool ReplicaProvisioner::IsPaused(PartitionId partition) {
+  const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
+  const MutexLock lock(mutex_);
+  std::erase_if(paused_until_, [now](const auto& pause) { return pause.second <= now; });
+  return paused_until_.contains(partition);
+}
+
 Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, PartitionId number, NodeId from,
                                              Old old) {
   {
@@ -249,27 +286,35 @@ Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, PartitionId 
   if (open != nullptr && (old == Old::kDamaged || open->transactions().status().fenced)) {
     open = nullptr;
   }
-  return CopyState({.partition = partition,
-                    .number = number,
-                    .from = from,
-                    .format = record->format,
-                    .old = std::move(open),
-                    .complete = old == Old::kDamaged,
-                    .cancelled = [this, partition,
-                                  from] { return stopping_ || HasBetterSource(partition, from); },
-                    .on_progress =
-                        [this, partition](std::uint64_t done, std::uint64_t all) {
-                          const MutexLock lock(mutex_);
-                          TransferDescription& transfer = transfers_[partition];
-                          transfer.bytes_done = done;
-                          transfer.bytes = all;
-                        },
-                    .on_piece =
-                        [this, partition](std::size_t bytes) {
-                          KeepPace(bytes);
-                          return CheckRoom(partition);
-                        }},
-                   deps_.env, *deps_.stores->store, deps_.data, deps_.links);
+  Result<CopiedState> copied =
+      CopyState({.partition = partition,
+                 .number = number,
+                 .from = from,
+                 .format = record->format,
+                 .old = std::move(open),
+                 .complete = old == Old::kDamaged,
+                 .cancelled = [this, partition,
+                               from] { return stopping_ || HasBetterSource(partition, from); },
+                 .on_progress =
+                     [this, partition](std::uint64_t done, std::uint64_t all) {
+                       const MutexLock lock(mutex_);
+                       TransferDescription& transfer = transfers_[partition];
+                       transfer.bytes_done = done;
+                       transfer.bytes = all;
+                     },
+                 .on_piece =
+                     [this, partition](std::size_t bytes) {
+                       KeepPace(bytes);
+                       return CheckRoom(partition);
+                     }},
+                deps_.env, *deps_.stores->store, deps_.data, deps_.links);
+  if (!copied && copied.error().code() == Code::kCorruption) {
+    deps_.env.logger.Warn("damaged pack refused", {{"partition", partition.value},
+                                                   {"from", from.value},
+                                                   {"reason", copied.error().message()}});
+    ReportDamage(deps_.links, from, partition);
+  }
+  return copied;
 }
 
 // A copy waits for a source that may come back. But the next leader may need this replica to commit anything, or

@@ -93,6 +93,11 @@ class ReplicaProvisioner {
   void End(PartitionId partition);
   std::function<void()> Open(const raft::Message& message);
   void CopyAndInstall(PartitionId partition, ReplicaId replica, NodeId from, Old old);
+  Result<CopiedState> CopyIntact(PartitionId partition, PartitionId number, ReplicaId replica,
+                                 NodeId from, Old old);
+  // For a copy that would fail again in the same way.
+  void Pause(PartitionId partition);
+  bool IsPaused(PartitionId partition);
   Result<CopiedState> Copy(PartitionId partition, PartitionId number, NodeId from, Old old);
   bool HasBetterSource(PartitionId partition, NodeId from) const;
   void KeepPace(std::size_t bytes);
@@ -111,6 +116,7 @@ class ReplicaProvisioner {
   // `by` is the node that has asked last.
   std::map<PartitionId, Request> busy_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, TransferDescription> transfers_ QUORATE_GUARDED_BY(mutex_);
+  std::map<PartitionId, std::chrono::nanoseconds> paused_until_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

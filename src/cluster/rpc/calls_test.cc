@@ -84,6 +84,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"sleep-early/1", kSleepEarly},
       {"sleep/1", kSleep},
       {"stop-check/1", kStopCheck},
+      {"suspect-replica/1", kSuspectReplica},
       {"take-packs/1", kTakePacks},
       {"transfer-leadership/1", kTransferLeadership},
       {"version/1", kVersion},

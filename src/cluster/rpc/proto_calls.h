@@ -26,4 +26,7 @@ Result<Response> ParseResponse(const Result<std::string>& answer) {
 // Answered with nothing, once the node has applied what the meta partition had committed before the call.
 inline constexpr std::string_view kWaitApplied = "wait-applied/1";
 
+// To a node that has sent a damaged file: a PartitionRequest. Answered with nothing.
+inline constexpr std::string_view kSuspectReplica = "suspect-replica/1";
+
 }  // namespace quorate::cluster::internal

@@ -151,6 +151,27 @@ std::string DescribeVersion(const Json& status) {
   return text;
 }
 
+std::string DescribeScrubbing(const Json& status, std::chrono::system_clock::time_point now) {
+  constexpr const char* kSince = "scrubbed_since_unix_micros";
+  std::chrono::hours oldest(0);
+  for (const Json& node : status.value("nodes", Json::array())) {
+    if (!node.contains(kSince)) {
+      return "";
+    }
+    if (!node.at(kSince).is_number()) {
+      return fmt::format(
+          "\nThe age of the oldest check of packs is unknown: node {} has not reported a complete "
+          "one.\n",
+          Text(node, "id"));
+    }
+    const std::chrono::microseconds since(node.at(kSince).get<std::int64_t>());
+    oldest =
+        std::max(oldest, std::chrono::ceil<std::chrono::hours>(now.time_since_epoch() - since));
+  }
+  return fmt::format("\nAll packs were checked within the last {}.\n",
+                     oldest.count() > 1 ? fmt::format("{} hours", oldest.count()) : "hour");
+}
+
 Status ClusterStatus(ApiClient& client, bool json) {
   const Json document = QUORATE_TRY(FetchCluster(client));
   if (json) {
@@ -163,6 +184,7 @@ Status ClusterStatus(ApiClient& client, bool json) {
   PrintCopies(partitions);
   PrintShortage(partitions);
   PrintEvents(document.value("nodes", Json::array()));
+  fmt::print("{}", DescribeScrubbing(document, std::chrono::system_clock::now()));
   if (const auto archive = document.find("archive"); archive != document.end()) {
     const auto behind = archive->value("behind_seconds", std::uint64_t{0});
     const bool failing = !archive->value("failing", Json::array()).empty();

@@ -3,6 +3,7 @@
 // Each prints its result on standard output, or returns the error.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 
@@ -15,6 +16,8 @@ namespace quorate::cli {
 Status ClusterStatus(ApiClient& client, bool json);
 // The lines of `cluster status` about the cluster version, from the answer to GET /api/v1/cluster.
 std::string DescribeVersion(const Json& status);
+// Its line about the oldest check of packs. Empty for a server of an earlier release.
+std::string DescribeScrubbing(const Json& status, std::chrono::system_clock::time_point now);
 Status ClusterFinalize(ApiClient& client);
 Status ClusterTransferLeader(ApiClient& client, std::uint64_t partition, std::uint64_t node);
 

@@ -24,6 +24,7 @@ quorate_module(cluster
     disk/disk_stall_detector.h
     disk/leftover_sweep.h
     disk/local_records.h
+    disk/pack_scanner.h
     disk/unsynced_partitions.h
     disk/volumes.h
     housekeeping/housekeeping.h
@@ -77,6 +78,7 @@ quorate_module(cluster
     replication/replica_provisioner.h
     replication/replica_repair.h
     replication/replica_switch.h
+    replication/scrubber.h
     repositories/open_now.h
     repositories/open_repository.h
     repositories/replica_locator.h
@@ -98,6 +100,7 @@ quorate_module(cluster
     disk/disk_stall_detector.cc
     disk/leftover_sweep.cc
     disk/local_records.cc
+    disk/pack_scanner.cc
     disk/unsynced_partitions.cc
     disk/volumes.cc
     housekeeping/housekeeping.cc
@@ -152,6 +155,7 @@ quorate_module(cluster
     replication/replica_provisioner.cc
     replication/replica_repair.cc
     replication/replica_switch.cc
+    replication/scrubber.cc
     repositories/replica_locator.cc
     repositories/repositories.cc
     repositories/repositories_changes.cc

@@ -8,6 +8,7 @@
 #include "cluster/partition/partition_calls.h"
 #include "cluster/placement/first_members.h"
 #include "cluster/rpc/calls.h"
+#include "cluster/rpc/proto_calls.h"
 
 namespace quorate::cluster {
 
@@ -120,8 +121,9 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
 void ClusterServices::RegisterCalls() {
   RpcServer& rpc = network_.rpc;
   const auto add = [&rpc](auto&... parts) { (parts.Register(rpc), ...); };
-  add(network_.joiner, base_.recovery, local_.object_tasks, local_.replica_checks, checkpoints_,
-      health_, survey_, capacity_, repair_, placement_, hibernation_, locator_, gc_, notices_);
+  add(network_.joiner, base_.recovery, local_.object_tasks, local_.replica_checks, local_.scrubber,
+      checkpoints_, health_, survey_, capacity_, repair_, placement_, hibernation_, locator_, gc_,
+      notices_);
   RegisterPartitionCalls(rpc, base_.env, base_.registry);
   rpc.Handle({internal::kVersion}, Pool::kNone,
              [this](const Call&) { return std::to_string(base_.version.own()); });
@@ -134,6 +136,8 @@ void ClusterServices::RegisterCalls() {
   });
   rpc.Handle({internal::kDescribeFaults}, Pool::kRemote,
              [this](const Call&) { return EncodeFields(Faults()); });
+  rpc.Handle({internal::kDescribeFindings}, Pool::kRemote,
+             [this](const Call&) { return EncodeFindings(Findings()); });
 }
 
 // docs/operating/metrics.md lists the names.
@@ -276,6 +280,12 @@ FaultReport ClusterServices::Faults() const {
     }
   }
   return {.unreachable = std::move(unreachable), .events = base_.events.List()};
+}
+
+ReplicaFindings ClusterServices::Findings() const {
+  ReplicaFindings findings;
+  local_.scrubber.Describe(findings);
+  return findings;
 }
 
 Status ClusterServices::CheckContact() const {

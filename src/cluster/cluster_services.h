@@ -30,6 +30,7 @@
 #include "cluster/replication/replica_gc.h"
 #include "cluster/replication/replica_provisioner.h"
 #include "cluster/replication/replica_repair.h"
+#include "cluster/replication/scrubber.h"
 #include "cluster/repositories/replica_locator.h"
 
 namespace quorate::cluster {
@@ -65,6 +66,7 @@ class ClusterServices {
     Repositories& repositories;
     ObjectTasks& object_tasks;
     ReplicaChecks& replica_checks;
+    Scrubber& scrubber;
     // Describes this node, and the partitions of the list. Blocks.
     std::function<NodeReport(const std::vector<PartitionId>&)> report;
   };
@@ -90,6 +92,7 @@ class ClusterServices {
 
   std::vector<NodeDescription> ListNodes() const;
   FaultReport Faults() const;
+  ReplicaFindings Findings() const;
   // Whether this node can serve clients: DiskStallDetector::Check() and LeaderContact::Check().
   Status CheckContact() const;
   std::vector<ReplicaId> ChooseFirstMembers() const;

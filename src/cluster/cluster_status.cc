@@ -9,7 +9,9 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/calls.h"
+#include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/wait_for_call.h"
+#include "proto/cluster.pb.h"
 
 namespace quorate::cluster {
 namespace {
@@ -126,6 +128,31 @@ void AdviseOnLostNodes(const ClusterDescription& cluster, std::vector<std::strin
   }
 }
 
+std::optional<ReplicaFindings> DecodeFindings(const Result<std::string>& answer) {
+  const auto message = internal::ParseResponse<proto::ReplicaFindings>(answer);
+  if (!message) {
+    return std::nullopt;
+  }
+  ReplicaFindings findings;
+  if (message->has_checked_unix_micros()) {
+    findings.checked = message->checked_unix_micros();
+  }
+  for (const std::uint64_t partition : message->damaged()) {
+    findings.damaged.push_back(PartitionId{partition});
+  }
+  return findings;
+}
+
+void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,
+                      std::vector<std::string>& advice) {
+  if (!findings.damaged.empty()) {
+    advice.push_back(
+        fmt::format("Node {} has damaged objects in {}, and cannot copy them from an intact "
+                    "replica now: start all nodes, and run `quorate repo fsck`.",
+                    node.value, Name("partition", "partitions", findings.damaged)));
+  }
+}
+
 void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std::string>& advice) {
   for (const std::string& problem : node.problems) {
     advice.push_back(fmt::format("Node {} does not lead: {}.", node.id.value, problem));
@@ -135,6 +162,9 @@ void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std:
         "Node {} does not serve its data of {}, which is damaged or not readable: the log of the "
         "node says more.",
         node.id.value, Name("partition", "partitions", node.fenced)));
+  }
+  if (node.findings) {
+    AdviseOnFindings(node.id, *node.findings, advice);
   }
   if (node.spare_bytes && *node.spare_bytes == 0) {
     advice.push_back(
@@ -205,6 +235,8 @@ NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
       internal::CallAll(links, nodes, internal::kDescribeArchive, "", kTimeout);
   internal::Answers faults =
       internal::CallAll(links, nodes, internal::kDescribeFaults, "", kTimeout);
+  internal::Answers findings =
+      internal::CallAll(links, nodes, internal::kDescribeFindings, "", kTimeout);
   NodeReports reports;
   for (auto& [node, answer] : answers) {
     const Result<std::string> bytes = answer.get();
@@ -214,10 +246,22 @@ NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
       if (const Result<std::string> its_faults = faults.at(node).get()) {
         report->faults = DecodeFields<FaultReport>(*its_faults).value_or(FaultReport());
       }
+      report->findings = DecodeFindings(findings.at(node).get());
       reports.emplace(node, *std::move(report));
     }
   }
   return reports;
+}
+
+std::string EncodeFindings(const ReplicaFindings& findings) {
+  proto::ReplicaFindings message;
+  if (findings.checked) {
+    message.set_checked_unix_micros(*findings.checked);
+  }
+  for (const PartitionId partition : findings.damaged) {
+    message.add_damaged(partition.value);
+  }
+  return message.SerializeAsString();
 }
 
 void AddReports(const NodeReports& reports, ClusterDescription& cluster) {
@@ -275,6 +319,7 @@ void AddReports(const NodeReports& reports, ClusterDescription& cluster) {
       described->fenced = report.fenced;
       described->unreachable = report.faults.unreachable;
       described->events = report.faults.events;
+      described->findings = report.findings;
     }
   }
 }

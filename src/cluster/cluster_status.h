@@ -49,6 +49,7 @@ struct NodeReport {
   // These have calls of their own, since earlier releases lack them.
   std::optional<ArchiveDescription> archive{};
   FaultReport faults{};
+  std::optional<ReplicaFindings> findings{};
 };
 
 using NodeReports = std::map<NodeId, NodeReport>;
@@ -63,6 +64,9 @@ void UpdateMetrics(const std::vector<GroupReport>& led, std::size_t copies, env:
 // `unknown` are partitions of which the asking node has no replica. Blocks.
 NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
                           const std::vector<PartitionId>& unknown);
+
+// The answer to the call kDescribeFindings.
+std::string EncodeFindings(const ReplicaFindings& findings);
 
 // Adds what the nodes reported to the nodes and partitions in `cluster`.
 void AddReports(const NodeReports& reports, ClusterDescription& cluster);

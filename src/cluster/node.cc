@@ -77,6 +77,16 @@ void Node::Impl::StartTasks() {
     return uses.empty() ? Ok() : ChangeAccess("quorate").NoteUses(uses);
   });
   meta_tasks_.Start();
+
+  // A node that has just started has more urgent things to read.
+  const std::chrono::nanoseconds first_scan =
+      std::min<std::chrono::microseconds>(std::chrono::minutes(1), options_.scrub_interval);
+  scanning_.Add("scrub", {.period = std::chrono::seconds(1), .first = first_scan},
+                [this] { return scrubber_->Scan(); });
+  scanning_.Start();
+  confirming_.Add("confirm_damage", {std::chrono::seconds(1)},
+                  [this] { return scrubber_->Confirm(); });
+  confirming_.Start();
 }
 
 void Node::Impl::UpdateAllMetrics() {
@@ -88,6 +98,7 @@ void Node::Impl::UpdateAllMetrics() {
       others_ == nullptr ? 0 : others_->services().provisioner().Transfers().size();
   UpdateMetrics(DescribeLedGroups(registry_), copies, env_.metrics);
   guard_.Sample();
+  scrubber_->UpdateMetrics();
 }
 
 void Node::Impl::ConfirmAccess() {
@@ -109,6 +120,10 @@ Status Node::Impl::MarkUsers() {
 
 // Also what ends an Open() that failed half way.
 void Node::Impl::Stop() {
+  confirming_.Cancel();
+  if (scrubber_ != nullptr) {
+    scrubber_->Cancel();
+  }
   if (others_ != nullptr) {
     others_->HandOver();
     others_->StopServing();
@@ -119,14 +134,16 @@ void Node::Impl::Stop() {
     syncer_->SyncNow();  // What they applied since.
     syncer_->Stop();
     local_tasks_.Stop();
+    scanning_.Stop();
     housekeeping_->Stop();
   }
   meta_tasks_.Cancel();
   if (meta_ != nullptr) {
     StopMeta();
   }
-  meta_tasks_
-      .Stop();  // They wait for the meta partition, which answers no more, and call other nodes.
+  // They wait for partitions, which answer no more, and call other nodes.
+  meta_tasks_.Stop();
+  confirming_.Stop();
   if (others_ != nullptr) {
     others_->Stop();  // Its last calls may use the meta partition.
   }

@@ -60,6 +60,7 @@ Status Node::Impl::Open() {
                     .repositories = *repositories_,
                     .object_tasks = *object_tasks_,
                     .replica_checks = *replica_checks_,
+                    .scrubber = *scrubber_,
                     .report = [this](const std::vector<PartitionId>& asked_for) {
                       return Report(asked_for);
                     }});
@@ -338,6 +339,13 @@ Status Node::Impl::OpenRepositories() {
                           .views = data_->views(),
                           .links = others_ == nullptr ? nullptr : others_->links(),
                           .forget_answers = [this] { object_tasks_->ForgetCopies(); }});
+  scrubber_ = std::make_unique<Scrubber>(Scrubber::Deps{.options = options_,
+                                                        .env = env_,
+                                                        .data = *data_,
+                                                        .records = *records_,
+                                                        .catalog = *catalog_,
+                                                        .repositories = *repositories_,
+                                                        .checks = *replica_checks_});
   return Ok();
 }
 

@@ -82,8 +82,10 @@ NodeReport Node::Impl::Report(const std::vector<PartitionId>& asked_for) const {
   if (others_ != nullptr) {
     report.copies = others_->services().provisioner().Transfers();
     report.faults = others_->services().Faults();
+    report.findings = others_->services().Findings();
   } else {
     report.faults.events = events_.List();
+    scrubber_->Describe(report.findings.emplace());
   }
   if (const MutexLock lock(archive_mutex_); describe_archive_) {
     report.archive = describe_archive_();

@@ -60,6 +60,8 @@ const std::vector<Key>& Keys() {
       {"backup.s3_credentials", &Config::backup_s3_credentials},
       {"cluster.replace_after_ms", &Config::replace_after_ms, 5'000, 365 * 86'400'000LL},
       {"cluster.copy_bytes_per_second", &Config::copy_bytes_per_second, 0, 1LL << 40},
+      {"scrub.interval_ms", &Config::scrub_interval_ms, 0, 365 * 86'400'000LL},
+      {"scrub.bytes_per_second", &Config::scrub_bytes_per_second, 1 << 20, 1 << 30},
       {"log.mode", &Config::log_mode},
       {"repositories.create_on_push", &Config::create_on_push},
       {"git.fsck", &Config::fsck},

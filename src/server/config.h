@@ -41,6 +41,10 @@ struct Config {
   std::int64_t replace_after_ms = 600'000;
   std::int64_t copy_bytes_per_second = 256 << 20;
 
+  // [scrub]
+  std::int64_t scrub_interval_ms = 604'800'000;
+  std::int64_t scrub_bytes_per_second = 16 << 20;
+
   // [tls]: files; both or none.
   std::string tls_certificate;
   std::string tls_key;

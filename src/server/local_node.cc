@@ -39,6 +39,8 @@ cluster::NodeOptions NodeOptionsOf(const Config& config) {
   options.zone = config.zone;
   options.replace_after = std::chrono::milliseconds(config.replace_after_ms);
   options.copy_bytes_per_second = static_cast<std::uint64_t>(config.copy_bytes_per_second);
+  options.scrub_interval = std::chrono::milliseconds(config.scrub_interval_ms);
+  options.scrub_bytes_per_second = static_cast<std::uint64_t>(config.scrub_bytes_per_second);
   if (config.cluster_version > 0) {
     options.version = static_cast<std::uint32_t>(config.cluster_version);
   }

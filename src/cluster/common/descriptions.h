@@ -56,6 +56,13 @@ struct NodeEvent {
   std::string what;       // A sentence without its subject, the node.
 };
 
+// What a node has found out about the data on its disk.
+struct ReplicaFindings {
+  // Every pack was checked since then, in microseconds since 1970. Nothing: not all were checked yet.
+  std::optional<std::int64_t> checked{};
+  std::vector<PartitionId> damaged{};  // Their objects are damaged, and no copy has replaced them.
+};
+
 struct NodeDescription {
   NodeId id;
   std::string http_address;
@@ -73,6 +80,7 @@ struct NodeDescription {
   std::vector<PartitionId> fenced{};           // Its replicas that serve nothing.
   std::optional<std::vector<NodeId>> unreachable{};  // From there.
   std::vector<NodeEvent> events{};                   // Of the last day, the oldest first.
+  std::optional<ReplicaFindings> findings{};         // Earlier releases report none.
 };
 
 // What a node has to do for the cluster.

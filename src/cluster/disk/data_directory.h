@@ -47,6 +47,8 @@ class DataDirectory {
   // Both: cluster/recovery/damaged_log.h.
   std::string lost_writes() const { return path_ + "/lost-writes"; }
   std::string damaged_store() const { return path_ + "/damaged-store"; }
+  std::string scrub() const { return path_ + "/scrub"; }        // pack_scanner.h
+  std::string suspects() const { return path_ + "/suspects"; }  // replication/scrubber.h
   std::string partition(PartitionId id) const;
 
   // The data directory, and the folders in it that may lie on other file systems, as far as they

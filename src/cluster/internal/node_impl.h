@@ -33,6 +33,7 @@
 #include "cluster/partition/partition_registry.h"
 #include "cluster/recovery/live_recovery.h"
 #include "cluster/replication/replica_checks.h"
+#include "cluster/replication/scrubber.h"
 #include "cluster/repositories/repositories.h"
 
 namespace quorate::cluster {
@@ -132,6 +133,8 @@ class Node::Impl {
   std::function<ArchiveDescription()> describe_archive_ QUORATE_GUARDED_BY(archive_mutex_);
   PeriodicTasks local_tasks_{env_.TasksOn(env_.storage)};
   PeriodicTasks meta_tasks_{env_.TasksOn(env_.remote)};  // They commit to the meta partition.
+  PeriodicTasks scanning_{env_.TasksOn(env_.storage)};
+  PeriodicTasks confirming_{env_.TasksOn(env_.remote)};  // May take hours.
 
   std::unique_ptr<DataDirectory> data_;
   std::shared_ptr<const NodeStores> stores_;
@@ -154,6 +157,7 @@ class Node::Impl {
   std::unique_ptr<Repositories> repositories_;
   std::unique_ptr<ObjectTasks> object_tasks_;
   std::unique_ptr<ReplicaChecks> replica_checks_;
+  std::unique_ptr<Scrubber> scrubber_;
 };
 
 }  // namespace quorate::cluster

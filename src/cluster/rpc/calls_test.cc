@@ -51,6 +51,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"count-replicas/1", kCountReplicas},
       {"describe-archive/1", kDescribeArchive},
       {"describe-faults/1", kDescribeFaults},
+      {"describe-findings/1", kDescribeFindings},
       {"describe-replica/1", kDescribeReplica},
       {"describe/1", kDescribe},
       {"drop-replica/1", kDropReplica},

@@ -29,4 +29,7 @@ inline constexpr std::string_view kWaitApplied = "wait-applied/1";
 // To a node that has sent a damaged file: a PartitionRequest. Answered with nothing.
 inline constexpr std::string_view kSuspectReplica = "suspect-replica/1";
 
+// To any node, which answers with ReplicaFindings.
+inline constexpr std::string_view kDescribeFindings = "describe-findings/1";
+
 }  // namespace quorate::cluster::internal

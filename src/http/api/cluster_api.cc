@@ -29,6 +29,7 @@ Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node
   for (const cluster::NodeEvent& event : node.events) {
     events.push_back({{"time_unix_micros", event.time}, {"what", event.what}});
   }
+  const cluster::ReplicaFindings findings = node.findings.value_or(cluster::ReplicaFindings());
   return {{"id", node.id.value},
           {"http", own ? OwnAddress(frontend) : node.http_address},
           {"peer", node.peer_address.empty() ? frontend.options.peer_address : node.peer_address},
@@ -40,6 +41,8 @@ Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node
           {"join", OrNull(node.joins)},
           {"spare_bytes", OrNull(node.spare_bytes)},
           {"fenced_partitions", IdsJson(node.fenced)},
+          {"damaged_partitions", node.findings ? Json(IdsJson(findings.damaged)) : Json()},
+          {"scrubbed_since_unix_micros", OrNull(findings.checked)},
           {"unreachable", node.unreachable ? Json(IdsJson(*node.unreachable)) : Json()},
           {"events", std::move(events)}};
 }

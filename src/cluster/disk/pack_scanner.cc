@@ -1,0 +1,148 @@
+#include "cluster/disk/pack_scanner.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <sstream>
+#include <utility>
+#include <vector>
+
+namespace quorate::cluster {
+namespace {
+
+using std::chrono::microseconds;
+
+constexpr std::size_t kPieceBytes = 1 << 20;
+constexpr std::uint64_t kStepBytesMin = 32
+                                        << 10;  // A small file or a folder costs the disk as much.
+constexpr std::chrono::minutes kSaveEvery(1);
+
+}  // namespace
+
+// Without a readable file a pass begins, which does no harm.
+PackScanner::PackScanner(Deps deps) : deps_(std::move(deps)) {
+  const Result<std::string> text = deps_.env.files.ReadFile(deps_.data.scrub());
+  std::int64_t last_pass = 0;
+  std::int64_t this_pass = 0;
+  PartitionId number;
+  if (std::istringstream words(text ? *text : "");
+      words >> last_pass >> this_pass >> number.value) {
+    last_pass_ = microseconds(last_pass);
+    this_pass_ = microseconds(this_pass);
+    number_ = number;
+  }
+}
+
+std::optional<microseconds> PackScanner::checked_since() const {
+  const microseconds since = last_pass_;
+  return since.count() == 0 ? std::nullopt : std::optional(since);
+}
+
+microseconds PackScanner::counted_since() const {
+  const microseconds begun = this_pass_;
+  return checked_since().value_or(begun.count() == 0 ? started_ : begun);
+}
+
+// A time in the future comes from a clock that was wrong.
+bool PackScanner::IsDue() const {
+  const microseconds age = deps_.env.clock.WallUnix() - last_pass_.load();
+  return this_pass_.load().count() != 0 || !checked_since() ||
+         std::chrono::abs(age) >= deps_.interval;
+}
+
+Status PackScanner::Continue(std::uint64_t bytes_max) {
+  if (!IsDue()) {
+    return Ok();
+  }
+  if (!listed_) {
+    QUORATE_TRY(BeginPass());
+  }
+  for (std::uint64_t bytes = 0; bytes < bytes_max;) {
+    if (!files_.empty()) {
+      bytes += std::max(kStepBytesMin, ReadPiece());
+    } else if (!numbers_.empty()) {
+      bytes += kStepBytesMin;
+      QUORATE_TRY(ListNextReplica());
+    } else {
+      last_pass_ = this_pass_.load();
+      this_pass_ = microseconds(0);
+      number_ = {};
+      listed_ = false;
+      return Save();
+    }
+  }
+  return deps_.env.clock.Monotonic() - saved_at_ < kSaveEvery ? Ok() : Save();
+}
+
+// A replica that is copied here later is checked while it arrives.
+Status PackScanner::BeginPass() {
+  const std::vector<PartitionId> numbers = QUORATE_TRY(deps_.data.PartitionDirectories());
+  numbers_.assign(std::ranges::lower_bound(numbers, number_), numbers.end());
+  listed_ = true;
+  if (this_pass_.load().count() == 0) {
+    this_pass_ = deps_.env.clock.WallUnix();
+  }
+  return Ok();
+}
+
+Status PackScanner::ListNextReplica() {
+  number_ = numbers_.front();
+  numbers_.pop_front();
+  const std::optional<git::ObjectFormat> format = deps_.find_format(number_);
+  if (!format) {
+    return Ok();
+  }
+  format_ = *format;
+  const std::string folder = deps_.data.partition(number_) + "/objects/pack";
+  const Result<std::vector<std::string>> names = deps_.env.files.List(folder);
+  if (!names && names.error().code() == Code::kNotFound) {
+    return Ok();
+  }
+  if (!names) {
+    deps_.on_damage(number_, names.error());
+    return names.error();
+  }
+  for (const std::string& name : *names) {
+    if (name.starts_with("pack-") && (name.ends_with(".pack") || name.ends_with(".idx"))) {
+      files_.push_back(fmt::format("{}/{}", folder, name));
+    }
+  }
+  return Ok();
+}
+
+// Returns the bytes that it has read.
+std::uint64_t PackScanner::ReadPiece() {
+  if (!check_) {
+    check_.emplace(format_);
+    offset_ = 0;
+  }
+  const Result<std::string> piece = deps_.env.files.ReadRange(files_.front(), offset_, kPieceBytes);
+  const std::size_t size = piece ? piece->size() : 0;
+  if (piece) {
+    check_->Update(*piece);
+    offset_ += size;
+  }
+  if (size == kPieceBytes) {
+    return size;
+  }
+  if (piece && !check_->Finish()) {
+    deps_.on_damage(number_,
+                    Error(Code::kCorruption, files_.front() + " does not have its checksum"));
+  } else if (!piece &&
+             piece.error().code() != Code::kNotFound) {  // Otherwise a repack has replaced it.
+    deps_.on_damage(number_, piece.error());
+  }
+  check_.reset();
+  files_.pop_front();
+  return size;
+}
+
+// Not synced: after a power cut some files are read once more.
+Status PackScanner::Save() {
+  saved_at_ = deps_.env.clock.Monotonic();
+  return deps_.env.files.WriteFile(deps_.data.scrub(),
+                                   fmt::format("{} {} {}\n", last_pass_.load().count(),
+                                               this_pass_.load().count(), number_.value));
+}
+
+}  // namespace quorate::cluster

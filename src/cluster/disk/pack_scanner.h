@@ -1,0 +1,72 @@
+// PackScanner reads all packs and indexes of this node against their checksums, again and again, at a limited rate. It
+// reads files only, so it wakes no group. The file DATA/scrub lets a pass go on after a restart.
+//
+// Continue() is for one thread at a time, and blocks. checked_since() is safe from any thread.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/common/node_env.h"
+#include "cluster/disk/data_directory.h"
+#include "git/pack_format.h"
+
+namespace quorate::cluster {
+
+class PackScanner {
+ public:
+  // All references outlive it.
+  struct Deps {
+    const NodeEnv& env;
+    const DataDirectory& data;
+    std::chrono::microseconds interval;  // From the beginning of one pass to that of the next.
+    // Nothing: the data under this number (LocalRecords) is no replica in use.
+    std::function<std::optional<git::ObjectFormat>(PartitionId number)> find_format;
+    std::function<void(PartitionId number, const Error& why)> on_damage;
+  };
+
+  explicit PackScanner(Deps deps);
+
+  PackScanner(const PackScanner&) = delete;
+  PackScanner& operator=(const PackScanner&) = delete;
+
+  // Reads about `bytes_max` more, if a pass is due or under way.
+  Status Continue(std::uint64_t bytes_max);
+
+  // Every pack was read, or has arrived, since this time. Nothing: no pass has ended yet.
+  std::optional<std::chrono::microseconds> checked_since() const;
+  // The same, but before the end of the first pass its beginning, or the start of this process.
+  std::chrono::microseconds counted_since() const;
+
+ private:
+  bool IsDue() const;
+  Status BeginPass();
+  Status ListNextReplica();
+  std::uint64_t ReadPiece();
+  Status Save();
+
+  const Deps deps_;
+  const std::chrono::microseconds started_ = deps_.env.clock.WallUnix();
+
+  // These three are stored. Times count from 1970, and 0 is none.
+  std::atomic<std::chrono::microseconds> last_pass_{};  // When the last complete pass began.
+  std::atomic<std::chrono::microseconds> this_pass_{};  // When the one under way began.
+  PartitionId number_{};                                // Of the replica that is being read.
+
+  bool listed_ = false;              // numbers_ belongs to this pass.
+  std::deque<PartitionId> numbers_;  // That are still to be read.
+  git::ObjectFormat format_ = git::ObjectFormat::kSha1;
+  std::deque<std::string> files_;  // Of number_. The first one is being read.
+  std::uint64_t offset_ = 0;
+  std::optional<git::TrailerCheck> check_;
+  std::chrono::nanoseconds saved_at_{0};
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,154 @@
+#include "cluster/replication/scrubber.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <sstream>
+#include <string>
+
+#include "cluster/repositories/open_now.h"
+#include "cluster/rpc/proto_calls.h"
+#include "proto/cluster.pb.h"
+
+namespace quorate::cluster {
+namespace {
+
+// Between two checks of a replica that stays damaged. Each reads everything on all its nodes.
+constexpr std::chrono::nanoseconds kPauseMin = std::chrono::seconds(10);
+constexpr std::chrono::nanoseconds kPauseMax = std::chrono::hours(6);
+
+}  // namespace
+
+Scrubber::Scrubber(const Deps& deps)
+    : deps_(deps),
+      scanner_({.env = deps.env,
+                .data = deps.data,
+                .interval = deps.options.scrub_interval,
+                .find_format = [this](PartitionId number) { return FindFormat(number); },
+                .on_damage = [this](PartitionId number,
+                                    const Error& why) { AddSuspect(number, why); }}) {
+  const Result<std::string> text = deps_.env.files.ReadFile(deps_.data.suspects());
+  std::istringstream words(text ? *text : "");
+  const MutexLock lock(mutex_);
+  for (PartitionId number; words >> number.value;) {
+    suspects_.try_emplace(number);
+  }
+}
+
+void Scrubber::Register(RpcServer& rpc) {
+  rpc.HandleProto<proto::PartitionRequest>(
+      internal::kSuspectReplica, Pool::kStorage, [this](const auto& request, NodeId from) {
+        AddSuspect(deps_.records.StoredAs(PartitionId{request.partition()}),
+                   Error(Code::kCorruption,
+                         fmt::format("node {} got a damaged file from here", from.value)));
+        return std::string();
+      });
+}
+
+std::optional<git::ObjectFormat> Scrubber::FindFormat(PartitionId number) const {
+  const PartitionId partition = LocalRecords::PartitionOf(number);
+  const std::optional<std::string> name = deps_.catalog.FindName(partition);
+  const std::optional<CatalogRecord> record = name ? deps_.catalog.Find(*name) : std::nullopt;
+  const bool in_use =
+      record && record->partition == partition && deps_.records.StoredAs(partition) == number;
+  return in_use ? std::optional(record->format) : std::nullopt;
+}
+
+Status Scrubber::Scan() {
+  return deps_.options.scrub_interval.count() == 0
+             ? Ok()
+             : scanner_.Continue(deps_.options.scrub_bytes_per_second);
+}
+
+void Scrubber::AddSuspect(PartitionId number, const Error& why) {
+  const MutexLock lock(mutex_);
+  if (suspects_.try_emplace(number).second) {
+    deps_.env.logger.Warn(
+        "replica may be damaged",
+        {{"partition", LocalRecords::PartitionOf(number).value}, {"reason", why.message()}});
+    Save();
+  }
+}
+
+// If the file is lost, the next pass finds the damage again.
+void Scrubber::Save() {
+  std::string text;
+  for (const auto& [number, suspect] : suspects_) {
+    text += fmt::format("{}\n", number.value);
+  }
+  const std::string path = deps_.data.suspects();
+  static_cast<void>(text.empty() ? deps_.env.files.RemoveAll(path)
+                                 : deps_.env.files.WriteFile(path, text));
+}
+
+Status Scrubber::Confirm() {
+  MutexLock lock(mutex_);
+  const auto next = std::ranges::find_if(suspects_, [this](const auto& one) {
+    return one.second.due <= deps_.env.clock.Monotonic() || !FindFormat(one.first);
+  });
+  if (next == suspects_.end()) {
+    return Ok();
+  }
+  const PartitionId number = next->first;
+  lock.Unlock();
+  const Result<bool> damaged = IsStillDamaged(number);
+  lock.Lock();
+  if (damaged && !*damaged) {
+    suspects_.erase(number);
+    Save();
+    return Ok();
+  }
+  Suspect& suspect = suspects_[number];
+  if (damaged && !std::exchange(suspect.confirmed, true)) {
+    deps_.env.logger.Fail("damaged replica not replaced",
+                          {{"partition", LocalRecords::PartitionOf(number).value},
+                           {"reason", "no other replica is intact, or one does not answer"}});
+  }
+  suspect.pause = std::clamp(2 * suspect.pause, kPauseMin, kPauseMax);
+  suspect.due = deps_.env.clock.Monotonic() + suspect.pause;
+  return damaged ? Ok() : Status(damaged.error());
+}
+
+// Opening comes first: it installs the packs again that a power cut has torn.
+Result<bool> Scrubber::IsStillDamaged(PartitionId number) {
+  if (!FindFormat(number) || !deps_.env.files.Exists(deps_.data.partition(number))) {
+    return false;  // It was deleted, or replaced by a copy.
+  }
+  const std::shared_ptr<Repository> repository =
+      QUORATE_TRY(internal::OpenNow(deps_.repositories, LocalRecords::PartitionOf(number)));
+  const CheckReport report =
+      QUORATE_TRY(deps_.checks.Run(*repository, {.cancelled = cancel_.get_token()}));
+  if (report.replace_here) {
+    deps_.checks.GiveUp(*repository);
+    return Error(Code::kUnavailable, "the replica is being replaced");
+  }
+  return report.replicas.front().found.found > 0;
+}
+
+void Scrubber::Describe(ReplicaFindings& findings) const {
+  if (const auto since = scanner_.checked_since()) {
+    findings.checked = since->count();
+  }
+  const MutexLock lock(mutex_);
+  for (const auto& [number, suspect] : suspects_) {
+    if (suspect.confirmed) {
+      findings.damaged.push_back(LocalRecords::PartitionOf(number));
+    }
+  }
+}
+
+void Scrubber::UpdateMetrics() const {
+  ReplicaFindings findings;
+  Describe(findings);
+  const std::chrono::duration<double> age = deps_.env.clock.WallUnix() - scanner_.counted_since();
+  env::Metrics& metrics = deps_.env.metrics;
+  metrics
+      .GetGauge("quorate_scrub_age_seconds", "Age of the oldest check of a pack on this node.", {})
+      .Set(age.count());
+  metrics
+      .GetGauge("quorate_replicas_damaged",
+                "Replicas here with damaged objects that no copy has replaced.", {})
+      .Set(static_cast<double>(findings.damaged.size()));
+}
+
+}  // namespace quorate::cluster

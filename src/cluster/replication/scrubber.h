@@ -1,0 +1,78 @@
+// Scrubber finds rotten bytes in the packs of this node before a client or a copy needs them.
+//
+//   PackScanner, or a node that got a damaged file ──► suspect ──► ReplicaChecks ──► intact: forgotten
+//                                                                       ├──► another replica is intact: replaced by a copy
+//                                                                       └──► none is: reported, and checked again later
+//
+// A damaged replica that cannot be replaced goes on serving what it can. The file DATA/suspects outlasts a restart.
+//
+// Scan() and Confirm() are each for one thread at a time, and block. The rest is safe from any thread.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <stop_token>
+#include <vector>
+
+#include "base/mutex.h"
+#include "cluster/common/descriptions.h"
+#include "cluster/common/node_options.h"
+#include "cluster/disk/local_records.h"
+#include "cluster/disk/pack_scanner.h"
+#include "cluster/meta/catalog.h"
+#include "cluster/replication/replica_checks.h"
+#include "cluster/repositories/repositories.h"
+#include "cluster/rpc/rpc_server.h"
+
+namespace quorate::cluster {
+
+class Scrubber {
+ public:
+  // All outlive it.
+  struct Deps {
+    const NodeOptions& options;
+    const NodeEnv& env;
+    const DataDirectory& data;
+    const LocalRecords& records;
+    const Catalog& catalog;
+    Repositories& repositories;
+    ReplicaChecks& checks;
+  };
+
+  explicit Scrubber(const Deps& deps);
+
+  void Register(RpcServer& rpc);
+
+  // Once a second.
+  Status Scan();
+  // Now and then. Checks the next suspect on all nodes. May take hours.
+  Status Confirm();
+  // Ends that check soon, and begins no other.
+  void Cancel() { cancel_.request_stop(); }
+
+  // Sets `checked` and `damaged`.
+  void Describe(ReplicaFindings& findings) const;
+  void UpdateMetrics() const;
+
+ private:
+  struct Suspect {
+    bool confirmed = false;
+    std::chrono::nanoseconds due{0};
+    std::chrono::nanoseconds pause{0};
+  };
+
+  std::optional<git::ObjectFormat> FindFormat(PartitionId number) const;
+  void AddSuspect(PartitionId number, const Error& why);
+  Result<bool> IsStillDamaged(PartitionId number);
+  void Save() QUORATE_REQUIRES(mutex_);
+
+  const Deps deps_;
+  PackScanner scanner_;
+  std::stop_source cancel_;
+
+  mutable Mutex mutex_;
+  std::map<PartitionId, Suspect> suspects_
+      QUORATE_GUARDED_BY(mutex_);  // By the number of their data.
+};
+
+}  // namespace quorate::cluster

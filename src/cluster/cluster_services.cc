@@ -249,6 +249,7 @@ std::vector<ReplicaId> ClusterServices::ChooseFirstMembers() const {
   return PlaceNewGroup({.self = self_,
                         .zone = base_.options.zone,
                         .nodes = network_.nodes,
+                        .directory_voters = NodesOf(local_.meta.members().voters),
                         .capacity = capacity_,
                         .links = network_.links},
                        base_.env.random);

@@ -23,6 +23,7 @@ struct UnsafeOptions {
   bool keep_damaged_replicas = false;
   bool wait_for_lost_source = false;  // Of a copy, although another node leads now.
   bool install_unchecked = false;     // A copy takes packs without checking them.
+  bool begin_alone = false;           // A new group counts only on the nodes that run.
 #endif
 };
 

@@ -1,36 +1,59 @@
 #include "cluster/placement/first_members.h"
 
+#include <algorithm>
+#include <iterator>
+#include <set>
 #include <utility>
 
+#include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
 #include "cluster/placement/member_plan.h"
 
 namespace quorate::cluster {
 
 std::vector<ReplicaId> PlaceNewGroup(const ClusterView& view, env::Random& random) {
   std::vector<NodeId> others;
-  std::vector<NodeId> away;
   std::vector<NodeId> drained;
+  // A node that never had the directory may never have been reachable, so only its voters count among the absent.
+  std::vector<NodeId> away;
+  std::vector<NodeId> removed;
   Zones zones = {{view.self, view.zone}};
   for (const auto& [node, record] : view.nodes.List()) {
     const bool alive = view.links.IsAlive(node);
+    const bool votes = std::ranges::count(view.directory_voters, node) > 0;
     zones.insert_or_assign(node, record.zone);
     if (node == view.self) {
       continue;
     }
-    if (record.state == NodeRecord::State::kMember) {
-      (alive ? others : away).push_back(node);
-    } else if (record.state == NodeRecord::State::kDrained && alive) {
+    if (alive && record.state == NodeRecord::State::kMember) {
+      others.push_back(node);
+    } else if (alive && record.state == NodeRecord::State::kDrained) {
       drained.push_back(node);
+    } else if (votes && !QUORATE_PLANTED(mistakes, begin_alone)) {
+      (record.state == NodeRecord::State::kRemoved ? removed : away).push_back(node);
     }
   }
-  if (others.size() < 2) {  // Better than a node that is away.
+  if (others.size() + 1 < kVoters) {  // Better than a node that is away.
     others.insert(others.end(), drained.begin(), drained.end());
   }
-  if (others.empty() && away.empty() && view.self == NodeId{1}) {
-    return {};  // As a node without a cluster writes it: replica 1, which is on node 1.
+  if (others.size() + away.size() + 1 <
+      kVoters) {  // The successor of such a node takes over its vote.
+    away.insert(away.end(), removed.begin(), removed.end());
   }
-  return ChooseFirstMembers(view.self, std::move(others), std::move(away), random.Next(), zones,
-                            WeighRooms(view.capacity.List(), /*bytes=*/0));
+  if (others.size() + away.size() + 1 >= kVoters) {
+    return ChooseFirstMembers(view.self, std::move(others), std::move(away), random.Next(), zones,
+                              WeighRooms(view.capacity.List(), /*bytes=*/0));
+  }
+  // The node that creates a group is a member. Placement soon leaves the only vote to that of the directory.
+  std::set<ReplicaId> members = {FirstReplicaId(view.self)};
+  if (view.directory_voters.size() < kVoters) {
+    std::ranges::transform(view.directory_voters, std::inserter(members, members.end()),
+                           FirstReplicaId);
+  }
+  if (members == std::set{FirstReplicaId(NodeId{1})}) {
+    return {};  // As a node without a cluster writes it.
+  }
+  return {members.begin(), members.end()};
 }
 
 }  // namespace quorate::cluster

@@ -16,11 +16,13 @@ struct ClusterView {
   NodeId self;
   const std::string& zone;
   const NodeTable& nodes;
+  std::vector<NodeId> directory_voters;
   const NodeCapacity& capacity;
   peer::Links& links;
 };
 
-// None: the group is that of a node without a cluster.
+// A group begins with as many voters as the directory has, up to three, even if some of them are away. If the directory
+// has one voter, that node is among them. None: the group is that of a node without a cluster.
 std::vector<ReplicaId> PlaceNewGroup(const ClusterView& view, env::Random& random);
 
 }  // namespace quorate::cluster

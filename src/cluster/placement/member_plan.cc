@@ -180,6 +180,9 @@ class Planner {
     if (Has(nodes_.leaving, group_.leader) && good_voters_.empty() && good_learners_.empty()) {
       return {};  // There is no other node.
     }
+    if (const std::optional<ReplicaId> sole = FindSoleVoter()) {
+      return LeaveVoteTo(*sole);
+    }
     if (good_voters_.size() < voters_) {
       return Promote();
     }
@@ -267,6 +270,33 @@ class Planner {
       }
     }
     return MemberPlan();  // It is not complete until then.
+  }
+
+  // The member that should be the only voter, and is not. A voter on another node may belong to a larger cluster than
+  // this node knows of.
+  std::optional<ReplicaId> FindSoleVoter() const {
+    const auto is_usable = [this](ReplicaId voter) { return Has(nodes_.usable, voter); };
+    if (meta_ || voters_ != 1 || !nodes_.leaving.empty() ||
+        !std::ranges::all_of(good_voters_, is_usable) ||
+        (nodes_.others && !unwanted_voters_.empty())) {
+      return std::nullopt;
+    }
+    for (const std::vector<ReplicaId>* members : {&good_voters_, &good_learners_}) {
+      const auto sole = std::ranges::find(*members, nodes_.sole_voter, NodeOf);
+      if (sole != members->end() && is_usable(*sole) &&
+          group_.members.voters != std::vector{*sole}) {
+        return *sole;
+      }
+    }
+    return std::nullopt;
+  }
+
+  // It votes, then it leads, and then the others lose their votes.
+  MemberPlan LeaveVoteTo(ReplicaId sole) const {
+    if (!group_.members.IsVoter(sole)) {
+      return MayVote(sole) ? Change({{consensus::ConfChangeKind::kAddVoter, sole}}) : MemberPlan();
+    }
+    return sole == group_.leader ? DropUnwanted(DemoteSurplus()) : MemberPlan{.hand_over = true};
   }
 
   // What a move that was given up has left.

@@ -46,6 +46,11 @@ struct NodesForReplicas {
   bool others = false;
   bool silent = false;  // Some of those are away, and expected back.
   Zones zones{};
+  // The only voter of the directory, if it has one and that may lead. It gets the votes of all groups, so that the
+  // other node may fail.
+  NodeId sole_voter{};
+  // Only for the directory: nodes that may be switched off soon. They vote only if no other one can.
+  std::vector<NodeId> retiring{};
 
   friend bool operator==(const NodesForReplicas&, const NodesForReplicas&) = default;
 };

@@ -349,5 +349,27 @@ TEST(ReplicaIdTest, SaysItsNode) {
   EXPECT_EQ(NodeOf(ReplicaId{}), NodeId{});
 }
 
+TEST_F(MemberPlanTest, OfTwoNodesTheVoterOfTheDirectoryGetsTheOnlyVote) {
+  NodesForReplicas nodes = Nodes(2);
+  Settle(nodes);
+  nodes.sole_voter = NodeId{2};
+  const MemberPlan votes = PlanMembers(group_, nodes);
+  ASSERT_TRUE(votes.change);
+  Apply(votes.change->changes.front());
+  ASSERT_TRUE(PlanMembers(group_, nodes).hand_over);
+  group_.leader = group_.members.voters.back();
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), std::vector{NodeId{2}});
+  EXPECT_EQ(group_.members.learners.size(), 1U);
+}
+
+TEST_F(MemberPlanTest, NoVoteIsLostToAnOutdatedListOfNodes) {
+  Settle(3);
+  NodesForReplicas outdated = Nodes(2);
+  outdated.sole_voter = NodeId{1};
+  Settle(outdated);
+  EXPECT_EQ(Voters().size(), 3U);
+}
+
 }  // namespace
 }  // namespace quorate::cluster

@@ -76,6 +76,10 @@ NodesForReplicas Placement::Nodes(Silent silent_ones) const {
       nodes.silent = nodes.silent || !alive;
     }
   }
+  const std::vector<NodeId> voters = NodesOf(deps_.meta.members().voters);
+  if (voters.size() == 1 && std::ranges::count(NodesThatMayLead(), voters.front()) > 0) {
+    nodes.sole_voter = voters.front();
+  }
   return nodes;
 }
 

@@ -99,6 +99,21 @@ bool IsActive(const GroupState& group, ReplicaId replica) {
   return replica == group.leader || (peer != group.progress.end() && peer->recent_active);
 }
 
+// Whether `count` of these nodes can vote so that no zone has most of the votes.
+bool CanSpread(const NodesForReplicas& nodes, std::size_t count) {
+  std::map<std::string, std::size_t> votes;
+  const auto may_vote = [&](NodeId node) {
+    return ++votes[ZoneOf(nodes.zones, node)] <= count / 2;
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(nodes.usable, may_vote)) >= count;
+}
+
+// Three votes that survive the loss of a zone are better than five that do not.
+std::size_t MetaVotersFor(const NodesForReplicas& nodes) {
+  const std::size_t most = VotersFor(nodes.usable.size(), kMetaVoters);
+  return most > kVoters && !CanSpread(nodes, most) && CanSpread(nodes, kVoters) ? kVoters : most;
+}
+
 struct View {
   NodesForReplicas nodes;
   bool waits = false;  // A move, for members that are away.
@@ -154,7 +169,7 @@ class Planner {
         nodes_(std::move(view.nodes)),
         waits_(view.waits),
         meta_(group.partition == kMetaPartition),
-        voters_(VotersFor(nodes_.usable.size(), meta_ ? kMetaVoters : kVoters)),
+        voters_(meta_ ? MetaVotersFor(nodes_) : VotersFor(nodes_.usable.size(), kVoters)),
         members_(meta_ ? nodes_.usable.size() : std::min(nodes_.usable.size(), kVoters)) {
     for (const ReplicaId voter : group.members.voters) {
       (IsUnwanted(voter) ? unwanted_voters_ : good_voters_).push_back(voter);
@@ -202,6 +217,9 @@ class Planner {
     }
     if (!meta_ && !nodes_.others && good_voters_.size() >= kVoters && GoodMembers() > kVoters) {
       return DropSurplus();
+    }
+    if (const std::optional<MemberPlan> safer = meta_ ? SpreadVotes() : std::nullopt) {
+      return *safer;
     }
     // Until the others are back. A group that sleeps would stay as it is.
     const bool lacks_voters = nodes_.silent && good_voters_.size() < kVoters;
@@ -297,6 +315,45 @@ class Planner {
       return MayVote(sole) ? Change({{consensus::ConfChangeKind::kAddVoter, sole}}) : MemberPlan();
     }
     return sole == group_.leader ? DropUnwanted(DemoteSurplus()) : MemberPlan{.hand_over = true};
+  }
+
+  // The votes on retiring nodes, then those that one zone has too many. Lower is better.
+  std::pair<std::size_t, std::size_t> RiskOf(const std::vector<ReplicaId>& voters) const {
+    std::size_t retiring = 0;
+    std::size_t most = voters.size() / 2;
+    std::map<std::string, std::size_t> votes;
+    for (const ReplicaId voter : voters) {
+      retiring += Has(nodes_.retiring, voter) ? 1 : 0;
+      most = std::max(most, ++votes[ZoneOf(nodes_.zones, NodeOf(voter))]);
+    }
+    return {retiring, most - voters.size() / 2};
+  }
+
+  // Each exchange of a vote lowers the risk, so they end. Nothing: none does.
+  std::optional<MemberPlan> SpreadVotes() const {
+    if (good_voters_.size() > voters_ && nodes_.usable.size() >= kMetaVoters && !nodes_.others &&
+        nodes_.absent.empty()) {
+      return Change(DemoteSurplus());
+    }
+    std::optional<MemberPlan> plan;
+    auto lowest = RiskOf(good_voters_);
+    for (const ReplicaId voter : VotersToLose()) {
+      for (const ReplicaId learner : good_learners_) {
+        std::vector<ReplicaId> after = good_voters_;
+        std::ranges::replace(after, voter, learner);
+        if (!Has(nodes_.usable, learner) || RiskOf(after) >= lowest) {
+          continue;
+        }
+        if (MayVote(learner)) {
+          lowest = RiskOf(after);
+          plan = Change({{consensus::ConfChangeKind::kAddVoter, learner},
+                         {consensus::ConfChangeKind::kAddLearner, voter}});
+        } else if (!plan) {
+          plan = MemberPlan();  // It is not complete until the learner has the log.
+        }
+      }
+    }
+    return plan;
   }
 
   // What a move that was given up has left.

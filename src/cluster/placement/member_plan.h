@@ -4,7 +4,8 @@
 //   two nodes     one voter and one learner: two voters would stop as soon as either is lost
 //   three nodes   three voters. They are learners first, and vote once they have the log
 //
-// The meta partition has a member on every node: up to five vote, the others learn.
+// The meta partition has a member on every node: up to five vote, the others learn. Its votes avoid drained nodes, and
+// are spread so that no zone has most of them.
 //
 // A replica on a node that is gone is replaced in one change with the vote of the new one. If no other
 // node is free it stays: two of three still decide. Only a node that leaves in peace makes a group

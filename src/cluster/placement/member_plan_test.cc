@@ -371,5 +371,30 @@ TEST_F(MemberPlanTest, NoVoteIsLostToAnOutdatedListOfNodes) {
   EXPECT_EQ(Voters().size(), 3U);
 }
 
+TEST_F(MemberPlanTest, NoZoneHasMostVotesOfTheDirectory) {
+  group_ = OnNodeOne(kMetaPartition);
+  Settle(3);
+  NodesForReplicas nodes = Nodes(4);
+  nodes.zones = {{NodeId{1}, "a"}, {NodeId{2}, "a"}, {NodeId{3}, "b"}, {NodeId{4}, "c"}};
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{3}, NodeId{4}}));
+
+  Settle(5);
+  ASSERT_EQ(Voters().size(), 5U);
+  nodes.usable.push_back(NodeId{5});
+  nodes.zones.emplace(NodeId{5}, "a");
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{3}, NodeId{4}}));
+}
+
+TEST_F(MemberPlanTest, ADrainedNodeGivesItsVoteInTheDirectoryToAFreeOne) {
+  group_ = OnNodeOne(kMetaPartition);
+  Settle(3);
+  NodesForReplicas nodes = Nodes(4);
+  nodes.retiring = {NodeId{2}};
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{3}, NodeId{4}}));
+}
+
 }  // namespace
 }  // namespace quorate::cluster

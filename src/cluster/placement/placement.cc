@@ -91,6 +91,12 @@ NodesForReplicas Placement::NodesForMeta(NodesForReplicas nodes) const {
     const bool removed = known.at(node).state == NodeRecord::State::kRemoved;
     (removed ? nodes.gone : nodes.absent).push_back(node);
   }
+  for (const auto& [node, record] : known) {
+    if (record.state == NodeRecord::State::kDrained ||
+        record.state == NodeRecord::State::kLeaving) {
+      nodes.retiring.push_back(node);
+    }
+  }
   return nodes;
 }
 

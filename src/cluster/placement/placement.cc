@@ -97,6 +97,14 @@ NodesForReplicas Placement::NodesForMeta(NodesForReplicas nodes) const {
       nodes.retiring.push_back(node);
     }
   }
+  // A node that leaves needs the directory as long as it has replicas: it learns there which of them were deleted.
+  const txn::TransactionManager::Members members = deps_.meta.members();
+  const std::vector<NodeId> has_directory = NodesBut(NodeId{}, members.voters, members.learners);
+  const MutexLock lock(mutex_);
+  for (const NodeId node : std::exchange(nodes.leaving, {})) {
+    const bool stays = !emptied_.contains(node) && std::ranges::count(has_directory, node) > 0;
+    (stays ? nodes.drained : nodes.leaving).push_back(node);
+  }
   return nodes;
 }
 
@@ -304,7 +312,7 @@ void Placement::OpenClosed(const NodesForReplicas& nodes) {
       opened_up_to_.clear();
       opened_all_ = false;
     }
-    if (nodes.usable.size() < 2 || opened_all_) {
+    if (nodes.usable.size() + nodes.leaving.size() + nodes.drained.size() < 2 || opened_all_) {
       return;
     }
     after = opened_up_to_;
@@ -538,21 +546,38 @@ void Placement::FinishLeaving(const NodesForReplicas& nodes) {
       }
     }
   }
-  // The leader writes nothing to a removed member, which may therefore never get the entry of its removal.
+  std::set<NodeId> emptied;
   for (const NodeId node : nodes.leaving) {
-    if (HasMemberOfMeta(node)) {
+    if (!IsEmpty(node)) {
       continue;
     }
-    const Result<std::string> replicas =
-        internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kCountReplicas,
-                              std::string(internal::kOfRepositories), kCountTimeout);
-    if (replicas && *replicas == "0" &&
-        internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kRemoved, "",
-                              kCountTimeout)) {
+    emptied.insert(node);
+    // The leader writes nothing to a removed member, which may therefore never get the entry of its removal.
+    if (!HasMemberOfMeta(node) && internal::WaitForCall(deps_.links, node, peer::Channel::kCalls,
+                                                        internal::kRemoved, "", kCountTimeout)) {
       const Status removed = deps_.nodes.SetState(node, NodeRecord::State::kRemoved);
       deps_.env.logger.Info("node removed", {{"node", node.value}, {"noted", removed.has_value()}});
     }
   }
+  const MutexLock lock(mutex_);
+  emptied_ = std::move(emptied);
+}
+
+// Whether the node has no replica of a repository.
+bool Placement::IsEmpty(NodeId node) const {
+  if (node == self()) {
+    return CountReplicas(/*with_meta=*/false) == 0;
+  }
+  const Result<std::string> replicas =
+      internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kCountReplicas,
+                            std::string(internal::kOfRepositories), kCountTimeout);
+  if (!replicas || *replicas == "0" || HasMemberOfMeta(node)) {
+    return replicas && *replicas == "0";
+  }
+  // Without the directory it may count replicas of deleted repositories.
+  return std::ranges::none_of(deps_.survey.Ask(), [&](const auto& group) {
+    return group.second.HasMember(node) && deps_.catalog.FindName(group.first);
+  });
 }
 
 std::size_t Placement::CountReplicas(bool with_meta) const {

@@ -120,6 +120,7 @@ class Placement {
                       const NodeRoomMap& rooms);
   void OpenClosed(const NodesForReplicas& nodes);
   bool HasMemberOfMeta(NodeId node) const;
+  bool IsEmpty(NodeId node) const;
   void FinishLeaving(const NodesForReplicas& nodes);
   void TakeBack();
   NodeId self() const { return deps_.records.identity()->node; }
@@ -136,6 +137,7 @@ class Placement {
       QUORATE_GUARDED_BY(mutex_);  // Closed partitions were looked at in the order of names.
   bool opened_all_ QUORATE_GUARDED_BY(mutex_) = false;
   std::map<PartitionId, OrderedMove> moves_ QUORATE_GUARDED_BY(mutex_);
+  std::set<NodeId> emptied_ QUORATE_GUARDED_BY(mutex_);  // They leave, and have only the directory.
   // Replicas that their nodes have deleted.
   std::map<PartitionId, ReplicaId> deleted_ QUORATE_GUARDED_BY(mutex_);
 };

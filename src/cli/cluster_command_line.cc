@@ -61,8 +61,12 @@ CLI::App& AddClusterCommands(CommandLine& line) {
   CLI::App* remove = line.AddClientCommand(
       *cluster, "remove-node",
       "Remove a node for good. One that runs gives its replicas to others first.",
-      [&arguments](ApiClient& c) { return ClusterRemoveNode(c, arguments.node); });
+      [&arguments](ApiClient& c) {
+        return arguments.undo ? ClusterKeepNode(c, arguments.node)
+                              : ClusterRemoveNode(c, arguments.node);
+      });
   remove->add_option("NODE", arguments.node, "Its number.")->required();
+  remove->add_flag("--undo", arguments.undo, "Keep a node whose replicas are still moving.");
   CLI::App* drain = line.AddClientCommand(
       *cluster, "drain",
       "Move all leaderships and replicas away from a node that runs. It stays in the cluster.",

@@ -105,10 +105,26 @@ std::string NodePath(std::uint64_t node) {
   return "/api/v1/cluster/nodes/" + std::to_string(node);
 }
 
-bool HasNode(const Json& document, std::uint64_t node) {
-  const Json nodes = document.value("nodes", Json::array());
-  return std::ranges::any_of(
-      nodes, [node](const Json& one) { return one.value("id", std::uint64_t{0}) == node; });
+// Null if the answer to GET /api/v1/cluster does not list it.
+const Json* FindNode(const Json& status, std::uint64_t node) {
+  const auto nodes = status.find("nodes");
+  if (nodes == status.end()) {
+    return nullptr;
+  }
+  const auto found = std::ranges::find_if(
+      *nodes, [node](const Json& one) { return one.value("id", std::uint64_t{0}) == node; });
+  return found == nodes->end() ? nullptr : &*found;
+}
+
+void WarnOfFewNodes(const Json& status, std::uint64_t leaving) {
+  const auto stays = [leaving](const Json& one) {
+    return one.value("id", std::uint64_t{0}) != leaving && !one.value("leaving", false);
+  };
+  if (std::ranges::count_if(status.value("nodes", Json::array()), stays) < 3) {
+    Print(
+        "fewer than three nodes remain: one disk will acknowledge pushes, and its node must not "
+        "fail\n");
+  }
 }
 
 void PrintEvents(const Json& nodes) {
@@ -219,16 +235,54 @@ Status ClusterFinalize(ApiClient& client) {
   return Ok();
 }
 
-Status ClusterRemoveNode(ApiClient& client, std::uint64_t node) {
-  QUORATE_TRY(client.Request("DELETE", NodePath(node), ""));
-  for (bool told = false; HasNode(QUORATE_TRY(FetchCluster(client)), node); told = true) {
-    if (!told) {
-      Print("node {} leaves; its replicas move to other nodes\n", node);
-      std::fflush(stdout);
+std::string DescribeRemoval(const Json& status, std::uint64_t node) {
+  std::size_t held = 0;
+  std::string stuck;
+  for (const Json& partition : status.value("partitions", Json::array())) {
+    const auto has_node = [&](const char* list) {
+      return std::ranges::count(partition.value(list, Json::array()), Json(node)) > 0;
+    };
+    if (has_node("voters") || has_node("learners")) {
+      held += 1;
+      if (stuck.empty() && !partition.value("available", true)) {
+        stuck = fmt::format("; partition {} has no majority", Text(partition, "id"));
+      }
     }
+  }
+  for (const Json& other : status.value("nodes", Json::array())) {
+    if (!other.value("alive", false)) {
+      stuck += fmt::format("; node {} cannot be reached", Text(other, "id"));
+    }
+  }
+  return fmt::format("node {} is still a member of {} partitions{}", node, held, stuck);
+}
+
+Status ClusterRemoveNode(ApiClient& client, std::uint64_t node) {
+  constexpr int kPollsPerReport = 20;
+  QUORATE_TRY(client.Request("DELETE", NodePath(node), ""));
+  Json status = QUORATE_TRY(FetchCluster(client));
+  std::string reported;
+  for (int polls = 0; FindNode(status, node) != nullptr; ++polls) {
+    if (polls == 0) {
+      Print("node {} leaves; its replicas move to other nodes\n", node);
+      WarnOfFewNodes(status, node);
+    } else if (polls % kPollsPerReport == 0 && !FindNode(status, node)->value("leaving", true)) {
+      return Error(Code::kCancelled, fmt::format("the removal of node {} was taken back", node));
+    } else if (polls % kPollsPerReport == 0 && reported != DescribeRemoval(status, node)) {
+      reported = DescribeRemoval(status, node);
+      Print("{}. `quorate cluster remove-node {} --undo` keeps it\n", reported, node);
+    }
+    std::fflush(stdout);
     std::this_thread::sleep_for(std::chrono::milliseconds(500));
+    status = QUORATE_TRY(FetchCluster(client));
   }
   Print("node {} is removed\n", node);
+  return Ok();
+}
+
+Status ClusterKeepNode(ApiClient& client, std::uint64_t node) {
+  QUORATE_TRY(client.Request("POST", NodePath(node) + "/keep", ""));
+  Print("node {} stays in the cluster\n", node);
   return Ok();
 }
 

@@ -23,6 +23,9 @@ Status ClusterTransferLeader(ApiClient& client, std::uint64_t partition, std::ui
 
 // Returns when the node is out of the cluster, which takes as long as its replicas need to move.
 Status ClusterRemoveNode(ApiClient& client, std::uint64_t node);
+Status ClusterKeepNode(ApiClient& client, std::uint64_t node);
+// What the removal of a node waits for, by the answer to GET /api/v1/cluster.
+std::string DescribeRemoval(const Json& status, std::uint64_t node);
 
 // Returns when the node leads nothing, and its replicas are elsewhere if there is room for them.
 Status ClusterDrain(ApiClient& client, std::uint64_t node);

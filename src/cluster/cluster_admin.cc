@@ -69,6 +69,11 @@ Status ClusterAdmin::RemoveNode(NodeId node) {
                                     : impl_->others()->services().placement().RemoveNode(node);
 }
 
+Status ClusterAdmin::KeepNode(NodeId node) {
+  return impl_->others() == nullptr ? Status(StandsAlone())
+                                    : impl_->others()->services().placement().KeepNode(node);
+}
+
 Status ClusterAdmin::DrainNode(NodeId node) {
   return impl_->others() == nullptr ? Status(StandsAlone())
                                     : impl_->others()->services().placement().Drain(node);

@@ -28,8 +28,11 @@ class ClusterAdmin {
   // its replicas. Its id is never used again. Blocks.
   //   kNotFound          there is no such node
   //   kInvalidArgument   no other node would be left
-  //   kConflict          a group that has a member there has no majority; the message names it
+  //   kConflict          a group that has a member there has no majority, or the node runs while one that is needed
+  //                      does not; the message names it
   Status RemoveNode(NodeId node);
+  // Takes back the removal of a node that still leaves. kConflict: it does not, or it is too late. Blocks.
+  Status KeepNode(NodeId node);
   // Leaderships and replicas leave a node that runs, and it remains a member. Replicas stay if fewer than
   // three other nodes run. Errors as above. Blocks.
   Status DrainNode(NodeId node);

@@ -100,6 +100,7 @@ std::span<const Route> Routes() {
     {"POST",   "/api/v1/cluster/recovery", kManageCluster, kWithoutMajority, &BeginRecovery, kJson, 202},
     {"GET",    "/api/v1/cluster/nodes/{node}", kManageCluster, kWithoutMajority, &ShowNode},
     {"DELETE", "/api/v1/cluster/nodes/{node}", kManageCluster, kWithoutMajority, &RemoveNode, kNoBody, 202},
+    {"POST",   "/api/v1/cluster/nodes/{node}/keep", kManageCluster, kWithoutMajority, &KeepNode, kNoBody, 202},
     {"POST",   "/api/v1/cluster/nodes/{node}/drain", kManageCluster, kWithoutMajority, &DrainNode, kNoBody, 202},
     {"DELETE", "/api/v1/cluster/nodes/{node}/drain", kManageCluster, kWithoutMajority, &EndDrain, kNoBody, 202},
     {"POST",   "/api/v1/cluster/nodes/{node}/replace", kManageCluster, kWithoutMajority, &ReplaceNode, kNoBody, 202},

@@ -368,9 +368,47 @@ Status Placement::RemoveNode(NodeId node) {
   }
   QUORATE_TRY(deps_.survey.CheckCanLose(node));
   const bool alive = IsAlive(node);
+  if (alive) {
+    QUORATE_TRY(CheckNoOtherIsAway(node));
+  }
   QUORATE_TRY(deps_.nodes.SetState(
       node, alive ? NodeRecord::State::kLeaving : NodeRecord::State::kRemoved));
   deps_.env.logger.Info(alive ? "node leaves" : "node removed", {{"node", node.value}});
+  return Ok();
+}
+
+// Its replicas would have no place, and the removal of the absent node would then leave one copy.
+Status Placement::CheckNoOtherIsAway(NodeId leaving) const {
+  if (CountFree(leaving) >= kVoters) {
+    return Ok();
+  }
+  const std::vector<NodeId> voters = NodesOf(deps_.meta.members().voters);
+  for (const auto& [node, record] : deps_.nodes.List()) {
+    if (record.state != NodeRecord::State::kRemoved && !IsAlive(node) &&
+        std::ranges::count(voters, node) > 0) {
+      return Error(
+          Code::kConflict,
+          fmt::format(
+              "node {} runs, and node {} cannot be reached, so too few copies would be left. "
+              "Start or remove node {} first, or add a node",
+              leaving.value, node.value, node.value));
+    }
+  }
+  return Ok();
+}
+
+Status Placement::KeepNode(NodeId node) {
+  if (QUORATE_TRY(FindNode(node)).state != NodeRecord::State::kLeaving) {
+    return Error(Code::kConflict, fmt::format("node {} is not being removed", node.value));
+  }
+  const txn::TransactionManager::Members members = deps_.meta.members();
+  if (std::ranges::count(NodesBut(NodeId{}, members.voters, members.learners), node) == 0) {
+    return Error(Code::kConflict, fmt::format("it is too late: node {} has left the directory. It "
+                                              "can join again with an empty data directory",
+                                              node.value));
+  }
+  QUORATE_TRY(deps_.nodes.SetState(node, NodeRecord::State::kMember));
+  deps_.env.logger.Info("node stays", {{"node", node.value}});
   return Ok();
 }
 

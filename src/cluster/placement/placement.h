@@ -82,6 +82,7 @@ class Placement {
 
   // As Node has them.
   Status RemoveNode(NodeId node);
+  Status KeepNode(NodeId node);
   Status Drain(NodeId node);
   Status EndDrain(NodeId node);
   Status Replace(NodeId node);
@@ -110,6 +111,7 @@ class Placement {
   Result<NodeRecord> FindNode(NodeId node) const;
   Status CheckMove(const SurveyedGroup& group, const MemberMove& move) const;
   Status CheckTarget(const SurveyedGroup& group, NodeId to) const;
+  Status CheckNoOtherIsAway(NodeId leaving) const;
   std::size_t CountFree(NodeId without) const;
   std::vector<NodeId> NodesThatMayLead() const;
   // False: none of them can take over.

@@ -204,6 +204,10 @@ Result<Json> RemoveNode(Request& request) {
   return ChangeNode(request, &cluster::ClusterAdmin::RemoveNode);
 }
 
+Result<Json> KeepNode(Request& request) {
+  return ChangeNode(request, &cluster::ClusterAdmin::KeepNode);
+}
+
 Result<Json> DrainNode(Request& request) {
   return ChangeNode(request, &cluster::ClusterAdmin::DrainNode);
 }

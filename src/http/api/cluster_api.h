@@ -13,6 +13,7 @@ Result<Json> ShowRecovery(Request& request);
 Result<Json> BeginRecovery(Request& request);
 Result<Json> ShowNode(Request& request);
 Result<Json> RemoveNode(Request& request);
+Result<Json> KeepNode(Request& request);
 Result<Json> DrainNode(Request& request);
 Result<Json> EndDrain(Request& request);
 Result<Json> ReplaceNode(Request& request);

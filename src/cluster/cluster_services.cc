@@ -153,6 +153,7 @@ void ClusterServices::AddTasks() {
                [this] { gc_.AnswerQuestions(); });
   polling_.Add("check_health", {.period = 100ms, .first = 0ms}, [this] { health_.Poll(); });
   polling_.Add("heed_refusals", {1s}, [this] { network_.joiner.HeedRefusals(); });
+  polling_.Add("give_up_if_removed", {1s}, [this] { GiveUpIfRemoved(); });
   polling_.Add("ask_capacity", {.period = 10s, .first = 1s}, [this] { capacity_.AskOthers(); });
 
   placing_.Add("remove_former_nodes", {500ms}, [this] {
@@ -213,6 +214,13 @@ void ClusterServices::EndIfDiskHangs() {
     base_.options.on_fatal(
         Error(Code::kUnavailable,
               "the disk has not answered for 30 seconds; the other nodes go on without this one"));
+  }
+}
+
+// No group writes to a removed node, so its requests would wait for ever, and keep it from stopping.
+void ClusterServices::GiveUpIfRemoved() {
+  if (network_.nodes.List()[self_].state == NodeRecord::State::kRemoved) {
+    local_.give_up();
   }
 }
 

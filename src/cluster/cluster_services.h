@@ -69,6 +69,7 @@ class ClusterServices {
     Scrubber& scrubber;
     // Describes this node, and the partitions of the list. Blocks.
     std::function<NodeReport(const std::vector<PartitionId>&)> report;
+    std::function<void()> give_up;  // Node::GiveUp()
   };
 
   ClusterServices(Base base, const Network& network, Local local);
@@ -103,6 +104,7 @@ class ClusterServices {
   void RegisterCalls();
   void AddTasks();
   void EndIfDiskHangs();
+  void GiveUpIfRemoved();
   bool ReachesLeader() const;
   Status Announce();
   void FinishChangesOfNames();

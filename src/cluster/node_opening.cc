@@ -55,15 +55,15 @@ Status Node::Impl::Open() {
   QUORATE_TRY(access_.Load(meta_->transactions()));
   QUORATE_TRY(DropLeftovers());  // Before anything is copied here.
   if (others_ != nullptr) {
-    others_->Serve({.meta = meta_->transactions(),
-                    .catalog = *catalog_,
-                    .repositories = *repositories_,
-                    .object_tasks = *object_tasks_,
-                    .replica_checks = *replica_checks_,
-                    .scrubber = *scrubber_,
-                    .report = [this](const std::vector<PartitionId>& asked_for) {
-                      return Report(asked_for);
-                    }});
+    others_->Serve(
+        {.meta = meta_->transactions(),
+         .catalog = *catalog_,
+         .repositories = *repositories_,
+         .object_tasks = *object_tasks_,
+         .replica_checks = *replica_checks_,
+         .scrubber = *scrubber_,
+         .report = [this](const std::vector<PartitionId>& asked_for) { return Report(asked_for); },
+         .give_up = [this] { GiveUp(); }});
   }
   if (!meta_->has_others()) {
     // Nobody else changes the directory, so it is complete.

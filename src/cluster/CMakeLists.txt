@@ -62,6 +62,7 @@ quorate_module(cluster
     placement/member_plan.h
     placement/move_plan.h
     placement/placement.h
+    placement/replica_release.h
     placement/replica_sizes.h
     raft_router.h
     recovery/damaged_log.h
@@ -140,6 +141,7 @@ quorate_module(cluster
     placement/member_plan.cc
     placement/move_plan.cc
     placement/placement.cc
+    placement/replica_release.cc
     placement/replica_sizes.cc
     raft_router.cc
     recovery/damaged_log.cc

@@ -57,6 +57,12 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                .survey = survey_,
                .links = network_.links}),
       orders_(local_.meta, base_.env.clock),
+      release_({.clock = base_.env.clock,
+                .registry = base_.registry,
+                .catalog = local_.catalog,
+                .repositories = local_.repositories,
+                .lagging = lagging_,
+                .links = network_.links}),
       placement_({.env = base_.env,
                   .stores = *base_.stores,
                   .records = base_.records,
@@ -69,6 +75,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                   .health = health_,
                   .rooms = capacity_,
                   .orders = orders_,
+                  .release = release_,
                   .links = network_.links,
                   .replace_after = base_.options.replace_after}),
       balancer_({.env = base_.env,
@@ -122,8 +129,8 @@ void ClusterServices::RegisterCalls() {
   RpcServer& rpc = network_.rpc;
   const auto add = [&rpc](auto&... parts) { (parts.Register(rpc), ...); };
   add(network_.joiner, base_.recovery, local_.object_tasks, local_.replica_checks, local_.scrubber,
-      checkpoints_, health_, survey_, capacity_, repair_, placement_, hibernation_, locator_, gc_,
-      notices_);
+      checkpoints_, health_, survey_, capacity_, repair_, release_, placement_, hibernation_,
+      locator_, gc_, notices_);
   RegisterPartitionCalls(rpc, base_.env, base_.registry);
   rpc.Handle({internal::kVersion}, Pool::kNone,
              [this](const Call&) { return std::to_string(base_.version.own()); });

@@ -123,6 +123,7 @@ class ClusterServices {
   ReplicaSizes sizes_;
   ReplicaRepair repair_;
   ManualMoves orders_;
+  ReplicaRelease release_;
   Placement placement_;
   Balancer balancer_;
   Hibernation hibernation_;

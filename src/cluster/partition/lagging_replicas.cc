@@ -23,6 +23,8 @@ constexpr std::chrono::seconds kLongStreak(2);
 constexpr std::chrono::seconds kRestsAfter(1);
 // The repository may shrink, too.
 constexpr std::chrono::minutes kTooLargeFor(10);
+// From the leader's last notice until the removed replica is gone.
+constexpr std::chrono::seconds kLeavesFor(20);
 
 }  // namespace
 
@@ -52,8 +54,12 @@ LaggingReplicas::Lag& LaggingReplicas::Use(PartitionId partition) {
 
 bool LaggingReplicas::Lags(PartitionId partition) const {
   const std::shared_ptr<Partition> open = AllKeepUp() ? nullptr : deps_.registry.Find(partition);
-  return open != nullptr &&
-         (Find(partition).offers.IsLong(deps_.clock.Monotonic()) || Rests(*open));
+  if (open == nullptr) {
+    return false;
+  }
+  const Lag lag = Find(partition);
+  const std::chrono::nanoseconds now = deps_.clock.Monotonic();
+  return lag.offers.IsLong(now) || lag.leaves_until > now || Rests(*open);
 }
 
 // A group that keeps electing needs this replica, although it does not seem so from here: the others may not reach each
@@ -110,7 +116,17 @@ void LaggingReplicas::NoteCopied(PartitionId partition) {
   const MutexLock lock(mutex_);
   Lag& lag = Use(partition);
   lag.offers = {};
+  lag.leaves_until = {};
   lag.too_large = 0;
+}
+
+std::chrono::nanoseconds LaggingReplicas::NoteLeaving(PartitionId partition) {
+  const std::chrono::nanoseconds now = deps_.clock.Monotonic();
+  const MutexLock lock(mutex_);
+  Lag& lag = Use(partition);
+  lag.leaves_since = lag.leaves_until > now ? lag.leaves_since : now;
+  lag.leaves_until = now + kLeavesFor;
+  return now - lag.leaves_since;
 }
 
 void LaggingReplicas::NoteAsleep(PartitionId partition) {
@@ -173,7 +189,8 @@ void LaggingReplicas::Expire() {
   std::erase_if(lags_, [this, now](const auto& one) {
     const Lag& lag = one.second;
     const bool needed = lag.needed_until > now && deps_.health.FullHere();
-    return lag.too_large == 0 && !needed && !lag.offers.GoesOn(now) && !lag.elections.GoesOn(now);
+    return lag.too_large == 0 && !needed && lag.leaves_until <= now && !lag.offers.GoesOn(now) &&
+           !lag.elections.GoesOn(now);
   });
   any_ = !lags_.empty();
 }

@@ -212,7 +212,7 @@ void Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nod
     moves_.erase(partition.id());
   }
   Status changed;
-  if (plan.change) {
+  if (plan.change && deps_.release.MayChange(partition.id(), *plan.change)) {
     changed = partition.ChangeMembers(*plan.change);
   } else if (plan.hand_over) {
     std::optional<ReplicaId> next = ChooseNextLeader(state, NodesThatMayLead());

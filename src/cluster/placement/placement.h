@@ -29,6 +29,7 @@
 #include "cluster/placement/balance_plan.h"
 #include "cluster/placement/manual_moves.h"
 #include "cluster/placement/member_plan.h"
+#include "cluster/placement/replica_release.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/rpc_server.h"
 #include "peer/links.h"
@@ -51,6 +52,7 @@ class Placement {
     const NodeHealth& health;
     const NodeCapacity& rooms;
     ManualMoves& orders;
+    const ReplicaRelease& release;
     peer::Links& links;
     std::chrono::milliseconds replace_after;  // NodeOptions
   };

@@ -77,6 +77,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"recover-summary/1", kRecoverSummary},
       {"refer/1", kRefer},
       {"refer/2", kReferCaller},
+      {"release-replica/1", kReleaseReplica},
       {"removed/1", kRemoved},
       {"replica-is-gone/1", kReplicaIsGone},
       {"repositories", kOfRepositories},

@@ -1,0 +1,58 @@
+#include "cluster/placement/replica_release.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "cluster/common/replica_ids.h"
+#include "cluster/partition/partition.h"
+#include "cluster/rpc/proto_calls.h"
+#include "cluster/rpc/wait_for_call.h"
+#include "proto/cluster.pb.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kTimeout(1);
+// A client may hold a request open for ever. A large push gets more time, because repeating it costs more.
+constexpr std::chrono::seconds kRequestsMax(10);
+constexpr std::chrono::minutes kLargePushMax(10);
+
+}  // namespace
+
+void ReplicaRelease::Register(RpcServer& rpc) {
+  rpc.HandleProto<proto::PartitionRequest>(
+      internal::kReleaseReplica, Pool::kStorage, [this](const auto& request, NodeId) {
+        proto::ReleaseResponse response;
+        response.set_in_use(IsInUse(PartitionId{request.partition()}));
+        return response.SerializeAsString();
+      });
+}
+
+bool ReplicaRelease::IsInUse(PartitionId partition) {
+  const std::shared_ptr<Partition> open = deps_.registry.Find(partition);
+  const std::optional<std::string> name = deps_.catalog.FindName(partition);
+  if (open == nullptr || !name) {
+    return false;
+  }
+  const std::chrono::nanoseconds waited = deps_.lagging.NoteLeaving(partition);
+  return deps_.repositories.IsUsedSince(*name, deps_.clock.Monotonic()) &&
+         (waited < kRequestsMax || (waited < kLargePushMax && open->IsReceiving()));
+}
+
+bool ReplicaRelease::MayChange(PartitionId partition, const consensus::ConfChange& change) const {
+  proto::PartitionRequest request;
+  request.set_partition(partition.value);
+  return std::ranges::none_of(change.changes, [&](const consensus::ConfChange::Single& step) {
+    const NodeId node = NodeOf(step.replica);
+    if (partition == kMetaPartition || step.kind != consensus::ConfChangeKind::kRemove ||
+        !deps_.links.IsAlive(node)) {
+      return false;
+    }
+    const auto response = internal::ParseResponse<proto::ReleaseResponse>(
+        internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kReleaseReplica,
+                              request.SerializeAsString(), kTimeout));
+    return response && response->in_use();
+  });
+}
+
+}  // namespace quorate::cluster

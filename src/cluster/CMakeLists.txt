@@ -84,6 +84,7 @@ quorate_module(cluster
     repositories/open_repository.h
     repositories/replica_locator.h
     repositories/repositories.h
+    repositories/unfinished_names.h
     rpc/calls.h
     rpc/proto_calls.h
     rpc/refer_call.h
@@ -162,6 +163,7 @@ quorate_module(cluster
     repositories/repositories.cc
     repositories/repositories_changes.cc
     repositories/repositories_unchanged.cc
+    repositories/unfinished_names.cc
     rpc/rpc_server.cc
   TESTS
     cluster_disk_test.cc

@@ -185,7 +185,6 @@ void ClusterServices::AddTasks() {
     hibernation_.PutToSleep(base_.env.clock.Monotonic() - base_.options.idle_close_after);
     hibernation_.WakeForReturned();
   });
-  tending_.Add("finish_names", round, [this] { FinishChangesOfNames(); });
 }
 
 void ClusterServices::Start() {
@@ -242,22 +241,6 @@ Status ClusterServices::Announce() {
     base_.env.logger.Info("addresses not announced yet", {{"reason", stored.error().ToString()}});
   }
   return stored;
-}
-
-// The node that began a creation or a deletion may be gone.
-void ClusterServices::FinishChangesOfNames() {
-  if (network_.nodes.List().size() <= 1) {
-    return;
-  }
-  local_.repositories.MarkRemoved();
-  for (const auto& [name, record] : local_.catalog.List()) {
-    if (record.state == CatalogRecord::State::kCreating) {
-      local_.repositories.Finish(name);
-    } else if (record.state == CatalogRecord::State::kDeleting && local_.meta.status().leading) {
-      local_.repositories.Delete(
-          name, [](const Status&) {}, record.partition);
-    }
-  }
 }
 
 std::vector<ReplicaId> ClusterServices::ChooseFirstMembers() const {

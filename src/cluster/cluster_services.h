@@ -107,7 +107,6 @@ class ClusterServices {
   void GiveUpIfRemoved();
   bool ReachesLeader() const;
   Status Announce();
-  void FinishChangesOfNames();
 
   const Base base_;
   const Network network_;

@@ -46,6 +46,7 @@ void Node::Impl::StartTasks() {
   if (others_ != nullptr) {
     local_tasks_.Add("drop_strays", round, [this] { DropStraysLater(); });
   }
+  local_tasks_.Add("finish_names", round, [this] { unfinished_->Poll(); });
   local_tasks_.Add("close_idle", round, [this] {
     repositories_->CloseIdle(env_.clock.Monotonic() - options_.idle_close_after);
   });

@@ -10,4 +10,8 @@ inline constexpr std::uint32_t kVersionOfRemovals = 2;
 // 3: webhooks have an owner and a position within a push, and the history has the options of a push once.
 inline constexpr std::uint32_t kVersionOfServiceLayer = 3;
 
+// Also 3: a deletion is an entry of its group, the record of a fork names its origin, entries are linked, the meta
+// partition has the members of the groups, and idle groups send no heartbeats.
+inline constexpr std::uint32_t kVersionOfGroupRecords = 3;
+
 }  // namespace quorate::cluster

@@ -35,6 +35,7 @@
 #include "cluster/replication/replica_checks.h"
 #include "cluster/replication/scrubber.h"
 #include "cluster/repositories/repositories.h"
+#include "cluster/repositories/unfinished_names.h"
 
 namespace quorate::cluster {
 
@@ -155,6 +156,7 @@ class Node::Impl {
   std::unique_ptr<LeftoverSweep> sweep_;
   std::unique_ptr<PruneSweep> prune_sweep_;
   std::unique_ptr<Repositories> repositories_;
+  std::unique_ptr<UnfinishedNames> unfinished_;
   std::unique_ptr<ObjectTasks> object_tasks_;
   std::unique_ptr<ReplicaChecks> replica_checks_;
   std::unique_ptr<Scrubber> scrubber_;

@@ -192,8 +192,12 @@ void Catalog::Set(const std::string& name, const std::optional<CatalogRecord>& r
   if (const auto found = records_.find(name); found != records_.end()) {
     names_.erase(found->second.partition);
     records_.erase(found);
+    unfinished_.erase(name);
   }
   if (record) {
+    if (record->state != CatalogRecord::State::kReady) {
+      unfinished_.insert(name);
+    }
     records_.emplace(name, *record);
     names_.emplace(record->partition, name);
     next_partition_ = std::max(next_partition_, record->partition.Next());
@@ -215,6 +219,16 @@ std::optional<std::string> Catalog::FindName(PartitionId partition) const {
 std::vector<std::pair<std::string, CatalogRecord>> Catalog::List() const {
   const MutexLock lock(mutex_);
   return {records_.begin(), records_.end()};
+}
+
+std::vector<std::pair<std::string, CatalogRecord>> Catalog::ListUnfinished() const {
+  std::vector<std::pair<std::string, CatalogRecord>> records;
+  const MutexLock lock(mutex_);
+  records.reserve(unfinished_.size());
+  for (const std::string& name : unfinished_) {
+    records.emplace_back(name, records_.at(name));
+  }
+  return records;
 }
 
 std::size_t Catalog::size() const {

@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -76,6 +77,8 @@ class Catalog {
   std::optional<std::string> FindName(PartitionId partition) const;
   // In the order of names.
   std::vector<std::pair<std::string, CatalogRecord>> List() const;
+  // Those that are not kReady.
+  std::vector<std::pair<std::string, CatalogRecord>> ListUnfinished() const;
   std::size_t size() const;
   // Ids below it were handed out once, and are never handed out again.
   PartitionId next_partition() const;
@@ -123,6 +126,7 @@ class Catalog {
   mutable Mutex mutex_;  // Guards the members below.
   std::map<std::string, CatalogRecord> records_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, std::string> names_ QUORATE_GUARDED_BY(mutex_);
+  std::set<std::string> unfinished_ QUORATE_GUARDED_BY(mutex_);
   PartitionId next_partition_ QUORATE_GUARDED_BY(mutex_){kMetaPartition.value + 1};
   // Names that this node has changed, until its replica of the meta partition applies the change.
   std::map<std::string, Lsn> ahead_ QUORATE_GUARDED_BY(mutex_);

@@ -547,6 +547,10 @@ Result<StoredRepository> Repositories::ReadStored(const std::string& name) const
                           .snapshot = std::move(snapshot)};
 }
 
+bool Repositories::HasReplica(PartitionId partition) const {
+  return stores_->logs->FindMember(records_.StoredAs(partition)).has_value();
+}
+
 bool Repositories::IsServing(const std::string& name) const {
   const MutexLock lock(mutex_);
   const auto found = slots_.find(name);

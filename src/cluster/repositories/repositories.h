@@ -119,6 +119,8 @@ class Repositories {
   std::vector<PartitionId> ClosedSince(std::uint64_t& cursor) const;
   // As Node::ReadStored().
   Result<StoredRepository> ReadStored(const std::string& name) const;
+  // Open or not. Blocks on the store.
+  bool HasReplica(PartitionId partition) const;
   bool IsServing(const std::string& name) const;
   // Whether it could not be opened because of damage.
   bool IsFenced(const std::string& name) const;

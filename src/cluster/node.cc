@@ -12,6 +12,7 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/internal/node_impl.h"
+#include "cluster/repositories/open_repository.h"
 #include "git/ref_name.h"
 #include "git/repository_name.h"
 
@@ -158,7 +159,7 @@ void Node::Impl::Stop() {
 
 // Another node may have created it a moment ago.
 void Node::Impl::LookFor(const std::string& name, Callback<Status> then) {
-  if (catalog_->Find(name) || !meta_->has_others() ||
+  if ((catalog_->Find(name) && !catalog_->IsUnfinishedFork(name)) || !meta_->has_others() ||
       QUORATE_PLANTED(mistakes, trust_old_directory)) {
     std::move(then)(Ok());
     return;
@@ -171,7 +172,9 @@ void Node::Impl::LookFor(const std::string& name, Callback<Status> then) {
 
 void Node::Impl::FindRepository(std::string name, FindDone done) {
   LookFor(name, [this, name, done = std::move(done)](const Status& current) mutable {
-    if (current && others_ != nullptr) {
+    if (current && catalog_->IsUnfinishedFork(name)) {
+      repositories_->Refuse(std::move(done), internal::NoSuch(name));
+    } else if (current && others_ != nullptr) {
       repositories_->Find(name, others_->services().locator().Wrap(name, std::move(done)));
     } else if (current) {
       repositories_->Find(std::move(name), std::move(done));
@@ -241,7 +244,8 @@ void Node::FindRepository(std::string name, FindDone done) {
 }
 
 std::shared_ptr<Repository> Node::FindOpenRepository(const std::string& name) {
-  std::shared_ptr<Repository> open = impl_->repositories().FindOpen(name);
+  std::shared_ptr<Repository> open =
+      impl_->catalog().IsUnfinishedFork(name) ? nullptr : impl_->repositories().FindOpen(name);
   if (open != nullptr && impl_->others() != nullptr &&
       impl_->others()->services().lagging().Lags(open->partition())) {
     return nullptr;

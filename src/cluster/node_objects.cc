@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
 #include "cluster/internal/node_impl.h"
 #include "txn/blocking.h"
 
@@ -16,35 +17,46 @@ namespace {
 
 using Found = Result<std::shared_ptr<Repository>>;
 
-template <class Begin>
-Found Await(const Begin& begin) {
-  std::promise<Found> done;
-  begin([&done](Found found) { done.set_value(std::move(found)); });
+template <class Outcome, class Begin>
+Outcome Await(const Begin& begin) {
+  std::promise<Outcome> done;
+  begin([&done](Outcome outcome) { done.set_value(std::move(outcome)); });
   return done.get_future().get();
 }
 
 }  // namespace
 
-// Each node with a replica of the origin links the objects. Only then do references need them.
 Status Node::Impl::Fork(const ForkOptions& options) {
+  unfinished_->BeginFork(options.to);
+  Status made = MakeFork(options);
+  unfinished_->EndFork(options.to);
+  return made;
+}
+
+// Each node with a replica of the origin links the objects. Only then do references need them.
+Status Node::Impl::MakeFork(const ForkOptions& options) {
   QUORATE_TRY(version_.Require(kVersionOfRemovals));
-  const std::shared_ptr<Repository> origin =
-      QUORATE_TRY(Await([&](FindDone done) { FindRepository(options.from, std::move(done)); }));
+  const std::shared_ptr<Repository> origin = QUORATE_TRY(
+      Await<Found>([&](FindDone done) { FindRepository(options.from, std::move(done)); }));
   const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(origin->transactions()));
   const auto info = QUORATE_TRY(snapshot.FindRepository(origin->id()));
   if (!info) {
     return Error(Code::kNotFound, fmt::format("there is no repository {}", options.from));
   }
-  CreateRepositoryOptions create{
-      .name = options.to, .format = origin->format(), .removed_if_unchanged = true};
+  const bool hidden = version_.in_use() >= kVersionOfGroupRecords &&
+                      !QUORATE_PLANTED(mistakes, show_unfinished_forks);
+  CreateRepositoryOptions create{.name = options.to,
+                                 .format = origin->format(),
+                                 .removed_if_unchanged = !hidden,
+                                 .origin = hidden ? origin->partition() : PartitionId{}};
   if (!info->head.symref.empty()) {
     create.default_branch = info->head.symref;
   }
   if (const auto members = origin->transactions().members(); members.voters.size() > 1) {
     create.members = NodesOf(members.voters);
   }
-  std::shared_ptr<Repository> fork = QUORATE_TRY(
-      Await([&](FindDone done) { repositories_->Create(std::move(create), std::move(done)); }));
+  std::shared_ptr<Repository> fork = QUORATE_TRY(Await<Found>(
+      [&](FindDone done) { repositories_->Create(std::move(create), std::move(done)); }));
   const auto fill = [&]() -> Status {
     QUORATE_TRY(object_tasks_->Share(*origin, snapshot.lsn(), *fork));
     QUORATE_TRY(txn::AwaitSnapshot(origin->transactions()));
@@ -64,14 +76,22 @@ Status Node::Impl::Fork(const ForkOptions& options) {
     return Ok();
   };
   Status filled = fill();
-  if (!filled) {
-    // Waits, so that the name is free when the caller tries again. If the removal fails, the caller
-    // still needs the first error.
-    std::promise<void> released;
-    repositories_->ReleaseUnchanged(std::move(fork),
-                                    [&released](const Status&) { released.set_value(); });
-    released.get_future().wait();
+  const PartitionId partition = fork->partition();
+  if (filled) {
+    return !hidden ? Ok() : Await<Status>([&](Callback<Status> done) {
+      catalog_->SetState(options.to, partition, CatalogRecord::State::kReady, std::move(done));
+    });
   }
+  // Waits, so that the name is free when the caller tries again. If the removal fails, the caller
+  // still needs the first error.
+  static_cast<void>(Await<Status>([&](Callback<Status> done) {
+    if (hidden) {
+      fork.reset();
+      unfinished_->GiveUpFork(options.to, partition, std::move(done));
+    } else {
+      repositories_->ReleaseUnchanged(std::move(fork), std::move(done));
+    }
+  }));
   return filled;
 }
 

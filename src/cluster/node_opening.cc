@@ -316,8 +316,14 @@ Status Node::Impl::OpenRepositories() {
               },
           .on_behind = [this](PartitionId id, ReplicaId leader) { others_->Behind(id, leader); }},
       env_, stores_, *data_, *records_, *catalog_, *unsynced_, volumes_);
-  unfinished_ = std::make_unique<UnfinishedNames>(UnfinishedNames::Deps{
-      .catalog = *catalog_, .repositories = *repositories_, .meta = meta_->transactions()});
+  unfinished_ = std::make_unique<UnfinishedNames>(
+      UnfinishedNames::Deps{.catalog = *catalog_,
+                            .repositories = *repositories_,
+                            .meta = meta_->transactions(),
+                            .self = id(),
+                            .is_alive = [this](NodeId node) {
+                              return others_ != nullptr && others_->links()->IsAlive(node);
+                            }});
   object_tasks_ = std::make_unique<ObjectTasks>(
       ObjectTasks::Deps{.env = env_,
                         .repositories = *repositories_,

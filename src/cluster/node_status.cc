@@ -166,7 +166,8 @@ Result<std::vector<RepositoryDescription>> Node::ListRepositories() const {
   std::vector<RepositoryDescription> list;
   for (auto& [name, record] : impl_->catalog().List()) {
     // An acknowledged creation counts at once, though its record may not say so yet.
-    if (record.state == CatalogRecord::State::kReady || impl_->repositories().IsServing(name)) {
+    if (record.state == CatalogRecord::State::kReady ||
+        (!record.is_unfinished_fork() && impl_->repositories().IsServing(name))) {
       list.push_back({.name = name, .partition = record.partition, .format = record.format});
     }
   }
@@ -178,7 +179,7 @@ std::vector<LedRepository> Node::LedRepositories() const {
   for (const std::shared_ptr<Partition>& partition : impl_->repositories().OpenPartitions()) {
     const auto status = partition->transactions().status();
     const std::optional<std::string> name = impl_->catalog().FindName(partition->id());
-    if (status.leading && name) {
+    if (status.leading && name && !impl_->catalog().IsUnfinishedFork(*name)) {
       led.push_back({.name = *name, .partition = partition->id(), .applied = status.applied});
     }
   }

@@ -52,6 +52,8 @@ struct CreateRepositoryOptions {
   bool removed_if_unchanged = false;
   // The nodes that get a replica, this one among them; none: the cluster chooses.
   std::vector<NodeId> members{};
+  // Of a fork. Its creator finishes it, or gives it up (CatalogRecord::origin).
+  PartitionId origin{};
 };
 
 // What a fork takes over, and who makes it.

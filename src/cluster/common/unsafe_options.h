@@ -21,9 +21,10 @@ struct UnsafeOptions {
   bool always_rest = false;          // Stores none there, although the group needs that.
   bool forget_left_behind = false;   // Wakes no group for a member that lacks entries.
   bool keep_damaged_replicas = false;
-  bool wait_for_lost_source = false;  // Of a copy, although another node leads now.
-  bool install_unchecked = false;     // A copy takes packs without checking them.
-  bool begin_alone = false;           // A new group counts only on the nodes that run.
+  bool wait_for_lost_source = false;   // Of a copy, although another node leads now.
+  bool install_unchecked = false;      // A copy takes packs without checking them.
+  bool begin_alone = false;            // A new group counts only on the nodes that run.
+  bool show_unfinished_forks = false;  // The record of a fork does not name its origin.
 #endif
 };
 

@@ -97,6 +97,7 @@ class Node::Impl {
   Result<ClusterDescription> DescribeCluster() const;
 
  private:
+  Status MakeFork(const ForkOptions& options);
   void LookFor(const std::string& name, Callback<Status> then);
   Status OpenStore();
   Status OpenIdentity();

@@ -12,6 +12,7 @@ namespace {
 
 constexpr char kWithoutMembers = 1;  // Format versions.
 constexpr char kWithMembers = 2;
+constexpr char kWithOrigin = 3;
 constexpr std::string_view kNamePrefix = "repository/";
 constexpr std::string_view kNextPartitionKey = "next-partition";
 constexpr std::uint64_t kReservedIds = 64;  // At once, so that not every creation writes the key.
@@ -45,10 +46,15 @@ Error Damaged(std::string_view what) {
 }  // namespace
 
 std::string CatalogRecord::Encode() const {
-  std::string bytes = {first_members.empty() ? kWithoutMembers : kWithMembers,
-                       static_cast<char>(state), static_cast<char>(format)};
+  const char version =
+      is_unfinished_fork() ? kWithOrigin : (first_members.empty() ? kWithoutMembers : kWithMembers);
+  std::string bytes = {version, static_cast<char>(state), static_cast<char>(format)};
   AppendBigEndian64(bytes, partition.value);
-  if (!first_members.empty()) {
+  if (version == kWithOrigin) {
+    AppendBigEndian64(bytes, origin.value);
+    AppendBigEndian64(bytes, forked_by.value);
+  }
+  if (version != kWithoutMembers) {
     bytes.push_back(static_cast<char>(first_members.size()));
     for (const ReplicaId member : first_members) {
       AppendBigEndian64(bytes, member.value);
@@ -62,7 +68,7 @@ Result<CatalogRecord> CatalogRecord::Decode(std::string_view bytes) {
   if (bytes.size() < kFixedBytes) {
     return Damaged(fmt::format("{} bytes are too few", bytes.size()));
   }
-  if (bytes[0] != kWithoutMembers && bytes[0] != kWithMembers) {
+  if (bytes[0] < kWithoutMembers || bytes[0] > kWithOrigin) {
     return Damaged(fmt::format("format {} is unknown", static_cast<unsigned char>(bytes[0])));
   }
   CatalogRecord record;
@@ -79,9 +85,17 @@ Result<CatalogRecord> CatalogRecord::Decode(std::string_view bytes) {
     return Damaged("its partition cannot hold a repository");
   }
   std::string_view rest = bytes.substr(kFixedBytes);
-  if (bytes[0] == kWithMembers) {
+  if (bytes[0] == kWithOrigin) {
+    if (rest.size() < 8 + 8 || ReadBigEndian64(rest) == 0) {
+      return Damaged("its origin cannot be read");
+    }
+    record.origin = PartitionId{ReadBigEndian64(rest)};
+    record.forked_by = NodeId{ReadBigEndian64(rest.substr(8))};
+    rest.remove_prefix(8 + 8);
+  }
+  if (bytes[0] != kWithoutMembers) {
     const std::size_t count = rest.empty() ? 0 : static_cast<std::uint8_t>(rest[0]);
-    if (count == 0 || rest.size() < 1 + 8 * count) {
+    if ((count == 0 && bytes[0] == kWithMembers) || rest.size() < 1 + 8 * count) {
       return Damaged("its members cannot be read");
     }
     rest.remove_prefix(1);
@@ -202,6 +216,7 @@ void Catalog::Set(const std::string& name, const std::optional<CatalogRecord>& r
     names_.emplace(record->partition, name);
     next_partition_ = std::max(next_partition_, record->partition.Next());
   }
+  any_unfinished_ = !unfinished_.empty();
 }
 
 std::optional<CatalogRecord> Catalog::Find(const std::string& name) const {
@@ -229,6 +244,11 @@ std::vector<std::pair<std::string, CatalogRecord>> Catalog::ListUnfinished() con
     records.emplace_back(name, records_.at(name));
   }
   return records;
+}
+
+bool Catalog::IsUnfinishedFork(const std::string& name) const {
+  const std::optional<CatalogRecord> record = any_unfinished_ ? Find(name) : std::nullopt;
+  return record && record->is_unfinished_fork();
 }
 
 std::size_t Catalog::size() const {
@@ -332,22 +352,30 @@ void Catalog::AddUnder(PartitionId id, Addition addition) {
 
 void Catalog::SetState(std::string name, PartitionId partition, CatalogRecord::State state,
                        ChangeDone done) {
-  Update(std::move(name), partition, state, /*attempt=*/0, std::move(done));
+  Update(std::move(name), partition, {.state = state}, /*attempt=*/0, std::move(done));
+}
+
+void Catalog::GiveUpFork(std::string name, PartitionId partition, ChangeDone done) {
+  Update(std::move(name), partition,
+         {.state = CatalogRecord::State::kDeleting, .only_of_fork = true}, /*attempt=*/0,
+         std::move(done));
 }
 
 void Catalog::Remove(std::string name, PartitionId partition, ChangeDone done) {
-  Update(std::move(name), partition, std::nullopt, /*attempt=*/0, std::move(done));
+  Update(std::move(name), partition, {}, /*attempt=*/0, std::move(done));
 }
 
-// Without a state the record is removed. Another node may have changed the record, which this one has
+// Another node may have changed the record, which this one has
 // not applied yet: then it waits until it has.
-void Catalog::Update(std::string name, PartitionId partition,
-                     std::optional<CatalogRecord::State> state, int attempt, ChangeDone done) {
-  strand_.Post([this, name = std::move(name), partition, state, attempt,
+void Catalog::Update(std::string name, PartitionId partition, Wanted wanted, int attempt,
+                     ChangeDone done) {
+  strand_.Post([this, name = std::move(name), partition, wanted, attempt,
                 done = std::move(done)]() mutable {
     const std::optional<CatalogRecord> before = Find(name);
+    const std::optional<CatalogRecord::State> state = wanted.state;
     constexpr auto kDeleting = CatalogRecord::State::kDeleting;
     if (!before || before->partition != partition ||
+        (wanted.only_of_fork && !before->is_unfinished_fork()) ||
         (before->state == kDeleting && state.value_or(kDeleting) != kDeleting)) {
       std::move(done)(
           state ? Status(Error(Code::kNotFound, fmt::format("there is no repository {}", name)))
@@ -357,20 +385,23 @@ void Catalog::Update(std::string name, PartitionId partition,
     std::optional<CatalogRecord> after = before;
     if (state) {
       after->state = *state;
+      after->origin = {};
+      after->forked_by = {};
     } else {
       after.reset();
     }
-    Change(name, before, std::move(after),
-           [this, name, partition, state, attempt, done = std::move(done)](Status changed) mutable {
-             if (changed || changed.error().code() != Code::kConflict || attempt == kAttemptsMax) {
-               std::move(done)(std::move(changed));
-               return;
-             }
-             meta_->ReadSnapshot([this, name = std::move(name), partition, state, attempt,
-                                  done = std::move(done)](const Result<txn::Snapshot>&) mutable {
-               Update(std::move(name), partition, state, attempt + 1, std::move(done));
-             });
-           });
+    Change(
+        name, before, std::move(after),
+        [this, name, partition, wanted, attempt, done = std::move(done)](Status changed) mutable {
+          if (changed || changed.error().code() != Code::kConflict || attempt == kAttemptsMax) {
+            std::move(done)(std::move(changed));
+            return;
+          }
+          meta_->ReadSnapshot([this, name = std::move(name), partition, wanted, attempt,
+                               done = std::move(done)](const Result<txn::Snapshot>&) mutable {
+            Update(std::move(name), partition, wanted, attempt + 1, std::move(done));
+          });
+        });
   });
 }
 

@@ -5,6 +5,7 @@
 // applies, and the node's own changes, which it knows a little earlier. docs/formats/directory.md.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -38,6 +39,11 @@ struct CatalogRecord {
   // The replicas with which the group began: its first voters. Each of them creates the group with
   // exactly these. Empty for a group of an earlier release, whose one replica is 1.
   std::vector<ReplicaId> first_members{};
+  // Only of a fork that is not finished, which no client finds: its origin, and the node that makes it.
+  PartitionId origin{};
+  NodeId forked_by{};
+
+  bool is_unfinished_fork() const { return origin != PartitionId{}; }
 
   std::string Encode() const;
   // kCorruption: Encode() cannot have written the bytes, or the format is newer.
@@ -79,6 +85,8 @@ class Catalog {
   std::vector<std::pair<std::string, CatalogRecord>> List() const;
   // Those that are not kReady.
   std::vector<std::pair<std::string, CatalogRecord>> ListUnfinished() const;
+  // Takes no lock unless some record is unfinished.
+  bool IsUnfinishedFork(const std::string& name) const;
   std::size_t size() const;
   // Ids below it were handed out once, and are never handed out again.
   PartitionId next_partition() const;
@@ -91,6 +99,8 @@ class Catalog {
   // record only while it leads to `partition`. kNotFound: it does not, or its deletion has begun, which nothing undoes.
   void SetState(std::string name, PartitionId partition, CatalogRecord::State state,
                 ChangeDone done);
+  // Marks an unfinished fork as kDeleting. kNotFound: it is none any more. Of this and SetState() only one succeeds.
+  void GiveUpFork(std::string name, PartitionId partition, ChangeDone done);
   // Ok, too, if there is no such record.
   void Remove(std::string name, PartitionId partition, ChangeDone done);
 
@@ -104,8 +114,11 @@ class Catalog {
   void TakeIds();
   void ReserveIds(int attempts);
   void Reserved(const Status& committed, PartitionId first, int attempts);
-  void Update(std::string name, PartitionId partition, std::optional<CatalogRecord::State> state,
-              int attempt, ChangeDone done);
+  struct Wanted {
+    std::optional<CatalogRecord::State> state{};  // Nothing: the record is removed.
+    bool only_of_fork = false;
+  };
+  void Update(std::string name, PartitionId partition, Wanted wanted, int attempt, ChangeDone done);
   void AddUnder(PartitionId id, Addition addition);
   void Change(std::string name, const std::optional<CatalogRecord>& before,
               std::optional<CatalogRecord> after, ChangeDone done);
@@ -122,6 +135,8 @@ class Catalog {
   bool reserving_ = false;
   PartitionId next_id_;  // The block of ids that this node may hand out: [next_id_, end_of_ids_).
   PartitionId end_of_ids_;
+
+  std::atomic<bool> any_unfinished_{false};
 
   mutable Mutex mutex_;  // Guards the members below.
   std::map<std::string, CatalogRecord> records_ QUORATE_GUARDED_BY(mutex_);

@@ -107,6 +107,10 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
   CatalogRecord record{.state = CatalogRecord::State::kCreating,
                        .format = options.format,
                        .default_branch = std::move(options.default_branch)};
+  if (options.origin != PartitionId{}) {
+    record.origin = options.origin;
+    record.forked_by = records_.identity()->node;
+  }
   if (!options.members.empty()) {
     std::ranges::transform(options.members, std::back_inserter(record.first_members),
                            FirstReplicaId);
@@ -243,8 +247,12 @@ void Repositories::FinishCreating(std::string name, std::shared_ptr<Partition> p
                     {"partition", partition->id().value},
                     {"lsn", partition->transactions().status().applied.value}});
   const PartitionId id = partition->id();
+  const bool is_fork = catalog_.IsUnfinishedFork(name);
   Settle(name, std::make_shared<OpenRepository>(name, std::move(partition)),
-         /*marking_ready=*/true);
+         /*marking_ready=*/!is_fork);
+  if (is_fork) {
+    return;
+  }
   catalog_.SetState(name, id, CatalogRecord::State::kReady,
                     [this, name](const Status& marked) { MarkedReady(name, marked); });
 }
@@ -437,7 +445,7 @@ void Repositories::Drop(const std::string& name, PartitionId partition,
 // The slot may serve already, because this node opened its replica before the repository was in it.
 void Repositories::Finish(const std::string& name) {
   const std::optional<CatalogRecord> record = catalog_.Find(name);
-  if (!record || record->state != CatalogRecord::State::kCreating) {
+  if (!record || record->state != CatalogRecord::State::kCreating || record->is_unfinished_fork()) {
     return;
   }
   const std::shared_ptr<Repository> open = FindOpen(name);
@@ -506,7 +514,7 @@ Status Repositories::Recover() {
          {"partition", record.partition.value},
          {"was", record.state == CatalogRecord::State::kCreating ? "creating" : "deleting"}});
     finished.push_back(done->get_future());
-    if (record.state == CatalogRecord::State::kCreating) {
+    if (record.state == CatalogRecord::State::kCreating && !record.is_unfinished_fork()) {
       Find(name, [done = std::move(done)](auto) { done->set_value(); });
     } else {
       Delete(name, [done = std::move(done)](const Status&) { done->set_value(); });

@@ -11,7 +11,11 @@ void UnfinishedNames::Poll() {
   for (const auto& [name, record] : deps_.catalog.ListUnfinished()) {
     seen.insert(record.partition);
     const bool stalled = seen_.contains(record.partition);
-    if (record.state == CatalogRecord::State::kCreating) {
+    if (record.is_unfinished_fork()) {
+      if (IsAbandoned(name, record, stalled)) {
+        GiveUpFork(name, record.partition, [](const Status&) {});
+      }
+    } else if (record.state == CatalogRecord::State::kCreating) {
       deps_.repositories.Finish(name);
       if (stalled) {
         ResumeCreation(name, record);
@@ -37,6 +41,40 @@ void UnfinishedNames::ResumeCreation(const std::string& name, const CatalogRecor
   } else {
     repositories.Find(name, [](const auto&) {});
   }
+}
+
+// A mistake here only fails the fork.
+bool UnfinishedNames::IsAbandoned(const std::string& name, const CatalogRecord& fork,
+                                  bool stalled) const {
+  if (fork.forked_by != deps_.self) {
+    return stalled && deps_.meta.status().leading && !deps_.is_alive(fork.forked_by);
+  }
+  const MutexLock lock(mutex_);
+  return !forking_.contains(name);
+}
+
+void UnfinishedNames::BeginFork(const std::string& name) {
+  const MutexLock lock(mutex_);
+  forking_.insert(name);
+}
+
+void UnfinishedNames::EndFork(const std::string& name) {
+  const MutexLock lock(mutex_);
+  forking_.erase(forking_.find(name));
+}
+
+// Deleting is safe: no client could find the fork, and the record decides against a node that finishes it.
+void UnfinishedNames::GiveUpFork(const std::string& name, PartitionId partition,
+                                 Callback<Status> done) {
+  deps_.catalog.GiveUpFork(name, partition,
+                           [&repositories = deps_.repositories, name, partition,
+                            done = std::move(done)](Status marked) mutable {
+                             if (marked) {
+                               repositories.Delete(name, std::move(done), partition);
+                             } else {
+                               std::move(done)(std::move(marked));
+                             }
+                           });
 }
 
 }  // namespace quorate::cluster

@@ -1,12 +1,15 @@
 // UnfinishedNames finishes creations and deletions that were cut off: their node has crashed, or an error has ended them.
 //
-// Poll() is for one thread at a time, and blocks on the store.
+// A fork that was cut off is deleted instead: only its node knew which references it should get.
+//
+// Poll() is for one thread at a time, and blocks on the store. The rest is safe from any thread.
 #pragma once
 
 #include <functional>
 #include <set>
 #include <string>
 
+#include "base/mutex.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/repositories/repositories.h"
 #include "txn/transaction_manager.h"
@@ -20,17 +23,29 @@ class UnfinishedNames {
     Catalog& catalog;
     Repositories& repositories;
     const txn::TransactionManager& meta;
+    NodeId self;
+    std::function<bool(NodeId)> is_alive;
   };
 
   explicit UnfinishedNames(Deps deps) : deps_(std::move(deps)) {}
 
   void Poll();
 
+  // Between these two calls this node makes a fork of that name.
+  void BeginFork(const std::string& name);
+  void EndFork(const std::string& name);
+  // Deletes the fork, unless it is finished. Its name is free when `done` gets Ok.
+  void GiveUpFork(const std::string& name, PartitionId partition, Callback<Status> done);
+
  private:
   void ResumeCreation(const std::string& name, const CatalogRecord& record);
+  bool IsAbandoned(const std::string& name, const CatalogRecord& fork, bool stalled) const;
 
   const Deps deps_;
   std::set<PartitionId> seen_;  // Unfinished at the last Poll().
+
+  mutable Mutex mutex_;
+  std::multiset<std::string> forking_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

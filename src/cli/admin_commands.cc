@@ -133,9 +133,10 @@ void SayWhichGrantsRemain(ApiClient& client, const std::string& name) {
 
 }  // namespace
 
-Status RepoDelete(ApiClient& client, const std::string& name) {
-  QUORATE_TRY(
-      client.Request("DELETE", fmt::format("{}/{}", kRepositories, PercentEncode(name)), ""));
+Status RepoDelete(ApiClient& client, const std::string& name, bool force) {
+  QUORATE_TRY(client.Request(
+      "DELETE", fmt::format("{}/{}{}", kRepositories, PercentEncode(name), force ? "?force=1" : ""),
+      ""));
   Print("deleted {}\n", name);
   SayWhichGrantsRemain(client, name);
   return Ok();

@@ -23,6 +23,7 @@ struct RepoArguments {
   std::string prune;
   std::vector<std::string> objects;
   std::string fork;
+  bool force = false;
   bool json = false;
 };
 
@@ -89,10 +90,13 @@ void AddRepoSet(CommandLine& line, CLI::App& repo) {
 
 void AddRepoDelete(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoArguments>();
-  CLI::App* remove =
-      line.AddClientCommand(repo, "delete", "Delete a repository for good.",
-                            [&arguments](ApiClient& c) { return RepoDelete(c, arguments.name); });
+  CLI::App* remove = line.AddClientCommand(
+      repo, "delete", "Delete a repository for good.",
+      [&arguments](ApiClient& c) { return RepoDelete(c, arguments.name, arguments.force); });
   remove->add_option("NAME", arguments.name)->required();
+  remove->add_flag("--force", arguments.force,
+                   "Also if most of its replicas cannot be reached. If they are only cut off, they "
+                   "go on accepting pushes, which are lost.");
 }
 
 void AddRepoLog(CommandLine& line, CLI::App& repo) {

@@ -80,6 +80,7 @@ quorate_module(cluster
     replication/replica_repair.h
     replication/replica_switch.h
     replication/scrubber.h
+    repositories/group_deletion.h
     repositories/open_now.h
     repositories/open_repository.h
     repositories/replica_locator.h
@@ -159,6 +160,7 @@ quorate_module(cluster
     replication/replica_repair.cc
     replication/replica_switch.cc
     replication/scrubber.cc
+    repositories/group_deletion.cc
     repositories/replica_locator.cc
     repositories/repositories.cc
     repositories/repositories_changes.cc

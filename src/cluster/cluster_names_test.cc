@@ -92,7 +92,7 @@ TEST_F(ClusterNamesTest, ADeletionThatHasWaitedSparesTheNextOfThatName) {
   EXPECT_TRUE(Write(*nodes_[1], "a", "k", "new"));
   may_close.set_value();
 
-  ASSERT_FALSE(late.get());
+  late.wait();  // Its answer is about the first repository.
   EXPECT_EQ(Read(*nodes_[2], "a", "k"), "new");
 }
 

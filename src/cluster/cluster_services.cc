@@ -120,7 +120,17 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                 .nodes = network_.nodes,
                 .provisioner = provisioner_,
                 .links = network_.links,
-                .tasks = network_.rpc.tasks()}) {
+                .tasks = network_.rpc.tasks()}),
+      deletion_({.self = self_,
+                 .env = base_.env,
+                 .stores = *base_.stores,
+                 .records = base_.records,
+                 .meta = local_.meta,
+                 .catalog = local_.catalog,
+                 .nodes = network_.nodes,
+                 .repositories = local_.repositories,
+                 .links = network_.links,
+                 .rpc = network_.rpc}) {
   RegisterCalls();
   AddTasks();
 }
@@ -130,7 +140,7 @@ void ClusterServices::RegisterCalls() {
   const auto add = [&rpc](auto&... parts) { (parts.Register(rpc), ...); };
   add(network_.joiner, base_.recovery, local_.object_tasks, local_.replica_checks, local_.scrubber,
       checkpoints_, health_, survey_, capacity_, repair_, release_, placement_, hibernation_,
-      locator_, gc_, notices_);
+      locator_, gc_, notices_, deletion_);
   RegisterPartitionCalls(rpc, base_.env, base_.registry);
   rpc.Handle({internal::kVersion}, Pool::kNone,
              [this](const Call&) { return std::to_string(base_.version.own()); });

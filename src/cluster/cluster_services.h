@@ -31,6 +31,7 @@
 #include "cluster/replication/replica_provisioner.h"
 #include "cluster/replication/replica_repair.h"
 #include "cluster/replication/scrubber.h"
+#include "cluster/repositories/group_deletion.h"
 #include "cluster/repositories/replica_locator.h"
 
 namespace quorate::cluster {
@@ -88,6 +89,7 @@ class ClusterServices {
   ReplicaLocator& locator() { return locator_; }
   ReplicaProvisioner& provisioner() { return provisioner_; }
   CatalogNotices& notices() { return notices_; }
+  GroupDeletion& deletion() { return deletion_; }
   const LaggingReplicas& lagging() const { return lagging_; }
   const ManualMoves& orders() const { return orders_; }
 
@@ -129,6 +131,7 @@ class ClusterServices {
   ReplicaLocator locator_;
   ReplicaGc gc_;
   CatalogNotices notices_;
+  GroupDeletion deletion_;
   LeaderContact contact_{base_.env.clock};
   const RaftRouter::Helpers helpers_{.provisioner = provisioner_, .lagging = lagging_, .gc = gc_};
 

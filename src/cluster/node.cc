@@ -149,6 +149,7 @@ void Node::Impl::Stop() {
   if (others_ != nullptr) {
     others_->Stop();  // Its last calls may use the meta partition.
   }
+  lookups_.Wait();
   meta_.reset();
   // Their parts are destroyed on the storage pool; whoever opens the store anew must find it
   // closed.
@@ -170,35 +171,65 @@ void Node::Impl::LookFor(const std::string& name, Callback<Status> then) {
       });
 }
 
+// A node that meets a deleted group may have missed that the name is in use again.
 void Node::Impl::FindRepository(std::string name, FindDone done) {
   LookFor(name, [this, name, done = std::move(done)](const Status& current) mutable {
-    if (current && catalog_->IsUnfinishedFork(name)) {
-      repositories_->Refuse(std::move(done), internal::NoSuch(name));
-    } else if (current && others_ != nullptr) {
-      repositories_->Find(name, others_->services().locator().Wrap(name, std::move(done)));
-    } else if (current) {
-      repositories_->Find(std::move(name), std::move(done));
-    } else {
-      repositories_->Refuse(std::move(done), current.error());
-    }
+    FindKnown(name, current,
+              [this, ticket = lookups_.Enter(), name,
+               done = std::move(done)](Result<std::shared_ptr<Repository>> found) mutable {
+                TaskGroup::Ticket held = std::move(ticket);
+                if (found || !internal::IsDeletedInGroup(found.error())) {
+                  held.reset();
+                  std::move(done)(std::move(found));
+                  return;
+                }
+                meta_->transactions().ReadSnapshot(
+                    [this, held = std::move(held), name,
+                     done = std::move(done)](const Result<txn::Snapshot>& read) mutable {
+                      const TaskGroup::Ticket last = std::move(held);
+                      FindKnown(name, read ? Ok() : Status(read.error()), std::move(done));
+                    });
+              });
   });
 }
 
-void Node::Impl::DeleteRepository(std::string name, Callback<Status> done) {
-  LookFor(name, [this, name, done = std::move(done)](Status current) mutable {
-    if (current && others_ != nullptr) {
-      repositories_->Delete(name, [this, name, done = std::move(done)](Status deleted) mutable {
-        if (!deleted) {
-          std::move(done)(std::move(deleted));
-          return;
-        }
-        others_->services().notices().DeletedElsewhere(
-            name, [done = std::move(done)]() mutable { std::move(done)(Ok()); });
-      });
-    } else if (current) {
-      repositories_->Delete(std::move(name), std::move(done));
-    } else {
+// `current` says whether the catalog is as current as it must be.
+void Node::Impl::FindKnown(const std::string& name, const Status& current, FindDone done) {
+  if (!current || catalog_->IsUnfinishedFork(name)) {
+    repositories_->Refuse(std::move(done), current ? internal::NoSuch(name) : current.error());
+  } else {
+    repositories_->Find(name, others_ == nullptr
+                                  ? std::move(done)
+                                  : others_->services().locator().Wrap(name, std::move(done)));
+  }
+}
+
+void Node::Impl::DeleteRepository(std::string name, WithoutMajority without_majority,
+                                  Callback<Status> done) {
+  LookFor(name, [this, name, without_majority, done = std::move(done)](Status current) mutable {
+    if (!current) {
       std::move(done)(std::move(current));
+      return;
+    }
+    if (others_ == nullptr) {
+      repositories_->Delete(std::move(name), std::move(done));
+      return;
+    }
+    auto announce = [this, name, done = std::move(done)](Status deleted) mutable {
+      if (!deleted) {
+        std::move(done)(std::move(deleted));
+        return;
+      }
+      others_->services().notices().DeletedElsewhere(
+          name, [done = std::move(done)]() mutable { std::move(done)(Ok()); });
+    };
+    const std::optional<CatalogRecord> record = catalog_->Find(name);
+    if (record && meta_->has_others() && version_.in_use() >= kVersionOfGroupRecords &&
+        !QUORATE_PLANTED(mistakes, delete_without_entry)) {
+      others_->services().deletion().Delete(name, record->partition, without_majority,
+                                            std::move(announce));
+    } else {
+      repositories_->Delete(name, std::move(announce));
     }
   });
 }
@@ -271,8 +302,9 @@ void Node::ReleaseUnchanged(std::shared_ptr<Repository> repository, Callback<Sta
   impl_->repositories().ReleaseUnchanged(std::move(repository), std::move(done));
 }
 
-void Node::DeleteRepository(std::string name, Callback<Status> done) {
-  impl_->DeleteRepository(std::move(name), std::move(done));
+void Node::DeleteRepository(std::string name, Callback<Status> done,
+                            WithoutMajority without_majority) {
+  impl_->DeleteRepository(std::move(name), without_majority, std::move(done));
 }
 
 void Node::Announce(std::string http_address) {

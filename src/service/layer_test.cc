@@ -82,7 +82,8 @@ TEST_F(LayerTest, CommandsAuthorizeTheirCaller) {
   for (const RequestContext* context : {&bob_, &anonymous_}) {
     const std::vector<std::string_view> codes = {
         CodeOf(CreateRepository(services(), *context, {.name = "team/new"})),
-        CodeOf(DeleteRepository(services(), *context, "team/tool")),
+        CodeOf(
+            DeleteRepository(services(), *context, "team/tool", cluster::WithoutMajority::kRefuse)),
         CodeOf(SetDefaultBranch(services(), *context, *repository_, "trunk")),
         CodeOf(Fork(services(), *context, *repository_, "team/new")),
         CodeOf(Configure(services(), *context, *repository_,

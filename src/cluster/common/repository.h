@@ -1,6 +1,7 @@
 // An open repository, and the options and reports of what a node does with one.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <stop_token>
@@ -104,6 +105,12 @@ struct LedRepository {
 };
 
 using FindDone = Callback<Result<std::shared_ptr<Repository>>>;
+
+// What a deletion does if the repository's group has no majority.
+enum class WithoutMajority : std::uint8_t {
+  kRefuse,
+  kDelete,  // Replicas that are cut off may go on accepting pushes, which are lost.
+};
 
 struct StoredRepository {
   PartitionId partition;

@@ -25,6 +25,7 @@ struct UnsafeOptions {
   bool install_unchecked = false;      // A copy takes packs without checking them.
   bool begin_alone = false;            // A new group counts only on the nodes that run.
   bool show_unfinished_forks = false;  // The record of a fork does not name its origin.
+  bool delete_without_entry = false;   // Only the directory knows of a deletion.
 #endif
 };
 

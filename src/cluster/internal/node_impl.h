@@ -14,6 +14,7 @@
 #include "base/mutex.h"
 #include "cluster/cluster_status.h"
 #include "cluster/common/node_events.h"
+#include "cluster/common/task_group.h"
 #include "cluster/disk/data_directory.h"
 #include "cluster/disk/disk_guard.h"
 #include "cluster/disk/leftover_sweep.h"
@@ -64,7 +65,7 @@ class Node::Impl {
   NodeId id() const { return records_->identity()->node; }
   OtherNodes* others() { return others_.get(); }
   void FindRepository(std::string name, FindDone done);
-  void DeleteRepository(std::string name, Callback<Status> done);
+  void DeleteRepository(std::string name, WithoutMajority without_majority, Callback<Status> done);
   Status TransferLeadership(PartitionId id, NodeId to);
   Status TransferElsewhere(PartitionId id, NodeId to);
   const DiskGuard& guard() const { return guard_; }
@@ -99,6 +100,7 @@ class Node::Impl {
  private:
   Status MakeFork(const ForkOptions& options);
   void LookFor(const std::string& name, Callback<Status> then);
+  void FindKnown(const std::string& name, const Status& current, FindDone done);
   Status OpenStore();
   Status OpenIdentity();
   Status OpenRecovery();
@@ -133,6 +135,7 @@ class Node::Impl {
   NodeEvents events_{env_.clock};
   mutable Mutex archive_mutex_;  // Guards the next one, and its calls.
   std::function<ArchiveDescription()> describe_archive_ QUORATE_GUARDED_BY(archive_mutex_);
+  TaskGroup lookups_;  // Of names. They may go on to ask the meta partition.
   PeriodicTasks local_tasks_{env_.TasksOn(env_.storage)};
   PeriodicTasks meta_tasks_{env_.TasksOn(env_.remote)};  // They commit to the meta partition.
   PeriodicTasks scanning_{env_.TasksOn(env_.storage)};

@@ -1,6 +1,7 @@
 #include "cluster/partition/partition.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -103,6 +104,10 @@ Status Partition::OpenParts() {
     objects_ = QUORATE_TRY(git::ObjectStore::Open(options_.root, options_.format, env_.files,
                                                   env_.children, env_.random, options_.objects));
   }
+  if (objects_ != nullptr) {
+    const txn::Snapshot stored = QUORATE_TRY(txn::Snapshot::Take(stored_as(), *stores_->store));
+    deleted_ = QUORATE_TRY(stored.FindKey(kRemovedKey)).has_value();
+  }
   log_ = MakeLog();
   txn::TransactionManagerOptions options = options_.transactions;
   if (link_ != nullptr) {
@@ -125,7 +130,7 @@ Status Partition::OpenParts() {
                                   .log_store = *stores_->logs,
                                   .objects_installed = options_.installed,
                                   .drop_staged_except = DropStagedExcept(),
-                                  .on_key = options_.on_key,
+                                  .on_key = std::bind_front(&Partition::OnKey, this),
                                   .peers = link_.get(),
                                   .on_appended = options_.on_appended},
       options);
@@ -137,6 +142,15 @@ Status Partition::OpenParts() {
   give_up_.emplace(options_.give_up, [this] { transactions_->Stop([] {}); });
   WaitUntilOpen();
   return Ok();
+}
+
+void Partition::OnKey(Lsn lsn, const std::string& key, const std::optional<std::string>& value) {
+  if (objects_ != nullptr && key == kRemovedKey) {
+    deleted_ = value.has_value();
+  }
+  if (options_.on_key) {
+    options_.on_key(lsn, key, value);
+  }
 }
 
 // A replica that has to ask others may never lead. Its log has started when the next task runs.

@@ -47,6 +47,8 @@ namespace quorate::cluster {
 inline constexpr RepositoryId kFirstRepository{1};  // The only repository of a partition.
 // A key of a partition that is there while a repository is brought back: it has objects that no reference needs yet.
 inline constexpr std::string_view kRestoreKey = "restore/active";
+// A key of a partition whose repository was deleted. None is created there again.
+inline constexpr std::string_view kRemovedKey = "removed";
 
 struct PartitionOptions {
   PartitionId id;
@@ -110,6 +112,8 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   git::ObjectStore& objects() { return *objects_; }  // REQUIRES: has_objects().
   // Whether other nodes have replicas of it, or voted in its group when it was opened.
   bool has_others() const;
+  // Whether this replica has applied the deletion of its repository.
+  bool is_deleted() const { return deleted_; }
 
   // Any thread. Writes its objects to files. After a sync that begins later, the objects of all
   // entries up to the result are durable, once this entry is applied. Blocks.
@@ -199,6 +203,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   PartitionId stored_as() const {
     return options_.stored_as.value == 0 ? options_.id : options_.stored_as;
   }
+  void OnKey(Lsn lsn, const std::string& key, const std::optional<std::string>& value);
   void WaitUntilOpen();
   void
   TakeTurns();  // On the core strand: has this replica campaign, with the others, until one leads.
@@ -221,6 +226,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   const std::shared_ptr<const NodeStores> stores_;
   ReplicaId replica_;
   bool alone_at_start_ = true;
+  std::atomic<bool> deleted_{false};
 
   const std::unique_ptr<env::Strand> strand_;
   const std::unique_ptr<env::Strand> storage_;

@@ -87,7 +87,8 @@ bool Hibernation::TrySleep(const std::string& name, std::chrono::nanoseconds unu
                            std::string_view method) {
   const std::shared_ptr<Partition> partition = FindOpen(name);
   if (partition == nullptr || !partition->transactions().status().leading ||
-      !partition->has_others() || deps_.repositories.IsUsedSince(name, unused_since) ||
+      !partition->has_others() || partition->is_deleted() ||
+      deps_.repositories.IsUsedSince(name, unused_since) ||
       !deps_.placement.IsStillComplete(partition->id())) {
     return false;
   }

@@ -20,8 +20,7 @@ namespace internal {
 
 using cluster::kFirstRepository;
 
-// A key of a partition whose unchanged repository was removed. Nobody creates one there again.
-inline constexpr std::string_view kRemovedKey = "removed";
+using cluster::kRemovedKey;
 
 inline Error NoSuch(const std::string& name) {
   return Error(Code::kNotFound, fmt::format("there is no repository {}", name));
@@ -52,6 +51,13 @@ inline Error NoReplicaHere() {
 }
 inline bool IsNoReplica(const Error& error) {
   return dynamic_cast<const NoReplica*>(error.detail()) != nullptr;
+}
+
+// Marks the error for a name that still leads to a group which has deleted its repository.
+class DeletedInGroup final : public ErrorDetail {};
+
+inline bool IsDeletedInGroup(const Error& error) {
+  return dynamic_cast<const DeletedInGroup*>(error.detail()) != nullptr;
 }
 
 // Whether the repository exists in its partition.

@@ -163,6 +163,9 @@ Result<Repositories::Handle> Repositories::Serve(Slot& slot) {
                                   fmt::format("{} is opened again when running requests end",
                                               slot.open->name()));
   }
+  if (slot.open->partition_handle()->is_deleted()) {
+    return NoSuch(slot.open->name()).WithDetail(std::make_shared<internal::DeletedInGroup>());
+  }
   slot.last_used = env_.clock.Monotonic();
   return slot.open;
 }

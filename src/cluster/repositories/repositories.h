@@ -107,7 +107,7 @@ class Repositories {
             std::optional<ReplicaId> only = std::nullopt);
   // This node leads a group whose creation was cut off: finishes it.
   void Finish(const std::string& name);
-  // Now and then. Marks names as "deleting" whose unchanged repository a node has removed before it failed. Blocks on the store.
+  // Now and then. Marks names as "deleting" whose group has deleted its repository for a node that then failed. Blocks on the store.
   void MarkRemoved();
 
   // Finishes creations and deletions that a crash interrupted. Blocks. REQUIRES: the first call.

@@ -123,7 +123,9 @@ void Repositories::FinishRemoving(const std::string& name,
 void Repositories::MarkRemoved() {
   for (const std::shared_ptr<Partition>& partition : OpenPartitions()) {
     const Result<bool> removed =
-        partition->transactions().status().leading ? IsRemoved(*partition) : false;
+        partition->is_deleted() && partition->transactions().status().leading
+            ? IsRemoved(*partition)
+            : false;
     if (const auto name = removed && *removed ? catalog_.FindName(partition->id()) : std::nullopt) {
       catalog_.SetState(*name, partition->id(), CatalogRecord::State::kDeleting,
                         [](const Status&) {});

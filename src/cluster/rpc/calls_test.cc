@@ -49,6 +49,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"commit/1", kCommit},
       {"compare-objects/1", kCompareObjects},
       {"count-replicas/1", kCountReplicas},
+      {"delete-in-group/1", kDeleteInGroup},
       {"describe-archive/1", kDescribeArchive},
       {"describe-faults/1", kDescribeFaults},
       {"describe-findings/1", kDescribeFindings},

@@ -35,4 +35,7 @@ inline constexpr std::string_view kDescribeFindings = "describe-findings/1";
 // From a leader, to the node of a replica that it is about to remove: a PartitionRequest. Answer: ReleaseResponse.
 inline constexpr std::string_view kReleaseReplica = "release-replica/1";
 
+// To a node that may have a replica: a PartitionRequest. It commits the deletion in the group. Answer: DeleteResponse.
+inline constexpr std::string_view kDeleteInGroup = "delete-in-group/1";
+
 }  // namespace quorate::cluster::internal

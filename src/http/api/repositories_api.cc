@@ -133,7 +133,10 @@ Result<Json> PostFork(Request& request) {
 }
 
 Result<Json> RemoveRepository(Request& request) {
-  QUORATE_TRY(service::DeleteRepository(request.services, request.context, request.name));
+  const bool force = QUORATE_TRY(request.QueryNumber("force", 0, 0, 1)) == 1;
+  QUORATE_TRY(service::DeleteRepository(
+      request.services, request.context, request.name,
+      force ? cluster::WithoutMajority::kDelete : cluster::WithoutMajority::kRefuse));
   return Json{{"deleted", request.name}};
 }
 

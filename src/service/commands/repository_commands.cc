@@ -42,11 +42,15 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
 }
 
 Status DeleteRepository(const Services& services, const RequestContext& context,
-                        const std::string& name) {
+                        const std::string& name, cluster::WithoutMajority without_majority) {
   cluster::Node& node = services.deps.node;
   QUORATE_TRY(Authorize(node.access(), context, Action::kDelete, name));
-  return Await<Status>(
-      [&](Callback<Status> done) { node.DeleteRepository(name, std::move(done)); });
+  if (without_majority == cluster::WithoutMajority::kDelete) {
+    QUORATE_TRY(Authorize(node.access(), context, Action::kManageCluster));
+  }
+  return Await<Status>([&](Callback<Status> done) {
+    node.DeleteRepository(name, std::move(done), without_majority);
+  });
 }
 
 Status SetDefaultBranch(const Services& services, const RequestContext& context,

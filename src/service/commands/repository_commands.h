@@ -14,7 +14,7 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
                                           cluster::CreateRepositoryOptions options);
 
 Status DeleteRepository(const Services& services, const RequestContext& context,
-                        const std::string& name);
+                        const std::string& name, cluster::WithoutMajority without_majority);
 
 // `branch` is a short or a full name. kNotFound: the repository has branches, but not this one.
 Status SetDefaultBranch(const Services& services, const RequestContext& context,

@@ -1,0 +1,194 @@
+#include "cluster/repositories/group_deletion.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <future>
+#include <thread>
+#include <utility>
+
+#include "base/fault_point.h"
+#include "cluster/repositories/open_now.h"
+#include "cluster/repositories/open_repository.h"
+#include "cluster/rpc/proto_calls.h"
+#include "cluster/rpc/wait_for_call.h"
+#include "cluster/rpc/wait_until_current.h"
+#include "consensus/conf_state.h"
+#include "proto/cluster.pb.h"
+#include "txn/blocking.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kLeaderTimeout(4);  // Enough for an election.
+constexpr std::chrono::seconds kMetaTimeout(10);
+constexpr std::chrono::seconds kCallTimeout(30);
+constexpr int kAttempts = 20;
+
+// Ends when a current snapshot shows the deletion: a creation may come between a snapshot and a commit.
+Status CommitDeletion(txn::TransactionManager& group) {
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    QUORATE_TRY(internal::WaitUntilCurrent(group, kLeaderTimeout));
+    txn::TransactionOptions options;
+    options.actor = "quorate";
+    txn::Transaction transaction = QUORATE_TRY(group.Begin(std::move(options)));
+    const bool inside =
+        QUORATE_TRY(transaction.snapshot().FindRepository(kFirstRepository)).has_value();
+    if (!inside && QUORATE_TRY(transaction.snapshot().FindKey(kRemovedKey))) {
+      return Ok();
+    }
+    if (inside) {
+      QUORATE_TRY(transaction.StageRepositoryDelete(kFirstRepository));
+    }
+    QUORATE_TRY(transaction.StageKey(std::string(kRemovedKey), std::nullopt, "deleted"));
+    const Result<txn::CommitOutcome> outcome = txn::AwaitCommit(group, std::move(transaction));
+    if (outcome && inside) {
+      return Ok();
+    }
+    if (!outcome && outcome.error().code() != Code::kConflict) {
+      return outcome.error();
+    }
+  }
+  return Error(Code::kUnavailable, "other changes of the repository kept coming first");
+}
+
+}  // namespace
+
+void GroupDeletion::Register(RpcServer& rpc) {
+  rpc.HandleProto<proto::PartitionRequest>(
+      internal::kDeleteInGroup, Pool::kRemote,
+      [this](const auto& request, NodeId) -> Result<std::string> {
+        proto::DeleteResponse response;
+        response.set_has_replica(QUORATE_TRY(CommitHere(PartitionId{request.partition()})));
+        return response.SerializeAsString();
+      });
+}
+
+void GroupDeletion::Delete(std::string name, PartitionId partition,
+                           WithoutMajority without_majority, Callback<Status> done) {
+  const TaskGroup::Ticket ticket =
+      deps_.rpc.tasks().Enter();  // Before the check, so that a stop waits for the task.
+  if (!deps_.rpc.is_open()) {
+    deps_.env.core.Post(
+        [done = std::move(done)]() mutable { std::move(done)(internal::Stopping()); });
+    return;
+  }
+  deps_.rpc.tasks().Post(deps_.env.remote, [this, name = std::move(name), partition,
+                                            without_majority, done = std::move(done)]() mutable {
+    deps_.rpc.tasks().Post(deps_.env.core, [deleted = DeleteNow(name, partition, without_majority),
+                                            done = std::move(done)]() mutable {
+      std::move(done)(std::move(deleted));
+    });
+  });
+}
+
+Status GroupDeletion::DeleteNow(const std::string& name, PartitionId meant,
+                                WithoutMajority without_majority) {
+  // Without the directory the name could not be freed.
+  QUORATE_TRY(internal::WaitUntilCurrent(deps_.meta, kMetaTimeout));
+  const std::optional<CatalogRecord> current = deps_.catalog.Find(name);
+  if (!current || current->partition != meant) {
+    return internal::NoSuch(name);
+  }
+  const Status committed =
+      current->state == CatalogRecord::State::kDeleting ? Ok() : Commit(current->partition);
+  if (!committed && without_majority == WithoutMajority::kRefuse) {
+    return Error(committed.error().code() == Code::kOutcomeUnknown ? Code::kOutcomeUnknown
+                                                                   : Code::kUnavailable,
+                 fmt::format("most replicas of {} do not confirm the deletion ({}). Start their "
+                             "nodes. If they are lost for good, "
+                             "an administrator can add --force: replicas that are only cut off "
+                             "then accept pushes which are lost",
+                             name, committed.error().message()));
+  }
+  if (!committed) {
+    deps_.env.logger.Warn("deletion forced",
+                          {{"repository", name}, {"reason", committed.error().ToString()}});
+  }
+  QUORATE_FAULT("cluster.delete_after_entry");
+  const Status freed = FreeName(name, current->partition);
+  return freed ? Ok()
+               : Status(Error(
+                     Code::kOutcomeUnknown,
+                     fmt::format("{} accepts no more pushes, but its name may not be free yet: {}",
+                                 name, freed.error().message())));
+}
+
+// Ok, too, if no node has a replica.
+Status GroupDeletion::Commit(PartitionId partition) {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, record] : deps_.nodes.List()) {
+    if (record.state != NodeRecord::State::kRemoved) {
+      nodes.insert(node == deps_.self ? nodes.begin() : nodes.end(), node);
+    }
+  }
+  Status failure = Ok();
+  for (const NodeId node : nodes) {
+    const Result<bool> committed = CommitAt(node, partition);
+    if (committed && *committed) {
+      return Ok();
+    }
+    if (!committed && (failure || committed.error().code() == Code::kOutcomeUnknown)) {
+      failure = committed.error();
+    }
+  }
+  return failure;
+}
+
+// False: the node has no replica.
+Result<bool> GroupDeletion::CommitAt(NodeId node, PartitionId partition) {
+  if (node == deps_.self) {
+    return CommitHere(partition);
+  }
+  if (!deps_.links.IsAlive(node)) {
+    return Error(Code::kUnavailable, fmt::format("node {} cannot be reached", node.value));
+  }
+  proto::PartitionRequest request;
+  request.set_partition(partition.value);
+  return QUORATE_TRY(internal::ParseResponse<proto::DeleteResponse>(internal::WaitForCall(
+                         deps_.links, node, peer::Channel::kCalls, internal::kDeleteInGroup,
+                         request.SerializeAsString(), kCallTimeout)))
+      .has_replica();
+}
+
+Result<bool> GroupDeletion::CommitHere(PartitionId partition) {
+  const Result<std::shared_ptr<Repository>> open = internal::OpenNow(deps_.repositories, partition);
+  if (!open && internal::IsDeletedInGroup(open.error())) {
+    return true;
+  }
+  // A node that does not know the partition has no replica of it, or is about to drop it.
+  if (!open && (internal::IsNoReplica(open.error()) || open.error().code() == Code::kNotFound)) {
+    return false;
+  }
+  const Status committed = open ? CommitDeletion((*open)->transactions()) : Status(open.error());
+  // A sole voter that is damaged or has a full disk accepts no push either.
+  const bool takes_nothing = !committed && DecidesAlone(partition) &&
+                             (committed.error().code() == Code::kCorruption ||
+                              committed.error().code() == Code::kResourceExhausted);
+  return committed || takes_nothing ? Result<bool>(true) : committed.error();
+}
+
+bool GroupDeletion::DecidesAlone(PartitionId partition) const {
+  const Result<log::Member> stored =
+      deps_.stores.logs->FindMember(deps_.records.StoredAs(partition));
+  const auto members = consensus::ConfState::Decode(stored ? stored->conf_state : "");
+  return stored && members && !members->joint() &&
+         members->voters == std::vector{stored->identity.replica};
+}
+
+// Another node may have seen the entry, and be freeing the name, too.
+Status GroupDeletion::FreeName(const std::string& name, PartitionId partition) {
+  for (int attempt = 0; attempt < kAttempts && deps_.catalog.FindName(partition); ++attempt) {
+    std::promise<Status> promise;
+    deps_.repositories.Delete(
+        name, [&promise](Status status) { promise.set_value(std::move(status)); }, partition);
+    Status deleted = promise.get_future().get();
+    if (deleted || deleted.error().code() != Code::kNotFound) {
+      return deleted;
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+  return deps_.catalog.FindName(partition) ? Status(internal::BeingDeleted(name)) : Ok();
+}
+
+}  // namespace quorate::cluster

@@ -24,18 +24,25 @@ constexpr std::size_t kAnsweredMax = 10'000;
 
 class ReferredRepository final : public NoLocalReplica {
  public:
-  ReferredRepository(ReplicaLocator& referrals, std::string name)
-      : referrals_(referrals), name_(std::move(name)) {}
+  // `damage` is the answer if no other node has a replica that serves.
+  ReferredRepository(ReplicaLocator& referrals, std::string name, std::optional<Error> damage)
+      : referrals_(referrals), name_(std::move(name)), damage_(std::move(damage)) {}
 
   void Refer(const ReferredClient& client, const std::vector<NodeId>& failed,
              Callback<Result<Referral>> done) const override {
-    referrals_.Ask(name_, client, failed, std::move(done));
+    referrals_.Ask(
+        name_, client, failed,
+        [damage = damage_, done = std::move(done)](Result<Referral> referral) mutable {
+          const bool none = !referral && referral.error().code() == Code::kUnavailable;
+          std::move(done)(none && damage ? Result<Referral>(*damage) : std::move(referral));
+        });
   }
   bool IsAlive(NodeId node) const override { return referrals_.IsAlive(node); }
 
  private:
   ReplicaLocator& referrals_;
   const std::string name_;
+  const std::optional<Error> damage_;
 };
 
 struct ReferQuestion {
@@ -110,9 +117,12 @@ FindDone ReplicaLocator::Wrap(const std::string& name, FindDone done) {
     if (found && deps_.lagging.Lags((*found)->partition())) {
       found = internal::NoReplicaHere();
     }
-    if (!found && internal::IsNoReplica(found.error())) {
-      found =
-          std::move(found).error().WithDetail(std::make_shared<ReferredRepository>(*this, name));
+    const bool fenced =
+        !found && found.error().code() == Code::kCorruption && !deps_.links.Peers().empty();
+    if (fenced || (!found && internal::IsNoReplica(found.error()))) {
+      auto detail = std::make_shared<ReferredRepository>(
+          *this, name, fenced ? std::optional(found.error()) : std::nullopt);
+      found = std::move(found).error().WithDetail(std::move(detail));
     }
     std::move(done)(std::move(found));
   };

@@ -54,7 +54,7 @@ class ReplicaLocator {
   ReplicaLocator(const ReplicaLocator&) = delete;
   ReplicaLocator& operator=(const ReplicaLocator&) = delete;
 
-  // Returns a callback that calls `done`, with an NoLocalReplica if only other nodes have a replica.
+  // Returns a callback that calls `done`, with an NoLocalReplica if only other nodes have a replica that serves.
   FindDone Wrap(const std::string& name, FindDone done);
   // NoLocalReplica::Refer().
   void Ask(const std::string& name, const ReferredClient& client, const std::vector<NodeId>& failed,

@@ -80,6 +80,7 @@ quorate_module(cluster
     replication/replica_repair.h
     replication/replica_switch.h
     replication/scrubber.h
+    replication/set_aside_replicas.h
     repositories/group_deletion.h
     repositories/open_now.h
     repositories/open_repository.h
@@ -160,6 +161,7 @@ quorate_module(cluster
     replication/replica_repair.cc
     replication/replica_switch.cc
     replication/scrubber.cc
+    replication/set_aside_replicas.cc
     repositories/group_deletion.cc
     repositories/replica_locator.cc
     repositories/repositories.cc

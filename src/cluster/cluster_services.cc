@@ -1,5 +1,6 @@
 #include "cluster/cluster_services.h"
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 #include <utility>
@@ -54,8 +55,15 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                .catalog = local_.catalog,
                .repositories = local_.repositories,
                .keeper = provisioner_,
-               .survey = survey_,
                .links = network_.links}),
+      set_aside_({.env = base_.env,
+                  .stores = *base_.stores,
+                  .records = base_.records,
+                  .registry = base_.registry,
+                  .catalog = local_.catalog,
+                  .repositories = local_.repositories,
+                  .survey = survey_,
+                  .links = network_.links}),
       orders_(local_.meta, base_.env.clock),
       release_({.clock = base_.env.clock,
                 .registry = base_.registry,
@@ -161,6 +169,8 @@ void ClusterServices::RegisterCalls() {
 void ClusterServices::AddTasks() {
   using namespace std::chrono_literals;
   const PeriodicTasks::Schedule round{.period = base_.options.sync_interval};
+  const PeriodicTasks::Schedule soon{.period =
+                                         std::min<std::chrono::nanoseconds>(round.period, 1s)};
   watching_.Add("end_if_disk_hangs", {DiskStallDetector::kPeriod}, [this] { EndIfDiskHangs(); });
   watching_.Add("ask_health", {10 * DiskStallDetector::kPeriod}, [this] { health_.AskOthers(); });
 
@@ -181,7 +191,8 @@ void ClusterServices::AddTasks() {
   making_room_.Add("close_surplus", {500ms}, [this] { hibernation_.MakeRoom(); });
   announcing_.Add("announce", {.period = round.period, .first = 0ms},
                   [this] { return Announce(); });
-  repairing_.Add("repair_replicas", round, [this] { return repair_.Poll(); });
+  repairing_.Add("repair_replicas", soon, [this] { return repair_.Poll(); });
+  repairing_.Add("drop_set_aside", round, [this] { set_aside_.Poll(); });
 
   tending_.Add("learn_of_recovery", round, [this] { base_.recovery.Poll(); });
   tending_.Add("expire_checkpoints", round, [this] { checkpoints_.Expire(); });

@@ -31,6 +31,7 @@
 #include "cluster/replication/replica_provisioner.h"
 #include "cluster/replication/replica_repair.h"
 #include "cluster/replication/scrubber.h"
+#include "cluster/replication/set_aside_replicas.h"
 #include "cluster/repositories/group_deletion.h"
 #include "cluster/repositories/replica_locator.h"
 
@@ -123,6 +124,7 @@ class ClusterServices {
   NodeCapacity capacity_;
   ReplicaSizes sizes_;
   ReplicaRepair repair_;
+  SetAsideReplicas set_aside_;
   ManualMoves orders_;
   ReplicaRelease release_;
   Placement placement_;

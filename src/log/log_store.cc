@@ -83,6 +83,21 @@ Status LogStore::Install(PartitionId partition, const Identity& identity,
   return Create(partition, identity, hard_state, start, conf_state);
 }
 
+Status LogStore::CopyEntries(PartitionId from, PartitionId to, Lsn lo, Lsn hi) {
+  constexpr std::size_t kBatchBytes = 8 << 20;
+  while (lo < hi) {
+    kv::WriteBatch batch;
+    for (const consensus::Entry& entry : QUORATE_TRY(Read(from, lo, hi, kBatchBytes))) {
+      std::string key = EntryKey(to, entry.lsn);
+      std::string value = internal::EncodeEntry(key, entry);
+      batch.Put(Family::kLog, std::move(key), std::move(value));
+      lo = entry.lsn.Next();
+    }
+    QUORATE_TRY(writer_->WriteNow(to, std::move(batch), /*drop_queued=*/false));
+  }
+  return Ok();
+}
+
 Status LogStore::Create(PartitionId partition, const Identity& identity,
                         const consensus::HardState& hard_state, Position start,
                         const std::string& conf_state) {

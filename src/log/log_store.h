@@ -131,6 +131,10 @@ class LogStore {
                  const consensus::HardState& hard_state, Position start,
                  const std::string& conf_state);
 
+  // Appends the entries [lo, hi) of the replica `from` to the log of `to`, which ends before `lo`. Neither is open.
+  // Synced. Blocks. Errors as Read()'s.
+  Status CopyEntries(PartitionId from, PartitionId to, Lsn lo, Lsn hi);
+
   using EntryVisitor = std::function<Status(const consensus::Entry& entry)>;
 
   // Returns the stored state of `partition`. Blocks. Reads and checks the entries that `state` does

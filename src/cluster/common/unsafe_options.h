@@ -26,6 +26,8 @@ struct UnsafeOptions {
   bool begin_alone = false;            // A new group counts only on the nodes that run.
   bool show_unfinished_forks = false;  // The record of a fork does not name its origin.
   bool delete_without_entry = false;   // Only the directory knows of a deletion.
+  bool close_during_repair =
+      false;  // A damaged replica with an intact log stops voting during its copy.
 #endif
 };
 

@@ -225,6 +225,12 @@ std::optional<CatalogRecord> Catalog::Find(const std::string& name) const {
   return found == records_.end() ? std::nullopt : std::optional(found->second);
 }
 
+std::optional<CatalogRecord> Catalog::Find(PartitionId partition) const {
+  const MutexLock lock(mutex_);
+  const auto found = names_.find(partition);
+  return found == names_.end() ? std::nullopt : std::optional(records_.at(found->second));
+}
+
 std::optional<std::string> Catalog::FindName(PartitionId partition) const {
   const MutexLock lock(mutex_);
   const auto found = names_.find(partition);

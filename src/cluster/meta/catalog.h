@@ -79,6 +79,7 @@ class Catalog {
   Status Load(txn::TransactionManager& meta);
 
   std::optional<CatalogRecord> Find(const std::string& name) const;
+  std::optional<CatalogRecord> Find(PartitionId partition) const;
   // The name that leads to a partition.
   std::optional<std::string> FindName(PartitionId partition) const;
   // In the order of names.

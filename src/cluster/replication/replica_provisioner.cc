@@ -11,6 +11,7 @@
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/partition_calls.h"
+#include "cluster/repositories/open_repository.h"
 #include "cluster/rpc/calls.h"
 #include "consensus/conf_state.h"
 
@@ -21,6 +22,7 @@ constexpr int kOpeningsMax = 2;
 constexpr int kCopiesMax = 2;
 constexpr std::chrono::seconds kNoticeTimeout(10);
 constexpr std::chrono::seconds kPauseAfterDamage(10);
+constexpr std::size_t kPieceBytes = 1 << 20;
 
 }  // namespace
 
@@ -74,9 +76,7 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
   const PartitionId partition = message.partition;
   const ReplicaId replica = message.to;
   const ReplicaId from = message.from;
-  const std::optional<std::string> name = deps_.catalog.FindName(partition);
-  const std::optional<CatalogRecord> record =
-      name ? deps_.catalog.Find(*name) : std::optional<CatalogRecord>();
+  const std::optional<CatalogRecord> record = deps_.catalog.Find(partition);
   // This node's copy of the directory may be behind; or the repository was deleted, and the sender
   // does not know it yet.
   if (!record || record->state == CatalogRecord::State::kDeleting) {
@@ -157,22 +157,60 @@ void ReplicaProvisioner::Behind(PartitionId partition, ReplicaId leader) {
         });
 }
 
-// What it had acknowledged must be in the copy, so it is closed before the leader is asked.
-void ReplicaProvisioner::Damaged(PartitionId partition, ReplicaId leader) {
-  Start(partition, {.by = NodeOf(leader), .urgent = true},
-        [this, partition, leader]() -> std::function<void()> {
-          const Result<log::Member> stored =
-              deps_.stores->logs->FindMember(deps_.records.StoredAs(partition));
+void ReplicaProvisioner::Damaged(PartitionId partition, ReplicaId source) {
+  Start(partition, {.by = NodeOf(source), .urgent = true},
+        [this, partition, source]() -> std::function<void()> {
+          const PartitionId number = deps_.records.StoredAs(partition);
+          const Result<log::Member> stored = deps_.stores->logs->FindMember(number);
           if (!stored) {
             return nullptr;
           }
-          return [this, partition, replica = stored->identity.replica, leader] {
+          return [this, partition, number, replica = stored->identity.replica, source] {
+            const Old old = HasIntactLog(number) ? Old::kDamaged : Old::kLost;
+            // What a lost log had acknowledged must be in the copy, so it is closed before the leader is asked.
             const Error why(Code::kCorruption, "the replica is damaged, and is being replaced");
-            if (deps_.repositories.KeepClosed(partition, why)) {
-              CopyAndInstall(partition, replica, NodeOf(leader), Old::kDamaged);
+            if (old == Old::kDamaged || deps_.repositories.KeepClosed(partition, why)) {
+              CopyAndInstall(partition, replica, NodeOf(source), old);
             }
           };
         });
+}
+
+bool ReplicaProvisioner::HasIntactLog(PartitionId number) const {
+  const Result<txn::Snapshot> state = txn::Snapshot::Take(number, *deps_.stores->store);
+  const Result<log::StoredLog> stored = deps_.stores->logs->Load(number);
+  return state && stored &&
+         deps_.stores->logs->CheckContinues(number, *stored, state->position()) &&
+         !QUORATE_PLANTED(mistakes, close_during_repair);
+}
+
+bool ReplicaProvisioner::IsBusy(PartitionId partition) const {
+  const MutexLock lock(mutex_);
+  const auto pause = paused_until_.find(partition);
+  return busy_.contains(partition) ||
+         (pause != paused_until_.end() && pause->second > deps_.env.clock.Monotonic());
+}
+
+// Both stores are closed. The packs are checked on the way.
+Status ReplicaProvisioner::CarryPacks(PartitionId before, PartitionId number,
+                                      const std::vector<git::NamedPack>& packs) {
+  const std::optional<CatalogRecord> record = deps_.catalog.Find(LocalRecords::PartitionOf(number));
+  if (!record) {
+    return internal::WasDeleted();
+  }
+  const NodeEnv& env = deps_.env;
+  const auto open = [&](PartitionId which) {
+    return git::ObjectStore::Open(deps_.data.partition(which), record->format, env.files,
+                                  env.children, env.random, {});
+  };
+  const std::unique_ptr<git::ObjectStore> from = QUORATE_TRY(open(before));
+  const std::unique_ptr<git::ObjectStore> to = QUORATE_TRY(open(number));
+  for (const git::NamedPack& pack : packs) {
+    QUORATE_TRY(to->CopySidePack(pack, [&](git::PackPart part, std::uint64_t offset) {
+      return from->ReadSidePack(pack.digest, part, offset, kPieceBytes);
+    }));
+  }
+  return Ok();
 }
 
 // Data under the partition's own id means that nothing was there before.
@@ -198,16 +236,23 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
     return;
   }
   const std::optional<std::string> name = deps_.catalog.FindName(partition);
+  if (const std::shared_ptr<Partition> open = deps_.registry.Find(partition);
+      open != nullptr && old != Old::kSound) {
+    static_cast<void>(open->FlushObjects());  // A person may need what is set aside.
+  }
   std::promise<Status> replaced;
   if (name) {
     deps_.repositories.Replace(
         partition,
         [&] {
-          return Replace({.partition = partition,
-                          .number = number,
-                          .replica = replica,
-                          .state = *copied,
-                          .damaged = old == Old::kDamaged});
+          return Replace(
+              {.partition = partition,
+               .number = number,
+               .replica = replica,
+               .state = *copied,
+               .old = old,
+               .carry_packs = std::bind_front(&ReplicaProvisioner::CarryPacks, this,
+                                              deps_.records.StoredAs(partition), number)});
         },
         [&replaced](Status status) { replaced.set_value(std::move(status)); });
   } else {
@@ -217,7 +262,7 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
   const auto took = deps_.env.clock.Monotonic() - begun;
   if (installed) {
     deps_.lagging.NoteCopied(partition);
-    if (old == Old::kDamaged) {
+    if (old != Old::kSound) {
       deps_.events.Add("replaced its damaged replica of " + *name + " by a copy");
     }
     deps_.env.logger.Info(
@@ -230,6 +275,9 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
   } else {
     deps_.env.logger.Warn("copy not used", {{"partition", partition.value},
                                             {"reason", installed.error().ToString()}});
+    if (old != Old::kSound) {
+      Pause(partition);
+    }
     static_cast<void>(deps_.repositories.DestroyData(number));
   }
 }
@@ -275,15 +323,13 @@ Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, PartitionId 
     transfers_.insert_or_assign(partition,
                                 TransferDescription{.partition = partition, .from = from});
   }
-  const std::optional<std::string> name = deps_.catalog.FindName(partition);
-  const std::optional<CatalogRecord> record =
-      name ? deps_.catalog.Find(*name) : std::optional<CatalogRecord>();
+  const std::optional<CatalogRecord> record = deps_.catalog.Find(partition);
   if (!record) {
     return Error(Code::kNotFound, "the repository was deleted");
   }
   // What is open has all objects that its log named.
   std::shared_ptr<Partition> open = deps_.registry.Find(partition);
-  if (open != nullptr && (old == Old::kDamaged || open->transactions().status().fenced)) {
+  if (open != nullptr && (old != Old::kSound || open->transactions().status().fenced)) {
     open = nullptr;
   }
   Result<CopiedState> copied =
@@ -292,7 +338,7 @@ Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, PartitionId 
                  .from = from,
                  .format = record->format,
                  .old = std::move(open),
-                 .complete = old == Old::kDamaged,
+                 .complete = old == Old::kLost,
                  .cancelled = [this, partition,
                                from] { return stopping_ || HasBetterSource(partition, from); },
                  .on_progress =
@@ -355,7 +401,8 @@ Status ReplicaProvisioner::CheckRoom(PartitionId partition) {
 Status ReplicaProvisioner::Replace(const ReplicaSwitch& change) {
   const PartitionId before = deps_.records.StoredAs(change.partition);
   QUORATE_TRY(SwitchReplica(change, *deps_.stores->logs, deps_.records, deps_.env.random));
-  if (before != change.number && !change.damaged) {
+  if (before != change.number && change.old == Old::kSound) {
+    // Deleting is safe: the copy was checked, and has every entry that the old replica had committed or acknowledged.
     // The next start removes what is left over.
     static_cast<void>(deps_.repositories.DestroyData(before));
   }

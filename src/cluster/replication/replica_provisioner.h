@@ -69,8 +69,10 @@ class ReplicaProvisioner {
   void Wanted(raft::Message message);
   // The open replica lacks entries that `leader` has dropped.
   void Behind(PartitionId partition, ReplicaId leader);
-  // The replica is damaged: closes it, and copies the state of `leader`.
-  void Damaged(PartitionId partition, ReplicaId leader);
+  // The replica is damaged: copies the state of `source`. If its log is damaged, too, that must be the leader.
+  void Damaged(PartitionId partition, ReplicaId source);
+  // Whether a replica is being opened or copied, or waits for another attempt.
+  bool IsBusy(PartitionId partition) const;
   // This node is one of the first members of a new group, which its directory has.
   // Blocks for a synced write; `done` runs when the replica is open.
   void Bootstrap(const CatalogRecord& record, Callback<Status> done);
@@ -81,7 +83,7 @@ class ReplicaProvisioner {
   void Stop();
 
  private:
-  enum class Old : std::uint8_t { kSound, kDamaged };
+  using Old = OldReplica;
   struct Request {
     NodeId by;
     bool urgent = false;  // The replica exists, so its group may count on it.
@@ -103,6 +105,9 @@ class ReplicaProvisioner {
   void KeepPace(std::size_t bytes);
   Status CheckRoom(PartitionId partition);
   Status Replace(const ReplicaSwitch& change);
+  Status CarryPacks(PartitionId before, PartitionId number,
+                    const std::vector<git::NamedPack>& packs);
+  bool HasIntactLog(PartitionId number) const;
   PartitionId NumberForCopy(PartitionId partition) const;
 
   const Deps deps_;

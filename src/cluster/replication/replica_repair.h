@@ -3,11 +3,11 @@
 // A replica is damaged when it stopped serving because its data cannot be read or does not fit together.
 // The others of its group go on without it, and this node asks them how they are:
 //
-//   one of them leads, and none is damaged ──► copy its state, and set the damaged data aside
+//   one of them serves, and none is damaged ──► copy its state, and set the damaged data aside
 //   another one is damaged at the same entry ──► replace nothing: the entry may be the cause
 //   another one is damaged elsewhere ──► the lower replica goes first
 //
-// The damaged data is deleted when all replicas of the group serve again. One replica at a time.
+// SetAsideReplicas decides when the damaged data is deleted.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,6 @@
 #include "cluster/common/node_env.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
-#include "cluster/partition/group_survey.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/replication/replica_provisioner.h"
 #include "cluster/repositories/repositories.h"
@@ -31,6 +30,10 @@
 #include "peer/links.h"
 
 namespace quorate::cluster {
+
+// How the replica on another node is. Nothing: it cannot be asked now. One that sleeps wakes, for the next time. Blocks.
+std::optional<internal::DescribeReplicaResponse> AskForState(peer::Links& links, NodeId node,
+                                                             PartitionId partition);
 
 class ReplicaRepair {
  public:
@@ -43,7 +46,7 @@ class ReplicaRepair {
     Catalog& catalog;
     Repositories& repositories;
     ReplicaProvisioner& keeper;
-    const GroupSurvey& survey;
+
     peer::Links& links;
   };
 
@@ -52,7 +55,7 @@ class ReplicaRepair {
   ReplicaRepair(const ReplicaRepair&) = delete;
   ReplicaRepair& operator=(const ReplicaRepair&) = delete;
 
-  // Looks for damaged replicas, and for data that was set aside. To be called now and then, one call at
+  // Looks for damaged replicas. To be called now and then, one call at
   // a time. Blocks on other nodes.
   Status Poll();
 
@@ -61,25 +64,11 @@ class ReplicaRepair {
 
  private:
   Result<std::string> Describe(const std::string& request);
-  struct Member {
-    ReplicaId replica;
-    std::optional<internal::DescribeReplicaResponse> answer;  // Nothing: it cannot be asked now.
-  };
-
-  Result<std::vector<Member>> AskOthers(PartitionId partition, PartitionId number);
-  // Opens the replica if it sleeps, for the next time.
-  std::optional<internal::DescribeReplicaResponse> Ask(NodeId node, PartitionId partition) const;
-  Result<bool> Repair(const std::string& name, PartitionId partition);
-  Result<bool> IsWhole(PartitionId partition, const log::Member& set_aside);
-  bool IsWholeElsewhere(PartitionId partition, std::size_t voters);
-  void DropSetAside();
+  Status Repair(const std::string& name, PartitionId partition);
   Result<Lsn> AppliedAt(PartitionId partition) const;
-  NodeId self() const { return deps_.records.identity()->node; }
-
   const Deps deps_;
   // Used by Poll().
   std::set<PartitionId> reported_;  // Those that need a person.
-  std::optional<Groups> groups_;    // Asked for once in each round, if at all.
 };
 
 }  // namespace quorate::cluster

@@ -1,27 +1,50 @@
 #include "cluster/replication/replica_switch.h"
 
+#include <algorithm>
+
 #include "base/fault_point.h"
 #include "cluster/common/unsafe_options.h"
+#include "txn/entry_packs.h"
 
 namespace quorate::cluster {
 namespace {
 
-// If the log agrees with the checkpoint and goes on after it, the group may count on those entries, so a
-// late copy must not take their place.
-Status CheckLosesNothing(const ReplicaSwitch& change, PartitionId before,
+// Returns the last entry that the new replica takes over from the old one. If the old log agrees with the checkpoint and
+// goes on after it, the group may count on those entries.
+Result<Lsn> FindLastKept(const ReplicaSwitch& change, PartitionId before,
                          const log::StoredReplica& old, const log::LogStore& logs) {
   const Position copied = change.state.position;
-  if (change.damaged) {
-    return old.hard_state.commit <= copied.lsn
-               ? Ok()
-               : Status(Error(Code::kConflict, "the copy is older than the damaged replica"));
+  const Error too_old(Code::kConflict, "the replica has newer entries than the copy");
+  if (old.hard_state.commit > copied.lsn && change.old != OldReplica::kDamaged) {
+    return too_old;
   }
-  const Result<Term> ours = logs.TermAt(before, copied.lsn);
-  if (old.hard_state.commit >= copied.lsn ||
-      (ours && *ours == copied.term && old.last > copied.lsn)) {
-    return Error(Code::kConflict, "the replica has newer entries than the copy");
+  if (change.old == OldReplica::kLost || old.last < copied.lsn) {
+    return copied.lsn;
   }
-  return Ok();
+  if (QUORATE_TRY(logs.TermAt(before, copied.lsn)) == copied.term) {
+    return old.last;
+  }
+  // Its entries from there on were never committed. Otherwise the two histories differ, and the old one is set aside.
+  return old.hard_state.commit < copied.lsn || change.old == OldReplica::kDamaged
+             ? Result<Lsn>(copied.lsn)
+             : too_old;
+}
+
+Status CarryEntries(const ReplicaSwitch& change, PartitionId before, Lsn last,
+                    log::LogStore& logs) {
+  Lsn lsn = change.state.position.lsn;
+  std::vector<git::NamedPack> packs;
+  QUORATE_TRY(
+      logs.ForEachSize(before, lsn.Next(), last.Next(), [&](std::size_t, std::string_view data) {
+        lsn = lsn.Next();
+        for (const Sha256Digest& digest : txn::SidePacksOfEntry(data)) {
+          packs.push_back({.digest = digest, .entry = lsn});
+        }
+      }));
+  if (!packs.empty()) {
+    QUORATE_TRY(change.carry_packs(packs));
+  }
+  return logs.CopyEntries(before, change.number, change.state.position.lsn.Next(), last.Next());
 }
 
 }  // namespace
@@ -32,11 +55,14 @@ Status SwitchReplica(const ReplicaSwitch& change, log::LogStore& logs, LocalReco
   const PartitionId before = records.StoredAs(change.partition);
   consensus::HardState hard{.term = copied.term, .vote = {}, .commit = copied.lsn};
   const Result<log::StoredReplica> old = logs.FindReplica(before);
-  if (!old && change.damaged) {
+  const bool damaged = change.old != OldReplica::kSound;
+  if (!old && damaged) {
     return old.error();  // It may have voted, and must not vote again.
   }
+  Lsn last = copied.lsn;
   if (old && before != change.number && !QUORATE_PLANTED(mistakes, install_old_copies)) {
-    QUORATE_TRY(CheckLosesNothing(change, before, *old, logs));
+    last = QUORATE_TRY(FindLastKept(change, before, *old, logs));
+    hard.commit = std::clamp(old->hard_state.commit, copied.lsn, last);
     if (old->hard_state.term >= hard.term) {
       hard.term = old->hard_state.term;
       hard.vote = old->hard_state.vote;
@@ -44,13 +70,15 @@ Status SwitchReplica(const ReplicaSwitch& change, log::LogStore& logs, LocalReco
   }
   QUORATE_TRY(logs.Install(change.number, {.replica = change.replica, .incarnation = random.Next()},
                            hard, copied, change.state.conf_state));
+  if (last > copied.lsn) {
+    QUORATE_TRY(CarryEntries(change, before, last, logs));
+  }
   QUORATE_FAULT("cluster.copy_before_switch");
   if (before == change.number) {
     return Ok();
   }
-  QUORATE_TRY(
-      records.Switch(change.partition, change.number,
-                     change.damaged ? LocalRecords::Old::kSetAside : LocalRecords::Old::kUnused));
+  QUORATE_TRY(records.Switch(change.partition, change.number,
+                             damaged ? LocalRecords::Old::kSetAside : LocalRecords::Old::kUnused));
   QUORATE_FAULT("cluster.copy_after_switch");
   return Ok();
 }

@@ -1,26 +1,40 @@
 // Puts a copy of a partition's state (checkpoint_copy.h) in the place of this node's replica.
 #pragma once
 
+#include <cstdint>
+#include <functional>
+#include <vector>
+
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/replication/checkpoint_copy.h"
 #include "env/random.h"
 #include "log/log_store.h"
+#include "objects/object_store.h"
 
 namespace quorate::cluster {
+
+// What is wrong with the replica that a copy replaces. Unless it is sound, its data is set aside.
+enum class OldReplica : std::uint8_t {
+  kSound,    // It only lacks something, or does not exist.
+  kDamaged,  // Its state or its objects. Its log is intact, so it goes on voting during the copy.
+  // Its log, too. It is closed before the copy begins, and the copy has every entry that it can have acknowledged
+  // (OpenCheckpointRequest::complete).
+  kLost,
+};
 
 struct ReplicaSwitch {
   PartitionId partition;
   PartitionId number;  // Of the copy.
   ReplicaId replica;
   CopiedState state{};
-  // The replica is damaged. Its data stays until LocalRecords::DropSetAside(). REQUIRES: the copy has
-  // every entry that the replica can have acknowledged (OpenCheckpointRequest::complete).
-  bool damaged = false;
+  OldReplica old = OldReplica::kSound;
+  // Gives the copy the packs beside the log that its kept entries name.
+  std::function<Status(const std::vector<git::NamedPack>&)> carry_packs{};
 };
 
-// The replica keeps its vote and its term. REQUIRES: it is closed. Durable when it returns; after a
+// The replica keeps its vote, its term, and its entries after the copy. REQUIRES: it is closed. Durable when it returns; after a
 // crash before that, the old replica is in use. Blocks.
 //   kConflict   the replica has entries that the group may count on, and the copy lacks them
 Status SwitchReplica(const ReplicaSwitch& change, log::LogStore& logs, LocalRecords& records,

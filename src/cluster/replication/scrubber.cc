@@ -47,10 +47,8 @@ void Scrubber::Register(RpcServer& rpc) {
 
 std::optional<git::ObjectFormat> Scrubber::FindFormat(PartitionId number) const {
   const PartitionId partition = LocalRecords::PartitionOf(number);
-  const std::optional<std::string> name = deps_.catalog.FindName(partition);
-  const std::optional<CatalogRecord> record = name ? deps_.catalog.Find(*name) : std::nullopt;
-  const bool in_use =
-      record && record->partition == partition && deps_.records.StoredAs(partition) == number;
+  const std::optional<CatalogRecord> record = deps_.catalog.Find(partition);
+  const bool in_use = record && deps_.records.StoredAs(partition) == number;
   return in_use ? std::optional(record->format) : std::nullopt;
 }
 

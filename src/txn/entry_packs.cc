@@ -78,4 +78,17 @@ std::uint64_t SideBytesOfEntry(std::string_view data) {
   return bytes;
 }
 
+std::optional<EntryOrigin> OriginOfEntry(std::string_view data) {
+  std::optional<EntryOrigin> found;
+  ForEachMessage(data, proto::LogEntry::kOperationsFieldNumber, [&](std::string_view operation) {
+    ForEachMessage(operation, proto::Operation::kOriginFieldNumber, [&](std::string_view bytes) {
+      if (proto::ObjectOrigin origin;
+          origin.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+        found = {.partition = PartitionId{origin.partition()}, .lsn = Lsn{origin.lsn()}};
+      }
+    });
+  });
+  return found;
+}
+
 }  // namespace quorate::txn

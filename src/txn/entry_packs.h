@@ -3,10 +3,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
 #include "base/digest.h"
+#include "base/ids.h"
 
 namespace quorate::txn {
 
@@ -15,5 +17,12 @@ namespace quorate::txn {
 std::vector<Sha256Digest> SidePacksOfEntry(std::string_view data);
 // The size of these packs together.
 std::uint64_t SideBytesOfEntry(std::string_view data);
+
+// The objects with which a fork begins. A replica must have them, too, before it acknowledges the entry.
+struct EntryOrigin {
+  PartitionId partition;
+  Lsn lsn;
+};
+std::optional<EntryOrigin> OriginOfEntry(std::string_view data);
 
 }  // namespace quorate::txn

@@ -28,6 +28,7 @@ struct UnsafeOptions {
   bool delete_without_entry = false;   // Only the directory knows of a deletion.
   bool close_during_repair =
       false;  // A damaged replica with an intact log stops voting during its copy.
+  bool store_missed_forks = false;  // A replica stores the entry of a fork whose objects it lacks.
 #endif
 };
 

@@ -66,8 +66,8 @@ struct PartitionOptions {
   Lsn installed{};               // TransactionManagerDeps::objects_installed
   peer::Links* links = nullptr;  // To the nodes of other members. Null: the group never has any.
   std::function<std::uint64_t()> durable{};  // RollbackDetector::durable(). Set if there are links.
-  // This replica lacks entries that `leader` has dropped: it must copy the state from there. Runs on
-  // the core strand.
+  // This replica lacks entries that `leader` has dropped: it must copy the state from there. Any
+  // thread; must not block.
   std::function<void(PartitionId id, ReplicaId leader)> on_behind{};
   PartitionRegistry* registry = nullptr;  // Has it while it runs. May be null.
   // txn::TransactionManagerDeps::on_key

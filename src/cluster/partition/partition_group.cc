@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/partition_calls.h"
 #include "cluster/rpc/calls.h"
@@ -24,18 +25,27 @@ constexpr int kCampaigns = 3;  // Then elections are slow here, and timeouts dis
 constexpr std::chrono::hours kPushTakesAtMost(1);
 constexpr std::chrono::seconds kPauseAfterDamage(10);
 
-// Those of entries that are not applied. The packs of others may have been joined since.
-std::vector<git::NamedPack> SidePacksOf(const raft::Message& message, Lsn applied) {
+// What entries need and do not contain.
+struct Needs {
   std::vector<git::NamedPack> packs;
-  consensus::VisitEntries(message.bytes, [&packs, applied](Lsn lsn, std::string_view data) {
+  std::optional<txn::EntryOrigin> origin;
+};
+
+// Of the entries that are not applied. The packs of others may have been joined since.
+Needs NeedsOf(const raft::Message& message, Lsn applied) {
+  Needs needs;
+  consensus::VisitEntries(message.bytes, [&needs, applied](Lsn lsn, std::string_view data) {
     if (lsn <= applied) {
       return;
     }
     for (const Sha256Digest& pack : txn::SidePacksOfEntry(data)) {
-      packs.push_back({.digest = pack, .entry = lsn});
+      needs.packs.push_back({.digest = pack, .entry = lsn});
+    }
+    if (!needs.origin) {
+      needs.origin = txn::OriginOfEntry(data);
     }
   });
-  return packs;
+  return needs;
 }
 
 }  // namespace
@@ -47,7 +57,15 @@ void Partition::Step(raft::Message message) {
   heard_at_ = env_.clock.Monotonic();
   const ReplicaId leader = message.from;
   message.partition = stored_as();
-  std::vector<git::NamedPack> packs = SidePacksOf(message, transactions_->status().applied);
+  Needs needs = NeedsOf(message, transactions_->status().applied);
+  // This replica was away when the others linked the objects of a fork. It is behind, not damaged.
+  if (needs.origin && objects_ != nullptr && options_.on_behind &&
+      !objects_->CheckOrigin(needs.origin->partition, needs.origin->lsn) &&
+      !QUORATE_PLANTED(mistakes, store_missed_forks)) {
+    options_.on_behind(options_.id, leader);
+    return;
+  }
+  std::vector<git::NamedPack> packs = std::move(needs.packs);
   auto step = [this, message = std::move(message)] { raft_->Step(message); };
   if (packs.empty() || objects_ == nullptr) {
     PostToGroup(std::move(step));

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/recovery/damaged_log.h"
 #include "kv/rocksdb_store.h"
@@ -237,7 +238,8 @@ Status Node::Impl::StartMeta() {
       {.id = kMetaPartition,
        .stored_as = records_->StoredAs(kMetaPartition),
        .log_mode = options_.log_mode,
-       .transactions = {.log_bytes_kept = kMetaLogFactor * options_.transactions.log_bytes_kept},
+       .transactions = {.log_bytes_kept = kMetaLogFactor * options_.transactions.log_bytes_kept,
+                        .links_entries = [this] { return LinksEntries(); }},
        .links = others_ == nullptr ? nullptr : others_->links(),
        .durable = [this] { return others_->durable(); },
        .on_behind = [this](PartitionId,
@@ -270,7 +272,13 @@ void Node::Impl::StopMeta() {
 txn::TransactionManagerOptions Node::Impl::TransactionOptionsOfRepositories() const {
   txn::TransactionManagerOptions options = options_.transactions;
   options.stores_options_once = [this] { return version_.in_use() >= kVersionOfServiceLayer; };
+  options.links_entries = [this] { return LinksEntries(); };
   return options;
+}
+
+bool Node::Impl::LinksEntries() const {
+  return version_.in_use() >= kVersionOfGroupRecords &&
+         !QUORATE_PLANTED(mistakes, unlinked_entries);
 }
 
 Status Node::Impl::OpenRepositories() {

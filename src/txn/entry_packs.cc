@@ -8,6 +8,7 @@
 #include <limits>
 #include <string>
 
+#include "base/bytes.h"
 #include "proto/log_entry.pb.h"
 
 namespace quorate::txn {
@@ -89,6 +90,14 @@ std::optional<EntryOrigin> OriginOfEntry(std::string_view data) {
     });
   });
   return found;
+}
+
+std::uint64_t HistoryHashOfEntry(std::string_view data) {
+  std::uint64_t hash = 0;
+  ForEachMessage(data, proto::LogEntry::kLinkFieldNumber, [&hash](std::string_view link) {
+    hash = link.size() == 8 + 8 ? ReadBigEndian64(link.substr(8)) : 0;
+  });
+  return hash;
 }
 
 }  // namespace quorate::txn

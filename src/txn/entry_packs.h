@@ -25,4 +25,7 @@ struct EntryOrigin {
 };
 std::optional<EntryOrigin> OriginOfEntry(std::string_view data);
 
+// The hash of the history after this entry. 0: it is not linked.
+std::uint64_t HistoryHashOfEntry(std::string_view data);
+
 }  // namespace quorate::txn

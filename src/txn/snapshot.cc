@@ -335,6 +335,10 @@ Result<Lsn> Snapshot::ObjectsDurable() const {
   return internal::ReadObjectsDurable(partition_, *view_);
 }
 
+Result<std::uint64_t> Snapshot::HistoryHash() const {
+  return internal::ReadHistoryHash(partition_, *view_);
+}
+
 Result<std::uint64_t> Snapshot::CountTransactions() const {
   std::uint64_t count = 0;
   QUORATE_TRY(Walk(*view_, internal::TransactionsPrefix(partition_),

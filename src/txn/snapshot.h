@@ -149,6 +149,8 @@ class Snapshot {
   Lsn TransactionsKnownFrom() const;
   // Up to where the objects of entries survive a power cut.
   Result<Lsn> ObjectsDurable() const;
+  // Replicas at one LSN have the same one, unless their histories differ. 0 before the first linked entry.
+  Result<std::uint64_t> HistoryHash() const;
   // How many ids are remembered; reads them all.
   Result<std::uint64_t> CountTransactions() const;
 

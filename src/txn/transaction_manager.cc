@@ -59,8 +59,8 @@ Status TransactionManager::Open() {
   const Position applied = recovered->applied;
   applied_->Reset(applied);
   status_->SetObjectsDurable(recovered->objects_durable);
-  sequencer_ = std::make_unique<internal::Sequencer>(deps_, options_, *status_, *applied_,
-                                                     std::move(recovered->window));
+  sequencer_ = std::make_unique<internal::Sequencer>(
+      deps_, options_, *status_, *applied_, std::move(recovered->window), recovered->history_hash);
   apply_ = std::make_shared<internal::ApplyQueue>(
       deps_.strand, deps_.storage,
       std::make_shared<internal::Applier>(deps_.partition, deps_.store, deps_.states, deps_.packs,

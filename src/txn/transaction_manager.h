@@ -70,6 +70,8 @@ struct TransactionManagerOptions {
   // Whether every replica knows entries of format 2, whose push options the history has once. Once true,
   // it stays true. Runs on the partition's strand; must be quick. Empty: false.
   std::function<bool()> stores_options_once{};
+  // The same for entries that are linked by a running hash. After the first one, all are.
+  std::function<bool()> links_entries{};
   internal::UnsafeOptions testing{};
 };
 

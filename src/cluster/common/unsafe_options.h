@@ -29,6 +29,7 @@ struct UnsafeOptions {
   bool close_during_repair =
       false;  // A damaged replica with an intact log stops voting during its copy.
   bool store_missed_forks = false;  // A replica stores the entry of a fork whose objects it lacks.
+  bool unlinked_entries = false;    // Replicas do not notice that their histories differ.
 #endif
 };
 

@@ -113,6 +113,7 @@ class Node::Impl {
   Status OpenRepositories();
   void UseVersion(std::uint32_t version);
   txn::TransactionManagerOptions TransactionOptionsOfRepositories() const;
+  bool LinksEntries() const;
   bool MayRemove() const;
   void StartTasks();
   void UpdateAllMetrics();

@@ -13,12 +13,13 @@ struct Protection {
   std::string_view what;
 };
 
-constexpr std::array<Protection, 5> kProtections = {{
+constexpr std::array<Protection, 6> kProtections = {{
     {kVersionOfServiceLayer, "webhooks have an owner"},
     {kVersionOfServiceLayer, "a webhook's position within a push is stored"},
     {kVersionOfServiceLayer, "push options are stored once per push"},
     {kVersionOfGroupRecords, "a fork is whole or absent"},
     {kVersionOfGroupRecords, "a deletion is an entry of the repository's group"},
+    {kVersionOfGroupRecords, "replicas compare their histories"},
 }};
 
 }  // namespace

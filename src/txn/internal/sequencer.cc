@@ -7,8 +7,10 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/digest.h"
 #include "base/fault_point.h"
 #include "base/planted.h"
+#include "txn/entry_packs.h"
 #include "txn/internal/formats/entry_codec.h"
 #include "txn/internal/formats/state_codec.h"
 #include "txn/internal/verification/window_keys.h"
@@ -84,7 +86,7 @@ struct Sequencer::Instruments {
 
 Sequencer::Sequencer(const TransactionManagerDeps& deps, const TransactionManagerOptions& options,
                      SharedStatus& status, const AppliedPosition& applied,
-                     std::unique_ptr<ConflictWindow> window)
+                     std::unique_ptr<ConflictWindow> window, std::uint64_t history_hash)
     : deps_(deps),
       options_(options),
       strand_(deps.strand),
@@ -93,6 +95,7 @@ Sequencer::Sequencer(const TransactionManagerDeps& deps, const TransactionManage
       instruments_(std::make_unique<Instruments>(deps.metrics)),
       window_(std::move(window)),
       committed_(applied.lsn()),
+      committed_hash_(history_hash),
       answers_(deps, options.aborts_kept_max),
       proposals_(deps, answers_, options.testing),
       unchanged_(deps.log, answers_.CountUnchanged()) {
@@ -319,6 +322,7 @@ LogRecord Sequencer::MakeRecord(Transaction::State& transaction, Verdict& verdic
   record.push_options = transaction.options.push_options;
   record.options_once = !record.push_options.empty() && options_.stores_options_once &&
                         options_.stores_options_once();
+  record.link = LinkOf(record);
   record.changes = std::move(verdict.changes);
   for (std::size_t i = 0; i < verdict.packs.size(); ++i) {
     if (verdict.packs[i]) {
@@ -330,6 +334,18 @@ LogRecord Sequencer::MakeRecord(Transaction::State& transaction, Verdict& verdic
   return record;
 }
 
+// Id and time tell an entry from all others. Behind the term fence, every entry is committed or pending.
+HistoryLink Sequencer::LinkOf(const LogRecord& record) const {
+  const std::uint64_t before = proposals_.any_pending() ? appended_hash_ : committed_hash_;
+  if (before == 0 && !(options_.links_entries && options_.links_entries())) {
+    return {};
+  }
+  std::string bytes = record.transaction_id;
+  AppendBigEndian64(bytes, before);
+  AppendBigEndian64(bytes, static_cast<std::uint64_t>(record.time_unix_micros));
+  return {.before = before, .after = ReadBigEndian64(Sha256(bytes).view()) | 1};
+}
+
 bool Sequencer::Append(Waiting commit, Verdict verdict) {
   Transaction::State& transaction = *commit.transaction;
   LogRecord record = MakeRecord(transaction, verdict);
@@ -339,6 +355,7 @@ bool Sequencer::Append(Waiting commit, Verdict verdict) {
   }
   std::vector<ConflictWindow::Write> writes = WindowWrites(record);
   ConflictWindow::EntryInfo info = InfoOf(record, Lsn{0}, 0);
+  const std::uint64_t hash = record.link.after;
   std::string data = EncodeRecord(std::move(record));
   const std::size_t bytes = data.size();
   info.log_bytes = bytes;
@@ -368,6 +385,7 @@ bool Sequencer::Append(Waiting commit, Verdict verdict) {
   instruments_->verify_seconds.Observe(Seconds(now - commit.since));
   // From here on the next transaction is verified against this one, although it may still be lost.
   info.lsn = appended->lsn;
+  appended_hash_ = hash;
   window_->Add(info, writes);
   LocalPacks packs;  // As the entry has them.
   for (std::size_t i = 0; i < verdict.packs.size(); ++i) {
@@ -398,6 +416,11 @@ Result<ApplyItem> Sequencer::Committed(consensus::Entry entry) {
   QUORATE_CHECK(entry.lsn == committed_.Next());
   committed_ = entry.lsn;
   status_.SetCommitted(committed_);
+  if (const std::uint64_t hash =
+          entry.type == consensus::EntryType::kNormal ? HistoryHashOfEntry(entry.data) : 0;
+      hash != 0) {
+    committed_hash_ = hash;
+  }
   ApplyItem item{.entry = std::move(entry),
                  .record = {},
                  .locals = {},

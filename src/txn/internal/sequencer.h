@@ -39,7 +39,7 @@ class Sequencer {
   // All outlive it. `window` has nothing above `applied`.
   Sequencer(const TransactionManagerDeps& deps, const TransactionManagerOptions& options,
             SharedStatus& status, const AppliedPosition& applied,
-            std::unique_ptr<ConflictWindow> window);
+            std::unique_ptr<ConflictWindow> window, std::uint64_t history_hash);
   ~Sequencer();
 
   Sequencer(const Sequencer&) = delete;
@@ -106,6 +106,7 @@ class Sequencer {
   Status CheckAdmission(const Transaction::State& transaction) const QUORATE_REQUIRES(strand_);
   LogRecord MakeRecord(Transaction::State& transaction, Verdict& verdict) const
       QUORATE_REQUIRES(strand_);
+  HistoryLink LinkOf(const LogRecord& record) const QUORATE_REQUIRES(strand_);
   bool Append(Waiting commit, Verdict verdict) QUORATE_REQUIRES(strand_);
   void FinishUnchanged(Waiting commit, Verdict verdict) QUORATE_REQUIRES(strand_);
   void DiscardPacksOf(Transaction::State& transaction) QUORATE_REQUIRES(strand_);
@@ -128,6 +129,9 @@ class Sequencer {
 
   const std::unique_ptr<ConflictWindow> window_ QUORATE_GUARDED_BY(strand_);
   Lsn committed_ QUORATE_GUARDED_BY(strand_);
+  std::uint64_t committed_hash_ QUORATE_GUARDED_BY(strand_);  // Of the history up to there,
+  std::uint64_t appended_hash_ QUORATE_GUARDED_BY(strand_) =
+      0;                                                  // and up to the last pending proposal.
   std::optional<Lsn> no_op_ QUORATE_GUARDED_BY(strand_);  // Set while leading.
   ReplicaId leader_ QUORATE_GUARDED_BY(strand_);          // While following; 0 if unknown.
   std::optional<Error> closed_ QUORATE_GUARDED_BY(strand_);

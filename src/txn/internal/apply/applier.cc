@@ -27,6 +27,19 @@ Error Mismatch(Lsn lsn, std::string_view what) {
                fmt::format("entry {} does not fit the state: {}", lsn.value, what));
 }
 
+// Raft takes entries with the same term and LSN for equal. They are not if a node has forgotten a vote.
+Status FollowLink(const HistoryLink& link, Lsn lsn, StateBatch& state) {
+  if (link.after == 0) {
+    return Ok();
+  }
+  std::string key = HistoryHashKey(state.partition());
+  if (QUORATE_TRY(DecodeHistoryHash(QUORATE_TRY(state.Get(key)))) != link.before) {
+    return Mismatch(lsn, "it continues another history");
+  }
+  state.Set(std::move(key), EncodeHistoryHash(link.after));
+  return Ok();
+}
+
 // Puts one entry's changes into a batch, after checking that they fit.
 class ChangeApplier {
  public:
@@ -259,6 +272,7 @@ Status Applier::StageEntry(ApplyItem& item) {
   if (!item.record) {
     item.record = QUORATE_TRY(DecodeRecord(item.entry.data));
   }
+  QUORATE_TRY(FollowLink(item.record->link, lsn, state_));
   ChangeApplier apply(*item.record, lsn, state_, testing_);
   for (const Change& change : item.record->changes) {
     QUORATE_TRY(std::visit(apply, change));

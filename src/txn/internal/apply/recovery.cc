@@ -138,6 +138,7 @@ Result<Recovered> Recover(const TransactionManagerDeps& deps, const WindowBounds
   Recovered found;
   found.applied = QUORATE_TRY(ReadApplied(deps.partition, deps.store));
   found.objects_durable = QUORATE_TRY(ReadObjectsDurable(deps.partition, deps.store));
+  found.history_hash = QUORATE_TRY(ReadHistoryHash(deps.partition, deps.store));
   if (deps.packs != nullptr) {
     QUORATE_TRY(RedoObjects(deps, found));
   } else {

@@ -16,6 +16,7 @@ namespace quorate::txn::internal {
 struct Recovered {
   Position applied;
   Lsn objects_durable;
+  std::uint64_t history_hash = 0;
   log::StoredLog log;
   std::unique_ptr<ConflictWindow> window;  // With the tail of what is applied.
 };

@@ -7,6 +7,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/bytes.h"
 #include "base/check.h"
 #include "git/ref_name.h"
 #include "git/repository_config.h"
@@ -348,6 +349,10 @@ std::string EncodeRecord(LogRecord record) {
   for (std::string& option : record.push_options) {
     entry.add_push_options(std::move(option));
   }
+  if (record.link.after != 0) {
+    AppendBigEndian64(*entry.mutable_link(), record.link.before);
+    AppendBigEndian64(*entry.mutable_link(), record.link.after);
+  }
   std::string data;
   QUORATE_CHECK(entry.SerializeToString(&data));
   return data;
@@ -366,6 +371,11 @@ Result<LogRecord> DecodeRecord(std::string_view data) {
     return Damaged("a transaction's id has not 16 bytes");
   }
   LogRecord record;
+  if (const std::string_view link = entry.link(); link.size() == 8 + 8) {
+    record.link = {.before = ReadBigEndian64(link), .after = ReadBigEndian64(link.substr(8))};
+  } else if (!link.empty()) {
+    return Damaged("a link has not 16 bytes");
+  }
   record.options_once = entry.format() == kFormatWithOptionsOnce;
   record.transaction_id = std::move(*entry.mutable_transaction_id());
   record.actor = std::move(*entry.mutable_actor());

@@ -85,6 +85,12 @@ Consumer AtEntry(Consumer after, Lsn lsn);
 using Change = std::variant<RefChange, HeadChange, PackAdd, RepositoryCreate, RepositoryDelete,
                             KeyChange, ConfigChange, ConsumerChange, ObjectDrop, ObjectOrigin>;
 
+// The running hash of a partition's history, before and after an entry. It is 0 before the first linked entry.
+struct HistoryLink {
+  std::uint64_t before = 0;
+  std::uint64_t after = 0;  // 0: the entry is not linked.
+};
+
 // Changes take effect in order.
 struct LogRecord {
   std::string transaction_id;  // 16 raw bytes.
@@ -95,6 +101,7 @@ struct LogRecord {
   // Format 2: the history gets the push options once, and not with each event. The entry decides this, so that all
   // replicas store the same.
   bool options_once = false;
+  HistoryLink link{};
 };
 
 }  // namespace quorate::txn::internal

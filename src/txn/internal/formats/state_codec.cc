@@ -437,4 +437,21 @@ Result<std::chrono::microseconds> ReadNewestTime(PartitionId partition, Lsn appl
   return std::chrono::microseconds(newest);
 }
 
+std::string EncodeHistoryHash(std::uint64_t hash) {
+  std::string out(1, kFormat);
+  AppendBigEndian64(out, hash);
+  return out;
+}
+
+Result<std::uint64_t> DecodeHistoryHash(const std::optional<std::string>& bytes) {
+  if (bytes && (bytes->size() != 1 + 8 || bytes->front() != kFormat)) {
+    return Damaged("hash of the history");
+  }
+  return bytes ? ReadBigEndian64(std::string_view(*bytes).substr(1)) : 0;
+}
+
+Result<std::uint64_t> ReadHistoryHash(PartitionId partition, const kv::Reader& reader) {
+  return DecodeHistoryHash(QUORATE_TRY(reader.Get(kv::Family::kState, HistoryHashKey(partition))));
+}
+
 }  // namespace quorate::txn::internal

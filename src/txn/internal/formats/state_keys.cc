@@ -36,6 +36,10 @@ std::string ObjectsDurableKey(PartitionId partition) {
   return KeyOf(partition, 'O');
 }
 
+std::string HistoryHashKey(PartitionId partition) {
+  return KeyOf(partition, 'Z');
+}
+
 std::string RepositoryKey(PartitionId partition, RepositoryId repository) {
   return KeyOf(partition, 'I', repository);
 }

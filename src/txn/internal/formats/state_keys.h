@@ -14,6 +14,7 @@ namespace quorate::txn::internal {
 
 std::string AppliedKey(PartitionId partition);
 std::string ObjectsDurableKey(PartitionId partition);
+std::string HistoryHashKey(PartitionId partition);
 
 std::string RepositoryKey(PartitionId partition, RepositoryId repository);
 

@@ -73,6 +73,7 @@ quorate_module(cluster
     replication/checkpoint_client.h
     replication/checkpoint_copy.h
     replication/checkpoint_source.h
+    replication/history_comparison.h
     replication/rate_limiter.h
     replication/replica_checks.h
     replication/replica_gc.h
@@ -155,6 +156,7 @@ quorate_module(cluster
     replication/checkpoint_client.cc
     replication/checkpoint_copy.cc
     replication/checkpoint_source.cc
+    replication/history_comparison.cc
     replication/replica_checks.cc
     replication/replica_gc.cc
     replication/replica_provisioner.cc

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition_calls.h"
 #include "cluster/placement/first_members.h"
 #include "cluster/rpc/calls.h"
@@ -148,7 +149,7 @@ void ClusterServices::RegisterCalls() {
   const auto add = [&rpc](auto&... parts) { (parts.Register(rpc), ...); };
   add(network_.joiner, base_.recovery, local_.object_tasks, local_.replica_checks, local_.scrubber,
       checkpoints_, health_, survey_, capacity_, repair_, release_, placement_, hibernation_,
-      locator_, gc_, notices_, deletion_);
+      locator_, gc_, notices_, deletion_, comparison_);
   RegisterPartitionCalls(rpc, base_.env, base_.registry);
   rpc.Handle({internal::kVersion}, Pool::kNone,
              [this](const Call&) { return std::to_string(base_.version.own()); });
@@ -191,6 +192,12 @@ void ClusterServices::AddTasks() {
   making_room_.Add("close_surplus", {500ms}, [this] { hibernation_.MakeRoom(); });
   announcing_.Add("announce", {.period = round.period, .first = 0ms},
                   [this] { return Announce(); });
+  repairing_.Add("compare_histories", soon, [this] {
+    if (base_.version.in_use() >= kVersionOfGroupRecords &&
+        !QUORATE_PLANTED(mistakes, unlinked_entries)) {
+      comparison_.Poll();
+    }
+  });
   repairing_.Add("repair_replicas", soon, [this] { return repair_.Poll(); });
   repairing_.Add("drop_set_aside", round, [this] { set_aside_.Poll(); });
 
@@ -311,6 +318,10 @@ ReplicaFindings ClusterServices::Findings() const {
 Status ClusterServices::CheckContact() const {
   if (!network_.links.Peers().empty()) {  // Otherwise clients have no other node to turn to.
     QUORATE_TRY(network_.disk_stalls.Check());
+  }
+  if (local_.meta.status().fenced) {
+    return Error(Code::kUnavailable,
+                 "this node's replica of the directory is fenced; its log says why");
   }
   return contact_.Check();
 }

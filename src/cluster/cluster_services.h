@@ -26,6 +26,7 @@
 #include "cluster/raft_router.h"
 #include "cluster/replication/catalog_notices.h"
 #include "cluster/replication/checkpoint_source.h"
+#include "cluster/replication/history_comparison.h"
 #include "cluster/replication/replica_checks.h"
 #include "cluster/replication/replica_gc.h"
 #include "cluster/replication/replica_provisioner.h"
@@ -134,6 +135,7 @@ class ClusterServices {
   ReplicaGc gc_;
   CatalogNotices notices_;
   GroupDeletion deletion_;
+  HistoryComparison comparison_{*base_.stores->logs, base_.records, base_.registry, network_.links};
   LeaderContact contact_{base_.env.clock};
   const RaftRouter::Helpers helpers_{.provisioner = provisioner_, .lagging = lagging_, .gc = gc_};
 

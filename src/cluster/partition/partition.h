@@ -166,6 +166,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
     consensus::ConfState members;
     Lsn applied;
     Lsn last;
+    Term term;
     std::vector<consensus::PeerProgress> progress;  // Empty unless it leads.
   };
   Group DescribeGroup();

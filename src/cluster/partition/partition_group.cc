@@ -241,6 +241,7 @@ Partition::Group Partition::DescribeGroup() {
                      .members = raft_->conf(),
                      .applied = status.applied,
                      .last = status.last,
+                     .term = status.term,
                      .progress = raft_->Progress()};
       },
       Group());

@@ -47,6 +47,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"check-replica/1", kCheckReplica},
       {"close-checkpoint/1", kCloseCheckpoint},
       {"commit/1", kCommit},
+      {"compare-histories/1", kCompareHistories},
       {"compare-objects/1", kCompareObjects},
       {"count-replicas/1", kCountReplicas},
       {"delete-in-group/1", kDeleteInGroup},

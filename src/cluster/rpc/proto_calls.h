@@ -38,4 +38,7 @@ inline constexpr std::string_view kReleaseReplica = "release-replica/1";
 // To a node that may have a replica: a PartitionRequest. It commits the deletion in the group. Answer: DeleteResponse.
 inline constexpr std::string_view kDeleteInGroup = "delete-in-group/1";
 
+// To the leader of idle groups: a CompareRequest. Answer: CompareResponse.
+inline constexpr std::string_view kCompareHistories = "compare-histories/1";
+
 }  // namespace quorate::cluster::internal

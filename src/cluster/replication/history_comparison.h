@@ -1,0 +1,49 @@
+// HistoryComparison fences replicas of this node whose history differs from that of their leader. That takes a node that
+// has forgotten what it promised, such as one with an old copy of its disk.
+//
+// In a busy group the next entry shows a difference, because it names the hash of the history before it. So only an idle
+// replica asks its leader, and only once.
+//
+// Poll() is for one thread at a time, and blocks on other nodes.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cluster/disk/local_records.h"
+#include "cluster/partition/partition_registry.h"
+#include "cluster/rpc/rpc_server.h"
+#include "log/log_store.h"
+#include "peer/links.h"
+
+namespace quorate::cluster {
+
+class HistoryComparison {
+ public:
+  // All outlive it.
+  HistoryComparison(const log::LogStore& logs, const LocalRecords& records,
+                    const PartitionRegistry& registry, peer::Links& links)
+      : logs_(logs), records_(records), registry_(registry), links_(links) {}
+
+  void Register(RpcServer& rpc);
+
+  void Poll();
+
+ private:
+  struct Seen {
+    Lsn applied;
+    ReplicaId leader;
+    bool compared = false;
+  };
+
+  void Compare(NodeId leader, const std::vector<std::shared_ptr<Partition>>& replicas);
+
+  const log::LogStore& logs_;
+  const LocalRecords& records_;
+  const PartitionRegistry& registry_;
+  peer::Links& links_;
+  std::map<PartitionId, Seen> seen_;  // The followers at the last Poll().
+};
+
+}  // namespace quorate::cluster

@@ -77,6 +77,12 @@ CLI::App& AddClusterCommands(CommandLine& line) {
   drain->add_option("NODE", arguments.node, "Its number.")->required();
   drain->add_flag("--undo", arguments.undo, "Let the node have leaderships and replicas again.");
   AddClusterReplace(line, *cluster, arguments);
+  CLI::App* discard = line.AddClientCommand(
+      *cluster, "discard",
+      "Delete the former replicas that a node keeps because they have pushes which their "
+      "repositories lack.",
+      [&arguments](ApiClient& c) { return ClusterDiscard(c, arguments.node); });
+  discard->add_option("NODE", arguments.node, "Its number.")->required();
   return *cluster;
 }
 

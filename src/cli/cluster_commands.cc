@@ -304,6 +304,12 @@ Status ClusterEndDrain(ApiClient& client, std::uint64_t node) {
   return Ok();
 }
 
+Status ClusterDiscard(ApiClient& client, std::uint64_t node) {
+  const Json answer = QUORATE_TRY(Ask(client, "POST", NodePath(node) + "/discard"));
+  Print("former replicas that node {} deletes: {}\n", node, Text(answer, "replicas"));
+  return Ok();
+}
+
 Status ClusterReplace(ApiClient& client, std::uint64_t node) {
   QUORATE_TRY(client.Request("POST", NodePath(node) + "/replace", ""));
   QUORATE_TRY(WaitUntilEmpty(client, NodePath(node)));

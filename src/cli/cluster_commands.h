@@ -30,6 +30,7 @@ std::string DescribeRemoval(const Json& status, std::uint64_t node);
 // Returns when the node leads nothing, and its replicas are elsewhere if there is room for them.
 Status ClusterDrain(ApiClient& client, std::uint64_t node);
 Status ClusterEndDrain(ApiClient& client, std::uint64_t node);
+Status ClusterDiscard(ApiClient& client, std::uint64_t node);
 // Returns when other nodes have the replicas.
 Status ClusterReplace(ApiClient& client, std::uint64_t node);
 struct OrderedReplica {

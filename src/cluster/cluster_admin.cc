@@ -95,6 +95,18 @@ Status ClusterAdmin::MoveReplica(PartitionId partition, NodeId from, NodeId to) 
                                           partition, {.from = from, .to = to});
 }
 
+Result<std::size_t> ClusterAdmin::DiscardKept(NodeId node) {
+  if (impl_->others() == nullptr) {
+    return StandsAlone();
+  }
+  ClusterServices& services = impl_->others()->services();
+  if (node != impl_->id() &&
+      std::ranges::count(services.ListNodes(), node, &NodeDescription::id) == 0) {
+    return Error(Code::kNotFound, fmt::format("there is no node {}", node.value));
+  }
+  return services.set_aside().Discard(node);
+}
+
 Result<NodeLoad> ClusterAdmin::DescribeLoad(NodeId node) const {
   return impl_->others() == nullptr ? Result<NodeLoad>(StandsAlone())
                                     : impl_->others()->services().placement().DescribeLoad(node);

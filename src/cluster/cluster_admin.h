@@ -44,6 +44,8 @@ class ClusterAdmin {
   // Has one replica move from a node to another one that has none. Ok: it will begin within seconds. Errors as above,
   // and kConflict: it cannot move now; the message says why. Blocks.
   Status MoveReplica(PartitionId partition, NodeId from, NodeId to);
+  // Lets a node delete the former replicas that it keeps for a person. Returns their number. Blocks.
+  Result<std::size_t> DiscardKept(NodeId node);
   // kNotFound: there is no such node. Asks all other nodes. Blocks.
   Result<NodeLoad> DescribeLoad(NodeId node) const;
 

@@ -59,6 +59,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                .links = network_.links}),
       set_aside_({.env = base_.env,
                   .stores = *base_.stores,
+                  .data = base_.data,
                   .records = base_.records,
                   .registry = base_.registry,
                   .catalog = local_.catalog,
@@ -148,8 +149,8 @@ void ClusterServices::RegisterCalls() {
   RpcServer& rpc = network_.rpc;
   const auto add = [&rpc](auto&... parts) { (parts.Register(rpc), ...); };
   add(network_.joiner, base_.recovery, local_.object_tasks, local_.replica_checks, local_.scrubber,
-      checkpoints_, health_, survey_, capacity_, repair_, release_, placement_, hibernation_,
-      locator_, gc_, notices_, deletion_, comparison_);
+      checkpoints_, health_, survey_, capacity_, repair_, set_aside_, release_, placement_,
+      hibernation_, locator_, gc_, notices_, deletion_, comparison_);
   RegisterPartitionCalls(rpc, base_.env, base_.registry);
   rpc.Handle({internal::kVersion}, Pool::kNone,
              [this](const Call&) { return std::to_string(base_.version.own()); });
@@ -199,7 +200,13 @@ void ClusterServices::AddTasks() {
     }
   });
   repairing_.Add("repair_replicas", soon, [this] { return repair_.Poll(); });
-  repairing_.Add("drop_set_aside", round, [this] { set_aside_.Poll(); });
+  repairing_.Add("drop_set_aside", round, [this] {
+    set_aside_.Poll();
+    base_.env.metrics
+        .GetGauge("quorate_replicas_kept",
+                  "Former replicas here with changes that their groups lack.", {})
+        .Set(static_cast<double>(set_aside_.ListKept().size()));
+  });
 
   tending_.Add("learn_of_recovery", round, [this] { base_.recovery.Poll(); });
   tending_.Add("expire_checkpoints", round, [this] { checkpoints_.Expire(); });
@@ -312,6 +319,7 @@ FaultReport ClusterServices::Faults() const {
 ReplicaFindings ClusterServices::Findings() const {
   ReplicaFindings findings;
   local_.scrubber.Describe(findings);
+  findings.kept = set_aside_.ListKept();
   return findings;
 }
 

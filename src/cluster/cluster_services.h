@@ -92,6 +92,7 @@ class ClusterServices {
   ReplicaProvisioner& provisioner() { return provisioner_; }
   CatalogNotices& notices() { return notices_; }
   GroupDeletion& deletion() { return deletion_; }
+  SetAsideReplicas& set_aside() { return set_aside_; }
   const LaggingReplicas& lagging() const { return lagging_; }
   const ManualMoves& orders() const { return orders_; }
 

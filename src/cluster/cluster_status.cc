@@ -140,11 +140,21 @@ std::optional<ReplicaFindings> DecodeFindings(const Result<std::string>& answer)
   for (const std::uint64_t partition : message->damaged()) {
     findings.damaged.push_back(PartitionId{partition});
   }
+  for (const std::uint64_t partition : message->kept()) {
+    findings.kept.push_back(PartitionId{partition});
+  }
   return findings;
 }
 
 void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,
                       std::vector<std::string>& advice) {
+  if (!findings.kept.empty()) {
+    advice.push_back(
+        fmt::format("Node {} keeps a former replica of {} with pushes that the repository lacks. "
+                    "Its log names them: push them again "
+                    "if they are needed, and then run `quorate cluster discard {}`.",
+                    node.value, Name("partition", "partitions", findings.kept), node.value));
+  }
   if (!findings.damaged.empty()) {
     advice.push_back(
         fmt::format("Node {} has damaged objects in {}, and cannot copy them from an intact "
@@ -260,6 +270,9 @@ std::string EncodeFindings(const ReplicaFindings& findings) {
   }
   for (const PartitionId partition : findings.damaged) {
     message.add_damaged(partition.value);
+  }
+  for (const PartitionId partition : findings.kept) {
+    message.add_kept(partition.value);
   }
   return message.SerializeAsString();
 }

@@ -104,6 +104,7 @@ std::span<const Route> Routes() {
     {"POST",   "/api/v1/cluster/nodes/{node}/drain", kManageCluster, kWithoutMajority, &DrainNode, kNoBody, 202},
     {"DELETE", "/api/v1/cluster/nodes/{node}/drain", kManageCluster, kWithoutMajority, &EndDrain, kNoBody, 202},
     {"POST",   "/api/v1/cluster/nodes/{node}/replace", kManageCluster, kWithoutMajority, &ReplaceNode, kNoBody, 202},
+    {"POST",   "/api/v1/cluster/nodes/{node}/discard", kManageCluster, kWithoutMajority, &DiscardKept, kNoBody, 202},
   };
   // clang-format on
   return kRoutes;

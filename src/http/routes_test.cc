@@ -84,7 +84,8 @@ std::map<std::string, Expectation> Expectations() {
   add(Need::kServer, api + "cluster",
       {"GET ", "POST /leader", "POST /move", "POST /finalize", "GET /recovery", "POST /recovery",
        "GET /nodes/{node}", "DELETE /nodes/{node}", "POST /nodes/{node}/keep",
-       "POST /nodes/{node}/drain", "DELETE /nodes/{node}/drain", "POST /nodes/{node}/replace"});
+       "POST /nodes/{node}/discard", "POST /nodes/{node}/drain", "DELETE /nodes/{node}/drain",
+       "POST /nodes/{node}/replace"});
   add(Need::kSocket, api, {"PUT hooks/{event}", "DELETE hooks/{event}"});
   return all;
 }

@@ -61,6 +61,7 @@ struct ReplicaFindings {
   // Every pack was checked since then, in microseconds since 1970. Nothing: not all were checked yet.
   std::optional<std::int64_t> checked{};
   std::vector<PartitionId> damaged{};  // Their objects are damaged, and no copy has replaced them.
+  std::vector<PartitionId> kept{};     // A former replica has changes that its group lacks.
 };
 
 struct NodeDescription {

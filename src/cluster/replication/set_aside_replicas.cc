@@ -1,13 +1,59 @@
 #include "cluster/replication/set_aside_replicas.h"
 
 #include <algorithm>
+#include <chrono>
 
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
 #include "cluster/replication/replica_repair.h"
+#include "cluster/repositories/open_now.h"
+#include "cluster/rpc/proto_calls.h"
+#include "cluster/rpc/wait_for_call.h"
+#include "cluster/rpc/wait_until_current.h"
 #include "consensus/conf_state.h"
+#include "proto/cluster.pb.h"
 
 namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kTimeout(10);
+// A replica is fenced soon after its history has begun to differ, so its newest changes show that.
+constexpr std::size_t kEventsCompared = 10'000;
+constexpr std::size_t kEventsLogged = 100;
+
+Result<proto::FindChangesResponse> FindChanges(Repositories& repositories,
+                                               const proto::FindChangesRequest& request) {
+  const std::shared_ptr<Repository> open =
+      QUORATE_TRY(internal::OpenNow(repositories, PartitionId{request.partition()}));
+  QUORATE_TRY(internal::WaitUntilCurrent(open->transactions(), kTimeout / 2));
+  const txn::Snapshot snapshot = QUORATE_TRY(open->transactions().LocalSnapshot());
+  if (!QUORATE_TRY(snapshot.FindRepository(open->id()))) {
+    return Error(Code::kNotFound, "the repository was deleted");
+  }
+  proto::FindChangesResponse response;
+  for (const proto::FindChangesRequest::Change& change : request.changes()) {
+    const auto events = QUORATE_TRY(snapshot.EventsFrom(open->id(), Lsn{change.lsn()}, 0, 1));
+    if (events.empty() || events.front().transaction_id != change.transaction_id()) {
+      response.add_lacking(change.lsn());
+    }
+  }
+  return response;
+}
+
+}  // namespace
+
+void SetAsideReplicas::Register(RpcServer& rpc) {
+  rpc.HandleProto<proto::FindChangesRequest>(
+      internal::kFindChanges, Pool::kRemote,
+      [this](const auto& request, NodeId) -> Result<std::string> {
+        return QUORATE_TRY(FindChanges(deps_.repositories, request)).SerializeAsString();
+      });
+  rpc.Handle({internal::kDiscardKept}, Pool::kNone, [this](const Call&) {
+    proto::DiscardResponse response;
+    response.set_replicas(DiscardHere());
+    return response.SerializeAsString();
+  });
+}
 
 void SetAsideReplicas::Poll() {
   if (deps_.records.joining_anew()) {
@@ -19,25 +65,102 @@ void SetAsideReplicas::Poll() {
         deps_.records.DropSetAside(number)) {
       deps_.env.logger.Info("damaged replica deleted",
                             {{"partition", LocalRecords::PartitionOf(number).value}});
+      const MutexLock lock(mutex_);
+      kept_.erase(number);
+      discarded_.erase(number);
     }
   }
 }
 
-// Deleting is safe if the repository is gone, or if the group has as many voters as it had, and all of them serve.
+// Deleting is safe if the repository is gone, or if the group has as many voters as it had, all of them serve,
+// and they have every change of this data.
 bool SetAsideReplicas::MayDelete(PartitionId number) {
   const PartitionId partition = LocalRecords::PartitionOf(number);
   const Result<log::Member> member = deps_.stores.logs->FindMember(number);
   if (!deps_.catalog.FindName(partition) || (!member && member.error().code() == Code::kNotFound)) {
     return true;
   }
-  if (!member) {
+  MutexLock lock(mutex_);
+  if (!member || kept_.contains(number)) {
     return false;
   }
+  const bool discarded = discarded_.contains(number);
+  lock.Unlock();
   const auto before = consensus::ConfState::Decode(member->conf_state);
   const std::vector<NodeId> voters = FindVoters(partition);
   const auto serves = [&](NodeId node) { return Serves(node, partition); };
   return !voters.empty() && voters.size() >= (before ? before->voters.size() : 1) &&
-         std::ranges::all_of(voters, serves);
+         std::ranges::all_of(voters, serves) &&
+         (discarded || HasNothingMore(number, voters.front()));
+}
+
+// Also false if `voter` cannot tell now. Data whose history cannot be read is of no use to a person.
+bool SetAsideReplicas::HasNothingMore(PartitionId number, NodeId voter) {
+  const Result<txn::Snapshot> snapshot = txn::Snapshot::Take(number, *deps_.stores.store);
+  const auto events =
+      snapshot ? snapshot->History(kFirstRepository, "", kEventsCompared) : snapshot.error();
+  if (!events || events->empty()) {
+    return true;
+  }
+  proto::FindChangesRequest request;
+  request.set_partition(LocalRecords::PartitionOf(number).value);
+  for (const txn::RefEvent& event : *events) {
+    proto::FindChangesRequest::Change& change = *request.add_changes();
+    change.set_lsn(event.lsn.value);
+    change.set_transaction_id(event.transaction_id);
+  }
+  const Result<proto::FindChangesResponse> response =
+      voter == self() ? FindChanges(deps_.repositories, request)
+                      : internal::ParseResponse<proto::FindChangesResponse>(internal::WaitForCall(
+                            deps_.links, voter, peer::Channel::kCalls, internal::kFindChanges,
+                            request.SerializeAsString(), kTimeout));
+  if (!response || response->lacking().empty()) {
+    return response.has_value();
+  }
+  const std::set<std::uint64_t> lacking(response->lacking().begin(), response->lacking().end());
+  std::size_t logged = 0;
+  for (const txn::RefEvent& event : *events) {
+    if (lacking.contains(event.lsn.value) && logged++ < kEventsLogged) {
+      deps_.env.logger.Fail(
+          "only a former replica has a change",
+          {{"partition", request.partition()},
+           {"ref", event.name},
+           {"new", event.after && event.after->symref.empty() ? event.after->id.ToHex() : "none"},
+           {"actor", event.actor},
+           {"objects", deps_.data.partition(number) + "/objects"}});
+    }
+  }
+  const MutexLock lock(mutex_);
+  kept_.insert(number);
+  return false;
+}
+
+std::vector<PartitionId> SetAsideReplicas::ListKept() const {
+  std::vector<PartitionId> partitions;
+  const MutexLock lock(mutex_);
+  partitions.reserve(kept_.size());
+  for (const PartitionId number : kept_) {
+    partitions.push_back(LocalRecords::PartitionOf(number));
+  }
+  return partitions;
+}
+
+Result<std::size_t> SetAsideReplicas::Discard(NodeId node) {
+  if (node == self()) {
+    return DiscardHere();
+  }
+  return QUORATE_TRY(
+             internal::ParseResponse<proto::DiscardResponse>(internal::WaitForCall(
+                 deps_.links, node, peer::Channel::kCalls, internal::kDiscardKept, "", kTimeout)))
+      .replicas();
+}
+
+// Only what was reported. After a restart before the next Poll() it is reported again.
+std::size_t SetAsideReplicas::DiscardHere() {
+  const MutexLock lock(mutex_);
+  const std::size_t count = kept_.size();
+  discarded_.merge(kept_);
+  return count;
 }
 
 // None if they are not known now.

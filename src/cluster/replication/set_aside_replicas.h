@@ -1,17 +1,24 @@
 // SetAsideReplicas deletes the data that this node has set aside: of a damaged replica, of an old copy of its disk, or of
 // a replica that a recovery did not choose. It does so when all replicas of the group serve again.
 //
-// Poll() is for one thread at a time, and blocks on other nodes.
+// Data with changes of references that the group lacks may be the only copy of acknowledged pushes. It is kept and
+// reported, until an administrator discards it.
+//
+// Poll() is for one thread at a time, and blocks on other nodes. The rest is safe from any thread.
 #pragma once
 
 #include <optional>
+#include <set>
 #include <vector>
 
+#include "base/mutex.h"
+#include "cluster/disk/data_directory.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/partition/group_survey.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/repositories/repositories.h"
+#include "cluster/rpc/rpc_server.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {
@@ -22,6 +29,7 @@ class SetAsideReplicas {
   struct Deps {
     const NodeEnv& env;
     const NodeStores& stores;
+    const DataDirectory& data;
     LocalRecords& records;
     const PartitionRegistry& registry;
     const Catalog& catalog;
@@ -32,16 +40,28 @@ class SetAsideReplicas {
 
   explicit SetAsideReplicas(const Deps& deps) : deps_(deps) {}
 
+  void Register(RpcServer& rpc);
+
   void Poll();
+
+  std::vector<PartitionId> ListKept() const;
+  // Lets `node` delete what it keeps. Returns how many replicas these are. Blocks.
+  Result<std::size_t> Discard(NodeId node);
 
  private:
   bool MayDelete(PartitionId number);
+  bool HasNothingMore(PartitionId number, NodeId voter);
+  std::size_t DiscardHere();
   std::vector<NodeId> FindVoters(PartitionId partition);
   bool Serves(NodeId node, PartitionId partition);
   NodeId self() const { return deps_.records.identity()->node; }
 
   const Deps deps_;
   std::optional<Groups> groups_;  // Asked for once in each Poll(), if at all.
+
+  mutable Mutex mutex_;  // Guards these numbers of data.
+  std::set<PartitionId> kept_ QUORATE_GUARDED_BY(mutex_);
+  std::set<PartitionId> discarded_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

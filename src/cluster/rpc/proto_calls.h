@@ -41,4 +41,10 @@ inline constexpr std::string_view kDeleteInGroup = "delete-in-group/1";
 // To the leader of idle groups: a CompareRequest. Answer: CompareResponse.
 inline constexpr std::string_view kCompareHistories = "compare-histories/1";
 
+// To a member of a group: a FindChangesRequest. Answer: FindChangesResponse.
+inline constexpr std::string_view kFindChanges = "find-changes/1";
+
+// To a node that keeps former replicas for a person: it may delete them. Answer: DiscardResponse.
+inline constexpr std::string_view kDiscardKept = "discard-kept/1";
+
 }  // namespace quorate::cluster::internal

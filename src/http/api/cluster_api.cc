@@ -42,6 +42,7 @@ Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node
           {"spare_bytes", OrNull(node.spare_bytes)},
           {"fenced_partitions", IdsJson(node.fenced)},
           {"damaged_partitions", node.findings ? Json(IdsJson(findings.damaged)) : Json()},
+          {"kept_partitions", node.findings ? Json(IdsJson(findings.kept)) : Json()},
           {"scrubbed_since_unix_micros", OrNull(findings.checked)},
           {"unreachable", node.unreachable ? Json(IdsJson(*node.unreachable)) : Json()},
           {"events", std::move(events)}};
@@ -218,6 +219,12 @@ Result<Json> EndDrain(Request& request) {
 
 Result<Json> ReplaceNode(Request& request) {
   return ChangeNode(request, &cluster::ClusterAdmin::ReplaceNode);
+}
+
+Result<Json> DiscardKept(Request& request) {
+  const NodeId node = QUORATE_TRY(NodeOf(request));
+  const std::size_t replicas = QUORATE_TRY(request.node().admin().DiscardKept(node));
+  return Json{{"node", node.value}, {"replicas", replicas}};
 }
 
 }  // namespace quorate::http

@@ -17,5 +17,6 @@ Result<Json> KeepNode(Request& request);
 Result<Json> DrainNode(Request& request);
 Result<Json> EndDrain(Request& request);
 Result<Json> ReplaceNode(Request& request);
+Result<Json> DiscardKept(Request& request);
 
 }  // namespace quorate::http

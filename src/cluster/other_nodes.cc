@@ -7,6 +7,7 @@
 #include <thread>
 #include <utility>
 
+#include "cluster/common/unsafe_options.h"
 #include "cluster/liveness/accepted_links.h"
 #include "cluster/partition/partition.h"
 #include "cluster/recovery/damaged_log.h"
@@ -20,6 +21,7 @@ using std::chrono::milliseconds;
 constexpr milliseconds kReportTimeout(2000);
 constexpr milliseconds kObjectionTimeout(2000);
 constexpr milliseconds kHandOverMax(2000);
+constexpr int kAsksPerWarning = 20;
 
 }  // namespace
 
@@ -141,10 +143,34 @@ void OtherNodes::LoadNodes(txn::TransactionManager& meta) {
 
 Status OtherNodes::FindOthers(Partition& meta) {
   LoadNodes(meta.transactions());
+  const bool decides_alone = meta.transactions().members().voters == std::vector{meta.replica()} &&
+                             !base_.records.recovery();
   // The data may be a copy from before the others joined, or its first start may have lacked --join. A node that has or had
   // others goes on whatever answers there: one of them may have founded a cluster by mistake.
+  bool is_older = false;
   if (nodes_.List().size() <= 1) {
-    for (const Error& error : addresses_->AskJoinAddresses()) {
+    const bool waits =
+        decides_alone && !base_.data.was_restored() && !QUORATE_PLANTED(mistakes, ignore_join);
+    is_older = QUORATE_TRY(AskJoinAddresses(waits)) && waits;
+  }
+  // A sole voter would serve an old copy until another node objects.
+  const std::chrono::nanoseconds begun = env_.clock.Monotonic();
+  while (decides_alone && !links_->Peers().empty() && rollback_.durable() == 0 &&
+         (is_older || env_.clock.Monotonic() - begun < kObjectionTimeout)) {
+    if (is_older && base_.options.cancelled()) {
+      return Error(Code::kCancelled, "the node is stopping");
+    }
+    std::this_thread::sleep_for(milliseconds(10));
+  }
+  return Ok();
+}
+
+// Returns whether a node of this cluster has answered. If it `waits`, it asks until one does, or until a node that
+// has yet to join does. That one may be waiting for this node.
+Result<bool> OtherNodes::AskJoinAddresses(bool waits) {
+  for (int asks = 0;; ++asks) {
+    const std::vector<Error> errors = addresses_->AskJoinAddresses();
+    for (const Error& error : errors) {
       if (peer::RefusalIn(error.message()) == peer::Refusal::kOtherCluster) {
         return Error(
             Code::kInvalidArgument,
@@ -152,16 +178,35 @@ Status OtherNodes::FindOthers(Partition& meta) {
                         "({}). To join that one, start with an empty directory",
                         base_.data.path(), error.message()));
       }
+      if (waits && peer::RefusalIn(error.message()) == peer::Refusal::kRemoved) {
+        return Error(Code::kInvalidArgument,
+                     "this node was removed from its cluster; it can join again with an empty data "
+                     "directory");
+      }
     }
+    const bool answered = errors.size() < addresses_->CountJoinAddresses();
+    const auto is_new = [](const Error& error) {
+      return error.message().ends_with(peer::kNotJoined);
+    };
+    const auto is_refusal = [](const Error& error) {
+      return error.code() == Code::kInvalidArgument;
+    };
+    if (answered || !waits || std::ranges::any_of(errors, is_new) ||
+        std::ranges::all_of(errors, is_refusal)) {
+      return answered;
+    }
+    if (asks % kAsksPerWarning == 0) {
+      env_.logger.Warn(
+          "waiting for a node that --join names: this data directory knows of none, and may be an "
+          "old copy. "
+          "To serve alone, start without --join",
+          {{"reason", errors.front().ToString()}});
+    }
+    if (base_.options.cancelled()) {
+      return Error(Code::kCancelled, "the node is stopping");
+    }
+    std::this_thread::sleep_for(milliseconds(500));
   }
-  // A sole voter would serve an old copy until another node objects.
-  const std::chrono::nanoseconds begun = env_.clock.Monotonic();
-  while (meta.transactions().members().voters == std::vector{meta.replica()} &&
-         !base_.records.recovery() && !links_->Peers().empty() && rollback_.durable() == 0 &&
-         env_.clock.Monotonic() - begun < kObjectionTimeout) {
-    std::this_thread::sleep_for(milliseconds(10));
-  }
-  return Ok();
 }
 
 void OtherNodes::Serve(ClusterServices::Local local) {

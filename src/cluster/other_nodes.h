@@ -71,6 +71,7 @@ class OtherNodes {
 
  private:
   Status CheckForLostWrites();
+  Result<bool> AskJoinAddresses(bool waits);
   Status Connect(peer::Identity& self);
   void StartTasks();
   void LoadNodes(txn::TransactionManager& meta);

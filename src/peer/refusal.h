@@ -10,6 +10,7 @@ namespace quorate::peer {
 inline constexpr std::string_view kOfAnotherCluster = "got a connection from a node of cluster";
 inline constexpr std::string_view kWasRemoved = "was removed from the cluster";
 inline constexpr std::string_view kStillAnswers = "still answers";
+inline constexpr std::string_view kNotJoined = "this node has not joined a cluster yet";
 
 enum class Refusal : std::uint8_t {
   kNone,          // Or a reason that is not listed here.

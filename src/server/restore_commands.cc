@@ -16,6 +16,7 @@
 #include "cli/answers.h"
 #include "cli/storage_commands.h"
 #include "cli/terminal.h"
+#include "cluster/disk/data_directory.h"
 #include "hooks/webhook_state.h"
 #include "server/local_node.h"
 
@@ -150,6 +151,7 @@ Status Restore(const RestoreArguments& arguments) {
         arguments.data));  // It was empty before, and can be used for the next attempt.
     return damaged.error();
   }
+  QUORATE_TRY(cluster::DataDirectory::MarkRestored(arguments.data, files));
   cli::Print("start it with: quorate serve --data {}\n", ShellWord(arguments.data));
   return FailIfDamaged(*damaged);
 }

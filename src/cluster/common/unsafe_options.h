@@ -30,6 +30,7 @@ struct UnsafeOptions {
       false;  // A damaged replica with an intact log stops voting during its copy.
   bool store_missed_forks = false;  // A replica stores the entry of a fork whose objects it lacks.
   bool unlinked_entries = false;    // Replicas do not notice that their histories differ.
+  bool ignore_join = false;  // A node that knows no other one serves although --join names some.
 #endif
 };
 

@@ -96,6 +96,15 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::OpenStopped(std::string pa
   return directory;
 }
 
+Status DataDirectory::MarkRestored(const std::string& path, env::FileSystem& files) {
+  QUORATE_TRY(files.WriteFile(path + "/restored", ""));
+  return files.Sync(path);
+}
+
+bool DataDirectory::was_restored() const {
+  return files_.Exists(path_ + "/restored");
+}
+
 std::string DataDirectory::partition(PartitionId id) const {
   return fmt::format("{}/partitions/{}", path_, id.value);
 }

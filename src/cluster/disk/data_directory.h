@@ -47,7 +47,10 @@ class DataDirectory {
   // Both: cluster/recovery/damaged_log.h.
   std::string lost_writes() const { return path_ + "/lost-writes"; }
   std::string damaged_store() const { return path_ + "/damaged-store"; }
-  std::string scrub() const { return path_ + "/scrub"; }        // pack_scanner.h
+  std::string scrub() const { return path_ + "/scrub"; }  // pack_scanner.h
+  // `quorate restore` has made the directory, so its node is known to be the only one. Both block.
+  static Status MarkRestored(const std::string& path, env::FileSystem& files);
+  bool was_restored() const;
   std::string suspects() const { return path_ + "/suspects"; }  // replication/scrubber.h
   std::string partition(PartitionId id) const;
 

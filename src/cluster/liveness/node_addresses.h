@@ -41,6 +41,7 @@ class NodeAddresses {
   void Search();
   // Asks all `join` addresses, and returns the errors. Blocks for two seconds at most.
   std::vector<Error> AskJoinAddresses();
+  std::size_t CountJoinAddresses() const { return join_.size(); }
   // Answers the call kAddresses.
   std::string Answer() const;
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "peer/refusal.h"
 #include "proto/peer_hello.pb.h"
 
 namespace quorate::peer::internal {
@@ -125,7 +126,7 @@ std::optional<std::string> WhyRefuse(const Identity& mine, const Hello& hello) {
     return std::nullopt;
   }
   if (mine.cluster.empty()) {
-    return "this node has not joined a cluster yet";
+    return std::string(kNotJoined);
   }
   if (mine.cluster != other.cluster) {
     return TwoClusters(mine.cluster, other.cluster);

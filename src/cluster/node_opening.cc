@@ -202,6 +202,9 @@ Status Node::Impl::OpenMeta() {
   QUORATE_TRY(StartMeta());
   if (others_ != nullptr) {
     QUORATE_TRY(others_->FindOthers(*meta_));
+    if (!stored) {
+      others_->WaitForPeers();
+    }
   }
   if (others_ != nullptr && meta_->has_others()) {
     const std::optional<ReplicaId> leader = others_->meta_copier().FindMetaBehind(*meta_);

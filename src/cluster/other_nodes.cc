@@ -209,6 +209,14 @@ Result<bool> OtherNodes::AskJoinAddresses(bool waits) {
   }
 }
 
+void OtherNodes::WaitForPeers() {
+  const std::chrono::nanoseconds begun = env_.clock.Monotonic();
+  while (!std::ranges::all_of(links_->Peers(), &peer::PeerState::alive) &&
+         env_.clock.Monotonic() - begun < kObjectionTimeout) {
+    std::this_thread::sleep_for(milliseconds(10));
+  }
+}
+
 void OtherNodes::Serve(ClusterServices::Local local) {
   LoadNodes(local.meta);
   joiner_->FinishRecovery();

@@ -36,6 +36,9 @@ class OtherNodes {
   MetaCopier& meta_copier() { return *meta_copier_; }
   // After the meta partition was opened: connects to the nodes that it lists. Blocks for some seconds at most.
   Status FindOthers(Partition& meta);
+  // For a node that has just joined: it passes most requests on, so it must reach the others before it serves. Blocks
+  // for two seconds at most.
+  void WaitForPeers();
 
   // The second step.
   void Serve(ClusterServices::Local local);

@@ -11,6 +11,7 @@
 #include "base/fault_point.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
+#include "kv/frozen_store.h"
 
 namespace quorate::cluster {
 namespace {
@@ -25,7 +26,6 @@ constexpr seconds kQuestionTimeout(5);
 constexpr seconds kDecisionTimeout(10);
 // A coordinator that needs longer between its first two steps has crashed.
 constexpr std::chrono::minutes kHoldMax(2);
-constexpr int kSummaryAttempts = 50;
 
 constexpr std::string_view kGoesOn = "goes on";
 constexpr std::string_view kNotDecided = "not decided";
@@ -55,18 +55,12 @@ Status LiveRecovery::Load() {
 
 // --- Summaries ---
 
-// Entries may be on their way to the disk, and a log that changes while it is read looks damaged.
+// A log that changes while it is read looks damaged.
 Result<std::string> LiveRecovery::Summary() {
-  Result<NodeSummary> last = Summarize(*deps_.stores.store, *deps_.stores.logs);
-  for (int attempt = 1; last && attempt < kSummaryAttempts; ++attempt) {
-    std::this_thread::sleep_for(milliseconds(100));
-    Result<NodeSummary> next = Summarize(*deps_.stores.store, *deps_.stores.logs);
-    if (next && *next == *last) {
-      return EncodeSummary(*next);
-    }
-    last = std::move(next);
-  }
-  return last ? Error(Code::kUnavailable, "its logs still grow") : last.error();
+  kv::FrozenStore store(*deps_.stores.store);
+  const log::LogStore logs(store, deps_.env.log.NewStrand(), {}, deps_.env.logger,
+                           deps_.env.metrics);
+  return EncodeSummary(QUORATE_TRY(Summarize(store, logs)));
 }
 
 std::vector<NodeId> LiveRecovery::FindOthers() const {

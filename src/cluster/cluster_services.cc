@@ -52,6 +52,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
       repair_({.env = base_.env,
                .stores = *base_.stores,
                .records = base_.records,
+               .version = base_.version,
                .registry = base_.registry,
                .catalog = local_.catalog,
                .repositories = local_.repositories,

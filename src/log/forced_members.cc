@@ -17,6 +17,10 @@ void ForceMembers(PartitionId partition, const StoredLog& stored, Lsn applied,
   std::string key = RecordKey(partition, RecordKind::kHardState);
   std::string value = internal::EncodeHardState(key, hard_state);
   batch.Put(kv::Family::kRaft, std::move(key), std::move(value));
+  key = RecordKey(partition, RecordKind::kIdentity);
+  value = internal::EncodeIdentity(key, stored.identity);
+  batch.Put(kv::Family::kRaft, std::move(key), std::move(value));
+
   key = RecordKey(partition, RecordKind::kConfState);
   value = internal::EncodeConfState(key, stored.last, conf_state);
   batch.Put(kv::Family::kRaft, std::move(key), std::move(value));

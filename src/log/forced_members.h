@@ -10,7 +10,8 @@
 namespace quorate::log {
 
 // Adds to `batch` what gives a replica the configuration `conf_state` as of its last entry, so that
-// changes of the members in its log do not take effect again. `stored` is its log, and `applied` the last
+// changes of the members in its log do not take effect again. `stored` is its log with the identity that it
+// is to have, and `applied` the last
 // entry that its state machine has. Entries after that count as not committed yet. REQUIRES: the
 // replica is not open.
 void ForceMembers(PartitionId partition, const StoredLog& stored, Lsn applied,

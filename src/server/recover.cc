@@ -93,6 +93,7 @@ void Print(const RecoveryPlan& plan) {
   cli::Print("{:>6}  {:>10}  {:<22} {}\n", "NODE", "LAST ENTRY", "LOSS", "REPOSITORY");
   std::size_t lost = 0;
   std::size_t uncertain = 0;
+  std::size_t untouched = 0;
   for (const RecoveryPlan::Group& group : plan.groups) {
     const std::string name = NameOf(group);
     if (group.from == NodeId{}) {
@@ -101,11 +102,16 @@ void Print(const RecoveryPlan& plan) {
       continue;
     }
     uncertain += group.complete ? 0 : 1;
+    untouched += group.untouched ? 1 : 0;
     cli::Print("{:>6}  {:>10}  {:<22} {}\n", group.from.value, group.last.lsn.value,
                group.complete ? "none" : "perhaps the last ones", name);
   }
   cli::Print("\nSurvivors: node {}. Given up for good: node {}.\n", List(survivors),
              List(plan.given_up));
+  if (untouched > 0) {
+    cli::Print("{} of {} have a majority among the survivors, and keep their replicas.\n",
+               untouched, plan.groups.size());
+  }
   if (uncertain > 0) {
     cli::Print("{} of {} may lack their last changes, if only lost nodes had them.\n", uncertain,
                plan.groups.size());

@@ -21,6 +21,7 @@ enum class Kind : char {
   kBegin = 'B',
   kChosenIncarnation = 'C',
   kSetAside = 'D',
+  kFence = 'F',
   kHeard = 'H',
   kIdentity = 'I',
   kJoiningAnew = 'J',
@@ -58,6 +59,12 @@ std::string EncodeIdentity(const NodeIdentity& identity) {
   value += identity.cluster;
   AppendBigEndian64(value, identity.node.value);
   AppendBigEndian64(value, identity.incarnation);
+  return value;
+}
+
+std::string EncodeFence(Lsn applied) {
+  std::string value(1, kFormatVersion);
+  AppendBigEndian64(value, applied.value);
   return value;
 }
 
@@ -223,6 +230,26 @@ Status LocalRecords::SaveSize(PartitionId partition, std::uint64_t bytes) {
     batch.Delete(Family::kState, Key(Kind::kSize, partition));
   }
   return store_.Write(std::move(batch), {});
+}
+
+Status LocalRecords::SaveFence(PartitionId number, std::optional<Lsn> applied) {
+  const std::string key = Key(Kind::kFence, number);
+  const std::optional<std::string> value =
+      applied ? std::optional(EncodeFence(*applied)) : std::nullopt;
+  if (QUORATE_TRY(store_.Get(Family::kState, key)) == value) {
+    return Ok();
+  }
+  kv::WriteBatch batch;
+  if (value) {
+    batch.Put(Family::kState, key, *value);
+  } else {
+    batch.Delete(Family::kState, key);
+  }
+  return store_.Write(std::move(batch), {});
+}
+
+Result<bool> LocalRecords::IsFenced(PartitionId number, Lsn applied) const {
+  return QUORATE_TRY(store_.Get(Family::kState, Key(Kind::kFence, number))) == EncodeFence(applied);
 }
 
 Status LocalRecords::LoadWrites() {

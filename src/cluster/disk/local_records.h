@@ -116,6 +116,11 @@ class LocalRecords {
   // Unsynced. 0 removes the record.
   Status SaveSize(PartitionId partition, std::uint64_t bytes);
 
+  // The data under `number` was fenced when it had applied so much. The record means nothing once it has applied more.
+  // Unsynced. Without `applied` it is removed.
+  Status SaveFence(PartitionId number, std::optional<Lsn> applied);
+  Result<bool> IsFenced(PartitionId number, Lsn applied) const;
+
   // For RollbackDetector. As Load() found them.
   const Heard& heard() const { return heard_; }
   std::optional<std::uint64_t> begun_at() const { return begun_at_; }

@@ -13,13 +13,14 @@ struct Protection {
   std::string_view what;
 };
 
-constexpr std::array<Protection, 6> kProtections = {{
+constexpr std::array<Protection, 7> kProtections = {{
     {kVersionOfServiceLayer, "webhooks have an owner"},
     {kVersionOfServiceLayer, "a webhook's position within a push is stored"},
     {kVersionOfServiceLayer, "push options are stored once per push"},
     {kVersionOfGroupRecords, "a fork is whole or absent"},
     {kVersionOfGroupRecords, "a deletion is an entry of the repository's group"},
     {kVersionOfGroupRecords, "replicas compare their histories"},
+    {kVersionOfGroupRecords, "a recovery knows which replicas were fenced"},
 }};
 
 }  // namespace

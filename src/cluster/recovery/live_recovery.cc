@@ -115,7 +115,7 @@ Result<std::vector<std::string>> LiveRecovery::Ask() {
   const RecoveryPlan plan = QUORATE_TRY(PlanRecovery(survivors.nodes()));
   const std::set<PartitionId> available = QUORATE_TRY(deps_.available());
   const bool needed = std::ranges::any_of(plan.groups, [&](const RecoveryPlan::Group& group) {
-    return !group.complete && !available.contains(group.partition);
+    return group.impaired || (!group.complete && !available.contains(group.partition));
   });
   if (!needed) {
     return Error(Code::kConflict,

@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <tuple>
 #include <utility>
 
+#include "cluster/common/replica_ids.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/node_table.h"
@@ -43,7 +45,8 @@ Result<CheckedLog> CheckLog(PartitionId partition, PartitionId number, const kv:
   return checked;
 }
 
-ReplicaSummary SummarizeReplica(PartitionId partition, PartitionId number, const kv::Store& store,
+ReplicaSummary SummarizeReplica(PartitionId partition, PartitionId number,
+                                const LocalRecords& records, const kv::Store& store,
                                 const log::LogStore& logs) {
   ReplicaSummary summary{
       .partition = partition, .replica = {}, .last = {}, .voters = {}, .damage = {}};
@@ -52,6 +55,9 @@ ReplicaSummary SummarizeReplica(PartitionId partition, PartitionId number, const
     const auto members = QUORATE_TRY(consensus::ConfState::Decode(log.stored.conf_state));
     summary.replica = log.stored.identity.replica;
     summary.last = {.lsn = log.stored.last, .term = log.stored.last_term};
+    summary.applied = log.applied;
+    summary.fenced = QUORATE_TRY(records.IsFenced(number, log.applied));
+    summary.set_aside = number != records.StoredAs(partition);
     if (!log.members_change && !members.joint()) {
       summary.voters = members.voters;
     }
@@ -98,31 +104,68 @@ Status CheckFit(const std::vector<NodeSummary>& survivors) {
   return Ok();
 }
 
-// Of the usable replicas of a group the one with the longest log; of equal ones that on the first node.
-RecoveryPlan::Group Choose(PartitionId partition, const std::vector<NodeSummary>& survivors) {
-  RecoveryPlan::Group group{.partition = partition, .repository = {}, .from = {}, .last = {}};
-  std::set<ReplicaId> usable;
-  const ReplicaSummary* chosen = nullptr;
+struct Candidate {
+  NodeId node;
+  ReplicaSummary replica;
+
+  std::pair<Term, Lsn> length() const { return {replica.last.term, replica.last.lsn}; }
+  // Higher is better.
+  auto rank() const {
+    return std::tuple(!replica.fenced, length(), !replica.set_aside, replica.applied);
+  }
+};
+
+// In the order of nodes. Without the details, unless all survivors have them.
+std::vector<Candidate> ListCandidates(PartitionId partition,
+                                      const std::vector<NodeSummary>& survivors, bool detailed) {
+  std::vector<Candidate> candidates;
   for (const NodeSummary& survivor : survivors) {
-    const auto replica =
-        std::ranges::find(survivor.replicas, partition, &ReplicaSummary::partition);
-    if (replica == survivor.replicas.end() || !replica->damage.empty()) {
+    const auto found =
+        std::ranges::lower_bound(survivor.replicas, partition, {}, &ReplicaSummary::partition);
+    if (found == survivor.replicas.end() || found->partition != partition) {
       continue;
     }
-    usable.insert(replica->replica);
-    const auto length = [](const Position& last) { return std::pair(last.term, last.lsn); };
-    if (chosen == nullptr || length(replica->last) > length(chosen->last)) {
-      chosen = &*replica;
-      group.from = survivor.node;
-      group.last = replica->last;
+    ReplicaSummary& replica =
+        candidates.emplace_back(Candidate{.node = survivor.node, .replica = *found}).replica;
+    if (!detailed) {
+      replica.applied = {};
+      replica.fenced = replica.set_aside = false;
     }
   }
-  if (chosen != nullptr && !chosen->voters.empty()) {
-    const auto voters = std::ranges::count_if(
-        chosen->voters, [&usable](ReplicaId voter) { return usable.contains(voter); });
-    group.complete = static_cast<std::size_t>(voters) > chosen->voters.size() / 2;
+  return candidates;
+}
+
+// Of the usable replicas of a group an unfenced one with the longest log. Of equal ones that which has applied most, and
+// then that on the first node.
+RecoveryPlan::Group Choose(PartitionId partition, const std::vector<NodeSummary>& survivors) {
+  const bool detailed = std::ranges::all_of(survivors, &NodeSummary::detailed);
+  std::vector<Candidate> usable = ListCandidates(partition, survivors, detailed);
+  const bool damaged =
+      std::erase_if(usable, [](const Candidate& one) { return !one.replica.damage.empty(); }) > 0;
+  if (usable.empty()) {
+    return {.partition = partition, .repository = {}, .from = {}, .last = {}};
   }
-  return group;
+  const Candidate& chosen = *std::ranges::max_element(usable, {}, &Candidate::rank);
+  const Candidate& longest = *std::ranges::max_element(usable, {}, &Candidate::length);
+  const std::vector<ReplicaId>& voters = longest.replica.voters;
+  std::size_t logs = 0;
+  std::size_t intact = 0;
+  for (const Candidate& one : usable) {
+    const bool votes =
+        !one.replica.set_aside && std::ranges::count(voters, one.replica.replica) > 0;
+    logs += votes ? 1 : 0;
+    intact += votes && !one.replica.fenced ? 1 : 0;
+  }
+  const bool serves = detailed && intact > voters.size() / 2;
+  const bool untouched = serves && partition != kMetaPartition;
+  return {
+      .partition = partition,
+      .repository = {},
+      .from = chosen.node,
+      .last = chosen.replica.last,
+      .complete = untouched || (logs > voters.size() / 2 && chosen.length() == longest.length()),
+      .untouched = untouched,
+      .impaired = detailed && !serves && !voters.empty() && (damaged || intact < logs)};
 }
 
 // The members of the new cluster. The chosen directory must know each of them.
@@ -195,7 +238,8 @@ Result<NodeSummary> Summarize(kv::Store& store, const log::LogStore& logs) {
                       .incarnation = records.identity()->incarnation,
                       .replicas = {},
                       .nodes = {},
-                      .repositories = {}};
+                      .repositories = {},
+                      .detailed = true};
   std::set<PartitionId> partitions;
   for (const PartitionId number : QUORATE_TRY(logs.Partitions())) {
     const PartitionId partition = LocalRecords::PartitionOf(number);
@@ -205,7 +249,7 @@ Result<NodeSummary> Summarize(kv::Store& store, const log::LogStore& logs) {
   }
   for (const PartitionId partition : partitions) {
     summary.replicas.push_back(
-        SummarizeReplica(partition, NumberOf(partition, records, logs), store, logs));
+        SummarizeReplica(partition, NumberOf(partition, records, logs), records, store, logs));
   }
   if (partitions.contains(kMetaPartition) && summary.replicas.front().damage.empty()) {
     const Status read = ReadMeta(NumberOf(kMetaPartition, records, logs), store, summary);
@@ -250,12 +294,19 @@ Status Recover(const RecoveryPlan& plan, const std::string& cluster, kv::Store& 
   kv::WriteBatch batch;
   LocalRecords::PutRecovery(identity, rest, batch);
   for (const RecoveryPlan::Group& group : plan.groups) {
+    if (group.untouched) {
+      continue;
+    }
     const PartitionId number = NumberOf(group.partition, records, logs);
     if (group.from == identity.node) {
       if (number != records.StoredAs(group.partition)) {
         LocalRecords::PutBack(group.partition, number, batch);
       }
-      const CheckedLog log = QUORATE_TRY(CheckLog(group.partition, number, store, logs));
+      CheckedLog log = QUORATE_TRY(CheckLog(group.partition, number, store, logs));
+      // The id of a replica says on which node it lives, and this node may have been another one.
+      if (ReplicaId& replica = log.stored.identity.replica; NodeOf(replica) != identity.node) {
+        replica = NewReplicaId(identity.node, log.stored.last.Next());
+      }
       consensus::ConfState alone;
       alone.voters = {log.stored.identity.replica};
       log::ForceMembers(number, log.stored, log.applied, alone.Encode(), batch);

@@ -5,8 +5,8 @@
 //   3. Recover()        carries out one survivor's part of the plan, in one synced write
 //
 // The survivors become a cluster of their own, with a new id, so nodes that were given up are foreign to
-// them. Each chosen replica is then the only member of its group. The other replicas are forgotten, and
-// copied anew after the start, when the groups grow as they do in any cluster.
+// them. A repository whose group has a majority among them stays as it is. Of the other groups and of the
+// directory, the chosen replica becomes the only member. The rest are set aside, and copied anew after the start.
 //
 // All nodes are stopped. Everything here blocks on the disk.
 #pragma once
@@ -29,6 +29,10 @@ struct ReplicaSummary {
   Position last;                  // Of its log.
   std::vector<ReplicaId> voters;  // Of its group; empty while they are being changed.
   std::string damage;             // Why it cannot be used; empty if it can.
+  // With NodeSummary::detailed:
+  Lsn applied{};
+  bool fenced = false;     // Its log can be read, but it did not serve.
+  bool set_aside = false;  // It is an old copy, which may have forgotten what it promised.
 
   friend bool operator==(const ReplicaSummary&, const ReplicaSummary&) = default;
 };
@@ -54,10 +58,12 @@ struct NodeSummary {
   std::string cluster;  // 16 bytes.
   NodeId node;
   std::uint64_t incarnation = 0;
-  std::vector<ReplicaSummary> replicas;
+  std::vector<ReplicaSummary> replicas;  // In the order of partitions.
   // Both empty if its copy of the directory is damaged. Without nodes that were removed.
   std::vector<ListedNode> nodes;
   std::vector<ListedRepository> repositories;
+  // False from earlier releases. All survivors must make the same plan, so they then make it as those do.
+  bool detailed = false;
 
   friend bool operator==(const NodeSummary&, const NodeSummary&) = default;
 };
@@ -71,6 +77,10 @@ struct RecoveryPlan {
     Position last;
     // A majority of the group has survived, so nothing that was acknowledged is lost.
     bool complete = false;
+    // Most of its voters are intact, so the recovery changes nothing of it.
+    bool untouched = false;
+    // They are not, and some replica on a survivor is damaged or fenced.
+    bool impaired = false;
   };
   std::vector<ListedNode> survivors;
   std::vector<NodeId> given_up;

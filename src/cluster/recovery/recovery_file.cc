@@ -32,6 +32,11 @@ Json ToJson(const NodeSummary& summary) {
                         {"lsn", replica.last.lsn.value},
                         {"voters", voters},
                         {"damage", Printable(replica.damage)}});
+    if (summary.detailed) {
+      replicas.back().update({{"applied", replica.applied.value},
+                              {"fenced", replica.fenced},
+                              {"set_aside", replica.set_aside}});
+    }
   }
   Json nodes = Json::array();
   for (const ListedNode& node : summary.nodes) {
@@ -42,13 +47,17 @@ Json ToJson(const NodeSummary& summary) {
   for (const ListedRepository& repository : summary.repositories) {
     repositories.push_back({{"partition", repository.partition.value}, {"name", repository.name}});
   }
-  return {{"format", kFormat},
-          {"cluster", HexEncode(summary.cluster)},
-          {"node", summary.node.value},
-          {"incarnation", summary.incarnation},
-          {"replicas", std::move(replicas)},
-          {"nodes", std::move(nodes)},
-          {"repositories", std::move(repositories)}};
+  Json json = {{"format", kFormat},
+               {"cluster", HexEncode(summary.cluster)},
+               {"node", summary.node.value},
+               {"incarnation", summary.incarnation},
+               {"replicas", std::move(replicas)},
+               {"nodes", std::move(nodes)},
+               {"repositories", std::move(repositories)}};
+  if (summary.detailed) {
+    json["detailed"] = true;
+  }
+  return json;
 }
 
 // Throws what the JSON library throws if a field is missing or has another type.
@@ -61,14 +70,18 @@ NodeSummary FromJson(const Json& json) {
                       .incarnation = number(json, "incarnation"),
                       .replicas = {},
                       .nodes = {},
-                      .repositories = {}};
+                      .repositories = {},
+                      .detailed = json.value("detailed", false)};
   for (const Json& replica : json.at("replicas")) {
     ReplicaSummary& read = summary.replicas.emplace_back();
     read = {.partition = PartitionId{number(replica, "partition")},
             .replica = ReplicaId{number(replica, "replica")},
             .last = {.lsn = Lsn{number(replica, "lsn")}, .term = Term{number(replica, "term")}},
             .voters = {},
-            .damage = replica.at("damage").get<std::string>()};
+            .damage = replica.at("damage").get<std::string>(),
+            .applied = Lsn{replica.value("applied", std::uint64_t{0})},
+            .fenced = replica.value("fenced", false),
+            .set_aside = replica.value("set_aside", false)};
     for (const Json& voter : replica.at("voters")) {
       read.voters.push_back(ReplicaId{voter.get<std::uint64_t>()});
     }

@@ -82,6 +82,42 @@ TEST(RecoveryTest, ARepositoryThatTheDirectoryDoesNotListYetIsKept) {
   EXPECT_EQ(plan.groups[1].from, NodeId{2});
 }
 
+NodeSummary Detailed(NodeSummary summary) {
+  summary.detailed = true;
+  return summary;
+}
+
+TEST(RecoveryTest, AGroupWithAMajorityIsUntouchedUnlessAnEarlierReleaseTakesPart) {
+  const NodeSummary second = Detailed(Survivor(2, 3, 20));
+  const RecoveryPlan plan = PlanRecovery({second, Detailed(Survivor(3, 3, 20))}).value();
+  EXPECT_FALSE(plan.groups[0].untouched) << "the directory begins anew";
+  EXPECT_TRUE(plan.groups[1].untouched);
+  EXPECT_FALSE(PlanRecovery({second, Survivor(3, 3, 20)})->groups[1].untouched);
+}
+
+TEST(RecoveryTest, AnIntactReplicaIsPreferred) {
+  NodeSummary first = Detailed(Survivor(1, 3, 20));
+  NodeSummary second = Detailed(Survivor(2, 3, 20));
+  second.replicas[1].applied = Lsn{20};
+  EXPECT_EQ(PlanRecovery({first, second})->groups[1].from, NodeId{2}) << "it has applied more";
+
+  first.replicas[1].fenced = true;
+  first.replicas[1].last.lsn = Lsn{21};
+  const RecoveryPlan::Group group = PlanRecovery({first, second})->groups[1];
+  EXPECT_EQ(group.from, NodeId{2});
+  EXPECT_TRUE(group.impaired);
+  EXPECT_FALSE(group.complete) << "the fenced one may have acknowledged its last entry";
+}
+
+TEST(RecoveryTest, OldCopiesMakeNoMajority) {
+  NodeSummary old = Detailed(Survivor(1, 3, 20));
+  old.replicas[1].set_aside = true;
+  const RecoveryPlan::Group group = PlanRecovery({old, Detailed(Survivor(2, 3, 20))})->groups[1];
+  EXPECT_EQ(group.from, NodeId{2});
+  EXPECT_FALSE(group.complete);
+  EXPECT_FALSE(group.untouched);
+}
+
 TEST(RecoveryTest, RefusesSummariesThatDoNotFit) {
   NodeSummary foreign = Survivor(3, 3, 10);
   foreign.cluster = "d";

@@ -396,6 +396,7 @@ Status Repositories::DestroyData(PartitionId number) {
   if (const PartitionId id = LocalRecords::PartitionOf(number); records_.StoredAs(id) == number) {
     QUORATE_TRY(records_.SaveSize(id, 0));
   }
+  QUORATE_TRY(records_.SaveFence(number, std::nullopt));
   Status destroyed = stores_->logs->Destroy(number);
   if (!destroyed && destroyed.error().code() != Code::kNotFound) {  // It was never bootstrapped.
     return destroyed;

@@ -1,6 +1,8 @@
 #include "server/recover.h"
 
 #include <fmt/format.h>
+#include <grp.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -56,6 +58,21 @@ class StoppedNode {
   std::unique_ptr<kv::RocksDbStore> store_;
   std::unique_ptr<log::LogStore> logs_;
 };
+
+// Opening the store writes files. If they belonged to root, the server could not read them.
+Status BecomeOwnerOf(const std::string& data) {
+  struct stat folder {};
+  if (::geteuid() != 0 || ::stat(data.c_str(), &folder) != 0 || folder.st_uid == 0) {
+    return Ok();
+  }
+  if (::setgroups(0, nullptr) != 0 || ::setgid(folder.st_gid) != 0 ||
+      ::setuid(folder.st_uid) != 0) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("{} belongs to account {}: run this command as that account", data,
+                             folder.st_uid));
+  }
+  return Ok();
+}
 
 Result<Survivors> ReadSummaries(const std::vector<std::string>& paths) {
   env::PosixFileSystem files;
@@ -213,6 +230,7 @@ Status FinishRecovery(const std::string& data, bool accept_damaged_wal, env::Log
 }
 
 Status RecoverSummary(const RecoverArguments& arguments) {
+  QUORATE_TRY(BecomeOwnerOf(arguments.data));
   StoppedNode node;
   QUORATE_TRY(node.Open(arguments.data, {.read_only = true}));
   fmt::print("{}\n",
@@ -229,6 +247,7 @@ Status RecoverPlan(const RecoverArguments& arguments) {
 Status RecoverApply(const RecoverArguments& arguments) {
   const Survivors survivors = QUORATE_TRY(ReadSummaries(arguments.summaries));
   const RecoveryPlan plan = QUORATE_TRY(cluster::PlanRecovery(survivors.nodes()));
+  QUORATE_TRY(BecomeOwnerOf(arguments.data));  // Only now: the summaries may be root's.
   StoppedNode node;
   QUORATE_TRY(node.Open(arguments.data, {}));
   const NodeSummary now = QUORATE_TRY(cluster::Summarize(node.store(), node.logs()));

@@ -132,6 +132,11 @@ Awaitable<Result<service::RequestContext>> Identify(const Frontend& frontend, Ex
   credential.from_this_machine = IsLoopback(peer.address);
   credential.is_for_recovery =
       action == service::Action::kManageCluster || action == service::Action::kReadMetrics;
+  // The socket needs no token. One that is in the administrator's shell cannot be checked without a majority.
+  if (credential.is_for_recovery && !peer.account.empty() && !peer.is_ssh &&
+      !frontend.services.deps.node.access().CheckCurrent()) {
+    credential.kind = service::Credential::Kind::kLocalAccount;
+  }
   Result<access::Caller> caller = co_await service::Authenticate(frontend.services, credential);
   if (!caller) {
     co_return std::move(caller).error();

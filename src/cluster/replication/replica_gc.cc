@@ -25,10 +25,8 @@ void ReplicaGc::Register(RpcServer& rpc) {
                                                    return std::string();
                                                  });
   rpc.HandleFields<internal::DropReplicaRequest>(internal::kAmIRemoved, Pool::kRemote,
-                                                 [this](const auto& asked, NodeId from) {
-                                                   if (NodeOf(asked.replica) == from) {
-                                                     OnAsked(asked);
-                                                   }
+                                                 [this](const auto& asked, NodeId) {
+                                                   OnAsked(asked);
                                                    return std::string();
                                                  });
 }
@@ -61,8 +59,17 @@ void ReplicaGc::AnswerQuestions() {
       TellRemoved(partition, question.second);
       return true;
     }
-    const ReplicaId leader = partition->transactions().members().leader;
-    return leader != ReplicaId{} && leader != partition->replica();  // That one answers.
+    const txn::TransactionManager::Members members = partition->transactions().members();
+    if (members.leader == ReplicaId{} || members.leader == partition->replica()) {
+      return false;
+    }
+    // The replica may not know the leader, which has joined in its place.
+    if (std::ranges::count(members.voters, question.second) +
+            std::ranges::count(members.learners, question.second) ==
+        0) {
+      Ask(members.leader, question.first, question.second);
+    }
+    return true;
   });
   const MutexLock lock(mutex_);
   questions_.merge(questions);  // Newer ones stay.
@@ -111,13 +118,17 @@ void ReplicaGc::AskAboutRemoved() {
         (learns && partition->silent_for() < kSilentMin)) {
       continue;
     }
-    const std::string request = EncodeFields(internal::DropReplicaRequest{
-        .partition = partition->id(), .replica = partition->replica()});
     for (const ReplicaId voter : members.voters) {
-      deps_.links.Call(NodeOf(voter), peer::Channel::kCalls, std::string(internal::kAmIRemoved),
-                       request, kNoticeTimeout, [](const Result<std::string>&) {});
+      Ask(voter, partition->id(), partition->replica());
     }
   }
+}
+
+void ReplicaGc::Ask(ReplicaId member, PartitionId partition, ReplicaId about) {
+  deps_.links.Call(
+      NodeOf(member), peer::Channel::kCalls, std::string(internal::kAmIRemoved),
+      EncodeFields(internal::DropReplicaRequest{.partition = partition, .replica = about}),
+      kNoticeTimeout, [](const Result<std::string>&) {});
 }
 
 // Deleting is safe: a leader that has confirmed its term has applied a configuration without this replica, and

@@ -232,7 +232,7 @@ inline constexpr std::string_view kDescribeArchive = "describe-archive/1";
 // To any node, which answers with a FaultReport (cluster_status.h).
 inline constexpr std::string_view kDescribeFaults = "describe-faults/1";
 
-// To a node that may still have a replica which its group has removed, from that node itself: the leader
+// About a replica that its group may have removed, from its node or from a member that was asked: the leader
 // answers with kDropReplica. A member whose group sleeps wakes it, and the node asks again. The request is a
 // DropReplicaRequest; answered with nothing.
 inline constexpr std::string_view kAmIRemoved = "am-i-removed/1";

@@ -40,6 +40,7 @@ quorate_module(cluster
     liveness/rollback_detector.h
     meta/catalog.h
     meta/cluster_version.h
+    meta/descriptors.h
     meta/node_table.h
     meta/version_rise.h
     meta_copier.h
@@ -56,6 +57,7 @@ quorate_module(cluster
     partition/partition_times.h
     placement/balance_plan.h
     placement/balancer.h
+    placement/descriptor_publisher.h
     placement/first_members.h
     placement/hibernation.h
     placement/manual_moves.h
@@ -119,6 +121,7 @@ quorate_module(cluster
     liveness/rollback_detector.cc
     meta/catalog.cc
     meta/cluster_version.cc
+    meta/descriptors.cc
     meta/node_table.cc
     meta/version_rise.cc
     meta_copier.cc
@@ -139,6 +142,7 @@ quorate_module(cluster
     partition/partition_storage.cc
     placement/balance_plan.cc
     placement/balancer.cc
+    placement/descriptor_publisher.cc
     placement/first_members.cc
     placement/hibernation.cc
     placement/manual_moves.cc

@@ -46,6 +46,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                .records = base_.records,
                .registry = base_.registry,
                .catalog = local_.catalog,
+               .descriptors = network_.descriptors,
                .links = network_.links}),
       capacity_({.guard = base_.guard, .records = base_.records, .links = network_.links}),
       sizes_(base_.env, *base_.stores, base_.records),
@@ -97,11 +98,17 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                  .orders = orders_,
                  .placement = placement_,
                  .links = network_.links}),
+      publisher_({.version = base_.version,
+                  .registry = base_.registry,
+                  .catalog = local_.catalog,
+                  .descriptors = network_.descriptors,
+                  .meta = local_.meta}),
       hibernation_({.env = base_.env,
                     .records = base_.records,
                     .registry = base_.registry,
                     .catalog = local_.catalog,
                     .placement = placement_,
+                    .publisher = publisher_,
                     .lagging = lagging_,
                     .health = health_,
                     .repositories = local_.repositories,
@@ -110,6 +117,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                 .clock = base_.env.clock,
                 .version = base_.version,
                 .catalog = local_.catalog,
+                .descriptors = network_.descriptors,
                 .nodes = network_.nodes,
                 .meta = local_.meta,
                 .repositories = local_.repositories,
@@ -121,6 +129,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
            .records = base_.records,
            .registry = base_.registry,
            .catalog = local_.catalog,
+           .descriptors = network_.descriptors,
            .repositories = local_.repositories,
            .links = network_.links,
            .tasks = network_.rpc.tasks()}),
@@ -216,6 +225,8 @@ void ClusterServices::AddTasks() {
   tending_.Add("measure_replicas", round, [this] { sizes_.Poll(base_.registry.List()); });
   tending_.Add("follow_nodes", round, [this] { placement_.FollowNodes(); });
   tending_.Add("balance", round, [this] { balancer_.Continue(); });
+  tending_.Add("publish_members", round, [this] { return publisher_.Poll(); });
+  tending_.Add("drop_removed_replicas", round, [this] { gc_.FollowDescriptors(); });
   tending_.Add("ask_if_removed", round, [this] { gc_.AskAboutRemoved(); });
   tending_.Add("hibernate", round, [this] {
     hibernation_.PutToSleep(base_.env.clock.Monotonic() - base_.options.idle_close_after);

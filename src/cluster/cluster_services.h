@@ -19,6 +19,7 @@
 #include "cluster/partition/group_survey.h"
 #include "cluster/partition/lagging_replicas.h"
 #include "cluster/placement/balancer.h"
+#include "cluster/placement/descriptor_publisher.h"
 #include "cluster/placement/hibernation.h"
 #include "cluster/placement/manual_moves.h"
 #include "cluster/placement/placement.h"
@@ -58,6 +59,7 @@ class ClusterServices {
     RpcServer& rpc;
     RaftRouter& router;
     NodeTable& nodes;
+    Descriptors& descriptors;
     OwnIdentity& identity;
     Joiner& joiner;
     RollbackDetector& rollback;
@@ -131,6 +133,7 @@ class ClusterServices {
   ReplicaRelease release_;
   Placement placement_;
   Balancer balancer_;
+  DescriptorPublisher publisher_;
   Hibernation hibernation_;
   ReplicaLocator locator_;
   ReplicaGc gc_;

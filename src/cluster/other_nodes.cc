@@ -78,6 +78,7 @@ Status OtherNodes::Open() {
                                         .rpc = rpc_,
                                         .links = *links_});
   QUORATE_TRY(joiner_->JoinIfNecessary(self.incarnation));
+  descriptors_.SetCluster(base_.records.identity()->cluster);
   std::vector<std::string> join = base_.options.join;
   std::erase(join, self.peer_address);  // All nodes may have the same list.
   addresses_.emplace(base_.records.identity()->node, std::move(join), *links_, env_.logger);
@@ -219,11 +220,15 @@ void OtherNodes::WaitForPeers() {
 
 void OtherNodes::Serve(ClusterServices::Local local) {
   LoadNodes(local.meta);
+  if (const Status loaded = descriptors_.Load(local.meta); !loaded) {
+    env_.logger.Warn("descriptors not read", {{"reason", loaded.error().ToString()}});
+  }
   joiner_->FinishRecovery();
   const ClusterServices::Network network{.links = *links_,
                                          .rpc = rpc_,
                                          .router = router_,
                                          .nodes = nodes_,
+                                         .descriptors = descriptors_,
                                          .identity = identity_,
                                          .joiner = *joiner_,
                                          .rollback = rollback_,

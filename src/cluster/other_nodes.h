@@ -16,6 +16,7 @@
 
 #include "cluster/cluster_services.h"
 #include "cluster/liveness/node_addresses.h"
+#include "cluster/meta/descriptors.h"
 #include "cluster/meta_copier.h"
 
 namespace quorate::cluster {
@@ -45,9 +46,10 @@ class OtherNodes {
   // REQUIRES: Serve() was called.
   ClusterServices& services() { return *services_; }
 
-  // What the meta partition says of nodes.
+  // What the meta partition says of nodes and of the members of groups.
   void OnKey(const std::string& key, const std::optional<std::string>& value) {
     nodes_.OnKey(key, value);
+    descriptors_.OnKey(key, value);
   }
   // RollbackDetector::durable()
   std::uint64_t durable() const { return rollback_.durable(); }
@@ -87,6 +89,7 @@ class OtherNodes {
   const NodeEnv& env_ = base_.env;
   DiskStallDetector disk_stalls_{env_.log};
   NodeTable nodes_;
+  Descriptors descriptors_;
   RollbackDetector rollback_;
   OwnIdentity identity_{{.options = base_.options,
                          .records = base_.records,

@@ -13,7 +13,7 @@ struct Protection {
   std::string_view what;
 };
 
-constexpr std::array<Protection, 7> kProtections = {{
+constexpr std::array<Protection, 8> kProtections = {{
     {kVersionOfServiceLayer, "webhooks have an owner"},
     {kVersionOfServiceLayer, "a webhook's position within a push is stored"},
     {kVersionOfServiceLayer, "push options are stored once per push"},
@@ -21,6 +21,7 @@ constexpr std::array<Protection, 7> kProtections = {{
     {kVersionOfGroupRecords, "a deletion is an entry of the repository's group"},
     {kVersionOfGroupRecords, "replicas compare their histories"},
     {kVersionOfGroupRecords, "a recovery knows which replicas were fenced"},
+    {kVersionOfGroupRecords, "the directory knows the members of each group"},
 }};
 
 }  // namespace

@@ -152,10 +152,12 @@ Status GroupSurvey::CheckCanLose(NodeId node) const {
   }
   for (const auto& [name, record] : deps_.catalog.List()) {
     const auto found = groups.find(record.partition);
+    const std::optional<GroupDescriptor> descriptor = deps_.descriptors.Find(record.partition);
     const SurveyedGroup report =
-        found != groups.end()
-            ? found->second
-            : SurveyedGroup{.partition = record.partition, .voters = NodesOf(record.first_members)};
+        found != groups.end() ? found->second
+                              : SurveyedGroup{.partition = record.partition,
+                                              .voters = NodesOf(descriptor ? descriptor->voters
+                                                                           : record.first_members)};
     QUORATE_TRY(cluster::CheckCanLose(report, "repository " + name, node, alive));
   }
   return Ok();

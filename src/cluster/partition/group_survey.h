@@ -1,5 +1,5 @@
 // GroupSurvey gathers what the nodes that can be reached know of all groups: who their members are, and
-// who leads them. No node has a replica of every group, and the directory names only first members.
+// who leads them. No node has a replica of every group, and the directory's descriptors may be old.
 //
 // Safe from any thread. Everything blocks.
 #pragma once
@@ -16,6 +16,7 @@
 #include "cluster/common/node_env.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
+#include "cluster/meta/descriptors.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/rpc/rpc_server.h"
 #include "peer/links.h"
@@ -58,6 +59,7 @@ class GroupSurvey {
     const LocalRecords& records;
     const PartitionRegistry& registry;
     const Catalog& catalog;
+    const Descriptors& descriptors;
     peer::Links& links;
   };
 

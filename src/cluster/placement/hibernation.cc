@@ -89,7 +89,8 @@ bool Hibernation::TrySleep(const std::string& name, std::chrono::nanoseconds unu
   if (partition == nullptr || !partition->transactions().status().leading ||
       !partition->has_others() || partition->is_deleted() ||
       deps_.repositories.IsUsedSince(name, unused_since) ||
-      !deps_.placement.IsStillComplete(partition->id())) {
+      !deps_.placement.IsStillComplete(partition->id()) ||
+      !deps_.publisher.IsPublished(*partition)) {
     return false;
   }
   const Partition::Group group = partition->DescribeGroup();

@@ -22,6 +22,7 @@
 #include "cluster/meta/catalog.h"
 #include "cluster/partition/lagging_replicas.h"
 #include "cluster/partition/partition_registry.h"
+#include "cluster/placement/descriptor_publisher.h"
 #include "cluster/placement/placement.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/rpc_server.h"
@@ -38,6 +39,7 @@ class Hibernation {
     const PartitionRegistry& registry;
     const Catalog& catalog;
     const Placement& placement;
+    const DescriptorPublisher& publisher;
     LaggingReplicas& lagging;
     const NodeHealth& health;
     Repositories& repositories;

@@ -131,7 +131,21 @@ void ReplicaGc::Ask(ReplicaId member, PartitionId partition, ReplicaId about) {
       kNoticeTimeout, [](const Result<std::string>&) {});
 }
 
-// Deleting is safe: a leader that has confirmed its term has applied a configuration without this replica, and
+// This replica was a member at the LSN of its stored configuration or before. So a descriptor from there on that does
+// not list it shows its removal, however old this node's directory is.
+void ReplicaGc::FollowDescriptors() {
+  for (const PartitionId partition : deps_.descriptors.TakeChanged()) {
+    const std::optional<GroupDescriptor> descriptor = deps_.descriptors.Find(partition);
+    const Result<log::Member> stored =
+        deps_.stores.logs->FindMember(deps_.records.StoredAs(partition));
+    if (descriptor && stored && descriptor->epoch >= stored->conf_state_lsn &&
+        !descriptor->Contains(stored->identity.replica)) {
+      DropReplica({.partition = partition, .replica = stored->identity.replica});
+    }
+  }
+}
+
+// Deleting is safe: the group has applied a configuration without this replica, after its successor had the log, and
 // the id of a replica is never used again. A newer replica of the group on this node has another id.
 void ReplicaGc::DropReplica(const internal::DropReplicaRequest& removed) {
   const std::optional<std::string> name = deps_.catalog.FindName(removed.partition);

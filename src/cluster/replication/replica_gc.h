@@ -1,5 +1,6 @@
-// ReplicaGc removes the replicas of this node that their groups have replaced. Such a replica hears from no
-// leader any more, so it asks for votes, or asks outright. The leader then tells its node to drop it.
+// ReplicaGc removes the replicas of this node that their groups have replaced. It learns that from the group's
+// descriptor, which wakes nothing. The descriptor comes late, needs the meta partition, and exists from cluster version 3
+// on. So a removed replica that is open also asks for votes, or asks outright, and the leader tells its node to drop it.
 //
 // Safe from any thread.
 #pragma once
@@ -12,6 +13,7 @@
 #include "cluster/common/node_env.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
+#include "cluster/meta/descriptors.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/calls.h"
@@ -28,6 +30,7 @@ class ReplicaGc {
     const LocalRecords& records;
     const PartitionRegistry& registry;
     const Catalog& catalog;
+    Descriptors& descriptors;
     Repositories& repositories;
     peer::Links& links;
     TaskGroup& tasks;
@@ -46,6 +49,8 @@ class ReplicaGc {
   void AnswerQuestions();
   // Now and then. Asks about the replicas of this node that may be removed. Does not block.
   void AskAboutRemoved();
+  // Now and then. Drops the replicas that a newer descriptor does not list. Blocks on the store.
+  void FollowDescriptors();
 
  private:
   void TellRemoved(const std::shared_ptr<Partition>& partition, ReplicaId replica);

@@ -140,12 +140,13 @@ void ReplicaLocator::Ask(const std::string& name, const ReferredClient& client,
   AskNext(asking);
 }
 
-// The first members are only where the group began, so all other nodes are asked after them.
+// The members may have changed since the directory heard of them, so all other nodes are asked after them.
 std::deque<NodeId> ReplicaLocator::NodesFor(const std::string& name,
                                             const std::vector<NodeId>& failed) const {
   std::vector<NodeId> likely;
   if (const std::optional<CatalogRecord> record = deps_.catalog.Find(name)) {
-    likely = NodesOf(record->first_members);
+    const std::optional<GroupDescriptor> descriptor = deps_.descriptors.Find(record->partition);
+    likely = NodesOf(descriptor ? descriptor->voters : record->first_members);
   }
   {
     const MutexLock lock(mutex_);

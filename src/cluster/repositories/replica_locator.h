@@ -22,6 +22,7 @@
 #include "cluster/common/no_local_replica.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/cluster_version.h"
+#include "cluster/meta/descriptors.h"
 #include "cluster/meta/node_table.h"
 #include "cluster/partition/lagging_replicas.h"
 #include "cluster/repositories/repositories.h"
@@ -40,6 +41,7 @@ class ReplicaLocator {
     const env::Clock& clock;
     const ClusterVersion& version;
     const Catalog& catalog;
+    const Descriptors& descriptors;
     const NodeTable& nodes;
     txn::TransactionManager& meta;
     Repositories& repositories;

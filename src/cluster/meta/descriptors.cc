@@ -1,0 +1,132 @@
+#include "cluster/meta/descriptors.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "proto/cluster.pb.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::string_view kKeys = "members/";
+
+}  // namespace
+
+bool GroupDescriptor::Contains(ReplicaId replica) const {
+  return std::ranges::binary_search(voters, replica) ||
+         std::ranges::binary_search(learners, replica);
+}
+
+std::optional<GroupDescriptor> Descriptors::Decode(const std::string& value) const {
+  proto::GroupDescriptor message;
+  if (!message.ParseFromString(value) || message.cluster() != cluster_) {
+    return std::nullopt;
+  }
+  GroupDescriptor descriptor{.epoch = Lsn{message.epoch()}};
+  for (const std::uint64_t voter : message.voters()) {
+    descriptor.voters.push_back(ReplicaId{voter});
+  }
+  for (const std::uint64_t learner : message.learners()) {
+    descriptor.learners.push_back(ReplicaId{learner});
+  }
+  return descriptor;
+}
+
+std::string Descriptors::Encode(const GroupDescriptor& descriptor) const {
+  proto::GroupDescriptor message;
+  message.set_cluster(cluster_);
+  message.set_epoch(descriptor.epoch.value);
+  for (const ReplicaId voter : descriptor.voters) {
+    message.add_voters(voter.value);
+  }
+  for (const ReplicaId learner : descriptor.learners) {
+    message.add_learners(learner.value);
+  }
+  return message.SerializeAsString();
+}
+
+// Load() may bring an older value after a newer one.
+void Descriptors::OnKey(const std::string& key, const std::optional<std::string>& value) {
+  PartitionId partition;
+  if (!key.starts_with(kKeys) ||
+      std::from_chars(key.data() + kKeys.size(), key.data() + key.size(), partition.value).ec !=
+          std::errc()) {
+    return;
+  }
+  const MutexLock lock(mutex_);
+  if (!value) {
+    known_.erase(partition);
+    return;
+  }
+  std::optional<GroupDescriptor> descriptor = Decode(*value);
+  std::optional<GroupDescriptor>& known = known_[partition];
+  if (descriptor && (!known || known->epoch < descriptor->epoch)) {
+    known = std::move(descriptor);
+    changed_.insert(partition);
+  }
+}
+
+Status Descriptors::Load(const txn::TransactionManager& meta) {
+  return QUORATE_TRY(meta.LocalSnapshot())
+      .ForEachKey(kKeys, [this](std::string_view key, std::string_view value) {
+        OnKey(std::string(key), std::string(value));
+        return true;
+      });
+}
+
+std::optional<GroupDescriptor> Descriptors::Find(PartitionId partition) const {
+  const MutexLock lock(mutex_);
+  const auto found = known_.find(partition);
+  return found == known_.end() ? std::nullopt : found->second;
+}
+
+std::vector<PartitionId> Descriptors::List() const {
+  std::vector<PartitionId> partitions;
+  const MutexLock lock(mutex_);
+  partitions.reserve(known_.size());
+  for (const auto& [partition, descriptor] : known_) {
+    partitions.push_back(partition);
+  }
+  return partitions;
+}
+
+std::set<PartitionId> Descriptors::TakeChanged() {
+  const MutexLock lock(mutex_);
+  return std::exchange(changed_, {});
+}
+
+Result<txn::Transaction> Descriptors::Stage(txn::TransactionManager& meta,
+                                            const Changes& changes) const {
+  txn::TransactionOptions options;
+  options.actor = "quorate";
+  txn::Transaction transaction = QUORATE_TRY(meta.Begin(std::move(options)));
+  for (const auto& [partition, descriptor] : changes) {
+    const std::string key = fmt::format("{}{}", kKeys, partition.value);
+    const std::optional<std::string> stored = QUORATE_TRY(transaction.snapshot().FindKey(key));
+    const std::optional<GroupDescriptor> before = stored ? Decode(*stored) : std::nullopt;
+    if (!descriptor || !before || before->epoch < descriptor->epoch) {
+      QUORATE_TRY(transaction.StageKey(
+          key, std::optional<std::optional<std::string>>(std::in_place, stored),
+          descriptor ? std::optional(Encode(*descriptor)) : std::nullopt));
+    }
+  }
+  return transaction;
+}
+
+void Descriptors::Store(txn::TransactionManager& meta, const Changes& changes,
+                        Callback<Status> done) const {
+  Result<txn::Transaction> staged = Stage(meta, changes);
+  if (!staged) {
+    std::move(done)(std::move(staged).error());
+    return;
+  }
+  meta.Commit(*std::move(staged),
+              [done = std::move(done)](const Result<txn::CommitOutcome>& outcome) mutable {
+                std::move(done)(outcome ? Ok() : Status(outcome.error()));
+              });
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,64 @@
+// Descriptors has the members of the groups, as the meta partition knows them.
+//
+// A group's own configuration is the truth. Its leader copies it here after a change, so a descriptor may be old, and its
+// epoch says how old. A group that still has its first members has none. docs/formats/directory.md.
+//
+// Safe from any thread.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "txn/transaction_manager.h"
+
+namespace quorate::cluster {
+
+struct GroupDescriptor {
+  Lsn epoch{};
+  std::vector<ReplicaId> voters{};  // Both ascending.
+  std::vector<ReplicaId> learners{};
+
+  bool Contains(ReplicaId replica) const;
+};
+
+class Descriptors {
+ public:
+  // Nothing removes one.
+  using Changes = std::map<PartitionId, std::optional<GroupDescriptor>>;
+
+  // Before the calls below.
+  void SetCluster(std::string cluster) { cluster_ = std::move(cluster); }
+  // txn::TransactionManagerDeps::on_key of the meta partition, also before Load().
+  void OnKey(const std::string& key, const std::optional<std::string>& value);
+  // Reads everything. Blocks.
+  Status Load(const txn::TransactionManager& meta);
+
+  std::optional<GroupDescriptor> Find(PartitionId partition) const;
+  // The partitions that have a key, also a void one.
+  std::vector<PartitionId> List() const;
+  // Those whose descriptor was loaded or has changed since the last call.
+  std::set<PartitionId> TakeChanged();
+
+  // In one transaction. A descriptor never replaces a newer one. Blocks on the store, but not for the commit.
+  void Store(txn::TransactionManager& meta, const Changes& changes, Callback<Status> done) const;
+
+ private:
+  std::optional<GroupDescriptor> Decode(const std::string& value) const;
+  std::string Encode(const GroupDescriptor& descriptor) const;
+  Result<txn::Transaction> Stage(txn::TransactionManager& meta, const Changes& changes) const;
+
+  std::string cluster_;
+
+  mutable Mutex mutex_;  // Guards what follows.
+  std::map<PartitionId, std::optional<GroupDescriptor>> known_
+      QUORATE_GUARDED_BY(mutex_);  // Nothing: void.
+  std::set<PartitionId> changed_ QUORATE_GUARDED_BY(mutex_);
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,44 @@
+// DescriptorPublisher copies the members of the groups that this node leads to the meta partition. The leader of that
+// partition also removes the descriptors of deleted repositories.
+//
+// Poll() is for one thread at a time, and blocks on this node only. IsPublished() is safe from any thread.
+#pragma once
+
+#include <atomic>
+#include <memory>
+
+#include "cluster/meta/catalog.h"
+#include "cluster/meta/cluster_version.h"
+#include "cluster/meta/descriptors.h"
+#include "cluster/partition/partition.h"
+#include "cluster/partition/partition_registry.h"
+
+namespace quorate::cluster {
+
+class DescriptorPublisher {
+ public:
+  // All outlive it.
+  struct Deps {
+    const ClusterVersion& version;
+    const PartitionRegistry& registry;
+    const Catalog& catalog;
+    const Descriptors& descriptors;
+    txn::TransactionManager& meta;
+  };
+
+  explicit DescriptorPublisher(const Deps& deps) : deps_(deps) {}
+
+  // Returns the failure of the last commit. The next one repeats it.
+  Status Poll();
+  // Whether the meta partition has the group's members, or cannot have any yet.
+  bool IsPublished(const Partition& partition) const;
+
+ private:
+  enum class Commit : std::uint8_t { kDone, kUnderWay, kFailed };
+
+  const Deps deps_;
+  const std::shared_ptr<std::atomic<Commit>> commit_ =
+      std::make_shared<std::atomic<Commit>>(Commit::kDone);
+};
+
+}  // namespace quorate::cluster

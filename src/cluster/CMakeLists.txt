@@ -57,6 +57,7 @@ quorate_module(cluster
     partition/partition_times.h
     placement/balance_plan.h
     placement/balancer.h
+    placement/catch_up.h
     placement/descriptor_publisher.h
     placement/first_members.h
     placement/hibernation.h
@@ -142,6 +143,7 @@ quorate_module(cluster
     partition/partition_storage.cc
     placement/balance_plan.cc
     placement/balancer.cc
+    placement/catch_up.cc
     placement/descriptor_publisher.cc
     placement/first_members.cc
     placement/hibernation.cc

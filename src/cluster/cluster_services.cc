@@ -113,6 +113,13 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                     .health = health_,
                     .repositories = local_.repositories,
                     .links = network_.links}),
+      catch_up_({.stores = *base_.stores,
+                 .records = base_.records,
+                 .registry = base_.registry,
+                 .catalog = local_.catalog,
+                 .health = health_,
+                 .repositories = local_.repositories,
+                 .links = network_.links}),
       locator_({.random = base_.env.random,
                 .clock = base_.env.clock,
                 .version = base_.version,
@@ -160,7 +167,7 @@ void ClusterServices::RegisterCalls() {
   const auto add = [&rpc](auto&... parts) { (parts.Register(rpc), ...); };
   add(network_.joiner, base_.recovery, local_.object_tasks, local_.replica_checks, local_.scrubber,
       checkpoints_, health_, survey_, capacity_, repair_, set_aside_, release_, placement_,
-      hibernation_, locator_, gc_, notices_, deletion_, comparison_);
+      hibernation_, catch_up_, locator_, gc_, notices_, deletion_, comparison_);
   RegisterPartitionCalls(rpc, base_.env, base_.registry);
   rpc.Handle({internal::kVersion}, Pool::kNone,
              [this](const Call&) { return std::to_string(base_.version.own()); });
@@ -224,6 +231,7 @@ void ClusterServices::AddTasks() {
   tending_.Add("save_write_numbers", round, [this] { network_.rollback.Save(); });
   tending_.Add("measure_replicas", round, [this] { sizes_.Poll(base_.registry.List()); });
   tending_.Add("follow_nodes", round, [this] { placement_.FollowNodes(); });
+  tending_.Add("catch_up", round, [this] { return catch_up_.Poll(); });
   tending_.Add("balance", round, [this] { balancer_.Continue(); });
   tending_.Add("publish_members", round, [this] { return publisher_.Poll(); });
   tending_.Add("drop_removed_replicas", round, [this] { gc_.FollowDescriptors(); });

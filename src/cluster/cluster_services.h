@@ -19,6 +19,7 @@
 #include "cluster/partition/group_survey.h"
 #include "cluster/partition/lagging_replicas.h"
 #include "cluster/placement/balancer.h"
+#include "cluster/placement/catch_up.h"
 #include "cluster/placement/descriptor_publisher.h"
 #include "cluster/placement/hibernation.h"
 #include "cluster/placement/manual_moves.h"
@@ -135,6 +136,7 @@ class ClusterServices {
   Balancer balancer_;
   DescriptorPublisher publisher_;
   Hibernation hibernation_;
+  CatchUp catch_up_;
   ReplicaLocator locator_;
   ReplicaGc gc_;
   CatalogNotices notices_;

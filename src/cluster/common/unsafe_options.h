@@ -31,6 +31,8 @@ struct UnsafeOptions {
   bool store_missed_forks = false;  // A replica stores the entry of a fork whose objects it lacks.
   bool unlinked_entries = false;    // Replicas do not notice that their histories differ.
   bool ignore_join = false;  // A node that knows no other one serves although --join names some.
+  bool skip_catch_up =
+      false;  // A node that starts does not ask which sleeping groups have changed.
 #endif
 };
 

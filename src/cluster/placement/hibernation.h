@@ -55,7 +55,7 @@ class Hibernation {
   void PutToSleep(std::chrono::nanoseconds unused_since);
 
   // Now and then. Wakes some of the groups that fell asleep while a member lacked entries, if its node can take them now.
-  // A node that starts wakes all its groups (Placement), so this need not survive a restart.
+  // A node that starts compares its logs with all others (CatchUp), so this need not survive a restart.
   void WakeForReturned();
   // Twice a second. If too many repositories are open here, those that were unused for longest sleep early, wherever they
   // are led.

@@ -301,8 +301,30 @@ Status Placement::MoveLeader(PartitionId id, NodeId to) {
              : Status(Error(Code::kUnavailable, "the other replica is not ready to lead"));
 }
 
-// Each partition that has a replica here, once for each change of the nodes: whether its group needs a
-// change is known only when it runs.
+// Whether the group of a closed replica may need a change, as far as its stored members show.
+bool Placement::MayNeedChange(PartitionId partition, const NodesForReplicas& nodes) const {
+  const PartitionId number = deps_.records.StoredAs(partition);
+  const Result<log::Member> stored = deps_.stores.logs->FindMember(number);
+  if (!stored) {
+    return false;
+  }
+  const Result<log::StoredReplica> log = deps_.stores.logs->FindReplica(number);
+  const auto members = consensus::ConfState::Decode(stored->conf_state);
+  // A group that fell asleep has applied its whole log. Otherwise the rest may change the members.
+  if (!log || !members || stored->conf_state_lsn < log->last ||
+      !members->Contains(stored->identity.replica) || members->voters.empty()) {
+    return true;
+  }
+  // Without progress, no learner may vote, and a plan that needs one is not complete.
+  return !PlanMembers({.partition = partition,
+                       .leader = members->voters.front(),
+                       .members = *members,
+                       .last = log->last},
+                      nodes)
+              .complete;
+}
+
+// Looks at each closed replica once for each change of the nodes.
 void Placement::OpenClosed(const NodesForReplicas& nodes) {
   std::string after;
   {
@@ -327,8 +349,7 @@ void Placement::OpenClosed(const NodesForReplicas& nodes) {
   int opened = 0;
   for (const auto& [name, record] : deps_.catalog.List()) {
     if (name <= after || record.state != CatalogRecord::State::kReady ||
-        deps_.registry.Find(record.partition) ||
-        !deps_.stores.logs->FindMember(deps_.records.StoredAs(record.partition))) {
+        deps_.registry.Find(record.partition) || !MayNeedChange(record.partition, nodes)) {
       continue;
     }
     deps_.repositories.Wake(record.partition);

@@ -1,8 +1,8 @@
 // Placement keeps the members of the groups where the nodes of the cluster are: each group that this
 // node leads gets the members that MemberPlan wants, one change at a time.
 //
-// A partition that nobody uses has no group running. When the nodes change, such partitions are opened
-// for it, a few at a time.
+// A partition that nobody uses has no group running. When the nodes change, those whose members no longer
+// fit are opened, a few at a time.
 //
 // Safe from any thread. Everything except CountReplicas() blocks.
 #pragma once
@@ -122,6 +122,7 @@ class Placement {
                                                    const consensus::ConfState& members);
   void PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
                       const NodeRoomMap& rooms);
+  bool MayNeedChange(PartitionId partition, const NodesForReplicas& nodes) const;
   void OpenClosed(const NodesForReplicas& nodes);
   bool HasMemberOfMeta(NodeId node) const;
   bool IsEmpty(NodeId node) const;

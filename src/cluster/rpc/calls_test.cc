@@ -48,6 +48,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"close-checkpoint/1", kCloseCheckpoint},
       {"commit/1", kCommit},
       {"compare-histories/1", kCompareHistories},
+      {"compare-logs/1", kCompareLogs},
       {"compare-objects/1", kCompareObjects},
       {"count-replicas/1", kCountReplicas},
       {"delete-in-group/1", kDeleteInGroup},

@@ -47,4 +47,7 @@ inline constexpr std::string_view kFindChanges = "find-changes/1";
 // To a node that keeps former replicas for a person: it may delete them. Answer: DiscardResponse.
 inline constexpr std::string_view kDiscardKept = "discard-kept/1";
 
+// To a node that shares groups with the caller: a CompareLogsRequest. Answer: CompareLogsResponse.
+inline constexpr std::string_view kCompareLogs = "compare-logs/1";
+
 }  // namespace quorate::cluster::internal

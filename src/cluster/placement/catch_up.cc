@@ -1,0 +1,114 @@
+#include "cluster/placement/catch_up.h"
+
+#include <chrono>
+#include <optional>
+
+#include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
+#include "cluster/rpc/proto_calls.h"
+#include "cluster/rpc/wait_for_call.h"
+#include "consensus/conf_state.h"
+#include "proto/cluster.pb.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kTimeout(10);
+constexpr int kLogsPerCall = 5000;
+constexpr int kWokenMax = 150;  // In one Poll().
+
+}  // namespace
+
+void CatchUp::Register(RpcServer& rpc) {
+  rpc.HandleProto<proto::CompareLogsRequest>(
+      internal::kCompareLogs, Pool::kStorage,
+      [this](const proto::CompareLogsRequest& request, NodeId) {
+        proto::CompareLogsResponse response;
+        for (const auto& log : request.logs()) {
+          if (const Result<Lsn> last = FindLast(PartitionId{log.partition()});
+              !last || *last != Lsn{log.last()}) {
+            response.add_different(log.partition());
+          }
+        }
+        return response.SerializeAsString();
+      });
+}
+
+Result<Lsn> CatchUp::FindLast(PartitionId partition) const {
+  return QUORATE_TRY(deps_.stores.logs->FindReplica(deps_.records.StoredAs(partition))).last;
+}
+
+Status CatchUp::Poll() {
+  Status failure = Ok();
+  std::optional<std::map<NodeId, Logs>> shared;
+  for (const peer::PeerState& peer : deps_.links.Peers()) {
+    if (!peer.alive || compared_.contains(peer.node) || deps_.health.FullAt(peer.node) ||
+        deps_.health.FullHere() || QUORATE_PLANTED(mistakes, skip_catch_up)) {
+      continue;
+    }
+    if (!shared) {
+      shared = ListSharedLogs();
+    }
+    if (Status compared = Compare(peer.node, (*shared)[peer.node]); compared) {
+      compared_.insert(peer.node);
+    } else {
+      failure = std::move(compared);
+    }
+  }
+  for (int woken = 0; woken < kWokenMax && !to_wake_.empty(); ++woken) {
+    deps_.repositories.Wake(to_wake_.extract(to_wake_.begin()).value());
+  }
+  return failure;
+}
+
+// Of the closed replicas, by the nodes of their other members. Placement opens those that cannot be read.
+std::map<NodeId, CatchUp::Logs> CatchUp::ListSharedLogs() const {
+  std::map<NodeId, Logs> shared;
+  for (const auto& [name, record] : deps_.catalog.List()) {
+    if (record.state != CatalogRecord::State::kReady ||
+        deps_.registry.Find(record.partition) != nullptr) {
+      continue;
+    }
+    const Result<log::Member> stored =
+        deps_.stores.logs->FindMember(deps_.records.StoredAs(record.partition));
+    if (!stored) {
+      continue;
+    }
+    const auto members = consensus::ConfState::Decode(stored->conf_state);
+    const Result<Lsn> last = FindLast(record.partition);
+    if (members && last) {
+      for (const NodeId node :
+           NodesBut(NodeOf(stored->identity.replica), members->voters, members->learners)) {
+        shared[node].emplace(record.partition, *last);
+      }
+    }
+  }
+  return shared;
+}
+
+Status CatchUp::Compare(NodeId node, const Logs& logs) {
+  for (auto next = logs.begin(); next != logs.end();) {
+    proto::CompareLogsRequest request;
+    for (; next != logs.end() && request.logs().size() < kLogsPerCall; ++next) {
+      auto& log = *request.add_logs();
+      log.set_partition(next->first.value);
+      log.set_last(next->second.value);
+    }
+    const Result<std::string> answer =
+        internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kCompareLogs,
+                              request.SerializeAsString(), kTimeout);
+    if (internal::IsUnknownCall(answer)) {  // Then only the groups themselves can tell.
+      for (const auto& log : request.logs()) {
+        to_wake_.insert(PartitionId{log.partition()});
+      }
+      continue;
+    }
+    const auto response = QUORATE_TRY(internal::ParseResponse<proto::CompareLogsResponse>(answer));
+    for (const std::uint64_t partition : response.different()) {
+      to_wake_.insert(PartitionId{partition});
+    }
+  }
+  return Ok();
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,51 @@
+// CatchUp wakes the sleeping groups that have changed while this node was stopped, or in which another node lacks
+// something. After a start it compares the ends of its logs with each other node, once, as soon as that can take entries.
+//
+// Poll() is for one thread at a time, and blocks on other nodes.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "cluster/disk/local_records.h"
+#include "cluster/liveness/node_health.h"
+#include "cluster/meta/catalog.h"
+#include "cluster/partition/partition_registry.h"
+#include "cluster/repositories/repositories.h"
+#include "cluster/rpc/rpc_server.h"
+#include "peer/links.h"
+
+namespace quorate::cluster {
+
+class CatchUp {
+ public:
+  // All outlive it.
+  struct Deps {
+    const NodeStores& stores;
+    const LocalRecords& records;
+    const PartitionRegistry& registry;
+    const Catalog& catalog;
+    const NodeHealth& health;
+    Repositories& repositories;
+    peer::Links& links;
+  };
+
+  explicit CatchUp(const Deps& deps) : deps_(deps) {}
+
+  void Register(RpcServer& rpc);
+
+  Status Poll();
+
+ private:
+  using Logs = std::map<PartitionId, Lsn>;
+
+  std::map<NodeId, Logs> ListSharedLogs() const;
+  Status Compare(NodeId node, const Logs& logs);
+  Result<Lsn> FindLast(PartitionId partition) const;
+
+  const Deps deps_;
+  std::set<NodeId> compared_;
+  std::set<PartitionId> to_wake_;
+};
+
+}  // namespace quorate::cluster

@@ -140,6 +140,7 @@ quorate_module(cluster
     partition/partition_calls.cc
     partition/partition_group.cc
     partition/partition_prune.cc
+    partition/partition_quiet.cc
     partition/partition_storage.cc
     placement/balance_plan.cc
     placement/balancer.cc

@@ -312,6 +312,7 @@ Status Node::Impl::OpenRepositories() {
           .spare_bytes = [this] { return guard_.Spare(); },
           .may_use_reserve =
               [this](PartitionId id) { return others_->services().lagging().RoomForCopy(id) > 0; },
+          .may_quiesce = [this] { return version_.in_use() >= kVersionOfGroupRecords; },
           .on_opening = [this](PartitionId id) { sweep_->LeaveAlone(id); },
           .links = others_ == nullptr ? nullptr : others_->links(),
           .durable = [this] { return others_->durable(); },

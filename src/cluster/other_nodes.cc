@@ -262,11 +262,14 @@ void OtherNodes::OnChange(NodeId node, bool alive, bool refused) {
       ticking_.Post([this] { ReportWrites(); });  // Until then it gets no messages.
     }
   }
-  if (alive || !refused) {
+  if (alive) {
     return;
   }
   for (const std::shared_ptr<Partition>& partition : base_.registry.List()) {
-    partition->ForgetLeader(node);
+    partition->NoteUnreachable(node);
+    if (refused) {
+      partition->ForgetLeader(node);
+    }
   }
 }
 

@@ -507,4 +507,19 @@ bool Replica::WantsTicks() const {
   return running() && !(members_.alone() && leadership_.led() && reads_.idle());
 }
 
+bool Replica::IsIdle() {
+  strand_.AssertCurrent();
+  if (!running() || !reads_.idle() || !burst_.payloads.empty() || !offers_.empty() ||
+      hand_over_.resigned() || !IsSettled()) {
+    return false;
+  }
+  const consensus::NodeStatus now = node_->status();
+  const auto has_everything = [&](const consensus::PeerProgress& peer) {
+    return peer.id == identity_.replica || (peer.recent_active && peer.matched == now.last);
+  };
+  return now.leader != ReplicaId{} && now.transferee == ReplicaId{} && now.commit == now.last &&
+         now.persisted == now.last && machine_applied_ == now.last &&
+         std::ranges::all_of(Progress(), has_everything);
+}
+
 }  // namespace quorate::raft

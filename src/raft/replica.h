@@ -142,6 +142,9 @@ class Replica final : public log::LogManager {
   // One unit of time has passed. The owner need not call this while WantsTicks() is false.
   void Tick();
   bool WantsTicks() const;
+  // Whether time would bring nothing but heartbeats: the whole log is durable and committed, no read or change is under
+  // way, and on the leader all members have everything and answer.
+  bool IsIdle();
 
   // Starts an election now. Has no effect on the leader.
   Status Campaign();

@@ -32,7 +32,8 @@ struct UnsafeOptions {
   bool unlinked_entries = false;    // Replicas do not notice that their histories differ.
   bool ignore_join = false;  // A node that knows no other one serves although --join names some.
   bool skip_catch_up =
-      false;  // A node that starts does not ask which sleeping groups have changed.
+      false;                // A node that starts does not ask which sleeping groups have changed.
+  bool stay_quiet = false;  // A quiet group does not notice that its leader is lost.
 #endif
 };
 

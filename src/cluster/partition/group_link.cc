@@ -70,6 +70,7 @@ class Copies {
 }  // namespace
 
 void GroupLink::Send(raft::Message message) {
+  on_send_(message.bytes);
   const auto channel = CarriesEntries(message) ? peer::Channel::kLog : peer::Channel::kControl;
   const NodeId to = NodeOf(message.to);
   links_.Send(to, channel,
@@ -85,6 +86,7 @@ void GroupLink::Send(raft::Message message) {
 
 void GroupLink::Commit(ReplicaId leader, std::string transaction,
                        Callback<Result<std::string>> done) {
+  on_send_({});
   links_.Call(
       NodeOf(leader), peer::Channel::kCalls, std::string(internal::kCommit),
       EncodeFields(internal::CommitRequest{

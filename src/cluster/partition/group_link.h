@@ -25,14 +25,17 @@ class GroupLink final : public raft::Transport, public txn::Peers {
     std::vector<ReplicaId> learners;
   };
 
-  // `links` outlives it. `members` returns the group's, and `durable` is RollbackDetector::durable(). Any thread.
+  // `links` outlives it. `members` returns the group's, and `durable` is RollbackDetector::durable(). `on_send` gets
+  // each message of the engine, and nothing for a forwarded commit. Any thread.
   GroupLink(PartitionId partition, ReplicaId self, peer::Links& links,
-            std::function<Members()> members, std::function<std::uint64_t()> durable)
+            std::function<Members()> members, std::function<std::uint64_t()> durable,
+            std::function<void(std::string_view)> on_send)
       : partition_(partition),
         self_(self),
         links_(links),
         members_(std::move(members)),
-        durable_(std::move(durable)) {}
+        durable_(std::move(durable)),
+        on_send_(std::move(on_send)) {}
 
   void Send(raft::Message message) override;
   void Commit(ReplicaId leader, std::string transaction,
@@ -45,6 +48,7 @@ class GroupLink final : public raft::Transport, public txn::Peers {
   peer::Links& links_;
   const std::function<Members()> members_;
   const std::function<std::uint64_t()> durable_;
+  const std::function<void(std::string_view)> on_send_;
 };
 
 }  // namespace quorate::cluster

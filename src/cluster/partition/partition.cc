@@ -199,7 +199,8 @@ std::unique_ptr<raft::Replica> Partition::MakeReplica() {
       return GroupLink::Members{now.leader, std::move(now.voters), std::move(now.learners)};
     };
     link_ = std::make_unique<GroupLink>(options_.id, replica_, *options_.links, members,
-                                        options_.durable);
+                                        options_.durable,
+                                        std::bind_front(&Partition::NoteTraffic, this));
   } else {
     transport_ = std::make_unique<NoPeers>();
   }

@@ -4,7 +4,8 @@
 //   core strand      TransactionManager's sequencing, raft::Replica or log::LocalLog
 //   storage strand   apply
 //
-// partition_group.cc has what it does as a member of a group on several nodes.
+// partition_group.cc has what it does as a member of a group on several nodes, and partition_quiet.cc how an idle group
+// does without heartbeats.
 //
 // Its users share ownership. The node calls Stop() once; later calls of other users return errors.
 // The last user may release it on any thread. Its parts are destroyed on the storage pool, after the
@@ -63,7 +64,9 @@ struct PartitionOptions {
       spare_bytes{};  // What upkeep and copies may write; null: any number.
   // Without spare bytes: whether the group cannot do without this replica, so that it may use the disk's reserve.
   std::function<bool(PartitionId)> may_use_reserve{};
-  Lsn installed{};               // TransactionManagerDeps::objects_installed
+  std::function<bool()>
+      may_quiesce{};  // Whether all nodes know quiet groups. Any thread. Null: it never is one.
+  Lsn installed{};    // TransactionManagerDeps::objects_installed
   peer::Links* links = nullptr;  // To the nodes of other members. Null: the group never has any.
   std::function<std::uint64_t()> durable{};  // RollbackDetector::durable(). Set if there are links.
   // This replica lacks entries that `leader` has dropped: it must copy the state from there. Any
@@ -148,7 +151,11 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   // the packs are fetched: the leader sends it again.
   void Step(raft::Message message);
   // How long no other member has written. Any thread.
-  std::chrono::nanoseconds silent_for() const { return env_.clock.Monotonic() - heard_at_.load(); }
+  // A quiet group expects nothing.
+  std::chrono::nanoseconds silent_for() const {
+    return quiet_ticks_ > 0 ? std::chrono::nanoseconds(0)
+                            : env_.clock.Monotonic() - heard_at_.load();
+  }
   // A tenth of a second has passed.
   void Tick();
   // The process on `node` has ended. If it led, the others need not wait for a timeout.
@@ -157,6 +164,10 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   // the group may sleep. A group that has a leader keeps it.
   enum class Hurry { kNow, kSoon };
   void FindLeader(Hurry hurry);
+  // The call kQuiesce (partition_quiet.cc). `done` runs on any thread.
+  void Quiesce(ReplicaId leader, Term term, Lsn last, Callback<Status> done);
+  // `node` cannot be reached, or its connection was lost. A quiet replica that relies on it counts time again.
+  void NoteUnreachable(NodeId node);
   // These three block, and are not for the core pool.
   Status TransferLeadership(ReplicaId to);
   // The group as its leader knows it.
@@ -208,6 +219,10 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   void WaitUntilOpen();
   void
   TakeTurns();  // On the core strand: has this replica campaign, with the others, until one leads.
+  bool SkipsTick();
+  bool TryToQuiesce();  // On the core strand.
+  void NoteTraffic(std::string_view message);
+  void EndQuiet();
   bool PostToGroup(env::Task task);
   void CloseGroup();
   template <class T, class Ask>
@@ -249,6 +264,11 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   int campaign_in_ = 0;  // Ticks until this replica campaigns if nobody leads; 0: it does not.
   int campaigns_left_ = 0;
   bool had_leader_ = false;  // At the last tick.
+  int idle_ticks_ = 0;       // In a row, as the leader.
+  Lsn idle_at_;
+
+  std::atomic<int> quiet_ticks_{0};     // So many ticks are left out.
+  std::atomic<bool> disturbed_{false};  // Since the last tick, something has ended that early.
 
   std::atomic<std::chrono::nanoseconds> heard_at_;
 

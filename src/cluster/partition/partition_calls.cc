@@ -69,6 +69,21 @@ Result<std::string> PassLeadership(const PartitionRegistry& registry, const std:
   return std::string();
 }
 
+void AnswerQuiesce(const PartitionRegistry& registry, const Call& call, Respond respond) {
+  proto::QuiesceRequest request;
+  const auto partition = request.ParseFromString(call.request)
+                             ? registry.Find(PartitionId{request.partition()})
+                             : nullptr;
+  if (partition == nullptr) {
+    std::move(respond)(NotOpen());
+    return;
+  }
+  partition->Quiesce(ReplicaId{request.leader()}, Term{request.term()}, Lsn{request.last()},
+                     [respond = std::move(respond)](const Status& quiet) mutable {
+                       std::move(respond)(EmptyResponse(quiet));
+                     });
+}
+
 void AnswerCommit(const PartitionRegistry& registry, TaskGroup& tasks, env::StrandPool& remote,
                   const Call& forwarded, Respond answer) {
   std::optional<internal::CommitRequest> call =
@@ -110,6 +125,10 @@ void RegisterPartitionCalls(RpcServer& rpc, const NodeEnv& env, const PartitionR
   rpc.HandleLater({internal::kCommit}, Pool::kNone,
                   [&registry, &rpc, &remote = env.remote](const Call& call, Respond respond) {
                     AnswerCommit(registry, rpc.tasks(), remote, call, std::move(respond));
+                  });
+  rpc.HandleLater({internal::kQuiesce}, Pool::kNone,
+                  [&registry](const Call& call, Respond respond) {
+                    AnswerQuiesce(registry, call, std::move(respond));
                   });
   rpc.Handle({internal::kTakePacks}, Pool::kRemote, [&registry](const Call& call) {
     return TakePacks(registry, call.from, call.request);

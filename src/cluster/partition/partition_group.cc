@@ -25,6 +25,12 @@ constexpr int kCampaigns = 3;  // Then elections are slow here, and timeouts dis
 constexpr std::chrono::hours kPushTakesAtMost(1);
 constexpr std::chrono::seconds kPauseAfterDamage(10);
 
+bool IsPreVote(std::string_view message) {
+  const auto header = consensus::PeekMessage(message);
+  return header &&
+         header->type == static_cast<std::uint32_t>(consensus::MessageType::kRequestPreVote);
+}
+
 // What entries need and do not contain.
 struct Needs {
   std::vector<git::NamedPack> packs;
@@ -55,6 +61,8 @@ void Partition::Step(raft::Message message) {
     return;
   }
   heard_at_ = env_.clock.Monotonic();
+  const bool was_quiet = quiet_ticks_ > 0;
+  NoteTraffic(message.bytes);
   const ReplicaId leader = message.from;
   message.partition = stored_as();
   Needs needs = NeedsOf(message, transactions_->status().applied);
@@ -66,7 +74,13 @@ void Partition::Step(raft::Message message) {
     return;
   }
   std::vector<git::NamedPack> packs = std::move(needs.packs);
-  auto step = [this, message = std::move(message)] { raft_->Step(message); };
+  auto step = [this, was_quiet, message = std::move(message)] {
+    // A quiet replica has counted no time, so it would believe in its leader for another election timeout.
+    if (was_quiet && IsPreVote(message.bytes) && raft_->conf().IsVoter(message.from)) {
+      raft_->ForgetLeader(raft_->status().leader);
+    }
+    raft_->Step(message);
+  };
   if (packs.empty() || objects_ == nullptr) {
     PostToGroup(std::move(step));
     return;
@@ -151,22 +165,26 @@ void Partition::Tick() {
   if (raft_ == nullptr || raft_->CommitsAlone()) {
     return;  // Time means nothing to it.
   }
-  const bool runs = PostToGroup([this] {
-    if (raft_->WantsTicks()) {
-      raft_->Tick();
-    }
-    const bool has_leader = raft_->status().leader != ReplicaId{};
-    if (std::exchange(had_leader_, has_leader) && !has_leader && campaign_in_ == 0) {
-      TakeTurns();  // The election that begins may end without a winner.
-    }
-    if (campaign_in_ > 0 && --campaign_in_ == 0 && !has_leader) {
-      static_cast<void>(raft_->Campaign());
-      if (campaigns_left_ > 0) {
-        --campaigns_left_;
-        campaign_in_ = kTicksPerCandidate * static_cast<int>(raft_->conf().voters.size());
-      }
-    }
-  });
+  const bool runs =
+      SkipsTick() || PostToGroup([this] {
+        if (TryToQuiesce()) {
+          return;
+        }
+        if (raft_->WantsTicks()) {
+          raft_->Tick();
+        }
+        const bool has_leader = raft_->status().leader != ReplicaId{};
+        if (std::exchange(had_leader_, has_leader) && !has_leader && campaign_in_ == 0) {
+          TakeTurns();  // The election that begins may end without a winner.
+        }
+        if (campaign_in_ > 0 && --campaign_in_ == 0 && !has_leader) {
+          static_cast<void>(raft_->Campaign());
+          if (campaigns_left_ > 0) {
+            --campaigns_left_;
+            campaign_in_ = kTicksPerCandidate * static_cast<int>(raft_->conf().voters.size());
+          }
+        }
+      });
   if (runs && link_ != nullptr) {
     transactions_->RetryCommits();
   }

@@ -427,6 +427,7 @@ void Repositories::OpenPartition(const CatalogRecord& record, Partition::OpenDon
                    .on_appended = options_.on_appended,
                    .spare_bytes = options_.spare_bytes,
                    .may_use_reserve = options_.may_use_reserve,
+                   .may_quiesce = options_.may_quiesce,
                    .installed = unsynced_.Take(number),
                    .links = options_.links,
                    .durable = options_.durable,

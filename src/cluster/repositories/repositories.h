@@ -47,6 +47,7 @@ struct RepositoriesOptions {
   std::function<void(std::size_t)> on_appended{};
   std::function<std::uint64_t()> spare_bytes{};        // As PartitionOptions has it.
   std::function<bool(PartitionId)> may_use_reserve{};  // The same.
+  std::function<bool()> may_quiesce{};                 // The same.
   // Called before anything of a partition is touched.
   std::function<void(PartitionId)> on_opening{};
 

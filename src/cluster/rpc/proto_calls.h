@@ -50,4 +50,7 @@ inline constexpr std::string_view kDiscardKept = "discard-kept/1";
 // To a node that shares groups with the caller: a CompareLogsRequest. Answer: CompareLogsResponse.
 inline constexpr std::string_view kCompareLogs = "compare-logs/1";
 
+// From the leader of an idle group, on the channel of its heartbeats: a QuiesceRequest. Answered with nothing.
+inline constexpr std::string_view kQuiesce = "quiesce/1";
+
 }  // namespace quorate::cluster::internal

@@ -26,7 +26,8 @@ test_expect_success 'a node that is damaged itself gets a copy after its answer'
   pack=$(pack_of "$data-3") && chmod u+w "$pack" && printf "\xff\xff" | dd of="$pack" bs=1 seek=40 conv=notrunc status=none &&
   test_must_fail fsck "$(url_of node3)" >said 2>&1 && cat said && grep "^node 3: pack pack-" said && grep "now gets a copy from another one" said &&
   eventually is_whole "$(url_of node3)" && git clone --quiet "$(url_of node3)/tool.git" clone3 && git -C clone3 fsck --strict &&
-  test_commit w more && git -C w push --quiet "$url/tool.git" main'
+  test_commit w more && git -C w push --quiet "$url/tool.git" main &&
+  is_whole "$(url_of node3)"'
 
 test_expect_success 'without an answer of all nodes, nothing is replaced' '
   rm -f "$(pack_of "$data-3")" && kill -9 "${other_pids[0]}" && sleep 1 && test_must_fail fsck "$first" >said 2>&1 && cat said &&

@@ -179,6 +179,7 @@ quorate_module(cluster
     repositories/unfinished_names.cc
     rpc/rpc_server.cc
   TESTS
+    cluster_damage_test.cc
     cluster_disk_test.cc
     cluster_identity_test.cc
     cluster_names_test.cc

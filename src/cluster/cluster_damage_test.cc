@@ -1,0 +1,77 @@
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+
+#include "cluster/testing/cluster_fixture.h"
+#include "cluster/testing/rot.h"
+
+namespace quorate::cluster {
+namespace {
+
+class ClusterDamageTest : public ClusterTest {
+ protected:
+  // Each push becomes a pack.
+  void ScrubEvery(std::chrono::seconds interval) {
+    configure_ = [interval](NodeOptions& options) {
+      options.objects.inline_bytes_max = 1;
+      options.scrub_interval = interval;
+    };
+  }
+  std::string Data(std::size_t index) const { return nodes_[index]->options.data_directory; }
+  bool HasIntactPacks(std::size_t index) const {
+    return !ListPacks(Data(index)).empty() && !HasRottenPack(Data(index));
+  }
+  ReplicaFindings Findings(std::size_t index) const {
+    return nodes_[index]->node->admin().DescribeCluster()->nodes[index].findings.value();
+  }
+};
+
+TEST_F(ClusterDamageTest, ScrubbingRepairsASleepingReplica) {
+  ScrubEvery(std::chrono::seconds(1));
+  idle_close_after_ = std::chrono::milliseconds(500);
+  Replicate("a");
+  const Result<git::SmallPush> push = Push(*nodes_[0], "a", "text");
+  ASSERT_TRUE(push);
+  ASSERT_TRUE(Eventually([&] {
+    return HasIntactPacks(2) && nodes_[2]->metrics.Value("quorate_partitions_open") == 0;
+  }));
+
+  Rot(ListPacks(Data(2)).at(0));
+  ASSERT_TRUE(Eventually([&] { return nodes_[2]->logger.Count("partition copied") > 0; }));
+  EXPECT_TRUE(Eventually([&] { return HasIntactPacks(2); }));
+  EXPECT_TRUE(Open(*nodes_[2], "a")->objects().Find(push->commit, 1000).value());
+}
+
+TEST_F(ClusterDamageTest, DamageWithoutAnIntactReplicaIsReported) {
+  ScrubEvery(std::chrono::seconds(1));
+  const PartitionId partition = Start(0).Create("a").value()->partition();
+  ASSERT_TRUE(Push(*nodes_[0], "a", "text"));
+  ASSERT_TRUE(Eventually([&] { return HasIntactPacks(0) && Findings(0).checked; }));
+
+  Rot(ListPacks(Data(0)).at(0));
+  EXPECT_TRUE(Eventually([&] { return Findings(0).damaged == std::vector{partition}; }));
+  EXPECT_TRUE(Write(*nodes_[0], "a", "k", "it still serves"));
+}
+
+TEST_F(ClusterDamageTest, ACopyTakesNoRottenPack) {
+  ScrubEvery(std::chrono::seconds(0));
+  const PartitionId partition = Replicate("a");
+  ASSERT_TRUE(Push(*nodes_[0], "a", "text"));
+  ASSERT_TRUE(
+      Eventually([&] { return HasIntactPacks(0) && HasIntactPacks(1) && HasIntactPacks(2); }));
+  Rot(ListPacks(Data(0)).at(0));
+
+  Start(3);
+  ASSERT_TRUE(Eventually([&] {
+    return nodes_[0]->node->admin().MoveReplica(partition, NodeId{2}, NodeId{4}).has_value();
+  }));
+  ASSERT_TRUE(Eventually([&] {
+    return nodes_[3]->logger.Count("partition copied") > 0 && !ListPacks(Data(3)).empty();
+  }));
+  EXPECT_FALSE(HasRottenPack(Data(3)));
+  EXPECT_TRUE(Eventually([&] { return HasIntactPacks(0); })) << "the source is told, and repaired";
+}
+
+}  // namespace
+}  // namespace quorate::cluster

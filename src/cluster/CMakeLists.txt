@@ -182,6 +182,7 @@ quorate_module(cluster
     cluster_damage_test.cc
     cluster_disk_test.cc
     cluster_identity_test.cc
+    cluster_members_test.cc
     cluster_names_test.cc
     cluster_status_test.cc
     cluster_test.cc

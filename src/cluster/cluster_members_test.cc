@@ -1,0 +1,60 @@
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+
+#include "cluster/testing/cluster_fixture.h"
+
+namespace quorate::cluster {
+namespace {
+
+TEST_F(ClusterTest, ARepositoryHasThreeVotersAlthoughANodeIsDrainedAndStopped) {
+  Replicate("a");
+  ASSERT_TRUE(nodes_[0]->node->admin().DrainNode(NodeId{3}));
+  Stop(2);
+  ASSERT_TRUE(Eventually([&] { return !nodes_[0]->node->DescribeNodes().back().alive; }));
+  ASSERT_TRUE(nodes_[0]->Create("b"));
+  ASSERT_TRUE(Write(*nodes_[0], "b", "k", "1"));
+  EXPECT_EQ(VotersOf(*nodes_[0], "b"), 3U);
+
+  Stop(0);
+  EXPECT_EQ(Read(Start(2), "b", "k"), "1");
+}
+
+TEST_F(ClusterTest, TheSecondOfTwoNodesIsOnlyACopy) {
+  Start(0);
+  ASSERT_TRUE(Start(1).Create("a"));
+  ASSERT_TRUE(Write(*nodes_[1], "a", "k", "1"));
+  ASSERT_TRUE(Eventually([&] { return VotersOfLast(*nodes_[0]) == std::vector{NodeId{1}}; }));
+
+  Stop(1);
+  EXPECT_EQ(Read(*nodes_[0], "a", "k"), "1");
+  EXPECT_TRUE(Write(*nodes_[0], "a", "k", "2"));
+}
+
+TEST_F(ClusterTest, ANodeThatRunsIsNotRemovedWhileANeededOneIsAway) {
+  Replicate("a");
+  Stop(2);
+  ASSERT_TRUE(Eventually([&] { return !nodes_[0]->node->DescribeNodes().back().alive; }));
+
+  const Status removed = nodes_[0]->node->admin().RemoveNode(NodeId{2});
+  ASSERT_FALSE(removed);
+  EXPECT_EQ(removed.error().code(), Code::kConflict);
+  EXPECT_FALSE(nodes_[0]->node->DescribeNodes()[1].leaving);
+  EXPECT_EQ(nodes_[0]->node->admin().KeepNode(NodeId{2}).error().code(), Code::kConflict);
+}
+
+TEST_F(ClusterTest, DataThatKnowsNoOtherNodeDoesNotServeAloneAfterAJoin) {
+  Start(0);
+  Stop(0);
+
+  World& again = Prepare(0);
+  again.options.join = {AddressOf(1)};
+  again.options.cancelled = [end = std::chrono::steady_clock::now() + std::chrono::seconds(1)] {
+    return std::chrono::steady_clock::now() > end;
+  };
+  EXPECT_FALSE(again.Open());
+}
+
+}  // namespace
+}  // namespace quorate::cluster

@@ -1,11 +1,14 @@
 // Repositories that one node removes while others use their names.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <future>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "base/fault_point.h"
+#include "cluster/partition/partition.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "txn/blocking.h"
 
@@ -94,6 +97,89 @@ TEST_F(ClusterNamesTest, ADeletionThatHasWaitedSparesTheNextOfThatName) {
 
   late.wait();  // Its answer is about the first repository.
   EXPECT_EQ(Read(*nodes_[2], "a", "k"), "new");
+}
+
+TEST_F(ClusterNamesTest, ADeletionNeedsTheMajorityOfItsGroupOrForce) {
+  for (std::size_t index = 0; index < 5; ++index) {
+    Start(index);
+  }
+  World& first = *nodes_[0];
+  ASSERT_TRUE(
+      Eventually([&] { return first.node->DescribePartitions()->front().voters.size() == 5; }));
+  ASSERT_TRUE(first.Create("a"));
+  ASSERT_TRUE(Write(first, "a", "k", "old"));
+  for (const NodeId voter : VotersOfLast(first)) {
+    if (voter != first.node->id()) {
+      Stop(voter.value - 1);
+    }
+  }
+
+  const Status refused = first.Delete("a");
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(first.node->ListRepositories()->size(), 1U);
+
+  EXPECT_TRUE(Eventually([&] {  // The directory may be choosing a leader.
+    auto [done, forced] = World::Promise<Status>();
+    first.node->DeleteRepository("a", std::move(done), WithoutMajority::kDelete);
+    forced.wait();
+    return first.node->ListRepositories()->empty();
+  }));
+  EXPECT_GT(first.logger.Count("deletion forced"), 0);
+}
+
+TEST_F(ClusterNamesTest, TheNameOfADeletionThatWasCutOffBecomesFree) {
+  Replicate("a");
+  {
+    const std::shared_ptr<Repository> repository = Open(*nodes_[0], "a");
+    txn::Transaction transaction = repository->transactions().Begin({}).value();
+    ASSERT_TRUE(transaction.StageRepositoryDelete(repository->id()));
+    ASSERT_TRUE(transaction.StageKey(std::string(kRemovedKey), std::nullopt, "deleted"));
+    ASSERT_TRUE(txn::AwaitCommit(repository->transactions(), std::move(transaction)));
+  }
+
+  EXPECT_TRUE(Eventually([&] { return nodes_[1]->Create("a").has_value(); }));
+  EXPECT_EQ(Read(*nodes_[1], "a", "k"), "nothing");
+}
+
+TEST_F(ClusterNamesTest, AForkIsNotFoundUntilItIsWhole) {
+  Replicate("a");
+  Status outcome = Error(Code::kCancelled, "the first one fails");
+  const ForkOptions fork{
+      .from = "a",
+      .to = "b",
+      .actor = "test",
+      .stage_refs = [&](const auto&, const auto&, txn::Transaction& transaction) {
+        EXPECT_FALSE(nodes_[0]->Find("b"));
+        EXPECT_FALSE(nodes_[1]->Find("b"));
+        EXPECT_TRUE(transaction.StageKey("k", std::nullopt, "forked"));
+        return outcome;
+      }};
+
+  EXPECT_FALSE(nodes_[0]->node->Fork(fork));
+  EXPECT_FALSE(nodes_[0]->Find("b"));
+  outcome = Ok();
+  ASSERT_TRUE(nodes_[0]->node->Fork(fork));
+  EXPECT_EQ(Read(*nodes_[1], "b", "k"), "forked");
+}
+
+TEST_F(ClusterNamesTest, ANodeThatMissedAForkKeepsItsMajorityAlive) {
+  Replicate("a");
+  Stop(2);
+  const Result<git::SmallPush> push = Push(*nodes_[0], "a", "text");
+  ASSERT_TRUE(push);
+  ASSERT_TRUE(nodes_[0]->node->Fork(
+      {.from = "a",
+       .to = "b",
+       .actor = "test",
+       .stage_refs = [](const auto&, const auto&, txn::Transaction& transaction) {
+         return transaction.StageKey("k", std::nullopt, "forked");
+       }}));
+
+  Stop(0);
+  World& third = Start(2);
+  EXPECT_TRUE(Eventually([&] { return Read(third, "b", "k") == "forked"; }));
+  EXPECT_TRUE(Open(third, "b")->objects().Find(push->commit, 1000).value());
+  EXPECT_EQ(third.logger.Count("replica fenced"), 0);
 }
 
 }  // namespace

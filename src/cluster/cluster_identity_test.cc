@@ -62,5 +62,29 @@ TEST_F(ClusterTest, ACopyFromBeforeOthersJoinedIsNoticed) {
   EXPECT_TRUE(Eventually([&] { return noticed->load(); }));
 }
 
+TEST_F(ClusterTest, ReplicasWithDifferentHistoriesDoNotBothGoOn) {
+  Replicate("a");
+  const std::string data = nodes_[0]->options.data_directory;
+  Stop(2);
+  Stop(0);
+  std::filesystem::copy(data, data + ".old", std::filesystem::copy_options::recursive);
+  ASSERT_TRUE(Write(Start(0), "a", "k", "one side"));
+  ASSERT_EQ(Read(*nodes_[1], "a", "k"), "one side");
+  Stop(0);
+  Stop(1);
+  std::filesystem::remove_all(data);
+  std::filesystem::rename(data + ".old", data);
+  Start(0);
+  ASSERT_TRUE(Write(Start(2), "a", "k", "other side"));
+  Stop(0);
+
+  Start(1);
+  EXPECT_TRUE(Eventually([&] {
+    static_cast<void>(nodes_[1]->Find("a"));
+    return nodes_[1]->logger.Count("replica fenced") + nodes_[2]->logger.Count("replica fenced") >
+           0;
+  }));
+}
+
 }  // namespace
 }  // namespace quorate::cluster

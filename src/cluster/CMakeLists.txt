@@ -184,6 +184,7 @@ quorate_module(cluster
     cluster_identity_test.cc
     cluster_members_test.cc
     cluster_names_test.cc
+    cluster_sleep_test.cc
     cluster_status_test.cc
     cluster_test.cc
     common/limited_pool_test.cc

@@ -39,5 +39,21 @@ TEST(CatalogRecordTest, RefusesWhatItDidNotWrite) {
   }
 }
 
+TEST(CatalogRecordTest, AnUnfinishedForkNamesItsOriginAndItsCreator) {
+  CatalogRecord record{
+      .state = State::kCreating, .partition = PartitionId{5}, .default_branch = "b"};
+  record.origin = PartitionId{4};
+  record.forked_by = NodeId{2};
+
+  EXPECT_EQ(HexEncode(record.Encode()),
+            "030101"
+            "0000000000000005"
+            "0000000000000004"
+            "0000000000000002"
+            "00"
+            "62");
+  EXPECT_EQ(CatalogRecord::Decode(record.Encode()).value(), record);
+}
+
 }  // namespace
 }  // namespace quorate::cluster

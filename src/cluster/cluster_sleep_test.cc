@@ -1,0 +1,48 @@
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+#include <thread>
+
+#include "cluster/testing/cluster_fixture.h"
+
+namespace quorate::cluster {
+namespace {
+
+TEST_F(ClusterTest, ARestartWakesOnlyTheGroupsThatHaveChanged) {
+  idle_close_after_ = std::chrono::milliseconds(500);
+  Replicate("unchanged");
+  ASSERT_TRUE(nodes_[0]->Create("changed"));
+  ASSERT_EQ(Read(*nodes_[2], "changed", "k"), "nothing");
+  const auto sleeps = [&](std::size_t index) {
+    return nodes_[index]->metrics.Value("quorate_partitions_open") == 0;
+  };
+  const auto applied = [&](std::size_t index, std::size_t group) {
+    return nodes_[index]->node->DescribePartitions()->at(group).applied;
+  };
+  ASSERT_TRUE(Eventually(
+      [&] { return sleeps(0) && sleeps(1) && sleeps(2) && applied(0, 1) == applied(2, 1); }));
+  const Lsn before = applied(0, 1);
+  Stop(2);
+  ASSERT_TRUE(Write(*nodes_[0], "changed", "k", "2"));
+  ASSERT_TRUE(Eventually([&] { return sleeps(0) && sleeps(1); }));
+
+  Start(2);
+  EXPECT_TRUE(Eventually([&] { return applied(2, 2) >= applied(0, 2) && sleeps(2); }));
+  EXPECT_EQ(applied(0, 1), before) << "an election would have added an entry";
+}
+
+TEST_F(ClusterTest, AnIdleGroupReplacesItsLostLeader) {
+  Replicate("a");
+  const auto leader = [&] { return nodes_[2]->node->DescribePartitions()->back().leader; };
+  ASSERT_TRUE(Eventually([&] { return leader() != NodeId{}; }));
+  const std::size_t lost = leader().value - 1;
+  std::this_thread::sleep_for(std::chrono::seconds(2));  // Until it needs no heartbeats.
+
+  Stop(lost);
+  World& other = *nodes_[(lost + 1) % 3];
+  EXPECT_TRUE(Write(other, "a", "k", "2"));
+}
+
+}  // namespace
+}  // namespace quorate::cluster

@@ -20,6 +20,7 @@ constexpr int kClients = 6;
 constexpr std::chrono::seconds kPatience(90);
 constexpr std::chrono::seconds kRestart(2);
 constexpr std::chrono::seconds kReplaceAfter(5);
+constexpr std::chrono::seconds kScrubInterval(10);
 
 }  // namespace
 
@@ -56,6 +57,7 @@ void Story::Configure(cluster::NodeOptions& node, bool long_log) const {
   node.transactions.log_bytes_kept = long_log ? 8 << 20 : log_bytes_kept_;
   node.objects.inline_bytes_max = inline_bytes_max_;
   node.replace_after = kReplaceAfter;
+  node.scrub_interval = kScrubInterval;
   node.open_partitions_max = crowded_ ? 2 : node.open_partitions_max;
   node.copy_bytes_per_second = slow_copies_ ? 50'000 : 0;
   if (options_.plant) {
@@ -68,6 +70,7 @@ void Story::Begin() {
   log_bytes_kept_ = std::array<std::uint64_t, 3>{1, 20'000, 8 << 20}[prng_.Below(3)];
   crowded_ = prng_.OneIn(6);
   slow_copies_ = prng_.OneIn(3);
+  const bool zones = prng_.OneIn(3);
   const bool packs_beside_log = prng_.OneIn(3);
   inline_bytes_max_ = packs_beside_log ? 100 : 128 << 10;
   rest_ = milliseconds(packs_beside_log ? 50 : 10);  // Each such pack costs a process.
@@ -76,11 +79,13 @@ void Story::Begin() {
       options_.seed, size, log_bytes_kept_, inline_bytes_max_));
   for (std::size_t i = 0; i < size; ++i) {
     const std::string name = fmt::format("node-{}", i + 1);
-    place_.nodes.push_back(
-        std::make_unique<StoryNode>(name, options_.folder + "/" + name, network_, log_,
-                                    [this, long_log = prng_.OneIn(4)](cluster::NodeOptions& node) {
-                                      Configure(node, long_log);
-                                    }));
+    place_.nodes.push_back(std::make_unique<StoryNode>(
+        name, options_.folder + "/" + name, network_, log_,
+        [this, long_log = prng_.OneIn(4),
+         zone = zones ? fmt::format("zone-{}", prng_.Below(3)) : ""](cluster::NodeOptions& node) {
+          node.zone = zone;
+          Configure(node, long_log);
+        }));
     std::filesystem::create_directories(options_.folder + "/" + name);
     Start(*place_.nodes.back());
     if (i == 0) {
@@ -177,6 +182,7 @@ void Story::ExpectReaders() {
 void Story::Calm() {
   Mend();
   errands_.clear();
+  EndDrains();
   Eventually([this] { return FindUnrest(place_, log_); });
   Tell("the cluster is at rest");
 }

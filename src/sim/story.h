@@ -1,5 +1,5 @@
 // Story is one run of PlayStory(). cluster_story.cc has its course from the start to the last check,
-// story_events.cc and story_rare_faults.cc what befalls the cluster.
+// story_events.cc, story_rare_faults.cc and story_overlaps.cc what befalls the cluster.
 //
 // One thread plays it. Clients and errands have threads of their own.
 #pragma once
@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -74,9 +75,11 @@ class Story {
   void MoveLeaderships();
   void PauseOne();
   void CutForLong();
+  std::shared_ptr<StoryRepository> NewRepository();
   void CreateRepository();
   void CreateThrough(const StoryNode& node);
   void DeleteRepository();
+  void DeleteThrough(const StoryNode& node, const std::shared_ptr<StoryRepository>& repository);
   void Prune();
   void LeaveAlone();
 
@@ -97,6 +100,19 @@ class Story {
   void OvertakeCopy();
   void LoseSourceOfCopy();
   void SleepWithoutOne();
+
+  // story_overlaps.cc
+  void Split();
+  void SplitOff(const std::vector<const StoryNode*>& part);
+  void DeleteAcrossSplit();
+  void Fork();
+  void ForkThrough(const StoryNode& node);
+  void ForkWithoutOne();
+  void GiveOrders();
+  void EndDrains();
+  void CreateBesideDrained();
+  void RotAndCopy();
+  void LoseIdleLeader();
 
   const StoryOptions& options_;
   const bool simulated_;  // Time.

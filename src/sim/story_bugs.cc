@@ -110,6 +110,41 @@ constexpr auto kBugs = std::to_array<StoryBug>({
        options.often = "damage";
        mistakes.keep_damaged_replicas = true;
      }},
+    {"unchecked-copy", "a copy takes packs without checking them", 60,
+     [](StoryOptions& options) {
+       options.often = "rot";
+       mistakes.install_unchecked = true;
+     }},
+    {"one-disk", "a new group counts only on the nodes that run", 60,
+     [](StoryOptions& options) {
+       options.often = "drained-create";
+       mistakes.begin_alone = true;
+     }},
+    {"deleted-alive", "only the directory knows of a deletion", 60,
+     [](StoryOptions& options) {
+       options.often = "split-delete";
+       mistakes.delete_without_entry = true;
+     }},
+    {"half-fork", "a fork can be found before it is whole", 60,
+     [](StoryOptions& options) {
+       options.often = "fork";
+       mistakes.show_unfinished_forks = true;
+     }},
+    {"missed-fork", "a replica stores a fork whose objects it lacks", 60,
+     [](StoryOptions& options) {
+       options.often = "missed-fork";
+       mistakes.store_missed_forks = true;
+     }},
+    {"no-catch-up", "a node that starts does not ask which sleeping groups have changed", 60,
+     [](StoryOptions& options) {
+       options.often = "sleep";
+       mistakes.skip_catch_up = true;
+     }},
+    {"stays-quiet", "an idle group does not notice that its leader is lost", 60,
+     [](StoryOptions& options) {
+       options.often = "idle-leader";
+       mistakes.stay_quiet = true;
+     }},
 });
 
 }  // namespace

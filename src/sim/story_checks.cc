@@ -121,10 +121,16 @@ std::string FindNoReader(StoryPlace& place, StoryRepository& repository) {
 }
 
 std::string FindRemains(StoryPlace& place, const StoryRepository& repository) {
+  const bool reused = std::ranges::any_of(place.repositories(), [&repository](const auto& other) {
+    return other->reuses_name && other->name == repository.name &&
+           other->state != StoryRepository::State::kGone;
+  });
   for (const auto& node : place.nodes) {
     const std::shared_ptr<NodeLife> life = node->life();
     const auto found = life->world().Find(repository.name);
-    if (found || found.error().code() != Code::kNotFound) {
+    const bool remains = found ? (*found)->partition() == repository.partition
+                               : !reused && found.error().code() != Code::kNotFound;
+    if (remains) {
       return fmt::format("{} was deleted, and {} says: {}", repository.name, node->name(),
                          found ? "found" : found.error().ToString());
     }

@@ -77,6 +77,12 @@ Result<StoryClient::Handle> StoryClient::Find(NodeLife& life, StoryRepository& r
   life.node().FindRepository(repository.name, std::move(done));
   Result<Handle> found = Await(std::move(answer));
   was_gone_ = before == State::kGone;
+  is_fork_ = repository.is_fork;
+  const PartitionId meant = repository.partition;
+  if (found && (*found)->partition() != meant &&
+      (repository.reuses_name || meant != PartitionId{})) {
+    return Error(Code::kUnavailable, "the name leads to another repository");
+  }
   // A state that is read later than the answer may have changed since.
   if (!found && found.error().code() == Code::kNotFound && before == State::kThere &&
       repository.state == State::kThere) {
@@ -96,8 +102,17 @@ Result<txn::Snapshot> StoryClient::ReadCurrent(NodeLife& life, cluster::Reposito
     open.transactions().ReadSnapshot(std::move(done));
     current = Await(std::move(answer));
   }
-  if (current && was_gone_) {
+  if (!current) {
+    return current;
+  }
+  if (!QUORATE_TRY(current->FindRepository(open.id()))) {
+    return Error(Code::kNotFound, "its group has deleted it");
+  }
+  if (was_gone_) {
     Judge(life, open.name(), "it was deleted, and can be read again");
+  }
+  if (is_fork_ && !QUORATE_TRY(current->FindKey(kForkedKey))) {
+    Judge(life, open.name(), "the fork can be read before it is whole");
   }
   return current;
 }

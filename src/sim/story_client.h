@@ -20,6 +20,8 @@
 
 namespace quorate::sim {
 
+inline constexpr const char* kForkedKey = "forked";
+
 // A repository of a story, as its clients know it.
 struct StoryRepository {
   enum class State : std::uint8_t { kCreating, kThere, kDeleting, kGone };
@@ -28,6 +30,10 @@ struct StoryRepository {
 
   const std::string name;
   std::atomic<State> state{State::kCreating};
+  // Its group, once its creation has ended. Until then a reused name may lead to an earlier repository.
+  std::atomic<PartitionId> partition{};
+  bool reuses_name = false;
+  bool is_fork = false;                 // It has the key kForkedKey from its beginning.
   std::atomic<bool> left_alone{false};  // Clients do not use it.
   std::array<RegisterCheck, 2> keys{};
   RegisterCheck branch{};
@@ -88,6 +94,7 @@ class StoryClient {
   Prng prng_;
   std::string where_;      // The register of the present request, for complaints.
   bool was_gone_ = false;  // Its repository, when the request began.
+  bool is_fork_ = false;
 };
 
 }  // namespace quorate::sim

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -43,6 +44,14 @@ std::span<const Story::Event> Story::Events() {
       {"late-copy", 1, &Story::OvertakeCopy},
       {"lost-source", 1, &Story::LoseSourceOfCopy},
       {"sleep", 1, &Story::SleepWithoutOne},
+      {"split", 3, &Story::Split},
+      {"split-delete", 1, &Story::DeleteAcrossSplit},
+      {"fork", 3, &Story::Fork},
+      {"missed-fork", 1, &Story::ForkWithoutOne},
+      {"orders", 4, &Story::GiveOrders},
+      {"drained-create", 1, &Story::CreateBesideDrained},
+      {"rot", 1, &Story::RotAndCopy},
+      {"idle-leader", 1, &Story::LoseIdleLeader},
   });
   return kEvents;
 }
@@ -193,6 +202,20 @@ void Story::MoveLeadership() {
   }
 }
 
+// It may get the name of one that was deleted.
+std::shared_ptr<StoryRepository> Story::NewRepository() {
+  std::map<std::string, State> names;  // With the state of their last repository.
+  for (const auto& repository : place_.repositories()) {
+    names[repository->name] = repository->state;
+  }
+  const auto free = std::ranges::find(names, State::kGone, &decltype(names)::value_type::second);
+  const bool reuses = free != names.end() && !prng_.OneIn(3);
+  const std::string fresh = fmt::format("repository-{}", ++last_repository_);
+  auto repository = std::make_shared<StoryRepository>(reuses ? free->first : fresh);
+  repository->reuses_name = reuses;
+  return repository;
+}
+
 void Story::CreateRepository() {
   CreateThrough(AnyNode());
 }
@@ -203,14 +226,14 @@ void Story::CreateThrough(const StoryNode& node) {
   if (life == nullptr) {
     return;
   }
-  const auto repository =
-      std::make_shared<StoryRepository>(fmt::format("repository-{}", ++last_repository_));
+  const std::shared_ptr<StoryRepository> repository = NewRepository();
   place_.Add(repository);
   errands_.emplace_back([this, life = std::move(life), repository]() mutable {
     const auto created = life->world().Create(repository->name);
     Tell(fmt::format("{} is created through {}: {}", repository->name, life->name(),
                      created ? "ok" : created.error().ToString()));
     if (created && !life->dead()) {
+      repository->partition = (*created)->partition();
       repository->state = State::kThere;
     }
     life.reset();
@@ -219,7 +242,12 @@ void Story::CreateThrough(const StoryNode& node) {
 
 void Story::DeleteRepository() {
   const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
-  std::shared_ptr<NodeLife> life = AnyNode().life();
+  DeleteThrough(AnyNode(), repository);
+}
+
+void Story::DeleteThrough(const StoryNode& node,
+                          const std::shared_ptr<StoryRepository>& repository) {
+  std::shared_ptr<NodeLife> life = node.life();
   if (life == nullptr || repository == nullptr || repository->state != State::kThere ||
       last_repository_ < 3) {
     return;

@@ -51,6 +51,16 @@ void StoryLog::NoteSurprise(std::string what) {
   }
 }
 
+void StoryLog::ExpectDamage(const std::string& node) {
+  const std::lock_guard lock(mutex_);
+  damaged_.insert(node);
+}
+
+bool StoryLog::IsDamaged(const std::string& node) const {
+  const std::lock_guard lock(mutex_);
+  return damaged_.contains(node);
+}
+
 void StoryLog::Forget(const std::string& node) {
   const std::lock_guard lock(mutex_);
   std::erase_if(changing_, [&node](const auto& one) { return one.first == node; });
@@ -68,7 +78,7 @@ void NodeLogger::Log(env::Severity severity, std::string_view event,
   }
   log_.Write(node_, line);
   // The exception is the reason of Node::ReplaceReplica(), which the story calls.
-  if (event == "replica fenced" &&
+  if (event == "replica fenced" && !log_.IsDamaged(node_) &&
       line.find("objects are missing or damaged") == std::string::npos) {
     log_.NoteSurprise(node_ + ": " + line);
   }

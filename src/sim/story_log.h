@@ -36,6 +36,9 @@ class StoryLog {
   // The first report of a fault that the story has not caused.
   std::optional<std::string> surprise() const;
   void NoteSurprise(std::string what);
+  // The story has damaged the node's disk, so its replicas may be fenced.
+  void ExpectDamage(const std::string& node);
+  bool IsDamaged(const std::string& node) const;
   // The node has lost its disk.
   void Forget(const std::string& node);
 
@@ -45,6 +48,7 @@ class StoryLog {
   mutable std::mutex mutex_;  // Guards what follows and the file.
   std::set<std::pair<std::string, std::uint64_t>> changing_;
   std::optional<std::string> surprise_;
+  std::set<std::string> damaged_;
 };
 
 // The log of one node.

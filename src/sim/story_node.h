@@ -101,8 +101,9 @@ class StoryNode {
   bool WantsRestart() const { return wants_restart_; }
   void EndForRestart(Prng& prng);
 
- private:
   std::string data() const { return folder_ + "/" + std::to_string(generation_); }
+
+ private:
   std::shared_ptr<NodeLife> TakeLife();
   void OnOldCopy(NodeLife& life);
 

@@ -261,7 +261,12 @@ void Story::SleepWithoutOne() {
   };
   Tell("the clients rest");
   sleep();
-  Isolate(*node);
+  if (prng_.OneIn(2)) {
+    Isolate(*node);
+  } else if (!place_.failure()) {
+    Tell(node->name() + " is stopped");
+    node->Stop();
+  }
   place_.avoided = node;
   place_.quiet = false;
   Pause(milliseconds(500));

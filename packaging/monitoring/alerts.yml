@@ -53,3 +53,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot join packs. Clones become slower."
+      - alert: QuorateReplicaDamaged
+        expr: quorate_replicas_damaged > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged objects that no copy has replaced. `quorate cluster status` shows where."
+      - alert: QuorateReplicaKept
+        expr: quorate_replicas_kept > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has the only copy of some pushes. `quorate cluster status` shows where."
+      - alert: QuorateScrubbingBehind
+        expr: quorate_scrub_age_seconds > 21 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not checked all its packs for three weeks."

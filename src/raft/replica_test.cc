@@ -365,5 +365,35 @@ TEST_F(SoleVoterTest, StateBeyondTheLogIsCorruption) {
   EXPECT_EQ(codes, (std::vector<std::string>{"corruption", "corruption"}));
 }
 
+TEST(CompactionTest, NoEndlessLogIsKeptForAMemberThatAnswersAndDoesNotAdvance) {
+  ClusterOptions options;
+  options.replica.offers_checkpoints = true;
+  options.replica.offer_kept_ticks = 20;
+  Notes notes;
+  Cluster cluster(options, notes);
+  for (const ReplicaId id : cluster.ids()) {
+    ASSERT_TRUE(cluster.Start(id));
+  }
+  Replica& leader = *cluster.replica(kOne);
+  cluster.Run(kOne, [&] { EXPECT_TRUE(leader.Campaign()); });
+  cluster.Settle();
+  cluster.network().SetGate([](const Message& message) {
+    return message.to != ReplicaId{3} || message.bytes.find("refused") == std::string::npos;
+  });
+  Lsn refused;
+  cluster.Run(kOne, [&] { refused = leader.Append("refused").value().lsn; });
+  const auto first_after = [&](int heartbeats) {
+    for (int i = 0; i < heartbeats; ++i) {
+      cluster.Heartbeat(kOne);
+      cluster.Run(kOne, [&] { leader.Compact(leader.status().applied); });
+      cluster.Settle();
+    }
+    return cluster.StatusOf(kOne).first;
+  };
+
+  EXPECT_LE(first_after(3), refused);
+  EXPECT_GT(first_after(30), refused);
+}
+
 }  // namespace
 }  // namespace quorate::raft

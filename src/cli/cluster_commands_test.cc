@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <string>
 
 namespace quorate::cli {
@@ -54,6 +55,29 @@ TEST(ClusterCommandsTest, TheStatusSaysWhenTheVersionRises) {
   status["version_rise"]["held_back_by"] = Json::parse(R"([{"node":4,"reason":"is away"}])");
   EXPECT_NE(DescribeVersion(status).find("if all nodes run.\nNode 4 is away.\n"),
             std::string::npos);
+}
+
+TEST(ClusterCommandsTest, ARemovalSaysWhatItWaitsFor) {
+  Json status = StatusWith({1, 2, 4}, nullptr);
+  status["partitions"][0]["available"] = false;
+  EXPECT_EQ(DescribeRemoval(status, 4),
+            "node 4 is still a member of 1 partitions; partition 2 has no majority; node 1 cannot "
+            "be reached");
+}
+
+TEST(ClusterCommandsTest, TheOldestCheckOfPacksIsKnownOnlyIfAllNodesReportOne) {
+  const std::chrono::system_clock::time_point now(std::chrono::hours(30));
+  Json status = StatusWith({1, 4}, nullptr);
+  EXPECT_EQ(DescribeScrubbing(status, now), "") << "the node has an earlier release";
+
+  status["nodes"][0]["scrubbed_since_unix_micros"] =
+      std::chrono::microseconds(std::chrono::hours(5)).count();
+  status["nodes"][1]["scrubbed_since_unix_micros"] = nullptr;
+  EXPECT_NE(DescribeScrubbing(status, now).find("unknown: node 4"), std::string::npos);
+
+  status["nodes"][1]["scrubbed_since_unix_micros"] =
+      std::chrono::microseconds(std::chrono::hours(29)).count();
+  EXPECT_EQ(DescribeScrubbing(status, now), "\nAll packs were checked within the last 25 hours.\n");
 }
 
 }  // namespace

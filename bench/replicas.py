@@ -14,7 +14,8 @@ from servers import Server
 from cluster import steady_pushes
 
 CONNECTIONS = 20
-IDLE_SECONDS = 30  # How long the processor time of sleeping repositories is measured.
+IDLE = 1500  # Repositories that are open and unused, and then sleep through a restart.
+IDLE_SECONDS = 30  # How long the processor time of unused repositories is measured.
 
 
 def replica_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, servers: list[Server], small: int, sleeping: int) -> None:
@@ -29,6 +30,7 @@ def replica_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, serve
     with_cluster("restarts", rolling_restart)
     with_cluster("wiped", lambda bench, cluster: wiped_node(bench, cluster, small))
     with_cluster("fourth", fourth_node)
+    with_cluster("idle", lambda bench, cluster: idle_repositories(bench, cluster, min(sleeping, IDLE)))
     with_cluster("asleep", lambda bench, cluster: sleeping_repositories(bench, cluster, sleeping))
 
 
@@ -121,20 +123,42 @@ def fourth_node(bench: Bench, cluster: Cluster) -> None:
               f"{ours:.0f}/s / {theirs:.0f}/s, {moved} moves; CPU per push {cost(meanwhile):.2f} / {cost(alone):.2f} ms", ours / theirs >= 0.8)
 
 
-def sleeping_repositories(bench: Bench, cluster: Cluster, count: int) -> None:
-    def cpu_share() -> float:
-        """Of one processor, by the busiest node."""
-        before = [node.cpu_seconds() for node in cluster.nodes]
-        time.sleep(IDLE_SECONDS)
-        return max(node.cpu_seconds() - used for node, used in zip(cluster.nodes, before, strict=True)) / IDLE_SECONDS
+def cpu_share(cluster: Cluster) -> float:
+    """Of one processor, by the busiest node."""
+    before = [node.cpu_seconds() for node in cluster.nodes]
+    time.sleep(IDLE_SECONDS)
+    return max(node.cpu_seconds() - used for node, used in zip(cluster.nodes, before, strict=True)) / IDLE_SECONDS
 
-    alone = cpu_share()
-    memory = [node.resident_bytes() for node in cluster.nodes]
-    create_many(bench, cluster, "asleep", count)
-    # They are closed five minutes after their last use.
+
+def wait_asleep(cluster: Cluster) -> None:
+    """Repositories are closed five minutes after their last use."""
     wait_until(lambda: all(node.metric("quorate_partitions_open") == 0 for node in cluster.nodes), "all repositories sleep", deadline=1800,
                interval=5)
-    share = cpu_share() - alone
+
+
+def idle_repositories(bench: Bench, cluster: Cluster, count: int) -> None:
+    create_many(bench, cluster, "idle", count)
+    time.sleep(IDLE_SECONDS)  # Until their objects are synced and their logs cut.
+    share = cpu_share(cluster) * 1000 / count
+    bench.row("CPU of each node for 1000 idle repositories that are open", f"{share:.1%}", "<= 1%", f"measured with {count}", share <= 0.01)
+
+    wait_asleep(cluster)
+    restarted = cluster.nodes[-1]
+    restarted.stop()
+    before = cluster.without(restarted).metric("quorate_raft_leaderships_total")
+    restarted.start()
+    time.sleep(IDLE_SECONDS)
+    elections = cluster.metric("quorate_raft_leaderships_total") - before
+    woken = restarted.metric("quorate_partitions_open")
+    bench.row(f"groups that a restart wakes, of {count} that sleep", f"{woken:.0f}", "0", f"{elections:.0f} elections", woken == 0)
+
+
+def sleeping_repositories(bench: Bench, cluster: Cluster, count: int) -> None:
+    alone = cpu_share(cluster)
+    memory = [node.resident_bytes() for node in cluster.nodes]
+    create_many(bench, cluster, "asleep", count)
+    wait_asleep(cluster)
+    share = cpu_share(cluster) - alone
     more = max(node.resident_bytes() - used for node, used in zip(cluster.nodes, memory, strict=True)) / 1e6
     bench.row(f"CPU of each node for {count} sleeping repositories", f"{share:.1%}", "< 1%", f"{share + alone:.1%} / {alone:.1%}", share < 0.01)
     bench.row("memory of each node for them", f"{more:.0f} MB", "< 100 MB", "", more < 100)

@@ -12,6 +12,7 @@
 #include <list>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -49,11 +50,11 @@ class PeriodicTasks {
   // Before Start(). `run` returns a Status, or nothing if it only looks or asks. It logs its own
   // failures. Tasks with one schedule run in the order in which they were added.
   template <class Run>
-  void Add(std::string name, Schedule schedule, Run run) {
+  void Add(std::string_view name, Schedule schedule, Run run) {
     if constexpr (std::is_void_v<std::invoke_result_t<Run&>>) {
-      AddTask(std::move(name), schedule, [run = std::move(run)] { return run(), Ok(); });
+      AddTask(std::string(name), schedule, [run = std::move(run)] { return run(), Ok(); });
     } else {
-      AddTask(std::move(name), schedule, std::move(run));
+      AddTask(std::string(name), schedule, std::move(run));
     }
   }
   void Start();

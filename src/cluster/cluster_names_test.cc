@@ -16,9 +16,10 @@ namespace quorate::cluster {
 namespace {
 
 class ClusterNamesTest : public ClusterTest {
- protected:
+ public:
   ~ClusterNamesTest() override { EXPECT_TRUE(ArmFaultPoints("")); }
 
+ protected:
   // Through the last node.
   std::shared_ptr<Repository> CreateForPush() {
     Replicate("other");

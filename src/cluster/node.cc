@@ -172,7 +172,7 @@ void Node::Impl::LookFor(const std::string& name, Callback<Status> then) {
 }
 
 // A node that meets a deleted group may have missed that the name is in use again.
-void Node::Impl::FindRepository(std::string name, FindDone done) {
+void Node::Impl::FindRepository(const std::string& name, FindDone done) {
   LookFor(name, [this, name, done = std::move(done)](const Status& current) mutable {
     FindKnown(name, current,
               [this, ticket = lookups_.Enter(), name,
@@ -270,8 +270,9 @@ Status Node::CheckDefaultBranch(const std::string& branch) {
   return Ok();
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): like its siblings.
 void Node::FindRepository(std::string name, FindDone done) {
-  impl_->FindRepository(std::move(name), std::move(done));
+  impl_->FindRepository(name, std::move(done));
 }
 
 std::shared_ptr<Repository> Node::FindOpenRepository(const std::string& name) {

@@ -20,13 +20,17 @@ namespace {
 constexpr const char* kDataVariable = "QUORATE_NODE_CRASH_TEST_DATA";
 
 class NodeCrashTest : public testing::TestWithParam<std::tuple<LogMode, std::string>> {
+ public:
+  ~NodeCrashTest() override { ::unsetenv(kDataVariable); }  // NOLINT(concurrency-mt-unsafe)
+
  protected:
   NodeCrashTest() {
     GTEST_FLAG_SET(death_test_style, "threadsafe");
+    // NOLINTBEGIN(concurrency-mt-unsafe): no other thread runs yet.
     ::setenv(kDataVariable, (folder_.path() + "/data").c_str(), 0);
     data_ = std::getenv(kDataVariable);
+    // NOLINTEND(concurrency-mt-unsafe)
   }
-  ~NodeCrashTest() override { ::unsetenv(kDataVariable); }
 
   LogMode mode() const { return std::get<0>(GetParam()); }
   std::string fault() const { return "cluster." + std::get<1>(GetParam()); }

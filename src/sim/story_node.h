@@ -33,6 +33,7 @@ class StillDisk final : public env::FileSystemWrapper {
   Status RemoveAll(const std::string& path) override;
   Status WriteFile(const std::string& path, std::string_view contents) override;
   Result<std::unique_ptr<env::WritableFile>> NewFile(const std::string& path) override {
+    // NOLINTNEXTLINE(bugprone-parent-virtual-call): the wrapper would write past Hold().
     return FileSystem::NewFile(path);  // Gathers the bytes for WriteFile().
   }
   Status Rename(const std::string& from, const std::string& to) override;

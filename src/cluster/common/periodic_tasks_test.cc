@@ -19,9 +19,10 @@ namespace {
 using namespace std::chrono_literals;
 
 class PeriodicTasksTest : public ::testing::Test {
- protected:
+ public:
   ~PeriodicTasksTest() override { tasks_.Stop(); }
 
+ protected:
   // Runs the tasks with a period of 1 ms so many times.
   void RunRounds(int runs) {
     std::promise<void> done;

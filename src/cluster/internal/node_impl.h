@@ -64,7 +64,7 @@ class Node::Impl {
 
   NodeId id() const { return records_->identity()->node; }
   OtherNodes* others() { return others_.get(); }
-  void FindRepository(std::string name, FindDone done);
+  void FindRepository(const std::string& name, FindDone done);
   void DeleteRepository(std::string name, WithoutMajority without_majority, Callback<Status> done);
   Status TransferLeadership(PartitionId id, NodeId to);
   Status TransferElsewhere(PartitionId id, NodeId to);

@@ -16,6 +16,16 @@ constexpr NodeId kOne{2};
 constexpr NodeId kOther{3};
 
 class CheckpointSourceTest : public ::testing::Test {
+ public:
+  ~CheckpointSourceTest() override {
+    source_.Expire(/*all=*/true);
+    std::promise<void> stopped;
+    partition_->Stop([&stopped] { stopped.set_value(); });
+    stopped.get_future().wait();
+    partition_.reset();
+    EXPECT_TRUE(stores_->partition_count->WaitUntilNone(std::chrono::minutes(1)));
+  }
+
  protected:
   CheckpointSourceTest() {
     stores_->store = std::make_unique<kv::MemoryStore>();
@@ -28,14 +38,6 @@ class CheckpointSourceTest : public ::testing::Test {
     Partition::Open({.id = kPartition, .root = folder_.path() + "/a"}, env_, stores_,
                     std::move(done));
     partition_ = opened.get().value();
-  }
-  ~CheckpointSourceTest() override {
-    source_.Expire(/*all=*/true);
-    std::promise<void> stopped;
-    partition_->Stop([&stopped] { stopped.set_value(); });
-    stopped.get_future().wait();
-    partition_.reset();
-    EXPECT_TRUE(stores_->partition_count->WaitUntilNone(std::chrono::minutes(1)));
   }
 
   // Whether it may copy now. Each question is that of a new attempt.

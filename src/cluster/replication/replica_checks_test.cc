@@ -22,6 +22,7 @@ std::vector<std::uint64_t> Compare(
   }
   CompareReferences(answers, pointers);
   std::vector<std::uint64_t> damages;
+  damages.reserve(replicas.size());
   for (const CheckedReplica& replica : replicas) {
     damages.push_back(replica.found.found);
   }

@@ -21,10 +21,7 @@
 namespace quorate::cluster {
 
 class ClusterTest : public ::testing::Test {
- protected:
-  // Long enough for a busy machine. Nothing depends on it but how late a failure is noticed.
-  static constexpr std::chrono::seconds kWaitMax{60};
-
+ public:
   ~ClusterTest() override {
     for (auto& node : nodes_) {
       if (node != nullptr) {
@@ -32,6 +29,10 @@ class ClusterTest : public ::testing::Test {
       }
     }
   }
+
+ protected:
+  // Long enough for a busy machine. Nothing depends on it but how late a failure is noticed.
+  static constexpr std::chrono::seconds kWaitMax{60};
 
   static std::string AddressOf(std::size_t index) { return "node-" + std::to_string(index); }
 

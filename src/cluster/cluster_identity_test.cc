@@ -76,8 +76,10 @@ TEST_F(ClusterTest, ReplicasWithDifferentHistoriesDoNotBothGoOn) {
   std::filesystem::rename(data + ".old", data);
   Start(0);
   ASSERT_TRUE(Write(Start(2), "a", "k", "other side"));
+  Stop(2);
   Stop(0);
 
+  Start(2);  // Whoever is elected needs the other one for its first commit.
   Start(1);
   EXPECT_TRUE(Eventually([&] {
     static_cast<void>(nodes_[1]->Find("a"));

@@ -173,6 +173,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   // The group as its leader knows it.
   struct Group {
     bool leading = false;
+    bool elected = false;  // It leads, or will once its no-op is committed.
     bool settled = false;  // No change of members is under way.
     consensus::ConfState members;
     Lsn applied;

@@ -255,6 +255,7 @@ Partition::Group Partition::DescribeGroup() {
       [this] {
         const log::LogStatus status = raft_->status();
         return Group{.leading = status.leading,
+                     .elected = status.leader == replica_,
                      .settled = raft_->IsSettled(),
                      .members = raft_->conf(),
                      .applied = status.applied,

@@ -20,7 +20,8 @@ constexpr std::chrono::seconds kTimeout(5);
 std::optional<bool> HasSameHistory(const log::LogStore& logs, PartitionId number, Partition& leader,
                                    const proto::CompareRequest::Replica& other) {
   const Partition::Group group = leader.DescribeGroup();
-  if (!group.leading || group.term < Term{other.term()}) {
+  // The no-op of a leader is never committed if it needs a replica with another history.
+  if (!group.elected || group.term < Term{other.term()}) {
     return std::nullopt;
   }
   // A leader has every entry that was committed up to its term.

@@ -166,8 +166,8 @@ Status OtherNodes::FindOthers(Partition& meta) {
   return Ok();
 }
 
-// Returns whether a node of this cluster has answered. If it `waits`, it asks until one does, or until a node that
-// has yet to join does. That one may be waiting for this node.
+// Returns whether a node of this cluster has answered. If it `waits`, it asks until one does, or until all have
+// said that they are no members. Those that have yet to join may be waiting for this node.
 Result<bool> OtherNodes::AskJoinAddresses(bool waits) {
   for (int asks = 0;; ++asks) {
     const std::vector<Error> errors = addresses_->AskJoinAddresses();
@@ -186,14 +186,10 @@ Result<bool> OtherNodes::AskJoinAddresses(bool waits) {
       }
     }
     const bool answered = errors.size() < addresses_->CountJoinAddresses();
-    const auto is_new = [](const Error& error) {
-      return error.message().ends_with(peer::kNotJoined);
+    const auto is_no_member = [](const Error& error) {
+      return error.message().ends_with(peer::kNotJoined) || error.code() == Code::kInvalidArgument;
     };
-    const auto is_refusal = [](const Error& error) {
-      return error.code() == Code::kInvalidArgument;
-    };
-    if (answered || !waits || std::ranges::any_of(errors, is_new) ||
-        std::ranges::all_of(errors, is_refusal)) {
+    if (answered || !waits || std::ranges::all_of(errors, is_no_member)) {
       return answered;
     }
     if (asks % kAsksPerWarning == 0) {

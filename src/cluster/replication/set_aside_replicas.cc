@@ -94,12 +94,15 @@ bool SetAsideReplicas::MayDelete(PartitionId number) {
          (discarded || HasNothingMore(number, voters.front()));
 }
 
-// Also false if `voter` cannot tell now. Data whose history cannot be read is of no use to a person.
+// Also false if `voter` cannot tell now. Data whose history is damaged is of no use to a person.
 bool SetAsideReplicas::HasNothingMore(PartitionId number, NodeId voter) {
   const Result<txn::Snapshot> snapshot = txn::Snapshot::Take(number, *deps_.stores.store);
   const auto events =
       snapshot ? snapshot->History(kFirstRepository, "", kEventsCompared) : snapshot.error();
-  if (!events || events->empty()) {
+  if (!events) {
+    return events.error().code() == Code::kCorruption || events.error().code() == Code::kNotFound;
+  }
+  if (events->empty()) {
     return true;
   }
   proto::FindChangesRequest request;

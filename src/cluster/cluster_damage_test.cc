@@ -54,6 +54,16 @@ TEST_F(ClusterDamageTest, DamageWithoutAnIntactReplicaIsReported) {
   EXPECT_TRUE(Write(*nodes_[0], "a", "k", "it still serves"));
 }
 
+TEST_F(ClusterDamageTest, AMissingPackIsReported) {
+  ScrubEvery(std::chrono::seconds(1));
+  const PartitionId partition = Start(0).Create("a").value()->partition();
+  ASSERT_TRUE(Push(*nodes_[0], "a", "text"));
+  ASSERT_TRUE(Eventually([&] { return HasIntactPacks(0); }));
+
+  std::filesystem::remove(ListPacks(Data(0)).at(0));
+  EXPECT_TRUE(Eventually([&] { return Findings(0).damaged == std::vector{partition}; }));
+}
+
 TEST_F(ClusterDamageTest, ACopyTakesNoRottenPack) {
   ScrubEvery(std::chrono::seconds(0));
   const PartitionId partition = Replicate("a");

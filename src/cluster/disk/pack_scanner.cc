@@ -106,6 +106,12 @@ Status PackScanner::ListNextReplica() {
     if (name.starts_with("pack-") && (name.ends_with(".pack") || name.ends_with(".idx"))) {
       files_.push_back(fmt::format("{}/{}", folder, name));
     }
+    // A pack comes before its index and goes after it.
+    const std::string stem = fmt::format("{}/{}", folder, name.substr(0, name.rfind('.')));
+    if (name.starts_with("pack-") && name.ends_with(".idx") &&
+        !deps_.env.files.Exists(stem + ".pack") && deps_.env.files.Exists(stem + ".idx")) {
+      deps_.on_damage(number_, Error(Code::kCorruption, stem + ".pack is missing"));
+    }
   }
   return Ok();
 }

@@ -253,6 +253,10 @@ std::string DescribeRemoval(const Json& status, std::uint64_t node) {
     if (!other.value("alive", false)) {
       stuck += fmt::format("; node {} cannot be reached", Text(other, "id"));
     }
+    for (const Json& damaged : other.value("damaged_partitions", Json())) {
+      stuck +=
+          fmt::format("; partition {} is damaged on node {}", damaged.dump(), Text(other, "id"));
+    }
   }
   return fmt::format("node {} is still a member of {} partitions{}", node, held, stuck);
 }

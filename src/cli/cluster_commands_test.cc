@@ -60,9 +60,10 @@ TEST(ClusterCommandsTest, TheStatusSaysWhenTheVersionRises) {
 TEST(ClusterCommandsTest, ARemovalSaysWhatItWaitsFor) {
   Json status = StatusWith({1, 2, 4}, nullptr);
   status["partitions"][0]["available"] = false;
+  status["nodes"][1]["damaged_partitions"] = Json::array({2});
   EXPECT_EQ(DescribeRemoval(status, 4),
             "node 4 is still a member of 1 partitions; partition 2 has no majority; node 1 cannot "
-            "be reached");
+            "be reached; partition 2 is damaged on node 4");
 }
 
 TEST(ClusterCommandsTest, TheOldestCheckOfPacksIsKnownOnlyIfAllNodesReportOne) {

@@ -158,7 +158,8 @@ void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,
   if (!findings.damaged.empty()) {
     advice.push_back(
         fmt::format("Node {} has damaged objects in {}, and cannot copy them from an intact "
-                    "replica now: start all nodes, and run `quorate repo fsck`.",
+                    "replica now. Start any node that is away. If that does not help, `quorate "
+                    "repo fsck NAME` shows the damage: restore the repository from a backup.",
                     node.value, Name("partition", "partitions", findings.damaged)));
   }
 }

@@ -3,7 +3,7 @@ find_package(fmt REQUIRED)
 pkg_check_modules(libgit2 REQUIRED IMPORTED_TARGET libgit2>=1.5)
 
 quorate_module(objects
-  HEADERS drop_plan.h fsck.h object_names.h object_store.h pack_installer.h pack_selection.h small_fetch.h
+  HEADERS drop_plan.h fsck.h lost_pack.h object_names.h object_store.h pack_installer.h pack_selection.h small_fetch.h
     store_copy.h store_source.h upkeep.h
     internal/ancestry.h
     internal/unsafe_options.h
@@ -82,6 +82,7 @@ quorate_module(objects
     internal/unsynced_packs.cc
     internal/upkeep.cc
     internal/upkeep_dropped.cc
+    lost_pack.cc
     object_names.cc
     object_store.cc
     pack_selection.cc

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "objects/lost_pack.h"
 #include "objects/pack_selection.h"
 
 namespace quorate::git {
@@ -33,6 +34,7 @@ Result<std::unique_ptr<StoreSource>> StoreSource::Open(ObjectStore& store, Deps 
                                                        std::stop_token cancelled) {
   ObjectStore::GitHold hold = QUORATE_TRY(store.PrepareForGit());
   QUORATE_TRY(store.Flush());  // Writes kDroppedFile.
+  QUORATE_TRY(CheckNoPackIsLost(deps.files, store.objects_directory() + "/pack"));
   std::vector<StoredFile> files = QUORATE_TRY(store.ListFiles());
   Records records;
   for (const std::string_view record : {kDroppedFile, kOriginFile}) {

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "objects/lost_pack.h"
+
 namespace quorate::cluster {
 namespace {
 
@@ -106,12 +108,9 @@ Status PackScanner::ListNextReplica() {
     if (name.starts_with("pack-") && (name.ends_with(".pack") || name.ends_with(".idx"))) {
       files_.push_back(fmt::format("{}/{}", folder, name));
     }
-    // A pack comes before its index and goes after it.
-    const std::string stem = fmt::format("{}/{}", folder, name.substr(0, name.rfind('.')));
-    if (name.starts_with("pack-") && name.ends_with(".idx") &&
-        !deps_.env.files.Exists(stem + ".pack") && deps_.env.files.Exists(stem + ".idx")) {
-      deps_.on_damage(number_, Error(Code::kCorruption, stem + ".pack is missing"));
-    }
+  }
+  if (const Status complete = git::CheckNoPackIsLost(deps_.env.files, folder); !complete) {
+    deps_.on_damage(number_, complete.error());
   }
   return Ok();
 }

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "cluster/common/replica_ids.h"
-#include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition_calls.h"
 #include "cluster/placement/first_members.h"
 #include "cluster/rpc/calls.h"
@@ -211,8 +210,7 @@ void ClusterServices::AddTasks() {
   announcing_.Add("announce", {.period = round.period, .first = 0ms},
                   [this] { return Announce(); });
   repairing_.Add("compare_histories", soon, [this] {
-    if (base_.version.in_use() >= kVersionOfGroupRecords &&
-        !QUORATE_PLANTED(mistakes, unlinked_entries)) {
+    if (base_.version.in_use() >= kVersionOfGroupRecords) {
       comparison_.Poll();
     }
   });

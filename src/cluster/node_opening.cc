@@ -7,7 +7,6 @@
 
 #include "base/bytes.h"
 #include "cluster/common/replica_ids.h"
-#include "cluster/common/unsafe_options.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/recovery/damaged_log.h"
 #include "kv/rocksdb_store.h"
@@ -280,8 +279,7 @@ txn::TransactionManagerOptions Node::Impl::TransactionOptionsOfRepositories() co
 }
 
 bool Node::Impl::LinksEntries() const {
-  return version_.in_use() >= kVersionOfGroupRecords &&
-         !QUORATE_PLANTED(mistakes, unlinked_entries);
+  return version_.in_use() >= kVersionOfGroupRecords;
 }
 
 Status Node::Impl::OpenRepositories() {

@@ -7,7 +7,6 @@
 #include <thread>
 #include <utility>
 
-#include "cluster/common/unsafe_options.h"
 #include "cluster/liveness/accepted_links.h"
 #include "cluster/partition/partition.h"
 #include "cluster/recovery/damaged_log.h"
@@ -150,8 +149,7 @@ Status OtherNodes::FindOthers(Partition& meta) {
   // others goes on whatever answers there: one of them may have founded a cluster by mistake.
   bool is_older = false;
   if (nodes_.List().size() <= 1) {
-    const bool waits =
-        decides_alone && !base_.data.was_restored() && !QUORATE_PLANTED(mistakes, ignore_join);
+    const bool waits = decides_alone && !base_.data.was_restored();
     is_older = QUORATE_TRY(AskJoinAddresses(waits)) && waits;
   }
   // A sole voter would serve an old copy until another node objects.

@@ -20,7 +20,10 @@ constexpr std::uint64_t kIdleTurnsMax = 200 * Group::kTurnsPerTick;
 
 GroupStage::GroupStage(std::uint64_t seed, txn::TransactionManagerOptions options)
     : prng_(seed),
-      group_({.replicas = kReplicas, .seed = seed, .transactions = options, .replica = {}}) {
+      group_({.replicas = kReplicas,
+              .seed = seed,
+              .transactions = std::move(options),
+              .replica = {}}) {
 }
 
 std::vector<txn::Node*> GroupStage::nodes() {

@@ -135,16 +135,6 @@ constexpr auto kBugs = std::to_array<StoryBug>({
        options.often = "missed-fork";
        mistakes.store_missed_forks = true;
      }},
-    {"no-catch-up", "a node that starts does not ask which sleeping groups have changed", 60,
-     [](StoryOptions& options) {
-       options.often = "sleep";
-       mistakes.skip_catch_up = true;
-     }},
-    {"stays-quiet", "an idle group does not notice that its leader is lost", 60,
-     [](StoryOptions& options) {
-       options.often = "idle-leader";
-       mistakes.stay_quiet = true;
-     }},
 });
 
 }  // namespace

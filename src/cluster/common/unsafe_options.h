@@ -26,14 +26,7 @@ struct UnsafeOptions {
   bool begin_alone = false;            // A new group counts only on the nodes that run.
   bool show_unfinished_forks = false;  // The record of a fork does not name its origin.
   bool delete_without_entry = false;   // Only the directory knows of a deletion.
-  bool close_during_repair =
-      false;  // A damaged replica with an intact log stops voting during its copy.
   bool store_missed_forks = false;  // A replica stores the entry of a fork whose objects it lacks.
-  bool unlinked_entries = false;    // Replicas do not notice that their histories differ.
-  bool ignore_join = false;  // A node that knows no other one serves although --join names some.
-  bool skip_catch_up =
-      false;                // A node that starts does not ask which sleeping groups have changed.
-  bool stay_quiet = false;  // A quiet group does not notice that its leader is lost.
 #endif
 };
 

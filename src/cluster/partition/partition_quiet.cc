@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "cluster/common/replica_ids.h"
-#include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/proto_calls.h"
 #include "consensus/message.h"
@@ -55,7 +54,7 @@ void Partition::NoteUnreachable(NodeId node) {
       members.leader == replica_
           ? std::ranges::count(NodesBut(NodeId{}, members.voters, members.learners), node) > 0
           : NodeOf(members.leader) == node;
-  if (relies && !QUORATE_PLANTED(mistakes, stay_quiet)) {
+  if (relies) {
     EndQuiet();
   }
 }

@@ -4,7 +4,6 @@
 #include <optional>
 
 #include "cluster/common/replica_ids.h"
-#include "cluster/common/unsafe_options.h"
 #include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "consensus/conf_state.h"
@@ -43,7 +42,7 @@ Status CatchUp::Poll() {
   std::optional<std::map<NodeId, Logs>> shared;
   for (const peer::PeerState& peer : deps_.links.Peers()) {
     if (!peer.alive || compared_.contains(peer.node) || deps_.health.FullAt(peer.node) ||
-        deps_.health.FullHere() || QUORATE_PLANTED(mistakes, skip_catch_up)) {
+        deps_.health.FullHere()) {
       continue;
     }
     if (!shared) {

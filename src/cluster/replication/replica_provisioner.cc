@@ -179,9 +179,7 @@ void ReplicaProvisioner::Damaged(PartitionId partition, ReplicaId source) {
 bool ReplicaProvisioner::HasIntactLog(PartitionId number) const {
   const Result<txn::Snapshot> state = txn::Snapshot::Take(number, *deps_.stores->store);
   const Result<log::StoredLog> stored = deps_.stores->logs->Load(number);
-  return state && stored &&
-         deps_.stores->logs->CheckContinues(number, *stored, state->position()) &&
-         !QUORATE_PLANTED(mistakes, close_during_repair);
+  return state && stored && deps_.stores->logs->CheckContinues(number, *stored, state->position());
 }
 
 bool ReplicaProvisioner::IsBusy(PartitionId partition) const {

@@ -514,8 +514,9 @@ bool Replica::IsIdle() {
     return false;
   }
   const consensus::NodeStatus now = node_->status();
+  const ReplicaId self = identity_.replica;
   const auto has_everything = [&](const consensus::PeerProgress& peer) {
-    return peer.id == identity_.replica || (peer.recent_active && peer.matched == now.last);
+    return peer.id == self || (peer.recent_active && peer.matched == now.last);
   };
   return now.leader != ReplicaId{} && now.transferee == ReplicaId{} && now.commit == now.last &&
          now.persisted == now.last && machine_applied_ == now.last &&

@@ -22,13 +22,14 @@ namespace quorate::txn {
 
 std::shared_ptr<TransactionManager> TransactionManager::Create(TransactionManagerDeps deps,
                                                                TransactionManagerOptions options) {
-  return std::shared_ptr<TransactionManager>(new TransactionManager(std::move(deps), options));
+  return std::shared_ptr<TransactionManager>(
+      new TransactionManager(std::move(deps), std::move(options)));
 }
 
 TransactionManager::TransactionManager(TransactionManagerDeps deps,
                                        TransactionManagerOptions options)
     : deps_(std::move(deps)),
-      options_(options),
+      options_(std::move(options)),
       applied_(std::make_shared<internal::AppliedPosition>()),
       status_(std::make_shared<internal::SharedStatus>(applied_)),
       apply_seconds_(deps_.metrics.GetHistogram("quorate_transaction_apply_seconds",

@@ -40,7 +40,10 @@ std::string FindUnrest(const StoryPlace& place, const StoryLog& log) {
         return fmt::format("{} has a replica of partition {} that is no member", node->name(),
                            one.id.value);
       }
-      if (one.fenced || one.voters.size() != voters) {
+      // Five votes of the directory may not fit the zones.
+      const bool fits_zones = one.id == kMetaPartition && !life->world().options.zone.empty() &&
+                              one.voters.size() == kVoters;
+      if (one.fenced || (one.voters.size() != voters && !fits_zones)) {
         return fmt::format("{} has a replica of partition {} with {} voters{}", node->name(),
                            one.id.value, one.voters.size(), one.fenced ? ", fenced" : "");
       }

@@ -195,13 +195,25 @@ void Node::Impl::FindRepository(const std::string& name, FindDone done) {
 
 // `current` says whether the catalog is as current as it must be.
 void Node::Impl::FindKnown(const std::string& name, const Status& current, FindDone done) {
-  if (!current || catalog_->IsUnfinishedFork(name)) {
+  const std::optional<CatalogRecord> record = catalog_->Find(name);
+  if (!current || (record && record->is_unfinished_fork())) {
     repositories_->Refuse(std::move(done), current ? internal::NoSuch(name) : current.error());
-  } else {
-    repositories_->Find(name, others_ == nullptr
-                                  ? std::move(done)
-                                  : others_->services().locator().Wrap(name, std::move(done)));
+    return;
   }
+  if (!record) {  // The caller may wait for a creation that turns out to be a fork.
+    done = [this, ticket = lookups_.Enter(), name,
+            answer = std::move(done)](Result<std::shared_ptr<Repository>> found) mutable {
+      TaskGroup::Ticket held = std::move(ticket);
+      if (found && catalog_->IsUnfinishedFork(name)) {
+        found = internal::NoSuch(name);
+      }
+      held.reset();
+      std::move(answer)(std::move(found));
+    };
+  }
+  repositories_->Find(name, others_ == nullptr
+                                ? std::move(done)
+                                : others_->services().locator().Wrap(name, std::move(done)));
 }
 
 void Node::Impl::DeleteRepository(std::string name, WithoutMajority without_majority,

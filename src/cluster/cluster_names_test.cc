@@ -172,7 +172,13 @@ TEST_F(ClusterNamesTest, ANodeThatMissedAForkKeepsItsMajorityAlive) {
       {.from = "a",
        .to = "b",
        .actor = "test",
-       .stage_refs = [](const auto&, const auto&, txn::Transaction& transaction) {
+       .stage_refs = [&](const auto&, const auto& fork, txn::Transaction& transaction) {
+         // A fork soon loses the objects that none of its references needs.
+         EXPECT_TRUE(transaction.StageRef(
+             {.repository = fork->id(),
+              .name = "refs/heads/main",
+              .expected = std::nullopt,
+              .value = txn::RefValue{.id = push->commit, .peeled = std::nullopt, .symref = {}}}));
          return transaction.StageKey("k", std::nullopt, "forked");
        }}));
 

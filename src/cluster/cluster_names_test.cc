@@ -2,8 +2,10 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <chrono>
 #include <future>
 #include <memory>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -173,7 +175,8 @@ TEST_F(ClusterNamesTest, ANodeThatMissedAForkKeepsItsMajorityAlive) {
        .to = "b",
        .actor = "test",
        .stage_refs = [&](const auto&, const auto& fork, txn::Transaction& transaction) {
-         // A fork soon loses the objects that none of its references needs.
+         std::this_thread::sleep_for(
+             std::chrono::seconds(1));  // Housekeeping looks for objects to remove meanwhile.
          EXPECT_TRUE(transaction.StageRef(
              {.repository = fork->id(),
               .name = "refs/heads/main",

@@ -107,6 +107,11 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
                                    ? (env_.clock.WallUnix() - options.grace).count()
                                    : std::numeric_limits<std::int64_t>::max();
     Tips tips = QUORATE_TRY(FindTips(snapshot, since));
+    // A fork gets its objects before its references, which may need all of them.
+    if (objects_->has_strangers() && options.named.empty() && tips.references.empty() &&
+        tips.recent.empty()) {
+      return PruneReport{};
+    }
     const std::unique_ptr<git::DropPlan> plan =
         QUORATE_TRY(objects_->PlanDrop({.references = std::move(tips.references),
                                         .tips = std::move(tips.recent),

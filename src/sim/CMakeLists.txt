@@ -32,7 +32,7 @@ if(QUORATE_SANITIZE)
 else()
   set(threads turns_libc.cc)
 endif()
-add_executable(story_seeds story_main.cc cluster_story.cc register_check.cc seed_runner.cc story_bugs.cc story_checks.cc story_client.cc story_events.cc story_log.cc
+add_executable(story_seeds story_main.cc baton.cc cluster_story.cc register_check.cc seed_runner.cc story_bugs.cc story_checks.cc story_client.cc story_events.cc story_log.cc
                            story_node.cc story_overlaps.cc story_rare_faults.cc synced_files.cc turns.cc ${threads})
 set_target_properties(story_seeds PROPERTIES ENABLE_EXPORTS ON)  # Shared libraries call its functions, too.
 target_link_libraries(story_seeds PRIVATE quorate::cluster quorate::env_testing quorate::git_testing quorate::peer_testing)

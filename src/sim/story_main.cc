@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -13,6 +14,7 @@
 #include <string_view>
 
 #include "env/testing/temporary_folder.h"
+#include "sim/baton.h"
 #include "sim/cluster_story.h"
 #include "sim/read_arguments.h"
 #include "sim/seed_runner.h"
@@ -24,10 +26,11 @@ namespace {
 
 constexpr std::string_view kUsage =
     "usage: story_seeds --seeds A..B [--jobs J] [--events N] [--often EVENT] [--bug NAME]\n"
-    "                   [--log] [--twice]\n"
+    "                   [--log] [--twice] [--kernel-threads]\n"
     "       story_seeds --bugs [--jobs J]      shows that each planted bug is noticed\n"
     "       --events: so many befall the cluster. --log: prints the log of a good story, too\n"
     "       --twice: plays all again, and fails if anything goes differently\n"
+    "       --kernel-threads: slower, but a debugger finds each thread\n"
     "       --often: every other event is this one:";
 constexpr unsigned kSecondsMax = 1200;  // A story that takes as long hangs.
 
@@ -41,6 +44,7 @@ struct Arguments {
   bool all_bugs = false;
   bool log = false;
   bool twice = false;
+  bool kernel_threads = false;
 };
 
 bool ParseOption(std::string_view name, std::string_view value, Arguments& arguments) {
@@ -67,12 +71,14 @@ bool ParseOption(std::string_view name, std::string_view value, Arguments& argum
 
 std::optional<Arguments> ParseArguments(int argc, char** argv) {
   Arguments arguments;
-  const bool good = ReadArguments(
-      argc, argv,
-      {{"--log", &arguments.log}, {"--bugs", &arguments.all_bugs}, {"--twice", &arguments.twice}},
-      [&arguments](std::string_view name, std::string_view value) {
-        return ParseOption(name, value, arguments);
-      });
+  const bool good = ReadArguments(argc, argv,
+                                  {{"--log", &arguments.log},
+                                   {"--bugs", &arguments.all_bugs},
+                                   {"--twice", &arguments.twice},
+                                   {"--kernel-threads", &arguments.kernel_threads}},
+                                  [&arguments](std::string_view name, std::string_view value) {
+                                    return ParseOption(name, value, arguments);
+                                  });
   return good ? std::optional(arguments) : std::nullopt;
 }
 
@@ -88,6 +94,9 @@ SeedsDone Play(const Arguments& arguments, const env::TemporaryFolder& folder) {
   return RunSeeds(arguments.first, arguments.last - arguments.first + 1, arguments.jobs,
                   [&](std::uint64_t seed) -> SeedReport {
                     ::alarm(kSecondsMax);
+                    if (arguments.kernel_threads) {
+                      Baton::UseKernelThreads();
+                    }
                     StoryOptions options{.seed = seed,
                                          .folder = fmt::format("{}/{}", folder.path(), seed),
                                          .log = LogOf(folder, seed),
@@ -124,7 +133,9 @@ int Run(const Arguments& arguments) {
     return 1;
   }
   if (arguments.twice) {
-    const bool same = Play(arguments, env::TemporaryFolder()).note == done.note;
+    Arguments again = arguments;
+    again.kernel_threads = true;
+    const bool same = Play(again, env::TemporaryFolder()).note == done.note;
     fmt::print("{} stories went {} the second time\n", done.count,
                same ? "the same way" : "DIFFERENTLY");
     return same ? 0 : 1;
@@ -156,6 +167,9 @@ int HuntAll(Arguments arguments) {
 }  // namespace quorate::sim
 
 int main(int argc, char** argv) {
+  if (::access("/dev/shm", W_OK) == 0) {  // Files in memory are cheaper, unless TMPDIR is set.
+    ::setenv("TMPDIR", "/dev/shm", /*replace=*/0);
+  }
   const auto arguments = quorate::sim::ParseArguments(argc, argv);
   if (!arguments) {
     fmt::print(stderr, "{}", quorate::sim::kUsage);

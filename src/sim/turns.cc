@@ -1,38 +1,30 @@
 #include "sim/turns.h"
 
-#include <semaphore.h>
+#include <malloc.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <memory>
 
 #include "base/check.h"
+#include "sim/baton.h"
 
 namespace quorate::sim {
 
 class Turns::Thread {
  public:
-  explicit Thread(std::uint64_t number) : number_(number) {
-    QUORATE_CHECK(::sem_init(&turn_, 0, 0) == 0);
-  }
-
-  void GiveTurn() { QUORATE_CHECK(::sem_post(&turn_) == 0); }
-  void AwaitTurn() {
-    while (::sem_wait(&turn_) != 0) {
-      QUORATE_CHECK(errno == EINTR);
-    }
-  }
+  explicit Thread(std::uint64_t number) : number_(number) {}
 
   std::uint64_t number() const { return number_; }
 
   const void* place = nullptr;  // Where it waits.
   Time deadline = kNever;
   bool woken = false;
+  Baton baton;
 
  private:
   const std::uint64_t number_;
-  ::sem_t turn_{};
 };
 
 namespace {
@@ -51,7 +43,11 @@ thread_local Turns::Thread* self = nullptr;
 void Turns::Begin(std::uint64_t seed) {
   QUORATE_CHECK(turns == nullptr);
   auto* const begun = new Turns(seed);  // Never destroyed: threads may outlive main().
+  // One heap that never shrinks, because fresh pages are dear.
+  ::mallopt(M_ARENA_MAX, 1);
+  ::mallopt(M_TRIM_THRESHOLD, 1 << 30);
   self = begun->Add();
+  self->baton.Hold();
   std::erase(begun->ready_, self);
   turns = begun;
 }
@@ -65,14 +61,14 @@ Turns::Thread* Turns::Add() {
 }
 
 void Turns::Enter(Thread* thread) {
-  thread->AwaitTurn();
+  thread->baton.Arrive();
   self = thread;
 }
 
 void Turns::Leave() {
   Thread& next = TakeNext();
-  delete std::exchange(self, nullptr);
-  next.GiveTurn();
+  const std::unique_ptr<Thread> leaving(std::exchange(self, nullptr));
+  leaving->baton.LeaveTo(next.baton);
 }
 
 void Turns::Pass() {
@@ -144,8 +140,7 @@ Turns::Thread& Turns::TakeNext() {
 
 void Turns::GiveTurnTo(Thread& next) {
   if (&next != self) {
-    next.GiveTurn();
-    self->AwaitTurn();
+    self->baton.PassTo(next.baton);
   }
 }
 

@@ -67,23 +67,38 @@ std::string DigestOf(std::string_view names, std::uint64_t salt) {
 
 ObjectNames::ObjectNames(env::FileSystem& files, ObjectFormat format,
                          std::vector<std::string> indexes)
-    : files_(files), name_size_(RawSize(format)), indexes_(std::move(indexes)) {
+    : files_(files),
+      name_size_(RawSize(format)),
+      indexes_(std::move(indexes)),
+      fanouts_(indexes_.size()) {
+}
+
+// For each first byte, the number of names that begin with it or a lower one.
+Result<std::string_view> ObjectNames::FanoutOf(std::size_t index) const {
+  const MutexLock lock(mutex_);
+  std::string& fanout = fanouts_[index];
+  if (fanout.empty()) {
+    fanout = QUORATE_TRY(files_.ReadRange(indexes_[index], kFanoutAt, kFanoutBytes));
+  }
+  if (fanout.size() != kFanoutBytes) {
+    return Unreadable(indexes_[index]);
+  }
+  return std::string_view(fanout);
 }
 
 Result<std::string> ObjectNames::Read(std::uint8_t first) const {
   std::vector<std::string> found;
-  for (const std::string& index : indexes_) {
-    // The number of names that begin with the byte before, and with this one.
-    const std::size_t skipped = first == 0 ? 0 : 4;
-    const std::string fanout = QUORATE_TRY(
-        files_.ReadRange(index, kFanoutAt + std::size_t{4} * first - skipped, 4 + skipped));
-    if (fanout.size() != 4 + skipped) {
-      return Unreadable(index);
-    }
-    const std::uint64_t begin = first == 0 ? 0 : ReadBigEndian32(fanout);
-    const std::uint64_t end = ReadBigEndian32(std::string_view(fanout).substr(skipped));
+  for (std::size_t i = 0; i < indexes_.size(); ++i) {
+    const std::string& index = indexes_[i];
+    const std::string_view fanout = QUORATE_TRY(FanoutOf(i));
+    const std::uint64_t begin =
+        first == 0 ? 0 : ReadBigEndian32(fanout.substr(std::size_t{4} * first - 4));
+    const std::uint64_t end = ReadBigEndian32(fanout.substr(std::size_t{4} * first));
     if (end < begin) {
       return Unreadable(index);
+    }
+    if (end == begin) {
+      continue;
     }
     const std::size_t size = (end - begin) * name_size_;
     std::string names =
@@ -112,12 +127,8 @@ Result<std::string> ObjectNames::ReadAll() const {
 
 Result<std::uint64_t> ObjectNames::Count() const {
   std::uint64_t count = 0;
-  for (const std::string& index : indexes_) {
-    const std::string last = QUORATE_TRY(files_.ReadRange(index, kFanoutAt + kFanoutBytes - 4, 4));
-    if (last.size() != 4) {
-      return Unreadable(index);
-    }
-    count += ReadBigEndian32(last);
+  for (std::size_t i = 0; i < indexes_.size(); ++i) {
+    count += ReadBigEndian32(QUORATE_TRY(FanoutOf(i)).substr(kFanoutBytes - 4));
   }
   return count;
 }

@@ -11,13 +11,14 @@
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "base/result.h"
 #include "env/file_system.h"
 #include "git/object_id.h"
 
 namespace quorate::git {
 
-// The names of the objects in some packs. Reads the indexes at each call. Safe from any thread.
+// The names of the objects in some packs. Keeps 1 KiB of each index, and reads the names at each call. Safe from any thread.
 class ObjectNames {
  public:
   // `indexes` are paths of indexes of version 2. `files` outlives it.
@@ -32,9 +33,13 @@ class ObjectNames {
   Result<std::uint64_t> Count() const;
 
  private:
+  Result<std::string_view> FanoutOf(std::size_t index) const;
   env::FileSystem& files_;
   const std::size_t name_size_;
   const std::vector<std::string> indexes_;
+  mutable Mutex mutex_;
+  // By index. Empty until it is needed; then it does not change.
+  mutable std::vector<std::string> fanouts_ QUORATE_GUARDED_BY(mutex_);
 };
 
 // The names of one range in groups. The bits after the first byte of a name choose its group.

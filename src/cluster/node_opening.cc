@@ -85,7 +85,7 @@ Status Node::Impl::Open() {
   return Ok();
 }
 
-Status Node::Impl::OpenStore() {
+Result<OpenedStore> Node::Impl::OpenRocksDb() {
   auto store = kv::RocksDbStore::Open(data_->database(), {}, env_.logger);
   if (!store && store.error().code() == Code::kCorruption) {
     const Error damage = store.error();
@@ -110,12 +110,19 @@ Status Node::Impl::OpenStore() {
     store = kv::RocksDbStore::Open(data_->database(), {.accept_damaged_wal = true}, env_.logger);
   }
   std::unique_ptr<kv::RocksDbStore> opened = QUORATE_TRY(std::move(store));
-  writes_ = opened.get();
+
   if (opened->was_torn()) {
     events_.Add("dropped the torn end of its log, as a power cut leaves it");
   }
+  const kv::WriteNumbers* const writes = opened.get();
+  return OpenedStore{.store = std::move(opened), .writes = writes};
+}
+
+Status Node::Impl::OpenStore() {
+  OpenedStore opened = QUORATE_TRY(options_.open_store ? options_.open_store() : OpenRocksDb());
+  writes_ = opened.writes;
   auto stores = std::make_shared<NodeStores>();
-  stores->store = std::move(opened);
+  stores->store = std::move(opened.store);
   stores->states = std::make_unique<kv::GroupWriter>(*stores->store, env_.storage.NewStrand());
   stores->logs = std::make_unique<log::LogStore>(*stores->store, env_.log.NewStrand(),
                                                  log::LogStoreOptions{}, env_.logger, env_.metrics);

@@ -10,6 +10,7 @@
 
 #include "base/result.h"
 #include "cluster/common/node_env.h"
+#include "kv/write_numbers.h"
 #include "objects/object_store.h"
 #include "peer/links.h"
 #include "txn/transaction_manager.h"
@@ -20,8 +21,16 @@ namespace quorate::cluster {
 using MakeLinks =
     std::function<Result<std::unique_ptr<peer::Links>>(peer::Identity& self, peer::Handlers)>;
 
+// A store, with the numbers of its writes.
+struct OpenedStore {
+  std::unique_ptr<kv::Store> store;
+  const kv::WriteNumbers* writes = nullptr;
+};
+
 struct NodeOptions {
   std::string data_directory;
+  // Null: the store is RocksDB, in the data directory.
+  std::function<OpenedStore()> open_store{};
   // Null: the node stands alone for ever.
   MakeLinks links{};
   std::string peer_address{};  // HOST:PORT at which other nodes reach this one.

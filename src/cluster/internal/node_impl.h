@@ -101,6 +101,7 @@ class Node::Impl {
   Status MakeFork(const ForkOptions& options);
   void LookFor(const std::string& name, Callback<Status> then);
   void FindKnown(const std::string& name, const Status& current, FindDone done);
+  Result<OpenedStore> OpenRocksDb();
   Status OpenStore();
   Status OpenIdentity();
   Status OpenRecovery();

@@ -178,6 +178,25 @@ void MemoryStore::Crash(Prng& prng) {
   Crash(prng.Below(unsynced() + 1));
 }
 
+std::unique_ptr<MemoryStore> MemoryStore::CopyAsAfterCrash(std::size_t keep_unsynced) const {
+  const std::lock_guard lock(mutex_);
+  const std::size_t kept = std::min(keep_unsynced, images_.size() - 1);
+  auto copy = std::make_unique<MemoryStore>();
+  copy->images_.front() = images_[kept];
+  copy->dropped_ = dropped_ + kept;
+  return copy;
+}
+
+std::uint64_t MemoryStore::newest() const {
+  const std::lock_guard lock(mutex_);
+  return dropped_ + images_.size() - 1;
+}
+
+std::uint64_t MemoryStore::synced() const {
+  const std::lock_guard lock(mutex_);
+  return syncs_ == 0 ? 0 : dropped_;
+}
+
 void MemoryStore::FailNextWrite() {
   const std::lock_guard lock(mutex_);
   fail_next_write_ = true;

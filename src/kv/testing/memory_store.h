@@ -11,16 +11,18 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <optional>
 
 #include "base/prng.h"
 #include "kv/store.h"
 #include "kv/testing/persistent_map.h"
+#include "kv/write_numbers.h"
 
 namespace quorate::kv {
 
-class MemoryStore final : public Store {
+class MemoryStore final : public Store, public WriteNumbers {
  public:
   MemoryStore() = default;
 
@@ -29,12 +31,16 @@ class MemoryStore final : public Store {
                                         std::string_view upper) const override;
   Status Write(WriteBatch batch, WriteOptions options) override;
   std::shared_ptr<const Snapshot> TakeSnapshot() const override;
+  std::uint64_t newest() const override;
+  std::uint64_t synced() const override;
 
   // Loses all unsynced batches except the first `keep_unsynced`, and ends all injected failures.
   // Earlier snapshots keep their contents.
   void Crash(std::size_t keep_unsynced);
   // Keeps a random number of them.
   void Crash(Prng& prng);
+  // What the next process would find after such a crash. This store goes on as it is.
+  std::unique_ptr<MemoryStore> CopyAsAfterCrash(std::size_t keep_unsynced) const;
 
   // The next write (or the next one with sync) fails with kInternal, and then every write until
   // Crash(). A failed write has no effect. After a failed sync, the crash decides whether the batch

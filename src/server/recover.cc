@@ -213,18 +213,7 @@ Status FinishRecovery(const std::string& data, bool accept_damaged_wal, env::Log
   {
     StoppedNode node;
     QUORATE_TRY(node.Open(data, {.accept_damaged_wal = accept_damaged_wal}));
-    const NodeSummary now = QUORATE_TRY(cluster::Summarize(node.store(), node.logs()));
-    const NodeSummary* const given = recovery->survivors.Find(now.node);
-    // Otherwise a crash came between the recovery and the removal of the file.
-    if (given != nullptr && given->cluster == now.cluster) {
-      // Its own logs may have grown since the summary, by entries that no other node has taken. Those of
-      // chosen replicas are kept.
-      const RecoveryPlan plan = QUORATE_TRY(cluster::PlanRecovery(recovery->survivors.nodes()));
-      QUORATE_TRY(cluster::Recover(plan, recovery->survivors.cluster(), node.store(), node.logs()));
-      logger.Info("recovered", {{"node", now.node.value},
-                                {"cluster", HexEncode(recovery->survivors.cluster())},
-                                {"given_up", plan.given_up.size()}});
-    }
+    QUORATE_TRY(cluster::FinishRecovery(recovery->survivors, node.store(), node.logs(), logger));
   }
   return cluster::RemoveRecovery(data, files);
 }

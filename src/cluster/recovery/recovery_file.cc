@@ -191,4 +191,21 @@ Status RemoveRecovery(const std::string& data, env::FileSystem& files) {
   return files.Sync(data);
 }
 
+Status FinishRecovery(const Survivors& survivors, kv::Store& store, const log::LogStore& logs,
+                      env::Logger& logger) {
+  const NodeSummary now = QUORATE_TRY(Summarize(store, logs));
+  const NodeSummary* const given = survivors.Find(now.node);
+  if (given == nullptr || given->cluster != now.cluster) {
+    return Ok();
+  }
+  // Its own logs may have grown since the summary, by entries that no other node has taken. Those of
+  // chosen replicas are kept.
+  const RecoveryPlan plan = QUORATE_TRY(PlanRecovery(survivors.nodes()));
+  QUORATE_TRY(Recover(plan, survivors.cluster(), store, logs));
+  logger.Info("recovered", {{"node", now.node.value},
+                            {"cluster", HexEncode(survivors.cluster())},
+                            {"given_up", plan.given_up.size()}});
+  return Ok();
+}
+
 }  // namespace quorate::cluster

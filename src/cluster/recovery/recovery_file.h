@@ -16,6 +16,7 @@
 #include "base/result.h"
 #include "cluster/recovery/recovery.h"
 #include "env/file_system.h"
+#include "env/logger.h"
 
 namespace quorate::cluster {
 
@@ -57,5 +58,10 @@ Result<std::optional<StoredRecovery>> LoadRecovery(const std::string& data, env:
 Status SaveRecovery(const StoredRecovery& recovery, const std::string& data,
                     env::FileSystem& files);
 Status RemoveRecovery(const std::string& data, env::FileSystem& files);
+
+// Carries out a decided recovery on a stopped survivor, unless that is done already: a crash may come before the file
+// is removed. Blocks.
+Status FinishRecovery(const Survivors& survivors, kv::Store& store, const log::LogStore& logs,
+                      env::Logger& logger);
 
 }  // namespace quorate::cluster

@@ -170,6 +170,14 @@ void Partition::WaitUntilOpen() {
   });
 }
 
+// The log of a sole voter may end with a change that gives votes to others. Then it may never lead.
+void Partition::OpenIfGrown() {
+  if (alone_at_start_ && !grown_ && transactions_->members().voters.size() > 1) {
+    grown_ = true;
+    storage_->Post([this] { Opened(Ok()); });
+  }
+}
+
 std::function<Status(const std::vector<git::NamedPack>&)> Partition::DropStagedExcept() {
   if (objects_ == nullptr) {
     return {};

@@ -218,6 +218,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   }
   void OnKey(Lsn lsn, const std::string& key, const std::optional<std::string>& value);
   void WaitUntilOpen();
+  void OpenIfGrown();
   void
   TakeTurns();  // On the core strand: has this replica campaign, with the others, until one leads.
   bool SkipsTick();
@@ -243,6 +244,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   const std::shared_ptr<const NodeStores> stores_;
   ReplicaId replica_;
   bool alone_at_start_ = true;
+  bool grown_ = false;  // Since then. On the core strand.
   std::atomic<bool> deleted_{false};
 
   const std::unique_ptr<env::Strand> strand_;

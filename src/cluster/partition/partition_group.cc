@@ -167,6 +167,7 @@ void Partition::Tick() {
   }
   const bool runs =
       SkipsTick() || PostToGroup([this] {
+        OpenIfGrown();
         if (TryToQuiesce()) {
           return;
         }

@@ -32,10 +32,11 @@ if(QUORATE_SANITIZE)
 else()
   set(threads turns_libc.cc)
 endif()
-add_executable(story_seeds story_main.cc baton.cc cluster_story.cc register_check.cc seed_runner.cc story_bugs.cc story_checks.cc story_client.cc story_events.cc story_log.cc
-                           story_node.cc story_overlaps.cc story_rare_faults.cc synced_files.cc turns.cc ${threads})
+add_executable(story_seeds story_main.cc baton.cc cluster_story.cc register_check.cc seed_runner.cc story_bugs.cc story_checks.cc story_client.cc story_disk.cc
+                           story_events.cc story_log.cc story_losses.cc story_machines.cc story_members.cc story_node.cc story_overlaps.cc story_place.cc
+                           story_rare_faults.cc synced_files.cc turns.cc ${threads})
 set_target_properties(story_seeds PROPERTIES ENABLE_EXPORTS ON)  # Shared libraries call its functions, too.
-target_link_libraries(story_seeds PRIVATE quorate::cluster quorate::env_testing quorate::git_testing quorate::peer_testing)
+target_link_libraries(story_seeds PRIVATE quorate::cluster quorate::env_testing quorate::git_testing quorate::kv_testing quorate::peer_testing)
 quorate_precompile(story_seeds)
 quorate_unity(story_seeds)
 if(QUORATE_CHECK_ONLY)  # tools/lint reads the file for sanitizers, too.

@@ -5,9 +5,12 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <future>
 #include <memory>
 #include <utility>
 
+#include "base/check.h"
+#include "cluster/testing/rot.h"
 #include "sim/story.h"
 #include "sim/story_checks.h"
 #include "sim/turns.h"
@@ -15,21 +18,32 @@
 namespace quorate::sim {
 namespace {
 
-constexpr int kClients = 6;
+constexpr int kClients = 4;
+constexpr int kRoused = 5;  // Requests.
+constexpr std::uint64_t kBusyOneIn = 25;
 // For a cluster that comes to rest within seconds, unless a copy waits a minute for its source.
 constexpr std::chrono::seconds kPatience(90);
 constexpr std::chrono::seconds kRestart(2);
+constexpr std::chrono::seconds kEventMax(60);  // On average.
 constexpr std::chrono::seconds kReplaceAfter(5);
 constexpr std::chrono::seconds kScrubInterval(10);
 
 }  // namespace
 
 StoryResult Story::Play() {
+  std::promise<void> ended;
+  const std::jthread watch([ends = ended.get_future(), this] {
+    QUORATE_CHECK(ends.wait_for(kEventMax * (options_.events + 2)) ==
+                  std::future_status::ready);  // Every call ends.
+  });
   Begin();
   for (int event = 0; event < options_.events && !place_.failure(); ++event) {
+    place_.Rouse(kRoused);
+    std::this_thread::sleep_for(std::chrono::microseconds(prng_.Below(3000)));
     Happen();
-    Pause(milliseconds(100 + prng_.Below(900)));
+    Work(milliseconds(prng_.Below(1000)));
     Tend();
+    CheckRotStays();
   }
   if (!place_.failure()) {
     Calm();
@@ -43,12 +57,18 @@ StoryResult Story::Play() {
   if (place_.failure()) {
     Tell("FAILED: " + *place_.failure());
   }
-  for (const auto& node : place_.nodes) {
+  for (const auto& node : place_.nodes()) {
     if (node->life() != nullptr) {
       node->Stop();
     }
   }
+  ended.set_value();
   return {.failure = place_.failure(), .acknowledged = place_.acknowledged};
+}
+
+void Story::Work(milliseconds time) {
+  place_.Rouse(kRoused);
+  Pause(time);
 }
 
 void Story::Configure(cluster::NodeOptions& node, bool long_log) const {
@@ -65,29 +85,25 @@ void Story::Configure(cluster::NodeOptions& node, bool long_log) const {
   }
 }
 
+// Most stories are cheap. A busy one has RocksDB, and clients that hardly rest.
 void Story::Begin() {
-  const std::size_t size = 3 + prng_.Below(3);
-  log_bytes_kept_ = std::array<std::uint64_t, 3>{1, 20'000, 8 << 20}[prng_.Below(3)];
+  const bool busy = options_.busy || options_.seed % kBusyOneIn == 0;
+  const std::size_t nodes = std::array<std::size_t, 8>{1, 2, 3, 3, 3, 4, 5, 5}[prng_.Below(8)];
+  log_bytes_kept_ = std::array<std::uint64_t, 3>{1, 2000, 8 << 20}[prng_.Below(3)];
   crowded_ = prng_.OneIn(6);
   slow_copies_ = prng_.OneIn(3);
-  const bool zones = prng_.OneIn(3);
-  const bool packs_beside_log = prng_.OneIn(3);
+  zones_ = prng_.OneIn(3);
+  const bool packs_beside_log = prng_.OneIn(busy ? 3 : 10);  // Each such pack costs a process.
   inline_bytes_max_ = packs_beside_log ? 100 : 128 << 10;
-  rest_ = milliseconds(packs_beside_log ? 50 : 10);  // Each such pack costs a process.
-  Tell(fmt::format(
-      "seed {}: {} nodes, which keep {} bytes of log for others, and packs of {} bytes within it",
-      options_.seed, size, log_bytes_kept_, inline_bytes_max_));
-  for (std::size_t i = 0; i < size; ++i) {
-    const std::string name = fmt::format("node-{}", i + 1);
-    place_.nodes.push_back(std::make_unique<StoryNode>(
-        name, options_.folder + "/" + name, network_, log_,
-        [this, long_log = prng_.OneIn(4),
-         zone = zones ? fmt::format("zone-{}", prng_.Below(3)) : ""](cluster::NodeOptions& node) {
-          node.zone = zone;
-          Configure(node, long_log);
-        }));
-    std::filesystem::create_directories(options_.folder + "/" + name);
-    Start(*place_.nodes.back());
+  store_ = busy ? StoryNode::Store::kRocksDb : StoryNode::Store::kMemory;
+  rest_ = milliseconds(busy ? 100 : 4000);
+  Tell(
+      fmt::format("seed {}: {} nodes, which keep {} bytes of log for others, and packs of {} bytes "
+                  "within it{}{}{}",
+                  options_.seed, nodes, log_bytes_kept_, inline_bytes_max_, busy ? "; busy" : "",
+                  crowded_ ? "; crowded" : "", zones_ ? "; zones" : ""));
+  for (std::size_t i = 0; i < nodes; ++i) {
+    Start(AddNode());
     if (i == 0) {
       CreateRepository();
       errands_.clear();  // Waits for it.
@@ -95,34 +111,54 @@ void Story::Begin() {
   }
   CreateRepository();
   errands_.clear();
-  if (options_.lossy) {
-    network_.SetWeather({.lose_one_in = 5, .delay_max = milliseconds(10)});
-  }
   for (int i = 0; i < kClients; ++i) {
-    clients_.emplace_back([this, seed = prng_.Next()](const std::stop_token& stop) {
-      StoryClient client(place_, seed);
+    clients_.emplace_back([this, prng = Prng(prng_.Next())](const std::stop_token& stop) mutable {
+      StoryClient client(place_, prng.Next());
       while (!stop.stop_requested()) {
-        Pause(client.Act() ? rest_ : 3 * rest_);
+        client.Act();
+        place_.Rest(milliseconds(prng.Below(rest_.count())));
       }
     });
   }
+  if (!prng_.OneIn(4)) {
+    Calm();
+  }
+  if (options_.lossy) {
+    network_.SetWeather({.lose_one_in = 5, .delay_max = milliseconds(10)});
+  }
+}
+
+// It does not run yet.
+StoryNode& Story::AddNode() {
+  const std::string name = fmt::format("node-{}", ++last_node_);
+  std::filesystem::create_directories(options_.folder + "/" + name);
+  const auto node = std::make_shared<StoryNode>(
+      name, options_.folder + "/" + name, store_, network_, log_,
+      [this, long_log = prng_.OneIn(4),
+       zone = zones_ ? fmt::format("zone-{}", prng_.Below(3)) : ""](cluster::NodeOptions& options) {
+        options.zone = zone;
+        Configure(options, long_log);
+      });
+  place_.Add(node);
+  return *node;
 }
 
 void Story::Start(StoryNode& node) {
   std::vector<std::string> join;
-  for (const auto& other : place_.nodes) {
-    if (other.get() != &node) {
+  for (const auto& other : place_.nodes()) {
+    if (other.get() != &node && other->id() != NodeId{}) {
       join.push_back(other->address());
     }
   }
-  if (const Status started = node.Start(join); !started && !node.WantsRestart()) {
+  if (const Status started = node.Start(join);
+      !started && !node.WantsRestart() && &node != leaving_) {
     place_.Fail(node.name() + " cannot start: " + started.error().ToString());
   }
 }
 
 // Does what the server and its service manager do for a node. Nodes mend damage by themselves, so only their logs show it.
 void Story::Tend() {
-  for (const auto& node : place_.nodes) {
+  for (const auto& node : place_.nodes()) {
     if (node->WantsRestart()) {
       Tell(node->name() + " restarts by itself");
       node->EndForRestart(prng_);
@@ -138,15 +174,20 @@ void Story::StopClients() {
   for (std::jthread& client : clients_) {
     client.request_stop();
   }
+  place_.Rouse(kClients);
   clients_.clear();
 }
 
+// Empty disks come last: their nodes wait for the others.
 void Story::Mend() {
   Tell("the network is whole, and every node runs");
   network_.Heal();
-  for (const auto& node : place_.nodes) {
-    if (node->life() == nullptr) {
-      Start(*node);
+  MendMachines();
+  for (const bool empty : {false, true}) {
+    for (const auto& node : place_.nodes()) {
+      if (node->life() == nullptr && (node->id() == NodeId{}) == empty) {
+        Start(*node);
+      }
     }
   }
 }
@@ -154,12 +195,12 @@ void Story::Mend() {
 // All nodes start at once, and nobody leads. That takes less time than the timeouts of elections would.
 void Story::CutAllPower() {
   Tell("all nodes lose power");
-  for (const auto& node : place_.nodes) {
+  for (const auto& node : place_.nodes()) {
     node->CutPower(prng_);
   }
   const auto begun = std::chrono::steady_clock::now();
-  for (const auto& node : place_.nodes) {
-    errands_.emplace_back([this, &node] { Start(*node); });
+  for (const auto& node : place_.nodes()) {
+    errands_.emplace_back([this, node] { Start(*node); });
   }
   errands_.clear();
   ExpectReaders();
@@ -183,17 +224,30 @@ void Story::Calm() {
   Mend();
   errands_.clear();
   EndDrains();
-  Eventually([this] { return FindUnrest(place_, log_); });
+  FinishLeaving();
+  RemoveLost();
+  Eventually([this] {
+    return rotten_ != nullptr && cluster::HasRottenPack(rotten_->data())
+               ? rotten_->name() + " has a rotten pack"
+               : FindUnrest(place_, log_);
+  });
+  may_harm_ = size() >= 3;
+  place_.disks_meant = may_harm_ ? 2 : 1;
+  harmed_ = rotten_ = nullptr;
+  if (place_.failure()) {
+    return;
+  }
   Tell("the cluster is at rest");
 }
 
 void Story::Eventually(const std::function<std::string()>& find_trouble) {
-  const auto end = std::chrono::steady_clock::now() + kPatience;
+  const auto begun = std::chrono::steady_clock::now();
   std::string told;
   while (!place_.failure()) {
     Tend();
-    const bool restarts =
-        std::ranges::any_of(place_.nodes, [](const auto& node) { return node->WantsRestart(); });
+    const bool restarts = std::ranges::any_of(place_.nodes(), [this](const auto& node) {
+      return node->WantsRestart() && node.get() != leaving_;
+    });
     const std::string trouble = restarts ? "a node restarts" : find_trouble();
     if (trouble.empty()) {
       return;
@@ -202,10 +256,12 @@ void Story::Eventually(const std::function<std::string()>& find_trouble) {
       Tell("not yet: " + trouble);
       told = trouble;
     }
-    if (std::chrono::steady_clock::now() > end) {
+    const auto waited =
+        std::chrono::duration_cast<milliseconds>(std::chrono::steady_clock::now() - begun);
+    if (waited > kPatience) {
       place_.Fail("the cluster does not come to rest: " + trouble);
     }
-    Pause(milliseconds(50));
+    Pause(std::clamp(waited / 4, milliseconds(100), milliseconds(500)));
   }
 }
 

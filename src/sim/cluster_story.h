@@ -1,4 +1,4 @@
-// A cluster story: three to five whole nodes in one process, on real files, that lose power, disks,
+// A cluster story: one to five whole nodes in one process, on real files, that lose power, disks,
 // connections and leaderships while clients use them. In the end everything comes to rest, and all
 // promises must have been kept.
 //
@@ -21,6 +21,7 @@ struct StoryOptions {
   int events = 12;      // That befall the cluster.
   std::string often{};  // The name of an event that is every other one.
   bool lossy = false;   // Messages are lost from the beginning.
+  bool busy = false;    // Whatever the seed: RocksDB, and clients that hardly rest.
   std::function<void(cluster::NodeOptions&)> plant{};  // Changes the options of each node.
 };
 

@@ -1,5 +1,5 @@
 // Story is one run of PlayStory(). cluster_story.cc has its course from the start to the last check,
-// story_events.cc, story_rare_faults.cc and story_overlaps.cc what befalls the cluster.
+// and the other story_*.cc that are named below what befalls the cluster.
 //
 // One thread plays it. Clients and errands have threads of their own.
 #pragma once
@@ -15,6 +15,7 @@
 #include <thread>
 #include <vector>
 
+#include "cluster/recovery/recovery.h"
 #include "env/posix/clock.h"
 #include "env/posix/thread_pool.h"
 #include "env/posix/timers.h"
@@ -39,6 +40,7 @@ class Story {
   struct Event {
     std::string_view name;
     std::uint64_t weight;
+    std::size_t nodes_min;
     void (Story::*happen)();
   };
   static std::span<const Event> Events();
@@ -49,10 +51,14 @@ class Story {
 
   void Tell(std::string_view what) { log_.Write("STORY", what); }
   static void Pause(milliseconds time) { std::this_thread::sleep_for(time); }
-  StoryNode& AnyNode() { return *place_.nodes[prng_.Below(place_.nodes.size())]; }
+  // With requests at its beginning, which meet what has just happened.
+  void Work(milliseconds time);
+  std::size_t size() const { return place_.nodes().size(); }
+  StoryNode& AnyNode() { return *place_.nodes()[prng_.Below(size())]; }
 
   void Configure(cluster::NodeOptions& node, bool long_log) const;
   void Begin();
+  StoryNode& AddNode();
   void Start(StoryNode& node);
   void Tend();
   void StopClients();
@@ -70,7 +76,7 @@ class Story {
   void MayStart(StoryNode& node);
   void Disconnect();
   void WorsenWeather();
-  void ReplaceNode();
+
   void MoveLeadership();
   void MoveLeaderships();
   void PauseOne();
@@ -84,7 +90,7 @@ class Story {
   void LeaveAlone();
 
   // story_rare_faults.cc
-  StoryNode* AnyNodeAtRest();
+  StoryNode* AnyNodeAtRest(std::size_t nodes_min = 3);
   StoryNode& AnyOther(const StoryNode& node);
   void Isolate(const StoryNode& node);
   void ExpectNotToLead(StoryNode& node);
@@ -92,8 +98,7 @@ class Story {
   void FillDisk();
   void SetClock();
   void RestoreOldCopy();
-  void MoveNode();
-  void DamageReplica();
+
   void DrainNode();
   void StayAway();
   std::optional<cluster::TransferDescription> CauseCopy(const StoryNode& node);
@@ -113,6 +118,38 @@ class Story {
   void CreateBesideDrained();
   void RotAndCopy();
   void LoseIdleLeader();
+  void Endure();
+
+  // story_machines.cc
+  void Stall(StoryNode& node);
+  void StallOne();
+  void Fill(StoryNode& node);
+  void FillOne();
+  void SetClockOf(StoryNode& node);
+  void SetOneClock();
+  void MoveNodes();
+  StoryNode* Harm();
+  void LoseDisk();
+  void DamageReplica();
+  bool Rot(StoryNode& node);
+  void RotOne();
+  void CheckRotStays();
+  void MendMachines();
+
+  // story_members.cc
+  void Join();
+  void FailToJoin();
+  void Leave();
+  void ReplaceNode();
+  void FinishLeaving();
+  void RemoveLost();
+  void ExpectRemoval(NodeId id, const StoryNode& through);
+
+  // story_losses.cc
+  void LoseMajority();
+  bool Recover(const std::vector<PartitionId>& intact);
+  void Forgive(const cluster::RecoveryPlan& plan);
+  void SplitHistory();
 
   const StoryOptions& options_;
   const bool simulated_;  // Time.
@@ -123,7 +160,17 @@ class Story {
   bool crowded_ = false;  // Few repositories may be open.
   bool slow_copies_ = false;
   milliseconds rest_{0};  // Of a client.
+  bool zones_ = false;
+  StoryNode::Store store_ = StoryNode::Store::kMemory;
   int last_repository_ = 0;
+  int last_node_ = 0;
+
+  // Until the cluster is at rest again:
+  bool may_harm_ = false;  // Every group survives the loss of a disk.
+  StoryNode* harmed_ = nullptr;
+  StoryNode* rotten_ = nullptr;
+  StoryNode* leaving_ = nullptr;
+  std::vector<NodeId> lost_;  // An administrator has yet to remove them.
 
   env::ThreadPool pool_{{.name = "network", .threads = 2}};
   env::PosixTimers timers_;

@@ -20,4 +20,12 @@ std::string FindNoReader(StoryPlace& place, StoryRepository& repository);
 // No node finds a deleted repository.
 std::string FindRemains(StoryPlace& place, const StoryRepository& repository);
 
+// If the nodes that run of `connected` have a majority of the repository's group and of the directory, each must
+// serve it. `harmed` does not count for a majority.
+std::string FindUnserved(StoryPlace& place, const StoryLog& log, const StoryPlace::Nodes& connected,
+                         const StoryNode* harmed, StoryRepository& repository);
+
+// As the cluster's status has them.
+std::vector<NodeId> ListVoters(NodeLife& life, PartitionId partition);
+
 }  // namespace quorate::sim

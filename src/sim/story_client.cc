@@ -4,12 +4,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
 #include <future>
 #include <iterator>
 #include <set>
 #include <utility>
 
-#include "base/check.h"
+#include "cluster/common/no_local_replica.h"
 #include "git/object_check.h"
 #include "git/testing/pack_builder.h"
 
@@ -24,9 +25,12 @@ constexpr const char* kBranch = "refs/heads/main";
 constexpr std::chrono::minutes kPatience(5);
 
 template <class T>
-T Await(std::future<T> answer) {
-  QUORATE_CHECK(answer.wait_for(kPatience) ==
-                std::future_status::ready);  // Every call is answered.
+T Await(std::future<T> answer, const NodeLife& life, const std::string& about) {
+  if (answer.wait_for(kPatience) != std::future_status::ready) {
+    fmt::print(stderr, "{}{} never answers a call about {}\n", life.name(),
+               life.dead() ? ", which is dead," : "", about);
+    std::abort();
+  }
   return answer.get();
 }
 
@@ -36,33 +40,6 @@ std::string KeyName(std::size_t index) {
 
 }  // namespace
 
-std::shared_ptr<StoryRepository> StoryPlace::Choose(Prng& prng) const {
-  const auto all = repositories();
-  return all.empty() ? nullptr : all[prng.Below(all.size())];
-}
-
-void StoryPlace::Add(std::shared_ptr<StoryRepository> repository) {
-  const std::lock_guard lock(mutex_);
-  repositories_.push_back(std::move(repository));
-}
-
-std::vector<std::shared_ptr<StoryRepository>> StoryPlace::repositories() const {
-  const std::lock_guard lock(mutex_);
-  return repositories_;
-}
-
-void StoryPlace::Fail(const std::string& what) {
-  const std::lock_guard lock(mutex_);
-  if (!failure_) {
-    failure_ = what;
-  }
-}
-
-std::optional<std::string> StoryPlace::failure() const {
-  const std::lock_guard lock(mutex_);
-  return failure_;
-}
-
 // Nobody hears what a dead node answers.
 void StoryClient::Judge(const NodeLife& life, const std::string& where,
                         const RegisterCheck::Complaint& found) {
@@ -71,13 +48,20 @@ void StoryClient::Judge(const NodeLife& life, const std::string& where,
   }
 }
 
+void StoryClient::JudgeRegister(const NodeLife& life, const std::string& where,
+                                const RegisterCheck::Complaint& found) {
+  if (!repository_->forgiven) {
+    Judge(life, where, found);
+  }
+}
+
 Result<StoryClient::Handle> StoryClient::Find(NodeLife& life, StoryRepository& repository) {
   const State before = repository.state;
   auto [done, answer] = World::Promise<World::Found>();
   life.node().FindRepository(repository.name, std::move(done));
-  Result<Handle> found = Await(std::move(answer));
+  Result<Handle> found = Await(std::move(answer), life, repository.name);
   was_gone_ = before == State::kGone;
-  is_fork_ = repository.is_fork;
+  repository_ = &repository;
   const PartitionId meant = repository.partition;
   if (found && (*found)->partition() != meant &&
       (repository.reuses_name || meant != PartitionId{})) {
@@ -91,6 +75,33 @@ Result<StoryClient::Handle> StoryClient::Find(NodeLife& life, StoryRepository& r
   return found;
 }
 
+// As a server passes a request on. `life` becomes the node that has a replica.
+Result<StoryClient::Handle> StoryClient::Reach(std::shared_ptr<NodeLife>& life,
+                                               StoryRepository& repository) {
+  Result<Handle> found = Find(*life, repository);
+  const cluster::NoLocalReplica* const elsewhere =
+      found ? nullptr : cluster::NoLocalReplicaOf(found.error());
+  if (elsewhere == nullptr) {
+    return found;
+  }
+  auto [done, answer] = World::Promise<Result<cluster::Referral>>();
+  elsewhere->Refer({}, {}, std::move(done));
+  const cluster::Referral referral = QUORATE_TRY(Await(std::move(answer), *life, repository.name));
+  for (const auto& node : place_.nodes()) {
+    if (auto other = node->name() == referral.http_address ? node->life() : nullptr) {
+      life = std::move(other);
+      return Find(*life, repository);
+    }
+  }
+  return Error(Code::kUnavailable, referral.http_address + " does not run");
+}
+
+Status StoryClient::Read(std::shared_ptr<NodeLife> life, StoryRepository& repository) {
+  const Handle open = QUORATE_TRY(Reach(life, repository));
+  QUORATE_TRY(ReadCurrent(*life, *open));
+  return Ok();
+}
+
 // Everything that was committed before this call. A node that has missed a deletion may still find the
 // repository, but nobody confirms a read of it.
 Result<txn::Snapshot> StoryClient::ReadCurrent(NodeLife& life, cluster::Repository& open) {
@@ -100,7 +111,7 @@ Result<txn::Snapshot> StoryClient::ReadCurrent(NodeLife& life, cluster::Reposito
   } else {
     auto [done, answer] = World::Promise<Result<txn::Snapshot>>();
     open.transactions().ReadSnapshot(std::move(done));
-    current = Await(std::move(answer));
+    current = Await(std::move(answer), life, open.name());
   }
   if (!current) {
     return current;
@@ -108,33 +119,34 @@ Result<txn::Snapshot> StoryClient::ReadCurrent(NodeLife& life, cluster::Reposito
   if (!QUORATE_TRY(current->FindRepository(open.id()))) {
     return Error(Code::kNotFound, "its group has deleted it");
   }
-  if (was_gone_) {
+  if (was_gone_ && repository_->state == State::kGone) {
     Judge(life, open.name(), "it was deleted, and can be read again");
   }
-  if (is_fork_ && !QUORATE_TRY(current->FindKey(kForkedKey))) {
+  if (repository_->is_fork && !repository_->forgiven &&
+      !QUORATE_TRY(current->FindKey(kForkedKey))) {
     Judge(life, open.name(), "the fork can be read before it is whole");
   }
   return current;
 }
 
-bool StoryClient::Act() {
+// Refusals are no fault here: story_checks.h says when a repository must serve.
+void StoryClient::Act() {
   const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
-  const StoryNode& node = *place_.nodes[prng_.Below(place_.nodes.size())];
-  const std::shared_ptr<NodeLife> life = node.life();
+  const StoryPlace::Nodes nodes = place_.nodes();
+  const StoryNode& node = *nodes[prng_.Below(nodes.size())];
+  std::shared_ptr<NodeLife> life = node.life();
   if (place_.quiet || &node == place_.avoided || repository == nullptr || repository->left_alone ||
       life == nullptr) {
-    return false;
+    return;
   }
-  const Result<Handle> open = Find(*life, *repository);
-  if (!open) {
-    return false;
+  const Result<Handle> open = Reach(life, *repository);
+  if (open && prng_.OneIn(3)) {
+    static_cast<void>(Push(*life, **open, *repository));
+  } else if (open) {
+    const std::size_t key = prng_.Below(repository->keys.size());
+    where_ = repository->name + " " + KeyName(key);
+    static_cast<void>(WriteKey(*life, **open, repository->keys[key], KeyName(key)));
   }
-  if (prng_.OneIn(3)) {
-    return Push(*life, **open, *repository).has_value();
-  }
-  const std::size_t key = prng_.Below(repository->keys.size());
-  where_ = repository->name + " " + KeyName(key);
-  return WriteKey(*life, **open, repository->keys[key], KeyName(key)).has_value();
 }
 
 Status StoryClient::WriteKey(NodeLife& life, cluster::Repository& open, RegisterCheck& check,
@@ -145,8 +157,8 @@ Status StoryClient::WriteKey(NodeLife& life, cluster::Repository& open, Register
   if (life.dead()) {
     return Error(Code::kUnavailable, "the node is dead");
   }
-  Judge(life, where_, check.OnRead(floor, before));
-  if (prng_.OneIn(2)) {
+  JudgeRegister(life, where_, check.OnRead(floor, before));
+  if (prng_.OneIn(3)) {
     return Ok();
   }
   txn::Transaction transaction = QUORATE_TRY(open.transactions().Begin({}));
@@ -172,7 +184,7 @@ Status StoryClient::Push(NodeLife& life, cluster::Repository& open, StoryReposit
   if (life.dead()) {
     return Error(Code::kUnavailable, "the node is dead");
   }
-  Judge(life, where_, check.OnRead(floor, before));
+  JudgeRegister(life, where_, check.OnRead(floor, before));
 
   QUORATE_TRY(life.node().CheckWritable(open));
   const std::string value = check.Next(before);
@@ -258,21 +270,34 @@ bool StoryClient::ForgetHistory(StoryRepository& repository, std::vector<git::Ob
 
 Status StoryClient::Commit(NodeLife& life, cluster::Repository& open, txn::Transaction transaction,
                            RegisterCheck& check, const std::string& value) {
+  const int disks = place_.disks_meant;
   auto [done, answer] = World::Promise<Result<txn::CommitOutcome>>();
   open.transactions().Commit(std::move(transaction), std::move(done));
-  const Result<txn::CommitOutcome> outcome = Await(std::move(answer));
+  const Result<txn::CommitOutcome> outcome = Await(std::move(answer), life, open.name());
   if (life.dead()) {
     return Error(Code::kOutcomeUnknown, "the node is dead");
   }
   if (outcome) {
     ++place_.acknowledged;
-    Judge(life, where_, check.OnAcknowledged(value));
+    CheckDisks(life, open.partition(), outcome->lsn, disks);
+    JudgeRegister(life, where_, check.OnAcknowledged(value));
     return Ok();
   }
   if (outcome.error().code() != Code::kOutcomeUnknown) {
-    Judge(life, where_ + " (" + outcome.error().ToString() + ")", check.OnRefused(value));
+    JudgeRegister(life, where_ + " (" + outcome.error().ToString() + ")", check.OnRefused(value));
   }
   return outcome.error();
+}
+
+void StoryClient::CheckDisks(const NodeLife& life, PartitionId partition, Lsn lsn, int meant) {
+  int disks = 0;
+  for (const auto& node : place_.nodes()) {
+    disks += disks < meant && node->HasSynced(partition, lsn) ? 1 : 0;
+  }
+  if (disks < std::min<int>(meant, place_.disks_meant) && repository_->state == State::kThere) {
+    Judge(life, where_,
+          fmt::format("entry {} is acknowledged, and {} disks have it", lsn.value, disks));
+  }
 }
 
 Result<std::string> StoryClient::ReadAll(NodeLife& life, StoryRepository& repository) {
@@ -286,7 +311,7 @@ Result<std::string> StoryClient::ReadAll(NodeLife& life, StoryRepository& reposi
   for (std::size_t key = 0; key < repository.keys.size(); ++key) {
     const std::optional<std::string> value = QUORATE_TRY(current.FindKey(KeyName(key)));
     RegisterCheck& check = repository.keys[key];
-    Judge(life, repository.name + " " + KeyName(key), check.OnRead(floors[key], value));
+    JudgeRegister(life, repository.name + " " + KeyName(key), check.OnRead(floors[key], value));
     all += fmt::format("{}={}\n", KeyName(key), value.value_or("nothing"));
   }
   auto history = QUORATE_TRY(current.History(open->id(), kBranch, std::size_t{1} << 20));

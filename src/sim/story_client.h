@@ -2,75 +2,27 @@
 // through others. RegisterCheck judges the answers.
 #pragma once
 
-#include <array>
-#include <atomic>
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/prng.h"
 #include "git/object_id.h"
-#include "sim/register_check.h"
-#include "sim/story_node.h"
+#include "sim/story_place.h"
 
 namespace quorate::sim {
-
-inline constexpr const char* kForkedKey = "forked";
-
-// A repository of a story, as its clients know it.
-struct StoryRepository {
-  enum class State : std::uint8_t { kCreating, kThere, kDeleting, kGone };
-
-  explicit StoryRepository(std::string its_name) : name(std::move(its_name)) {}
-
-  const std::string name;
-  std::atomic<State> state{State::kCreating};
-  // Its group, once its creation has ended. Until then a reused name may lead to an earlier repository.
-  std::atomic<PartitionId> partition{};
-  bool reuses_name = false;
-  bool is_fork = false;                 // It has the key kForkedKey from its beginning.
-  std::atomic<bool> left_alone{false};  // Clients do not use it.
-  std::array<RegisterCheck, 2> keys{};
-  RegisterCheck branch{};
-  std::mutex mutex{};                            // Guards what follows.
-  std::map<git::ObjectId, std::string> commits;  // With their values.
-  std::optional<git::ObjectId>
-      given_up{};  // What the branch pointed at when it last left its history behind.
-};
-
-struct StoryPlace {
-  std::vector<std::unique_ptr<StoryNode>> nodes;
-
-  std::shared_ptr<StoryRepository> Choose(Prng& prng) const;
-  void Add(std::shared_ptr<StoryRepository> repository);
-  std::vector<std::shared_ptr<StoryRepository>> repositories() const;
-
-  // A promise was broken. The first one counts.
-  void Fail(const std::string& what);
-  std::optional<std::string> failure() const;
-
-  std::atomic<std::uint64_t> acknowledged{0};
-  std::atomic<bool> quiet{false};                  // Clients send nothing.
-  std::atomic<const StoryNode*> avoided{nullptr};  // Or nothing to this node.
-
- private:
-  mutable std::mutex mutex_;  // Guards what follows.
-  std::vector<std::shared_ptr<StoryRepository>> repositories_;
-  std::optional<std::string> failure_;
-};
 
 class StoryClient {
  public:
   // `place` outlives it.
   StoryClient(StoryPlace& place, std::uint64_t seed) : place_(place), prng_(seed) {}
 
-  // One request through any node. False: it was refused, and the next one may be, too. Blocks.
-  bool Act();
+  // One request through any node. Blocks.
+  void Act();
+  // Reads through this node, or through the one to which it passes the request on.
+  Status Read(std::shared_ptr<NodeLife> life, StoryRepository& repository);
   // Reads everything of a repository through one node, and returns it as text, or why not.
   Result<std::string> ReadAll(NodeLife& life, StoryRepository& repository);
 
@@ -78,6 +30,8 @@ class StoryClient {
   using Handle = std::shared_ptr<cluster::Repository>;
 
   Result<Handle> Find(NodeLife& life, StoryRepository& repository);
+  Result<Handle> Reach(std::shared_ptr<NodeLife>& life, StoryRepository& repository);
+  void CheckDisks(const NodeLife& life, PartitionId partition, Lsn lsn, int meant);
   Result<txn::Snapshot> ReadCurrent(NodeLife& life, cluster::Repository& open);
   Status WriteKey(NodeLife& life, cluster::Repository& open, RegisterCheck& check,
                   const std::string& key);
@@ -89,12 +43,14 @@ class StoryClient {
   Status Commit(NodeLife& life, cluster::Repository& open, txn::Transaction transaction,
                 RegisterCheck& check, const std::string& value);
   void Judge(const NodeLife& life, const std::string& where, const RegisterCheck::Complaint& found);
+  void JudgeRegister(const NodeLife& life, const std::string& where,
+                     const RegisterCheck::Complaint& found);
 
   StoryPlace& place_;
   Prng prng_;
-  std::string where_;      // The register of the present request, for complaints.
-  bool was_gone_ = false;  // Its repository, when the request began.
-  bool is_fork_ = false;
+  const StoryRepository* repository_ = nullptr;  // Of the present request.
+  bool was_gone_ = false;                        // When the request began.
+  std::string where_;                            // Its register, for complaints.
 };
 
 }  // namespace quorate::sim

@@ -13,56 +13,69 @@
 namespace quorate::sim {
 namespace {
 
-constexpr std::chrono::seconds kPruningFor(2);
-constexpr std::chrono::milliseconds kPruningPause(50);
+constexpr int kPrunings = 3;
+constexpr std::chrono::milliseconds kPruningPause(20);
 
 }  // namespace
 
 std::span<const Story::Event> Story::Events() {
   static constexpr auto kEvents = std::to_array<Event>({
-      {"stop", 3, &Story::StopOne},
-      {"power-cut", 6, &Story::CutPower},
-      {"pause", 2, &Story::PauseOne},
-      {"disconnect", 6, &Story::Disconnect},
-      {"long-cut", 1, &Story::CutForLong},
-      {"weather", 3, &Story::WorsenWeather},
-      {"leaderships", 3, &Story::MoveLeaderships},
-      {"create", 3, &Story::CreateRepository},
-      {"delete", 3, &Story::DeleteRepository},
-      {"leave-alone", 6, &Story::LeaveAlone},
-      {"replace", 3, &Story::ReplaceNode},
-      {"prune", 6, &Story::Prune},
-      {"mend", 3, &Story::Mend},
-      {"slow-disk", 1, &Story::SlowDisk},
-      {"full-disk", 1, &Story::FillDisk},
-      {"clock", 1, &Story::SetClock},
-      {"old-disk", 1, &Story::RestoreOldCopy},
-      {"move", 1, &Story::MoveNode},
-      {"damage", 1, &Story::DamageReplica},
-      {"drain", 1, &Story::DrainNode},
-      {"stay-away", 1, &Story::StayAway},
-      {"late-copy", 1, &Story::OvertakeCopy},
-      {"lost-source", 1, &Story::LoseSourceOfCopy},
-      {"sleep", 1, &Story::SleepWithoutOne},
-      {"split", 3, &Story::Split},
-      {"split-delete", 1, &Story::DeleteAcrossSplit},
-      {"fork", 3, &Story::Fork},
-      {"missed-fork", 1, &Story::ForkWithoutOne},
-      {"orders", 4, &Story::GiveOrders},
-      {"drained-create", 1, &Story::CreateBesideDrained},
-      {"rot", 1, &Story::RotAndCopy},
-      {"idle-leader", 1, &Story::LoseIdleLeader},
+      {"stop", 6, 1, &Story::StopOne},
+      {"power-cut", 12, 1, &Story::CutPower},
+      {"pause", 4, 2, &Story::PauseOne},
+      {"disconnect", 12, 2, &Story::Disconnect},
+      {"weather", 6, 2, &Story::WorsenWeather},
+      {"leaderships", 6, 2, &Story::MoveLeaderships},
+      {"create", 6, 1, &Story::CreateRepository},
+      {"delete", 6, 1, &Story::DeleteRepository},
+      {"fork", 6, 1, &Story::Fork},
+      {"leave-alone", 4, 1, &Story::LeaveAlone},
+      {"prune", 6, 1, &Story::Prune},
+      {"orders", 8, 2, &Story::GiveOrders},
+      {"split", 6, 3, &Story::Split},
+      {"mend", 8, 1, &Story::Mend},
+      {"endure", 8, 3, &Story::Endure},
+      {"stall", 4, 1, &Story::StallOne},
+      {"fill", 4, 1, &Story::FillOne},
+      {"wrong-clock", 2, 1, &Story::SetOneClock},
+      {"move", 2, 2, &Story::MoveNodes},
+      {"lose-disk", 4, 3, &Story::LoseDisk},
+      {"damage", 4, 3, &Story::DamageReplica},
+      {"bit", 4, 3, &Story::RotOne},
+      {"join", 6, 1, &Story::Join},
+      {"failed-join", 2, 1, &Story::FailToJoin},
+      {"leave", 4, 2, &Story::Leave},
+      {"replace", 1, 2, &Story::ReplaceNode},
+      {"recover", 2, 2, &Story::LoseMajority},
+      {"two-histories", 1, 3, &Story::SplitHistory},
+      {"long-cut", 1, 2, &Story::CutForLong},
+      {"slow-disk", 1, 3, &Story::SlowDisk},
+      {"full-disk", 1, 3, &Story::FillDisk},
+      {"clock", 1, 3, &Story::SetClock},
+      {"old-disk", 1, 3, &Story::RestoreOldCopy},
+      {"drain", 1, 3, &Story::DrainNode},
+      {"stay-away", 1, 4, &Story::StayAway},
+      {"late-copy", 1, 3, &Story::OvertakeCopy},
+      {"lost-source", 1, 3, &Story::LoseSourceOfCopy},
+      {"sleep", 1, 3, &Story::SleepWithoutOne},
+      {"split-delete", 1, 5, &Story::DeleteAcrossSplit},
+      {"missed-fork", 1, 3, &Story::ForkWithoutOne},
+      {"drained-create", 1, 3, &Story::CreateBesideDrained},
+      {"rot", 1, 3, &Story::RotAndCopy},
+      {"idle-leader", 1, 3, &Story::LoseIdleLeader},
   });
   return kEvents;
 }
 
 void Story::Happen() {
-  const bool named = !options_.often.empty() && prng_.OneIn(2);
+  const auto often = std::ranges::find(Events(), options_.often, &Event::name);
+  if (often != Events().end() && prng_.OneIn(2)) {
+    (this->*(size() < often->nodes_min ? &Story::Join : often->happen))();
+    return;
+  }
   std::vector<const Event*> lots;
   for (const Event& event : Events()) {
-    if (!named || event.name == options_.often) {
-      lots.insert(lots.end(), event.weight, &event);
-    }
+    lots.insert(lots.end(), size() < event.nodes_min ? 0 : event.weight, &event);
   }
   (this->*lots[prng_.Below(lots.size())]->happen)();
 }
@@ -70,7 +83,7 @@ void Story::Happen() {
 void Story::MoveLeaderships() {
   for (std::uint64_t moves = 1 + prng_.Below(8); moves > 0; --moves) {
     MoveLeadership();
-    Pause(milliseconds(prng_.Below(100)));
+    Work(milliseconds(prng_.Below(100)));
   }
 }
 
@@ -80,7 +93,7 @@ void Story::PauseOne() {
   if (node.life() != nullptr) {
     Tell(node.name() + " is paused");
     network_.Pause(node.address());
-    Pause(milliseconds(prng_.Below(4000)));
+    Work(milliseconds(prng_.Below(4000)));
     Tell(node.name() + " goes on");
     network_.Resume(node.address());
   }
@@ -90,10 +103,10 @@ void Story::PauseOne() {
 void Story::CutForLong() {
   Isolate(AnyNode());
   for (int i = 0; i < 2; ++i) {
-    Pause(milliseconds(2000));
+    Work(milliseconds(2000));
     CreateRepository();
   }
-  Pause(milliseconds(2000));
+  Work(milliseconds(2000));
   Mend();
 }
 
@@ -108,8 +121,8 @@ void Story::StopOne() {
 
 void Story::CutPower() {
   const bool all = prng_.OneIn(6);
-  for (const auto& node : place_.nodes) {
-    if (node->life() != nullptr && (all || prng_.OneIn(place_.nodes.size()))) {
+  for (const auto& node : place_.nodes()) {
+    if (node->life() != nullptr && (all || prng_.OneIn(size()))) {
       Tell(node->name() + " loses power");
       node->CutPower(prng_);
       MayStart(*node);
@@ -128,7 +141,7 @@ void Story::MayStart(StoryNode& node) {
 void Story::Disconnect() {
   const StoryNode& one = AnyNode();
   const bool everywhere = prng_.OneIn(2);
-  for (const auto& other : place_.nodes) {
+  for (const auto& other : place_.nodes()) {
     if (other.get() == &one || (!everywhere && prng_.OneIn(2))) {
       continue;
     }
@@ -148,40 +161,6 @@ void Story::WorsenWeather() {
   Tell(fmt::format("one of {} messages is lost, and the others take up to {} ms",
                    weather.lose_one_in, weather.delay_max.count()));
   network_.SetWeather(weather);
-}
-
-// One that was removed, or has lost its disk, comes back as a new node. Before that every group has
-// all its replicas: otherwise the lost disk may be the only one that has a write.
-void Story::ReplaceNode() {
-  Calm();
-  StoryNode& node = AnyNode();
-  const StoryNode& other = AnyOther(node);
-  if (place_.failure()) {
-    return;
-  }
-  const NodeId id = node.life()->node().id();
-  const bool lost = prng_.OneIn(2);
-  Tell(fmt::format("{}, node {}, {}", node.name(), id.value, lost ? "loses its disk" : "leaves"));
-  if (lost) {
-    node.CutPower(prng_);
-    node.LoseDisk();
-  }
-  Eventually([&]() -> std::string {
-    const Status removed = other.life()->node().admin().RemoveNode(id);
-    return removed || removed.error().code() == Code::kNotFound ? "" : removed.error().ToString();
-  });
-  Eventually([&]() -> std::string {
-    const auto nodes = other.life()->node().DescribeNodes();
-    return std::ranges::count(nodes, id, &cluster::NodeDescription::id) == 0
-               ? ""
-               : fmt::format("node {} does not leave", id.value);
-  });
-  if (!lost) {
-    node.Stop();
-    node.LoseDisk();
-  }
-  Tell(node.name() + " joins as a new node");
-  Start(node);
 }
 
 void Story::MoveLeadership() {
@@ -272,11 +251,11 @@ void Story::Prune() {
     return;
   }
   errands_.emplace_back([this, life = std::move(life), repository]() mutable {
-    const auto end = std::chrono::steady_clock::now() + kPruningFor;
     const auto open = life->world().Find(repository->name);
     std::uint64_t objects = 0;
     Status pruned = open ? Ok() : Status(open.error());
-    while (pruned && std::chrono::steady_clock::now() < end) {
+    for (int i = 0; pruned && i < kPrunings; ++i) {
+      place_.Rouse(kPrunings);
       const Result<cluster::PruneReport> report = life->node().Prune(**open, {});
       objects += report ? report->objects : 0;
       pruned = report ? Ok() : Status(report.error());

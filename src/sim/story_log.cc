@@ -68,6 +68,9 @@ void StoryLog::Forget(const std::string& node) {
 
 void NodeLogger::Log(env::Severity severity, std::string_view event,
                      std::initializer_list<env::LogField> fields) {
+  if (muted_) {
+    return;
+  }
   std::string line;
   if (severity >= env::Severity::kWarning) {
     line = severity == env::Severity::kError ? "ERROR " : "warning ";

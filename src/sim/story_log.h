@@ -1,6 +1,7 @@
 // StoryLog gathers what happens in a story, with the logs of all nodes, in the order of time.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
@@ -58,10 +59,13 @@ class NodeLogger final : public env::Logger {
   NodeLogger(StoryLog& log, std::string node) : log_(log), node_(std::move(node)) {}
   void Log(env::Severity severity, std::string_view event,
            std::initializer_list<env::LogField> fields) override;
+  // The process has died.
+  void Mute() { muted_ = true; }
 
  private:
   StoryLog& log_;
   const std::string node_;
+  std::atomic<bool> muted_{false};
 };
 
 }  // namespace quorate::sim

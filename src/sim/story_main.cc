@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "env/testing/temporary_folder.h"
+#include "git/libgit2.h"
 #include "sim/baton.h"
 #include "sim/cluster_story.h"
 #include "sim/read_arguments.h"
@@ -170,6 +171,7 @@ int main(int argc, char** argv) {
   if (::access("/dev/shm", W_OK) == 0) {  // Files in memory are cheaper, unless TMPDIR is set.
     ::setenv("TMPDIR", "/dev/shm", /*replace=*/0);
   }
+  quorate::git::StartLibgit2();  // Once for all stories.
   const auto arguments = quorate::sim::ParseArguments(argc, argv);
   if (!arguments) {
     fmt::print(stderr, "{}", quorate::sim::kUsage);

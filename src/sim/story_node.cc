@@ -1,53 +1,45 @@
 #include "sim/story_node.h"
 
-#include <fcntl.h>
-#include <fmt/format.h>
-#include <sys/stat.h>
-
-#include <array>
 #include <chrono>
 #include <filesystem>
-#include <set>
 #include <utility>
 
 #include "base/check.h"
-#include "sim/synced_files.h"
+#include "cluster/recovery/recovery_file.h"
+#include "env/testing/manual_env.h"
+#include "kv/rocksdb_store.h"
 
 namespace quorate::sim {
 namespace {
-
-using std::filesystem::path;
 
 constexpr int kStorageThreads = 4;  // As few as a server has.
 constexpr std::chrono::milliseconds kRequestsPatience(500);
 constexpr std::chrono::seconds kStartPatience(10);
 
-// The last bytes of the store's own log that no sync covered may be lost.
-void LoseUnsynced(const path& from, const path& to, Prng& prng) {
-  const std::uint64_t synced = SyncedBytes(from);
-  std::filesystem::copy_file(from, to);
-  const std::uint64_t size = std::filesystem::file_size(to);
-  if (size > synced) {
-    std::filesystem::resize_file(to, synced + prng.Below(size - synced + 1));
-  }
-}
+constexpr std::chrono::microseconds kSyncTime(300);
 
-void CopyAsAfterPowerCut(const path& from, const path& to, Prng& prng) {
-  std::filesystem::create_directories(to);
-  const std::filesystem::directory_iterator entries(from);
-  const std::set<path> sorted(begin(entries),
-                              end(entries));  // The seed's numbers go to the same files.
-  for (const path& one : sorted) {
-    const path target = to / one.filename();
-    if (is_directory(one)) {
-      CopyAsAfterPowerCut(one, target, prng);
-    } else if (one.extension() == ".log") {
-      LoseUnsynced(one, target, prng);
-    } else if (is_regular_file(one)) {
-      copy_file(one, target);
-    }
+// The story keeps the store when the node lets go of it.
+class LentStore final : public kv::Store {
+ public:
+  explicit LentStore(std::shared_ptr<kv::Store> store) : store_(std::move(store)) {}
+
+  Result<std::optional<std::string>> Get(kv::Family family, std::string_view key) const override {
+    return store_->Get(family, key);
   }
-}
+  std::unique_ptr<kv::Iterator> NewIterator(kv::Family family, std::string_view lower,
+                                            std::string_view upper) const override {
+    return store_->NewIterator(family, lower, upper);
+  }
+  Status Write(kv::WriteBatch batch, kv::WriteOptions options) override {
+    return store_->Write(std::move(batch), options);
+  }
+  std::shared_ptr<const kv::Snapshot> TakeSnapshot() const override {
+    return store_->TakeSnapshot();
+  }
+
+ private:
+  const std::shared_ptr<kv::Store> store_;
+};
 
 // As a server ends: requests under way may finish, and are refused in the end. Clients hold a life
 // only during a request.
@@ -61,42 +53,13 @@ void End(const std::shared_ptr<NodeLife>& life, std::chrono::milliseconds patien
   life->Close();
 }
 
-// Git prefers newer packs, so the times of files must be those of the story.
-void SetTime(const std::string& path) {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  const timespec time{.tv_sec = std::chrono::duration_cast<std::chrono::seconds>(now).count(),
-                      .tv_nsec = 0};
-  const std::array times{time, time};
-  static_cast<void>(::utimensat(AT_FDCWD, path.c_str(), times.data(), 0));  // It may be gone again.
-}
-
 }  // namespace
-
-Status StillDisk::CreateDirectories(const std::string& path) {
-  const std::shared_lock lock(changing_);
-  return below().CreateDirectories(path);
-}
-Status StillDisk::RemoveAll(const std::string& path) {
-  const std::shared_lock lock(changing_);
-  return below().RemoveAll(path);
-}
-Status StillDisk::WriteFile(const std::string& path, std::string_view contents) {
-  const std::shared_lock lock(changing_);
-  QUORATE_TRY(below().WriteFile(path, contents));
-  SetTime(path);
-  return Ok();
-}
-Status StillDisk::Rename(const std::string& from, const std::string& to) {
-  const std::shared_lock lock(changing_);
-  QUORATE_TRY(below().Rename(from, to));
-  SetTime(to);
-  return Ok();
-}
 
 NodeLife::NodeLife(std::string data, std::string name, StoryLog& log)
     : name_(std::move(name)),
       logger_(log, name_),
       world_(std::move(data), cluster::LogMode::kRaft, kStorageThreads) {
+  world_.mounts.on_sync = [this] { static_cast<void>(disk_.SyncFileSystem("")); };
 }
 
 Status NodeLife::Open() {
@@ -105,13 +68,14 @@ Status NodeLife::Open() {
   return Ok();
 }
 
-StoryNode::StoryNode(std::string name, std::string folder, peer::MemoryNetwork& network,
-                     StoryLog& log, Configure configure)
+StoryNode::StoryNode(std::string name, std::string folder, Store store,
+                     peer::MemoryNetwork& network, StoryLog& log, Configure configure)
     : name_(std::move(name)),
       folder_(std::move(folder)),
       network_(network),
       log_(log),
-      configure_(std::move(configure)) {
+      configure_(std::move(configure)),
+      store_(store == Store::kMemory ? std::make_shared<kv::MemoryStore>() : nullptr) {
 }
 
 StoryNode::~StoryNode() {
@@ -155,11 +119,63 @@ Status StoryNode::Start(const std::vector<std::string>& join) {
                          peer::Handlers handlers) -> Result<std::unique_ptr<peer::Links>> {
     return network_.NewLinks(self, std::move(handlers));
   };
+  options.on_recovery = options.on_old_directory;
+  if (store_ != nullptr) {
+    SetStore(store_->CopyAsAfterCrash(store_->unsynced()));
+    store_->SetSyncHook([] { std::this_thread::sleep_for(kSyncTime); });
+    options.open_store = [store = store_, database = data() + "/db"] {
+      std::filesystem::create_directory(database);  // A data directory without it is refused.
+      return cluster::OpenedStore{.store = std::make_unique<LentStore>(store),
+                                  .writes = store.get()};
+    };
+  }
   configure_(options);
+  QUORATE_TRY(FinishRecovery(*life));
   QUORATE_TRY(life->Open());
+  life->node().Announce(name_);
+  id_ = life->node().id();
   const std::lock_guard lock(mutex_);
   life_ = std::move(life);
   return Ok();
+}
+
+// As a server does before it opens the node.
+Status StoryNode::FinishRecovery(NodeLife& life) {
+  cluster::World& world = life.world();
+  const auto recovery = QUORATE_TRY(cluster::LoadRecovery(data(), world.files));
+  if (!recovery || !recovery->decided) {
+    return Ok();
+  }
+  std::shared_ptr<kv::Store> store = store_;
+  if (store == nullptr) {
+    store = QUORATE_TRY(kv::RocksDbStore::Open(data() + "/db", {}, life.logger()));
+  }
+  const log::LogStore logs(*store, world.log.NewStrand(), {}, life.logger(), world.metrics);
+  QUORATE_TRY(cluster::FinishRecovery(recovery->survivors, *store, logs, life.logger()));
+  return cluster::RemoveRecovery(data(), life.disk());
+}
+
+void StoryNode::SetStore(std::shared_ptr<kv::MemoryStore> store) {
+  const std::lock_guard lock(mutex_);
+  store_ = std::move(store);
+}
+
+bool StoryNode::HasSynced(PartitionId partition, Lsn lsn) const {
+  std::unique_lock lock(mutex_);
+  if (store_ == nullptr) {
+    return true;
+  }
+  const std::unique_ptr<kv::Store> synced = store_->CopyAsAfterCrash(0);
+  lock.unlock();
+  cluster::LocalRecords records(*synced);
+  QUORATE_CHECK(records.Load().has_value());
+  env::RecordingLogger logger;
+  env::FakeMetrics metrics;
+  env::ManualEnv pool;
+  const Result<log::StoredReplica> replica =
+      log::LogStore(*synced, pool.NewStrand(), {}, logger, metrics)
+          .FindReplica(records.StoredAs(partition));
+  return replica && replica->last >= lsn;
 }
 
 void StoryNode::OnOldCopy(NodeLife& life) {
@@ -198,7 +214,10 @@ void StoryNode::CutPower(Prng& prng) {
   {
     const auto still = life->disk().Hold();
     ++generation_;
-    CopyAsAfterPowerCut(before, data(), prng);
+    life->disk().CopyAsAfterPowerCut(before, data(), prng);
+    if (store_ != nullptr) {
+      SetStore(store_->CopyAsAfterCrash(prng.Below(store_->unsynced() + 1)));
+    }
   }
   ending_.emplace_back([life = std::move(life), before]() mutable {
     End(life, std::chrono::milliseconds(0));
@@ -210,11 +229,15 @@ void StoryNode::CutPower(Prng& prng) {
 void StoryNode::CopyDisk() {
   QUORATE_CHECK(life() == nullptr);
   std::filesystem::copy(data(), folder_ + "/copy", std::filesystem::copy_options::recursive);
+  copied_store_ = store_;
 }
 
 void StoryNode::RestoreDisk() {
+  const NodeId id = id_;
   LoseDisk();
+  id_ = id;
   std::filesystem::rename(folder_ + "/copy", data());
+  SetStore(std::move(copied_store_));
   restored_ = true;
 }
 
@@ -223,6 +246,10 @@ void StoryNode::LoseDisk() {
   std::filesystem::remove_all(data());
   ++generation_;
   log_.Forget(name_);
+  id_ = {};
+  if (store_ != nullptr) {
+    SetStore(std::make_shared<kv::MemoryStore>());
+  }
 }
 
 }  // namespace quorate::sim

@@ -6,23 +6,10 @@
 #include <utility>
 
 #include "cluster/cluster_admin.h"
-#include "cluster/testing/rot.h"
 #include "sim/story.h"
+#include "sim/story_checks.h"
 
 namespace quorate::sim {
-namespace {
-
-std::vector<NodeId> ListVoters(NodeLife& life, PartitionId partition) {
-  const auto cluster = life.node().admin().DescribeCluster();
-  if (!cluster) {
-    return {};
-  }
-  const auto group =
-      std::ranges::find(cluster->partitions, partition, &cluster::PartitionDescription::id);
-  return group == cluster->partitions.end() ? std::vector<NodeId>() : group->voters;
-}
-
-}  // namespace
 
 // Two nodes stay together.
 void Story::Split() {
@@ -33,7 +20,7 @@ void Story::Split() {
 void Story::SplitOff(const std::vector<const StoryNode*>& part) {
   for (const StoryNode* const inside : part) {
     Tell(inside->name() + " is in a part that is split off");
-    for (const auto& other : place_.nodes) {
+    for (const auto& other : place_.nodes()) {
       if (std::ranges::count(part, other.get()) == 0) {
         network_.Cut(inside->address(), other->address());
       }
@@ -43,14 +30,14 @@ void Story::SplitOff(const std::vector<const StoryNode*>& part) {
 
 // One side has most nodes, and the other most replicas of the repository.
 void Story::DeleteAcrossSplit() {
-  StoryNode* const node = place_.nodes.size() == 5 ? AnyNodeAtRest() : nullptr;
+  StoryNode* const node = AnyNodeAtRest(5);
   const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
   if (node == nullptr) {
     return;
   }
   const std::vector<NodeId> voters = ListVoters(*node->life(), repository->partition);
   std::vector<const StoryNode*> part;
-  for (const auto& other : place_.nodes) {
+  for (const auto& other : place_.nodes()) {
     if (other.get() != node && part.size() < 2 &&
         std::ranges::count(voters, other->life()->node().id()) > 0) {
       part.push_back(other.get());
@@ -58,9 +45,10 @@ void Story::DeleteAcrossSplit() {
   }
   SplitOff(part);
   DeleteThrough(*node, repository);
-  Pause(milliseconds(3000));
+  Work(milliseconds(3000));
   CreateThrough(*node);
-  Pause(milliseconds(2000));
+  Work(milliseconds(1000));
+  Work(milliseconds(1000));
   Mend();
 }
 
@@ -83,7 +71,7 @@ void Story::ForkThrough(const StoryNode& node) {
                            const std::shared_ptr<cluster::Repository>& open,
                            txn::Transaction& transaction) {
       fork->partition = open->partition();
-      Pause(slow);
+      Work(slow);
       return transaction.StageKey(kForkedKey, std::nullopt, origin->name);
     };
     const Status forked = life->node().Fork(
@@ -112,7 +100,7 @@ void Story::ForkWithoutOne() {
   Tell(other.name() + " loses power, and " + node->name() + " starts");
   other.CutPower(prng_);
   Start(*node);
-  Pause(milliseconds(prng_.Below(3000)));
+  Work(milliseconds(prng_.Below(3000)));
 }
 
 // Whatever else is going on. They may be refused.
@@ -122,6 +110,9 @@ void Story::GiveOrders() {
     return;
   }
   const std::vector<cluster::NodeDescription> nodes = life->node().DescribeNodes();
+  if (nodes.empty()) {
+    return;
+  }
   const NodeId from = nodes[prng_.Below(nodes.size())].id;
   const NodeId to = nodes[prng_.Below(nodes.size())].id;
   const PartitionId partition = place_.Choose(prng_)->partition;
@@ -146,7 +137,10 @@ void Story::GiveOrders() {
 
 void Story::EndDrains() {
   Eventually([this]() -> std::string {
-    for (const auto& node : place_.nodes) {
+    for (const auto& node : place_.nodes()) {
+      if (node.get() == leaving_) {
+        continue;
+      }
       const std::shared_ptr<NodeLife> life = node->life();
       for (const cluster::NodeDescription& one : life->node().DescribeNodes()) {
         if (one.drained) {
@@ -178,33 +172,24 @@ void Story::CreateBesideDrained() {
   }
 }
 
-// A bit flips, and the other nodes need copies. The damage must stay where it is, until it is repaired.
+// A bit flips, and another node needs copies. The damage must stay where it is, until it is repaired.
 void Story::RotAndCopy() {
-  StoryNode* const node = AnyNodeAtRest();
-  const auto packs =
-      node == nullptr ? std::vector<std::filesystem::path>() : cluster::ListPacks(node->data());
-  if (packs.empty()) {
+  StoryNode* const node = AnyNodeAtRest() == nullptr ? nullptr : Harm();
+  if (node == nullptr || !Rot(*node)) {
     return;
   }
-  Tell("a bit flips in a pack of " + node->name());
-  log_.ExpectDamage(node->name());
-  cluster::Rot(packs[prng_.Below(packs.size())]);
-  const StoryNode& other = AnyOther(*node);
+  StoryNode& other = AnyOther(*node);
   Isolate(other);
-  const auto mend = std::chrono::steady_clock::now() + milliseconds(3500);
-  Eventually([&]() -> std::string {
-    for (const auto& one : place_.nodes) {
-      if (one.get() != node && cluster::HasRottenPack(one->data())) {
-        place_.Fail(fmt::format("the damage of {} has spread to {}", node->name(), one->name()));
-      }
-    }
-    Pause(milliseconds(450));
-    if (std::chrono::steady_clock::now() < mend) {
-      return other.name() + " falls behind";
-    }
-    network_.Heal();
-    return cluster::HasRottenPack(node->data()) ? node->name() + " has a rotten pack" : "";
-  });
+  Work(milliseconds(500));
+  Work(milliseconds(3000));
+  network_.Heal();
+  if (size() < 5) {
+    Join();
+  }
+  for (int look = 0; look < 5; ++look) {
+    Work(milliseconds(400));
+    CheckRotStays();
+  }
 }
 
 // Its groups are open, and send no heartbeats.
@@ -223,6 +208,25 @@ void Story::LoseIdleLeader() {
     place_.Fail("an idle group did not notice that its leader is lost");
   }
   place_.quiet = false;
+}
+
+// Nothing is mended but the network, of which a part stays split off. Whatever can serve must do so.
+void Story::Endure() {
+  network_.Heal();
+  std::vector<const StoryNode*> part;
+  StoryPlace::Nodes connected;
+  for (const auto& node : place_.nodes()) {
+    if (prng_.OneIn(5) || node.get() == leaving_) {
+      part.push_back(node.get());
+    } else {
+      connected.push_back(node);
+    }
+  }
+  Tell("the network is whole, and the cluster endures the rest");
+  SplitOff(part);
+  for (const auto& repository : place_.repositories()) {
+    Eventually([&] { return FindUnserved(place_, log_, connected, harmed_, *repository); });
+  }
 }
 
 }  // namespace quorate::sim

@@ -1,4 +1,5 @@
-// The rare faults of a story. Each begins with a cluster at rest, and expects what the cluster promises for it.
+// Faults for which the cluster promises more than to survive them. Each begins with a cluster at rest, so that
+// the story can expect that. story_machines.cc has most of them amid other faults.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,22 +12,16 @@
 namespace quorate::sim {
 namespace {
 
-void SetFreeBytes(StoryNode& node, std::uint64_t bytes) {
-  if (const std::shared_ptr<NodeLife> life = node.life()) {
-    life->world().mounts.SetRoom("", env::Room{.bytes = bytes, .files = 1 << 30});
-  }
-}
-
 double LogBytesOf(const StoryNode& node) {
   return node.life()->world().metrics.Value("quorate_log_written_bytes_total").value();
 }
 
 }  // namespace
 
-// Null: the story has failed.
-StoryNode* Story::AnyNodeAtRest() {
+// Null: the story has failed, or fewer nodes are left.
+StoryNode* Story::AnyNodeAtRest(std::size_t nodes_min) {
   Calm();
-  return place_.failure() ? nullptr : &AnyNode();
+  return place_.failure() || size() < nodes_min ? nullptr : &AnyNode();
 }
 
 StoryNode& Story::AnyOther(const StoryNode& node) {
@@ -39,7 +34,7 @@ StoryNode& Story::AnyOther(const StoryNode& node) {
 
 void Story::Isolate(const StoryNode& node) {
   Tell(node.name() + " is cut off");
-  for (const auto& other : place_.nodes) {
+  for (const auto& other : place_.nodes()) {
     network_.Cut(node.address(), other->address());
   }
 }
@@ -58,9 +53,7 @@ void Story::SlowDisk() {
   if (node == nullptr) {
     return;
   }
-  const milliseconds time(2000 + prng_.Below(6000));
-  Tell(fmt::format("the disk of {} stands still for {} ms", node->name(), time.count()));
-  node->life()->world().log.Post([time] { Pause(time); });
+  Stall(*node);
   CreateThrough(*node);  // The new group may cut its log before this node has written any of it.
   ExpectNotToLead(*node);
 }
@@ -70,12 +63,11 @@ void Story::FillDisk() {
   if (node == nullptr) {
     return;
   }
-  Tell("the disk of " + node->name() + " is full");
-  SetFreeBytes(*node, cluster::NodeOptions().free_bytes_min - 1);
+  Fill(*node);
   ExpectNotToLead(*node);
-  Eventually([node] {
+  Eventually([this, node] {
     const double before = LogBytesOf(*node);
-    Pause(milliseconds(1000));
+    Work(milliseconds(1000));
     return LogBytesOf(*node) > before ? node->name() + " fills the rest of its disk" : "";
   });
   if (place_.failure()) {
@@ -88,7 +80,7 @@ void Story::FillDisk() {
     other.Stop();
   } else {
     Tell(other.name() + " reaches only the full node");
-    for (const auto& third : place_.nodes) {
+    for (const auto& third : place_.nodes()) {
       if (third.get() != node) {
         network_.Cut(other.address(), third->address());
       }
@@ -96,7 +88,7 @@ void Story::FillDisk() {
   }
   ExpectReaders();
   Tell(node->name() + " has room again");
-  SetFreeBytes(*node, std::uint64_t{1} << 40);
+  MendMachines();
 }
 
 void Story::SetClock() {
@@ -104,13 +96,9 @@ void Story::SetClock() {
   if (node == nullptr) {
     return;
   }
-  const auto ahead = std::chrono::seconds(2 << prng_.Below(20)) * (prng_.OneIn(2) ? 1 : -1);
-  Tell(fmt::format("the clock of {} jumps by {} s", node->name(), ahead.count()));
-  node->life()->world().clock.ahead = ahead;
+  SetClockOf(*node);
   ExpectNotToLead(*node);
-  if (const std::shared_ptr<NodeLife> life = node->life()) {
-    life->world().clock.ahead = std::chrono::seconds(0);
-  }
+  MendMachines();
 }
 
 // Another node misses the last writes, so these two would be a majority that lacks them.
@@ -124,13 +112,14 @@ void Story::RestoreOldCopy() {
   node->CutPower(prng_);
   node->CopyDisk();
   Calm();
-  Pause(milliseconds(1000));
+  Work(milliseconds(1000));
   Isolate(AnyOther(*node));
-  Pause(milliseconds(prng_.Below(3000)));
+  Work(milliseconds(prng_.Below(3000)));
   if (place_.failure()) {
     return;
   }
   Tell("the disk of " + node->name() + " is restored");
+  place_.disks_meant = 1;
   node->CutPower(prng_);
   node->RestoreDisk();
   Mend();
@@ -138,33 +127,6 @@ void Story::RestoreOldCopy() {
     return node->life()->node().id() == before ? node->name() + " goes on with an old copy" : "";
   });
   Calm();
-}
-
-void Story::MoveNode() {
-  if (AnyNodeAtRest() == nullptr) {
-    return;
-  }
-  for (const auto& node : place_.nodes) {
-    if (prng_.OneIn(2)) {
-      Tell(node->name() + " moves to another address");
-      node->CutPower(prng_);
-      node->Move();
-    }
-  }
-  Mend();
-}
-
-void Story::DamageReplica() {
-  StoryNode* const node = AnyNodeAtRest();
-  const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
-  if (node == nullptr || repository->state != State::kThere) {
-    return;
-  }
-  const std::shared_ptr<NodeLife> life = node->life();
-  if (const auto open = life->world().Find(repository->name)) {
-    Tell(fmt::format("{} finds damage in {}", node->name(), repository->name));
-    life->node().ReplaceReplica(**open);
-  }
 }
 
 void Story::DrainNode() {
@@ -186,7 +148,7 @@ void Story::DrainNode() {
 }
 
 void Story::StayAway() {
-  StoryNode* const node = place_.nodes.size() > 3 ? AnyNodeAtRest() : nullptr;
+  StoryNode* const node = AnyNodeAtRest(4);
   if (node == nullptr) {
     return;
   }
@@ -202,8 +164,10 @@ void Story::StayAway() {
 // Has the node miss entries. Returns the copy that it begins then, if the leader has dropped them.
 std::optional<cluster::TransferDescription> Story::CauseCopy(const StoryNode& node) {
   Isolate(node);
-  Pause(milliseconds(3500));
+  Work(milliseconds(500));
+  Work(milliseconds(3000));
   Mend();
+  place_.Rouse(2);
   for (int look = 0; look < 50; ++look) {
     Pause(milliseconds(10));
     const auto cluster = node.life()->node().admin().DescribeCluster();
@@ -218,7 +182,7 @@ std::optional<cluster::TransferDescription> Story::CauseCopy(const StoryNode& no
 void Story::OvertakeCopy() {
   StoryNode* const node = AnyNodeAtRest();
   const auto copy = node == nullptr ? std::nullopt : CauseCopy(*node);
-  for (const auto& other : place_.nodes) {
+  for (const auto& other : place_.nodes()) {
     const NodeId next = copy ? other->life()->node().id() : NodeId{};
     if (copy && other.get() != node && next != copy->from &&
         other->life()->node().admin().TransferLeadership(copy->partition, next)) {
@@ -236,7 +200,7 @@ void Story::LoseSourceOfCopy() {
   if (!copy) {
     return;
   }
-  for (const auto& other : place_.nodes) {
+  for (const auto& other : place_.nodes()) {
     if (other->life()->node().id() == copy->from) {
       Tell(other->name() + ", the source of a copy, loses power");
       other->CutPower(prng_);
@@ -269,7 +233,7 @@ void Story::SleepWithoutOne() {
   }
   place_.avoided = node;
   place_.quiet = false;
-  Pause(milliseconds(500));
+  Work(milliseconds(500));
   place_.quiet = true;
   Pause(milliseconds(3500));
   Mend();

@@ -45,6 +45,7 @@ void Turns::Begin(std::uint64_t seed) {
   auto* const begun = new Turns(seed);  // Never destroyed: threads may outlive main().
   // One heap that never shrinks, because fresh pages are dear.
   ::mallopt(M_ARENA_MAX, 1);
+  ::mallopt(M_MMAP_THRESHOLD, 32 << 20);
   ::mallopt(M_TRIM_THRESHOLD, 1 << 30);
   self = begun->Add();
   self->baton.Hold();

@@ -23,6 +23,8 @@ class FakeMounts final : public Mounts {
     int questions = 0;  // Calls of RoomLeft().
   };
 
+  std::function<void()> on_sync = [] {};  // Set before the first use.
+
   // From now on, `folder` and everything below it is on a disk of that name.
   void Mount(const std::string& folder) { SetRoom(folder, Disk().room); }
   void SetRoom(const std::string& disk, Result<Room> room) {
@@ -46,6 +48,7 @@ class FakeMounts final : public Mounts {
 
     std::uint64_t id() const override { return std::hash<std::string>()(name_); }
     Status Sync() override {
+      mounts_.on_sync();
       const std::lock_guard lock(mounts_.mutex_);
       ++mounts_.disks_[name_].syncs;
       return Ok();

@@ -1,0 +1,175 @@
+// Faults after which the fault model allows a loss. The story forgives what the cluster has announced, and no more.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "cluster/cluster_admin.h"
+#include "cluster/recovery/recovery_file.h"
+#include "sim/story.h"
+#include "sim/story_checks.h"
+
+namespace quorate::sim {
+
+// Nodes are lost for good, while one of the others may be behind or damaged.
+void Story::LoseMajority() {
+  if (AnyNodeAtRest(2) == nullptr) {
+    return;
+  }
+  std::vector<std::pair<PartitionId, std::vector<NodeId>>> groups;
+  for (const auto& repository : place_.repositories()) {
+    groups.emplace_back(repository->partition,
+                        ListVoters(*AnyNode().life(), repository->partition));
+  }
+  const bool undisturbed = prng_.OneIn(2);
+  if (!undisturbed) {
+    Isolate(AnyNode());
+    Work(milliseconds(prng_.Below(2000)));
+  }
+  may_harm_ = false;
+  place_.disks_meant = 0;
+  for (std::size_t lose = 1 + prng_.Below(size() - 1); lose > 0; --lose) {
+    StoryNode& node = AnyNode();
+    Tell(fmt::format("{}, node {}, is lost for good", node.name(), node.id().value));
+    lost_.push_back(node.id());
+    node.CutPower(prng_);
+    place_.Remove(node);
+  }
+  network_.Heal();
+  std::vector<PartitionId> intact;
+  for (const auto& [partition, voters] : groups) {
+    const auto is_lost = [this](NodeId node) { return std::ranges::count(lost_, node) > 0; };
+    if (undisturbed && size() >= 3 && voters.size() == 3 && std::ranges::none_of(voters, is_lost)) {
+      intact.push_back(partition);
+    }
+  }
+  if (Recover(intact)) {
+    lost_.clear();
+  }
+  Calm();
+}
+
+// False: the cluster needs no recovery.
+bool Story::Recover(const std::vector<PartitionId>& intact) {
+  const StoryNode& asked = AnyNode();
+  const auto cluster_of = [](const StoryNode& node) {
+    const auto cluster = node.life()->node().admin().DescribeCluster();
+    return cluster ? cluster->id : std::string();
+  };
+  const std::string before = cluster_of(asked);
+  bool needed = true;
+  Eventually([&]() -> std::string {
+    const std::shared_ptr<NodeLife> life = asked.life();
+    const auto summaries = life->node().admin().AskForRecovery();
+    if (!summaries) {
+      needed = summaries.error().code() != Code::kConflict;
+      return needed ? summaries.error().ToString() : "";
+    }
+    cluster::Survivors survivors;
+    for (const std::string& summary : *summaries) {
+      QUORATE_CHECK(survivors.Add(summary).has_value());
+    }
+    if (survivors.nodes().size() < size()) {
+      return "not all survivors answer";
+    }
+    Forgive(cluster::PlanRecovery(survivors.nodes()).value());
+    std::vector<NodeId> ids;
+    for (const auto& node : place_.nodes()) {
+      ids.push_back(node->id());
+    }
+    const Result<std::string> begun = life->node().admin().BeginRecovery(ids);
+    return begun ? "" : begun.error().ToString();
+  });
+  Tell(needed ? "the survivors recover" : "every group has a majority");
+  if (!needed || place_.failure()) {
+    return false;
+  }
+  if (prng_.OneIn(3)) {
+    CutPower();
+    Mend();
+  }
+  Eventually([&]() -> std::string {
+    for (const auto& node : place_.nodes()) {
+      if (cluster_of(*node) == before) {
+        return node->name() + " is in the old cluster";
+      }
+    }
+    return {};
+  });
+  for (const PartitionId partition : place_.failure() ? std::vector<PartitionId>() : intact) {
+    if (ListVoters(*asked.life(), partition).size() == 1) {
+      place_.Fail(fmt::format("partition {} was intact, and the recovery has left it one voter",
+                              partition.value));
+    }
+  }
+  return true;
+}
+
+// Nothing is promised any more of a repository that is gone with all its replicas.
+void Story::Forgive(const cluster::RecoveryPlan& plan) {
+  for (const auto& repository : place_.repositories()) {
+    const auto group = std::ranges::find(plan.groups, repository->partition.load(),
+                                         &cluster::RecoveryPlan::Group::partition);
+    if (group == plan.groups.end() || !group->complete) {
+      repository->forgiven = true;
+    }
+    if (group != plan.groups.end() && group->from == NodeId{}) {
+      Tell(repository->name + " is lost");
+      repository->state = State::kDeleting;
+    }
+  }
+}
+
+// A node comes back with an old disk, and meets only one that has not heard more. The third has writes that these
+// two lack, perhaps in a term that they use again.
+void Story::SplitHistory() {
+  StoryNode* const old = AnyNodeAtRest();
+  if (old == nullptr || size() != 3) {
+    return;
+  }
+  StoryNode& unaware = AnyOther(*old);
+  const StoryPlace::Nodes nodes = place_.nodes();
+  StoryNode& witness = **std::ranges::find_if(
+      nodes, [&](const auto& node) { return node.get() != old && node.get() != &unaware; });
+  const auto serve = [this] {
+    ExpectReaders();
+    Work(milliseconds(200));
+    Work(milliseconds(200));
+  };
+  Tell(fmt::format("all lose power, the disk of {} is copied, and {} stays away", old->name(),
+                   unaware.name()));
+  for (const auto& node : nodes) {
+    node->CutPower(prng_);
+    log_.ExpectDamage(node->name());
+  }
+  old->CopyDisk();
+  Start(witness);
+  Start(*old);
+  serve();
+  if (place_.failure()) {
+    return;
+  }
+  Tell(fmt::format("{} stays away, the disk of {} is restored, and {} starts", witness.name(),
+                   old->name(), unaware.name()));
+  witness.CutPower(prng_);
+  old->CutPower(prng_);
+  old->RestoreDisk();
+  may_harm_ = false;
+  place_.disks_meant = 0;
+  for (const auto& repository : place_.repositories()) {
+    repository->forgiven = true;
+  }
+  Start(unaware);
+  Start(*old);
+  serve();
+  place_.quiet = true;
+  const NodeId before = old->id();
+  Mend();
+  Eventually([&] { return old->id() == before ? old->name() + " goes on with an old copy" : ""; });
+  Calm();
+  CheckEnd();
+  place_.quiet = false;
+}
+
+}  // namespace quorate::sim

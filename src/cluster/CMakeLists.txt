@@ -58,12 +58,16 @@ quorate_module(cluster
     placement/balance_plan.h
     placement/balancer.h
     placement/catch_up.h
+    placement/departures.h
     placement/descriptor_publisher.h
     placement/first_members.h
+    placement/group_waker.h
     placement/hibernation.h
     placement/manual_moves.h
     placement/member_plan.h
     placement/move_plan.h
+    placement/node_commands.h
+    placement/node_roles.h
     placement/placement.h
     placement/replica_release.h
     placement/replica_sizes.h
@@ -145,12 +149,16 @@ quorate_module(cluster
     placement/balance_plan.cc
     placement/balancer.cc
     placement/catch_up.cc
+    placement/departures.cc
     placement/descriptor_publisher.cc
     placement/first_members.cc
+    placement/group_waker.cc
     placement/hibernation.cc
     placement/manual_moves.cc
     placement/member_plan.cc
     placement/move_plan.cc
+    placement/node_commands.cc
+    placement/node_roles.cc
     placement/placement.cc
     placement/replica_release.cc
     placement/replica_sizes.cc

@@ -66,32 +66,32 @@ Status ClusterAdmin::TransferLeadership(PartitionId partition, NodeId to) {
 
 Status ClusterAdmin::RemoveNode(NodeId node) {
   return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->services().placement().RemoveNode(node);
+                                    : impl_->others()->services().commands().RemoveNode(node);
 }
 
 Status ClusterAdmin::KeepNode(NodeId node) {
   return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->services().placement().KeepNode(node);
+                                    : impl_->others()->services().commands().KeepNode(node);
 }
 
 Status ClusterAdmin::DrainNode(NodeId node) {
   return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->services().placement().Drain(node);
+                                    : impl_->others()->services().commands().Drain(node);
 }
 
 Status ClusterAdmin::EndDrain(NodeId node) {
   return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->services().placement().EndDrain(node);
+                                    : impl_->others()->services().commands().EndDrain(node);
 }
 
 Status ClusterAdmin::ReplaceNode(NodeId node) {
   return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->services().placement().Replace(node);
+                                    : impl_->others()->services().commands().Replace(node);
 }
 
 Status ClusterAdmin::MoveReplica(PartitionId partition, NodeId from, NodeId to) {
   return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->services().placement().OrderMove(
+                                    : impl_->others()->services().commands().OrderMove(
                                           partition, {.from = from, .to = to});
 }
 
@@ -109,7 +109,7 @@ Result<std::size_t> ClusterAdmin::DiscardKept(NodeId node) {
 
 Result<NodeLoad> ClusterAdmin::DescribeLoad(NodeId node) const {
   return impl_->others() == nullptr ? Result<NodeLoad>(StandsAlone())
-                                    : impl_->others()->services().placement().DescribeLoad(node);
+                                    : impl_->others()->services().commands().DescribeLoad(node);
 }
 
 Result<std::vector<std::string>> ClusterAdmin::AskForRecovery() {

@@ -74,6 +74,31 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                 .repositories = local_.repositories,
                 .lagging = lagging_,
                 .links = network_.links}),
+      roles_({.self = self_,
+              .nodes = network_.nodes,
+              .meta = local_.meta,
+              .health = health_,
+              .links = network_.links,
+              .replace_after = base_.options.replace_after}),
+      commands_({.env = base_.env,
+                 .catalog = local_.catalog,
+                 .nodes = network_.nodes,
+                 .meta = local_.meta,
+                 .roles = roles_,
+                 .survey = survey_,
+                 .rooms = capacity_,
+                 .orders = orders_}),
+      departures_({.env = base_.env,
+                   .stores = *base_.stores,
+                   .records = base_.records,
+                   .registry = base_.registry,
+                   .catalog = local_.catalog,
+                   .nodes = network_.nodes,
+                   .meta = local_.meta,
+                   .roles = roles_,
+                   .commands = commands_,
+                   .survey = survey_,
+                   .links = network_.links}),
       placement_({.env = base_.env,
                   .stores = *base_.stores,
                   .records = base_.records,
@@ -82,19 +107,25 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                   .nodes = network_.nodes,
                   .meta = local_.meta,
                   .repositories = local_.repositories,
-                  .survey = survey_,
+                  .roles = roles_,
+                  .departures = departures_,
                   .health = health_,
                   .rooms = capacity_,
-                  .orders = orders_,
-                  .release = release_,
-                  .links = network_.links,
-                  .replace_after = base_.options.replace_after}),
+                  .release = release_}),
+      waker_({.stores = *base_.stores,
+              .records = base_.records,
+              .registry = base_.registry,
+              .catalog = local_.catalog,
+              .repositories = local_.repositories,
+              .roles = roles_,
+              .placement = placement_}),
       balancer_({.env = base_.env,
                  .records = base_.records,
                  .meta = local_.meta,
                  .survey = survey_,
                  .rooms = capacity_,
                  .orders = orders_,
+                 .roles = roles_,
                  .placement = placement_,
                  .links = network_.links}),
       publisher_({.version = base_.version,
@@ -165,8 +196,8 @@ void ClusterServices::RegisterCalls() {
   RpcServer& rpc = network_.rpc;
   const auto add = [&rpc](auto&... parts) { (parts.Register(rpc), ...); };
   add(network_.joiner, base_.recovery, local_.object_tasks, local_.replica_checks, local_.scrubber,
-      checkpoints_, health_, survey_, capacity_, repair_, set_aside_, release_, placement_,
-      hibernation_, catch_up_, locator_, gc_, notices_, deletion_, comparison_);
+      checkpoints_, health_, survey_, capacity_, repair_, set_aside_, release_, departures_,
+      placement_, hibernation_, catch_up_, locator_, gc_, notices_, deletion_, comparison_);
   RegisterPartitionCalls(rpc, base_.env, base_.registry);
   rpc.Handle({internal::kVersion}, Pool::kNone,
              [this](const Call&) { return std::to_string(base_.version.own()); });
@@ -203,9 +234,10 @@ void ClusterServices::AddTasks() {
 
   placing_.Add("remove_former_nodes", {500ms}, [this] {
     return network_.joiner.RemoveFormerNodes(
-        [this](NodeId node) { return placement_.RemoveNode(node); });
+        [this](NodeId node) { return commands_.RemoveNode(node); });
   });
   placing_.Add("place_members", {500ms}, [this] { placement_.PlaceMembers(); });
+  placing_.Add("wake_groups", {500ms}, [this] { waker_.Poll(); });
   making_room_.Add("close_surplus", {500ms}, [this] { hibernation_.MakeRoom(); });
   announcing_.Add("announce", {.period = round.period, .first = 0ms},
                   [this] { return Announce(); });
@@ -228,7 +260,7 @@ void ClusterServices::AddTasks() {
   tending_.Add("expire_lags", round, [this] { lagging_.Expire(); });
   tending_.Add("save_write_numbers", round, [this] { network_.rollback.Save(); });
   tending_.Add("measure_replicas", round, [this] { sizes_.Poll(base_.registry.List()); });
-  tending_.Add("follow_nodes", round, [this] { placement_.FollowNodes(); });
+  tending_.Add("follow_nodes", round, [this] { departures_.Poll(); });
   tending_.Add("catch_up", round, [this] { return catch_up_.Poll(); });
   tending_.Add("balance", round, [this] { balancer_.Continue(); });
   tending_.Add("publish_members", round, [this] { return publisher_.Poll(); });

@@ -21,6 +21,7 @@
 #include "cluster/placement/balancer.h"
 #include "cluster/placement/catch_up.h"
 #include "cluster/placement/descriptor_publisher.h"
+#include "cluster/placement/group_waker.h"
 #include "cluster/placement/hibernation.h"
 #include "cluster/placement/manual_moves.h"
 #include "cluster/placement/placement.h"
@@ -90,7 +91,7 @@ class ClusterServices {
   // Waits for the background work. REQUIRES: the partitions and the links have stopped, for which it may wait.
   void Stop();
 
-  Placement& placement() { return placement_; }
+  NodeCommands& commands() { return commands_; }
   ReplicaLocator& locator() { return locator_; }
   ReplicaProvisioner& provisioner() { return provisioner_; }
   CatalogNotices& notices() { return notices_; }
@@ -132,7 +133,11 @@ class ClusterServices {
   SetAsideReplicas set_aside_;
   ManualMoves orders_;
   ReplicaRelease release_;
+  NodeRoles roles_;
+  NodeCommands commands_;
+  Departures departures_;
   Placement placement_;
+  GroupWaker waker_;
   Balancer balancer_;
   DescriptorPublisher publisher_;
   Hibernation hibernation_;

@@ -27,6 +27,7 @@ struct UnsafeOptions {
   bool show_unfinished_forks = false;  // The record of a fork does not name its origin.
   bool delete_without_entry = false;   // Only the directory knows of a deletion.
   bool store_missed_forks = false;  // A replica stores the entry of a fork whose objects it lacks.
+  bool wake_only_among_usable = false;  // With one usable node, no sleeping group leaves the other.
 #endif
 };
 

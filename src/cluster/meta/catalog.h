@@ -84,6 +84,9 @@ class Catalog {
   std::optional<std::string> FindName(PartitionId partition) const;
   // In the order of names.
   std::vector<std::pair<std::string, CatalogRecord>> List() const;
+  // At most `count` of them, for a caller that goes through all in several steps.
+  std::vector<std::pair<std::string, CatalogRecord>> ListAfter(const std::string& name,
+                                                               std::size_t count) const;
   // Those that are not kReady.
   std::vector<std::pair<std::string, CatalogRecord>> ListUnfinished() const;
   // Takes no lock unless some record is unfinished.

@@ -22,7 +22,7 @@ void Balancer::Continue() {
   if (!deps_.meta.status().leading) {
     return;
   }
-  std::vector<BalancedNode> nodes = deps_.placement.NodesToBalance();
+  std::vector<BalancedNode> nodes = deps_.roles.ListToBalance();
   const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
   ManualMoves::Moves orders = deps_.orders.List();
   if (nodes.size() < 2 || (nodes == nodes_ && orders == orders_ && now < rests_until_)) {

@@ -35,6 +35,7 @@ class Balancer {
     const GroupSurvey& survey;
     const NodeCapacity& rooms;
     ManualMoves& orders;
+    const NodeRoles& roles;
     Placement& placement;
     peer::Links& links;
   };

@@ -60,7 +60,7 @@ Status CatchUp::Poll() {
   return failure;
 }
 
-// Of the closed replicas, by the nodes of their other members. Placement opens those that cannot be read.
+// Of the closed replicas, by the nodes of their other members. GroupWaker opens those that cannot be read.
 std::map<NodeId, CatchUp::Logs> CatchUp::ListSharedLogs() const {
   std::map<NodeId, Logs> shared;
   for (const auto& [name, record] : deps_.catalog.List()) {

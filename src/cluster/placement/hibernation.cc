@@ -112,7 +112,7 @@ bool Hibernation::TrySleep(const std::string& name, std::chrono::nanoseconds unu
   }
   // If a client has come meanwhile, its requests wake the others.
   const Status closed = deps_.repositories.CloseUnused(name, unused_since);
-  // OpenClosed() may have passed it by while it was open, because of a change that came now.
+  // GroupWaker may have passed it by while it was open, because of a change that came now.
   if (!deps_.placement.IsStillComplete(partition->id())) {
     deps_.repositories.Wake(partition->id());
   }

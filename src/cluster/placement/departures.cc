@@ -1,0 +1,128 @@
+#include "cluster/placement/departures.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "cluster/common/replica_ids.h"
+#include "cluster/partition/partition.h"
+#include "cluster/rpc/calls.h"
+#include "cluster/rpc/wait_for_call.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kCountTimeout(10);
+constexpr std::chrono::seconds kGivenUpAfter(10);  // Without a word of a node that leaves.
+
+bool IsMember(const Partition& partition) {
+  const txn::TransactionManager::Members members = partition.transactions().members();
+  return std::ranges::count(members.voters, partition.replica()) +
+             std::ranges::count(members.learners, partition.replica()) >
+         0;
+}
+
+}  // namespace
+
+void Departures::Poll() {
+  FinishLeaving(deps_.roles.Sort(NodeRoles::Silent::kLeftOut));
+  TakeBack();
+}
+
+bool Departures::IsEmptied(NodeId node) const {
+  const MutexLock lock(mutex_);
+  return emptied_.contains(node);
+}
+
+// Nodes that were replaced while they were away, and run again.
+void Departures::TakeBack() {
+  if (!deps_.meta.status().leading) {
+    return;
+  }
+  for (const auto& [node, record] : deps_.nodes.List()) {
+    if (record.state == NodeRecord::State::kReplaced && deps_.roles.IsAlive(node)) {
+      static_cast<void>(deps_.nodes.SetState(node, NodeRecord::State::kMember));
+    }
+  }
+}
+
+// True also if this node cannot tell.
+bool Departures::HasMemberOfMeta(NodeId node) const {
+  const std::shared_ptr<Partition> meta = deps_.registry.Find(kMetaPartition);
+  const Partition::Group group = meta == nullptr ? Partition::Group() : meta->DescribeGroup();
+  return !group.leading || !group.settled ||
+         std::ranges::count(group.members.voters, node, NodeOf) > 0 ||
+         std::ranges::count(group.members.learners, node, NodeOf) > 0;
+}
+
+void Departures::FinishLeaving(const NodesForReplicas& nodes) {
+  if (!deps_.meta.status().leading) {
+    return;
+  }
+  // One that ended before it had handed everything over is removed like one that cannot be reached.
+  const NodeTable::Nodes known = deps_.nodes.List();
+  for (const peer::PeerState& peer : deps_.links.Peers()) {
+    const auto node = known.find(peer.node);
+    if (node != known.end() && node->second.state == NodeRecord::State::kLeaving &&
+        !deps_.roles.IsAlive(peer.node) && peer.silent_for > kGivenUpAfter) {
+      if (const Status removed = deps_.commands.RemoveNode(peer.node); !removed) {
+        deps_.env.logger.Warn("node not removed yet",
+                              {{"node", peer.node.value}, {"reason", removed.error().message()}});
+      }
+    }
+  }
+  std::set<NodeId> emptied;
+  for (const NodeId node : nodes.leaving) {
+    if (!IsEmpty(node)) {
+      continue;
+    }
+    emptied.insert(node);
+    // The leader writes nothing to a removed member, which may therefore never get the entry of its removal.
+    if (!HasMemberOfMeta(node) && internal::WaitForCall(deps_.links, node, peer::Channel::kCalls,
+                                                        internal::kRemoved, "", kCountTimeout)) {
+      const Status removed = deps_.nodes.SetState(node, NodeRecord::State::kRemoved);
+      deps_.env.logger.Info("node removed", {{"node", node.value}, {"noted", removed.has_value()}});
+    }
+  }
+  const MutexLock lock(mutex_);
+  emptied_ = std::move(emptied);
+}
+
+// Whether the node has no replica of a repository.
+bool Departures::IsEmpty(NodeId node) const {
+  if (node == deps_.roles.self()) {
+    return CountReplicas(/*with_meta=*/false) == 0;
+  }
+  const Result<std::string> replicas =
+      internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kCountReplicas,
+                            std::string(internal::kOfRepositories), kCountTimeout);
+  if (!replicas || *replicas == "0" || HasMemberOfMeta(node)) {
+    return replicas && *replicas == "0";
+  }
+  // Without the directory it may count replicas of deleted repositories.
+  return std::ranges::none_of(deps_.survey.Ask(), [&](const auto& group) {
+    return group.second.HasMember(node) && deps_.catalog.FindName(group.first);
+  });
+}
+
+std::size_t Departures::CountReplicas(bool with_meta) const {
+  std::size_t count = 0;
+  for (const auto& [name, record] : deps_.catalog.List()) {
+    const auto partition = deps_.registry.Find(record.partition);
+    count +=
+        partition != nullptr
+            ? IsMember(*partition)
+            : deps_.stores.logs->FindMember(deps_.records.StoredAs(record.partition)).has_value();
+  }
+  const auto meta = deps_.registry.Find(kMetaPartition);
+  return count + (with_meta && meta != nullptr && IsMember(*meta) ? 1 : 0);
+}
+
+void Departures::Register(RpcServer& rpc) {
+  rpc.Handle({internal::kCountReplicas}, Pool::kRemote, [this](const Call& call) {
+    return std::to_string(CountReplicas(/*with_meta=*/call.request != internal::kOfRepositories));
+  });
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,57 @@
+// Departures ends the removal of nodes, on the node that leads the directory. A node that leaves loses its replicas of
+// repositories first, then that of the directory, and then it is removed. Safe from any thread.
+#pragma once
+
+#include <set>
+
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "cluster/common/node_env.h"
+#include "cluster/disk/local_records.h"
+#include "cluster/partition/partition_registry.h"
+#include "cluster/placement/node_commands.h"
+#include "cluster/rpc/rpc_server.h"
+
+namespace quorate::cluster {
+
+class Departures {
+ public:
+  // All outlive it.
+  struct Deps {
+    const NodeEnv& env;
+    const NodeStores& stores;
+    const LocalRecords& records;
+    const PartitionRegistry& registry;
+    const Catalog& catalog;
+    NodeTable& nodes;
+    txn::TransactionManager& meta;
+    const NodeRoles& roles;
+    NodeCommands& commands;
+    const GroupSurvey& survey;
+    peer::Links& links;
+  };
+  explicit Departures(const Deps& deps) : deps_(deps) {}
+
+  // Now and then, on one thread. Blocks.
+  void Poll();
+  // The node leaves, and has only the directory.
+  bool IsEmptied(NodeId node) const;
+
+  // Answers the calls of other nodes from now on.
+  void Register(RpcServer& rpc);
+
+ private:
+  void FinishLeaving(const NodesForReplicas& nodes);
+  void TakeBack();
+  bool HasMemberOfMeta(NodeId node) const;
+  bool IsEmpty(NodeId node) const;
+  // Of this node that are members of their groups. Those of closed partitions count, too.
+  std::size_t CountReplicas(bool with_meta) const;
+
+  const Deps deps_;
+
+  mutable Mutex mutex_;
+  std::set<NodeId> emptied_ QUORATE_GUARDED_BY(mutex_);
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,98 @@
+#include "cluster/placement/group_waker.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "cluster/common/unsafe_options.h"
+#include "cluster/partition/partition.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr int kUnfinishedMax =
+    150;  // Copying takes its time, and groups that are not complete stay open.
+constexpr std::size_t kSeenAtOnce = 5000;
+
+}  // namespace
+
+void GroupWaker::Poll() {
+  // A node that is away for a moment wakes nothing.
+  if (const NodesForReplicas nodes = deps_.roles.Sort(NodeRoles::Silent::kUsable);
+      nodes != nodes_) {
+    nodes_ = nodes;
+    seen_up_to_.clear();
+    seen_all_ = false;
+  }
+  const std::size_t running =
+      QUORATE_PLANTED(mistakes, wake_only_among_usable)
+          ? nodes_.usable.size()
+          : nodes_.usable.size() + nodes_.leaving.size() + nodes_.drained.size();
+  if (running < 2) {
+    return;
+  }
+  for (const PartitionId partition : deps_.repositories.ClosedSince(closings_)) {
+    closed_.insert(partition);
+  }
+  if (seen_all_ && closed_.empty()) {
+    return;
+  }
+  int room = kUnfinishedMax;
+  for (const std::shared_ptr<Partition>& partition : deps_.registry.List()) {
+    room -=
+        partition->transactions().status().leading && !deps_.placement.IsComplete(partition->id())
+            ? 1
+            : 0;
+  }
+  // A group of one is closed whatever it lacks. While a node is silent, waking it would not help.
+  if (!deps_.roles.Sort(NodeRoles::Silent::kLeftOut).silent) {
+    while (room > 0 && !closed_.empty()) {
+      WakeIfUnfit(closed_.extract(closed_.begin()).value(), room);
+    }
+  }
+  if (seen_all_) {
+    return;
+  }
+  const auto next = deps_.catalog.ListAfter(seen_up_to_, kSeenAtOnce);
+  for (const auto& [name, record] : next) {
+    if (room <= 0) {
+      return;
+    }
+    if (record.state == CatalogRecord::State::kReady) {
+      WakeIfUnfit(record.partition, room);
+    }
+    seen_up_to_ = name;
+  }
+  seen_all_ = next.size() < kSeenAtOnce;
+}
+
+void GroupWaker::WakeIfUnfit(PartitionId partition, int& room) {
+  if (!deps_.registry.Find(partition) && MayNeedChange(partition, nodes_)) {
+    deps_.repositories.Wake(partition);
+    --room;
+  }
+}
+
+// Whether the group of a closed replica may need a change, as far as its stored members show.
+bool GroupWaker::MayNeedChange(PartitionId partition, const NodesForReplicas& nodes) const {
+  const PartitionId number = deps_.records.StoredAs(partition);
+  const Result<log::Member> stored = deps_.stores.logs->FindMember(number);
+  if (!stored) {
+    return false;
+  }
+  const Result<log::StoredReplica> log = deps_.stores.logs->FindReplica(number);
+  const auto members = consensus::ConfState::Decode(stored->conf_state);
+  // A group that fell asleep has applied its whole log. Otherwise the rest may change the members.
+  if (!log || !members || stored->conf_state_lsn < log->last ||
+      !members->Contains(stored->identity.replica) || members->voters.empty()) {
+    return true;
+  }
+  // Without progress, no learner may vote, and a plan that needs one is not complete.
+  return !PlanMembers({.partition = partition,
+                       .leader = members->voters.front(),
+                       .members = *members,
+                       .last = log->last},
+                      nodes)
+              .complete;
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,216 @@
+#include "cluster/placement/node_commands.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "cluster/common/replica_ids.h"
+#include "cluster/rpc/wait_until_current.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kCurrentTimeout(2);
+
+}  // namespace
+
+// An earlier command may have gone through another node. Without a majority the checks that follow say
+// what is missing.
+Result<NodeRecord> NodeCommands::FindNode(NodeId node) const {
+  static_cast<void>(internal::WaitUntilCurrent(deps_.meta, kCurrentTimeout));
+  const NodeTable::Nodes nodes = deps_.nodes.List();
+  const auto found = nodes.find(node);
+  if (found == nodes.end() || found->second.state == NodeRecord::State::kRemoved) {
+    return Error(Code::kNotFound, fmt::format("there is no node {}", node.value));
+  }
+  return found->second;
+}
+
+Status NodeCommands::RemoveNode(NodeId node) {
+  QUORATE_TRY(FindNode(node));
+  if (deps_.roles.CountFree(node) == 0) {
+    return Error(Code::kInvalidArgument, "no other node would be left");
+  }
+  QUORATE_TRY(deps_.survey.CheckCanLose(node));
+  const bool alive = deps_.roles.IsAlive(node);
+  if (alive) {
+    QUORATE_TRY(CheckNoOtherIsAway(node));
+  }
+  QUORATE_TRY(deps_.nodes.SetState(
+      node, alive ? NodeRecord::State::kLeaving : NodeRecord::State::kRemoved));
+  deps_.env.logger.Info(alive ? "node leaves" : "node removed", {{"node", node.value}});
+  return Ok();
+}
+
+// Its replicas would have no place, and the removal of the absent node would then leave one copy.
+Status NodeCommands::CheckNoOtherIsAway(NodeId leaving) const {
+  if (deps_.roles.CountFree(leaving) >= kVoters) {
+    return Ok();
+  }
+  const std::vector<NodeId> voters = NodesOf(deps_.meta.members().voters);
+  for (const auto& [node, record] : deps_.nodes.List()) {
+    if (record.state != NodeRecord::State::kRemoved && !deps_.roles.IsAlive(node) &&
+        std::ranges::count(voters, node) > 0) {
+      return Error(
+          Code::kConflict,
+          fmt::format(
+              "node {} runs, and node {} cannot be reached, so too few copies would be left. "
+              "Start or remove node {} first, or add a node",
+              leaving.value, node.value, node.value));
+    }
+  }
+  return Ok();
+}
+
+Status NodeCommands::KeepNode(NodeId node) {
+  if (QUORATE_TRY(FindNode(node)).state != NodeRecord::State::kLeaving) {
+    return Error(Code::kConflict, fmt::format("node {} is not being removed", node.value));
+  }
+  const txn::TransactionManager::Members members = deps_.meta.members();
+  if (std::ranges::count(NodesBut(NodeId{}, members.voters, members.learners), node) == 0) {
+    return Error(Code::kConflict, fmt::format("it is too late: node {} has left the directory. It "
+                                              "can join again with an empty data directory",
+                                              node.value));
+  }
+  QUORATE_TRY(deps_.nodes.SetState(node, NodeRecord::State::kMember));
+  deps_.env.logger.Info("node stays", {{"node", node.value}});
+  return Ok();
+}
+
+Status NodeCommands::Drain(NodeId node) {
+  const NodeRecord record = QUORATE_TRY(FindNode(node));
+  if (record.state == NodeRecord::State::kDrained) {
+    return Ok();
+  }
+  if (record.state == NodeRecord::State::kLeaving) {
+    return Error(Code::kConflict, fmt::format("node {} is being removed", node.value));
+  }
+  if (!deps_.roles.IsAlive(node)) {
+    return Error(Code::kConflict,
+                 fmt::format("node {} cannot be reached. `quorate cluster replace {}` gives its "
+                             "replicas to other nodes",
+                             node.value, node.value));
+  }
+  if (deps_.roles.CountFree(node) < 2) {  // Of two nodes only one decides.
+    return Error(Code::kConflict,
+                 fmt::format("without node {} fewer than two nodes could lead, and one alone is no "
+                             "majority. Add a node, or end the drain of another one, first",
+                             node.value));
+  }
+  QUORATE_TRY(deps_.survey.CheckCanLose(node));
+  QUORATE_TRY(deps_.nodes.SetState(node, NodeRecord::State::kDrained));
+  deps_.env.logger.Info("node drained", {{"node", node.value}});
+  return Ok();
+}
+
+Status NodeCommands::EndDrain(NodeId node) {
+  if (QUORATE_TRY(FindNode(node)).state != NodeRecord::State::kDrained) {
+    return Error(Code::kConflict, fmt::format("node {} is not drained", node.value));
+  }
+  QUORATE_TRY(deps_.nodes.SetState(node, NodeRecord::State::kMember));
+  deps_.env.logger.Info("node no longer drained", {{"node", node.value}});
+  return Ok();
+}
+
+Status NodeCommands::Replace(NodeId node) {
+  QUORATE_TRY(FindNode(node));
+  if (deps_.roles.IsAlive(node)) {
+    return Error(Code::kConflict,
+                 fmt::format("node {} runs. `quorate cluster drain {}` moves its replicas",
+                             node.value, node.value));
+  }
+  if (const std::size_t free = deps_.roles.CountFree(node); free < kVoters) {
+    return Error(Code::kConflict,
+                 fmt::format("no node is free to take the replicas of node {}: only {} others run, "
+                             "and each has a replica of everything already. Add a node first",
+                             node.value, free));
+  }
+  QUORATE_TRY(deps_.survey.CheckCanLose(node));
+  QUORATE_TRY(deps_.nodes.SetState(node, NodeRecord::State::kReplaced));
+  deps_.env.logger.Info("node replaced", {{"node", node.value}});
+  return Ok();
+}
+
+Status NodeCommands::OrderMove(PartitionId partition, const MemberMove& move) {
+  if (partition == kMetaPartition) {
+    return Error(Code::kInvalidArgument, "every node has a replica of partition 1, the directory");
+  }
+  QUORATE_TRY(FindNode(move.from));
+  QUORATE_TRY(FindNode(move.to));
+  Groups groups = deps_.survey.Ask();
+  const auto group = groups.find(partition);
+  if (group == groups.end()) {
+    return deps_.catalog.FindName(partition)
+               ? Error(Code::kUnavailable,
+                       fmt::format("no replica of partition {} can be reached", partition.value))
+               : Error(Code::kNotFound, fmt::format("there is no partition {}", partition.value));
+  }
+  deps_.survey.AddSizes(groups);
+  QUORATE_TRY(CheckMove(group->second, move));
+  QUORATE_TRY(CheckTarget(group->second, move.to));
+  return deps_.orders.Order(partition, move);
+}
+
+Status NodeCommands::CheckMove(const SurveyedGroup& group, const MemberMove& move) const {
+  const auto votes = [&group](NodeId node) { return std::ranges::count(group.voters, node) > 0; };
+  if (!votes(move.from)) {
+    return Error(Code::kInvalidArgument, fmt::format("node {} has no replica of partition {}",
+                                                     move.from.value, group.partition.value));
+  }
+  if (votes(move.to)) {
+    return Error(Code::kConflict, fmt::format("node {} has a replica of partition {} already",
+                                              move.to.value, group.partition.value));
+  }
+  const auto away = std::ranges::find_if(
+      group.voters, [&](NodeId node) { return node != move.from && !deps_.roles.IsAlive(node); });
+  if (away != group.voters.end()) {
+    return Error(Code::kConflict,
+                 fmt::format("node {} has a replica of partition {} and cannot be reached. No "
+                             "replica moves meanwhile, so that the others keep a majority",
+                             away->value, group.partition.value));
+  }
+  return group.voters.size() >= kVoters
+             ? Ok()
+             : Status(Error(Code::kConflict,
+                            fmt::format("partition {} has fewer than {} replicas that vote. The "
+                                        "cluster adds them by itself once there are enough nodes",
+                                        group.partition.value, kVoters)));
+}
+
+Status NodeCommands::CheckTarget(const SurveyedGroup& group, NodeId to) const {
+  if (!deps_.roles.IsAlive(to)) {
+    return Error(Code::kConflict, fmt::format("node {} cannot be reached", to.value));
+  }
+  if (std::ranges::count(deps_.roles.Sort(NodeRoles::Silent::kLeftOut).usable, to) == 0) {
+    return Error(Code::kConflict,
+                 fmt::format("node {} takes no replicas: it is drained or being removed, or its "
+                             "disk is almost full",
+                             to.value));
+  }
+  const NodeRoomMap rooms = deps_.rooms.List();
+  const auto room = rooms.find(to);
+  if (room != rooms.end() && room->second.spare && *room->second.spare <= group.bytes) {
+    return Error(
+        Code::kConflict,
+        fmt::format("partition {} has {} MiB, and node {} has room for {} MiB",
+                    group.partition.value, group.bytes >> 20, to.value, *room->second.spare >> 20));
+  }
+  return Ok();
+}
+
+Result<NodeLoad> NodeCommands::DescribeLoad(NodeId node) const {
+  QUORATE_TRY(FindNode(node));
+  NodeLoad load{.replicas_can_move = deps_.roles.CountFree(node) >= kVoters};
+  Groups groups = deps_.survey.Ask();
+  deps_.survey.AddSizes(groups);
+  for (const auto& [partition, group] : groups) {
+    const bool has_replica = partition != kMetaPartition && group.HasMember(node);
+    load.replicas += has_replica ? 1 : 0;
+    load.bytes += has_replica ? group.bytes : 0;
+    load.leads += group.leader == node ? 1 : 0;
+  }
+  return load;
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,49 @@
+// NodeCommands checks what administrators ask of nodes and replicas, and notes it in the directory. The leaders of the
+// groups then carry it out (placement.h). cluster_admin.h has the errors. Safe from any thread; every call blocks.
+#pragma once
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/common/descriptions.h"
+#include "cluster/liveness/node_capacity.h"
+#include "cluster/meta/catalog.h"
+#include "cluster/meta/node_table.h"
+#include "cluster/partition/group_survey.h"
+#include "cluster/placement/manual_moves.h"
+#include "cluster/placement/node_roles.h"
+
+namespace quorate::cluster {
+
+class NodeCommands {
+ public:
+  // All outlive it.
+  struct Deps {
+    const NodeEnv& env;
+    const Catalog& catalog;
+    NodeTable& nodes;
+    txn::TransactionManager& meta;
+    const NodeRoles& roles;
+    const GroupSurvey& survey;
+    const NodeCapacity& rooms;
+    ManualMoves& orders;
+  };
+  explicit NodeCommands(const Deps& deps) : deps_(deps) {}
+
+  Status RemoveNode(NodeId node);
+  Status KeepNode(NodeId node);
+  Status Drain(NodeId node);
+  Status EndDrain(NodeId node);
+  Status Replace(NodeId node);
+  Status OrderMove(PartitionId partition, const MemberMove& move);
+  Result<NodeLoad> DescribeLoad(NodeId node) const;
+
+ private:
+  Result<NodeRecord> FindNode(NodeId node) const;
+  Status CheckNoOtherIsAway(NodeId leaving) const;
+  Status CheckMove(const SurveyedGroup& group, const MemberMove& move) const;
+  Status CheckTarget(const SurveyedGroup& group, NodeId to) const;
+
+  const Deps deps_;
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,89 @@
+#include "cluster/placement/node_roles.h"
+
+#include <algorithm>
+#include <map>
+
+#include "cluster/common/replica_ids.h"
+
+namespace quorate::cluster {
+
+std::optional<std::chrono::nanoseconds> NodeRoles::FullFor(NodeId node) const {
+  return node == self() ? deps_.health.FullHere() : deps_.health.FullAt(node);
+}
+
+// Whether groups can have all their voters on nodes with room.
+bool NodeRoles::HasEnoughOthers() const {
+  const auto has_room = [this](const auto& one) {
+    return one.second.state == NodeRecord::State::kMember && IsAlive(one.first) &&
+           !FullFor(one.first);
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(deps_.nodes.List(), has_room)) >= kVoters;
+}
+
+NodesForReplicas NodeRoles::Sort(Silent silent_ones) const {
+  std::map<NodeId, std::chrono::milliseconds> silent;
+  for (const peer::PeerState& peer : deps_.links.Peers()) {
+    silent.emplace(peer.node, peer.silent_for);
+  }
+  NodesForReplicas nodes;
+  for (const auto& [node, record] : deps_.nodes.List()) {
+    const bool alive = IsAlive(node);
+    nodes.zones.emplace(node, record.zone);
+    if (record.state == NodeRecord::State::kRemoved ||
+        (record.state == NodeRecord::State::kReplaced && !alive)) {
+      nodes.gone.push_back(node);
+    } else if (record.state == NodeRecord::State::kLeaving && alive) {
+      nodes.leaving.push_back(node);
+    } else if (alive && (record.state == NodeRecord::State::kDrained ||
+                         (FullFor(node) > deps_.replace_after && HasEnoughOthers()))) {
+      nodes.drained.push_back(node);
+    } else if (alive && !FullFor(node)) {
+      nodes.usable.push_back(node);
+    } else if (!alive && silent.contains(node) && silent.at(node) > deps_.replace_after) {
+      nodes.gone.push_back(node);
+    } else if (silent_ones == Silent::kUsable) {
+      nodes.usable.push_back(node);
+    } else {
+      nodes.others = true;
+      nodes.silent = nodes.silent || !alive;
+    }
+  }
+  const std::vector<NodeId> voters = NodesOf(deps_.meta.members().voters);
+  if (voters.size() == 1 && std::ranges::count(ListMayLead(), voters.front()) > 0) {
+    nodes.sole_voter = voters.front();
+  }
+  return nodes;
+}
+
+std::vector<NodeId> NodeRoles::ListMayLead() const {
+  std::vector<NodeId> may_lead;
+  for (const auto& [node, record] : deps_.nodes.List()) {
+    const bool member =
+        record.state == NodeRecord::State::kMember || record.state == NodeRecord::State::kReplaced;
+    const HealthReport health = node == self() ? deps_.health.Here() : deps_.health.Of(node);
+    if (member && IsAlive(node) && health.MayLead()) {
+      may_lead.push_back(node);
+    }
+  }
+  return may_lead;
+}
+
+std::vector<BalancedNode> NodeRoles::ListToBalance() const {
+  const std::vector<NodeId> may_lead = ListMayLead();
+  const NodesForReplicas known = Sort(Silent::kLeftOut);
+  std::vector<BalancedNode> nodes;
+  for (const NodeId node : known.usable) {
+    nodes.push_back({.node = node,
+                     .zone = known.zones.at(node),
+                     .may_lead = std::ranges::count(may_lead, node) > 0});
+  }
+  return nodes;
+}
+
+std::size_t NodeRoles::CountFree(NodeId without) const {
+  std::vector<NodeId> free = Sort(Silent::kLeftOut).usable;
+  std::erase(free, without);
+  return free.size();
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,51 @@
+// NodeRoles says what the nodes of the cluster are good for, as far as this one knows: which can take replicas, which
+// should lose them, and which may lead. Safe from any thread.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/ids.h"
+#include "cluster/liveness/node_health.h"
+#include "cluster/meta/node_table.h"
+#include "cluster/placement/balance_plan.h"
+#include "cluster/placement/member_plan.h"
+#include "peer/links.h"
+
+namespace quorate::cluster {
+
+class NodeRoles {
+ public:
+  // All references outlive it.
+  struct Deps {
+    NodeId self;
+    const NodeTable& nodes;
+    txn::TransactionManager& meta;
+    const NodeHealth& health;
+    peer::Links& links;
+    std::chrono::milliseconds replace_after;  // NodeOptions
+  };
+  explicit NodeRoles(const Deps& deps) : deps_(deps) {}
+
+  // What becomes of nodes that were not heard of for a short while.
+  enum class Silent : std::uint8_t { kLeftOut, kUsable };
+  NodesForReplicas Sort(Silent silent_ones) const;
+  std::vector<NodeId> ListMayLead() const;
+  // Those that run and can take replicas.
+  std::vector<BalancedNode> ListToBalance() const;
+  // Their number without this one.
+  std::size_t CountFree(NodeId without) const;
+
+  NodeId self() const { return deps_.self; }
+  bool IsAlive(NodeId node) const { return node == self() || deps_.links.IsAlive(node); }
+
+ private:
+  std::optional<std::chrono::nanoseconds> FullFor(NodeId node) const;
+  bool HasEnoughOthers() const;
+
+  const Deps deps_;
+};
+
+}  // namespace quorate::cluster

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 #include <optional>
 #include <set>
 #include <utility>
@@ -59,6 +60,17 @@ std::optional<PartitionId> ParsePartitionId(const std::string& name) {
   return id;
 }
 
+// A power cut must not take the name of a new data directory. A folder that this account may not read cannot be
+// synced, and is not new.
+void SyncFoldersAbove(const std::string& path, env::FileSystem& files) {
+  std::error_code unknown;
+  for (std::filesystem::path folder = std::filesystem::absolute(path, unknown);
+       folder.has_relative_path();) {
+    folder = folder.parent_path();
+    static_cast<void>(files.Sync(folder));
+  }
+}
+
 Result<std::unique_ptr<env::FileLock>> TakeLock(const std::string& path, env::FileSystem& files) {
   const std::string lock_path = path + "/LOCK";
   Result<std::unique_ptr<env::FileLock>> lock = files.Lock(lock_path);
@@ -81,6 +93,9 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(std::string path,
       new DataDirectory(std::move(path), files, std::move(lock)));
   QUORATE_TRY(directory->Check());
   QUORATE_TRY(directory->Prepare());
+  if (!directory->founded()) {
+    SyncFoldersAbove(directory->path(), files);
+  }
   return directory;
 }
 
@@ -171,9 +186,11 @@ Status DataDirectory::RaiseVersion(int version) {
   if (founded_ && version_ >= version) {
     return Ok();
   }
-  const std::string path = path_ + "/VERSION";
-  QUORATE_TRY(files_.WriteFile(path, VersionText(version)));
-  QUORATE_TRY(files_.Sync(path));
+  // Synced before it gets its name: a power cut must not leave an empty VERSION.
+  const std::string next = path_ + "/VERSION.tmp-next";
+  QUORATE_TRY(files_.WriteFile(next, VersionText(version)));
+  QUORATE_TRY(files_.Sync(next));
+  QUORATE_TRY(files_.Rename(next, path_ + "/VERSION"));
   QUORATE_TRY(files_.Sync(path_));
   founded_ = true;
   version_ = version;

@@ -20,6 +20,7 @@ constexpr std::chrono::seconds kTimeout(10);
 // A replica is fenced soon after its history has begun to differ, so its newest changes show that.
 constexpr std::size_t kEventsCompared = 10'000;
 constexpr std::size_t kEventsLogged = 100;
+constexpr std::size_t kVotersMeant = 3;  // A group has more only while a replica moves.
 
 Result<proto::FindChangesResponse> FindChanges(Repositories& repositories,
                                                const proto::FindChangesRequest& request) {
@@ -89,7 +90,8 @@ bool SetAsideReplicas::MayDelete(PartitionId number) {
   const auto before = consensus::ConfState::Decode(member->conf_state);
   const std::vector<NodeId> voters = FindVoters(partition);
   const auto serves = [&](NodeId node) { return Serves(node, partition); };
-  return !voters.empty() && voters.size() >= (before ? before->voters.size() : 1) &&
+  return !voters.empty() &&
+         voters.size() >= (before ? std::min(before->voters.size(), kVotersMeant) : 1) &&
          std::ranges::all_of(voters, serves) &&
          (discarded || HasNothingMore(number, voters.front()));
 }

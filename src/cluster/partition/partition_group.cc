@@ -174,6 +174,13 @@ void Partition::Tick() {
         if (raft_->WantsTicks()) {
           raft_->Tick();
         }
+        // The leader may have given its vote away. The only voter need not wait for it.
+        if (const ReplicaId leader = raft_->status().leader;
+            leader != replica_ && leader != ReplicaId{} && !raft_->conf().joint() &&
+            raft_->conf().voters == std::vector{replica_}) {
+          raft_->ForgetLeader(leader);
+          static_cast<void>(raft_->Campaign());
+        }
         const bool has_leader = raft_->status().leader != ReplicaId{};
         if (std::exchange(had_leader_, has_leader) && !has_leader && campaign_in_ == 0) {
           TakeTurns();  // The election that begins may end without a winner.

@@ -363,7 +363,7 @@ Status Repositories::CloseUnused(const std::string& name, std::chrono::nanosecon
 }
 
 void Repositories::StartOpening(std::string name, const CatalogRecord& record, Want want) {
-  OpenPartition(record, [this, name = std::move(name),
+  OpenPartition(record, [this, name = std::move(name), record,
                          want](Result<std::shared_ptr<Partition>> opened) mutable {
     if (!opened) {
       // A repository that should be there is not: that is damage, whatever it is called below.
@@ -391,12 +391,23 @@ void Repositories::StartOpening(std::string name, const CatalogRecord& record, W
       Settle(name, std::make_shared<OpenRepository>(name, partition));
       return;
     }
+    if (inside &&
+        HasWholeLog(record.partition)) {  // A recovery has kept a replica that missed the creation.
+      CreateInside(std::move(name), record, partition, Creation::kResumed);
+      return;
+    }
     Error why = inside ? Error(Code::kCorruption,
                                fmt::format("partition {} has no repository", partition->id().value))
                        : inside.error();
     partition->Stop(
         [this, name, partition, why = std::move(why)]() mutable { Settle(name, std::move(why)); });
   });
+}
+
+// Nothing was cut from it, and it did not begin with a copy.
+bool Repositories::HasWholeLog(PartitionId partition) const {
+  const Result<Position> truncated = stores_->logs->FindTruncated(records_.StoredAs(partition));
+  return truncated && truncated->lsn == kBootstrapPosition.lsn;
 }
 
 // A disk may have been mounted there since the node started. It must be known before anything is

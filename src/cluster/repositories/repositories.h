@@ -212,6 +212,7 @@ class Repositories {
                       Callback<Status> done);
   void OpenPartition(const CatalogRecord& record, Partition::OpenDone done);
   Status UseVolumeOf(const std::string& root);
+  bool HasWholeLog(PartitionId partition) const;
 
   // REQUIRES: the slot serves, is not busy, and nobody holds its repository.
   void StartRemoving(const std::string& name, Slot& slot, Callback<Status> done)

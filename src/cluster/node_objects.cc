@@ -17,6 +17,10 @@ namespace {
 
 using Found = Result<std::shared_ptr<Repository>>;
 
+// To become the leader.
+constexpr int kAttempts = 50;
+constexpr std::chrono::milliseconds kPause(200);
+
 template <class Outcome, class Begin>
 Outcome Await(const Begin& begin) {
   std::promise<Outcome> done;
@@ -63,6 +67,7 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
     if (origin->objects().newest_drop() > snapshot.lsn()) {  // Perhaps of a branch in `snapshot`.
       return Error(Code::kUnavailable, "objects were removed meanwhile; try again");
     }
+    QUORATE_TRY(TakeLead(*fork));
     txn::TransactionOptions begin;
     begin.actor = options.actor;
     begin.all_or_nothing = true;
@@ -95,9 +100,21 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
   return filled;
 }
 
+// Changes of objects are not passed on to a leader.
+Status Node::Impl::TakeLead(Repository& repository) {
+  for (int attempt = 0; !repository.transactions().status().leading; ++attempt) {
+    if (attempt == kAttempts || repository.closing().stop_requested()) {
+      return Error(Code::kUnavailable,
+                   fmt::format("this node cannot lead {} now; try again", repository.name()));
+    }
+    static_cast<void>(
+        TransferLeadership(repository.partition(), id()));  // There may be no leader just now.
+    std::this_thread::sleep_for(kPause);
+  }
+  return Ok();
+}
+
 Result<PruneReport> Node::Impl::Prune(Repository& repository, const PruneOptions& options) {
-  constexpr int kAttempts = 50;
-  constexpr std::chrono::milliseconds kPause(200);
   QUORATE_TRY(version_.Require(kVersionOfRemovals));
   for (int attempt = 0;; ++attempt) {
     Result<PruneReport> report = repository.Prune(options);

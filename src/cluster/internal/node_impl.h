@@ -99,6 +99,7 @@ class Node::Impl {
 
  private:
   Status MakeFork(const ForkOptions& options);
+  Status TakeLead(Repository& repository);
   void LookFor(const std::string& name, Callback<Status> then);
   void FindKnown(const std::string& name, const Status& current, FindDone done);
   Result<OpenedStore> OpenRocksDb();

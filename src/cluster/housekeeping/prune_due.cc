@@ -48,26 +48,26 @@ void PruneSweep::Continue(std::size_t looks_max) {
   if (deps_.env.clock.Monotonic() < next_round_) {
     return;
   }
-  std::size_t looks = 0;
   int opened = 0;
-  for (const auto& [name, record] : deps_.catalog.List()) {
-    if (name <= after_ || record.state != CatalogRecord::State::kReady ||
-        deps_.registry.Find(record.partition)) {
-      continue;
-    }
-    if (looks == looks_max || opened == kOpenedAtOnce) {
+  const auto next = deps_.catalog.ListAfter(after_, looks_max);
+  for (const auto& [name, record] : next) {
+    if (opened == kOpenedAtOnce) {
       return;
     }
-    ++looks;
     after_ = name;
+    if (record.state != CatalogRecord::State::kReady || deps_.registry.Find(record.partition)) {
+      continue;
+    }
     const Result<bool> due = IsDue(record.partition);
     if (due && *due) {
       deps_.repositories.Wake(record.partition);
       ++opened;
     }
   }
-  after_.clear();
-  next_round_ = deps_.env.clock.Monotonic() + kRoundEvery;
+  if (next.size() < looks_max) {
+    after_.clear();
+    next_round_ = deps_.env.clock.Monotonic() + kRoundEvery;
+  }
 }
 
 Result<bool> PruneSweep::IsDue(PartitionId partition) const {

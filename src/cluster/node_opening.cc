@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/recovery/damaged_log.h"
 #include "kv/rocksdb_store.h"
@@ -286,7 +287,8 @@ txn::TransactionManagerOptions Node::Impl::TransactionOptionsOfRepositories() co
 }
 
 bool Node::Impl::LinksEntries() const {
-  return version_.in_use() >= kVersionOfGroupRecords;
+  return version_.in_use() >= kVersionOfGroupRecords &&
+         !QUORATE_PLANTED(mistakes, leave_entries_unlinked);
 }
 
 Status Node::Impl::OpenRepositories() {

@@ -146,7 +146,7 @@ StoryNode& Story::AddNode() {
 void Story::Start(StoryNode& node) {
   std::vector<std::string> join;
   for (const auto& other : place_.nodes()) {
-    if (other.get() != &node && other->id() != NodeId{}) {
+    if (other.get() != &node && other.get() != leaving_ && other->id() != NodeId{}) {
       join.push_back(other->address());
     }
   }

@@ -140,14 +140,17 @@ class Runner {
     ::waitpid(worker.pid, &status, 0);
     if (matters) {
       ++done_.count;
-      Judge(worker, WIFEXITED(status) && WEXITSTATUS(status) == 0);
+      Judge(worker, status);
     }
     return true;
   }
 
-  void Judge(const Worker& worker, bool ended_well) {
-    if (!ended_well) {
-      Fail(worker.seed, "aborted: " + worker.words.text().substr(0, 300));
+  void Judge(const Worker& worker, int status) {
+    if (status != 0) {
+      const std::string words = worker.words.text().substr(0, 300);
+      Fail(worker.seed, "aborted: " + (words.empty() && WIFSIGNALED(status)
+                                           ? fmt::format("signal {}", WTERMSIG(status))
+                                           : words));
       return;
     }
     char* at = nullptr;

@@ -24,15 +24,22 @@ constexpr auto kBugs = std::to_array<StoryBug>({
      }},
     {"applied-twice", "a forwarded write that is repeated is taken for a new one", 200,
      [](StoryOptions& options) {
+       options.busy = true;
        options.lossy = true;
        options.plant = [](NodeOptions& node) {
          node.transactions.testing.forget_transaction_ids = true;
        };
      }},
-    {"prune-beside-pushes", "objects are removed although a push has come to need them", 60,
-     [](StoryOptions& /*options*/) { mistakes.drop_wanted_objects = true; }},
+    {"prune-beside-pushes", "objects are removed although a push has come to need them", 150,
+     [](StoryOptions& options) {
+       options.busy = true;
+       options.often = "prune";
+       mistakes.drop_wanted_objects = true;
+     }},
     {"push-beside-prune", "a push builds on objects that were removed since it was checked", 150,
      [](StoryOptions& options) {
+       options.busy = true;
+       options.often = "prune";
        options.plant = [](NodeOptions& node) {
          node.transactions.testing.forget_point_reads = true;
        };
@@ -134,6 +141,21 @@ constexpr auto kBugs = std::to_array<StoryBug>({
      [](StoryOptions& options) {
        options.often = "missed-fork";
        mistakes.store_missed_forks = true;
+     }},
+    {"two-histories", "replicas go on with different histories", 60,
+     [](StoryOptions& options) {
+       options.often = "two-histories";
+       mistakes.leave_entries_unlinked = true;
+     }},
+    {"recovered-intact", "a recovery takes the replicas of a group that needs none", 60,
+     [](StoryOptions& options) {
+       options.often = "recover";
+       mistakes.recover_intact_groups = true;
+     }},
+    {"endless-removal", "sleeping groups stay on the leaving one of two nodes", 60,
+     [](StoryOptions& options) {
+       options.often = "replace";
+       mistakes.wake_only_among_usable = true;
      }},
 });
 

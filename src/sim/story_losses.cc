@@ -39,8 +39,10 @@ void Story::LoseMajority() {
   network_.Heal();
   std::vector<PartitionId> intact;
   for (const auto& [partition, voters] : groups) {
-    const auto is_lost = [this](NodeId node) { return std::ranges::count(lost_, node) > 0; };
-    if (undisturbed && size() >= 3 && voters.size() == 3 && std::ranges::none_of(voters, is_lost)) {
+    const auto survives = [nodes = place_.nodes()](NodeId id) {
+      return std::ranges::count(nodes, id, &StoryNode::id) > 0;
+    };
+    if (undisturbed && std::ranges::count_if(voters, survives) >= 2) {
       intact.push_back(partition);
     }
   }
@@ -52,7 +54,9 @@ void Story::LoseMajority() {
 
 // False: the cluster needs no recovery.
 bool Story::Recover(const std::vector<PartitionId>& intact) {
-  const StoryNode& asked = AnyNode();
+  StoryPlace::Nodes running = place_.nodes();
+  std::erase_if(running, [](const auto& node) { return node->life() == nullptr; });
+  const StoryNode& asked = *running[prng_.Below(running.size())];
   const auto cluster_of = [](const StoryNode& node) {
     const auto cluster = node.life()->node().admin().DescribeCluster();
     return cluster ? cluster->id : std::string();
@@ -70,12 +74,19 @@ bool Story::Recover(const std::vector<PartitionId>& intact) {
     for (const std::string& summary : *summaries) {
       QUORATE_CHECK(survivors.Add(summary).has_value());
     }
-    if (survivors.nodes().size() < size()) {
+    if (survivors.nodes().size() < running.size()) {
       return "not all survivors answer";
     }
-    Forgive(cluster::PlanRecovery(survivors.nodes()).value());
+    const cluster::RecoveryPlan plan = cluster::PlanRecovery(survivors.nodes()).value();
+    Forgive(plan);
+    for (const cluster::RecoveryPlan::Group& group : plan.groups) {
+      if (!group.untouched && std::ranges::count(intact, group.partition) > 0) {
+        place_.Fail(fmt::format("partition {} has a majority, and the recovery leaves it one voter",
+                                group.partition.value));
+      }
+    }
     std::vector<NodeId> ids;
-    for (const auto& node : place_.nodes()) {
+    for (const auto& node : running) {
       ids.push_back(node->id());
     }
     const Result<std::string> begun = life->node().admin().BeginRecovery(ids);
@@ -85,24 +96,18 @@ bool Story::Recover(const std::vector<PartitionId>& intact) {
   if (!needed || place_.failure()) {
     return false;
   }
-  if (prng_.OneIn(3)) {
+  if (running.size() == size() && prng_.OneIn(3)) {
     CutPower();
     Mend();
   }
   Eventually([&]() -> std::string {
-    for (const auto& node : place_.nodes()) {
+    for (const auto& node : running) {
       if (cluster_of(*node) == before) {
         return node->name() + " is in the old cluster";
       }
     }
     return {};
   });
-  for (const PartitionId partition : place_.failure() ? std::vector<PartitionId>() : intact) {
-    if (ListVoters(*asked.life(), partition).size() == 1) {
-      place_.Fail(fmt::format("partition {} was intact, and the recovery has left it one voter",
-                              partition.value));
-    }
-  }
   return true;
 }
 
@@ -167,6 +172,15 @@ void Story::SplitHistory() {
   const NodeId before = old->id();
   Mend();
   Eventually([&] { return old->id() == before ? old->name() + " goes on with an old copy" : ""; });
+  // What the nodes cannot mend needs an administrator.
+  Pause(milliseconds(5000));
+  if (!place_.failure() && witness.life()->node().meta().status().fenced) {
+    harmed_ = &witness;
+    LoseDisk();
+  }
+  if (Recover({})) {
+    lost_.clear();
+  }
   Calm();
   CheckEnd();
   place_.quiet = false;

@@ -112,6 +112,11 @@ void Story::ReplaceNode() {
   if (node == nullptr) {
     return;
   }
+  if (prng_.OneIn(2)) {
+    Tell("the clients rest");
+    place_.quiet = true;
+    Pause(milliseconds(2500));
+  }
   const NodeId id = node->id();
   const bool lost = size() >= 3 && prng_.OneIn(2);
   Tell(fmt::format("{}, node {}, {}", node->name(), id.value, lost ? "loses its disk" : "leaves"));
@@ -121,6 +126,7 @@ void Story::ReplaceNode() {
     node->CutPower(prng_);
   }
   ExpectRemoval(id, AnyOther(*node));
+  place_.quiet = false;
   if (!lost) {
     node->Stop();
   }

@@ -28,6 +28,8 @@ struct UnsafeOptions {
   bool delete_without_entry = false;   // Only the directory knows of a deletion.
   bool store_missed_forks = false;  // A replica stores the entry of a fork whose objects it lacks.
   bool wake_only_among_usable = false;  // With one usable node, no sleeping group leaves the other.
+  bool leave_entries_unlinked = false;  // Replicas have no running hash to compare.
+  bool recover_intact_groups = false;   // A recovery leaves every group one voter.
 #endif
 };
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/node_table.h"
@@ -157,7 +158,8 @@ RecoveryPlan::Group Choose(PartitionId partition, const std::vector<NodeSummary>
     intact += votes && !one.replica.fenced ? 1 : 0;
   }
   const bool serves = detailed && intact > voters.size() / 2;
-  const bool untouched = serves && partition != kMetaPartition;
+  const bool untouched =
+      serves && partition != kMetaPartition && !QUORATE_PLANTED(mistakes, recover_intact_groups);
   return {
       .partition = partition,
       .repository = {},

@@ -66,6 +66,7 @@ quorate_module(txn
     snapshot_test.cc
     testing/audit_test.cc
     testing/script_test.cc
+    transaction_manager_stop_test.cc
     transaction_manager_test.cc
     transaction_manager_threads_test.cc
     transaction_outcome_test.cc

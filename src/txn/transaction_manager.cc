@@ -19,6 +19,11 @@
 #include "txn/internal/verification/commit_interest.h"
 
 namespace quorate::txn {
+namespace {
+
+constexpr std::chrono::seconds kDrainMax(5);
+
+}  // namespace
 
 std::shared_ptr<TransactionManager> TransactionManager::Create(TransactionManagerDeps deps,
                                                                TransactionManagerOptions options) {
@@ -391,6 +396,9 @@ void TransactionManager::Stop(Callback<> done) {
   applied_->EndAllWaits();
   deps_.strand.Post([self = shared_from_this(), done = std::move(done)]() mutable {
     self->deps_.strand.AssertCurrent();
+    if (self->stop_done_.empty()) {
+      self->drained_by_ = self->deps_.clock.Monotonic() + kDrainMax;
+    }
     self->stop_done_.push_back(std::move(done));
     const Error closed =
         MakeLifeCycleError(LifeCycleError::Call::kCommit, LifeCycleError::Reason::kClosed);
@@ -415,7 +423,9 @@ void TransactionManager::StopLogWhenDrained() {
     return;
   }
   // Behind a full disk what is in flight may never be delivered, hence never end: it is unknown.
-  if (!sequencer_->drained() && !apply_->stalled()) {
+  // The same with followers that answer and store nothing: they keep this replica the leader.
+  if (!sequencer_->drained() && !apply_->stalled() &&
+      (deps_.log.CommitsAlone() || deps_.clock.Monotonic() < drained_by_)) {
     return;
   }
   log_stopping_ = true;

@@ -281,8 +281,8 @@ class TransactionManager final : private log::StateMachine,
   // Any thread.
   Members members() const;
 
-  // Any thread. Refuses new transactions, lets running ones end, stops the log, fails waiting reads
-  // with kUnavailable, and then runs `done` on the strand. May be called again: each `done` runs.
+  // Any thread. Refuses new transactions, lets running ones end (with RetryCommits(): for five seconds), stops the log,
+  // fails waiting reads with kUnavailable, and then runs `done` on the strand. May be called again: each `done` runs.
   // Destroying the manager without Stop() simulates a crash: callbacks are dropped, and the log and
   // the strands must not run any more.
   void Stop(Callback<> done);
@@ -363,6 +363,7 @@ class TransactionManager final : private log::StateMachine,
   Lsn reconfigured_at_ QUORATE_GUARDED_BY(deps_.strand);  // The newest change of configuration.
   bool log_started_ QUORATE_GUARDED_BY(deps_.strand) = false;
   bool log_stopping_ QUORATE_GUARDED_BY(deps_.strand) = false;
+  std::chrono::nanoseconds drained_by_ QUORATE_GUARDED_BY(deps_.strand){0};  // After Stop().
   bool log_stopped_ QUORATE_GUARDED_BY(deps_.strand) = false;
   std::vector<Callback<>> stop_done_ QUORATE_GUARDED_BY(deps_.strand);  // Not empty: stopping.
 

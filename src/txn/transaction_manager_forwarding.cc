@@ -89,7 +89,7 @@ Result<std::vector<git::PackRecord>> TransactionManager::SidePacksOf(std::string
 }
 
 void TransactionManager::RetryCommits() {
-  if (router_ == nullptr || !router_->may_wait()) {
+  if ((router_ == nullptr || !router_->may_wait()) && status_->Serving()) {
     return;
   }
   deps_.strand.Post([self = shared_from_this()] {
@@ -97,8 +97,9 @@ void TransactionManager::RetryCommits() {
     if (self->router_ != nullptr) {
       self->router_->Tick();
       self->RefuseOverdueReaders();  // A commit may wait for one.
-      self->FinishStop();
     }
+    self->StopLogWhenDrained();
+    self->FinishStop();
   });
 }
 

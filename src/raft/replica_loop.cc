@@ -69,8 +69,9 @@ void Replica::Drain() {
 // therefore called after the latter.
 Status Replica::HandleReady() {
   consensus::Ready ready = QUORATE_TRY(node_->TakeReady());
+  // The engine gets only offers of what is committed here. It takes one whose entry has another term.
   if (ready.checkpoint) {
-    return Error(Code::kInternal, "the engine has a checkpoint that nobody sent");
+    return Error(Code::kCorruption, "the leader has committed another history");
   }
   // At once: followers write while we do.
   Send(std::exchange(ready.messages, {}));

@@ -56,5 +56,10 @@ TEST_F(ClusterTest, DataThatKnowsNoOtherNodeDoesNotServeAloneAfterAJoin) {
   EXPECT_FALSE(again.Open());
 }
 
+TEST_F(ClusterTest, ASingleNodeIsNotRemoved) {
+  EXPECT_EQ(Start(0).node->admin().RemoveNode(NodeId{1}).error().message(),
+            "no other node would be left");
+}
+
 }  // namespace
 }  // namespace quorate::cluster

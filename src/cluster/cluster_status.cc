@@ -174,6 +174,12 @@ void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std:
         "node says more.",
         node.id.value, Name("partition", "partitions", node.fenced)));
   }
+  if (has_others && std::ranges::count(node.fenced, kMetaPartition) > 0) {
+    advice.push_back(fmt::format(
+        "Node {0} does not mend its directory by itself. Stop it, keep its data, run `quorate "
+        "cluster remove-node {0}`, and let it join with an empty data directory.",
+        node.id.value));
+  }
   if (node.findings) {
     AdviseOnFindings(node.id, *node.findings, advice);
   }

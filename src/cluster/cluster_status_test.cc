@@ -98,6 +98,11 @@ TEST_F(ClusterStatusTest, NodesWithTroubleOfTheirOwnAreNamed) {
                           HasSubstr("Node 3 does not serve its data of partitions 7 and 9")));
 }
 
+TEST_F(ClusterStatusTest, AFencedDirectoryNeedsAPerson) {
+  reports_[NodeId{3}].fenced = {kMetaPartition};
+  EXPECT_THAT(Advice(), testing::Contains(HasSubstr("`quorate cluster remove-node 3`")));
+}
+
 TEST_F(ClusterStatusTest, ANodeThatStandsAloneNeedsNoJoin) {
   cluster_.nodes.resize(1);
   partition().voters = {NodeId{1}};

@@ -28,7 +28,9 @@ Result<NodeRecord> NodeCommands::FindNode(NodeId node) const {
 }
 
 Status NodeCommands::RemoveNode(NodeId node) {
-  QUORATE_TRY(FindNode(node));
+  if (node != deps_.roles.self() || !deps_.nodes.List().empty()) {  // A single node lists nobody.
+    QUORATE_TRY(FindNode(node));
+  }
   if (deps_.roles.CountFree(node) == 0) {
     return Error(Code::kInvalidArgument, "no other node would be left");
   }

@@ -61,5 +61,19 @@ TEST_F(ClusterTest, ASingleNodeIsNotRemoved) {
             "no other node would be left");
 }
 
+TEST_F(ClusterTest, ARemovalIsTakenBack) {
+  configure_ = [](NodeOptions& options) { options.copy_bytes_per_second = 1; };  // It never ends.
+  ASSERT_TRUE(Start(0).Create("a"));
+  ASSERT_TRUE(Push(*nodes_[0], "a", "text"));
+  Start(1);
+  ASSERT_TRUE(
+      Eventually([&] { return nodes_[0]->node->admin().RemoveNode(NodeId{1}).has_value(); }));
+  EXPECT_TRUE(nodes_[0]->node->DescribeNodes().front().leaving);
+
+  ASSERT_TRUE(nodes_[0]->node->admin().KeepNode(NodeId{1}));
+  EXPECT_TRUE(Eventually([&] { return !nodes_[1]->node->DescribeNodes().front().leaving; }));
+  EXPECT_TRUE(Write(*nodes_[0], "a", "k", "1"));
+}
+
 }  // namespace
 }  // namespace quorate::cluster

@@ -165,6 +165,23 @@ TEST_F(ClusterNamesTest, AForkIsNotFoundUntilItIsWhole) {
   EXPECT_EQ(Read(*nodes_[1], "b", "k"), "forked");
 }
 
+TEST_F(ClusterNamesTest, ASlowForkEndsOnTheNodeThatIsOnlyACopy) {
+  ASSERT_TRUE(Start(0).Create("a"));
+  ASSERT_EQ(Read(Start(1), "a", "k"), "nothing");
+
+  const Status forked = nodes_[1]->node->Fork(
+      {.from = "a",
+       .to = "b",
+       .actor = "test",
+       .stage_refs = [](const auto&, const auto&, txn::Transaction& transaction) {
+         std::this_thread::sleep_for(
+             std::chrono::milliseconds(1500));  // Placement looks three times.
+         return transaction.StageKey("k", std::nullopt, "forked");
+       }});
+  ASSERT_TRUE(forked) << forked.error().ToString();
+  EXPECT_EQ(Read(*nodes_[0], "b", "k"), "forked");
+}
+
 TEST_F(ClusterNamesTest, ANodeThatMissedAForkKeepsItsMajorityAlive) {
   Replicate("a");
   Stop(2);

@@ -39,9 +39,23 @@ TEST_F(ClusterTest, AnIdleGroupReplacesItsLostLeader) {
   const std::size_t lost = leader().value - 1;
   std::this_thread::sleep_for(std::chrono::seconds(2));  // Until it needs no heartbeats.
 
+  network_.Kill(AddressOf(lost));  // It hands nothing over.
   Stop(lost);
   World& other = *nodes_[(lost + 1) % 3];
   EXPECT_TRUE(Write(other, "a", "k", "2"));
+}
+
+TEST_F(ClusterTest, ARepositoryThatWasClosedAloneGetsItsCopyWhenTheOtherNodeReturns) {
+  idle_close_after_ = std::chrono::milliseconds(500);
+  Start(0);
+  Start(1);
+  Stop(1);
+  ASSERT_TRUE(Eventually([&] { return !nodes_[0]->node->DescribeNodes().back().alive; }));
+  ASSERT_TRUE(nodes_[0]->Create("a"));
+  ASSERT_TRUE(Eventually([&] { return nodes_[0]->metrics.Value("quorate_partitions_open") == 0; }));
+
+  Start(1);
+  EXPECT_TRUE(Eventually([&] { return VotersOf(*nodes_[1], "a") == 1; }));
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "env/posix/file_system.h"
+#include "env/testing/power_cut_files.h"
 #include "env/testing/temporary_folder.h"
 
 namespace quorate::cluster {
@@ -44,6 +45,28 @@ TEST_F(DataDirectoryTest, IsFoundedOnlyOnceItSaysSo) {
 
   EXPECT_TRUE(Open().value()->founded());
   EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 3\n");
+}
+
+TEST_F(DataDirectoryTest, OpensAfterAPowerCutAtAnyStepOfItsFirstStart) {
+  for (const bool names_stay : {false, true}) {
+    for (std::uint64_t fatal = 1, ended = 1; ended != 0; ++fatal) {
+      env::PowerCutFiles files(files_, folder_.path());
+      files.EndAt(fatal);
+      const auto found = [&]() -> Status {
+        const auto directory = QUORATE_TRY(DataDirectory::Open(path_, files));
+        QUORATE_TRY(files.CreateDirectories(directory->database()));
+        QUORATE_TRY(directory->MarkFounded());
+        return directory->MarkHasUsers();
+      };
+      ended = found() ? 0 : 1;
+      files.CutPower(names_stay ? files.unsynced() : 0, env::PowerCutFiles::Bytes::kGone);
+
+      const auto again = Open();
+      ASSERT_TRUE(again) << fatal << ": " << again.error().ToString();
+      EXPECT_TRUE(ended != 0 || (*again)->founded());
+      ASSERT_TRUE(files_.RemoveAll(folder_.path() + "/deep"));
+    }
+  }
 }
 
 TEST_F(DataDirectoryTest, ASecondOneIsRefusedAndSaysWhoHasIt) {

@@ -130,6 +130,7 @@ class Story {
   void MoveNodes();
   StoryNode* Harm();
   void LoseDisk();
+  void Wipe(StoryNode& node);
   void DamageReplica();
   bool Rot(StoryNode& node);
   void RotOne();

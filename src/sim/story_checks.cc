@@ -160,6 +160,16 @@ std::string FindNoReader(StoryPlace& place, StoryRepository& repository) {
   return repository.name + " cannot be read: " + trouble;
 }
 
+std::string FindKept(StoryPlace& place) {
+  for (const auto& node : place.nodes()) {
+    const Result<std::size_t> discarded = node->life()->node().admin().DiscardKept(node->id());
+    if (!discarded || *discarded > 0) {
+      return node->name() + " keeps former replicas";
+    }
+  }
+  return {};
+}
+
 std::string FindRemains(StoryPlace& place, const StoryRepository& repository) {
   const bool reused = std::ranges::any_of(place.repositories(), [&repository](const auto& other) {
     return other->reuses_name && other->name == repository.name &&

@@ -17,6 +17,8 @@ std::string FindAwakeOrBehind(const StoryPlace& place);
 std::string FindDifference(StoryPlace& place, StoryRepository& repository);
 // Some node can read it. Not every node has a replica, or has to run.
 std::string FindNoReader(StoryPlace& place, StoryRepository& repository);
+// An administrator discards the former replicas that nodes keep, and then none is left.
+std::string FindKept(StoryPlace& place);
 // No node finds a deleted repository.
 std::string FindRemains(StoryPlace& place, const StoryRepository& repository);
 

@@ -46,9 +46,7 @@ void Story::LoseMajority() {
       intact.push_back(partition);
     }
   }
-  if (Recover(intact)) {
-    lost_.clear();
-  }
+  Recover(intact);
   Calm();
 }
 
@@ -56,7 +54,10 @@ void Story::LoseMajority() {
 bool Story::Recover(const std::vector<PartitionId>& intact) {
   StoryPlace::Nodes running = place_.nodes();
   std::erase_if(running, [](const auto& node) { return node->life() == nullptr; });
-  const StoryNode& asked = *running[prng_.Below(running.size())];
+  std::stable_partition(running.begin(), running.end(), [](const auto& node) {
+    return !node->life()->node().meta().status().fenced;
+  });
+  const StoryNode& asked = *running.front();
   const auto cluster_of = [](const StoryNode& node) {
     const auto cluster = node.life()->node().admin().DescribeCluster();
     return cluster ? cluster->id : std::string();
@@ -142,10 +143,10 @@ void Story::SplitHistory() {
     Work(milliseconds(200));
     Work(milliseconds(200));
   };
-  Tell(fmt::format("all lose power, the disk of {} is copied, and {} stays away", old->name(),
+  Tell(fmt::format("all are stopped, the disk of {} is copied, and {} stays away", old->name(),
                    unaware.name()));
   for (const auto& node : nodes) {
-    node->CutPower(prng_);
+    node->Stop();
     log_.ExpectDamage(node->name());
   }
   old->CopyDisk();
@@ -169,20 +170,27 @@ void Story::SplitHistory() {
   Start(*old);
   serve();
   place_.quiet = true;
-  const NodeId before = old->id();
   Mend();
-  Eventually([&] { return old->id() == before ? old->name() + " goes on with an old copy" : ""; });
-  // What the nodes cannot mend needs an administrator.
+  Pause(milliseconds(2500));
+  Tend();
   Pause(milliseconds(5000));
-  if (!place_.failure() && witness.life()->node().meta().status().fenced) {
-    harmed_ = &witness;
-    LoseDisk();
+  // What the nodes cannot mend needs an administrator.
+  StoryNode* fenced = nullptr;
+  for (const auto& node : nodes) {
+    const std::shared_ptr<NodeLife> life = node->life();
+    if (life == nullptr) {
+      Wipe(*node);
+    } else if (life->node().meta().status().fenced) {
+      fenced = node.get();
+    }
   }
-  if (Recover({})) {
-    lost_.clear();
+  if (!Recover({}) && fenced != nullptr) {
+    Wipe(*fenced);
+    Recover({});
   }
   Calm();
   CheckEnd();
+  Eventually([this] { return FindKept(place_); });
   place_.quiet = false;
 }
 

@@ -82,18 +82,20 @@ StoryNode* Story::Harm() {
   return harmed_;
 }
 
-// It joins as a new node when the cluster is mended.
 void Story::LoseDisk() {
-  StoryNode* const node = Harm();
-  if (node == nullptr || node->id() == NodeId{}) {
-    return;
+  if (StoryNode* const node = Harm(); node != nullptr && node->id() != NodeId{}) {
+    Wipe(*node);
   }
-  Tell(fmt::format("{}, node {}, loses its disk", node->name(), node->id().value));
-  lost_.push_back(node->id());
-  if (node->life() != nullptr) {
-    node->CutPower(prng_);
+}
+
+// It joins as a new node when the cluster is mended.
+void Story::Wipe(StoryNode& node) {
+  Tell(fmt::format("{}, node {}, loses its disk", node.name(), node.id().value));
+  lost_.push_back(node.id());
+  if (node.life() != nullptr) {
+    node.CutPower(prng_);
   }
-  node->LoseDisk();
+  node.LoseDisk();
 }
 
 void Story::DamageReplica() {

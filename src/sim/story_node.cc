@@ -247,6 +247,8 @@ void StoryNode::LoseDisk() {
   ++generation_;
   log_.Forget(name_);
   id_ = {};
+  wants_restart_ = false;
+  restored_ = false;
   if (store_ != nullptr) {
     SetStore(std::make_shared<kv::MemoryStore>());
   }

@@ -33,7 +33,7 @@ PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "mem
          "replicas", "backup", "forks", "pruning", "access", "own")
 PARTS_AGAINST = ("push", "lsrefs", "fetch")
 QUICK = {"rounds": 1, "seconds": 0.5, "refs": 1000, "clone_megabytes": 2, "push_megabytes": 10, "replica_megabytes": 20, "pushes": 200,
-         "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200}
+         "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200}
 
 def small_pushes(bench: Bench, quorate: Quorate, peer: HttpBackend) -> None:
     for server in (quorate, peer):
@@ -206,7 +206,7 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
     if wanted("cluster"):
         cluster_rows(bench, binary, arguments, folder, servers)
     if wanted("replicas"):
-        replica_rows(bench, binary, folder, servers, arguments.small, arguments.sleeping)
+        replica_rows(bench, binary, folder, servers, arguments.small, arguments.sleeping, arguments.many)
     if wanted("backup"):
         archive_rows(bench, binary, folder / "backup", servers, arguments.pushes, arguments.archived, arguments.replica_megabytes)
     if wanted("forks"):
@@ -260,6 +260,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--failovers", type=int, default=10, help="of each kind")
     parser.add_argument("--small", type=int, default=1000, help="small repositories of the node that is wiped")
     parser.add_argument("--sleeping", type=int, default=10_000, help="repositories that nobody uses")
+    parser.add_argument("--many", type=int, default=50_000, help="repositories with which a node starts and is replaced")
     parser.add_argument("--repository", type=pathlib.Path, metavar="FOLDER", help="a repository to push and clone (part: own)")
     parser.add_argument("--quick", action="store_true", help="tiny sizes, to try the program: the figures mean nothing")
     parser.add_argument("--only", default="", help=f"comma-separated: {', '.join(PARTS)}")

@@ -1,4 +1,5 @@
 """What it takes a cluster to keep and to move many replicas. All nodes share this machine."""
+import functools
 import pathlib
 import re
 import shutil
@@ -18,7 +19,7 @@ IDLE = 1500  # Repositories that are open and unused, and then sleep through a r
 IDLE_SECONDS = 30  # How long the processor time of unused repositories is measured.
 
 
-def replica_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, servers: list[Server], small: int, sleeping: int) -> None:
+def replica_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, servers: list[Server], small: int, sleeping: int, many: int) -> None:
     def with_cluster(name: str, measure: Callable[[Bench, Cluster], None]) -> None:
         cluster = Cluster(binary, folder / name)
         servers.append(cluster)
@@ -32,6 +33,8 @@ def replica_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, serve
     with_cluster("fourth", fourth_node)
     with_cluster("idle", lambda bench, cluster: idle_repositories(bench, cluster, min(sleeping, IDLE)))
     with_cluster("asleep", lambda bench, cluster: sleeping_repositories(bench, cluster, sleeping))
+    for count in (max(many // 10, CONNECTIONS), many):
+        with_cluster("many", functools.partial(many_repositories, count=count))
 
 
 def create_many(bench: Bench, cluster: Nodes, prefix: str, count: int) -> None:
@@ -70,13 +73,10 @@ def rolling_restart(bench: Bench, cluster: Cluster) -> None:
               f"median of {len(gaps)}: {with_restart:.0f} ms; without a restart {max(quiet):.0f} and {without:.0f} ms", max(gaps) <= 200)
 
 
-def wiped_node(bench: Bench, cluster: Cluster, count: int) -> None:
-    create_many(bench, cluster, "wiped", count)
-    each = count // CONNECTIONS
-    for i in range(CONNECTIONS):
-        bench.run(cluster, "push", prefix=f"wiped{i}-", connections=each, repositories=each, operations=1, prebuilt=1, seconds=600,
-                  tag=bench.new_tag())
+def replace_node(cluster: Cluster, count: int) -> float:
+    """The seconds from the start of an empty node until it has all replicas of a lost one."""
     lost, witness = cluster.nodes[-1], cluster.nodes[0]
+    gone = int(cluster.ids[lost])
     lost.kill()
     shutil.rmtree(lost.folder / "data")
     wait_until(lambda: bool(witness.cluster("remove-node", cluster.ids[lost])), "the lost node is removed", interval=1)
@@ -85,10 +85,20 @@ def wiped_node(bench: Bench, cluster: Cluster, count: int) -> None:
 
     def whole() -> bool:
         partitions = witness.status()["partitions"]
-        return len(partitions) > count // CONNECTIONS * CONNECTIONS and all(len(group["voters"]) == SIZE for group in partitions)
+        return len(partitions) > count // CONNECTIONS * CONNECTIONS and all(
+            len(group["voters"]) == SIZE and gone not in group["voters"] for group in partitions)
 
-    wait_until(whole, "all replicas are there again", deadline=900, interval=1)
-    took = time.monotonic() - begin
+    wait_until(whole, "all replicas are there again", deadline=3600, interval=max(1, count / 5000))
+    return time.monotonic() - begin
+
+
+def wiped_node(bench: Bench, cluster: Cluster, count: int) -> None:
+    create_many(bench, cluster, "wiped", count)
+    each = count // CONNECTIONS
+    for i in range(CONNECTIONS):
+        bench.run(cluster, "push", prefix=f"wiped{i}-", connections=each, repositories=each, operations=1, prebuilt=1, seconds=600,
+                  tag=bench.new_tag())
+    took = replace_node(cluster, count)
     bench.row(f"a wiped node with {count} small repositories: whole again", f"{took:.0f} s", "<= 60 s", "", took <= 60)
 
 
@@ -167,3 +177,26 @@ def sleeping_repositories(bench: Bench, cluster: Cluster, count: int) -> None:
                        tag=bench.new_tag())["p50_us"] / 1000 for i in range(CONNECTIONS)]
     bench.row("first push to one of them", f"{statistics.median(first):.0f} ms", "<= 100 ms", f"longest of {len(first)}: {max(first):.0f} ms",
               statistics.median(first) <= 100)
+
+
+def many_repositories(bench: Bench, cluster: Cluster, count: int) -> None:
+    """What must not grow faster than the number of repositories. They are empty, and sleep after the restart."""
+    def row(what: str, value: float, unit: str) -> None:
+        bench.row(f"{count} repositories: {what}", f"{value:.2f} {unit}", "", f"{value * 1000 / count:.3f} {unit} for 1000")
+
+    def seconds_of(action: Callable[[], object]) -> float:
+        begin = time.monotonic()
+        action()
+        return time.monotonic() - begin
+
+    row("creation", seconds_of(lambda: create_many(bench, cluster, "many", count)), "s")
+    for node in cluster.nodes:
+        node.stop()
+    for node in cluster.nodes:
+        node.start()
+    cluster.nodes[-1].stop()
+    row("start of a node", seconds_of(cluster.nodes[-1].start), "s")
+    time.sleep(10)
+    row("memory of a node", max(node.resident_bytes() for node in cluster.nodes) / 1e6, "MB")
+    row("cluster status", statistics.median(seconds_of(cluster.nodes[0].status) for _ in range(3)), "s")
+    row("replacement of a node", replace_node(cluster, count), "s")

@@ -183,6 +183,7 @@ quorate_module(cluster
     repositories/replica_locator.cc
     repositories/repositories.cc
     repositories/repositories_changes.cc
+    repositories/repositories_room.cc
     repositories/repositories_unchanged.cc
     repositories/unfinished_names.cc
     rpc/rpc_server.cc

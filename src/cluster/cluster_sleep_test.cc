@@ -58,5 +58,15 @@ TEST_F(ClusterTest, ARepositoryThatWasClosedAloneGetsItsCopyWhenTheOtherNodeRetu
   EXPECT_TRUE(Eventually([&] { return VotersOf(*nodes_[1], "a") == 1; }));
 }
 
+TEST_F(ClusterTest, CreationsWaitUntilOtherGroupsSleep) {
+  configure_ = [](NodeOptions& options) { options.open_partitions_max = 4; };
+  Replicate("first");
+
+  for (int i = 0; i < 25; ++i) {
+    const World::Found created = nodes_[0]->Create("r" + std::to_string(i));
+    ASSERT_TRUE(created) << i << ": " << created.error().ToString();
+  }
+}
+
 }  // namespace
 }  // namespace quorate::cluster

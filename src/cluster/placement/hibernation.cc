@@ -123,13 +123,17 @@ bool Hibernation::AllAgree(PartitionId partition, const Partition::Group& group,
                            std::string_view method, bool close) {
   const std::string request = EncodeFields(
       internal::SleepRequest{.partition = partition, .applied = group.applied, .close = close});
-  return std::ranges::all_of(group.progress, [&](const consensus::PeerProgress& peer) {
-    const NodeId node = NodeOf(peer.id);
-    return node == self() || !deps_.links.IsAlive(node) ||
-           internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, method, request,
-                                 kTimeout)
-               .has_value();
-  });
+  std::vector<NodeId> others;
+  for (const consensus::PeerProgress& peer : group.progress) {
+    if (const NodeId node = NodeOf(peer.id); node != self() && deps_.links.IsAlive(node)) {
+      others.push_back(node);
+    }
+  }
+  bool agree = true;
+  for (auto& [node, answer] : internal::CallAll(deps_.links, others, method, request, kTimeout)) {
+    agree = answer.get().has_value() && agree;
+  }
+  return agree;
 }
 
 Result<std::string> Hibernation::Answer(std::string_view method, const std::string& request) {

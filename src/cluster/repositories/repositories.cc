@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <filesystem>
 #include <future>
-#include <map>
 #include <utility>
 
 #include "base/check.h"
@@ -20,7 +19,6 @@ using internal::Stopping;
 namespace {
 
 constexpr std::chrono::seconds kMarkingTimeout(1);
-constexpr std::size_t kSurplusMax = 4096;
 
 }  // namespace
 
@@ -133,10 +131,9 @@ void Repositories::FindClosed(std::string name, Want want, FindDone done) {
     return;
   }
   // A group needs its members. The nodes of the clients limit how many groups are awake.
-  if (!MakeRoom() && want == Want::kRepository) {
-    Answer(std::move(done),
-           Error(Code::kResourceExhausted,
-                 fmt::format("{} repositories are open and in use", slots_.size())));
+  if (const Room room = MakeRoom(); room != Room::kThere && want == Want::kRepository) {
+    WaitForRoom(
+        room, [this, name](FindDone again) { Find(name, std::move(again)); }, std::move(done));
     return;
   }
   const bool created = record->state == CatalogRecord::State::kReady || want == Want::kReplica;
@@ -195,29 +192,6 @@ bool Repositories::MayRecover(const Slot& slot) {
   }
   const auto status = slot.open->transactions().status();
   return status.fenced && !status.damaged;
-}
-
-// Only a whole group can sleep (Hibernation), which takes a moment. Until then its replica is open beyond the limit.
-bool Repositories::MakeRoom() {
-  if (slots_.size() < options_.open_max) {
-    return true;
-  }
-  auto oldest = slots_.end();
-  std::size_t in_use = 0;
-  for (auto it = slots_.begin(); it != slots_.end(); ++it) {
-    const Slot& slot = it->second;
-    if (IsBusy(slot) || slot.open == nullptr || slot.open.use_count() > 1) {
-      in_use += slot.doing == Doing::kClosing ? 0 : 1;
-    } else if ((oldest == slots_.end() || slot.last_used < oldest->second.last_used) &&
-               !slot.open->partition_handle()->has_others()) {
-      oldest = it;
-    }
-  }
-  if (oldest == slots_.end()) {
-    return in_use < options_.open_max && slots_.size() < options_.open_max + kSurplusMax;
-  }
-  StartClosing(oldest->first, oldest->second);
-  return true;
 }
 
 void Repositories::StartClosing(const std::string& name, Slot& slot, std::function<void()> then) {
@@ -292,74 +266,6 @@ Status Repositories::KeepClosed(PartitionId partition, const Error& why) {
       return Ok();
     }
   }
-}
-
-void Repositories::CloseIdle(std::chrono::nanoseconds before) {
-  const MutexLock lock(mutex_);
-  if (stopping_) {
-    return;
-  }
-  for (auto& [name, slot] : slots_) {
-    // Only the table copies a handle that nobody else holds, and it does so under the mutex.
-    const bool unused = !IsBusy(slot) && slot.open != nullptr && slot.open.use_count() == 1;
-    if (unused && slot.released) {
-      StartRemoving(name, slot, [](const Status&) {});
-    } else if (unused && slot.last_used <= before &&
-               !slot.open->partition_handle()->has_others()) {  // The others rely on it.
-      StartClosing(name, slot);
-    }
-  }
-}
-
-bool Repositories::IsUnused(const Slot& slot, std::chrono::nanoseconds before) {
-  return !IsBusy(slot) && slot.open != nullptr && slot.open.use_count() == 1 && !slot.released &&
-         (slot.last_used <= before || !slot.has_clients);
-}
-
-std::vector<std::string> Repositories::ListUnused(std::chrono::nanoseconds before) const {
-  std::multimap<std::chrono::nanoseconds, std::string> by_age;
-  {
-    const MutexLock lock(mutex_);
-    for (const auto& [name, slot] : slots_) {
-      if (IsUnused(slot, before)) {
-        by_age.emplace(slot.last_used, name);
-      }
-    }
-  }
-  std::vector<std::string> unused;
-  unused.reserve(by_age.size());
-  for (auto& [used, name] : by_age) {
-    unused.push_back(std::move(name));
-  }
-  return unused;
-}
-
-// Some more, so that the next requests find room.
-std::size_t Repositories::CountSurplus() const {
-  const MutexLock lock(mutex_);
-  return slots_.size() > options_.open_max
-             ? slots_.size() - options_.open_max + options_.open_max / 8
-             : 0;
-}
-
-bool Repositories::IsUsedSince(const std::string& name, std::chrono::nanoseconds before) const {
-  const MutexLock lock(mutex_);
-  const auto found = slots_.find(name);
-  return found != slots_.end() && found->second.doing != Doing::kClosing &&
-         !IsUnused(found->second, before);
-}
-
-Status Repositories::CloseUnused(const std::string& name, std::chrono::nanoseconds before) {
-  const MutexLock lock(mutex_);
-  const auto found = slots_.find(name);
-  if (stopping_ || found == slots_.end() || found->second.doing == Doing::kClosing) {
-    return Ok();
-  }
-  if (!IsUnused(found->second, before)) {
-    return Error(Code::kUnavailable, "the repository is in use");
-  }
-  StartClosing(name, found->second);
-  return Ok();
 }
 
 void Repositories::StartOpening(std::string name, const CatalogRecord& record, Want want) {
@@ -479,6 +385,7 @@ void Repositories::Forget(const std::string& name) {
   QUORATE_CHECK(found != slots_.end());
   Release(found->second, NoSuch(name));
   slots_.erase(found);
+  GiveRoom();
   UpdateGauge();
 }
 
@@ -488,15 +395,19 @@ void Repositories::Release(Slot& slot, const Result<Handle>& outcome) {
     Answer(std::move(done), outcome);
   }
   for (Callback<>& retry : std::exchange(slot.retries, {})) {
-    ++retries_posted_;
-    env_.core.Post([this, retry = std::move(retry)]() mutable {
-      std::move(retry)();
-      const MutexLock lock(mutex_);
-      --retries_posted_;
-      idle_.NotifyAll();
-    });
+    PostRetry(std::move(retry));
   }
   idle_.NotifyAll();
+}
+
+void Repositories::PostRetry(Callback<> retry) {
+  ++retries_posted_;
+  env_.core.Post([this, retry = std::move(retry)]() mutable {
+    std::move(retry)();
+    const MutexLock lock(mutex_);
+    --retries_posted_;
+    idle_.NotifyAll();
+  });
 }
 
 void Repositories::UpdateGauge() {
@@ -594,6 +505,7 @@ void Repositories::Stop() {
   const MutexLock lock(mutex_);
   QUORATE_CHECK(!stopping_);
   stopping_ = true;
+  RefuseRoomWaiters(std::chrono::nanoseconds::max(), Stopping());
   // Without a majority nothing can be marked. The next start does it.
   const auto timeout = std::chrono::steady_clock::now() + kMarkingTimeout;
   while (!IsSettled() && idle_.WaitUntil(mutex_, timeout)) {

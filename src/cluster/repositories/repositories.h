@@ -11,6 +11,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -171,6 +172,11 @@ class Repositories {
     std::vector<Callback<>> retries{};      // Ask again when this is through.
   };
   using Slots = std::unordered_map<std::string, Slot>;
+  struct RoomWaiter {
+    std::chrono::nanoseconds since;
+    Callback<FindDone> retry;
+    FindDone done;
+  };
 
   static bool IsBusy(const Slot& slot);
   static bool MayRecover(const Slot& slot);
@@ -182,7 +188,14 @@ class Repositories {
   Result<Handle> Serve(Slot& slot) QUORATE_REQUIRES(mutex_);
   void Join(Slot& slot, FindDone done) QUORATE_REQUIRES(mutex_);
   void Wait(Slot& slot, Callback<> retry) QUORATE_REQUIRES(mutex_);
-  bool MakeRoom() QUORATE_REQUIRES(mutex_);
+  // For one more open repository. kSoon: when a group has fallen asleep.
+  enum class Room : std::uint8_t { kThere, kSoon, kNone };
+  Room MakeRoom() QUORATE_REQUIRES(mutex_);
+  void WaitForRoom(Room room, Callback<FindDone> retry, FindDone done) QUORATE_REQUIRES(mutex_);
+  void GiveRoom() QUORATE_REQUIRES(mutex_);
+  void RefuseRoomWaiters(std::chrono::nanoseconds since, const Error& why) QUORATE_REQUIRES(mutex_);
+  Error NoRoom() const QUORATE_REQUIRES(mutex_);
+  void PostRetry(Callback<> retry) QUORATE_REQUIRES(mutex_);
   void StartClosing(const std::string& name, Slot& slot, std::function<void()> then = {})
       QUORATE_REQUIRES(mutex_);
   void Release(Slot& slot, const Result<Handle>& outcome) QUORATE_REQUIRES(mutex_);
@@ -242,6 +255,7 @@ class Repositories {
   mutable Mutex mutex_;  // Guards the members below. Locked before the directory's.
   Condition idle_;
   Slots slots_ QUORATE_GUARDED_BY(mutex_);
+  std::deque<RoomWaiter> room_waiters_ QUORATE_GUARDED_BY(mutex_);
   // The closings of partitions that this node led are numbered. Each partition keeps the number of its last one.
   std::uint64_t closings_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::map<PartitionId, std::uint64_t> last_closing_ QUORATE_GUARDED_BY(mutex_);

@@ -95,10 +95,10 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
     Answer(std::move(done), deleting ? BeingDeleted(name) : Exists(name));
     return;
   }
-  if (!MakeRoom()) {
-    Answer(std::move(done),
-           Error(Code::kResourceExhausted,
-                 fmt::format("{} repositories are open and in use", slots_.size())));
+  if (const Room room = MakeRoom(); room != Room::kThere) {
+    WaitForRoom(
+        room, [this, options](FindDone again) { Create(options, std::move(again)); },
+        std::move(done));
     return;
   }
   Slot slot{.doing = Doing::kCreating, .removed_if_unchanged = options.removed_if_unchanged};

@@ -1,0 +1,147 @@
+// How many repositories are open: closing those that nobody uses, and waiting for that.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "cluster/repositories/open_repository.h"
+#include "cluster/repositories/repositories.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::size_t kSurplusFactor = 4;  // Of `open_max`, up to kSurplusMax.
+constexpr std::size_t kSurplusMax = 4096;
+constexpr std::chrono::seconds kRoomPatience(10);
+
+}  // namespace
+
+// Only a whole group can sleep (Hibernation), which takes a moment. Until then its replica is open beyond the limit.
+Repositories::Room Repositories::MakeRoom() {
+  if (slots_.size() < options_.open_max) {
+    return Room::kThere;
+  }
+  auto oldest = slots_.end();
+  std::size_t in_use = 0;
+  for (auto it = slots_.begin(); it != slots_.end(); ++it) {
+    const Slot& slot = it->second;
+    if (IsBusy(slot) || slot.open == nullptr || slot.open.use_count() > 1) {
+      in_use += slot.doing == Doing::kClosing ? 0 : 1;
+    } else if ((oldest == slots_.end() || slot.last_used < oldest->second.last_used) &&
+               !slot.open->partition_handle()->has_others()) {
+      oldest = it;
+    }
+  }
+  if (oldest == slots_.end()) {
+    if (in_use >= options_.open_max) {
+      return Room::kNone;
+    }
+    const std::size_t surplus = std::min(kSurplusFactor * options_.open_max, kSurplusMax);
+    return slots_.size() < options_.open_max + surplus ? Room::kThere : Room::kSoon;
+  }
+  StartClosing(oldest->first, oldest->second);
+  return Room::kThere;
+}
+
+// Clients that open repositories faster than groups fall asleep are slowed down, not refused.
+void Repositories::WaitForRoom(Room room, Callback<FindDone> retry, FindDone done) {
+  if (room == Room::kNone || room_waiters_.size() >= options_.waiters_max) {
+    Answer(std::move(done), NoRoom());
+    return;
+  }
+  room_waiters_.push_back(
+      {.since = env_.clock.Monotonic(), .retry = std::move(retry), .done = std::move(done)});
+}
+
+void Repositories::GiveRoom() {
+  if (!room_waiters_.empty()) {
+    PostRetry([waiter = std::move(room_waiters_.front())]() mutable {
+      std::move(waiter.retry)(std::move(waiter.done));
+    });
+    room_waiters_.pop_front();
+  }
+}
+
+void Repositories::RefuseRoomWaiters(std::chrono::nanoseconds since, const Error& why) {
+  for (; !room_waiters_.empty() && room_waiters_.front().since <= since;
+       room_waiters_.pop_front()) {
+    Answer(std::move(room_waiters_.front().done), why);
+  }
+}
+
+Error Repositories::NoRoom() const {
+  return {Code::kResourceExhausted,
+          fmt::format("{} repositories are open and in use", slots_.size())};
+}
+
+void Repositories::CloseIdle(std::chrono::nanoseconds before) {
+  const MutexLock lock(mutex_);
+  if (stopping_) {
+    return;
+  }
+  RefuseRoomWaiters(env_.clock.Monotonic() - kRoomPatience, NoRoom());
+  for (auto& [name, slot] : slots_) {
+    // Only the table copies a handle that nobody else holds, and it does so under the mutex.
+    const bool unused = !IsBusy(slot) && slot.open != nullptr && slot.open.use_count() == 1;
+    if (unused && slot.released) {
+      StartRemoving(name, slot, [](const Status&) {});
+    } else if (unused && slot.last_used <= before &&
+               !slot.open->partition_handle()->has_others()) {  // The others rely on it.
+      StartClosing(name, slot);
+    }
+  }
+}
+
+bool Repositories::IsUnused(const Slot& slot, std::chrono::nanoseconds before) {
+  return !IsBusy(slot) && slot.open != nullptr && slot.open.use_count() == 1 && !slot.released &&
+         (slot.last_used <= before || !slot.has_clients);
+}
+
+std::vector<std::string> Repositories::ListUnused(std::chrono::nanoseconds before) const {
+  std::multimap<std::chrono::nanoseconds, std::string> by_age;
+  {
+    const MutexLock lock(mutex_);
+    for (const auto& [name, slot] : slots_) {
+      if (IsUnused(slot, before)) {
+        by_age.emplace(slot.last_used, name);
+      }
+    }
+  }
+  std::vector<std::string> unused;
+  unused.reserve(by_age.size());
+  for (auto& [used, name] : by_age) {
+    unused.push_back(std::move(name));
+  }
+  return unused;
+}
+
+// Some more, so that the next requests find room.
+std::size_t Repositories::CountSurplus() const {
+  const MutexLock lock(mutex_);
+  return slots_.size() > options_.open_max
+             ? slots_.size() - options_.open_max + options_.open_max / 8
+             : 0;
+}
+
+bool Repositories::IsUsedSince(const std::string& name, std::chrono::nanoseconds before) const {
+  const MutexLock lock(mutex_);
+  const auto found = slots_.find(name);
+  return found != slots_.end() && found->second.doing != Doing::kClosing &&
+         !IsUnused(found->second, before);
+}
+
+Status Repositories::CloseUnused(const std::string& name, std::chrono::nanoseconds before) {
+  const MutexLock lock(mutex_);
+  const auto found = slots_.find(name);
+  if (stopping_ || found == slots_.end() || found->second.doing == Doing::kClosing) {
+    return Ok();
+  }
+  if (!IsUnused(found->second, before)) {
+    return Error(Code::kUnavailable, "the repository is in use");
+  }
+  StartClosing(name, found->second);
+  return Ok();
+}
+
+}  // namespace quorate::cluster

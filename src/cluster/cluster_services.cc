@@ -241,7 +241,7 @@ void ClusterServices::AddTasks() {
   making_room_.Add("close_surplus", {500ms}, [this] { hibernation_.MakeRoom(); });
   announcing_.Add("announce", {.period = round.period, .first = 0ms},
                   [this] { return Announce(); });
-  repairing_.Add("compare_histories", soon, [this] {
+  repairing_.Add("compare_histories", round, [this] {
     if (base_.version.in_use() >= kVersionOfGroupRecords) {
       comparison_.Poll();
     }

@@ -21,6 +21,7 @@ constexpr milliseconds kReportTimeout(2000);
 constexpr milliseconds kObjectionTimeout(2000);
 constexpr milliseconds kHandOverMax(2000);
 constexpr int kAsksPerWarning = 20;
+constexpr int kQuietTicksAtOnce = 30;
 
 }  // namespace
 
@@ -123,8 +124,13 @@ void OtherNodes::StartTasks() {
   using namespace std::chrono_literals;
   const PeriodicTasks::Schedule tick{.period = 100ms, .first = 0ms};
   ticking_.Add("tick", tick, [this] {
-    for (const std::shared_ptr<Partition>& partition : base_.registry.List()) {
+    for (const std::shared_ptr<Partition>& partition : base_.registry.ListTicking()) {
       partition->Tick();
+    }
+  });
+  ticking_.Add("count_quiet", {kQuietTicksAtOnce * tick.period}, [this] {
+    for (const std::shared_ptr<Partition>& partition : base_.registry.List()) {
+      partition->CountQuietTicks(kQuietTicksAtOnce);
     }
   });
   ticking_.Add("report_writes", tick, [this] { ReportWrites(); });

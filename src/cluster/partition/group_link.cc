@@ -97,6 +97,7 @@ void GroupLink::Commit(ReplicaId leader, std::string transaction,
 // The others get them, too, but nobody waits for a learner. A voter that is too slow fetches what it
 // lacks when the entry arrives.
 void GroupLink::Share(std::vector<git::PackRecord> packs, Callback<Status> done) {
+  on_send_({});
   internal::TakePacksRequest call{.partition = partition_, .digests = {}};
   for (const git::PackRecord& pack : packs) {
     call.digests.emplace_back(pack.digest.view());

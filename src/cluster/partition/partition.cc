@@ -326,6 +326,7 @@ void Partition::UpdateMetrics() {
 
 void Partition::Stop(Callback<> done) {
   leader_at_stop_ = transactions_->members().leader;
+  EndQuiet();  // Only ticks end what waits.
   end_upkeep_.request_stop();
   give_up_.reset();  // Waits for a call under way; what it posted stands before our own hops.
   {

@@ -158,6 +158,8 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   }
   // A tenth of a second has passed.
   void Tick();
+  // A quiet replica gets no ticks, but learns now and then how many it has missed. Any thread.
+  void CountQuietTicks(int ticks);
   // The process on `node` has ended. If it led, the others need not wait for a timeout.
   void ForgetLeader(NodeId node);
   // After it was opened: sees to it that the group has a leader soon. kNow: this replica tries at once, because
@@ -221,7 +223,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   void OpenIfGrown();
   void
   TakeTurns();  // On the core strand: has this replica campaign, with the others, until one leads.
-  bool SkipsTick();
+  void BeginQuiet(int ticks);
   bool TryToQuiesce();  // On the core strand.
   void NoteTraffic(std::string_view message);
   void EndQuiet();

@@ -166,7 +166,7 @@ void Partition::Tick() {
     return;  // Time means nothing to it.
   }
   const bool runs =
-      SkipsTick() || PostToGroup([this] {
+      quiet_ticks_ > 0 || PostToGroup([this] {
         OpenIfGrown();
         if (TryToQuiesce()) {
           return;

@@ -20,19 +20,32 @@ namespace {
 
 constexpr int kIdleTicks = 10;
 constexpr int kQuietTicksOfLeader = 300;
-constexpr int kQuietTicksOfMember = 330;
+constexpr int kQuietTicksOfMember = 360;
 constexpr std::chrono::milliseconds kTimeout(500);  // Below the timeout of an election.
 
 }  // namespace
 
-bool Partition::SkipsTick() {
+void Partition::CountQuietTicks(int ticks) {
   int left = quiet_ticks_;
-  return left > 0 && quiet_ticks_.compare_exchange_strong(left, left - 1);
+  while (left > 0 && !quiet_ticks_.compare_exchange_weak(left, std::max(left - ticks, 0))) {
+  }
+  if (left > 0) {
+    transactions_->RetryCommits();
+  }
+  if (left > 0 && left <= ticks) {
+    options_.registry->NoteQuiet(options_.id, quiet_ticks_);
+  }
+}
+
+void Partition::BeginQuiet(int ticks) {
+  quiet_ticks_ = ticks;
+  options_.registry->NoteQuiet(options_.id, quiet_ticks_);
 }
 
 void Partition::EndQuiet() {
   if (quiet_ticks_ > 0 && quiet_ticks_.exchange(0) > 0) {
     disturbed_ = true;
+    options_.registry->NoteQuiet(options_.id, quiet_ticks_);
   }
 }
 
@@ -76,7 +89,7 @@ bool Partition::TryToQuiesce() {
   request.set_leader(replica_.value);
   request.set_term(status.term.value);
   request.set_last(status.last.value);
-  quiet_ticks_ = kQuietTicksOfLeader;
+  BeginQuiet(kQuietTicksOfLeader);
   for (const NodeId node : NodesBut(NodeOf(replica_), status.voters, status.learners)) {
     options_.links->Call(
         node, peer::Channel::kControl, std::string(internal::kQuiesce), request.SerializeAsString(),
@@ -97,7 +110,7 @@ void Partition::Quiesce(ReplicaId leader, Term term, Lsn last, Callback<Status> 
     const bool idle =
         status.leader == leader && status.term == term && status.last == last && raft_->IsIdle();
     if (idle) {
-      quiet_ticks_ = kQuietTicksOfMember;
+      BeginQuiet(kQuietTicksOfMember);
     }
     if (!options_.links->IsAlive(NodeOf(leader))) {  // NoteUnreachable() may have come first.
       EndQuiet();

@@ -4,6 +4,7 @@
 // Safe from any thread.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <vector>
@@ -19,12 +20,14 @@ class PartitionRegistry {
  public:
   void Add(PartitionId id, std::weak_ptr<Partition> partition) {
     const MutexLock lock(mutex_);
+    ticking_.insert_or_assign(id, partition);
     partitions_.insert_or_assign(id, std::move(partition));
   }
   // `leader` led its group last, as far as this node knows.
   void Remove(PartitionId id, ReplicaId leader) {
     const MutexLock lock(mutex_);
     partitions_.erase(id);
+    ticking_.erase(id);
     last_leaders_.insert_or_assign(id, leader);
   }
   // 0: unknown.
@@ -41,9 +44,32 @@ class PartitionRegistry {
     return found == partitions_.end() ? nullptr : found->second.lock();
   }
   std::vector<std::shared_ptr<Partition>> List() const {
-    std::vector<std::shared_ptr<Partition>> running;
     const MutexLock lock(mutex_);
-    for (const auto& [id, partition] : partitions_) {
+    return Lock(partitions_);
+  }
+
+  // Without the quiet ones, so that thousands of those cost nothing ten times a second.
+  std::vector<std::shared_ptr<Partition>> ListTicking() const {
+    const MutexLock lock(mutex_);
+    return Lock(ticking_);
+  }
+  // After `quiet_ticks` of the partition has become 0, or more than that.
+  void NoteQuiet(PartitionId id, const std::atomic<int>& quiet_ticks) {
+    const MutexLock lock(mutex_);
+    if (quiet_ticks > 0) {
+      ticking_.erase(id);
+    } else if (const auto found = partitions_.find(id); found != partitions_.end()) {
+      ticking_.insert(*found);
+    }
+  }
+
+ private:
+  using Partitions = std::map<PartitionId, std::weak_ptr<Partition>>;
+
+  static std::vector<std::shared_ptr<Partition>> Lock(const Partitions& partitions) {
+    std::vector<std::shared_ptr<Partition>> running;
+    running.reserve(partitions.size());
+    for (const auto& [id, partition] : partitions) {
       if (std::shared_ptr<Partition> found = partition.lock()) {
         running.push_back(std::move(found));
       }
@@ -51,11 +77,11 @@ class PartitionRegistry {
     return running;
   }
 
- private:
   mutable Mutex mutex_;  // Guards what follows.
   std::map<PartitionId, ReplicaId> last_leaders_
       QUORATE_GUARDED_BY(mutex_);  // Of partitions that ran.
-  std::map<PartitionId, std::weak_ptr<Partition>> partitions_ QUORATE_GUARDED_BY(mutex_);
+  Partitions partitions_ QUORATE_GUARDED_BY(mutex_);
+  Partitions ticking_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

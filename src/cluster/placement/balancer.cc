@@ -15,6 +15,7 @@ namespace {
 constexpr std::chrono::seconds kTimeout(10);
 // Asking every node about every group costs something, so a balanced cluster is asked seldom.
 constexpr std::chrono::seconds kRest(60);
+constexpr int kLeaderAttempts = 8;  // In one round. Each plan looks at all groups.
 
 }  // namespace
 
@@ -88,7 +89,11 @@ void Balancer::OrderAt(NodeId node, const ReplicaMove& move) {
 // If one leader is busy, another group may do as well.
 bool Balancer::MoveLeader(Groups groups) {
   bool wanted = false;
-  while (const std::optional<LeaderMove> move = PlanLeaderMove(groups, nodes_)) {
+  for (int attempt = 0; attempt < kLeaderAttempts; ++attempt) {
+    const std::optional<LeaderMove> move = PlanLeaderMove(groups, nodes_);
+    if (!move) {
+      break;
+    }
     wanted = true;
     if (AskLeader(*move)) {
       deps_.env.logger.Info("leadership moves", {{"partition", move->partition.value},

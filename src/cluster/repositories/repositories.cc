@@ -198,7 +198,7 @@ void Repositories::StartClosing(const std::string& name, Slot& slot, std::functi
   slot.doing = Doing::kClosing;
   const std::shared_ptr<Partition> partition = slot.open->partition_handle();
   slot.open.reset();
-  UpdateGauge();
+  slot.counted.reset();
   const bool led = partition->transactions().status().leading || !partition->has_others();
   partition->Stop([this, name, partition, led, then = std::move(then)] {
     const auto status = partition->transactions().status();
@@ -364,6 +364,8 @@ void Repositories::Settle(const std::string& name, Result<Handle> outcome, bool 
   if (outcome) {
     slot.doing = Doing::kServing;
     slot.open = *outcome;
+    open_gauge_.Add(1);
+    slot.counted.reset(&open_gauge_);
     slot.marking_ready = marking_ready;
     slot.last_used = env_.clock.Monotonic();
     Release(slot, outcome);
@@ -375,7 +377,6 @@ void Repositories::Settle(const std::string& name, Result<Handle> outcome, bool 
     Release(slot, outcome);
     slots_.erase(found);
   }
-  UpdateGauge();
 }
 
 // Closing or deleting is through.
@@ -386,7 +387,6 @@ void Repositories::Forget(const std::string& name) {
   Release(found->second, NoSuch(name));
   slots_.erase(found);
   GiveRoom();
-  UpdateGauge();
 }
 
 // Everything is posted before Stop() can see that the slot is not busy any more.
@@ -408,11 +408,6 @@ void Repositories::PostRetry(Callback<> retry) {
     --retries_posted_;
     idle_.NotifyAll();
   });
-}
-
-void Repositories::UpdateGauge() {
-  open_gauge_.Set(static_cast<double>(
-      std::ranges::count_if(slots_, [](const auto& item) { return item.second.open != nullptr; })));
 }
 
 void Repositories::Answer(FindDone done, Result<Handle> result) {

@@ -159,10 +159,14 @@ class Repositories {
   using Handle = std::shared_ptr<OpenRepository>;
 
   enum class Doing { kOpening, kCreating, kServing, kFenced, kClosing, kDeleting, kRemoving };
+  struct CountDown {
+    void operator()(env::Gauge* gauge) const { gauge->Add(-1); }
+  };
   struct Slot {
     Doing doing;
-    Handle open{};                          // While serving.
-    std::optional<Error> fenced{};          // Why.
+    Handle open{};                                     // While serving.
+    std::unique_ptr<env::Gauge, CountDown> counted{};  // As long as `open`.
+    std::optional<Error> fenced{};                     // Why.
     bool marking_ready = false;             // Serving, and its record is about to say so.
     std::chrono::nanoseconds last_used{0};  // While serving.
     bool has_clients = true;                // False while only other members have asked for it.
@@ -199,7 +203,7 @@ class Repositories {
   void StartClosing(const std::string& name, Slot& slot, std::function<void()> then = {})
       QUORATE_REQUIRES(mutex_);
   void Release(Slot& slot, const Result<Handle>& outcome) QUORATE_REQUIRES(mutex_);
-  void UpdateGauge() QUORATE_REQUIRES(mutex_);
+
   bool IsSettled() const QUORATE_REQUIRES(mutex_);
   void WaitUntilSettled() QUORATE_REQUIRES(mutex_);
 
@@ -256,6 +260,7 @@ class Repositories {
   Condition idle_;
   Slots slots_ QUORATE_GUARDED_BY(mutex_);
   std::deque<RoomWaiter> room_waiters_ QUORATE_GUARDED_BY(mutex_);
+  std::chrono::nanoseconds next_search_ QUORATE_GUARDED_BY(mutex_){0};  // Of MakeRoom().
   // The closings of partitions that this node led are numbered. Each partition keeps the number of its last one.
   std::uint64_t closings_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::map<PartitionId, std::uint64_t> last_closing_ QUORATE_GUARDED_BY(mutex_);

@@ -499,7 +499,6 @@ void Repositories::Deleted(const std::string& name, Callback<Status> done, Statu
   }
   Release(slot, NoSuch(name));
   slots_.erase(found);
-  UpdateGauge();
 }
 
 Status Repositories::Recover() {

@@ -14,6 +14,8 @@ namespace {
 constexpr std::size_t kSurplusFactor = 4;  // Of `open_max`, up to kSurplusMax.
 constexpr std::size_t kSurplusMax = 4096;
 constexpr std::chrono::seconds kRoomPatience(10);
+// In a cluster, the search for a repository that can be closed at once finds none.
+constexpr std::chrono::milliseconds kSearchPause(100);
 
 }  // namespace
 
@@ -21,6 +23,13 @@ constexpr std::chrono::seconds kRoomPatience(10);
 Repositories::Room Repositories::MakeRoom() {
   if (slots_.size() < options_.open_max) {
     return Room::kThere;
+  }
+  const std::size_t surplus = std::min(kSurplusFactor * options_.open_max, kSurplusMax);
+  const Room beyond_limit =
+      slots_.size() < options_.open_max + surplus ? Room::kThere : Room::kSoon;
+  const std::chrono::nanoseconds now = env_.clock.Monotonic();
+  if (now < next_search_) {
+    return beyond_limit;
   }
   auto oldest = slots_.end();
   std::size_t in_use = 0;
@@ -34,11 +43,10 @@ Repositories::Room Repositories::MakeRoom() {
     }
   }
   if (oldest == slots_.end()) {
-    if (in_use >= options_.open_max) {
-      return Room::kNone;
+    if (2 * in_use < options_.open_max) {
+      next_search_ = now + kSearchPause;
     }
-    const std::size_t surplus = std::min(kSurplusFactor * options_.open_max, kSurplusMax);
-    return slots_.size() < options_.open_max + surplus ? Room::kThere : Room::kSoon;
+    return in_use < options_.open_max ? beyond_limit : Room::kNone;
   }
   StartClosing(oldest->first, oldest->second);
   return Room::kThere;

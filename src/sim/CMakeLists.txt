@@ -29,8 +29,10 @@ set_tests_properties(sim.seeds PROPERTIES LABELS sim PROCESSORS 2 TIMEOUT 1200)
 # Whole clusters, on real files. synced_files.cc and turns_libc.cc replace functions of the whole program.
 if(QUORATE_SANITIZE)
   set(threads free_threads.cc)
+  set(stories 12)  # Their time is real.
 else()
   set(threads turns_libc.cc)
+  set(stories 300)
 endif()
 add_executable(story_seeds story_main.cc baton.cc cluster_story.cc register_check.cc seed_runner.cc story_bugs.cc story_checks.cc story_client.cc story_disk.cc
                            story_events.cc story_log.cc story_losses.cc story_machines.cc story_members.cc story_node.cc story_overlaps.cc story_place.cc
@@ -43,13 +45,13 @@ if(QUORATE_CHECK_ONLY)  # tools/lint reads the file for sanitizers, too.
   add_library(story_free_threads OBJECT free_threads.cc)
   target_link_libraries(story_free_threads PRIVATE quorate::cluster)
 endif()
-add_test(NAME story.quick COMMAND story_seeds --seeds 1..24 --jobs 2)
+add_test(NAME story.quick COMMAND story_seeds --seeds 1..${stories} --jobs 2)
 set_tests_properties(story.quick PROPERTIES LABELS sim PROCESSORS 2 TIMEOUT 1800)
 if(NOT QUORATE_SANITIZE)
-  add_test(NAME story.twice COMMAND story_seeds --seeds 1..3 --twice)
+  add_test(NAME story.twice COMMAND story_seeds --seeds 16..25 --twice)
   set_tests_properties(story.twice PROPERTIES LABELS sim TIMEOUT 1200)
 endif()
-add_test(NAME story.seeds COMMAND story_seeds --seeds 25..2000 --jobs 2)
+add_test(NAME story.seeds COMMAND story_seeds --seeds 301..5000 --jobs 2)
 set_tests_properties(story.seeds PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 28800)
 add_test(NAME story.bugs COMMAND story_seeds --bugs --jobs 2)
 set_tests_properties(story.bugs PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)

@@ -1,5 +1,5 @@
-// What a story expects of its cluster in the end. Each function returns what is amiss, or nothing; the story asks again
-// for a while before it fails. All nodes run.
+// What a story expects of its cluster. Each function returns what is amiss, or nothing; the story asks again
+// for a while before it fails. All nodes run, unless a function says otherwise.
 #pragma once
 
 #include <string>

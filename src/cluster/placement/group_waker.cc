@@ -43,8 +43,8 @@ void GroupWaker::Poll() {
             ? 1
             : 0;
   }
-  // A group of one is closed whatever it lacks. While a node is silent, waking it would not help.
-  if (!deps_.roles.Sort(NodeRoles::Silent::kLeftOut).silent) {
+  // A group of one is closed whatever it lacks. While a node is silent or full, waking it may not help.
+  if (!deps_.roles.Sort(NodeRoles::Silent::kLeftOut).others) {
     while (room > 0 && !closed_.empty()) {
       WakeIfUnfit(closed_.extract(closed_.begin()).value(), room);
     }

@@ -58,13 +58,21 @@ TEST_F(ClusterTest, ARepositoryThatWasClosedAloneGetsItsCopyWhenTheOtherNodeRetu
   EXPECT_TRUE(Eventually([&] { return VotersOf(*nodes_[1], "a") == 1; }));
 }
 
-TEST_F(ClusterTest, CreationsWaitUntilOtherGroupsSleep) {
+TEST_F(ClusterTest, RequestsWaitUntilOtherGroupsSleep) {
   configure_ = [](NodeOptions& options) { options.open_partitions_max = 4; };
   Replicate("first");
 
   for (int i = 0; i < 25; ++i) {
     const World::Found created = nodes_[0]->Create("r" + std::to_string(i));
     ASSERT_TRUE(created) << i << ": " << created.error().ToString();
+  }
+
+  std::vector<std::future<World::Found>> readers;  // Only the first of them needs room.
+  for (int i = 0; i < 20; ++i) {
+    readers.push_back(std::async(std::launch::async, [this] { return nodes_[0]->Find("first"); }));
+  }
+  for (std::future<World::Found>& reader : readers) {
+    EXPECT_TRUE(reader.get());
   }
 }
 

@@ -17,6 +17,10 @@ constexpr std::chrono::seconds kRoomPatience(10);
 // In a cluster, the search for a repository that can be closed at once finds none.
 constexpr std::chrono::milliseconds kSearchPause(100);
 
+std::size_t SlotsMax(std::size_t open_max) {
+  return open_max + std::min(kSurplusFactor * open_max, kSurplusMax);
+}
+
 }  // namespace
 
 // Only a whole group can sleep (Hibernation), which takes a moment. Until then its replica is open beyond the limit.
@@ -24,9 +28,9 @@ Repositories::Room Repositories::MakeRoom() {
   if (slots_.size() < options_.open_max) {
     return Room::kThere;
   }
-  const std::size_t surplus = std::min(kSurplusFactor * options_.open_max, kSurplusMax);
+
   const Room beyond_limit =
-      slots_.size() < options_.open_max + surplus ? Room::kThere : Room::kSoon;
+      slots_.size() < SlotsMax(options_.open_max) ? Room::kThere : Room::kSoon;
   const std::chrono::nanoseconds now = env_.clock.Monotonic();
   if (now < next_search_) {
     return beyond_limit;
@@ -62,13 +66,17 @@ void Repositories::WaitForRoom(Room room, Callback<FindDone> retry, FindDone don
       {.since = env_.clock.Monotonic(), .retry = std::move(retry), .done = std::move(done)});
 }
 
+// One after the other, because a waiter takes no room if its repository is open by now.
 void Repositories::GiveRoom() {
-  if (!room_waiters_.empty()) {
-    PostRetry([waiter = std::move(room_waiters_.front())]() mutable {
-      std::move(waiter.retry)(std::move(waiter.done));
-    });
-    room_waiters_.pop_front();
+  if (room_waiters_.empty() || slots_.size() >= SlotsMax(options_.open_max)) {
+    return;
   }
+  PostRetry([this, waiter = std::move(room_waiters_.front())]() mutable {
+    std::move(waiter.retry)(std::move(waiter.done));
+    const MutexLock lock(mutex_);
+    GiveRoom();
+  });
+  room_waiters_.pop_front();
 }
 
 void Repositories::RefuseRoomWaiters(std::chrono::nanoseconds since, const Error& why) {
@@ -88,7 +96,11 @@ void Repositories::CloseIdle(std::chrono::nanoseconds before) {
   if (stopping_) {
     return;
   }
-  RefuseRoomWaiters(env_.clock.Monotonic() - kRoomPatience, NoRoom());
+  if (slots_.size() < SlotsMax(options_.open_max)) {
+    GiveRoom();  // Not only closing frees slots.
+  } else {
+    RefuseRoomWaiters(env_.clock.Monotonic() - kRoomPatience, NoRoom());
+  }
   for (auto& [name, slot] : slots_) {
     // Only the table copies a handle that nobody else holds, and it does so under the mutex.
     const bool unused = !IsBusy(slot) && slot.open != nullptr && slot.open.use_count() == 1;

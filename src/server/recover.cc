@@ -102,6 +102,13 @@ std::string NameOf(const RecoveryPlan::Group& group) {
              : group.repository;
 }
 
+std::string_view DescribeLoss(const RecoveryPlan::Group& group) {
+  if (group.complete) {
+    return "none";
+  }
+  return group.last.lsn <= kBootstrapPosition.lsn ? "all its content" : "perhaps the last ones";
+}
+
 void Print(const RecoveryPlan& plan) {
   std::vector<NodeId> survivors;
   for (const ListedNode& survivor : plan.survivors) {
@@ -121,7 +128,7 @@ void Print(const RecoveryPlan& plan) {
     uncertain += group.complete ? 0 : 1;
     untouched += group.untouched ? 1 : 0;
     cli::Print("{:>6}  {:>10}  {:<22} {}\n", group.from.value, group.last.lsn.value,
-               group.complete ? "none" : "perhaps the last ones", name);
+               DescribeLoss(group), name);
   }
   cli::Print("\nSurvivors: node {}. Given up for good: node {}.\n", List(survivors),
              List(plan.given_up));

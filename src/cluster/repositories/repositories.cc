@@ -297,8 +297,10 @@ void Repositories::StartOpening(std::string name, const CatalogRecord& record, W
       Settle(name, std::make_shared<OpenRepository>(name, partition));
       return;
     }
-    if (inside &&
-        HasWholeLog(record.partition)) {  // A recovery has kept a replica that missed the creation.
+    if (inside && HasWholeLog(record.partition)) {
+      env_.logger.Warn(
+          "the replica that a recovery has kept had nothing: the repository begins empty",
+          {{"repository", name}});
       CreateInside(std::move(name), record, partition, Creation::kResumed);
       return;
     }

@@ -20,6 +20,9 @@ constexpr std::chrono::seconds kCurrentTimeout(2);
 Result<NodeRecord> NodeCommands::FindNode(NodeId node) const {
   static_cast<void>(internal::WaitUntilCurrent(deps_.meta, kCurrentTimeout));
   const NodeTable::Nodes nodes = deps_.nodes.List();
+  if (nodes.empty() && node == deps_.roles.self()) {
+    return NodeRecord();  // A node that has always been alone lists nobody.
+  }
   const auto found = nodes.find(node);
   if (found == nodes.end() || found->second.state == NodeRecord::State::kRemoved) {
     return Error(Code::kNotFound, fmt::format("there is no node {}", node.value));
@@ -28,9 +31,7 @@ Result<NodeRecord> NodeCommands::FindNode(NodeId node) const {
 }
 
 Status NodeCommands::RemoveNode(NodeId node) {
-  if (node != deps_.roles.self() || !deps_.nodes.List().empty()) {  // A single node lists nobody.
-    QUORATE_TRY(FindNode(node));
-  }
+  QUORATE_TRY(FindNode(node));
   if (deps_.roles.CountFree(node) == 0) {
     return Error(Code::kInvalidArgument, "no other node would be left");
   }

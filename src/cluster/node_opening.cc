@@ -415,7 +415,8 @@ Status Node::Impl::DropStrays() {
     known.insert(record.partition);
   }
   for (const PartitionId id : stray) {
-    if (known.contains(id)) {
+    // A replica whose log is destroyed while it runs never stops.
+    if (known.contains(id) || repositories_->IsBeingDropped(id)) {
       continue;
     }
     if (id >= catalog_->next_partition()) {

@@ -16,6 +16,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <unordered_map>
@@ -107,6 +108,8 @@ class Repositories {
   // replica of it.
   void Drop(const std::string& name, PartitionId partition,
             std::optional<ReplicaId> only = std::nullopt);
+  // Drop() has not ended, so the replica may still run.
+  bool IsBeingDropped(PartitionId partition) const;
   // This node leads a group whose creation was cut off: finishes it.
   void Finish(const std::string& name);
   // Now and then. Marks names as "deleting" whose group has deleted its repository for a node that then failed. Blocks on the store.
@@ -259,6 +262,7 @@ class Repositories {
   mutable Mutex mutex_;  // Guards the members below. Locked before the directory's.
   Condition idle_;
   Slots slots_ QUORATE_GUARDED_BY(mutex_);
+  std::set<PartitionId> dropping_ QUORATE_GUARDED_BY(mutex_);
   std::deque<RoomWaiter> room_waiters_ QUORATE_GUARDED_BY(mutex_);
   std::chrono::nanoseconds next_search_ QUORATE_GUARDED_BY(mutex_){0};  // Of MakeRoom().
   // The closings of partitions that this node led are numbered. Each partition keeps the number of its last one.

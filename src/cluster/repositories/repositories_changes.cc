@@ -414,7 +414,7 @@ void Repositories::Drop(const std::string& name, PartitionId partition,
   if (stopping_) {
     return;  // The next start does it.
   }
-  const auto destroy = [this, partition, only] {
+  const auto destroy_data = [this, partition, only] {
     const PartitionId number = records_.StoredAs(partition);
     const Result<log::Member> stored = stores_->logs->FindMember(number);
     if (only && (!stored || stored->identity.replica != *only)) {
@@ -424,6 +424,12 @@ void Repositories::Drop(const std::string& name, PartitionId partition,
       env_.logger.Warn("data of a deleted repository left behind",
                        {{"partition", partition.value}, {"reason", destroyed.error().ToString()}});
     }
+  };
+  dropping_.insert(partition);
+  const auto destroy = [this, partition, destroy_data] {
+    destroy_data();
+    const MutexLock again(mutex_);
+    dropping_.erase(partition);
   };
   const auto found = slots_.find(name);
   if (found == slots_.end()) {
@@ -441,6 +447,11 @@ void Repositories::Drop(const std::string& name, PartitionId partition,
   } else {
     StartClosing(name, found->second, destroy);
   }
+}
+
+bool Repositories::IsBeingDropped(PartitionId partition) const {
+  const MutexLock lock(mutex_);
+  return dropping_.contains(partition);
 }
 
 // The slot may serve already, because this node opened its replica before the repository was in it.

@@ -85,6 +85,9 @@ void NodeLogger::Log(env::Severity severity, std::string_view event,
       line.find("objects are missing or damaged") == std::string::npos) {
     log_.NoteSurprise(node_ + ": " + line);
   }
+  if (event == "directory copied") {
+    log_.SetChanging(node_, kMetaPartition.value, false);
+  }
   if (event == "configuration changed" || event == "partition copied") {
     // The first field has the number of the replica's data.
     const PartitionId number{std::strtoull(fields.begin()->value.c_str(), nullptr, 10)};

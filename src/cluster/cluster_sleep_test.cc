@@ -67,9 +67,9 @@ TEST_F(ClusterTest, RequestsWaitUntilOtherGroupsSleep) {
     ASSERT_TRUE(created) << i << ": " << created.error().ToString();
   }
 
-  std::vector<std::future<World::Found>> readers;  // Only the first of them needs room.
-  for (int i = 0; i < 20; ++i) {
-    readers.push_back(std::async(std::launch::async, [this] { return nodes_[0]->Find("first"); }));
+  std::vector<std::future<World::Found>> readers(20);  // Only the first of them needs room.
+  for (std::future<World::Found>& reader : readers) {
+    reader = std::async(std::launch::async, [this] { return nodes_[0]->Find("first"); });
   }
   for (std::future<World::Found>& reader : readers) {
     EXPECT_TRUE(reader.get());

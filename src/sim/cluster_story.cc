@@ -116,7 +116,7 @@ void Story::Begin() {
       StoryClient client(place_, prng.Next());
       while (!stop.stop_requested()) {
         client.Act();
-        place_.Rest(milliseconds(prng.Below(rest_.count())));
+        place_.Rest(milliseconds(prng.Below(static_cast<std::uint64_t>(rest_.count()))));
       }
     });
   }

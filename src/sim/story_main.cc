@@ -169,6 +169,7 @@ int HuntAll(Arguments arguments) {
 
 int main(int argc, char** argv) {
   if (::access("/dev/shm", W_OK) == 0) {  // Files in memory are cheaper, unless TMPDIR is set.
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): there is one thread.
     ::setenv("TMPDIR", "/dev/shm", /*replace=*/0);
   }
   quorate::git::StartLibgit2();  // Once for all stories.

@@ -44,9 +44,11 @@ void Turns::Begin(std::uint64_t seed) {
   QUORATE_CHECK(turns == nullptr);
   auto* const begun = new Turns(seed);  // Never destroyed: threads may outlive main().
   // One heap that never shrinks, because fresh pages are dear.
+  // NOLINTBEGIN(concurrency-mt-unsafe): there is one thread.
   ::mallopt(M_ARENA_MAX, 1);
   ::mallopt(M_MMAP_THRESHOLD, 32 << 20);
   ::mallopt(M_TRIM_THRESHOLD, 1 << 30);
+  // NOLINTEND(concurrency-mt-unsafe)
   self = begun->Add();
   self->baton.Hold();
   std::erase(begun->ready_, self);

@@ -227,6 +227,7 @@ void MemoryStore::SetSyncHook(std::function<void()> hook) {
   sync_hook_ = std::move(hook);
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): like Put().
 void MemoryStore::Damage(Family family, std::string_view key, std::string value) {
   const std::lock_guard lock(mutex_);
   for (Image& image : images_) {

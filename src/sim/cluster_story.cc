@@ -224,8 +224,8 @@ void Story::Calm() {
   Mend();
   errands_.clear();
   EndDrains();
-  FinishLeaving();
   RemoveLost();
+  FinishLeaving();
   Eventually([this] {
     return rotten_ != nullptr && cluster::HasRottenPack(rotten_->data())
                ? rotten_->name() + " has a rotten pack"

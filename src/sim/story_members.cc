@@ -75,7 +75,7 @@ void Story::FinishLeaving() {
 }
 
 void Story::RemoveLost() {
-  const StoryNode& through = AnyNode();
+  const StoryNode& through = leaving_ == nullptr ? AnyNode() : AnyOther(*leaving_);
   Eventually([&]() -> std::string {
     const std::shared_ptr<NodeLife> life = through.life();
     auto [done, answer] = cluster::World::Promise<Result<txn::Snapshot>>();

@@ -48,6 +48,15 @@ NodesForReplicas NodeRoles::Sort(Silent silent_ones) const {
       nodes.silent = nodes.silent || !alive;
     }
   }
+  // Only a removal makes the cluster smaller. A node that leaves must not leave one voter while a third is just away.
+  if (!nodes.leaving.empty() && nodes.usable.size() + nodes.drained.size() < kVoters) {
+    const auto is_member = [known = deps_.nodes.List()](NodeId node) {
+      return known.at(node).state != NodeRecord::State::kRemoved;
+    };
+    if (std::erase_if(nodes.gone, is_member) > 0) {
+      nodes.others = nodes.silent = true;
+    }
+  }
   const std::vector<NodeId> voters = NodesOf(deps_.meta.members().voters);
   if (voters.size() == 1 && std::ranges::count(ListMayLead(), voters.front()) > 0) {
     nodes.sole_voter = voters.front();

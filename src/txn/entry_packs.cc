@@ -100,4 +100,14 @@ std::uint64_t HistoryHashOfEntry(std::string_view data) {
   return hash;
 }
 
+std::optional<std::uint64_t> HistoryHashBeforeEntry(std::string_view data) {
+  std::optional<std::uint64_t> hash;
+  ForEachMessage(data, proto::LogEntry::kLinkFieldNumber, [&hash](std::string_view link) {
+    if (link.size() == 8 + 8) {
+      hash = ReadBigEndian64(link);
+    }
+  });
+  return hash;
+}
+
 }  // namespace quorate::txn

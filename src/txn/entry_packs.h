@@ -27,5 +27,7 @@ std::optional<EntryOrigin> OriginOfEntry(std::string_view data);
 
 // The hash of the history after this entry. 0: it is not linked.
 std::uint64_t HistoryHashOfEntry(std::string_view data);
+// The hash that it expects before it. Nothing: it is not linked.
+std::optional<std::uint64_t> HistoryHashBeforeEntry(std::string_view data);
 
 }  // namespace quorate::txn

@@ -242,13 +242,16 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
   if (name) {
     deps_.repositories.Replace(
         partition,
-        [&] {
+        [&]() -> Status {
+          const std::uint64_t hash = QUORATE_TRY(
+              QUORATE_TRY(txn::Snapshot::Take(number, *deps_.stores->store)).HistoryHash());
           return Replace(
               {.partition = partition,
                .number = number,
                .replica = replica,
                .state = *copied,
                .old = old,
+               .history_hash = hash,
                .carry_packs = std::bind_front(&ReplicaProvisioner::CarryPacks, this,
                                               deps_.records.StoredAs(partition), number)});
         },

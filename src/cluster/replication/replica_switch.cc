@@ -9,6 +9,17 @@
 namespace quorate::cluster {
 namespace {
 
+// Two histories may use one term. Entries of the old one would fence every replica that gets them from here.
+Result<bool> ContinuesCopy(const ReplicaSwitch& change, PartitionId before, Lsn last,
+                           const log::LogStore& logs) {
+  std::optional<std::uint64_t> expected;
+  QUORATE_TRY(logs.ForEachSize(before, change.state.position.lsn.Next(), last.Next(),
+                               [&expected](std::size_t, std::string_view data) {
+                                 expected = expected ? expected : txn::HistoryHashBeforeEntry(data);
+                               }));
+  return expected.value_or(change.history_hash) == change.history_hash;
+}
+
 // Returns the last entry that the new replica takes over from the old one. If the old log agrees with the checkpoint and
 // goes on after it, the group may count on those entries.
 Result<Lsn> FindLastKept(const ReplicaSwitch& change, PartitionId before,
@@ -22,7 +33,9 @@ Result<Lsn> FindLastKept(const ReplicaSwitch& change, PartitionId before,
     return copied.lsn;
   }
   if (QUORATE_TRY(logs.TermAt(before, copied.lsn)) == copied.term) {
-    return old.last;
+    const bool fits = change.old != OldReplica::kDamaged || old.last == copied.lsn ||
+                      QUORATE_TRY(ContinuesCopy(change, before, old.last, logs));
+    return fits ? old.last : copied.lsn;
   }
   // Its entries from there on were never committed. Otherwise the two histories differ, and the old one is set aside.
   return old.hard_state.commit < copied.lsn || change.old == OldReplica::kDamaged

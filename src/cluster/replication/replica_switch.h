@@ -30,6 +30,7 @@ struct ReplicaSwitch {
   ReplicaId replica;
   CopiedState state{};
   OldReplica old = OldReplica::kSound;
+  std::uint64_t history_hash = 0;  // Of the copy. Only needed with kDamaged.
   // Gives the copy the packs beside the log that its kept entries name.
   std::function<Status(const std::vector<git::NamedPack>&)> carry_packs{};
 };

@@ -339,8 +339,9 @@ void Catalog::ReserveIds(int attempts) {
 void Catalog::Reserved(const Status& committed, PartitionId first, int attempts) {
   // Another node was faster; its block shows in the next snapshot, perhaps not in the first one.
   if (!committed && committed.error().code() == Code::kConflict && attempts < kAttemptsMax) {
-    meta_->ReadSnapshot([this, attempts](const Result<txn::Snapshot>&) {
-      strand_.Post([this, attempts] { ReserveIds(attempts + 1); });
+    meta_->ReadSnapshot([this, attempts](const Result<txn::Snapshot>& current) {
+      // After a read that has waited in vain, one attempt is enough.
+      strand_.Post([this, next = current ? attempts + 1 : kAttemptsMax] { ReserveIds(next); });
     });
     return;
   }
@@ -413,10 +414,12 @@ void Catalog::Update(std::string name, PartitionId partition, Wanted wanted, int
             std::move(done)(std::move(changed));
             return;
           }
-          meta_->ReadSnapshot([this, name = std::move(name), partition, wanted, attempt,
-                               done = std::move(done)](const Result<txn::Snapshot>&) mutable {
-            Update(std::move(name), partition, wanted, attempt + 1, std::move(done));
-          });
+          meta_->ReadSnapshot(
+              [this, name = std::move(name), partition, wanted, attempt,
+               done = std::move(done)](const Result<txn::Snapshot>& current) mutable {
+                Update(std::move(name), partition, wanted, current ? attempt + 1 : kAttemptsMax,
+                       std::move(done));
+              });
         });
   });
 }

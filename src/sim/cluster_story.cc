@@ -23,7 +23,7 @@ constexpr int kRoused = 5;  // Requests.
 constexpr std::uint64_t kBusyOneIn = 25;
 // For a cluster that comes to rest within seconds, unless a copy waits a minute for its source.
 constexpr std::chrono::seconds kPatience(90);
-constexpr std::chrono::seconds kRestart(3);    // Sleeping groups are woken one after the other.
+constexpr std::chrono::seconds kRestart(2);
 constexpr std::chrono::seconds kEventMax(60);  // On average.
 constexpr std::chrono::seconds kReplaceAfter(5);
 constexpr std::chrono::seconds kScrubInterval(10);

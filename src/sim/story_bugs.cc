@@ -30,7 +30,7 @@ constexpr auto kBugs = std::to_array<StoryBug>({
          node.transactions.testing.forget_transaction_ids = true;
        };
      }},
-    {"prune-beside-pushes", "objects are removed although a push has come to need them", 150,
+    {"prune-beside-pushes", "objects are removed although a push has come to need them", 60,
      [](StoryOptions& options) {
        options.busy = true;
        options.often = "prune";

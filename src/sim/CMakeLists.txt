@@ -29,7 +29,7 @@ set_tests_properties(sim.seeds PROPERTIES LABELS sim PROCESSORS 2 TIMEOUT 1200)
 # Whole clusters, on real files. synced_files.cc and turns_libc.cc replace functions of the whole program.
 if(QUORATE_SANITIZE)
   set(threads free_threads.cc)
-  set(stories 12)  # Their time is real.
+  set(stories 24)  # Their time is real.
 else()
   set(threads turns_libc.cc)
   set(stories 300)

@@ -249,6 +249,21 @@ TEST(TcpLinksTest, ARiseOfTheVersionEndsNoCall) {
   EXPECT_EQ(answer.get(), "late");
 }
 
+TEST(TcpLinksTest, AnAddressForClientsEndsNoCall) {
+  Host a(kA);
+  Host b(kB);
+  Connect(a, b);
+  std::future<std::string> answer = a.StartCall(kB, Channel::kCalls, "hang");
+  b.Await("hang from 1");
+
+  Identity serving = a.identity();
+  serving.http_address = "127.0.0.1:7080";
+  a.links().SetIdentity(serving);
+  b.AnswerHanging("late");
+
+  EXPECT_EQ(answer.get(), "late");
+}
+
 TEST(TcpLinksTest, MessagesOfAChannelKeepTheirOrder) {
   Host a(kA);
   Host b(kB);

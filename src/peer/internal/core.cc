@@ -12,10 +12,11 @@ constexpr std::chrono::minutes kLogAgain{10};
 
 // A higher minimum version is no reason to drop connections and the calls on them: the cluster version rises only when
 // all nodes understand it. A node that does not understand it leaves by itself.
+// Nor is the address for clients: a node learns it at the moment when it begins to serve them.
 auto Parts(const Identity& identity) {
   const bool outdated = identity.versions.min > identity.versions.max;
   return std::tuple(identity.cluster, identity.node, identity.incarnation, identity.peer_address,
-                    identity.http_address, identity.versions.max, outdated);
+                    identity.versions.max, outdated);
 }
 
 }  // namespace

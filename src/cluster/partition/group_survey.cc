@@ -12,7 +12,6 @@
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
-#include "consensus/conf_state.h"
 
 namespace quorate::cluster {
 namespace {
@@ -34,17 +33,29 @@ std::string ListOf(std::vector<NodeId> nodes) {
   return text.empty() ? "none" : text;
 }
 
-SurveyedGroup ReportOpen(const Partition& partition) {
-  const txn::TransactionManager::Members members = partition.transactions().members();
+SurveyedGroup ReportOpen(Partition& partition) {
   const auto status = partition.transactions().status();
+  const txn::TransactionManager::Members members = partition.transactions().members();
+  const consensus::ConfState conf = partition.DescribeGroup().members;
+  const bool runs = !conf.voters.empty();
   return {.partition = partition.id(),
-          .voters = NodesOf(members.voters),
-          .learners = NodesOf(members.learners),
+          .voters = runs ? DecidingNodes(conf) : NodesOf(members.voters),
+          .learners = NodesOf(runs ? conf.learners : members.learners),
           .leader = status.leading ? NodeOf(partition.replica()) : NodeId(),
           .known_at = status.applied};
 }
 
 }  // namespace
+
+std::vector<NodeId> DecidingNodes(const consensus::ConfState& members) {
+  std::vector<NodeId> nodes = NodesOf(members.voters);
+  for (const NodeId node : NodesOf(members.voters_outgoing)) {
+    if (!Has(nodes, node)) {
+      nodes.push_back(node);
+    }
+  }
+  return nodes;
+}
 
 void MergeReports(std::vector<SurveyedGroup> reports, Groups& groups) {
   for (SurveyedGroup& report : reports) {
@@ -86,7 +97,7 @@ std::vector<SurveyedGroup> GroupSurvey::ListHere() const {
                                 : Result<consensus::ConfState>(stored.error());
     if (members) {
       reports.push_back({.partition = id,
-                         .voters = NodesOf(members->voters),
+                         .voters = DecidingNodes(*members),
                          .learners = NodesOf(members->learners),
                          .known_at = stored->conf_state_lsn});
     }

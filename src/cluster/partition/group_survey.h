@@ -19,6 +19,7 @@
 #include "cluster/meta/descriptors.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/rpc/rpc_server.h"
+#include "consensus/conf_state.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {
@@ -40,6 +41,9 @@ struct SurveyedGroup {
 };
 
 using Groups = std::map<PartitionId, SurveyedGroup>;
+
+// The nodes of the voters. In a joint configuration the group still needs those that leave, so they count.
+std::vector<NodeId> DecidingNodes(const consensus::ConfState& members);
 
 // Adds what another node reports.
 void MergeReports(std::vector<SurveyedGroup> reports, Groups& groups);

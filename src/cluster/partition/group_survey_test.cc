@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "cluster/common/replica_ids.h"
+
 namespace quorate::cluster {
 namespace {
 
@@ -21,6 +23,16 @@ TEST(GroupSurveyTest, AGroupWithoutAMajorityKeepsItsNodes) {
   EXPECT_EQ(refused.error().message(),
             "repository a has no majority: of the nodes 1, 2 and 3 that decide for it, 1 can be "
             "reached. Without node 3 it may never have one again");
+}
+
+TEST(GroupSurveyTest, AVoterThatLeavesCountsUntilTheJointConfigurationEnds) {
+  consensus::ConfState members;
+  members.voters = {FirstReplicaId(kOne), FirstReplicaId(kThree), FirstReplicaId(kFour)};
+  members.voters_outgoing = {FirstReplicaId(kOne), FirstReplicaId(kTwo), FirstReplicaId(kThree)};
+  EXPECT_EQ(DecidingNodes(members), (std::vector{kOne, kThree, kFour, kTwo}));
+
+  members.voters_outgoing.clear();
+  EXPECT_EQ(DecidingNodes(members), (std::vector{kOne, kThree, kFour}));
 }
 
 TEST(GroupSurveyTest, TheLatestReportHasTheMembers) {

@@ -316,7 +316,21 @@ Status ClusterDiscard(ApiClient& client, std::uint64_t node) {
 
 Status ClusterReplace(ApiClient& client, std::uint64_t node) {
   QUORATE_TRY(client.Request("POST", NodePath(node) + "/replace", ""));
-  QUORATE_TRY(WaitUntilEmpty(client, NodePath(node)));
+  // Replicas stay while fewer than three other nodes run, which may last only for a moment.
+  for (int stopped = 0;; ++stopped) {
+    const int left = QUORATE_TRY(WaitUntilEmpty(client, NodePath(node))).value("replicas", 0);
+    if (left == 0) {
+      break;
+    }
+    if (stopped == kStoppedMax) {
+      return Error(
+          Code::kUnavailable,
+          fmt::format("node {} still has {} replicas, because fewer than three other nodes "
+                      "can take them. They move as soon as three can",
+                      node, left));
+    }
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+  }
   Print("other nodes have the replicas of node {}\n", node);
   return Ok();
 }

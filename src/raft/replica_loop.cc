@@ -85,6 +85,14 @@ Status Replica::HandleReady() {
   }
 
   AnswerReads(ready.reads);
+  // A new leader drops the questions of followers until its first entry is committed.
+  const auto begins_term = [&now](const consensus::EntryView& entry) {
+    return entry.term == now.term && entry.type == consensus::EntryType::kNormal &&
+           entry.data.empty();
+  };
+  if (now.role != consensus::Role::kLeader && std::ranges::any_of(ready.committed, begins_term)) {
+    reads_.AskAgain();
+  }
   Deliver(ready.committed);
   return running() ? NoteRole(now, ready.entries) : Ok();
 }

@@ -5,7 +5,7 @@
 namespace quorate::consensus {
 
 Result<MessageHeader> PeekMessage(std::string_view bytes) {
-  enum Field { kType = 1, kTo = 2, kFrom = 3, kTerm = 4 };  // Of eraftpb.Message.
+  enum Field { kType = 1, kTo = 2, kFrom = 3, kTerm = 4, kIndex = 6 };  // Of eraftpb.Message.
   MessageHeader header;
   internal::WireReader in(bytes);
   while (in.Next()) {
@@ -17,6 +17,8 @@ Result<MessageHeader> PeekMessage(std::string_view bytes) {
       header.from = ReplicaId{in.number()};
     } else if (in.field() == kTerm) {
       header.term = Term{in.number()};
+    } else if (in.field() == kIndex) {
+      header.lsn = Lsn{in.number()};
     }
   }
   if (!in.ok()) {

@@ -55,6 +55,7 @@ struct MessageHeader {
   ReplicaId to;
   ReplicaId from;
   Term term;
+  Lsn lsn;  // In a request for a vote, the last entry of the candidate.
 };
 
 // Returns kInvalidArgument if `bytes` is not a message.

@@ -25,10 +25,18 @@ constexpr int kCampaigns = 3;  // Then elections are slow here, and timeouts dis
 constexpr std::chrono::hours kPushTakesAtMost(1);
 constexpr std::chrono::seconds kPauseAfterDamage(10);
 
-bool IsPreVote(std::string_view message) {
+// The last entry of the candidate. Nothing: the message asks for no pre-vote.
+std::optional<Lsn> FindCandidacy(std::string_view message) {
   const auto header = consensus::PeekMessage(message);
-  return header &&
-         header->type == static_cast<std::uint32_t>(consensus::MessageType::kRequestPreVote);
+  const bool asks =
+      header && header->type == static_cast<std::uint32_t>(consensus::MessageType::kRequestPreVote);
+  return asks ? std::optional(header->lsn) : std::nullopt;
+}
+
+// The place of `self` among the voters other than `loser`, from 1.
+int CountTurns(const consensus::ConfState& members, ReplicaId self, ReplicaId loser) {
+  const auto is_earlier = [&](ReplicaId voter) { return voter < self && voter != loser; };
+  return 1 + static_cast<int>(std::ranges::count_if(members.voters, is_earlier));
 }
 
 // What entries need and do not contain.
@@ -75,11 +83,18 @@ void Partition::Step(raft::Message message) {
   }
   std::vector<git::NamedPack> packs = std::move(needs.packs);
   auto step = [this, was_quiet, message = std::move(message)] {
+    const bool leaderless = raft_->status().leader == ReplicaId{};
+    const std::optional<Lsn> candidate =
+        was_quiet || leaderless ? FindCandidacy(message.bytes) : std::nullopt;
     // A quiet replica has counted no time, so it would believe in its leader for another election timeout.
-    if (was_quiet && IsPreVote(message.bytes) && raft_->conf().IsVoter(message.from)) {
+    if (was_quiet && candidate && raft_->conf().IsVoter(message.from)) {
       raft_->ForgetLeader(raft_->status().leader);
     }
     raft_->Step(message);
+    // The candidate lacks entries and will lose, so the others need not wait for their turns.
+    if (candidate && *candidate < raft_->status().last && campaign_in_ > 0) {
+      campaign_in_ = std::min(campaign_in_, CountTurns(raft_->conf(), replica_, message.from));
+    }
   };
   if (packs.empty() || objects_ == nullptr) {
     PostToGroup(std::move(step));

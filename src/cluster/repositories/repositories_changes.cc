@@ -157,6 +157,11 @@ void Repositories::ContinueCreating(std::string name, const CatalogRecord& recor
 void Repositories::OpenNew(std::string name, const CatalogRecord& record, Creation creation) {
   OpenPartition(record, [this, name = std::move(name), record,
                          creation](Result<std::shared_ptr<Partition>> opened) mutable {
+    // The others have finished the creation, and have removed this replica since.
+    if (!opened && opened.error().code() == Code::kNotFound && record.first_members.size() > 1) {
+      Settle(name, internal::NoReplicaHere());
+      return;
+    }
     if (!opened) {
       FailCreating(std::move(name), nullptr, std::move(opened).error(), creation);
       return;

@@ -177,8 +177,13 @@ void Partition::CloseGroup() {
 }
 
 void Partition::Tick() {
-  if (raft_ == nullptr || raft_->CommitsAlone()) {
-    return;  // Time means nothing to it.
+  if (raft_ == nullptr) {
+    return;
+  }
+  // Time means nothing to the only member, but a commit may be left that it has sent to a former one.
+  if (raft_->CommitsAlone()) {
+    transactions_->RetryCommits();
+    return;
   }
   const bool runs =
       quiet_ticks_ > 0 || PostToGroup([this] {
@@ -337,7 +342,10 @@ bool Partition::has_others() const {
     return true;
   }
   const txn::TransactionManager::Members members = transactions_->members();
-  return members.voters.size() + members.learners.size() > 1;
+  // The only member may be another replica, if this one was removed.
+  const auto is_other = [this](ReplicaId member) { return member != replica_; };
+  return std::ranges::any_of(members.voters, is_other) ||
+         std::ranges::any_of(members.learners, is_other);
 }
 
 Status Partition::ChangeMembers(const consensus::ConfChange& change) {

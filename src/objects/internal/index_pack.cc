@@ -252,6 +252,12 @@ Error IndexPack::Failure(int status) const {
   if (SaysDiskIsFull(message)) {
     return {Code::kResourceExhausted, "the disk is full"};
   }
+  // Git has read a damaged object of the store. Its message would blame the push, and show a path of the server.
+  if (errors_.find(" (stored in ") != std::string::npos &&
+      errors_.find(") is corrupt") != std::string::npos) {
+    return {Code::kCorruption,
+            "an object that this node has stored is damaged; `quorate repo fsck` names it"};
+  }
   if (message.find("attempting to allocate") != std::string::npos ||
       message.find("exceeding the allowed") != std::string::npos) {
     return TooLarge(HeldObjectMax(context_.options.object_bytes_max));

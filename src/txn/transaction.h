@@ -53,6 +53,9 @@ struct TransactionOptions {
   // (kTransactionIdsKept entries). Empty: a UUID of version 7.
   std::string id;
   NamedBy named_by = NamedBy::kClient;  // Of `id`, if there is one.
+  // For a restore: when the change was first committed, which the history then shows. 0: now. Nodes before cluster
+  // version 3 cannot read such a transaction.
+  std::int64_t time_unix_micros = 0;
 };
 
 inline constexpr std::size_t kUserKeyBytesMax = 4096;

@@ -314,11 +314,13 @@ LogRecord Sequencer::MakeRecord(Transaction::State& transaction, Verdict& verdic
   LogRecord record;
   record.transaction_id = transaction.id.bytes;
   record.actor = transaction.options.actor;
-  // Time never decreases within a log, although the clocks of its leaders differ.
+  // Time never decreases within a log, although the clocks of its leaders differ. Restored changes keep their times.
   const std::chrono::microseconds earliest = QUORATE_PLANTED(options_.testing, trust_the_clock)
                                                  ? std::chrono::microseconds(0)
                                                  : window_->newest_time();
-  record.time_unix_micros = std::max(deps_.clock.WallUnix(), earliest).count();
+  record.time_unix_micros = transaction.options.time_unix_micros != 0
+                                ? transaction.options.time_unix_micros
+                                : std::max(deps_.clock.WallUnix(), earliest).count();
   record.push_options = transaction.options.push_options;
   record.options_once = !record.push_options.empty() && options_.stores_options_once &&
                         options_.stores_options_once();

@@ -131,7 +131,7 @@ struct Transaction::State {
         snapshot(std::move(view)),
         pin(std::move(window_pin)) {}
 
-  const TransactionOptions options;
+  TransactionOptions options;
   const TransactionId id;
   const Snapshot snapshot;
   const internal::SharedStatus::Pin pin;

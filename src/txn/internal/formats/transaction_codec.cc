@@ -249,6 +249,9 @@ std::string EncodeTransaction(const Transaction::State& transaction) {
   for (const StagedPack& staged : transaction.packs) {
     writer(staged.repository, staged.pack.record());
   }
+  if (transaction.options.time_unix_micros != 0) {
+    writer(transaction.options.time_unix_micros);
+  }
   return std::move(writer).Take();
 }
 
@@ -264,6 +267,9 @@ Result<std::unique_ptr<Transaction::State>> DecodeTransaction(PartitionId partit
   std::vector<std::string> reads;
   std::vector<PackOfTransaction> packs;
   reader(reads, packs);
+  if (!reader.Finish()) {
+    reader(state->options.time_unix_micros);
+  }
   const bool valid_id = state->id.bytes.size() == kTransactionIdBytes;
   // Verification looks up each repository that a change names.
   const auto known = [&state](const auto& staged) {

@@ -77,11 +77,13 @@ void ConflictWindow::Add(const EntryInfo& info, const std::vector<Write>& writes
   QUORATE_CHECK(info.transaction.bytes.size() == kTransactionIdBytes);
   const std::uint64_t before =
       entries_.empty() ? log_bytes_evicted_ : entries_.back().log_bytes_up_to;
-  Entry& entry = entries_.emplace_back(Entry{.lsn = info.lsn,
-                                             .transaction = {},
-                                             .time = info.time,
-                                             .log_bytes_up_to = before + info.log_bytes,
-                                             .first = nullptr});
+  Entry& entry = entries_.emplace_back(
+      Entry{.lsn = info.lsn,
+            .transaction = {},
+            .time = std::max(info.time, newest_time_),  // A restored change is no older entry.
+
+            .log_bytes_up_to = before + info.log_bytes,
+            .first = nullptr});
   NoteTime(info.time);
   std::ranges::copy(info.transaction.bytes, entry.transaction.begin());
   by_id_.insert(&entry);

@@ -344,6 +344,12 @@ class Planner {
         if (!Has(nodes_.usable, learner) || RiskOf(after) >= lowest) {
           continue;
         }
+        // A voter that is away protects no zone. Until it is back or replaced, those that have proved to run keep their votes.
+        const auto runs = [this](ReplicaId one) { return Has(nodes_.usable, one); };
+        if (RiskOf(after).first == RiskOf(good_voters_).first &&
+            !std::ranges::all_of(after, runs)) {
+          continue;
+        }
         if (MayVote(learner)) {
           lowest = RiskOf(after);
           plan = Change({{consensus::ConfChangeKind::kAddVoter, learner},

@@ -387,6 +387,17 @@ TEST_F(MemberPlanTest, NoZoneHasMostVotesOfTheDirectory) {
   EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{3}, NodeId{4}}));
 }
 
+TEST_F(MemberPlanTest, NoVoteMovesForTheZoneOfAVoterThatIsAway) {
+  group_ = OnNodeOne(kMetaPartition);
+  Settle(3);
+  NodesForReplicas nodes = Nodes(4);
+  std::erase(nodes.usable, NodeId{2});
+  nodes.others = nodes.silent = true;
+  nodes.zones = {{NodeId{1}, "a"}, {NodeId{2}, "b"}, {NodeId{3}, "a"}, {NodeId{4}, "c"}};
+  Settle(nodes);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, NodeId{3}}));
+}
+
 TEST_F(MemberPlanTest, ADrainedNodeGivesItsVoteInTheDirectoryToAFreeOne) {
   group_ = OnNodeOne(kMetaPartition);
   Settle(3);

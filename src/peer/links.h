@@ -100,7 +100,7 @@ class Links {
  public:
   virtual ~Links() = default;
 
-  // This node has joined, or has another address. Connections are made anew with it.
+  // This node has joined, or has another peer address. Connections are made anew with it.
   virtual void SetIdentity(Identity identity) = 0;
 
   // Where `node` listens. Connections to it are kept open from now on. An empty address: the node
@@ -132,7 +132,7 @@ class Links {
 
   // No handler runs and no callback is left when it returns: what was under way ends with
   // kUnavailable or kOutcomeUnknown. Blocks. Once, and not from a handler. The destructor calls it if
-  // nothing else did. No other call may follow.
+  // nothing else did. A later Call() fails at once, with kUnavailable.
   virtual void Stop() = 0;
 };
 

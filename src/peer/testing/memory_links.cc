@@ -109,6 +109,8 @@ class MemoryNetwork::Hub : public std::enable_shared_from_this<Hub> {
   bool Reaches(const Node& a, const Node& b) const;
   void Refresh();
   void RefreshPeer(const NodePointer& node, NodeId id, Peer& peer);
+  void AskUnlessStopped(std::unique_lock<std::mutex>& lock, const NodePointer& from,
+                        const NodePointer& to, Request request, Done done);
   void Ask(const NodePointer& from, const NodePointer& to, Request request, Done done);
   void Finish(std::uint64_t call, Result<Links::Answer> result);
   void Run(const NodePointer& node, Channel channel, Work work);
@@ -309,14 +311,26 @@ void MemoryNetwork::Hub::RunLater(const NodePointer& node, Channel channel, Work
 }
 
 void MemoryNetwork::Hub::Call(const NodePointer& from, NodeId to, Request request, Done done) {
-  const std::lock_guard lock(mutex_);
-  Ask(from, Find(*from, to), std::move(request), std::move(done));
+  std::unique_lock lock(mutex_);
+  AskUnlessStopped(lock, from, Find(*from, to), std::move(request), std::move(done));
 }
 
 void MemoryNetwork::Hub::CallAddress(const NodePointer& from, const std::string& address,
                                      Request request, Done done) {
-  const std::lock_guard lock(mutex_);
-  Ask(from, Find(address), std::move(request), std::move(done));
+  std::unique_lock lock(mutex_);
+  AskUnlessStopped(lock, from, Find(address), std::move(request), std::move(done));
+}
+
+// After Stop() no strand is left that could run `done` later.
+void MemoryNetwork::Hub::AskUnlessStopped(std::unique_lock<std::mutex>& lock,
+                                          const NodePointer& from, const NodePointer& to,
+                                          Request request, Done done) {
+  if (from->strands.front() != nullptr) {
+    Ask(from, to, std::move(request), std::move(done));
+    return;
+  }
+  lock.unlock();
+  std::move(done)(Error(Code::kUnavailable, "this node is stopping"));
 }
 
 NodePointer MemoryNetwork::Hub::Find(const std::string& address) const {

@@ -8,9 +8,9 @@
 namespace quorate::git::internal {
 
 // Returns the packs to join into one, or nothing if the packs are few already: then each has at
-// least twice the objects of the next smaller one, and none came from small pushes.
+// least twice the weight of the next smaller one, and none came from small pushes. The weight counts objects and bytes.
 //
-// So a store of N objects has at most log2(N) packs, and an object is rewritten at most as often.
+// So a store of weight N has at most log2(N) packs, and an object is rewritten at most as often.
 std::vector<PackFile> ChooseMerge(std::vector<PackFile> packs);
 
 }  // namespace quorate::git::internal

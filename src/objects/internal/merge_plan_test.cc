@@ -43,6 +43,12 @@ TEST(MergePlanTest, WhatBreaksTheSeriesIsJoinedWithAllThatIsSmaller) {
   EXPECT_EQ(Chosen({Kept(1000), Kept(900), Kept(10)}), Sizes({10, 900, 1000}));
 }
 
+TEST(MergePlanTest, AFewLargeFilesAreNotRewrittenForSmallPushes) {
+  PackFile large = Kept(22);
+  large.bytes = 20 << 20;
+  EXPECT_EQ(Chosen({large, FromSmallPushes(15)}), Sizes({15}));
+}
+
 TEST(MergePlanTest, PacksFromSmallPushesAreAlwaysJoined) {
   EXPECT_EQ(Chosen({Kept(1000), FromSmallPushes(9)}), Sizes({9}));
   EXPECT_EQ(Chosen({Kept(1000), FromSmallPushes(300), FromSmallPushes(300)}),

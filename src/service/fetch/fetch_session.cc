@@ -302,7 +302,10 @@ Awaitable<std::optional<Status>> FetchSession::RunShared() {
     co_return Status(view.error());
   }
   view_ = std::move(*view);
-  PackCache::Place place = services_.packs.Join(view_->path() + " " + *key, channel_.client());
+  // A removal of objects changes no reference, and so not the view.
+  const std::string removal = std::to_string(repository_->objects().newest_drop().value);
+  PackCache::Place place =
+      services_.packs.Join(view_->path() + " " + removal + " " + *key, channel_.client());
   const bool is_new = place.to_fill != nullptr;
   if (is_new) {
     SharedFetch fetch{

@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "service/repository_settings.h"
+#include "txn/blocking.h"
 
 namespace quorate::service {
 namespace {
@@ -163,17 +164,17 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
   options.all_or_nothing = request_.capabilities.atomic;
   options.isolation = txn::Isolation::kSerializable;
   txn::Transaction transaction = QUORATE_TRY(repository_->transactions().Begin(options));
-  // What is removed from now on is a conflict.
-  const auto check_again = [this] {
-    return receiver_ != nullptr && repository_->objects().newest_drop() != newest_drop_
-               ? receiver_->CheckAgain()
-               : Ok();
-  };
-  QUORATE_TRY(check_again());
+  QUORATE_TRY(CheckPackAgain());
   QUORATE_TRY(DeclareUnknownValues(transaction));
   QUORATE_TRY(Judge(transaction.snapshot(), pusher.is_among));
   if (pusher.scripts) {
     QUORATE_TRY(AskScripts(transaction.snapshot(), pusher));
+  }
+  // Checks and scripts may have taken minutes, and a removal in that time would be a conflict.
+  if (repository_->objects().newest_drop() > transaction.snapshot().lsn()) {
+    QUORATE_TRY(txn::AwaitSnapshot(repository_->transactions()));
+    transaction = QUORATE_TRY(repository_->transactions().Begin(options));
+    QUORATE_TRY(JudgeAgain(transaction, pusher));
   }
   const auto refused = [](const Command& command) { return !command.refusal.empty(); };
   if (request_.capabilities.atomic && std::ranges::any_of(commands_, refused)) {
@@ -185,7 +186,7 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
     // That is an option of Begin(), so begin again.
     options.all_or_nothing = true;
     transaction = QUORATE_TRY(repository_->transactions().Begin(options));
-    QUORATE_TRY(check_again());
+    QUORATE_TRY(CheckPackAgain());
   }
   // A push that was judged by rules that have changed since is a conflict. Other settings count as of its beginning, if
   // that is known to be the newest state.
@@ -213,6 +214,30 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
     QUORATE_TRY(transaction.StagePack(repository_->id(), std::move(pack_)));
   }
   return std::optional<txn::Transaction>(std::move(transaction));
+}
+
+// After Begin(): what is removed from then on is a conflict.
+Status Push::CheckPackAgain() {
+  return receiver_ != nullptr && repository_->objects().newest_drop() != newest_drop_
+             ? receiver_->CheckAgain()
+             : Ok();
+}
+
+// For a later snapshot. The scripts are not asked again, so only what was allowed before can be allowed now.
+Status Push::JudgeAgain(txn::Transaction& transaction, const Pusher& pusher) {
+  const std::vector<Command> before = commands_;
+  const std::string messages = messages_;
+  QUORATE_TRY(CheckPackAgain());
+  QUORATE_TRY(DeclareUnknownValues(transaction));
+  QUORATE_TRY(Judge(transaction.snapshot(), pusher.is_among));
+  messages_ = messages;
+  for (std::size_t i = 0; i < commands_.size(); ++i) {
+    if (!before[i].staged) {
+      commands_[i] = before[i];
+    }
+  }
+  KeepDefaultBranch();
+  return Ok();
 }
 
 Status Push::StageCopy(txn::Transaction& transaction,

@@ -105,6 +105,8 @@ class Push {
   Status Judge(const txn::Snapshot& snapshot, const PushValidator::IsAmong& is_among);
   Status AskScripts(const txn::Snapshot& snapshot, const Pusher& pusher);
   void KeepDefaultBranch();
+  Status CheckPackAgain();
+  Status JudgeAgain(txn::Transaction& transaction, const Pusher& pusher);
   Status DeclareUnknownValues(txn::Transaction& transaction);
   Status StageRefs(txn::Transaction& transaction);
   Status StageHead(txn::Transaction& transaction, const PushValidator::HeadMove& move) const;

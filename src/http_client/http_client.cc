@@ -129,6 +129,10 @@ class Transfer {
       return Ok();
     }
     ReadStatus();
+    constexpr int kPartialContent = 206;
+    if (response_.ok() && request_.from_byte > 0 && response_.status != kPartialContent) {
+      return Error(Code::kUnavailable, "the server cannot continue an answer that broke off");
+    }
     if (response_.ok() && request_.sink) {
       return request_.sink(bytes);
     }

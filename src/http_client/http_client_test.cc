@@ -16,7 +16,7 @@ using ::testing::StartsWith;
 using Reply = LoopbackServer::Reply;
 
 Reply Echo(const std::string& request) {
-  return {.body = request};
+  return {.status = request.find("Range:") == std::string::npos ? 200 : 206, .body = request};
 }
 
 Result<Response> Get(const Reply& reply, ClientOptions options = {}, Request request = {}) {
@@ -50,6 +50,10 @@ TEST(HttpClientTest, ReturnsAnyStatusAndFollowsNoRedirect) {
   EXPECT_EQ(response.status, 302);
   EXPECT_EQ(response.etag, "\"x\"");
   EXPECT_EQ(response.retry_after.count(), 7);
+}
+
+TEST(HttpClientTest, TakesNoWholeBodyForTheRestOfOne) {
+  EXPECT_EQ(Get({.body = "whole"}, {}, {.from_byte = 2}).error().code(), Code::kUnavailable);
 }
 
 TEST(HttpClientTest, BoundsTheBody) {

@@ -5,14 +5,22 @@
 #include <algorithm>
 
 #include "archive/folder.h"
-#include "archive/segment.h"
+#include "archive/words.h"
 
 namespace quorate::archive {
 namespace {
 
 constexpr std::string_view kMarker = "quorate-archive";
-constexpr std::string_view kPlain = "1";
-constexpr std::string_view kEncrypted = "2";  // With the fingerprint of the key.
+// The formats. An encrypted archive has the fingerprint of its key.
+constexpr int kFormerPlain = 1;
+constexpr int kFormerEncrypted = 2;
+constexpr int kPlain = 3;
+constexpr int kEncrypted = 4;
+
+// Another attempt, or other credentials, may still read the file.
+bool IsAboutStorage(Code code) {
+  return code == Code::kUnavailable || code == Code::kInvalidArgument || code == Code::kCancelled;
+}
 
 }  // namespace
 
@@ -37,15 +45,16 @@ Result<ArchiveFiles> ArchiveFiles::Open(const ArchivePlace& place, env::FileSyst
                  fmt::format("{}: an archive is in a folder, or in a bucket (s3://BUCKET/PREFIX)",
                              place.target));
   }
-  return ArchiveFiles(std::make_unique<Folder>(place.target, files, std::move(writer)),
-                      std::move(cipher));
+  return ArchiveFiles(
+      std::make_unique<Folder>(place.target, files, std::move(writer), std::move(cancelled)),
+      std::move(cipher));
 }
 
 Result<std::string> ArchiveFiles::ReadId() const {
-  const std::vector<std::string> names = QUORATE_TRY(List(""));
-  if (std::ranges::find(names, kMarker) == names.end()) {
-    const bool empty =
-        std::ranges::all_of(names, [](const std::string& name) { return name == "lost+found"; });
+  const std::vector<ListedFile> names = QUORATE_TRY(List(""));
+  if (std::ranges::count(names, kMarker, &ListedFile::name) == 0) {
+    const bool empty = std::ranges::all_of(
+        names, [](const ListedFile& file) { return file.name == "lost+found"; });
     return empty ? Result<std::string>("")
                  : Error(Code::kInvalidArgument,
                          fmt::format("{} has other files; an archive needs a place of its own",
@@ -65,10 +74,14 @@ Result<std::string> ArchiveFiles::CheckId(std::string_view text) const {
   };
   const bool whole = text.ends_with('\n');
   const std::vector<std::string_view> words = WordsOf(text.substr(0, text.size() - 1));
-  const bool plain = words.size() == 4 && words[2] == kPlain;
-  const bool encrypted = words.size() == 5 && words[2] == kEncrypted;
+  const int format = words.size() >= 4 ? ParseNumber<int>(words[2]).value_or(0) : 0;
+  const bool plain = words.size() == 4 && (format == kPlain || format == kFormerPlain);
+  const bool encrypted = words.size() == 5 && (format == kEncrypted || format == kFormerEncrypted);
   if (!whole || !text.starts_with("quorate archive ") || (!plain && !encrypted)) {
-    return fail("was written by a newer release");
+    return fail(
+        format > kEncrypted
+            ? "was written by a newer release"
+            : "has a damaged file quorate-archive; docs/formats/archive.md describes its one line");
   }
   if (encrypted && !cipher_) {
     return fail("is encrypted: name the file with its key");
@@ -84,10 +97,12 @@ Result<std::string> ArchiveFiles::CheckId(std::string_view text) const {
 }
 
 // Without encryption, so that somebody who lacks the key is told.
-Status ArchiveFiles::WriteId(const std::string& id) {
+Status ArchiveFiles::WriteId(const std::string& id, Format format) {
+  const bool former = format == Format::kFormer;
   const std::string text =
-      cipher_ ? fmt::format("quorate archive {} {} {}\n", kEncrypted, id, cipher_->Fingerprint(id))
-              : fmt::format("quorate archive {} {}\n", kPlain, id);
+      cipher_ ? fmt::format("quorate archive {} {} {}\n", former ? kFormerEncrypted : kEncrypted,
+                            id, cipher_->Fingerprint(id))
+              : fmt::format("quorate archive {} {}\n", former ? kFormerPlain : kPlain, id);
   return storage_->Write(std::string(kMarker),
                          [&text](const Append& append) { return append(text); });
 }
@@ -105,13 +120,23 @@ Status ArchiveFiles::Write(const std::string& name,
 }
 
 Status ArchiveFiles::Read(const std::string& name, const Append& sink) const {
-  if (!cipher_) {
-    return storage_->Read(name, sink);
+  Status taken;
+  const Append take = [&](std::string_view bytes) { return taken = sink(bytes); };
+  const auto read = [&]() -> Status {
+    if (!cipher_) {
+      return storage_->Read(name, take);
+    }
+    Cipher::Decryption decryption(*cipher_, name, take);
+    QUORATE_TRY(storage_->Read(
+        name, [&decryption](std::string_view bytes) { return decryption.Write(bytes); }));
+    return decryption.Finish();
+  };
+  Status done = read();
+  if (done || !taken || IsAboutStorage(done.error().code())) {
+    return done;
   }
-  Cipher::Decryption decryption(*cipher_, name, sink);
-  QUORATE_TRY(storage_->Read(
-      name, [&decryption](std::string_view bytes) { return decryption.Write(bytes); }));
-  return decryption.Finish();
+  return Damaged(name,
+                 done.error().code() == Code::kNotFound ? "it is missing" : done.error().message());
 }
 
 Result<std::string> ArchiveFiles::Read(const std::string& name) const {
@@ -121,6 +146,10 @@ Result<std::string> ArchiveFiles::Read(const std::string& name) const {
     return Ok();
   }));
   return text;
+}
+
+Error Damaged(std::string_view file, std::string_view what) {
+  return Error(Code::kCorruption, fmt::format("{}: {}", file, what));
 }
 
 }  // namespace quorate::archive

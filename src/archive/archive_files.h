@@ -1,6 +1,7 @@
 // ArchiveFiles is an archive as its writers and readers see it: files, encrypted if it has a key, and an id.
 //
-// Safe from any thread; calls block. Errors are those of its Storage.
+// Safe from any thread; calls block. Errors are those of its Storage, except that a file which is missing or cannot be
+// read is kCorruption, with its name.
 #pragma once
 
 #include <functional>
@@ -29,8 +30,8 @@ class ArchiveFiles {
  public:
   using Append = Storage::Append;
 
-  // Does not look whether there is an archive. `files` outlives it. `writer` names whoever writes among all that
-  // do. kInvalidArgument: no archive can be there, or the key is none.
+  // Does not look whether there is an archive. Folder describes `files`, `writer` and `cancelled`.
+  // kInvalidArgument: no archive can be there, or the key is none.
   static Result<ArchiveFiles> Open(const ArchivePlace& place, env::FileSystem& files,
                                    std::string writer = "", std::stop_token cancelled = {});
   explicit ArchiveFiles(std::unique_ptr<Storage> storage,
@@ -42,17 +43,23 @@ class ArchiveFiles {
   // The id of the archive here; empty: there is none yet. kInvalidArgument: there are other files, the archive was
   // written by a newer release, or has another key.
   Result<std::string> ReadId() const;
-  Status WriteId(const std::string& id);
+  enum class Format : std::uint8_t { kFormer, kWithManifests };
+  Status WriteId(const std::string& id, Format format = Format::kWithManifests);
 
   // As in Storage.
   Status Write(const std::string& name, const std::function<Status(const Append&)>& write);
   Status Read(const std::string& name, const Append& sink) const;
   Result<std::string> Read(const std::string& name) const;
+  Status Write(const std::string& name, std::string_view bytes) {
+    return Write(name, [bytes](const Append& append) { return append(bytes); });
+  }
+  Status Remove(const std::string& name) { return storage_->Remove(name); }
   Status RemoveUnfinished(const std::string& subfolder) {
     return storage_->RemoveUnfinished(subfolder);
   }
-  Result<std::vector<std::string>> List(const std::string& subfolder) const {
-    return storage_->List(subfolder);
+  Result<std::vector<ListedFile>> List(const std::string& subfolder,
+                                       Storage::Sizes sizes = Storage::Sizes::kOmitted) const {
+    return storage_->List(subfolder, sizes);
   }
 
  private:
@@ -61,5 +68,8 @@ class ArchiveFiles {
   std::unique_ptr<Storage> storage_;
   std::optional<Cipher> cipher_;
 };
+
+// kCorruption, with the name of the file.
+Error Damaged(std::string_view file, std::string_view what);
 
 }  // namespace quorate::archive

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
@@ -27,8 +26,6 @@ namespace quorate::archive {
 namespace {
 
 using Files = std::map<std::string, std::string>;
-
-constexpr std::int64_t kLatest = std::numeric_limits<std::int64_t>::max();
 
 class MemoryStorage final : public Storage {
  public:
@@ -53,14 +50,20 @@ class MemoryStorage final : public Storage {
     return Ok();
   }
 
+  Status Remove(const std::string& name) override {
+    files_.erase(name);
+    return Ok();
+  }
+
   Status RemoveUnfinished(const std::string& /*subfolder*/) override { return Ok(); }
 
-  Result<std::vector<std::string>> List(const std::string& subfolder) const override {
+  Result<std::vector<ListedFile>> List(const std::string& subfolder,
+                                       Sizes /*sizes*/) const override {
     const std::string prefix = subfolder.empty() ? "" : subfolder + "/";
-    std::vector<std::string> names;
+    std::vector<ListedFile> names;
     for (const auto& [name, content] : files_) {
       if (name.starts_with(prefix)) {
-        names.push_back(name.substr(prefix.size()));
+        names.push_back({.name = name.substr(prefix.size()), .bytes = content.size()});
       }
     }
     return names;
@@ -94,29 +97,41 @@ void CheckSegment(const std::string& bytes) {
 
 // A restore follows the ranges in the names of the files.
 void CheckChain(const Files& files) {
-  std::vector<SegmentRange> ranges;
-  for (const auto& [name, content] : files) {
-    if (const std::optional<SegmentRange> range = SegmentRange::Parse(name)) {
-      QUORATE_CHECK(range->ToString() == name);
-      ranges.push_back(*range);
+  std::vector<SegmentName> names;
+  for (const auto& [text, content] : files) {
+    if (const std::optional<SegmentName> name = SegmentName::Parse(text)) {
+      QUORATE_CHECK(name->ToString() == text);
+      names.push_back(*name);
     }
   }
-  const SegmentChain chain(ranges);
-  QUORATE_CHECK(chain.size() <= ranges.size());
+  QUORATE_CHECK(SegmentChain(names).size() <= names.size());
+  const Routes routes(names);
+  QUORATE_CHECK(routes.Reach(Lsn{}) <= routes.last() && routes.From(routes.last()).empty());
+}
+
+std::optional<ServerRecords> Load(const ArchiveFiles& archive, std::int64_t until) {
+  const Result<ServerState> state =
+      LoadServerState(archive, ListServerFiles(archive).value(), until);
+  return state ? std::optional(state->records) : std::nullopt;
 }
 
 void CheckServerRecords(const ArchiveFiles& archive) {
-  const Result<ServerRecords> oldest = LoadServerRecords(archive, 0);
-  const Result<ServerRecords> newest = LoadServerRecords(archive, kLatest);
+  const std::optional<ServerRecords> oldest = Load(archive, 0);
+  const std::optional<ServerRecords> newest = Load(archive, kLatest);
   if (!oldest || !newest) {
     return;
   }
   Files files;
   ArchiveFiles copy = ArchiveOf(files);
-  QUORATE_CHECK(WriteServerRecords(copy, Lsn{1}, 10, nullptr, *oldest));
-  QUORATE_CHECK(WriteServerRecords(copy, Lsn{2}, 20, &*oldest, *newest));
-  QUORATE_CHECK(LoadServerRecords(copy, 19).value() == *oldest);
-  QUORATE_CHECK(LoadServerRecords(copy, 20).value() == *newest);
+  const ServerFileName first =
+      WriteServerFile(copy, {.unix_micros = 10, .lsn = Lsn{1}, .all = true},
+                      {.changes = Difference({}, *oldest), .is_manifest = true})
+          .value();
+  QUORATE_CHECK(WriteServerFile(copy, {.unix_micros = 20, .lsn = Lsn{2}},
+                                {.changes = Difference(*oldest, *newest),
+                                 .is_manifest = true,
+                                 .follows = {.name = first.ToString()}}));
+  QUORATE_CHECK(Load(copy, 19) == oldest && Load(copy, 20) == newest);
 }
 
 // `choice` decides the size of the file, which is often near the end of a piece, and its damage.

@@ -37,7 +37,7 @@ TEST_F(ArchiveFilesTest, AnArchiveBeginsInAnEmptyPlaceOfItsOwn) {
   EXPECT_EQ(archive.ReadId().value(), "0123");
 
   const std::string marker = archive.address() + "/quorate-archive";
-  ASSERT_TRUE(files_.WriteFile(marker, "quorate archive 3 0123\n"));
+  ASSERT_TRUE(files_.WriteFile(marker, "quorate archive 5 0123\n"));
   EXPECT_EQ(archive.ReadId().error().code(), Code::kInvalidArgument);
   ASSERT_TRUE(files_.RemoveAll(marker));
   ASSERT_TRUE(files_.WriteFile(archive.address() + "/holiday.jpg", ""));

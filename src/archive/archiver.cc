@@ -3,17 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <limits>
 #include <set>
+#include <thread>
 #include <utility>
 
-#include "archive/pack_plan.h"
-#include "archive/segment.h"
-#include "base/bytes.h"
+#include "archive/expiry.h"
 #include "base/catch_exceptions.h"
-#include "base/digest.h"
+#include "cluster/common/versions.h"
 #include "txn/blocking.h"
-#include "txn/changes.h"
 
 namespace quorate::archive {
 namespace {
@@ -21,405 +18,449 @@ namespace {
 // No repositories have such names.
 constexpr std::string_view kServer = "the list of repositories and users";
 constexpr std::string_view kArchive = "the archive";
-constexpr std::string_view kIdKey = "archive/id";
-constexpr std::string_view kBegins = "begins ";
-constexpr std::string_view kHas = "has ";
-constexpr std::size_t kChangesMax = 10'000;  // Of one segment.
-constexpr std::size_t kJointChangesMax = 100'000;
-constexpr std::size_t kEverything = std::numeric_limits<std::size_t>::max();
-constexpr std::int64_t kPauseSeconds = 4;   // Between two segments of a repository.
-constexpr std::int64_t kRetrySeconds = 30;  // While the archive cannot be used.
-constexpr std::int64_t kJoinAgainSeconds = 600;
-// Under which names the archiver follows a repository.
-constexpr std::string_view kWrites = "archive";
-constexpr std::string_view kJoins = "join";
+
+constexpr std::chrono::milliseconds kRound(1000);
+constexpr std::chrono::milliseconds kLastRound(20);
+constexpr std::int64_t kCheckSeconds = 30;
+constexpr std::int64_t kRecheckSeconds = 4;  // While the archive cannot be used.
+constexpr std::int64_t kHangsAfterSeconds = 20;
+constexpr std::int64_t kLeaderFirstSeconds = 15;
+constexpr std::size_t kMeasuredAtOnce = 2000;
+constexpr std::size_t kComparedAtOnce = 20;
+constexpr std::size_t kRecordedAtOnce = 1000;
 
 }  // namespace
 
-std::string FolderOf(PartitionId partition) {
-  return fmt::format("repositories/{}/", partition.value);
-}
-
-Result<std::vector<SegmentRange>> ListSegments(const ArchiveFiles& files, PartitionId partition) {
-  std::vector<SegmentRange> ranges;
-  for (const std::string& name : QUORATE_TRY(files.List(FolderOf(partition)))) {
-    if (name.ends_with(kSegmentEnding)) {
-      const auto range = SegmentRange::Parse(
-          std::string_view(name).substr(0, name.size() - kSegmentEnding.size()));
-      if (range) {
-        ranges.push_back(*range);
-      }
-    }
-  }
-  return ranges;
-}
-
-Archiver::Archiver(ArchiveFiles files, const Deps& deps)
+Archiver::Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& deps)
     : files_(std::move(files)),
+      keep_(keep),
       deps_(deps),
-      failing_(deps.metrics.GetGauge("quorate_archive_failing",
-                                     "Repositories, and the server's records, that could not be "
-                                     "archived at the last attempt",
-                                     {})),
+      begun_unix_micros_(deps.clock.WallUnix().count()),
+      failing_(deps.metrics.GetGauge(
+          "quorate_archive_failing",
+          "Repositories, and the server's records, that could not be archived at the last attempt",
+          {})),
       behind_(deps.metrics.GetGauge("quorate_archive_behind_seconds",
                                     "For how long a change has been waiting to be archived", {})),
       segments_(deps.metrics.GetCounter("quorate_archive_segments_total",
                                         "Segments written to the archive", {})),
-      loop_(*this, {.node = deps.node,
-                    .pool = deps.pool,
-                    .timers = deps.timers,
-                    .clock = deps.clock,
-                    .logger = deps.logger}) {
+      identity_({.files = files_,
+                 .node = deps.node,
+                 .random = deps.random,
+                 .logger = deps.logger,
+                 .cancelled = cancelled_.get_token()}),
+      server_({.files = files_,
+               .identity = identity_,
+               .node = deps.node,
+               .clock = deps.clock,
+               .logger = deps.logger,
+               .keep = keep,
+               .cancelled = cancelled_.get_token()}),
+      strand_(deps.pool.NewStrand()),
+      known_unix_micros_(begun_unix_micros_) {
 }
 
-void Archiver::Stop() {
-  cancelled_.request_stop();
-  loop_.Stop();
+bool Archiver::HasManifests() const {
+  return deps_.node.version_in_use() >= cluster::kVersionOfManifests;
 }
 
-// A disk that is not mounted looks like an empty folder. So the cluster knows the id of its archive, and whether it has
-// written that there: "begins ID FOLDER", then "has ID FOLDER". Each step may be repeated, also by another node.
-Status Archiver::CheckArchive() {
-  const std::string found = QUORATE_TRY(files_.ReadId());
-  const txn::Snapshot snapshot =
-      QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), cancelled_.get_token()));
-  std::optional<std::string> stored = QUORATE_TRY(snapshot.FindKey(kIdKey));
-  const auto is_here = [this](const std::optional<std::string>& value) {
-    return value && value->ends_with(" " + files_.address());
-  };
-  if (!is_here(stored)) {
-    if (!found.empty()) {
-      return Error(Code::kInvalidArgument,
-                   fmt::format("{} has the archive of another cluster, or an earlier one; an "
-                               "archive begins in an empty place",
-                               files_.address()));
+void Archiver::Start() {
+  constexpr std::int64_t kFirstExpirySeconds = 600;
+  next_expiry_ = Now() + std::min(kFirstExpirySeconds, SweepInterval(keep_).count());
+  deps_.node.SetArchive({.describe = [this] { return Describe(); },
+                         .archived =
+                             [this](PartitionId partition) {
+                               const MutexLock lock(mutex_);
+                               const auto found = entries_.find(partition);
+                               return found == entries_.end() ? Lsn{} : found->second.lag.archived;
+                             },
+                         .catch_up = [this](const std::string& name) { return CatchUp(name); }});
+  RunRounds();
+}
+
+// Runs a round at once, and the next ones by the timer.
+void Archiver::RunRounds() {
+  ++tasks_;
+  strand_->Post([this] {
+    timer_.reset();
+    if (!cancelled_.stop_requested()) {
+      if (const Status done = CatchExceptions([this] { return Round(); }); !done) {
+        deps_.logger.Fail("cannot look for changes", {{"reason", done.error().message()}});
+      }
+      timer_ =
+          deps_.timers.After(finishing_ ? kLastRound : kRound, *strand_, [this] { RunRounds(); });
     }
-    const std::string id = fmt::format("{:016x}{:016x}", deps_.random.Next(), deps_.random.Next());
-    const std::string value = fmt::format("{}{} {}", kBegins, id, files_.address());
-    QUORATE_TRY(StoreId(stored, value));
-    stored = value;
+    --tasks_;
+  });
+}
+
+void Archiver::Post(std::function<void()> work) {
+  ++tasks_;
+  deps_.pool.Post([this, work = std::move(work)]() mutable {
+    std::exchange(work, nullptr)();  // What it holds must be gone before Stop() returns.
+    --tasks_;
+  });
+}
+
+bool Archiver::Finish(std::chrono::nanoseconds patience) {
+  const std::chrono::nanoseconds deadline = deps_.clock.Monotonic() + patience;
+  next_check_ = 0;
+  finishing_ = true;
+  RunRounds();
+  while (!finished_ && deps_.clock.Monotonic() < deadline) {
+    std::this_thread::sleep_for(kLastRound / 2);
   }
-  const bool begins = stored->starts_with(kBegins);
-  const std::string_view rest = std::string_view(*stored).substr((begins ? kBegins : kHas).size());
-  const std::string id(rest.substr(0, rest.find(' ')));
+  if (!finished_) {
+    const cluster::ArchiveDescription left = Describe();
+    deps_.logger.Warn(
+        "stopped before all was archived",
+        {{"behind_seconds", left.seconds},
+         {"reason", left.failing.empty() ? left.unknown : left.failing.front().second}});
+  }
+  return finished_;
+}
+
+// The node keeps its hooks until it has stopped, so that it prunes nothing meanwhile.
+void Archiver::Stop() {
+  if (!cancelled_.request_stop()) {
+    return;
+  }
+  RunRounds();  // Ends the timer.
+  while (tasks_ > 0) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  }
+}
+
+Status Archiver::Round() {
+  const bool last = finishing_;
+  const Status observed = server_.Observe(last);
+  if (!controls_.exchange(true)) {
+    Post([this] {
+      Control();
+      controls_ = false;
+    });
+  }
+  MeasureLed();
+  MeasureClosed();
+  // Positions count only for the archive that is there.
+  const Status swept = identity_.id().empty() ? Ok() : ContinueSweep();
   {
     const MutexLock lock(mutex_);
-    id_ = id;
+    Dispatch();
+    if (FindDoubt().empty()) {
+      known_unix_micros_ = deps_.clock.WallUnix().count();
+    }
   }
-  if (begins && found.empty()) {
-    QUORATE_TRY(files_.WriteId(id));
-    deps_.logger.Info("archive begun", {{"archive", files_.address()}});
-  }
-  // Another cluster may have begun its own at the same time, or in place of this one.
-  if (IsBucket(files_.address()) && QUORATE_TRY(files_.ReadId()) != id) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("{} does not have the archive of this cluster any more; give another "
-                             "place",
-                             files_.address()));
-  }
-  if (begins) {
-    QUORATE_TRY(StoreId(stored, fmt::format("{}{}", kHas, rest)));
-  }
-  return CheckMounted();
+  const cluster::ArchiveDescription description = Describe();
+  failing_.Set(static_cast<double>(description.failing.size()));
+  behind_.Set(static_cast<double>(description.seconds));
+  finished_ = last && HasFinished();
+  return observed ? swept : observed;
 }
 
-// kConflict: another node was faster.
-Status Archiver::StoreId(const std::optional<std::string>& before, const std::string& value) {
-  txn::TransactionOptions options;
-  options.actor = "quorate";
-  txn::Transaction transaction = QUORATE_TRY(deps_.node.meta().Begin(std::move(options)));
-  QUORATE_TRY(transaction.StageKey(std::string(kIdKey), before, value));
-  QUORATE_TRY(txn::AwaitCommit(deps_.node.meta(), std::move(transaction)));
+void Archiver::MeasureLed() {
+  std::set<PartitionId> led;
+  for (const cluster::LedRepository& repository : deps_.node.LedRepositories()) {
+    led.insert(repository.partition);
+    MutexLock lock(mutex_);
+    const auto found = entries_.find(repository.partition);
+    const bool is_known =
+        found != entries_.end() && found->second.led && found->second.seen >= repository.applied;
+    lock.Unlock();
+    if (!is_known) {
+      MeasureOne(repository.name, [](Entry& entry) { entry.led = entry.due = true; });
+    }
+  }
+  const MutexLock lock(mutex_);
+  for (auto& [partition, entry] : entries_) {
+    if (entry.led && !led.contains(partition)) {
+      entry.led = false;
+      entry.due = true;
+    }
+  }
+}
+
+void Archiver::MeasureClosed() {
+  const std::vector<std::string> closed =
+      deps_.node.ClosedSince(closed_cursor_, cluster::Closings::kAll);
+  const std::vector<std::string> led =
+      deps_.node.ClosedSince(led_cursor_, cluster::Closings::kLedHere);
+  for (const std::string& name : closed) {
+    MeasureOne(name, [this](Entry& entry) {
+      entry.due = true;
+      entry.wakes_at = Now() + kLeaderFirstSeconds;
+    });
+  }
+  for (const std::string& name : led) {
+    MeasureOne(name, [](Entry& entry) {
+      entry.due = true;
+      entry.wakes_at = 0;
+    });
+  }
+}
+
+// Gives a replica an entry with its present lag.
+void Archiver::MeasureOne(const std::string& name, const std::function<void(Entry&)>& mark) {
+  const Result<cluster::StoredRepository> stored = deps_.node.ReadStored(name);
+  if (!stored) {
+    return;  // It was deleted. A replica whose store cannot be read is fenced, and reported as that.
+  }
+  MutexLock lock(mutex_);
+  Entry& before = entries_.try_emplace(stored->partition, Entry{.name = name, .due_since = Now()})
+                      .first->second;
+  const Lsn archived = before.lag.archived;
+  const bool is_listed = before.standing != nullptr && before.led;
+  lock.Unlock();
+  const Result<Lag> lag = Measure(*stored, is_listed ? std::optional(archived) : std::nullopt);
+  lock.Lock();
+  Entry& entry = entries_.try_emplace(stored->partition, Entry{.name = name, .due_since = Now()})
+                     .first->second;
+  // Otherwise a worker knows better, and the next round measures again.
+  if (lag && entry.lag.archived == archived) {
+    entry.lag =
+        lag->archived >= archived || !entry.lag.is_certain
+            ? *lag
+            : Lag{.archived = archived, .oldest = lag->oldest, .is_certain = lag->is_certain};
+    entry.seen = stored->snapshot.lsn();
+  }
+  entry.lag.is_certain = entry.lag.is_certain && lag.has_value();
+  entry.must_open = entry.must_open || (!measured_all_ && stored->has_unapplied);
+  mark(entry);
+}
+
+// After the start every replica is measured. Then, and each day, each is compared with the archive, which notices lost
+// files and a history that was rolled back.
+Status Archiver::ContinueSweep() {
+  const bool manifests = HasManifests();
+  if (!swept_at_ || (to_compare_.empty() && (Now() >= *swept_at_ + SweepInterval(keep_).count() ||
+                                             manifests != swept_with_manifests_))) {
+    for (const cluster::RepositoryDescription& repository :
+         QUORATE_TRY(deps_.node.ListRepositories())) {
+      to_compare_.push_back(repository.name);
+    }
+    to_measure_ = swept_at_ ? to_measure_ : to_compare_;
+    swept_at_ = Now();
+    swept_with_manifests_ = manifests;
+  }
+  for (std::size_t i = 0; i < kMeasuredAtOnce && !to_measure_.empty();
+       ++i, to_measure_.pop_front()) {
+    MeasureOne(to_measure_.front(), [](Entry& entry) {
+      entry.unchecked = entry.lag.oldest || !entry.lag.is_certain || entry.must_open;
+      entry.due = entry.due || entry.unchecked;
+    });
+  }
+  MutexLock lock(mutex_);
+  measured_all_ = to_measure_.empty();
+  const bool has_time = measured_all_ && ready_.size() < kComparedAtOnce && usable_ && !finishing_;
+  lock.Unlock();
+  for (std::size_t i = 0; has_time && i < kComparedAtOnce && !to_compare_.empty();
+       ++i, to_compare_.pop_front()) {
+    MeasureOne(to_compare_.front(), [](Entry& entry) { entry.due = entry.compares = true; });
+  }
   return Ok();
 }
 
-// Before and after each file, so that none is lost when the disk goes meanwhile.
-Status Archiver::CheckMounted() const {
-  if (IsBucket(files_.address())) {
-    return Ok();
+// Repositories that this node leads come first, and origins before their forks.
+void Archiver::Dispatch() {
+  const std::int64_t now = Now();
+  std::erase_if(entries_, [](const auto& one) {
+    const Entry& entry = one.second;
+    return !entry.led && !entry.due && !entry.running && entry.urgent == 0 && entry.recheck_at == 0;
+  });
+  ready_.clear();
+  std::vector<PartitionId> others;
+  bool any_urgent = false;
+  for (auto& [partition, entry] : entries_) {
+    if (entry.recheck_at != 0 && entry.recheck_at <= now) {
+      entry.recheck_at = 0;
+      entry.due = true;
+    }
+    const bool hurries = (entry.urgent > 0 || finishing_) && entry.failure.empty();
+    if (!usable_ || !entry.due || entry.running || (entry.not_before > now && !hurries)) {
+      continue;
+    }
+    any_urgent = any_urgent || entry.urgent > 0;
+    if (entry.urgent > 0) {
+      ready_.push_front(partition);
+    } else if (entry.led) {
+      ready_.push_back(partition);
+    } else {
+      others.push_back(partition);
+    }
   }
-  const Result<std::string> found = files_.ReadId();
-  const MutexLock lock(mutex_);
-  return found && *found == id_
-             ? Ok()
-             : Status(
-                   Error(Code::kUnavailable,
-                         fmt::format("{} is not the archive of this cluster; is its disk mounted?",
-                                     files_.address())));
+  ready_.insert(ready_.end(), others.begin(), others.end());
+  for (std::size_t begun = 0; begun < ready_.size() && workers_ < kWorkers + (any_urgent ? 1 : 0);
+       ++begun) {
+    ++workers_;
+    Post([this] { RunWorker(); });
+  }
 }
 
-bool Archiver::Prepare() {
+void Archiver::Control() {
+  touched_at_ = Now();
   if (Now() >= next_check_) {
-    const Status checked = CatchExceptions([this] { return CheckArchive(); });
+    const bool was_usable = usable_;
+    const Status checked = CatchExceptions([this] { return identity_.Check(); });
+    const bool lost_race = !checked && checked.error().code() == Code::kConflict;
     usable_ = checked.has_value();
-    next_check_ = Now() + (usable_ ? kRetrySeconds : kPauseSeconds);
-    Note(kArchive, checked);
+    next_check_ = Now() + (checked ? kCheckSeconds : lost_race ? 0 : kRecheckSeconds);
+    Note(kArchive, lost_race ? Ok() : checked);
+    if (checked && !was_usable && !cancelled_.stop_requested()) {
+      RunRounds();
+    }
   }
   if (usable_) {
-    Note(kServer, CatchExceptions([this] { return ArchiveServer(); }));
+    Note(kServer, CatchExceptions([this] { return server_.Flush(); }));
   }
-  NoteWaiting();
-  return usable_;
+  touched_at_ = 0;
+  // A failure is tried again with the next round. The archive has the changes all the same.
+  static_cast<void>(CatchExceptions([this] { return RecordPositions(); }));
+  BeginExpiry();
 }
 
-// What waits since when. What was deleted, or has another leader, is none of our failures any more.
-void Archiver::NoteWaiting() {
-  const std::vector<cluster::LedRepository> led = deps_.node.LedRepositories();
-  const std::set<std::string> unfinished = loop_.Unfinished(kWrites);
+Status Archiver::RecordPositions() {
+  MutexLock lock(mutex_);
+  auto end = to_record_.begin();
+  std::advance(end, std::min(to_record_.size(), kRecordedAtOnce));
+  const std::map<PartitionId, ArchivedPosition> positions(to_record_.begin(), end);
+  lock.Unlock();
+  if (!positions.empty()) {
+    QUORATE_TRY(archive::RecordPositions(deps_.node.meta(), positions, cancelled_.get_token()));
+    QUORATE_TRY(
+        txn::AwaitSnapshot(deps_.node.meta(), cancelled_.get_token()));  // For the last manifest.
+  }
+  lock.Lock();
+  for (const auto& [partition, position] : positions) {
+    if (to_record_.at(partition).Encode() == position.Encode()) {
+      to_record_.erase(partition);
+    }
+  }
+  lock.Unlock();
+  // Removing these is safe: a partition number is not used again, and earlier manifests keep their copies.
+  const KeyValues orphans = server_.TakeOrphans();
+  return orphans.empty() ? Ok() : CommitKeys(deps_.node.meta(), orphans, cancelled_.get_token());
+}
+
+void Archiver::BeginExpiry() {
+  if (keep_.count() == 0 || Now() < next_expiry_ || !usable_ || finishing_ || !HasManifests() ||
+      !deps_.node.meta().status().leading || keeps_up_.exchange(true)) {
+    return;
+  }
+  next_expiry_ = Now() + SweepInterval(keep_).count();
+  Post([this] {
+    const Status expired = CatchExceptions([this]() -> Status {
+      QUORATE_TRY(identity_.CheckMounted());
+      const std::vector<ListedFile> expired_files =
+          QUORATE_TRY(PlanExpiry(files_, Now() - keep_.count()));
+      for (const ListedFile& file : expired_files) {
+        QUORATE_TRY(files_.Remove(file.name));
+      }
+      if (!expired_files.empty()) {
+        deps_.logger.Info("archive expired", {{"files", expired_files.size()}});
+      }
+      return Ok();
+    });
+    if (!expired && !cancelled_.stop_requested()) {
+      deps_.logger.Warn("archive not expired", {{"reason", expired.error().message()}});
+    }
+    keeps_up_ = false;
+  });
+}
+
+// What a follower waits for is left to the nodes that stay.
+bool Archiver::HasFinished() const {
+  const std::int64_t now = Now();
   const MutexLock lock(mutex_);
-  std::set<std::string> ours = {std::string(kServer), std::string(kArchive)};
-  std::set<PartitionId> partitions;
-  for (const cluster::LedRepository& repository : led) {
-    ours.insert(repository.name);
-    partitions.insert(repository.partition);
-    if (archived_[repository.partition] < repository.applied) {
-      waiting_.try_emplace(repository.name, Now());
-    } else {
-      waiting_.erase(repository.name);
-    }
-  }
-  for (const std::string& name : unfinished) {
-    if (ours.insert(name).second) {  // It is closed.
-      waiting_.try_emplace(name, Now());
-    }
-  }
-  const auto is_other = [&ours](const auto& entry) { return !ours.contains(entry.first); };
-  std::erase_if(failures_, is_other);
-  std::erase_if(archived_,
-                [&partitions](const auto& entry) { return !partitions.contains(entry.first); });
-  std::erase_if(waiting_, is_other);
-  failing_.Set(static_cast<double>(failures_.size()));
-  behind_.Set(static_cast<double>(SecondsBehind()));
+  const bool works = std::ranges::any_of(entries_, [now](const auto& one) {
+    const Entry& entry = one.second;
+    return (entry.due || entry.running) &&
+           (entry.led || (entry.lag.oldest && entry.wakes_at <= now));
+  });
+  const bool records = !to_record_.empty() && deps_.node.CheckContact().has_value();
+  return measured_all_ && !works && !records && server_.HasSeenAll() && !server_.has_deferred() &&
+         !server_.oldest_unix_micros();
 }
 
-std::uint64_t Archiver::SecondsBehind() const {
-  std::int64_t oldest = Now();
-  for (const auto& [name, since] : waiting_) {
-    oldest = std::min(oldest, since);
+std::string Archiver::FindDoubt() const {
+  if (!measured_all_) {
+    return "this node has yet to compare it with its repositories";
   }
-  return static_cast<std::uint64_t>(Now() - oldest);
+  const auto unchecked = std::ranges::count_if(entries_, [this](const auto& one) {
+    const Entry& entry = one.second;
+    // The first change of a new repository cannot be older than its commit, whatever the archive has.
+    return entry.unchecked ||
+           (!entry.lag.is_certain && entry.lag.oldest.value_or(0) < begun_unix_micros_ &&
+            entry.due_since + kLeaderFirstSeconds < Now());
+  });
+  if (unchecked > 0) {
+    return fmt::format("{} repositories have yet to be compared or written", unchecked);
+  }
+  const Status contact = deps_.node.CheckContact();
+  return contact ? "" : contact.error().message();
 }
 
 cluster::ArchiveDescription Archiver::Describe() const {
+  const std::vector<cluster::LedRepository> led = deps_.node.LedRepositories();
+  const std::int64_t now = deps_.clock.WallUnix().count();
   const MutexLock lock(mutex_);
-  return {.seconds = SecondsBehind(), .failing = {failures_.begin(), failures_.end()}};
-}
-
-Status Archiver::ArchiveServer() {
-  const auto status = deps_.node.meta().status();
-  if (!status.leading || status.applied == written_at_.lsn) {
-    return Ok();
-  }
-  QUORATE_TRY(CheckMounted());
-  const txn::Snapshot snapshot = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
-  ServerRecords records = QUORATE_TRY(ReadServerRecords(snapshot));
-  // In another term, another leader may have written what these changes would build on.
-  const bool goes_on = written_at_.term == snapshot.position().term;
-  QUORATE_TRY(WriteServerRecords(files_, snapshot.lsn(), deps_.clock.WallUnix().count(),
-                                 goes_on ? &written_ : nullptr, records));
-  QUORATE_TRY(CheckMounted());
-  written_ = std::move(records);
-  written_at_ = snapshot.position();
-  return Ok();
-}
-
-std::vector<std::string> Archiver::NamesFor(const std::string& /*repository*/) const {
-  return {std::string(kWrites), std::string(kJoins)};
-}
-
-Result<changefeed::FollowProgress> Archiver::Follow(const std::string& repository_name,
-                                                    const std::string& name) {
-  const std::shared_ptr<cluster::Repository> repository =
-      deps_.node.FindOpenRepository(repository_name);
-  if (repository == nullptr) {
-    return changefeed::FollowProgress{};
-  }
-  if (name == kJoins) {
-    return JoinSegments(*repository);
-  }
-  const Result<changefeed::FollowProgress> done =
-      CatchExceptions([&] { return ArchiveRepository(*repository); });
-  if (!done) {
-    const MutexLock lock(mutex_);
-    chains_.erase(repository->partition());
-  }
-  if (done && done->seen != Lsn{}) {
-    const MutexLock lock(mutex_);
-    archived_[repository->partition()] = done->seen;
-  }
-  Note(repository_name, done ? Ok() : Status(done.error()));
-  return done ? *done : changefeed::FollowProgress{.next_unix = Now() + kRetrySeconds};
-}
-
-// Segments are joined only while their repository is open anyway.
-Result<std::optional<std::int64_t>> Archiver::FindDue(const cluster::StoredRepository& repository,
-                                                      const std::string& name) {
-  if (name == kJoins) {
-    return std::optional<std::int64_t>();
-  }
-  QUORATE_TRY(CheckMounted());
-  const Lsn end = QUORATE_TRY(FindChain(repository.partition)).end();
-  const auto change = QUORATE_TRY(repository.snapshot.FindChangeAfter(repository.id, end));
-  // Follow() reports an archive that is newer than the repository.
-  return change || end > repository.snapshot.lsn() ? std::optional(Now()) : std::nullopt;
-}
-
-// What the archive has of a partition. Another leader may have gone on from there; what is then written twice does no
-// harm.
-Result<SegmentChain> Archiver::FindChain(PartitionId partition) {
-  {
-    const MutexLock lock(mutex_);
-    if (const auto known = chains_.find(partition); known != chains_.end()) {
-      return known->second;
-    }
-  }
-  QUORATE_TRY(files_.RemoveUnfinished(FolderOf(partition)));
-  SegmentChain chain(QUORATE_TRY(ListSegments(files_, partition)));
-  const MutexLock lock(mutex_);
-  return chains_.insert_or_assign(partition, std::move(chain)).first->second;
-}
-
-Result<changefeed::FollowProgress> Archiver::ArchiveRepository(cluster::Repository& repository) {
-  QUORATE_TRY(CheckMounted());
-  const txn::Snapshot snapshot = QUORATE_TRY(repository.transactions().LocalSnapshot());
-  const Lsn end = QUORATE_TRY(FindChain(repository.partition())).end();
-  if (end > snapshot.lsn()) {
-    return Error(Code::kCorruption,
-                 "the archive has newer changes than the repository; was older data brought back? "
-                 "Begin a new archive");
-  }
-  Draft draft = QUORATE_TRY(ReadDraft(repository, snapshot, end, kChangesMax));
-  if (draft.lacks && !draft.all) {
-    draft = QUORATE_TRY(ReadDraft(repository, snapshot, end, kEverything));
-  }
-  if (draft.segment.changes.empty()) {
-    return changefeed::FollowProgress{.seen = snapshot.lsn()};
-  }
-  const bool all = draft.all;
-  QUORATE_TRY(WriteSegment(repository, snapshot, std::move(draft)));
-  return changefeed::FollowProgress{.seen = all ? snapshot.lsn() : Lsn{},
-                                    .next_unix = all ? Now() + kPauseSeconds : 0};
-}
-
-// Beside the above, because it may take long. One at a time, so that new changes always find a thread.
-changefeed::FollowProgress Archiver::JoinSegments(cluster::Repository& repository) {
-  const changefeed::FollowProgress later{.next_unix = Now() + kPauseSeconds};
-  std::optional<Lsn> begin;
-  {
-    const MutexLock lock(mutex_);
-    const auto known = chains_.find(repository.partition());
-    begin = known == chains_.end() ? std::nullopt : known->second.BeginOfJoint();
-    if (!begin) {  // Only another segment changes that.
-      return {.seen = archived_[repository.partition()], .next_unix = later.next_unix};
-    }
-  }
-  if (joining_.exchange(true)) {
-    return later;
-  }
-  const auto join = [&]() -> Result<bool> {
-    const txn::Snapshot snapshot = QUORATE_TRY(repository.transactions().LocalSnapshot());
-    Draft draft = QUORATE_TRY(ReadDraft(repository, snapshot, *begin, kJointChangesMax));
-    if (draft.segment.changes.empty() || (draft.lacks && !draft.all)) {
-      return false;
-    }
-    const bool all = draft.all;  // Otherwise the next attempt may write the same segment.
-    QUORATE_TRY(WriteSegment(repository, snapshot, std::move(draft)));
-    return all;
+  cluster::ArchiveDescription description{.unknown = FindDoubt()};
+  std::optional<std::int64_t> oldest = server_.oldest_unix_micros();
+  const auto waits_since = [&oldest](std::int64_t time) {
+    oldest = std::min(oldest.value_or(time), time);
   };
-  const Result<bool> joined = CatchExceptions(join);
-  joining_ = false;
-  if (!joined && !cancelled_.stop_requested()) {
-    deps_.logger.Warn("segments of the archive not joined",
-                      {{"repository", repository.name()}, {"reason", joined.error().message()}});
+  if (!description.unknown.empty()) {
+    waits_since(known_unix_micros_);
   }
-  return joined && *joined ? later
-                           : changefeed::FollowProgress{.next_unix = Now() + kJoinAgainSeconds};
+  const bool is_unseen =
+      std::ranges::any_of(led, [&entries = entries_](const cluster::LedRepository& repository) {
+        const auto found = entries.find(repository.partition);
+        return found == entries.end() || found->second.seen < repository.applied;
+      });
+  if (is_unseen || !server_.HasSeenAll()) {
+    waits_since(now);
+  }
+  for (const auto& [what, reason] : failures_) {
+    if (!reason.empty()) {
+      description.failing.emplace_back(what, reason);
+    }
+  }
+  if (const std::int64_t since = touched_at_; since != 0 && Now() - since > kHangsAfterSeconds) {
+    description.failing.emplace_back(kArchive,
+                                     fmt::format("no answer for {} seconds", Now() - since));
+  }
+  for (const auto& [partition, entry] : entries_) {
+    if (entry.lag.oldest) {
+      waits_since(entry.lag.is_certain ? *entry.lag.oldest
+                                       : std::max(*entry.lag.oldest, entry.due_since * 1'000'000));
+    }
+    if (!entry.failure.empty()) {
+      description.failing.emplace_back(entry.name, entry.failure);
+    }
+  }
+  // 0 means that nothing is missing.
+  description.seconds =
+      oldest ? static_cast<std::uint64_t>(std::max<std::int64_t>((now - *oldest) / 1'000'000, 1))
+             : 0;
+  return description;
 }
 
-// The changes after an entry.
-Result<Archiver::Draft> Archiver::ReadDraft(cluster::Repository& repository,
-                                            const txn::Snapshot& snapshot, Lsn after,
-                                            std::size_t changes_max) {
-  Draft draft;
-  Segment& segment = draft.segment;
-  segment.repository = repository.name();
-  segment.format = repository.format();
-  segment.range.after = after;
-  bool more = true;
-  while (more) {
-    const Lsn read = segment.changes.empty() ? after : segment.changes.back().lsn;
-    std::vector<txn::CommittedChange> changes = QUORATE_TRY(txn::ReadChanges(
-        snapshot, {.repository = repository.id(), .name = "", .acknowledged = read}, changes_max));
-    more = changes_max == kEverything && !changes.empty();
-    std::ranges::move(changes, std::back_inserter(segment.changes));
-  }
-  if (segment.changes.empty()) {
-    return draft;
-  }
-  segment.range.last = segment.changes.back().lsn;
-  const auto next = QUORATE_TRY(snapshot.FindChangeAfter(repository.id(), segment.range.last));
-  draft.all = !next.has_value();
-  Result<bool> lacks = LeaveOutRemoved(repository.objects(), segment.changes);
-  if (!lacks && draft.all) {
-    return std::move(lacks).error();
-  }
-  draft.lacks = !lacks || *lacks;
-  return draft;
-}
-
-Status Archiver::WriteSegment(cluster::Repository& repository, const txn::Snapshot& snapshot,
-                              Draft draft) {
-  Segment& segment = draft.segment;
-  const PackPlan plan =
-      QUORATE_TRY(PlanPack(repository.objects(), snapshot, repository.id(), segment.changes,
-                           draft.all && segment.range.after != Lsn{}));
-  if (!plan.tips.empty()) {
-    Sha256Hasher hasher;
-    // Another leader may write the same segment, with other bytes.
-    segment.pack_file = fmt::format("{}.{}.pack", segment.range.ToString(), deps_.node.id().value);
-    const std::string path = FolderOf(repository.partition()) + segment.pack_file;
-    QUORATE_TRY(files_.Write(path, [&](const ArchiveFiles::Append& append) {
-      const auto sink = [&](std::string_view bytes) {
-        hasher.Update(bytes);
-        return append(bytes);
-      };
-      return repository.objects().WritePack(plan.tips, plan.known, sink, cancelled_.get_token());
-    }));
-    segment.pack_digest = hasher.Finish().ToHex();
-  }
-  // Without it, the references are those of a later change.
-  if (draft.all) {
-    segment.refs_digest = QUORATE_TRY(DigestOfRefs(snapshot, repository.id()));
-  }
-  const std::string path =
-      FolderOf(repository.partition()) + segment.range.ToString() + std::string(kSegmentEnding);
-  QUORATE_TRY(files_.Write(
-      path, [&segment](const ArchiveFiles::Append& append) { return append(segment.Encode()); }));
-  QUORATE_TRY(CheckMounted());
-  segments_.Add();
-  const MutexLock lock(mutex_);
-  chains_[repository.partition()].Add(segment.range);
-  return Ok();
-}
-
-// Each failure is told when it begins, and when it changes.
-void Archiver::Note(std::string_view name, const Status& done) {
-  const std::string what(name);
+// Each failure is logged when it begins, and when it changes.
+void Archiver::Note(const std::string& what, std::string& failure, const Status& done) {
   const std::string reason = done ? "" : done.error().message();
-  const MutexLock lock(mutex_);
-  const auto known = failures_.find(what);
-  const std::string before = known == failures_.end() ? "" : known->second;
-  if (reason == before || cancelled_.stop_requested()) {
+  if (reason == failure || cancelled_.stop_requested()) {
     return;
   }
+  failure = reason;
   if (done) {
-    failures_.erase(known);
     deps_.logger.Info("archived again", {{"what", what}});
   } else {
-    failures_[what] = reason;
     deps_.logger.Fail("not archived", {{"what", what}, {"reason", reason}});
   }
-  failing_.Set(static_cast<double>(failures_.size()));
+}
+
+void Archiver::Note(std::string_view what, const Status& done) {
+  const MutexLock lock(mutex_);
+  Note(std::string(what), failures_[std::string(what)], done);
 }
 
 }  // namespace quorate::archive

@@ -1,26 +1,35 @@
-// Archiver writes every change that this node leads into an archive, some seconds after it was committed.
+// Archiver writes every change that this node leads into an archive, some seconds after it was committed, and knows what
+// the archive lacks of all replicas of this node.
 //
-//   repositories/PARTITION/   segments (segment.h): the changes of a repository, and their objects
-//   server/                   the keys of the meta partition (server_records.h)
+//   a round, each second   reads only this node's store: finds what has changed, and sets the metrics
+//   the control task       checks the target, records positions (positions.h), and writes the files below server/
+//   workers                one repository each: compare it with the archive in every term, and write its next segment
+//   the upkeep task        one at a time, because it may take long: a joint segment, a base, or expiry
 //
-// The archive itself says how far it is, so the next leader goes on there. Two leaders at once may write the
-// same changes twice, which restores do not mind.
+// A target that hangs stops all but the rounds, so the lag still grows. A repository is opened only if something must be
+// written. If its leader fails to do that before the group sleeps, another replica's node wakes it.
+//
+// archiver.cc has the rounds and the status, and archiver_work.cc what a worker does. Safe from any thread.
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
 #include <vector>
 
 #include "archive/archive_files.h"
-#include "archive/segment.h"
-#include "archive/segment_chain.h"
-#include "archive/server_records.h"
+#include "archive/identity.h"
+#include "archive/positions.h"
+#include "archive/server_writer.h"
+#include "archive/standing.h"
 #include "base/mutex.h"
-#include "changefeed/follow_loop.h"
 #include "cluster/node.h"
 #include "env/clock.h"
 #include "env/logger.h"
@@ -30,87 +39,150 @@
 
 namespace quorate::archive {
 
-class Archiver final : public changefeed::Follower {
+class Archiver {
  public:
+  static constexpr int kWorkers = 4;
+  // Also for the rounds, the control task, the upkeep task, and one more worker for CatchUp().
+  static constexpr int kThreads = kWorkers + 4;
+
   // All outlive it.
   struct Deps {
     cluster::Node& node;
     env::StrandPool& pool;  // May block. Of its own.
-    env::FileSystem& files;
     env::Timers& timers;
     const env::Clock& clock;
     env::Random& random;
     env::Logger& logger;
     env::Metrics& metrics;
   };
-  Archiver(ArchiveFiles files, const Deps& deps);
+  // `keep` is the retention time; 0: nothing is ever deleted.
+  Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& deps);
+  ~Archiver() { Stop(); }
 
-  void Start() { loop_.Start(); }
-  // Ends what is under way. Blocks.
+  Archiver(const Archiver&) = delete;
+  Archiver& operator=(const Archiver&) = delete;
+
+  // Also tells the node of itself.
+  void Start();
+  // The last round of a planned stop: archives what is left, and a manifest. Logs and returns whether that took less than `patience`.
+  bool Finish(std::chrono::nanoseconds patience);
+  // Waits for what is under way. The caller cancels `files` first, if the target may hang.
   void Stop();
-  // Of the repositories that this node leads, or led when they were closed. Safe from any thread.
+
   cluster::ArchiveDescription Describe() const;
 
  private:
-  bool Prepare() override;
-  std::vector<std::string> NamesFor(const std::string& repository) const override;
-  Result<changefeed::FollowProgress> Follow(const std::string& repository,
-                                            const std::string& name) override;
-  Result<std::optional<std::int64_t>> FindDue(const cluster::StoredRepository& repository,
-                                              const std::string& name) override;
-
-  Status CheckArchive();
-  Status StoreId(const std::optional<std::string>& before, const std::string& value);
-  Status CheckMounted() const;
-  Result<SegmentChain> FindChain(PartitionId partition);
-  Status ArchiveServer();
-  Result<changefeed::FollowProgress> ArchiveRepository(cluster::Repository& repository);
-  struct Draft {
-    Segment segment{};  // Without its pack.
-    bool all = false;   // Nothing follows it.
-    bool lacks =
-        false;  // Objects were removed meanwhile. An older segment behind it may build on them.
+  // What the archive lacks of one replica.
+  struct Lag {
+    Lsn archived{};
+    std::optional<std::int64_t>
+        oldest{};            // The time of the first change after that, in microseconds.
+    bool is_certain = true;  // Otherwise the archive may have more, or another history.
   };
-  static Result<Draft> ReadDraft(cluster::Repository& repository, const txn::Snapshot& snapshot,
-                                 Lsn after, std::size_t changes_max);
-  Status WriteSegment(cluster::Repository& repository, const txn::Snapshot& snapshot, Draft draft);
-  changefeed::FollowProgress JoinSegments(cluster::Repository& repository);
-  void Note(std::string_view name, const Status& done);
-  void NoteWaiting();
-  std::uint64_t SecondsBehind() const QUORATE_REQUIRES(mutex_);
+  // A repository that this node leads, or that needs work. Times are in seconds since 1970.
+  struct Entry {
+    std::string name;
+    Lag lag{};
+    Lsn seen{};  // What was applied when a round measured the lag.
+    bool led = false;
+    bool due = false;
+    bool running = false;
+    bool unchecked = false;  // The status is unknown until a worker has finished it once.
+    bool compares = false;   // With the archive, although its position may say that all is there.
+    bool must_open = false;  // Its log may have changes that the stored state lacks.
+    int urgent = 0;          // Calls of CatchUp() that wait.
+    std::int64_t due_since = 0;
+    std::int64_t not_before = 0;
+    std::int64_t wakes_at = 0;             // Until then the former leader's node may archive it.
+    std::int64_t recheck_at = 0;           // It becomes due again; 0: it does not.
+    std::int64_t upkeep_at = 0;            // Not before.
+    std::shared_ptr<Standing> standing{};  // The worker that runs owns it.
+    Term term{};                           // In which it was compared.
+    std::string failure{};
+  };
+  enum class Next : std::uint8_t { kNothing, kAtOnce, kLater };
+
+  // archiver.cc
+  void Post(std::function<void()> work);
+  void RunRounds();
+  Status Round();
+  void MeasureLed();
+  void MeasureClosed();
+  void MeasureOne(const std::string& name, const std::function<void(Entry&)>& mark);
+  Status ContinueSweep();
+  void Dispatch() QUORATE_REQUIRES(mutex_);
+  void Control();
+  Status RecordPositions();
+  void BeginExpiry();
+  bool HasFinished() const;
+  std::string FindDoubt() const QUORATE_REQUIRES(mutex_);
+  void Note(const std::string& what, std::string& failure, const Status& done)
+      QUORATE_REQUIRES(mutex_);
+  void Note(std::string_view what, const Status& done);
+
+  // archiver_work.cc
+  Result<Lag> Measure(const cluster::StoredRepository& stored, std::optional<Lsn> listed) const;
+  void RunWorker();
+  void FinishWork(PartitionId partition, const Entry& work, const Result<Next>& next)
+      QUORATE_REQUIRES(mutex_);
+  Result<Next> Work(PartitionId partition, Entry& work);
+  Result<bool> NeedsOpening(const cluster::StoredRepository& stored, Entry& work);
+  Status Look(const cluster::StoredRepository& stored, Entry& work);
+  Result<Next> Write(const std::shared_ptr<cluster::Repository>& repository,
+                     cluster::StoredRepository stored, Entry& work);
+  Status NoteArchived(const cluster::StoredRepository& stored, Entry& work);
+  Result<bool> NeedsBase(const cluster::StoredRepository& stored, const Standing& standing) const;
+  Status BeginUpkeep(const std::shared_ptr<cluster::Repository>& repository,
+                     const cluster::StoredRepository& stored, std::int64_t now_unix_micros,
+                     Entry& work);
+  Status CatchUp(const std::string& name);
+  Result<bool> AwaitArchived(const std::string& name, const cluster::StoredRepository& stored,
+                             std::chrono::nanoseconds deadline);
+
   std::int64_t Now() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }
+  bool HasManifests() const;
 
   ArchiveFiles files_;
+  const std::chrono::seconds keep_;
   const Deps deps_;
+  const std::int64_t begun_unix_micros_;
   env::Gauge& failing_;
   env::Gauge& behind_;
   env::Counter& segments_;
   std::stop_source cancelled_;
+  ArchiveIdentity identity_;
+  ServerWriter server_;
+  const std::unique_ptr<env::Strand> strand_;
+  std::atomic<int> tasks_{0};
+  std::atomic<bool> finishing_{false};
+  std::atomic<bool> finished_{false};
+  std::atomic<bool> usable_{false};
+  std::atomic<bool> controls_{false};
+  std::atomic<bool> keeps_up_{false};
+  std::atomic<std::int64_t> next_check_{0};
+  std::atomic<std::int64_t> touched_at_{
+      0};  // Since when the control task waits for the target; 0: it does not.
 
-  // Used within Prepare() alone.
-  bool usable_ = false;
-  std::int64_t next_check_ = 0;
-  ServerRecords written_;
-  Position written_at_{};
+  // Used on strand_ alone.
+  std::unique_ptr<env::Timer> timer_;
+  std::uint64_t led_cursor_ = 0;
+  std::uint64_t closed_cursor_ = 0;
+  std::deque<std::string> to_measure_;  // After the start.
+  std::deque<std::string> to_compare_;
+  std::optional<std::int64_t> swept_at_;
+  bool swept_with_manifests_ = false;
 
-  std::atomic<bool> joining_{false};
+  std::int64_t next_expiry_ = 0;  // Of the control task.
 
-  mutable Mutex mutex_;                        // Guards what follows, but the loop.
-  std::string id_ QUORATE_GUARDED_BY(mutex_);  // Of the archive.
-  std::map<PartitionId, SegmentChain> chains_
-      QUORATE_GUARDED_BY(mutex_);  // Of the repositories that this node archives.
+  mutable Mutex mutex_;  // Guards what follows.
+  std::map<PartitionId, Entry> entries_ QUORATE_GUARDED_BY(mutex_);
+  std::deque<PartitionId> ready_ QUORATE_GUARDED_BY(mutex_);
+  int workers_ QUORATE_GUARDED_BY(mutex_) = 0;
+  bool measured_all_ QUORATE_GUARDED_BY(mutex_) = false;
+  std::int64_t known_unix_micros_ QUORATE_GUARDED_BY(mutex_);  // When the status was last known.
+  std::map<PartitionId, ArchivedPosition> to_record_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::string, std::string> failures_
-      QUORATE_GUARDED_BY(mutex_);  // Why what is not archived; by what.
-  std::map<PartitionId, Lsn> archived_ QUORATE_GUARDED_BY(mutex_);  // Up to where.
-  std::map<std::string, std::int64_t> waiting_
-      QUORATE_GUARDED_BY(mutex_);  // Since when changes wait; by repository.
-  changefeed::FollowLoop loop_;    // Last: its tasks use the others.
+      QUORATE_GUARDED_BY(mutex_);  // Of what is no repository.
 };
-
-// The segments of a partition.
-Result<std::vector<SegmentRange>> ListSegments(const ArchiveFiles& files, PartitionId partition);
-// Where they are, with a final slash. The file of a segment is its range and kSegmentEnding.
-std::string FolderOf(PartitionId partition);
-inline constexpr std::string_view kSegmentEnding = ".changes";
 
 }  // namespace quorate::archive

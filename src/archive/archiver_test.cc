@@ -3,7 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -13,12 +15,9 @@
 #include <utility>
 #include <vector>
 
-#include "archive/folder.h"
-#include "cluster/testing/world.h"
+#include "archive/testing/archive_fixture.h"
 #include "env/testing/file_system_wrapper.h"
-#include "env/testing/temporary_folder.h"
 #include "git/repository_config.h"
-#include "txn/blocking.h"
 #include "txn/changes.h"
 
 namespace quorate::archive {
@@ -41,10 +40,8 @@ class ThrowingFiles final : public env::FileSystemWrapper {
   const std::string folder_;
 };
 
-class ArchiverTest : public ::testing::Test {
+class ArchiverTest : public ArchiveFixture {
  protected:
-  void SetUp() override { ASSERT_TRUE(world_.Open()); }
-
   static Status Configure(cluster::Repository& repository, std::vector<std::string> values) {
     QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
     txn::Transaction transaction = QUORATE_TRY(repository.transactions().Begin({}));
@@ -52,44 +49,194 @@ class ArchiverTest : public ::testing::Test {
     QUORATE_TRY(txn::AwaitCommit(repository.transactions(), std::move(transaction)));
     return Ok();
   }
-  static bool Eventually(const std::function<bool()>& condition) {
-    for (int i = 0; i < 2400 && !condition(); ++i) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(50));
-    }
-    return condition();
-  }
 
-  const env::TemporaryFolder folder_;
-  cluster::World world_{folder_.path() + "/data", cluster::LogMode::kRaft};
-  env::ThreadPool pool_{{.name = "archive", .threads = 2}};
+  // As after a start from a snapshot of the disk: `later` happens, is archived, and is then lost.
+  void RollBack(const std::function<void()>& later) {
+    const std::string data = world_.options.data_directory;
+    world_.Close();
+    std::filesystem::copy(data, data + ".copy", std::filesystem::copy_options::recursive);
+    ASSERT_TRUE(world_.Open());
+    later();
+    ArchiveAll();
+    world_.Close();
+    std::filesystem::remove_all(data);
+    std::filesystem::rename(data + ".copy", data);
+    ASSERT_TRUE(world_.Open());
+  }
+  bool Fails(const std::string& text) {
+    return Eventually([&] {
+      return std::ranges::any_of(archiver_->Describe().failing, [&](const auto& one) {
+        return one.second.find(text) != std::string::npos;
+      });
+    });
+  }
 };
 
 TEST_F(ArchiverTest, AnExceptionIsReportedForItsRepositoryAndSparesTheOthers) {
-  const std::shared_ptr<cluster::Repository> bad = world_.Create("bad").value();
-  const std::shared_ptr<cluster::Repository> good = world_.Create("good").value();
+  const Handle bad = world_.Create("bad").value();
+  const Handle good = world_.Create("good").value();
   ASSERT_TRUE(Configure(*bad, {"1"}) && Configure(*good, {"1"}));
-  const std::string path = folder_.path() + "/archive";
-  ASSERT_TRUE(world_.files.CreateDirectories(path));
   ThrowingFiles files(world_.files, FolderOf(bad->partition()));
-  Archiver archiver(ArchiveFiles(std::make_unique<Folder>(path, files)),
-                    {.node = *world_.node,
-                     .pool = pool_,
-                     .files = files,
-                     .timers = world_.timers,
-                     .clock = world_.clock,
-                     .random = world_.random,
-                     .logger = world_.logger,
-                     .metrics = world_.metrics});
-  archiver.Start();
+  Start({}, &files);
 
-  const ArchiveFiles written(std::make_unique<Folder>(path, world_.files));
-  EXPECT_TRUE(Eventually([&] {
-    return !archiver.Describe().failing.empty() &&
-           !ListSegments(written, good->partition()).value().empty();
-  }));
-  EXPECT_THAT(archiver.Describe().failing,
+  EXPECT_TRUE(Fails("odd content") &&
+              Eventually([&] { return !FilesOf(good->partition(), ".changes").empty(); }));
+  EXPECT_THAT(archiver_->Describe().failing,
               ::testing::ElementsAre(::testing::Pair("bad", "unexpected exception: odd content")));
-  archiver.Stop();
+  archiver_->Stop();
+}
+
+TEST_F(ArchiverTest, AnotherHistoryGetsANewTimelineAndTheFormerOneStays) {
+  const git::ObjectId first = Push(*world_.Create("a").value(), "first");
+  ArchiveAll();
+  git::ObjectId lost;
+  RollBack([&] { lost = Push(*world_.Find("a").value(), "lost", {first}); });
+  const std::int64_t before = Now();
+  const git::ObjectId next = Push(*world_.Find("a").value(), "next", {first});
+  ArchiveAll();
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), next);
+  EXPECT_TRUE(Restore({.unix_micros = before})["a"].end);
+  EXPECT_EQ(RestoredMain("a"), lost);
+  EXPECT_THAT(FindDamage(), ::testing::IsEmpty());
+}
+
+// The second repository is empty, so no segment says that the folder has changed hands.
+TEST_F(ArchiverTest, APartitionNumberThatIsUsedAgainBringsNoOtherCommits) {
+  ArchiveAll();
+  PartitionId number;
+  RollBack([&] {
+    const Handle secret = world_.Create("a").value();
+    number = secret->partition();
+    Push(*secret, "salaries");
+  });
+  ASSERT_EQ(world_.Create("a").value()->partition(), number);
+  ArchiveAll();
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), std::nullopt);
+}
+
+TEST_F(ArchiverTest, LostFilesAreWrittenAgain) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId first = Push(*repository, "first");
+  ArchiveAll();
+  const git::ObjectId second = Push(*repository, "second", {first});
+  ArchiveAll();
+  ASSERT_TRUE(files_.Remove(FilesOf(repository->partition(), ".changes").front()));
+  EXPECT_EQ(Restore()["a"].end.error().code(), Code::kCorruption);
+
+  ArchiveAll();
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), second);
+}
+
+TEST_F(ArchiverTest, TheStateIsUnknownUntilClosedRepositoriesAreArchived) {
+  Push(*world_.Create("a").value(), "first");
+  world_.Close();
+  ASSERT_TRUE(world_.Open());
+  ThrowingFiles files(world_.files, "repositories/");
+  Start({}, &files);
+
+  EXPECT_TRUE(Fails("odd content"));
+  EXPECT_NE(archiver_->Describe().unknown, "");
+  EXPECT_GT(archiver_->Describe().seconds, 0U);
+  archiver_->Stop();
+}
+
+TEST_F(ArchiverTest, ARepositoryThatIsArchivedIsNotOpened) {
+  Push(*world_.Create("a").value(), "first");
+  ArchiveAll();
+  world_.Close();
+  ASSERT_TRUE(world_.Open());
+  Start();
+
+  EXPECT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
+  Finish();
+  EXPECT_THAT(world_.node->LedRepositories(), ::testing::IsEmpty());
+}
+
+TEST_F(ArchiverTest, TheLagIsTheAgeOfTheOldestChangeThatIsMissing) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId first = Push(*repository, "first");
+  Start();
+  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  std::filesystem::rename(target_, target_ + ".away");
+  world_.clock.ahead = std::chrono::hours(1);
+  Push(*repository, "second", {first});
+  world_.clock.ahead = std::chrono::hours(3);
+
+  const auto hours = [this] { return (archiver_->Describe().seconds + 1800) / 3600; };
+  EXPECT_TRUE(Eventually([&] { return hours() == 2; })) << hours();
+  std::filesystem::rename(target_ + ".away", target_);
+  world_.clock.ahead = std::chrono::hours(4);  // The pauses after failures are over.
+  EXPECT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
+}
+
+TEST_F(ArchiverTest, PruningKeepsWhatTheArchiveLacks) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId forced_away = Push(*repository, "first");
+  Push(*repository, "second");
+  ThrowingFiles files(world_.files, "repositories/");
+  Start({}, &files);
+  ASSERT_TRUE(Fails("odd content"));
+  archiver_->Stop();  // So it waits no ten seconds.
+
+  EXPECT_FALSE(world_.node->AwaitArchived("a"));
+  EXPECT_TRUE(world_.node->Prune(*repository, {})->waits_for_archive);
+  EXPECT_TRUE(repository->objects().Contains(forced_away).value());
+
+  Start();
+  EXPECT_GT(world_.node->Prune(*repository, {})->objects, 0U);
+  Finish();
+  Restore();
+  EXPECT_TRUE(RestoredHas("a", forced_away));
+}
+
+TEST_F(ArchiverTest, AnArchiveIsKnownByItsIdWhereverItIs) {
+  ArchiveAll();
+  const std::string own = target_;
+  target_ = folder_.path() + "/mistyped";
+  std::filesystem::create_directory(target_);
+  ArchiveAll();
+  target_ = folder_.path() + "/moved";
+  std::filesystem::rename(own, target_);
+  ArchiveAll();
+
+  std::filesystem::rename(target_, own);
+  std::filesystem::create_directory(target_);
+  target_ += "/";
+  Start();
+  EXPECT_TRUE(Fails("is its disk mounted?"));
+  EXPECT_TRUE(std::filesystem::is_empty(target_));
+}
+
+TEST_F(ArchiverTest, BeforeVersionThreeItWritesTheFormerFormatAndGoesOnAfterwards) {
+  world_.Close();
+  std::filesystem::remove_all(world_.options.data_directory);
+  world_.options.version = 2;
+  ASSERT_TRUE(world_.Open());
+  const git::ObjectId first = Push(*world_.Create("a").value(), "first");
+  world_.Close();
+  world_.options.version = 3;
+  ASSERT_TRUE(world_.Open());
+  const Handle repository = world_.Find("a").value();
+  ArchiveAll();
+  EXPECT_THAT(world_.files.ReadFile(target_ + "/quorate-archive").value(),
+              ::testing::StartsWith("quorate archive 1 "));
+  EXPECT_THAT(files_.Read(FilesOf(repository->partition(), ".changes").front()).value(),
+              ::testing::StartsWith("quorate changes 1\n"));
+  EXPECT_EQ(ListServerFiles(files_)->back().digest, "");
+
+  ASSERT_TRUE(world_.node->RequireVersion(3));
+  const git::ObjectId second = Push(*repository, "second", {first});
+  ArchiveAll();
+  EXPECT_TRUE(ReadContents(files_, {})->repositories.front().position);
+  EXPECT_EQ(FilesOf(repository->partition(), ".changes").size(), 2U);
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), second);
+  EXPECT_THAT(FindDamage(), ::testing::IsEmpty());
 }
 
 // A segment has what one call returns.

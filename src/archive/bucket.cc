@@ -3,7 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdlib>
+#include <pugixml.hpp>
+#include <sstream>
 #include <utility>
 
 #include "archive/bucket_requests.h"
@@ -15,8 +16,15 @@ constexpr std::string_view kScheme = "s3://";
 constexpr std::size_t kPartBytes = 16 << 20;  // At least 5 MiB, says the protocol.
 constexpr std::size_t kSameSize = 2500;  // Later parts are larger, because there may be 10,000.
 
-Error NoUpload() {
-  return Error(Code::kUnavailable, "the bucket answers a multipart upload with something else");
+// kUnavailable unless `body` is XML with this root. A proxy may answer with a page of its own.
+Result<pugi::xml_node> ParseAnswer(const std::string& body, std::string_view root,
+                                   pugi::xml_document& document) {
+  if (!document.load_buffer(body.data(), body.size()) ||
+      document.document_element().name() != root) {
+    return Error(Code::kUnavailable,
+                 fmt::format("the bucket answers with something else than a {}", root));
+  }
+  return document.document_element();
 }
 
 // Sends a file in parts, if it is larger than one.
@@ -31,22 +39,25 @@ class Upload {
 
   Status Finish() {
     if (id_.empty()) {
-      QUORATE_TRY(requests_.Send({.method = "PUT", .key = key_, .body = part_}));
+      QUORATE_TRY(
+          requests_.Send({.method = "PUT", .key = key_, .body = part_, .unless_exists = true}));
       return Ok();
     }
     if (!part_.empty()) {
       QUORATE_TRY(SendPart());
     }
-    std::string list = "<CompleteMultipartUpload>";
-    for (std::size_t i = 0; i < etags_.size(); ++i) {
-      list += fmt::format("<Part><PartNumber>{}</PartNumber><ETag>\"{}\"</ETag></Part>", i + 1,
-                          etags_[i]);
-    }
-    list += "</CompleteMultipartUpload>";
-    const BucketAnswer answer = QUORATE_TRY(requests_.Send(
-        {.method = "POST", .key = key_, .query = {{"uploadId", id_}}, .body = list}));
-    // A failure that comes late has a good status, too.
-    return answer.body.find("<Error>") == std::string::npos ? Ok() : Status(NoUpload());
+    const std::string list = ListOfParts();
+    const Result<BucketAnswer> completed =
+        requests_.Send({.method = "POST",
+                        .key = key_,
+                        .query = {{"uploadId", id_}},
+                        .body = list,
+                        .of_upload = true,
+                        .late_answer = "CompleteMultipartUpload"});
+    // The upload is gone, too, if an earlier attempt has completed it and its answer was lost.
+    const bool done =
+        completed || (completed.error().code() == Code::kNotFound && QUORATE_TRY(Exists()));
+    return done ? Ok() : Status(completed.error());
   }
 
   void Abandon() {
@@ -58,21 +69,45 @@ class Upload {
   }
 
  private:
+  std::string ListOfParts() const {
+    pugi::xml_document document;
+    pugi::xml_node list = document.append_child("CompleteMultipartUpload");
+    for (std::size_t i = 0; i < etags_.size(); ++i) {
+      pugi::xml_node part = list.append_child("Part");
+      part.append_child("PartNumber").text() = std::to_string(i + 1).c_str();
+      part.append_child("ETag").text() = fmt::format("\"{}\"", etags_[i]).c_str();
+    }
+    std::ostringstream text;
+    document.save(text, "", pugi::format_raw | pugi::format_no_declaration);
+    return text.str();
+  }
+
+  Result<bool> Exists() {
+    const BucketAnswer answer = QUORATE_TRY(
+        requests_.Send({.method = "GET", .query = {{"list-type", "2"}, {"prefix", key_}}}));
+    pugi::xml_document document;
+    return QUORATE_TRY(ParseAnswer(answer.body, "ListBucketResult", document))
+               .child("Contents")
+               .child_value("Key") == key_;
+  }
+
   Status SendPart() {
     if (id_.empty()) {
       const BucketAnswer begun =
           QUORATE_TRY(requests_.Send({.method = "POST", .key = key_, .query = {{"uploads", ""}}}));
-      std::size_t at = 0;
-      id_ = NextElement(begun.body, "UploadId", at).value_or("");
+      pugi::xml_document document;
+      id_ = QUORATE_TRY(ParseAnswer(begun.body, "InitiateMultipartUploadResult", document))
+                .child_value("UploadId");
       if (id_.empty()) {
-        return NoUpload();
+        return Error(Code::kUnavailable, "the bucket begins a multipart upload without an id");
       }
     }
     const BucketAnswer sent = QUORATE_TRY(requests_.Send(
         {.method = "PUT",
          .key = key_,
          .query = {{"partNumber", std::to_string(etags_.size() + 1)}, {"uploadId", id_}},
-         .body = part_}));
+         .body = part_,
+         .of_upload = true}));
     etags_.push_back(sent.etag);
     part_.clear();
     return Ok();
@@ -87,11 +122,11 @@ class Upload {
 
 class Bucket final : public Storage {
  public:
-  Bucket(std::string address, std::string prefix, BucketRequests::Access access,
+  Bucket(std::string address, std::string prefix, std::string url, BucketOptions options,
          env::FileSystem& files, std::stop_token cancelled)
       : address_(std::move(address)),
         prefix_(std::move(prefix)),
-        requests_(std::move(access), files, std::move(cancelled)) {}
+        requests_(std::move(url), std::move(options), files, std::move(cancelled)) {}
 
   const std::string& address() const override { return address_; }
 
@@ -114,15 +149,28 @@ class Bucket final : public Storage {
     return Ok();
   }
 
+  Status Remove(const std::string& name) override {
+    const Result<BucketAnswer> removed =
+        requests_.Send({.method = "DELETE", .key = prefix_ + name});
+    return removed || removed.error().code() == Code::kNotFound ? Ok() : Status(removed.error());
+  }
+
   // The bucket's own rules remove the parts of an upload that nobody finished.
   Status RemoveUnfinished(const std::string& /*subfolder*/) override { return Ok(); }
 
-  Result<std::vector<std::string>> List(const std::string& subfolder) const override {
+  Result<std::vector<ListedFile>> List(const std::string& subfolder,
+                                       Sizes /*sizes*/) const override {
     std::string folder = prefix_ + subfolder;
     if (!subfolder.empty() && !folder.ends_with('/')) {
       folder += '/';
     }
-    std::vector<std::string> names;
+    std::vector<ListedFile> names;
+    const auto add = [&](std::string_view key, std::uint64_t bytes) {
+      key.remove_prefix(std::min(folder.size(), key.size()));
+      if (key = key.substr(0, key.find('/')); !key.empty()) {
+        names.push_back({.name = std::string(key), .bytes = bytes});
+      }
+    };
     std::string page;
     do {
       std::vector<std::pair<std::string, std::string>> query;
@@ -131,22 +179,22 @@ class Bucket final : public Storage {
       }
       query.insert(query.end(), {{"delimiter", "/"}, {"list-type", "2"}, {"prefix", folder}});
       const BucketAnswer answer = QUORATE_TRY(requests_.Send({.method = "GET", .query = query}));
-      std::size_t at = 0;
-      while (const auto key = NextElement(answer.body, "Key", at)) {
-        names.push_back(key->substr(std::min(folder.size(), key->size())));
+      pugi::xml_document document;
+      const pugi::xml_node listing =
+          QUORATE_TRY(ParseAnswer(answer.body, "ListBucketResult", document));
+      for (const pugi::xml_node& file : listing.children("Contents")) {
+        add(file.child_value("Key"), file.child("Size").text().as_ullong());
       }
-      at = 0;
-      while (const auto common = NextElement(answer.body, "CommonPrefixes", at)) {
-        std::size_t inside = 0;
-        std::string name = NextElement(*common, "Prefix", inside).value_or("");
-        name = name.substr(std::min(folder.size(), name.size()));
-        names.push_back(name.substr(0, name.find('/')));
+      for (const pugi::xml_node& common : listing.children("CommonPrefixes")) {
+        add(common.child_value("Prefix"), 0);
       }
-      at = 0;
-      page = NextElement(answer.body, "NextContinuationToken", at).value_or("");
+      page = listing.child_value("NextContinuationToken");
+      if (page.empty() && listing.child("IsTruncated").text().as_bool()) {
+        return Error(Code::kInvalidArgument,
+                     "the service cannot continue a listing (ListObjectsV2)");
+      }
     } while (!page.empty());
-    std::erase(names, "");
-    std::ranges::sort(names);
+    std::ranges::sort(names, {}, &ListedFile::name);
     return names;
   }
 
@@ -156,9 +204,9 @@ class Bucket final : public Storage {
   mutable BucketRequests requests_;  // Safe from any thread.
 };
 
-std::string Environment(const char* name, const char* otherwise) {
-  const char* const value = std::getenv(name);
-  return value == nullptr || *value == '\0' ? otherwise : value;
+std::string OrVariable(const std::string& given, const char* name, const char* otherwise = "") {
+  const std::string value = given.empty() ? EnvironmentVariable(name) : given;
+  return value.empty() ? otherwise : value;
 }
 
 }  // namespace
@@ -182,23 +230,43 @@ Result<std::unique_ptr<Storage>> OpenBucket(const std::string& target, const Buc
   if (!prefix.empty() && !prefix.ends_with('/')) {
     prefix += '/';
   }
-  BucketRequests::Access access{
-      .url = options.endpoint.empty() ? Environment("AWS_ENDPOINT_URL", "") : options.endpoint,
-      .region = options.region.empty() ? Environment("AWS_REGION", "us-east-1") : options.region,
-      .credentials_file = options.credentials};
-  if (access.url.empty()) {
-    access.url = fmt::format("https://s3.{}.amazonaws.com", access.region);
-  }
-  if (!access.url.starts_with("http://") && !access.url.starts_with("https://")) {
+  BucketOptions complete = options;
+  complete.region = OrVariable(options.region, "AWS_REGION", "us-east-1");
+  complete.ca_file = OrVariable(options.ca_file, "AWS_CA_BUNDLE");
+  if (!complete.ca_file.empty() && !files.Exists(complete.ca_file)) {
     return Error(Code::kInvalidArgument,
-                 fmt::format("'{}' is no http:// or https:// URL of a service", access.url));
+                 fmt::format("the CA file {} does not exist", complete.ca_file));
   }
-  while (access.url.ends_with('/')) {
-    access.url.pop_back();
-  }
-  access.url += "/" + bucket;
+  std::string url =
+      QUORATE_TRY(UrlOfBucket(bucket, OrVariable(options.endpoint, "AWS_ENDPOINT_URL"),
+                              complete.region, options.addressing));
   return std::unique_ptr<Storage>(std::make_unique<Bucket>(
-      target, std::move(prefix), std::move(access), files, std::move(cancelled)));
+      target, std::move(prefix), std::move(url), std::move(complete), files, std::move(cancelled)));
+}
+
+Result<std::string> UrlOfBucket(const std::string& bucket, std::string endpoint,
+                                const std::string& region, const std::string& addressing) {
+  if (!addressing.empty() && addressing != "path" && addressing != "virtual") {
+    return Error(
+        Code::kInvalidArgument,
+        fmt::format("the addressing of a bucket is \"path\" or \"virtual\", not '{}'", addressing));
+  }
+  // The certificate of AWS does not cover a name with dots.
+  const bool in_host = addressing.empty()
+                           ? endpoint.empty() && bucket.find('.') == std::string::npos
+                           : addressing == "virtual";
+  if (endpoint.empty()) {
+    endpoint = fmt::format("https://s3.{}.amazonaws.com", region);
+  }
+  if (!endpoint.starts_with("http://") && !endpoint.starts_with("https://")) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("'{}' is no http:// or https:// URL of a service", endpoint));
+  }
+  const std::size_t host = endpoint.find("//") + 2;
+  while (endpoint.size() > host && endpoint.ends_with('/')) {
+    endpoint.pop_back();
+  }
+  return in_host ? endpoint.insert(host, bucket + ".") : endpoint + "/" + bucket;
 }
 
 }  // namespace quorate::archive

@@ -5,9 +5,8 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
-#include <cstdlib>
 #include <optional>
+#include <pugixml.hpp>
 #include <thread>
 
 #include "base/bytes.h"
@@ -18,25 +17,22 @@
 namespace quorate::archive {
 namespace {
 
-constexpr int kAttempts = 4;
-constexpr std::chrono::milliseconds kFirstPause(200);  // Then twice as long each time.
+using std::chrono::milliseconds;
+
+constexpr milliseconds kFirstPause(200);  // Then twice as long each time.
+constexpr milliseconds kPauseMax(10'000);
 constexpr int kNotThere = 404;
+constexpr int kTimedOut = 408;
+constexpr int kExists = 412;
 constexpr int kTooMany = 429;
 constexpr int kBroken = 500;
+constexpr int kNotImplemented = 501;
 // Of an answer that is kept in memory. A page of a listing has 1,000 names of at most 1 KiB.
 constexpr std::size_t kAnswerBytesMax = 16 << 20;
-
-std::string Environment(const char* name) {
-  const char* const value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
-
-std::string_view Trim(std::string_view text) {
-  constexpr std::string_view kSpace = " \t\r\"";
-  const std::size_t begin = std::min(text.find_first_not_of(kSpace), text.size());
-  const std::size_t end = text.find_last_not_of(kSpace);
-  return end == std::string_view::npos ? "" : text.substr(begin, end + 1 - begin);
-}
+// Errors with a status of 400 or 409 that pass.
+constexpr std::array<std::string_view, 6> kPassing = {
+    "RequestTimeout",       "IncompleteBody",   "ExpiredToken",
+    "TokenRefreshRequired", "OperationAborted", "ConditionalRequestConflict"};
 
 // Buckets with object lock want it.
 std::string Md5(std::string_view bytes) {
@@ -61,82 +57,36 @@ std::vector<std::string> HeadersOf(const BucketRequest& request, const std::stri
   return headers;
 }
 
-Error Refusal(const std::string& url, int status, const std::string& body) {
-  std::size_t at = 0;
-  const std::string message = NextElement(body, "Message", at).value_or("");
-  const Code code = status == kNotThere                       ? Code::kNotFound
-                    : status == kTooMany || status >= kBroken ? Code::kUnavailable
-                                                              : Code::kInvalidArgument;
-  return Error(code, fmt::format("{}: HTTP {}{}{}", url, status, message.empty() ? "" : ": ",
-                                 Printable(message)));
+http_client::ClientOptions ClientOptionsOf(const BucketOptions& options, std::chrono::seconds idle,
+                                           milliseconds all) {
+  return {.timeout = all,
+          .connect_timeout = std::chrono::seconds(10),
+          .idle_timeout = idle,
+          .body_bytes_max = kAnswerBytesMax,
+          .ca_file = options.ca_file,
+          .use_proxy = true};
 }
 
 }  // namespace
 
-std::optional<std::string> NextElement(std::string_view xml, std::string_view name,
-                                       std::size_t& from) {
-  const std::string opening = fmt::format("<{}>", name);
-  const std::size_t begin = xml.find(opening, from);
-  const std::size_t end = xml.find(fmt::format("</{}>", name), begin);
-  if (begin == std::string_view::npos || end == std::string_view::npos) {
-    return std::nullopt;
-  }
-  from = end;
-  return std::string(xml.substr(begin + opening.size(), end - begin - opening.size()));
-}
-
-BucketRequests::BucketRequests(Access access, env::FileSystem& files, std::stop_token cancelled)
-    : access_(std::move(access)),
-      files_(files),
+BucketRequests::BucketRequests(std::string url, BucketOptions options, env::FileSystem& files,
+                               std::stop_token cancelled)
+    : url_(std::move(url)),
+      options_(std::move(options)),
       cancelled_(std::move(cancelled)),
-      client_({.connect_timeout = std::chrono::seconds(10),
-               .idle_timeout = std::chrono::seconds(30),
-               .body_bytes_max = kAnswerBytesMax,
-               .use_proxy = true}) {
-}
-
-Result<BucketRequests::Credentials> BucketRequests::FindCredentials() const {
-  Credentials found;
-  if (access_.credentials_file.empty()) {
-    found = {.id = Environment("AWS_ACCESS_KEY_ID"),
-             .secret = Environment("AWS_SECRET_ACCESS_KEY"),
-             .token = Environment("AWS_SESSION_TOKEN")};
-  } else {
-    // Read each time, because they may be replaced. The first section counts.
-    const std::string text = QUORATE_TRY(files_.ReadFile(access_.credentials_file));
-    std::string_view rest = text;
-    while (!rest.empty()) {
-      const std::string_view line = rest.substr(0, rest.find('\n'));
-      rest.remove_prefix(std::min(line.size() + 1, rest.size()));
-      const std::size_t equals = std::min(line.find('='), line.size());
-      const std::string_view key = Trim(line.substr(0, equals));
-      const std::string value(Trim(line.substr(std::min(equals + 1, line.size()))));
-      if (key.starts_with('[') && !found.id.empty()) {
-        break;
-      }
-      if (key == "aws_access_key_id") {
-        found.id = value;
-      } else if (key == "aws_secret_access_key") {
-        found.secret = value;
-      } else if (key == "aws_session_token") {
-        found.token = value;
-      }
-    }
-  }
-  if (found.id.empty() || found.secret.empty()) {
-    return Error(Code::kInvalidArgument,
-                 access_.credentials_file.empty()
-                     ? std::string("no credentials for the bucket: set AWS_ACCESS_KEY_ID and "
-                                   "AWS_SECRET_ACCESS_KEY, or name a file with them")
-                     : fmt::format("{} has no aws_access_key_id or no aws_secret_access_key",
-                                   access_.credentials_file));
-  }
-  return found;
+      credentials_({.file = options_.credentials,
+                    .region = options_.region,
+                    .ca_file = options_.ca_file,
+                    .cancelled = cancelled_},
+                   files),
+      client_(ClientOptionsOf(options_, /*idle=*/std::chrono::seconds(30), /*all=*/{})),
+      slow_client_(ClientOptionsOf(options_, /*idle=*/{}, /*all=*/std::chrono::minutes(30))) {
 }
 
 std::string BucketRequests::UrlOf(const BucketRequest& request) const {
-  std::string url = access_.url;
-  if (!request.key.empty()) {
+  std::string url = url_;
+  // With virtual addressing, the URL of the bucket has no path.
+  if (!request.key.empty() || std::ranges::count(url_, '/') == 2) {
     url += "/" + http_client::PercentEncode(request.key, "/");
   }
   char separator = '?';
@@ -150,49 +100,103 @@ std::string BucketRequests::UrlOf(const BucketRequest& request) const {
 // `received` are the bytes that earlier attempts passed to the sink.
 Result<BucketAnswer> BucketRequests::SendOnce(const BucketRequest& request,
                                               std::uint64_t& received) {
-  const Credentials credentials = QUORATE_TRY(FindCredentials());
+  const Credentials credentials = QUORATE_TRY(credentials_.Find());
   http_client::Request sent{
       .method = request.method,
       .url = UrlOf(request),
       .headers = HeadersOf(request, credentials.token),
       .body = request.method == "GET" ? std::nullopt : std::optional(request.body),
       .from_byte = received,
-      .aws = http_client::AwsSigning{.region = access_.region,
+      .aws = http_client::AwsSigning{.region = options_.region,
                                      .service = "s3",
                                      .key_id = credentials.id,
                                      .secret = credentials.secret},
       .cancelled = [this] { return cancelled_.stop_requested(); }};
-  Status sunk;
+  if (request.unless_exists && knows_conditions_) {
+    sent.headers.emplace_back("If-None-Match: *");
+  }
   if (request.sink) {
     sent.sink = [&](std::string_view bytes) {
       received += bytes.size();
-      sunk = request.sink(bytes);
-      return sunk;
+      return request.sink(bytes);
     };
   }
-  Result<http_client::Response> response = client_.Send(sent);
-  QUORATE_TRY(sunk);
+  Result<http_client::Response> response =
+      (request.late_answer.empty() ? client_ : slow_client_).Send(sent);
   if (!response) {
-    return std::move(response).error().Wrap(access_.url);
+    return response.error().code() == Code::kUnavailable ? std::move(response).error().Wrap(url_)
+                                                         : std::move(response).error();
   }
-  if (!response->ok()) {
-    return Refusal(access_.url, response->status, response->body);
+  has_answered_ = true;
+  return Judge(request, *std::move(response));
+}
+
+Result<BucketAnswer> BucketRequests::Judge(const BucketRequest& request,
+                                           http_client::Response response) {
+  const int status = response.status;
+  pugi::xml_document document;
+  if (!response.ok() || !request.late_answer.empty()) {
+    const std::size_t spaces = std::min(response.body.find('<'), response.body.size());
+    document.load_buffer(response.body.data() + spaces, response.body.size() - spaces);
   }
-  return BucketAnswer{.body = std::move(response->body), .etag = std::string(Trim(response->etag))};
+  const pugi::xml_node root = document.document_element();
+  if ((response.ok() && (request.late_answer.empty() ||
+                         std::string_view(root.name()).starts_with(request.late_answer))) ||
+      (request.unless_exists && status == kExists)) {
+    std::erase(response.etag, '"');
+    return BucketAnswer{.body = std::move(response.body), .etag = std::move(response.etag)};
+  }
+  const std::string_view code = root.child_value("Code");
+  if (request.unless_exists && status == kNotImplemented) {
+    knows_conditions_ = false;
+  }
+  if (code == "ExpiredToken" || code == "TokenRefreshRequired") {
+    credentials_.Forget();
+  }
+  const bool passes = response.ok() || status == kTimedOut || status == kTooMany ||
+                      status >= kBroken || std::ranges::count(kPassing, code) > 0;
+  const std::string_view message = root.child_value("Message");
+  return Error(status == kNotThere ? Code::kNotFound
+               : passes            ? Code::kUnavailable
+                                   : Code::kInvalidArgument,
+               fmt::format("{}: HTTP {}{}{}{}{}", url_, status, code.empty() ? "" : " ",
+                           Printable(code), message.empty() ? "" : ": ", Printable(message)));
+}
+
+void BucketRequests::Pause(milliseconds time) const {
+  constexpr milliseconds kStep(100);
+  for (; time.count() > 0 && !cancelled_.stop_requested(); time -= kStep) {
+    std::this_thread::sleep_for(kStep);
+  }
 }
 
 Result<BucketAnswer> BucketRequests::Send(const BucketRequest& request) {
   std::uint64_t received = 0;
-  auto pause = kFirstPause;
-  for (int attempt = 1;; ++attempt) {
+  milliseconds pause = kFirstPause;
+  auto progressed = std::chrono::steady_clock::now();
+  for (int failures = 1;; ++failures) {
+    const std::uint64_t before = received;
     Result<BucketAnswer> answer = SendOnce(request, received);
-    const bool again = !answer && answer.error().code() == Code::kUnavailable &&
-                       attempt < kAttempts && !cancelled_.stop_requested();
-    if (!again) {
+    if (answer || answer.error().code() != Code::kUnavailable || cancelled_.stop_requested()) {
       return answer;
     }
-    std::this_thread::sleep_for(pause);
-    pause *= 2;
+    const auto now = std::chrono::steady_clock::now();
+    if (received > before) {
+      progressed = now;
+      pause = kFirstPause;
+      continue;
+    }
+    const std::chrono::seconds patience = request.of_upload ? kLongPatience
+                                          : has_answered_   ? options_.patience
+                                                            : BucketOptions().patience;
+    if (failures > 1 && now - progressed > patience) {
+      return answer;
+    }
+    if (options_.on_retry) {
+      options_.on_retry(answer.error());
+    }
+    Pause(pause);
+    pause = std::min(2 * pause, kPauseMax);
   }
 }
 

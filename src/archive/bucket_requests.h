@@ -1,15 +1,18 @@
-// BucketRequests sends single requests to an S3-compatible service, signed by libcurl.
+// BucketRequests sends single requests to an S3-compatible service, signed by libcurl, and repeats them where that can help.
 #pragma once
 
+#include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <stop_token>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "archive/bucket.h"
+#include "archive/bucket_credentials.h"
 #include "base/result.h"
 #include "env/file_system.h"
 #include "http_client/http_client.h"
@@ -24,6 +27,10 @@ struct BucketRequest {
   std::string_view body{};
   // Gets the bytes of the answer, if that is a good one; without it they are in BucketAnswer.
   std::function<Status(std::string_view)> sink{};
+  bool unless_exists = false;  // A file that exists stays as it is, and that is no error.
+  bool of_upload = false;      // A failure would waste earlier parts, so it has kLongPatience.
+  // How the name of the answer's root element begins. The service may send spaces for minutes, and then an error with a good status.
+  std::string_view late_answer{};
 };
 
 struct BucketAnswer {
@@ -33,37 +40,30 @@ struct BucketAnswer {
 
 class BucketRequests {
  public:
-  struct Access {
-    std::string url;     // Of the bucket, without a final slash.
-    std::string region;  // Not empty.
-    std::string credentials_file;
-  };
-  BucketRequests(Access access, env::FileSystem& files, std::stop_token cancelled);
+  // `url` is that of the bucket, and `options` have a region.
+  BucketRequests(std::string url, BucketOptions options, env::FileSystem& files,
+                 std::stop_token cancelled);
 
-  // Tries again where that can help. Safe from any thread; blocks.
+  // Safe from any thread; blocks.
   //   kNotFound          there is no such file or bucket
   //   kUnavailable       no answer, or one that may be better later
   //   kInvalidArgument   the service refuses: the credentials are wrong, say
   Result<BucketAnswer> Send(const BucketRequest& request);
 
  private:
-  struct Credentials {
-    std::string id;
-    std::string secret;
-    std::string token;  // Empty: none.
-  };
-  Result<Credentials> FindCredentials() const;
   std::string UrlOf(const BucketRequest& request) const;
   Result<BucketAnswer> SendOnce(const BucketRequest& request, std::uint64_t& received);
+  Result<BucketAnswer> Judge(const BucketRequest& request, http_client::Response response);
+  void Pause(std::chrono::milliseconds time) const;
 
-  const Access access_;
-  env::FileSystem& files_;
+  const std::string url_;
+  const BucketOptions options_;
   const std::stop_token cancelled_;
+  BucketCredentials credentials_;
   http_client::HttpClient client_;
+  http_client::HttpClient slow_client_;       // For late answers.
+  std::atomic<bool> has_answered_{false};     // Until then the endpoint may be mistyped.
+  std::atomic<bool> knows_conditions_{true};  // Some services do not implement If-None-Match.
 };
-
-// The text between <name> and </name>, from `from` on, which moves behind it; nothing: there is none.
-std::optional<std::string> NextElement(std::string_view xml, std::string_view name,
-                                       std::size_t& from);
 
 }  // namespace quorate::archive

@@ -1,6 +1,11 @@
 #include "archive/folder.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <future>
 
 #include "env/posix/file_system.h"
 #include "env/testing/power_cut_files.h"
@@ -32,7 +37,7 @@ bool EndsWhole(std::uint64_t fatal, bool names_kept, env::PowerCutFiles::Bytes u
   EXPECT_TRUE(found || !written) << "call " << fatal << ": what was written is gone";
   EXPECT_TRUE(!found || text == "first second") << "call " << fatal << ": " << text;
   EXPECT_TRUE(folder.RemoveUnfinished("repositories/2"));
-  const auto names = folder.List("repositories/2").value();
+  const auto names = folder.List("repositories/2", Storage::Sizes::kOmitted).value();
   EXPECT_EQ(names.size(), found ? 1U : 0U);
   return ended;
 }
@@ -51,4 +56,33 @@ TEST(FolderTest, AFileIsThereWholeOrNotAtAllWhateverCallIsTheLast) {
 }
 
 }  // namespace
+TEST(FolderTest, AFileIsNeverReplaced) {
+  const env::TemporaryFolder place;
+  env::PosixFileSystem files;
+  Folder folder(place.path(), files);
+  for (const char* const text : {"first", "second"}) {
+    EXPECT_TRUE(folder.Write("a/b", [text](const Folder::Append& append) { return append(text); }));
+  }
+  EXPECT_EQ(files.ReadFile(place.path() + "/a/b").value(), "first");
+  EXPECT_EQ(files.List(place.path() + "/a").value().size(), 1U);
+}
+
+// Opening a pipe waits for its other end, as a call on a dead NFS mount waits for its server.
+TEST(FolderTest, AStopLeavesACallBehindThatHangs) {
+  static env::PosixFileSystem files;
+  const env::TemporaryFolder place;
+  const std::string pipe = place.path() + "/pipe";
+  ASSERT_EQ(::mkfifo(pipe.c_str(), 0600), 0);
+  std::stop_source cancelled;
+  const Folder folder(place.path(), files, "", cancelled.get_token());
+  auto read = std::async(std::launch::async, [&] {
+    return folder.Read("pipe", [](std::string_view) { return Ok(); });
+  });
+  EXPECT_EQ(read.wait_for(std::chrono::milliseconds(50)), std::future_status::timeout);
+
+  cancelled.request_stop();
+  EXPECT_EQ(read.get().error().code(), Code::kUnavailable);
+  ::close(::open(pipe.c_str(), O_RDWR));
+}
+
 }  // namespace quorate::archive

@@ -64,37 +64,69 @@ Result<bool> LeaveOutRemoved(git::ObjectStore& objects,
   return any;
 }
 
-Result<PackPlan> PlanPack(git::ObjectStore& objects, const txn::Snapshot& snapshot,
-                          RepositoryId repository, const std::vector<txn::CommittedChange>& changes,
-                          bool all_known) {
+Result<std::set<git::ObjectId>> FindLacking(git::ObjectStore& objects,
+                                            const std::vector<txn::CommittedChange>& changes) {
   Presence presence(objects);
-  PackPlan plan;
-  std::set<std::string, std::less<>> moved;
-  std::set<git::ObjectId> tips;
+  std::set<git::ObjectId> lacking;
   for (const txn::CommittedChange& change : changes) {
     for (const txn::CommittedChange::Move& move : change.moves) {
-      if (move.after && move.after->symref.empty()) {
-        tips.insert(move.after->id);
-      }
-      if (moved.insert(move.name).second && move.before && move.before->symref.empty() &&
-          QUORATE_TRY(presence.Has(move.before))) {
-        plan.known.push_back(move.before->id);
+      if (move.after && !QUORATE_TRY(presence.Has(move.after))) {
+        lacking.insert(move.after->id);
       }
     }
   }
-  // What did not move was archived before. Without it the pack is only larger.
-  if (all_known && !tips.empty()) {
-    QUORATE_TRY(snapshot.ForEachRef(repository, "", [&](const txn::Ref& ref) {
-      if (ref.value.symref.empty() && !moved.contains(ref.name)) {
-        plan.known.push_back(ref.value.id);
+  return lacking;
+}
+
+std::vector<git::ObjectId> ValuesOf(const Segment& segment) {
+  std::set<git::ObjectId> values;
+  for (const txn::CommittedChange& change : segment.changes) {
+    for (const txn::CommittedChange::Move& move : change.moves) {
+      if (move.after && move.after->symref.empty() && segment.Has(move.after)) {
+        values.insert(move.after->id);
       }
-      return plan.known.size() < kKnownRefsMax;
+    }
+  }
+  return {values.begin(), values.end()};
+}
+
+Result<std::vector<git::ObjectId>> ValuesBefore(const std::vector<txn::CommittedChange>& changes,
+                                                const txn::Snapshot* snapshot,
+                                                RepositoryId repository) {
+  std::vector<git::ObjectId> values;
+  std::set<std::string, std::less<>> moved;
+  for (const txn::CommittedChange& change : changes) {
+    for (const txn::CommittedChange::Move& move : change.moves) {
+      if (moved.insert(move.name).second && move.before && move.before->symref.empty()) {
+        values.push_back(move.before->id);
+      }
+    }
+  }
+  // Without these the pack is only larger.
+  if (snapshot != nullptr) {
+    QUORATE_TRY(snapshot->ForEachRef(repository, "", [&](const txn::Ref& ref) {
+      if (ref.value.symref.empty() && !moved.contains(ref.name)) {
+        values.push_back(ref.value.id);
+      }
+      return values.size() < kKnownRefsMax;
     }));
   }
-  for (const git::ObjectId& id : plan.known) {
-    tips.erase(id);
+  return values;
+}
+
+Result<PackPlan> PlanPack(git::ObjectStore& objects, const Segment& segment,
+                          const std::vector<git::ObjectId>& archived) {
+  PackPlan plan{.tips = ValuesOf(segment), .known = {}};
+  if (plan.tips.empty()) {
+    return plan;
   }
-  plan.tips.assign(tips.begin(), tips.end());
+  const std::set<git::ObjectId> known(archived.begin(), archived.end());
+  for (const git::ObjectId& id : known) {
+    if (QUORATE_TRY(objects.Contains(id))) {
+      plan.known.push_back(id);
+    }
+  }
+  std::erase_if(plan.tips, [&known](const git::ObjectId& id) { return known.contains(id); });
   return plan;
 }
 

@@ -2,8 +2,10 @@
 // by pruning, or by `quorate repo purge`.
 #pragma once
 
+#include <set>
 #include <vector>
 
+#include "archive/segment.h"
 #include "base/ids.h"
 #include "base/result.h"
 #include "git/object_id.h"
@@ -13,20 +15,30 @@
 
 namespace quorate::archive {
 
-// Leaves out what references named for a while, if those objects are gone. The references end where they ended.
+// For the former format, which cannot mark them. Leaves out what references named for a while, if those objects are gone. The references end where they ended.
 // Returns whether there was any.
 //   kUnavailable: what a reference names at the end is gone; a newer snapshot knows more.
 Result<bool> LeaveOutRemoved(git::ObjectStore& objects, std::vector<txn::CommittedChange>& changes);
 
-// The ids that git needs to write the objects of some changes.
+// The values that references get in `changes`, and whose objects are gone.
+Result<std::set<git::ObjectId>> FindLacking(git::ObjectStore& objects,
+                                            const std::vector<txn::CommittedChange>& changes);
+
+// All objects that references get as their values in a segment, unless it lacks them.
+std::vector<git::ObjectId> ValuesOf(const Segment& segment);
+
+// Values that references had before `changes`. With `snapshot`, which has no later changes, also those that did not move.
+Result<std::vector<git::ObjectId>> ValuesBefore(const std::vector<txn::CommittedChange>& changes,
+                                                const txn::Snapshot* snapshot,
+                                                RepositoryId repository);
+
+// The ids that git needs to write the objects of a segment.
 struct PackPlan {
   std::vector<git::ObjectId> tips;
   std::vector<git::ObjectId> known;  // The archive has them already.
 };
-
-// `all_known`: the references of `snapshot` that did not move are in the archive.
-Result<PackPlan> PlanPack(git::ObjectStore& objects, const txn::Snapshot& snapshot,
-                          RepositoryId repository, const std::vector<txn::CommittedChange>& changes,
-                          bool all_known);
+// `archived` may name objects that the store does not have.
+Result<PackPlan> PlanPack(git::ObjectStore& objects, const Segment& segment,
+                          const std::vector<git::ObjectId>& archived);
 
 }  // namespace quorate::archive

@@ -3,71 +3,82 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <functional>
+#include <chrono>
 #include <limits>
 #include <map>
 #include <memory>
 #include <optional>
-#include <sstream>
 #include <utility>
 
-#include "access/records.h"
-#include "archive/archiver.h"
-#include "archive/segment.h"
-#include "archive/server_records.h"
-#include "base/digest.h"
-#include "cluster/meta/catalog.h"
+#include "archive/replay.h"
+#include "archive/repository_files.h"
+#include "archive/segment_chain.h"
+#include "cluster/common/versions.h"
 #include "cluster/partition/partition.h"
 #include "txn/blocking.h"
 
 namespace quorate::archive {
 namespace {
 
-constexpr std::string_view kRepositoryKeys = "repository/";
-constexpr std::string_view kProgressKey = "restore/progress";  // In the new repository's partition.
-constexpr std::size_t kKeysAtOnce = 1000;
+using Pack = std::unique_ptr<git::QuarantinedPack>;
 
-Error Damaged(const std::string& file, std::string_view what) {
-  return Error(Code::kCorruption, fmt::format("{}: {}", file, what));
-}
-
-// Webhooks and scripts hear of what follows their creation. That must not be what was restored.
-Status BeginNow(const access::Key& key, std::int64_t now_unix_micros, std::string& value) {
-  if (key.kind == access::Key::Kind::kWebhook) {
-    access::Webhook webhook = QUORATE_TRY(access::DecodeWebhook(value));
-    webhook.created_unix_micros = now_unix_micros;
-    value = access::Encode(webhook);
-  } else if (key.kind == access::Key::Kind::kScript) {
-    access::Script script = QUORATE_TRY(access::DecodeScript(value));
-    script.created_unix_micros = now_unix_micros;
-    value = access::Encode(script);
-  }
-  return Ok();
+// A refusal of a pack's contents is damage of its file. A full disk is not.
+Error AsDamage(const std::string& file, const Error& error) {
+  const bool is_refusal = error.code() == Code::kInvalidArgument || error.code() == Code::kNotFound;
+  return is_refusal ? Damaged(file, error.message()) : error;
 }
 
 class Restorer {
  public:
-  Restorer(const ArchiveFiles& files, const ArchivedRepository& archived, const Until& until,
-           cluster::Repository& repository, const std::function<void(std::string_view)>& on_step)
+  Restorer(const ArchiveFiles& files, const ArchivedRepository& archived,
+           const RestoreOptions& options, cluster::Node& node, cluster::Repository& repository)
       : files_(files),
         archived_(archived),
-        until_(until),
+        options_(options),
+        node_(node),
         repository_(repository),
-        on_step_(on_step) {}
+        replay_(repository, {.keeps_times = node.version_in_use() >= cluster::kVersionOfManifests,
+                             .consumers = options.with_consumers && archived.position
+                                              ? archived.position->consumers
+                                              : std::map<std::string, Lsn>()}) {}
 
-  // Meanwhile the repository has objects that no reference needs yet.
   Restored Run() {
-    restored_.end = Mark("1");
-    if (restored_.end) {
-      restored_.end = ApplyAll();
-      const Status marked = Mark(std::nullopt);
-      restored_.end = restored_.end ? marked : restored_.end;
-    }
-    return restored_;
+    const auto run = [this]() -> Status {
+      QUORATE_TRY(Mark("1"));  // Meanwhile the repository has objects that no reference needs yet.
+      Status applied = ApplyAll();
+      if (applied || applied.error().code() == Code::kCorruption ||
+          applied.error().code() == Code::kNotFound) {
+        QUORATE_TRY(replay_.AddLastConsumers());
+        QUORATE_TRY(replay_.Flush());
+        QUORATE_TRY(Mark(std::nullopt));
+        QUORATE_TRY(RemoveObjects());
+      }
+      return applied;
+    };
+    restored_.end = run();
+    restored_.changes = replay_.progress().changes;
+    restored_.last = replay_.progress().last;
+    restored_.unix_micros = replay_.progress().unix_micros;
+    return std::move(restored_);
   }
 
  private:
+  // A segment whose files were read, and that can be committed.
+  struct Prepared {
+    Segment segment;
+    Pack pack;
+  };
+
+  Lsn at() const { return replay_.progress().last; }
+  std::string PathOf(const SegmentName& name) const {
+    return FolderOf(archived_.partition) + name.ToString();
+  }
+  bool IsLater(const txn::CommittedChange& change) const {
+    return change.time_unix_micros > options_.until.unix_micros || change.lsn > options_.until.lsn;
+  }
+
   Status Mark(std::optional<std::string> value) {
+    QUORATE_TRY(txn::AwaitSnapshot(repository_.transactions()));
     txn::TransactionOptions options;
     options.actor = "quorate";
     txn::Transaction transaction =
@@ -79,285 +90,243 @@ class Restorer {
   }
 
   Status ApplyAll() {
-    const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository_.transactions()));
-    progress_ = QUORATE_TRY(snapshot.FindKey(kProgressKey));
-    std::istringstream(progress_.value_or("0 0 0")) >> restored_.changes >> restored_.last.value >>
-        restored_.unix_micros;
-    const std::vector<SegmentRange> ranges = QUORATE_TRY(ListSegments(files_, archived_.partition));
-    bool more = true;
-    while (more && !ended_) {
-      more = QUORATE_TRY(ApplyNext(ranges));
-      on_step_(fmt::format("{}: {} pushes\r", archived_.name, restored_.changes));
+    QUORATE_TRY(replay_.Load());
+    const std::vector<SegmentName> names =
+        QUORATE_TRY(FindTimeline(files_, archived_, options_.until));
+    const std::uint32_t timeline = names.empty() ? 0 : names.front().timeline;
+    if (replay_.progress().timeline != 0 && replay_.progress().timeline != timeline) {
+      return Error(
+          Code::kInvalidArgument,
+          fmt::format("{} has begun a new timeline since this restore began; begin it anew",
+                      archived_.name));
+    }
+    const Routes routes(names);
+    while (!ended_ && at() < routes.last()) {
+      QUORATE_TRY(ApplyNext(routes.From(at())));
+      options_.on_step(fmt::format("{}: {} pushes\r", archived_.name, replay_.progress().changes));
+    }
+    if (!replay_.lacking().empty() || left_out_) {
+      const std::size_t count = replay_.lacking().size();
+      const std::string refs = count == 0   ? "a reference has"
+                               : count == 1 ? *replay_.lacking().begin() + " has"
+                                            : fmt::format("{} references have", count);
+      restored_.warnings.push_back(
+          fmt::format("{} an earlier value than at entry {}: the objects were removed before they "
+                      "were archived",
+                      refs, at().value));
+    }
+    // The manifest knows of files of which the folder has no trace.
+    const std::optional<ArchivedPosition>& position = archived_.position;
+    if (position && !ended_ &&
+        std::pair(timeline, at()) < std::pair(position->segment.timeline, position->lsn())) {
+      return Damaged(PathOf(position->segment), "it is missing");
     }
     return Ok();
   }
 
-  // Applies the longest segment that goes on from here, or a shorter one if that is damaged. False: there is none.
-  Result<bool> ApplyNext(const std::vector<SegmentRange>& ranges) {
-    std::vector<SegmentRange> next;
-    bool more = false;
-    for (const SegmentRange& range : ranges) {
-      more = more || range.last > restored_.last;
-      if (range.last > restored_.last && range.after <= restored_.last) {
-        next.push_back(range);
-      }
-    }
-    if (next.empty() && more) {
-      return Damaged(FolderOf(archived_.partition),
-                     fmt::format("the changes after {} are missing", restored_.last.value));
-    }
-    std::ranges::sort(next, std::greater(), &SegmentRange::last);
+  // Applies the best segment that goes on from here, or another one if that is damaged.
+  Status ApplyNext(const std::vector<SegmentName>& next) {
     std::optional<Error> damage;
-    for (const SegmentRange& range : next) {
-      const Result<Segment> segment = ReadSegment(range);
+    const auto is_segment = [](const SegmentName& name) { return !name.is_base(); };
+    if (std::ranges::none_of(next, is_segment) && (at() != Lsn{} || next.empty())) {
+      damage = Damaged(FolderOf(archived_.partition),
+                       fmt::format("the changes after {} are missing", at().value));
+    }
+    std::vector<SegmentName> too_long;
+    for (std::size_t i = 0; i < next.size() + too_long.size(); ++i) {
+      const bool is_second_try = i >= next.size();
+      const SegmentName name = is_second_try ? too_long[i - next.size()] : next[i];
+      Result<Segment> segment = ReadOwn(name);
       // A shorter one does not have the objects of so many later pushes.
-      if (segment && &range != &next.back() && !segment->changes.empty() &&
-          IsLater(segment->changes.back())) {
+      const auto is_shorter = [&name](const SegmentName& other) {
+        return !other.is_base() && other.range.last < name.range.last;
+      };
+      if (segment && !is_second_try && IsLater(segment->changes.back()) &&
+          (name.is_base() ||
+           std::any_of(next.begin() + static_cast<std::ptrdiff_t>(i), next.end(), is_shorter))) {
+        if (!name.is_base()) {
+          too_long.push_back(name);
+        }
         continue;
       }
-      Status applied = segment ? Apply(NameOf(range), *segment) : Status(segment.error());
-      if (applied) {
-        return true;
-      }
-      if (!damage) {
-        damage = std::move(applied).error();
-      }
-    }
-    return damage ? Result<bool>(*std::move(damage)) : false;
-  }
-
-  bool IsLater(const txn::CommittedChange& change) const {
-    return change.time_unix_micros > until_.unix_micros || change.lsn > until_.lsn;
-  }
-
-  std::string NameOf(const SegmentRange& range) const {
-    return FolderOf(archived_.partition) + range.ToString() + std::string(kSegmentEnding);
-  }
-
-  Result<Segment> ReadSegment(const SegmentRange& range) const {
-    const std::string bytes = QUORATE_TRY(files_.Read(NameOf(range)));
-    Result<Segment> decoded = Segment::Decode(bytes);
-    return decoded ? std::move(decoded)
-                   : Result<Segment>(Damaged(NameOf(range), decoded.error().message()));
-  }
-
-  Status Apply(const std::string& file, const Segment& segment) {
-    // The next pack may build on objects of the last one.
-    QUORATE_TRY(txn::AwaitSnapshot(repository_.transactions()));
-    peeled_.clear();
-    std::unique_ptr<git::QuarantinedPack> pack =
-        segment.pack_file.empty() ? nullptr : QUORATE_TRY(ReadPack(segment));
-    for (const txn::CommittedChange& change : segment.changes) {
-      if (IsLater(change)) {
-        ended_ = true;
-        return Ok();
-      }
-      if (change.lsn > restored_.last) {
-        QUORATE_TRY(Commit(change, pack));
-      }
-    }
-    return CheckRefs(file, segment);
-  }
-
-  Result<std::unique_ptr<git::QuarantinedPack>> ReadPack(const Segment& segment) {
-    const std::string file = FolderOf(archived_.partition) + segment.pack_file;
-    // What was accepted once is accepted again.
-    const std::unique_ptr<git::PackReceiver> receiver =
-        repository_.objects().NewReceiver({}, {.fsck_objects = false, .changes = {}});
-    Sha256Hasher hasher;
-    Status written;
-    QUORATE_TRY(files_.Read(file, [&](std::string_view piece) -> Status {
-      hasher.Update(piece);
-      written = written ? receiver->Write(piece) : written;
-      return Ok();
-    }));
-    if (hasher.Finish().ToHex() != segment.pack_digest) {
-      return Damaged(file, "its bytes have changed");
-    }
-    QUORATE_TRY(Status(written));
-    std::unique_ptr<git::QuarantinedPack> pack = QUORATE_TRY(receiver->Finish());
-    // Before the pack moves to another place, where the receiver does not find it.
-    for (const txn::CommittedChange& change : segment.changes) {
-      for (const txn::CommittedChange::Move& move : change.moves) {
-        if (move.after && move.after->symref.empty()) {
-          QUORATE_TRY(NotePeeled(move.after->id, receiver->Resolve(move.after->id)));
+      Result<Prepared> prepared = segment ? Prepare(name, *std::move(segment)) : segment.error();
+      if (prepared) {
+        if (damage) {
+          restored_.warnings.push_back(fmt::format(
+              "other files made up for {}{}", damage->message(),
+              name.is_base() ? "; the changes before the next base are not in its log" : ""));
         }
+        return Commit(name, *prepared);
+      }
+      if (prepared.error().code() != Code::kCorruption) {
+        return prepared.error();
+      }
+      damage = damage.value_or(prepared.error());
+    }
+    return damage.value_or(Error(Code::kNotFound, "that moment has expired"));
+  }
+
+  Result<Segment> ReadOwn(const SegmentName& name) const {
+    Segment segment = QUORATE_TRY(ReadSegment(files_, archived_.partition, name)).segment;
+    if (!segment.IsOf(archived_.name, archived_.identity.random) ||
+        segment.format != archived_.format) {
+      return Damaged(PathOf(name), "it belongs to another repository");
+    }
+    return segment;
+  }
+
+  // A fork that was made from its restored origin has the shared objects already.
+  Result<Prepared> Prepare(const SegmentName& name, Segment segment) {
+    const auto is_applied = [this](const txn::CommittedChange& change) {
+      return change.lsn <= at();
+    };
+    std::erase_if(segment.changes, is_applied);
+    if (IsLater(segment.changes.front())) {
+      return Prepared{.segment = std::move(segment), .pack = nullptr};
+    }
+    for (const git::ObjectId& id : segment.shared) {
+      if (!QUORATE_TRY(repository_.objects().Contains(id))) {
+        QUORATE_TRY(AddShared(segment.needs));
+        break;
       }
     }
-    QUORATE_TRY(pack->Persist());
+    Prepared prepared{.segment = std::move(segment), .pack = nullptr};
+    prepared.pack = QUORATE_TRY(ReadObjects(name, prepared.segment));
+    return prepared;
+  }
+
+  Status AddShared(const std::vector<SharedPack>& needs) {
+    for (const SharedPack& needed : needs) {
+      const std::unique_ptr<git::PackReceiver> receiver = NewReceiver();
+      Pack pack = QUORATE_TRY(Receive(needed, *receiver));
+      QUORATE_TRY(pack->Persist());
+      QUORATE_TRY(replay_.AddPack(std::move(pack)));
+      QUORATE_TRY(replay_.Flush());
+    }
+    return Ok();
+  }
+
+  // What was accepted once is accepted again.
+  std::unique_ptr<git::PackReceiver> NewReceiver() {
+    return repository_.objects().NewReceiver({}, {.fsck_objects = false, .changes = {}});
+  }
+
+  Result<Pack> Receive(const SharedPack& file, git::PackReceiver& receiver) {
+    QUORATE_TRY(ReadPack(files_, file, [&](std::string_view piece) {
+      const Status written = receiver.Write(piece);
+      return written ? written : Status(AsDamage(file.path, written.error()));
+    }));
+    restored_.packs_read.insert(file.path);
+    Result<Pack> pack = receiver.Finish();
+    return pack ? std::move(pack) : Result<Pack>(AsDamage(file.path, pack.error()));
+  }
+
+  // Returns the pack, if any. Gives the values of `segment` what annotated tags name, which an archive does not repeat.
+  Result<Pack> ReadObjects(const SegmentName& name, Segment& segment) {
+    const std::unique_ptr<git::PackReceiver> receiver =
+        segment.pack_file.empty() ? nullptr : NewReceiver();
+    Pack pack = receiver == nullptr
+                    ? nullptr
+                    : QUORATE_TRY(Receive(PackOf(archived_.partition, segment), *receiver));
+    for (txn::CommittedChange& change : segment.changes) {
+      for (txn::CommittedChange::Move& move : change.moves) {
+        if (!move.after || !move.after->symref.empty() || !segment.Has(move.after)) {
+          continue;
+        }
+        const git::ObjectId& id = move.after->id;
+        const Result<git::PackReceiver::Target> target =
+            receiver == nullptr ? repository_.objects().Resolve(id) : receiver->Resolve(id);
+        if (!target) {
+          return target.error().code() == Code::kNotFound
+                     ? Damaged(PathOf(name), fmt::format("object {} is missing", id.ToHex()))
+                     : target.error();
+        }
+        move.after->peeled = target->peeled;
+      }
+    }
+    // Last, because the pack moves to a place where the receiver does not find it.
+    QUORATE_TRY(pack == nullptr ? Ok() : pack->Persist());
     return pack;
   }
 
-  // Takes the pack of the segment for the first change.
-  Status Commit(const txn::CommittedChange& change, std::unique_ptr<git::QuarantinedPack>& pack) {
-    txn::TransactionManager& transactions = repository_.transactions();
-    if (!change.configs.empty()) {
-      // The archive does not have their old values to compare with. So the snapshot must have the last change.
-      QUORATE_TRY(txn::AwaitSnapshot(transactions));
-    }
-    txn::TransactionOptions options;
-    options.actor = change.actor;
-    options.id = change.transaction_id;
-    txn::Transaction transaction = QUORATE_TRY(transactions.Begin(std::move(options)));
-    // With each change, so that another attempt goes on behind it.
-    const std::string progress =
-        fmt::format("{} {} {}", restored_.changes + 1, change.lsn.value, change.time_unix_micros);
-    QUORATE_TRY(transaction.StageKey(std::string(kProgressKey), progress_, progress));
-    if (pack != nullptr && pack->record().objects > 0) {
-      QUORATE_TRY(transaction.StagePack(repository_.id(), std::move(pack)));
-    }
-    for (const txn::CommittedChange::Move& move : change.moves) {
-      if (move.name == "HEAD") {
-        txn::RefValue head = QUORATE_TRY(ValueOf(move.after));
-        QUORATE_TRY(transaction.StageHead(repository_.id(), std::move(head), move.before));
-        continue;
+  Status Commit(const SegmentName& name, Prepared& prepared) {
+    for (const txn::CommittedChange& change : prepared.segment.changes) {
+      if (IsLater(change)) {
+        ended_ = true;
+        return replay_.Flush();
       }
-      txn::RefUpdate update{.repository = repository_.id(),
-                            .name = move.name,
-                            // The snapshot may be older than the last change.
-                            .expected = txn::RefUpdate::Expectation{.value = move.before},
-                            .value = std::nullopt};
-      if (move.after) {
-        update.value = QUORATE_TRY(ValueOf(move.after));
-      }
-      QUORATE_TRY(transaction.StageRef(std::move(update)));
+      left_out_ = change.moves.empty() && change.configs.empty();  // As the former format does.
+      QUORATE_TRY(replay_.Add(prepared.segment, name, change, prepared.pack));
     }
-    for (const txn::CommittedChange::ConfigMove& move : change.configs) {
-      QUORATE_TRY(transaction.StageConfig(repository_.id(), move.name, std::nullopt, move.after));
-    }
-    QUORATE_TRY(txn::AwaitCommit(transactions, std::move(transaction)));
-    progress_ = progress;
-    restored_.changes += 1;
-    restored_.last = change.lsn;
-    restored_.unix_micros = change.time_unix_micros;
-    return Ok();
-  }
-
-  Status NotePeeled(const git::ObjectId& id, const Result<git::PackReceiver::Target>& target) {
-    if (!target) {
-      return Damaged(FolderOf(archived_.partition),
-                     fmt::format("object {} is missing", id.ToHex()));
-    }
-    peeled_[id] = target->peeled;
-    return Ok();
-  }
-
-  // With what an annotated tag names, which an archive does not repeat.
-  Result<txn::RefValue> ValueOf(const std::optional<txn::RefValue>& archived) {
-    txn::RefValue value = archived.value_or(txn::RefValue());
-    if (value.symref.empty()) {
-      if (!peeled_.contains(value.id)) {
-        QUORATE_TRY(NotePeeled(value.id, repository_.objects().Resolve(value.id)));
-      }
-      value.peeled = peeled_.at(value.id);
-    }
-    return value;
-  }
-
-  Status CheckRefs(const std::string& file, const Segment& segment) {
-    if (segment.refs_digest.empty()) {
+    QUORATE_TRY(replay_.Flush());
+    if (prepared.segment.refs_digest.empty()) {
       return Ok();
     }
-    const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository_.transactions()));
-    const std::string digest = QUORATE_TRY(DigestOfRefs(snapshot, repository_.id()));
-    return digest == segment.refs_digest
+    left_out_ = false;
+    const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
+    return QUORATE_TRY(DigestOfRefs(snapshot, repository_.id())) == prepared.segment.refs_digest
                ? Ok()
-               : Status(Damaged(file, "the references are not what they were"));
+               : Status(Damaged(PathOf(name), "the references are not what they were"));
+  }
+
+  Status RemoveObjects() {
+    // The packs of its origin have objects that no reader of the fork may fetch. All that its own history names stays.
+    if (HasOthersPacks()) {
+      QUORATE_TRY(
+          node_.Prune(repository_, {.grace = std::chrono::years(50), .without_archive = true}));
+    }
+    for (std::vector<git::ObjectId> purged = archived_.purged; !purged.empty();) {
+      const cluster::PurgeReport report =
+          QUORATE_TRY(node_.Purge(repository_, purged, {}, [](std::string_view) {}));
+      if (report.removed.still_reached.empty()) {
+        break;
+      }
+      for (const git::ObjectId& id : report.removed.still_reached) {
+        restored_.warnings.push_back(fmt::format(
+            "object {} was purged, but a reference needs it at this moment", id.ToHex()));
+        std::erase(purged, id);
+      }
+    }
+    return Ok();
+  }
+
+  // Also if the manifest is damaged, and does not say that this is a fork.
+  bool HasOthersPacks() const {
+    const auto is_others = [this](const std::string& path) {
+      return !path.starts_with(FolderOf(archived_.partition));
+    };
+    return archived_.identity.forked_from != PartitionId{} ||
+           std::ranges::any_of(restored_.packs_read, is_others);
   }
 
   const ArchiveFiles& files_;
   const ArchivedRepository& archived_;
-  const Until& until_;
+  const RestoreOptions& options_;
+  cluster::Node& node_;
   cluster::Repository& repository_;
-  const std::function<void(std::string_view)>& on_step_;
-  std::map<git::ObjectId, std::optional<git::ObjectId>> peeled_;  // Of the segment under way.
+  Replay replay_;
   Restored restored_;
-  std::optional<std::string> progress_;  // The stored form of restored_.
   bool ended_ = false;
+  bool left_out_ = false;  // The last change had values that its writer left out.
 };
 
 }  // namespace
 
-Result<std::vector<ArchivedRepository>> ListRepositories(const ArchiveFiles& files,
-                                                         const Until& until) {
-  std::vector<ArchivedRepository> repositories;
-  for (const auto& [key, value] : QUORATE_TRY(LoadServerRecords(files, until.unix_micros))) {
-    if (!key.starts_with(kRepositoryKeys)) {
-      continue;
-    }
-    const auto record = QUORATE_TRY(cluster::CatalogRecord::Decode(value));
-    if (record.state != cluster::CatalogRecord::State::kDeleting) {
-      repositories.push_back({.name = key.substr(kRepositoryKeys.size()),
-                              .partition = record.partition,
-                              .format = record.format,
-                              .default_branch = record.default_branch});
-    }
-  }
-  return repositories;
-}
-
-Status CheckUntil(const ArchiveFiles& files, const ArchivedRepository& archived,
-                  const Until& until) {
-  const std::vector<SegmentRange> ranges = QUORATE_TRY(ListSegments(files, archived.partition));
-  const auto first = std::ranges::min_element(
-      ranges, {}, [](const SegmentRange& range) { return std::pair(range.after, range.last); });
-  if (first == ranges.end()) {
-    return Ok();
-  }
-  const Lsn last = std::ranges::max(ranges, {}, &SegmentRange::last).last;
-  if (until.lsn != Until().lsn && until.lsn > last) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("the archive has {} up to entry {}", archived.name, last.value));
-  }
-  const std::string file =
-      FolderOf(archived.partition) + first->ToString() + std::string(kSegmentEnding);
-  const std::string bytes = QUORATE_TRY(files.Read(file));
-  const Segment segment = QUORATE_TRY(Segment::Decode(bytes));
-  const bool later =
-      !segment.changes.empty() && (segment.changes.front().time_unix_micros > until.unix_micros ||
-                                   segment.changes.front().lsn > until.lsn);
-  return later ? Status(Error(Code::kInvalidArgument,
-                              fmt::format("the first change of {} is later: entry {}",
-                                          archived.name, segment.changes.front().lsn.value)))
-               : Ok();
-}
-
 Restored RestoreRepository(const ArchiveFiles& files, const ArchivedRepository& archived,
-                           const Until& until, cluster::Repository& repository,
-                           const SkipChanges& skip,
-                           const std::function<void(std::string_view)>& on_step) {
+                           const RestoreOptions& options, cluster::Node& node,
+                           cluster::Repository& repository) {
   Restored restored;
-  restored.end = skip(Lsn{std::numeric_limits<std::uint64_t>::max()});
+  restored.end = options.skip(Lsn{std::numeric_limits<std::uint64_t>::max()});
   if (!restored.end) {
     return restored;
   }
-  restored = Restorer(files, archived, until, repository, on_step).Run();
+  restored = Restorer(files, archived, options, node, repository).Run();
   const Result<txn::Snapshot> now = txn::AwaitSnapshot(repository.transactions());
-  const Status told = now ? skip(now->lsn()) : Status(now.error());
+  const Status told = now ? options.skip(now->lsn()) : Status(now.error());
   if (!told && restored.end) {
     restored.end = told;
   }
   return restored;
-}
-
-Status RestoreAccess(const ArchiveFiles& files, const Until& until, cluster::Node& node,
-                     std::int64_t now_unix_micros) {
-  ServerRecords records = QUORATE_TRY(LoadServerRecords(files, until.unix_micros));
-  std::erase_if(records, [](const auto& record) { return !access::ParseKey(record.first); });
-  for (auto& [key, value] : records) {
-    QUORATE_TRY(BeginNow(*access::ParseKey(key), now_unix_micros, value));
-  }
-  while (!records.empty()) {
-    txn::TransactionOptions options;
-    options.actor = "quorate";
-    txn::Transaction transaction = QUORATE_TRY(node.meta().Begin(std::move(options)));
-    for (std::size_t i = 0; i < kKeysAtOnce && !records.empty(); ++i) {
-      auto record = records.extract(records.begin());
-      QUORATE_TRY(transaction.StageKey(record.key(), std::nullopt, std::move(record.mapped())));
-    }
-    QUORATE_TRY(txn::AwaitCommit(node.meta(), std::move(transaction)));
-  }
-  return Ok();
 }
 
 }  // namespace quorate::archive

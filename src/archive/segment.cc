@@ -2,7 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
+#include <algorithm>
+#include <array>
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -10,20 +11,13 @@
 namespace quorate::archive {
 namespace {
 
-constexpr std::string_view kFirstLine = "quorate changes 1\n";
-constexpr std::string_view kSeal = "end ";
+constexpr std::string_view kFormerFirstLine = "quorate changes 1";
+constexpr std::string_view kFirstLine = "quorate changes 2";
+constexpr std::array<std::string_view, 3> kEndings = {"changes", "base",
+                                                      "pack"};  // By SegmentName::Kind.
 
-Error Damaged(std::string_view what) {
-  return Error(Code::kCorruption,
-               fmt::format("{} is damaged, or was written by a newer release", what));
-}
-
-template <class Number>
-std::optional<Number> ParseNumber(std::string_view text) {
-  Number number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(number)
-                                                                  : std::nullopt;
+Error Unreadable() {
+  return Error(Code::kCorruption, "it is damaged, or was written by a newer release");
 }
 
 // "-": nothing; "@refs/heads/main": symbolic.
@@ -60,10 +54,8 @@ class Reader {
  public:
   Result<Segment> Read(std::string_view text) {
     while (!text.empty()) {
-      const std::string_view line = text.substr(0, text.find('\n'));
-      text.remove_prefix(std::min(line.size() + 1, text.size()));
-      if (!ReadLine(WordsOf(line))) {
-        return Damaged("a segment of the archive");
+      if (!ReadLine(WordsOf(TakeLine(text)))) {
+        return Unreadable();
       }
     }
     return std::move(segment_);
@@ -82,23 +74,64 @@ class Reader {
     if (kind == "pack" && words.size() == 3) {
       return ReadPack(words);
     }
+    if (words.size() == 3) {
+      return ReadLink(words);
+    }
     if (words.size() != 2) {
       return false;
+    }
+    if (kind == "lacks" || kind == "shares") {
+      return ReadObject(kind == "lacks", words[1]);
     }
     const std::optional<std::string> text = TextOfWord(words[1]);
     if (kind == "repository" && text) {
       segment_.repository = *text;
-    } else if (kind == "format" && (text == "sha1" || text == "sha256") &&
-               segment_.changes.empty()) {  // The ids of the changes have this format.
+    } else if (kind == "format" && (text == "sha1" || text == "sha256") && !has_ids_) {
       segment_.format = text == "sha1" ? git::ObjectFormat::kSha1 : git::ObjectFormat::kSha256;
     } else if (const auto range = SegmentRange::Parse(words[1]); kind == "range" && range) {
       segment_.range = *range;
+    } else if (const auto id = ParseNumber<std::uint64_t>(words[1], 16);
+               kind == "id" && id && segment_.timeline != 0) {
+      segment_.id = *id;
+    } else if (kind == "option" && text && segment_.timeline != 0 && !segment_.changes.empty()) {
+      segment_.push_options[segment_.changes.back().lsn].push_back(*text);
     } else if (kind == "refs" && text) {
       segment_.refs_digest = *text;
     } else {
       return false;
     }
     return true;
+  }
+
+  bool ReadLink(const std::vector<std::string_view>& words) {
+    if (words[0] == "timeline") {
+      const auto since = ParseNumber<std::int64_t>(words[2]);
+      segment_.timeline = ParseNumber<std::uint32_t>(words[1]).value_or(0);
+      segment_.since = since.value_or(0);
+      return segment_.timeline != 0 && since;
+    }
+    const auto file = TextOfWord(words[1]);
+    const auto digest = TextOfWord(words[2]);
+    if (!file || !digest || segment_.timeline == 0) {
+      return false;
+    }
+    if (words[0] == "needs") {
+      segment_.needs.push_back({.path = *file, .digest = *digest});
+    } else {
+      segment_.follows = {.name = *file, .digest = *digest};
+    }
+    return words[0] == "needs" || words[0] == "follows";
+  }
+
+  bool ReadObject(bool lacks, std::string_view word) {
+    const std::optional<git::ObjectId> id = git::ObjectId::FromHex(segment_.format, word);
+    has_ids_ = true;
+    if (id && lacks) {
+      segment_.lacking.insert(*id);
+    } else if (id) {
+      segment_.shared.push_back(*id);
+    }
+    return id && segment_.timeline != 0;
   }
 
   bool ReadPack(const std::vector<std::string_view>& words) {
@@ -114,9 +147,11 @@ class Reader {
     const auto time = ParseNumber<std::int64_t>(words[2]);
     const auto id = HexDecode(words[3]);
     const auto actor = TextOfWord(words[4]);
-    if (!lsn || !time || !id || !actor) {
+    if (!lsn || !time || !id || !actor ||
+        (!segment_.changes.empty() && Lsn{*lsn} <= segment_.changes.back().lsn)) {
       return false;
     }
+    has_ids_ = true;
     segment_.changes.push_back({.lsn = Lsn{*lsn},
                                 .transaction_id = *id,
                                 .actor = *actor,
@@ -155,7 +190,24 @@ class Reader {
   }
 
   Segment segment_;
+  bool has_ids_ = false;  // Their format may not change any more.
 };
+
+std::string EncodeLinks(const Segment& segment) {
+  std::string text =
+      fmt::format("timeline {} {}\nid {:016x}\nfollows {} {}\n", segment.timeline, segment.since,
+                  segment.id, Word(segment.follows.name), Word(segment.follows.digest));
+  for (const SharedPack& pack : segment.needs) {
+    text += fmt::format("needs {} {}\n", Word(pack.path), Word(pack.digest));
+  }
+  for (const git::ObjectId& id : segment.shared) {
+    text += fmt::format("shares {}\n", id.ToHex());
+  }
+  for (const git::ObjectId& id : segment.lacking) {
+    text += fmt::format("lacks {}\n", id.ToHex());
+  }
+  return text;
+}
 
 }  // namespace
 
@@ -174,14 +226,47 @@ std::optional<SegmentRange> SegmentRange::Parse(std::string_view text) {
                        : std::nullopt;
 }
 
+std::string SegmentName::ToString() const {
+  const std::string_view ending = kEndings.at(static_cast<std::size_t>(kind));
+  if (written != 0) {
+    return fmt::format("{}.{}.{}.{}.{}", range.ToString(), timeline, written, tag, ending);
+  }
+  return fmt::format("{}{}{}.{}", range.ToString(), tag.empty() ? "" : ".", tag, ending);
+}
+
+std::optional<SegmentName> SegmentName::Parse(std::string_view text) {
+  const std::vector<std::string_view> parts = WordsOf(text, '.');
+  const auto range = SegmentRange::Parse(parts.front());
+  const auto ending = std::ranges::find(kEndings, parts.back());
+  if (!range || range->last <= range->after || ending == kEndings.end()) {
+    return std::nullopt;
+  }
+  SegmentName name{.range = *range, .kind = static_cast<Kind>(ending - kEndings.begin())};
+  if (parts.size() == 5) {
+    name.timeline = ParseNumber<std::uint32_t>(parts[1]).value_or(0);
+    name.written = ParseNumber<std::int64_t>(parts[2]).value_or(0);
+    name.tag = parts[3];
+  } else if (parts.size() == 3 && name.kind == Kind::kPack) {
+    name.tag = parts[1];
+  }
+  const bool fits = name.timeline != 0 && (!name.is_base() || name.is_start());
+  return fits && name.ToString() == text ? std::optional(name) : std::nullopt;
+}
+
 std::string Segment::Encode() const {
-  std::string text(kFirstLine);
+  std::string text = fmt::format("{}\n", timeline == 0 ? kFormerFirstLine : kFirstLine);
   text +=
       fmt::format("repository {}\nformat {}\nrange {}\npack {} {}\n", Word(repository),
                   git::FormatName(format), range.ToString(), Word(pack_file), Word(pack_digest));
+  text += timeline == 0 ? "" : EncodeLinks(*this);
   for (const txn::CommittedChange& change : changes) {
     text += fmt::format("change {} {} {} {}\n", change.lsn.value, change.time_unix_micros,
                         HexEncode(change.transaction_id), Word(change.actor));
+    if (const auto options = push_options.find(change.lsn); options != push_options.end()) {
+      for (const std::string& option : options->second) {
+        text += fmt::format("option {}\n", Word(option));
+      }
+    }
     for (const txn::CommittedChange::Move& move : change.moves) {
       text += fmt::format("ref {} {} {}\n", Word(move.name), ValueWord(move.before),
                           ValueWord(move.after));
@@ -200,10 +285,11 @@ std::string Segment::Encode() const {
 
 Result<Segment> Segment::Decode(std::string_view bytes) {
   std::string_view text = QUORATE_TRY(Unseal(bytes));
-  if (!text.starts_with(kFirstLine)) {
-    return Damaged("a segment of the archive");
+  const std::string_view first = TakeLine(text);
+  if (first != kFirstLine && first != kFormerFirstLine) {
+    return Unreadable();
   }
-  return Reader().Read(text.substr(kFirstLine.size()));
+  return Reader().Read(text);
 }
 
 Result<std::string> DigestOfRefs(const txn::Snapshot& snapshot, RepositoryId repository) {
@@ -213,72 +299,6 @@ Result<std::string> DigestOfRefs(const txn::Snapshot& snapshot, RepositoryId rep
     return true;
   }));
   return hasher.Finish().ToHex();
-}
-
-std::string Word(std::string_view text) {
-  if (text.empty()) {
-    return "-";
-  }
-  std::string word;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    // A lone "-" stands for nothing.
-    if (byte <= ' ' || byte >= 0x7f || c == '%' || (c == '-' && text.size() == 1)) {
-      word += fmt::format("%{:02x}", byte);
-    } else {
-      word += c;
-    }
-  }
-  return word;
-}
-
-std::optional<std::string> TextOfWord(std::string_view word) {
-  std::string text;
-  if (word == "-") {
-    return text;
-  }
-  for (std::size_t i = 0; i < word.size(); ++i) {
-    if (word[i] != '%') {
-      text += word[i];
-      continue;
-    }
-    const auto byte = HexDecode(word.substr(i + 1, 2));
-    if (!byte || byte->size() != 1) {
-      return std::nullopt;
-    }
-    text += *byte;
-    i += 2;
-  }
-  return text;
-}
-
-std::vector<std::string_view> WordsOf(std::string_view line) {
-  std::vector<std::string_view> words;
-  for (;;) {
-    const std::size_t space = line.find(' ');
-    words.push_back(line.substr(0, space));
-    if (space == std::string_view::npos) {
-      return words;
-    }
-    line.remove_prefix(space + 1);
-  }
-}
-
-std::string Seal(std::string text) {
-  const std::string digest = Sha256(text).ToHex();
-  text += fmt::format("{}{}\n", kSeal, digest);
-  return text;
-}
-
-Result<std::string_view> Unseal(std::string_view bytes) {
-  constexpr std::size_t kSealBytes = kSeal.size() + 64 + 1;
-  if (bytes.size() < kSealBytes) {
-    return Damaged("a file of the archive");
-  }
-  const std::string_view text = bytes.substr(0, bytes.size() - kSealBytes);
-  return bytes.substr(text.size()) == fmt::format("{}{}\n", kSeal, Sha256(text).ToHex())
-             ? Result<std::string_view>(text)
-             : Damaged("a file of the archive");
 }
 
 }  // namespace quorate::archive

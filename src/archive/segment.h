@@ -1,13 +1,16 @@
 // A segment has some successive changes of a repository: a file with lines, and a pack with the objects that
-// they brought. docs/formats/archive.md.
+// they brought. A base is a segment with the whole state at one change. docs/formats/archive.md.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "archive/words.h"
 #include "base/ids.h"
 #include "base/result.h"
 #include "git/object_id.h"
@@ -25,6 +28,33 @@ struct SegmentRange {
   static std::optional<SegmentRange> Parse(std::string_view text);
 };
 
+// What the name of a segment or of its pack says.
+struct SegmentName {
+  enum class Kind : std::uint8_t { kChanges, kBase, kPack };
+
+  SegmentRange range{};
+  Kind kind = Kind::kChanges;
+  std::uint32_t timeline = 1;
+  std::int64_t written =
+      0;              // Seconds since 1970. 0: the name has the former format, without a timeline.
+  std::string tag{};  // Of a segment, DigestOfFile(). Of a pack, a random text.
+  std::uint64_t bytes =
+      0;  // Not part of the name: of the packs of a segment, if the listing has sizes.
+
+  bool is_base() const { return kind == Kind::kBase; }
+  // A restore can begin with it.
+  bool is_start() const { return range.after == Lsn{}; }
+
+  std::string ToString() const;
+  static std::optional<SegmentName> Parse(std::string_view text);
+};
+
+// A pack of another repository, on whose objects a fork builds.
+struct SharedPack {
+  std::string path;  // Within the archive.
+  std::string digest;
+};
+
 struct Segment {
   std::string repository{};  // Its name.
   git::ObjectFormat format = git::ObjectFormat::kSha1;
@@ -35,6 +65,27 @@ struct Segment {
   // What the references are after the last change, as DigestOfRefs() has it.
   std::string refs_digest{};
 
+  // The former format has none of the following.
+  std::uint32_t timeline = 0;  // 0: it is written in the former format.
+  std::int64_t since =
+      0;                 // From when on this timeline is the repository's history, in microseconds.
+  std::uint64_t id = 0;  // cluster::RepositoryIdentity::random
+  Predecessor follows{};
+  std::map<Lsn, std::vector<std::string>> push_options{};
+  std::set<git::ObjectId>
+      lacking{};  // Values of references whose objects were removed before they were archived.
+  std::vector<SharedPack> needs{};      // In the order in which they build on each other.
+  std::vector<git::ObjectId> shared{};  // What `needs` has, with all that it reaches.
+
+  // Whether the archive has the objects of a value.
+  bool Has(const std::optional<txn::RefValue>& value) const {
+    return !value || !value->symref.empty() || !lacking.contains(value->id);
+  }
+  // A partition number alone may have been handed out twice. The former format has only the name.
+  bool IsOf(std::string_view name, std::uint64_t random_id) const {
+    return id == 0 ? repository == name : id == random_id;
+  }
+
   std::string Encode() const;
   // kCorruption: the bytes are damaged, or of a newer release.
   static Result<Segment> Decode(std::string_view bytes);
@@ -42,16 +93,5 @@ struct Segment {
 
 // In hexadecimal. `snapshot` has the repository.
 Result<std::string> DigestOfRefs(const txn::Snapshot& snapshot, RepositoryId repository);
-
-// Any bytes as one word of visible ASCII, and back. An empty text is "-".
-std::string Word(std::string_view text);
-std::optional<std::string> TextOfWord(std::string_view word);
-
-// Splits at single spaces.
-std::vector<std::string_view> WordsOf(std::string_view line);
-
-// Adds a last line with the digest of `text`, or takes it off. kCorruption: it is wrong.
-std::string Seal(std::string text);
-Result<std::string_view> Unseal(std::string_view bytes);
 
 }  // namespace quorate::archive

@@ -40,6 +40,41 @@ TEST(SegmentTest, IsReadAsItWasWritten) {
   EXPECT_EQ(read.changes, segment.changes);
 }
 
+TEST(SegmentTest, HasItsLinksAndMarks) {
+  const txn::RefValue gone = Value(std::string(40, 'a'));
+  Segment segment{.repository = "a",
+                  .timeline = 2,
+                  .since = 17,
+                  .id = 0xabc,
+                  .follows = {.name = "before", .digest = "00"},
+                  .push_options = {{Lsn{9}, {"ci.skip", ""}}},
+                  .lacking = {gone.id},
+                  .needs = {{.path = "repositories/2/a.pack", .digest = "11"}},
+                  .shared = {Value(std::string(40, 'b')).id}};
+  segment.changes.push_back(
+      {.lsn = Lsn{9}, .transaction_id = "t", .actor = "ann", .moves = {}, .configs = {}});
+
+  const Segment read = Segment::Decode(segment.Encode()).value();
+
+  EXPECT_EQ(read.Encode(), segment.Encode());
+  EXPECT_EQ(read.push_options, segment.push_options);
+  EXPECT_FALSE(read.Has(gone));
+  EXPECT_TRUE(read.IsOf("renamed", 0xabc));
+  EXPECT_FALSE(read.IsOf("a", 0xabd));
+}
+
+TEST(SegmentTest, NamesOfBothFormatsAreRead) {
+  const std::string range = "00000000000000000000-00000000000000000009";
+  for (const char* const rest : {".changes", ".1.pack", ".2.1766188805.ab.changes",
+                                 ".2.1766188805.ab.base", ".1.5.cd.pack"}) {
+    EXPECT_EQ(SegmentName::Parse(range + rest).value_or(SegmentName()).ToString(), range + rest);
+  }
+  for (const char* const rest :
+       {"", ".txt", ".1.changes", ".0.5.ab.changes", ".1.x.ab.changes", ".changes.1.part"}) {
+    EXPECT_FALSE(SegmentName::Parse(range + rest)) << rest;
+  }
+}
+
 TEST(SegmentTest, AChangedByteIsFound) {
   const std::string bytes = Segment{.repository = "a"}.Encode();
   ASSERT_TRUE(Segment::Decode(bytes));

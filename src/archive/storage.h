@@ -1,10 +1,12 @@
 // Storage is where the files of an archive are: a folder (folder.h) or a bucket (bucket.h).
 //
 // Files appear whole and never change. Names have slashes. Safe from any thread; calls block.
-//   kNotFound      there is no such file, folder or bucket
-//   kUnavailable   it cannot be reached now
+//   kNotFound          there is no such file, folder or bucket
+//   kUnavailable       it cannot be reached now
+//   kInvalidArgument   it refuses: the credentials are wrong, say
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -14,6 +16,11 @@
 
 namespace quorate::archive {
 
+struct ListedFile {
+  std::string name;  // Also of a subfolder.
+  std::uint64_t bytes = 0;
+};
+
 class Storage {
  public:
   virtual ~Storage() = default;
@@ -22,19 +29,22 @@ class Storage {
   virtual const std::string& address() const = 0;
 
   using Append = std::function<Status(std::string_view bytes)>;
-  // Passes a writer to `write`. The file appears under its name, durable, when that returns Ok. An
-  // older one is replaced by it.
+  // Passes a writer to `write`. The file appears under its name, durable, when that returns Ok. If a file of that name
+  // exists, it stays as it is, and that is no error: an earlier attempt or another node has written the same.
   virtual Status Write(const std::string& name,
                        const std::function<Status(const Append&)>& write) = 0;
 
   // In pieces.
   virtual Status Read(const std::string& name, const Append& sink) const = 0;
 
+  // The file need not exist.
+  virtual Status Remove(const std::string& name) = 0;
   // What this writer left there when it ended within Write(). REQUIRES: it writes nothing there now.
   virtual Status RemoveUnfinished(const std::string& subfolder) = 0;
 
-  // The names in a subfolder, sorted; none if it does not exist. The topmost one is "", and must exist.
-  virtual Result<std::vector<std::string>> List(const std::string& subfolder) const = 0;
+  enum class Sizes : std::uint8_t { kOmitted, kWanted };
+  // A subfolder, sorted; nothing if it does not exist. The topmost one is "", and must exist.
+  virtual Result<std::vector<ListedFile>> List(const std::string& subfolder, Sizes sizes) const = 0;
 };
 
 }  // namespace quorate::archive

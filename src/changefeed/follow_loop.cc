@@ -162,17 +162,6 @@ void FollowLoop::BeginOthers(const std::set<Work>& led) {
   });
 }
 
-std::set<std::string> FollowLoop::Unfinished(std::string_view name) {
-  std::set<std::string> repositories;
-  const MutexLock lock(mutex_);
-  for (const auto& [work, progress] : progress_) {
-    if (progress.unfinished && work.second == name) {
-      repositories.insert(work.first);
-    }
-  }
-  return repositories;
-}
-
 // A node that ended had perhaps not dealt with everything, and nobody may use the repository for a while.
 void FollowLoop::FindAll() {
   const auto known = deps_.node.ListRepositories();

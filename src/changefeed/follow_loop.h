@@ -78,8 +78,6 @@ class FollowLoop {
   // Waits for tasks under way, which see stopping(). Blocks. The destructor calls it.
   void Stop();
   const std::atomic<bool>& stopping() const { return stopping_; }
-  // The repositories, open or closed, in which changes may wait for this name of the follower. Any thread.
-  std::set<std::string> Unfinished(std::string_view name);
 
  private:
   using Work = std::pair<std::string, std::string>;  // A repository and a name of the follower.

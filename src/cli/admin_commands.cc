@@ -133,11 +133,14 @@ void SayWhichGrantsRemain(ApiClient& client, const std::string& name) {
 
 }  // namespace
 
-Status RepoDelete(ApiClient& client, const std::string& name, bool force) {
-  QUORATE_TRY(client.Request(
-      "DELETE", fmt::format("{}/{}{}", kRepositories, PercentEncode(name), force ? "?force=1" : ""),
-      ""));
-  Print("deleted {}\n", name);
+Status RepoDelete(ApiClient& client, const std::string& name, bool force, bool without_archive) {
+  QUORATE_TRY(client.Request("DELETE",
+                             fmt::format("{}/{}{}", kRepositories, PercentEncode(name),
+                                         force             ? "?force=1"
+                                         : without_archive ? "?without_archive=1"
+                                                           : ""),
+                             ""));
+  Print("deleted {}{}\n", name, without_archive ? "; the archive may lack its last pushes" : "");
   SayWhichGrantsRemain(client, name);
   return Ok();
 }

@@ -24,7 +24,7 @@ Status RepoCreate(ApiClient& client, const RepoCreateArguments& arguments);
 Status RepoSet(ApiClient& client, const std::string& name, const std::string& default_branch);
 Status RepoList(ApiClient& client, bool json);
 Status RepoInfo(ApiClient& client, const std::string& name, bool json);
-Status RepoDelete(ApiClient& client, const std::string& name, bool force);
+Status RepoDelete(ApiClient& client, const std::string& name, bool force, bool without_archive);
 
 struct RepoLogArguments {
   std::string name;

@@ -202,13 +202,7 @@ Status ClusterStatus(ApiClient& client, bool json) {
   PrintEvents(document.value("nodes", Json::array()));
   fmt::print("{}", DescribeScrubbing(document, std::chrono::system_clock::now()));
   if (const auto archive = document.find("archive"); archive != document.end()) {
-    const auto behind = archive->value("behind_seconds", std::uint64_t{0});
-    const bool failing = !archive->value("failing", Json::array()).empty();
-    Print("\n{}\n",
-          failing ? "The archive is not complete."
-          : behind < kArchivedSeconds
-              ? "The archive is up to date."
-              : fmt::format("The archive lacks changes since {} minutes.", behind / 60 + 1));
+    Print("\n{}\n", DescribeArchive(*archive));
   }
   fmt::print("\n{}", DescribeVersion(document));
   for (const Json& advice : document.value("advice", Json::array())) {
@@ -395,6 +389,21 @@ Status ClusterTransferLeader(ApiClient& client, std::uint64_t partition, std::ui
   QUORATE_TRY(client.Request("POST", "/api/v1/cluster/leader", request.dump()));
   Print("node {} takes over partition {}\n", node, partition);
   return Ok();
+}
+
+std::string DescribeArchive(const Json& archive) {
+  constexpr std::uint64_t kMinute = 60;
+  const auto behind = archive.value("behind_seconds", std::uint64_t{0});
+  if (!archive.value("failing", Json::array()).empty()) {
+    return "The archive is not complete.";
+  }
+  if (const Json unknown = archive.value("unknown", Json()); unknown.is_string()) {
+    return fmt::format("The state of the archive is unknown: {}.", unknown.get<std::string>());
+  }
+  return behind < kArchivedSeconds ? "The archive is up to date."
+         : behind < 2 * kMinute
+             ? fmt::format("The archive lacks changes since {} seconds.", behind)
+             : fmt::format("The archive lacks changes since {} minutes.", behind / kMinute);
 }
 
 }  // namespace quorate::cli

@@ -45,4 +45,7 @@ Result<bool> HasMoved(const Json& status, const OrderedReplica& order);
 Status ClusterReplaceOne(ApiClient& client, std::uint64_t partition, std::uint64_t from,
                          std::uint64_t to);
 
+// The sentence of `cluster status` about the member "archive" of the status.
+std::string DescribeArchive(const Json& archive);
+
 }  // namespace quorate::cli

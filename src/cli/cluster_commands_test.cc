@@ -40,6 +40,15 @@ TEST(ClusterCommandsTest, AMoveThatCannotEndIsAnError) {
   EXPECT_EQ(Answer(lost), "stopped");
 }
 
+TEST(ClusterCommandsTest, AnArchiveIsUpToDateOnlyIfThatIsKnown) {
+  EXPECT_EQ(DescribeArchive({{"behind_seconds", 3}, {"unknown", nullptr}}),
+            "The archive is up to date.");
+  EXPECT_EQ(DescribeArchive({{"behind_seconds", 3}, {"unknown", "why"}}),
+            "The state of the archive is unknown: why.");
+  EXPECT_EQ(DescribeArchive({{"behind_seconds", 40}}),
+            "The archive lacks changes since 40 seconds.");
+}
+
 TEST(ClusterCommandsTest, TheStatusSaysWhenTheVersionRises) {
   EXPECT_EQ(DescribeVersion({{"version", 2}}), "Cluster version 2.\n");
   EXPECT_EQ(DescribeVersion({{"version", 3}, {"version_rise", nullptr}}), "Cluster version 3.\n");

@@ -24,6 +24,7 @@ struct RepoArguments {
   std::vector<std::string> objects;
   std::string fork;
   bool force = false;
+  bool without_archive = false;
   bool json = false;
 };
 
@@ -91,12 +92,15 @@ void AddRepoSet(CommandLine& line, CLI::App& repo) {
 void AddRepoDelete(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoArguments>();
   CLI::App* remove = line.AddClientCommand(
-      repo, "delete", "Delete a repository for good.",
-      [&arguments](ApiClient& c) { return RepoDelete(c, arguments.name, arguments.force); });
+      repo, "delete", "Delete a repository for good.", [&arguments](ApiClient& c) {
+        return RepoDelete(c, arguments.name, arguments.force, arguments.without_archive);
+      });
   remove->add_option("NAME", arguments.name)->required();
   remove->add_flag("--force", arguments.force,
                    "Also if most of its replicas cannot be reached. If they are only cut off, they "
-                   "go on accepting pushes, which are lost.");
+                   "go on accepting pushes, which are lost. Implies --without-archive.");
+  remove->add_flag("--without-archive", arguments.without_archive,
+                   "Do not wait until the archive has its last pushes.");
 }
 
 void AddRepoLog(CommandLine& line, CLI::App& repo) {
@@ -119,11 +123,18 @@ void AddRepoStorage(CommandLine& line, CLI::App& repo) {
       "Remove old objects that nothing needs, and join all packs into one, now. Never "
       "necessary.",
       [&arguments](ApiClient& c) {
-        return RepoGc(c, arguments.name, arguments.prune, arguments.json);
+        return RepoGc(c, arguments.name, arguments.prune, arguments.without_archive,
+                      arguments.json);
       });
   gc->add_option("--prune", arguments.prune,
                  "Keep only what a reference pointed at within this time, such as 12h, or `now`. "
                  "Default: that of the server, mostly 10d.");
+  gc->add_flag("--without-archive", arguments.without_archive,
+               "Also remove what the archive does not have yet.");
+  CLI::App* renew = line.AddClientCommand(
+      repo, "archive",
+      "Write a repository into the archive anew, so that it needs no earlier file.",
+      [&arguments](ApiClient& c) { return RepoArchive(c, arguments.name, arguments.json); });
   CLI::App* purge = line.AddClientCommand(
       repo, "purge", "Remove objects for good, from every node, such as a password.",
       [&arguments](ApiClient& c) {
@@ -138,7 +149,7 @@ void AddRepoStorage(CommandLine& line, CLI::App& repo) {
       repo, "fsck",
       "Look for missing and damaged objects on all nodes. Whole nodes repair damaged ones.",
       [&arguments](ApiClient& c) { return RepoFsck(c, arguments.name, arguments.json); });
-  for (CLI::App* command : {gc, fsck, purge}) {
+  for (CLI::App* command : {gc, fsck, purge, renew}) {
     command->add_option("NAME", arguments.name)->required();
     command->add_flag("--json", arguments.json, "Print only the result, as JSON.");
   }
@@ -156,6 +167,13 @@ void AddRepoRestore(CommandLine& line, CLI::App& repo) {
   restore->add_option("--until", arguments.until, kUntilHelp);
   restore->add_option("--lsn", arguments.lsn, "Leave out what `repo log` numbers higher.")
       ->check(CLI::PositiveNumber);
+  CLI::Option* former = restore->add_option(
+      "--archive", arguments.archive,
+      "A former archive: a folder on the server, or a bucket at the same service.");
+  restore
+      ->add_option("--key-file", arguments.key_file,
+                   "The file on the server with the key of that archive.")
+      ->needs(former);
   restore->add_flag("--json", arguments.json, "Print JSON.");
 }
 

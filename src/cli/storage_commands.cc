@@ -21,6 +21,30 @@ std::string Count(const Json& result, const char* member, std::string_view thing
   return fmt::format("{} {}{}", count, thing, count == 1 ? "" : "s");
 }
 
+// Where purged objects may still be.
+void PrintOtherCopies(const Json& result) {
+  const auto forks = result.value("forks", std::vector<std::string>());
+  const auto hidden = result.value("hidden_forks", std::uint64_t{0});
+  if (!forks.empty()) {
+    Print("related by forks, and to be purged on their own: {}\n", fmt::join(forks, ", "));
+  }
+  if (hidden > 0) {
+    Print("related by forks, and not readable for you: {}. Ask an administrator to purge them\n",
+          hidden);
+  }
+  const auto archive = result.find("archive");
+  if (archive == result.end()) {
+    return;
+  }
+  const Json expires = archive->value("expires_unix", Json());
+  Print("the archive may have a copy, which {}. {}\n",
+        expires.is_number()
+            ? fmt::format("expires by {} UTC", TimeText(expires.get<std::int64_t>()))
+            : "never expires, because [backup] keep is not in use",
+        archive->value("purged_on_restore", false) ? "A restore repeats this purge"
+                                                   : "After a restore, repeat this purge");
+}
+
 }  // namespace
 
 Status RepoFork(ApiClient& client, const std::string& name, const std::string& fork) {
@@ -55,6 +79,9 @@ Status RepoPurge(ApiClient& client, const std::string& name,
   } else if (!json) {
     Print("removed {}\n", Count(result, "objects", "object"));
   }
+  if (!json) {
+    PrintOtherCopies(result);
+  }
   const auto missed = result.value("missed_nodes", std::vector<std::uint64_t>());
   return missed.empty()
              ? Ok()
@@ -64,8 +91,12 @@ Status RepoPurge(ApiClient& client, const std::string& name,
                                         fmt::join(missed, ", "))));
 }
 
-Status RepoGc(ApiClient& client, const std::string& name, const std::string& prune, bool json) {
+Status RepoGc(ApiClient& client, const std::string& name, const std::string& prune,
+              bool without_archive, bool json) {
   Json request = Json::object();
+  if (without_archive) {
+    request["without_archive"] = true;
+  }
   if (prune == "now") {
     request["prune_seconds"] = 0;
   } else if (!prune.empty()) {
@@ -78,6 +109,11 @@ Status RepoGc(ApiClient& client, const std::string& name, const std::string& pru
   }
   if (result.value("objects_removed", std::uint64_t{0}) > 0) {
     Print("removed {} that nothing needs\n", Count(result, "objects_removed", "object"));
+  }
+  if (result.value("waits_for_archive", false)) {
+    Print("what the archive lacks stays until it is archived; --without-archive removes it now\n");
+  } else if (without_archive) {
+    Print("did not wait for the archive\n");
   }
   if (result.value("packs_joined", std::uint64_t{0}) == 0) {
     Print("{} has nothing to join\n", name);
@@ -152,6 +188,10 @@ Status RepoRestore(ApiClient& client, const RepoRestoreArguments& arguments) {
   if (arguments.lsn > 0) {
     request["lsn"] = arguments.lsn;
   }
+  if (!arguments.archive.empty()) {
+    request["archive"] = arguments.archive;
+    request["key_file"] = arguments.key_file;
+  }
   const Json result =
       QUORATE_TRY(RunJob(client, arguments.as, "restore", arguments.json, request.dump()));
   if (arguments.json) {
@@ -160,9 +200,24 @@ Status RepoRestore(ApiClient& client, const RepoRestoreArguments& arguments) {
   }
   Print("{} is {} after its entry {}, of {} UTC\n", arguments.as, arguments.repository,
         Text(result, "lsn"), TimeText(result.value("unix_micros", std::int64_t{0}) / 1'000'000));
+  for (const std::string& warning : result.value("warnings", std::vector<std::string>())) {
+    Print("warning: {}\n", warning);
+  }
   return result.contains("incomplete")
              ? Status(Error(Code::kCorruption, result.value("incomplete", "")))
              : Ok();
+}
+
+Status RepoArchive(ApiClient& client, const std::string& name, bool json) {
+  const Json result = QUORATE_TRY(RunJob(client, name, "archive", json));
+  if (json) {
+    PrintJson(result);
+  } else if (result.value("lsn", std::uint64_t{0}) == 0) {
+    Print("{} is empty\n", name);
+  } else {
+    Print("the archive has a new base of {}, at its entry {}\n", name, Text(result, "lsn"));
+  }
+  return Ok();
 }
 
 }  // namespace quorate::cli

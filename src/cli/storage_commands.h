@@ -12,7 +12,9 @@
 namespace quorate::cli {
 
 // `prune`: a time span as ParseTimeSpan() has it, or empty for the server's own.
-Status RepoGc(ApiClient& client, const std::string& name, const std::string& prune, bool json);
+Status RepoGc(ApiClient& client, const std::string& name, const std::string& prune,
+              bool without_archive, bool json);
+Status RepoArchive(ApiClient& client, const std::string& name, bool json);
 Status RepoPurge(ApiClient& client, const std::string& name,
                  const std::vector<std::string>& objects, bool json);
 Status RepoFork(ApiClient& client, const std::string& name, const std::string& fork);
@@ -24,6 +26,8 @@ struct RepoRestoreArguments {
   std::string as;
   std::string until;      // Empty: everything.
   std::uint64_t lsn = 0;  // 0: no limit.
+  std::string archive;    // Empty: the server's own.
+  std::string key_file;
   bool json = false;
 };
 Status RepoRestore(ApiClient& client, const RepoRestoreArguments& arguments);

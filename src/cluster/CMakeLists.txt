@@ -5,6 +5,7 @@ quorate_module(cluster
     cluster_admin.h
     cluster_services.h
     cluster_status.h
+    common/archive_link.h
     common/descriptions.h
     common/limited_pool.h
     common/no_local_replica.h
@@ -14,6 +15,7 @@ quorate_module(cluster
     common/periodic_tasks.h
     common/replica_ids.h
     common/repository.h
+    common/repository_identity.h
     common/storage.h
     common/task_group.h
     common/tickets.h
@@ -27,6 +29,7 @@ quorate_module(cluster
     disk/pack_scanner.h
     disk/unsynced_partitions.h
     disk/volumes.h
+    housekeeping/archive_wait.h
     housekeeping/housekeeping.h
     housekeeping/object_tasks.h
     housekeeping/prune_due.h
@@ -115,6 +118,7 @@ quorate_module(cluster
     disk/pack_scanner.cc
     disk/unsynced_partitions.cc
     disk/volumes.cc
+    housekeeping/archive_wait.cc
     housekeeping/housekeeping.cc
     housekeeping/object_tasks.cc
     housekeeping/prune_due.cc

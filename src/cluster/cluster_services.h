@@ -11,6 +11,7 @@
 
 #include "cluster/cluster_status.h"
 #include "cluster/common/periodic_tasks.h"
+#include "cluster/housekeeping/archive_wait.h"
 #include "cluster/housekeeping/object_tasks.h"
 #include "cluster/joiner.h"
 #include "cluster/liveness/leader_contact.h"
@@ -72,6 +73,7 @@ class ClusterServices {
     Catalog& catalog;
     Repositories& repositories;
     ObjectTasks& object_tasks;
+    ArchiveWait& archive_wait;
     ReplicaChecks& replica_checks;
     Scrubber& scrubber;
     // Describes this node, and the partitions of the list. Blocks.

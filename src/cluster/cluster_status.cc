@@ -200,6 +200,21 @@ void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std:
   }
 }
 
+// Each node reports on its own replicas. An acknowledged change is on a majority, so the reports of one majority show it.
+std::string FindArchiveDoubt(const NodeReports& reports, const ClusterDescription& cluster) {
+  if (!cluster.without_archive.empty()) {
+    return fmt::format("node {} writes no archive", cluster.without_archive.front().value);
+  }
+  for (const PartitionDescription& partition : cluster.partitions) {
+    const auto heard = std::ranges::count_if(
+        partition.voters, [&reports](NodeId node) { return reports.contains(node); });
+    if (2 * static_cast<std::size_t>(heard) <= partition.voters.size()) {
+      return fmt::format("most replicas of partition {} do not answer", partition.id.value);
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 std::vector<GroupReport> DescribeLedGroups(const PartitionRegistry& registry) {
@@ -250,6 +265,8 @@ NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
       internal::CallAll(links, nodes, internal::kDescribe, request, kTimeout);
   internal::Answers archives =
       internal::CallAll(links, nodes, internal::kDescribeArchive, "", kTimeout);
+  internal::Answers doubts =
+      internal::CallAll(links, nodes, internal::kDescribeArchiveDoubt, "", kTimeout);
   internal::Answers faults =
       internal::CallAll(links, nodes, internal::kDescribeFaults, "", kTimeout);
   internal::Answers findings =
@@ -260,6 +277,11 @@ NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
     if (auto report = bytes ? DecodeFields<NodeReport>(*bytes) : std::nullopt) {
       const Result<std::string> archive = archives.at(node).get();
       report->archive = archive ? DecodeFields<ArchiveDescription>(*archive) : std::nullopt;
+      if (const Result<std::string> doubt = doubts.at(node).get();
+          report->archive && !internal::IsUnknownCall(doubt)) {
+        const auto parsed = internal::ParseResponse<proto::ArchiveDoubt>(doubt);
+        report->archive->unknown = parsed ? parsed->unknown() : "a node does not answer";
+      }
       if (const Result<std::string> its_faults = faults.at(node).get()) {
         report->faults = DecodeFields<FaultReport>(*its_faults).value_or(FaultReport());
       }
@@ -326,6 +348,7 @@ void AddReports(const NodeReports& reports, ClusterDescription& cluster) {
     if (report.archive) {
       ArchiveDescription& all = cluster.archive ? *cluster.archive : cluster.archive.emplace();
       all.seconds = std::max(all.seconds, report.archive->seconds);
+      all.unknown = all.unknown.empty() ? report.archive->unknown : all.unknown;
       all.failing.insert(all.failing.end(), report.archive->failing.begin(),
                          report.archive->failing.end());
     }
@@ -341,6 +364,9 @@ void AddReports(const NodeReports& reports, ClusterDescription& cluster) {
       described->events = report.faults.events;
       described->findings = report.findings;
     }
+  }
+  if (cluster.archive && cluster.archive->unknown.empty()) {
+    cluster.archive->unknown = FindArchiveDoubt(reports, cluster);
   }
 }
 

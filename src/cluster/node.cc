@@ -340,6 +340,10 @@ Status Node::RequireVersion(std::uint32_t version) {
   return impl_->version().Require(version);
 }
 
+std::string Node::cluster_id() const {
+  return impl_->cluster_id();
+}
+
 std::uint32_t Node::version_in_use() const {
   return impl_->version().in_use();
 }

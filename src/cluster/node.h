@@ -32,6 +32,7 @@
 #include "base/callback.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "cluster/common/archive_link.h"
 #include "cluster/common/descriptions.h"
 #include "cluster/common/node_env.h"
 #include "cluster/common/node_options.h"
@@ -51,6 +52,7 @@ class Node {
   ~Node();
 
   NodeId id() const;
+  std::string cluster_id() const;  // 16 bytes. A recovery makes a new one.
 
   // The rules are in git/repository_name.h. kInvalidArgument says which one is broken.
   static Status CheckRepositoryName(std::string_view name);
@@ -101,8 +103,11 @@ class Node {
   Result<std::vector<RepositoryDescription>> ListRepositories() const;
   // Those that are open and led here. Does not keep them open.
   std::vector<LedRepository> LedRepositories() const;
-  // Those that were closed while this node led them, since the last call with this cursor. A cursor begins at 0.
-  std::vector<std::string> ClosedSince(std::uint64_t& cursor) const;
+  // Those that were closed since the last call with this cursor. A cursor begins at 0.
+  std::vector<std::string> ClosedSince(std::uint64_t& cursor,
+                                       Closings which = Closings::kLedHere) const;
+  // The repository from which one was forked, if that still exists. Reads memory only.
+  std::optional<std::string> FindOrigin(const std::string& fork) const;
   // What this node has applied of a repository. Does not open it. kNotFound. Blocks.
   Result<StoredRepository> ReadStored(const std::string& name) const;
   // In the order of ids, the meta partition first. Blocks.
@@ -113,9 +118,11 @@ class Node {
   // kUnavailable: clients should use another node, because this one has had no contact with most others, or no answer
   // of its disk, for some seconds. Cheap.
   Status CheckContact() const;
-  // `describe` says how the archive of the repositories is that this node leads. Null: it has none. Safe from any
-  // thread; calls under way end before it returns.
-  void SetArchive(std::function<ArchiveDescription()> describe);
+  // This node writes an archive, or with empty hooks does not any more. Safe from any thread.
+  void SetArchive(ArchiveHooks hooks);
+  // Returns once the archive has all that the repository had committed before the call, or at once if this node writes
+  // no archive. Otherwise it fails after some seconds, with the reason. Blocks.
+  Status AwaitArchived(const std::string& name);
   // Clients reach this node at HOST:PORT, which other nodes report from now on.
   void Announce(std::string http_address);
   // This node's server shows a certificate with this fingerprint there (peer/certificates.h).

@@ -52,7 +52,8 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
   CreateRepositoryOptions create{.name = options.to,
                                  .format = origin->format(),
                                  .removed_if_unchanged = !hidden,
-                                 .origin = hidden ? origin->partition() : PartitionId{}};
+                                 .origin = hidden ? origin->partition() : PartitionId{},
+                                 .origin_at = info->ref_version};
   if (!info->head.symref.empty()) {
     create.default_branch = info->head.symref;
   }
@@ -114,8 +115,13 @@ Status Node::Impl::TakeLead(Repository& repository) {
   return Ok();
 }
 
-Result<PruneReport> Node::Impl::Prune(Repository& repository, const PruneOptions& options) {
+Result<PruneReport> Node::Impl::Prune(Repository& repository, PruneOptions options) {
   QUORATE_TRY(version_.Require(kVersionOfRemovals));
+  if (!options.without_archive) {
+    static_cast<void>(
+        archive_.CatchUp(repository.name()));  // Otherwise the report says that objects stay.
+    options.archived = archive_.ArchivedUpTo(repository.partition());
+  }
   for (int attempt = 0;; ++attempt) {
     Result<PruneReport> report = repository.Prune(options);
     if (report) {
@@ -135,8 +141,11 @@ Result<PurgeReport> Node::Impl::Purge(Repository& repository,
                                       const std::vector<git::ObjectId>& objects,
                                       std::stop_token cancelled,
                                       const std::function<void(std::string_view)>& on_step) {
-  PruneOptions options{
-      .grace = options_.prune_grace, .cancelled = std::move(cancelled), .on_step = on_step};
+  PruneOptions options{.grace = options_.prune_grace,
+                       .cancelled = std::move(cancelled),
+                       .on_step = on_step,
+                       .archived = archive_.ArchivedUpTo(repository.partition()),
+                       .without_archive = true};
   if (repository.objects().has_strangers()) {
     QUORATE_TRY(Prune(repository, options));
   }

@@ -61,6 +61,7 @@ Status Node::Impl::Open() {
          .catalog = *catalog_,
          .repositories = *repositories_,
          .object_tasks = *object_tasks_,
+         .archive_wait = *archive_wait_,
          .replica_checks = *replica_checks_,
          .scrubber = *scrubber_,
          .report = [this](const std::vector<PartitionId>& asked_for) { return Report(asked_for); },
@@ -303,7 +304,7 @@ Status Node::Impl::OpenRepositories() {
           .volumes = volumes_, .interval = options_.sync_interval, .bytes = options_.sync_bytes},
       env_, partitions, *unsynced_);
   housekeeping_ = std::make_unique<Housekeeping>(
-      env_, options_.prune_grace, [this] { return MayRemove(); },
+      env_, archive_, options_.prune_grace, [this] { return MayRemove(); },
       [this] { return version_.Require(kVersionOfRemovals); });
   sweep_ = std::make_unique<LeftoverSweep>(
       env_.files, [this](PartitionId id) { return data_->partition(id); },
@@ -320,6 +321,7 @@ Status Node::Impl::OpenRepositories() {
           .may_use_reserve =
               [this](PartitionId id) { return others_->services().lagging().RoomForCopy(id) > 0; },
           .may_quiesce = [this] { return version_.in_use() >= kVersionOfGroupRecords; },
+          .gives_identities = [this] { return version_.in_use() >= kVersionOfManifests; },
           .on_opening = [this](PartitionId id) { sweep_->LeaveAlone(id); },
           .links = others_ == nullptr ? nullptr : others_->links(),
           .durable = [this] { return others_->durable(); },
@@ -345,8 +347,15 @@ Status Node::Impl::OpenRepositories() {
                             }});
   object_tasks_ = std::make_unique<ObjectTasks>(
       ObjectTasks::Deps{.env = env_,
+                        .store = *stores_->store,
                         .repositories = *repositories_,
                         .self = id(),
+                        .links = others_ == nullptr ? nullptr : others_->links()});
+  archive_wait_ = std::make_unique<ArchiveWait>(
+      ArchiveWait::Deps{.archive = archive_,
+                        .catalog = *catalog_,
+                        .repositories = *repositories_,
+                        .meta = meta_->transactions(),
                         .links = others_ == nullptr ? nullptr : others_->links()});
   prune_sweep_ = std::make_unique<PruneSweep>(PruneSweep::Deps{
       .env = env_,

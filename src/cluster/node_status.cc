@@ -87,9 +87,7 @@ NodeReport Node::Impl::Report(const std::vector<PartitionId>& asked_for) const {
     report.faults.events = events_.List();
     scrubber_->Describe(report.findings.emplace());
   }
-  if (const MutexLock lock(archive_mutex_); describe_archive_) {
-    report.archive = describe_archive_();
-  }
+  report.archive = archive_.Describe();
   for (const std::shared_ptr<Partition>& open : registry_.List()) {
     if (open->transactions().status().fenced) {
       report.fenced.push_back(open->id());
@@ -168,7 +166,10 @@ Result<std::vector<RepositoryDescription>> Node::ListRepositories() const {
     // An acknowledged creation counts at once, though its record may not say so yet.
     if (record.state == CatalogRecord::State::kReady ||
         (!record.is_unfinished_fork() && impl_->repositories().IsServing(name))) {
-      list.push_back({.name = name, .partition = record.partition, .format = record.format});
+      list.push_back({.name = name,
+                      .partition = record.partition,
+                      .format = record.format,
+                      .identity = record.identity});
     }
   }
   return list;
@@ -186,9 +187,9 @@ std::vector<LedRepository> Node::LedRepositories() const {
   return led;
 }
 
-std::vector<std::string> Node::ClosedSince(std::uint64_t& cursor) const {
+std::vector<std::string> Node::ClosedSince(std::uint64_t& cursor, Closings which) const {
   std::vector<std::string> names;
-  for (const PartitionId partition : impl_->repositories().ClosedSince(cursor)) {
+  for (const PartitionId partition : impl_->repositories().ClosedSince(cursor, which)) {
     if (std::optional<std::string> name = impl_->catalog().FindName(partition)) {
       names.push_back(*std::move(name));
     }
@@ -214,8 +215,17 @@ Status Node::CheckContact() const {
   return others == nullptr ? Ok() : others->services().CheckContact();
 }
 
-void Node::SetArchive(std::function<ArchiveDescription()> describe) {
-  impl_->SetArchive(std::move(describe));
+void Node::SetArchive(ArchiveHooks hooks) {
+  impl_->archive().Set(std::move(hooks));
+}
+
+Status Node::AwaitArchived(const std::string& name) {
+  return impl_->archive_wait().Await(name);
+}
+
+std::optional<std::string> Node::FindOrigin(const std::string& fork) const {
+  const std::optional<CatalogRecord> record = impl_->catalog().Find(fork);
+  return record ? impl_->catalog().FindName(record->identity.forked_from) : std::nullopt;
 }
 
 }  // namespace quorate::cluster

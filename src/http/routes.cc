@@ -53,6 +53,7 @@ std::span<const Route> Routes() {
     {"POST",   "/api/v1/repositories/{repository}/purge", kMaintain, kAtReplica, &PurgeObjects, kJson},
     {"POST",   "/api/v1/repositories/{repository}/fork", kRead, kAtCurrentReplica, &PostFork, kJson, 201},
     {"POST",   "/api/v1/repositories/{repository}/restore", kRestore, kHere, &RestoreFromArchive, kJson},
+    {"POST",   "/api/v1/repositories/{repository}/archive", kRestore, kAtReplica, &RenewInArchive, kJson},
     {"PUT",    "/api/v1/repositories/{repository}/config/{variable}", kConfigure, kAtCurrentReplica, &SetConfig, kJson},
     {"POST",   "/api/v1/repositories/{repository}/consumers/{consumer}/ack", kConsume, kAtCurrentReplica, &Acknowledge, kJson},
     {"DELETE", "/api/v1/repositories/{repository}/consumers/{consumer}", kConsume, kAtCurrentReplica, &RemoveConsumer},

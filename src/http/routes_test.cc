@@ -80,7 +80,7 @@ std::map<std::string, Expectation> Expectations() {
       {"GET users", "POST users", "PATCH users/{user}", "DELETE users/{user}", "GET groups",
        "POST groups", "DELETE groups/{group}", "PUT groups/{group}/members/{user}",
        "DELETE groups/{group}/members/{user}", "GET hooks", "GET hooks/{event}",
-       "POST repositories/{repository}/restore"});
+       "POST repositories/{repository}/restore", "POST repositories/{repository}/archive"});
   add(Need::kServer, api + "cluster",
       {"GET ", "POST /leader", "POST /move", "POST /finalize", "GET /recovery", "POST /recovery",
        "GET /nodes/{node}", "DELETE /nodes/{node}", "POST /nodes/{node}/keep",

@@ -27,7 +27,7 @@ quorate_module(server
     private_directory.h
     recover.h
     restart.h
-    restore_commands.h
+    restore_commands.h restore_mark.h archive_arguments.h backup_commands.h
     serve.h
     serve_command_line.h
     server.h
@@ -46,7 +46,7 @@ quorate_module(server
     private_directory.cc
     recover.cc
     restart.cc
-    restore_commands.cc
+    restore_commands.cc restore_mark.cc archive_arguments.cc backup_commands.cc
     serve.cc
     serve_command_line.cc
     server.cc

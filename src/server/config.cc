@@ -8,6 +8,7 @@
 #include <limits>
 #include <variant>
 
+#include "archive/expiry.h"
 #include "base/edit_distance.h"
 #include "server/config_error.h"
 #include "server/oidc_config.h"
@@ -58,6 +59,9 @@ const std::vector<Key>& Keys() {
       {"backup.s3_endpoint", &Config::backup_s3_endpoint},
       {"backup.s3_region", &Config::backup_s3_region},
       {"backup.s3_credentials", &Config::backup_s3_credentials},
+      {"backup.s3_addressing", &Config::backup_s3_addressing},
+      {"backup.s3_ca_file", &Config::backup_s3_ca_file},
+      {"backup.keep", &Config::backup_keep},
       {"cluster.replace_after_ms", &Config::replace_after_ms, 5'000, 365 * 86'400'000LL},
       {"cluster.copy_bytes_per_second", &Config::copy_bytes_per_second, 0, 1LL << 40},
       {"scrub.interval_ms", &Config::scrub_interval_ms, 0, 365 * 86'400'000LL},
@@ -267,6 +271,9 @@ Status CheckConfig(const Config& config) {
   if (!config.backup_target.empty() && !config.backup_folder.empty()) {
     return Error(Code::kInvalidArgument,
                  "backup.folder is the older name of backup.target: give one of them");
+  }
+  if (Result<std::chrono::seconds> keep = archive::ParseKeep(config.backup_keep); !keep) {
+    return std::move(keep).error().Wrap("backup.keep");
   }
   const HostPort http = QUORATE_TRY(ParseHostPort(config.http));
   QUORATE_TRY(CheckPeer(config));

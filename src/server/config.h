@@ -66,6 +66,9 @@ struct Config {
   std::string backup_s3_endpoint;
   std::string backup_s3_region;
   std::string backup_s3_credentials;
+  std::string backup_s3_addressing;
+  std::string backup_s3_ca_file;
+  std::string backup_keep;  // A time span; empty: nothing expires.
 
   // [[oidc]]
   std::vector<oidc::IssuerOptions> issuers;

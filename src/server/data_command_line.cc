@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "cli/repo_command_line.h"
+#include "server/backup_commands.h"
 #include "server/cluster_certificates.h"
 #include "server/inspect.h"
 #include "server/recover.h"
@@ -43,9 +44,9 @@ void AddRecoverStopped(cli::CommandLine& line, CLI::App& recover) {
 }  // namespace
 
 void AddRestore(cli::CommandLine& line) {
-  auto& arguments = line.NewArguments<RestoreArguments>();
+  auto& arguments = line.NewArguments<ArchiveArguments>();
   const auto act = [&line, &arguments](CLI::App* command,
-                                       Status (*action)(const RestoreArguments&)) {
+                                       Status (*action)(const ArchiveArguments&)) {
     command->callback([&line, &arguments, action] {
       line.Choose([&arguments, action] { return action(arguments); });
     });
@@ -58,10 +59,18 @@ void AddRestore(cli::CommandLine& line) {
     command->add_option("--s3-credentials", archive.bucket.credentials,
                         "File with aws_access_key_id and aws_secret_access_key. Default: the "
                         "environment variables of these names.");
-    command->add_option("--until", arguments.until, cli::kUntilHelp);
+    command
+        ->add_option("--s3-addressing", archive.bucket.addressing,
+                     "Default: virtual for AWS, path for other services.")
+        ->check(CLI::IsMember({"path", "virtual"}));
+    command->add_option("--s3-ca-file", archive.bucket.ca_file,
+                        "Certificate authorities for the service.");
+    return action == BackupExpire
+               ? nullptr
+               : command->add_option("--until", arguments.until, cli::kUntilHelp);
   };
-  CLI::App* restore =
-      line.app().add_subcommand("restore", "Make a new data directory from an archive.");
+  CLI::App* restore = line.app().add_subcommand(
+      "restore", "Make a new data directory from an archive. Repeat the command to continue it.");
   act(restore, Restore);
   restore->add_option("--data", arguments.data, "The new data directory.")->required();
   CLI::Option* one =
@@ -69,13 +78,27 @@ void AddRestore(cli::CommandLine& line) {
   restore->add_option("--lsn", arguments.lsn, "Leave out what its `repo log` numbers higher.")
       ->check(CLI::PositiveNumber)
       ->needs(one);
-  CLI::App* backup = cli::AddGroup(line.app(), "backup", "Look into an archive.");
+  CLI::App* backup =
+      cli::AddGroup(line.app(), "backup", "Look into an archive, and let it expire.");
   CLI::App* verify = backup->add_subcommand(
       "verify", "Restore everything into a scratch directory, compare, and remove it.");
   act(verify, BackupVerify);
   verify->add_option("--scratch", arguments.data,
                      "Where; needs as much space as the repositories.");
-  act(backup->add_subcommand("list", "The repositories in an archive."), BackupList);
+  CLI::App* list = backup->add_subcommand(
+      "list", "The repositories in an archive, deleted ones, and its timelines.");
+  CLI::Option* until = act(list, BackupList);
+  list->add_flag("--long", arguments.in_full,
+                 "All repositories that it has ever had, with their times.")
+      ->excludes(until);
+  CLI::App* expire =
+      backup->add_subcommand("expire",
+                             "Delete the files that no moment of the retention time needs. A "
+                             "server with [backup] keep does that by itself.");
+  act(expire, BackupExpire);
+  expire->add_option("--keep", arguments.keep,
+                     "Such as 30d. Default: [backup] keep of the server that wrote the archive.");
+  expire->add_flag("--dry-run", arguments.dry_run, "Only show them.");
 }
 
 void AddInspect(cli::CommandLine& line) {

@@ -10,6 +10,7 @@
 #include <optional>
 #include <utility>
 
+#include "archive/expiry.h"
 #include "server/local_node.h"
 
 namespace quorate::server {
@@ -85,7 +86,9 @@ archive::ArchivePlace ArchivePlaceOf(const Config& config) {
           .key_file = config.backup_key_file,
           .bucket = {.endpoint = config.backup_s3_endpoint,
                      .region = config.backup_s3_region,
-                     .credentials = config.backup_s3_credentials}};
+                     .credentials = config.backup_s3_credentials,
+                     .addressing = config.backup_s3_addressing,
+                     .ca_file = config.backup_s3_ca_file}};
 }
 
 Result<HostPort> AddressOf(const Config& config) {
@@ -98,6 +101,7 @@ Result<service::ServiceOptions> ServiceOptionsOf(const Config& config, const clu
   service::ServiceOptions options;
   options.webhook_hosts = SplitList(config.webhook_hosts);
   options.archive = ArchivePlaceOf(config);
+  options.archive_keep = QUORATE_TRY(archive::ParseKeep(config.backup_keep));
   QUORATE_TRY(CheckArchiveIsElsewhere(options.archive.target, config.data));
   options.users_required = !config.tls_certificate.empty() && !config.insecure;
   options.create_on_push = config.create_on_push;

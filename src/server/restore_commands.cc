@@ -4,109 +4,125 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
 #include <cstdio>
 #include <filesystem>
-#include <future>
 #include <memory>
+#include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
-#include "archive/restore.h"
-#include "cli/answers.h"
-#include "cli/storage_commands.h"
+#include "archive/check_files.h"
+#include "archive/server_restore.h"
 #include "cli/terminal.h"
-#include "cluster/disk/data_directory.h"
-#include "hooks/webhook_state.h"
 #include "server/local_node.h"
+#include "server/restore_mark.h"
 
 namespace quorate::server {
 namespace {
 
-using std::filesystem::path;
-
-std::int64_t Now() {
-  return env::PosixClock().WallUnix() / std::chrono::seconds(1);
-}
-
-Result<archive::Until> UntilOf(const RestoreArguments& arguments) {
-  archive::Until until;
-  if (!arguments.until.empty()) {
-    until.unix_micros = QUORATE_TRY(cli::LastMicrosecondOf(arguments.until));
-  }
-  if (arguments.lsn > 0) {
-    until.lsn = Lsn{arguments.lsn};
-  }
-  return until;
-}
-
-// Opens the archive, which must be one.
-Result<archive::ArchiveFiles> OpenArchive(const RestoreArguments& arguments,
-                                          env::FileSystem& files) {
-  archive::ArchivePlace place = arguments.archive;
-  if (!archive::IsBucket(place.target)) {
-    place.target = std::filesystem::absolute(place.target).lexically_normal().string();
-  }
-  archive::ArchiveFiles archived = QUORATE_TRY(archive::ArchiveFiles::Open(place, files));
-  const std::string id = QUORATE_TRY(archived.ReadId());
-  if (id.empty()) {
-    return Error(Code::kNotFound, fmt::format("{} has no archive", place.target));
-  }
-  return archived;
-}
-
-Result<std::shared_ptr<cluster::Repository>> Create(cluster::Node& node,
-                                                    const archive::ArchivedRepository& archived) {
-  std::promise<Result<std::shared_ptr<cluster::Repository>>> made;
-  node.CreateRepository(
-      {.name = archived.name, .format = archived.format, .default_branch = archived.default_branch},
-      [&made](auto created) { made.set_value(std::move(created)); });
-  return made.get_future().get();
-}
-
-// Prints a line for each repository. Returns how many are damaged.
-Result<std::size_t> RestoreAll(const archive::ArchiveFiles& archived_files,
-                               const archive::Until& until, const std::string& only,
-                               cluster::Node& node) {
-  auto repositories = QUORATE_TRY(archive::ListRepositories(archived_files, until));
-  if (!only.empty()) {
-    std::erase_if(repositories, [&only](const auto& one) { return one.name != only; });
-    if (repositories.empty()) {
-      return Error(Code::kNotFound,
-                   fmt::format("the archive has no repository {} at that time", only));
-    }
-    QUORATE_TRY(archive::CheckUntil(archived_files, repositories.front(), until));
-  }
-  const bool shows_steps = ::isatty(STDERR_FILENO) == 1;
-  std::size_t damaged = 0;
+struct Totals {
+  std::size_t incomplete = 0;  // Repositories.
   std::size_t changes = 0;
   std::int64_t newest = 0;
-  for (const archive::ArchivedRepository& archived : repositories) {
-    const auto repository = QUORATE_TRY(Create(node, archived));
-    const auto skip = [&](Lsn upto) {
-      return hooks::SkipChanges(node.access(), *repository, upto);
-    };
-    const archive::Restored restored = archive::RestoreRepository(
-        archived_files, archived, until, *repository, skip, [shows_steps](std::string_view step) {
-          if (shows_steps) {
-            fmt::print(stderr, "{}", step);
-          }
-        });
-    changes += restored.changes;
-    newest = std::max(newest, restored.unix_micros);
-    if (!restored.end) {
-      ++damaged;
-      cli::Print("{}: DAMAGED after {} pushes: {}\n", archived.name, restored.changes,
-                 restored.end.error().message());
+  std::set<std::string> packs_read;
+};
+
+// What is to be restored. Fails before anything is written, if that is nothing.
+Result<archive::Contents> Choose(const archive::ArchiveFiles& files, const archive::Until& until,
+                                 const std::string& only) {
+  archive::Contents contents = QUORATE_TRY(archive::ReadContents(files, until));
+  if (!only.empty()) {
+    std::erase_if(contents.repositories, [&only](const auto& one) { return one.name != only; });
+    if (contents.repositories.empty()) {
+      return Error(Code::kNotFound, fmt::format("the archive has no repository {} at that time; "
+                                                "`quorate backup list` shows what it has",
+                                                only));
     }
+    QUORATE_TRY(archive::CheckUntil(files, contents.repositories.front(), until));
   }
-  QUORATE_TRY(archive::RestoreAccess(archived_files, until, node, (Now() + 1) * 1'000'000));
-  if (until.unix_micros != archive::Until().unix_micros && changes == 0) {
+  const auto has_push = [&](const archive::ArchivedRepository& one) {
+    const Status checked = archive::CheckUntil(files, one, until);
+    return checked || checked.error().code() != Code::kInvalidArgument;
+  };
+  if (until.unix_micros < contents.server.last.unix_micros &&
+      std::ranges::none_of(contents.repositories, has_push)) {
     return Error(Code::kInvalidArgument, "the archive has no push of that time or before");
   }
-  cli::Print("{} repositories with {} changes; the last one is of {} UTC\n", repositories.size(),
-             changes, cli::TimeText(newest / 1'000'000));
-  return damaged;
+  return contents;
+}
+
+void PrintServerDamage(const archive::ServerState& server) {
+  for (const Error& damage : server.damage) {
+    cli::Print("users and names: DAMAGED: {}\n", damage.message());
+  }
+  if (server.damage.empty()) {
+    return;
+  }
+  cli::Print(
+      "That file may have taken a right away, so no token, key, grant, administrator, webhook or "
+      "hook is restored, and the "
+      "server admits nobody. Give them anew through its socket. A repository that it deleted may "
+      "be back.\n");
+  if (server.whole_until != 0) {
+    cli::Print("With --until '{}' everything of that earlier moment is restored.\n",
+               MomentText(server.whole_until));
+  }
+}
+
+// Prints a line for each repository that is not as it was.
+Result<Totals> RestoreInto(const std::string& data, const archive::ArchiveFiles& files,
+                           const archive::Contents& contents, const archive::Until& until) {
+  const std::unique_ptr<LocalNode> local = QUORATE_TRY(LocalNode::Open(data));
+  archive::RestoreOptions options{.until = until, .with_consumers = true};
+  if (::isatty(STDERR_FILENO) == 1) {
+    options.on_step = [](std::string_view step) { fmt::print(stderr, "\x1b[K{}", step); };
+  }
+  Totals totals;
+  const auto count = [&totals](const archive::ArchivedRepository& archived,
+                               const archive::Restored& restored) {
+    totals.changes += restored.changes;
+    totals.newest = std::max(totals.newest, restored.unix_micros);
+    totals.packs_read.insert(restored.packs_read.begin(), restored.packs_read.end());
+    for (const std::string& warning : restored.warnings) {
+      cli::Print("{}: warning: {}\n", archived.name, warning);
+    }
+    if (!restored.end) {
+      ++totals.incomplete;
+      const bool has_expired = restored.end.error().code() == Code::kNotFound;
+      cli::Print("{}: {} after {} pushes: {}\n", archived.name,
+                 has_expired ? "INCOMPLETE" : "DAMAGED", restored.changes,
+                 restored.end.error().message());
+    }
+  };
+  QUORATE_TRY(archive::RestoreRepositories(files, contents, options, local->node(), count));
+  // Later than every restored change, whatever the clock of the lost server said.
+  QUORATE_TRY(archive::RestoreAccess(contents.server, local->node(),
+                                     std::max(NowInMicroseconds(), totals.newest) + 1));
+  PrintServerDamage(contents.server);
+  cli::Print("{} repositories with {} changes{}\n", contents.repositories.size(), totals.changes,
+             totals.changes == 0
+                 ? ""
+                 : fmt::format("; the last one is of {} UTC", MomentText(totals.newest)));
+  return totals;
+}
+
+void PrintAgeOfManifest(const archive::ServerFileName& manifest) {
+  if (manifest.digest.empty()) {
+    cli::Print(
+        "this archive has no manifest, so a repository whose files are all gone cannot be "
+        "noticed\n");
+    return;
+  }
+  const std::int64_t seconds =
+      std::max<std::int64_t>((NowInMicroseconds() - manifest.unix_micros) / 1'000'000, 0);
+  constexpr std::int64_t kMinute = 60;
+  constexpr std::int64_t kHour = 3600;
+  const std::string age = seconds < 2 * kMinute ? fmt::format("{} seconds", seconds)
+                          : seconds < 2 * kHour ? fmt::format("{} minutes", seconds / kMinute)
+                                                : fmt::format("{} hours", seconds / kHour);
+  cli::Print("the manifest is of {} UTC, {} old{}\n", MomentText(manifest.unix_micros), age,
+             seconds < 2 * kHour ? "" : "; a running server writes one each hour");
 }
 
 // As a shell takes it for one word.
@@ -123,43 +139,72 @@ std::string ShellWord(const std::string& text) {
   return word + "'";
 }
 
-Status FailIfDamaged(std::size_t damaged) {
-  return damaged == 0 ? Ok()
-                      : Status(Error(Code::kCorruption,
-                                     fmt::format("the archive of {} repositories is damaged; what "
-                                                 "precedes the damage is there",
-                                                 damaged)));
+Status FailIfIncomplete(const Totals& totals, const archive::ServerState& server) {
+  if (totals.incomplete > 0) {
+    return Error(
+        Code::kCorruption,
+        fmt::format(
+            "the archive of {} repositories is damaged or has expired; what precedes that is there",
+            totals.incomplete));
+  }
+  return server.damage.empty() ? Ok() : Status(server.damage.front());
+}
+
+// Returns how many of the damaged files the state needs.
+Result<std::size_t> CheckOtherFiles(const archive::ArchiveFiles& files,
+                                    const archive::Contents& contents, const archive::Until& until,
+                                    const Totals& totals) {
+  std::set<std::string> printed;
+  for (const Error& damage : contents.server.damage) {
+    printed.insert(damage.message());
+  }
+  std::size_t needed = 0;
+  QUORATE_TRY(archive::CheckFiles(
+      files, contents, until, totals.packs_read, [&](const archive::FileDamage& damage) {
+        needed += damage.is_needed ? 1 : 0;
+        if (printed.insert(damage.message).second) {
+          cli::Print("{}{}\n", damage.is_needed ? "" : "warning: only other moments need ",
+                     damage.message);
+        }
+      }));
+  return needed;
 }
 
 }  // namespace
 
-Status Restore(const RestoreArguments& arguments) {
+Status Restore(const ArchiveArguments& arguments) {
   env::PosixFileSystem files;
   const archive::Until until = QUORATE_TRY(UntilOf(arguments));
-  const archive::ArchiveFiles archived_files = QUORATE_TRY(OpenArchive(arguments, files));
-  if (std::filesystem::exists(arguments.data) && !std::filesystem::is_empty(arguments.data)) {
-    return Error(Code::kAlreadyExists,
-                 fmt::format("{} is not empty; restore into a new directory", arguments.data));
+  const archive::ArchiveFiles archived = QUORATE_TRY(OpenArchive(arguments, files));
+  const archive::Contents contents = QUORATE_TRY(Choose(archived, until, arguments.repository));
+  std::string what = "archive " + QUORATE_TRY(archived.ReadId());
+  what +=
+      arguments.until.empty() ? "" : fmt::format(" --until '{}'", MomentText(until.unix_micros));
+  what += arguments.repository.empty() ? "" : " --repository " + arguments.repository;
+  what += arguments.lsn == 0 ? "" : fmt::format(" --lsn {}", arguments.lsn);
+  if (QUORATE_TRY(BeginRestore(arguments.data, what, files))) {
+    cli::Print("continuing the restore into {}\n", arguments.data);
   }
-  const auto run = [&]() -> Result<std::size_t> {
-    const std::unique_ptr<LocalNode> local = QUORATE_TRY(LocalNode::Open(arguments.data));
-    return RestoreAll(archived_files, until, arguments.repository, local->node());
-  };
-  const Result<std::size_t> damaged = run();
-  if (!damaged) {
-    QUORATE_TRY(files.RemoveAll(
-        arguments.data));  // It was empty before, and can be used for the next attempt.
-    return damaged.error();
+  const Result<Totals> totals = RestoreInto(arguments.data, archived, contents, until);
+  if (!totals) {
+    return Error(totals.error().code(),
+                 totals.error().message() + ". Repeat the command, and it goes on from here");
   }
-  QUORATE_TRY(cluster::DataDirectory::MarkRestored(arguments.data, files));
+  QUORATE_TRY(EndRestore(arguments.data, files));
+  cli::Print("entries have new numbers, and webhooks that were not delivered are not sent{}\n",
+             contents.server.last.digest.empty()
+                 ? "; this archive has no consumers, so create them anew"
+                 : "");
   cli::Print("start it with: quorate serve --data {}\n", ShellWord(arguments.data));
-  return FailIfDamaged(*damaged);
+  return FailIfIncomplete(*totals, contents.server);
 }
 
-Status BackupVerify(const RestoreArguments& arguments) {
+Status BackupVerify(const ArchiveArguments& arguments) {
+  using std::filesystem::path;
   env::PosixFileSystem files;
   const archive::Until until = QUORATE_TRY(UntilOf(arguments));
-  const archive::ArchiveFiles archived_files = QUORATE_TRY(OpenArchive(arguments, files));
+  const archive::ArchiveFiles archived = QUORATE_TRY(OpenArchive(arguments, files));
+  const archive::Contents contents = QUORATE_TRY(Choose(archived, until, ""));
   const path parent =
       arguments.data.empty() ? std::filesystem::temp_directory_path() : path(arguments.data);
   std::string scratch = parent / "quorate-verify.XXXXXX";
@@ -167,27 +212,20 @@ Status BackupVerify(const RestoreArguments& arguments) {
     return Error(Code::kInvalidArgument,
                  fmt::format("no directory can be made in {}", parent.string()));
   }
-  const auto run = [&]() -> Result<std::size_t> {
-    const std::unique_ptr<LocalNode> local = QUORATE_TRY(LocalNode::Open(scratch));
-    return RestoreAll(archived_files, until, "", local->node());
-  };
-  const Result<std::size_t> damaged = run();
+  const Result<Totals> totals = RestoreInto(scratch, archived, contents, until);
   QUORATE_TRY(files.RemoveAll(scratch));
-  if (!damaged) {
-    return damaged.error();
+  if (!totals) {
+    return totals.error();
   }
-  QUORATE_TRY(FailIfDamaged(*damaged));
+  const std::size_t damaged = QUORATE_TRY(CheckOtherFiles(archived, contents, until, *totals));
+  PrintAgeOfManifest(contents.server.last);
+  QUORATE_TRY(FailIfIncomplete(*totals, contents.server));
+  if (damaged > 0) {
+    return Error(Code::kCorruption,
+                 "the last state can be restored, but files that lead to it are damaged; `quorate "
+                 "repo archive` writes a repository anew");
+  }
   cli::Print("everything in {} can be restored\n", arguments.archive.target);
-  return Ok();
-}
-
-Status BackupList(const RestoreArguments& arguments) {
-  env::PosixFileSystem files;
-  const archive::Until until = QUORATE_TRY(UntilOf(arguments));
-  const archive::ArchiveFiles archived_files = QUORATE_TRY(OpenArchive(arguments, files));
-  for (const auto& repository : QUORATE_TRY(archive::ListRepositories(archived_files, until))) {
-    cli::Print("{}\n", repository.name);
-  }
   return Ok();
 }
 

@@ -19,6 +19,7 @@
 #include "server/private_directory.h"
 #include "server/recover.h"
 #include "server/restart.h"
+#include "server/restore_mark.h"
 
 namespace quorate::server {
 namespace {
@@ -68,12 +69,12 @@ Result<std::unique_ptr<Server>> Server::Start(Config& config, const Options& opt
   QUORATE_TRY(server->StartNode(options));
   server->service_options_ = QUORATE_TRY(ServiceOptionsOf(config, server->node()));
   server->http_options_ = QUORATE_TRY(HttpOptionsOf(config, deps.logger));
+  QUORATE_TRY(server->StartArchiver());
   server->StartWorkers();
   server->StartIssuers();
   QUORATE_TRY(server->StartServices());
   QUORATE_TRY(server->StartHttp());
   server->StartWebhooks();
-  server->StartArchiver();
   return server;
 }
 
@@ -91,6 +92,7 @@ void Server::OnStop(std::string_view name, std::function<void()> stop) {
 
 // A node that fails after it has joined would leave its cluster with a member that does not run.
 Status Server::CheckBeforeJoining() {
+  QUORATE_TRY(CheckIsNotHalfRestored(config_.data));
   if (const archive::ArchivePlace place = ArchivePlaceOf(config_); !place.target.empty()) {
     QUORATE_TRY(archive::ArchiveFiles::Open(place, files_));
   }
@@ -235,32 +237,36 @@ void Server::StartWebhooks() {
   });
 }
 
-void Server::StartArchiver() {
+// Before the parts that take pushes, so that it stops after them and archives their last one.
+Status Server::StartArchiver() {
+  static constexpr std::chrono::seconds kLastRound(10);
+  static env::PosixFileSystem files;  // A call that hangs may outlive the server.
   if (service_options_.archive.target.empty()) {
-    return;
+    return Ok();
   }
-  Result<archive::ArchiveFiles> files = archive::ArchiveFiles::Open(
-      service_options_.archive, files_, std::to_string(node_->id().value),
-      archive_cancelled_.get_token());
-  if (!files) {
-    return;
-  }
-  archiver_.emplace(*std::move(files), archive::Archiver::Deps{.node = *node_,
-                                                               .pool = archive_pool_,
-                                                               .files = files_,
-                                                               .timers = timers_,
-                                                               .clock = deps_.clock,
-                                                               .random = random_,
-                                                               .logger = deps_.logger,
-                                                               .metrics = metrics_});
+  archive::ArchiveFiles archived = QUORATE_TRY(archive::ArchiveFiles::Open(
+      service_options_.archive, files, std::to_string(node_->id().value),
+      archive_cancelled_.get_token()));
+  env::ThreadPool& pool = archive_pool_.emplace(
+      env::ThreadPoolOptions{.name = "archive", .threads = archive::Archiver::kThreads});
+  archiver_.emplace(std::move(archived), service_options_.archive_keep,
+                    archive::Archiver::Deps{.node = *node_,
+                                            .pool = pool,
+                                            .timers = timers_,
+                                            .clock = deps_.clock,
+                                            .random = random_,
+                                            .logger = deps_.logger,
+                                            .metrics = metrics_});
   archiver_->Start();
-  node_->SetArchive([this] { return archiver_->Describe(); });
   OnStop("archive", [this] {
-    node_->SetArchive(nullptr);
+    if (!url_.empty()) {  // Otherwise the start has failed, and there was no push.
+      archiver_->Finish(kLastRound);
+    }
     archive_cancelled_.request_stop();
     archiver_->Stop();
-    archive_pool_.Stop();
+    archive_pool_->Stop();
   });
+  return Ok();
 }
 
 }  // namespace quorate::server

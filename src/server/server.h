@@ -87,7 +87,7 @@ class Server {
   Status StartServices();
   Status StartHttp();
   void StartWebhooks();
-  void StartArchiver();
+  Status StartArchiver();
   void OnStop(std::string_view name, std::function<void()> stop);
 
   Config& config_;
@@ -113,7 +113,7 @@ class Server {
   env::ThreadPool commands_pool_{{.name = "commands", .threads = 24}};
   env::ThreadPool scripts_pool_{{.name = "scripts", .threads = 16}};
   env::ThreadPool hooks_pool_{{.name = "hooks", .threads = hooks::Webhooks::kThreads}};
-  env::ThreadPool archive_pool_{{.name = "archive", .threads = 3}};
+  std::optional<env::ThreadPool> archive_pool_;
   std::optional<env::ThreadPool> oidc_pool_;  // Never blocks: slow issuers delay no answers.
   std::optional<env::ThreadPool> oidc_keys_pool_;
 
@@ -121,14 +121,14 @@ class Server {
   std::unique_ptr<cluster::Node> node_;
   service::ServiceOptions service_options_;
   http::HttpOptions http_options_;
+  std::stop_source archive_cancelled_;
+  std::optional<archive::Archiver> archiver_;
   std::optional<hooks::Scripts> scripts_;
   std::optional<oidc::Issuers> issuers_;
   std::unique_ptr<service::ServiceLayer> layer_;
   std::unique_ptr<http::HttpServer> http_;
   std::string url_;
   std::optional<hooks::Webhooks> webhooks_;
-  std::stop_source archive_cancelled_;
-  std::optional<archive::Archiver> archiver_;
 };
 
 }  // namespace quorate::server

@@ -49,9 +49,10 @@ class ServerTest : public testing::Test {
 
 TEST_F(ServerTest, StopsEachPartOnceInReverseOrder) {
   config_.backup_target = folder_.path() + "/archive";
+  std::filesystem::create_directory(config_.backup_target);
   Start().value()->Stop();
   EXPECT_THAT(StoppedParts(),
-              ElementsAre("archive", "webhooks", "http", "services", "workers", "node"));
+              ElementsAre("webhooks", "http", "services", "workers", "archive", "node"));
 }
 
 TEST_F(ServerTest, AFailedStartStopsWhatRunsAndFreesTheDataDirectory) {

@@ -6,7 +6,7 @@ quorate_module(service
     authenticate.h
     authorize.h
     channel.h
-    commands/await.h
+    commands/archive_commands.h commands/await.h
     commands/change_access.h
     commands/configure.h
     commands/fork.h
@@ -47,7 +47,7 @@ quorate_module(service
     authenticate.cc
     authorize.cc
     channel.cc
-    commands/change_access.cc
+    commands/archive_commands.cc commands/change_access.cc
     commands/configure.cc
     commands/fork.cc
     commands/repository_commands.cc
@@ -97,6 +97,6 @@ set_source_files_properties(services.cc PROPERTIES
   COMPILE_DEFINITIONS QUORATE_VERSION="${PROJECT_VERSION}")
 
 quorate_fuzzer(service pushed_content_fuzz.cc CORPUS pushed_content
-  ONLY ../archive/segment.cc ../hooks/commit_graph.cc ../hooks/new_commits.cc ../hooks/push_event.cc ../objects/small_fetch.cc
+  ONLY ../archive/segment.cc ../archive/words.cc ../hooks/commit_graph.cc ../hooks/new_commits.cc ../hooks/push_event.cc ../objects/small_fetch.cc
        ../objects/internal/bounded_objects.cc ../objects/internal/commit_walk.cc ../objects/internal/new_objects.cc
   LINK quorate::git quorate::http_client nlohmann_json::nlohmann_json)

@@ -53,6 +53,7 @@ struct ServiceOptions {
   std::string path_variable = "/usr/local/bin:/usr/bin:/bin";  // PATH of child processes.
 
   archive::ArchivePlace archive;           // Without a target there is none.
+  std::chrono::seconds archive_keep{0};    // 0: nothing expires.
   std::vector<std::string> webhook_hosts;  // hooks::AllowedHosts
 
   std::string views_directory;  // Absolute; emptied at start. Also holds the pack cache.

@@ -82,13 +82,12 @@ TEST_F(LayerTest, CommandsAuthorizeTheirCaller) {
   for (const RequestContext* context : {&bob_, &anonymous_}) {
     const std::vector<std::string_view> codes = {
         CodeOf(CreateRepository(services(), *context, {.name = "team/new"})),
-        CodeOf(
-            DeleteRepository(services(), *context, "team/tool", cluster::WithoutMajority::kRefuse)),
+        CodeOf(DeleteRepository(services(), *context, "team/tool", {})),
         CodeOf(SetDefaultBranch(services(), *context, *repository_, "trunk")),
         CodeOf(Fork(services(), *context, *repository_, "team/new")),
         CodeOf(Configure(services(), *context, *repository_,
                          {{.name = "a.b", .values = {"c"}, .expected = {}}})),
-        CodeOf(Restoration::Begin(services(), *context, "team/tool", {}, "team/new")),
+        CodeOf(Restoration::Begin(services(), *context, {.name = "team/tool"}, "team/new")),
         CodeOf(AddWebhook(services(), *context, "other", webhook)),
         CodeOf(RemoveWebhook(services(), *context, "ci")),
         CodeOf(Redeliver(services(), *context, "ci", "team/tool", 0)),

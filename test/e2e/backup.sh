@@ -17,7 +17,7 @@ archived() {
   [[ -d $archive/repositories ]] || return
   last=$(quorate repo log "$1" --limit 1 --json | python3 -c 'import json, sys; print(json.load(sys.stdin)["events"][0]["lsn"])')
   grep --files-with-matches --recursive "^repository $1$" "$archive/repositories" |
-    sed "s/.*-0*\([0-9]*\).changes/\1/" | awk -v last="$last" '$1 >= last { found = 1 } END { exit !found }'
+    sed "s/.*-0*\([0-9]*\)[.].*changes/\1/" | awk -v last="$last" '$1 >= last { found = 1 } END { exit !found }'
 }
 
 start_server --create-on-push true --config "$work/config" || exit 1
@@ -67,7 +67,7 @@ test_expect_success 'one repository comes back alone, up to one of its changes' 
   test_must_fail "$QUORATE" restore "$archive" --data "$work/none" --lsn 3 2>said && grep -- "--repository" said'
 
 test_expect_success 'one damaged repository is named, and stops no other' '
-  segment=$(grep --files-with-matches "^repository other$" -r "$archive/repositories" | head -1) && pack=$(ls "${segment%.changes}"*.pack) &&
+  segment=$(grep --files-with-matches "^repository other$" -r "$archive/repositories" | head -1) && pack=$(ls "${segment%.*.changes}"*.pack) &&
   printf "\xff" | dd of="$pack" bs=1 seek=40 conv=notrunc status=none && test_must_fail "$QUORATE" backup verify "$archive" >said 2>&1 &&
   grep "^other: DAMAGED" said && same "$(grep -c DAMAGED said)" 1 && same "$(ls "$TMPDIR" | grep -c quorate-verify)" 0'
 

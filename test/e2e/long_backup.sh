@@ -7,7 +7,7 @@ archive=$work/archive
 mkdir "$archive"
 printf '[backup]\ntarget = "%s"\n' "$archive" >"$work/config"
 # Those of 41 changes and more.
-joint() { basename --suffix .changes "$archive"/repositories/*/*.changes | awk -F- '$2 - $1 > 40'; }
+joint() { basename --multiple "$archive"/repositories/*/*.changes | cut -d. -f1 | awk -F- '$2 - $1 > 40'; }
 is_joint() { [[ -n $(joint) ]]; }
 
 start_server --create-on-push true --config "$work/config" || exit 1
@@ -16,7 +16,7 @@ test_expect_success 'segments are joined, and the joint one replaces them' '
   git init --quiet w && for i in $(seq 70); do test_commit w "c$i" && git -C w push --quiet "$url/tool.git" main && sleep 4.3 || return 1; done &&
   eventually is_joint && git ls-remote "$url/tool.git" >before && stop_server && last=$(joint | tail -1) && end=${last#*-} &&
   for file in "$archive"/repositories/*/*.changes; do
-    name=$(basename "$file" .changes)
+    name=$(basename "$file" | cut -d. -f1)
     if [[ $name != "$last" && ! ${name#*-} > $end ]]; then rm "$file"; fi
   done && ls "$archive"/repositories/* &&
   "$QUORATE" restore "$archive" --data "$work/restored" && start_node restored "$work/restored" && other_pids+=("$node_pid") &&

@@ -98,6 +98,8 @@ struct ArchiveDescription {
   std::uint64_t seconds = 0;  // Since the oldest change that is not in it; 0 if all are.
   // What could not be archived at the last attempt, and why.
   std::vector<std::pair<std::string, std::string>> failing{};
+  // Why more may be missing. Empty: that was checked. `seconds` then counts from the last moment that was known.
+  std::string unknown{};
 };
 
 // A node that keeps the cluster version from rising.

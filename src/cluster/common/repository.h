@@ -11,6 +11,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "cluster/common/repository_identity.h"
 #include "cluster/common/storage.h"
 #include "objects/object_store.h"
 #include "txn/transaction_manager.h"
@@ -55,6 +56,7 @@ struct CreateRepositoryOptions {
   std::vector<NodeId> members{};
   // Of a fork. Its creator finishes it, or gives it up (CatalogRecord::origin).
   PartitionId origin{};
+  Lsn origin_at{};  // RepositoryIdentity::forked_at
 };
 
 // What a fork takes over, and who makes it.
@@ -95,6 +97,7 @@ struct RepositoryDescription {
   std::string name;
   PartitionId partition;
   git::ObjectFormat format;
+  RepositoryIdentity identity{};
 };
 
 // A repository whose group this node leads, and the newest entry that it has applied.
@@ -116,6 +119,11 @@ struct StoredRepository {
   PartitionId partition;
   RepositoryId id;
   txn::Snapshot snapshot;
+  RepositoryIdentity identity{};
+  bool has_unapplied = false;  // Its log has later entries, which may be committed.
 };
+
+// Which of the repositories that were closed a caller wants to hear of.
+enum class Closings : std::uint8_t { kLedHere, kAll };
 
 }  // namespace quorate::cluster

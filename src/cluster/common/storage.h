@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "cluster/common/archive_link.h"
 #include "git/object_id.h"
 #include "objects/upkeep.h"
 
@@ -37,6 +38,9 @@ struct PruneOptions {
   std::vector<git::ObjectId> named{};
   std::stop_token cancelled{};
   std::function<void(std::string_view line)> on_step{};
+  // What later entries have named stays, unless it is among `named`. Node::Prune() sets it, except `without_archive`.
+  Lsn archived = ArchiveLink::kEverything;
+  bool without_archive = false;
 };
 
 struct PruneReport {
@@ -44,6 +48,8 @@ struct PruneReport {
   Lsn entry{};                // Which removed them; 0: there were none.
   // Of PruneOptions::named. If there are any, nothing is removed.
   std::vector<git::ObjectId> still_reached{};
+  bool waits_for_archive =
+      false;  // Changes before the grace time are not archived, so their objects stay.
 };
 
 }  // namespace quorate::cluster

@@ -14,4 +14,7 @@ inline constexpr std::uint32_t kVersionOfServiceLayer = 3;
 // partition has the members of the groups, and idle groups send no heartbeats.
 inline constexpr std::uint32_t kVersionOfGroupRecords = 3;
 
+// Also 3: repositories have a random id, and the archive has timelines and manifests (docs/formats/archive.md).
+inline constexpr std::uint32_t kVersionOfManifests = 3;
+
 }  // namespace quorate::cluster

@@ -25,9 +25,11 @@ constexpr int kLooksMax = 100;  // Stores whose directory is read in one call.
 
 }  // namespace
 
-Housekeeping::Housekeeping(const NodeEnv& env, std::chrono::microseconds grace,
-                           std::function<bool()> prunes, std::function<Status()> may_prune)
+Housekeeping::Housekeeping(const NodeEnv& env, const ArchiveLink& archive,
+                           std::chrono::microseconds grace, std::function<bool()> prunes,
+                           std::function<Status()> may_prune)
     : env_(env),
+      archive_(archive),
       grace_(grace),
       prunes_(std::move(prunes)),
       may_prune_(std::move(may_prune)),
@@ -133,11 +135,12 @@ bool Housekeeping::IsPruneDue(Partition& partition, Seen& seen, nanoseconds now)
 void Housekeeping::Prune(Partition& partition) {
   const Result<PruneReport> report = CatchExceptions([&]() -> Result<PruneReport> {
     QUORATE_TRY(may_prune_());
-    return partition.PruneObjects({.grace = grace_});
+    return partition.PruneObjects(
+        {.grace = grace_, .archived = archive_.ArchivedUpTo(partition.id())});
   });
-  if (report) {
+  if (report && !report->waits_for_archive) {
     partition.RecordPruned();
-  } else if (report.error().code() != Code::kNotLeader) {
+  } else if (!report && report.error().code() != Code::kNotLeader) {
     failed_ = true;
     env_.logger.Warn("objects not removed",
                      {{"partition", partition.id().value}, {"reason", report.error().ToString()}});

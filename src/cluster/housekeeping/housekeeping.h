@@ -24,10 +24,10 @@ namespace quorate::cluster {
 
 class Housekeeping {
  public:
-  // `env` outlives it. Objects that nobody has needed for `grace` are removed, unless `may_prune` says why not.
+  // `env` and `archive` outlive it. Objects that nobody has needed for `grace` are removed, unless `may_prune` says why not.
   // `prunes`: whether to remove objects now, which is quick. `may_prune` is asked before it is done.
-  Housekeeping(const NodeEnv& env, std::chrono::microseconds grace, std::function<bool()> prunes,
-               std::function<Status()> may_prune);
+  Housekeeping(const NodeEnv& env, const ArchiveLink& archive, std::chrono::microseconds grace,
+               std::function<bool()> prunes, std::function<Status()> may_prune);
 
   Housekeeping(const Housekeeping&) = delete;
   Housekeeping& operator=(const Housekeeping&) = delete;
@@ -57,6 +57,7 @@ class Housekeeping {
   void Prune(Partition& partition);
 
   const NodeEnv env_;
+  const ArchiveLink& archive_;
   const std::chrono::microseconds grace_;
   const std::function<bool()> prunes_;
   const std::function<Status()> may_prune_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <thread>
 #include <utility>
 
 #include "cluster/common/replica_ids.h"
@@ -21,10 +22,11 @@ constexpr std::chrono::minutes kTimeout(30);
 Status ObjectTasks::Share(Repository& origin, Lsn lsn, Repository& fork) {
   const std::string request = EncodeFields(internal::ShareObjectsRequest{
       .origin = origin.partition(), .lsn = lsn, .fork = fork.partition()});
-  const std::size_t members = std::max<std::size_t>(fork.transactions().members().voters.size(), 1);
-  const std::vector<NodeId> failed = OnAll(fork, internal::kShareObjects, request, [&] {
-    return ShareHere(origin.partition(), lsn, fork.partition());
-  });
+  const txn::TransactionManager::Members group = fork.transactions().members();
+  const std::size_t members = std::max<std::size_t>(group.voters.size(), 1);
+  const std::vector<NodeId> failed =
+      OnAll(fork, NodesBut(deps_.self, group.voters, group.learners), internal::kShareObjects,
+            request, [&] { return ShareHere(origin.partition(), lsn, fork.partition()); });
   const bool here = std::ranges::find(failed, deps_.self) == failed.end();
   return here && failed.size() <= (members - 1) / 2
              ? Ok()
@@ -38,19 +40,22 @@ std::vector<NodeId> ObjectTasks::Erase(Repository& repository, Lsn entry,
   on_step("removing the bytes from packs and log");
   const std::string request = EncodeFields(
       internal::EraseObjectsRequest{.partition = repository.partition(), .entry = entry});
-  return OnAll(repository, internal::kEraseObjects, request,
+  std::vector<NodeId> others;
+  for (const peer::PeerState& peer :
+       deps_.links == nullptr ? std::vector<peer::PeerState>() : deps_.links->Peers()) {
+    others.push_back(peer.node);
+  }
+  return OnAll(repository, others, internal::kEraseObjects, request,
                [&] { return EraseHere(repository.partition(), entry); });
 }
 
-std::vector<NodeId> ObjectTasks::OnAll(Repository& repository, std::string_view method,
+std::vector<NodeId> ObjectTasks::OnAll(const Repository& repository,
+                                       const std::vector<NodeId>& others, std::string_view method,
                                        const std::string& request,
                                        const std::function<Status()>& here) {
-  const txn::TransactionManager::Members members = repository.transactions().members();
   internal::Answers answers;
   if (deps_.links != nullptr) {
-    answers =
-        internal::CallAll(*deps_.links, NodesBut(deps_.self, members.voters, members.learners),
-                          method, request, kTimeout);
+    answers = internal::CallAll(*deps_.links, others, method, request, kTimeout);
   }
   std::vector<NodeId> failed;
   const auto note = [&](NodeId node, const Status& done) {
@@ -104,7 +109,25 @@ Status ObjectTasks::ShareHere(PartitionId origin, Lsn lsn, PartitionId fork) {
   return to->objects().ShareWith(from->objects(), origin, lsn);
 }
 
+// The log of a replica that was removed is deleted, but its bytes stay in the store's files for a while.
+Status ObjectTasks::EraseWithoutReplica() {
+  constexpr std::chrono::milliseconds kPause(100);
+  ForgetCopies();
+  const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
+  return deps_.store.EraseDeleted(kv::Family::kLog, [&]() -> Status {
+    if (deps_.env.clock.Monotonic() - begun > std::chrono::minutes(1)) {
+      return Error(Code::kDeadlineExceeded,
+                   "a clone, a check or a backup still reads an older state");
+    }
+    std::this_thread::sleep_for(kPause);
+    return Ok();
+  });
+}
+
 Status ObjectTasks::EraseHere(PartitionId partition, Lsn entry) {
+  if (!deps_.repositories.HasReplica(partition)) {
+    return EraseWithoutReplica();
+  }
   const std::shared_ptr<Repository> repository =
       QUORATE_TRY(internal::OpenNow(deps_.repositories, partition));
   QUORATE_TRY(internal::WaitUntilCurrent(repository->transactions(), kCurrentTimeout));

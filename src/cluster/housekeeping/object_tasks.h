@@ -27,6 +27,7 @@ class ObjectTasks {
   // All outlive it.
   struct Deps {
     const NodeEnv& env;
+    kv::Store& store;
     Repositories& repositories;
     NodeId self;
     peer::Links* links;  // Null: there are no other nodes.
@@ -35,7 +36,7 @@ class ObjectTasks {
 
   // Every member of the fork's group gets the objects that the origin had at `lsn`. kUnavailable: most of them did not.
   Status Share(Repository& origin, Lsn lsn, Repository& fork);
-  // Returns the members that did not answer, or failed.
+  // On all nodes, because the store of a former member may still have the bytes. Returns those that did not answer, or failed.
   std::vector<NodeId> Erase(Repository& repository, Lsn entry,
                             const std::function<void(std::string_view)>& on_step);
 
@@ -51,9 +52,11 @@ class ObjectTasks {
   Result<std::string> Answer(std::string_view method, const std::string& request);
   Status ShareHere(PartitionId origin, Lsn lsn, PartitionId fork);
   Status EraseHere(PartitionId partition, Lsn entry);
-  // Does `here`, and has the other members do the same. Returns those that failed.
-  std::vector<NodeId> OnAll(Repository& repository, std::string_view method,
-                            const std::string& request, const std::function<Status()>& here);
+  Status EraseWithoutReplica();
+  // Does `here`, and has `others` do the same. Returns those that failed.
+  std::vector<NodeId> OnAll(const Repository& repository, const std::vector<NodeId>& others,
+                            std::string_view method, const std::string& request,
+                            const std::function<Status()>& here);
 
   const Deps deps_;
   Mutex mutex_;  // Guards forget_, and its calls.

@@ -21,6 +21,7 @@
 #include "cluster/disk/local_records.h"
 #include "cluster/disk/unsynced_partitions.h"
 #include "cluster/disk/volumes.h"
+#include "cluster/housekeeping/archive_wait.h"
 #include "cluster/housekeeping/housekeeping.h"
 #include "cluster/housekeeping/object_tasks.h"
 #include "cluster/housekeeping/prune_due.h"
@@ -63,6 +64,7 @@ class Node::Impl {
   }
 
   NodeId id() const { return records_->identity()->node; }
+  std::string cluster_id() const { return records_->identity()->cluster; }
   OtherNodes* others() { return others_.get(); }
   void FindRepository(const std::string& name, FindDone done);
   void DeleteRepository(std::string name, WithoutMajority without_majority, Callback<Status> done);
@@ -80,7 +82,7 @@ class Node::Impl {
   std::string views() const { return data_->views(); }
 
   Status Fork(const ForkOptions& options);
-  Result<PruneReport> Prune(Repository& repository, const PruneOptions& options);
+  Result<PruneReport> Prune(Repository& repository, PruneOptions options);
   std::chrono::microseconds prune_grace() const { return options_.prune_grace; }
   Result<PurgeReport> Purge(Repository& repository, const std::vector<git::ObjectId>& objects,
                             std::stop_token cancelled,
@@ -89,10 +91,8 @@ class Node::Impl {
   ReplicaChecks& replica_checks() { return *replica_checks_; }
   LiveRecovery& recovery() { return *recovery_; }
 
-  void SetArchive(std::function<ArchiveDescription()> describe) {
-    const MutexLock lock(archive_mutex_);
-    describe_archive_ = std::move(describe);
-  }
+  ArchiveLink& archive() { return archive_; }
+  ArchiveWait& archive_wait() { return *archive_wait_; }
 
   Result<std::vector<PartitionDescription>> DescribePartitions() const;
   Result<ClusterDescription> DescribeCluster() const;
@@ -136,8 +136,7 @@ class Node::Impl {
 
   access::AccessTable access_{env_.clock};
   NodeEvents events_{env_.clock};
-  mutable Mutex archive_mutex_;  // Guards the next one, and its calls.
-  std::function<ArchiveDescription()> describe_archive_ QUORATE_GUARDED_BY(archive_mutex_);
+  ArchiveLink archive_;
   TaskGroup lookups_;  // Of names. They may go on to ask the meta partition.
   PeriodicTasks local_tasks_{env_.TasksOn(env_.storage)};
   PeriodicTasks meta_tasks_{env_.TasksOn(env_.remote)};  // They commit to the meta partition.
@@ -165,6 +164,7 @@ class Node::Impl {
   std::unique_ptr<Repositories> repositories_;
   std::unique_ptr<UnfinishedNames> unfinished_;
   std::unique_ptr<ObjectTasks> object_tasks_;
+  std::unique_ptr<ArchiveWait> archive_wait_;
   std::unique_ptr<ReplicaChecks> replica_checks_;
   std::unique_ptr<Scrubber> scrubber_;
 };

@@ -13,6 +13,7 @@ namespace {
 constexpr char kWithoutMembers = 1;  // Format versions.
 constexpr char kWithMembers = 2;
 constexpr char kWithOrigin = 3;
+constexpr char kWithIdentity = 4;
 constexpr std::string_view kNamePrefix = "repository/";
 constexpr std::string_view kNextPartitionKey = "next-partition";
 constexpr std::uint64_t kReservedIds = 64;  // At once, so that not every creation writes the key.
@@ -46,13 +47,20 @@ Error Damaged(std::string_view what) {
 }  // namespace
 
 std::string CatalogRecord::Encode() const {
-  const char version =
-      is_unfinished_fork() ? kWithOrigin : (first_members.empty() ? kWithoutMembers : kWithMembers);
+  const char version = identity.random != 0    ? kWithIdentity
+                       : is_unfinished_fork()  ? kWithOrigin
+                       : first_members.empty() ? kWithoutMembers
+                                               : kWithMembers;
   std::string bytes = {version, static_cast<char>(state), static_cast<char>(format)};
   AppendBigEndian64(bytes, partition.value);
-  if (version == kWithOrigin) {
+  if (version >= kWithOrigin) {
     AppendBigEndian64(bytes, origin.value);
     AppendBigEndian64(bytes, forked_by.value);
+  }
+  if (version == kWithIdentity) {
+    AppendBigEndian64(bytes, identity.random);
+    AppendBigEndian64(bytes, identity.forked_from.value);
+    AppendBigEndian64(bytes, identity.forked_at.value);
   }
   if (version != kWithoutMembers) {
     bytes.push_back(static_cast<char>(first_members.size()));
@@ -68,7 +76,7 @@ Result<CatalogRecord> CatalogRecord::Decode(std::string_view bytes) {
   if (bytes.size() < kFixedBytes) {
     return Damaged(fmt::format("{} bytes are too few", bytes.size()));
   }
-  if (bytes[0] < kWithoutMembers || bytes[0] > kWithOrigin) {
+  if (bytes[0] < kWithoutMembers || bytes[0] > kWithIdentity) {
     return Damaged(fmt::format("format {} is unknown", static_cast<unsigned char>(bytes[0])));
   }
   CatalogRecord record;
@@ -85,13 +93,22 @@ Result<CatalogRecord> CatalogRecord::Decode(std::string_view bytes) {
     return Damaged("its partition cannot hold a repository");
   }
   std::string_view rest = bytes.substr(kFixedBytes);
-  if (bytes[0] == kWithOrigin) {
-    if (rest.size() < 8 + 8 || ReadBigEndian64(rest) == 0) {
+  if (bytes[0] >= kWithOrigin) {
+    if (rest.size() < 8 + 8 || (bytes[0] == kWithOrigin && ReadBigEndian64(rest) == 0)) {
       return Damaged("its origin cannot be read");
     }
     record.origin = PartitionId{ReadBigEndian64(rest)};
     record.forked_by = NodeId{ReadBigEndian64(rest.substr(8))};
     rest.remove_prefix(8 + 8);
+  }
+  if (bytes[0] == kWithIdentity) {
+    if (rest.size() < 8 + 8 + 8 || ReadBigEndian64(rest) == 0) {
+      return Damaged("its identity cannot be read");
+    }
+    record.identity = {.random = ReadBigEndian64(rest),
+                       .forked_from = PartitionId{ReadBigEndian64(rest.substr(8))},
+                       .forked_at = Lsn{ReadBigEndian64(rest.substr(8 + 8))}};
+    rest.remove_prefix(8 + 8 + 8);
   }
   if (bytes[0] != kWithoutMembers) {
     const std::size_t count = rest.empty() ? 0 : static_cast<std::uint8_t>(rest[0]);

@@ -21,6 +21,7 @@
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"
+#include "cluster/common/repository_identity.h"
 #include "env/strand.h"
 #include "git/object_id.h"
 #include "txn/transaction_manager.h"
@@ -42,6 +43,7 @@ struct CatalogRecord {
   // Only of a fork that is not finished, which no client finds: its origin, and the node that makes it.
   PartitionId origin{};
   NodeId forked_by{};
+  RepositoryIdentity identity{};
 
   bool is_unfinished_fork() const { return origin != PartitionId{}; }
 

@@ -13,7 +13,7 @@ struct Protection {
   std::string_view what;
 };
 
-constexpr std::array<Protection, 8> kProtections = {{
+constexpr std::array<Protection, 9> kProtections = {{
     {kVersionOfServiceLayer, "webhooks have an owner"},
     {kVersionOfServiceLayer, "a webhook's position within a push is stored"},
     {kVersionOfServiceLayer, "push options are stored once per push"},
@@ -22,6 +22,7 @@ constexpr std::array<Protection, 8> kProtections = {{
     {kVersionOfGroupRecords, "replicas compare their histories"},
     {kVersionOfGroupRecords, "a recovery knows which replicas were fenced"},
     {kVersionOfGroupRecords, "the directory knows the members of each group"},
+    {kVersionOfManifests, "the archive has timelines, manifests, purges and retention"},
 }};
 
 }  // namespace

@@ -26,10 +26,12 @@ struct Tips {
   std::vector<git::ObjectId> references;  // What references and HEAD point at.
   // What they pointed at lately: a clone may be reading it, and somebody may want it back.
   std::vector<git::ObjectId> recent;
+  bool for_archive = false;  // Some of those are older, and stay until they are archived.
 };
 
 // `since` is a time.
-Result<Tips> FindTips(const txn::Snapshot& snapshot, std::int64_t since) {
+Result<Tips> FindTips(const txn::Snapshot& snapshot, std::int64_t since, Lsn archived) {
+  bool for_archive = false;
   std::set<git::ObjectId> references;
   std::set<git::ObjectId> recent;
   const auto add = [](const std::optional<txn::RefValue>& value, std::set<git::ObjectId>& to) {
@@ -51,7 +53,9 @@ Result<Tips> FindTips(const txn::Snapshot& snapshot, std::int64_t since) {
       unread = consumer.cut_off() ? unread : std::min(unread, consumer.acknowledged);
     }
     QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&](const txn::RefEvent& event) {
-      const bool counts = event.time_unix_micros >= since || event.lsn > unread;
+      const bool needed = event.time_unix_micros >= since || event.lsn > unread;
+      const bool counts = needed || event.lsn > archived;
+      for_archive = for_archive || counts != needed;
       if (counts) {
         add(event.before, recent);
         add(event.after, recent);
@@ -60,7 +64,8 @@ Result<Tips> FindTips(const txn::Snapshot& snapshot, std::int64_t since) {
     }));
   }
   return Tips{.references = {references.begin(), references.end()},
-              .recent = {recent.begin(), recent.end()}};
+              .recent = {recent.begin(), recent.end()},
+              .for_archive = for_archive};
 }
 
 // Whether a reference was moved after an entry to an object of the plan.
@@ -106,7 +111,7 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
     const std::int64_t since = options.named.empty()
                                    ? (env_.clock.WallUnix() - options.grace).count()
                                    : std::numeric_limits<std::int64_t>::max();
-    Tips tips = QUORATE_TRY(FindTips(snapshot, since));
+    Tips tips = QUORATE_TRY(FindTips(snapshot, since, options.archived));
     // A fork gets its objects before its references, which may need all of them.
     if (objects_->has_strangers() && options.named.empty() && tips.references.empty() &&
         tips.recent.empty()) {
@@ -120,7 +125,8 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
                                         .on_step = options.on_step}));
     PruneReport report{.objects = plan->names().size() / git::RawSize(format()),
                        .entry = {},
-                       .still_reached = plan->still_reached()};
+                       .still_reached = plan->still_reached(),
+                       .waits_for_archive = tips.for_archive};
     const bool strangers = objects_->has_strangers() && options.named.empty();
     if ((report.objects == 0 && !strangers) || !report.still_reached.empty()) {
       return report;

@@ -30,7 +30,8 @@ void GroupWaker::Poll() {
   if (running < 2) {
     return;
   }
-  for (const PartitionId partition : deps_.repositories.ClosedSince(closings_)) {
+  for (const PartitionId partition :
+       deps_.repositories.ClosedSince(closings_, Closings::kLedHere)) {
     closed_.insert(partition);
   }
   if (seen_all_ && closed_.empty()) {

@@ -209,9 +209,11 @@ void Repositories::StartClosing(const std::string& name, Slot& slot, std::functi
     if (then) {
       then();
     }
-    if (led) {
+    {
       const MutexLock lock(mutex_);
-      last_closing_[partition->id()] = ++closings_;
+      LastClosing& last = last_closing_[partition->id()];
+      last.any = ++closings_;
+      last.led = led ? last.any : last.led;
     }
     Forget(name);
   });
@@ -443,14 +445,14 @@ std::vector<std::shared_ptr<Partition>> Repositories::OpenPartitions() const {
   return open;
 }
 
-std::vector<PartitionId> Repositories::ClosedSince(std::uint64_t& cursor) const {
+std::vector<PartitionId> Repositories::ClosedSince(std::uint64_t& cursor, Closings which) const {
   const MutexLock lock(mutex_);
   std::vector<PartitionId> closed;
   if (cursor == closings_) {
     return closed;
   }
   for (const auto& [partition, closing] : last_closing_) {
-    if (closing > cursor) {
+    if ((which == Closings::kAll ? closing.any : closing.led) > cursor) {
       closed.push_back(partition);
     }
   }
@@ -463,11 +465,15 @@ Result<StoredRepository> Repositories::ReadStored(const std::string& name) const
   if (!record) {
     return NoSuch(name);
   }
-  txn::Snapshot snapshot =
-      QUORATE_TRY(txn::Snapshot::Take(records_.StoredAs(record->partition), *stores_->store));
+  const PartitionId number = records_.StoredAs(record->partition);
+  const Result<log::StoredReplica> log = stores_->logs->FindReplica(number);
+  txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(number, *stores_->store));
+  const bool has_unapplied = log && log->last > snapshot.lsn();
   return StoredRepository{.partition = record->partition,
                           .id = internal::kFirstRepository,
-                          .snapshot = std::move(snapshot)};
+                          .snapshot = std::move(snapshot),
+                          .identity = record->identity,
+                          .has_unapplied = has_unapplied};
 }
 
 bool Repositories::HasReplica(PartitionId partition) const {

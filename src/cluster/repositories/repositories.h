@@ -50,6 +50,7 @@ struct RepositoriesOptions {
   std::function<std::uint64_t()> spare_bytes{};        // As PartitionOptions has it.
   std::function<bool(PartitionId)> may_use_reserve{};  // The same.
   std::function<bool()> may_quiesce{};                 // The same.
+  std::function<bool()> gives_identities{};  // Whether all nodes can read a RepositoryIdentity.
   // Called before anything of a partition is touched.
   std::function<void(PartitionId)> on_opening{};
 
@@ -121,7 +122,7 @@ class Repositories {
   // Returns the partitions of the repositories that are open and serve.
   std::vector<std::shared_ptr<Partition>> OpenPartitions() const;
   // As Node::ClosedSince().
-  std::vector<PartitionId> ClosedSince(std::uint64_t& cursor) const;
+  std::vector<PartitionId> ClosedSince(std::uint64_t& cursor, Closings which) const;
   // As Node::ReadStored().
   Result<StoredRepository> ReadStored(const std::string& name) const;
   // Open or not. Blocks on the store.
@@ -267,7 +268,11 @@ class Repositories {
   std::chrono::nanoseconds next_search_ QUORATE_GUARDED_BY(mutex_){0};  // Of MakeRoom().
   // The closings of partitions that this node led are numbered. Each partition keeps the number of its last one.
   std::uint64_t closings_ QUORATE_GUARDED_BY(mutex_) = 0;
-  std::map<PartitionId, std::uint64_t> last_closing_ QUORATE_GUARDED_BY(mutex_);
+  struct LastClosing {
+    std::uint64_t any = 0;
+    std::uint64_t led = 0;  // The last one at which this node led.
+  };
+  std::map<PartitionId, LastClosing> last_closing_ QUORATE_GUARDED_BY(mutex_);
   int retries_posted_ QUORATE_GUARDED_BY(mutex_) = 0;  // On their way through the core pool.
   bool stopping_ QUORATE_GUARDED_BY(mutex_) = false;
 };

@@ -24,6 +24,7 @@
 #include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/refer_call.h"
 #include "objects/object_store.h"
+#include "proto/cluster.pb.h"
 #include "proto/refer.pb.h"
 
 namespace quorate::cluster::internal {
@@ -44,6 +45,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"addresses/1", kAddresses},
       {"am-i-removed/1", kAmIRemoved},
       {"ask-for-sleep/1", kAskForSleep},
+      {"await-archived/1", kAwaitArchived},
       {"check-replica/1", kCheckReplica},
       {"close-checkpoint/1", kCloseCheckpoint},
       {"commit/1", kCommit},
@@ -52,6 +54,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"compare-objects/1", kCompareObjects},
       {"count-replicas/1", kCountReplicas},
       {"delete-in-group/1", kDeleteInGroup},
+      {"describe-archive-doubt/1", kDescribeArchiveDoubt},
       {"describe-archive/1", kDescribeArchive},
       {"describe-faults/1", kDescribeFaults},
       {"describe-findings/1", kDescribeFindings},
@@ -157,6 +160,15 @@ TEST(CallBytesTest, ReferralsWithTheCaller) {
   response.set_certificate("ce");
   response.set_ticket("t");
   EXPECT_EQ(response.SerializeAsString(), PinnedBytes("0a 03'h:1' 12 02'ce' 1a 01't'"));
+}
+
+TEST(CallBytesTest, TheArchive) {
+  proto::AwaitArchivedResponse response;
+  response.set_archived(true);
+  EXPECT_EQ(response.SerializeAsString(), PinnedBytes("08 01"));
+  proto::ArchiveDoubt doubt;
+  doubt.set_unknown("why");
+  EXPECT_EQ(doubt.SerializeAsString(), PinnedBytes("0a 03'why'"));
 }
 
 TEST(CallBytesTest, Checkpoints) {

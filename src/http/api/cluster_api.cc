@@ -123,9 +123,11 @@ Result<Json> DescribeCluster(const Frontend& frontend) {
     for (const NodeId node : cluster.without_archive) {
       without.push_back(node.value);
     }
-    json["archive"] = {{"behind_seconds", cluster.archive->seconds},
-                       {"failing", std::move(failing)},
-                       {"nodes_without", std::move(without)}};
+    json["archive"] = {
+        {"behind_seconds", cluster.archive->seconds},
+        {"failing", std::move(failing)},
+        {"unknown", cluster.archive->unknown.empty() ? Json() : Json(cluster.archive->unknown)},
+        {"nodes_without", std::move(without)}};
   }
   return json;
 }

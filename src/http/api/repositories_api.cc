@@ -82,6 +82,10 @@ Result<Json> Describe(const Request& request, const service::RepositoryView& vie
   json["head"] = RefJson(view.info.head);
   json["ref_version"] = view.info.ref_version.value;
   json["applied"] = view.snapshot.lsn().value;
+  if (const auto origin = request.node().FindOrigin(repository.name());
+      origin && request.Allows(service::Action::kRead, *origin)) {
+    json["forked_from"] = *origin;
+  }
   if (references > 0) {
     const git::HiddenRefs hidden = QUORATE_TRY(request.HiddenRefsIn(view));
     json["refs"] = QUORATE_TRY(ReferencesJson(view, hidden, references));
@@ -134,9 +138,12 @@ Result<Json> PostFork(Request& request) {
 
 Result<Json> RemoveRepository(Request& request) {
   const bool force = QUORATE_TRY(request.QueryNumber("force", 0, 0, 1)) == 1;
-  QUORATE_TRY(service::DeleteRepository(
-      request.services, request.context, request.name,
-      force ? cluster::WithoutMajority::kDelete : cluster::WithoutMajority::kRefuse));
+  const bool without_archive = QUORATE_TRY(request.QueryNumber("without_archive", 0, 0, 1)) == 1;
+  QUORATE_TRY(
+      service::DeleteRepository(request.services, request.context, request.name,
+                                {.without_majority = force ? cluster::WithoutMajority::kDelete
+                                                           : cluster::WithoutMajority::kRefuse,
+                                 .without_archive = without_archive}));
   return Json{{"deleted", request.name}};
 }
 

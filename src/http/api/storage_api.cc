@@ -1,6 +1,7 @@
 #include "http/api/storage_api.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <limits>
@@ -11,6 +12,8 @@
 #include <vector>
 
 #include "http/common/json_request.h"
+#include "service/commands/archive_commands.h"
+#include "service/commands/fork.h"
 #include "service/commands/restoration.h"
 #include "service/fetch/ref_answers.h"
 
@@ -59,8 +62,21 @@ Result<Json> ReachedJson(const service::Services& services, cluster::Repository&
   return list;
 }
 
-Result<Json> Purge(const service::Services& services, cluster::Repository& repository,
-                   const std::vector<std::string>& names, const JobHandle& job) {
+// A fork may have the objects, too. The caller hears only how many there are of those that it may not read.
+Status AddRelatives(const Request& request, Json& json) {
+  std::vector<std::string> names =
+      QUORATE_TRY(service::ListRelatives(request.node(), request.repository->partition()));
+  json["hidden_forks"] = std::erase_if(names, [&request](const std::string& name) {
+    return !request.Allows(service::Action::kRead, name);
+  });
+  json["forks"] = names;
+  return Ok();
+}
+
+Result<Json> Purge(const Request& request, const std::vector<std::string>& names,
+                   const JobHandle& job) {
+  const service::Services& services = request.services;
+  cluster::Repository& repository = *request.repository;
   const std::vector<git::ObjectId> ids = QUORATE_TRY(IdsOf(repository, names));
   const cluster::PurgeReport report =
       QUORATE_TRY(services.deps.node.Purge(repository, ids, job.cancelled, job.on_step));
@@ -68,7 +84,16 @@ Result<Json> Purge(const service::Services& services, cluster::Repository& repos
     return Json{
         {"reached", QUORATE_TRY(ReachedJson(services, repository, report.removed.still_reached))}};
   }
-  return Json{{"objects", report.removed.objects}, {"missed_nodes", IdsJson(report.missed)}};
+  Json json = {{"objects", report.removed.objects}, {"missed_nodes", IdsJson(report.missed)}};
+  // Also if nothing was removed: the archive may have what pruning or an earlier call has removed here.
+  if (const auto copies =
+          QUORATE_TRY(service::ArchivePurge(services, repository, ids, job.cancelled))) {
+    json["archive"] = {
+        {"purged_on_restore", copies->purged_on_restore},
+        {"expires_unix", copies->expire_at ? Json(copies->expire_at->count()) : Json()}};
+  }
+  QUORATE_TRY(AddRelatives(request, json));
+  return json;
 }
 
 std::string_view KindName(git::Damage::Kind kind) {
@@ -120,9 +145,12 @@ Json FsckJson(const cluster::CheckReport& report) {
 }
 
 Result<Json> Repack(cluster::Node& node, cluster::Repository& repository,
-                    std::chrono::microseconds grace, const JobHandle& job) {
+                    std::chrono::microseconds grace, bool without_archive, const JobHandle& job) {
   const Result<cluster::PruneReport> removed =
-      node.Prune(repository, {.grace = grace, .cancelled = job.cancelled, .on_step = job.on_step});
+      node.Prune(repository, {.grace = grace,
+                              .cancelled = job.cancelled,
+                              .on_step = job.on_step,
+                              .without_archive = without_archive});
   if (!removed) {  // Packs can be joined all the same.
     job.on_step("nothing removed: " + removed.error().message());
   }
@@ -132,7 +160,8 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository,
   return Json{{"packs_joined", report.packs_joined},
               {"objects", report.objects},
               {"loose_objects_packed", report.loose_packed},
-              {"objects_removed", removed ? removed->objects : 0}};
+              {"objects_removed", removed ? removed->objects : 0},
+              {"waits_for_archive", removed && removed->waits_for_archive}};
 }
 
 Result<cluster::CheckReport> CheckAndLog(const service::Services& services,
@@ -151,12 +180,16 @@ Result<cluster::CheckReport> CheckAndLog(const service::Services& services,
 }
 
 Result<Json> RestoredJson(const archive::Restored& restored) {
-  if (!restored.end && restored.end.error().code() == Code::kUnavailable) {
-    return restored.end.error();  // It is tried again.
+  // A change of leader ends a batch of commits in any of these ways. The job is tried again, and goes on.
+  constexpr std::array kPassing = {Code::kUnavailable, Code::kNotLeader, Code::kConflict,
+                                   Code::kOutcomeUnknown};
+  if (!restored.end && std::ranges::count(kPassing, restored.end.error().code()) > 0) {
+    return Error(Code::kUnavailable, restored.end.error().message());
   }
   Json json = {{"changes", restored.changes},
                {"lsn", restored.last.value},
-               {"unix_micros", restored.unix_micros}};
+               {"unix_micros", restored.unix_micros},
+               {"warnings", restored.warnings}};
   if (!restored.end) {
     json["incomplete"] = restored.end.error().message();
   }
@@ -190,19 +223,26 @@ Result<Job> PurgeObjects(Request& request) {
     return Error(Code::kInvalidArgument, "\"objects\" must have the id of an object");
   }
   return Job{.repository = request.repository, .work = [&request, objects](const JobHandle& job) {
-               return Purge(request.services, *request.repository, objects, job);
+               return Purge(request, objects, job);
              }};
 }
 
 Result<Job> JoinPacks(Request& request) {
   constexpr std::uint64_t kSecondsMax = std::numeric_limits<std::uint32_t>::max();
-  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"prune_seconds"}));
+  const auto json =
+      QUORATE_TRY(JsonRequest::Parse(request.body, {"prune_seconds", "without_archive"}));
+  const bool without_archive = QUORATE_TRY(json.Flag("without_archive")).value_or(false);
+  if (without_archive) {
+    QUORATE_TRY(service::Authorize(request.node().access(), request.context,
+                                   service::Action::kManageCluster));
+  }
   std::chrono::microseconds grace = request.node().prune_grace();
   if (const auto seconds = QUORATE_TRY(json.Count("prune_seconds"))) {
     grace = std::chrono::seconds(std::min(*seconds, kSecondsMax));
   }
-  return Job{.repository = request.repository, .work = [&request, grace](const JobHandle& job) {
-               return Repack(request.node(), *request.repository, grace, job);
+  return Job{.repository = request.repository,
+             .work = [&request, grace, without_archive](const JobHandle& job) {
+               return Repack(request.node(), *request.repository, grace, without_archive, job);
              }};
 }
 
@@ -225,17 +265,29 @@ Result<Job> CheckObjects(Request& request) {
 }
 
 Result<Job> RestoreFromArchive(Request& request) {
-  const auto json =
-      QUORATE_TRY(JsonRequest::Parse(request.body, {"from", "until_unix_micros", "lsn"}));
-  const std::string from = QUORATE_TRY(json.RequiredText("from"));
-  archive::Until until;
+  const auto json = QUORATE_TRY(JsonRequest::Parse(
+      request.body, {"from", "until_unix_micros", "lsn", "archive", "key_file"}));
+  service::Restoration::Source source{.name = QUORATE_TRY(json.RequiredText("from"))};
+  source.target = QUORATE_TRY(json.Text("archive")).value_or("");
+  source.key_file = QUORATE_TRY(json.Text("key_file")).value_or("");
+  archive::Until& until = source.until;
   until.unix_micros = QUORATE_TRY(json.Number("until_unix_micros")).value_or(until.unix_micros);
   until.lsn.value = QUORATE_TRY(json.Count("lsn")).value_or(until.lsn.value);
   auto restoration = std::make_shared<const service::Restoration>(QUORATE_TRY(
-      service::Restoration::Begin(request.services, request.context, from, until, request.name)));
+      service::Restoration::Begin(request.services, request.context, source, request.name)));
   return Job{.repository = restoration->repository(), .work = [restoration](const JobHandle& job) {
                return RestoredJson(restoration->Run(job.on_step));
              }};
+}
+
+Result<Job> RenewInArchive(Request& request) {
+  QUORATE_TRY(JsonRequest::Parse(request.body, {}));
+  return Job{
+      .repository = request.repository, .work = [&request](const JobHandle& job) -> Result<Json> {
+        return Json{{"lsn", QUORATE_TRY(service::RenewInArchive(request.services,
+                                                                *request.repository, job.cancelled))
+                                .value}};
+      }};
 }
 
 }  // namespace quorate::http

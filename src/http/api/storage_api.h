@@ -13,5 +13,6 @@ Result<Job> JoinPacks(Request& request);
 Result<Job> PurgeObjects(Request& request);
 Result<Job> CheckObjects(Request& request);
 Result<Job> RestoreFromArchive(Request& request);
+Result<Job> RenewInArchive(Request& request);
 
 }  // namespace quorate::http

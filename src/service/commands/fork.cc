@@ -1,6 +1,8 @@
 #include "service/commands/fork.h"
 
+#include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -50,6 +52,35 @@ Status Fork(const Services& services, const RequestContext& context,
   };
   return node.Fork(
       {.from = origin.name(), .to = name, .actor = context.actor, .stage_refs = stage});
+}
+
+// Forks of an origin that was deleted are still related through its partition.
+Result<std::vector<std::string>> ListRelatives(cluster::Node& node, PartitionId partition) {
+  const std::vector<cluster::RepositoryDescription> all = QUORATE_TRY(node.ListRepositories());
+  std::multimap<PartitionId, PartitionId> links;
+  for (const cluster::RepositoryDescription& one : all) {
+    if (one.identity.forked_from != PartitionId{}) {
+      links.emplace(one.partition, one.identity.forked_from);
+      links.emplace(one.identity.forked_from, one.partition);
+    }
+  }
+  std::set<PartitionId> related = {partition};
+  for (std::vector<PartitionId> left = {partition}; !left.empty();) {
+    const auto [begin, end] = links.equal_range(left.back());
+    left.pop_back();
+    for (auto link = begin; link != end; ++link) {
+      if (related.insert(link->second).second) {
+        left.push_back(link->second);
+      }
+    }
+  }
+  std::vector<std::string> names;
+  for (const cluster::RepositoryDescription& one : all) {
+    if (one.partition != partition && related.contains(one.partition)) {
+      names.push_back(one.name);
+    }
+  }
+  return names;
 }
 
 }  // namespace quorate::service

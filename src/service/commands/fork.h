@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "service/request_context.h"
@@ -13,5 +14,8 @@ namespace quorate::service {
 // The caller must be allowed to read `origin` and to create `name`. Fails like Node::Fork(). Blocks.
 Status Fork(const Services& services, const RequestContext& context,
             const cluster::Repository& origin, const std::string& name);
+
+// The other repositories that may have its objects because of forks: its origin, its forks, theirs, and so on.
+Result<std::vector<std::string>> ListRelatives(cluster::Node& node, PartitionId partition);
 
 }  // namespace quorate::service

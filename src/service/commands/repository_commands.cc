@@ -42,14 +42,22 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
 }
 
 Status DeleteRepository(const Services& services, const RequestContext& context,
-                        const std::string& name, cluster::WithoutMajority without_majority) {
+                        const std::string& name, const DeletionOptions& options) {
   cluster::Node& node = services.deps.node;
   QUORATE_TRY(Authorize(node.access(), context, Action::kDelete, name));
-  if (without_majority == cluster::WithoutMajority::kDelete) {
+  if (options.without_majority == cluster::WithoutMajority::kDelete || options.without_archive) {
     QUORATE_TRY(Authorize(node.access(), context, Action::kManageCluster));
+    if (!services.options.archive.target.empty()) {
+      services.deps.logger.Warn("deletion does not wait for the archive", {{"repository", name}});
+    }
+  } else if (const Status archived = node.AwaitArchived(name); !archived) {
+    return Error(Code::kUnavailable,
+                 name + " is not deleted, because the archive may lack its last pushes (" +
+                     archived.error().message() +
+                     "). Try again later. An administrator can add --without-archive");
   }
   return Await<Status>([&](Callback<Status> done) {
-    node.DeleteRepository(name, std::move(done), without_majority);
+    node.DeleteRepository(name, std::move(done), options.without_majority);
   });
 }
 

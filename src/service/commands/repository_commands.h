@@ -13,8 +13,13 @@ namespace quorate::service {
 Result<RepositoryHandle> CreateRepository(const Services& services, const RequestContext& context,
                                           cluster::CreateRepositoryOptions options);
 
+struct DeletionOptions {
+  cluster::WithoutMajority without_majority = cluster::WithoutMajority::kRefuse;
+  bool without_archive = false;  // Its last pushes may then be lost.
+};
+// Both options are for administrators.
 Status DeleteRepository(const Services& services, const RequestContext& context,
-                        const std::string& name, cluster::WithoutMajority without_majority);
+                        const std::string& name, const DeletionOptions& options);
 
 // `branch` is a short or a full name. kNotFound: the repository has branches, but not this one.
 Status SetDefaultBranch(const Services& services, const RequestContext& context,

@@ -12,15 +12,15 @@ namespace {
 Result<archive::ArchivedRepository> FindArchived(const archive::ArchiveFiles& files,
                                                  const std::string& from,
                                                  const archive::Until& until) {
-  for (archive::ArchivedRepository& archived :
-       QUORATE_TRY(archive::ListRepositories(files, until))) {
+  archive::Contents contents = QUORATE_TRY(archive::ReadContents(files, until));
+  for (archive::ArchivedRepository& archived : contents.repositories) {
     if (archived.name == from) {
       return std::move(archived);
     }
   }
-  return Error(Code::kNotFound,
-               "the archive has no repository " + from +
-                   " at that time; name a time after it was created, and before it was deleted");
+  return Error(Code::kNotFound, "the archive has no repository " + from +
+                                    " at that time; name a time after it was created, and before "
+                                    "it was deleted. `quorate backup list` shows both");
 }
 
 }  // namespace
@@ -36,15 +36,22 @@ Restoration::Restoration(const Services& services, archive::ArchiveFiles files,
 }
 
 Result<Restoration> Restoration::Begin(const Services& services, const RequestContext& context,
-                                       const std::string& from, const archive::Until& until,
-                                       const std::string& name) {
+                                       const Source& source, const std::string& name) {
+  const archive::Until& until = source.until;
   QUORATE_TRY(Authorize(services.deps.node.access(), context, Action::kRestore));
-  if (services.options.archive.target.empty()) {
-    return Error(Code::kNotFound, "this server writes no archive: [backup] target is not set");
+  archive::ArchivePlace place = services.options.archive;
+  if (!source.target.empty()) {
+    place.target = source.target;
+    place.key_file = source.key_file;
+  }
+  if (place.target.empty()) {
+    return Error(
+        Code::kNotFound,
+        "this server writes no archive: [backup] target is not set. --archive names another one");
   }
   archive::ArchiveFiles files =
-      QUORATE_TRY(archive::ArchiveFiles::Open(services.options.archive, services.deps.files));
-  archive::ArchivedRepository archived = QUORATE_TRY(FindArchived(files, from, until));
+      QUORATE_TRY(archive::ArchiveFiles::Open(place, services.deps.files));
+  archive::ArchivedRepository archived = QUORATE_TRY(FindArchived(files, source.name, until));
   QUORATE_TRY(archive::CheckUntil(files, archived, until));
   const cluster::CreateRepositoryOptions options{
       .name = name, .format = archived.format, .default_branch = archived.default_branch};
@@ -56,7 +63,9 @@ archive::Restored Restoration::Run(const std::function<void(std::string_view)>& 
   const auto skip = [this](Lsn upto) {
     return hooks::SkipChanges(services_.deps.node.access(), *repository_, upto);
   };
-  return archive::RestoreRepository(files_, archived_, until_, *repository_, skip, on_step);
+  return archive::RestoreRepository(files_, archived_,
+                                    {.until = until_, .skip = skip, .on_step = on_step},
+                                    services_.deps.node, *repository_);
 }
 
 }  // namespace quorate::service

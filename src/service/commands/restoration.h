@@ -1,4 +1,4 @@
-// Restoration makes a new repository from one in the archive.
+// Restoration makes a new repository from one in an archive.
 #pragma once
 
 #include <functional>
@@ -15,10 +15,16 @@ namespace quorate::service {
 // Calls block.
 class Restoration {
  public:
-  // Finds `from` in the archive, and creates the empty repository `name`. For administrators.
+  struct Source {
+    std::string name{};
+    archive::Until until{};
+    // A former archive, and the file on the server with its key. Empty: those of the server's configuration.
+    std::string target{};
+    std::string key_file{};
+  };
+  // Finds the source, and creates the empty repository `name`. For administrators.
   static Result<Restoration> Begin(const Services& services, const RequestContext& context,
-                                   const std::string& from, const archive::Until& until,
-                                   const std::string& name);
+                                   const Source& source, const std::string& name);
 
   const RepositoryHandle& repository() const { return repository_; }
   // Fills the repository. May be repeated after an error. Webhooks hear nothing of these changes.

@@ -1,0 +1,211 @@
+#include "archive/contents.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "archive/repository_files.h"
+#include "cluster/meta/catalog.h"
+
+namespace quorate::archive {
+namespace {
+
+using ByName = std::map<std::string, ArchivedRepository>;
+
+// One of the newest that can be read. Nothing: all that were tried are damaged.
+Result<std::optional<Segment>> ReadAnySegment(const ArchiveFiles& files, PartitionId partition,
+                                              std::vector<SegmentName> names) {
+  constexpr std::size_t kAttempts = 5;
+  std::ranges::sort(names, std::greater(), [](const SegmentName& name) {
+    return std::pair(name.range.last, name.range.after);
+  });
+  names.resize(std::min(names.size(), kAttempts));
+  for (const SegmentName& name : names) {
+    Result<StoredSegment> read = ReadSegment(files, partition, name);
+    if (read) {
+      return std::optional(std::move(read->segment));
+    }
+    if (read.error().code() != Code::kCorruption) {
+      return read.error();
+    }
+  }
+  return std::optional<Segment>();
+}
+
+// The first change that the archive has of a timeline.
+Result<txn::CommittedChange> ReadFirstChange(const ArchiveFiles& files, PartitionId partition,
+                                             const std::vector<SegmentName>& names) {
+  const SegmentName first = std::ranges::min(names, {}, [](const SegmentName& name) {
+    return std::tuple(name.range.after, name.is_base(), name.range.last);
+  });
+  return std::move(QUORATE_TRY(ReadSegment(files, partition, first)).segment.changes.front());
+}
+
+// A server that could not reach its archive for a while, and was restarted, records repositories later than it created them.
+Status AddFromNextFile(const ArchiveFiles& files, const ServerFileName& next, const Until& until,
+                       std::int64_t recorded_at, ByName& repositories) {
+  const Result<ServerFile> file = ReadServerFile(files, next);
+  if (!file) {
+    return file.error().code() == Code::kCorruption ? Ok() : Status(file.error());
+  }
+  for (const auto& [key, value] : file->changes) {
+    const std::optional<ArchivedRepository> later =
+        value ? QUORATE_TRY(ParseRepository(key, *value)) : std::nullopt;
+    if (!later || repositories.contains(later->name)) {
+      continue;
+    }
+    const std::vector<SegmentName> names = QUORATE_TRY(FindTimeline(files, *later, until));
+    if (names.empty()) {
+      continue;
+    }
+    // A repository that a restore has made has changes that are older than itself.
+    const Result<txn::CommittedChange> first = ReadFirstChange(files, later->partition, names);
+    if (first && first->time_unix_micros <= until.unix_micros &&
+        first->time_unix_micros >= recorded_at) {
+      repositories.emplace(later->name, *later);
+    }
+  }
+  return Ok();
+}
+
+// Those that have changed since the last whole state. Older ones that it does not list were deleted.
+Status AddFromSegments(const ArchiveFiles& files, const ServerState& server, ByName& repositories) {
+  std::set<PartitionId> known;
+  for (const auto& [name, repository] : repositories) {
+    known.insert(repository.partition);
+  }
+
+  std::vector<PartitionId> partitions = QUORATE_TRY(ListPartitions(files));
+  std::ranges::reverse(partitions);  // Of two with one name, the later one counts.
+  for (const PartitionId partition : partitions) {
+    const Timelines timelines =
+        known.contains(partition) ? Timelines() : QUORATE_TRY(ListTimelines(files, partition));
+    const std::optional<Segment> segment =
+        timelines.empty()
+            ? std::nullopt
+            : QUORATE_TRY(ReadAnySegment(files, partition, timelines.rbegin()->second));
+    if (segment && segment->changes.back().time_unix_micros >= server.whole_until) {
+      repositories.try_emplace(segment->repository,
+                               ArchivedRepository{.name = segment->repository,
+                                                  .partition = partition,
+                                                  .format = segment->format,
+                                                  .default_branch = "refs/heads/main",
+                                                  .identity = {.random = segment->id}});
+    }
+  }
+  return Ok();
+}
+
+std::vector<git::ObjectId> FindPurged(const ServerRecords& records,
+                                      const ArchivedRepository& archived) {
+  std::vector<git::ObjectId> purged;
+  const std::string prefix = PurgeKeysOf(archived.partition);
+  for (auto key = records.lower_bound(prefix);
+       key != records.end() && key->first.starts_with(prefix); ++key) {
+    if (const auto id = git::ObjectId::FromHex(archived.format, key->first.substr(prefix.size()))) {
+      purged.push_back(*id);
+    }
+  }
+  return purged;
+}
+
+}  // namespace
+
+Result<std::optional<ArchivedRepository>> ParseRepository(const std::string& key,
+                                                          const std::string& value) {
+  if (!key.starts_with(kRepositoryKeys)) {
+    return std::optional<ArchivedRepository>();
+  }
+  const auto record = QUORATE_TRY(cluster::CatalogRecord::Decode(value));
+  if (record.state == cluster::CatalogRecord::State::kDeleting || record.is_unfinished_fork()) {
+    return std::optional<ArchivedRepository>();
+  }
+  return std::optional(ArchivedRepository{.name = key.substr(kRepositoryKeys.size()),
+                                          .partition = record.partition,
+                                          .format = record.format,
+                                          .default_branch = record.default_branch,
+                                          .identity = record.identity});
+}
+
+Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until) {
+  const std::string id = QUORATE_TRY(files.ReadId());
+  const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files));
+  Contents contents{.server = QUORATE_TRY(LoadServerState(files, names, until.unix_micros)),
+                    .repositories = {}};
+  const ServerState& server = contents.server;
+  ByName repositories;
+  for (const auto& [key, value] : server.records) {
+    if (std::optional<ArchivedRepository> archived = QUORATE_TRY(ParseRepository(key, value))) {
+      repositories.emplace(archived->name, *archived);
+    }
+  }
+  if (server.next) {
+    QUORATE_TRY(AddFromNextFile(files, *server.next, until, server.last.unix_micros, repositories));
+  }
+  if (!server.damage.empty()) {
+    QUORATE_TRY(AddFromSegments(files, server, repositories));
+  }
+  const bool is_newest = server.last.path() == names.back().path();
+  const ServerRecords newest =
+      is_newest ? ServerRecords() : QUORATE_TRY(LoadServerState(files, names, kLatest)).records;
+  for (auto& [name, archived] : repositories) {
+    const auto recorded = server.records.find(PositionKeyOf(archived.partition));
+    archived.position = recorded == server.records.end()
+                            ? std::nullopt
+                            : ArchivedPosition::Decode(recorded->second);
+    archived.position =
+        archived.position && archived.position->archive == id ? archived.position : std::nullopt;
+    archived.purged = FindPurged(server.records, archived);
+    std::ranges::copy(FindPurged(newest, archived), std::back_inserter(archived.purged));
+    contents.repositories.push_back(std::move(archived));
+  }
+  return contents;
+}
+
+Result<std::vector<SegmentName>> FindTimeline(const ArchiveFiles& files,
+                                              const ArchivedRepository& archived,
+                                              const Until& until) {
+  const Timelines timelines = QUORATE_TRY(ListTimelines(files, archived.partition));
+  std::vector<SegmentName> oldest;
+  for (auto timeline = timelines.rbegin(); timeline != timelines.rend(); ++timeline) {
+    const std::optional<Segment> any =
+        QUORATE_TRY(ReadAnySegment(files, archived.partition, timeline->second));
+    if (any && !any->IsOf(archived.name, archived.identity.random)) {
+      continue;
+    }
+    // The restore names the damage of one that cannot be read.
+    if (!any || any->since <= until.unix_micros) {
+      return timeline->second;
+    }
+    oldest = timeline->second;
+  }
+  return oldest;
+}
+
+Status CheckUntil(const ArchiveFiles& files, const ArchivedRepository& archived,
+                  const Until& until) {
+  const std::vector<SegmentName> names = QUORATE_TRY(FindTimeline(files, archived, until));
+  if (names.empty()) {
+    return Ok();
+  }
+  const Lsn last = std::ranges::max(names, {}, [](const SegmentName& name) {
+                     return name.range.last;
+                   }).range.last;
+  if (until.lsn != Until().lsn && until.lsn > last) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("the archive has {} up to entry {}", archived.name, last.value));
+  }
+  const Result<txn::CommittedChange> first = ReadFirstChange(files, archived.partition, names);
+  if (first && (first->time_unix_micros > until.unix_micros || first->lsn > until.lsn)) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("the first change that the archive has of {} is later: entry {}",
+                             archived.name, first->lsn.value));
+  }
+  return first || first.error().code() == Code::kCorruption ? Ok() : Status(first.error());
+}
+
+}  // namespace quorate::archive

@@ -1,0 +1,56 @@
+// What an archive has at one moment, according to its manifest. Calls block, and fail like ArchiveFiles.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "archive/archive_files.h"
+#include "archive/positions.h"
+#include "archive/segment.h"
+#include "archive/server_records.h"
+#include "base/result.h"
+#include "cluster/common/repository_identity.h"
+#include "git/object_id.h"
+
+namespace quorate::archive {
+
+// What is later is left out.
+struct Until {
+  std::int64_t unix_micros = kLatest;
+  Lsn lsn{std::numeric_limits<std::uint64_t>::max()};  // Of one repository.
+};
+
+struct ArchivedRepository {
+  std::string name{};
+  PartitionId partition{};
+  git::ObjectFormat format = git::ObjectFormat::kSha1;
+  std::string default_branch{};
+  cluster::RepositoryIdentity identity{};
+  std::optional<ArchivedPosition> position{};  // The archive must have at least this.
+  std::vector<git::ObjectId> purged{};         // Also later than the moment.
+};
+
+struct Contents {
+  ServerState server;
+  std::vector<ArchivedRepository> repositories;  // In the order of names.
+};
+// With damage below server/, repositories are also found by the names in their segments. kNotFound: there is no archive.
+Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until);
+
+// Nothing: the key is none of a repository that clients can find.
+Result<std::optional<ArchivedRepository>> ParseRepository(const std::string& key,
+                                                          const std::string& value);
+
+// The segments of the timeline that was the repository's history at that time. None if it has none.
+Result<std::vector<SegmentName>> FindTimeline(const ArchiveFiles& files,
+                                              const ArchivedRepository& archived,
+                                              const Until& until);
+
+// kInvalidArgument: `until` is before the first change that the archive has of the repository, or names an entry that is not archived.
+Status CheckUntil(const ArchiveFiles& files, const ArchivedRepository& archived,
+                  const Until& until);
+
+}  // namespace quorate::archive

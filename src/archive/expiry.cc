@@ -1,0 +1,196 @@
+#include "archive/expiry.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "archive/repository_files.h"
+#include "archive/segment_chain.h"
+#include "archive/server_records.h"
+#include "base/time_span.h"
+#include "cluster/meta/catalog.h"
+
+namespace quorate::archive {
+namespace {
+
+class ExpiryPlanner {
+ public:
+  ExpiryPlanner(const ArchiveFiles& files, std::int64_t since) : files_(files), since_(since) {}
+
+  Result<std::vector<ListedFile>> Run() {
+    // A folder that is newer than the server's files would look like that of a deleted repository.
+    const std::vector<PartitionId> partitions = QUORATE_TRY(ListPartitions(files_));
+    QUORATE_TRY(PlanServer());
+    for (const PartitionId partition : partitions) {
+      QUORATE_TRY(PlanPartition(partition));
+    }
+    std::erase_if(plan_, [this](const ListedFile& file) { return needed_.contains(file.name); });
+    // Packs go last, because the segment of a fork names those of another folder.
+    std::stable_partition(plan_.begin(), plan_.end(),
+                          [](const ListedFile& file) { return !file.name.ends_with(".pack"); });
+    return std::move(plan_);
+  }
+
+ private:
+  // The state at `since_` and all later files stay. They name the repositories that some moment has.
+  Status PlanServer() {
+    const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files_));
+    const ServerState state = QUORATE_TRY(LoadServerState(files_, names, since_ * 1'000'000));
+    if (names.back().digest.empty()) {
+      return Error(Code::kInvalidArgument,
+                   "the archive has no manifest yet; it gets one with cluster version 3");
+    }
+    if (!state.damage.empty()) {
+      return state.damage.front();
+    }
+    for (const auto& [key, value] : state.records) {
+      QUORATE_TRY(NoteRecord(key, value));
+    }
+    std::map<std::string, std::uint64_t> sizes;
+    for (const ListedFile& file : QUORATE_TRY(files_.List("server", Storage::Sizes::kWanted))) {
+      sizes[file.name] = file.bytes;
+    }
+    bool stays = false;
+    for (const ServerFileName& name : names) {
+      stays = stays || name.path() == state.first.path();
+      if (!stays) {
+        plan_.push_back({.name = name.path(), .bytes = sizes[name.ToString()]});
+        continue;
+      }
+      for (const auto& [key, value] : QUORATE_TRY(ReadServerFile(files_, name)).changes) {
+        QUORATE_TRY(value && name.unix_micros > state.last.unix_micros ? NoteRecord(key, *value)
+                                                                       : Ok());
+      }
+    }
+    return Ok();
+  }
+
+  Status NoteRecord(const std::string& key, const std::string& value) {
+    if (key.starts_with(kRepositoryKeys)) {
+      wanted_.insert(QUORATE_TRY(cluster::CatalogRecord::Decode(value)).partition);
+    }
+    return Ok();
+  }
+
+  Status PlanPartition(PartitionId partition) {
+    std::map<std::uint32_t, std::vector<SegmentName>> timelines;  // With their packs.
+    bool is_recent = false;
+    for (const ListedFile& file :
+         QUORATE_TRY(files_.List(FolderOf(partition), Storage::Sizes::kWanted))) {
+      if (std::optional<SegmentName> name = SegmentName::Parse(file.name)) {
+        name->bytes = file.bytes;
+        is_recent = is_recent || name->written > since_;
+        timelines[name->timeline].push_back(*std::move(name));
+      }
+    }
+    // A timeline has ended once a later one has a beginning, and the repository once no moment has it.
+    bool has_ended = !wanted_.contains(partition) && !is_recent;
+    for (auto timeline = timelines.rbegin(); timeline != timelines.rend(); ++timeline) {
+      std::vector<SegmentName>& names = timeline->second;
+      // Older ones go first.
+      std::ranges::sort(names, {}, [](const SegmentName& name) {
+        return std::pair(name.range.last, name.written);
+      });
+      QUORATE_TRY(PlanTimeline(partition, names, has_ended));
+      has_ended = has_ended || std::ranges::any_of(names, [this](const SegmentName& name) {
+                    return name.kind != SegmentName::Kind::kPack && name.is_start() &&
+                           name.written <= since_;
+                  });
+    }
+    return Ok();
+  }
+
+  Status PlanTimeline(PartitionId partition, const std::vector<SegmentName>& names,
+                      bool has_ended) {
+    const std::optional<SegmentName> base =
+        has_ended ? std::nullopt : QUORATE_TRY(FindBase(partition, names));
+    for (const SegmentName& name : names) {
+      const bool is_covered =
+          base && name.range.last <= base->range.last && name.ToString() != base->ToString() &&
+          !(name.is_start() && name.range.last == base->range.last && name.written > since_);
+      if (has_ended || is_covered) {
+        plan_.push_back({.name = FolderOf(partition) + name.ToString(), .bytes = name.bytes});
+      } else if (name.kind != SegmentName::Kind::kPack && name.is_start()) {
+        QUORATE_TRY(NoteNeeds(partition, name));
+      }
+    }
+    return Ok();
+  }
+
+  // The newest base before `since_` from which all later segments can be reached, and whose pack is there.
+  Result<std::optional<SegmentName>> FindBase(PartitionId partition,
+                                              const std::vector<SegmentName>& names) const {
+    std::vector<SegmentName> segments = names;
+    std::erase_if(segments,
+                  [](const SegmentName& name) { return name.kind == SegmentName::Kind::kPack; });
+    const Routes routes(segments);
+    for (auto base = segments.rbegin(); base != segments.rend(); ++base) {
+      if (!base->is_base() || base->written > since_ ||
+          routes.Reach(base->range.last) != routes.last()) {
+        continue;
+      }
+      const Result<StoredSegment> read = ReadSegment(files_, partition, *base);
+      if (!read && read.error().code() != Code::kCorruption) {
+        return read.error();
+      }
+      if (read &&
+          (read->segment.pack_file.empty() ||
+           std::ranges::count(names, read->segment.pack_file, &SegmentName::ToString) > 0)) {
+        return std::optional(*base);
+      }
+    }
+    return std::optional<SegmentName>();
+  }
+
+  // Its own pack, and those of its origin. A segment that cannot be read needs nothing, because nothing can be restored from it.
+  Status NoteNeeds(PartitionId partition, const SegmentName& name) {
+    const Result<StoredSegment> read = ReadSegment(files_, partition, name);
+    if (!read) {
+      return read.error().code() == Code::kCorruption ? Ok() : Status(read.error());
+    }
+    needed_.insert(FolderOf(partition) + read->segment.pack_file);
+    for (const SharedPack& pack : read->segment.needs) {
+      needed_.insert(pack.path);
+    }
+    return Ok();
+  }
+
+  const ArchiveFiles& files_;
+  const std::int64_t since_;
+  std::set<PartitionId> wanted_;
+  std::set<std::string> needed_;
+  std::vector<ListedFile> plan_;
+};
+
+}  // namespace
+
+Result<std::chrono::seconds> ParseKeep(std::string_view text) {
+  if (text.empty()) {
+    return std::chrono::seconds(0);
+  }
+  const auto seconds = text.ends_with('s')
+                           ? ParseNumber<std::uint32_t>(text.substr(0, text.size() - 1))
+                           : std::nullopt;
+  const std::chrono::seconds keep =
+      seconds ? std::chrono::seconds(*seconds) : QUORATE_TRY(ParseTimeSpan(text));
+  if (keep.count() == 0) {
+    return Error(Code::kInvalidArgument,
+                 "a retention time is longer than 0; leave it out to keep everything");
+  }
+  return keep;
+}
+
+std::chrono::seconds SweepInterval(std::chrono::seconds keep) {
+  constexpr std::chrono::seconds kDay = std::chrono::days(1);
+  return keep.count() == 0 ? kDay : std::clamp(keep / 4, std::chrono::seconds(1), kDay);
+}
+
+Result<std::vector<ListedFile>> PlanExpiry(const ArchiveFiles& files,
+                                           std::int64_t since_unix_seconds) {
+  return ExpiryPlanner(files, since_unix_seconds).Run();
+}
+
+}  // namespace quorate::archive

@@ -1,0 +1,124 @@
+#include "archive/expiry.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "archive/inventory.h"
+#include "archive/testing/archive_fixture.h"
+
+namespace quorate::archive {
+namespace {
+
+using std::chrono::days;
+
+class ExpiryTest : public ArchiveFixture {
+ protected:
+  static constexpr days kKeep{30};
+
+  // Runs the archiver on a day until it has written so many bases in all.
+  void ArchiveOn(int day, int bases) {
+    world_.clock.ahead = days(day);
+    Start(kKeep);
+    EXPECT_TRUE(Eventually([&] { return world_.logger.Count("base written") >= bases; }));
+    Finish();
+    EXPECT_EQ(world_.logger.Count("base written"), bases);
+  }
+  // After each file the rest must be whole. Returns how many it has deleted.
+  std::size_t Expire() {
+    const std::vector<ListedFile> plan =
+        PlanExpiry(files_, (world_.clock.WallUnix() - kKeep) / std::chrono::seconds(1)).value();
+    for (const ListedFile& file : plan) {
+      EXPECT_TRUE(files_.Remove(file.name));
+      EXPECT_THAT(FindDamage(), ::testing::IsEmpty()) << "without " << file.name;
+    }
+    return plan.size();
+  }
+};
+
+TEST_F(ExpiryTest, EveryMomentOfTheRetentionTimeStays) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId forced_away = Push(*repository, "day 0");
+  const std::int64_t day_0 = Now();
+  ArchiveOn(0, 0);
+  const git::ObjectId based = Push(*repository, "day 0, later");
+  ArchiveOn(0, 0);
+  ArchiveOn(29, 0);
+  ArchiveOn(31, 1);
+  Expire();
+  EXPECT_EQ(FilesOf(repository->partition(), ".changes").size(), 2U) << "day 1 needs them";
+
+  world_.clock.ahead = days(40);
+  const std::int64_t day_40 = Now();
+  const git::ObjectId last = Push(*repository, "day 40", {based});
+  ArchiveOn(40, 1);
+  ArchiveOn(62, 1);
+  EXPECT_GT(Expire(), 0U);
+  EXPECT_EQ(FilesOf(repository->partition(), "").size(), 4U)
+      << "the base and one segment, with their packs";
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), last);
+  EXPECT_FALSE(RestoredHas("a", forced_away));
+  EXPECT_TRUE(Restore({.unix_micros = day_40})["a"].end);
+  EXPECT_EQ(RestoredMain("a"), based);
+  EXPECT_EQ(Restore({.unix_micros = day_0})["a"].end.error().code(), Code::kNotFound);
+}
+
+TEST_F(ExpiryTest, APurgeIsFollowedByABaseAndItsCopyExpires) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId secret = Push(*repository, "password");
+  const git::ObjectId clean = Push(*repository, "clean");
+  Fork("a", "fork", clean);
+  ArchiveOn(0, 0);
+  const std::string pack = FilesOf(repository->partition(), ".pack").front();
+  ASSERT_TRUE(RecordPurge(world_.node->meta(), repository->partition(), {secret},
+                          world_.clock.WallUnix(), {}));
+  ArchiveOn(1, 2);
+  ArchiveOn(32, 2);
+  Expire();
+
+  EXPECT_FALSE(files_.Read(pack)) << "the fork no longer needs it";
+  EXPECT_TRUE(Restore()["fork"].end);
+  EXPECT_EQ(RestoredMain("fork"), clean);
+}
+
+TEST_F(ExpiryTest, ADeletedRepositoryExpiresExceptForWhatItsForkNeeds) {
+  Handle origin = world_.Create("a").value();
+  const PartitionId partition = origin->partition();
+  const git::ObjectId main = Push(*origin, "shared");
+  origin.reset();
+  Fork("a", "fork", main);
+  ArchiveOn(0, 0);
+  ASSERT_TRUE(world_.Delete("a"));
+  ArchiveOn(10, 0);
+  EXPECT_TRUE(TakeInventory(files_, 100)->repositories.front().to);
+
+  world_.clock.ahead = days(39);
+  Expire();
+  EXPECT_EQ(FilesOf(partition, "").size(), 2U);
+  world_.clock.ahead = days(41);
+  Expire();
+  EXPECT_THAT(FilesOf(partition, ""), ::testing::ElementsAre(::testing::EndsWith(".pack")));
+  EXPECT_TRUE(Restore()["fork"].end);
+  EXPECT_EQ(RestoredMain("fork"), main);
+}
+
+TEST_F(ExpiryTest, NothingExpiresWhileTheManifestIsDamaged) {
+  Push(*world_.Create("a").value(), "first");
+  ArchiveOn(0, 0);
+  ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + ListServerFiles(files_)->back().path(), "x"));
+
+  EXPECT_EQ(PlanExpiry(files_, Now() / 1'000'000 + 10).error().code(), Code::kCorruption);
+}
+
+TEST(KeepTest, IsATimeSpanOrEmpty) {
+  EXPECT_EQ(ParseKeep("").value().count(), 0);
+  EXPECT_EQ(ParseKeep("30d").value(), days(30));
+  EXPECT_EQ(ParseKeep("90s").value().count(), 90);
+  for (const char* const text : {"30", "0d", "0s", "-1d", "1m"}) {
+    EXPECT_FALSE(ParseKeep(text)) << text;
+  }
+}
+
+}  // namespace
+}  // namespace quorate::archive

@@ -1,0 +1,40 @@
+#include "archive/renew.h"
+
+#include "archive/repository_writer.h"
+#include "archive/standing.h"
+#include "txn/blocking.h"
+
+namespace quorate::archive {
+
+Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository& repository,
+                  std::chrono::microseconds now, const std::stop_token& cancelled) {
+  Standing standing = QUORATE_TRY(Standing::Look(files, repository.partition()));
+  QUORATE_TRY(txn::AwaitSnapshot(repository.transactions(), cancelled));
+  const cluster::StoredRepository stored = QUORATE_TRY(node.ReadStored(repository.name()));
+  if (stored.partition != repository.partition()) {
+    return Error(Code::kNotFound, "the repository was deleted");
+  }
+  if (!QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, Lsn{}))) {
+    return Lsn{};
+  }
+  if (!QUORATE_TRY(standing.Fits(repository.name(), stored))) {
+    standing.BeginTimeline();
+  }
+  const RepositoryWriter writer({.files = files,
+                                 .node = node,
+                                 .repository = repository,
+                                 .stored = stored,
+                                 .now_unix_micros = now.count(),
+                                 .cancelled = cancelled,
+                                 .shares = false});
+  // A base lies where a segment ends.
+  while (QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, standing.archived()))) {
+    QUORATE_TRY(writer.Append(standing));
+  }
+  if (const std::optional<Tip>& tip = standing.tip()) {
+    QUORATE_TRY(writer.WriteBase(*tip));
+  }
+  return standing.archived();
+}
+
+}  // namespace quorate::archive

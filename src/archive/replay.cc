@@ -1,0 +1,220 @@
+#include "archive/replay.h"
+
+#include <fmt/format.h>
+
+#include <future>
+#include <limits>
+#include <sstream>
+
+#include "txn/blocking.h"
+#include "txn/consumer.h"
+
+namespace quorate::archive {
+namespace {
+
+constexpr const char* kProgressKey = "restore/progress";  // In the new repository's partition.
+constexpr const char* kHead = "HEAD";
+// Well within what may be in flight, and what the conflict window holds.
+constexpr std::size_t kBatchMax = 2000;
+constexpr std::size_t kBatchMovesMax = 50'000;
+
+}  // namespace
+
+Status Replay::Load() {
+  const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository_.transactions()));
+  const RepositoryId id = repository_.id();
+  stored_ = QUORATE_TRY(snapshot.FindKey(kProgressKey));
+  std::istringstream(stored_.value_or("")) >> added_.changes >> added_.last.value >>
+      added_.unix_micros >> added_.timeline;
+  committed_ = added_;
+  if (const std::optional<txn::RepositoryInfo> info = QUORATE_TRY(snapshot.FindRepository(id))) {
+    refs_[kHead] = info->head;
+  }
+  QUORATE_TRY(snapshot.ForEachRef(id, "", [this](const txn::Ref& ref) {
+    refs_[ref.name] = ref.value;
+    return true;
+  }));
+  for (const txn::Consumer& consumer : QUORATE_TRY(txn::ListConsumers(snapshot, id))) {
+    options_.consumers.erase(consumer.name);
+  }
+  return snapshot.ForEachConfig(id, "", [this](const git::ConfigEntry& entry) {
+    config_[entry.name] = entry.values;
+    return true;
+  });
+}
+
+// The old values are those of the new repository. The archived ones differ where a value was left out.
+txn::CommittedChange Replay::ChangeToApply(const Segment& segment, bool is_base,
+                                           const txn::CommittedChange& change) {
+  std::map<std::string, std::optional<txn::RefValue>> gone_refs;
+  std::map<std::string, std::vector<std::string>> gone_config;
+  if (is_base) {
+    gone_refs = {refs_.begin(), refs_.end()};
+    gone_config = config_;
+    lacking_.clear();
+  }
+  txn::CommittedChange applied = change;
+  applied.moves.clear();
+  for (const txn::CommittedChange::Move& move : change.moves) {
+    gone_refs.erase(move.name);
+    const auto found = refs_.find(move.name);
+    const std::optional<txn::RefValue> before =
+        found == refs_.end() ? std::nullopt : std::optional(found->second);
+    if (!segment.Has(move.after)) {
+      lacking_.insert(move.name);
+      continue;
+    }
+    lacking_.erase(move.name);
+    if (before != move.after) {
+      applied.moves.push_back({.name = move.name, .before = before, .after = move.after});
+    }
+  }
+  gone_refs.erase(kHead);
+  for (const auto& [name, before] : gone_refs) {
+    applied.moves.push_back({.name = name, .before = before, .after = std::nullopt});
+  }
+  for (txn::CommittedChange::ConfigMove& move : applied.configs) {
+    gone_config.erase(move.name);
+    move.before = config_[move.name];
+  }
+  for (const auto& [name, before] : gone_config) {
+    applied.configs.push_back({.name = name, .before = before, .after = {}});
+  }
+  return applied;
+}
+
+Status Replay::Add(const Segment& segment, const SegmentName& name,
+                   const txn::CommittedChange& change,
+                   std::unique_ptr<git::QuarantinedPack>& pack) {
+  QUORATE_TRY(AddConsumersBefore(change.lsn));
+  const txn::CommittedChange applied = ChangeToApply(segment, name.is_base(), change);
+  const auto found = segment.push_options.find(change.lsn);
+  const std::vector<std::string> options =
+      found == segment.push_options.end() ? std::vector<std::string>() : found->second;
+  txn::Transaction transaction = QUORATE_TRY(Stage(applied, options));
+  // Its snapshot has references below a new name, which the batch deletes.
+  if (transaction.has_counted_names() && !batch_.empty()) {
+    QUORATE_TRY(Flush());
+    transaction = QUORATE_TRY(Stage(applied, options));
+  }
+  if (pack != nullptr && pack->record().objects > 0) {
+    QUORATE_TRY(transaction.StagePack(repository_.id(), std::move(pack)));
+  }
+  for (const txn::CommittedChange::Move& move : applied.moves) {
+    if (move.after) {
+      refs_[move.name] = *move.after;
+    } else {
+      refs_.erase(move.name);
+    }
+  }
+  for (const txn::CommittedChange::ConfigMove& move : applied.configs) {
+    config_[move.name] = move.after;
+  }
+  batch_moves_ += applied.moves.size() + applied.configs.size();
+  return Queue(std::move(transaction), {.changes = added_.changes + 1,
+                                        .last = change.lsn,
+                                        .unix_micros = change.time_unix_micros,
+                                        .timeline = name.timeline});
+}
+
+// Each value is expected explicitly, because the snapshot is older than the changes before it in the batch.
+Result<txn::Transaction> Replay::Stage(const txn::CommittedChange& change,
+                                       std::vector<std::string> push_options) {
+  txn::TransactionOptions options;
+  options.actor = change.actor;
+  options.id = change.transaction_id;
+  options.push_options = std::move(push_options);
+  options.time_unix_micros = options_.keeps_times ? change.time_unix_micros : 0;
+  txn::Transaction transaction = QUORATE_TRY(repository_.transactions().Begin(std::move(options)));
+  const RepositoryId id = repository_.id();
+  for (const txn::CommittedChange::Move& move : change.moves) {
+    if (move.name == kHead) {
+      QUORATE_TRY(transaction.StageHead(id, move.after.value_or(txn::RefValue()), move.before));
+    } else {
+      QUORATE_TRY(
+          transaction.StageRef({.repository = id,
+                                .name = move.name,
+                                .expected = txn::RefUpdate::Expectation{.value = move.before},
+                                .value = move.after}));
+    }
+  }
+  for (const txn::CommittedChange::ConfigMove& move : change.configs) {
+    QUORATE_TRY(transaction.StageConfig(id, move.name, move.before, move.after));
+  }
+  return transaction;
+}
+
+Result<txn::Transaction> Replay::BeginOwn() {
+  txn::TransactionOptions options;
+  options.actor = "quorate";
+  return repository_.transactions().Begin(std::move(options));
+}
+
+Status Replay::AddPack(std::unique_ptr<git::QuarantinedPack> pack) {
+  if (pack->record().objects == 0) {
+    return Ok();
+  }
+  txn::Transaction transaction = QUORATE_TRY(BeginOwn());
+  QUORATE_TRY(transaction.StagePack(repository_.id(), std::move(pack)));
+  return Queue(std::move(transaction), added_);
+}
+
+// A new consumer reads what is committed after it.
+Status Replay::AddConsumersBefore(Lsn lsn) {
+  for (auto consumer = options_.consumers.begin(); consumer != options_.consumers.end();) {
+    if (consumer->second >= lsn) {
+      ++consumer;
+      continue;
+    }
+    txn::Transaction transaction = QUORATE_TRY(BeginOwn());
+    QUORATE_TRY(transaction.StageConsumerCreate(repository_.id(), consumer->first));
+    QUORATE_TRY(Queue(std::move(transaction), added_));
+    consumer = options_.consumers.erase(consumer);
+  }
+  return Ok();
+}
+
+Status Replay::AddLastConsumers() {
+  return AddConsumersBefore(Lsn{std::numeric_limits<std::uint64_t>::max()});
+}
+
+Status Replay::Queue(txn::Transaction transaction, const Progress& progress) {
+  const std::string value = fmt::format("{} {} {} {}", progress.changes, progress.last.value,
+                                        progress.unix_micros, progress.timeline);
+  QUORATE_TRY(transaction.StageKey(
+      kProgressKey, std::optional<std::optional<std::string>>(std::in_place, stored_), value));
+  stored_ = value;
+  added_ = progress;
+  batch_.push_back({.transaction = std::move(transaction), .progress = progress});
+  // Commits that go to another node may overtake each other.
+  const bool is_full = batch_.size() >= kBatchMax || batch_moves_ >= kBatchMovesMax ||
+                       !repository_.transactions().status().leading;
+  return is_full ? Flush() : Ok();
+}
+
+Status Replay::Flush() {
+  std::vector<Staged> batch = std::exchange(batch_, {});
+  batch_moves_ = 0;
+  std::vector<std::future<Status>> answers;
+  for (Staged& staged : batch) {
+    std::promise<Status> promise;
+    answers.push_back(promise.get_future());
+    repository_.transactions().Commit(
+        std::move(staged.transaction),
+        [promise = std::move(promise)](const Result<txn::CommitOutcome>& outcome) mutable {
+          promise.set_value(outcome ? Ok() : Status(outcome.error()));
+        });
+  }
+  Status first_failure;
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    const Status answer = answers[i].get();
+    first_failure = first_failure ? answer : first_failure;
+    committed_ = first_failure ? batch[i].progress : committed_;
+  }
+  QUORATE_TRY(first_failure);
+  QUORATE_TRY(
+      txn::AwaitSnapshot(repository_.transactions()));  // The next pack may build on these objects.
+  return Ok();
+}
+
+}  // namespace quorate::archive

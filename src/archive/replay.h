@@ -1,0 +1,89 @@
+// Replay commits archived changes to a repository, each as a transaction with its id, its actor and its time.
+//
+// Changes are committed in batches, so that one sync serves many. Each also writes the key restore/progress, and expects the
+// value that the one before wrote. So no change overtakes another, and a later attempt goes on after the last one.
+// One thread at a time; calls block.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "archive/segment.h"
+#include "base/result.h"
+#include "cluster/common/repository.h"
+#include "txn/changes.h"
+
+namespace quorate::archive {
+
+struct Progress {
+  std::size_t changes = 0;
+  Lsn last{};  // In the repository that was archived.
+  std::int64_t unix_micros = 0;
+  std::uint32_t timeline = 0;
+};
+
+class Replay {
+ public:
+  struct Options {
+    bool keeps_times = true;
+    std::map<std::string, Lsn> consumers{};  // Each is created where it stood.
+  };
+  // `repository` outlives it.
+  Replay(cluster::Repository& repository, Options options)
+      : repository_(repository), options_(std::move(options)) {}
+
+  // First. Reads what an earlier attempt has left.
+  Status Load();
+
+  // `change` is of `segment`, and its values have what annotated tags name. A base replaces the whole state. Takes `pack`, if any.
+  Status Add(const Segment& segment, const SegmentName& name, const txn::CommittedChange& change,
+             std::unique_ptr<git::QuarantinedPack>& pack);
+  // Objects without a change.
+  Status AddPack(std::unique_ptr<git::QuarantinedPack> pack);
+  // Creates the consumers that have read all.
+  Status AddLastConsumers();
+  // Commits what was added, and returns once it is applied.
+  Status Flush();
+
+  // Of what is committed.
+  const Progress& progress() const { return committed_; }
+  // References that have an earlier value, because the archive lacks the objects of their last one.
+  const std::set<std::string>& lacking() const { return lacking_; }
+
+ private:
+  struct Staged {
+    txn::Transaction transaction;
+    Progress progress;
+  };
+
+  txn::CommittedChange ChangeToApply(const Segment& segment, bool is_base,
+                                     const txn::CommittedChange& change);
+  Result<txn::Transaction> Stage(const txn::CommittedChange& change,
+                                 std::vector<std::string> push_options);
+  Result<txn::Transaction> BeginOwn();
+  Status AddConsumersBefore(Lsn lsn);
+  Status Queue(txn::Transaction transaction, const Progress& progress);
+
+  cluster::Repository& repository_;
+  Options options_;
+
+  // As they are after all that was added.
+  std::map<std::string, txn::RefValue> refs_;  // With HEAD.
+  std::map<std::string, std::vector<std::string>> config_;
+  std::set<std::string> lacking_;
+  Progress added_;
+  std::optional<std::string> stored_;  // The value of the key.
+
+  std::vector<Staged> batch_;
+  std::size_t batch_moves_ = 0;
+  Progress committed_;
+};
+
+}  // namespace quorate::archive

@@ -1,0 +1,260 @@
+#include "archive/restore.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+
+#include "access/records.h"
+#include "archive/renew.h"
+#include "archive/testing/archive_fixture.h"
+#include "env/testing/file_system_wrapper.h"
+#include "txn/consumer.h"
+
+namespace quorate::archive {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+// Cannot be reached after some reads.
+class FadingFiles final : public env::FileSystemWrapper {
+ public:
+  FadingFiles(env::FileSystem& below, int reads) : FileSystemWrapper(below), left_(reads) {}
+
+  Result<std::string> ReadRange(const std::string& path, std::uint64_t offset,
+                                std::size_t size_max) override {
+    return left_-- > 0 ? below().ReadRange(path, offset, size_max)
+                       : Error(Code::kUnavailable, "away");
+  }
+
+ private:
+  std::atomic<int> left_;
+};
+
+class RestoreTest : public ArchiveFixture {
+ protected:
+  void SetUp() override {
+    ArchiveFixture::SetUp();
+    repository_ = world_.Create("a").value();
+  }
+  void TearDown() override {
+    repository_.reset();
+    ArchiveFixture::TearDown();
+  }
+
+  // Each in a segment of its own.
+  Ids PushAndArchive(int count) {
+    Ids commits;
+    for (int i = 0; i < count; ++i) {
+      commits.push_back(
+          Push(*repository_, std::to_string(i), commits.empty() ? Ids() : Ids{commits.back()}));
+      ArchiveAll();
+    }
+    return commits;
+  }
+  static std::vector<txn::CommittedChange> ChangesOf(cluster::Repository& repository,
+                                                     Lsn after = {}) {
+    const txn::Snapshot snapshot = txn::AwaitSnapshot(repository.transactions()).value();
+    std::vector<txn::CommittedChange> changes =
+        txn::ReadChanges(snapshot,
+                         {.repository = repository.id(), .name = "", .acknowledged = after}, 10'000)
+            .value();
+    for (txn::CommittedChange& change : changes) {
+      change.lsn = {};
+    }
+    return changes;
+  }
+
+  Handle repository_;
+};
+
+TEST_F(RestoreTest, ChangesKeepTheirTimesAndConsumersTheirPlaces) {
+  const git::ObjectId first = Push(*repository_, "first");
+  Commit(*repository_, [&](txn::Transaction& transaction) {
+    return transaction.StageConsumerCreate(repository_->id(), "mirror");
+  });
+  Push(*repository_, "second", {first});
+  ArchiveAll();
+
+  EXPECT_TRUE(Restore()["a"].end);
+  const Handle restored = Restoration().Find("a").value();
+  EXPECT_EQ(ChangesOf(*restored), ChangesOf(*repository_));
+  const txn::Consumer mirror =
+      txn::FindConsumer(restored->transactions().LocalSnapshot().value(), restored->id(), "mirror")
+          .value();
+  EXPECT_THAT(ChangesOf(*restored, mirror.acknowledged),
+              ElementsAre(ChangesOf(*repository_).back()));
+}
+
+// All are staged against one snapshot, which has none of the others.
+TEST_F(RestoreTest, ABatchMayReplaceAFolderOfReferencesByOne) {
+  const git::ObjectId commit = Push(*repository_, "first");
+  for (const bool creates : {true, false}) {
+    Commit(*repository_, [&](txn::Transaction& transaction) -> Status {
+      for (int i = 0; i < 100; ++i) {
+        txn::RefUpdate update = Move(*repository_, "refs/heads/x/" + std::to_string(i), commit);
+        update.value = creates ? update.value : std::nullopt;
+        QUORATE_TRY(transaction.StageRef(update));
+      }
+      return Ok();
+    });
+    if (creates) {
+      ArchiveAll();
+    }
+  }
+  Push(*repository_, "in its place", {commit}, "refs/heads/x");
+  ArchiveAll();
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(ChangesOf(*Restoration().Find("a").value()), ChangesOf(*repository_));
+}
+
+TEST_F(RestoreTest, ItGoesOnWhereverItWasInterrupted) {
+  PushAndArchive(3);
+  Restore({.lsn = Lsn{1}});
+  int reads = 0;
+  for (;; ++reads) {
+    FadingFiles fading(world_.files, reads);
+    const auto results = RestoreAgain(ArchiveFiles(std::make_unique<Folder>(target_, fading)));
+    if (results) {
+      break;
+    }
+    ASSERT_EQ(results.error().code(), Code::kUnavailable) << "it is no damage";
+  }
+  EXPECT_GT(reads, 3);
+  EXPECT_EQ(ChangesOf(*Restoration().Find("a").value()), ChangesOf(*repository_));
+}
+
+TEST_F(RestoreTest, EachFileThatIsMissingOrChangedIsNamed) {
+  PushAndArchive(2);
+  for (const std::string& file : FilesOf(repository_->partition(), "")) {
+    const std::string path = target_ + "/" + file;
+    const std::string bytes = world_.files.ReadFile(path).value();
+    for (const bool is_missing : {true, false}) {
+      ASSERT_TRUE(is_missing ? world_.files.RemoveAll(path)
+                             : world_.files.WriteFile(path, bytes + "x"));
+      const Status end = Restore()["a"].end;
+      ASSERT_FALSE(end) << file;
+      std::vector<std::string> said = FindDamage();
+      said.push_back(end.error().message());
+      EXPECT_THAT(said, ::testing::Contains(HasSubstr(file)));
+    }
+    ASSERT_TRUE(world_.files.WriteFile(path, bytes));
+  }
+}
+
+TEST_F(RestoreTest, ANewBaseMakesUpForDamageBeforeIt) {
+  const Ids commits = PushAndArchive(3);
+  const std::string pack = FilesOf(repository_->partition(), ".pack")[1];
+  ASSERT_TRUE(files_.Remove(pack));
+  EXPECT_THAT(FindDamage(), ElementsAre("needed: " + pack + ": it is missing"));
+  ASSERT_TRUE(Renew(files_, *world_.node, *repository_, world_.clock.WallUnix(), {}));
+
+  const Restored restored = Restore()["a"];
+  EXPECT_TRUE(restored.end);
+  EXPECT_THAT(restored.warnings, ElementsAre(HasSubstr(pack)));
+  EXPECT_EQ(RestoredMain("a"), commits.back());
+  EXPECT_THAT(FindDamage(), ElementsAre("spare: " + pack + ": it is missing"));
+}
+
+TEST_F(RestoreTest, AMomentWhoseObjectsWereRemovedGetsAWarning) {
+  const git::ObjectId first = Push(*repository_, "first");
+  Push(*repository_, "forced away", {first});
+  const Lsn entry = repository_->transactions().status().applied;
+  Push(*repository_, "last", {first});
+  ASSERT_GT(world_.node->Prune(*repository_, {})->objects, 0U);
+  ArchiveAll();
+
+  EXPECT_THAT(Restore({.lsn = entry})["a"].warnings,
+              ElementsAre(HasSubstr("refs/heads/main has an earlier value")));
+  EXPECT_EQ(RestoredMain("a"), first);
+  EXPECT_THAT(Restore()["a"].warnings, ::testing::IsEmpty());
+}
+
+TEST_F(RestoreTest, APurgeIsRepeatedAlsoForAnEarlierMoment) {
+  const git::ObjectId secret = Push(*repository_, "password");
+  const std::int64_t while_needed = Now();
+  Push(*repository_, "clean");
+  ArchiveAll();
+  const std::int64_t before_purge = Now();
+  ASSERT_TRUE(RecordPurge(world_.node->meta(), repository_->partition(), {secret},
+                          world_.clock.WallUnix(), {}));
+  ArchiveAll();
+
+  for (const std::int64_t moment : {kLatest, before_purge}) {
+    EXPECT_TRUE(Restore({.unix_micros = moment})["a"].end);
+    EXPECT_FALSE(RestoredHas("a", secret));
+  }
+  EXPECT_THAT(Restore({.unix_micros = while_needed})["a"].warnings,
+              ElementsAre(HasSubstr("was purged")));
+}
+
+TEST_F(RestoreTest, AForkSharesPacksAndGetsNoOtherObjectsOfItsOrigin) {
+  const git::ObjectId main = Push(*repository_, "public");
+  const git::ObjectId hidden = Push(*repository_, "private", {main}, "refs/hidden/x");
+  const PartitionId fork = Fork("a", "fork", main)->partition();
+  ArchiveAll();
+  EXPECT_THAT(FilesOf(fork, ".pack"), ::testing::IsEmpty());
+
+  for (const bool has_origin : {true, false}) {
+    EXPECT_TRUE(Restore()["fork"].end);
+    EXPECT_EQ(RestoredMain("fork"), main);
+    EXPECT_FALSE(RestoredHas("fork", hidden));
+    EXPECT_EQ(Restoration().node->FindOrigin("fork").has_value(), has_origin);
+    static_cast<void>(world_.Delete("a"));
+    ArchiveAll();
+  }
+}
+
+// Releases without manifests: a leader that came back wrote entries 9 to 11 again, without the purged value of entry 9.
+TEST_F(RestoreTest, SegmentsOfAnEarlierReleaseThatDisagreeAreRestored) {
+  const git::ObjectId first = Push(*repository_, "first");
+  ArchiveAll();
+  Push(*repository_, "password", {first}, "refs/heads/side");
+  ArchiveAll();
+  const PartitionId partition = repository_->partition();
+  const std::vector<SegmentName> names = ListTimelines(files_, partition)->at(1);
+  Segment again = ReadSegment(files_, partition, names[1])->segment;
+  again.timeline = 0;
+  again.pack_file.clear();
+  again.refs_digest = ReadSegment(files_, partition, names[0])->segment.refs_digest;
+  again.changes[0].moves.clear();
+  again.changes.push_back({.lsn = again.range.last.Next(),
+                           .transaction_id = std::string(16, 'd'),
+                           .actor = "",
+                           .moves = {},
+                           .configs = {}});
+  again.range.last = again.changes.back().lsn;
+  ASSERT_TRUE(files_.Write(FolderOf(partition) + SegmentName{.range = again.range}.ToString(),
+                           again.Encode()));
+
+  const Restored restored = Restore()["a"];
+  EXPECT_TRUE(restored.end);
+  EXPECT_EQ(restored.last, again.range.last);
+}
+
+TEST_F(RestoreTest, DamageBelowServerGivesNoRights) {
+  using access::Key;
+  const std::string ann = Key{.kind = Key::Kind::kUser, .first = "ann"}.Encode();
+  const std::string token = access::KeyOfToken("stolen").Encode();
+  ServerState server{
+      .records = {{ann, access::Encode(access::User{.administrator = true})},
+                  {token, access::Encode(access::Token{.user = "ann", .name = "stolen"})}},
+      .damage = {Damaged("server/a", "it is missing")}};
+  const auto find = [this](const std::string& key) {
+    return txn::AwaitSnapshot(world_.node->meta())->FindKey(key).value();
+  };
+
+  ASSERT_TRUE(RestoreAccess(server, *world_.node, Now()));
+  EXPECT_FALSE(find(token));
+  EXPECT_FALSE(access::DecodeUser(find(ann).value_or(""))->administrator);
+
+  server.records.clear();
+  ASSERT_TRUE(RestoreAccess(server, *world_.node, Now()));
+  EXPECT_TRUE(find(Key{.kind = Key::Kind::kUser, .first = "restored"}.Encode()))
+      << "without users everybody is admitted";
+}
+
+}  // namespace
+}  // namespace quorate::archive

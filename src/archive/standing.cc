@@ -1,0 +1,129 @@
+#include "archive/standing.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "archive/pack_plan.h"
+#include "archive/segment_chain.h"
+
+namespace quorate::archive {
+namespace {
+
+// Nothing: the segment is damaged.
+Result<std::optional<Tip>> ReadTip(const ArchiveFiles& files, PartitionId partition,
+                                   const SegmentName& name) {
+  Result<StoredSegment> stored = ReadSegment(files, partition, name);
+  if (!stored && stored.error().code() != Code::kCorruption) {
+    return std::move(stored).error();
+  }
+  return stored ? std::optional(Tip::Of(name, *std::move(stored))) : std::nullopt;
+}
+
+template <class Event>
+std::optional<txn::CommittedChange> StampOf(const std::vector<Event>& events) {
+  if (events.empty()) {
+    return std::nullopt;
+  }
+  const Event& event = events.front();
+  return txn::CommittedChange{.lsn = event.lsn,
+                              .transaction_id = event.transaction_id,
+                              .actor = event.actor,
+                              .time_unix_micros = event.time_unix_micros,
+                              .moves = {},
+                              .configs = {}};
+}
+
+}  // namespace
+
+Result<std::optional<txn::CommittedChange>> FindStamp(const cluster::StoredRepository& stored,
+                                                      Lsn lsn) {
+  const auto of_refs = StampOf(QUORATE_TRY(stored.snapshot.EventsFrom(stored.id, lsn, 0, 1)));
+  return of_refs ? of_refs : StampOf(QUORATE_TRY(stored.snapshot.ConfigEventsOf(stored.id, lsn)));
+}
+
+Tip Tip::Of(const SegmentName& name, StoredSegment stored) {
+  Segment& segment = stored.segment;
+  Tip tip{.name = name,
+          .link = std::move(stored.link),
+          .head = {.repository = segment.repository, .since = segment.since, .id = segment.id},
+          .transaction_id = segment.changes.back().transaction_id,
+          .unix_micros = segment.changes.back().time_unix_micros,
+          .is_complete = segment.timeline == 0 || !segment.refs_digest.empty()};
+  if (!tip.is_complete) {
+    tip.values = ValuesOf(segment);
+  }
+  return tip;
+}
+
+Result<Standing> Standing::Look(const ArchiveFiles& files, PartitionId partition) {
+  const Timelines timelines = QUORATE_TRY(ListTimelines(files, partition));
+  Standing standing;
+  if (timelines.empty()) {
+    return standing;
+  }
+  const std::vector<SegmentName>& segments = timelines.rbegin()->second;
+  standing.timeline_ = timelines.rbegin()->first;
+  const SegmentChain chain(segments);
+  const SegmentName newest =
+      std::ranges::max(segments, {}, [](const SegmentName& name) { return name.range.last; });
+  if (chain.size() > 0) {
+    standing.tip_ = QUORATE_TRY(ReadTip(files, partition, chain.segments().back()));
+  }
+  standing.newest_ = chain.end() == newest.range.last
+                         ? standing.tip_
+                         : QUORATE_TRY(ReadTip(files, partition, newest));
+  standing.is_damaged_ = !standing.newest_ || (chain.size() > 0 && !standing.tip_);
+  standing.chain_length_ = chain.size();
+  if (chain.size() > 0) {
+    standing.based_ = chain.segments().front().written;
+    const bool has_base = chain.segments().front().is_base();
+    const Lsn begin = has_base ? chain.segments().front().range.last : Lsn{};
+    for (const SegmentName& segment : segments) {
+      standing.based_ = has_base ? standing.based_ : std::min(standing.based_, segment.written);
+      if (!segment.is_start() && segment.range.last > begin) {
+        standing.changed_ = std::min(standing.changed_.value_or(segment.written), segment.written);
+      }
+    }
+  }
+  return standing;
+}
+
+// The id of a transaction is random, so one that both have at one entry stands for all before it.
+Result<bool> Standing::Fits(const std::string& name,
+                            const cluster::StoredRepository& stored) const {
+  if (!newest_) {
+    return !is_damaged_;
+  }
+  const std::optional<txn::CommittedChange> own = QUORATE_TRY(FindStamp(stored, newest_->lsn()));
+  return !is_damaged_ && newest_->head.IsOf(name, stored.identity.random) && own &&
+         own->transaction_id == newest_->transaction_id;
+}
+
+void Standing::BeginTimeline() {
+  Standing next;
+  next.timeline_ = timeline_ + 1;
+  next.former_unix_micros_ = newest_ ? newest_->unix_micros : 0;
+  *this = std::move(next);
+}
+
+void Standing::Add(Tip tip) {
+  if (!tip_) {
+    based_ = tip.name.written;
+  } else if (!changed_) {
+    changed_ = tip.name.written;
+  }
+  ++chain_length_;
+  newest_ = tip_ = std::move(tip);
+}
+
+bool Standing::IsLong() const {
+  return chain_length_ > SegmentChain::kLengthMax;
+}
+
+bool Standing::NeedsBase(std::chrono::seconds keep, std::int64_t last_purge,
+                         std::int64_t now) const {
+  const bool has_purged = last_purge != 0 && last_purge >= based_;
+  return keep.count() > 0 && tip_ && (has_purged || (changed_ && *changed_ + keep.count() <= now));
+}
+
+}  // namespace quorate::archive

@@ -1,0 +1,72 @@
+// Standing: what an archive has of one partition, as far as a writer must know it. Calls block.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "archive/repository_files.h"
+#include "archive/segment.h"
+#include "base/result.h"
+#include "cluster/common/repository.h"
+
+namespace quorate::archive {
+
+// The change that an entry made, without what it moved. Nothing: it made none.
+Result<std::optional<txn::CommittedChange>> FindStamp(const cluster::StoredRepository& stored,
+                                                      Lsn lsn);
+
+// The end of a segment, on which the next one builds.
+struct Tip {
+  SegmentName name{};
+  Predecessor link{};
+  Segment head{};                // Without its changes.
+  std::string transaction_id{};  // Of its last change, like the next member.
+  std::int64_t unix_micros = 0;
+  // The archive has all that references named at its end. Otherwise only `values` are certain.
+  bool is_complete = true;
+  std::vector<git::ObjectId> values{};
+
+  static Tip Of(const SegmentName& name, StoredSegment stored);
+  Lsn lsn() const { return name.range.last; }
+};
+
+class Standing {
+ public:
+  // Lists the folder, and reads the newest segment.
+  static Result<Standing> Look(const ArchiveFiles& files, PartitionId partition);
+
+  // Whether the newest timeline is the beginning of this history. False also for a replica that is only behind, so the
+  // answer counts if the snapshot has all that was committed when Look() returned.
+  Result<bool> Fits(const std::string& name, const cluster::StoredRepository& stored) const;
+  // The next segment begins a new timeline, with the first change.
+  void BeginTimeline();
+  void Add(Tip tip);
+
+  std::uint32_t timeline() const { return timeline_; }
+  // The last segment that a restore can reach; nothing: there is none.
+  const std::optional<Tip>& tip() const { return tip_; }
+  Lsn archived() const { return tip_ ? tip_->lsn() : Lsn{}; }
+  // The time of the last change of the timeline before this one; 0 if that is not known.
+  std::int64_t former_unix_micros() const { return former_unix_micros_; }
+
+  bool IsLong() const;
+  // A base lets older files expire. It is due when they have changes that are older than `keep`, or a purged object.
+  bool NeedsBase(std::chrono::seconds keep, std::int64_t last_purge, std::int64_t now) const;
+
+ private:
+  std::uint32_t timeline_ = 1;
+  std::optional<Tip> newest_;  // Differs from tip_ if a segment is missing.
+  std::optional<Tip> tip_;
+  bool is_damaged_ = false;
+  std::int64_t former_unix_micros_ = 0;
+  std::size_t chain_length_ = 0;
+  // Seconds since 1970 at which files were written: the newest base or else the oldest file, and the first one after it.
+  std::int64_t based_ = 0;
+  std::optional<std::int64_t> changed_;
+};
+
+}  // namespace quorate::archive

@@ -1,0 +1,179 @@
+// A single node with an archiver, and a second one into which its archive is restored.
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "archive/archiver.h"
+#include "archive/check_files.h"
+#include "archive/folder.h"
+#include "archive/server_restore.h"
+#include "cluster/testing/world.h"
+#include "env/posix/child.h"
+#include "env/testing/temporary_folder.h"
+#include "git/testing/pack_builder.h"
+#include "txn/blocking.h"
+
+namespace quorate::archive {
+
+class ArchiveFixture : public ::testing::Test {
+ protected:
+  using Handle = std::shared_ptr<cluster::Repository>;
+  using Ids = std::vector<git::ObjectId>;
+  static constexpr const char* kMain = "refs/heads/main";
+
+  void SetUp() override {
+    world_.launcher = &launcher_;
+    std::filesystem::create_directory(target_);
+    ASSERT_TRUE(world_.Open());
+  }
+  void TearDown() override {
+    if (archiver_) {
+      archiver_->Stop();
+    }
+    world_.Close();
+  }
+
+  void Start(std::chrono::seconds keep = {}, env::FileSystem* files = nullptr) {
+    archiver_.emplace(
+        ArchiveFiles(std::make_unique<Folder>(target_, files != nullptr ? *files : world_.files)),
+        keep,
+        Archiver::Deps{.node = *world_.node,
+                       .pool = pool_,
+                       .timers = world_.timers,
+                       .clock = world_.clock,
+                       .random = world_.random,
+                       .logger = world_.logger,
+                       .metrics = world_.metrics});
+    archiver_->Start();
+  }
+  // A planned stop of the archiver.
+  void Finish() {
+    EXPECT_TRUE(archiver_->Finish(std::chrono::minutes(2)));
+    archiver_->Stop();
+    world_.node->SetArchive({});
+  }
+  void ArchiveAll(std::chrono::seconds keep = {}) {
+    Start(keep);
+    Finish();
+  }
+
+  static bool Eventually(const std::function<bool()>& condition) {
+    for (int i = 0; i < 6000 && !condition(); ++i) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    }
+    return condition();
+  }
+
+  // Moves a reference to a new commit, and returns that.
+  static git::ObjectId Push(cluster::Repository& repository, const std::string& content,
+                            const Ids& parents = {}, const std::string& ref = kMain) {
+    const git::SmallPush push = git::MakeSmallPush(repository.format(), content, parents);
+    const auto receiver = repository.objects().NewReceiver();
+    EXPECT_TRUE(receiver->Write(push.pack));
+    std::unique_ptr<git::QuarantinedPack> pack = receiver->Finish().value();
+    EXPECT_TRUE(pack->Persist());
+    Commit(repository, [&](txn::Transaction& transaction) -> Status {
+      QUORATE_TRY(transaction.StagePack(repository.id(), std::move(pack)));
+      return transaction.StageRef(Move(repository, ref, push.commit));
+    });
+    return push.commit;
+  }
+  static txn::RefUpdate Move(const cluster::Repository& repository, const std::string& ref,
+                             const git::ObjectId& id) {
+    return {.repository = repository.id(),
+            .name = ref,
+            .expected = std::nullopt,
+            .value = txn::RefValue{.id = id, .peeled = std::nullopt, .symref = {}}};
+  }
+  static void Commit(cluster::Repository& repository,
+                     const std::function<Status(txn::Transaction&)>& stage) {
+    txn::Transaction transaction = repository.transactions().Begin({}).value();
+    EXPECT_TRUE(stage(transaction));
+    EXPECT_TRUE(txn::AwaitCommit(repository.transactions(), std::move(transaction)));
+    EXPECT_TRUE(txn::AwaitSnapshot(repository.transactions()));
+  }
+  Handle Fork(const std::string& from, const std::string& to, const git::ObjectId& main) {
+    const auto stage = [&](const txn::Snapshot&, const Handle& fork,
+                           txn::Transaction& transaction) {
+      return transaction.StageRef(Move(*fork, kMain, main));
+    };
+    EXPECT_TRUE(world_.node->Fork({.from = from, .to = to, .actor = "ann", .stage_refs = stage}));
+    return world_.Find(to).value();
+  }
+
+  // Into a new node, restored_. Returns the result of each repository.
+  std::map<std::string, Restored> Restore(const Until& until = {}) {
+    restored_.reset();
+    restored_.emplace(folder_.path() + "/restored-" + std::to_string(++restores_),
+                      cluster::LogMode::kRaft, 4);
+    restored_->launcher = &launcher_;
+    EXPECT_TRUE(restored_->Open());
+    return RestoreAgain(files_, until).value();
+  }
+  Result<std::map<std::string, Restored>> RestoreAgain(const ArchiveFiles& files,
+                                                       const Until& until = {}) {
+    std::map<std::string, Restored> results;
+    const Contents contents = QUORATE_TRY(ReadContents(files, until));
+    QUORATE_TRY(RestoreRepositories(
+        files, contents, {.until = until, .with_consumers = true}, *Restoration().node,
+        [&results](const ArchivedRepository& archived, const Restored& one) {
+          results[archived.name] = one;
+        }));
+    return results;
+  }
+  cluster::World& Restoration() { return restored_.value(); }
+  std::optional<git::ObjectId> RestoredMain(const std::string& name) {
+    const Handle repository = Restoration().Find(name).value();
+    const auto main =
+        txn::AwaitSnapshot(repository->transactions())->FindRef(repository->id(), kMain).value();
+    return main ? std::optional(main->id) : std::nullopt;
+  }
+  bool RestoredHas(const std::string& name, const git::ObjectId& id) {
+    return Restoration().Find(name).value()->objects().Contains(id).value();
+  }
+
+  // What CheckFiles() finds: "needed: ..." or "spare: ...".
+  std::vector<std::string> FindDamage() const {
+    std::vector<std::string> found;
+    EXPECT_TRUE(CheckFiles(
+        files_, ReadContents(files_, {}).value(), {}, {}, [&found](const FileDamage& damage) {
+          found.push_back((damage.is_needed ? "needed: " : "spare: ") + damage.message);
+        }));
+    return found;
+  }
+  // The paths of a partition's files, in the order of names.
+  std::vector<std::string> FilesOf(PartitionId partition, std::string_view ending) const {
+    std::vector<std::string> paths;
+    const std::vector<ListedFile> listed = files_.List(FolderOf(partition)).value();
+    for (const ListedFile& file : listed) {
+      if (file.name.ends_with(ending)) {
+        paths.push_back(FolderOf(partition) + file.name);
+      }
+    }
+    return paths;
+  }
+  std::int64_t Now() const { return world_.clock.WallUnix().count(); }
+
+  const env::TemporaryFolder folder_;
+  std::string target_ = folder_.path() + "/archive";
+  env::PosixChildLauncher launcher_;
+  cluster::World world_{folder_.path() + "/data", cluster::LogMode::kRaft};
+  ArchiveFiles files_{std::make_unique<Folder>(target_, world_.files)};
+  env::ThreadPool pool_{{.name = "archive", .threads = Archiver::kThreads}};
+  std::optional<Archiver> archiver_;
+  std::optional<cluster::World> restored_;
+  int restores_ = 0;
+};
+
+}  // namespace quorate::archive

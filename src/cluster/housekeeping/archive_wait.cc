@@ -1,0 +1,82 @@
+#include "cluster/housekeeping/archive_wait.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <optional>
+
+#include "cluster/rpc/proto_calls.h"
+#include "cluster/rpc/wait_for_call.h"
+#include "cluster/rpc/wait_until_current.h"
+#include "proto/cluster.pb.h"
+
+namespace quorate::cluster {
+
+Status ArchiveWait::Await(const std::string& name) const {
+  constexpr std::chrono::seconds kDirectoryTimeout(10);
+  if (!deps_.archive.is_set()) {
+    return Ok();
+  }
+  // Another node may have created it a moment ago.
+  QUORATE_TRY(internal::WaitUntilCurrent(deps_.meta, kDirectoryTimeout));
+  const std::optional<CatalogRecord> record = deps_.catalog.Find(name);
+  if (!record || record->state == CatalogRecord::State::kDeleting || record->is_unfinished_fork()) {
+    return Ok();
+  }
+  const bool is_here = QUORATE_TRY(AwaitHere(record->partition));
+  return is_here || deps_.links == nullptr ? Ok() : AskOthers(record->partition);
+}
+
+// False: this node has no replica, or writes no archive.
+Result<bool> ArchiveWait::AwaitHere(PartitionId partition) const {
+  const std::optional<std::string> name = deps_.catalog.FindName(partition);
+  if (!name || !deps_.archive.is_set() || !deps_.repositories.HasReplica(partition)) {
+    return false;
+  }
+  QUORATE_TRY(deps_.archive.CatchUp(*name));
+  return true;
+}
+
+// Ok, too, if no node can wait: none has a replica, or those that have run an earlier release.
+Status ArchiveWait::AskOthers(PartitionId partition) const {
+  constexpr std::chrono::seconds kCallTimeout(20);
+  proto::PartitionRequest request;
+  request.set_partition(partition.value);
+  Status failure = Ok();
+  for (const peer::PeerState& peer : deps_.links->Peers()) {
+    if (!peer.alive) {
+      failure =
+          Error(Code::kUnavailable, fmt::format("node {} cannot be reached", peer.node.value));
+      continue;
+    }
+    const Result<std::string> answer =
+        internal::WaitForCall(*deps_.links, peer.node, peer::Channel::kCalls,
+                              internal::kAwaitArchived, request.SerializeAsString(), kCallTimeout);
+    if (!internal::IsUnknownCall(answer) &&
+        QUORATE_TRY(internal::ParseResponse<proto::AwaitArchivedResponse>(answer)).archived()) {
+      return Ok();
+    }
+  }
+  return failure;
+}
+
+void ArchiveWait::Register(RpcServer& rpc) const {
+  rpc.HandleProto<proto::PartitionRequest>(
+      internal::kAwaitArchived, Pool::kRemote,
+      [this](const auto& request, NodeId) -> Result<std::string> {
+        const Result<bool> archived = AwaitHere(PartitionId{request.partition()});
+        if (!archived) {  // With its own code, it could be taken for an unknown call.
+          return Error(Code::kUnavailable, archived.error().message());
+        }
+        proto::AwaitArchivedResponse response;
+        response.set_archived(*archived);
+        return response.SerializeAsString();
+      });
+  rpc.Handle({internal::kDescribeArchiveDoubt}, Pool::kRemote, [this](const Call&) {
+    proto::ArchiveDoubt doubt;
+    doubt.set_unknown(deps_.archive.Describe().value_or(ArchiveDescription()).unknown);
+    return doubt.SerializeAsString();
+  });
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,51 @@
+#include "server/archive_arguments.h"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <filesystem>
+
+#include "cli/answers.h"
+#include "cli/storage_commands.h"
+#include "cli/terminal.h"
+#include "env/posix/clock.h"
+
+namespace quorate::server {
+
+Result<archive::Until> UntilOf(const ArchiveArguments& arguments) {
+  archive::Until until;
+  if (!arguments.until.empty()) {
+    until.unix_micros = QUORATE_TRY(cli::LastMicrosecondOf(arguments.until));
+  }
+  if (arguments.lsn > 0) {
+    until.lsn = Lsn{arguments.lsn};
+  }
+  return until;
+}
+
+Result<archive::ArchiveFiles> OpenArchive(const ArchiveArguments& arguments,
+                                          env::FileSystem& files) {
+  archive::ArchivePlace place = arguments.archive;
+  if (!archive::IsBucket(place.target)) {
+    place.target = std::filesystem::absolute(place.target).lexically_normal().string();
+  }
+  place.bucket.patience = archive::kLongPatience;
+  place.bucket.on_retry = [](const Error& error) {
+    fmt::print(stderr, "trying again: {}\n", cli::EscapeControls(error.message()));
+  };
+  archive::ArchiveFiles archived = QUORATE_TRY(archive::ArchiveFiles::Open(place, files));
+  if (QUORATE_TRY(archived.ReadId()).empty()) {
+    return Error(Code::kNotFound, fmt::format("{} has no archive", place.target));
+  }
+  return archived;
+}
+
+std::int64_t NowInMicroseconds() {
+  return env::PosixClock().WallUnix().count();
+}
+
+std::string MomentText(std::int64_t unix_micros) {
+  return cli::TimeText(unix_micros / 1'000'000);
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,34 @@
+// What the commands have in common that work with an archive alone.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "archive/archive_files.h"
+#include "archive/contents.h"
+#include "base/result.h"
+
+namespace quorate::server {
+
+struct ArchiveArguments {
+  archive::ArchivePlace archive;
+  std::string data;
+  std::string until;       // Empty: everything.
+  std::string repository;  // Empty: all.
+  std::uint64_t lsn = 0;   // 0: no limit.
+  std::string keep;        // Empty: as the server has it.
+  bool dry_run = false;
+  bool in_full = false;
+};
+
+Result<archive::Until> UntilOf(const ArchiveArguments& arguments);
+
+// Opens the archive, which must be one. Its requests are repeated for minutes, with a line on standard error.
+Result<archive::ArchiveFiles> OpenArchive(const ArchiveArguments& arguments,
+                                          env::FileSystem& files);
+
+std::int64_t NowInMicroseconds();
+// "2026-12-31 23:59:59", in UTC.
+std::string MomentText(std::int64_t unix_micros);
+
+}  // namespace quorate::server

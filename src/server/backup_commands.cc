@@ -1,0 +1,111 @@
+#include "server/backup_commands.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <cstdio>
+#include <limits>
+#include <string>
+#include <vector>
+
+#include "archive/expiry.h"
+#include "archive/inventory.h"
+#include "cli/terminal.h"
+#include "env/posix/file_system.h"
+
+namespace quorate::server {
+namespace {
+
+std::string DescribeLife(const archive::Inventory::Life& life) {
+  std::string text = fmt::format("{}: from {}", life.name, MomentText(life.from));
+  if (life.to) {
+    text += fmt::format(", {} {}",
+                        life.ended_with_timeline ? "left behind with its timeline" : "deleted",
+                        MomentText(*life.to));
+  }
+  for (const auto& [recorded, position] : life.positions) {
+    text += position.segment.timeline == 1
+                ? "; "
+                : fmt::format("; timeline {} from {} ", position.segment.timeline,
+                              MomentText(recorded));
+    text += fmt::format("up to entry {}", position.lsn().value);
+    text += position.segment.written == 0
+                ? ""
+                : fmt::format(", archived {}", MomentText(position.segment.written * 1'000'000));
+  }
+  return text;
+}
+
+void PrintInventory(const archive::Inventory& inventory, bool in_full) {
+  const auto print = [in_full](const std::string& line) {
+    fmt::print(in_full ? stdout : stderr, "{}\n", cli::EscapeControls(line));
+  };
+  for (const archive::Inventory::Timeline& timeline : inventory.timelines) {
+    print(fmt::format("timeline {}: {} to {} UTC", timeline.number, MomentText(timeline.from),
+                      MomentText(timeline.to)));
+  }
+  for (const archive::Inventory::Life& life : inventory.repositories) {
+    const bool has_timelines =
+        !life.positions.empty() && life.positions.back().second.segment.timeline > 1;
+    if (in_full || life.to || has_timelines) {
+      print(DescribeLife(life));
+    }
+  }
+  for (const Error& damage : inventory.damage) {
+    print("DAMAGED: " + damage.message());
+  }
+  if (inventory.read_from) {
+    print(fmt::format("--long also shows what was deleted before {}",
+                      MomentText(*inventory.read_from)));
+  }
+}
+
+}  // namespace
+
+Status BackupList(const ArchiveArguments& arguments) {
+  constexpr std::size_t kRecentFiles = 1000;
+  env::PosixFileSystem files;
+  const archive::Until until = QUORATE_TRY(UntilOf(arguments));
+  const archive::ArchiveFiles archived = QUORATE_TRY(OpenArchive(arguments, files));
+  if (!arguments.in_full) {
+    const archive::Contents contents = QUORATE_TRY(archive::ReadContents(archived, until));
+    for (const archive::ArchivedRepository& repository : contents.repositories) {
+      cli::Print("{}\n", repository.name);
+    }
+    std::fflush(stdout);
+  }
+  PrintInventory(
+      QUORATE_TRY(archive::TakeInventory(
+          archived, arguments.in_full ? std::numeric_limits<std::size_t>::max() : kRecentFiles)),
+      arguments.in_full);
+  return Ok();
+}
+
+Status BackupExpire(const ArchiveArguments& arguments) {
+  env::PosixFileSystem files;
+  std::int64_t keep = QUORATE_TRY(archive::ParseKeep(arguments.keep)).count();
+  archive::ArchiveFiles archived = QUORATE_TRY(OpenArchive(arguments, files));
+  if (keep == 0) {
+    const std::vector<archive::ServerFileName> names =
+        QUORATE_TRY(archive::ListServerFiles(archived));
+    keep = QUORATE_TRY(archive::LoadServerState(archived, names, archive::kLatest)).keep_seconds;
+  }
+  if (keep == 0) {
+    cli::Print("nothing expires: the server has no [backup] keep, and --keep is not given\n");
+    return Ok();
+  }
+  const std::int64_t since = NowInMicroseconds() / 1'000'000 - keep;
+  const std::vector<archive::ListedFile> plan = QUORATE_TRY(archive::PlanExpiry(archived, since));
+  std::uint64_t bytes = 0;
+  for (const archive::ListedFile& file : plan) {
+    QUORATE_TRY(arguments.dry_run ? Ok() : archived.Remove(file.name));
+    cli::Print("{}\n", file.name);
+    bytes += file.bytes;
+  }
+  cli::Print("{} {} files with {:.1f} MB; every moment since {} UTC stays\n",
+             arguments.dry_run ? "would delete" : "deleted", plan.size(),
+             static_cast<double>(bytes) / 1e6, MomentText(since * 1'000'000));
+  return Ok();
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,69 @@
+#include "server/restore_mark.h"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <memory>
+#include <vector>
+
+#include "base/bytes.h"
+#include "cluster/disk/data_directory.h"
+#include "server/private_directory.h"
+
+namespace quorate::server {
+namespace {
+
+std::string MarkOf(const std::string& data) {
+  return data + "/restoring";
+}
+
+}  // namespace
+
+Status CheckIsNotHalfRestored(const std::string& data) {
+  std::error_code unknown;  // Opening the directory reports it.
+  return !std::filesystem::exists(MarkOf(data), unknown)
+             ? Ok()
+             : Status(
+                   Error(Code::kInvalidArgument,
+                         fmt::format("the restore into {} has not ended, so it lacks repositories "
+                                     "and users. Repeat `quorate restore`, which goes on",
+                                     data)));
+}
+
+Result<bool> BeginRestore(const std::string& data, const std::string& what,
+                          env::FileSystem& files) {
+  QUORATE_TRY(CreatePrivateDirectory(data));
+  std::vector<std::string> names = QUORATE_TRY(files.List(data));
+  const bool is_marked = std::erase(names, "restoring") > 0;
+  std::erase(names, "lost+found");
+  if (!names.empty() && !is_marked) {
+    return Error(Code::kAlreadyExists,
+                 fmt::format("{} is not empty; restore into a new directory", data));
+  }
+  if (!names.empty()) {
+    const std::string begun = QUORATE_TRY(files.ReadFile(MarkOf(data)));
+    if (begun != what) {
+      return Error(
+          Code::kAlreadyExists,
+          fmt::format(
+              "{} has a part of another restore ({}). Repeat that one, or empty the directory",
+              data, Printable(begun)));
+    }
+    return true;
+  }
+  // Not by a temporary file, which a kill would leave behind.
+  const std::unique_ptr<env::WritableFile> mark = QUORATE_TRY(files.NewFile(MarkOf(data)));
+  QUORATE_TRY(mark->Append(what));
+  QUORATE_TRY(mark->Close());
+  QUORATE_TRY(files.Sync(MarkOf(data)));
+  QUORATE_TRY(files.Sync(data));
+  return false;
+}
+
+Status EndRestore(const std::string& data, env::FileSystem& files) {
+  QUORATE_TRY(cluster::DataDirectory::MarkRestored(data, files));
+  QUORATE_TRY(files.RemoveAll(MarkOf(data)));
+  return files.Sync(data);
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,47 @@
+#include "service/commands/archive_commands.h"
+
+#include "archive/expiry.h"
+#include "archive/identity.h"
+#include "archive/positions.h"
+#include "archive/renew.h"
+#include "cluster/common/versions.h"
+
+namespace quorate::service {
+
+Result<std::optional<ArchivedCopies>> ArchivePurge(const Services& services,
+                                                   cluster::Repository& repository,
+                                                   const std::vector<git::ObjectId>& objects,
+                                                   const std::stop_token& cancelled) {
+  cluster::Node& node = services.deps.node;
+  if (services.options.archive.target.empty()) {
+    return std::optional<ArchivedCopies>();
+  }
+  ArchivedCopies copies{.purged_on_restore = node.version_in_use() >= cluster::kVersionOfManifests};
+  if (!copies.purged_on_restore) {
+    return std::optional(copies);
+  }
+  const std::chrono::microseconds now = services.deps.clock.WallUnix();
+  QUORATE_TRY(archive::RecordPurge(node.meta(), repository.partition(), objects, now, cancelled));
+  // The base follows with the next comparison at the latest. Expiry then waits for the retention time and its own next run.
+  if (const std::chrono::seconds keep = services.options.archive_keep; keep.count() > 0) {
+    copies.expire_at =
+        std::chrono::ceil<std::chrono::seconds>(now) + keep + 2 * archive::SweepInterval(keep);
+  }
+  return std::optional(copies);
+}
+
+Result<Lsn> RenewInArchive(const Services& services, cluster::Repository& repository,
+                           const std::stop_token& cancelled) {
+  cluster::Node& node = services.deps.node;
+  if (services.options.archive.target.empty()) {
+    return Error(Code::kNotFound, "this server writes no archive: [backup] target is not set");
+  }
+  QUORATE_TRY(node.RequireVersion(cluster::kVersionOfManifests));
+  // A disk that is not mounted must get no files.
+  archive::ArchiveFiles files = QUORATE_TRY(
+      archive::ArchiveFiles::Open(services.options.archive, services.deps.files, "renew"));
+  QUORATE_TRY(archive::ArchiveIdentity::CheckIsOwn(files, node));
+  return archive::Renew(files, node, repository, services.deps.clock.WallUnix(), cancelled);
+}
+
+}  // namespace quorate::service

@@ -113,9 +113,11 @@ void Repositories::CloseIdle(std::chrono::nanoseconds before) {
   }
 }
 
+// A damaged replica stays open until it is replaced: after a sleep it might not know of its damage, and lead.
 bool Repositories::IsUnused(const Slot& slot, std::chrono::nanoseconds before) {
   return !IsBusy(slot) && slot.open != nullptr && slot.open.use_count() == 1 && !slot.released &&
-         (slot.last_used <= before || !slot.has_clients);
+         (slot.last_used <= before || !slot.has_clients) &&
+         !slot.open->transactions().status().damaged;
 }
 
 std::vector<std::string> Repositories::ListUnused(std::chrono::nanoseconds before) const {

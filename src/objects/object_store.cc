@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/catch_exceptions.h"
+#include "git/pack_stream_check.h"
 #include "git/parsed_object.h"
 #include "objects/internal/ancestry.h"
 #include "objects/internal/drop_planner.h"
@@ -227,7 +228,13 @@ Status ObjectStore::WritePack(const std::vector<ObjectId>& tips, const std::vect
     input += id.ToHex() + "\n";
   }
   QUORATE_TRY(step->Write(input));
-  return step->Finish(sink);
+  PackStreamCheck check(format());
+  const Error damaged(
+      Code::kCorruption,
+      "a stored object is damaged; `quorate repo fsck` repairs it from another node");
+  QUORATE_TRY(step->Finish(
+      [&](std::string_view bytes) { return check.Update(bytes) ? sink(bytes) : Status(damaged); }));
+  return check.IsWhole() ? Ok() : Status(damaged);
 }
 
 Result<std::vector<std::string>> ObjectStore::FindReferencesTo(const ObjectId& id,

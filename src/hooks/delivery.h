@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "base/result.h"
@@ -23,6 +24,8 @@ struct Delivery {
 //   kInvalidArgument   the address may not be called
 Result<http_client::Response> Send(const Delivery& delivery, const AllowedHosts& allowed,
                                    std::int64_t now_unix, const std::atomic<bool>& stopping);
+
+using SendDelivery = std::function<decltype(Send)>;
 
 // Seconds until the next attempt after `failures` earlier ones. `asked` is the receiver's Retry-After, or 0. Different
 // `seed`s spread the attempts, so that a receiver that is back does not get those of all repositories at once.

@@ -20,8 +20,9 @@ constexpr EventLimits kBriefEvent = {.commits = 20, .text_bytes = 20 << 10, .pat
 
 }  // namespace
 
-EventSender::EventSender(AllowedHosts allowed, const env::Clock& clock, env::Metrics& metrics)
-    : allowed_(std::move(allowed)), clock_(clock), metrics_(metrics) {
+EventSender::EventSender(AllowedHosts allowed, const env::Clock& clock, env::Metrics& metrics,
+                         SendDelivery send)
+    : allowed_(std::move(allowed)), send_(std::move(send)), clock_(clock), metrics_(metrics) {
 }
 
 Status EventSender::Send(const Event& event, const std::atomic<bool>& stopping,
@@ -46,7 +47,7 @@ Result<http_client::Response> EventSender::SendWithin(const EventLimits& limits,
                           .id = HexEncode(Sha256(id).view().substr(0, 16)),
                           .body = std::move(body)};
   Result<http_client::Response> response =
-      hooks::Send(delivery, allowed_, clock_.WallUnix() / std::chrono::seconds(1), stopping);
+      send_(delivery, allowed_, clock_.WallUnix() / std::chrono::seconds(1), stopping);
   metrics_
       .GetCounter("quorate_webhooks_total", "Requests to webhooks, by outcome",
                   {{"outcome", response && response->ok() ? "delivered" : "failed"}})

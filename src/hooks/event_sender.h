@@ -21,7 +21,8 @@ namespace quorate::hooks {
 class EventSender {
  public:
   // `clock` and `metrics` outlive it.
-  EventSender(AllowedHosts allowed, const env::Clock& clock, env::Metrics& metrics);
+  EventSender(AllowedHosts allowed, const env::Clock& clock, env::Metrics& metrics,
+              SendDelivery send = hooks::Send);
 
   struct Event {
     const std::string& webhook_name;
@@ -40,6 +41,7 @@ class EventSender {
                                            const std::atomic<bool>& stopping);
 
   const AllowedHosts allowed_;
+  const SendDelivery send_;
   const env::Clock& clock_;
   env::Metrics& metrics_;
 

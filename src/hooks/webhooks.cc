@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "base/catch_exceptions.h"
+#include "cluster/common/unsafe_options.h"
 #include "cluster/meta/cluster_version.h"
 #include "hooks/delivery.h"
 #include "hooks/push_event.h"
@@ -111,7 +112,9 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
   if (loop_.stopping()) {
     return FollowProgress{};
   }
-  if (!sent) {
+  if (!sent && QUORATE_PLANTED(cluster::mistakes, give_up_webhooks)) {
+    task.state = {.delivered = changes.back().lsn};
+  } else if (!sent) {
     NoteFailure(task, sent.error());
   }
   QUORATE_TRY(Store(task));

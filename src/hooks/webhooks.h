@@ -51,11 +51,12 @@ class Webhooks final : public changefeed::Follower {
     const env::Clock& clock;
     env::Logger& logger;
     env::Metrics& metrics;
+    SendDelivery send = Send;
   };
   Webhooks(WebhooksOptions options, const Deps& deps)
       : options_(std::move(options)),
         deps_(deps),
-        sender_(options_.allowed, deps.clock, deps.metrics),
+        sender_(options_.allowed, deps.clock, deps.metrics, deps.send),
         loop_(*this,
               {.node = deps.node,
                .pool = deps.pool,

@@ -30,6 +30,10 @@ struct UnsafeOptions {
   bool wake_only_among_usable = false;  // With one usable node, no sleeping group leaves the other.
   bool leave_entries_unlinked = false;  // Replicas have no running hash to compare.
   bool recover_intact_groups = false;   // A recovery leaves every group one voter.
+  bool delete_unarchived = false;       // A deletion does not wait for the archive.
+  bool continue_any_archive = false;    // A writer does not compare the archive with its history.
+  bool overlook_sleepers = false;       // The archiver takes a closed repository for archived.
+  bool give_up_webhooks = false;        // A delivery that has failed is not repeated.
 #endif
 };
 

@@ -7,6 +7,7 @@
 #include <thread>
 #include <utility>
 
+#include "archive/contents.h"
 #include "archive/expiry.h"
 #include "base/catch_exceptions.h"
 #include "cluster/common/versions.h"
@@ -35,6 +36,7 @@ Archiver::Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& de
     : files_(std::move(files)),
       keep_(keep),
       deps_(deps),
+      begun_(deps.clock.Monotonic()),
       begun_unix_micros_(deps.clock.WallUnix().count()),
       failing_(deps.metrics.GetGauge(
           "quorate_archive_failing",
@@ -141,6 +143,7 @@ Status Archiver::Round() {
     });
   }
   MeasureLed();
+  QUORATE_TRY(NoticeTimelines());
   MeasureClosed();
   // Positions count only for the archive that is there.
   const Status swept = identity_.id().empty() ? Ok() : ContinueSweep();
@@ -178,6 +181,24 @@ void Archiver::MeasureLed() {
       entry.due = true;
     }
   }
+}
+
+// `repo archive` may have begun a timeline through any node. No restore reads what is added to the former one.
+Status Archiver::NoticeTimelines() {
+  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  const std::string archive = identity_.id();
+  const MutexLock lock(mutex_);
+  for (auto& [partition, entry] : entries_) {
+    const auto position = entry.timeline == 0 || entry.running
+                              ? std::nullopt
+                              : QUORATE_TRY(FindPosition(meta, partition, archive));
+    if (position && position->segment.timeline > entry.timeline &&
+        position->segment.timeline != entry.timeline_noticed) {
+      entry.timeline_noticed = position->segment.timeline;
+      entry.due = entry.compares = entry.unchecked = true;
+    }
+  }
+  return Ok();
 }
 
 void Archiver::MeasureClosed() {
@@ -310,12 +331,34 @@ void Archiver::Control() {
     }
   }
   if (usable_) {
-    Note(kServer, CatchExceptions([this] { return server_.Flush(); }));
+    Note(kServer, CatchExceptions([this]() -> Status {
+           QUORATE_TRY(server_.Flush());
+           return wants_listed_.exchange(false) ? ReadListed() : Ok();
+         }));
   }
   touched_at_ = 0;
   // A failure is tried again with the next round. The archive has the changes all the same.
   static_cast<void>(CatchExceptions([this] { return RecordPositions(); }));
   BeginExpiry();
+}
+
+Status Archiver::ReadListed() {
+  const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files_));
+  if (names.empty() || names.back().path() == listed_by_) {
+    return Ok();
+  }
+  std::set<PartitionId> listed;
+  const ServerState state = QUORATE_TRY(LoadServerState(files_, names, kLatest));
+  for (const auto& [key, value] : state.records) {
+    if (const std::optional<ArchivedRepository> repository =
+            QUORATE_TRY(ParseRepository(key, value))) {
+      listed.insert(repository->partition);
+    }
+  }
+  listed_by_ = names.back().path();
+  const MutexLock lock(mutex_);
+  listed_ = std::move(listed);
+  return Ok();
 }
 
 Status Archiver::RecordPositions() {
@@ -351,7 +394,7 @@ void Archiver::BeginExpiry() {
     const Status expired = CatchExceptions([this]() -> Status {
       QUORATE_TRY(identity_.CheckMounted());
       const std::vector<ListedFile> expired_files =
-          QUORATE_TRY(PlanExpiry(files_, Now() - keep_.count()));
+          QUORATE_TRY(PlanExpiry(files_, WallSeconds() - keep_.count()));
       for (const ListedFile& file : expired_files) {
         QUORATE_TRY(files_.Remove(file.name));
       }
@@ -450,6 +493,8 @@ void Archiver::Note(const std::string& what, std::string& failure, const Status&
   if (reason == failure || cancelled_.stop_requested()) {
     return;
   }
+  failing_.Add((done ? 0 : 1) -
+               (failure.empty() ? 0 : 1));  // Whoever reads the log finds it there.
   failure = reason;
   if (done) {
     deps_.logger.Info("archived again", {{"what", what}});

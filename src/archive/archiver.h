@@ -20,6 +20,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -79,7 +80,7 @@ class Archiver {
         oldest{};            // The time of the first change after that, in microseconds.
     bool is_certain = true;  // Otherwise the archive may have more, or another history.
   };
-  // A repository that this node leads, or that needs work. Times are in seconds since 1970.
+  // A repository that this node leads, or that needs work. Times are those of Now().
   struct Entry {
     std::string name;
     Lag lag{};
@@ -97,7 +98,9 @@ class Archiver {
     std::int64_t recheck_at = 0;           // It becomes due again; 0: it does not.
     std::int64_t upkeep_at = 0;            // Not before.
     std::shared_ptr<Standing> standing{};  // The worker that runs owns it.
-    Term term{};                           // In which it was compared.
+    std::uint32_t timeline = 0;            // Of `standing`; 0: there is none.
+    std::uint32_t timeline_noticed = 0;
+    Term term{};  // In which it was compared.
     std::string failure{};
   };
   enum class Next : std::uint8_t { kNothing, kAtOnce, kLater };
@@ -107,11 +110,13 @@ class Archiver {
   void RunRounds();
   Status Round();
   void MeasureLed();
+  Status NoticeTimelines();
   void MeasureClosed();
   void MeasureOne(const std::string& name, const std::function<void(Entry&)>& mark);
   Status ContinueSweep();
   void Dispatch() QUORATE_REQUIRES(mutex_);
   void Control();
+  Status ReadListed();
   Status RecordPositions();
   void BeginExpiry();
   bool HasFinished() const;
@@ -136,15 +141,23 @@ class Archiver {
                      const cluster::StoredRepository& stored, std::int64_t now_unix_micros,
                      Entry& work);
   Status CatchUp(const std::string& name);
+  bool IsListed(PartitionId partition) const;
+  Status AwaitListed(PartitionId partition, std::chrono::nanoseconds deadline);
   Result<bool> AwaitArchived(const std::string& name, const cluster::StoredRepository& stored,
                              std::chrono::nanoseconds deadline);
 
-  std::int64_t Now() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }
+  // For pauses. It does not follow a clock that is set.
+  std::int64_t Now() const {
+    return begun_unix_micros_ / 1'000'000 +
+           (deps_.clock.Monotonic() - begun_) / std::chrono::seconds(1);
+  }
+  std::int64_t WallSeconds() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }
   bool HasManifests() const;
 
   ArchiveFiles files_;
   const std::chrono::seconds keep_;
   const Deps deps_;
+  const std::chrono::nanoseconds begun_;
   const std::int64_t begun_unix_micros_;
   env::Gauge& failing_;
   env::Gauge& behind_;
@@ -159,6 +172,7 @@ class Archiver {
   std::atomic<bool> usable_{false};
   std::atomic<bool> controls_{false};
   std::atomic<bool> keeps_up_{false};
+  std::atomic<bool> wants_listed_{false};
   std::atomic<std::int64_t> next_check_{0};
   std::atomic<std::int64_t> touched_at_{
       0};  // Since when the control task waits for the target; 0: it does not.
@@ -172,7 +186,9 @@ class Archiver {
   std::optional<std::int64_t> swept_at_;
   bool swept_with_manifests_ = false;
 
-  std::int64_t next_expiry_ = 0;  // Of the control task.
+  // Of the control task.
+  std::int64_t next_expiry_ = 0;
+  std::string listed_by_;  // A file below server/.
 
   mutable Mutex mutex_;  // Guards what follows.
   std::map<PartitionId, Entry> entries_ QUORATE_GUARDED_BY(mutex_);
@@ -180,6 +196,8 @@ class Archiver {
   int workers_ QUORATE_GUARDED_BY(mutex_) = 0;
   bool measured_all_ QUORATE_GUARDED_BY(mutex_) = false;
   std::int64_t known_unix_micros_ QUORATE_GUARDED_BY(mutex_);  // When the status was last known.
+  std::set<PartitionId> listed_
+      QUORATE_GUARDED_BY(mutex_);  // By the manifest, when a deletion last asked.
   std::map<PartitionId, ArchivedPosition> to_record_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::string, std::string> failures_
       QUORATE_GUARDED_BY(mutex_);  // Of what is no repository.

@@ -132,6 +132,31 @@ TEST_F(ArchiverTest, LostFilesAreWrittenAgain) {
   EXPECT_EQ(RestoredMain("a"), second);
 }
 
+TEST_F(ArchiverTest, ALostPackIsMadeUpFor) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId first = Push(*repository, "first");
+  ArchiveAll();
+  const git::ObjectId second = Push(*repository, "second", {first});
+  ArchiveAll();
+  ASSERT_TRUE(files_.Remove(FilesOf(repository->partition(), ".pack").front()));
+
+  ArchiveAll();
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), second);
+}
+
+TEST_F(ArchiverTest, ADeletionWaitsUntilAManifestNamesTheRepository) {
+  Start();
+  const git::ObjectId only = Push(*world_.Create("a").value(), "only");
+  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  const std::int64_t before = Now();
+  ASSERT_TRUE(world_.Delete("a"));
+  Finish();
+
+  ASSERT_TRUE(Restore({.unix_micros = before}).contains("a"));
+  EXPECT_EQ(RestoredMain("a"), only);
+}
+
 TEST_F(ArchiverTest, TheStateIsUnknownUntilClosedRepositoriesAreArchived) {
   Push(*world_.Create("a").value(), "first");
   world_.Close();
@@ -170,7 +195,7 @@ TEST_F(ArchiverTest, TheLagIsTheAgeOfTheOldestChangeThatIsMissing) {
   const auto hours = [this] { return (archiver_->Describe().seconds + 1800) / 3600; };
   EXPECT_TRUE(Eventually([&] { return hours() == 2; })) << hours();
   std::filesystem::rename(target_ + ".away", target_);
-  world_.clock.ahead = std::chrono::hours(4);  // The pauses after failures are over.
+
   EXPECT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
 }
 

@@ -11,8 +11,8 @@
 #include "base/catch_exceptions.h"
 #include "cluster/common/no_local_replica.h"
 #include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
 #include "txn/blocking.h"
-#include "txn/consumer.h"
 
 namespace quorate::archive {
 namespace {
@@ -123,6 +123,7 @@ void Archiver::FinishWork(PartitionId partition, const Entry& work, const Result
   entry.running = false;
   entry.standing =
       next ? work.standing : nullptr;  // After a failure, the archive may have more than is known.
+  entry.timeline = entry.standing == nullptr ? 0 : entry.standing->timeline();
   entry.term = work.term;
   entry.lag = work.lag;
   entry.seen = std::min(entry.seen, work.seen);  // The next round measures what has come since.
@@ -191,6 +192,10 @@ Result<Archiver::Next> Archiver::Work(PartitionId partition, Entry& work) {
 // Judges by the stored state, so that a sleeping repository sleeps on if the archive has all of it.
 Result<bool> Archiver::NeedsOpening(const cluster::StoredRepository& stored, Entry& work) {
   work.seen = stored.snapshot.lsn();
+  if (!work.led && QUORATE_PLANTED(cluster::mistakes, overlook_sleepers)) {
+    work.lag = {};
+    return false;
+  }
   if (!work.led) {
     work.lag = QUORATE_TRY(Measure(stored, std::nullopt));
     const bool has_changes = QUORATE_TRY(HasChangeAfter(stored, Lsn{}));
@@ -293,12 +298,10 @@ Status Archiver::NoteArchived(const cluster::StoredRepository& stored, Entry& wo
     return Ok();
   }
   ArchivedPosition position{
-      .archive = identity_.id(), .segment = tip->name, .transaction_id = tip->transaction_id};
-  for (const txn::Consumer& consumer :
-       QUORATE_TRY(txn::ListConsumers(stored.snapshot, stored.id))) {
-    // The entry of an acknowledgement is no change, so it must not look like a new position.
-    position.consumers[consumer.name] = std::min(consumer.acknowledged, tip->lsn());
-  }
+      .archive = identity_.id(),
+      .segment = tip->name,
+      .transaction_id = tip->transaction_id,
+      .consumers = QUORATE_TRY(FindConsumers(stored.snapshot, stored.id, tip->lsn()))};
   const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
   const auto recorded = QUORATE_TRY(FindPosition(meta, stored.partition, position.archive));
   // The consumers of a follower may be older than the recorded ones.
@@ -315,7 +318,9 @@ Status Archiver::NoteArchived(const cluster::StoredRepository& stored, Entry& wo
 Result<bool> Archiver::NeedsBase(const cluster::StoredRepository& stored,
                                  const Standing& standing) const {
   return keep_.count() > 0 && HasManifests() &&
-         standing.NeedsBase(keep_, QUORATE_TRY(FindLastPurgeAround(deps_.node, stored)), Now());
+         standing.NeedsBase(keep_,
+                            QUORATE_TRY(FindLastPurgeAround(deps_.node, stored, standing.needs())),
+                            WallSeconds());
 }
 
 // Beside the workers, because it may take long. The snapshot ends where the last segment does.
@@ -372,9 +377,33 @@ Status Archiver::CatchUp(const std::string& name) {
     if (!stored) {
       return stored.error().code() == Code::kNotFound ? Ok() : Status(stored.error());
     }
-    if (!QUORATE_TRY(AwaitArchived(name, *stored, deadline))) {
+    const bool has_changes = QUORATE_TRY(HasChangeAfter(*stored, Lsn{}));
+    const bool waited = QUORATE_TRY(AwaitArchived(name, *stored, deadline));
+    const bool waits_for_list = has_changes && !IsListed(stored->partition);
+    QUORATE_TRY(waits_for_list ? AwaitListed(stored->partition, deadline) : Ok());
+    if (!waited && !waits_for_list) {
       break;
     }
+  }
+  return Ok();
+}
+
+bool Archiver::IsListed(PartitionId partition) const {
+  const MutexLock lock(mutex_);
+  return listed_.contains(partition);
+}
+
+// A restore finds only what a manifest names, and the leader of the directory writes that.
+Status Archiver::AwaitListed(PartitionId partition, std::chrono::nanoseconds deadline) {
+  for (std::chrono::milliseconds pause = kPoll; !IsListed(partition);
+       pause = std::min(2 * pause, 20 * kPoll)) {
+    if (deps_.clock.Monotonic() > deadline || cancelled_.stop_requested()) {
+      return Error(Code::kUnavailable,
+                   fmt::format("the manifest in {} does not list it yet", files_.address()));
+    }
+    wants_listed_ = true;
+    RunRounds();
+    std::this_thread::sleep_for(pause);
   }
   return Ok();
 }

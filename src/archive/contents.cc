@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "access/records.h"
 #include "archive/repository_files.h"
 #include "cluster/meta/catalog.h"
 
@@ -45,7 +46,7 @@ Result<txn::CommittedChange> ReadFirstChange(const ArchiveFiles& files, Partitio
   return std::move(QUORATE_TRY(ReadSegment(files, partition, first)).segment.changes.front());
 }
 
-// A server that could not reach its archive for a while, and was restarted, records repositories later than it created them.
+// A manifest lists a repository a second after its creation, or much later if the archive was away. Its first push shows that it was there.
 Status AddFromNextFile(const ArchiveFiles& files, const ServerFileName& next, const Until& until,
                        std::int64_t recorded_at, ByName& repositories) {
   const Result<ServerFile> file = ReadServerFile(files, next);
@@ -55,7 +56,8 @@ Status AddFromNextFile(const ArchiveFiles& files, const ServerFileName& next, co
   for (const auto& [key, value] : file->changes) {
     const std::optional<ArchivedRepository> later =
         value ? QUORATE_TRY(ParseRepository(key, *value)) : std::nullopt;
-    if (!later || repositories.contains(later->name)) {
+    const auto known = later ? repositories.find(later->name) : repositories.end();
+    if (!later || (known != repositories.end() && known->second.partition == later->partition)) {
       continue;
     }
     const std::vector<SegmentName> names = QUORATE_TRY(FindTimeline(files, *later, until));
@@ -66,8 +68,40 @@ Status AddFromNextFile(const ArchiveFiles& files, const ServerFileName& next, co
     const Result<txn::CommittedChange> first = ReadFirstChange(files, later->partition, names);
     if (first && first->time_unix_micros <= until.unix_micros &&
         first->time_unix_micros >= recorded_at) {
-      repositories.emplace(later->name, *later);
+      repositories.insert_or_assign(later->name, *later);
     }
+  }
+  return Ok();
+}
+
+// Before the very first file there was nothing. Before one that follows another there was.
+Status CheckIsKept(const ArchiveFiles& files, const ServerFileName& oldest, const Until& until) {
+  if (until.unix_micros >= oldest.unix_micros) {
+    return Ok();
+  }
+  const Result<ServerFile> file = ReadServerFile(files, oldest);
+  return !file || file->follows.name.empty()
+             ? Ok()
+             : Status(Error(Code::kNotFound,
+                            "that moment has expired; `quorate backup list --long` shows what the "
+                            "archive has"));
+}
+
+// A leader that could not write its last files has left a gap. Nobody knows when in it a right was taken away, so it is gone
+// for all of the gap.
+Status TakeRightsAfterGap(const ArchiveFiles& files, const ServerFileName& next,
+                          Contents& contents) {
+  const Result<ServerFile> file = ReadServerFile(files, next);
+  if (!file || file->begins_term == 0) {
+    return file || file.error().code() == Code::kCorruption ? Ok() : Status(file.error());
+  }
+  ServerRecords later;
+  file->ApplyTo(later);
+  RecordChanges changes = Difference(contents.server.records, later);
+  std::erase_if(changes, [](const auto& change) { return !access::ParseKey(change.first); });
+  if (!changes.empty()) {
+    ServerFile{.changes = std::move(changes)}.ApplyTo(contents.server.records);
+    contents.rights_unix_micros = next.unix_micros;
   }
   return Ok();
 }
@@ -134,17 +168,26 @@ Result<std::optional<ArchivedRepository>> ParseRepository(const std::string& key
 Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until) {
   const std::string id = QUORATE_TRY(files.ReadId());
   const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files));
-  Contents contents{.server = QUORATE_TRY(LoadServerState(files, names, until.unix_micros)),
+  Contents contents{.server = QUORATE_TRY(LoadServerState(
+                        files, names, std::min(until.unix_micros, until.manifest_unix_micros))),
                     .repositories = {}};
-  const ServerState& server = contents.server;
+  contents.newest_unix_micros =
+      std::ranges::max(names, {}, &ServerFileName::unix_micros).unix_micros;
+  ServerState& server = contents.server;
+  QUORATE_TRY(CheckIsKept(files, names.front(), until));
+  if (server.next && server.next->all && server.next->unix_micros <= until.manifest_unix_micros) {
+    QUORATE_TRY(TakeRightsAfterGap(files, *server.next, contents));
+  }
   ByName repositories;
   for (const auto& [key, value] : server.records) {
     if (std::optional<ArchivedRepository> archived = QUORATE_TRY(ParseRepository(key, value))) {
       repositories.emplace(archived->name, *archived);
     }
   }
-  if (server.next) {
-    QUORATE_TRY(AddFromNextFile(files, *server.next, until, server.last.unix_micros, repositories));
+  // Also the first one after a recovery.
+  const auto next = std::ranges::find(names, server.last.path(), &ServerFileName::path) + 1;
+  if (next != names.end() && next->unix_micros <= until.manifest_unix_micros) {
+    QUORATE_TRY(AddFromNextFile(files, *next, until, server.last.unix_micros, repositories));
   }
   if (!server.damage.empty()) {
     QUORATE_TRY(AddFromSegments(files, server, repositories));

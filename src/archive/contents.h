@@ -21,6 +21,8 @@ namespace quorate::archive {
 struct Until {
   std::int64_t unix_micros = kLatest;
   Lsn lsn{std::numeric_limits<std::uint64_t>::max()};  // Of one repository.
+  // Of the manifest. A restore that is continued keeps the repositories with which it began.
+  std::int64_t manifest_unix_micros = kLatest;
 };
 
 struct ArchivedRepository {
@@ -36,8 +38,10 @@ struct ArchivedRepository {
 struct Contents {
   ServerState server;
   std::vector<ArchivedRepository> repositories;  // In the order of names.
+  std::int64_t newest_unix_micros = 0;           // Of all files below server/.
+  std::int64_t rights_unix_micros = 0;  // Not 0: users and rights are those of this later time.
 };
-// With damage below server/, repositories are also found by the names in their segments. kNotFound: there is no archive.
+// With damage below server/, repositories are also found by the names in their segments. kNotFound: there is no archive, or the moment has expired.
 Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until);
 
 // Nothing: the key is none of a repository that clients can find.

@@ -120,7 +120,7 @@ class ExpiryPlanner {
     return Ok();
   }
 
-  // The newest base before `since_` from which all later segments can be reached, and whose pack is there.
+  // The newest base before `since_` from which all later segments can be reached, and whose packs are whole.
   Result<std::optional<SegmentName>> FindBase(PartitionId partition,
                                               const std::vector<SegmentName>& names) const {
     std::vector<SegmentName> segments = names;
@@ -132,17 +132,32 @@ class ExpiryPlanner {
           routes.Reach(base->range.last) != routes.last()) {
         continue;
       }
-      const Result<StoredSegment> read = ReadSegment(files_, partition, *base);
-      if (!read && read.error().code() != Code::kCorruption) {
-        return read.error();
-      }
-      if (read &&
-          (read->segment.pack_file.empty() ||
-           std::ranges::count(names, read->segment.pack_file, &SegmentName::ToString) > 0)) {
+      // Packs are read only before the segments go that could make up for them.
+      const bool replaces = std::ranges::count_if(segments, [&base](const SegmentName& name) {
+                              return name.range.last <= base->range.last;
+                            }) > 1;
+      const Status whole = CheckBase(partition, *base, replaces);
+      if (whole) {
         return std::optional(*base);
+      }
+      if (whole.error().code() != Code::kCorruption) {
+        return whole.error();
       }
     }
     return std::optional<SegmentName>();
+  }
+
+  Status CheckBase(PartitionId partition, const SegmentName& name, bool with_packs) const {
+    const Segment base = QUORATE_TRY(ReadSegment(files_, partition, name)).segment;
+    std::vector<SharedPack> packs = base.needs;
+    if (!base.pack_file.empty()) {
+      packs.push_back(PackOf(partition, base));
+    }
+    for (const SharedPack& pack : packs) {
+      QUORATE_TRY(with_packs ? ReadPack(files_, pack, [](std::string_view) { return Ok(); })
+                             : Ok());
+    }
+    return Ok();
   }
 
   // Its own pack, and those of its origin. A segment that cannot be read needs nothing, because nothing can be restored from it.

@@ -61,7 +61,7 @@ TEST_F(ExpiryTest, EveryMomentOfTheRetentionTimeStays) {
   EXPECT_FALSE(RestoredHas("a", forced_away));
   EXPECT_TRUE(Restore({.unix_micros = day_40})["a"].end);
   EXPECT_EQ(RestoredMain("a"), based);
-  EXPECT_EQ(Restore({.unix_micros = day_0})["a"].end.error().code(), Code::kNotFound);
+  EXPECT_EQ(ReadContents(files_, {.unix_micros = day_0}).error().code(), Code::kNotFound);
 }
 
 TEST_F(ExpiryTest, APurgeIsFollowedByABaseAndItsCopyExpires) {
@@ -80,6 +80,48 @@ TEST_F(ExpiryTest, APurgeIsFollowedByABaseAndItsCopyExpires) {
   EXPECT_FALSE(files_.Read(pack)) << "the fork no longer needs it";
   EXPECT_TRUE(Restore()["fork"].end);
   EXPECT_EQ(RestoredMain("fork"), clean);
+}
+
+TEST_F(ExpiryTest, NoForkOfAForkKeepsAPurgedObject) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId secret = Push(*repository, "password");
+  const git::ObjectId clean = Push(*repository, "clean");
+  Fork("a", "b", clean);
+  Fork("b", "c", clean);
+  ArchiveOn(0, 0);
+  const std::string pack = FilesOf(repository->partition(), ".pack").front();
+  ASSERT_TRUE(RecordPurge(world_.node->meta(), repository->partition(), {secret},
+                          world_.clock.WallUnix(), {}));
+  ArchiveOn(1, 3);
+  ArchiveOn(32, 3);
+  Expire();
+
+  EXPECT_FALSE(files_.Read(pack));
+  EXPECT_TRUE(Restore()["c"].end);
+  EXPECT_EQ(RestoredMain("c"), clean);
+}
+
+TEST_F(ExpiryTest, ADamagedBaseReplacesNothing) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId first = Push(*repository, "first");
+  ArchiveOn(0, 0);
+  const git::ObjectId second = Push(*repository, "second", {first});
+  ArchiveOn(0, 0);
+  const std::vector<std::string> before = FilesOf(repository->partition(), ".pack");
+  ArchiveOn(31, 1);
+  for (const std::string& pack : FilesOf(repository->partition(), ".pack")) {
+    if (std::ranges::count(before, pack) == 0) {
+      ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + pack, "rotten"));
+    }
+  }
+  const auto plan =
+      PlanExpiry(files_, (world_.clock.WallUnix() + days(1)) / std::chrono::seconds(1)).value();
+  for (const ListedFile& file : plan) {
+    ASSERT_TRUE(files_.Remove(file.name));
+  }
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), second);
 }
 
 TEST_F(ExpiryTest, ADeletedRepositoryExpiresExceptForWhatItsForkNeeds) {

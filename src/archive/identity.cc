@@ -13,7 +13,7 @@
 namespace quorate::archive {
 namespace {
 
-constexpr const char* kIdKey = "archive/id";
+constexpr const char* kIdKey = cluster::kArchiveIdKey;
 
 std::string KnownKeyOf(const std::string& id) {
   return "archive/known/" + id;

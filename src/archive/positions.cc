@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "txn/blocking.h"
+#include "txn/consumer.h"
 
 namespace quorate::archive {
 
@@ -96,6 +97,16 @@ Status CommitKeys(txn::TransactionManager& meta, const KeyValues& values,
     }
   }
   return done.get();
+}
+
+Result<std::map<std::string, Lsn>> FindConsumers(const txn::Snapshot& snapshot,
+                                                 RepositoryId repository, Lsn archived) {
+  std::map<std::string, Lsn> consumers;
+  for (const txn::Consumer& consumer : QUORATE_TRY(txn::ListConsumers(snapshot, repository))) {
+    // The entry of an acknowledgement is no change, so it must not look like a new position.
+    consumers[consumer.name] = std::min(consumer.acknowledged, archived);
+  }
+  return consumers;
 }
 
 Status RecordPositions(txn::TransactionManager& meta,

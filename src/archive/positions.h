@@ -46,6 +46,9 @@ std::string PurgeKeysOf(PartitionId partition);
 Result<std::optional<ArchivedPosition>> FindPosition(const txn::Snapshot& meta,
                                                      PartitionId partition,
                                                      std::string_view archive);
+// For the position at `archived`.
+Result<std::map<std::string, Lsn>> FindConsumers(const txn::Snapshot& snapshot,
+                                                 RepositoryId repository, Lsn archived);
 // When an object of the partition was last purged, in seconds since 1970; 0: never.
 Result<std::int64_t> FindLastPurge(const txn::Snapshot& meta, PartitionId partition);
 

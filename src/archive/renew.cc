@@ -1,5 +1,6 @@
 #include "archive/renew.h"
 
+#include "archive/positions.h"
 #include "archive/repository_writer.h"
 #include "archive/standing.h"
 #include "txn/blocking.h"
@@ -32,6 +33,13 @@ Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository&
     QUORATE_TRY(writer.Append(standing));
   }
   if (const std::optional<Tip>& tip = standing.tip()) {
+    // So the leader hears of a new timeline, and leaves the former one.
+    const ArchivedPosition position{
+        .archive = QUORATE_TRY(files.ReadId()),
+        .segment = tip->name,
+        .transaction_id = tip->transaction_id,
+        .consumers = QUORATE_TRY(FindConsumers(stored.snapshot, stored.id, tip->lsn()))};
+    QUORATE_TRY(RecordPositions(node.meta(), {{stored.partition, position}}, cancelled));
     QUORATE_TRY(writer.WriteBase(*tip));
   }
   return standing.archived();

@@ -27,12 +27,16 @@ Result<std::vector<PartitionId>> ListPartitions(const ArchiveFiles& files) {
 
 Result<Timelines> ListTimelines(const ArchiveFiles& files, PartitionId partition,
                                 Storage::Sizes sizes) {
+  return TimelinesOf(QUORATE_TRY(files.List(FolderOf(partition), sizes)));
+}
+
+Timelines TimelinesOf(const std::vector<ListedFile>& folder) {
   const auto key = [](const SegmentName& name) {
     return std::tuple(name.timeline, name.range.after, name.range.last);
   };
   std::map<std::tuple<std::uint32_t, Lsn, Lsn>, std::uint64_t> pack_bytes;
   Timelines timelines;
-  for (const ListedFile& file : QUORATE_TRY(files.List(FolderOf(partition), sizes))) {
+  for (const ListedFile& file : folder) {
     const std::optional<SegmentName> name = SegmentName::Parse(file.name);
     if (name && name->kind == SegmentName::Kind::kPack) {
       pack_bytes[key(*name)] = file.bytes;

@@ -24,6 +24,8 @@ using Timelines = std::map<std::uint32_t, std::vector<SegmentName>>;
 Result<Timelines> ListTimelines(const ArchiveFiles& files, PartitionId partition,
                                 Storage::Sizes sizes = Storage::Sizes::kOmitted);
 
+Timelines TimelinesOf(const std::vector<ListedFile>& folder);
+
 struct StoredSegment {
   Segment segment;
   Predecessor link;  // For a segment that follows it.

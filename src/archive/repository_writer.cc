@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <limits>
 #include <map>
+#include <set>
 #include <string>
 
 #include "archive/pack_plan.h"
@@ -41,11 +42,21 @@ Result<SegmentChain> ListChain(const ArchiveFiles& files, PartitionId partition,
 }  // namespace
 
 Result<std::int64_t> FindLastPurgeAround(cluster::Node& node,
-                                         const cluster::StoredRepository& stored) {
+                                         const cluster::StoredRepository& stored,
+                                         const std::vector<SharedPack>& needs) {
+  std::set<PartitionId> partitions = {stored.partition, stored.identity.forked_from};
+  for (const SharedPack& pack : needs) {
+    const std::vector<std::string_view> parts = WordsOf(pack.path, '/');
+    partitions.insert(
+        PartitionId{parts.size() > 1 ? ParseNumber<std::uint64_t>(parts[1]).value_or(0) : 0});
+  }
   const txn::Snapshot meta = QUORATE_TRY(node.meta().LocalSnapshot());
-  const std::int64_t own = QUORATE_TRY(FindLastPurge(meta, stored.partition));
-  const std::int64_t of_origin = QUORATE_TRY(FindLastPurge(meta, stored.identity.forked_from));
-  return std::max(own, of_origin);
+  std::int64_t last = 0;
+  for (const PartitionId partition : partitions) {
+    const std::int64_t purged = QUORATE_TRY(FindLastPurge(meta, partition));
+    last = std::max(last, purged);
+  }
+  return last;
 }
 
 RepositoryWriter::RepositoryWriter(Deps deps)
@@ -115,8 +126,7 @@ Result<std::int64_t> RepositoryWriter::FindSince(const Standing& standing) const
 // object from expiring, and damage of the origin is a reason for a copy.
 Status RepositoryWriter::ShareWithOrigin(Segment& segment) const {
   const cluster::RepositoryIdentity& fork = deps_.stored.identity;
-  if (!deps_.node.FindOrigin(deps_.repository.name()) ||
-      QUORATE_TRY(FindLastPurgeAround(deps_.node, deps_.stored)) != 0) {
+  if (!deps_.node.FindOrigin(deps_.repository.name())) {
     return Ok();
   }
   const SegmentChain chain = QUORATE_TRY(ListChain(deps_.files, fork.forked_from));
@@ -143,6 +153,9 @@ Status RepositoryWriter::ShareWithOrigin(Segment& segment) const {
         }
       }
     }
+  }
+  if (QUORATE_TRY(FindLastPurgeAround(deps_.node, deps_.stored, needs)) != 0) {
+    return Ok();
   }
   segment.needs = std::move(needs);
   for (const auto& [name, id] : refs) {
@@ -251,12 +264,13 @@ Status RepositoryWriter::WriteBase(const Tip& tip) const {
     return Error(Code::kUnavailable, "objects are being removed");
   }
   // A fork goes on sharing what it has shared so far, so its base is small, too.
-  if (deps_.shares && deps_.stored.identity.forked_from != PartitionId{} &&
-      QUORATE_TRY(FindLastPurgeAround(deps_.node, deps_.stored)) == 0) {
+  if (deps_.shares && deps_.stored.identity.forked_from != PartitionId{}) {
     const SegmentChain chain = QUORATE_TRY(ListChain(deps_.files, partition_));
     if (chain.size() > 0) {
       if (Result<StoredSegment> start =
-              ReadSegment(deps_.files, partition_, chain.segments().front())) {
+              ReadSegment(deps_.files, partition_, chain.segments().front());
+          start &&
+          QUORATE_TRY(FindLastPurgeAround(deps_.node, deps_.stored, start->segment.needs)) == 0) {
         segment.needs = std::move(start->segment.needs);
         segment.shared = std::move(start->segment.shared);
       }

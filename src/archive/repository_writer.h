@@ -21,7 +21,8 @@ namespace quorate::archive {
 
 // When an object was last purged from the repository or from its origin, in seconds since 1970; 0: never.
 Result<std::int64_t> FindLastPurgeAround(cluster::Node& node,
-                                         const cluster::StoredRepository& stored);
+                                         const cluster::StoredRepository& stored,
+                                         const std::vector<SharedPack>& needs);
 
 class RepositoryWriter {
  public:

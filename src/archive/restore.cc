@@ -46,8 +46,7 @@ class Restorer {
     const auto run = [this]() -> Status {
       QUORATE_TRY(Mark("1"));  // Meanwhile the repository has objects that no reference needs yet.
       Status applied = ApplyAll();
-      if (applied || applied.error().code() == Code::kCorruption ||
-          applied.error().code() == Code::kNotFound) {
+      if (applied || applied.error().code() == Code::kCorruption || has_expired_) {
         QUORATE_TRY(replay_.AddLastConsumers());
         QUORATE_TRY(replay_.Flush());
         QUORATE_TRY(Mark(std::nullopt));
@@ -56,6 +55,9 @@ class Restorer {
       return applied;
     };
     restored_.end = run();
+    if (!restored_.end && restored_.end.error().code() == Code::kNotFound && !has_expired_) {
+      restored_.end = Error(Code::kInternal, restored_.end.error().message());
+    }
     restored_.changes = replay_.progress().changes;
     restored_.last = replay_.progress().last;
     restored_.unix_micros = replay_.progress().unix_micros;
@@ -163,6 +165,7 @@ class Restorer {
       }
       damage = damage.value_or(prepared.error());
     }
+    has_expired_ = !damage;
     return damage.value_or(Error(Code::kNotFound, "that moment has expired"));
   }
 
@@ -183,6 +186,9 @@ class Restorer {
     std::erase_if(segment.changes, is_applied);
     if (IsLater(segment.changes.front())) {
       return Prepared{.segment = std::move(segment), .pack = nullptr};
+    }
+    if (!segment.shared.empty()) {  // Git reads the objects of SHA-256, and needs its directory.
+      QUORATE_TRY(repository_.objects().PrepareForGit());
     }
     for (const git::ObjectId& id : segment.shared) {
       if (!QUORATE_TRY(repository_.objects().Contains(id))) {
@@ -306,6 +312,7 @@ class Restorer {
   cluster::Repository& repository_;
   Replay replay_;
   Restored restored_;
+  bool has_expired_ = false;
   bool ended_ = false;
   bool left_out_ = false;  // The last change had values that its writer left out.
 };

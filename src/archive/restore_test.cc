@@ -147,15 +147,56 @@ TEST_F(RestoreTest, EachFileThatIsMissingOrChangedIsNamed) {
 TEST_F(RestoreTest, ANewBaseMakesUpForDamageBeforeIt) {
   const Ids commits = PushAndArchive(3);
   const std::string pack = FilesOf(repository_->partition(), ".pack")[1];
-  ASSERT_TRUE(files_.Remove(pack));
-  EXPECT_THAT(FindDamage(), ElementsAre("needed: " + pack + ": it is missing"));
+  ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + pack, "rotten"));
+  EXPECT_THAT(FindDamage(), ElementsAre("needed: " + pack + ": its bytes have changed"));
   ASSERT_TRUE(Renew(files_, *world_.node, *repository_, world_.clock.WallUnix(), {}));
 
   const Restored restored = Restore()["a"];
   EXPECT_TRUE(restored.end);
   EXPECT_THAT(restored.warnings, ElementsAre(HasSubstr(pack)));
   EXPECT_EQ(RestoredMain("a"), commits.back());
-  EXPECT_THAT(FindDamage(), ElementsAre("spare: " + pack + ": it is missing"));
+  EXPECT_THAT(FindDamage(), ElementsAre("spare: " + pack + ": its bytes have changed"));
+}
+
+TEST_F(RestoreTest, TheLeaderGoesOnInATimelineThatARenewalHasBegun) {
+  const git::ObjectId first = Push(*repository_, "first");
+  Start();
+  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  ASSERT_TRUE(world_.files.WriteFile(
+      target_ + "/" + FilesOf(repository_->partition(), ".changes").back(), "rotten"));
+  ASSERT_TRUE(Renew(files_, *world_.node, *repository_, world_.clock.WallUnix(), {}));
+  const git::ObjectId later = Push(*repository_, "later", {first});
+  Finish();
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), later);
+}
+
+TEST_F(RestoreTest, OneThatIsContinuedKeepsItsRepositories) {
+  const Ids commits = PushAndArchive(1);
+  const Until begun{.manifest_unix_micros = ReadContents(files_, {})->newest_unix_micros};
+  repository_.reset();
+  ASSERT_TRUE(world_.Delete("a"));
+  Push(*world_.Create("a").value(), "of another repository");
+  ArchiveAll();
+
+  EXPECT_TRUE(Restore(begun)["a"].end);
+  EXPECT_EQ(RestoredMain("a"), commits.back());
+}
+
+TEST_F(RestoreTest, ARightIsGoneForAllOfAGapInWhichItWasTakenAway) {
+  const std::string bob = access::Key{.kind = access::Key::Kind::kUser, .first = "bob"}.Encode();
+  ASSERT_TRUE(CommitKeys(world_.node->meta(), {{bob, access::Encode(access::User())}}, {}));
+  ArchiveAll();
+  ASSERT_TRUE(ReadContents(files_, {})->server.records.contains(bob));
+  ASSERT_TRUE(CommitKeys(world_.node->meta(), {{bob, std::nullopt}}, {}));
+  ASSERT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
+  const std::int64_t in_the_gap = Now();
+  ArchiveAll();
+
+  const Contents contents = ReadContents(files_, {.unix_micros = in_the_gap}).value();
+  EXPECT_FALSE(contents.server.records.contains(bob));
+  EXPECT_GT(contents.rights_unix_micros, in_the_gap);
 }
 
 TEST_F(RestoreTest, AMomentWhoseObjectsWereRemovedGetsAWarning) {

@@ -34,6 +34,9 @@ bool ReadServerLine(const std::vector<std::string_view>& words, ServerFile& file
   } else if (const auto seconds = ParseNumber<std::int64_t>(*first);
              words[0] == "keep" && seconds) {
     file.keep_seconds = *seconds;
+  } else if (const auto term = ParseNumber<std::uint64_t>(*first); words[0] == "term" && term) {
+    file.begins_term = *term;
+
   } else {
     return false;
   }
@@ -186,6 +189,7 @@ Result<ServerFileName> WriteServerFile(ArchiveFiles& files, ServerFileName name,
   if (file.is_manifest) {
     text += fmt::format("cluster {}\nfollows {} {}\nkeep {}\n", Word(file.cluster),
                         Word(file.follows.name), Word(file.follows.digest), file.keep_seconds);
+    text += file.begins_term == 0 ? "" : fmt::format("term {}\n", file.begins_term);
   }
   for (const auto& [key, value] : file.changes) {
     text += value ? fmt::format("set {} {}\n", Word(key), Word(*value))

@@ -51,6 +51,8 @@ struct ServerFile {
   std::string cluster{};  // Its id. A recovery makes a new one.
   Predecessor follows{};
   std::int64_t keep_seconds = 0;  // The writer's retention time; 0: for ever.
+  std::uint64_t begins_term =
+      0;  // Not 0: the first file of a leader. The last ones of the leader before may be lacking.
 
   void ApplyTo(ServerRecords& records) const;
 };

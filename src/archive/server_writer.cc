@@ -106,7 +106,8 @@ void ServerWriter::Add(const txn::Snapshot& snapshot, ServerRecords records, Rec
        .file = {.changes = std::move(changes),
                 .is_manifest = noted_as_manifest_,
                 .cluster = HexEncode(deps_.node.cluster_id()),
-                .keep_seconds = deps_.keep.count()},
+                .keep_seconds = deps_.keep.count(),
+                .begins_term = begins_term ? noted_term_.value : 0},
        .term = noted_term_,
        .begins_term = begins_term});
 }

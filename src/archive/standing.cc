@@ -1,10 +1,13 @@
 #include "archive/standing.h"
 
 #include <algorithm>
+#include <set>
+#include <tuple>
 #include <utility>
 
 #include "archive/pack_plan.h"
 #include "archive/segment_chain.h"
+#include "cluster/common/unsafe_options.h"
 
 namespace quorate::archive {
 namespace {
@@ -17,6 +20,32 @@ Result<std::optional<Tip>> ReadTip(const ArchiveFiles& files, PartitionId partit
     return std::move(stored).error();
   }
   return stored ? std::optional(Tip::Of(name, *std::move(stored))) : std::nullopt;
+}
+
+// Reads only the segments beside which no pack has their range. Bytes that have changed are left to `backup verify`.
+Result<bool> LacksPack(const ArchiveFiles& files, PartitionId partition, const SegmentChain& chain,
+                       const std::vector<ListedFile>& folder) {
+  const auto key = [](const SegmentName& name) {
+    return std::tuple(name.timeline, name.range.after, name.range.last, name.written);
+  };
+  std::set<decltype(key(SegmentName()))> packs;
+  for (const ListedFile& file : folder) {
+    if (const auto name = SegmentName::Parse(file.name);
+        name && name->kind == SegmentName::Kind::kPack) {
+      packs.insert(key(*name));
+    }
+  }
+  for (const SegmentName& name : chain.segments()) {
+    if (name.written == 0 || packs.contains(key(name))) {  // The former format has no remedy.
+      continue;
+    }
+    const Result<StoredSegment> read = ReadSegment(files, partition, name);
+    if (read ? !read->segment.pack_file.empty() : read.error().code() == Code::kCorruption) {
+      return true;
+    }
+    QUORATE_TRY(read);
+  }
+  return false;
 }
 
 template <class Event>
@@ -45,7 +74,10 @@ Tip Tip::Of(const SegmentName& name, StoredSegment stored) {
   Segment& segment = stored.segment;
   Tip tip{.name = name,
           .link = std::move(stored.link),
-          .head = {.repository = segment.repository, .since = segment.since, .id = segment.id},
+          .head = {.repository = segment.repository,
+                   .since = segment.since,
+                   .id = segment.id,
+                   .needs = segment.needs},
           .transaction_id = segment.changes.back().transaction_id,
           .unix_micros = segment.changes.back().time_unix_micros,
           .is_complete = segment.timeline == 0 || !segment.refs_digest.empty()};
@@ -56,7 +88,8 @@ Tip Tip::Of(const SegmentName& name, StoredSegment stored) {
 }
 
 Result<Standing> Standing::Look(const ArchiveFiles& files, PartitionId partition) {
-  const Timelines timelines = QUORATE_TRY(ListTimelines(files, partition));
+  const std::vector<ListedFile> folder = QUORATE_TRY(files.List(FolderOf(partition)));
+  const Timelines timelines = TimelinesOf(folder);
   Standing standing;
   if (timelines.empty()) {
     return standing;
@@ -73,8 +106,14 @@ Result<Standing> Standing::Look(const ArchiveFiles& files, PartitionId partition
                          ? standing.tip_
                          : QUORATE_TRY(ReadTip(files, partition, newest));
   standing.is_damaged_ = !standing.newest_ || (chain.size() > 0 && !standing.tip_);
+  standing.is_damaged_ =
+      standing.is_damaged_ || QUORATE_TRY(LacksPack(files, partition, chain, folder));
   standing.chain_length_ = chain.size();
   if (chain.size() > 0) {
+    const std::optional<Tip> start =
+        chain.size() == 1 ? standing.tip_
+                          : QUORATE_TRY(ReadTip(files, partition, chain.segments().front()));
+    standing.needs_ = start ? start->head.needs : std::vector<SharedPack>();
     standing.based_ = chain.segments().front().written;
     const bool has_base = chain.segments().front().is_base();
     const Lsn begin = has_base ? chain.segments().front().range.last : Lsn{};
@@ -91,7 +130,7 @@ Result<Standing> Standing::Look(const ArchiveFiles& files, PartitionId partition
 // The id of a transaction is random, so one that both have at one entry stands for all before it.
 Result<bool> Standing::Fits(const std::string& name,
                             const cluster::StoredRepository& stored) const {
-  if (!newest_) {
+  if (!newest_ || QUORATE_PLANTED(cluster::mistakes, continue_any_archive)) {
     return !is_damaged_;
   }
   const std::optional<txn::CommittedChange> own = QUORATE_TRY(FindStamp(stored, newest_->lsn()));
@@ -109,6 +148,8 @@ void Standing::BeginTimeline() {
 void Standing::Add(Tip tip) {
   if (!tip_) {
     based_ = tip.name.written;
+    needs_ = tip.head.needs;
+
   } else if (!changed_) {
     changed_ = tip.name.written;
   }

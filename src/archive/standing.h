@@ -53,6 +53,9 @@ class Standing {
   // The time of the last change of the timeline before this one; 0 if that is not known.
   std::int64_t former_unix_micros() const { return former_unix_micros_; }
 
+  // The packs of other repositories on which a restore builds.
+  const std::vector<SharedPack>& needs() const { return needs_; }
+
   bool IsLong() const;
   // A base lets older files expire. It is due when they have changes that are older than `keep`, or a purged object.
   bool NeedsBase(std::chrono::seconds keep, std::int64_t last_purge, std::int64_t now) const;
@@ -61,6 +64,7 @@ class Standing {
   std::uint32_t timeline_ = 1;
   std::optional<Tip> newest_;  // Differs from tip_ if a segment is missing.
   std::optional<Tip> tip_;
+  std::vector<SharedPack> needs_;
   bool is_damaged_ = false;
   std::int64_t former_unix_micros_ = 0;
   std::size_t chain_length_ = 0;

@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -100,6 +101,13 @@ Result<Totals> RestoreInto(const std::string& data, const archive::ArchiveFiles&
   QUORATE_TRY(archive::RestoreAccess(contents.server, local->node(),
                                      std::max(NowInMicroseconds(), totals.newest) + 1));
   PrintServerDamage(contents.server);
+  if (contents.rights_unix_micros != 0) {
+    cli::Print(
+        "warning: users and rights are those of {} UTC, because the archive does not say when they "
+        "changed before that\n",
+        MomentText(contents.rights_unix_micros));
+  }
+
   cli::Print("{} repositories with {} changes{}\n", contents.repositories.size(), totals.changes,
              totals.changes == 0
                  ? ""
@@ -174,16 +182,25 @@ Result<std::size_t> CheckOtherFiles(const archive::ArchiveFiles& files,
 
 Status Restore(const ArchiveArguments& arguments) {
   env::PosixFileSystem files;
-  const archive::Until until = QUORATE_TRY(UntilOf(arguments));
+  archive::Until until = QUORATE_TRY(UntilOf(arguments));
   const archive::ArchiveFiles archived = QUORATE_TRY(OpenArchive(arguments, files));
-  const archive::Contents contents = QUORATE_TRY(Choose(archived, until, arguments.repository));
   std::string what = "archive " + QUORATE_TRY(archived.ReadId());
-  what +=
-      arguments.until.empty() ? "" : fmt::format(" --until '{}'", MomentText(until.unix_micros));
+  what += arguments.until.empty() ? "" : " --until " + ShellWord(arguments.until);
   what += arguments.repository.empty() ? "" : " --repository " + arguments.repository;
   what += arguments.lsn == 0 ? "" : fmt::format(" --lsn {}", arguments.lsn);
-  if (QUORATE_TRY(BeginRestore(arguments.data, what, files))) {
-    cli::Print("continuing the restore into {}\n", arguments.data);
+  const std::optional<archive::Until> begun =
+      QUORATE_TRY(FindBegunRestore(arguments.data, what, files));
+  until = begun.value_or(until);
+  const archive::Contents contents = QUORATE_TRY(Choose(archived, until, arguments.repository));
+  if (begun) {
+    cli::Print("continuing the restore into {}{}\n", arguments.data,
+               contents.newest_unix_micros > until.manifest_unix_micros
+                   ? fmt::format(", with the repositories and users of {} UTC",
+                                 MomentText(contents.server.last.unix_micros))
+                   : "");
+  } else {
+    until.manifest_unix_micros = contents.newest_unix_micros;
+    QUORATE_TRY(BeginRestore(arguments.data, what, until, files));
   }
   const Result<Totals> totals = RestoreInto(arguments.data, archived, contents, until);
   if (!totals) {
@@ -219,6 +236,11 @@ Status BackupVerify(const ArchiveArguments& arguments) {
   }
   const std::size_t damaged = QUORATE_TRY(CheckOtherFiles(archived, contents, until, *totals));
   PrintAgeOfManifest(contents.server.last);
+  if (!contents.server.damage.empty()) {
+    cli::Print(
+        "the leader of partition 0 writes users and names anew when it starts: restart its node\n");
+  }
+
   QUORATE_TRY(FailIfIncomplete(*totals, contents.server));
   if (damaged > 0) {
     return Error(Code::kCorruption,

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <memory>
+#include <sstream>
 #include <vector>
 
 #include "base/bytes.h"
@@ -30,34 +31,47 @@ Status CheckIsNotHalfRestored(const std::string& data) {
                                      data)));
 }
 
-Result<bool> BeginRestore(const std::string& data, const std::string& what,
-                          env::FileSystem& files) {
-  QUORATE_TRY(CreatePrivateDirectory(data));
-  std::vector<std::string> names = QUORATE_TRY(files.List(data));
+Result<std::optional<archive::Until>> FindBegunRestore(const std::string& data,
+                                                       const std::string& what,
+                                                       env::FileSystem& files) {
+  std::error_code unknown;  // Making the directory reports it.
+  std::vector<std::string> names = std::filesystem::exists(data, unknown)
+                                       ? QUORATE_TRY(files.List(data))
+                                       : std::vector<std::string>();
   const bool is_marked = std::erase(names, "restoring") > 0;
   std::erase(names, "lost+found");
-  if (!names.empty() && !is_marked) {
+  if (names.empty()) {
+    return std::optional<archive::Until>();
+  }
+  if (!is_marked) {
     return Error(Code::kAlreadyExists,
                  fmt::format("{} is not empty; restore into a new directory", data));
   }
-  if (!names.empty()) {
-    const std::string begun = QUORATE_TRY(files.ReadFile(MarkOf(data)));
-    if (begun != what) {
-      return Error(
-          Code::kAlreadyExists,
-          fmt::format(
-              "{} has a part of another restore ({}). Repeat that one, or empty the directory",
-              data, Printable(begun)));
-    }
-    return true;
+  std::istringstream mark(QUORATE_TRY(files.ReadFile(MarkOf(data))));
+  std::string begun;
+  archive::Until until;
+  std::getline(mark, begun);
+  if (begun != what ||
+      !(mark >> until.unix_micros >> until.lsn.value >> until.manifest_unix_micros)) {
+    return Error(
+        Code::kAlreadyExists,
+        fmt::format(
+            "{} has a part of another restore ({}). Repeat that one, or empty the directory", data,
+            Printable(begun)));
   }
+  return std::optional(until);
+}
+
+Status BeginRestore(const std::string& data, const std::string& what, const archive::Until& until,
+                    env::FileSystem& files) {
+  QUORATE_TRY(CreatePrivateDirectory(data));
   // Not by a temporary file, which a kill would leave behind.
   const std::unique_ptr<env::WritableFile> mark = QUORATE_TRY(files.NewFile(MarkOf(data)));
-  QUORATE_TRY(mark->Append(what));
+  QUORATE_TRY(mark->Append(fmt::format("{}\n{} {} {}\n", what, until.unix_micros, until.lsn.value,
+                                       until.manifest_unix_micros)));
   QUORATE_TRY(mark->Close());
   QUORATE_TRY(files.Sync(MarkOf(data)));
-  QUORATE_TRY(files.Sync(data));
-  return false;
+  return files.Sync(data);
 }
 
 Status EndRestore(const std::string& data, env::FileSystem& files) {

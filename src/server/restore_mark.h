@@ -2,8 +2,10 @@
 // no server may open it. The file says what is being restored, so that only the same command continues.
 #pragma once
 
+#include <optional>
 #include <string>
 
+#include "archive/contents.h"
 #include "base/result.h"
 #include "env/file_system.h"
 
@@ -12,9 +14,14 @@ namespace quorate::server {
 // kInvalidArgument if the directory has the mark.
 Status CheckIsNotHalfRestored(const std::string& data);
 
-// Marks a missing or empty directory durably, before anything else is in it. Returns true if it has this mark already.
+// The `until` of the restore `what`, if it was begun there. Nothing: the directory is missing or empty.
 // kAlreadyExists: it has other files, or another mark.
-Result<bool> BeginRestore(const std::string& data, const std::string& what, env::FileSystem& files);
+Result<std::optional<archive::Until>> FindBegunRestore(const std::string& data,
+                                                       const std::string& what,
+                                                       env::FileSystem& files);
+// Marks such a directory durably, before anything else is in it.
+Status BeginRestore(const std::string& data, const std::string& what, const archive::Until& until,
+                    env::FileSystem& files);
 // REQUIRES: all that was restored is durable.
 Status EndRestore(const std::string& data, env::FileSystem& files);
 

@@ -87,6 +87,28 @@ test_expect_success 'an archive that begins after objects were removed restores 
   start_node late "$work/late_data" && other_pids+=("$node_pid") && refs "$node_url/pruned.git" >after && same "$(cat after)" "$(cat pruned)" &&
   git clone --quiet "$node_url/pruned.git" pruned_clone && git -C pruned_clone fsck --strict'
 
+test_expect_success 'a deletion is refused while the archive lacks a push, and a purge says what becomes of its copy' '
+  mkdir "$work/other_archive" && printf "[backup]\ntarget = \"%s\"\nkeep = \"30d\"\n" "$work/other_archive" >"$work/other_config" &&
+  start_node waits "$work/waits" --create-on-push true --config "$work/other_config" && other_pids+=("$node_pid") &&
+  repo() { "$QUORATE" repo "$@" --server "$node_url"; } && git -C e push --quiet "$node_url/a.git" try1:main && git -C e push --quiet --force "$node_url/a.git" try2:main &&
+  repo archive a && repo purge a "$(git -C e rev-parse try1)" | tee said && grep "expires" said &&
+  mv "$work/other_archive" "$work/away" && git -C e push --quiet --force "$node_url/a.git" try3:main &&
+  test_must_fail repo delete a 2>said && grep -- "the archive may lack its last pushes.*--without-archive" said && repo delete a --without-archive &&
+  mv "$work/away" "$work/other_archive"'
+
+test_expect_success 'a fork of SHA-256 comes back without its origin' '
+  git init --quiet --object-format=sha256 s && test_commit s one && repo create new --object-format sha256 && git -C s push --quiet "$node_url/new.git" main &&
+  repo fork new forked && repo delete new && kill "$node_pid" && wait "$node_pid"
+  "$QUORATE" restore "$work/other_archive" --data "$work/forked" --repository forked | grep "^1 repositories with 1 changes"'
+
+test_expect_success 'a restore that was cut off is served by nobody, and goes on' '
+  mkdir "$work/half" && cp -r "$work/late" "$work/stuck" && pack=$(ls "$work"/stuck/repositories/*/*.pack | head -1) && mv "$pack" whole && mkdir "$pack" &&
+  test_must_fail "$QUORATE" restore "$work/stuck" --data "$work/half" 2>said && grep "Repeat the command" said &&
+  test_must_fail "$QUORATE" serve --data "$work/half" --http 127.0.0.1:0 --peer 127.0.0.1:0 2>said && grep "has not ended" said &&
+  test_must_fail "$QUORATE" restore "$work/stuck" --data "$work/half" --repository pruned 2>said && grep "another restore" said &&
+  rmdir "$pack" && mv whole "$pack" && "$QUORATE" restore "$work/stuck" --data "$work/half" | grep "^continuing" &&
+  start_node half "$work/half" && other_pids+=("$node_pid") && same "$(refs "$node_url/pruned.git")" "$(cat pruned)"'
+
 # The nodes of a cluster with users find each other in another way than start_server does.
 if ((${QUORATE_NODES:-1} == 1)); then
 test_expect_success 'an archive whose disk is not mounted is not begun anew' '

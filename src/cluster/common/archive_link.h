@@ -16,6 +16,9 @@
 
 namespace quorate::cluster {
 
+// The meta partition has it once any node has written an archive.
+inline constexpr const char* kArchiveIdKey = "archive/id";
+
 // All are set, or none. What they use outlives Node::Stop().
 struct ArchiveHooks {
   std::function<ArchiveDescription()> describe{};

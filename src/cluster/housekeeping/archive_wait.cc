@@ -5,6 +5,7 @@
 #include <chrono>
 #include <optional>
 
+#include "cluster/common/unsafe_options.h"
 #include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "cluster/rpc/wait_until_current.h"
@@ -14,7 +15,13 @@ namespace quorate::cluster {
 
 Status ArchiveWait::Await(const std::string& name) const {
   constexpr std::chrono::seconds kDirectoryTimeout(10);
-  if (!deps_.archive.is_set()) {
+  if (QUORATE_PLANTED(mistakes, delete_unarchived)) {
+    return Ok();
+  }
+  // The configuration of this node may lack the archive that the others write.
+  if (!deps_.archive.is_set() &&
+      (deps_.links == nullptr ||
+       !QUORATE_TRY(QUORATE_TRY(deps_.meta.LocalSnapshot()).FindKey(kArchiveIdKey)))) {
     return Ok();
   }
   // Another node may have created it a moment ago.
@@ -57,7 +64,7 @@ Status ArchiveWait::AskOthers(PartitionId partition) const {
       return Ok();
     }
   }
-  return failure;
+  return deps_.archive.is_set() ? failure : Ok();
 }
 
 void ArchiveWait::Register(RpcServer& rpc) const {

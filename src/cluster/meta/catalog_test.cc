@@ -39,6 +39,23 @@ TEST(CatalogRecordTest, RefusesWhatItDidNotWrite) {
   }
 }
 
+TEST(CatalogRecordTest, AnIdentityNamesTheOriginForGood) {
+  CatalogRecord record{.state = State::kReady, .partition = PartitionId{5}, .default_branch = "b"};
+  record.identity = {.random = 9, .forked_from = PartitionId{4}, .forked_at = Lsn{7}};
+
+  EXPECT_EQ(HexEncode(record.Encode()),
+            "040201"
+            "0000000000000005"
+            "0000000000000000"
+            "0000000000000000"
+            "0000000000000009"
+            "0000000000000004"
+            "0000000000000007"
+            "00"
+            "62");
+  EXPECT_EQ(CatalogRecord::Decode(record.Encode()).value(), record);
+}
+
 TEST(CatalogRecordTest, AnUnfinishedForkNamesItsOriginAndItsCreator) {
   CatalogRecord record{
       .state = State::kCreating, .partition = PartitionId{5}, .default_branch = "b"};

@@ -3,6 +3,7 @@ if(NOT BUILD_TESTING)
   return()
 endif()
 find_package(fmt REQUIRED)
+find_package(nlohmann_json REQUIRED)
 quorate_module(sim
   HEADERS client.h follower.h group.h group_stage.h judge.h model.h nemesis.h observed_log.h
           oracle.h pack_transfer.h planted_bugs.h read_arguments.h refusals.h register_check.h replica_check.h replica_mode.h seed_runner.h
@@ -36,9 +37,9 @@ else()
 endif()
 add_executable(story_seeds story_main.cc baton.cc cluster_story.cc register_check.cc seed_runner.cc story_bugs.cc story_checks.cc story_client.cc story_disk.cc
                            story_events.cc story_log.cc story_losses.cc story_machines.cc story_members.cc story_node.cc story_overlaps.cc story_place.cc
-                           story_rare_faults.cc synced_files.cc turns.cc ${threads})
+                           story_rare_faults.cc story_archive.cc story_followers.cc story_receiver.cc story_restore.cc synced_files.cc turns.cc ${threads})
 set_target_properties(story_seeds PROPERTIES ENABLE_EXPORTS ON)  # Shared libraries call its functions, too.
-target_link_libraries(story_seeds PRIVATE quorate::cluster quorate::env_testing quorate::git_testing quorate::kv_testing quorate::peer_testing)
+target_link_libraries(story_seeds PRIVATE quorate::archive quorate::cluster quorate::hooks nlohmann_json::nlohmann_json quorate::env_testing quorate::git_testing quorate::kv_testing quorate::peer_testing)
 quorate_precompile(story_seeds)
 quorate_unity(story_seeds)
 if(QUORATE_CHECK_ONLY)  # tools/lint reads the file for sanitizers, too.

@@ -21,6 +21,7 @@ namespace {
 constexpr int kClients = 4;
 constexpr int kRoused = 5;  // Requests.
 constexpr std::uint64_t kBusyOneIn = 25;
+constexpr std::uint64_t kArchivesOneIn = 3;
 // For a cluster that comes to rest within seconds, unless a copy waits a minute for its source.
 constexpr std::chrono::seconds kPatience(90);
 constexpr std::chrono::seconds kRestart(2);
@@ -44,6 +45,10 @@ StoryResult Story::Play() {
     Work(milliseconds(prng_.Below(1000)));
     Tend();
     CheckRotStays();
+    if (targets_ != nullptr) {
+      moments_.push_back(StoryArchive::Now(place_));
+      Tell(fmt::format("moment {} is {}", moments_.size(), moments_.back().until.unix_micros));
+    }
   }
   if (!place_.failure()) {
     Calm();
@@ -53,6 +58,9 @@ StoryResult Story::Play() {
     Tell("the clients stop");
     CutAllPower();
     CheckEnd();
+  }
+  if (!place_.failure() && targets_ != nullptr) {
+    CheckTargets();
   }
   if (place_.failure()) {
     Tell("FAILED: " + *place_.failure());
@@ -97,13 +105,20 @@ void Story::Begin() {
   inline_bytes_max_ = packs_beside_log ? 100 : 128 << 10;
   store_ = busy ? StoryNode::Store::kRocksDb : StoryNode::Store::kMemory;
   rest_ = milliseconds(busy ? 100 : 4000);
+  if (options_.archives || options_.seed % kArchivesOneIn == 0) {
+    targets_ = std::make_unique<StoryTargets>(options_.folder + "/archive");
+  }
   Tell(
       fmt::format("seed {}: {} nodes, which keep {} bytes of log for others, and packs of {} bytes "
-                  "within it{}{}{}",
+                  "within it{}{}{}{}",
                   options_.seed, nodes, log_bytes_kept_, inline_bytes_max_, busy ? "; busy" : "",
-                  crowded_ ? "; crowded" : "", zones_ ? "; zones" : ""));
+                  crowded_ ? "; crowded" : "", zones_ ? "; zones" : "",
+                  targets_ != nullptr ? "; archive" : ""));
   for (std::size_t i = 0; i < nodes; ++i) {
     Start(AddNode());
+    if (i == 0 && targets_ != nullptr) {
+      AddWebhook();
+    }
     if (i == 0) {
       CreateRepository();
       errands_.clear();  // Waits for it.
@@ -138,7 +153,8 @@ StoryNode& Story::AddNode() {
        zone = zones_ ? fmt::format("zone-{}", prng_.Below(3)) : ""](cluster::NodeOptions& options) {
         options.zone = zone;
         Configure(options, long_log);
-      });
+      },
+      targets_.get());
   place_.Add(node);
   return *node;
 }
@@ -183,6 +199,10 @@ void Story::Mend() {
   Tell("the network is whole, and every node runs");
   network_.Heal();
   MendMachines();
+  if (targets_ != nullptr) {
+    targets_->archive.away = false;
+  }
+
   for (const bool empty : {false, true}) {
     for (const auto& node : place_.nodes()) {
       if (node->life() == nullptr && (node->id() == NodeId{}) == empty) {

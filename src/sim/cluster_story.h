@@ -16,12 +16,13 @@ namespace quorate::sim {
 
 struct StoryOptions {
   std::uint64_t seed = 1;
-  std::string folder;   // Exists and is empty. The story leaves its data there.
-  std::string log;      // The file that gets the story and the logs of all nodes.
-  int events = 12;      // That befall the cluster.
-  std::string often{};  // The name of an event that is every other one.
-  bool lossy = false;   // Messages are lost from the beginning.
-  bool busy = false;    // Whatever the seed: RocksDB, and clients that hardly rest.
+  std::string folder;     // Exists and is empty. The story leaves its data there.
+  std::string log;        // The file that gets the story and the logs of all nodes.
+  int events = 12;        // That befall the cluster.
+  std::string often{};    // The name of an event that is every other one.
+  bool lossy = false;     // Messages are lost from the beginning.
+  bool busy = false;      // Whatever the seed: RocksDB, and clients that hardly rest.
+  bool archives = false;  // Whatever the seed: an archive and a webhook.
   std::function<void(cluster::NodeOptions&)> plant{};  // Changes the options of each node.
 };
 

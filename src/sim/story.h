@@ -21,6 +21,7 @@
 #include "env/posix/timers.h"
 #include "sim/cluster_story.h"
 #include "sim/story_client.h"
+#include "sim/story_followers.h"
 #include "sim/story_log.h"
 #include "sim/story_node.h"
 
@@ -152,6 +153,12 @@ class Story {
   void Forgive(const cluster::RecoveryPlan& plan);
   void SplitHistory();
 
+  // story_restore.cc
+  void AddWebhook();
+  void LoseArchive();
+  void CheckTargets();
+  void Restore(const StoryArchive::Moment& moment, const std::string& when);
+
   const StoryOptions& options_;
   const bool simulated_;  // Time.
   Prng prng_;
@@ -165,6 +172,9 @@ class Story {
   StoryNode::Store store_ = StoryNode::Store::kMemory;
   int last_repository_ = 0;
   int last_node_ = 0;
+  std::unique_ptr<StoryTargets> targets_;      // Null: the nodes have no archive and no webhook.
+  std::vector<StoryArchive::Moment> moments_;  // One after each event.
+  bool clock_was_wrong_ = false;               // So the times of changes say nothing.
 
   // Until the cluster is at rest again:
   bool may_harm_ = false;  // Every group survives the loss of a disk.

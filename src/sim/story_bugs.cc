@@ -50,6 +50,29 @@ constexpr auto kBugs = std::to_array<StoryBug>({
        options.plant = [](NodeOptions& node) { node.copy_bytes_per_second = 10'000; };
        mistakes.install_old_copies = true;
      }},
+    {"unarchived-deletion", "a deletion does not wait for the archive", 600,
+     [](StoryOptions& options) {
+       options.archives = true;
+       options.often = "delete";
+       mistakes.delete_unarchived = true;
+     }},
+    {"foreign-history", "the archive of one history is continued with another one", 100,
+     [](StoryOptions& options) {
+       options.archives = true;
+       options.often = "two-histories";
+       mistakes.continue_any_archive = true;
+     }},
+    {"unarchived-sleeper", "a repository that sleeps is taken for archived", 100,
+     [](StoryOptions& options) {
+       options.archives = true;
+       options.often = "archive-away";
+       mistakes.overlook_sleepers = true;
+     }},
+    {"lost-webhook", "a webhook that has failed is not sent again", 20,
+     [](StoryOptions& options) {
+       options.archives = true;
+       mistakes.give_up_webhooks = true;
+     }},
     {"removed-replica", "a replica that its group has removed stays, and asks for votes", 10,
      [](StoryOptions& /*options*/) { mistakes.keep_removed_replicas = true; }},
     {"old-directory", "an old directory says that a repository does not exist", 40,

@@ -13,6 +13,7 @@
 #include "cluster/common/no_local_replica.h"
 #include "git/object_check.h"
 #include "git/testing/pack_builder.h"
+#include "txn/blocking.h"
 
 namespace quorate::sim {
 namespace {
@@ -329,6 +330,28 @@ Result<std::string> StoryClient::ReadAll(NodeLife& life, StoryRepository& reposi
     }
   }
   return all;
+}
+
+Result<std::optional<git::ObjectId>> StoryClient::ReadTip(std::shared_ptr<NodeLife> life,
+                                                          StoryRepository& repository) {
+  const Handle open = QUORATE_TRY(Reach(life, repository));
+  const txn::Snapshot current = QUORATE_TRY(ReadCurrent(*life, *open));
+  const std::optional<txn::RefValue> tip = QUORATE_TRY(current.FindRef(open->id(), kBranch));
+  return tip ? std::optional(tip->id) : std::nullopt;
+}
+
+Result<std::optional<git::ObjectId>> StoryClient::ReadRestoredTip(NodeLife& life,
+                                                                  const std::string& name) {
+  const Handle open = QUORATE_TRY(life.world().Find(name));
+  const txn::Snapshot current = QUORATE_TRY(txn::AwaitSnapshot(open->transactions()));
+  const std::optional<txn::RefValue> tip = QUORATE_TRY(current.FindRef(open->id(), kBranch));
+  if (!tip) {
+    return std::optional<git::ObjectId>();
+  }
+  if (const std::optional<git::ObjectId> lost = QUORATE_TRY(FindLost(*open, tip->id))) {
+    return Error(Code::kCorruption, fmt::format("{} lacks {}", tip->id.ToHex(), lost->ToHex()));
+  }
+  return std::optional(tip->id);
 }
 
 // An object that a commit needs, and that is not there.

@@ -25,6 +25,12 @@ class StoryClient {
   Status Read(std::shared_ptr<NodeLife> life, StoryRepository& repository);
   // Reads everything of a repository through one node, and returns it as text, or why not.
   Result<std::string> ReadAll(NodeLife& life, StoryRepository& repository);
+  // Where the branch is.
+  Result<std::optional<git::ObjectId>> ReadTip(std::shared_ptr<NodeLife> life,
+                                               StoryRepository& repository);
+  // The same of a node without others. An error, too, if an object is missing.
+  static Result<std::optional<git::ObjectId>> ReadRestoredTip(NodeLife& life,
+                                                              const std::string& name);
 
  private:
   using Handle = std::shared_ptr<cluster::Repository>;

@@ -63,6 +63,7 @@ std::span<const Story::Event> Story::Events() {
       {"drained-create", 1, 3, &Story::CreateBesideDrained},
       {"rot", 1, 3, &Story::RotAndCopy},
       {"idle-leader", 1, 3, &Story::LoseIdleLeader},
+      {"archive-away", 3, 1, &Story::LoseArchive},
   });
   return kEvents;
 }
@@ -233,11 +234,14 @@ void Story::DeleteThrough(const StoryNode& node,
   }
   repository->state = State::kDeleting;
   errands_.emplace_back([this, life = std::move(life), repository]() mutable {
-    const Status deleted = life->world().Delete(repository->name);
+    const Status archived = life->node().AwaitArchived(repository->name);  // As the server does.
+    const Status deleted = archived ? life->world().Delete(repository->name) : archived;
     Tell(fmt::format("{} is deleted through {}: {}", repository->name, life->name(),
                      deleted ? "ok" : deleted.error().ToString()));
     if (deleted && !life->dead()) {
       repository->state = State::kGone;
+    } else if (!archived && !repository->forgiven) {
+      repository->state = State::kThere;
     }
     life.reset();
   });

@@ -46,6 +46,7 @@ void Story::SetClockOf(StoryNode& node) {
     const auto ahead = std::chrono::seconds(2 << prng_.Below(20)) * (prng_.OneIn(2) ? 1 : -1);
     Tell(fmt::format("the clock of {} jumps by {} s", node.name(), ahead.count()));
     life->world().clock.ahead = ahead;
+    clock_was_wrong_ = true;
   }
 }
 

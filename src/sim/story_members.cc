@@ -26,10 +26,11 @@ void Story::Join() {
 
 // The others list it, and cannot reach it.
 void Story::FailToJoin() {
-  StoryNode stranger(kWrongAddress, fmt::format("{}/stranger-{}", options_.folder, ++last_node_),
-                     StoryNode::Store::kMemory, network_, log_, [](cluster::NodeOptions& options) {
-                       options.cancelled = [] { return true; };
-                     });
+  StoryNode stranger(
+      kWrongAddress, fmt::format("{}/stranger-{}", options_.folder, ++last_node_),
+      StoryNode::Store::kMemory, network_, log_,
+      [](cluster::NodeOptions& options) { options.cancelled = [] { return true; }; },
+      targets_.get());
   const StoryNode& asked = AnyNode();
   Tell("a node with a wrong address asks " + asked.name() + " to take it in");
   for (const auto& node : place_.nodes()) {

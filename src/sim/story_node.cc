@@ -8,6 +8,7 @@
 #include "cluster/recovery/recovery_file.h"
 #include "env/testing/manual_env.h"
 #include "kv/rocksdb_store.h"
+#include "sim/story_followers.h"
 
 namespace quorate::sim {
 namespace {
@@ -62,19 +63,33 @@ NodeLife::NodeLife(std::string data, std::string name, StoryLog& log)
   world_.mounts.on_sync = [this] { static_cast<void>(disk_.SyncFileSystem("")); };
 }
 
-Status NodeLife::Open() {
+NodeLife::~NodeLife() = default;
+
+Status NodeLife::Open(StoryTargets* targets) {
   world_.node =
       QUORATE_TRY(cluster::Node::Open(world_.options, world_.EnvWith(disk_, children_, logger_)));
+  if (targets != nullptr) {
+    followers_ = std::make_unique<StoryFollowers>(*this, *targets);
+  }
   return Ok();
 }
 
+void NodeLife::Close() {
+  if (followers_ != nullptr) {
+    followers_->Stop();
+  }
+  world_.Close();
+}
+
 StoryNode::StoryNode(std::string name, std::string folder, Store store,
-                     peer::MemoryNetwork& network, StoryLog& log, Configure configure)
+                     peer::MemoryNetwork& network, StoryLog& log, Configure configure,
+                     StoryTargets* targets)
     : name_(std::move(name)),
       folder_(std::move(folder)),
       network_(network),
       log_(log),
       configure_(std::move(configure)),
+      targets_(targets),
       store_(store == Store::kMemory ? std::make_shared<kv::MemoryStore>() : nullptr) {
 }
 
@@ -131,7 +146,7 @@ Status StoryNode::Start(const std::vector<std::string>& join) {
   }
   configure_(options);
   QUORATE_TRY(FinishRecovery(*life));
-  QUORATE_TRY(life->Open());
+  QUORATE_TRY(life->Open(targets_));
   life->node().Announce(name_);
   id_ = life->node().id();
   const std::lock_guard lock(mutex_);

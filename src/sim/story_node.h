@@ -21,19 +21,28 @@
 
 namespace quorate::sim {
 
+class StoryFollowers;
+struct StoryTargets;
+
 // One process of a node, from its start to its end.
 class NodeLife {
  public:
   NodeLife(std::string data, std::string name, StoryLog& log);
+  ~NodeLife();
 
-  Status Open();
-  void Close() { world_.Close(); }
+  NodeLife(const NodeLife&) = delete;
+  NodeLife& operator=(const NodeLife&) = delete;
+
+  Status Open(StoryTargets* targets);
+  void Close();
 
   const std::string& name() const { return name_; }
   cluster::World& world() { return world_; }
   cluster::Node& node() { return *world_.node; }
   StoryDisk& disk() { return disk_; }
   env::Logger& logger() { return logger_; }
+  // REQUIRES: the story has them.
+  StoryFollowers& followers() { return *followers_; }
   // From then on nothing that it answers has been heard by anybody.
   void Die() {
     dead_ = true;
@@ -48,6 +57,7 @@ class NodeLife {
   StoryDisk disk_{world_.disk};
   env::PosixChildLauncher children_;
   std::atomic<bool> dead_{false};
+  std::unique_ptr<StoryFollowers> followers_;
 };
 
 class StoryNode {
@@ -56,9 +66,9 @@ class StoryNode {
 
   enum class Store : std::uint8_t { kMemory, kRocksDb };
 
-  // Its data is below `folder`. `network` and `log` outlive it.
+  // Its data is below `folder`. `network`, `log` and `targets`, which may be null, outlive it.
   StoryNode(std::string name, std::string folder, Store store, peer::MemoryNetwork& network,
-            StoryLog& log, Configure configure);
+            StoryLog& log, Configure configure, StoryTargets* targets);
   ~StoryNode();
 
   StoryNode(const StoryNode&) = delete;
@@ -102,6 +112,7 @@ class StoryNode {
   peer::MemoryNetwork& network_;
   StoryLog& log_;
   const Configure configure_;
+  StoryTargets* const targets_;
   std::string address_ = name_;
   NodeId id_{};
   std::atomic<bool> wants_restart_{false};

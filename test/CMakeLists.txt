@@ -49,6 +49,8 @@ quorate_e2e(earlier_releases SCRIPT ../compat/earlier_releases.sh LABEL e2e TIME
 add_test(NAME e2e.earlier_cluster COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/compat/earlier_cluster.py $<TARGET_FILE:quorate>
                                           ${CMAKE_CURRENT_SOURCE_DIR}/compat/cluster/e5ee062.tar.xz)
 set_tests_properties(e2e.earlier_cluster PROPERTIES LABELS slow TIMEOUT 1200 SKIP_RETURN_CODE 77)
+add_test(NAME e2e.soak COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/soak/soak.py $<TARGET_FILE:quorate> --minutes 1)
+set_tests_properties(e2e.soak PROPERTIES LABELS e2e TIMEOUT 900)
 # Builds the former release the first time.
 quorate_e2e(upgrade_from_release SCRIPT upgrade_from_release.sh LABEL slow TIMEOUT 3600)
 set_tests_properties(e2e.upgrade_from_release PROPERTIES SKIP_RETURN_CODE 77)

@@ -1,0 +1,69 @@
+"""What the cluster of a soak test must have in the end, and what its archive must restore."""
+
+import json
+import math
+import pathlib
+import shutil
+import time
+
+from model import Model, Repository
+from processes import Node, eventually, expect, output_of, run
+from receiver import Receiver
+from writer import Writer
+
+Tips = dict[str, dict[str, str]]  # Of each branch of each repository.
+
+
+def read_whole(node: Node, repository: Repository, token: str, folder: pathlib.Path) -> dict[str, str]:
+    def clone() -> str:
+        done = run("git", "-c", "transfer.fsckObjects=true", "clone", "--quiet", "--bare", node.url(repository.name, token), folder / "clone")
+        return f"{repository.name} cannot be cloned from {node.name}: {done.stderr}" if done.returncode else ""
+
+    eventually(clone)
+    lines = output_of(run("git", "-C", folder / "clone", "for-each-ref", "--format=%(refname:short) %(objectname)")).splitlines()
+    shutil.rmtree(folder / "clone")
+    return dict(line.split() for line in lines)
+
+
+def check_cluster(nodes: list[Node], model: Model, receiver: Receiver, folder: pathlib.Path) -> Tips:
+    tips: Tips = {}
+    for repository in model.existing(time.time()):
+        for node in nodes:
+            begin = time.time()
+            tips[repository.name] = read_whole(node, repository, model.tokens["ann"], folder)
+            for name, branch in repository.branches.items():
+                branch.note_read(tips[repository.name].get(name), begin)
+    pushes = [push for one in model.existing(time.time()) for branch in one.branches.values() for push in branch.pushes]
+    committed = {push.commit for push in pushes if push.known < math.inf and not push.is_inherited}
+    eventually(lambda: f"no webhook has told of {missing}" if (missing := committed - receiver.arrived) else "")
+    return tips
+
+
+def find_lag(node: Node) -> str:
+    archive = json.loads(node.command("cluster", "status", "--json").stdout or "{}").get("archive")
+    is_whole = archive and archive["behind_seconds"] == 0 and not archive["failing"] and not archive["unknown"]
+    return "" if is_whole else f"the archive is behind: {archive}"
+
+
+def check_end(node: Node, model: Model, tips: Tips, unruly: Writer, folder: pathlib.Path) -> None:
+    for repository in model.existing(time.time()):
+        restored = read_whole(node, repository, model.tokens["ann"], folder)
+        expect(restored == tips[repository.name], f"{repository.name} had {tips[repository.name]}, and is restored with {restored}")
+        pushed = unruly.send(node, repository.name, "main", restored.get("main"), unruly.make_commit(None))
+        expect("protected" in pushed.stderr, f"{repository.name} is restored without its rule: {pushed.stderr}")
+    name = model.existing(time.time())[0].name
+    for token, is_valid in {**model.spare_tokens, "": False}.items():
+        expect((node.read(name, token) is not None) == is_valid, f"after the restore, a token is {'refused' if is_valid else 'accepted'}")
+
+
+def check_moment(node: Node, model: Model, moment: int, folder: pathlib.Path) -> None:
+    """The moment is a whole second."""
+    for repository in model.existing(moment, moment + 1):
+        restored = read_whole(node, repository, model.tokens["ann"], folder)
+        for name, branch in repository.branches.items():
+            branch.check(restored.get(name), moment, moment + 1)
+
+
+def check_deleted(node: Node, model: Model, spoiled: set[str]) -> None:
+    for name in set(model.free_names()) - spoiled:
+        expect(node.command("repo", "info", name).returncode, f"{name} was deleted, and is restored")

@@ -1,0 +1,148 @@
+#!/usr/bin/env python3
+"""Four nodes under random commands and kills, then the loss of all of them, and two restores. `tools/soak` starts it."""
+
+import argparse
+import concurrent.futures
+import pathlib
+import random
+import shutil
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+
+import checks
+from administrator import REPOSITORIES_MIN, Administrator
+from model import Model
+from processes import BrokenPromiseError, Node, eventually, expect, output_of, run, token_in
+from receiver import Receiver
+from writer import Writer
+
+NODES = 4
+KEEP_SECONDS = 300  # A long run writes bases, and lets files expire.
+
+
+class Soak:
+    def __init__(self, binary: pathlib.Path, folder: pathlib.Path, seed: int) -> None:
+        self.binary, self.folder, self.archive = binary, folder, folder / "archive"
+        self.chance = random.Random(seed)
+        self.model, self.receiver = Model(), Receiver()
+        self.nodes: list[Node] = []
+        self.administrator = Administrator(self.nodes, self.model, seed + 1)
+        self.writers = [Writer("ann", "main", folder / "ann", self.model, seed + 2), Writer("bob", "topic", folder / "bob", self.model, seed + 3)]
+        self.faults = 0
+        self.end = 0.0
+
+    def set_up(self) -> None:
+        self.archive.mkdir()
+        config = self.folder / "quorate.toml"
+        config.write_text(f'[backup]\ntarget = "{self.archive}"\nkeep = "{KEEP_SECONDS}s"\n[webhooks]\nallow = "127.0.0.1"\n')
+        for number in range(1, NODES + 1):
+            join = ["--join", self.nodes[0].peer] if self.nodes else []
+            self.nodes.append(Node(self.binary, self.folder / f"node-{number}", "--config", config, *join))
+            self.nodes[-1].await_ready()
+        command = self.nodes[0].command
+        output_of(command("user", "create", "root", "--admin"))
+        for writer in self.writers:
+            self.model.tokens[writer.user] = token_in(command("user", "create", writer.user))
+            output_of(command("grant", "set", writer.user, "write", "team/"))
+        output_of(command("webhook", "add", "receiver", self.receiver.url, "--scope", "*"))
+
+        def create() -> str:
+            self.administrator.create()
+            return "repositories cannot be created" if self.administrator.count() < REPOSITORIES_MIN else ""
+
+        eventually(create)
+
+    def strike(self) -> None:
+        time.sleep(2 + self.chance.random() * 8)
+        for node in self.nodes:
+            node.expect_running()
+        self.faults += 1
+        kind = self.chance.choice(["kill", "kill", "kill", "stop", "pause"])
+        struck = self.chance.sample(self.nodes, self.chance.choice([1, 1, 1, 2, NODES]) if kind == "kill" else 1)
+        tell(f"{kind} {', '.join(node.name for node in struck)}")
+        if kind == "pause":
+            struck[0].pause(self.chance.random() * 5)
+            return
+        for node in struck:
+            node.kill() if kind == "kill" else node.stop()
+        time.sleep(self.chance.random() * 3)
+        for node in struck:
+            node.start()
+        for node in struck:
+            node.await_ready()
+
+    def repeat(self, act: Callable[[], None]) -> None:
+        try:
+            while time.time() < self.end:
+                act()
+        finally:
+            self.end = 0  # A failure ends the others, too.
+
+    def storm(self, seconds: float) -> None:
+        self.end = time.time() + seconds
+        acts = [self.strike, self.administrator.act, lambda: self.writers[0].act(self.nodes), lambda: self.writers[1].act(self.nodes)]
+        with concurrent.futures.ThreadPoolExecutor(len(acts)) as pool:
+            try:
+                list(pool.map(self.repeat, acts))
+            finally:
+                self.end = 0
+        tell(f"{sum(writer.acknowledged for writer in self.writers)} pushes, {self.faults} faults, {dict(self.administrator.succeeded)}")
+        expect(all(writer.acknowledged for writer in self.writers), "a user could never push")
+
+    def restore(self, name: str, *options: str) -> Node:
+        tell(output_of(run(self.binary, "restore", self.archive, "--data", self.folder / name / "data", *options)).splitlines()[0])
+        self.nodes.append(Node(self.binary, self.folder / name))
+        self.nodes[-1].await_ready()
+        return self.nodes[-1]
+
+    def play(self, seconds: float) -> None:
+        self.set_up()
+        begin = time.time()
+        self.storm(seconds)
+        tips = checks.check_cluster(self.nodes, self.model, self.receiver, self.folder)
+        eventually(lambda: checks.find_lag(self.chance.choice(self.nodes)))
+        tell("all nodes are lost")
+        for node in self.nodes:
+            node.expect_running()
+            node.kill()
+        lost = time.time()
+        output_of(run(self.binary, "backup", "verify", self.archive, "--scratch", self.folder))
+        restored = self.restore("end")
+        checks.check_end(restored, self.model, tips, self.writers[1], self.folder)
+        checks.check_deleted(restored, self.model, self.administrator.spoiled)
+        pushed = [push.known for one in self.model.repositories for push in one.branches["main"].pushes[1:]]
+        moment = self.chance.randint(int(max(begin, min(pushed), lost - KEEP_SECONDS)) + 1, int(lost) + 1)
+        until = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(moment))
+        tell(f"back to {until}")
+        checks.check_moment(self.restore("moment", "--until", until), self.model, moment, self.folder)
+
+
+def tell(what: str) -> None:
+    print(time.strftime("%H:%M:%S", time.gmtime()), what, flush=True)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("binary", type=pathlib.Path)
+    parser.add_argument("--minutes", type=float, default=20)
+    parser.add_argument("--seed", type=int, default=random.randrange(1_000_000))
+    parser.add_argument("--folder", type=pathlib.Path)
+    arguments = parser.parse_args()
+    folder = pathlib.Path(tempfile.mkdtemp(prefix="quorate-soak.", dir=arguments.folder)).resolve()
+    tell(f"seed {arguments.seed}, in {folder}")
+    soak = Soak(arguments.binary.resolve(), folder, arguments.seed)
+    try:
+        soak.play(arguments.minutes * 60)
+    except BrokenPromiseError as broken:
+        sys.exit(f"seed {arguments.seed} FAILED: {broken}\nThe data and logs are in {folder}.")
+    finally:
+        for node in soak.nodes:
+            node.kill()
+    shutil.rmtree(folder)
+    tell("passed")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,14 +1,18 @@
 """What the archive costs while pushes arrive, how large it is, and how long a restore takes."""
 import pathlib
+import re
 import subprocess
 import time
 import urllib.request
 
+from forks import bytes_on_disk
 from history import make_noise
 from measure import Bench
 from servers import Quorate, Server, git
 
 CONNECTIONS = 16
+FORKS = 8
+FORKED_MEGABYTES = 50
 
 
 def size_of(folder: pathlib.Path) -> int:
@@ -29,6 +33,31 @@ def restore_seconds(binary: pathlib.Path, archive: pathlib.Path, data: pathlib.P
     begin = time.monotonic()
     subprocess.run([binary, "restore", archive, "--data", data], check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     return time.monotonic() - begin
+
+
+def restore_syncs(binary: pathlib.Path, archive: pathlib.Path, data: pathlib.Path) -> int:
+    calls = data.with_suffix(".calls")
+    trace: list[str | pathlib.Path] = ["strace", "--follow-forks", "--seccomp-bpf", "--trace=fsync,fdatasync,syncfs", "--output", calls]
+    subprocess.run([*trace, binary, "restore", archive, "--data", data], check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    return len(re.findall(r" (?:fsync|fdatasync|syncfs)\(", calls.read_text()))
+
+
+def fork_rows(bench: Bench, server: Quorate, archive: pathlib.Path, folder: pathlib.Path) -> None:
+    """Each fork gets a commit of its own."""
+    server.create("origin")
+    make_noise(folder / "work", FORKED_MEGABYTES)
+    git("push", "--quiet", f"{server.url}/origin.git", "main", folder=folder / "work")
+    for i in range(FORKS):
+        subprocess.run([server.binary, "repo", "fork", "origin", f"fork{i}", "--server", server.url], check=True, capture_output=True)
+        commit = git("commit-tree", "main^{tree}", "-p", "main", "-m", f"fork {i}", folder=folder / "work").strip()
+        git("push", "--quiet", f"{server.url}/fork{i}.git", f"{commit}:main", folder=folder / "work")
+    wait_archived(server)
+    server.stop()
+    restore_seconds(server.binary, archive, folder / "back")
+    live = bytes_on_disk(server.folder / "data")
+    for what, size in (("archive", bytes_on_disk(archive)), ("restored size", bytes_on_disk(folder / "back"))):
+        bench.row(f"{what} with {FORKS} forks, against the live size", f"{size / live:.2f}x", "<= 1.3x", f"{size / 1e6:.0f} MB / {live / 1e6:.0f} MB",
+                  size / live <= 1.3)
 
 
 def archive_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, servers: list[Server], pushes: int, repositories: int,
@@ -63,6 +92,10 @@ def archive_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, serve
     bench.row(f"archive of {pushes} small pushes, against git gc", f"{size / best:.2f}x", "<= 3x", f"{size / 1e6:.1f} MB / {best / 1e6:.1f} MB",
               size / best <= 3)
     servers.pop().stop()
+    syncs = restore_syncs(binary, folder / "small-archive", folder / "small-back")
+    bench.row("syncs of its restore", str(syncs), "<= 200", "", syncs <= 200)
+
+    fork_rows(bench, archived("forked"), folder / "forked-archive", folder / "forks")
 
     several = archived("several")
     several.create_all("one", repositories)

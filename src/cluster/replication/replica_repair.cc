@@ -78,8 +78,11 @@ Status ReplicaRepair::Repair(const std::string& name, PartitionId partition) {
     if (answer->damaged && other < stored.identity.replica) {
       return Ok();
     }
-    // Without this replica the group may have no leader.
-    const bool fits = answer->open && !answer->damaged && (!applied || answer->applied >= *applied);
+    // Without this replica the group may have no leader. A leader that stays behind it has another history.
+    const bool stays = answer->leading && std::exchange(leaders_applied_[partition],
+                                                        answer->applied) == answer->applied;
+    const bool fits =
+        answer->open && !answer->damaged && (!applied || answer->applied >= *applied || stays);
     if (fits && (answer->leading || !source)) {
       source = other;
     }
@@ -89,6 +92,7 @@ Status ReplicaRepair::Repair(const std::string& name, PartitionId partition) {
         "replacing a damaged replica",
         {{"repository", name}, {"partition", partition.value}, {"from", NodeOf(*source).value}});
     reported_.erase(partition);
+    leaders_applied_.erase(partition);
     deps_.keeper.Damaged(partition, *source);
   }
   return Ok();

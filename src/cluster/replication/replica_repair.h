@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -70,7 +71,8 @@ class ReplicaRepair {
   Result<Lsn> AppliedAt(PartitionId partition) const;
   const Deps deps_;
   // Used by Poll().
-  std::set<PartitionId> reported_;  // Those that need a person.
+  std::map<PartitionId, Lsn> leaders_applied_;  // At the last call.
+  std::set<PartitionId> reported_;              // Those that need a person.
 };
 
 }  // namespace quorate::cluster

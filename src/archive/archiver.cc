@@ -19,6 +19,7 @@ namespace {
 // No repositories have such names.
 constexpr std::string_view kServer = "the list of repositories and users";
 constexpr std::string_view kArchive = "the archive";
+constexpr std::string_view kNewChanges = "new changes";
 
 constexpr std::chrono::milliseconds kRound(1000);
 constexpr std::chrono::milliseconds kLastRound(20);
@@ -86,9 +87,7 @@ void Archiver::RunRounds() {
   strand_->Post([this] {
     timer_.reset();
     if (!cancelled_.stop_requested()) {
-      if (const Status done = CatchExceptions([this] { return Round(); }); !done) {
-        deps_.logger.Fail("cannot look for changes", {{"reason", done.error().message()}});
-      }
+      Note(kNewChanges, CatchExceptions([this] { return Round(); }));
       timer_ =
           deps_.timers.After(finishing_ ? kLastRound : kRound, *strand_, [this] { RunRounds(); });
     }

@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -182,6 +183,8 @@ class Story {
   StoryNode* rotten_ = nullptr;
   StoryNode* leaving_ = nullptr;
   std::vector<NodeId> lost_;  // An administrator has yet to remove them.
+  std::set<std::string>
+      half_joined_;  // Addresses at which a lost disk may have had an id that the story never saw.
 
   env::ThreadPool pool_{{.name = "network", .threads = 2}};
   env::PosixTimers timers_;

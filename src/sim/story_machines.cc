@@ -95,6 +95,8 @@ void Story::Wipe(StoryNode& node) {
   lost_.push_back(node.id());
   if (node.life() != nullptr) {
     node.CutPower(prng_);
+  } else {
+    half_joined_.insert(node.address());
   }
   node.LoseDisk();
 }

@@ -85,12 +85,15 @@ void Story::RemoveLost() {
       return through.name() + " cannot read the directory";
     }
     for (const cluster::NodeDescription& one : life->node().DescribeNodes()) {
-      if (one.peer_address == kWrongAddress) {
+      const bool is_there = std::ranges::count(place_.nodes(), one.id, &StoryNode::id) > 0;
+      if (one.peer_address == kWrongAddress ||
+          (!is_there && half_joined_.contains(one.peer_address))) {
         lost_.push_back(one.id);
       }
     }
     return {};
   });
+  half_joined_.clear();
   for (const NodeId id : std::exchange(lost_, {})) {
     ExpectRemoval(id, through);
   }

@@ -102,11 +102,12 @@ test_expect_success 'a fork of SHA-256 comes back without its origin' '
   "$QUORATE" restore "$work/other_archive" --data "$work/forked" --repository forked | grep "^1 repositories with 1 changes"'
 
 test_expect_success 'a restore that was cut off is served by nobody, and goes on' '
-  mkdir "$work/half" && cp -r "$work/late" "$work/stuck" && pack=$(ls "$work"/stuck/repositories/*/*.pack | head -1) && mv "$pack" whole && mkdir "$pack" &&
-  test_must_fail "$QUORATE" restore "$work/stuck" --data "$work/half" 2>said && grep "Repeat the command" said &&
+  mkdir "$work/half" && cp -r "$work/late" "$work/stuck" && pack=$(ls "$work"/stuck/repositories/*/*.pack | head -1) && mv "$pack" whole && mkfifo "$pack" &&
+  { "$QUORATE" restore "$work/stuck" --data "$work/half" & } && restoring=$! && other_pids+=("$restoring") &&
+  begun() { test -e "$work/half/db/CURRENT"; } && eventually begun && kill -9 "$restoring" && ! wait "$restoring" &&
   test_must_fail "$QUORATE" serve --data "$work/half" --http 127.0.0.1:0 --peer 127.0.0.1:0 2>said && grep "has not ended" said &&
   test_must_fail "$QUORATE" restore "$work/stuck" --data "$work/half" --repository pruned 2>said && grep "another restore" said &&
-  rmdir "$pack" && mv whole "$pack" && "$QUORATE" restore "$work/stuck" --data "$work/half" | grep "^continuing" &&
+  rm "$pack" && mv whole "$pack" && "$QUORATE" restore "$work/stuck" --data "$work/half" | grep "^continuing" &&
   start_node half "$work/half" && other_pids+=("$node_pid") && same "$(refs "$node_url/pruned.git")" "$(cat pruned)"'
 
 # The nodes of a cluster with users find each other in another way than start_server does.

@@ -4,7 +4,8 @@
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-start_server --create-on-push true || exit 1
+printf '[timeouts]\nhooks_ms = 120000\n' >"$work/config"
+start_server --create-on-push true --config "$work/config" || exit 1
 repo() { "$QUORATE" repo "$@" --server "$url"; }
 directories=("$data")
 for ((node = 2; node <= ${QUORATE_NODES:-1}; node++)); do directories+=("$data-$node"); done
@@ -38,7 +39,7 @@ test_expect_success 'each goes its own way, and may be deleted' '
 
 if ((${QUORATE_NODES:-1} == 1)); then
 test_expect_success 'a crash right after the answer loses no fork' '
-  repo fork ann/tool bob/tool && kill -9 "$server_pid" && { wait "$server_pid"; start_server --create-on-push true; } && rm -rf bob && git clone --quiet "$url/bob/tool.git" bob &&
+  repo fork ann/tool bob/tool && kill -9 "$server_pid" && { wait "$server_pid"; start_server --create-on-push true --config "$work/config"; } && rm -rf bob && git clone --quiet "$url/bob/tool.git" bob &&
   git -C bob fsck --strict && test -s bob/large && repo fsck bob/tool'
 fi
 
@@ -55,6 +56,18 @@ test_expect_success 'what nothing needs is removed after the grace period, or on
   git -C p push --quiet "$url/prune.git" :gone && repo gc prune && git -C client fetch --quiet "$url/prune.git" "$gone" &&
   repo gc prune --prune now | tee said && grep "removed 3 objects" said && git init --quiet other && test_must_fail git -C other fetch --quiet "$url/prune.git" "$gone" 2>said && grep "not our ref" said &&
   test_commit p later && git -C p push --quiet "$url/prune.git" gone && git clone --quiet --branch gone "$url/prune.git" back && git -C back fsck --strict'
+
+test_expect_success 'a pack that was shared before a removal is not served after it' '
+  fetch_anew() { rm -rf anew && git init --quiet anew && git -C anew fetch --quiet --depth 1 "$url/prune.git" "$cached"; } &&
+  test_commit p cached && cached=$(git -C p rev-parse HEAD) && git -C p push --quiet "$url/prune.git" HEAD:refs/heads/cached && git -C p push --quiet "$url/prune.git" :cached &&
+  fetch_anew && fetch_anew && repo gc prune --prune now && test_must_fail fetch_anew'
+
+test_expect_success 'a removal refuses no unrelated push that a script is judging' '
+  git -C p push --quiet "$url/prune.git" HEAD:refs/heads/cached && git -C p push --quiet "$url/prune.git" :cached &&
+  printf "#!/bin/sh\ntouch \"%s\"\nuntil test -e \"%s\"; do sleep 0.05; done\n" "$work/judging" "$work/removed" |
+    "$QUORATE" hook set pre-receive - --scope prune --server "unix:$data/admin.sock" &&
+  git -C p checkout --quiet main && test_commit p unrelated && { git -C p push --quiet "$url/prune.git" main & } && pushing=$! &&
+  judged() { test -e "$work/judging"; } && eventually judged && repo gc prune --prune now | grep "removed 3 objects" && touch "$work/removed" && wait "$pushing"'
 
 test_expect_success 'a purged object leaves no byte on any node' '
   git init --quiet q && test_commit q base && git -C q push --quiet "$url/purge.git" main && echo "password: correct horse battery staple" >q/secret && git -C q add secret &&

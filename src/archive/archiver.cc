@@ -70,14 +70,23 @@ bool Archiver::HasManifests() const {
 void Archiver::Start() {
   constexpr std::int64_t kFirstExpirySeconds = 600;
   next_expiry_ = Now() + std::min(kFirstExpirySeconds, SweepInterval(keep_).count());
-  deps_.node.SetArchive({.describe = [this] { return Describe(); },
-                         .archived =
-                             [this](PartitionId partition) {
-                               const MutexLock lock(mutex_);
-                               const auto found = entries_.find(partition);
-                               return found == entries_.end() ? Lsn{} : found->second.lag.archived;
-                             },
-                         .catch_up = [this](const std::string& name) { return CatchUp(name); }});
+  deps_.node.SetArchive(
+      {.describe = [this] { return Describe(); },
+       .archived =
+           [this](PartitionId partition) {
+             const MutexLock lock(mutex_);
+             const auto found = entries_.find(partition);
+             return found == entries_.end() ? Lsn{} : found->second.lag.archived;
+           },
+       .catch_up =
+           [this](const std::string& name) {
+             ++tasks_;  // It posts work, and other nodes may call while this one stops.
+             Status done = cancelled_.stop_requested()
+                               ? Error(Code::kUnavailable, "the server is stopping")
+                               : CatchExceptions([&] { return CatchUp(name); });
+             --tasks_;
+             return done;
+           }});
   RunRounds();
 }
 
@@ -453,11 +462,11 @@ cluster::ArchiveDescription Archiver::Describe() const {
   if (!description.unknown.empty()) {
     waits_since(known_unix_micros_);
   }
-  const bool is_unseen =
-      std::ranges::any_of(led, [&entries = entries_](const cluster::LedRepository& repository) {
-        const auto found = entries.find(repository.partition);
-        return found == entries.end() || found->second.seen < repository.applied;
-      });
+  bool is_unseen = false;
+  for (const cluster::LedRepository& repository : led) {
+    const auto found = entries_.find(repository.partition);
+    is_unseen = is_unseen || found == entries_.end() || found->second.seen < repository.applied;
+  }
   if (is_unseen || !server_.HasSeenAll()) {
     waits_since(now);
   }

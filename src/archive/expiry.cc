@@ -83,7 +83,7 @@ class ExpiryPlanner {
       if (std::optional<SegmentName> name = SegmentName::Parse(file.name)) {
         name->bytes = file.bytes;
         is_recent = is_recent || name->written > since_;
-        timelines[name->timeline].push_back(*std::move(name));
+        timelines[name->timeline].push_back(*name);
       }
     }
     // A timeline has ended once a later one has a beginning, and the repository once no moment has it.

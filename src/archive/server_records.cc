@@ -36,7 +36,6 @@ bool ReadServerLine(const std::vector<std::string_view>& words, ServerFile& file
     file.keep_seconds = *seconds;
   } else if (const auto term = ParseNumber<std::uint64_t>(*first); words[0] == "term" && term) {
     file.begins_term = *term;
-
   } else {
     return false;
   }

@@ -149,7 +149,6 @@ void Standing::Add(Tip tip) {
   if (!tip_) {
     based_ = tip.name.written;
     needs_ = tip.head.needs;
-
   } else if (!changed_) {
     changed_ = tip.name.written;
   }

@@ -238,7 +238,7 @@ Status BackupVerify(const ArchiveArguments& arguments) {
   PrintAgeOfManifest(contents.server.last);
   if (!contents.server.damage.empty()) {
     cli::Print(
-        "the leader of partition 0 writes users and names anew when it starts: restart its node\n");
+        "the leader of partition 1 writes users and names anew when it starts: restart its node\n");
   }
 
   QUORATE_TRY(FailIfIncomplete(*totals, contents.server));

@@ -202,7 +202,6 @@ void Story::Mend() {
   if (targets_ != nullptr) {
     targets_->archive.away = false;
   }
-
   for (const bool empty : {false, true}) {
     for (const auto& node : place_.nodes()) {
       if (node->life() == nullptr && (node->id() == NodeId{}) == empty) {

@@ -150,6 +150,12 @@ void Node::Impl::Stop() {
     others_->Stop();  // Its last calls may use the meta partition.
   }
   lookups_.Wait();
+  if (catalog_strand_ !=
+      nullptr) {  // Repositories::Stop() does not wait for every change of the directory.
+    std::promise<void> drained;
+    catalog_strand_->Post([&drained] { drained.set_value(); });
+    drained.get_future().wait();
+  }
   meta_.reset();
   // Their parts are destroyed on the storage pool; whoever opens the store anew must find it
   // closed.

@@ -7,9 +7,10 @@
 
 namespace quorate::sim {
 
-// No delivery fails twice, and none of a node whose clock is ahead: the pause would outlast the story.
+// Few deliveries fail, none twice, and none of a node whose clock is ahead: the pauses would outlast the story.
 Result<http_client::Response> StoryReceiver::Take(NodeLife& from, const hooks::Delivery& delivery) {
   constexpr std::uint64_t kFailsOneIn = 11;
+  constexpr std::size_t kFailuresMax = 8;
   if (from.dead()) {
     return Error(Code::kUnavailable, "the node is dead");
   }
@@ -18,7 +19,7 @@ Result<http_client::Response> StoryReceiver::Take(NodeLife& from, const hooks::D
       git::ObjectId::FromHex(git::ObjectFormat::kSha1, event.at("after").get<std::string>())
           .value_or(git::ObjectId());
   const std::lock_guard lock(mutex_);
-  const bool fails = ++requests_ % kFailsOneIn == 0 &&
+  const bool fails = ++requests_ % kFailsOneIn == 0 && failed_.size() < kFailuresMax &&
                      from.world().clock.ahead.load().count() <= 0 &&
                      failed_.insert(delivery.id).second;
   if (fails && requests_ % 2 == 0) {

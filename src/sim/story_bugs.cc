@@ -50,7 +50,7 @@ constexpr auto kBugs = std::to_array<StoryBug>({
        options.plant = [](NodeOptions& node) { node.copy_bytes_per_second = 10'000; };
        mistakes.install_old_copies = true;
      }},
-    {"unarchived-deletion", "a deletion does not wait for the archive", 600,
+    {"unarchived-deletion", "a deletion does not wait for the archive", 200,
      [](StoryOptions& options) {
        options.archives = true;
        options.often = "delete";
@@ -62,7 +62,7 @@ constexpr auto kBugs = std::to_array<StoryBug>({
        options.often = "two-histories";
        mistakes.continue_any_archive = true;
      }},
-    {"unarchived-sleeper", "a repository that sleeps is taken for archived", 100,
+    {"unarchived-sleeper", "a repository that sleeps is taken for archived", 200,
      [](StoryOptions& options) {
        options.archives = true;
        options.often = "archive-away";

@@ -191,7 +191,14 @@ Status Repositories::BootstrapFirst(const CatalogRecord& record) {
   if (self == members.end()) {
     return internal::NoReplicaHere();
   }
-  return Partition::Bootstrap(record.partition, *self, members, *stores_->logs, env_.random);
+  if (HasReplica(record.partition)) {
+    return Ok();  // Perhaps a copy has replaced the first one.
+  }
+  Status written =
+      Partition::Bootstrap(record.partition, *self, members, *stores_->logs, env_.random);
+  // The others have finished the creation, and have removed this replica since.
+  const bool removed = !written && written.error().code() == Code::kNotFound && members.size() > 1;
+  return removed ? internal::NoReplicaHere() : std::move(written);
 }
 
 void Repositories::CreateInside(std::string name, const CatalogRecord& record,

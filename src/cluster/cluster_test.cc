@@ -317,6 +317,45 @@ TEST_F(ClusterTest, ARecoveryUsesWhatWasSetAside) {
   EXPECT_EQ(Read(*nodes_[2], "old", "k"), "1");
 }
 
+TEST_F(ClusterTest, ARecoveryEndsALogWhereItTurnsIntoAnotherHistory) {
+  const PartitionId partition = ReplicateAndCloseLast("mixed");
+  nodes_[0]->Close();
+  nodes_[1]->Close();
+  {
+    World& world = *nodes_[2];
+    const auto store =
+        kv::RocksDbStore::Open(world.options.data_directory + "/db", {}, world.logger).value();
+    log::LogStore logs(*store, world.log.NewStrand(), {}, world.logger, world.metrics);
+    const ReplicaSummary before = Summarize(*store, logs)->replicas.back();
+    LocalRecords records(*store);
+    ASSERT_TRUE(records.Load());
+    const PartitionId number = records.StoredAs(partition);
+    // An entry fits only the state before it.
+    const auto entries =
+        logs.Read(number, logs.FindTruncated(number)->lsn.Next(), before.last.lsn.Next(), 1 << 20)
+            .value();
+    const auto change = std::find_if(entries.rbegin(), entries.rend(), [](const auto& entry) {
+      return entry.type == consensus::EntryType::kNormal && !entry.data.empty();
+    });
+    ASSERT_NE(change, entries.rend());
+    consensus::Entry foreign = *change;
+    foreign.lsn = before.last.lsn.Next();
+    foreign.term = before.last.term;
+    std::promise<void> stored;
+    const auto strand = world.log.NewStrand();
+    logs.Persist({.partition = number, .entries = {foreign}}, *strand,
+                 [&stored] { stored.set_value(); });
+    stored.get_future().wait();
+
+    const RecoveryPlan plan = PlanRecovery({Summarize(*store, logs).value()}).value();
+    EXPECT_EQ(plan.groups.back().last, before.last);
+    EXPECT_FALSE(plan.groups.back().complete);
+    ASSERT_TRUE(Recover(plan, std::string(16, 'n'), *store, logs));
+  }
+  Start(2);
+  EXPECT_EQ(Read(*nodes_[2], "mixed", "k"), "1");
+}
+
 TEST_F(ClusterTest, AMemberWhoseReplicaWasDeletedGetsANewOne) {
   const PartitionId partition = ReplicateAndCloseLast("hurt");
   ASSERT_TRUE(nodes_[2]->DeleteReplica(partition));

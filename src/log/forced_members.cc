@@ -26,4 +26,9 @@ void ForceMembers(PartitionId partition, const StoredLog& stored, Lsn applied,
   batch.Put(kv::Family::kRaft, std::move(key), std::move(value));
 }
 
+void ForceEnd(PartitionId partition, Lsn last, kv::WriteBatch& batch) {
+  batch.DeleteRange(kv::Family::kLog, internal::EntryKey(partition, last.Next()),
+                    internal::EntryKeyEnd(partition));
+}
+
 }  // namespace quorate::log

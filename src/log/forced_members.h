@@ -17,4 +17,7 @@ namespace quorate::log {
 void ForceMembers(PartitionId partition, const StoredLog& stored, Lsn applied,
                   const std::string& conf_state, kv::WriteBatch& batch);
 
+// Adds to `batch` what deletes the entries after `last`. REQUIRES: the replica is not open, and has applied none of them.
+void ForceEnd(PartitionId partition, Lsn last, kv::WriteBatch& batch);
+
 }  // namespace quorate::log

@@ -1,7 +1,7 @@
 find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 quorate_module(txn
-  HEADERS blocking.h changes.h conflict.h consumer.h describe_entry.h entry_packs.h git_view.h internal/unsafe_options.h life_cycle.h outcome.h peers.h snapshot.h transaction.h transaction_manager.h
+  HEADERS blocking.h changes.h conflict.h consumer.h describe_entry.h entry_packs.h entry_trial.h git_view.h internal/unsafe_options.h life_cycle.h outcome.h peers.h snapshot.h transaction.h transaction_manager.h
     window_bounds.h
   SOURCES
     changes.cc
@@ -9,6 +9,7 @@ quorate_module(txn
     consumer.cc
     describe_entry.cc
     entry_packs.cc
+    entry_trial.cc
     git_view.cc
     internal/apply/applied_position.cc
     internal/apply/applier.cc

@@ -15,6 +15,7 @@
 #include "cluster/meta/node_table.h"
 #include "consensus/conf_state.h"
 #include "log/forced_members.h"
+#include "txn/entry_trial.h"
 #include "txn/snapshot.h"
 
 namespace quorate::cluster {
@@ -25,6 +26,8 @@ struct CheckedLog {
   log::StoredLog stored;
   Lsn applied;
   bool members_change = false;  // By an entry that is not applied yet.
+  // The state cannot apply the entry after `stored.last`. The log goes on, but with another history.
+  bool mixed = false;
 };
 
 // Reads what a start would need of the log, with the same checks.
@@ -35,14 +38,20 @@ Result<CheckedLog> CheckLog(PartitionId partition, PartitionId number, const kv:
       partition == kMetaPartition ? state.lsn() : QUORATE_TRY(state.ObjectsDurable());
   const log::Member member = QUORATE_TRY(logs.FindMember(number));
   CheckedLog checked{.stored = {}, .applied = state.lsn()};
-  checked.stored = QUORATE_TRY(logs.Load(number, {.applied = state.position(), .durable = durable},
-                                         [&](const consensus::Entry& entry) {
-                                           checked.members_change |=
-                                               entry.type != consensus::EntryType::kNormal &&
-                                               entry.lsn > member.conf_state_lsn;
-                                           return Ok();
-                                         }));
+  txn::EntryTrial trial(number, store, state.position());
+  const auto visit = [&](const consensus::Entry& entry) {
+    checked.members_change |=
+        entry.type != consensus::EntryType::kNormal && entry.lsn > member.conf_state_lsn;
+    checked.mixed = !trial.Fits(entry);
+    return Ok();
+  };
+  checked.stored =
+      QUORATE_TRY(logs.Load(number, {.applied = state.position(), .durable = durable}, visit));
   QUORATE_TRY(logs.CheckContinues(number, checked.stored, state.position()));
+  if (checked.mixed) {
+    checked.stored.last = trial.last().lsn;
+    checked.stored.last_term = trial.last().term;
+  }
   return checked;
 }
 
@@ -57,8 +66,8 @@ ReplicaSummary SummarizeReplica(PartitionId partition, PartitionId number,
     summary.replica = log.stored.identity.replica;
     summary.last = {.lsn = log.stored.last, .term = log.stored.last_term};
     summary.applied = log.applied;
-    summary.fenced = QUORATE_TRY(records.IsFenced(number, log.applied));
-    summary.set_aside = number != records.StoredAs(partition);
+    summary.fenced = QUORATE_TRY(records.IsFenced(number, log.applied)) || log.mixed;
+    summary.set_aside = number != records.StoredAs(partition) || log.mixed;
     if (!log.members_change && !members.joint()) {
       summary.voters = members.voters;
     }
@@ -312,6 +321,10 @@ Status Recover(const RecoveryPlan& plan, const std::string& cluster, kv::Store& 
       consensus::ConfState alone;
       alone.voters = {log.stored.identity.replica};
       log::ForceMembers(number, log.stored, log.applied, alone.Encode(), batch);
+      // Deleting is safe: this replica can never apply them, and the plan has announced where its log ends.
+      if (log.mixed) {
+        log::ForceEnd(number, log.stored.last, batch);
+      }
     } else if (group.from != NodeId{}) {
       // The old data may be needed if the chosen replica turns out to be damaged.
       if (group.partition != kMetaPartition && logs.FindMember(number)) {

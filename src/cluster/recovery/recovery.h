@@ -31,8 +31,9 @@ struct ReplicaSummary {
   std::string damage;             // Why it cannot be used; empty if it can.
   // With NodeSummary::detailed:
   Lsn applied{};
-  bool fenced = false;     // Its log can be read, but it did not serve.
-  bool set_aside = false;  // It is an old copy, which may have forgotten what it promised.
+  bool fenced = false;  // Its log can be read, but it did not serve.
+  // It may lack what it has promised: it is an old copy, or `last` is where its log turns into another history.
+  bool set_aside = false;
 
   friend bool operator==(const ReplicaSummary&, const ReplicaSummary&) = default;
 };

@@ -22,9 +22,12 @@ namespace {
 
 constexpr std::size_t kBatchBytesMax = 8 << 20;
 
+class MismatchDetail final : public ErrorDetail {};
+
 Error Mismatch(Lsn lsn, std::string_view what) {
   return Error(Code::kCorruption,
-               fmt::format("entry {} does not fit the state: {}", lsn.value, what));
+               fmt::format("entry {} does not fit the state: {}", lsn.value, what))
+      .WithDetail(std::make_shared<MismatchDetail>());
 }
 
 // Raft takes entries with the same term and LSN for equal. They are not if a node has forgotten a vote.
@@ -218,6 +221,20 @@ class ChangeApplier {
 
 }  // namespace
 
+Status StageChanges(const LogRecord& record, Lsn lsn, StateBatch& state,
+                    const UnsafeOptions& testing) {
+  QUORATE_TRY(FollowLink(record.link, lsn, state));
+  ChangeApplier apply(record, lsn, state, testing);
+  for (const Change& change : record.changes) {
+    QUORATE_TRY(std::visit(apply, change));
+  }
+  return Ok();
+}
+
+bool IsMismatch(const Error& error) {
+  return dynamic_cast<const MismatchDetail*>(error.detail()) != nullptr;
+}
+
 void Applier::Apply(std::vector<ApplyItem> items, ApplyDone done) {
   QUORATE_FAULT("txn.before_apply");
   Status staged = Stage(items);
@@ -272,10 +289,8 @@ Status Applier::StageEntry(ApplyItem& item) {
   if (!item.record) {
     item.record = QUORATE_TRY(DecodeRecord(item.entry.data));
   }
-  QUORATE_TRY(FollowLink(item.record->link, lsn, state_));
-  ChangeApplier apply(*item.record, lsn, state_, testing_);
+  QUORATE_TRY(StageChanges(*item.record, lsn, state_, testing_));
   for (const Change& change : item.record->changes) {
-    QUORATE_TRY(std::visit(apply, change));
     if (const auto* key = std::get_if<KeyChange>(&change); key != nullptr && on_key_) {
       on_key_(lsn, key->key, key->after);
     }

@@ -35,6 +35,12 @@ struct ApplyItem {
   std::chrono::nanoseconds committed_at{0};
 };
 
+// Puts the changes of the entry `lsn` into `state`. It installs no pack.
+Status StageChanges(const LogRecord& record, Lsn lsn, StateBatch& state,
+                    const UnsafeOptions& testing);
+// Whether StageChanges() has failed because the entry was made for another state.
+bool IsMismatch(const Error& error);
+
 class Applier {
  public:
   using ApplyDone = Callback<Status, std::vector<ApplyItem>>;

@@ -59,7 +59,9 @@ bool Story::Recover(const std::vector<PartitionId>& intact) {
   });
   const StoryNode& asked = *running.front();
   const auto cluster_of = [](const StoryNode& node) {
-    const auto cluster = node.life()->node().admin().DescribeCluster();
+    const std::shared_ptr<NodeLife> life = node.life();
+    const auto cluster =
+        life ? life->node().admin().DescribeCluster() : Error(Code::kUnavailable, "");
     return cluster ? cluster->id : std::string();
   };
   const std::string before = cluster_of(asked);
@@ -103,6 +105,9 @@ bool Story::Recover(const std::vector<PartitionId>& intact) {
   }
   Eventually([&]() -> std::string {
     for (const auto& node : running) {
+      if (node->life() == nullptr) {
+        return node->name() + " does not run";
+      }
       if (cluster_of(*node) == before) {
         return node->name() + " is in the old cluster";
       }
@@ -120,7 +125,10 @@ void Story::Forgive(const cluster::RecoveryPlan& plan) {
     if (group == plan.groups.end() || !group->complete) {
       repository->forgiven = true;
     }
-    if (group != plan.groups.end() && group->from == NodeId{}) {
+    // The creation itself is a change that only the lost nodes may have had.
+    const bool unknown = group == plan.groups.end() && !plan.groups.front().complete &&
+                         repository->state == State::kThere;
+    if (unknown || (group != plan.groups.end() && group->from == NodeId{})) {
       Tell(repository->name + " is lost");
       repository->state = State::kDeleting;
     }

@@ -497,6 +497,18 @@ std::map<std::string, Webhook> AccessTable::Webhooks() const {
   return webhooks_;
 }
 
+std::int64_t AccessTable::NewestHookTime() const {
+  const MutexLock lock(mutex_);
+  std::int64_t newest = 0;
+  for (const auto& [name, webhook] : webhooks_) {
+    newest = std::max(newest, webhook.created_unix_micros);
+  }
+  for (const auto& [name, script] : scripts_) {
+    newest = std::max(newest, script->created_unix_micros);
+  }
+  return newest;
+}
+
 std::vector<SshKey> AccessTable::KeysOf(std::string_view user) const {
   std::vector<SshKey> list;
   const MutexLock lock(mutex_);

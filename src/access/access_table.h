@@ -134,6 +134,8 @@ class AccessTable {
   Status CheckRoomForWebhook() const;
   std::vector<Token> TokensOf(std::string_view user) const;
   std::map<std::string, Webhook> Webhooks() const;
+  // The latest `created_unix_micros` of any webhook or script, or 0.
+  std::int64_t NewestHookTime() const;
   struct ScriptEntry {
     std::string event;  // "pre-receive"
     std::string scope;

@@ -322,6 +322,10 @@ Status Node::Impl::OpenRepositories() {
               [this](PartitionId id) { return others_->services().lagging().RoomForCopy(id) > 0; },
           .may_quiesce = [this] { return version_.in_use() >= kVersionOfGroupRecords; },
           .gives_identities = [this] { return version_.in_use() >= kVersionOfManifests; },
+          .newest_hook =
+              [this] {
+                return version_.in_use() >= kVersionOfManifests ? access_.NewestHookTime() : 0;
+              },
           .on_opening = [this](PartitionId id) { sweep_->LeaveAlone(id); },
           .links = others_ == nullptr ? nullptr : others_->links(),
           .durable = [this] { return others_->durable(); },

@@ -1,5 +1,6 @@
 #include "hooks/webhook_state.h"
 
+#include "base/bytes.h"
 #include "hooks/target.h"
 #include "proto/webhook.pb.h"
 #include "txn/blocking.h"
@@ -14,6 +15,11 @@ std::string KeyOf(const std::string& name) {
 // The last change before the webhook was created. What came since is not much.
 Result<Lsn> LastChangeBefore(const txn::Snapshot& snapshot, RepositoryId repository,
                              std::int64_t created_unix_micros) {
+  const auto after_hooks = QUORATE_TRY(snapshot.FindKey(cluster::kAfterHooksKey));
+  if (after_hooks && after_hooks->size() == 8 &&
+      static_cast<std::int64_t>(ReadBigEndian64(*after_hooks)) >= created_unix_micros) {
+    return Lsn{};  // The repository is the younger one, whatever the clock of its leader shows.
+  }
   for (std::size_t count = 100;; count *= 10) {
     const auto events = QUORATE_TRY(snapshot.History(repository, "", count));
     for (const txn::RefEvent& event : events) {

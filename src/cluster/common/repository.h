@@ -126,4 +126,8 @@ struct StoredRepository {
 // Which of the repositories that were closed a caller wants to hear of.
 enum class Closings : std::uint8_t { kLedHere, kAll };
 
+// A key that the creation of a repository writes into its partition, from cluster version 3 on: the time of the newest
+// webhook or script that existed then, in microseconds and big-endian. It orders the two without comparing clocks.
+inline constexpr std::string_view kAfterHooksKey = "created/after-hooks";
+
 }  // namespace quorate::cluster

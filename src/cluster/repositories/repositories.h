@@ -50,7 +50,8 @@ struct RepositoriesOptions {
   std::function<std::uint64_t()> spare_bytes{};        // As PartitionOptions has it.
   std::function<bool(PartitionId)> may_use_reserve{};  // The same.
   std::function<bool()> may_quiesce{};                 // The same.
-  std::function<bool()> gives_identities{};  // Whether all nodes can read a RepositoryIdentity.
+  std::function<bool()> gives_identities{};     // Whether all nodes can read a RepositoryIdentity.
+  std::function<std::int64_t()> newest_hook{};  // The value for kAfterHooksKey; 0: none is written.
   // Called before anything of a partition is touched.
   std::function<void(PartitionId)> on_opening{};
 

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "cluster/common/replica_ids.h"
@@ -29,7 +30,8 @@ using Found = Result<std::shared_ptr<Repository>>;
 
 // kNotFound: it was there, and has been removed.
 Result<txn::Transaction> StageCreation(txn::TransactionManager& transactions,
-                                       const std::string& name, const CatalogRecord& record) {
+                                       const std::string& name, const CatalogRecord& record,
+                                       const RepositoriesOptions& setup) {
   txn::TransactionOptions options;
   options.actor = "quorate";
   options.isolation = txn::Isolation::kSerializable;
@@ -39,6 +41,12 @@ Result<txn::Transaction> StageCreation(txn::TransactionManager& transactions,
   }
   QUORATE_TRY(
       transaction.StageRepositoryCreate(kFirstRepository, record.format, record.default_branch));
+  if (const std::int64_t newest_hook = setup.newest_hook ? setup.newest_hook() : 0;
+      newest_hook > 0) {
+    std::string time;
+    AppendBigEndian64(time, static_cast<std::uint64_t>(newest_hook));
+    QUORATE_TRY(transaction.StageKey(std::string(kAfterHooksKey), std::nullopt, std::move(time)));
+  }
   return transaction;
 }
 
@@ -209,7 +217,7 @@ void Repositories::CreateInside(std::string name, const CatalogRecord& record,
     return;
   }
   Result<txn::Transaction> staged =
-      inside ? StageCreation(partition->transactions(), name, record) : inside.error();
+      inside ? StageCreation(partition->transactions(), name, record, options_) : inside.error();
   if (!staged) {
     FailCreating(std::move(name), std::move(partition), std::move(staged).error(), creation);
     return;
@@ -495,7 +503,7 @@ void Repositories::Finish(const std::string& name) {
     mark();
     return;
   }
-  Result<txn::Transaction> staged = StageCreation(open->transactions(), name, *record);
+  Result<txn::Transaction> staged = StageCreation(open->transactions(), name, *record, options_);
   if (staged) {
     open->transactions().Commit(*std::move(staged),
                                 [open, mark](const Result<txn::CommitOutcome>& outcome) {

@@ -353,13 +353,21 @@ class Planner {
         if (MayVote(learner)) {
           lowest = RiskOf(after);
           plan = Change({{consensus::ConfChangeKind::kAddVoter, learner},
-                         {consensus::ConfChangeKind::kAddLearner, voter}});
+                         {consensus::ConfChangeKind::kAddLearner, FindAwayInPlaceOf(voter)}});
         } else if (!plan) {
           plan = MemberPlan();  // It is not complete until the learner has the log.
         }
       }
     }
     return plan;
+  }
+
+  // A retiring node that runs is worth more than one that is away, so that one loses its vote first.
+  ReplicaId FindAwayInPlaceOf(ReplicaId voter) const {
+    const auto runs = [this](ReplicaId one) { return Has(nodes_.usable, one); };
+    const std::vector<ReplicaId> voters = VotersToLose();
+    const auto away = std::ranges::find_if_not(voters, runs);
+    return runs(voter) && away != voters.end() ? *away : voter;
   }
 
   // What a move that was given up has left.

@@ -407,5 +407,21 @@ TEST_F(MemberPlanTest, ADrainedNodeGivesItsVoteInTheDirectoryToAFreeOne) {
   EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{3}, NodeId{4}}));
 }
 
+TEST_F(MemberPlanTest, ADrainedNodeKeepsItsVoteInTheDirectoryWhileAVoterIsAway) {
+  group_ = OnNodeOne(kMetaPartition);
+  Settle(3);
+  NodesForReplicas nodes = Nodes(4);
+  nodes.retiring = {NodeId{2}};
+  std::erase(nodes.usable, NodeId{3});
+  nodes.others = true;
+  Settle(nodes);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, NodeId{4}}));
+
+  nodes = Nodes(4);
+  nodes.retiring = {NodeId{2}};
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{3}, NodeId{4}}));
+}
+
 }  // namespace
 }  // namespace quorate::cluster

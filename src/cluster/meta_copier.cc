@@ -84,7 +84,20 @@ std::optional<ReplicaId> MetaCopier::FindMetaBehind(Partition& meta) {
   return std::nullopt;
 }
 
+// After a power cut the leader is elected a moment before it serves copies.
 Status MetaCopier::ReplaceMeta(ReplicaId leader) {
+  const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
+  for (;;) {
+    Status replaced = TryReplaceMeta(leader);
+    if (replaced || replaced.error().code() != Code::kUnavailable ||
+        deps_.env.clock.Monotonic() - begun > kMetaTimeout) {
+      return replaced;
+    }
+    std::this_thread::sleep_for(milliseconds(100));
+  }
+}
+
+Status MetaCopier::TryReplaceMeta(ReplicaId leader) {
   const log::Member stored =
       QUORATE_TRY(deps_.stores.logs->FindMember(deps_.records.StoredAs(kMetaPartition)));
   const PartitionId number = deps_.records.NumberOfNextCopy(kMetaPartition);

@@ -51,6 +51,8 @@ class MetaCopier {
   Status ReplaceMeta(ReplicaId leader);
 
  private:
+  Status TryReplaceMeta(ReplicaId leader);
+
   const Deps deps_;
   const std::chrono::nanoseconds begun_ = deps_.env.clock.Monotonic();
   Mutex mutex_;                                                      // Guards what follows.

@@ -260,7 +260,13 @@ void ClusterServices::AddTasks() {
   tending_.Add("expire_checkpoints", round, [this] { checkpoints_.Expire(); });
   tending_.Add("expire_lags", round, [this] { lagging_.Expire(); });
   tending_.Add("save_write_numbers", round, [this] { network_.rollback.Save(); });
-  tending_.Add("measure_replicas", round, [this] { sizes_.Poll(base_.registry.List()); });
+  tending_.Add("measure_replicas", round, [this] {
+    sizes_.Poll(base_.registry.List());
+    for (const PartitionId closed :
+         local_.repositories.ClosedSince(measured_closings_, Closings::kAll)) {
+      sizes_.Measure(closed, base_.data.partition(base_.records.StoredAs(closed)) + "/objects");
+    }
+  });
   tending_.Add("follow_nodes", round, [this] { departures_.Poll(); });
   tending_.Add("catch_up", round, [this] { return catch_up_.Poll(); });
   tending_.Add("balance", round, [this] { balancer_.Continue(); });

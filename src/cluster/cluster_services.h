@@ -131,6 +131,7 @@ class ClusterServices {
   GroupSurvey survey_;
   NodeCapacity capacity_;
   ReplicaSizes sizes_;
+  std::uint64_t measured_closings_ = 0;  // Used by one task.
   ReplicaRepair repair_;
   SetAsideReplicas set_aside_;
   ManualMoves orders_;

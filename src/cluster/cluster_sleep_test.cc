@@ -4,6 +4,7 @@
 #include <string>
 #include <thread>
 
+#include "base/digest.h"
 #include "cluster/testing/cluster_fixture.h"
 
 namespace quorate::cluster {
@@ -73,6 +74,23 @@ TEST_F(ClusterTest, RequestsWaitUntilOtherGroupsSleep) {
   }
   for (std::future<World::Found>& reader : readers) {
     EXPECT_TRUE(reader.get());
+  }
+}
+
+TEST_F(ClusterTest, AGroupThatGrowsJustBeforeItSleepsIsMeasured) {
+  idle_close_after_ = std::chrono::milliseconds(500);
+  Replicate("grows");
+  for (const std::uint64_t mebibytes : {2, 4}) {
+    std::string noise;
+    while (noise.size() < 2 << 20) {
+      noise += Sha256(std::to_string(mebibytes * 10'000'000 + noise.size())).view();
+    }
+    ASSERT_TRUE(Push(*nodes_[0], "grows", noise));
+    ASSERT_TRUE(Eventually([&] {
+      const Result<NodeLoad> load = nodes_[0]->node->admin().DescribeLoad(NodeId{2});
+      return load && load->bytes > mebibytes << 20 &&
+             nodes_[0]->metrics.Value("quorate_partitions_open") == 0;
+    })) << mebibytes;
   }
 }
 

@@ -40,8 +40,10 @@ void ReplicaSizes::Poll(std::vector<std::shared_ptr<Partition>> open) {
     }
     ++looks;
     last_ = partition->id();
-    seen_.insert_or_assign(partition->id(), Seen{.applied = applied, .at = now});
-    Measure(*partition);
+    const bool has_files = Measure(partition->id(), partition->objects().objects_directory());
+    // The first push follows the creation within seconds, and may be the largest.
+    seen_.insert_or_assign(partition->id(),
+                           Seen{.applied = applied, .at = has_files ? now : now - kAgain});
   }
   std::erase_if(seen_, [&present](const auto& item) { return !present.contains(item.first); });
 }
@@ -57,19 +59,25 @@ void ReplicaSizes::DropLost() {
 }
 
 // Without the result the record stays as it is. Upkeep may remove files meanwhile, for example.
-void ReplicaSizes::Measure(Partition& partition) {
-  const Result<std::vector<git::StoredFile>> files = partition.objects().ListFiles();
-  if (!files) {
-    return;
+bool ReplicaSizes::Measure(PartitionId partition, const std::string& objects) {
+  const std::string packs = objects + "/pack/";
+  const Result<std::vector<std::string>> names = env_.files.List(packs);
+  if (!names) {
+    return false;
   }
   std::uint64_t bytes = 0;
-  for (const git::StoredFile& file : *files) {
-    bytes += file.size;
+  for (const std::string& name : *names) {
+    const Result<std::uint64_t> size = env_.files.FileSize(packs + name);
+    if (!size) {
+      return false;
+    }
+    bytes += *size;
   }
   bytes = bytes < kLarge ? 0 : bytes;
-  if (Differs(bytes, records_.SizeOf(partition.id()))) {
-    static_cast<void>(records_.SaveSize(partition.id(), bytes));
+  if (Differs(bytes, records_.SizeOf(partition))) {
+    static_cast<void>(records_.SaveSize(partition, bytes));
   }
+  return !names->empty();
 }
 
 }  // namespace quorate::cluster

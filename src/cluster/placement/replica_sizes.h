@@ -1,12 +1,13 @@
 // ReplicaSizes keeps the records of how much disk the large replicas of this node take (LocalRecords), so
 // that the cluster can spread the data over its nodes.
 //
-// Only open partitions are measured. What is closed does not grow, and its record holds.
+// A partition is measured while it is open, and once more after it was closed. Then it does not grow, and its record holds.
 #pragma once
 
 #include <chrono>
 #include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "base/ids.h"
@@ -28,6 +29,8 @@ class ReplicaSizes {
   // Every few seconds, on one thread. Reads the directories of some partitions that have changed.
   // `open` is in the order of ids. Now and then, records without a replica are dropped.
   void Poll(std::vector<std::shared_ptr<Partition>> open);
+  // On the same thread. `objects` is ObjectStore::objects_directory(). Returns false if it has no files yet.
+  bool Measure(PartitionId partition, const std::string& objects);
 
  private:
   struct Seen {
@@ -36,7 +39,6 @@ class ReplicaSizes {
   };
 
   void DropLost();
-  void Measure(Partition& partition);
 
   const NodeEnv& env_;
   const NodeStores& stores_;

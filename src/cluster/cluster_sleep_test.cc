@@ -80,7 +80,7 @@ TEST_F(ClusterTest, RequestsWaitUntilOtherGroupsSleep) {
 TEST_F(ClusterTest, AGroupThatGrowsJustBeforeItSleepsIsMeasured) {
   idle_close_after_ = std::chrono::milliseconds(500);
   Replicate("grows");
-  for (const std::uint64_t mebibytes : {2, 4}) {
+  for (const std::uint64_t mebibytes : {2U, 4U}) {
     std::string noise;
     while (noise.size() < 2 << 20) {
       noise += Sha256(std::to_string(mebibytes * 10'000'000 + noise.size())).view();

@@ -18,6 +18,7 @@ quorate_module(server
     config.h
     config_error.h
     data_command_line.h
+    first_process.h
     inspect.h
     listen_check.h
     local_node.h
@@ -37,6 +38,7 @@ quorate_module(server
     command_line.cc
     config.cc
     data_command_line.cc
+    first_process.cc
     inspect.cc
     listen_check.cc
     local_node.cc

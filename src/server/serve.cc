@@ -9,6 +9,7 @@
 
 #include "env/posix/clock.h"
 #include "env/posix/spdlog_logger.h"
+#include "server/first_process.h"
 #include "server/notify.h"
 #include "server/server.h"
 #include "server/stop_signals.h"
@@ -89,6 +90,7 @@ Result<End> Run(Config& config, End before) {
 }  // namespace
 
 Status Serve(const Config& config) {
+  LeaveFirstProcess();
   Config own = config;
   End end = End::kProcess;
   do {

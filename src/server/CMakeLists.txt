@@ -18,6 +18,7 @@ quorate_module(server
     config.h
     config_error.h
     data_command_line.h
+    file_limit.h
     first_process.h
     inspect.h
     listen_check.h
@@ -38,6 +39,7 @@ quorate_module(server
     command_line.cc
     config.cc
     data_command_line.cc
+    file_limit.cc
     first_process.cc
     inspect.cc
     listen_check.cc

@@ -9,6 +9,7 @@
 
 #include "env/posix/clock.h"
 #include "env/posix/spdlog_logger.h"
+#include "server/file_limit.h"
 #include "server/first_process.h"
 #include "server/notify.h"
 #include "server/server.h"
@@ -29,6 +30,17 @@ env::SpdlogLoggerOptions LoggerOptions(const Config& config) {
     options.level = env::Severity::kError;
   }
   return options;
+}
+
+// At the limit of connections, idle ones give way. At the limit of files, nothing does.
+void FitIntoFileLimit(Config& config, env::Logger& logger) {
+  const std::uint64_t files = RaiseFileLimit();
+  const std::int64_t connections = ConnectionsWithin(files, config.connections);
+  if (connections < config.connections) {
+    logger.Warn("limits.connections lowered: raise the limit of open files to twice its value",
+                {{"files", files}, {"connections", static_cast<std::uint64_t>(connections)}});
+    config.connections = connections;
+  }
 }
 
 // What to type on a server without repositories.
@@ -61,6 +73,7 @@ Result<End> Run(Config& config, End before) {
   StopSignals signals(/*hangup=*/!config.tls_certificate.empty());
   env::PosixClock clock;
   env::SpdlogLogger logger(clock, LoggerOptions(config));
+  FitIntoFileLimit(config, logger);
   const Server::Options options{
       .cancelled = StopSignals::Pending,
       .on_recovery = [&signals] { signals.Reopen(End::kRecovery); },

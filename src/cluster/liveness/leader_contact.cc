@@ -4,6 +4,8 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::chrono::nanoseconds kWithoutLeaderMax = std::chrono::seconds(5);
+// Longer than the ten seconds between the probes of Kubernetes, and below the 15 that the manual promises.
+constexpr std::chrono::nanoseconds kAfterStartMax = std::chrono::seconds(12);
 
 }  // namespace
 
@@ -15,7 +17,9 @@ void LeaderContact::Note(bool in_contact) {
 
 Status LeaderContact::Check() const {
   const std::chrono::nanoseconds::rep last = last_;
-  if (last == kNever || clock_.Monotonic().count() - last <= kWithoutLeaderMax.count()) {
+  const std::chrono::nanoseconds now = clock_.Monotonic();
+  if (last == kNever ? now - begun_ <= kAfterStartMax
+                     : now.count() - last <= kWithoutLeaderMax.count()) {
     return Ok();
   }
   return Error(Code::kUnavailable,

@@ -3,7 +3,7 @@
 //
 // A change of leader takes up to three seconds, and clients wait for it. Only a longer time counts.
 //
-// A node that has had no contact since its start counts as in contact. After a full stop, an orchestrator may
+// For the first seconds after its start, a node counts as in contact. After a full stop, an orchestrator may
 // start the next node only when this one is ready, and there is no leader before that.
 //
 // Safe from any thread.
@@ -20,7 +20,7 @@ namespace quorate::cluster {
 class LeaderContact {
  public:
   // `clock` outlives it.
-  explicit LeaderContact(const env::Clock& clock) : clock_(clock) {}
+  explicit LeaderContact(const env::Clock& clock) : clock_(clock), begun_(clock.Monotonic()) {}
 
   // Several times a second.
   void Note(bool in_contact);
@@ -32,6 +32,7 @@ class LeaderContact {
   static constexpr std::chrono::nanoseconds::rep kNever = -1;
 
   const env::Clock& clock_;
+  const std::chrono::nanoseconds begun_;
   std::atomic<std::chrono::nanoseconds::rep> last_{kNever};
 };
 

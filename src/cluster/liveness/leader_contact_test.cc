@@ -21,12 +21,14 @@ TEST(LeaderContactTest, AChangeOfLeaderIsNoReason) {
   }
 }
 
-TEST(LeaderContactTest, TheFirstNodeAfterAFullStopIsReady) {
+TEST(LeaderContactTest, TheFirstNodeAfterAFullStopIsReadyForAWhile) {
   env::ManualEnv env;
   LeaderContact contact(env);
-  env.Pass(seconds(600));
+  env.Pass(seconds(11));
   contact.Note(false);
   EXPECT_TRUE(contact.Check());
+  env.Pass(seconds(4));
+  EXPECT_FALSE(contact.Check());
 }
 
 TEST(LeaderContactTest, ANodeThatIsCutOffSaysSoUntilItHasALeader) {

@@ -56,8 +56,9 @@ struct HttpOptions {
 };
 
 struct HttpDeps {
-  service::ServiceLayer& layer;   // Outlives the server.
-  std::function<Status()> ready;  // For /readyz; null: ready while not stopping.
+  service::ServiceLayer& layer;      // Outlives the server.
+  std::function<Status()> ready;     // For /readyz; null: ready while not stopping.
+  std::function<void()> on_probe{};  // A client has asked for /readyz, and not through a socket.
 };
 
 class HttpServer {

@@ -33,6 +33,7 @@ quorate_module(server
     serve.h
     serve_command_line.h
     server.h
+    stop_notice.h
     stop_signals.h
   SOURCES
     cluster_certificates.cc

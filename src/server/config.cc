@@ -87,6 +87,7 @@ const std::vector<Key>& Keys() {
       {"timeouts.idle_ms", &Config::idle_ms, 1, kDayMs},
       {"timeouts.body_ms", &Config::body_ms, 1, kDayMs},
       {"timeouts.slow_client_ms", &Config::slow_client_ms, 1, kDayMs},
+      {"timeouts.announce_stop_ms", &Config::announce_stop_ms, 0, kDayMs},
       {"timeouts.drain_ms", &Config::drain_ms, 0, kDayMs},
       {"timeouts.hooks_ms", &Config::hooks_ms, 1, kDayMs},
       {"cache.advertisement_bytes", &Config::advertisement_bytes, 0, 64 * kGibibyte},

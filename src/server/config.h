@@ -104,6 +104,7 @@ struct Config {
   std::int64_t idle_ms = 120'000;
   std::int64_t body_ms = 600'000;
   std::int64_t slow_client_ms = 60'000;
+  std::int64_t announce_stop_ms = 5'000;
   std::int64_t drain_ms = 30'000;
   std::int64_t hooks_ms = 10'000;  // For all scripts of a push.
 

@@ -88,7 +88,8 @@ Result<End> Run(Config& config, End before) {
   const std::unique_ptr<Server> server = QUORATE_TRY(std::move(started));
   ReportReady(config, *server, logger);
 
-  const End end = signals.Wait([&server] { server->ReadCertificate(); });
+  const End end = signals.Wait({.on_hangup = [&server] { server->ReadCertificate(); },
+                                .announce_stop = [&server] { return server->AnnounceStop(); }});
   if (end == End::kProcess) {
     NotifyManager("STOPPING=1");
   } else if (end == End::kRecovery) {

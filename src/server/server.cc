@@ -78,6 +78,20 @@ Result<std::unique_ptr<Server>> Server::Start(Config& config, const Options& opt
   return server;
 }
 
+milliseconds Server::AnnounceStop() {
+  if (!stop_notice_.Give() || config_.announce_stop_ms == 0) {
+    return {};
+  }
+  deps_.logger.Info("stop announced: /readyz answers 503, and the node still serves",
+                    {{"milliseconds", static_cast<std::uint64_t>(config_.announce_stop_ms)}});
+  return milliseconds(config_.announce_stop_ms);
+}
+
+Status Server::CheckReady() const {
+  QUORATE_TRY(stop_notice_.Check());
+  return CheckServes(*node_);
+}
+
 void Server::Stop() {
   stopping_ = true;
   for (; !running_.empty(); running_.pop_back()) {
@@ -207,8 +221,10 @@ Status Server::StartServices() {
 }
 
 Status Server::StartHttp() {
-  http_ = QUORATE_TRY(http::HttpServer::Start(
-      http_options_, {.layer = *layer_, .ready = [this] { return CheckServes(*node_); }}));
+  http_ = QUORATE_TRY(
+      http::HttpServer::Start(http_options_, {.layer = *layer_,
+                                              .ready = [this] { return CheckReady(); },
+                                              .on_probe = [this] { stop_notice_.NoteProbe(); }}));
   OnStop("http", [this] {
     http_->Stop(milliseconds(config_.drain_ms));
     http_.reset();  // Closes its sockets.

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -34,6 +35,7 @@
 #include "http/server.h"
 #include "oidc/issuers.h"
 #include "server/config.h"
+#include "server/stop_notice.h"
 #include "service/layer.h"
 
 namespace quorate::server {
@@ -69,6 +71,9 @@ class Server {
   // Reads the certificate for HTTPS again. REQUIRES: Stop() was not called.
   void ReadCertificate() { http_->ReadCertificate(); }
 
+  // From now on /readyz answers 503. Returns how long the node should go on serving, so that load balancers notice.
+  std::chrono::milliseconds AnnounceStop();
+
   // Lets running requests end, for `config.drain_ms` at most. A second call does nothing.
   void Stop();
 
@@ -86,6 +91,7 @@ class Server {
   void StartIssuers();
   Status StartServices();
   Status StartHttp();
+  Status CheckReady() const;
   void StartWebhooks();
   Status StartArchiver();
   void OnStop(std::string_view name, std::function<void()> stop);
@@ -94,6 +100,7 @@ class Server {
   const Deps deps_;
   std::vector<RunningPart> running_;  // In the order of their start.
   std::atomic<bool> stopping_ = false;
+  StopNotice stop_notice_{deps_.clock};
 
   env::PrometheusMetrics metrics_;
   env::PosixRandom random_;

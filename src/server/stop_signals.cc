@@ -4,6 +4,21 @@
 #include <unistd.h>
 
 namespace quorate::server {
+namespace {
+
+void WaitForNextStop(std::chrono::nanoseconds time_max) {
+  sigset_t stops;
+  sigemptyset(&stops);
+  sigaddset(&stops, SIGTERM);
+  sigaddset(&stops, SIGINT);
+  const auto seconds = std::chrono::floor<std::chrono::seconds>(time_max);
+  const timespec timeout{.tv_sec = seconds.count(), .tv_nsec = (time_max - seconds).count()};
+  if (time_max.count() > 0) {
+    ::sigtimedwait(&stops, nullptr, &timeout);
+  }
+}
+
+}  // namespace
 
 StopSignals::StopSignals(bool hangup) {
   sigemptyset(&set_);
@@ -27,14 +42,17 @@ void StopSignals::Reopen(End why) {
   ::kill(::getpid(), SIGUSR1);
 }
 
-End StopSignals::Wait(const std::function<void()>& on_hangup) {
+End StopSignals::Wait(const Handlers& handlers) {
   int signal = 0;
   while (sigwait(&set_, &signal) == 0 && (signal == SIGHUP || signal == SIGUSR1)) {
     if (signal == SIGHUP) {
-      on_hangup();
+      handlers.on_hangup();
     } else if (reopen_ != End::kProcess) {
       return reopen_;
     }
+  }
+  if (signal == SIGTERM) {
+    WaitForNextStop(handlers.announce_stop());
   }
   std::signal(SIGTERM, SIG_DFL);
   std::signal(SIGINT, SIG_DFL);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <csignal>
 #include <cstdint>
 #include <functional>
@@ -27,9 +28,14 @@ class StopSignals {
   // Has Wait() return. Any thread.
   void Reopen(End why);
 
-  // Returns at the first signal to stop. A second one then has its default effect and ends the process.
+  struct Handlers {
+    std::function<void()> on_hangup;
+    // Called at SIGTERM. Returns how long the node goes on serving. Another signal ends that time.
+    std::function<std::chrono::milliseconds()> announce_stop;
+  };
+  // Returns when the node is to stop. A further signal then has its default effect and ends the process.
   // After Reopen(), signals remain blocked for the next StopSignals.
-  End Wait(const std::function<void()>& on_hangup);
+  End Wait(const Handlers& handlers);
 
  private:
   std::atomic<End> reopen_{End::kProcess};

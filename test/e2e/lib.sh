@@ -66,7 +66,7 @@ start_node() {
   node_pid=$!
   for ((tries = 0; tries < 2400; tries++)); do
     node_url=$(sed -n 's/^quorate: serving \(https\?:[^ ]*\).*/\1/p' "$work/$name.out")
-    if [[ -n $node_url ]] && curl --silent --fail --output /dev/null "$node_url/readyz"; then
+    if [[ -n $node_url ]] && is_ready "$directory" "$node_url"; then
       return 0
     fi
     kill -0 "$node_pid" 2>/dev/null || break
@@ -75,6 +75,15 @@ start_node() {
   printf 'node %s did not become ready\n' "$name" >&2
   tail -n 20 "$work/$name.log" >&2
   return 1
+}
+
+# is_ready DATA URL: a probe through the socket does not make the node announce its stop.
+is_ready() {
+  if [[ -S $1/admin.sock ]]; then
+    curl --silent --fail --output /dev/null --unix-socket "$1/admin.sock" http://localhost/readyz
+  else
+    curl --silent --fail --output /dev/null "$2/readyz"
+  fi
 }
 
 # start_member NAME [options]: a node of a cluster of its own, whose first one founds it. $url is its address.

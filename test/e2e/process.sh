@@ -18,4 +18,20 @@ test_expect_success 'connections fit into a low hard limit' '
   grep "limits.connections lowered.*connections=256" "$work/server.log" && stop_server'
 QUORATE=$real
 
+readyz() { same "$(curl --silent --output /dev/null --write-out '%{http_code}' "$url/readyz")" "$1"; }
+printf '[timeouts]\nannounce_stop_ms = 3600000\n' >"$work/long.toml"
+
+test_expect_success 'a stop is announced to a load balancer, and a second signal ends the wait' '
+  start_server --config "$work/long.toml" && readyz 200 && kill -TERM "$server_pid" && eventually readyz 503 &&
+  git init --quiet work && test_commit work file && git -C work push "$url/tool.git" main && stop_server'
+
+test_expect_success 'without a load balancer, and at SIGINT, the node stops at once' '
+  start_server --config "$work/long.toml" && stop_server &&
+  start_server --config "$work/long.toml" && readyz 200 && kill -INT "$server_pid" && wait "$server_pid" && server_pid='
+
+test_expect_success 'a node that restarts without a majority does not stay ready' '
+  start_member a && start_member b && start_member c && eventually has_voters 3 &&
+  kill -KILL "${pid[@]}" && { wait "${pid[@]}" || :; } && start_member c &&
+  { eventually readyz 503 || eventually readyz 503; }'
+
 test_done

@@ -9,6 +9,9 @@ namespace quorate::http {
 
 Awaitable<void> ShowReady(Request& request, Exchange& exchange) {
   Status ready = Ok();
+  if (request.frontend.deps.on_probe && exchange.peer().account.empty()) {
+    request.frontend.deps.on_probe();
+  }
   if (request.services.stopping.load()) {
     ready = Error(Code::kUnavailable, "stopping");
   } else if (request.frontend.deps.ready) {

@@ -30,6 +30,9 @@ struct Key {
 
 constexpr std::int64_t kGibibyte = 1LL << 30;
 constexpr std::int64_t kDayMs = 86'400'000;
+// Their values are a string with commas, or a list.
+constexpr auto kListKeys =
+    std::to_array<std::string_view>({"server.join", "auth.proxy_from", "webhooks.allow"});
 
 const std::vector<Key>& Keys() {
   static const std::vector<Key> keys = {
@@ -150,6 +153,9 @@ class Loader {
     if (path == "repositories.create_on_push") {
       config_.create_on_push_given = true;
     }
+    if (node.is_array() && std::ranges::count(kListKeys, path) > 0) {
+      return LoadList(path, node, config_.*std::get<TextField>(key->field));
+    }
     if (const TextField* text = std::get_if<TextField>(&key->field)) {
       return Assign(path, node, "a string", node.value_exact<std::string>(), config_.*(*text));
     }
@@ -164,6 +170,16 @@ class Loader {
     if (number < key->min || number > key->max) {
       return Complain(node, fmt::format("{} is {}; it must be from {} to {}", path, number,
                                         key->min, key->max));
+    }
+    return Ok();
+  }
+
+  Status LoadList(const std::string& path, const toml::node& node, std::string& list) const {
+    list.clear();
+    for (const toml::node& item : *node.as_array()) {
+      std::string text;
+      QUORATE_TRY(Assign(path, item, "a list of strings", item.value_exact<std::string>(), text));
+      list += (list.empty() ? "" : ",") + text;
     }
     return Ok();
   }
@@ -262,7 +278,7 @@ Status CheckConfig(const Config& config) {
   }
   QUORATE_TRY(CheckOneOf("log.mode", config.log_mode, {"raft", "local"}));
   QUORATE_TRY(CheckOneOf("observability.log_level", config.log_level,
-                         {"debug", "info", "warning", "error"}));
+                         {"debug", "info", "warning", "warn", "error"}));
   QUORATE_TRY(CheckOneOf("observability.log_format", config.log_format, {"text", "json"}));
   constexpr std::size_t kZoneBytesMax = 64;
   if (config.zone.size() > kZoneBytesMax) {
@@ -314,13 +330,12 @@ Result<std::vector<NetworkRange>> ProxiesOf(const Config& config) {
 }
 
 std::vector<std::string> SplitList(const std::string& list) {
+  constexpr const char* kSeparators = ", \t\r\n";
   std::vector<std::string> parts;
-  for (std::size_t at = 0; at < list.size();) {
-    const std::size_t end = std::min(list.find(',', at), list.size());
-    if (end > at) {
-      parts.push_back(list.substr(at, end - at));
-    }
-    at = end + 1;
+  for (std::size_t at = list.find_first_not_of(kSeparators); at < list.size();) {
+    const std::size_t end = list.find_first_of(kSeparators, at);
+    parts.push_back(list.substr(at, end - at));
+    at = list.find_first_not_of(kSeparators, end);
   }
   return parts;
 }

@@ -138,7 +138,7 @@ Status CheckConfig(const Config& config);
 // missing.
 Result<std::vector<NetworkRange>> ProxiesOf(const Config& config);
 
-// The parts of a list with commas.
+// The parts of a list with commas. Blanks around them do not count.
 std::vector<std::string> SplitList(const std::string& list);
 
 // Returns all keys, such as "server.http", in the order of the default file.

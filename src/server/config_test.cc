@@ -148,5 +148,15 @@ TEST(ConfigTest, RefusesOtherNodesWithoutCertificatesUnlessInsecure) {
   EXPECT_TRUE(CheckConfig(config));
 }
 
+TEST(ConfigTest, ListsAreTakenAsPeopleWriteThem) {
+  for (const char* join : {R"(["a:1", "b:2"])", R"("a:1, b:2")", R"("a:1,b:2,")"}) {
+    Config config;
+    ASSERT_TRUE(ReadConfig(std::string("[server]\njoin = ") + join, "test.toml", config));
+    EXPECT_EQ(SplitList(config.join), (std::vector<std::string>{"a:1", "b:2"})) << join;
+  }
+  EXPECT_EQ(Complaint("[server]\njoin = [7081]\n"),
+            "test.toml:2: server.join must be a list of strings");
+}
+
 }  // namespace
 }  // namespace quorate::server

@@ -24,7 +24,7 @@ env::SpdlogLoggerOptions LoggerOptions(const Config& config) {
                                    .json = config.log_format == "json"};
   if (config.log_level == "debug") {
     options.level = env::Severity::kDebug;
-  } else if (config.log_level == "warning") {
+  } else if (config.log_level == "warning" || config.log_level == "warn") {
     options.level = env::Severity::kWarning;
   } else if (config.log_level == "error") {
     options.level = env::Severity::kError;

@@ -2,9 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <cerrno>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <string>
+#include <system_error>
 
 #include "base/host_port.h"
 #include "server/config.h"
@@ -19,9 +22,15 @@ struct ServeArguments {
 };
 
 Result<std::string> ReadWholeFile(const std::string& path) {
+  std::error_code unknown;  // Opening the file reports it.
+  if (std::filesystem::is_directory(path, unknown)) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("{} is a directory; --config needs a TOML file", path));
+  }
   std::ifstream file(path, std::ios::binary);
   if (!file) {
-    return Error(Code::kNotFound, fmt::format("cannot read the configuration file {}", path));
+    return Error(Code::kNotFound, fmt::format("cannot read the configuration file {}: {}", path,
+                                              std::generic_category().message(errno)));
   }
   return std::string(std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>());
 }

@@ -16,6 +16,8 @@ struct HostPort {
 
   // Whether only this machine can connect: 127.0.0.0/8, ::1, localhost.
   bool IsLoopback() const;
+  // Whether it stands for all addresses of a machine: 0.0.0.0 or ::.
+  bool IsWildcard() const { return host == "0.0.0.0" || host == "::"; }
 };
 Result<HostPort> ParseHostPort(std::string_view text);
 // "HOST:PORT", with brackets around an IPv6 address.

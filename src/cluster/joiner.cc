@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/fault_point.h"
+#include "base/host_port.h"
 #include "cluster/rpc/calls.h"
 
 namespace quorate::cluster {
@@ -23,6 +24,18 @@ constexpr std::chrono::seconds kAnewTimeout(60);
 constexpr std::chrono::seconds kRemovalPauseMax(30);
 // Seconds. Others hold the connections of a process whose machine has failed for two of them.
 constexpr int kRefusedAsTwinMax = 6;
+
+// Each node that got such an address would call itself.
+Status CheckCanBeReached(const std::string& address) {
+  const Result<HostPort> parsed = ParseHostPort(address);
+  if (!parsed || !parsed->IsWildcard()) {
+    return Ok();
+  }
+  return Error(Code::kInvalidArgument,
+               fmt::format("other nodes cannot reach a node at {}: start it with --advertise "
+                           "HOST:PORT (server.advertise in the configuration)",
+                           address));
+}
 
 }  // namespace
 
@@ -48,6 +61,7 @@ Status Joiner::JoinIfNecessary(std::uint64_t incarnation) {
     survivors.insert(survivors.end(), deps_.options.join.begin(), deps_.options.join.end());
     QUORATE_TRY(Join(survivors, incarnation, deps_.options.cancelled));
   } else if (joining && !deps_.options.join.empty()) {
+    QUORATE_TRY(known ? Ok() : CheckCanBeReached(deps_.identity.peer_address()));
     QUORATE_TRY(Join(deps_.options.join, incarnation, deps_.options.cancelled));
   }
   return Ok();
@@ -159,6 +173,7 @@ Result<std::string> Joiner::AnswerJoin(const std::string& request) {
   if (!call || call->peer_address.empty()) {
     return MalformedCall(internal::kJoin);
   }
+  QUORATE_TRY(CheckCanBeReached(deps_.identity.peer_address()));
   QUORATE_TRY(deps_.identity.Announce());
   const NodeId node = QUORATE_TRY(deps_.nodes.Join({.incarnation = call->incarnation,
                                                     .peer_address = call->peer_address,

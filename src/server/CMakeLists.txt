@@ -21,6 +21,7 @@ quorate_module(server
     file_limit.h
     first_process.h
     inspect.h
+    join_addresses.h
     listen_check.h
     local_node.h
     notify.h
@@ -43,6 +44,7 @@ quorate_module(server
     file_limit.cc
     first_process.cc
     inspect.cc
+    join_addresses.cc
     listen_check.cc
     local_node.cc
     notify.cc
@@ -60,10 +62,11 @@ quorate_module(server
     cluster_certificates_test.cc
     command_line_test.cc
     config_test.cc
+    join_addresses_test.cc
     server_test.cc
   TEST_DEPS env_testing
   # cli comes last: the linker keeps the first copy of a template, and those of cli are not optimized.
-  DEPS base env peer kv log consensus git objects txn oidc raft cluster hooks archive service http cli
+  DEPS base env http_client peer kv log consensus git objects txn oidc raft cluster hooks archive service http cli
   PRIVATE_EXTERNAL CURL::libcurl tomlplusplus::tomlplusplus nlohmann_json::nlohmann_json)
 target_include_directories(quorate_server PRIVATE ${PROJECT_BINARY_DIR}/generated)
 

@@ -146,7 +146,7 @@ Result<http::HttpOptions> HttpOptionsOf(const Config& config, env::Logger& logge
 // A server that listens everywhere is reached where other nodes reach it.
 std::string AddressForOthers(const Config& config, const http::HttpOptions& options,
                              std::uint16_t port) {
-  const bool everywhere = options.host == "0.0.0.0" || options.host == "::";
+  const bool everywhere = HostPort{.host = options.host}.IsWildcard();
   const Result<HostPort> peer =
       ParseHostPort(config.advertise.empty() ? config.peer : config.advertise);
   return JoinHostPort(everywhere && peer ? peer->host : options.host, port);

@@ -11,8 +11,10 @@
 
 #include "base/fault_point.h"
 #include "base/host_port.h"
+#include "http_client/local_addresses.h"
 #include "oidc/fetch.h"
 #include "peer/certificates.h"
+#include "server/join_addresses.h"
 #include "server/listen_check.h"
 #include "server/local_node.h"
 #include "server/part_options.h"
@@ -66,6 +68,7 @@ Server::~Server() {
 Result<std::unique_ptr<Server>> Server::Start(Config& config, const Options& options, Deps deps) {
   std::unique_ptr<Server> server(new Server(config, deps));
   QUORATE_TRY(server->CheckBeforeJoining());
+  QUORATE_TRY(server->FindOwnAddress());
   QUORATE_TRY(server->StartNode(options));
   server->service_options_ = QUORATE_TRY(ServiceOptionsOf(config, server->node()));
   server->http_options_ = QUORATE_TRY(HttpOptionsOf(config, deps.logger));
@@ -115,6 +118,15 @@ Status Server::CheckBeforeJoining() {
     peer::Certificates certificates(
         {.ca = "", .cert = config_.tls_certificate, .key = config_.tls_key}, files_);
     QUORATE_TRY(certificates.Load());
+  }
+  return Ok();
+}
+
+Status Server::FindOwnAddress() {
+  const HostPort peer = QUORATE_TRY(ParseHostPort(config_.peer));
+  if (peer.IsWildcard() && config_.advertise.empty() && !config_.join.empty()) {
+    const std::vector<std::string> own = QUORATE_TRY(http_client::OwnAddresses());
+    config_.advertise = FindOwnEntry(SplitList(config_.join), peer.port, own).value_or("");
   }
   return Ok();
 }

@@ -86,6 +86,7 @@ class Server {
   Server(Config& config, Deps deps);
 
   Status CheckBeforeJoining();
+  Status FindOwnAddress();
   Status StartNode(const Options& options);
   void StartWorkers();
   void StartIssuers();

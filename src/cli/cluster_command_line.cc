@@ -40,6 +40,10 @@ void AddClusterReplace(CommandLine& line, CLI::App& cluster, ClusterArguments& a
 CLI::App& AddClusterCommands(CommandLine& line) {
   auto& arguments = line.NewArguments<ClusterArguments>();
   CLI::App* cluster = AddGroup(line.app(), "cluster", "Show and steer the cluster.");
+  line.AddClientCommand(
+      *cluster, "init",
+      "Found a new cluster. Run it once, on one node, when all nodes of `join` are waiting.",
+      ClusterInit);
   CLI::App* status = line.AddClientCommand(
       *cluster, "status", "Nodes, partitions and their leaders.",
       [&arguments](ApiClient& c) { return ClusterStatus(c, arguments.json); });

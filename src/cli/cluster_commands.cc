@@ -211,6 +211,34 @@ Status ClusterStatus(ApiClient& client, bool json) {
   return Ok();
 }
 
+Status ClusterInit(ApiClient& client) {
+  const Result<Json> answer = Ask(client, "POST", "/api/v1/cluster/init");
+  if (!answer && answer.error().code() == Code::kNotFound) {
+    return Error(Code::kUnavailable, "the node runs an earlier release, and has a cluster already");
+  }
+  const std::size_t expected = QUORATE_TRY(answer).value("nodes", std::size_t{0});
+  if (expected == 0) {
+    Print("the cluster exists already\n");
+    return Ok();
+  }
+  // Otherwise a `cluster health` that follows would find a healthy cluster of one.
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  std::size_t nodes = 0;
+  while (nodes < expected && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    const Result<Json> status = FetchCluster(client);
+    nodes = status ? status->value("nodes", Json::array()).size() : nodes;
+  }
+  if (nodes < expected) {
+    return Error(
+        Code::kUnavailable,
+        fmt::format("founded the cluster, but only {} of {} nodes are in it so far: see their logs",
+                    nodes, expected));
+  }
+  Print("founded the cluster; nodes: {}\n", nodes);
+  return Ok();
+}
+
 Status ClusterFinalize(ApiClient& client) {
   const Result<Json> done = Ask(client, "POST", "/api/v1/cluster/finalize");
   if (!done && done.error().code() == Code::kNotFound) {

@@ -13,6 +13,8 @@
 
 namespace quorate::cli {
 
+// Returns when the nodes that waited have joined. A cluster that exists is no error.
+Status ClusterInit(ApiClient& client);
 Status ClusterStatus(ApiClient& client, bool json);
 // The lines of `cluster status` about the cluster version, from the answer to GET /api/v1/cluster.
 std::string DescribeVersion(const Json& status);

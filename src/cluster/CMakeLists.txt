@@ -7,6 +7,7 @@ quorate_module(cluster
     cluster_status.h
     common/archive_link.h
     common/descriptions.h
+    common/init_request.h
     common/limited_pool.h
     common/no_local_replica.h
     common/node_env.h
@@ -34,6 +35,7 @@ quorate_module(cluster
     housekeeping/object_tasks.h
     housekeeping/prune_due.h
     internal/node_impl.h
+    join_round.h
     joiner.h
     liveness/accepted_links.h
     liveness/leader_contact.h
@@ -108,6 +110,7 @@ quorate_module(cluster
     cluster_admin.cc
     cluster_services.cc
     cluster_status.cc
+    common/init_request.cc
     common/limited_pool.cc
     common/periodic_tasks.cc
     disk/data_directory.cc
@@ -122,6 +125,7 @@ quorate_module(cluster
     housekeeping/housekeeping.cc
     housekeeping/object_tasks.cc
     housekeeping/prune_due.cc
+    join_round.cc
     joiner.cc
     liveness/leader_contact.cc
     liveness/node_addresses.cc
@@ -211,6 +215,7 @@ quorate_module(cluster
     disk/unsynced_partitions_test.cc
     disk/volumes_test.cc
     housekeeping/prune_test.cc
+    join_round_test.cc
     liveness/leader_contact_test.cc
     liveness/node_capacity_test.cc
     liveness/node_health_test.cc

@@ -75,45 +75,25 @@ bool Joiner::HasMeta() const {
 // node that has an id already keeps it.
 Status Joiner::Join(const std::vector<std::string>& addresses, std::uint64_t incarnation,
                     const std::function<bool()>& cancelled) {
-  internal::JoinRequest call{.incarnation = incarnation, .peer_address = {}, .http_address = {}};
-  call.peer_address = deps_.identity.peer_address();
-  const std::string request = EncodeFields(call);
+  InitRequest* const init = deps_.records.identity() ? nullptr : deps_.options.init;
   const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
-  for (std::size_t attempt = 0;; ++attempt) {
-    const std::string& address = addresses[attempt % addresses.size()];
-    std::promise<Result<peer::Links::Answer>> promise;
-    deps_.links.CallAddress(
-        address, std::string(internal::kJoin), request, kJoinTimeout,
-        [&promise](Result<peer::Links::Answer> result) { promise.set_value(std::move(result)); });
-    const Result<peer::Links::Answer> result = promise.get_future().get();
-    const auto answer = result ? DecodeFields<internal::JoinResponse>(result->bytes) : std::nullopt;
-    const std::optional<NodeIdentity>& known = deps_.records.identity();
-    if (answer && known && !JoinsAnew() && answer->node != known->node) {
-      return Error(Code::kInternal, fmt::format("{} knows this node as node {}, but it is node {}",
-                                                address, answer->node.value, known->node.value));
-    }
-    if (answer) {
-      QUORATE_FAULT("cluster.join_before_identity");
-      QUORATE_TRY(NoteJoined(
-          {.cluster = answer->cluster, .node = answer->node, .incarnation = incarnation}));
-      deps_.links.SetIdentity(deps_.identity.ForPeers());
-      for (const auto& [node, its_address] : answer->addresses) {
-        deps_.links.SetAddress(node, its_address);
-      }
-      deps_.env.logger.Info("joined a cluster", {{"node", answer->node.value},
-                                                 {"cluster", HexEncode(answer->cluster)},
-                                                 {"through", address}});
+  for (;;) {
+    // Before the round: of two nodes that found at once, at least one hears of the other.
+    const bool founds = init != nullptr && init->Begin();
+    JoinRound round;
+    if (const bool joined = QUORATE_TRY(AskAll(addresses, incarnation, round)); joined) {
       return Ok();
     }
-    // A node of a cluster tries the others, too: one that was given up may be back at its address.
-    if (!known && (result || result.error().code() == Code::kInvalidArgument)) {
-      return Error(Code::kInvalidArgument,
-                   fmt::format("{} does not take this node in: {}", address,
-                               result ? "its answer cannot be read" : result.error().message()));
+    if (founds) {
+      const Status allowed = round.MayFound();
+      if (allowed) {
+        QUORATE_TRY(Found(incarnation));
+        founded_for_ = 1 + round.CountWaiting();
+        return Ok();
+      }
+      init->Answer(allowed.error());
     }
-    deps_.env.logger.Warn("cannot join yet", {{"address", address},
-                                              {"reason", result ? "its answer cannot be read"
-                                                                : result.error().ToString()}});
+    QUORATE_TRY(deps_.options.on_waiting());
     if (cancelled()) {
       return Error(Code::kCancelled, "the node is stopping");
     }
@@ -128,6 +108,84 @@ Status Joiner::Join(const std::vector<std::string>& addresses, std::uint64_t inc
     }
     std::this_thread::sleep_for(milliseconds(500));
   }
+}
+
+// Returns whether a node has taken this one in.
+Result<bool> Joiner::AskAll(const std::vector<std::string>& entries, std::uint64_t incarnation,
+                            JoinRound& round) {
+  for (const std::string& entry : entries) {
+    for (const std::string& address : deps_.options.resolve(entry)) {
+      const std::optional<Error> refusal = QUORATE_TRY(Ask(address, incarnation));
+      if (!refusal) {
+        return true;
+      }
+      round.Add(entry, address, *refusal);
+      LogRefusal(address, refusal->message());
+    }
+  }
+  return false;
+}
+
+// Returns nothing if this node has joined, and otherwise a refusal that may pass.
+Result<std::optional<Error>> Joiner::Ask(const std::string& address, std::uint64_t incarnation) {
+  const internal::JoinRequest call{.incarnation = incarnation,
+                                   .peer_address = deps_.identity.peer_address(),
+                                   .http_address = {}};
+  std::promise<Result<peer::Links::Answer>> promise;
+  deps_.links.CallAddress(
+      address, std::string(internal::kJoin), EncodeFields(call), kJoinTimeout,
+      [&promise](Result<peer::Links::Answer> result) { promise.set_value(std::move(result)); });
+  const Result<peer::Links::Answer> result = promise.get_future().get();
+  const auto answer = result ? DecodeFields<internal::JoinResponse>(result->bytes) : std::nullopt;
+  const std::optional<NodeIdentity>& known = deps_.records.identity();
+  if (!answer) {
+    const Error refusal =
+        result ? Error(Code::kInvalidArgument, "its answer cannot be read") : result.error();
+    // A node of a cluster tries the others, too: one that was given up may be back at its address.
+    if (!known && refusal.code() == Code::kInvalidArgument) {
+      return Error(Code::kInvalidArgument,
+                   fmt::format("{} does not take this node in: {}", address, refusal.message()));
+    }
+    return std::optional(refusal);
+  }
+  if (known && !JoinsAnew() && answer->node != known->node) {
+    return Error(Code::kInternal, fmt::format("{} knows this node as node {}, but it is node {}",
+                                              address, answer->node.value, known->node.value));
+  }
+  QUORATE_FAULT("cluster.join_before_identity");
+  QUORATE_TRY(
+      NoteJoined({.cluster = answer->cluster, .node = answer->node, .incarnation = incarnation}));
+  deps_.links.SetIdentity(deps_.identity.ForPeers());
+  for (const auto& [node, its_address] : answer->addresses) {
+    deps_.links.SetAddress(node, its_address);
+  }
+  deps_.env.logger.Info("joined a cluster", {{"node", answer->node.value},
+                                             {"cluster", HexEncode(answer->cluster)},
+                                             {"through", address}});
+  return std::optional<Error>();
+}
+
+// A node may wait for days, so each address logs only a new reason.
+void Joiner::LogRefusal(const std::string& address, const std::string& reason) {
+  if (reason.ends_with(kAskedItself) || std::exchange(refusals_[address], reason) == reason) {
+    return;
+  }
+  const bool waits_too = !deps_.records.identity() && reason.ends_with(peer::kNotJoined);
+  deps_.env.logger.Warn(
+      "cannot join yet",
+      {{"address", address},
+       {"reason",
+        waits_too
+            ? "that node waits, too. For a new cluster, run `quorate cluster init` on one node"
+            : reason}});
+}
+
+Status Joiner::Found(std::uint64_t incarnation) {
+  QUORATE_TRY(deps_.records.SaveFounder(incarnation, deps_.env.random));
+  deps_.links.SetIdentity(deps_.identity.ForPeers());
+  deps_.env.logger.Info("founded a cluster",
+                        {{"cluster", HexEncode(deps_.records.identity()->cluster)}});
+  return Ok();
 }
 
 // Until it has joined, it calls itself what it was. So no other cluster takes it in, and its own one does not while another

@@ -8,6 +8,8 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,6 +18,7 @@
 #include "cluster/common/node_options.h"
 #include "cluster/disk/data_directory.h"
 #include "cluster/disk/local_records.h"
+#include "cluster/join_round.h"
 #include "cluster/liveness/rollback_detector.h"
 #include "cluster/meta/node_table.h"
 #include "cluster/own_identity.h"
@@ -46,8 +49,11 @@ class Joiner {
 
   void Register(RpcServer& rpc);
 
-  // Returns when this node has an identity in a cluster. `incarnation` is the one that it has chosen.
+  // Returns when this node has an identity in a cluster, which it may have founded (NodeOptions::init).
+  // `incarnation` is the one that it has chosen.
   Status JoinIfNecessary(std::uint64_t incarnation);
+  // After that: the number of nodes for which this one has founded the cluster, or 0.
+  std::size_t founded_for() const { return founded_for_; }
   // Marks the nodes as removed that a recovery has given up.
   void FinishRecovery();
 
@@ -62,6 +68,11 @@ class Joiner {
  private:
   Status Join(const std::vector<std::string>& addresses, std::uint64_t incarnation,
               const std::function<bool()>& cancelled);
+  Result<bool> AskAll(const std::vector<std::string>& entries, std::uint64_t incarnation,
+                      JoinRound& round);
+  Result<std::optional<Error>> Ask(const std::string& address, std::uint64_t incarnation);
+  void LogRefusal(const std::string& address, const std::string& reason);
+  Status Found(std::uint64_t incarnation);
   bool JoinsAnew() const;
   bool HasMeta() const;
   Status NoteJoined(const NodeIdentity& identity);
@@ -71,6 +82,8 @@ class Joiner {
   NodeId self() const { return deps_.records.identity()->node; }
 
   const Deps deps_;
+  std::size_t founded_for_ = 0;
+  std::map<std::string, std::string> refusals_;  // The last one of each address.
   std::chrono::nanoseconds removal_due_{0};
   std::chrono::nanoseconds removal_pause_ = std::chrono::milliseconds(500);
   int refused_as_twin_ = 0;  // For so many calls of HeedRefusals() in a row.

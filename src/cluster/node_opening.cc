@@ -5,7 +5,6 @@
 #include <set>
 #include <utility>
 
-#include "base/bytes.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/internal/node_impl.h"
@@ -169,10 +168,7 @@ Status Node::Impl::OpenIdentity() {
     return Error(Code::kInvalidArgument, "a node without a peer address cannot join a cluster");
   }
   if (!records_->identity() && !joins) {
-    NodeIdentity first{.cluster = {}, .node = NodeId{1}, .incarnation = env_.random.Next()};
-    AppendBigEndian64(first.cluster, env_.random.Next());
-    AppendBigEndian64(first.cluster, env_.random.Next());
-    QUORATE_TRY(records_->SaveIdentity(first));
+    QUORATE_TRY(records_->SaveFounder(env_.random.Next(), env_.random));
   }
   QUORATE_TRY(OpenRecovery());
   if (options_.links != nullptr) {

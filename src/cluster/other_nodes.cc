@@ -52,6 +52,7 @@ Status OtherNodes::Open() {
     self.incarnation = known->incarnation;
   } else {
     self.incarnation = QUORATE_TRY(base_.records.ChooseIncarnation(env_.random.Next()));
+    waiting_incarnation_ = self.incarnation;
   }
   QUORATE_TRY(CheckForLostWrites());
   QUORATE_TRY(Connect(self));
@@ -78,6 +79,10 @@ Status OtherNodes::Open() {
                                         .rpc = rpc_,
                                         .links = *links_});
   QUORATE_TRY(joiner_->JoinIfNecessary(self.incarnation));
+  waiting_incarnation_ = 0;
+  if (base_.options.init != nullptr) {
+    base_.options.init->Close(joiner_->founded_for());
+  }
   descriptors_.SetCluster(base_.records.identity()->cluster);
   std::vector<std::string> join = base_.options.join;
   std::erase(join, self.peer_address);  // All nodes may have the same list.
@@ -155,7 +160,7 @@ Status OtherNodes::FindOthers(Partition& meta) {
   // others goes on whatever answers there: one of them may have founded a cluster by mistake.
   bool is_older = false;
   if (nodes_.List().size() <= 1) {
-    const bool waits = decides_alone && !base_.data.was_restored();
+    const bool waits = decides_alone && !base_.data.was_restored() && base_.data.founded();
     is_older = QUORATE_TRY(AskJoinAddresses(waits)) && waits;
   }
   // A sole voter would serve an old copy until another node objects.
@@ -196,6 +201,7 @@ Result<bool> OtherNodes::AskJoinAddresses(bool waits) {
     if (answered || !waits || std::ranges::all_of(errors, is_no_member)) {
       return answered;
     }
+    QUORATE_TRY(base_.options.on_waiting());
     if (asks % kAsksPerWarning == 0) {
       env_.logger.Warn(
           "waiting for a node that --join names: this data directory knows of none, and may be an "
@@ -246,11 +252,23 @@ void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std
   }
   if (joined_ && method == internal::kAddresses) {
     std::move(respond)(addresses_->Answer());
+  } else if (method == internal::kJoin && waiting_incarnation_ != 0) {
+    std::move(respond)(RefuseJoinWhileWaiting(from));
   } else if (method == internal::kWritten) {
     std::move(respond)(rollback_.Answer(from.node, request));
   } else {
     rpc_.OnCall(from.node, method, std::move(request), std::move(respond));
   }
+}
+
+Error OtherNodes::RefuseJoinWhileWaiting(const peer::Identity& from) const {
+  const InitRequest* const init = base_.options.init;
+  // In this order: Open() ends the waiting before it ends the request.
+  const bool founds = (init != nullptr && init->is_begun()) || waiting_incarnation_ == 0;
+  const std::string_view why = from.incarnation == waiting_incarnation_ ? kAskedItself
+                               : founds                                 ? kIsFounding
+                                                                        : peer::kNotJoined;
+  return {Code::kUnavailable, std::string(why)};
 }
 
 void OtherNodes::OnChange(NodeId node, bool alive, bool refused) {

@@ -84,6 +84,7 @@ class OtherNodes {
               Respond respond);
   void OnChange(NodeId node, bool alive, bool refused);
   void ReportWrites();
+  Error RefuseJoinWhileWaiting(const peer::Identity& from) const;
 
   const ClusterServices::Base base_;
   const NodeEnv& env_ = base_.env;
@@ -108,6 +109,8 @@ class OtherNodes {
   std::optional<MetaCopier> meta_copier_;
   std::optional<NodeAddresses> addresses_;
   std::atomic<bool> joined_{false};  // All these exist.
+  // That of a node that has never had an identity, until it has one. Otherwise 0.
+  std::atomic<std::uint64_t> waiting_incarnation_{0};
 
   std::optional<ClusterServices>
       services_;  // Set by Serve(). Other threads ask rpc_.is_open() first.

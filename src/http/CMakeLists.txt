@@ -58,6 +58,8 @@ quorate_module(http
     transport/response_writer.h
     transport/transport.h
     transport/uri.h
+    transport_options.h
+    waiting_server.h
   SOURCES
     api/access_api.cc
     api/cluster_api.cc
@@ -99,6 +101,8 @@ quorate_module(http
     transport/request_body.cc
     transport/response_writer.cc
     transport/uri.cc
+    transport_options.cc
+    waiting_server.cc
   TESTS
     access_test.cc
     api/history_test.cc

@@ -94,6 +94,7 @@ std::span<const Route> Routes() {
     {"DELETE", "/api/v1/hooks/{event}", kSetScripts, kHere, &RemoveScript},
 
     {"GET",    "/api/v1/cluster", kManageCluster, kWithoutMajority, &ShowCluster},
+    {"POST",   "/api/v1/cluster/init", kProbe, kWithoutMajority, &ReportInitialized},
     {"POST",   "/api/v1/cluster/leader", kManageCluster, kWithoutMajority, &TransferLeadership, kJson},
     {"POST",   "/api/v1/cluster/move", kManageCluster, kWithoutMajority, &MoveReplica, kJson, 202},
     {"POST",   "/api/v1/cluster/finalize", kManageCluster, kWithoutMajority, &Finalize},

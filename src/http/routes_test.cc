@@ -45,7 +45,8 @@ std::map<std::string, Expectation> Expectations() {
   const std::string api = "/api/v1/";
   const std::string one = api + "repositories/{repository}";
   add(Need::kNothing, "/",
-      {"GET ", "GET -/page.css", "GET -/page.js", "GET readyz", "GET livez", "GET api/v1/server"});
+      {"GET ", "GET -/page.css", "GET -/page.js", "GET readyz", "GET livez", "GET api/v1/server",
+       "POST api/v1/cluster/init"});
   add(Need::kNoBadToken, api, {"GET repositories"});
   add(Need::kUser, "/",
       {"GET metrics", "GET api/v1/whoami", "GET api/v1/grants", "GET api/v1/webhooks"});

@@ -1,43 +1,17 @@
 #include "http/server.h"
 
-#include <algorithm>
 #include <atomic>
-#include <thread>
 #include <utility>
 
 #include "http/common/frontend.h"
 #include "http/common/http_metrics.h"
 #include "http/dispatch.h"
 #include "http/transport/connection.h"
+#include "http/transport_options.h"
 #include "net/certificate_watch.h"
 #include "net/listener.h"
 
 namespace quorate::http {
-namespace {
-
-TransportOptions TransportOptionsOf(const HttpOptions& options) {
-  TransportOptions transport;
-  transport.listener.host = options.host;
-  transport.listener.port = options.port;
-  transport.listener.socket = options.socket;
-  transport.listener.ssh_socket = options.ssh_socket;
-  transport.listener.ssh_account = options.ssh_account;
-  transport.listener.threads =
-      options.threads > 0 ? options.threads
-                          : static_cast<int>(std::max(1U, std::thread::hardware_concurrency()));
-  transport.listener.connections_max = options.connections_max;
-  transport.listener.threads_name = "http";
-  transport.drain_bytes_max = options.drain_bytes_max;
-  transport.idle_timeout = options.idle_timeout;
-  transport.header_timeout = options.header_timeout;
-  transport.read_timeout = options.read_timeout;
-  transport.body_grace = options.read_timeout;
-  transport.write_timeout = options.write_timeout;
-  transport.pace_grace = options.slow_client_grace;
-  return transport;
-}
-
-}  // namespace
 
 class HttpServer::Impl {
  public:
@@ -89,12 +63,7 @@ Status HttpServer::Impl::Open() {
                                        node.AnnounceCertificate(std::move(fingerprint));
                                      }));
   }
-  TransportDeps transport{.clock = node_deps_.clock,
-                          .logger = node_deps_.logger,
-                          .connections = metrics_.connections,
-                          .connections_refused = metrics_.connections_refused,
-                          .bytes_in = metrics_.bytes_in,
-                          .bytes_out = metrics_.bytes_out};
+  TransportDeps transport = metrics_.ForTransport(node_deps_.clock, node_deps_.logger);
   if (certificate_ != nullptr) {
     transport.tls = [watch = certificate_] { return watch->context(); };
   }

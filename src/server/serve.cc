@@ -64,7 +64,7 @@ void ReportReady(const Config& config, Server& server, env::Logger& logger) {
     fmt::print("quorate: {}\n", FirstStep(config, server));
   }
   std::fflush(stdout);
-  NotifyManager("READY=1");
+  NotifyManager("READY=1\nSTATUS=serving");
   logger.Info("serving", {{"url", server.url()}, {"data", config.data}, {"version", kVersion}});
 }
 

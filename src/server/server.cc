@@ -17,6 +17,7 @@
 #include "server/join_addresses.h"
 #include "server/listen_check.h"
 #include "server/local_node.h"
+#include "server/notify.h"
 #include "server/part_options.h"
 #include "server/private_directory.h"
 #include "server/recover.h"
@@ -69,9 +70,12 @@ Result<std::unique_ptr<Server>> Server::Start(Config& config, const Options& opt
   std::unique_ptr<Server> server(new Server(config, deps));
   QUORATE_TRY(server->CheckBeforeJoining());
   QUORATE_TRY(server->FindOwnAddress());
-  QUORATE_TRY(server->StartNode(options));
-  server->service_options_ = QUORATE_TRY(ServiceOptionsOf(config, server->node()));
   server->http_options_ = QUORATE_TRY(HttpOptionsOf(config, deps.logger));
+  const Status opened = server->StartNode(options);
+  server->StopWaiting();
+  QUORATE_TRY(opened);
+  server->service_options_ = QUORATE_TRY(ServiceOptionsOf(config, server->node()));
+  server->http_options_.peer_address = config.peer;  // Its port may have been chosen just now.
   QUORATE_TRY(server->StartArchiver());
   server->StartWorkers();
   server->StartIssuers();
@@ -150,6 +154,13 @@ Status Server::StartNode(const Options& options) {
     }
   };
   node_options.on_fatal = EndAtOnce;
+  node_options.resolve = ResolveAll;
+  node_options.init = &init_;
+  node_options.on_waiting = [this] {
+    return StartWaiting(
+        "this node waits for the nodes of `join`. For a new cluster, run `quorate cluster init` on "
+        "one node");
+  };
   node_options.links =
       LinksOf(config_, {.files = files_, .logger = deps_.logger, .metrics = metrics_});
   node_ = QUORATE_TRY(cluster::Node::Open(std::move(node_options), {.core = core_pool_,
@@ -170,6 +181,27 @@ Status Server::StartNode(const Options& options) {
                       {{"data", config_.data}});
   }
   return Ok();
+}
+
+// Only once the node holds the lock of its data directory: the socket may belong to another process before that.
+Status Server::StartWaiting(std::string reason) {
+  if (waiting_ == nullptr) {
+    waiting_ = QUORATE_TRY(http::WaitingServer::Start(http_options_, std::move(reason),
+                                                      {.init = init_,
+                                                       .files = files_,
+                                                       .clock = deps_.clock,
+                                                       .logger = deps_.logger,
+                                                       .metrics = metrics_}));
+    http_options_.port = waiting_->port();
+    // Otherwise `systemctl start` would wait for `cluster init`.
+    NotifyManager("READY=1\nSTATUS=waiting for other nodes");
+  }
+  return Ok();
+}
+
+void Server::StopWaiting() {
+  init_.Close(Error(Code::kUnavailable, "the node is starting or stopping; try again"));
+  waiting_.reset();
 }
 
 // The pools on which requests block.

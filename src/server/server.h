@@ -33,6 +33,7 @@
 #include "hooks/scripts.h"
 #include "hooks/webhooks.h"
 #include "http/server.h"
+#include "http/waiting_server.h"
 #include "oidc/issuers.h"
 #include "server/config.h"
 #include "server/stop_notice.h"
@@ -88,6 +89,8 @@ class Server {
   Status CheckBeforeJoining();
   Status FindOwnAddress();
   Status StartNode(const Options& options);
+  Status StartWaiting(std::string reason);
+  void StopWaiting();
   void StartWorkers();
   void StartIssuers();
   Status StartServices();
@@ -126,6 +129,8 @@ class Server {
   std::optional<env::ThreadPool> oidc_keys_pool_;
 
   // The parts, in the order of their start.
+  cluster::InitRequest init_;
+  std::unique_ptr<http::WaitingServer> waiting_;  // Only while the node waits for others.
   std::unique_ptr<cluster::Node> node_;
   service::ServiceOptions service_options_;
   http::HttpOptions http_options_;

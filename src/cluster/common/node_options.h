@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "cluster/common/init_request.h"
 #include "cluster/common/node_env.h"
 #include "kv/write_numbers.h"
 #include "objects/object_store.h"
@@ -38,6 +39,13 @@ struct NodeOptions {
   std::string zone{};
   // Other nodes. A new data directory becomes part of their cluster, and a member asks them for nodes that it misses.
   std::vector<std::string> join{};
+  // Returns all addresses of an entry of `join`. May block.
+  std::function<std::vector<std::string>(const std::string&)> resolve =
+      [](const std::string& entry) { return std::vector{entry}; };
+  // The node waits for others before it can open. Called again and again, on the thread of Node::Open().
+  std::function<Status()> on_waiting = [] { return Ok(); };
+  // Lets a new node found the cluster while it waits to join. May be null. Outlives the node.
+  InitRequest* init = nullptr;
   // Joining waits for other nodes until this says otherwise.
   std::function<bool()> cancelled = [] { return false; };
   // The survivors of the cluster have decided to go on in a new one: the node is to be stopped, recovered

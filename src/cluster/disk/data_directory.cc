@@ -45,8 +45,8 @@ std::string TrimmedLine(std::string_view text) {
 // Ours, as far as an unfinished foundation may have come. Anything else means that the path is
 // wrong.
 bool MayLieInANewDirectory(const std::string& name) {
-  static const std::set<std::string> ours = {"LOCK",       "db",          "partitions", "views",
-                                             "lost+found", "lost-writes", "restoring"};
+  static const std::set<std::string> ours = {
+      "LOCK", "db", "partitions", "views", "lost+found", "lost-writes", "restoring", "admin.sock"};
   return ours.contains(name) || name.starts_with("VERSION.tmp-") ||
          name.starts_with("damaged-store");
 }

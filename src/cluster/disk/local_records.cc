@@ -311,6 +311,13 @@ Result<std::uint64_t> LocalRecords::ChooseIncarnation(std::uint64_t random) {
   return random;
 }
 
+Status LocalRecords::SaveFounder(std::uint64_t incarnation, env::Random& random) {
+  NodeIdentity first{.cluster = {}, .node = NodeId{1}, .incarnation = incarnation};
+  AppendBigEndian64(first.cluster, random.Next());
+  AppendBigEndian64(first.cluster, random.Next());
+  return SaveIdentity(first);
+}
+
 Status LocalRecords::SaveIdentity(const NodeIdentity& identity) {
   kv::WriteBatch batch;
   batch.Delete(Family::kState, Key(Kind::kChosenIncarnation));

@@ -18,6 +18,7 @@
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"
+#include "env/random.h"
 #include "kv/store.h"
 
 namespace quorate::cluster {
@@ -76,6 +77,8 @@ class LocalRecords {
   const std::optional<NodeIdentity>& identity() const { return identity_; }
   // Durable when it returns. Before other threads use this object.
   Status SaveIdentity(const NodeIdentity& identity);
+  // The same for the first node of a new cluster.
+  Status SaveFounder(std::uint64_t incarnation, env::Random& random);
   // The incarnation with which a node without an identity joins: that of an earlier attempt, else `random`. Durable when
   // it returns.
   Result<std::uint64_t> ChooseIncarnation(std::uint64_t random);

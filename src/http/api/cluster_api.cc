@@ -150,6 +150,10 @@ Result<Json> ShowCluster(Request& request) {
   return DescribeCluster(request.frontend);
 }
 
+Result<Json> ReportInitialized(Request& /*request*/) {
+  return Json{{"founded", false}, {"nodes", 0}};
+}
+
 Result<Json> TransferLeadership(Request& request) {
   const auto json = QUORATE_TRY(JsonRequest::ParseAny(request.body));
   const PartitionId partition{QUORATE_TRY(json.RequiredCount("partition"))};

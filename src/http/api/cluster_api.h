@@ -6,6 +6,8 @@
 namespace quorate::http {
 
 Result<Json> ShowCluster(Request& request);
+// A node that serves has a cluster. WaitingServer answers for one that has none.
+Result<Json> ReportInitialized(Request& request);
 Result<Json> TransferLeadership(Request& request);
 Result<Json> MoveReplica(Request& request);
 Result<Json> Finalize(Request& request);

@@ -18,4 +18,13 @@ void HttpMetrics::CountRequest(const std::string& kind, unsigned status) {
       .Add();
 }
 
+TransportDeps HttpMetrics::ForTransport(const env::Clock& clock, env::Logger& logger) const {
+  return {.clock = clock,
+          .logger = logger,
+          .connections = connections,
+          .connections_refused = connections_refused,
+          .bytes_in = bytes_in,
+          .bytes_out = bytes_out};
+}
+
 }  // namespace quorate::http

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "env/metrics.h"
+#include "http/transport/transport.h"
 
 namespace quorate::http {
 
@@ -17,6 +18,7 @@ class HttpMetrics {
   env::Counter& bytes_in;
   env::Counter& bytes_out;
 
+  TransportDeps ForTransport(const env::Clock& clock, env::Logger& logger) const;
   void CountRequest(const std::string& kind, unsigned status);
 
  private:

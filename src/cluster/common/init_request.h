@@ -1,0 +1,38 @@
+// InitRequest carries `quorate cluster init` to a node that waits to join.
+//
+// Safe from any thread.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+
+#include "base/callback.h"
+#include "base/mutex.h"
+#include "base/result.h"
+
+namespace quorate::cluster {
+
+class InitRequest {
+ public:
+  // Gets the number of nodes that the new cluster will have, or 0 if this node has joined one that existed.
+  using Done = Callback<Result<std::size_t>>;
+
+  // `done` runs once, on any thread. kConflict: another request is under way.
+  void Make(Done done);
+
+  // From the first call that returns true until Answer(), other nodes must be told that this one is founding.
+  bool Begin();
+  bool is_begun() const;
+  // Answers the request, if there is one.
+  void Answer(Result<std::size_t> outcome);
+  // The same, and all later requests get this answer, too.
+  void Close(const Result<std::size_t>& outcome);
+
+ private:
+  mutable Mutex mutex_;
+  std::optional<Done> done_ QUORATE_GUARDED_BY(mutex_);
+  bool begun_ QUORATE_GUARDED_BY(mutex_) = false;
+  std::optional<Result<std::size_t>> closed_ QUORATE_GUARDED_BY(mutex_);
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,44 @@
+#include "cluster/join_round.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "peer/refusal.h"
+
+namespace quorate::cluster {
+
+void JoinRound::Add(const std::string& entry, const std::string& address, const Error& refusal) {
+  const Family family = address.starts_with('[') ? Family::kV6 : Family::kV4;
+  Status& verdict = entries_[entry][family];
+  const std::string& why = refusal.message();
+  if (why.ends_with(peer::kNotJoined)) {
+    waiting_[family].insert(address);
+  }
+  if (verdict && !why.ends_with(peer::kNotJoined) && !why.ends_with(kAskedItself)) {
+    verdict =
+        Error(Code::kUnavailable, fmt::format("no cluster was founded, because {} may belong to "
+                                              "one ({}). Start all nodes of `join`, and try again",
+                                              address, why));
+  }
+}
+
+// A name may have addresses of both families, although its nodes listen on one.
+Status JoinRound::MayFound() const {
+  for (const auto& [entry, families] : entries_) {
+    if (std::ranges::none_of(families, [](const auto& one) { return one.second.has_value(); })) {
+      return families.begin()->second;
+    }
+  }
+  return Ok();
+}
+
+std::size_t JoinRound::CountWaiting() const {
+  std::size_t count = 0;
+  for (const auto& [family, addresses] : waiting_) {
+    count = std::max(count, addresses.size());
+  }
+  return count;
+}
+
+}  // namespace quorate::cluster

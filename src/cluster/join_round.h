@@ -1,0 +1,39 @@
+// JoinRound collects why the addresses in `join` did not take a new node in, and decides whether that node may found
+// the cluster. It may only if every other node waits, too: one that does not answer may belong to a cluster. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/result.h"
+
+namespace quorate::cluster {
+
+// What a node without a cluster answers to a request to join, beside peer::kNotJoined.
+inline constexpr std::string_view kAskedItself = "this is the asking node itself";
+inline constexpr std::string_view kIsFounding = "`quorate cluster init` is under way on that node";
+
+class JoinRound {
+ public:
+  // `address` is one of those that `entry` of the list resolves to.
+  void Add(const std::string& entry, const std::string& address, const Error& refusal);
+
+  // kUnavailable names a node that does not wait.
+  Status MayFound() const;
+  // The other nodes that wait. One that listens on both families counts once.
+  std::size_t CountWaiting() const;
+
+ private:
+  enum class Family : std::uint8_t { kV4, kV6 };
+
+  // The first address that stands against founding, by entry.
+  std::map<std::string, std::map<Family, Status>> entries_;
+  std::map<Family, std::set<std::string>> waiting_;
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,50 @@
+#!/usr/bin/env bash
+# Nodes with one configuration, `cluster init`, and data directories that were never used.
+# shellcheck source=test/e2e/lib.sh
+source "$(dirname "$0")/lib.sh"
+
+for name in a b c d; do
+  free_port >"$work/$name.peer"
+  url_of[$name]=http://127.0.0.1:$(free_port)
+done
+peer_of() { echo "127.0.0.1:$(<"$work/$1.peer")"; }
+all=$(peer_of a),$(peer_of b),$(peer_of c)
+
+status_of() { same "$(curl --silent --output /dev/null --write-out '%{http_code}' "${url_of[$1]}/$2")" "$3"; }
+# launch NAME [options]: does not wait until the node serves.
+launch() {
+  "$QUORATE" serve --data "$work/data-$1" --http "${url_of[$1]#http://}" --peer "$(peer_of "$1")" "${@:2}" >>"$work/$1.log" 2>&1 &
+  pid[$1]=$!
+  eventually status_of "$1" livez 200
+}
+end() { kill "-${2:-INT}" "${pid[$1]}" && { wait "${pid[$1]}" || [[ ${2:-} == KILL ]]; } && unset "pid[$1]"; }
+at() { "$QUORATE" "${@:2}" --server "unix:$work/data-$1/admin.sock"; }
+id_of() { at "$1" cluster status --json | python3 -c 'import json, sys; print(json.load(sys.stdin)["id"])'; }
+formed() { url=unix:$work/data-$1/admin.sock has_voters 3; }
+
+test_expect_success 'nodes with the same list wait, and are alive but not ready' '
+  launch a --join "$all" && launch b --join "$all" && status_of a readyz 503 &&
+  test_must_fail git ls-remote "${url_of[a]}/tool.git" 2>said && grep "cluster init" said &&
+  end b KILL && launch b --join "$all"'
+
+test_expect_success 'init names a node that does not answer' '
+  test_must_fail at a cluster init 2>said && grep "$(peer_of c) may belong to one" said'
+
+test_expect_success 'commands on all nodes at once found one cluster' '
+  launch c --join "$all" && inits=() &&
+  for name in a b c; do { at $name cluster init >$name.said 2>&1 & } && inits+=($!); done &&
+  { wait "${inits[@]}" || :; } && eventually at a cluster init >again.said &&
+  same "$(cat ./*.said | grep --count "^founded the cluster")" 1 &&
+  eventually formed a && eventually formed b && same "$(id_of a)" "$(id_of b)" && eventually formed c'
+
+test_expect_success 'a node that has lost its disk founds no second cluster' '
+  git init --quiet w && test_commit w one && git -C w push --quiet "${url_of[a]}/tool.git" main &&
+  cluster=$(id_of a) && end a && end b && end c && rm -r "$work/data-c" && launch c --join "$all" &&
+  test_must_fail at c cluster init &&
+  launch a --join "$all" && launch b --join "$all" && { eventually id_of c || eventually id_of c; } && same "$(id_of c)" "$cluster"'
+
+test_expect_success 'a wildcard is not advertised' '
+  test_must_fail timeout 60 "$QUORATE" serve --data wild --http 127.0.0.1:0 --peer 0.0.0.0:0 --insecure --join "$all" 2>said &&
+  grep -e --advertise said'
+
+test_done

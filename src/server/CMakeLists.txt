@@ -36,6 +36,8 @@ quorate_module(server
     server.h
     stop_notice.h
     stop_signals.h
+    stopped_node.h
+    unused_directory.h
   SOURCES
     cluster_certificates.cc
     command_line.cc
@@ -58,6 +60,7 @@ quorate_module(server
     serve_command_line.cc
     server.cc
     stop_signals.cc
+    unused_directory.cc
   TESTS
     cluster_certificates_test.cc
     command_line_test.cc

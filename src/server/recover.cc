@@ -18,13 +18,11 @@
 #include "cluster/disk/data_directory.h"
 #include "cluster/recovery/recovery.h"
 #include "cluster/recovery/recovery_file.h"
-#include "env/posix/clock.h"
 #include "env/posix/file_system.h"
-#include "env/posix/prometheus_metrics.h"
 #include "env/posix/spdlog_logger.h"
-#include "env/posix/thread_pool.h"
 #include "kv/rocksdb_store.h"
 #include "log/log_store.h"
+#include "server/stopped_node.h"
 
 namespace quorate::server {
 namespace {
@@ -33,31 +31,6 @@ using cluster::ListedNode;
 using cluster::NodeSummary;
 using cluster::RecoveryPlan;
 using cluster::Survivors;
-
-// The data directory of a node that is stopped, and stays so while this exists.
-class StoppedNode {
- public:
-  Status Open(const std::string& data, const kv::RocksDbOptions& options) {
-    directory_ = QUORATE_TRY(cluster::DataDirectory::OpenStopped(data, files_));
-    store_ = QUORATE_TRY(kv::RocksDbStore::Open(directory_->database(), options, logger_));
-    logs_ = std::make_unique<log::LogStore>(*store_, pool_.NewStrand(), log::LogStoreOptions{},
-                                            logger_, metrics_);
-    return Ok();
-  }
-
-  kv::Store& store() { return *store_; }
-  const log::LogStore& logs() const { return *logs_; }
-
- private:
-  env::PosixClock clock_;
-  env::SpdlogLogger logger_{clock_, {.level = env::Severity::kError, .json = false}};
-  env::PrometheusMetrics metrics_;
-  env::PosixFileSystem files_;
-  env::ThreadPool pool_{{.name = "recover", .threads = 1}};
-  std::unique_ptr<cluster::DataDirectory> directory_;
-  std::unique_ptr<kv::RocksDbStore> store_;
-  std::unique_ptr<log::LogStore> logs_;
-};
 
 // Opening the store writes files. If they belonged to root, the server could not read them.
 Status BecomeOwnerOf(const std::string& data) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <sstream>
@@ -10,12 +11,21 @@
 #include "base/bytes.h"
 #include "cluster/disk/data_directory.h"
 #include "server/private_directory.h"
+#include "server/unused_directory.h"
 
 namespace quorate::server {
 namespace {
 
 std::string MarkOf(const std::string& data) {
   return data + "/restoring";
+}
+
+// As EmptyIfUnused() leaves it.
+bool HasNoStore(const std::string& data, const std::vector<std::string>& names,
+                env::FileSystem& files) {
+  const Result<std::vector<std::string>> store = files.List(data + "/db");
+  return std::ranges::all_of(names, cluster::MayLieInANewDirectory) && store &&
+         std::ranges::all_of(*store, [](const std::string& name) { return name == "lost+found"; });
 }
 
 }  // namespace
@@ -40,12 +50,19 @@ Result<std::optional<archive::Until>> FindBegunRestore(const std::string& data,
                                        : std::vector<std::string>();
   const bool is_marked = std::erase(names, "restoring") > 0;
   std::erase(names, "lost+found");
+  if (!is_marked &&
+      (IsUnusedDirectory(data) || IsHalfEmptied(data) || HasNoStore(data, names, files))) {
+    names.clear();
+  }
   if (names.empty()) {
     return std::optional<archive::Until>();
   }
   if (!is_marked) {
-    return Error(Code::kAlreadyExists,
-                 fmt::format("{} is not empty; restore into a new directory", data));
+    return Error(
+        Code::kAlreadyExists,
+        fmt::format(
+            "{} is not empty, or its server still runs; restore into a new or unused directory",
+            data));
   }
   std::istringstream mark(QUORATE_TRY(files.ReadFile(MarkOf(data))));
   std::string begun;
@@ -65,6 +82,10 @@ Result<std::optional<archive::Until>> FindBegunRestore(const std::string& data,
 Status BeginRestore(const std::string& data, const std::string& what, const archive::Until& until,
                     env::FileSystem& files) {
   QUORATE_TRY(CreatePrivateDirectory(data));
+  const bool was_founded = files.Exists(data + "/VERSION");
+  if (const bool emptied = QUORATE_TRY(EmptyIfUnused(data)); was_founded && !emptied) {
+    return Error(Code::kAlreadyExists, fmt::format("a server has begun to use {}", data));
+  }
   // Not by a temporary file, which a kill would leave behind.
   const std::unique_ptr<env::WritableFile> mark = QUORATE_TRY(files.NewFile(MarkOf(data)));
   QUORATE_TRY(mark->Append(fmt::format("{}\n{} {} {}\n", what, until.unix_micros, until.lsn.value,

@@ -14,12 +14,12 @@ namespace quorate::server {
 // kInvalidArgument if the directory has the mark.
 Status CheckIsNotHalfRestored(const std::string& data);
 
-// The `until` of the restore `what`, if it was begun there. Nothing: the directory is missing or empty.
+// The `until` of the restore `what`, if it was begun there. Nothing: the directory is missing, empty or unused.
 // kAlreadyExists: it has other files, or another mark.
 Result<std::optional<archive::Until>> FindBegunRestore(const std::string& data,
                                                        const std::string& what,
                                                        env::FileSystem& files);
-// Marks such a directory durably, before anything else is in it.
+// Empties such a directory and marks it durably, before anything else is in it.
 Status BeginRestore(const std::string& data, const std::string& what, const archive::Until& until,
                     env::FileSystem& files);
 // REQUIRES: all that was restored is durable.

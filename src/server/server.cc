@@ -23,6 +23,7 @@
 #include "server/recover.h"
 #include "server/restart.h"
 #include "server/restore_mark.h"
+#include "server/unused_directory.h"
 
 namespace quorate::server {
 namespace {
@@ -142,6 +143,11 @@ Status Server::StartNode(const Options& options) {
                       {{"points", config_.fault_points}});
   }
   QUORATE_TRY(CreatePrivateDirectory(config_.data));
+  if (!config_.join.empty() || IsHalfEmptied(config_.data)) {
+    if (const bool emptied = QUORATE_TRY(EmptyIfUnused(config_.data)); emptied) {
+      deps_.logger.Info("unused data directory emptied", {{"data", config_.data}});
+    }
+  }
   QUORATE_TRY(FinishRecovery(config_.data, config_.accept_damaged_wal, deps_.logger));
   cluster::NodeOptions node_options = NodeOptionsOf(config_);
   node_options.cancelled = options.cancelled;

@@ -22,7 +22,7 @@ test_expect_success 'all nodes move at once, one of them to a port that it picks
   test_commit w two && git -C w push --quiet "$url/project.git" main'
 
 test_expect_success 'a node that has founded a cluster does not pretend to join another one' '
-  start_server && stop_server &&
+  start_server && "$QUORATE" repo create own --server "$url" && stop_server &&
   test_must_fail timeout 60 "$QUORATE" serve --data "$data" --http 127.0.0.1:0 --peer 127.0.0.1:0 --join "$(peer_of a)" 2>said &&
   grep "has a cluster of its own.*cluster [0-9a-f]* got a connection from a node of cluster" said'
 

@@ -47,4 +47,21 @@ test_expect_success 'a wildcard is not advertised' '
   test_must_fail timeout 60 "$QUORATE" serve --data wild --http 127.0.0.1:0 --peer 0.0.0.0:0 --insecure --join "$all" 2>said &&
   grep -e --advertise said'
 
+test_expect_success 'an unused directory gives way to --join, also after a crash' '
+  launch d && end d && printf "[unsafe]\nfault_points = \"server.half_emptied=crash\"\n" >crash.toml &&
+  ! "$QUORATE" serve --data "$work/data-d" --http 127.0.0.1:0 --peer 127.0.0.1:0 --join "$all" --config crash.toml &&
+  test -e "$work/data-d/emptying" && launch d --join "$all" && eventually id_of d && same "$(id_of d)" "$cluster"'
+
+test_expect_success 'a directory whose only repository was deleted has been used' '
+  start_server && "$QUORATE" repo create own --server "$url" && "$QUORATE" repo delete own --server "$url" && stop_server &&
+  test_must_fail timeout 60 "$QUORATE" serve --data "$data" --http 127.0.0.1:0 --peer 127.0.0.1:0 --join "$all" 2>said &&
+  grep "has a cluster of its own" said'
+
+test_expect_success 'an unused directory gives way to restore, but not while its server runs' '
+  mkdir archive && printf "[backup]\ntarget = \"%s\"\n" "$PWD/archive" >backup.toml && data=$work/archived &&
+  start_server --config backup.toml && git -C w push --quiet "$url/tool.git" main && stop_server &&
+  data=$work/installed && start_server && test_must_fail "$QUORATE" restore archive --data "$data" && stop_server &&
+  "$QUORATE" restore archive --data "$data" && start_server &&
+  same "$(remote_ref tool main)" "$(git -C w rev-parse main)" && stop_server'
+
 test_done

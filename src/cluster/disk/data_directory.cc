@@ -42,15 +42,6 @@ std::string TrimmedLine(std::string_view text) {
   return Printable(text.substr(0, text.find('\n')), 80);
 }
 
-// Ours, as far as an unfinished foundation may have come. Anything else means that the path is
-// wrong.
-bool MayLieInANewDirectory(const std::string& name) {
-  static const std::set<std::string> ours = {
-      "LOCK", "db", "partitions", "views", "lost+found", "lost-writes", "restoring", "admin.sock"};
-  return ours.contains(name) || name.starts_with("VERSION.tmp-") ||
-         name.starts_with("damaged-store");
-}
-
 std::optional<PartitionId> ParsePartitionId(const std::string& name) {
   PartitionId id;
   const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), id.value);
@@ -84,6 +75,13 @@ Result<std::unique_ptr<env::FileLock>> TakeLock(const std::string& path, env::Fi
 }
 
 }  // namespace
+
+bool MayLieInANewDirectory(const std::string& name) {
+  static const std::set<std::string> ours = {
+      "LOCK", "db", "partitions", "views", "lost+found", "lost-writes", "restoring", "admin.sock"};
+  return ours.contains(name) || name.starts_with("VERSION.tmp-") ||
+         name.starts_with("damaged-store");
+}
 
 Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(std::string path,
                                                            env::FileSystem& files) {

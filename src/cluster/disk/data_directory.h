@@ -24,6 +24,10 @@
 
 namespace quorate::cluster {
 
+// Whether a directory without VERSION may have this file: an unfinished start has left it, or the file system made it. Any
+// other file means that the path is wrong.
+bool MayLieInANewDirectory(const std::string& name);
+
 // Safe from any thread. The lock is held as long as it lives.
 class DataDirectory {
  public:

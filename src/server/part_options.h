@@ -17,8 +17,9 @@
 namespace quorate::server {
 
 // Sets `config.peer` if it names no port, so that a node that opens again keeps its port. `config`
-// outlives the node.
-cluster::MakeLinks LinksOf(Config& config, const peer::TcpDeps& deps);
+// outlives the node. The address and the certificates are added to `callbacks`.
+cluster::MakeLinks LinksOf(Config& config, const peer::TcpOptions& callbacks,
+                           const peer::TcpDeps& deps);
 
 archive::ArchivePlace ArchivePlaceOf(const Config& config);
 

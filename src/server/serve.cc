@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "base/mutex.h"
 #include "env/posix/clock.h"
 #include "env/posix/spdlog_logger.h"
 #include "server/file_limit.h"
@@ -18,6 +19,23 @@
 
 namespace quorate::server {
 namespace {
+
+// The address of the node that has caused End::kMistaken. Safe from any thread.
+class Caller {
+ public:
+  void Set(const std::string& address) {
+    const MutexLock lock(mutex_);
+    address_ = address;
+  }
+  std::string Get() const {
+    const MutexLock lock(mutex_);
+    return address_;
+  }
+
+ private:
+  mutable Mutex mutex_;
+  std::string address_ QUORATE_GUARDED_BY(mutex_);
+};
 
 env::SpdlogLoggerOptions LoggerOptions(const Config& config) {
   env::SpdlogLoggerOptions options{.level = env::Severity::kInfo,
@@ -69,7 +87,7 @@ void ReportReady(const Config& config, Server& server, env::Logger& logger) {
 }
 
 // Runs one node until it stops. Sets the ports in `config` that were chosen. `before` is how the last run ended.
-Result<End> Run(Config& config, End before) {
+Result<End> Run(Config& config, End before, Caller& caller) {
   StopSignals signals(/*hangup=*/!config.tls_certificate.empty());
   env::PosixClock clock;
   env::SpdlogLogger logger(clock, LoggerOptions(config));
@@ -78,7 +96,13 @@ Result<End> Run(Config& config, End before) {
       .cancelled = StopSignals::Pending,
       .on_recovery = [&signals] { signals.Reopen(End::kRecovery); },
       .on_old_directory = [&signals] { signals.Reopen(End::kOldDirectory); },
-      .copies_directory = before == End::kOldDirectory};
+      .copies_directory = before == End::kOldDirectory,
+      .on_mistaken =
+          [&signals, &caller](const std::string& member) {
+            caller.Set(member);
+            signals.Reopen(End::kMistaken);
+          },
+      .mistaken_by = before == End::kMistaken ? caller.Get() : ""};
   Result<std::unique_ptr<Server>> started =
       Server::Start(config, options, {.clock = clock, .logger = logger});
   if (!started && started.error().code() == Code::kCancelled) {
@@ -106,9 +130,10 @@ Result<End> Run(Config& config, End before) {
 Status Serve(const Config& config) {
   LeaveFirstProcess();
   Config own = config;
+  Caller caller;
   End end = End::kProcess;
   do {
-    end = QUORATE_TRY(Run(own, end));
+    end = QUORATE_TRY(Run(own, end, caller));
   } while (end != End::kProcess);
   return Ok();
 }

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
+#include <thread>
 #include <utility>
 
 #include "base/fault_point.h"
@@ -29,6 +30,9 @@ namespace quorate::server {
 namespace {
 
 using std::chrono::milliseconds;
+
+// Members call a node that they miss every second. An older cluster is no accident, whatever calls it.
+constexpr std::chrono::minutes kNewFor(10);
 
 // A load balancer sends nobody to a node that was removed, or that is cut off.
 Status CheckServes(const cluster::Node& node) {
@@ -143,13 +147,14 @@ Status Server::StartNode(const Options& options) {
                       {{"points", config_.fault_points}});
   }
   QUORATE_TRY(CreatePrivateDirectory(config_.data));
-  if (!config_.join.empty() || IsHalfEmptied(config_.data)) {
-    if (const bool emptied = QUORATE_TRY(EmptyIfUnused(config_.data)); emptied) {
-      deps_.logger.Info("unused data directory emptied", {{"data", config_.data}});
-    }
-  }
+  QUORATE_TRY(GiveWay(options));
+  const bool is_new = config_.join.empty() && (!files_.Exists(config_.data + "/VERSION") ||
+                                               IsUnusedDirectory(config_.data));
   QUORATE_TRY(FinishRecovery(config_.data, config_.accept_damaged_wal, deps_.logger));
   cluster::NodeOptions node_options = NodeOptionsOf(config_);
+  if (!options.mistaken_by.empty()) {
+    node_options.join = {options.mistaken_by};
+  }
   node_options.cancelled = options.cancelled;
   node_options.on_recovery = options.on_recovery;
   node_options.on_old_directory = options.on_old_directory;
@@ -167,8 +172,14 @@ Status Server::StartNode(const Options& options) {
         "this node waits for the nodes of `join`. For a new cluster, run `quorate cluster init` on "
         "one node");
   };
+  peer::TcpOptions callbacks;
+  callbacks.on_mistaken = [this, report = options.on_mistaken](const std::string& member) {
+    if (MayBeMistake()) {
+      report(member);
+    }
+  };
   node_options.links =
-      LinksOf(config_, {.files = files_, .logger = deps_.logger, .metrics = metrics_});
+      LinksOf(config_, callbacks, {.files = files_, .logger = deps_.logger, .metrics = metrics_});
   node_ = QUORATE_TRY(cluster::Node::Open(std::move(node_options), {.core = core_pool_,
                                                                     .storage = storage_pool_,
                                                                     .log = log_pool_,
@@ -182,11 +193,51 @@ Status Server::StartNode(const Options& options) {
                                                                     .logger = deps_.logger,
                                                                     .metrics = metrics_}));
   OnStop("node", [this] { node_->Stop(); });
+  if (is_new && options.mistaken_by.empty()) {
+    new_until_ = deps_.clock.Monotonic() + kNewFor;
+  }
   if (IsOpenToOthers(config_.data)) {
     deps_.logger.Warn("other accounts may enter the data directory; close it with chmod o-rwx",
                       {{"data", config_.data}});
   }
   return Ok();
+}
+
+bool Server::MayBeMistake() const {
+  return deps_.clock.Monotonic() < new_until_.load() && node_->DescribeNodes().size() <= 1;
+}
+
+// A node that has lost its disk and starts without --join founds a cluster without users, at the address of the real one.
+Status Server::GiveWay(const Options& options) {
+  const std::string& member = options.mistaken_by;
+  if (config_.join.empty() && member.empty() && !IsHalfEmptied(config_.data)) {
+    return Ok();
+  }
+  if (!member.empty()) {
+    deps_.logger.Warn(
+        "another cluster expects one of its nodes here, so this node stops serving its own",
+        {{"member", member}});
+  }
+  if (const bool emptied = QUORATE_TRY(EmptyIfUnused(config_.data)); emptied) {
+    deps_.logger.Info("unused data directory emptied", {{"data", config_.data}});
+    return Ok();
+  }
+  if (member.empty()) {
+    return Ok();
+  }
+  // An exit would only make a service manager start it again.
+  const std::string reason = fmt::format(
+      "this node has founded a second cluster at the address of a member of another one, which {} "
+      "belongs to. Its data directory has changes that the other cluster lacks. To join, move it "
+      "away and start with --join. To keep it, start the node again",
+      member);
+  deps_.logger.Fail("not serving", {{"reason", reason}});
+  init_.Close(Error(Code::kConflict, reason));
+  QUORATE_TRY(StartWaiting(reason));
+  while (!options.cancelled()) {
+    std::this_thread::sleep_for(milliseconds(100));
+  }
+  return Error(Code::kCancelled, "the node is stopping");
 }
 
 // Only once the node holds the lock of its data directory: the socket may belong to another process before that.

@@ -54,6 +54,10 @@ class Server {
     std::function<void()> on_recovery = [] {};
     std::function<void()> on_old_directory = [] {};
     bool copies_directory = false;
+    // This node has just founded a cluster, and a member of another one expects a node of its own at this address. The
+    // server is to be stopped, and started again with the member's address. Any thread; must not block.
+    std::function<void(const std::string& member)> on_mistaken = [](const std::string&) {};
+    std::string mistaken_by{};
   };
 
   // `config` outlives the server. It gets the ports that were chosen, so that the next Server keeps
@@ -91,6 +95,8 @@ class Server {
   Status StartNode(const Options& options);
   Status StartWaiting(std::string reason);
   void StopWaiting();
+  Status GiveWay(const Options& options);
+  bool MayBeMistake() const;
   void StartWorkers();
   void StartIssuers();
   Status StartServices();
@@ -104,6 +110,8 @@ class Server {
   const Deps deps_;
   std::vector<RunningPart> running_;  // In the order of their start.
   std::atomic<bool> stopping_ = false;
+  // Until then the cluster that this node has founded counts as new.
+  std::atomic<std::chrono::nanoseconds> new_until_{std::chrono::nanoseconds::min()};
   StopNotice stop_notice_{deps_.clock};
 
   env::PrometheusMetrics metrics_;

@@ -14,6 +14,7 @@ enum class End : std::uint8_t {
   kProcess,       // A signal ends the process.
   kRecovery,      // It is to be recovered, and to serve again.
   kOldDirectory,  // It is to copy the directory, and to serve again.
+  kMistaken,      // It has founded a cluster by mistake, and is to join the real one.
 };
 
 // Blocks SIGTERM and SIGINT in this thread and in all threads that it starts, so that only Wait()

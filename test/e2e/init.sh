@@ -64,4 +64,19 @@ test_expect_success 'an unused directory gives way to restore, but not while its
   "$QUORATE" restore archive --data "$data" && start_server &&
   same "$(remote_ref tool main)" "$(git -C w rev-parse main)" && stop_server'
 
+# The other nodes stand still meanwhile, so that it has time to found a cluster.
+found_again() {
+  end d KILL && rm -r "$work/data-d" && kill -STOP "${pid[a]}" "${pid[b]}" "${pid[c]}" && launch d && "$@" &&
+    kill -CONT "${pid[a]}" "${pid[b]}" "${pid[c]}"
+}
+in_cluster() { same "$(id_of d)" "$cluster"; }
+
+test_expect_success 'a wiped node without --join joins the cluster that calls it' '
+  found_again true && { eventually in_cluster || eventually in_cluster; }'
+
+test_expect_success 'if it has taken a push by then, it keeps that and stops serving' '
+  found_again git -C w push --quiet "${url_of[d]}/stray.git" main && eventually status_of d readyz 503 &&
+  test_must_fail git ls-remote "${url_of[d]}/stray.git" 2>said && grep "second cluster" said &&
+  end d && "$QUORATE" inspect "$work/data-d" | grep stray'
+
 test_done

@@ -139,6 +139,10 @@ Awaitable<Result<Hello>> Listener::Receive(Socket& socket) {
 Awaitable<void> Listener::Refuse(Socket& socket, const Hello& hello, const std::string& reason) {
   core_.metrics.refused.Add();
   core_.LogRefusal("connection refused", socket.remote(), reason);
+  if (core_.options.on_mistaken && hello.expected != NodeId{} &&
+      RefusalIn(reason) == Refusal::kOtherCluster) {
+    core_.options.on_mistaken(hello.identity.peer_address);
+  }
   Identity nobody;
   nobody.versions = hello.identity.versions;  // So that the other side reads the reason.
   const Hello answer{

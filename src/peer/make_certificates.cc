@@ -152,10 +152,16 @@ Result<KeyPair> MakeAuthority(const std::string& name, Lifetime lifetime) {
 }
 
 Result<KeyPair> MakeNodeCertificate(const KeyPair& authority, const std::string& host,
-                                    Lifetime lifetime) {
-  const std::string name = AlternativeName(host);
-  if (name.empty()) {
-    return Error(Code::kInvalidArgument, "not a host name or an address: " + host);
+                                    Lifetime lifetime, const std::vector<std::string>& aliases) {
+  std::vector<std::string> hosts = {host};
+  hosts.insert(hosts.end(), aliases.begin(), aliases.end());
+  std::string names;
+  for (const std::string& one : hosts) {
+    const std::string name = AlternativeName(one);
+    if (name.empty()) {
+      return Error(Code::kInvalidArgument, "not a host name or an address: " + one);
+    }
+    names += (names.empty() ? "" : ",") + name;
   }
   const auto read = [](const std::string& text) {
     return Bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
@@ -174,7 +180,7 @@ Result<KeyPair> MakeNodeCertificate(const KeyPair& authority, const std::string&
                {NID_ext_key_usage, "serverAuth,clientAuth"},
                {NID_subject_key_identifier, "hash"},
                {NID_authority_key_identifier, "keyid"},
-               {NID_subject_alt_name, name}},
+               {NID_subject_alt_name, names}},
               issuer.get(), key.get());
 }
 

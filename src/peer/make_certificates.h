@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 
@@ -19,9 +20,10 @@ using Lifetime = std::chrono::hours;
 // `name` is what people see in the certificate.
 Result<KeyPair> MakeAuthority(const std::string& name, Lifetime lifetime);
 
-// A certificate for a client and server. `host` is a host name or an address.
+// A certificate for a client and server. `host` and its `aliases` are host names or addresses.
 //   kInvalidArgument  `host` is neither, or `authority` is no authority
 Result<KeyPair> MakeNodeCertificate(const KeyPair& authority, const std::string& host,
-                                    Lifetime lifetime);
+                                    Lifetime lifetime,
+                                    const std::vector<std::string>& aliases = {});
 
 }  // namespace quorate::peer

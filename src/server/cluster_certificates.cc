@@ -72,7 +72,8 @@ Status ClusterCertificates(const CertificatesArguments& arguments) {
   std::vector<NewFile> files;
   const peer::KeyPair authority = QUORATE_TRY(Authority(directory, files));
   for (const std::string& node : arguments.nodes) {
-    peer::KeyPair made = QUORATE_TRY(peer::MakeNodeCertificate(authority, node, kNodeLifetime));
+    peer::KeyPair made =
+        QUORATE_TRY(peer::MakeNodeCertificate(authority, node, kNodeLifetime, arguments.aliases));
     files.push_back({fmt::format("{}/{}.crt", directory, node), std::move(made.certificate)});
     files.push_back({fmt::format("{}/{}.key", directory, node), std::move(made.key)});
   }

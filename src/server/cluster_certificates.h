@@ -11,7 +11,8 @@ namespace quorate::server {
 
 struct CertificatesArguments {
   std::string directory;
-  std::vector<std::string> nodes;  // Host names or addresses.
+  std::vector<std::string> nodes;      // Host names or addresses.
+  std::vector<std::string> aliases{};  // Further names in each certificate.
 };
 
 // Writes ca.crt and ca.key, unless both exist, and NODE.crt and NODE.key for each node, and prints

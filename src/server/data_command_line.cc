@@ -154,6 +154,10 @@ void AddClusterCertificates(cli::CommandLine& line, CLI::App& cluster) {
                    "Host names or addresses of nodes, with commas between them.")
       ->required()
       ->delimiter(',');
+  certificates
+      ->add_option("--alias", arguments.aliases,
+                   "Further names for each certificate, such as that of a load balancer.")
+      ->delimiter(',');
 }
 
 }  // namespace quorate::server

@@ -6,6 +6,9 @@
 #include <rocksdb/db.h>
 #include <rocksdb/snapshot.h>
 #include <rocksdb/write_batch.h>
+#if __has_include(<rocksdb/advanced_cache.h>)
+#include <rocksdb/advanced_cache.h>  // Newer releases of RocksDB define Cache here.
+#endif
 
 #include <atomic>
 #include <filesystem>

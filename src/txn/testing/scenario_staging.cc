@@ -1,5 +1,6 @@
 // What a script stages in its transactions, and reads through them.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <optional>
 #include <utility>

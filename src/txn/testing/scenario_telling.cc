@@ -1,5 +1,6 @@
 // Prints a script's results: errors, conflicts, state.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <optional>
 #include <utility>

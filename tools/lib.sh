@@ -32,20 +32,52 @@ as_root() {
   fi
 }
 
+# is_installed ENTRY: whether one of the alternatives "a|b" is installed.
+is_installed() {
+  local package
+  for package in ${1//|/ }; do
+    dpkg-query --show --showformat='${db:Status-Status}\n' "$package" 2>/dev/null | grep -qx installed && return
+  done
+  return 1
+}
+
+# missing_entries GROUP...: prints the entries of tools/dependencies.txt that this machine lacks.
+missing_entries() {
+  local groups=" $* " group entry
+  while read -r group entry _; do
+    if [[ $group == rust ]]; then
+      has_cargo || echo "$entry"
+    elif [[ -n $group && $groups == *" $group "* ]]; then
+      is_installed "$entry" || echo "$entry"
+    fi
+  done <tools/dependencies.txt
+}
+
+# choose_packages ENTRY...: prints the first alternative of each entry that apt can install.
+choose_packages() {
+  local entry package
+  for entry in "$@"; do
+    [[ $entry == *\|* ]] || { echo "$entry"; continue; }
+    for package in ${entry//|/ }; do
+      [[ $(LC_ALL=C apt-cache policy "^${package//./\\.}\$") =~ Candidate:\ [0-9] ]] && { echo "$package"; continue 2; }
+    done
+    say "this system has no package ${entry//|/ or }; install its equivalent or a later version" >&2
+  done
+}
+
 # install_packages GROUP...: whatever of tools/dependencies.txt is missing on this machine.
 install_packages() {
-  local groups=" $* " group package missing=()
-  while read -r group package _; do
-    [[ -z $group || $group == \#* || $groups != *" $group "* ]] && continue
-    dpkg-query --show --showformat='${db:Status-Status}\n' "$package" 2>/dev/null | grep -qx installed ||
-      missing+=("$package")
-  done <tools/dependencies.txt
-  has_cargo || missing+=(cargo-web rustc-web)
+  local missing
+  mapfile -t missing < <(missing_entries "$@")
   ((${#missing[@]})) || return 0
-  command -v apt-get >/dev/null ||
-    die "these Debian 12 packages (or what they hold) are needed: ${missing[*]}"
-  say "installing ${#missing[@]} packages: ${missing[*]}"
+  if ! command -v apt-get >/dev/null; then
+    say "without apt-get nothing is installed; the equivalents of these Debian packages are needed: ${missing[*]}"
+    return
+  fi
   as_root env DEBIAN_FRONTEND=noninteractive apt-get update --quiet=2
+  mapfile -t missing < <(choose_packages "${missing[@]}")
+  ((${#missing[@]})) || return 0
+  say "installing ${#missing[@]} packages: ${missing[*]}"
   as_root env DEBIAN_FRONTEND=noninteractive apt-get install --yes --quiet=2 --no-install-recommends \
     "${missing[@]}" >build/apt.log 2>&1 || {
     tail -n 30 build/apt.log >&2

@@ -1,0 +1,177 @@
+#!/usr/bin/env bash
+# Runs the commands and probes of packaging/container in namespaces that imitate pods, without a container engine.
+# Each server is process 1, with its own address, a read-only root, a low limit of open files and a fresh volume.
+PATH=$PATH:/usr/sbin:/sbin
+isolated=(unshare --map-root-user --net --mount --pid --mount-proc --kill-child)
+if [[ -z ${OWN_NAMESPACES:-} ]]; then
+  "${isolated[@]}" sh -c 'ip link add pods type bridge && ip link add one type veth peer name two && unshare --map-user=1 true' || {
+    echo 'this test needs ip, user namespaces, bridges and veth devices'
+    exit 77
+  }
+  OWN_NAMESPACES=1 exec "${isolated[@]}" bash "$0" "$@"
+fi
+# shellcheck source=test/e2e/lib.sh
+source "$(dirname "$0")/lib.sh"
+
+image=$source_dir/packaging/container/Containerfile
+manifest=$source_dir/packaging/container/statefulset.yaml
+
+# instruction NAME: the arguments of an instruction of the Containerfile, one on each line.
+instruction() { sed -n "s/^$1 //p" "$image" | tr --delete '[]",' | tr ' ' '\n'; }
+# field NAME: the value of a field of the manifest.
+field() { sed -n "s/^ *$1: //p" "$manifest"; }
+# pod_arguments POD
+pod_arguments() { sed -n '/^ *args:/,/^ *env:/s/^ *- //p' "$manifest" | sed "s/\$(POD_NAME)/$1/"; }
+
+mapfile -t entrypoint < <(instruction ENTRYPOINT)
+mapfile -t environment < <(echo PATH=/image:/usr/bin:/bin && instruction ENV)
+account=$(instruction USER)
+service=$(field serviceName)
+pods=(quorate-0 quorate-1 quorate-2)
+declare -A address=([quorate-0]=10.7.0.10 [quorate-1]=10.7.0.11 [quorate-2]=10.7.0.12 [single]=10.7.0.20)
+readonly open_files=256
+
+# Connects all pods to a bridge. The headless service's name has the addresses of all three.
+make_network() {
+  local pod
+  mount -t tmpfs none /run && ip link set lo up && ip link add pods type bridge &&
+    ip address add 10.7.0.1/24 dev pods && ip link set pods up || return
+  for pod in "${!address[@]}"; do
+    ip netns add "$pod" && ip link add "$pod" type veth peer name eth0 netns "$pod" && ip link set "$pod" master pods up &&
+      ip -n "$pod" address add "${address[$pod]}/24" dev eth0 && ip -n "$pod" link set eth0 up && ip -n "$pod" link set lo up || return
+  done
+  mkdir -p "$work/etc" && echo 'hosts: files' >"$work/etc/nsswitch.conf" && echo 'multi on' >"$work/etc/host.conf" &&
+    echo '127.0.0.1 localhost' >"$work/etc/hosts" || return
+  for pod in "${pods[@]}"; do
+    printf '%s %s\n' "${address[$pod]}" "$pod.$service" "${address[$pod]}" "$service" >>"$work/etc/hosts"
+  done
+}
+
+# The two secrets of the manual. Clients call every node "quorate".
+make_secrets() {
+  "$QUORATE" cluster certificates "$work/peer-ca" --node node && "$QUORATE" cluster certificates "$work/tls-ca" --node quorate &&
+    mkdir "$work/peer" "$work/tls" && cp "$work"/peer-ca/{ca.crt,node.crt,node.key} "$work/peer" &&
+    cp "$work/tls-ca/quorate.crt" "$work/tls/tls.crt" && cp "$work/tls-ca/quorate.key" "$work/tls/tls.key" &&
+    chmod 440 "$work"/{peer,tls}/*
+}
+
+# become_pod POD COMMAND...: runs as process 1 of the pod's namespaces. Builds the root directory and executes the command.
+become_pod() {
+  local pod=$1 root=$work/root folder name path
+  shift
+  mount -t tmpfs none "$root" && mkdir "$root"/{dev,image,proc,usr} && cp -r "$work/etc" "$root" && touch "$root/image/quorate" || return
+  for folder in /bin /lib /lib64; do
+    [[ ! -e $folder ]] || ln --symbolic "usr$folder" "$root$folder"
+  done
+  mount --rbind /usr "$root/usr" && mount --rbind /dev "$root/dev" && mount -t proc proc "$root/proc" &&
+    mount --bind "$QUORATE" "$root/image/quorate" && mount --bind "$work/etc/hosts" "$root/etc/hosts" || return
+  while read -r name path; do
+    mkdir -p "$root$path"
+    case $name in
+      tls | peer) mount --bind --read-only "$work/$name" "$root$path" ;;
+      *) mkdir -p "$work/$pod/$name/lost+found" && mount --bind "$work/$pod/$name" "$root$path" ;;
+    esac || return
+  done < <(sed -n 's/.*{name: \([a-z]*\), mountPath: \([^,}]*\).*/\1 \2/p' "$manifest")
+  mount -o remount,bind,ro "$root" && ulimit -S -n "$open_files" &&
+    exec unshare --map-user="${account%:*}" --map-group="${account#*:}" --root="$root" env -i "$@"
+}
+export -f become_pod
+export work manifest account open_files QUORATE
+
+# start_container POD ARGUMENT...
+start_container() {
+  local pod=$1
+  shift
+  nsenter --net="/run/netns/$pod" unshare --mount --pid --kill-child \
+    bash -c 'become_pod "$@"' bash "$pod" "${environment[@]}" "${entrypoint[@]}" "$@" >>"$work/$pod.log" 2>&1 &
+  pid[$pod]=$!
+}
+start_pod() {
+  local arguments
+  mapfile -t arguments < <(pod_arguments "$1")
+  start_container "$1" "${arguments[@]}"
+}
+# server_of POD: the id of the pod's process 1, as the test sees it.
+server_of() { pgrep --parent "${pid[$1]}"; }
+# in_pod POD COMMAND...: like `kubectl exec`.
+in_pod() { nsenter --target "$(server_of "$1")" --mount --net --pid --root --wd env -i "${environment[@]}" "${@:2}"; }
+
+# answers POD PROBE STATUS: sends the probe of the manifest from outside the pod. A kubelet does not verify certificates.
+answers() {
+  local target
+  target=$(sed -n "/^ *$2Probe:/{n;s#.*scheme: \(.*\), port: \(.*\), path: \(.*\)}#\1://${address[$1]}:\2\3#p}" "$manifest")
+  [[ $(curl --silent --insecure --max-time 5 --output /dev/null --write-out '%{http_code}' "$target") == "$3" ]]
+}
+# all_answer PROBE STATUS
+all_answer() {
+  local pod
+  for pod in "${pods[@]}"; do answers "$pod" "$@" || return; done
+}
+# patiently COMMAND...: for about a minute.
+patiently() {
+  local end=$((SECONDS + 60))
+  until "$@"; do
+    ((SECONDS < end)) || { echo "still failing: $*" && tail -n 5 "$work"/*.log && return 1; }
+    sleep 0.1
+  done
+}
+# git_through POD ARGUMENT...: Git as a client whose connections to the service reach this pod.
+git_through() {
+  GIT_SSL_CAINFO=$work/tls-ca/ca.crt git -c "http.curloptResolve=quorate:7080:${address[$1]}" "${@:2}"
+}
+# create_user POD: $remote is then the URL of a repository, with the user's token.
+create_user() {
+  local token
+  token=$(in_pod "$1" quorate user create ann --admin | sed -n 's/^token: //p') && remote=https://ann:$token@quorate:7080/project.git
+}
+has_main() { same "$(git_through "$1" ls-remote "$remote" main | cut -f1)" "$(git -C w rev-parse main)"; }
+has_no_children() { ! pgrep --parent "$(server_of "$1")" --exact sleep >/dev/null; }
+
+mkdir "$work/root" && make_network && make_secrets >/dev/null || exit 1
+
+test_expect_success 'the manifest fits the image and the times of a stop' '
+  same "$(field runAsUser):$(field runAsGroup)" "$account" && grep "mountPath: $(instruction VOLUME)}" "$manifest" &&
+  same "$(field podManagementPolicy) $(field publishNotReadyAddresses)" "Parallel true" &&
+  (($(field terminationGracePeriodSeconds) > 5 + 30 && $(field minReadySeconds) > 15))'
+
+test_expect_success 'the default command of the image serves as process 1 on a fresh volume' '
+  mapfile -t default < <(instruction CMD) && start_container single "${default[@]}" && patiently answers single readiness 200 &&
+  grep "^NSpid:.*[[:space:]]1$" "/proc/$(server_of single)/status" && create_user single &&
+  git init --quiet w && test_commit w one && git_through single -C w push --quiet "$remote" main && has_main single'
+
+test_expect_success 'the server raises its limit of open files' '
+  (($(prlimit --pid "$(server_of single)" --nofile --output SOFT --noheadings) > open_files))'
+
+test_expect_success 'the server reaps orphans' '
+  in_pod single sh -c "sleep 0.2 &" && eventually has_no_children single'
+
+test_expect_success 'SIGTERM stops process 1 with exit code 0' '
+  kill -TERM "$(server_of single)" && wait "${pid[single]}"'
+
+test_expect_success 'new pods are alive and not ready' '
+  for pod in "${pods[@]}"; do start_pod "$pod"; done &&
+  patiently all_answer startup 200 && all_answer liveness 200 && all_answer readiness 503'
+
+test_expect_success 'cluster init in one pod makes all three ready' '
+  in_pod quorate-0 quorate cluster init && patiently all_answer readiness 200 && in_pod quorate-1 quorate cluster health --wait 60'
+
+test_expect_success 'a push through one pod is visible through the others' '
+  create_user quorate-0 && git_through quorate-1 -C w push --quiet "$remote" main && has_main quorate-0 && has_main quorate-2'
+
+test_expect_success 'a pod reports its stop to the readiness probe while it still serves' '
+  in_pod quorate-0 quorate cluster health --wait 60 && answers quorate-2 readiness 200 && kill -TERM "$(server_of quorate-2)" &&
+  eventually answers quorate-2 readiness 503 && has_main quorate-2 && wait "${pid[quorate-2]}"'
+
+test_expect_success 'pushes go on without it, and it catches up at another address' '
+  test_commit w two && git_through quorate-0 -C w push --quiet "$remote" main &&
+  ip -n quorate-2 address flush dev eth0 && ip -n quorate-2 address add 10.7.0.13/24 dev eth0 &&
+  hosts=$(sed "s/^${address[quorate-2]} /10.7.0.13 /" "$work/etc/hosts") && address[quorate-2]=10.7.0.13 &&
+  echo "$hosts" >"$work/etc/hosts" && start_pod quorate-2 &&
+  in_pod quorate-0 quorate cluster health --wait 60 && patiently answers quorate-2 readiness 200 && has_main quorate-2'
+
+test_expect_success 'after all pods were killed, the cluster comes back without another init' '
+  for pod in "${pods[@]}"; do kill -KILL "$(server_of "$pod")"; wait "${pid[$pod]}"; done;
+  for pod in "${pods[@]}"; do start_pod "$pod"; done &&
+  patiently all_answer readiness 200 && in_pod quorate-0 quorate cluster health --wait 60 && has_main quorate-1'
+
+test_done

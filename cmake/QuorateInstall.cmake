@@ -20,8 +20,9 @@ install(CODE "
   foreach(file \"manual;quorate.1\" \"completion;bash;quorate.bash\")
     list(POP_BACK file name)
     execute_process(COMMAND $<TARGET_FILE:quorate> \${file} OUTPUT_FILE ${made}/\${name} COMMAND_ERROR_IS_FATAL ANY)
-  endforeach()" COMPONENT server)
-install(FILES ${made}/quorate.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT server)
+  endforeach()
+  quorate_compress(\"${made}/quorate.1\")" COMPONENT server)
+install(FILES ${made}/quorate.1.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT server)
 install(FILES ${made}/quorate.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME quorate COMPONENT server)
 
 install(CODE "configure_file(\"${packaging}/quorate.service.in\" \"${made}/quorate.service\" @ONLY)" COMPONENT server)
@@ -36,10 +37,12 @@ string(REPLACE "\nsocket = \"\"" "\nsocket = \"/run/quorate/admin.sock\"" settin
 file(CONFIGURE OUTPUT ${made}/quorate.toml CONTENT "${settings}" @ONLY)
 install(CODE "quorate_install_setting(\"${made}/quorate.toml\" quorate/quorate.toml)" COMPONENT server)
 
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/operating DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT server)
-install(DIRECTORY ${packaging}/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)
-install(FILES ${packaging}/nginx.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)
-install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright COMPONENT server)
+install(CODE "quorate_copy_pages(\"${PROJECT_SOURCE_DIR}/docs/operating\" \"${made}/operating\")" COMPONENT server)
+install(DIRECTORY ${made}/operating DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT server)
+# The examples have the layout of packaging/, because the pages link to them.
+install(DIRECTORY ${packaging}/container ${packaging}/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)
+install(FILES ${packaging}/nginx.conf ${packaging}/quorate.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)
+install(FILES ${packaging}/ssh/sshd_config.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/ssh COMPONENT server)
 
 install(TARGETS quorate-ssh COMPONENT ssh OPTIONAL)  # Whoever builds only the server installs only that.
 install(FILES $<TARGET_FILE:quorate-ssh>.debug DESTINATION lib/debug\${CMAKE_INSTALL_FULL_BINDIR} COMPONENT debug OPTIONAL)
@@ -53,9 +56,23 @@ set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_COMPONENTS_ALL server ssh debug)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
+set(version ${PROJECT_VERSION})
+set(built now)
 if(QUORATE_COMMIT)  # A later build is a later version.
-  set(CPACK_DEBIAN_PACKAGE_VERSION "${PROJECT_VERSION}+${QUORATE_COMMIT_TIME}.${QUORATE_COMMIT}")
+  string(APPEND version "+${QUORATE_COMMIT_TIME}.${QUORATE_COMMIT}")
+  string(REGEX REPLACE "(....)$" " \\1" built ${QUORATE_COMMIT_TIME})
 endif()
+set(CPACK_DEBIAN_PACKAGE_VERSION ${version})
+
+# Debian's policy requires a changelog and a copyright file in each package.
+execute_process(COMMAND date --utc --rfc-email --date ${built} OUTPUT_VARIABLE date OUTPUT_STRIP_TRAILING_WHITESPACE)
+configure_file(${packaging}/debian/changelog.in ${made}/changelog @ONLY)
+install(CODE "quorate_compress(\"${made}/changelog\")" ALL_COMPONENTS)
+set(notices ${made}/changelog.gz ${packaging}/debian/copyright)
+install(FILES ${notices} DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT server)
+install(FILES ${notices} DESTINATION ${CMAKE_INSTALL_DOCDIR}-ssh COMPONENT ssh)
+install(FILES ${notices} DESTINATION ${CMAKE_INSTALL_DOCDIR}-dbgsym COMPONENT debug)
+
 set(CPACK_DEBIAN_SERVER_PACKAGE_NAME quorate)
 set(CPACK_DEBIAN_SERVER_PACKAGE_SECTION vcs)
 set(CPACK_DEBIAN_SERVER_PACKAGE_SHLIBDEPS ON)
@@ -63,6 +80,11 @@ set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "git (>= 1:2.39), ca-certificates, procp
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA
   "${packaging}/debian/conffiles;${packaging}/debian/postinst;${packaging}/debian/prerm;${packaging}/debian/postrm")
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_STRICT_PERMISSION ON)
+set(CPACK_COMPONENT_SERVER_DESCRIPTION "Quorate serves Git repositories over HTTP and HTTPS. Every push is a
+transaction. A cluster replicates each repository with Raft, so three nodes
+survive the loss of one without losing an acknowledged push.
+
+This package contains the server, its command line and a systemd unit.")
 set(CPACK_DEBIAN_SSH_PACKAGE_NAME quorate-ssh)
 set(CPACK_DEBIAN_SSH_PACKAGE_SECTION vcs)
 set(CPACK_DEBIAN_SSH_PACKAGE_SHLIBDEPS ON)
@@ -70,8 +92,9 @@ set(CPACK_DEBIAN_SSH_PACKAGE_DEPENDS "quorate, openssh-server")
 set(CPACK_DEBIAN_SSH_PACKAGE_CONTROL_EXTRA
   "${packaging}/ssh/conffiles;${packaging}/ssh/preinst;${packaging}/ssh/postinst;${packaging}/ssh/postrm")
 set(CPACK_DEBIAN_SSH_PACKAGE_CONTROL_STRICT_PERMISSION ON)
-set(CPACK_COMPONENT_SSH_DESCRIPTION "Git over SSH for quorate")
+set(CPACK_COMPONENT_SSH_DESCRIPTION "This package adds Git over SSH to Quorate. It creates the account git and
+configures OpenSSH to pass that account's sessions to the server.")
 set(CPACK_DEBIAN_DEBUG_PACKAGE_NAME quorate-dbgsym)
 set(CPACK_DEBIAN_DEBUG_PACKAGE_SECTION debug)
-set(CPACK_COMPONENT_DEBUG_DESCRIPTION "Debug symbols of quorate")
+set(CPACK_COMPONENT_DEBUG_DESCRIPTION "This package contains the debug symbols of quorate and quorate-ssh.")
 include(CPack)

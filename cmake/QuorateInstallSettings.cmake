@@ -1,4 +1,5 @@
 # Runs during `cmake --install`, because only then is the prefix known: the unit and the files below etc/.
+# The pages are prepared then too, so that a changed page needs no new configuration.
 
 # The prefix /usr means /etc, and /opt/NAME means /etc/opt/NAME.
 include(GNUInstallDirs)
@@ -14,4 +15,25 @@ function(quorate_install_setting source path)
   cmake_path(GET target FILENAME name)
   file(INSTALL ${source} DESTINATION ${folder} RENAME ${name})
   set(CMAKE_INSTALL_MANIFEST_FILES ${CMAKE_INSTALL_MANIFEST_FILES} PARENT_SCOPE)
+endfunction()
+
+# Writes FILE.gz without a timestamp, so that the packages are reproducible.
+function(quorate_compress file)
+  execute_process(COMMAND gzip --best --no-name --keep --force ${file} COMMAND_ERROR_IS_FATAL ANY)
+endfunction()
+
+# Copies the operator's pages and adapts the links that leave their folder. A link into packaging/ leads to the installed
+# examples. Any other target is not installed, so its link becomes text that names the file in the source tree.
+function(quorate_copy_pages from to)
+  file(REMOVE_RECURSE ${to})
+  file(GLOB pages RELATIVE ${from} ${from}/*.md)
+  foreach(page IN LISTS pages)
+    file(READ ${from}/${page} text)
+    string(REPLACE "](../../packaging/" "](EXAMPLES/" text "${text}")
+    string(REPLACE "](../" "](SOURCE/docs/" text "${text}")
+    string(REPLACE "](SOURCE/docs/../" "](SOURCE/" text "${text}")
+    string(REGEX REPLACE "\\[([^][]*)\\]\\(SOURCE/([^)#]*)[^)]*\\)" "\\1 (`\\2` in the source tree)" text "${text}")
+    string(REPLACE "](EXAMPLES/" "](../examples/" text "${text}")
+    file(WRITE ${to}/${page} "${text}")
+  endforeach()
 endfunction()

@@ -8,7 +8,8 @@ source "$(dirname "$0")/lib.sh"
 
 # One build serves both. Its folder is always the same, so that ccache makes the next run short.
 clone=$source_dir/build/package-clone
-rm -rf "$clone" && git clone --quiet "file://$source_dir" "$clone" && "$clone/tools/package" || exit 1
+rm -rf "$clone" && git clone --quiet "file://$source_dir" "$clone" && "$clone/tools/package" &&
+  "$clone/tools/install" package-check || exit 1
 PACKAGES=${PACKAGES:-$clone/build/packages}
 root=$work/root
 package=$(ls "$PACKAGES"/quorate_*.deb)
@@ -28,13 +29,34 @@ serve_installed() {
   sed "s#/run/quorate#$root/run/quorate#" "$root/etc/quorate/quorate.toml" >"$work/quorate.toml"
   start_server --config "$work/quorate.toml" --socket "$root/run/quorate/admin.sock"
 }
+# dead_links FOLDER: prints each relative link in the folder's pages whose file does not exist. Code has no links.
+dead_links() {
+  local page target
+  for page in "$1"/*.md; do
+    while read -r target; do
+      [[ $target == *://* || -e $1/$target ]] || echo "${page##*/}: $target"
+    done < <(sed '/^```/,/^```/d; s/`[^`]*`//g' "$page" | grep --only-matching --perl-regexp '\]\(\K[^)#]+')
+  done
+}
+
+test_expect_success 'lintian finds no error' '
+  lintian --fail-on error "$package" "$PACKAGES"/quorate-ssh_*.deb'
 
 test_expect_success 'an installation has what a Debian package has, and serves' '
   as_version 0.0.1 "$work/old.deb" && in_root --install "$work/old.deb" && mkdir -p "$root/run/quorate" &&
   data=$root/var/lib/quorate && serve_installed && git init --quiet w && test_commit w one &&
   git -C w push --quiet "$url/a.git" main && "$QUORATE" user list --server "unix:$root/run/quorate/admin.sock" &&
-  groff -man -Tutf8 "$root/usr/share/man/man1/quorate.1" >/dev/null && bash -n "$root/usr/share/bash-completion/completions/quorate" &&
+  zcat "$root/usr/share/man/man1/quorate.1.gz" | groff -man -Tutf8 >/dev/null &&
+  bash -n "$root/usr/share/bash-completion/completions/quorate" &&
   test_must_fail grep --quiet "\.debug_info" <(readelf --sections "$QUORATE")'
+
+test_expect_success 'every link in the installed pages leads to an installed file' '
+  pages=$work/unpacked/usr/share/doc/quorate/operating && dpkg --extract "$package" "$work/unpacked" &&
+  test -s "$pages/install.md" && same "$(dead_links "$pages")" ""'
+
+test_expect_success 'the unit lets the server write to the backup folder of the manual' '
+  folder=$(sed -n "s/^target = \"\(\/[^\"]*\)\".*/\1/p" "$pages/backup.md" | head -n 1) &&
+  grep --line-regexp "ReadWritePaths=-$folder" "$root/usr/lib/systemd/system/quorate.service"'
 
 test_expect_success 'an upgrade keeps the data and a changed configuration' '
   stop_server && echo "# changed" >>"$root/etc/quorate/quorate.toml" && in_root --install "$package" &&

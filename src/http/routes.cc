@@ -93,7 +93,7 @@ std::span<const Route> Routes() {
     {"PUT",    "/api/v1/hooks/{event}", kSetScripts, kHere, &SetScript, kScript},
     {"DELETE", "/api/v1/hooks/{event}", kSetScripts, kHere, &RemoveScript},
 
-    {"GET",    "/api/v1/cluster", kManageCluster, kWithoutMajority, &ShowCluster},
+    {"GET",    "/api/v1/cluster", kShowCluster, kWithoutMajority, &ShowCluster},
     {"POST",   "/api/v1/cluster/init", kProbe, kWithoutMajority, &ReportInitialized},
     {"POST",   "/api/v1/cluster/leader", kManageCluster, kWithoutMajority, &TransferLeadership, kJson},
     {"POST",   "/api/v1/cluster/move", kManageCluster, kWithoutMajority, &MoveReplica, kJson, 202},

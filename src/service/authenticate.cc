@@ -77,6 +77,12 @@ Awaitable<Result<access::Caller>> Authenticate(const Services& services,
     co_return local;
   }
   const access::AccessTable& table = services.deps.node.access();
+  if (credential.is_for_monitoring && credential.kind == Kind::kToken && !table.CheckCurrent()) {
+    if (Result<access::Caller> known =
+            services.deps.node.access().AuthenticateUnconfirmed(credential.value)) {
+      co_return known;
+    }
+  }
   if (!table.CheckCurrent() && (table.has_users() || !credential.is_for_recovery)) {
     const Status confirmed = co_await ConfirmAccess(services);
     if (!confirmed) {

@@ -24,6 +24,8 @@ struct Credential {
   bool from_this_machine = false;
   // The request watches or recovers the cluster. Without users, that must work without a majority.
   bool is_for_recovery = false;
+  // The request only reads the metrics or the status. The last known tokens count for it, however old they are.
+  bool is_for_monitoring = false;
 };
 
 //   kUnauthenticated  the credential does not count

@@ -89,6 +89,7 @@ Status Decide(const AccessTable& table, const RequestContext& context, Action ac
                  ? Ok()
                  : NeedAdministrator(table, context);
     case Action::kManageUsers:
+    case Action::kShowCluster:
     case Action::kManageCluster:
     case Action::kCallAnyHost:
     case Action::kRestore:

@@ -36,6 +36,7 @@ enum class Action : std::uint8_t {
 
   // For administrators of the server.
   kManageUsers,
+  kShowCluster,
   kManageCluster,
   kCallAnyHost,  // With a webhook.
   kRestore,

@@ -130,8 +130,10 @@ Awaitable<Result<service::RequestContext>> Identify(const Frontend& frontend, Ex
   const net::Peer& peer = exchange.peer();
   service::Credential credential = CredentialOf(frontend.options, exchange);
   credential.from_this_machine = IsLoopback(peer.address);
+  credential.is_for_monitoring =
+      action == service::Action::kShowCluster || action == service::Action::kReadMetrics;
   credential.is_for_recovery =
-      action == service::Action::kManageCluster || action == service::Action::kReadMetrics;
+      credential.is_for_monitoring || action == service::Action::kManageCluster;
   // The socket needs no token. One that is in the administrator's shell cannot be checked without a majority.
   if (credential.is_for_recovery && !peer.account.empty() && !peer.is_ssh &&
       !frontend.services.deps.node.access().CheckCurrent()) {

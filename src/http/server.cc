@@ -49,6 +49,11 @@ class HttpServer::Impl {
 Awaitable<void> HttpServer::Impl::Answer(Exchange& exchange) {
   co_await Dispatch(frontend_, exchange);
   metrics_.CountRequest(exchange.notes().service, exchange.response().status());
+  // Git gives up here, and never sends the push.
+  if (exchange.response().status() == 503 &&
+      exchange.notes().service == "info/refs git-receive-pack") {
+    frontend_.services.metrics.CountPush("unavailable");
+  }
 }
 
 Status HttpServer::Impl::Open() {

@@ -213,6 +213,8 @@ void ClusterServices::RegisterCalls() {
              [this](const Call&) { return EncodeFields(Faults()); });
   rpc.Handle({internal::kDescribeFindings}, Pool::kRemote,
              [this](const Call&) { return EncodeFindings(Findings()); });
+  rpc.Handle({internal::kDescribeProcess}, Pool::kNone,
+             [this](const Call&) { return EncodeProcess(base_.options.describe_process()); });
 }
 
 // docs/operating/metrics.md lists the names.

@@ -146,6 +146,15 @@ std::optional<ReplicaFindings> DecodeFindings(const Result<std::string>& answer)
   return findings;
 }
 
+std::optional<ProcessDescription> DecodeProcess(const Result<std::string>& answer) {
+  const auto message = internal::ParseResponse<proto::ProcessDescription>(answer);
+  if (!message) {
+    return std::nullopt;
+  }
+  return ProcessDescription{.release = message->release(),
+                            .warnings = {message->warnings().begin(), message->warnings().end()}};
+}
+
 void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,
                       std::vector<std::string>& advice) {
   if (!findings.kept.empty()) {
@@ -167,6 +176,9 @@ void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,
 void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std::string>& advice) {
   for (const std::string& problem : node.problems) {
     advice.push_back(fmt::format("Node {} does not lead: {}.", node.id.value, problem));
+  }
+  for (const std::string& warning : node.process.value_or(ProcessDescription()).warnings) {
+    advice.push_back(fmt::format("Node {} {}.", node.id.value, warning));
   }
   if (!node.fenced.empty()) {
     advice.push_back(fmt::format(
@@ -271,6 +283,8 @@ NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
       internal::CallAll(links, nodes, internal::kDescribeFaults, "", kTimeout);
   internal::Answers findings =
       internal::CallAll(links, nodes, internal::kDescribeFindings, "", kTimeout);
+  internal::Answers processes =
+      internal::CallAll(links, nodes, internal::kDescribeProcess, "", kTimeout);
   NodeReports reports;
   for (auto& [node, answer] : answers) {
     const Result<std::string> bytes = answer.get();
@@ -286,6 +300,7 @@ NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
         report->faults = DecodeFields<FaultReport>(*its_faults).value_or(FaultReport());
       }
       report->findings = DecodeFindings(findings.at(node).get());
+      report->process = DecodeProcess(processes.at(node).get());
       reports.emplace(node, *std::move(report));
     }
   }
@@ -303,6 +318,13 @@ std::string EncodeFindings(const ReplicaFindings& findings) {
   for (const PartitionId partition : findings.kept) {
     message.add_kept(partition.value);
   }
+  return message.SerializeAsString();
+}
+
+std::string EncodeProcess(const ProcessDescription& process) {
+  proto::ProcessDescription message;
+  message.set_release(process.release);
+  message.mutable_warnings()->Add(process.warnings.begin(), process.warnings.end());
   return message.SerializeAsString();
 }
 
@@ -363,6 +385,7 @@ void AddReports(const NodeReports& reports, ClusterDescription& cluster) {
       described->unreachable = report.faults.unreachable;
       described->events = report.faults.events;
       described->findings = report.findings;
+      described->process = report.process;
     }
   }
   if (cluster.archive && cluster.archive->unknown.empty()) {

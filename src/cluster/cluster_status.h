@@ -50,6 +50,7 @@ struct NodeReport {
   std::optional<ArchiveDescription> archive{};
   FaultReport faults{};
   std::optional<ReplicaFindings> findings{};
+  std::optional<ProcessDescription> process{};
 };
 
 using NodeReports = std::map<NodeId, NodeReport>;
@@ -67,6 +68,8 @@ NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
 
 // The answer to the call kDescribeFindings.
 std::string EncodeFindings(const ReplicaFindings& findings);
+// The answer to the call kDescribeProcess.
+std::string EncodeProcess(const ProcessDescription& process);
 
 // Adds what the nodes reported to the nodes and partitions in `cluster`.
 void AddReports(const NodeReports& reports, ClusterDescription& cluster);

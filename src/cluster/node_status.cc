@@ -88,6 +88,7 @@ NodeReport Node::Impl::Report(const std::vector<PartitionId>& asked_for) const {
     scrubber_->Describe(report.findings.emplace());
   }
   report.archive = archive_.Describe();
+  report.process = options_.describe_process();
   for (const std::shared_ptr<Partition>& open : registry_.List()) {
     if (open->transactions().status().fenced) {
       report.fenced.push_back(open->id());

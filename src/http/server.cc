@@ -59,7 +59,10 @@ Awaitable<void> HttpServer::Impl::Answer(Exchange& exchange) {
 Status HttpServer::Impl::Open() {
   if (!options_.certificate.empty()) {
     certificate_ = QUORATE_TRY(
-        net::CertificateWatch::Start({.ca = "", .cert = options_.certificate, .key = options_.key},
+        net::CertificateWatch::Start({.ca = "",
+                                      .cert = options_.certificate,
+                                      .key = options_.key,
+                                      .on_use = options_.on_certificate},
                                      {.files = node_deps_.files,
                                       .pool = node_deps_.git,
                                       .timers = node_deps_.timers,

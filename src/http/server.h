@@ -35,6 +35,8 @@ struct HttpOptions {
   // PEM files; both or none. With them the port speaks HTTPS. They are read again when they change.
   std::string certificate;
   std::string key;
+  std::function<void(std::chrono::sys_seconds expiry)>
+      on_certificate;  // peer::CertificateFiles::on_use
   // Requests from these addresses name their user in this header: a proxy has authenticated him. A token in the same
   // request counts more. Empty: no header is believed.
   std::string proxy_header;

@@ -3,8 +3,11 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/asio/buffer.hpp>
+#include <ctime>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -51,6 +54,25 @@ Result<TlsContext> MakeContext(const CertificateFiles& files, const std::string&
   return context;
 }
 
+std::chrono::sys_seconds ExpiryOf(const X509* certificate) {
+  std::tm end{};
+  const bool readable = ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1;
+  return std::chrono::sys_seconds(std::chrono::seconds(readable ? ::timegm(&end) : 0));
+}
+
+// An authority that is being replaced may stay in the file, so the newest one counts.
+std::chrono::sys_seconds ExpiryOf(SSL_CTX* context) {
+  const std::chrono::sys_seconds own = ExpiryOf(SSL_CTX_get0_certificate(context));
+  std::optional<std::chrono::sys_seconds> authority;
+  const auto* const trusted = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
+  for (int i = 0; i < sk_X509_OBJECT_num(trusted); ++i) {
+    if (const X509* const one = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(trusted, i))) {
+      authority = std::max(authority.value_or(ExpiryOf(one)), ExpiryOf(one));
+    }
+  }
+  return std::min(own, authority.value_or(own));
+}
+
 }  // namespace
 
 Result<bool> Certificates::Load() {
@@ -66,6 +88,9 @@ Result<bool> Certificates::Load() {
   }
   TlsContext context = QUORATE_TRY(MakeContext(files_, ca, cert, key));
   loaded_ = std::move(contents);
+  if (files_.on_use) {
+    files_.on_use(ExpiryOf(context->native_handle()));
+  }
   const MutexLock lock(mutex_);
   context_ = std::move(context);
   return true;

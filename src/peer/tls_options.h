@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <string>
 
 namespace quorate::peer {
@@ -13,6 +14,8 @@ struct CertificateFiles {
   std::string ca;
   std::string cert;  // With the intermediate certificates, if there are any.
   std::string key;   // Not encrypted.
+  // Gets the moment at which the files that come into use stop being valid. Any thread; must not block.
+  std::function<void(std::chrono::sys_seconds expiry)> on_use{};
 };
 
 // For the connections between nodes. Every certificate that the authority signed counts as a node of the

@@ -13,6 +13,7 @@ set_source_files_properties(command_line.cc data_command_line.cc serve_command_l
 
 quorate_module(server
   HEADERS
+    certificate_expiry.h
     cluster_certificates.h
     command_line.h
     config.h
@@ -39,6 +40,7 @@ quorate_module(server
     stopped_node.h
     unused_directory.h
   SOURCES
+    certificate_expiry.cc
     cluster_certificates.cc
     command_line.cc
     config.cc
@@ -62,6 +64,7 @@ quorate_module(server
     stop_signals.cc
     unused_directory.cc
   TESTS
+    certificate_expiry_test.cc
     cluster_certificates_test.cc
     command_line_test.cc
     config_test.cc

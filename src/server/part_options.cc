@@ -52,36 +52,37 @@ Status CheckArchiveIsElsewhere(const std::string& target, const std::string& dat
 
 // Several single nodes may run on one machine with the same default port. Then only the first can
 // become a cluster.
-cluster::MakeLinks LinksOf(Config& config, const peer::TcpOptions& callbacks,
-                           const peer::TcpDeps& deps) {
+cluster::MakeLinks LinksOf(Config& config, const LinkEvents& events, const peer::TcpDeps& deps) {
   if (config.log_mode == "local") {
     return nullptr;
   }
-  return
-      [&config, callbacks, deps](peer::Identity& self,
+  return [&config, events, deps](peer::Identity& self,
                                  peer::Handlers handlers) -> Result<std::unique_ptr<peer::Links>> {
-        const HostPort address = QUORATE_TRY(ParseHostPort(config.peer));
-        const std::string host = address.host == "localhost" ? "127.0.0.1" : address.host;
-        peer::TcpOptions options = callbacks;
-        options.listen = JoinHostPort(host, address.port);
-        if (!config.peer_ca.empty()) {
-          options.tls = peer::TlsOptions{
-              .files = {.ca = config.peer_ca, .cert = config.peer_cert, .key = config.peer_key}};
-        }
-        Result<std::unique_ptr<peer::TcpLinks>> links =
-            peer::TcpLinks::Start(std::move(options), deps, self, std::move(handlers));
-        if (!links && links.error().code() == Code::kUnavailable && !config.peer_given) {
-          deps.logger.Warn("no other node can join this one",
-                           {{"peer", config.peer}, {"reason", links.error().message()}});
-          return std::unique_ptr<peer::Links>();
-        }
-        std::unique_ptr<peer::TcpLinks> made = QUORATE_TRY(std::move(links));
-        if (address.port == 0) {
-          self.peer_address = JoinHostPort(host, made->port());
-          config.peer = self.peer_address;
-        }
-        return std::unique_ptr<peer::Links>(std::move(made));
-      };
+    const HostPort address = QUORATE_TRY(ParseHostPort(config.peer));
+    const std::string host = address.host == "localhost" ? "127.0.0.1" : address.host;
+    peer::TcpOptions options{.listen = JoinHostPort(host, address.port),
+                             .tls = std::nullopt,
+                             .on_mistaken = events.on_mistaken};
+    if (!config.peer_ca.empty()) {
+      options.tls = peer::TlsOptions{.files = {.ca = config.peer_ca,
+                                               .cert = config.peer_cert,
+                                               .key = config.peer_key,
+                                               .on_use = events.on_certificate}};
+    }
+    Result<std::unique_ptr<peer::TcpLinks>> links =
+        peer::TcpLinks::Start(std::move(options), deps, self, std::move(handlers));
+    if (!links && links.error().code() == Code::kUnavailable && !config.peer_given) {
+      deps.logger.Warn("no other node can join this one",
+                       {{"peer", config.peer}, {"reason", links.error().message()}});
+      return std::unique_ptr<peer::Links>();
+    }
+    std::unique_ptr<peer::TcpLinks> made = QUORATE_TRY(std::move(links));
+    if (address.port == 0) {
+      self.peer_address = JoinHostPort(host, made->port());
+      config.peer = self.peer_address;
+    }
+    return std::unique_ptr<peer::Links>(std::move(made));
+  };
 }
 
 archive::ArchivePlace ArchivePlaceOf(const Config& config) {

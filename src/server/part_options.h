@@ -1,7 +1,9 @@
 // The options of the parts of a Server, derived from its configuration.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "archive/archive_files.h"
@@ -16,10 +18,15 @@
 
 namespace quorate::server {
 
+struct LinkEvents {
+  std::function<void(const std::string& member)> on_mistaken;  // peer::TcpOptions
+  std::function<void(std::chrono::sys_seconds expiry)>
+      on_certificate;  // peer::CertificateFiles::on_use
+};
+
 // Sets `config.peer` if it names no port, so that a node that opens again keeps its port. `config`
-// outlives the node. The address and the certificates are added to `callbacks`.
-cluster::MakeLinks LinksOf(Config& config, const peer::TcpOptions& callbacks,
-                           const peer::TcpDeps& deps);
+// outlives the node.
+cluster::MakeLinks LinksOf(Config& config, const LinkEvents& events, const peer::TcpDeps& deps);
 
 archive::ArchivePlace ArchivePlaceOf(const Config& config);
 

@@ -25,6 +25,7 @@
 #include "server/restart.h"
 #include "server/restore_mark.h"
 #include "server/unused_directory.h"
+#include "server/version.h"
 
 namespace quorate::server {
 namespace {
@@ -172,14 +173,20 @@ Status Server::StartNode(const Options& options) {
         "this node waits for the nodes of `join`. For a new cluster, run `quorate cluster init` on "
         "one node");
   };
-  peer::TcpOptions callbacks;
-  callbacks.on_mistaken = [this, report = options.on_mistaken](const std::string& member) {
-    if (MayBeMistake()) {
-      report(member);
-    }
+  node_options.describe_process = [this] {
+    return cluster::ProcessDescription{.release = kVersion, .warnings = certificates_.Warnings()};
   };
+  const LinkEvents events{
+      .on_mistaken =
+          [this, report = options.on_mistaken](const std::string& member) {
+            if (MayBeMistake()) {
+              report(member);
+            }
+          },
+      .on_certificate =
+          [this](std::chrono::sys_seconds expiry) { certificates_.Set("peer", expiry); }};
   node_options.links =
-      LinksOf(config_, callbacks, {.files = files_, .logger = deps_.logger, .metrics = metrics_});
+      LinksOf(config_, events, {.files = files_, .logger = deps_.logger, .metrics = metrics_});
   node_ = QUORATE_TRY(cluster::Node::Open(std::move(node_options), {.core = core_pool_,
                                                                     .storage = storage_pool_,
                                                                     .log = log_pool_,
@@ -322,6 +329,9 @@ Status Server::StartServices() {
 }
 
 Status Server::StartHttp() {
+  http_options_.on_certificate = [this](std::chrono::sys_seconds expiry) {
+    certificates_.Set("https", expiry);
+  };
   http_ = QUORATE_TRY(
       http::HttpServer::Start(http_options_, {.layer = *layer_,
                                               .ready = [this] { return CheckReady(); },

@@ -35,6 +35,7 @@
 #include "http/server.h"
 #include "http/waiting_server.h"
 #include "oidc/issuers.h"
+#include "server/certificate_expiry.h"
 #include "server/config.h"
 #include "server/stop_notice.h"
 #include "service/layer.h"
@@ -120,6 +121,7 @@ class Server {
   env::PosixMounts mounts_;
   env::PosixChildLauncher children_;
   env::PosixTimers timers_;
+  CertificateExpiry certificates_{deps_.clock, deps_.logger, metrics_};
 
   env::ThreadPool core_pool_;
   env::ThreadPool storage_pool_;

@@ -64,6 +64,12 @@ struct ReplicaFindings {
   std::vector<PartitionId> kept{};     // A former replica has changes that its group lacks.
 };
 
+// What the program around a node reports of itself.
+struct ProcessDescription {
+  std::string release{};
+  std::vector<std::string> warnings{};  // Sentences without their subject, the node.
+};
+
 struct NodeDescription {
   NodeId id;
   std::string http_address;
@@ -82,6 +88,7 @@ struct NodeDescription {
   std::optional<std::vector<NodeId>> unreachable{};  // From there.
   std::vector<NodeEvent> events{};                   // Of the last day, the oldest first.
   std::optional<ReplicaFindings> findings{};         // Earlier releases report none.
+  std::optional<ProcessDescription> process{};       // The same.
 };
 
 // What a node has to do for the cluster.

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "cluster/common/descriptions.h"
 #include "cluster/common/init_request.h"
 #include "cluster/common/node_env.h"
 #include "kv/write_numbers.h"
@@ -59,6 +60,8 @@ struct NodeOptions {
   std::function<void()> on_old_copy = [] {};
   // The node must not go on: the process is to end at once, without an orderly stop. Any thread.
   std::function<void(const Error&)> on_fatal = [](const Error&) {};
+  // For the status of the cluster. Any thread; must not block.
+  std::function<ProcessDescription()> describe_process = [] { return ProcessDescription(); };
   // The newest one that the node understands. Lower: it behaves like an earlier release.
   std::uint32_t version = peer::Versions().max;
   // The cluster version rises by itself so long after the last node was upgraded.

@@ -58,6 +58,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"describe-archive/1", kDescribeArchive},
       {"describe-faults/1", kDescribeFaults},
       {"describe-findings/1", kDescribeFindings},
+      {"describe-process/1", kDescribeProcess},
       {"describe-replica/1", kDescribeReplica},
       {"describe/1", kDescribe},
       {"discard-kept/1", kDiscardKept},

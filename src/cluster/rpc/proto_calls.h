@@ -32,6 +32,9 @@ inline constexpr std::string_view kSuspectReplica = "suspect-replica/1";
 // To any node, which answers with ReplicaFindings.
 inline constexpr std::string_view kDescribeFindings = "describe-findings/1";
 
+// To any node, which answers with ProcessDescription.
+inline constexpr std::string_view kDescribeProcess = "describe-process/1";
+
 // From a leader, to the node of a replica that it is about to remove: a PartitionRequest. Answer: ReleaseResponse.
 inline constexpr std::string_view kReleaseReplica = "release-replica/1";
 

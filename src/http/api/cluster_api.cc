@@ -34,6 +34,7 @@ Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node
           {"http", own ? OwnAddress(frontend) : node.http_address},
           {"peer", node.peer_address.empty() ? frontend.options.peer_address : node.peer_address},
           {"zone", node.zone},
+          {"release", node.process ? Json(node.process->release) : Json()},
           {"alive", node.alive},
           {"leaving", node.leaving},
           {"drained", node.drained},

@@ -58,9 +58,10 @@ struct HttpOptions {
 };
 
 struct HttpDeps {
-  service::ServiceLayer& layer;      // Outlives the server.
-  std::function<Status()> ready;     // For /readyz; null: ready while not stopping.
-  std::function<void()> on_probe{};  // A client has asked for /readyz, and not through a socket.
+  service::ServiceLayer& layer;       // Outlives the server.
+  std::function<Status()> ready;      // For /readyz; null: ready while not stopping.
+  std::function<void()> on_probe{};   // A client has asked for /readyz, and not through a socket.
+  std::function<void()> on_scrape{};  // Before the metrics are rendered. May block.
 };
 
 class HttpServer {

@@ -32,6 +32,7 @@ quorate_module(server
     recover.h
     restart.h
     restore_commands.h restore_mark.h archive_arguments.h backup_commands.h
+    scrape_metrics.h
     serve.h
     serve_command_line.h
     server.h
@@ -58,6 +59,7 @@ quorate_module(server
     recover.cc
     restart.cc
     restore_commands.cc restore_mark.cc archive_arguments.cc backup_commands.cc
+    scrape_metrics.cc
     serve.cc
     serve_command_line.cc
     server.cc

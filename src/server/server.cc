@@ -332,10 +332,12 @@ Status Server::StartHttp() {
   http_options_.on_certificate = [this](std::chrono::sys_seconds expiry) {
     certificates_.Set("https", expiry);
   };
-  http_ = QUORATE_TRY(
-      http::HttpServer::Start(http_options_, {.layer = *layer_,
-                                              .ready = [this] { return CheckReady(); },
-                                              .on_probe = [this] { stop_notice_.NoteProbe(); }}));
+  http_ = QUORATE_TRY(http::HttpServer::Start(
+      http_options_,
+      {.layer = *layer_,
+       .ready = [this] { return CheckReady(); },
+       .on_probe = [this] { stop_notice_.NoteProbe(); },
+       .on_scrape = [this] { scrape_metrics_.Update(*node_, CheckReady().has_value()); }}));
   OnStop("http", [this] {
     http_->Stop(milliseconds(config_.drain_ms));
     http_.reset();  // Closes its sockets.

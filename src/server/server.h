@@ -37,6 +37,7 @@
 #include "oidc/issuers.h"
 #include "server/certificate_expiry.h"
 #include "server/config.h"
+#include "server/scrape_metrics.h"
 #include "server/stop_notice.h"
 #include "service/layer.h"
 
@@ -122,6 +123,7 @@ class Server {
   env::PosixChildLauncher children_;
   env::PosixTimers timers_;
   CertificateExpiry certificates_{deps_.clock, deps_.logger, metrics_};
+  ScrapeMetrics scrape_metrics_{deps_.clock, metrics_};
 
   env::ThreadPool core_pool_;
   env::ThreadPool storage_pool_;

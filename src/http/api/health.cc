@@ -30,7 +30,12 @@ Awaitable<void> ShowAlive(Request& /*request*/, Exchange& exchange) {
 
 Awaitable<void> ShowMetrics(Request& request, Exchange& exchange) {
   const service::ServiceDeps& deps = request.services.deps;
-  auto render = [&deps] { return deps.metrics.Render(); };
+  auto render = [&deps, &update = request.frontend.deps.on_scrape] {
+    if (update) {
+      update();
+    }
+    return deps.metrics.Render();
+  };
   const std::string text = co_await net::OnPool(deps.git, std::move(render));
   ResponseHead head;
   head.content_type = "text/plain; version=0.0.4; charset=utf-8";

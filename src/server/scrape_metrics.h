@@ -1,0 +1,35 @@
+// The metrics that are computed when they are scraped: those of the process, and those of the cluster as this node sees it.
+// They need no other node, so they outlast the majority.
+#pragma once
+
+#include <chrono>
+
+#include "base/mutex.h"
+#include "cluster/node.h"
+#include "env/clock.h"
+#include "env/metrics.h"
+
+namespace quorate::server {
+
+// Safe from any thread.
+class ScrapeMetrics {
+ public:
+  // Both outlive it.
+  ScrapeMetrics(const env::Clock& clock, env::Metrics& metrics);
+
+  // Blocks.
+  void Update(const cluster::Node& node, bool ready);
+
+ private:
+  void UpdateProcess() QUORATE_REQUIRES(mutex_);
+  void UpdateGroups(const cluster::Node& node);
+  void Set(const char* name, const char* help, double value);
+
+  const env::Clock& clock_;
+  env::Metrics& metrics_;
+  Mutex mutex_;
+  double cpu_seconds_ QUORATE_GUARDED_BY(mutex_) = 0;
+  std::chrono::nanoseconds groups_due_ QUORATE_GUARDED_BY(mutex_) = std::chrono::nanoseconds::min();
+};
+
+}  // namespace quorate::server

@@ -15,6 +15,7 @@ quorate_module(cli
     api_client.h
     cluster_command_line.h
     cluster_commands.h
+    cluster_status.h
     command_line.h
     completion.h
     config_commands.h
@@ -37,6 +38,7 @@ quorate_module(cli
     api_client.cc
     cluster_command_line.cc
     cluster_commands.cc
+    cluster_status.cc
     command_line.cc
     completion.cc
     config_commands.cc

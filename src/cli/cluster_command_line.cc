@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "cli/cluster_commands.h"
+#include "cli/cluster_status.h"
 
 namespace quorate::cli {
 namespace {

@@ -15,11 +15,6 @@ namespace quorate::cli {
 
 // Returns when the nodes that waited have joined. A cluster that exists is no error.
 Status ClusterInit(ApiClient& client);
-Status ClusterStatus(ApiClient& client, bool json);
-// The lines of `cluster status` about the cluster version, from the answer to GET /api/v1/cluster.
-std::string DescribeVersion(const Json& status);
-// Its line about the oldest check of packs. Empty for a server of an earlier release.
-std::string DescribeScrubbing(const Json& status, std::chrono::system_clock::time_point now);
 Status ClusterFinalize(ApiClient& client);
 Status ClusterTransferLeader(ApiClient& client, std::uint64_t partition, std::uint64_t node);
 
@@ -46,8 +41,5 @@ Result<bool> HasMoved(const Json& status, const OrderedReplica& order);
 // Returns when the replica of a partition on `from` is on `to`, or an error if that will not happen.
 Status ClusterReplaceOne(ApiClient& client, std::uint64_t partition, std::uint64_t from,
                          std::uint64_t to);
-
-// The sentence of `cluster status` about the member "archive" of the status.
-std::string DescribeArchive(const Json& archive);
 
 }  // namespace quorate::cli

@@ -5,6 +5,8 @@
 #include <chrono>
 #include <string>
 
+#include "cli/cluster_status.h"
+
 namespace quorate::cli {
 namespace {
 

@@ -1,0 +1,180 @@
+#include "cli/cluster_status.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <string_view>
+#include <utility>
+
+#include "cli/terminal.h"
+
+namespace quorate::cli {
+namespace {
+
+constexpr std::uint64_t kArchivedSeconds = 15;  // Changes arrive in pieces.
+
+std::string Gibibytes(const Json& node, const char* field) {
+  const auto found = node.find(field);
+  const bool known = found != node.end() && found->is_number_unsigned();
+  constexpr double kGibibyte = 1 << 30;
+  return known ? fmt::format("{:.1f} GiB", found->get<double>() / kGibibyte) : "-";
+}
+
+// "3:15": the replica on node 3 lacks 15 entries.
+std::string Behind(const Json& partition) {
+  std::string text;
+  for (const Json& replica : partition.value("replicas", Json::array())) {
+    const auto behind = replica.find("behind");
+    if (behind != replica.end() && behind->is_number_unsigned() && *behind > 0) {
+      text += (text.empty() ? "" : ",") + Text(replica, "node") + ":" + behind->dump();
+    }
+  }
+  return text.empty() ? "-" : text;
+}
+
+void PrintNodes(const Json& nodes) {
+  Print("{:>6}  {:<24} {:<24} {:<6} {:<10} {}\n", "NODE", "HTTP", "PEER", "ALIVE", "SPARE",
+        "STATE");
+  for (const Json& node : nodes) {
+    const std::string_view state = node.value("leaving", false)   ? "leaves"
+                                   : node.value("drained", false) ? "drained"
+                                                                  : "member";
+    Print("{:>6}  {:<24} {:<24} {:<6} {:<10} {}\n", Text(node, "id"), Text(node, "http"),
+          Text(node, "peer"), Text(node, "alive"), Gibibytes(node, "spare_bytes"), state);
+  }
+}
+
+void PrintPartitions(const Json& partitions) {
+  Print("\n{:>9}  {:>6}  {:<10} {:<10} {:>10}  {:<10} {:<6} {}\n", "PARTITION", "LEADER", "VOTERS",
+        "LEARNERS", "APPLIED", "BEHIND", "FENCED", "REPOSITORIES");
+  for (const Json& partition : partitions) {
+    Print("{:>9}  {:>6}  {:<10} {:<10} {:>10}  {:<10} {:<6} {}\n", Text(partition, "id"),
+          Text(partition, "leader"), List(partition, "voters"), List(partition, "learners"),
+          Text(partition, "applied"), Behind(partition), Text(partition, "fenced"),
+          List(partition, "repositories"));
+  }
+}
+
+void PrintCopies(const Json& partitions) {
+  for (const Json& partition : partitions) {
+    for (const Json& replica : partition.value("replicas", Json::array())) {
+      if (const auto copy = replica.find("copy"); copy != replica.end()) {
+        Print("\ncopying partition {} from node {} to node {}: {} of {} MiB\n",
+              Text(partition, "id"), Text(*copy, "from"), Text(replica, "node"),
+              copy->value("bytes_done", std::uint64_t{0}) >> 20,
+              copy->value("bytes", std::uint64_t{0}) >> 20);
+      }
+    }
+  }
+}
+
+void PrintShortage(const Json& partitions) {
+  const auto is_short = [](const Json& partition) {
+    return partition.value("replicas_missing", 0) > 0;
+  };
+  if (const auto count = std::ranges::count_if(partitions, is_short); count > 0) {
+    Print("\n{} of {} partitions are short of replicas.\n", count, partitions.size());
+  }
+}
+
+void PrintEvents(const Json& nodes) {
+  const char* gap = "\n";
+  for (const Json& node : nodes) {
+    for (const Json& event : node.value("events", Json::array())) {
+      fmt::print("{}", std::exchange(gap, ""));
+      Print("{}  Node {} {}.\n", EventTime(event), Text(node, "id"), Text(event, "what"));
+    }
+  }
+}
+
+}  // namespace
+
+std::string DescribeVersion(const Json& status) {
+  std::string text = fmt::format("Cluster version {}.", Text(status, "version"));
+  const auto rise = status.find("version_rise");  // Earlier releases do not have it.
+  if (rise == status.end() || !rise->is_object()) {
+    return text + "\n";
+  }
+  const std::string to = Text(*rise, "to");
+  const Json held_back_by = rise->value("held_back_by", Json::array());
+  if (held_back_by.empty()) {
+    text += fmt::format(
+        " It rises to {} at {} UTC, or with `quorate cluster finalize`. Until then the nodes can "
+        "go "
+        "back to the former release.\n",
+        to, EventTime(*rise));
+  } else {
+    text += fmt::format(
+        " It rises to {} three days after the last node was upgraded, if all nodes run.\n", to);
+  }
+  for (const Json& behind : held_back_by) {
+    text += fmt::format("Node {} {}.\n", Text(behind, "node"), Text(behind, "reason"));
+  }
+  text += fmt::format("These protections wait for version {}:\n", to);
+  for (const Json& protection : rise->value("waiting", Json::array())) {
+    text += fmt::format("  {}\n", protection.get<std::string>());
+  }
+  return text;
+}
+
+std::string DescribeScrubbing(const Json& status, std::chrono::system_clock::time_point now) {
+  constexpr const char* kSince = "scrubbed_since_unix_micros";
+  std::chrono::hours oldest(0);
+  for (const Json& node : status.value("nodes", Json::array())) {
+    if (!node.contains(kSince)) {
+      return "";
+    }
+    if (!node.at(kSince).is_number()) {
+      return fmt::format(
+          "\nThe age of the oldest check of packs is unknown: node {} has not reported a complete "
+          "one.\n",
+          Text(node, "id"));
+    }
+    const std::chrono::microseconds since(node.at(kSince).get<std::int64_t>());
+    oldest =
+        std::max(oldest, std::chrono::ceil<std::chrono::hours>(now.time_since_epoch() - since));
+  }
+  return fmt::format("\nAll packs were checked within the last {}.\n",
+                     oldest.count() > 1 ? fmt::format("{} hours", oldest.count()) : "hour");
+}
+
+Status ClusterStatus(ApiClient& client, bool json) {
+  const Json document = QUORATE_TRY(Ask(client, "GET", "/api/v1/cluster"));
+  if (json) {
+    PrintJson(document);
+    return Ok();
+  }
+  const Json partitions = document.value("partitions", Json::array());
+  PrintNodes(document.value("nodes", Json::array()));
+  PrintPartitions(partitions);
+  PrintCopies(partitions);
+  PrintShortage(partitions);
+  PrintEvents(document.value("nodes", Json::array()));
+  fmt::print("{}", DescribeScrubbing(document, std::chrono::system_clock::now()));
+  if (const auto archive = document.find("archive"); archive != document.end()) {
+    Print("\n{}\n", DescribeArchive(*archive));
+  }
+  fmt::print("\n{}", DescribeVersion(document));
+  for (const Json& advice : document.value("advice", Json::array())) {
+    Print("\n{}\n", advice.get<std::string>());
+  }
+  return Ok();
+}
+
+std::string DescribeArchive(const Json& archive) {
+  constexpr std::uint64_t kMinute = 60;
+  const auto behind = archive.value("behind_seconds", std::uint64_t{0});
+  if (!archive.value("failing", Json::array()).empty()) {
+    return "The archive is not complete.";
+  }
+  if (const Json unknown = archive.value("unknown", Json()); unknown.is_string()) {
+    return fmt::format("The state of the archive is unknown: {}.", unknown.get<std::string>());
+  }
+  return behind < kArchivedSeconds ? "The archive is up to date."
+         : behind < 2 * kMinute
+             ? fmt::format("The archive lacks changes since {} seconds.", behind)
+             : fmt::format("The archive lacks changes since {} minutes.", behind / kMinute);
+}
+
+}  // namespace quorate::cli

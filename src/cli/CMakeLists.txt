@@ -15,6 +15,7 @@ quorate_module(cli
     api_client.h
     cluster_command_line.h
     cluster_commands.h
+    cluster_health.h
     cluster_status.h
     command_line.h
     completion.h
@@ -38,6 +39,7 @@ quorate_module(cli
     api_client.cc
     cluster_command_line.cc
     cluster_commands.cc
+    cluster_health.cc
     cluster_status.cc
     command_line.cc
     completion.cc
@@ -55,6 +57,7 @@ quorate_module(cli
     webhook_commands.cc
   TESTS
     cluster_commands_test.cc
+    cluster_health_test.cc
     commands_test.cc
   DEPS base git access
   EXTERNAL CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json

@@ -1,8 +1,12 @@
 #include "cli/cluster_command_line.h"
 
+#include <chrono>
 #include <cstdint>
+#include <map>
+#include <string>
 
 #include "cli/cluster_commands.h"
+#include "cli/cluster_health.h"
 #include "cli/cluster_status.h"
 
 namespace quorate::cli {
@@ -15,6 +19,30 @@ struct ClusterArguments {
   bool undo = false;
   bool json = false;
 };
+
+void AddClusterHealth(CommandLine& line, CLI::App& cluster) {
+  auto& arguments = line.NewArguments<HealthArguments>();
+  CLI::App* health =
+      line.AddClientCommand(cluster, "health",
+                            "Exit with 0 if all nodes answer and all repositories have their "
+                            "replicas. Shows which node may be stopped.",
+                            [&arguments](ApiClient& c) { return ClusterHealth(c, arguments); });
+  const std::map<std::string, std::int64_t> units = {{"s", 1}, {"m", 60}, {"h", 3600}};
+  health
+      ->add_option_function<std::int64_t>(
+          "--wait",
+          [&arguments](std::int64_t seconds) { arguments.wait = std::chrono::seconds(seconds); },
+          "Wait for a good answer, for so many seconds at most, or for 10m or 1h. Without a value: "
+          "300.")
+      ->expected(0, 1)
+      ->default_str("300")
+      ->transform(CLI::AsNumberWithUnit(units).description(""))
+      ->check(CLI::Range(0, 1'000'000).description(""));
+  health
+      ->add_option("--stop", arguments.stop,
+                   "Exit with 0 if this node may be stopped now, healthy or not.")
+      ->check(CLI::PositiveNumber);
+}
 
 void AddClusterReplace(CommandLine& line, CLI::App& cluster, ClusterArguments& arguments) {
   CLI::App* replace = line.AddClientCommand(
@@ -49,6 +77,7 @@ CLI::App& AddClusterCommands(CommandLine& line) {
       *cluster, "status", "Nodes, partitions and their leaders.",
       [&arguments](ApiClient& c) { return ClusterStatus(c, arguments.json); });
   status->add_flag("--json", arguments.json, "Print JSON.");
+  AddClusterHealth(line, *cluster);
   line.AddClientCommand(
       *cluster, "finalize",
       "End an upgrade: raise the cluster version. All nodes must run the new release, and "

@@ -35,7 +35,14 @@ test_expect_success 'commands on all nodes at once found one cluster' '
   for name in a b c; do { at $name cluster init >$name.said 2>&1 & } && inits+=($!); done &&
   { wait "${inits[@]}" || :; } && eventually at a cluster init >again.said &&
   same "$(cat ./*.said | grep --count "^founded the cluster")" 1 &&
-  eventually formed a && eventually formed b && same "$(id_of a)" "$(id_of b)" && eventually formed c'
+  at a cluster health --wait && formed a && same "$(id_of a)" "$(id_of b)" && same "$(id_of a)" "$(id_of c)"'
+
+test_expect_success 'health waits for a node that restarts, and says which one may stop' '
+  at a cluster health --wait >said && grep "may be stopped now: 1, 2, 3" said && end c &&
+  eventually test_must_fail at a cluster health &&
+  own=$(at a cluster status | awk -v peer="$(peer_of a)" "\$3 == peer { print \$1 }") &&
+  test_must_fail at a cluster health --stop "$own" --wait 1s 2>said &&
+  grep "the directory would have no majority" said && launch c --join "$all" && at a cluster health --wait 2m'
 
 test_expect_success 'a node that has lost its disk founds no second cluster' '
   git init --quiet w && test_commit w one && git -C w push --quiet "${url_of[a]}/tool.git" main &&

@@ -1,0 +1,66 @@
+#include "cli/cluster_health.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace quorate::cli {
+namespace {
+
+using ::testing::ElementsAre;
+
+class ClusterHealthTest : public ::testing::Test {
+ protected:
+  ClusterHealthTest() {
+    Json replicas;
+    for (const int id : {1, 2, 3}) {
+      status_["nodes"].push_back({{"id", id}, {"alive", true}, {"join", true}});
+      replicas.push_back({{"node", id}, {"votes", true}, {"behind", 0}});
+    }
+    for (const int id : {1, 2}) {
+      status_["partitions"].push_back(
+          {{"id", id}, {"leader", 1}, {"repositories", {"tool"}}, {"replicas", replicas}});
+    }
+  }
+  std::vector<std::uint64_t> MayStop() const {
+    std::vector<std::uint64_t> nodes = {1, 2, 3};
+    std::erase_if(nodes, [this](std::uint64_t node) { return !CheckMayStop(status_, node); });
+    return nodes;
+  }
+
+  Json status_;
+};
+
+TEST_F(ClusterHealthTest, AnyNodeOfAHealthyClusterMayStop) {
+  EXPECT_THAT(FindTroubles(status_), ElementsAre());
+  EXPECT_THAT(MayStop(), ElementsAre(1, 2, 3));
+  EXPECT_EQ(CheckMayStop(status_, 4).error().code(), Code::kNotFound);
+}
+
+TEST_F(ClusterHealthTest, ANodeThatIsConnectedButStillStartsDoesNotCount) {
+  status_["nodes"][2]["join"] = nullptr;
+  EXPECT_THAT(FindTroubles(status_), ElementsAre("node 3 does not answer"));
+  EXPECT_THAT(MayStop(), ElementsAre(3));
+}
+
+TEST_F(ClusterHealthTest, AReplicaThatIsFarBehindDoesNotCount) {
+  status_["partitions"][1]["replicas"][1]["behind"] = 101;
+  EXPECT_THAT(FindTroubles(status_), ElementsAre("tool has a replica that is behind"));
+  EXPECT_THAT(MayStop(), ElementsAre(2));
+}
+
+TEST_F(ClusterHealthTest, ADamagedReplicaDoesNotCount) {
+  status_["nodes"][0]["damaged_partitions"] = {2};
+  EXPECT_THAT(FindTroubles(status_), ElementsAre("node 1 has 1 fenced or damaged replicas"));
+  EXPECT_THAT(MayStop(), ElementsAre(1));
+}
+
+TEST_F(ClusterHealthTest, ManyPartitionsMakeOnePhrase) {
+  for (Json& partition : status_["partitions"]) {
+    partition["available"] = false;
+  }
+  EXPECT_THAT(FindTroubles(status_), ElementsAre("the directory and 1 more have no majority"));
+}
+
+}  // namespace
+
+}  // namespace quorate::cli

@@ -18,6 +18,7 @@ struct ClusterArguments {
   std::uint64_t target = 0;  // Another node.
   bool undo = false;
   bool json = false;
+  bool all = false;
 };
 
 void AddClusterHealth(CommandLine& line, CLI::App& cluster) {
@@ -75,8 +76,9 @@ CLI::App& AddClusterCommands(CommandLine& line) {
       ClusterInit);
   CLI::App* status = line.AddClientCommand(
       *cluster, "status", "Nodes, partitions and their leaders.",
-      [&arguments](ApiClient& c) { return ClusterStatus(c, arguments.json); });
+      [&arguments](ApiClient& c) { return ClusterStatus(c, arguments.json, arguments.all); });
   status->add_flag("--json", arguments.json, "Print JSON.");
+  status->add_flag("--all", arguments.all, "List every partition, also beyond 200.");
   AddClusterHealth(line, *cluster);
   line.AddClientCommand(
       *cluster, "finalize",

@@ -7,12 +7,14 @@
 #include <string_view>
 #include <utility>
 
+#include "cli/cluster_health.h"
 #include "cli/terminal.h"
 
 namespace quorate::cli {
 namespace {
 
 constexpr std::uint64_t kArchivedSeconds = 15;  // Changes arrive in pieces.
+constexpr std::size_t kRowsMax = 200;
 
 std::string Gibibytes(const Json& node, const char* field) {
   const auto found = node.find(field);
@@ -34,14 +36,15 @@ std::string Behind(const Json& partition) {
 }
 
 void PrintNodes(const Json& nodes) {
-  Print("{:>6}  {:<24} {:<24} {:<6} {:<10} {}\n", "NODE", "HTTP", "PEER", "ALIVE", "SPARE",
-        "STATE");
+  constexpr const char* kRow = "{:>6}  {:<24} {:<24} {:<6} {:<10} {:<8} {:<16} {}\n";
+  Print(kRow, "NODE", "HTTP", "PEER", "ALIVE", "SPARE", "STATE", "RELEASE", "ZONE");
   for (const Json& node : nodes) {
     const std::string_view state = node.value("leaving", false)   ? "leaves"
                                    : node.value("drained", false) ? "drained"
                                                                   : "member";
-    Print("{:>6}  {:<24} {:<24} {:<6} {:<10} {}\n", Text(node, "id"), Text(node, "http"),
-          Text(node, "peer"), Text(node, "alive"), Gibibytes(node, "spare_bytes"), state);
+    const std::string zone = Text(node, "zone");
+    Print(kRow, Text(node, "id"), Text(node, "http"), Text(node, "peer"), Text(node, "alive"),
+          Gibibytes(node, "spare_bytes"), state, Text(node, "release"), zone.empty() ? "-" : zone);
   }
 }
 
@@ -52,8 +55,24 @@ void PrintPartitions(const Json& partitions) {
     Print("{:>9}  {:>6}  {:<10} {:<10} {:>10}  {:<10} {:<6} {}\n", Text(partition, "id"),
           Text(partition, "leader"), List(partition, "voters"), List(partition, "learners"),
           Text(partition, "applied"), Behind(partition), Text(partition, "fenced"),
-          List(partition, "repositories"));
+          partition.value("id", 0) == 1 ? "(directory)" : List(partition, "repositories"));
   }
+}
+
+// Of many partitions it shows the directory and the first ones that are in trouble.
+void PrintSummary(const Json& partitions) {
+  Json shown = Json::array();
+  std::size_t in_trouble = 0;
+  for (const Json& partition : partitions) {
+    const bool has_trouble = !TroubleOf(partition).empty();
+    in_trouble += has_trouble ? 1 : 0;
+    if (shown.empty() || (has_trouble && shown.size() < kRowsMax)) {
+      shown.push_back(partition);
+    }
+  }
+  PrintPartitions(shown);
+  Print("\n{} partitions, {} of them in trouble. {} are not shown; `--all` lists them.\n",
+        partitions.size(), in_trouble, partitions.size() - shown.size());
 }
 
 void PrintCopies(const Json& partitions) {
@@ -139,7 +158,7 @@ std::string DescribeScrubbing(const Json& status, std::chrono::system_clock::tim
                      oldest.count() > 1 ? fmt::format("{} hours", oldest.count()) : "hour");
 }
 
-Status ClusterStatus(ApiClient& client, bool json) {
+Status ClusterStatus(ApiClient& client, bool json, bool all) {
   const Json document = QUORATE_TRY(Ask(client, "GET", "/api/v1/cluster"));
   if (json) {
     PrintJson(document);
@@ -147,7 +166,11 @@ Status ClusterStatus(ApiClient& client, bool json) {
   }
   const Json partitions = document.value("partitions", Json::array());
   PrintNodes(document.value("nodes", Json::array()));
-  PrintPartitions(partitions);
+  if (all || partitions.size() <= kRowsMax) {
+    PrintPartitions(partitions);
+  } else {
+    PrintSummary(partitions);
+  }
   PrintCopies(partitions);
   PrintShortage(partitions);
   PrintEvents(document.value("nodes", Json::array()));
@@ -155,7 +178,8 @@ Status ClusterStatus(ApiClient& client, bool json) {
   if (const auto archive = document.find("archive"); archive != document.end()) {
     Print("\n{}\n", DescribeArchive(*archive));
   }
-  fmt::print("\n{}", DescribeVersion(document));
+  Print("\nCluster id {}.\n", Text(document, "id"));
+  fmt::print("{}", DescribeVersion(document));
   for (const Json& advice : document.value("advice", Json::array())) {
     Print("\n{}\n", advice.get<std::string>());
   }

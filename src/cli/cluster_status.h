@@ -10,7 +10,8 @@
 
 namespace quorate::cli {
 
-Status ClusterStatus(ApiClient& client, bool json);
+// Without `all`, the text of a large cluster lists only the partitions that are in trouble.
+Status ClusterStatus(ApiClient& client, bool json, bool all);
 // The lines of `cluster status` about the cluster version, from the answer to GET /api/v1/cluster.
 std::string DescribeVersion(const Json& status);
 // Its line about the oldest check of packs. Empty for a server of an earlier release.

@@ -9,6 +9,7 @@ const kReferences = 200;
 // A node opens a repository to answer for it, so a page asks for few of them by itself.
 const kDetails = 20;
 const kWebhookChecks = 50;
+const kTroubles = 100;
 
 // element('td', {class: 'faint'}, 'text', otherElement)
 function element(name, attributes, ...children) {
@@ -195,26 +196,48 @@ function failingWebhooks() {
   return part;
 }
 
+// Advice names commands between backticks.
+function withCode(text) {
+  return text.split('`').map((part, i) => i % 2 ? element('code', {}, part) : part);
+}
+
+function troubleOf({available, leader, replicas_missing: missing, fenced}) {
+  return !available ? 'no majority' : leader === 0 ? 'no leader' : missing > 0 ? 'too few replicas' : fenced ? 'damaged here' : '';
+}
+
+function troubles(partitions) {
+  const found = partitions.filter(troubleOf);
+  return found.length === 0 ? [] : [
+    element('h2', {}, 'In trouble'),
+    table(['Repository', 'Partition', 'Trouble', 'Voters'], found.slice(0, kTroubles).map((partition) =>
+      [partition.repositories[0] ?? '(directory)', String(partition.id), troubleOf(partition), partition.voters.join(', ')])),
+    found.length > kTroubles ? element('p', {class: 'faint'}, `The first ${kTroubles} of ${found.length}.`) : null,
+  ];
+}
+
 async function showCluster() {
   const cluster = await ask('cluster');
-  const missing = cluster.partitions.filter((partition) => partition.replicas_missing > 0).length;
-  const fenced = cluster.partitions.filter((partition) => partition.fenced).length;
+  const repositories = cluster.partitions.filter((partition) => partition.repositories.length > 0);
+  const missing = repositories.filter((partition) => partition.replicas_missing > 0).length;
+  const fenced = repositories.filter((partition) => partition.fenced).length;
   show('Cluster',
-    ...cluster.advice.map((advice) => element('p', {class: 'warning', role: 'alert'}, advice)),
-    table(['Node', 'Address', 'State', 'Leads', 'Replicas behind', 'Free space'], cluster.nodes.map((node) => [
+    ...cluster.advice.map((advice) => element('p', {class: 'warning', role: 'alert'}, ...withCode(advice))),
+    table(['Node', 'Address', 'State', 'Leads', 'Replicas behind', 'Free space', 'Release'], cluster.nodes.map((node) => [
       String(node.id), node.http,
       node.alive ? [node.drained ? 'drained' : node.leaving ? 'leaving' : 'running', ...node.problems].join(', ')
                  : element('span', {class: 'warning'}, 'does not answer'),
-      String(cluster.partitions.filter(({leader, repositories}) => leader === node.id && repositories.length > 0).length),
+      String(repositories.filter(({leader}) => leader === node.id).length),
       String(cluster.partitions.filter(({replicas}) => replicas.some((one) => one.node === node.id && one.behind > 0)).length),
       node.spare_bytes === null ? 'unknown' : size(node.spare_bytes),
+      node.release ?? 'unknown',
     ])),
     element('h2', {}, 'Repositories'),
     element('dl', {},
-      element('dt', {}, 'All'), element('dd', {}, String(cluster.partitions.length - 1)),
+      element('dt', {}, 'All'), element('dd', {}, String(repositories.length)),
       element('dt', {}, 'Short of replicas'), element('dd', {class: missing ? 'warning' : ''}, String(missing)),
       element('dt', {}, 'Damaged here'), element('dd', {class: fenced ? 'warning' : ''}, String(fenced)),
       element('dt', {}, 'Being copied'), element('dd', {}, String(cluster.transfers.length))),
+    ...troubles(cluster.partitions),
     element('h2', {}, 'Failing webhooks'), failingWebhooks());
 }
 

@@ -109,7 +109,8 @@ Result<ApiClient> ApiClient::Make(std::string_view url, std::chrono::seconds tim
   for (const std::string_view scheme : {"http://", "https://"}) {
     if (rest.starts_with(scheme)) {
       rest.remove_prefix(scheme.size());
-      const bool has_port = rest.find(':') != std::string_view::npos;
+      rest = rest.substr(0, rest.find('/'));
+      const bool has_port = rest.find(':') != std::string_view::npos && !rest.ends_with(']');
       QUORATE_TRY(ParseHostPort(has_port ? std::string(rest) : std::string(rest) + ":443"));
       return ApiClient(whole, "", timeout);
     }
@@ -141,7 +142,8 @@ Result<std::string> ApiClient::Call(std::string_view method, std::string_view ta
                                     std::string_view body, const OnBody& on_body) {
   constexpr long kUnauthorized = 401;
   const std::size_t host = url_.find("://") + 3;
-  const Credential wanted{.protocol = url_.substr(0, host - 3), .host = url_.substr(host)};
+  const Credential wanted{.protocol = url_.substr(0, host - 3),
+                          .host = url_.substr(host, url_.find('/', host) - host)};
   if (!std::exchange(looked_, true)) {
     authority_ = wanted.protocol == "https" ? AuthorityFor(url_) : "";
     if (std::string token = Variable("QUORATE_TOKEN"); !token.empty()) {

@@ -21,7 +21,7 @@ std::string DefaultServer();
 
 class ApiClient {
  public:
-  // `url` is http://HOST[:PORT], https://HOST[:PORT] or unix:PATH, optionally with a final slash.
+  // `url` is http://HOST[:PORT][/PATH], the same with https://, or unix:PATH, optionally with a final slash.
   // kInvalidArgument otherwise.
   static Result<ApiClient> Make(std::string_view url, std::chrono::seconds timeout);
 

@@ -69,7 +69,12 @@ Awaitable<bool> RedirectBrowser(Exchange& exchange, std::string_view path) {
       !cluster::Node::CheckRepositoryName(*decoded)) {
     co_return false;
   }
-  std::string place = "/#/repository/";
+  // Relative, because a proxy may serve the page below a path.
+  std::string place = "./";
+  for (auto depth = std::ranges::count(name, '/'); depth > 0; --depth) {
+    place += "../";
+  }
+  place += "#/repository/";
   for (const char c : name) {  // What is escaped stays so.
     place += c == '/' ? "%2F" : std::string(1, c);
   }

@@ -17,7 +17,7 @@ TEST_F(PageTest, ComesWithItsFilesAndForbidsOthers) {
   EXPECT_EQ(Status(page), "200");
   EXPECT_THAT(page, HasSubstr("Content-Security-Policy: default-src 'self'"));
   for (const std::string file : {"/-/page.css", "/-/page.js"}) {
-    EXPECT_THAT(Body(page), HasSubstr("\"" + file + "\""));
+    EXPECT_THAT(Body(page), HasSubstr("\"" + file.substr(1) + "\""));
     EXPECT_EQ(Status(Request("GET", file)), "200") << file;
   }
   EXPECT_THAT(Body(page), Not(HasSubstr("://"))) << "no request to another host";
@@ -33,7 +33,7 @@ TEST_F(PageTest, IsSentOnceToEachBrowser) {
 TEST_F(PageTest, ABrowserWithTheUrlOfARepositoryFindsItsPage) {
   const std::string html = "Accept: text/html,*/*\r\n";
   EXPECT_THAT(Request("GET", "/group/pro%20ject.git", html),
-              HasSubstr("Location: /#/repository/group%2Fpro%20ject\r\n"));
+              HasSubstr("Location: ./../#/repository/group%2Fpro%20ject\r\n"));
   EXPECT_EQ(Status(Request("GET", "/group/project.git")), "404") << "for other clients";
   EXPECT_NE(Status(Request("GET", "/a.git/info/refs?service=git-upload-pack", html)), "302");
 }

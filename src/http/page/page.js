@@ -34,7 +34,7 @@ class Refused extends Error {
 
 async function ask(path) {
   const token = sessionStorage.getItem('token');
-  const answer = await fetch(`/api/v1/${path}`, {
+  const answer = await fetch(`api/v1/${path}`, {
     headers: token ? {Authorization: `Bearer ${token}`} : {},
     credentials: 'same-origin',  // A proxy with single sign-on needs its cookie.
   });
@@ -149,7 +149,7 @@ async function showRepository(name) {
   ]);
   show(name,
     element('div', {class: 'urls'},
-      copyable('URL for HTTP', `${location.origin}/${path}.git`),
+      copyable('URL for HTTP', new URL(`./${path}.git`, location).href),
       server.ssh ? copyable('URL for SSH', `ssh://git@${location.hostname}/${path}.git`) : null),
     element('h2', {}, 'About'),
     element('dl', {},

@@ -55,6 +55,7 @@ struct HttpOptions {
   std::size_t negotiation_bytes_max = 256 << 20;      // For one fetch request.
 
   std::string peer_address;  // Shown by the cluster status.
+  std::string url;  // For absolute links, without a final slash. Empty: the request says it.
 };
 
 struct HttpDeps {

@@ -10,6 +10,7 @@
 
 #include "archive/expiry.h"
 #include "base/edit_distance.h"
+#include "http_client/url.h"
 #include "server/config_error.h"
 #include "server/oidc_config.h"
 
@@ -28,6 +29,10 @@ struct Key {
   std::int64_t max = std::numeric_limits<std::int64_t>::max();
 };
 
+// Accepted, but not in the shipped file (docs/operating/upgrading.md).
+constexpr auto kFormerKeys = std::to_array<std::string_view>(
+    {"webhooks.url", "backup.folder", "limits.consumer_entries", "limits.consumer_bytes"});
+
 constexpr std::int64_t kGibibyte = 1LL << 30;
 constexpr std::int64_t kDayMs = 86'400'000;
 // Their values are a string with commas, or a list.
@@ -38,6 +43,7 @@ const std::vector<Key>& Keys() {
   static const std::vector<Key> keys = {
       {"server.data", &Config::data},
       {"server.http", &Config::http},
+      {"server.url", &Config::url},
       {"server.peer", &Config::peer},
       {"server.join", &Config::join},
       {"server.advertise", &Config::advertise},
@@ -292,6 +298,11 @@ Status CheckConfig(const Config& config) {
   if (Result<std::chrono::seconds> keep = archive::ParseKeep(config.backup_keep); !keep) {
     return std::move(keep).error().Wrap("backup.keep");
   }
+  if (!config.url.empty() && !http_client::EndpointOf(config.url)) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("server.url is '{}'; it must be a URL such as https://git.example.org",
+                             config.url));
+  }
   const HostPort http = QUORATE_TRY(ParseHostPort(config.http));
   QUORATE_TRY(CheckPeer(config));
   QUORATE_TRY(ProxiesOf(config));
@@ -343,7 +354,9 @@ std::vector<std::string> SplitList(const std::string& list) {
 std::vector<std::string> ConfigKeys() {
   std::vector<std::string> names;
   for (const Key& key : Keys()) {
-    names.emplace_back(key.name);
+    if (std::ranges::count(kFormerKeys, key.name) == 0) {
+      names.emplace_back(key.name);
+    }
   }
   return names;
 }

@@ -22,6 +22,7 @@ struct Config {
   // [server]
   std::string data;
   std::string http = "127.0.0.1:7080";
+  std::string url;  // At which people reach the server; empty: unknown.
   std::string peer = "127.0.0.1:7081";
   std::string join;         // HOST:PORT[,...]
   bool peer_given = false;  // Otherwise a busy peer port is no error.
@@ -58,7 +59,7 @@ struct Config {
   std::string ssh_account = "git";
 
   // [webhooks]
-  std::string webhook_url;    // Of this server; empty: its address.
+  std::string webhook_url;    // The older name of `url`, for webhooks alone.
   std::string webhook_hosts;  // HOST[,...]
   std::string backup_target;  // A folder or a bucket. Empty, like the next: no archive is written.
   std::string backup_folder;  // The older name of the same.
@@ -141,7 +142,7 @@ Result<std::vector<NetworkRange>> ProxiesOf(const Config& config);
 // The parts of a list with commas. Blanks around them do not count.
 std::vector<std::string> SplitList(const std::string& list);
 
-// Returns all keys, such as "server.http", in the order of the default file.
+// Returns all current keys, such as "server.http", in the order of the default file.
 std::vector<std::string> ConfigKeys();
 
 }  // namespace quorate::server

@@ -144,6 +144,7 @@ Result<http::HttpOptions> HttpOptionsOf(const Config& config, env::Logger& logge
   options.write_timeout = milliseconds(config.body_ms);
   options.slow_client_grace = milliseconds(config.slow_client_ms);
   options.peer_address = config.peer;
+  options.url = config.url.substr(0, config.url.find_last_not_of('/') + 1);
   return options;
 }
 

@@ -349,8 +349,9 @@ Status Server::StartHttp() {
 }
 
 void Server::StartWebhooks() {
+  const std::string& url = http_options_.url.empty() ? url_ : http_options_.url;
   webhooks_.emplace(
-      hooks::WebhooksOptions{.url = config_.webhook_url.empty() ? url_ : config_.webhook_url,
+      hooks::WebhooksOptions{.url = config_.webhook_url.empty() ? url : config_.webhook_url,
                              .allowed = SplitList(config_.webhook_hosts)},
       hooks::Webhooks::Deps{.node = *node_,
                             .scripts = *scripts_,

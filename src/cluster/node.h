@@ -101,6 +101,8 @@ class Node {
 
   // In the order of names. What is being created or deleted is not among them.
   Result<std::vector<RepositoryDescription>> ListRepositories() const;
+  // Whether this node knows a repository of that name. Reads memory only.
+  bool KnowsRepository(const std::string& name) const;
   // Those that are open and led here. Does not keep them open.
   std::vector<LedRepository> LedRepositories() const;
   // Those that were closed since the last call with this cursor. A cursor begins at 0.

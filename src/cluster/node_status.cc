@@ -176,6 +176,12 @@ Result<std::vector<RepositoryDescription>> Node::ListRepositories() const {
   return list;
 }
 
+bool Node::KnowsRepository(const std::string& name) const {
+  const std::optional<CatalogRecord> record = impl_->catalog().Find(name);
+  return record && record->state != CatalogRecord::State::kDeleting &&
+         !record->is_unfinished_fork();
+}
+
 std::vector<LedRepository> Node::LedRepositories() const {
   std::vector<LedRepository> led;
   for (const std::shared_ptr<Partition>& partition : impl_->repositories().OpenPartitions()) {

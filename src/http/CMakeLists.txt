@@ -45,6 +45,7 @@ quorate_module(http
     git/push_answer.h
     git/receive_pack.h
     git/upload_pack.h
+    go_import.h
     page.h
     route_match.h
     routes.h
@@ -89,6 +90,7 @@ quorate_module(http
     git/push_answer.cc
     git/receive_pack.cc
     git/upload_pack.cc
+    go_import.cc
     page.cc
     route_match.cc
     routes.cc

@@ -12,8 +12,10 @@
 #include "http/common/text_answers.h"
 #include "http/git/http_path.h"
 #include "http/git/receive_pack.h"
+#include "http/go_import.h"
 #include "http/page.h"
 #include "http/route_match.h"
+#include "http/transport/uri.h"
 #include "net/hop.h"
 
 namespace quorate::http {
@@ -103,6 +105,9 @@ Awaitable<void> Dispatcher::RunGit(std::string_view path) {
   TargetRefusal& refusal = std::get<TargetRefusal>(parsed);
   if (path.ends_with("/git-receive-pack") && exchange_.head().method() == "POST") {
     co_return co_await RefusePushTarget(std::move(refusal.message));
+  }
+  if (exchange_.head().method() == "GET" && FindQueryValue(request_.query, "go-get") == "1") {
+    co_return co_await SendGoImport(request_.frontend, exchange_, path);
   }
   const bool redirected = co_await RedirectBrowser(exchange_, path);
   if (!redirected) {

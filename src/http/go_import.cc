@@ -1,0 +1,75 @@
+#include "http/go_import.h"
+
+#include <fmt/format.h>
+
+#include <string>
+#include <utility>
+
+#include "http/common/identity.h"
+#include "http/common/text_answers.h"
+#include "service/authorize.h"
+
+namespace quorate::http {
+namespace {
+
+constexpr std::size_t kImportPathBytesMax = 1024;
+
+// Go allows few characters in the path of a module, and none of them has a meaning in HTML.
+bool IsImportText(std::string_view text) {
+  constexpr std::string_view kAllowed =
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~+/:[]";
+  return text.size() <= kImportPathBytesMax &&
+         text.find_first_not_of(kAllowed) == std::string_view::npos;
+}
+
+// Only the client itself gets what its headers say.
+std::string ServerUrl(const HttpOptions& options, const RequestHead& head) {
+  if (!options.url.empty()) {
+    return options.url;
+  }
+  const bool secure = !options.certificate.empty() || head.Find("x-forwarded-proto") == "https";
+  const std::string_view prefix = head.Find("x-forwarded-prefix");
+  return fmt::format("{}://{}{}", secure ? "https" : "http", head.Find("host"),
+                     prefix.substr(0, prefix.find_last_not_of('/') + 1));
+}
+
+std::string_view FindRoot(cluster::Node& node, const service::RequestContext& context,
+                          std::string_view path) {
+  for (std::size_t end = path.size(); end != std::string_view::npos && end > 0;
+       end = path.rfind('/', end - 1)) {
+    const std::string name(path.substr(0, end));
+    if (node.KnowsRepository(name) &&
+        service::Authorize(node.access(), context, service::Action::kRead, name)) {
+      return path.substr(0, end);
+    }
+  }
+  const std::size_t first = path.find('/');
+  return first == std::string_view::npos ? path : path.substr(0, path.find('/', first + 1));
+}
+
+}  // namespace
+
+Awaitable<void> SendGoImport(const Frontend& frontend, Exchange& exchange, std::string_view path) {
+  exchange.notes().service = "page";
+  const std::string url = ServerUrl(frontend.options, exchange.head());
+  if (!IsImportText(url) || !IsImportText(path)) {
+    co_return co_await SendText(exchange, 400, "this is no import path of Go");
+  }
+  const std::string no_repository;
+  const Result<service::RequestContext> context =
+      co_await Identify(frontend, exchange, service::Action::kListRepositories, no_repository);
+  if (!context) {
+    co_return co_await SendError(exchange, context.error());
+  }
+  const std::string_view root = FindRoot(frontend.services.deps.node, *context, path.substr(1));
+  const std::string page = fmt::format(
+      R"(<!doctype html><html><head><meta name="go-import" content="{0}/{2} git {1}/{2}.git"></head></html>)"
+      "\n",
+      url.substr(url.find("://") + 3), url, root);
+  ResponseHead head;
+  head.content_type = "text/html; charset=utf-8";
+  head.headers.emplace_back("Cache-Control", "no-store");
+  co_await SendWhole(exchange, std::move(head), page);
+}
+
+}  // namespace quorate::http

@@ -178,7 +178,7 @@ constexpr auto kVariables = std::to_array<Variable>({
     Refused("transfer.unpacklimit", kUnpackLimit),
     Refused("transfer.*", kUnknown),
 
-    Refused("uploadarchive.*", "git archive --remote is not served"),
+    Refused("uploadarchive.*", "it would serve the objects of hidden references"),
 
     ForUploadPack("uploadpack.allowanysha1inwant", Type::kBool),
     ForUploadPack("uploadpack.allowfilter", Type::kBool),
@@ -220,7 +220,7 @@ constexpr auto kVariables = std::to_array<Variable>({
     Refused("fsck.*", "git fsck reads it; for pushes there is receive.fsck"),
     Refused("hook.*", kNoHooks),
     Refused("gitcvs.*", "CVS clients are not served"),
-    Refused("tar.*", "git archive --remote is not served"),
+    Refused("tar.*", kMachine),
 
     // Checked out files and the commands that work on them.
     Refused("add.*", kWorkTree),

@@ -69,6 +69,25 @@ Result<std::string> RenderHead(const ViewOptions& options) {
   return "ref: " + options.head_symref_target + "\n";
 }
 
+std::vector<std::string> EnvironmentOf(const UploadPackOptions& options) {
+  return {
+      "PATH=" + options.path_variable,
+      "HOME=/nonexistent",
+      "XDG_CONFIG_HOME=/nonexistent",
+      "LC_ALL=C",
+      "GIT_CONFIG_NOSYSTEM=1",
+      "GIT_CONFIG_GLOBAL=/dev/null",
+      "GIT_ATTR_NOSYSTEM=1",
+      "GIT_TERMINAL_PROMPT=0",
+      "GIT_OPTIONAL_LOCKS=0",
+      "GIT_NO_LAZY_FETCH=1",
+      // Points directly at the objects. With the view's alternates, Git would search one more
+      // directory for every object.
+      "GIT_OBJECT_DIRECTORY=" + options.objects_directory,
+      "GIT_PROTOCOL=" + std::string(ProtocolVersionKey(options.version)),
+  };
+}
+
 }  // namespace
 
 Result<std::unique_ptr<ViewWriter>> ViewWriter::Create(env::FileSystem& files,
@@ -172,24 +191,17 @@ CommandLine UploadPackCommand(const UploadPackOptions& options) {
   }
   command.argv.push_back(options.view);
 
-  command.environment = {
-      "PATH=" + options.path_variable,
-      "HOME=/nonexistent",
-      "XDG_CONFIG_HOME=/nonexistent",
-      "LC_ALL=C",
-      "GIT_CONFIG_NOSYSTEM=1",
-      "GIT_CONFIG_GLOBAL=/dev/null",
-      "GIT_ATTR_NOSYSTEM=1",
-      "GIT_TERMINAL_PROMPT=0",
-      "GIT_OPTIONAL_LOCKS=0",
-      "GIT_NO_LAZY_FETCH=1",
-      // Points directly at the objects. With the view's alternates, Git would search one more
-      // directory for every object.
-      "GIT_OBJECT_DIRECTORY=" + options.objects_directory,
-      "GIT_PROTOCOL=" + std::string(ProtocolVersionKey(options.version)),
-  };
+  command.environment = EnvironmentOf(options);
   command.environment.insert(command.environment.end(), options.extra_environment.begin(),
                              options.extra_environment.end());
+  return command;
+}
+
+CommandLine UploadArchiveCommand(const UploadPackOptions& options) {
+  CommandLine command{.argv = {"git", "-c", "safe.directory=*", "upload-archive", options.view},
+                      .environment = EnvironmentOf(options)};
+  // A replacement could lead to an object of a hidden reference.
+  command.environment.emplace_back("GIT_NO_REPLACE_OBJECTS=1");
   return command;
 }
 

@@ -86,4 +86,7 @@ struct CommandLine {
 // these options.
 CommandLine UploadPackCommand(const UploadPackOptions& options);
 
+// The same for `git upload-archive`, which serves only what the references of the view name.
+CommandLine UploadArchiveCommand(const UploadPackOptions& options);
+
 }  // namespace quorate::git

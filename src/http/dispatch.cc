@@ -98,7 +98,7 @@ Awaitable<void> Dispatcher::RunGit(std::string_view path) {
   if (auto* target = std::get_if<GitTarget>(&parsed)) {
     const bool info_refs = target->endpoint == GitTarget::Endpoint::kInfoRefs;
     exchange_.notes().service =
-        (info_refs ? "info/refs " : "") + std::string(git::ServiceName(target->service));
+        (info_refs ? "info/refs " : "") + std::string(target->service_name());
     RouteMatch match = MatchGitRoute(exchange_.head().method(), std::move(*target));
     co_return co_await RunRoute(std::move(match));
   }

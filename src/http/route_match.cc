@@ -124,8 +124,7 @@ Result<RouteMatch> MatchRoute(std::string_view method, std::string_view path,
 RouteMatch MatchGitRoute(std::string_view method, GitTarget target) {
   const bool info_refs = target.endpoint == GitTarget::Endpoint::kInfoRefs;
   const auto route = std::ranges::find_if(Routes(), [&](const Route& row) {
-    return row.path.ends_with(git::ServiceName(target.service)) &&
-           (row.method == "GET") == info_refs;
+    return row.path.ends_with(target.service_name()) && (row.method == "GET") == info_refs;
   });
   QUORATE_CHECK(route != Routes().end());
   if (route->method != method) {

@@ -31,6 +31,7 @@ std::span<const Route> Routes() {
     {"GET",    "/{repository}/info/refs?service=git-receive-pack", kPush, kHere, &ServePushRefs},
     {"POST",   "/{repository}/git-upload-pack", kRead, kHere, &ServeFetch},
     {"POST",   "/{repository}/git-receive-pack", kPush, kHere, &ServePush},
+    {"POST",   "/{repository}/git-upload-archive", kRead, kHere, &ServeArchive},
 
     {"GET",    "/readyz", kProbe, kHere, &ShowReady},
     {"GET",    "/livez", kProbe, kHere, &ShowAlive},

@@ -51,7 +51,8 @@ std::map<std::string, Expectation> Expectations() {
   add(Need::kUser, "/",
       {"GET metrics", "GET api/v1/whoami", "GET api/v1/grants", "GET api/v1/webhooks"});
   add(Need::kRead, "/{repository}/",
-      {"GET info/refs?service=git-upload-pack", "POST git-upload-pack"}, "0000");
+      {"GET info/refs?service=git-upload-pack", "POST git-upload-pack", "POST git-upload-archive"},
+      "0000");
   add(Need::kWrite, "/{repository}/",
       {"GET info/refs?service=git-receive-pack", "POST git-receive-pack"},
       Packets({kZero + " " + kZero + " refs/heads/none" + std::string(1, '\0') + "report-status"}));

@@ -23,6 +23,7 @@ quorate_module(service
     fetch/ref_cache.h
     fetch/shared_fetch.h
     fetch/spool_disk.h
+    fetch/upload_archive.h
     fetch/upload_pack_process.h
     fetch/view_cache.h
     layer.h
@@ -63,6 +64,7 @@ quorate_module(service
     fetch/ref_cache.cc
     fetch/shared_fetch.cc
     fetch/spool_disk.cc
+    fetch/upload_archive.cc
     fetch/upload_pack_process.cc
     fetch/view_cache.cc
     layer.cc

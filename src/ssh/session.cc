@@ -105,6 +105,7 @@ class Session {
   Status Fetch(const std::string& repository);
   Status FetchStateless(const std::string& path);
   Status FetchStateful(const std::string& path);
+  Status Archive(const std::string& repository);
   Status Push(const std::string& repository);
   Status SendPack(ServerConnection& server, std::size_t hash_bytes);
   Status CreateToken(const std::vector<std::string>& words);
@@ -145,6 +146,9 @@ Status Session::Run() {
   }
   if (words.size() == 2 && words[0] == "git-receive-pack") {
     return Push(RepositoryIn(words[1]));
+  }
+  if (words.size() == 2 && words[0] == "git-upload-archive") {
+    return Archive(RepositoryIn(words[1]));
   }
   if (words.size() >= 2 && words[0] == "token" && words[1] == "create") {
     return CreateToken(words);
@@ -278,6 +282,23 @@ Status Session::FetchStateful(const std::string& path) {
       return Ok();
     }
   }
+}
+
+// The client sends its arguments and a flush, and then only reads.
+Status Session::Archive(const std::string& repository) {
+  std::string request;
+  for (std::string packet; packet != kFlush; request += packet) {
+    packet = QUORATE_TRY(input_.ReadPacket());
+    if (packet.empty()) {
+      return ClientGone();
+    }
+    QUORATE_TRY(CheckRequestSize(request.size() + packet.size()));
+  }
+  ServerConnection server = QUORATE_TRY(Begin("POST", PathOf(repository) + "git-upload-archive",
+                                              "application/x-git-upload-archive-request", true));
+  server.Write(request);
+  server.Write("");
+  return PrintAnswer(server, /*skip_section=*/false);
 }
 
 Status Session::Post(const std::string& path, const std::string& body, bool skip_section) const {

@@ -49,7 +49,7 @@ Status ShowRefs(const Snapshot& snapshot, const RepositoryInfo& repository, std:
 
 Status WriteGitView(env::FileSystem& files, const Snapshot& snapshot,
                     const RepositoryInfo& repository, const std::string& path,
-                    std::vector<std::string> objects) {
+                    std::vector<std::string> objects, const ViewChoice& choice) {
   const git::AdvertisedRef head =
       QUORATE_TRY(ShowRef(snapshot, repository, "HEAD", repository.head));
   git::ViewOptions options{.path = path,
@@ -57,12 +57,15 @@ Status WriteGitView(env::FileSystem& files, const Snapshot& snapshot,
                            .format = repository.format,
                            .head_symref_target = repository.head.symref,
                            .head_id = head.id};
+  if (choice.left_out.Hides("HEAD")) {
+    options.head_symref_target = "refs/unborn";
+  }
   QUORATE_TRY(snapshot.ForEachConfig(repository.id, "", [&options](const git::ConfigEntry& entry) {
     options.config.push_back(entry);
     return true;
   }));
   const auto writer = QUORATE_TRY(git::ViewWriter::Create(files, std::move(options)));
-  QUORATE_TRY(ShowRefs(snapshot, repository, "", git::HiddenRefs(),
+  QUORATE_TRY(ShowRefs(snapshot, repository, "", choice.left_out,
                        [&writer](const git::AdvertisedRef& ref) { return writer->Add(ref); }));
   return writer->Finish();
 }

@@ -25,10 +25,15 @@ Status ShowRefs(const Snapshot& snapshot, const RepositoryInfo& repository, std:
                 const git::HiddenRefs& hidden,
                 const std::function<Status(const git::AdvertisedRef&)>& add);
 
-// Makes a view (git/view.h) at `path` with all references, also hidden ones. `objects` are the
+// How a view differs from the repository as it is now.
+struct ViewChoice {
+  git::HiddenRefs left_out{};
+};
+
+// Makes a view (git/view.h) at `path`, by default with all references, also hidden ones. `objects` are the
 // directories with its objects.
 Status WriteGitView(env::FileSystem& files, const Snapshot& snapshot,
                     const RepositoryInfo& repository, const std::string& path,
-                    std::vector<std::string> objects);
+                    std::vector<std::string> objects, const ViewChoice& choice = {});
 
 }  // namespace quorate::txn

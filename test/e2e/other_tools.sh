@@ -26,4 +26,28 @@ test_expect_success 'the answer to a stranger reveals no private name' '
   same "$(root_of team/deep/tool/sub)" team/deep && same "$(root_of team/deep/none/sub)" team/deep &&
   same "$(root_of team/deep/tool/sub --user "ann:$token")" team/deep/tool'
 
+# Git speaks to this program as to `git upload-archive`. Only newer versions can use HTTP by themselves.
+cat >"$work/over-http" <<'END'
+#!/usr/bin/env python3
+import os, sys, urllib.request
+request = b""
+while (head := sys.stdin.buffer.read(4)) != b"0000":
+    request += head + sys.stdin.buffer.read(int(head, 16) - 4)
+headers = {"Content-Type": "application/x-git-upload-archive-request", "Authorization": "Bearer " + os.environ["token"]}
+with urllib.request.urlopen(urllib.request.Request(os.environ["remote"] + "/git-upload-archive", request + head, headers)) as answer:
+    sys.stdout.buffer.write(answer.read())
+END
+chmod +x "$work/over-http"
+archive() { token=$token remote=$url/flat.git git archive --remote=. --exec="$work/over-http" "$@"; }
+
+test_expect_success 'git archive --remote gets files of a reference' '
+  git init --quiet w && test_commit w one && git -C w push --quiet "${url/\/\//\/\/ann:$token@}/flat.git" main &&
+  same "$(archive --prefix=a/ main one | tar --extract --to-stdout a/one)" one && archive --format=zip HEAD >a.zip && test -s a.zip'
+
+test_expect_success 'but nothing of a hidden reference, and no file of the server' '
+  test_commit w secret && git -C w push --quiet "${url/\/\//\/\/ann:$token@}/flat.git" main:refs/hidden/x &&
+  archive refs/hidden/x >/dev/null && q repo config set flat transfer.hideRefs refs/hidden &&
+  test_must_fail archive refs/hidden/x && test_must_fail archive "$(git -C w rev-parse main)" &&
+  test_must_fail archive --add-file="$data/VERSION" main 2>said && grep "does not take the option" said'
+
 test_done

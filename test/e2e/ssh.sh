@@ -74,6 +74,10 @@ test_expect_success 'push, clone and fetch over SSH, in all versions of the prot
       same "$(git -C c$version rev-parse HEAD)" "$(git -C w rev-parse HEAD)" || return 1
   done'
 
+test_expect_success 'git archive --remote' '
+  same "$(git archive --remote="$remote/team/tool.git" main one | tar --extract --to-stdout)" one &&
+  test_must_fail git archive --remote="$remote/team/missing.git" main 2>err && grep "there is no repository" err'
+
 test_expect_success 'shallow clones are deepened, large packs arrive, branches are deleted' '
   for version in 0 2; do
     git -c protocol.version=$version clone --quiet --depth 1 "$remote/team/tool.git" s$version &&

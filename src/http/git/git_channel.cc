@@ -10,7 +10,7 @@
 namespace quorate::http {
 
 std::string GitChannel::ContentType(std::string_view direction) const {
-  return fmt::format("application/x-{}-{}", git::ServiceName(git_service_), direction);
+  return fmt::format("application/x-{}-{}", service_, direction);
 }
 
 Awaitable<bool> GitChannel::Accept() {

@@ -16,7 +16,10 @@ namespace quorate::http {
 class GitChannel final : public service::Channel {
  public:
   GitChannel(Exchange& exchange, git::Service git_service)
-      : exchange_(exchange), git_service_(git_service) {}
+      : GitChannel(exchange, git::ServiceName(git_service)) {}
+  // `service` is a string constant, such as "git-upload-archive".
+  GitChannel(Exchange& exchange, std::string_view service)
+      : exchange_(exchange), service_(service) {}
 
   // Checks the Content-Type and sets up the decoding of the body. If the request is not acceptable,
   // answers it and returns false.
@@ -40,7 +43,7 @@ class GitChannel final : public service::Channel {
   std::string ContentType(std::string_view direction) const;
 
   Exchange& exchange_;
-  const git::Service git_service_;
+  const std::string_view service_;
   std::string_view unread_;
   bool ended_ = false;
 };

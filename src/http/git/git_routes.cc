@@ -5,8 +5,10 @@
 #include "cluster/common/no_local_replica.h"
 #include "http/common/forward.h"
 #include "http/common/text_answers.h"
+#include "http/git/git_channel.h"
 #include "http/git/receive_pack.h"
 #include "http/git/upload_pack.h"
+#include "service/fetch/upload_archive.h"
 #include "service/push/push_session.h"
 
 namespace quorate::http {
@@ -81,6 +83,27 @@ Awaitable<void> ServePush(Request& request, Exchange& exchange) {
   if (found) {
     co_await HandleReceivePack(request.frontend, exchange, std::move(request.context), request.name,
                                *std::move(found));
+  }
+}
+
+Awaitable<void> ServeArchive(Request& request, Exchange& exchange) {
+  const std::optional<Result<service::RepositoryHandle>> found =
+      co_await FindOrForward(request, exchange, git::Service::kUploadPack);
+  GitChannel channel(exchange, "git-upload-archive");
+  if (!found) {
+    co_return;
+  }
+  const bool accepted = co_await channel.Accept();
+  if (!accepted) {
+    co_return;
+  }
+  if (!*found) {
+    co_return co_await channel.Fail(found->error());
+  }
+  const Status answered =
+      co_await service::RunUploadArchive(request.services, request.context, **found, channel);
+  if (!answered) {
+    co_await channel.Fail(answered.error());
   }
 }
 

@@ -10,4 +10,6 @@ Awaitable<void> ServePushRefs(Request& request, Exchange& exchange);
 Awaitable<void> ServeFetch(Request& request, Exchange& exchange);
 Awaitable<void> ServePush(Request& request, Exchange& exchange);
 
+Awaitable<void> ServeArchive(Request& request, Exchange& exchange);
+
 }  // namespace quorate::http

@@ -116,6 +116,9 @@ std::variant<GitTarget, TargetRefusal> ParseGitTarget(std::string_view target) {
   if (const auto name = FindNameBefore(*path, "/git-receive-pack")) {
     return MakeTarget(*name, GitTarget::Endpoint::kReceivePack, git::Service::kReceivePack);
   }
+  if (const auto name = FindNameBefore(*path, "/git-upload-archive")) {
+    return MakeTarget(*name, GitTarget::Endpoint::kUploadArchive, git::Service::kUploadPack);
+  }
   if (IsDumbFile(*path)) {
     return TargetRefusal{TargetRefusal::Kind::kNotFound,
                          "the dumb HTTP protocol is not supported: use a newer Git"};

@@ -13,15 +13,20 @@ namespace quorate::http {
 
 struct GitTarget {
   enum class Endpoint : std::uint8_t {
-    kInfoRefs,     // GET  NAME[.git]/info/refs?service=...
-    kUploadPack,   // POST NAME[.git]/git-upload-pack
-    kReceivePack,  // POST NAME[.git]/git-receive-pack
+    kInfoRefs,       // GET  NAME[.git]/info/refs?service=...
+    kUploadPack,     // POST NAME[.git]/git-upload-pack
+    kReceivePack,    // POST NAME[.git]/git-receive-pack
+    kUploadArchive,  // POST NAME[.git]/git-upload-archive; its `service` is that of a fetch
   };
 
   std::string repository;  // Passed git::CheckRepositoryName(); without ".git".
   Endpoint endpoint = Endpoint::kInfoRefs;
   // The service of the endpoint. For info/refs, the service that the query names.
   git::Service service = git::Service::kUploadPack;
+
+  std::string_view service_name() const {
+    return endpoint == Endpoint::kUploadArchive ? "git-upload-archive" : git::ServiceName(service);
+  }
 };
 
 struct TargetRefusal {

@@ -79,7 +79,7 @@ TEST(HttpPathTest, DumbProtocolAndUnknownServicesAreRefusedCleanly) {
   EXPECT_EQ(Parse("/a.git/info/refs?service=git-upload-archive"), "403");
   EXPECT_EQ(Parse("/a.git/HEAD"), "404");
   EXPECT_EQ(Parse("/a.git/objects/info/packs"), "404");
-  EXPECT_EQ(Parse("/a.git/git-upload-archive"), "404");
+  EXPECT_EQ(Parse("/a.git/git-upload-other"), "404");
   EXPECT_EQ(Parse("/a.git"), "404");
   EXPECT_EQ(Parse("/"), "404");
   EXPECT_EQ(Parse("/info/refs?service=git-upload-pack"), "404");

@@ -74,4 +74,13 @@ void ViewCache::Insert(const ViewKey& key, const std::shared_ptr<const View>& vi
   }
 }
 
+Result<std::shared_ptr<const ViewCache::View>> ViewCache::MakeOwn(
+    const std::function<Status(const std::string& path)>& render) {
+  MutexLock lock(mutex_);
+  std::string path = directory_ + "/" + std::to_string(next_name_++);
+  lock.Unlock();
+  QUORATE_TRY(render(path));
+  return std::make_shared<const View>(std::move(path), files_, pool_);
+}
+
 }  // namespace quorate::service

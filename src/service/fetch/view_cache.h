@@ -50,6 +50,10 @@ class ViewCache {
   ViewCache(const ViewCache&) = delete;
   ViewCache& operator=(const ViewCache&) = delete;
 
+  // A view for one request, which is not kept.
+  Result<std::shared_ptr<const View>> MakeOwn(
+      const std::function<Status(const std::string& path)>& render);
+
   // `render` makes the view at the path it is given; it is called without a lock.
   Result<std::shared_ptr<const View>> Get(
       const ViewKey& key, const std::function<Status(const std::string& path)>& render);

@@ -1,4 +1,4 @@
-// Public keys of SSH clients, as ssh-keygen writes them.
+// Public keys of SSH clients, as ssh-keygen writes them and as people paste them.
 #pragma once
 
 #include <string>
@@ -10,12 +10,15 @@ namespace quorate::access {
 
 struct PublicKey {
   std::string type;     // "ssh-ed25519"
-  std::string blob;     // In base64.
+  std::string blob;     // In base64, as sshd writes it.
   std::string comment;  // May be empty.
+
+  // "SHA256:...", as `ssh-keygen -l` prints it.
+  std::string Fingerprint() const;
 };
 
-// "ssh-ed25519 AAAA... ann@laptop". kInvalidArgument: this is no public key; the message says what a private
-// key looks like.
-Result<PublicKey> ParsePublicKey(std::string_view line);
+// Takes "ssh-ed25519 AAAA... ann@laptop", also if it is wrapped or follows empty lines or a byte order mark, and the form of
+// RFC 4716 that PuTTY saves. kInvalidArgument names what else the text is.
+Result<PublicKey> ParsePublicKey(std::string_view text);
 
 }  // namespace quorate::access

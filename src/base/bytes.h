@@ -25,6 +25,8 @@ std::optional<std::string> HexDecode(std::string_view hex);
 
 // With or without the padding at its end. Nothing: it has other characters.
 std::optional<std::string> Base64Decode(std::string_view text);
+// With padding.
+std::string Base64Encode(std::string_view bytes);
 
 // Formats bytes for people: printable ASCII as it is, other bytes as \xNN. Reads at most `size_max`
 // bytes of input.

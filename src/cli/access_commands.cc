@@ -267,11 +267,12 @@ Status KeyAdd(ApiClient& client, const AccessArguments& arguments) {
   if (!file) {
     return Error(Code::kNotFound, "cannot read " + arguments.key_file);
   }
-  QUORATE_TRY(access::ParsePublicKey(key));  // A private key must not leave this machine.
+  // A private key must not leave this machine.
+  const access::PublicKey parsed = QUORATE_TRY(access::ParsePublicKey(key));
   const std::string user = QUORATE_TRY(OwnName(client, arguments));
-  const Json request = {{"name", arguments.key}, {"key", key}};
+  const Json request = {{"name", arguments.key}, {"key", parsed.type + " " + parsed.blob}};
   QUORATE_TRY(Ask(client, "POST", UserPath(user) + "/keys", request.dump()));
-  Print("{} may use the key {} for SSH\n", user, arguments.key);
+  Print("{} may use the key {} for SSH: {}\n", user, arguments.key, parsed.Fingerprint());
   return Ok();
 }
 

@@ -1,7 +1,6 @@
 #include "hooks/delivery.h"
 
 #include <fmt/format.h>
-#include <openssl/evp.h>
 
 #include <algorithm>
 #include <array>
@@ -20,15 +19,6 @@ namespace {
 
 constexpr std::chrono::seconds kDeliveryTimeout(10);
 
-std::string Base64(std::string_view bytes) {
-  std::string text((bytes.size() + 2) / 3 * 4 + 1, '\0');
-  const int size = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()),
-                                   reinterpret_cast<const unsigned char*>(bytes.data()),
-                                   static_cast<int>(bytes.size()));
-  text.resize(static_cast<std::size_t>(size));
-  return text;
-}
-
 std::vector<std::string> HeadersOf(const Delivery& delivery, std::int64_t now_unix) {
   std::vector<std::string> headers = {
       "Content-Type: application/json", "Expect:",
@@ -38,7 +28,8 @@ std::vector<std::string> HeadersOf(const Delivery& delivery, std::int64_t now_un
     const std::string stamped = fmt::format("{}.{}.{}", delivery.id, now_unix, delivery.body);
     headers.push_back("X-Hub-Signature-256: sha256=" +
                       HexEncode(HmacSha256(delivery.secret, delivery.body)));
-    headers.push_back("webhook-signature: v1," + Base64(HmacSha256(delivery.secret, stamped)));
+    headers.push_back("webhook-signature: v1," +
+                      Base64Encode(HmacSha256(delivery.secret, stamped)));
   }
   return headers;
 }

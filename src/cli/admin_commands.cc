@@ -88,6 +88,13 @@ Status RepoSet(ApiClient& client, const std::string& name, const std::string& de
 
 Status RepoList(ApiClient& client, bool json) {
   const Json document = QUORATE_TRY(Ask(client, "GET", kRepositories));
+  const Result<Json> server =
+      client.is_anonymous() ? Ask(client, "GET", "/api/v1/server") : Json::object();
+  if (server && server->value("has_users", false)) {
+    fmt::print(
+        stderr,
+        "quorate: not logged in, so only public repositories are listed; set QUORATE_TOKEN\n");
+  }
   if (json) {
     PrintJson(document);
     return Ok();

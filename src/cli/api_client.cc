@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 #include <fstream>
@@ -52,6 +53,21 @@ std::string AuthorityFor(const std::string& url) {
     file = AuthorityOfGit(url);
   }
   return file.empty() ? Variable("SSL_CERT_FILE") : file;
+}
+
+// A token that was read from a file has its line end. Any other control character would begin a new header.
+Result<std::string> TokenOfEnvironment() {
+  constexpr const char* kBlanks = " \t\r\n";
+  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+  std::string token = Variable("QUORATE_TOKEN");
+  token.erase(0, token.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
+  token.erase(token.find_last_not_of(kBlanks) + 1);
+  token.erase(0, token.find_first_not_of(kBlanks));
+  if (std::ranges::any_of(token, [](unsigned char c) { return c < ' ' || c > '~'; })) {
+    return Error(Code::kInvalidArgument,
+                 "QUORATE_TOKEN has several lines, or characters that no token has");
+  }
+  return token;
 }
 
 // An answer while it arrives.
@@ -146,7 +162,7 @@ Result<std::string> ApiClient::Call(std::string_view method, std::string_view ta
                           .host = url_.substr(host, url_.find('/', host) - host)};
   if (!std::exchange(looked_, true)) {
     authority_ = wanted.protocol == "https" ? AuthorityFor(url_) : "";
-    if (std::string token = Variable("QUORATE_TOKEN"); !token.empty()) {
+    if (std::string token = QUORATE_TRY(TokenOfEnvironment()); !token.empty()) {
       credential_ = Credential{.protocol = "", .host = "", .password = std::move(token)};
     } else if (socket_.empty()) {
       credential_ = AskGit(wanted, /*may_prompt=*/false);

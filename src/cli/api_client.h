@@ -39,6 +39,8 @@ class ApiClient {
 
   // The HTTP status of the last request. 0: it got no answer.
   long last_status() const { return last_status_; }
+  // Whether the last request was made with neither a token nor a socket.
+  bool is_anonymous() const { return !credential_ && socket_.empty(); }
 
  private:
   // `on_body` is called whenever more of the body of a 2xx answer has arrived, and may take from it.

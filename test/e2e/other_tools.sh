@@ -50,4 +50,9 @@ test_expect_success 'but nothing of a hidden reference, and no file of the serve
   test_must_fail archive refs/hidden/x && test_must_fail archive "$(git -C w rev-parse main)" &&
   test_must_fail archive --add-file="$data/VERSION" main 2>said && grep "does not take the option" said'
 
+test_expect_success 'the command takes a token with its line end, and says when it has none' '
+  same "$(QUORATE_TOKEN=$(printf " %s\r\n" "$token") "$QUORATE" repo list --server "$url" | xargs)" "flat team/deep/tool" &&
+  QUORATE_TOKEN=$(printf "a\nb") test_must_fail "$QUORATE" repo list --server "$url" 2>said && grep QUORATE_TOKEN said &&
+  same "$("$QUORATE" repo list --server "$url" 2>said)" "" && grep "not logged in" said'
+
 test_done

@@ -20,6 +20,19 @@ Result<T> Required(Result<std::optional<T>> found, std::string_view member) {
   return *std::move(value);
 }
 
+// The library's own message quotes the body, which may hold a secret. `byte` counts from 1.
+Error SyntaxErrorAt(std::string_view body, std::size_t byte) {
+  const std::string_view before = body.substr(0, std::max<std::size_t>(byte, 1) - 1);
+  const std::size_t line_begin = before.rfind('\n') + 1;
+  const bool is_wide = body.substr(0, 4).find('\0') != std::string_view::npos;
+  return {Code::kInvalidArgument,
+          fmt::format("the body must be a JSON object: {} at line {}, column {}",
+                      is_wide                        ? "it is not UTF-8"
+                      : before.size() == body.size() ? "it ends too early"
+                                                     : "it has a syntax error",
+                      std::ranges::count(before, '\n') + 1, before.size() - line_begin + 1)};
+}
+
 bool IsText(const Json& json) {
   return json.is_string();
 }
@@ -50,7 +63,14 @@ Result<JsonRequest> JsonRequest::ParseAny(const std::string& body) {
     is_within_limits = is_within_limits && depth <= kDepthMax && members <= kMembersMax;
     return is_within_limits;
   };
-  Json json = Json::parse(body, keep, /*allow_exceptions=*/false);
+  Json json;
+  try {
+    json = Json::parse(body, keep);
+  } catch (const Json::parse_error& error) {
+    return SyntaxErrorAt(body, error.byte);
+  } catch (const Json::out_of_range&) {
+    return Error(Code::kInvalidArgument, "the body has a number that is too large");
+  }
   if (!is_within_limits) {
     return Error(
         Code::kInvalidArgument,

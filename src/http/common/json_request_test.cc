@@ -32,5 +32,12 @@ TEST(JsonRequestTest, NamesTheMemberThatIsWrong) {
   EXPECT_EQ(request.RequiredText("name").error().message(), "\"name\" is missing");
 }
 
+TEST(JsonRequestTest, ASyntaxErrorHasItsPlace) {
+  EXPECT_EQ(JsonRequest::ParseAny("{\"a\": 1,\n  }").error().message(),
+            "the body must be a JSON object: it has a syntax error at line 2, column 3");
+  EXPECT_EQ(JsonRequest::ParseAny("{").error().message(),
+            "the body must be a JSON object: it ends too early at line 1, column 2");
+}
+
 }  // namespace
 }  // namespace quorate::http

@@ -55,4 +55,10 @@ test_expect_success 'the command takes a token with its line end, and says when 
   QUORATE_TOKEN=$(printf "a\nb") test_must_fail "$QUORATE" repo list --server "$url" 2>said && grep QUORATE_TOKEN said &&
   same "$("$QUORATE" repo list --server "$url" 2>said)" "" && grep "not logged in" said'
 
+test_expect_success 'a mistyped command gets a suggestion, and delete and remove stand for each other' '
+  { "$QUORATE" repo creat x 2>said; same $? 2; } && grep "unknown command .creat.; did you mean .create.?" said &&
+  test_must_fail "$QUORATE" version 2>said && grep -e --version said &&
+  test_must_fail "$QUORATE" repo frobnicate 2>said && grep "quorate repo --help" said &&
+  q repo remove team/deep/tool && same "$(q repo list)" flat'
+
 test_done

@@ -63,6 +63,14 @@ void AddClusterReplace(CommandLine& line, CLI::App& cluster, ClusterArguments& a
   CLI::Option* old = replace->add_option("OLD", arguments.node, "The node that has the replica.");
   old->needs(replace->add_option("NEW", arguments.target, "The node that gets it.")
                  ->check(CLI::PositiveNumber));
+  CLI::App* move = line.AddClientCommand(
+      cluster, "move-replica", "Move one replica to another node.", [&arguments](ApiClient& c) {
+        return ClusterReplaceOne(c, arguments.partition, arguments.node, arguments.target);
+      });
+  move->add_option("PARTITION", arguments.partition, "Its number, as `cluster status` shows it.")
+      ->required();
+  move->add_option("FROM", arguments.node, "The node that has the replica.")->required();
+  move->add_option("TO", arguments.target, "The node that gets it.")->required();
 }
 
 }  // namespace

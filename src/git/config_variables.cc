@@ -435,4 +435,9 @@ std::optional<std::string> ValueForUploadPack(std::string_view name, const std::
   return variable.reader == Reader::kUploadPack ? Normalize(variable, value) : std::nullopt;
 }
 
+bool IsForOtherPrograms(std::string_view name) {
+  // Git LFS runs programs that its variables name, and a script may run Git LFS.
+  return Find(name).type == Type::kFree && !name.starts_with("lfs.");
+}
+
 }  // namespace quorate::git

@@ -29,4 +29,7 @@ Status CheckConfigPatterns(std::string_view name, const std::vector<std::string>
 // type, because Git would exit on it (61f4426 and earlier versions stored any value).
 std::optional<std::string> ValueForUploadPack(std::string_view name, const std::string& value);
 
+// Whether scripts see the variable: Git does not know its section, so it only stores it for other programs.
+bool IsForOtherPrograms(std::string_view name);
+
 }  // namespace quorate::git

@@ -30,7 +30,7 @@ std::string Escaped(std::string_view text) {
     if (c == '"' || c == '\\') {
       escaped += '\\';
     }
-    escaped += c;
+    escaped += c == '\n' ? std::string("\\n") : std::string(1, c);
   }
   return escaped;
 }
@@ -60,13 +60,15 @@ bool IsConfigValue(std::string_view value) {
   return value.size() <= kConfigValueBytesMax && value.find('\0') == std::string_view::npos;
 }
 
-std::string RenderConfigEntries(const std::vector<ConfigEntry>& entries) {
+std::string RenderConfigEntries(const std::vector<ConfigEntry>& entries, bool for_scripts) {
   std::string text;
   for (const ConfigEntry& entry : entries) {
     const std::size_t first = entry.name.find('.');
     const std::size_t last = entry.name.rfind('.');
     for (const std::string& value : entry.values) {
-      const std::optional<std::string> told = ValueForUploadPack(entry.name, value);
+      const std::optional<std::string> told = for_scripts && IsForOtherPrograms(entry.name)
+                                                  ? value
+                                                  : ValueForUploadPack(entry.name, value);
       if (!told) {
         continue;
       }

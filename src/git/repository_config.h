@@ -30,6 +30,7 @@ bool IsConfigValue(std::string_view value);
 
 // Returns the lines of a config file for `git upload-pack`, with the entries that
 // ValueForUploadPack() allows, in their order.
-std::string RenderConfigEntries(const std::vector<ConfigEntry>& entries);
+// With `for_scripts`, also those for which IsForOtherPrograms() holds.
+std::string RenderConfigEntries(const std::vector<ConfigEntry>& entries, bool for_scripts = false);
 
 }  // namespace quorate::git

@@ -37,8 +37,10 @@ constexpr std::string_view kFixedBody =
 
 // Git uses the last value. So the repository's values override the defaults, and the fixed values
 // override both.
-std::string RenderConfig(ObjectFormat format, const std::vector<ConfigEntry>& entries) {
-  std::string config = std::string(kDefaults) + RenderConfigEntries(entries);
+std::string RenderConfig(const ViewOptions& options) {
+  const ObjectFormat format = options.format;
+  std::string config =
+      std::string(kDefaults) + RenderConfigEntries(options.config, options.for_scripts);
   config += "[core]\n\trepositoryFormatVersion = ";
   config += format == ObjectFormat::kSha1 ? "0\n" : "1\n";
   config += kFixedBody;
@@ -120,8 +122,7 @@ Status ViewWriter::Begin() {
   QUORATE_TRY(files_.CreateDirectories(temporary_ + "/refs"));
   QUORATE_TRY(files_.CreateDirectories(temporary_ + "/objects/info"));
   QUORATE_TRY(files_.WriteFile(temporary_ + "/HEAD", head));
-  QUORATE_TRY(
-      files_.WriteFile(temporary_ + "/config", RenderConfig(options_.format, options_.config)));
+  QUORATE_TRY(files_.WriteFile(temporary_ + "/config", RenderConfig(options_)));
   std::string alternates;
   for (const std::string& directory : options_.objects_directories) {
     alternates += directory + "\n";

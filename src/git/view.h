@@ -30,6 +30,7 @@ struct ViewOptions {
   ObjectId head_id{};
   // The repository's configuration. Only harmless values are written.
   std::vector<ConfigEntry> config{};
+  bool for_scripts = false;  // Also the variables that Git does not act on.
 };
 
 class ViewWriter {

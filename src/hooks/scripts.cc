@@ -1,16 +1,24 @@
 #include "hooks/scripts.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <condition_variable>
+#include <filesystem>
+#include <iomanip>
 #include <memory>
 #include <mutex>
+#include <sstream>
 #include <stop_token>
+#include <system_error>
 #include <thread>
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/digest.h"
+#include "git/pack_format.h"
 #include "git/push_report.h"
 #include "txn/git_view.h"
 
@@ -73,6 +81,72 @@ std::string LinesOf(const std::vector<Scripts::Move>& moves) {
   return lines;
 }
 
+std::string QuotedForGit(const std::string& path) {
+  if (path.find(':') == std::string::npos) {
+    return path;
+  }
+  std::ostringstream quoted;
+  quoted << std::quoted(path);
+  return std::move(quoted).str();
+}
+
+// Git's own sample of `update` refuses every push to a repository without one.
+Status WriteDescription(env::FileSystem& files, const Scripts::Push& push,
+                        const std::string& git_dir) {
+  const std::vector<std::string> set =
+      QUORATE_TRY(push.snapshot.FindConfig(push.repository.id(), "gitweb.description"));
+  return files.WriteFile(git_dir + "/description",
+                         (set.empty() ? push.repository.name() : set.back()) + "\n");
+}
+
+// Returns an object directory with the packs of the push and nothing else. Scripts may write into it.
+Result<std::string> MakeQuarantine(env::FileSystem& files, const Scripts::Push& push,
+                                   const std::string& git_dir) {
+  const std::string path = git_dir + "/objects/incoming";
+  QUORATE_TRY(files.CreateDirectories(path + "/pack"));
+  if (push.new_objects.empty()) {
+    return path;
+  }
+  for (const std::string& name : QUORATE_TRY(files.List(push.new_objects + "/pack"))) {
+    const std::string from = fmt::format("{}/pack/{}", push.new_objects, name);
+    const std::string to = fmt::format("{}/pack/{}", path, name);
+    // `du` counts a hard link, but none reaches another disk.
+    if (::link(from.c_str(), to.c_str()) != 0 && ::symlink(from.c_str(), to.c_str()) != 0) {
+      return Error(Code::kInternal,
+                   fmt::format("link {}: {}", to, std::generic_category().message(errno)));
+    }
+  }
+  return path;
+}
+
+// `git checkout -f` removes a file from a work tree only if the index lists it. The kept index goes with the replica.
+std::string KeptIndexOf(const Scripts::Entry& script, const Scripts::Push& push) {
+  const std::filesystem::path objects = push.repository.objects().objects_directory();
+  return objects.parent_path() / ("script-index-" + Sha256(script.scope).ToHex().substr(0, 16));
+}
+
+// Without its index a script still runs, as after a change of leader.
+void CopyIndex(env::FileSystem& files, const std::string& from, const std::string& to) {
+  if (const Result<std::string> index = files.ReadFile(from)) {
+    static_cast<void>(files.WriteFile(to, *index));
+  }
+}
+
+// A power cut may have torn the kept file, and Git refuses to work with a damaged index.
+void RestoreIndex(env::FileSystem& files, const std::string& kept, const std::string& git_dir,
+                  git::ObjectFormat format) {
+  const Result<std::string> read = files.ReadFile(kept);
+  const std::string_view index = read ? *read : std::string_view();
+  const std::size_t hash_bytes = git::HexSize(format) / 2;
+  if (index.size() <= hash_bytes) {
+    return;
+  }
+  const std::string_view content = index.substr(0, index.size() - hash_bytes);
+  if (index.ends_with(git::PackChecksum(format, content))) {
+    static_cast<void>(files.WriteFile(git_dir + "/index", index));
+  }
+}
+
 }  // namespace
 
 // How to run a script.
@@ -100,7 +174,8 @@ Result<std::string> Scripts::MakeRepository(const Push& push) {
     objects.push_back(push.new_objects);
   }
   QUORATE_TRY(deps_.files.CreateDirectories(options_.directory));
-  QUORATE_TRY(txn::WriteGitView(deps_.files, push.snapshot, *info, path, std::move(objects)));
+  QUORATE_TRY(txn::WriteGitView(deps_.files, push.snapshot, *info, path, std::move(objects),
+                                {.for_scripts = true, .as_of = push.committed}));
   return path;
 }
 
@@ -114,6 +189,7 @@ Result<Scripts::Run> Scripts::Run::Of(Scripts& scripts, const Push& push) {
         const Status ignored = files.RemoveAll(path);
         static_cast<void>(ignored);
       });
+  QUORATE_TRY(WriteDescription(scripts.deps_.files, push, run.git_dir));
   run.environment = {"PATH=" + scripts.options_.path_variable,
                      "HOME=" + run.git_dir,
                      "LANG=C.UTF-8",
@@ -191,7 +267,12 @@ Result<Scripts::Verdict> Scripts::Judge(const access::AccessTable& table, const 
   const auto hold = QUORATE_TRY(push.repository.objects().PrepareForGit());
   Run run = QUORATE_TRY(Run::Of(*this, push));
   // With it, Git refuses to change references.
-  run.environment.push_back("GIT_QUARANTINE_PATH=" + run.git_dir + "/objects");
+  const std::string quarantine = QUORATE_TRY(MakeQuarantine(deps_.files, push, run.git_dir));
+  run.environment.push_back("GIT_QUARANTINE_PATH=" + quarantine);
+  run.environment.push_back("GIT_OBJECT_DIRECTORY=" + quarantine);
+  // The quotes are for a path with a colon.
+  run.environment.push_back(
+      fmt::format("GIT_ALTERNATE_OBJECT_DIRECTORIES={}", QuotedForGit(run.git_dir + "/objects")));
   run.input = LinesOf(push.moves);
   for (const Entry& script : before) {
     if (Execute(script, run, verdict.said) != 0) {
@@ -223,6 +304,12 @@ Status Scripts::Tell(const Entry& script, const Push& push) {
   Run run = QUORATE_TRY(Run::Of(*this, push));
   run.input = LinesOf(push.moves);
   run.may_leave_processes = true;
+  const std::string kept = KeptIndexOf(script, push);
+  RestoreIndex(deps_.files, kept, run.git_dir, push.repository.format());
+  // When the last process of the script has ended, and before GIT_DIR is removed.
+  run.removal = std::shared_ptr<const void>(
+      nullptr, [&files = deps_.files, kept, git_dir = run.git_dir, removal = run.removal](
+                   const void*) { CopyIndex(files, git_dir + "/index", kept); });
   std::string said;
   const int status = Execute(script, run, said);
   if (status == 0) {

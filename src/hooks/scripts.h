@@ -6,6 +6,7 @@
 //
 // GIT_DIR is a repository made for this run, with the references of the push's snapshot and all
 // objects, also those that only this push brings. It is removed afterwards, with all changes.
+// Only the index of `post-receive` is kept, beside the objects of the replica.
 //
 // Safe from any thread; calls block.
 #pragma once
@@ -13,6 +14,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -59,6 +61,7 @@ class Scripts {
     std::string transaction{};           // 16 raw bytes.
     std::vector<std::string> options{};  // Of `git push -o`.
     std::string protocol{};  // "http" or "ssh". Empty after the commit: the history lacks it.
+    std::optional<Lsn> committed{};  // Its entry. Scripts see the references of that moment.
   };
 
   Scripts(ScriptOptions options, const Deps& deps) : options_(std::move(options)), deps_(deps) {}

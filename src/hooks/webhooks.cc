@@ -198,10 +198,13 @@ Result<std::optional<std::int64_t>> Webhooks::FindDue(const cluster::StoredRepos
 }
 
 Status Webhooks::RunScript(Task& task, const txn::CommittedChange& change) {
-  Scripts::Push push{.repository = task.repository,
-                     .snapshot = task.snapshot,
-                     .user = change.actor.substr(0, change.actor.find('/')),
-                     .transaction = change.transaction_id};
+  Scripts::Push push{
+      .repository = task.repository,
+      .snapshot = task.snapshot,
+      .user = change.actor.substr(0, change.actor.find('/')),
+      .transaction = change.transaction_id,
+      .options = QUORATE_TRY(task.snapshot.PushOptionsOf(task.repository.id(), change.lsn)),
+      .committed = change.lsn};
   const git::ObjectId none = git::ObjectId::Zero(task.repository.format());
   for (const txn::CommittedChange::Move& move : change.moves) {
     if (move.name != "HEAD") {

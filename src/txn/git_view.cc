@@ -1,5 +1,6 @@
 #include "txn/git_view.h"
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -47,26 +48,69 @@ Status ShowRefs(const Snapshot& snapshot, const RepositoryInfo& repository, std:
   return added;
 }
 
+namespace {
+
+// The former values of the references that have changed since an entry. Nothing: it did not exist.
+using FormerRefs = std::map<std::string, std::optional<RefValue>>;
+
+Result<FormerRefs> FindFormerRefs(const Snapshot& snapshot, RepositoryId repository, Lsn lsn) {
+  FormerRefs former;
+  QUORATE_TRY(snapshot.ForEachEvent(repository, [&](const RefEvent& event) {
+    if (event.lsn > lsn) {
+      former.insert_or_assign(event.name, event.before);  // The oldest event comes last.
+    }
+    return event.lsn > lsn;
+  }));
+  return former;
+}
+
+// Merges the current references with the former values, in the order of names.
+Status WriteRefs(const Snapshot& snapshot, const RepositoryInfo& repository,
+                 const git::HiddenRefs& left_out, const FormerRefs& former,
+                 git::ViewWriter& writer) {
+  auto next = former.begin();
+  const auto add_former_before = [&](std::optional<std::string_view> name) -> Status {
+    for (; next != former.end() && (!name || next->first < *name); ++next) {
+      const std::optional<RefValue>& value = next->second;
+      if (value && !left_out.Hides(next->first)) {
+        QUORATE_TRY(writer.Add(QUORATE_TRY(ShowRef(snapshot, repository, next->first, *value))));
+      }
+    }
+    return Ok();
+  };
+  QUORATE_TRY(
+      ShowRefs(snapshot, repository, "", left_out, [&](const git::AdvertisedRef& ref) -> Status {
+        QUORATE_TRY(add_former_before(ref.name));
+        return next != former.end() && next->first == ref.name ? Ok() : writer.Add(ref);
+      }));
+  return add_former_before(std::nullopt);
+}
+
+}  // namespace
+
 Status WriteGitView(env::FileSystem& files, const Snapshot& snapshot,
                     const RepositoryInfo& repository, const std::string& path,
                     std::vector<std::string> objects, const ViewChoice& choice) {
-  const git::AdvertisedRef head =
-      QUORATE_TRY(ShowRef(snapshot, repository, "HEAD", repository.head));
-  git::ViewOptions options{.path = path,
-                           .objects_directories = std::move(objects),
-                           .format = repository.format,
-                           .head_symref_target = repository.head.symref,
-                           .head_id = head.id};
-  if (choice.left_out.Hides("HEAD")) {
-    options.head_symref_target = "refs/unborn";
+  FormerRefs former;
+  if (choice.as_of) {
+    former = QUORATE_TRY(FindFormerRefs(snapshot, repository.id, *choice.as_of));
   }
+  const auto former_head = former.extract("HEAD");
+  const RefValue head =
+      former_head.empty() ? repository.head : former_head.mapped().value_or(repository.head);
+  git::ViewOptions options{
+      .path = path,
+      .objects_directories = std::move(objects),
+      .format = repository.format,
+      .head_symref_target = choice.left_out.Hides("HEAD") ? "refs/unborn" : head.symref,
+      .head_id = QUORATE_TRY(ShowRef(snapshot, repository, "HEAD", head)).id,
+      .for_scripts = choice.for_scripts};
   QUORATE_TRY(snapshot.ForEachConfig(repository.id, "", [&options](const git::ConfigEntry& entry) {
     options.config.push_back(entry);
     return true;
   }));
   const auto writer = QUORATE_TRY(git::ViewWriter::Create(files, std::move(options)));
-  QUORATE_TRY(ShowRefs(snapshot, repository, "", choice.left_out,
-                       [&writer](const git::AdvertisedRef& ref) { return writer->Add(ref); }));
+  QUORATE_TRY(WriteRefs(snapshot, repository, choice.left_out, former, *writer));
   return writer->Finish();
 }
 

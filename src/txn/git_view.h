@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,9 @@ Status ShowRefs(const Snapshot& snapshot, const RepositoryInfo& repository, std:
 // How a view differs from the repository as it is now.
 struct ViewChoice {
   git::HiddenRefs left_out{};
+  bool for_scripts = false;  // git::ViewOptions
+  std::optional<Lsn>
+      as_of{};  // HEAD and the references are those right after this entry. Reads all later events.
 };
 
 // Makes a view (git/view.h) at `path`, by default with all references, also hidden ones. `objects` are the

@@ -478,10 +478,11 @@ Status AccessChanges::RemoveWebhook(std::string_view name) {
   });
 }
 
-Status AccessChanges::SetScript(std::string_view event, std::string_view scope, std::string text) {
+Status AccessChanges::SetScript(std::string_view event, std::string_view scope, std::string text,
+                                bool skips_refused) {
   const Key key = QUORATE_TRY(KeyOfScript(event, scope));
   QUORATE_TRY(CheckScript(text));
-  Script record{.text = std::move(text), .created_unix_micros = 0};
+  Script record{.text = std::move(text), .created_unix_micros = 0, .skips_refused = skips_refused};
   return Run([&](txn::Transaction& transaction) -> Status {
     // A corrected `post-receive` continues with the pushes for which the former text failed.
     const auto stored = QUORATE_TRY(transaction.FindKey(key.Encode()));

@@ -88,7 +88,8 @@ class AccessChanges {
   Status RemoveWebhook(std::string_view name);
 
   // `event` is one of kScriptEvents. Replaces the script that was there.
-  Status SetScript(std::string_view event, std::string_view scope, std::string text);
+  Status SetScript(std::string_view event, std::string_view scope, std::string text,
+                   bool skips_refused = false);
   Status RemoveScript(std::string_view event, std::string_view scope);
 
   // The tokens with these keys were used today.

@@ -163,6 +163,7 @@ std::string Encode(const Webhook& webhook) {
   record.set_scope(webhook.scope);
   record.set_created_unix_micros(webhook.created_unix_micros);
   record.set_owner(webhook.owner);
+  record.set_skips_refused(webhook.skips_refused);
   return record.SerializeAsString();
 }
 
@@ -172,19 +173,23 @@ Result<Webhook> DecodeWebhook(std::string_view bytes) {
                  .secret = record.secret(),
                  .scope = record.scope(),
                  .created_unix_micros = record.created_unix_micros(),
-                 .owner = record.owner()};
+                 .owner = record.owner(),
+                 .skips_refused = record.skips_refused()};
 }
 
 std::string Encode(const Script& script) {
   proto::Script record;
   record.set_text(script.text);
   record.set_created_unix_micros(script.created_unix_micros);
+  record.set_skips_refused(script.skips_refused);
   return record.SerializeAsString();
 }
 
 Result<Script> DecodeScript(std::string_view bytes) {
   const auto record = QUORATE_TRY(Parse<proto::Script>(bytes, "hook"));
-  return Script{.text = record.text(), .created_unix_micros = record.created_unix_micros()};
+  return Script{.text = record.text(),
+                .created_unix_micros = record.created_unix_micros(),
+                .skips_refused = record.skips_refused()};
 }
 
 std::string Encode(Level grant) {

@@ -47,6 +47,7 @@ struct Webhook {
   std::int64_t created_unix_micros = 0;
   // The user who added it, or kNoOwner. Empty: the cluster version did not allow to record that.
   std::string owner{};
+  bool skips_refused = false;  // An event that the receiver refuses is not sent again.
 };
 // The webhook was added through the socket or before the first user, or its owner was deleted.
 inline constexpr std::string_view kNoOwner = "-";
@@ -55,6 +56,7 @@ inline constexpr std::string_view kNoOwner = "-";
 struct Script {
   std::string text{};
   std::int64_t created_unix_micros = 0;
+  bool skips_refused = false;  // As for a webhook. Only for `post-receive`.
 };
 
 // "user/NAME", "group/NAME", "member/GROUP/USER", "grant/SUBJECT/SCOPE", "token/SHA-256",

@@ -4,6 +4,17 @@
 #include "cli/webhook_commands.h"
 
 namespace quorate::cli {
+namespace {
+
+void AddOnRefusal(CLI::App& command, std::string& choice, const std::string& refusal) {
+  command
+      .add_option("--on-refusal", choice,
+                  "After " + refusal + ": retry the event while later ones wait, or skip it.")
+      ->check(CLI::IsMember({"retry", "skip"}))
+      ->capture_default_str();
+}
+
+}  // namespace
 
 void AddWebhookCommands(CommandLine& line) {
   auto& arguments = line.NewArguments<WebhookArguments>();
@@ -18,6 +29,7 @@ void AddWebhookCommands(CommandLine& line) {
       ->required();
   add->add_option("--secret", arguments.secret,
                   "Signs the requests, so that the program can trust them.");
+  AddOnRefusal(*add, arguments.on_refusal, "a 4xx other than 408 and 429");
   CLI::App* list =
       line.AddClientCommand(*webhook, "list", "All webhooks.",
                             [&arguments](ApiClient& c) { return WebhookList(c, arguments); });
@@ -30,6 +42,11 @@ void AddWebhookCommands(CommandLine& line) {
   redeliver->add_option("NAME", arguments.name)->required();
   redeliver->add_option("REPOSITORY", arguments.repository)->required();
   redeliver->add_option("--from", arguments.from, "As `repo log` numbers them.");
+  CLI::App* skip = line.AddClientCommand(
+      *webhook, "skip", "Give up the event that fails, so that later ones are sent.",
+      [&arguments](ApiClient& c) { return WebhookSkip(c, arguments); });
+  skip->add_option("NAME", arguments.name, "As `webhook list REPOSITORY` shows it.")->required();
+  skip->add_option("REPOSITORY", arguments.repository)->required();
   line.AddClientCommand(*webhook, "remove", "Call the URL no longer.",
                         [&arguments](ApiClient& c) { return WebhookRemove(c, arguments); })
       ->add_option("NAME", arguments.name)
@@ -57,6 +74,7 @@ void AddHookCommands(CommandLine& line) {
         ->capture_default_str();
   }
   set->add_option("FILE", arguments.file, "The script; - reads standard input.")->required();
+  AddOnRefusal(*set, arguments.on_refusal, "post-receive exits with another status than 0");
   line.AddClientCommand(*hook, "list", "All hooks.",
                         [&arguments](ApiClient& c) { return HookList(c, arguments); })
       ->add_flag("--json", arguments.json, "Print JSON.");

@@ -42,7 +42,10 @@ Result<std::string> ReadScript(const std::string& file) {
 }  // namespace
 
 Status HookSet(ApiClient& client, const HookArguments& arguments) {
-  const Json request = {{"script", QUORATE_TRY(ReadScript(arguments.file))}};
+  Json request = {{"script", QUORATE_TRY(ReadScript(arguments.file))}};
+  if (arguments.on_refusal != "retry") {  // Earlier releases refuse the member.
+    request["on_refusal"] = arguments.on_refusal;
+  }
   QUORATE_TRY(Ask(client, "PUT", PathOf(arguments), request.dump()));
   Print("{} runs for each push to {} from now on, on {}\n", arguments.event,
         arguments.scope == "*" ? "any repository" : arguments.scope,

@@ -14,6 +14,7 @@ struct HookArguments {
   std::string event;
   std::string file;  // "-": standard input.
   std::string scope = "*";
+  std::string on_refusal = "retry";
   bool json = false;
 };
 

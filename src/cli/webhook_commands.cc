@@ -100,10 +100,13 @@ Status ListFailures(ApiClient& client, const WebhookArguments& arguments) {
 }  // namespace
 
 Status WebhookAdd(ApiClient& client, const WebhookArguments& arguments) {
-  const Json request = {{"name", arguments.name},
-                        {"url", arguments.url},
-                        {"scope", arguments.scope},
-                        {"secret", arguments.secret}};
+  Json request = {{"name", arguments.name},
+                  {"url", arguments.url},
+                  {"scope", arguments.scope},
+                  {"secret", arguments.secret}};
+  if (arguments.on_refusal != "retry") {  // Earlier releases refuse the member.
+    request["on_refusal"] = arguments.on_refusal;
+  }
   const Json answer = QUORATE_TRY(Ask(client, "POST", kWebhooks, request.dump()));
   Print("{} hears of pushes to {} from now on\n", arguments.url, arguments.scope);
   if (answer.contains("warning")) {
@@ -128,7 +131,9 @@ Status WebhookList(ApiClient& client, const WebhookArguments& arguments) {
     std::string middle = Text(webhook, "scope");
     if (states) {
       const auto waiting = webhook.value("waiting", std::uint64_t{0});
-      middle = waiting == 0 ? "everything delivered" : fmt::format("{} pushes wait", waiting);
+      middle = waiting == 0
+                   ? (webhook.value("refused", 0) > 0 ? "nothing waits" : "everything delivered")
+                   : fmt::format("{} pushes wait", waiting);
     }
     const std::string url =
         Text(webhook, "url");  // Empty: the caller does not administer its scope.
@@ -136,6 +141,10 @@ Status WebhookList(ApiClient& client, const WebhookArguments& arguments) {
           Text(webhook, "owner"));
     if (webhook.value("attempts", 0) > 0) {
       Print("{:<20} failed {} times: {}\n", "", Text(webhook, "attempts"), Text(webhook, "reason"));
+    }
+    if (const Json last = webhook.value("last_refused", Json()); last.is_object()) {
+      Print("{:<20} {} refused and skipped, the last one of entry {}: {}\n", "",
+            Text(webhook, "refused"), Text(last, "lsn"), Text(last, "reason"));
     }
   }
   return Ok();
@@ -157,6 +166,14 @@ Status WebhookRedeliver(ApiClient& client, const WebhookArguments& arguments) {
           PathOf(arguments.name) + "/redeliver?repository=" + PercentEncode(arguments.repository),
           request.dump()));
   Print("the next attempt begins now\n");
+  return Ok();
+}
+
+Status WebhookSkip(ApiClient& client, const WebhookArguments& arguments) {
+  const Json answer = QUORATE_TRY(
+      Ask(client, "POST",
+          PathOf(arguments.name) + "/skip?repository=" + PercentEncode(arguments.repository)));
+  Print("skipped one event of entry {}; the next one is sent now\n", Text(answer, "lsn"));
   return Ok();
 }
 

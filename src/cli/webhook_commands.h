@@ -16,6 +16,7 @@ struct WebhookArguments {
   std::string url;
   std::string scope;
   std::string secret;
+  std::string on_refusal = "retry";
   std::string repository;
   std::uint64_t from = 0;  // An entry; 0: where it stopped.
   bool json = false;
@@ -26,5 +27,7 @@ Status WebhookAdd(ApiClient& client, const WebhookArguments& arguments);
 Status WebhookList(ApiClient& client, const WebhookArguments& arguments);
 Status WebhookRemove(ApiClient& client, const WebhookArguments& arguments);
 Status WebhookRedeliver(ApiClient& client, const WebhookArguments& arguments);
+
+Status WebhookSkip(ApiClient& client, const WebhookArguments& arguments);
 
 }  // namespace quorate::cli

@@ -8,13 +8,16 @@
 #include "base/bytes.h"
 #include "base/catch_exceptions.h"
 #include "base/digest.h"
+#include "hooks/refusal.h"
 
 namespace quorate::hooks {
 namespace {
 
 // Many threads may wait for receivers, but making an event takes memory. Further threads wait for their turn.
 constexpr int kRenderingMax = 8;
+constexpr int kRequestTimeout = 408;
 constexpr int kContentTooLarge = 413;
+constexpr int kTooManyRequests = 429;
 // Stays below 100 KiB, the lowest default of common web frameworks.
 constexpr EventLimits kBriefEvent = {.commits = 20, .text_bytes = 20 << 10, .path_bytes = 16 << 10};
 
@@ -35,7 +38,10 @@ Status EventSender::Send(const Event& event, const std::atomic<bool>& stopping,
     return Ok();
   }
   retry_after = response.retry_after.count();
-  return Error(Code::kUnavailable, fmt::format("it answered with status {}", response.status));
+  std::string reason = fmt::format("it answered with status {}", response.status);
+  const bool refuses = response.status / 100 == 4 && response.status != kRequestTimeout &&
+                       response.status != kTooManyRequests;
+  return refuses ? Refusal(std::move(reason)) : Error(Code::kUnavailable, std::move(reason));
 }
 
 Result<http_client::Response> EventSender::SendWithin(const EventLimits& limits, const Event& event,

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <condition_variable>
+#include <csignal>
 #include <filesystem>
 #include <iomanip>
 #include <memory>
@@ -20,6 +21,7 @@
 #include "base/digest.h"
 #include "git/pack_format.h"
 #include "git/push_report.h"
+#include "hooks/refusal.h"
 #include "txn/git_view.h"
 
 namespace quorate::hooks {
@@ -28,6 +30,8 @@ namespace {
 constexpr std::size_t kSaidBytesMax = 64 << 10;
 constexpr int kCannotRun = 126;
 constexpr int kTimedOut = -1;  // No exit status is negative.
+constexpr int kNotStarted = -2;
+constexpr int kKilled = 128;  // Plus the signal.
 
 using Clock = std::chrono::steady_clock;
 
@@ -210,7 +214,7 @@ Result<Scripts::Run> Scripts::Run::Of(Scripts& scripts, const Push& push) {
   return run;
 }
 
-// Returns the exit status, or kTimedOut. What the script says is also about why it could not run.
+// Returns the exit status, kTimedOut or kNotStarted. What the script says is also about why it could not run.
 int Scripts::Execute(const Entry& script, const Run& run, std::string& said) {
   const std::string path = fmt::format("{}/hooks/{}", run.git_dir, script.event);
   Status written = deps_.files.CreateDirectories(run.git_dir + "/hooks");
@@ -234,7 +238,7 @@ int Scripts::Execute(const Entry& script, const Run& run, std::string& said) {
   if (!launched) {
     said +=
         fmt::format("error: hook {} cannot run: {}\n", script.event, launched.error().message());
-    return kCannotRun;
+    return kNotStarted;
   }
   env::Child& child = **launched;
   child.OnStderr([&said](std::string_view bytes) {
@@ -253,7 +257,7 @@ int Scripts::Execute(const Entry& script, const Run& run, std::string& said) {
   if (run.may_leave_processes) {
     background_.Keep(*std::move(launched), run.removal);
   }
-  return status ? *status : kCannotRun;
+  return status ? *status : kNotStarted;
 }
 
 Result<Scripts::Verdict> Scripts::Judge(const access::AccessTable& table, const Push& push) {
@@ -316,10 +320,12 @@ Status Scripts::Tell(const Entry& script, const Push& push) {
     return Ok();
   }
   constexpr std::size_t kLastWords = 500;
-  return Error(
-      Code::kUnavailable,
-      fmt::format("exit status {}: {}", status == kTimedOut ? kCannotRun : status,
-                  Printable(said.substr(said.size() - std::min(said.size(), kLastWords)))));
+  std::string reason =
+      fmt::format("exit status {}: {}", status < 0 ? kCannotRun : status,
+                  Printable(said.substr(said.size() - std::min(said.size(), kLastWords))));
+  // A script that was ended, for example by a stop of the service, has not decided anything.
+  const bool refuses = status > 0 && status != kKilled + SIGKILL && status != kKilled + SIGTERM;
+  return refuses ? Refusal(std::move(reason)) : Error(Code::kUnavailable, std::move(reason));
 }
 
 }  // namespace quorate::hooks

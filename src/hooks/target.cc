@@ -13,7 +13,8 @@ std::map<std::string, Target> TargetsOf(const access::AccessTable& table) {
                       Target{.webhook = {.url = {},
                                          .secret = {},
                                          .scope = entry.scope,
-                                         .created_unix_micros = entry.script->created_unix_micros},
+                                         .created_unix_micros = entry.script->created_unix_micros,
+                                         .skips_refused = entry.script->skips_refused},
                              .script = entry.script});
     }
   }

@@ -51,7 +51,10 @@ Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repos
                         .moves_delivered = record.moves_delivered(),
                         .attempts = record.attempts(),
                         .next_unix = record.next_unix(),
-                        .reason = record.reason()};
+                        .reason = record.reason(),
+                        .skipped = {.count = record.refused(),
+                                    .last = Lsn{record.last_refused()},
+                                    .reason = record.last_refusal()}};
   }
   return WebhookState{.delivered = QUORATE_TRY(
                           LastChangeBefore(snapshot, repository, webhook.created_unix_micros))};
@@ -70,6 +73,9 @@ Status WriteState(cluster::Repository& repository, const std::string& name,
   record.set_attempts(state.attempts);
   record.set_next_unix(state.next_unix);
   record.set_reason(state.reason);
+  record.set_refused(state.skipped.count);
+  record.set_last_refused(state.skipped.last.value);
+  record.set_last_refusal(state.skipped.reason);
   record.set_created_unix_micros(webhook.created_unix_micros);
   txn::TransactionOptions options;
   options.actor = "quorate";

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "access/access_table.h"
 #include "access/records.h"
@@ -16,6 +17,15 @@
 
 namespace quorate::hooks {
 
+// The events that a target has not got, because it refused them or a person skipped them.
+struct SkippedEvents {
+  std::uint64_t count = 0;
+  Lsn last{};
+  std::string reason{};  // Of the last one.
+
+  friend bool operator==(const SkippedEvents&, const SkippedEvents&) = default;
+};
+
 struct WebhookState {
   Lsn delivered{};  // Every change up to here.
   // And so many moves of the next change. Must be 0 for WriteState() before kVersionOfServiceLayer.
@@ -23,6 +33,15 @@ struct WebhookState {
   std::uint32_t attempts = 0;  // Failed ones for the next request.
   std::int64_t next_unix = 0;  // When the next attempt is due.
   std::string reason{};        // Why the last one failed.
+  SkippedEvents skipped{};
+
+  // Goes on at another position. This forgets the failures: a target that makes progress gets the shortest pause.
+  void MoveTo(Lsn change, std::uint64_t moves = 0) {
+    *this = {.delivered = change, .moves_delivered = moves, .skipped = skipped};
+  }
+  void NoteSkipped(Lsn change, std::string why) {
+    skipped = {.count = skipped.count + 1, .last = change, .reason = std::move(why)};
+  }
 
   friend bool operator==(const WebhookState&, const WebhookState&) = default;
 };

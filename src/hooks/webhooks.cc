@@ -1,5 +1,7 @@
 #include "hooks/webhooks.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <functional>
 
@@ -8,6 +10,7 @@
 #include "cluster/meta/cluster_version.h"
 #include "hooks/delivery.h"
 #include "hooks/push_event.h"
+#include "hooks/refusal.h"
 
 namespace quorate::hooks {
 namespace {
@@ -113,7 +116,7 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
     return FollowProgress{};
   }
   if (!sent && QUORATE_PLANTED(cluster::mistakes, give_up_webhooks)) {
-    task.state = {.delivered = changes.back().lsn};
+    task.state.MoveTo(changes.back().lsn);
   } else if (!sent) {
     NoteFailure(task, sent.error());
   }
@@ -127,15 +130,28 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
 Status Webhooks::Deliver(Task& task, const std::vector<txn::CommittedChange>& changes) {
   for (const txn::CommittedChange& change : changes) {
     if (task.target.script) {
-      QUORATE_TRY(RunScript(task, change));
+      QUORATE_TRY(SkipIfRefused(task, change.lsn, RunScript(task, change)));
     } else if (const bool whole = QUORATE_TRY(SendChange(task, change)); !whole) {
       break;
     }
-    task.state = {.delivered = change.lsn};
+    task.state.MoveTo(change.lsn);
     if (deps_.clock.Monotonic() > task.deadline) {
       break;
     }
   }
+  return Ok();
+}
+
+Status Webhooks::SkipIfRefused(Task& task, Lsn change, Status sent) {
+  if (sent || !IsRefusal(sent.error()) || !task.target.webhook.skips_refused) {
+    return sent;
+  }
+  task.state.NoteSkipped(change, sent.error().message());
+  task.retry_after = 0;
+  deps_.logger.Info("webhook event refused, and skipped", {{"webhook", task.name},
+                                                           {"repository", task.repository.name()},
+                                                           {"lsn", change.value},
+                                                           {"reason", sent.error().message()}});
   return Ok();
 }
 
@@ -145,6 +161,12 @@ void Webhooks::NoteFailure(Task& task, const Error& error) {
   state.next_unix = Now() + PauseAfter(state.attempts, task.retry_after, seed);
   state.attempts += 1;
   state.reason = error.message();
+  if (IsRefusal(error)) {
+    state.reason += fmt::format(
+        " (later events wait: `quorate webhook skip '{}' '{}'` skips this one, and `--on-refusal "
+        "skip` all that are refused)",
+        task.name, task.repository.name());
+  }
   deps_.logger.Warn("webhook not delivered", {{"webhook", task.name},
                                               {"repository", task.repository.name()},
                                               {"attempts", state.attempts},
@@ -239,14 +261,14 @@ Result<bool> Webhooks::SendChange(Task& task, const txn::CommittedChange& change
     }
     const PushedRef push =
         DescribeMove(options_.url, task.repository, change, change.moves[i], branch);
-    QUORATE_TRY(sender_.Send({.webhook_name = task.name,
-                              .webhook = task.target.webhook,
-                              .push = push,
-                              .find = find,
-                              .first_attempt = task.state.attempts == 0},
-                             loop_.stopping(), task.retry_after));
-    // This also forgets the failures: a receiver that makes progress gets the shortest pause.
-    task.state = {.delivered = task.state.delivered, .moves_delivered = i + 1};
+    Status sent = sender_.Send({.webhook_name = task.name,
+                                .webhook = task.target.webhook,
+                                .push = push,
+                                .find = find,
+                                .first_attempt = task.state.attempts == 0},
+                               loop_.stopping(), task.retry_after);
+    QUORATE_TRY(SkipIfRefused(task, change.lsn, std::move(sent)));
+    task.state.MoveTo(task.state.delivered, i + 1);
   }
   return true;
 }

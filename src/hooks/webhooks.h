@@ -93,6 +93,7 @@ class Webhooks final : public changefeed::Follower {
   Status Deliver(Task& task, const std::vector<txn::CommittedChange>& changes);
   Status RunScript(Task& task, const txn::CommittedChange& change);
   Result<bool> SendChange(Task& task, const txn::CommittedChange& change);
+  Status SkipIfRefused(Task& task, Lsn change, Status sent);
   void NoteFailure(Task& task, const Error& error);
   Status Store(const Task& task);
   void Recall(Task& task);

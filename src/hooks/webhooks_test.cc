@@ -51,6 +51,19 @@ class WebhooksTest : public RepositoryTest {
     const MutexLock lock(mutex_);
     accepted_max_ = count;
   }
+  void PushUnwantedTag(bool skips_refused, int status) {
+    {
+      const MutexLock lock(mutex_);
+      failure_ = status;
+    }
+    ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
+    ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook(
+        "ci", {.url = server_.url(), .skips_refused = skips_refused}));
+    Accept(2);
+    Push({"refs/tags/a", "refs/tags/unwanted", "refs/tags/z"}, "text");
+    StartWebhooks();
+    ASSERT_TRUE(Eventually([this] { return State().attempts + State().skipped.count > 0; }));
+  }
   // Ends the pause, and returns one member of the first `count` events.
   std::vector<nlohmann::json> Await(std::size_t count, const std::string& pointer) {
     Accept(count);
@@ -69,14 +82,16 @@ class WebhooksTest : public RepositoryTest {
 
   Mutex mutex_;
   std::size_t accepted_max_ QUORATE_GUARDED_BY(mutex_) = 0;
+  int failure_ QUORATE_GUARDED_BY(mutex_) = 429;
   std::vector<nlohmann::json> events_ QUORATE_GUARDED_BY(mutex_);
   http_client::LoopbackServer server_{[this](const std::string& request) {
     const MutexLock lock(mutex_);
-    const bool accepts = events_.size() < accepted_max_;
+    const bool accepts =
+        events_.size() < accepted_max_ && request.find("refs/tags/unwanted") == std::string::npos;
     if (accepts) {
       events_.push_back(nlohmann::json::parse(request.substr(request.find("\r\n\r\n"))));
     }
-    return http_client::LoopbackServer::Reply{.status = accepts ? 204 : 429};
+    return http_client::LoopbackServer::Reply{.status = accepts ? 204 : failure_};
   }};
   cluster::SetClock clock_;
   env::ThreadPool pool_{{.name = "hooks", .threads = 2}};
@@ -132,6 +147,25 @@ TEST_F(WebhooksTest, ALateEventHasTheDefaultBranchOfItsPush) {
   StartWebhooks();
   EXPECT_THAT(Await(4, "/repository/default_branch"), ElementsAre("main", "main", "main", "topic"));
   EXPECT_EQ(Await(4, "/commits/0/id").at(1), second.ToHex());
+}
+
+TEST_F(WebhooksTest, ARefusedEventIsRecordedAndSkipped) {
+  PushUnwantedTag(/*skips_refused=*/true, 403);
+  EXPECT_THAT(Await(2, "/ref"), ElementsAre("refs/tags/a", "refs/tags/z"));
+  EXPECT_EQ(State().skipped.count, 1U);
+  EXPECT_EQ(State().skipped.reason, "it answered with status 403");
+}
+
+TEST_F(WebhooksTest, AReceiverThatIsBusyDoesNotRefuse) {
+  PushUnwantedTag(/*skips_refused=*/true, 429);
+  EXPECT_EQ(State().skipped.count, 0U);
+  EXPECT_EQ(State().reason, "it answered with status 429");
+}
+
+TEST_F(WebhooksTest, AQueueThatWaitsAtARefusalNamesTheWayOut) {
+  PushUnwantedTag(/*skips_refused=*/false, 403);
+  EXPECT_EQ(State().skipped.count, 0U);
+  EXPECT_THAT(State().reason, testing::HasSubstr("quorate webhook skip 'ci' 'tool'"));
 }
 
 }  // namespace

@@ -112,6 +112,9 @@ Result<RouteMatch> MatchRoute(std::string_view method, std::string_view path,
     }
     std::string queried = FindQueryValue(query, "repository").value_or("");
     RouteMatch match = ChooseMethod(PathOf(route), method, !queried.empty());
+    if (match.route == nullptr && match.allowed.empty()) {
+      continue;  // A name may end like a resource that needs the query.
+    }
     if (match.route != nullptr && QueriesRepository(*match.route)) {
       match.repository = std::move(queried);
     }

@@ -87,6 +87,7 @@ std::span<const Route> Routes() {
     {"POST",   "/api/v1/webhooks", kManageWebhooks, kHere, &PostWebhook, kJson, 201},
     {"POST",   "/api/v1/webhooks/{webhook}/redeliver?repository={repository}", kManageWebhooks, kAtReplica, &PostRedelivery, kJson, 202},
     {"POST",   "/api/v1/webhooks/{webhook}/redeliver", kManageWebhooks, kHere, &PostRedelivery, kJson, 202},
+    {"POST",   "/api/v1/webhooks/{webhook}/skip?repository={repository}", kManageWebhooks, kAtReplica, &PostSkip},
     {"DELETE", "/api/v1/webhooks/{webhook}", kManageWebhooks, kHere, &DeleteWebhook},
 
     {"GET",    "/api/v1/hooks", kReadScripts, kWithoutMajority, &ListScripts},

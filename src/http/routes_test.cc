@@ -73,7 +73,8 @@ std::map<std::string, Expectation> Expectations() {
   add(Need::kAdminButNoJob, api, {"POST webhooks"},
       R"({"name":"ci","url":"https://ci.example/","scope":"team/"})");
   add(Need::kAdminButNoJob, api + "webhooks/{webhook}",
-      {"DELETE ", "POST /redeliver", "POST /redeliver?repository={repository}"},
+      {"DELETE ", "POST /redeliver", "POST /redeliver?repository={repository}",
+       "POST /skip?repository={repository}"},
       R"({"repository":"team/tool"})");
   add(Need::kToBeTheOwner, api + "users/{user}/",
       {"GET tokens", "POST tokens", "DELETE tokens/{token}", "GET keys", "POST keys",

@@ -10,7 +10,7 @@ q() { "$QUORATE" "$@" --server "unix:$data/admin.sock"; }
 # script EVENT <TEXT: it runs in bash, with its output appended to $here/seen.
 script() {
   { printf '#!/bin/bash\nexec >>%q 2>&1; here=%q\n' "$here/seen" "$here" && cat; } >"$here/$1" && chmod +x "$here/$1" &&
-    if [[ $to == file:* ]]; then cp "$here/$1" "${to#file://}/hooks/"; else q hook set "$1" "$here/$1" --scope "$scene"; fi
+    if [[ $to == file:* ]]; then cp "$here/$1" "${to#file://}/hooks/"; else q hook set "$1" "$here/$1" --scope "$scene" --on-refusal "${on_refusal:-retry}"; fi
 }
 setting() { if [[ $to == file:* ]]; then git -C "${to#file://}" config "$@"; else q repo config set "$scene" "$@"; fi; }
 push() { git -C "$here/w" push --quiet "$to" "$@"; }
@@ -78,5 +78,21 @@ END
     setting hooks.allowunannotated true && push light
 }
 test_expect_success "Git's own sample of update works" 'same_as_git sample'
+
+one_branch() {
+  on_refusal=skip script post-receive <<'END' &&
+read -r old new ref; [ "$ref" = refs/heads/main ] && echo "done $new"
+END
+    test_commit "$here/w" one && push main && push main:topic && test_commit "$here/w" two && push main && eventually runs 2
+}
+test_expect_success 'with --on-refusal skip, an exit status stops no later run' '
+  same_as_git one_branch && eventually eval "q webhook list one_branch | grep \"1 refused and skipped\""'
+
+test_expect_success 'without it, the queue waits until its event is skipped' '
+  q hook set post-receive "$here/post-receive" --scope one_branch &&
+  test_must_fail q webhook skip post-receive:one_branch one_branch &&
+  push main:topic && test_commit "$here/w" three && push main &&
+  eventually eval "q webhook list one_branch | grep \"quorate webhook skip\"" && runs 2 &&
+  eventually q webhook skip post-receive:one_branch one_branch && eventually runs 3'
 
 test_done

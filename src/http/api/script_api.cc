@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "cluster/common/versions.h"
+#include "http/api/webhook_api.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
 #include "service/commands/change_access.h"
@@ -19,6 +21,7 @@ Json ScriptJson(const Entry& entry) {
   return {{"event", entry.event},
           {"scope", entry.scope},
           {"bytes", entry.script->text.size()},
+          {"on_refusal", entry.script->skips_refused ? "skip" : "retry"},
           {"created_unix", entry.script->created_unix_micros / 1'000'000}};
 }
 
@@ -28,14 +31,16 @@ Result<std::string> ScopeOf(const Request& request) {
 }
 
 // Without `script`, removes the one that is there.
-Result<Json> ChangeScript(const Request& request, const std::optional<std::string>& script) {
+Result<Json> ChangeScript(const Request& request, const std::optional<std::string>& script,
+                          bool skips_refused = false) {
   const std::string& event = request.arguments[0];
   const std::string scope = QUORATE_TRY(ScopeOf(request));
   const service::AccessChange change{
       .action = service::Action::kSetScripts,
       .what = fmt::format("{} hook {} for {}", script ? "set" : "remove", event, scope)};
   const auto make = [&](access::AccessChanges& changes) {
-    return script ? changes.SetScript(event, scope, *script) : changes.RemoveScript(event, scope);
+    return script ? changes.SetScript(event, scope, *script, skips_refused)
+                  : changes.RemoveScript(event, scope);
   };
   QUORATE_TRY(service::ChangeAccess(request.services, request.context, change, make));
   return Json{{"event", event}, {"scope", scope}};
@@ -64,8 +69,16 @@ Result<Json> ShowScript(Request& request) {
 }
 
 Result<Json> SetScript(Request& request) {
-  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"script"}));
-  return ChangeScript(request, QUORATE_TRY(json.RequiredText("script")));
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"script", "on_refusal"}));
+  const std::string script = QUORATE_TRY(json.RequiredText("script"));
+  const bool skips_refused = QUORATE_TRY(SkipsRefused(json));
+  if (skips_refused && request.arguments[0] != "post-receive") {
+    return Error(Code::kInvalidArgument, "only post-receive can skip what it refuses");
+  }
+  if (skips_refused) {
+    QUORATE_TRY(request.node().RequireVersion(cluster::kVersionOfServiceLayer));
+  }
+  return ChangeScript(request, script, skips_refused);
 }
 
 Result<Json> RemoveScript(Request& request) {

@@ -23,6 +23,7 @@ Json WebhookJson(const std::string& name, const access::Webhook& webhook) {
           {"url", webhook.url},
           {"scope", webhook.scope},
           {"signed", !webhook.secret.empty()},
+          {"on_refusal", webhook.skips_refused ? "skip" : "retry"},
           {"created_unix", webhook.created_unix_micros / 1'000'000},
           {"owner", has_owner ? Json(webhook.owner) : Json()}};
 }
@@ -62,19 +63,24 @@ Result<Json> ShowWebhookStates(Request& request) {
     json["attempts"] = state.attempts;
     json["next_unix"] = state.attempts == 0 ? Json() : Json(state.next_unix);
     json["reason"] = state.attempts == 0 ? Json() : Json(state.reason);
+    json["refused"] = state.skipped.count;
+    json["last_refused"] = state.skipped.count == 0 ? Json()
+                                                    : Json{{"lsn", state.skipped.last.value},
+                                                           {"reason", state.skipped.reason}};
     list.push_back(std::move(json));
   }
   return Json{{"webhooks", std::move(list)}};
 }
 
 Result<Json> PostWebhook(Request& request) {
-  const auto json =
-      QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "url", "secret", "scope"}));
+  const auto json = QUORATE_TRY(
+      JsonRequest::Parse(request.body, {"name", "url", "secret", "scope", "on_refusal"}));
   const std::string name = QUORATE_TRY(json.RequiredText("name"));
   access::Webhook webhook;
   webhook.url = QUORATE_TRY(json.RequiredText("url"));
   webhook.secret = QUORATE_TRY(json.Text("secret")).value_or("");
   webhook.scope = QUORATE_TRY(json.RequiredText("scope"));
+  webhook.skips_refused = QUORATE_TRY(SkipsRefused(json));
   QUORATE_TRY(service::AddWebhook(request.services, request.context, name, webhook));
   Json answer = {{"name", name}};
   if (const auto warning = hooks::WarningFor(webhook.url, request.services.options.webhook_hosts)) {
@@ -95,6 +101,21 @@ Result<Json> PostRedelivery(Request& request) {
   QUORATE_TRY(service::Redeliver(request.services, request.context, request.arguments[0],
                                  repository, static_cast<std::uint64_t>(from)));
   return Json{{"webhook", request.arguments[0]}, {"repository", repository}};
+}
+
+Result<Json> PostSkip(Request& request) {
+  const Lsn skipped = QUORATE_TRY(
+      service::SkipEvent(request.services, request.context, request.arguments[0], request.name));
+  return Json{
+      {"webhook", request.arguments[0]}, {"repository", request.name}, {"lsn", skipped.value}};
+}
+
+Result<bool> SkipsRefused(const JsonRequest& json) {
+  const std::string choice = QUORATE_TRY(json.Text("on_refusal")).value_or("retry");
+  if (choice != "retry" && choice != "skip") {
+    return Error(Code::kInvalidArgument, "on_refusal must be retry or skip");
+  }
+  return choice == "skip";
 }
 
 }  // namespace quorate::http

@@ -1,6 +1,7 @@
 // Webhooks (docs/operating/api.md).
 #pragma once
 
+#include "http/common/json_request.h"
 #include "http/common/request.h"
 
 namespace quorate::http {
@@ -10,5 +11,10 @@ Result<Json> ShowWebhookStates(Request& request);
 Result<Json> PostWebhook(Request& request);
 Result<Json> DeleteWebhook(Request& request);
 Result<Json> PostRedelivery(Request& request);
+
+Result<Json> PostSkip(Request& request);
+
+// Reads the member "on_refusal", which scripts have, too.
+Result<bool> SkipsRefused(const JsonRequest& json);
 
 }  // namespace quorate::http

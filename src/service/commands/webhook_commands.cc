@@ -12,6 +12,7 @@
 #include "service/commands/await.h"
 #include "service/commands/change_access.h"
 #include "txn/blocking.h"
+#include "txn/changes.h"
 
 namespace quorate::service {
 namespace {
@@ -36,6 +37,34 @@ Result<hooks::Target> FindManaged(const Services& services, const RequestContext
   return std::move(found->second);
 }
 
+// The events of one repository for one target.
+struct Queue {
+  hooks::Target target;
+  RepositoryHandle repository;
+  txn::Snapshot snapshot;
+  hooks::WebhookState state;
+};
+
+Result<Queue> FindQueue(const Services& services, const RequestContext& context,
+                        const std::string& name, const std::string& repository_name) {
+  hooks::Target target = QUORATE_TRY(FindManaged(services, context, name));
+  if (!access::Covers(target.webhook.scope, repository_name)) {
+    // The caller administers the scope, and may know nothing of other repositories.
+    return Error(Code::kNotFound, fmt::format("{} has no webhook {}", repository_name, name));
+  }
+  const auto find = [&](cluster::FindDone done) {
+    services.deps.node.FindRepository(repository_name, std::move(done));
+  };
+  RepositoryHandle repository = QUORATE_TRY(Await<Result<RepositoryHandle>>(find));
+  txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository->transactions()));
+  hooks::WebhookState state =
+      QUORATE_TRY(hooks::ReadState(snapshot, repository->id(), StoredName(name), target.webhook));
+  return Queue{.target = std::move(target),
+               .repository = std::move(repository),
+               .snapshot = std::move(snapshot),
+               .state = std::move(state)};
+}
+
 }  // namespace
 
 Status AddWebhook(const Services& services, const RequestContext& context, const std::string& name,
@@ -43,11 +72,16 @@ Status AddWebhook(const Services& services, const RequestContext& context, const
   cluster::Node& node = services.deps.node;
   QUORATE_TRY(hooks::CheckWebhookUrl(webhook.url));
   webhook.scope = QUORATE_TRY(access::ParseScope(webhook.scope));
+  const bool is_allowed = hooks::IsAllowed(webhook.url, services.options.webhook_hosts);
+  const Action action = is_allowed ? Action::kManageWebhooks : Action::kCallAnyHost;
+  if (webhook.skips_refused) {
+    QUORATE_TRY(Authorize(node.access(), context, action, webhook.scope));
+    QUORATE_TRY(node.RequireVersion(cluster::kVersionOfServiceLayer));
+  }
   if (node.version_in_use() >= cluster::kVersionOfServiceLayer) {
     webhook.owner = context.caller.user.empty() ? access::kNoOwner : context.caller.user;
   }
-  const bool is_allowed = hooks::IsAllowed(webhook.url, services.options.webhook_hosts);
-  const AccessChange change{.action = is_allowed ? Action::kManageWebhooks : Action::kCallAnyHost,
+  const AccessChange change{.action = action,
                             .scope = webhook.scope,
                             .what = fmt::format("add webhook {} for {}", name, webhook.scope)};
   QUORATE_TRY(
@@ -72,24 +106,42 @@ Status RemoveWebhook(const Services& services, const RequestContext& context,
 
 Status Redeliver(const Services& services, const RequestContext& context, const std::string& name,
                  const std::string& repository_name, std::uint64_t from) {
-  const access::Webhook webhook = QUORATE_TRY(FindManaged(services, context, name)).webhook;
-  if (!access::Covers(webhook.scope, repository_name)) {
-    // The caller administers the scope, and may know nothing of other repositories.
-    return Error(Code::kNotFound, fmt::format("{} has no webhook {}", repository_name, name));
+  Queue queue = QUORATE_TRY(FindQueue(services, context, name, repository_name));
+  if (Lsn{from} > queue.snapshot.lsn().Next()) {
+    return Error(Code::kInvalidArgument, fmt::format("the last entry of {} is {}", repository_name,
+                                                     queue.snapshot.lsn().value));
   }
-  const auto find = [&](cluster::FindDone done) {
-    services.deps.node.FindRepository(repository_name, std::move(done));
-  };
-  const RepositoryHandle repository = QUORATE_TRY(Await<Result<RepositoryHandle>>(find));
-  const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository->transactions()));
-  const hooks::WebhookState state =
-      QUORATE_TRY(hooks::ReadState(snapshot, repository->id(), StoredName(name), webhook));
-  if (Lsn{from} > snapshot.lsn().Next()) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("the last entry of {} is {}", repository_name, snapshot.lsn().value));
+  queue.state.MoveTo(from > 0 ? Lsn{from - 1} : queue.state.delivered);
+  return hooks::WriteState(*queue.repository, StoredName(name), queue.target.webhook, queue.state);
+}
+
+Result<Lsn> SkipEvent(const Services& services, const RequestContext& context,
+                      const std::string& name, const std::string& repository_name) {
+  Queue queue = QUORATE_TRY(FindQueue(services, context, name, repository_name));
+  hooks::WebhookState& state = queue.state;
+  const auto next = QUORATE_TRY(txn::ReadChanges(
+      queue.snapshot,
+      {.repository = queue.repository->id(), .name = name, .acknowledged = state.delivered}, 1));
+  if (state.attempts == 0 || next.empty()) {
+    return Error(Code::kConflict,
+                 fmt::format("no event of {} has failed for {}", repository_name, name));
   }
-  return hooks::WriteState(*repository, StoredName(name), webhook,
-                           {.delivered = from > 0 ? Lsn{from - 1} : state.delivered});
+  QUORATE_TRY(services.deps.node.RequireVersion(cluster::kVersionOfServiceLayer));
+  const txn::CommittedChange& change = next.front();
+  // A move of HEAD is no event.
+  std::uint64_t failed = state.moves_delivered;
+  while (failed < change.moves.size() && change.moves[failed].name == "HEAD") {
+    ++failed;
+  }
+  state.NoteSkipped(change.lsn, "skipped by " + context.actor);
+  if (queue.target.script) {
+    state.MoveTo(change.lsn);
+  } else {
+    state.MoveTo(state.delivered, failed + 1);
+  }
+  QUORATE_TRY(hooks::WriteState(*queue.repository, StoredName(name), queue.target.webhook, state,
+                                &queue.snapshot));
+  return change.lsn;
 }
 
 }  // namespace quorate::service

@@ -24,4 +24,8 @@ Status RemoveWebhook(const Services& services, const RequestContext& context,
 Status Redeliver(const Services& services, const RequestContext& context, const std::string& name,
                  const std::string& repository_name, std::uint64_t from);
 
+// Gives up the event that has failed, and returns its entry. kConflict: none has.
+Result<Lsn> SkipEvent(const Services& services, const RequestContext& context,
+                      const std::string& name, const std::string& repository_name);
+
 }  // namespace quorate::service

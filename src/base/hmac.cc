@@ -25,4 +25,8 @@ std::string HmacSha256(std::string_view key, std::string_view text) {
   return Hmac(EVP_sha256(), key, text);
 }
 
+std::string HmacSha1(std::string_view key, std::string_view text) {
+  return Hmac(EVP_sha1(), key, text);
+}
+
 }  // namespace quorate

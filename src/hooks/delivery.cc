@@ -26,6 +26,8 @@ std::vector<std::string> HeadersOf(const Delivery& delivery, std::int64_t now_un
       "webhook-id: " + delivery.id,     fmt::format("webhook-timestamp: {}", now_unix)};
   if (!delivery.secret.empty()) {
     const std::string stamped = fmt::format("{}.{}.{}", delivery.id, now_unix, delivery.body);
+    headers.push_back("X-Hub-Signature: sha1=" +
+                      HexEncode(HmacSha1(delivery.secret, delivery.body)));
     headers.push_back("X-Hub-Signature-256: sha256=" +
                       HexEncode(HmacSha256(delivery.secret, delivery.body)));
     headers.push_back("webhook-signature: v1," +

@@ -113,6 +113,15 @@ std::string_view ParsedCommit::Message() const {
   return end == std::string_view::npos ? "" : rest.substr(end + 2);
 }
 
+std::string_view ParsedCommit::Encoding() const {
+  std::string_view headers = rest;
+  std::string_view line;
+  do {
+    line = TakeLine(headers).value_or("");
+  } while (!line.empty() && !TakePrefix(line, "encoding "));
+  return line;
+}
+
 std::uint64_t ParsedCommit::Date() const {
   constexpr std::string_view kAuthor = "author";
   constexpr std::string_view kCommitter = "committer";

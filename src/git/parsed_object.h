@@ -38,6 +38,7 @@ struct ParsedCommit {
   Person Author() const;
   Person Committer() const;
   std::string_view Message() const;
+  std::string_view Encoding() const;  // Of the names and the message. Empty: UTF-8.
 };
 Result<ParsedCommit> ParseCommit(ObjectFormat format, std::string_view content);
 

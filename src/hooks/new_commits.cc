@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/to_utf8.h"
 #include "git/parsed_object.h"
 #include "git/tree_diff.h"
 
@@ -53,17 +54,16 @@ class Summarizer {
   bool truncated() const { return truncated_; }
 
  private:
-  std::string Take(std::string_view text, std::size_t size_max) {
-    std::string_view taken = text.substr(0, size_max);
-    if (!Spend(left_.text_bytes, taken)) {
-      taken = {};
-    }
-    truncated_ = truncated_ || taken.size() < text.size();
-    return std::string(taken);
+  std::string Take(std::string_view text, std::size_t size_max, std::string_view encoding) {
+    std::string taken = ToUtf8(text.substr(0, size_max), encoding);
+    const bool fits = Spend(left_.text_bytes, taken);
+    truncated_ = truncated_ || text.size() > (fits ? size_max : 0);
+    return fits ? taken : std::string();
   }
 
-  CommitSummary::Person Take(const git::ParsedCommit::Person& person) {
-    return {.name = Take(person.name, kNameBytesMax), .email = Take(person.email, kNameBytesMax)};
+  CommitSummary::Person Take(const git::ParsedCommit::Person& person, std::string_view encoding) {
+    return {.name = Take(person.name, kNameBytesMax, encoding),
+            .email = Take(person.email, kNameBytesMax, encoding)};
   }
 
   // Reads the commit again: the graph keeps no text, because it holds many more commits.
@@ -80,9 +80,10 @@ class Summarizer {
     if (!parsed) {
       return false;
     }
-    summary.author = Take(parsed->Author());
-    summary.committer = Take(parsed->Committer());
-    summary.message = Take(parsed->Message(), kMessageBytesMax);
+    const std::string_view encoding = parsed->Encoding();
+    summary.author = Take(parsed->Author(), encoding);
+    summary.committer = Take(parsed->Committer(), encoding);
+    summary.message = Take(parsed->Message(), kMessageBytesMax, encoding);
     return true;
   }
 

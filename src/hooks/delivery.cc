@@ -54,8 +54,9 @@ Result<std::string> HostOf(const std::string& url) {
 Result<http_client::Response> Send(const Delivery& delivery, const AllowedHosts& allowed,
                                    std::int64_t now_unix, const std::atomic<bool>& stopping) {
   const std::string host = QUORATE_TRY(HostOf(delivery.url));
-  http_client::ClientOptions options{.timeout = kDeliveryTimeout, .drop_body = true};
-  if (!IsAllowed(delivery.url, allowed)) {
+  http_client::ClientOptions options{
+      .timeout = kDeliveryTimeout, .drop_body = true, .proxy = delivery.proxy};
+  if (delivery.proxy.empty() && !IsAllowed(delivery.url, allowed)) {
     // Read for each request, because interfaces come and go.
     std::vector<std::string> own = QUORATE_TRY(http_client::OwnAddresses());
     options.may_connect = [own = std::move(own)](std::string_view address) {

@@ -14,9 +14,10 @@ namespace quorate::hooks {
 
 struct Delivery {
   std::string url;
-  std::string secret;  // Empty: without signatures.
-  std::string id;      // The same in every attempt.
-  std::string body;    // JSON
+  std::string secret;   // Empty: without signatures.
+  std::string id;       // The same in every attempt.
+  std::string body;     // JSON
+  std::string proxy{};  // Empty: the node connects by itself.
 };
 
 // Returns the answer, whatever its status. Blocks for ten seconds at most, or until `stopping`.

@@ -51,7 +51,8 @@ Result<http_client::Response> EventSender::SendWithin(const EventLimits& limits,
   const Delivery delivery{.url = event.webhook.url,
                           .secret = event.webhook.secret,
                           .id = HexEncode(Sha256(id).view().substr(0, 16)),
-                          .body = std::move(body)};
+                          .body = std::move(body),
+                          .proxy = event.proxy};
   Result<http_client::Response> response =
       send_(delivery, allowed_, clock_.WallUnix() / std::chrono::seconds(1), stopping);
   metrics_

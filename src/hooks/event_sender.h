@@ -31,6 +31,7 @@ class EventSender {
     const FindObject& find;
     // An error of the disk may pass. So it fails a first attempt, and costs a later one only details.
     bool first_attempt = true;
+    std::string proxy{};  // Delivery::proxy
   };
   // Ok: the receiver answered with 2xx. After another answer, `retry_after` has the seconds that it asked for.
   Status Send(const Event& event, const std::atomic<bool>& stopping, std::int64_t& retry_after);

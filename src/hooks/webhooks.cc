@@ -250,6 +250,8 @@ Result<bool> Webhooks::SendChange(Task& task, const txn::CommittedChange& change
   const FindObject find = [&task](const git::ObjectId& id, std::uint64_t size_max) {
     return task.repository.objects().Find(id, size_max);
   };
+  const std::string proxy =
+      ProxyFor(task.target.webhook, options_.proxy, options_.allowed, deps_.node.access());
   const std::uint64_t first = task.state.moves_delivered;
   for (std::uint64_t i = first; i < change.moves.size(); ++i) {
     const bool progressed = task.state.moves_delivered > first;
@@ -265,7 +267,8 @@ Result<bool> Webhooks::SendChange(Task& task, const txn::CommittedChange& change
                                 .webhook = task.target.webhook,
                                 .push = push,
                                 .find = find,
-                                .first_attempt = task.state.attempts == 0},
+                                .first_attempt = task.state.attempts == 0,
+                                .proxy = proxy},
                                loop_.stopping(), task.retry_after);
     QUORATE_TRY(SkipIfRefused(task, change.lsn, std::move(sent)));
     task.state.MoveTo(task.state.delivered, i + 1);

@@ -27,6 +27,7 @@
 #include "hooks/event_sender.h"
 #include "hooks/scripts.h"
 #include "hooks/target.h"
+#include "hooks/webhook_proxy.h"
 #include "hooks/webhook_state.h"
 #include "txn/changes.h"
 
@@ -35,6 +36,7 @@ namespace quorate::hooks {
 struct WebhooksOptions {
   std::string url;  // Of this server, for the links in events; without a final slash.
   AllowedHosts allowed;
+  WebhookProxy proxy{};
 };
 
 class Webhooks final : public changefeed::Follower {

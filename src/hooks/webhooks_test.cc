@@ -25,14 +25,16 @@ class WebhooksTest : public RepositoryTest {
 
   // Like a restart, it forgets what is not stored.
   void StartWebhooks() {
-    webhooks_.emplace(WebhooksOptions{.url = "https://git.example.org", .allowed = {"127.0.0.1"}},
-                      Webhooks::Deps{.node = *world_.node,
-                                     .scripts = scripts_,
-                                     .pool = pool_,
-                                     .timers = world_.timers,
-                                     .clock = clock_,
-                                     .logger = world_.logger,
-                                     .metrics = world_.metrics});
+    webhooks_.emplace(
+        WebhooksOptions{
+            .url = "https://git.example.org", .allowed = {"127.0.0.1"}, .proxy = proxy_},
+        Webhooks::Deps{.node = *world_.node,
+                       .scripts = scripts_,
+                       .pool = pool_,
+                       .timers = world_.timers,
+                       .clock = clock_,
+                       .logger = world_.logger,
+                       .metrics = world_.metrics});
     webhooks_->Start();
   }
 
@@ -93,6 +95,7 @@ class WebhooksTest : public RepositoryTest {
     }
     return http_client::LoopbackServer::Reply{.status = accepts ? 204 : failure_};
   }};
+  WebhookProxy proxy_;
   cluster::SetClock clock_;
   env::ThreadPool pool_{{.name = "hooks", .threads = 2}};
   Scripts scripts_{{}, {.files = world_.files, .children = launcher_, .pool = pool_}};
@@ -166,6 +169,35 @@ TEST_F(WebhooksTest, AQueueThatWaitsAtARefusalNamesTheWayOut) {
   PushUnwantedTag(/*skips_refused=*/false, 403);
   EXPECT_EQ(State().skipped.count, 0U);
   EXPECT_THAT(State().reason, testing::HasSubstr("quorate webhook skip 'ci' 'tool'"));
+}
+
+TEST_F(WebhooksTest, AnEventGoesThroughTheProxy) {
+  ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
+  ASSERT_TRUE(
+      world_.node->ChangeAccess("test").AddWebhook("ci", {.url = "http://chat.invalid/hook"}));
+  proxy_.url = server_.url();
+  Accept(1);
+  Push({"refs/tags/a"}, "text");
+  StartWebhooks();
+  EXPECT_THAT(Await(1, "/ref"), ElementsAre("refs/tags/a"));
+}
+
+TEST_F(WebhooksTest, TheProxyIsOnlyForHostsThatAnAdministratorHasChosen) {
+  ASSERT_TRUE(world_.node->ChangeAccess("test").CreateUser(
+      {.name = "ann", .administrator = true, .token = "t"}));
+  ASSERT_TRUE(world_.node->ChangeAccess("test").CreateUser({.name = "bob"}));
+  const auto uses_proxy = [this](const std::string& host, const std::string& owner) {
+    return !ProxyFor({.url = "https://" + host + "/", .owner = owner},
+                     {.url = "http://proxy", .except = {"inside"}}, {"ci", "127.0.0.1"},
+                     world_.node->access())
+                .empty();
+  };
+  EXPECT_TRUE(uses_proxy("any", "ann"));
+  EXPECT_TRUE(uses_proxy("ci", "bob"));
+  EXPECT_FALSE(uses_proxy("any", "bob"));
+  for (const char* host : {"inside", "localhost", "127.0.0.1", "169.254.1.1"}) {
+    EXPECT_FALSE(uses_proxy(host, "ann")) << host;
+  }
 }
 
 }  // namespace

@@ -68,7 +68,10 @@ class Transfer {
     if (!options_.unix_socket.empty()) {
       Set(CURLOPT_UNIX_SOCKET_PATH, options_.unix_socket.c_str());
     }
-    if (!options_.use_proxy || options_.may_connect) {
+    if (!options_.proxy.empty()) {
+      Set(CURLOPT_PROXY, options_.proxy.c_str());
+      Set(CURLOPT_NOPROXY, "");  // The environment has no say.
+    } else if (!options_.use_proxy || options_.may_connect) {
       Set(CURLOPT_PROXY, "");
     }
   }

@@ -30,6 +30,8 @@ struct ClientOptions {
   std::string ca_file{};      // Empty: the certificate authorities of the machine.
   std::string unix_socket{};  // Empty: TCP.
   bool use_proxy = false;     // The one that the environment names, as in `https_proxy`.
+  std::string
+      proxy{};  // The URL of one for every request. It overrides `use_proxy`; `may_connect` must be null.
   // Gets each IP address of the host before the client connects to it. Null: any address. It overrides `use_proxy`.
   std::function<bool(std::string_view address)> may_connect{};
 };

@@ -36,8 +36,8 @@ constexpr auto kFormerKeys = std::to_array<std::string_view>(
 constexpr std::int64_t kGibibyte = 1LL << 30;
 constexpr std::int64_t kDayMs = 86'400'000;
 // Their values are a string with commas, or a list.
-constexpr auto kListKeys =
-    std::to_array<std::string_view>({"server.join", "auth.proxy_from", "webhooks.allow"});
+constexpr auto kListKeys = std::to_array<std::string_view>(
+    {"server.join", "auth.proxy_from", "webhooks.allow", "webhooks.no_proxy"});
 
 const std::vector<Key>& Keys() {
   static const std::vector<Key> keys = {
@@ -62,6 +62,8 @@ const std::vector<Key>& Keys() {
       {"ssh.account", &Config::ssh_account},
       {"webhooks.url", &Config::webhook_url},
       {"webhooks.allow", &Config::webhook_hosts},
+      {"webhooks.proxy", &Config::webhook_proxy},
+      {"webhooks.no_proxy", &Config::webhook_no_proxy},
       {"backup.target", &Config::backup_target},
       {"backup.folder", &Config::backup_folder},
       {"backup.key_file", &Config::backup_key_file},
@@ -302,6 +304,10 @@ Status CheckConfig(const Config& config) {
     return Error(Code::kInvalidArgument,
                  fmt::format("server.url is '{}'; it must be a URL such as https://git.example.org",
                              config.url));
+  }
+  if (!config.webhook_proxy.empty() && !http_client::EndpointOf(config.webhook_proxy)) {
+    return Error(Code::kInvalidArgument,
+                 "webhooks.proxy must be a URL such as http://proxy.example.org:3128");
   }
   const HostPort http = QUORATE_TRY(ParseHostPort(config.http));
   QUORATE_TRY(CheckPeer(config));

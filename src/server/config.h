@@ -61,6 +61,8 @@ struct Config {
   // [webhooks]
   std::string webhook_url;    // The older name of `url`, for webhooks alone.
   std::string webhook_hosts;  // HOST[,...]
+  std::string webhook_proxy;
+  std::string webhook_no_proxy;  // HOST[,...]
   std::string backup_target;  // A folder or a bucket. Empty, like the next: no archive is written.
   std::string backup_folder;  // The older name of the same.
   std::string backup_key_file;

@@ -351,8 +351,10 @@ Status Server::StartHttp() {
 void Server::StartWebhooks() {
   const std::string& url = http_options_.url.empty() ? url_ : http_options_.url;
   webhooks_.emplace(
-      hooks::WebhooksOptions{.url = config_.webhook_url.empty() ? url : config_.webhook_url,
-                             .allowed = SplitList(config_.webhook_hosts)},
+      hooks::WebhooksOptions{
+          .url = config_.webhook_url.empty() ? url : config_.webhook_url,
+          .allowed = SplitList(config_.webhook_hosts),
+          .proxy = {.url = config_.webhook_proxy, .except = SplitList(config_.webhook_no_proxy)}},
       hooks::Webhooks::Deps{.node = *node_,
                             .scripts = *scripts_,
                             .pool = hooks_pool_,

@@ -1,6 +1,7 @@
 #include "cli/storage_commands.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <chrono>
 #include <cstdint>

@@ -1,6 +1,7 @@
 #include "cluster/cluster_status.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>

@@ -1,6 +1,7 @@
 #include "cluster/meta/cluster_version.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <sstream>

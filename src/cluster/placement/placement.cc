@@ -1,6 +1,7 @@
 #include "cluster/placement/placement.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>

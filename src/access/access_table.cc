@@ -195,7 +195,7 @@ Result<Caller> AccessTable::Authenticate(std::string_view token) {
 Result<Caller> AccessTable::AuthenticateUnconfirmed(std::string_view token) {
   if (!IsToken(token)) {
     return Error(Code::kInvalidArgument,
-                 "this is no token of this server. Give a token as the password");
+                 "invalid token: give a token of this server as the password");
   }
   const std::string key = KeyOfToken(token).Encode();
   const std::int64_t now = Now();

@@ -48,17 +48,16 @@ void AddClusterHealth(CommandLine& line, CLI::App& cluster) {
 void AddClusterReplace(CommandLine& line, CLI::App& cluster, ClusterArguments& arguments) {
   CLI::App* replace = line.AddClientCommand(
       cluster, "replace",
-      "Give the replicas of a node that cannot be reached to other nodes now, not after ten "
-      "minutes; or, with OLD and NEW, one replica to another node.",
+      "Re-replicate the data of an unreachable node now, without waiting ten minutes. With OLD and "
+      "NEW, the same as move-replica.",
       [&arguments](ApiClient& c) {
         return arguments.target == 0
                    ? ClusterReplace(c, arguments.partition)
                    : ClusterReplaceOne(c, arguments.partition, arguments.node, arguments.target);
       });
   replace
-      ->add_option(
-          "NUMBER", arguments.partition,
-          "Of the node; or, with OLD and NEW, of a partition, as `cluster status` shows it.")
+      ->add_option("NUMBER", arguments.partition,
+                   "The id of the node, or with OLD and NEW of the partition.")
       ->required();
   CLI::Option* old = replace->add_option("OLD", arguments.node, "The node that has the replica.");
   old->needs(replace->add_option("NEW", arguments.target, "The node that gets it.")
@@ -67,7 +66,7 @@ void AddClusterReplace(CommandLine& line, CLI::App& cluster, ClusterArguments& a
       cluster, "move-replica", "Move one replica to another node.", [&arguments](ApiClient& c) {
         return ClusterReplaceOne(c, arguments.partition, arguments.node, arguments.target);
       });
-  move->add_option("PARTITION", arguments.partition, "Its number, as `cluster status` shows it.")
+  move->add_option("PARTITION", arguments.partition, "Its id, as `cluster status` shows it.")
       ->required();
   move->add_option("FROM", arguments.node, "The node that has the replica.")->required();
   move->add_option("TO", arguments.target, "The node that gets it.")->required();
@@ -77,56 +76,54 @@ void AddClusterReplace(CommandLine& line, CLI::App& cluster, ClusterArguments& a
 
 CLI::App& AddClusterCommands(CommandLine& line) {
   auto& arguments = line.NewArguments<ClusterArguments>();
-  CLI::App* cluster = AddGroup(line.app(), "cluster", "Show and steer the cluster.");
+  CLI::App* cluster = AddGroup(line.app(), "cluster", "Monitor and manage the cluster.");
   line.AddClientCommand(
       *cluster, "init",
       "Found a new cluster. Run it once, on one node, when all nodes of `join` are waiting.",
       ClusterInit);
   CLI::App* status = line.AddClientCommand(
-      *cluster, "status", "Nodes, partitions and their leaders.",
+      *cluster, "status", "Show nodes, partitions and their leaders.",
       [&arguments](ApiClient& c) { return ClusterStatus(c, arguments.json, arguments.all); });
   status->add_flag("--json", arguments.json, "Print JSON.");
   status->add_flag("--all", arguments.all, "List every partition, also beyond 200.");
   AddClusterHealth(line, *cluster);
-  line.AddClientCommand(
-      *cluster, "finalize",
-      "End an upgrade: raise the cluster version. All nodes must run the new release, and "
-      "cannot go back afterwards.",
-      [](ApiClient& c) { return ClusterFinalize(c); });
-  CLI::App* transfer =
-      line.AddClientCommand(*cluster, "transfer-leader", "Have another node lead a partition.",
-                            [&arguments](ApiClient& c) {
-                              return ClusterTransferLeader(c, arguments.partition, arguments.node);
-                            });
-  transfer
-      ->add_option("PARTITION", arguments.partition, "Its number, as `cluster status` shows it.")
+  line.AddClientCommand(*cluster, "finalize",
+                        "Finish an upgrade by raising the cluster version. All nodes must run the "
+                        "new release, and cannot be downgraded afterwards.",
+                        [](ApiClient& c) { return ClusterFinalize(c); });
+  CLI::App* transfer = line.AddClientCommand(
+      *cluster, "transfer-leader", "Transfer the leadership of a partition to another node.",
+      [&arguments](ApiClient& c) {
+        return ClusterTransferLeader(c, arguments.partition, arguments.node);
+      });
+  transfer->add_option("PARTITION", arguments.partition, "Its id, as `cluster status` shows it.")
       ->required();
-  transfer->add_option("NODE", arguments.node, "Its number.")->required();
+  transfer->add_option("NODE", arguments.node, "Its id.")->required();
   CLI::App* remove = line.AddClientCommand(
       *cluster, "remove-node",
-      "Remove a node for good. One that runs gives its replicas to others first.",
+      "Remove a node permanently. A running node first moves its replicas to others.",
       [&arguments](ApiClient& c) {
         return arguments.undo ? ClusterKeepNode(c, arguments.node)
                               : ClusterRemoveNode(c, arguments.node);
       });
-  remove->add_option("NODE", arguments.node, "Its number.")->required();
-  remove->add_flag("--undo", arguments.undo, "Keep a node whose replicas are still moving.");
+  remove->add_option("NODE", arguments.node, "Its id.")->required();
+  remove->add_flag("--undo", arguments.undo, "Cancel a removal that is in progress.");
   CLI::App* drain = line.AddClientCommand(
       *cluster, "drain",
-      "Move all leaderships and replicas away from a node that runs. It stays in the cluster.",
+      "Move all leaderships and replicas away from a running node. It stays a member.",
       [&arguments](ApiClient& c) {
         return arguments.undo ? ClusterEndDrain(c, arguments.node)
                               : ClusterDrain(c, arguments.node);
       });
-  drain->add_option("NODE", arguments.node, "Its number.")->required();
-  drain->add_flag("--undo", arguments.undo, "Let the node have leaderships and replicas again.");
+  drain->add_option("NODE", arguments.node, "Its id.")->required();
+  drain->add_flag("--undo", arguments.undo, "End the drain.");
   AddClusterReplace(line, *cluster, arguments);
   CLI::App* discard = line.AddClientCommand(
       *cluster, "discard",
       "Delete the former replicas that a node keeps because they have pushes which their "
       "repositories lack.",
       [&arguments](ApiClient& c) { return ClusterDiscard(c, arguments.node); });
-  discard->add_option("NODE", arguments.node, "Its number.")->required();
+  discard->add_option("NODE", arguments.node, "Its id.")->required();
   return *cluster;
 }
 

@@ -57,7 +57,7 @@ class CommandLine {
 
   std::vector<std::shared_ptr<void>> arguments_;
   std::string server_ = DefaultServer();
-  CLI::App app_{"Transactional, replicated Git storage.", "quorate"};
+  CLI::App app_{"A transactional Git server, replicated with Raft.", "quorate"};
   Action check_;
   Action action_;
   std::optional<ApiClient> client_;  // Set by check_.

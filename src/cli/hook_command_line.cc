@@ -18,7 +18,7 @@ void AddOnRefusal(CLI::App& command, std::string& choice, const std::string& ref
 
 void AddWebhookCommands(CommandLine& line) {
   auto& arguments = line.NewArguments<WebhookArguments>();
-  CLI::App* webhook = AddGroup(line.app(), "webhook", "Other programs that hear of pushes.");
+  CLI::App* webhook = AddGroup(line.app(), "webhook", "Manage webhooks.");
   CLI::App* add =
       line.AddClientCommand(*webhook, "add", "Call a URL after each push.",
                             [&arguments](ApiClient& c) { return WebhookAdd(c, arguments); });
@@ -27,27 +27,27 @@ void AddWebhookCommands(CommandLine& line) {
   add->add_option("--scope", arguments.scope,
                   "A repository, 'group/' for all below it, or '*' for everything.")
       ->required();
-  add->add_option("--secret", arguments.secret,
-                  "Signs the requests, so that the program can trust them.");
+  add->add_option("--secret", arguments.secret, "The key that signs the requests.");
   AddOnRefusal(*add, arguments.on_refusal, "a 4xx other than 408 and 429");
   CLI::App* list =
-      line.AddClientCommand(*webhook, "list", "All webhooks.",
+      line.AddClientCommand(*webhook, "list", "List webhooks.",
                             [&arguments](ApiClient& c) { return WebhookList(c, arguments); });
   list->add_option("REPOSITORY", arguments.repository,
-                   "Show how far they are with it. With 'group/' or '*': show what fails there.");
+                   "Show their delivery state for this repository. With 'group/' or '*', show the "
+                   "failures there.");
   list->add_flag("--json", arguments.json, "Print JSON.");
   CLI::App* redeliver = line.AddClientCommand(
-      *webhook, "redeliver", "Deliver what waits now, or from an entry on again.",
+      *webhook, "redeliver", "Retry pending events now, or send earlier ones again.",
       [&arguments](ApiClient& c) { return WebhookRedeliver(c, arguments); });
   redeliver->add_option("NAME", arguments.name)->required();
   redeliver->add_option("REPOSITORY", arguments.repository)->required();
-  redeliver->add_option("--from", arguments.from, "As `repo log` numbers them.");
+  redeliver->add_option("--from", arguments.from, "Send again from this log entry on.");
   CLI::App* skip = line.AddClientCommand(
       *webhook, "skip", "Give up the event that fails, so that later ones are sent.",
       [&arguments](ApiClient& c) { return WebhookSkip(c, arguments); });
   skip->add_option("NAME", arguments.name, "As `webhook list REPOSITORY` shows it.")->required();
   skip->add_option("REPOSITORY", arguments.repository)->required();
-  line.AddClientCommand(*webhook, "remove", "Call the URL no longer.",
+  line.AddClientCommand(*webhook, "remove", "Remove a webhook.",
                         [&arguments](ApiClient& c) { return WebhookRemove(c, arguments); })
       ->add_option("NAME", arguments.name)
       ->required();
@@ -55,15 +55,15 @@ void AddWebhookCommands(CommandLine& line) {
 
 void AddHookCommands(CommandLine& line) {
   auto& arguments = line.NewArguments<HookArguments>();
-  CLI::App* hook = AddGroup(line.app(), "hook", "Scripts that the server runs with each push.");
+  CLI::App* hook = AddGroup(line.app(), "hook", "Manage server-side hook scripts.");
   CLI::App* set =
-      line.AddClientCommand(*hook, "set", "Run a script from now on, on all nodes.",
+      line.AddClientCommand(*hook, "set", "Install a script on all nodes.",
                             [&arguments](ApiClient& c) { return HookSet(c, arguments); });
   CLI::App* show =
       line.AddClientCommand(*hook, "show", "Print a script.",
                             [&arguments](ApiClient& c) { return HookShow(c, arguments); });
   CLI::App* remove =
-      line.AddClientCommand(*hook, "remove", "Run a script no longer.",
+      line.AddClientCommand(*hook, "remove", "Remove a script.",
                             [&arguments](ApiClient& c) { return HookRemove(c, arguments); });
   for (CLI::App* command : {set, show, remove}) {
     command->add_option("HOOK", arguments.event, "pre-receive, update or post-receive.")
@@ -75,7 +75,7 @@ void AddHookCommands(CommandLine& line) {
   }
   set->add_option("FILE", arguments.file, "The script; - reads standard input.")->required();
   AddOnRefusal(*set, arguments.on_refusal, "post-receive exits with another status than 0");
-  line.AddClientCommand(*hook, "list", "All hooks.",
+  line.AddClientCommand(*hook, "list", "List scripts.",
                         [&arguments](ApiClient& c) { return HookList(c, arguments); })
       ->add_flag("--json", arguments.json, "Print JSON.");
 }

@@ -31,8 +31,9 @@ struct RepoArguments {
 // A CLI11 validator returns an empty text if the argument is valid.
 CLI::Validator VariableName() {
   return {[](const std::string& name) {
-            return git::CanonicalConfigName(name) ? std::string()
-                                                  : fmt::format("'{}' is no variable's name", name);
+            return git::CanonicalConfigName(name)
+                       ? std::string()
+                       : fmt::format("'{}' is not a valid variable name", name);
           },
           ""};
 }
@@ -56,11 +57,11 @@ void AddRepoCreate(CommandLine& line, CLI::App& repo) {
   create->add_option("--object-format", arguments.object_format, "sha1 (default) or sha256.")
       ->check(CLI::IsMember({"sha1", "sha256"}));
   create->add_option("--default-branch", arguments.default_branch,
-                     "What HEAD names (default main).");
+                     "The branch that HEAD points to (default main).");
   create
-      ->add_option(
-          "--replicas", arguments.replicas,
-          "3: fail unless the cluster has three nodes. It keeps three replicas whenever it can.")
+      ->add_option("--replicas", arguments.replicas,
+                   "With 3, fail unless the cluster has three nodes. The cluster always keeps "
+                   "three replicas if it can.")
       ->check(CLI::Range(0, 7));
 }
 
@@ -81,24 +82,25 @@ void AddRepoListAndInfo(CommandLine& line, CLI::App& repo) {
 void AddRepoSet(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoArguments>();
   CLI::App* set = line.AddClientCommand(
-      repo, "set", "Change a repository.",
+      repo, "set", "Set the default branch of a repository.",
       [&arguments](ApiClient& c) { return RepoSet(c, arguments.name, arguments.default_branch); });
   set->add_option("NAME", arguments.name)->required();
   set->add_option("--default-branch", arguments.default_branch,
-                  "The branch that HEAD names and clones check out.")
+                  "The branch that HEAD points to and clones check out.")
       ->required();
 }
 
 void AddRepoDelete(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoArguments>();
   CLI::App* remove = line.AddClientCommand(
-      repo, "delete", "Delete a repository for good.", [&arguments](ApiClient& c) {
+      repo, "delete", "Delete a repository permanently.", [&arguments](ApiClient& c) {
         return RepoDelete(c, arguments.name, arguments.force, arguments.without_archive);
       });
   remove->add_option("NAME", arguments.name)->required();
-  remove->add_flag("--force", arguments.force,
-                   "Also if most of its replicas cannot be reached. If they are only cut off, they "
-                   "go on accepting pushes, which are lost. Implies --without-archive.");
+  remove->add_flag(
+      "--force", arguments.force,
+      "Delete it even if most replicas are unreachable. Replicas that are only partitioned go on "
+      "accepting pushes, which are lost. Implies --without-archive.");
   remove->add_flag("--without-archive", arguments.without_archive,
                    "Do not wait until the archive has its last pushes.");
 }
@@ -106,7 +108,7 @@ void AddRepoDelete(CommandLine& line, CLI::App& repo) {
 void AddRepoLog(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoLogArguments>();
   CLI::App* log =
-      line.AddClientCommand(repo, "log", "Who moved which reference, newest first.",
+      line.AddClientCommand(repo, "log", "Show the history of references, newest first.",
                             [&arguments](ApiClient& c) { return RepoLog(c, arguments); });
   log->add_option("NAME", arguments.name)->required();
   log->add_option("--ref", arguments.ref, "Only this reference (full name).");
@@ -119,53 +121,49 @@ void AddRepoLog(CommandLine& line, CLI::App& repo) {
 void AddRepoStorage(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoArguments>();
   CLI::App* gc = line.AddClientCommand(
-      repo, "gc",
-      "Remove old objects that nothing needs, and join all packs into one, now. Never "
-      "necessary.",
+      repo, "gc", "Prune unreachable objects and repack now. The server also does this by itself.",
       [&arguments](ApiClient& c) {
         return RepoGc(c, arguments.name, arguments.prune, arguments.without_archive,
                       arguments.json);
       });
   gc->add_option("--prune", arguments.prune,
                  "Keep only what a reference pointed at within this time, such as 12h, or `now`. "
-                 "Default: that of the server, mostly 10d.");
+                 "Default: git.prune_days of the server.");
   gc->add_flag("--without-archive", arguments.without_archive,
                "Also remove what the archive does not have yet.");
   CLI::App* renew = line.AddClientCommand(
-      repo, "archive",
-      "Write a repository into the archive anew, so that it needs no earlier file.",
+      repo, "archive", "Write a full copy of a repository to the archive.",
       [&arguments](ApiClient& c) { return RepoArchive(c, arguments.name, arguments.json); });
   CLI::App* purge = line.AddClientCommand(
-      repo, "purge", "Remove objects for good, from every node, such as a password.",
+      repo, "purge", "Erase objects from every node, for example a leaked password.",
       [&arguments](ApiClient& c) {
         return RepoPurge(c, arguments.name, arguments.objects, arguments.json);
       });
   CLI::App* fork = line.AddClientCommand(
-      repo, "fork", "Make a repository that begins as another one.",
+      repo, "fork", "Create a fork of a repository.",
       [&arguments](ApiClient& c) { return RepoFork(c, arguments.name, arguments.fork); });
   fork->add_option("NAME", arguments.name)->required();
   fork->add_option("NEW", arguments.fork)->required()->check(RepositoryName());
   CLI::App* fsck = line.AddClientCommand(
-      repo, "fsck",
-      "Look for missing and damaged objects on all nodes. Whole nodes repair damaged ones.",
+      repo, "fsck", "Check the objects on all nodes, and repair damaged replicas from intact ones.",
       [&arguments](ApiClient& c) { return RepoFsck(c, arguments.name, arguments.json); });
   for (CLI::App* command : {gc, fsck, purge, renew}) {
     command->add_option("NAME", arguments.name)->required();
     command->add_flag("--json", arguments.json, "Print only the result, as JSON.");
   }
-  purge->add_option("OBJECT", arguments.objects, "Whole ids of blobs, trees or commits.")
+  purge->add_option("OBJECT", arguments.objects, "Full ids of blobs, trees or commits.")
       ->required();
 }
 
 void AddRepoRestore(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoRestoreArguments>();
   CLI::App* restore = line.AddClientCommand(
-      repo, "restore", "Bring a repository back from the archive, under another name.",
+      repo, "restore", "Restore a repository from the archive under a new name.",
       [&arguments](ApiClient& c) { return RepoRestore(c, arguments); });
-  restore->add_option("NAME", arguments.repository, "As it was called.")->required();
+  restore->add_option("NAME", arguments.repository, "Its name in the archive.")->required();
   restore->add_option("--as", arguments.as, "The new repository.")->required();
   restore->add_option("--until", arguments.until, kUntilHelp);
-  restore->add_option("--lsn", arguments.lsn, "Leave out what `repo log` numbers higher.")
+  restore->add_option("--lsn", arguments.lsn, "Restore up to and including this log entry.")
       ->check(CLI::PositiveNumber);
   CLI::Option* former = restore->add_option(
       "--archive", arguments.archive,
@@ -180,15 +178,19 @@ void AddRepoRestore(CommandLine& line, CLI::App& repo) {
 void AddRepoProtect(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<ProtectArguments>();
   constexpr const char* kReferenceHelp = "A branch, or a full name; 'release/*' for several.";
-  constexpr const char* kWhoHelp = "Users and groups, with commas, or writers, or nobody.";
+  const std::string who = " Users and groups with commas, 'writers' or 'nobody'.";
   CLI::App* protect =
-      line.AddClientCommand(repo, "protect", "Rules for branches. Without BRANCH: list them.",
+      line.AddClientCommand(repo, "protect", "Protect a branch. Without BRANCH, list the rules.",
                             [&arguments](ApiClient& c) { return RepoProtect(c, arguments); });
   protect->add_option("NAME", arguments.name)->required();
   protect->add_option("BRANCH", arguments.reference, kReferenceHelp);
-  protect->add_option("--push", arguments.push, kWhoHelp)->delimiter(',')->capture_default_str();
-  protect->add_option("--force", arguments.force, kWhoHelp)->delimiter(',')->capture_default_str();
-  protect->add_option("--delete", arguments.remove, kWhoHelp)
+  protect->add_option("--push", arguments.push, "Who may push to the branch." + who)
+      ->delimiter(',')
+      ->capture_default_str();
+  protect->add_option("--force", arguments.force, "Who may force-push to the branch." + who)
+      ->delimiter(',')
+      ->capture_default_str();
+  protect->add_option("--delete", arguments.remove, "Who may delete the branch." + who)
       ->delimiter(',')
       ->capture_default_str();
   CLI::App* unprotect =
@@ -201,7 +203,7 @@ void AddRepoProtect(CommandLine& line, CLI::App& repo) {
 void AddRepoTransaction(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoTransactionArguments>();
   CLI::App* txn =
-      line.AddClientCommand(repo, "txn", "What became of a push, by its transaction's id.",
+      line.AddClientCommand(repo, "txn", "Show the outcome of a push by its transaction id.",
                             [&arguments](ApiClient& c) { return RepoTransaction(c, arguments); });
   txn->add_option("REPOSITORY", arguments.name)->required();
   txn->add_option("ID", arguments.id, "32 hexadecimal digits.")->required();
@@ -212,23 +214,24 @@ void AddRepoConsumers(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<FollowArguments>();
   auto& json = line.NewArguments<bool>();
   CLI::App* follow = line.AddClientCommand(
-      repo, "follow", "Print each change of a repository, as it is committed, once read.",
+      repo, "follow", "Print and acknowledge the changes of a repository as they are committed.",
       [&arguments](ApiClient& c) { return RepoFollow(c, arguments); });
   follow->add_option("NAME", arguments.name)->required();
-  follow->add_option("--consumer", arguments.consumer, "Whose position; made before.")->required();
-  follow->add_flag("--once", arguments.once, "End when there is nothing more to read.");
+  follow->add_option("--consumer", arguments.consumer, "Name of an existing consumer.")->required();
+  follow->add_flag("--once", arguments.once, "Exit after the last committed change.");
 
-  CLI::App* consumer = AddGroup(repo, "consumer", "Named readers of a repository's changes.");
+  CLI::App* consumer =
+      AddGroup(repo, "consumer", "Manage consumers, the named readers of a repository's changes.");
   CLI::App* list = line.AddClientCommand(
-      *consumer, "list", "Consumers, and how far they are.",
+      *consumer, "list", "List consumers and their positions.",
       [&arguments, &json](ApiClient& c) { return ConsumerList(c, arguments.name, json); });
   list->add_option("NAME", arguments.name)->required();
   list->add_flag("--json", json, "Print JSON.");
   CLI::App* create = line.AddClientCommand(
-      *consumer, "create", "Make a consumer that reads what is committed from now on.",
+      *consumer, "create", "Create a consumer that starts at the next change.",
       [&arguments](ApiClient& c) { return ConsumerCreate(c, arguments.name, arguments.consumer); });
   CLI::App* remove = line.AddClientCommand(
-      *consumer, "remove", "Forget a consumer.",
+      *consumer, "remove", "Remove a consumer.",
       [&arguments](ApiClient& c) { return ConsumerRemove(c, arguments.name, arguments.consumer); });
   for (CLI::App* command : {create, remove}) {
     command->add_option("NAME", arguments.name)->required();
@@ -261,9 +264,9 @@ void AddRepoConfig(CommandLine& line, CLI::App& repo) {
         ->excludes(expected);
     return command;
   };
-  add("list", "All variables, as variable=value.", RepoConfigList)
+  add("list", "List all variables as variable=value.", RepoConfigList)
       ->add_flag("--json", arguments.json, "Print JSON.");
-  add("get", "The values of one variable; fails if it is not set.", RepoConfigGet)
+  add("get", "Print the values of a variable. Fails if it is not set.", RepoConfigGet)
       ->add_option("VARIABLE", arguments.variable)
       ->required()
       ->check(VariableName());
@@ -276,7 +279,7 @@ void AddRepoConfig(CommandLine& line, CLI::App& repo) {
 }  // namespace
 
 void AddRepoCommands(CommandLine& line) {
-  CLI::App* repo = AddGroup(line.app(), "repo", "Create, list, show and delete repositories.");
+  CLI::App* repo = AddGroup(line.app(), "repo", "Manage repositories.");
   AddRepoCreate(line, *repo);
   AddRepoListAndInfo(line, *repo);
   AddRepoSet(line, *repo);

@@ -27,18 +27,18 @@ void AddRecoverStopped(cli::CommandLine& line, CLI::App& recover) {
                      "The files that `recover summary` made, of all survivors.")
         ->required();
   };
-  add("summary", "Print what a stopped survivor has. Changes nothing.", RecoverSummary)
+  add("summary", "Print a summary of a stopped survivor's replicas. Changes nothing.",
+      RecoverSummary)
       ->add_option("DATA", arguments.data, "Data directory.")
       ->required();
   add_summaries(add("plan", "Show what would be kept and lost. Changes nothing.", RecoverPlan));
-  CLI::App* apply =
-      add("apply",
-          "Make a stopped survivor part of the new cluster. Run it on each of them, with the "
-          "same summaries.",
-          RecoverApply);
+  CLI::App* apply = add("apply",
+                        "Make a stopped survivor part of the new cluster. Run it on each of them, "
+                        "with the same summaries.",
+                        RecoverApply);
   apply->add_option("DATA", arguments.data, "Data directory.")->required();
   add_summaries(apply);
-  apply->add_flag("--yes", arguments.yes, "Do not ask.");
+  apply->add_flag("--yes", arguments.yes, "Do not ask for confirmation.");
 }
 
 }  // namespace
@@ -70,47 +70,47 @@ void AddRestore(cli::CommandLine& line) {
                : command->add_option("--until", arguments.until, cli::kUntilHelp);
   };
   CLI::App* restore = line.app().add_subcommand(
-      "restore", "Make a new data directory from an archive. Repeat the command to continue it.");
+      "restore", "Create a data directory from an archive. Repeat the command to continue it.");
   act(restore, Restore);
-  restore->add_option("--data", arguments.data, "The new data directory.")->required();
+  restore->add_option("--data", arguments.data, "A new or unused data directory.")->required();
   CLI::Option* one =
-      restore->add_option("--repository", arguments.repository, "Only this one, as it was called.");
-  restore->add_option("--lsn", arguments.lsn, "Leave out what its `repo log` numbers higher.")
+      restore->add_option("--repository", arguments.repository, "Restore only this repository.");
+  restore->add_option("--lsn", arguments.lsn, "Restore up to and including this log entry.")
       ->check(CLI::PositiveNumber)
       ->needs(one);
-  CLI::App* backup =
-      cli::AddGroup(line.app(), "backup", "Look into an archive, and let it expire.");
+  CLI::App* backup = cli::AddGroup(line.app(), "backup", "Inspect, verify and expire an archive.");
   CLI::App* verify = backup->add_subcommand(
       "verify", "Restore everything into a scratch directory, compare, and remove it.");
   act(verify, BackupVerify);
-  verify->add_option("--scratch", arguments.data,
-                     "Where; needs as much space as the repositories.");
-  CLI::App* list = backup->add_subcommand(
-      "list", "The repositories in an archive, deleted ones, and its timelines.");
+  verify->add_option(
+      "--scratch", arguments.data,
+      "The parent of the scratch directory. It needs as much space as the repositories.");
+  CLI::App* list =
+      backup->add_subcommand("list", "List the repositories and timelines of an archive.");
   CLI::Option* until = act(list, BackupList);
-  list->add_flag("--long", arguments.in_full,
-                 "All repositories that it has ever had, with their times.")
+  list->add_flag("--long", arguments.in_full, "Include deleted repositories, and show times.")
       ->excludes(until);
   CLI::App* expire =
       backup->add_subcommand("expire",
-                             "Delete the files that no moment of the retention time needs. A "
-                             "server with [backup] keep does that by itself.");
+                             "Delete the files that the retention period does not need. A server "
+                             "with [backup] keep does that by itself.");
   act(expire, BackupExpire);
   expire->add_option("--keep", arguments.keep,
-                     "Such as 30d. Default: [backup] keep of the server that wrote the archive.");
-  expire->add_flag("--dry-run", arguments.dry_run, "Only show them.");
+                     "The retention period, such as 30d. Default: [backup] keep of the server that "
+                     "wrote the archive.");
+  expire->add_flag("--dry-run", arguments.dry_run, "List the files, and delete none.");
 }
 
 void AddInspect(cli::CommandLine& line) {
   auto& arguments = line.NewArguments<InspectArguments>();
-  CLI::App* inspect = line.AddCommand(line.app(), "inspect",
-                                      "Show what a stopped node has on disk; changes nothing.",
-                                      [&arguments] { return Inspect(arguments); });
+  CLI::App* inspect =
+      line.AddCommand(line.app(), "inspect", "Show the data of a stopped node. Changes nothing.",
+                      [&arguments] { return Inspect(arguments); });
   inspect->add_option("DATA", arguments.data, "Data directory.")->required();
   inspect->add_option("WHAT", arguments.what, "summary, log, state or packs.")
       ->check(CLI::IsMember({"summary", "log", "state", "packs"}))
       ->capture_default_str();
-  inspect->add_option("--partition", arguments.partition, "Only this one.");
+  inspect->add_option("--partition", arguments.partition, "Show only this partition.");
   inspect->add_option("--limit", arguments.limit, "At most this many lines per partition.")
       ->capture_default_str();
 }
@@ -118,15 +118,14 @@ void AddInspect(cli::CommandLine& line) {
 void AddRecover(cli::CommandLine& line) {
   auto& arguments = line.NewArguments<RecoverArguments>();
   CLI::App* recover = line.app().add_subcommand(
-      "recover", "Go on with the survivors of a cluster that lost most of its nodes for good.");
+      "recover", "Form a new cluster from the survivors after a permanent loss of the majority.");
   recover->require_subcommand(0, 1);
   recover
-      ->add_option(
-          "--server", line.server(),
-          "URL of any survivor, while all survivors run: http://, https://, or unix:PATH of "
-          "its socket.")
+      ->add_option("--server", line.server(),
+                   "URL of any survivor, while all survivors run: http://, https://, or unix:PATH "
+                   "of its socket.")
       ->capture_default_str();
-  recover->add_flag("--yes", arguments.yes, "Do not ask.");
+  recover->add_flag("--yes", arguments.yes, "Do not ask for confirmation.");
   recover->callback([&line, &arguments, recover] {
     if (!recover->get_subcommands().empty()) {  // Those are for nodes that are stopped.
       if (recover->count("--server") + recover->count("--yes") > 0) {
@@ -144,11 +143,10 @@ void AddClusterCertificates(cli::CommandLine& line, CLI::App& cluster) {
   auto& arguments = line.NewArguments<CertificatesArguments>();
   CLI::App* certificates = line.AddCommand(
       cluster, "certificates",
-      "Make certificates for the connections between nodes: DIR/ca.crt, and DIR/HOST.crt and "
-      "DIR/HOST.key for each node. An authority that is in DIR already signs those of further "
-      "nodes. Overwrites nothing.",
+      "Create TLS certificates for nodes: DIR/ca.crt, and DIR/HOST.crt and DIR/HOST.key for each "
+      "node. An authority that is in DIR already signs those of further nodes. Overwrites nothing.",
       [&arguments] { return ClusterCertificates(arguments); });
-  certificates->add_option("DIR", arguments.directory, "Made if it does not exist.")->required();
+  certificates->add_option("DIR", arguments.directory, "Created if it does not exist.")->required();
   certificates
       ->add_option("--node", arguments.nodes,
                    "Host names or addresses of nodes, with commas between them.")

@@ -110,10 +110,10 @@ CLI::Validator HostAndPort() {
           ""};
 }
 void AddCertificates(CLI::App& serve, Config& overrides) {
-  serve.add_option("--peer-ca", overrides.peer_ca,
-                   "PEM file: the authority that signs the certificates of all nodes. With this "
-                   "and the next two files, nodes authenticate each other; `quorate cluster "
-                   "certificates` makes the files.");
+  serve.add_option(
+      "--peer-ca", overrides.peer_ca,
+      "PEM file: the authority that signs the certificates of all nodes. With this and the next "
+      "two files, nodes authenticate each other; `quorate cluster certificates` makes the files.");
   serve.add_option("--peer-cert", overrides.peer_cert, "PEM file: this node's certificate.");
   serve.add_option("--peer-key", overrides.peer_key, "PEM file: its key, not encrypted.");
 }
@@ -124,44 +124,44 @@ void AddServe(cli::CommandLine& line) {
   auto& arguments = line.NewArguments<ServeArguments>();
   Config& overrides = arguments.overrides;
   CLI::App* serve = line.app().add_subcommand("serve", "Run one node in the foreground.");
-  serve->add_option("--data", overrides.data, "Data directory; made if it does not exist.");
+  serve->add_option("--data", overrides.data, "Data directory. Created if it does not exist.");
   serve
       ->add_option("--http", overrides.http,
-                   "Where Git clients and the API connect (default 127.0.0.1:7080; port 0 picks "
-                   "one).")
+                   "Listen address for Git and the API (default 127.0.0.1:7080; port 0 picks one).")
       ->check(HostAndPort());
-  serve->add_option("--peer", overrides.peer, "Where other nodes connect (default 127.0.0.1:7081).")
+  serve
+      ->add_option("--peer", overrides.peer,
+                   "Listen address for other nodes (default 127.0.0.1:7081).")
       ->check(HostAndPort());
-  serve->add_option(
-      "--join", overrides.join,
-      "Peer addresses of nodes, separated by commas. A new data directory becomes part "
-      "of their cluster. A member asks them for the addresses of nodes that have moved.");
+  serve->add_option("--join", overrides.join,
+                    "Peer addresses, separated by commas; all nodes may have the same list. A new "
+                    "or unused data directory joins their cluster, or waits for `cluster init`.");
   serve
       ->add_option("--advertise", overrides.advertise,
-                   "Where other nodes reach this one, if that is not the address of --peer.")
+                   "The address that other nodes connect to, if it differs from --peer.")
       ->check(HostAndPort());
   serve->add_option("--tls-cert", overrides.tls_certificate,
                     "PEM file: the certificate for HTTPS, with its intermediate ones.");
   serve->add_option("--tls-key", overrides.tls_key, "PEM file: its key, not encrypted.");
   serve->add_option("--socket", overrides.socket,
-                    "Unix socket on which root and this account may do everything (default: "
-                    "admin.sock in the data directory), or none.");
+                    "Unix socket with full access for root and this account (default: admin.sock "
+                    "in the data directory), or none.");
   AddCertificates(*serve, overrides);
   serve->add_option("--zone", overrides.zone,
-                    "Where this node is, such as a building. The replicas of a repository are in "
-                    "different zones if there are enough.");
+                    "The failure domain of this node, such as a building. The replicas of a "
+                    "repository are in different zones if there are enough.");
   serve->add_option("--config", arguments.config_file, "TOML configuration file.");
   serve->add_option("--log-mode", overrides.log_mode, "raft (default) or local.")
       ->check(CLI::IsMember({"raft", "local"}));
-  serve->add_option("--create-on-push", overrides.create_on_push,
-                    "true or false: a first push creates its repository (default: on loopback, and "
-                    "with TLS).");
+  serve->add_option(
+      "--create-on-push", overrides.create_on_push,
+      "true or false: a first push creates its repository (default: on loopback, and with TLS).");
   serve->add_flag("--insecure", overrides.insecure,
                   "Listen beyond this machine without TLS for clients, and without certificates "
                   "for other nodes.");
   serve->add_flag("--accept-damaged-wal", overrides.accept_damaged_wal,
-                  "Open a data directory whose write-ahead log is damaged. What was written behind "
-                  "the damage is lost, acknowledged or not.");
+                  "Open a data directory whose write-ahead log is damaged. Writes after the damage "
+                  "are lost, acknowledged or not.");
   serve->callback([&line, &arguments, serve] {
     const auto check = [serve]() -> Status {
       if (serve->count("--data") == 0 && serve->count("--config") == 0) {

@@ -98,7 +98,7 @@ def visit(browser, url, token, folder):
     browser.open(url)
     browser.wait_for("Sign in")
     browser.press("qrt_wrong" + ENTER)
-    browser.wait_for("no token of this server")
+    browser.wait_for("invalid token")
     browser.press(token + ENTER)
     browser.wait_for("4 of 4 repositories")
     browser.wait_for(" objects")

@@ -75,7 +75,7 @@ Status HookShow(ApiClient& client, const HookArguments& arguments) {
 
 Status HookRemove(ApiClient& client, const HookArguments& arguments) {
   QUORATE_TRY(Ask(client, "DELETE", PathOf(arguments)));
-  Print("{} runs no longer for {}\n", arguments.event, arguments.scope);
+  Print("removed {} for {}\n", arguments.event, arguments.scope);
   return Ok();
 }
 

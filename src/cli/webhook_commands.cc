@@ -108,7 +108,7 @@ Status WebhookAdd(ApiClient& client, const WebhookArguments& arguments) {
     request["on_refusal"] = arguments.on_refusal;
   }
   const Json answer = QUORATE_TRY(Ask(client, "POST", kWebhooks, request.dump()));
-  Print("{} hears of pushes to {} from now on\n", arguments.url, arguments.scope);
+  Print("{} is called after each push to {} from now on\n", arguments.url, arguments.scope);
   if (answer.contains("warning")) {
     Print("warning: {}\n", Text(answer, "warning"));
   }

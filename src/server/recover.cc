@@ -79,7 +79,7 @@ std::string_view DescribeLoss(const RecoveryPlan::Group& group) {
   if (group.complete) {
     return "none";
   }
-  return group.last.lsn <= kBootstrapPosition.lsn ? "all its content" : "perhaps the last ones";
+  return group.last.lsn <= kBootstrapPosition.lsn ? "all its content" : "recent pushes may be lost";
 }
 
 void Print(const RecoveryPlan& plan) {
@@ -87,7 +87,7 @@ void Print(const RecoveryPlan& plan) {
   for (const ListedNode& survivor : plan.survivors) {
     survivors.push_back(survivor.node);
   }
-  cli::Print("{:>6}  {:>10}  {:<22} {}\n", "NODE", "LAST ENTRY", "LOSS", "REPOSITORY");
+  cli::Print("{:>6}  {:>10}  {:<26} {}\n", "NODE", "LAST ENTRY", "LOSS", "REPOSITORY");
   std::size_t lost = 0;
   std::size_t uncertain = 0;
   std::size_t untouched = 0;
@@ -95,12 +95,12 @@ void Print(const RecoveryPlan& plan) {
     const std::string name = NameOf(group);
     if (group.from == NodeId{}) {
       ++lost;
-      cli::Print("{:>6}  {:>10}  {:<22} {}\n", "-", "-", "everything", name);
+      cli::Print("{:>6}  {:>10}  {:<26} {}\n", "-", "-", "everything", name);
       continue;
     }
     uncertain += group.complete ? 0 : 1;
     untouched += group.untouched ? 1 : 0;
-    cli::Print("{:>6}  {:>10}  {:<22} {}\n", group.from.value, group.last.lsn.value,
+    cli::Print("{:>6}  {:>10}  {:<26} {}\n", group.from.value, group.last.lsn.value,
                DescribeLoss(group), name);
   }
   cli::Print("\nSurvivors: node {}. Given up for good: node {}.\n", List(survivors),

@@ -142,7 +142,7 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
       return report;
     }
   }
-  return Error(Code::kUnavailable, "pushes kept needing what was to be removed");
+  return Error(Code::kUnavailable, "prune aborted: concurrent pushes use the objects; try again");
 }
 
 // Nothing: a push needs an object of the plan.

@@ -1,15 +1,9 @@
 #!/usr/bin/env bash
 # Runs the commands and probes of packaging/container in namespaces that imitate pods, without a container engine.
 # Each server is process 1, with its own address, a read-only root, a low limit of open files and a fresh volume.
-PATH=$PATH:/usr/sbin:/sbin
-isolated=(unshare --map-root-user --net --mount --pid --mount-proc --kill-child)
-if [[ -z ${OWN_NAMESPACES:-} ]]; then
-  "${isolated[@]}" sh -c 'ip link add pods type bridge && ip link add one type veth peer name two && unshare --map-user=1 true' || {
-    echo 'this test needs ip, user namespaces, bridges and veth devices'
-    exit 77
-  }
-  OWN_NAMESPACES=1 exec "${isolated[@]}" bash "$0" "$@"
-fi
+# shellcheck source=test/e2e/namespaces.sh
+source "$(dirname "$0")/namespaces.sh"
+isolate 'and nested user namespaces' 'unshare --map-user=1 true' --map-root-user
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 
@@ -34,11 +28,9 @@ readonly open_files=256
 # Connects all pods to a bridge. The headless service's name has the addresses of all three.
 make_network() {
   local pod
-  mount -t tmpfs none /run && ip link set lo up && ip link add pods type bridge &&
-    ip address add 10.7.0.1/24 dev pods && ip link set pods up || return
+  make_bridge || return
   for pod in "${!address[@]}"; do
-    ip netns add "$pod" && ip link add "$pod" type veth peer name eth0 netns "$pod" && ip link set "$pod" master pods up &&
-      ip -n "$pod" address add "${address[$pod]}/24" dev eth0 && ip -n "$pod" link set eth0 up && ip -n "$pod" link set lo up || return
+    connect "$pod" "${address[$pod]}" || return
   done
   mkdir -p "$work/etc" && echo 'hosts: files' >"$work/etc/nsswitch.conf" && echo 'multi on' >"$work/etc/host.conf" &&
     echo '127.0.0.1 localhost' >"$work/etc/hosts" || return
@@ -91,10 +83,13 @@ start_pod() {
   mapfile -t arguments < <(pod_arguments "$1")
   start_container "$1" "${arguments[@]}"
 }
-# server_of POD: the id of the pod's process 1, as the test sees it.
-server_of() { pgrep --parent "${pid[$1]}"; }
+# first_of POD: the id of the pod's process 1, as the test sees it.
+first_of() { pgrep --parent "${pid[$1]}"; }
+# server_of POD: process 1 forks, and its oldest child serves.
+server_of() { pgrep --oldest --parent "$(first_of "$1")" --exact quorate; }
+orphan_of() { pgrep --parent "$(first_of "$1")" --exact sleep; }
 # in_pod POD COMMAND...: like `kubectl exec`.
-in_pod() { nsenter --target "$(server_of "$1")" --mount --net --pid --root --wd env -i "${environment[@]}" "${@:2}"; }
+in_pod() { nsenter --target "$(first_of "$1")" --mount --net --pid --root --wd env -i "${environment[@]}" "${@:2}"; }
 
 # answers POD PROBE STATUS: sends the probe of the manifest from outside the pod. A kubelet does not verify certificates.
 answers() {
@@ -107,14 +102,6 @@ all_answer() {
   local pod
   for pod in "${pods[@]}"; do answers "$pod" "$@" || return; done
 }
-# patiently COMMAND...: for about a minute.
-patiently() {
-  local end=$((SECONDS + 60))
-  until "$@"; do
-    ((SECONDS < end)) || { echo "still failing: $*" && tail -n 5 "$work"/*.log && return 1; }
-    sleep 0.1
-  done
-}
 # git_through POD ARGUMENT...: Git as a client whose connections to the service reach this pod.
 git_through() {
   GIT_SSL_CAINFO=$work/tls-ca/ca.crt git -c "http.curloptResolve=quorate:7080:${address[$1]}" "${@:2}"
@@ -125,7 +112,6 @@ create_user() {
   token=$(in_pod "$1" quorate user create ann --admin | sed -n 's/^token: //p') && remote=https://ann:$token@quorate:7080/project.git
 }
 has_main() { same "$(git_through "$1" ls-remote "$remote" main | cut -f1)" "$(git -C w rev-parse main)"; }
-has_no_children() { ! pgrep --parent "$(server_of "$1")" --exact sleep >/dev/null; }
 
 mkdir "$work/root" && make_network && make_secrets >/dev/null || exit 1
 
@@ -136,17 +122,19 @@ test_expect_success 'the manifest fits the image and the times of a stop' '
 
 test_expect_success 'the default command of the image serves as process 1 on a fresh volume' '
   mapfile -t default < <(instruction CMD) && start_container single "${default[@]}" && patiently answers single readiness 200 &&
-  grep "^NSpid:.*[[:space:]]1$" "/proc/$(server_of single)/status" && create_user single &&
+  grep "^NSpid:.*[[:space:]]1$" "/proc/$(first_of single)/status" && create_user single &&
   git init --quiet w && test_commit w one && git_through single -C w push --quiet "$remote" main && has_main single'
 
 test_expect_success 'the server raises its limit of open files' '
   (($(prlimit --pid "$(server_of single)" --nofile --output SOFT --noheadings) > open_files))'
 
-test_expect_success 'the server reaps orphans' '
-  in_pod single sh -c "sleep 0.2 &" && eventually has_no_children single'
+# A process that has ended keeps its entry in /proc until its parent reaps it.
+test_expect_success 'process 1 adopts an orphan and reaps it' '
+  in_pod single sh -c "sleep 600 &" && patiently orphan_of single >orphan &&
+  kill "$(<orphan)" && patiently test ! -e "/proc/$(<orphan)" && answers single liveness 200'
 
 test_expect_success 'SIGTERM stops process 1 with exit code 0' '
-  kill -TERM "$(server_of single)" && wait "${pid[single]}"'
+  kill -TERM "$(first_of single)" && wait "${pid[single]}"'
 
 test_expect_success 'new pods are alive and not ready' '
   for pod in "${pods[@]}"; do start_pod "$pod"; done &&
@@ -159,7 +147,7 @@ test_expect_success 'a push through one pod is visible through the others' '
   create_user quorate-0 && git_through quorate-1 -C w push --quiet "$remote" main && has_main quorate-0 && has_main quorate-2'
 
 test_expect_success 'a pod reports its stop to the readiness probe while it still serves' '
-  in_pod quorate-0 quorate cluster health --wait 60 && answers quorate-2 readiness 200 && kill -TERM "$(server_of quorate-2)" &&
+  in_pod quorate-0 quorate cluster health --wait 60 && answers quorate-2 readiness 200 && kill -TERM "$(first_of quorate-2)" &&
   eventually answers quorate-2 readiness 503 && has_main quorate-2 && wait "${pid[quorate-2]}"'
 
 test_expect_success 'pushes go on without it, and it catches up at another address' '
@@ -170,7 +158,7 @@ test_expect_success 'pushes go on without it, and it catches up at another addre
   in_pod quorate-0 quorate cluster health --wait 60 && patiently answers quorate-2 readiness 200 && has_main quorate-2'
 
 test_expect_success 'after all pods were killed, the cluster comes back without another init' '
-  for pod in "${pods[@]}"; do kill -KILL "$(server_of "$pod")"; wait "${pid[$pod]}"; done;
+  for pod in "${pods[@]}"; do kill -KILL "$(first_of "$pod")"; wait "${pid[$pod]}"; done;
   for pod in "${pods[@]}"; do start_pod "$pod"; done &&
   patiently all_answer readiness 200 && in_pod quorate-0 quorate cluster health --wait 60 && has_main quorate-1'
 

@@ -58,6 +58,9 @@ test_expect_success 'the unit lets the server write to the backup folder of the 
   folder=$(sed -n "s/^target = \"\(\/[^\"]*\)\".*/\1/p" "$pages/backup.md" | head -n 1) &&
   grep --line-regexp "ReadWritePaths=-$folder" "$root/usr/lib/systemd/system/quorate.service"'
 
+test_expect_success 'the page on the first cluster works with these packages, where namespaces are available' '
+  PACKAGES=$PACKAGES bash "$source_dir/test/e2e/first_cluster.sh" || (($? == 77))'
+
 test_expect_success 'an upgrade keeps the data and a changed configuration' '
   stop_server && echo "# changed" >>"$root/etc/quorate/quorate.toml" && in_root --install "$package" &&
   grep "# changed" "$root/etc/quorate/quorate.toml" && serve_installed &&

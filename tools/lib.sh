@@ -101,14 +101,14 @@ install_python_tools() {
   ln --symbolic "$folder" build/python
 }
 
-# unpack_servers PRESET: the servers that end-to-end tests start. An old list of packages names files that are gone.
+# unpack_servers PRESET: the servers that end-to-end tests start, and promtool. An old list of packages names files that are gone.
 unpack_servers() (
   export QUORATE=$PWD/build/$1/src/server/quorate
   # shellcheck source=test/e2e/unpacked.sh
   source test/e2e/unpacked.sh
-  unpack sshd && unpack nginx && return
+  unpack sshd && unpack nginx && unpack promtool && return
   as_root apt-get update --quiet=2
-  unpack sshd && unpack nginx
+  unpack sshd && unpack nginx && unpack promtool
 )
 
 # build PRESET [TARGET...]

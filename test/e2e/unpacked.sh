@@ -1,15 +1,26 @@
-# Sourced after lib.sh by tests that need a server from Debian. An installed package would start a service.
-# tools/test unpacks the servers before the tests, so only a test that runs alone downloads one.
+# Sourced after lib.sh by tests that need a server or promtool from Debian. An installed package would start a service.
+# tools/test unpacks them before the tests, so only a test that runs alone downloads one.
 # shellcheck shell=bash
 
-# unpack PROGRAM: unpacks the packages of sshd or nginx into the build folder, once. The program is $unpacked/usr/sbin/PROGRAM.
+# is_offered PACKAGE: this release of the system has it.
+is_offered() { [[ -n $(apt-cache madison "$1") ]]; }
+
+# unpack PROGRAM: unpacks the packages of sshd, nginx or promtool into the build folder, once.
+# The program is $unpacked/usr/sbin/PROGRAM, or $unpacked/usr/bin/promtool.
 unpack() {
-  local package packages=("$1")
-  [[ $1 != sshd ]] || packages=(openssh-server libwrap0)
+  local package packages=("$1") program=usr/sbin/$1
+  [[ $1 != promtool ]] || program=usr/bin/promtool
   unpacked=${QUORATE%/src/server/quorate}/$1
-  [[ -x $unpacked/usr/sbin/$1 ]] && return
+  [[ -x $unpacked/$program ]] && return
+  case $1 in
+  sshd)
+    packages=(openssh-server libwrap0)
+    ! is_offered libwtmpdb0 || packages+=(libwtmpdb0)  # From Debian 13 on.
+    ;;
+  promtool) is_offered promtool || packages=(prometheus) ;;  # A package of its own from Debian 13 on.
+  esac
   # Two tests may do this at once. The folder appears whole, and the first one stays.
   (cd "$(mktemp -d "$unpacked.XXXXXX")" && trap 'rm -rf "$PWD"' EXIT && apt-get download --quiet=2 "${packages[@]}" &&
     for package in *.deb; do dpkg --extract "$package" root || exit; done && mv --no-target-directory root "$unpacked")
-  [[ -x $unpacked/usr/sbin/$1 ]] || { echo "$1 cannot be fetched; does 'apt-get update' help?" >&2; return 1; }
+  [[ -x $unpacked/$program ]] || { echo "$1 cannot be fetched; does 'apt-get update' help?" >&2; return 1; }
 }

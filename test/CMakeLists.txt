@@ -9,7 +9,7 @@ function(quorate_e2e name)
                        ENVIRONMENT "QUORATE=$<TARGET_FILE:quorate>;QUORATE_NODES=${E_NODES}")
 endfunction()
 
-foreach(name push_and_clone fetch shared_clones protocols concurrency admin access clients bad_input damaged_log damaged_repository disk_full outcome follow config old_histories names process init other_tools hooks_as_in_git)
+foreach(name push_and_clone fetch shared_clones protocols concurrency admin access clients bad_input damaged_log damaged_repository disk_full outcome follow config old_histories names process init other_tools hooks_as_in_git alerts)
   quorate_e2e(${name} SCRIPT ${name}.sh LABEL e2e TIMEOUT 600)
 endforeach()
 quorate_e2e(cluster SCRIPT cluster.sh LABEL e2e TIMEOUT 600)

@@ -1,0 +1,213 @@
+#!/usr/bin/env bash
+# The shipped alerts, evaluated by promtool on scrapes of real nodes before and during real faults. alerts.py lets the time pass.
+# A title with "derived" marks a fault that takes too long to cause: the test changes a real scrape, and states how.
+# shellcheck source=test/e2e/lib.sh
+source "$(dirname "$0")/lib.sh"
+# shellcheck source=test/e2e/unpacked.sh
+source "$(dirname "$0")/unpacked.sh"
+
+unpack promtool || exit 1
+promtool() { "$unpacked/usr/bin/promtool" "$@"; }
+rules=$source_dir/packaging/monitoring/alerts.yml
+page=$source_dir/docs/operating/monitoring.md
+
+# on NODE COMMAND...: a command of quorate.
+on() { "$QUORATE" "${@:2}" --server "unix:$work/data-$1/admin.sock"; }
+# start NODE [options]: a node that founds a cluster or has one, unless the options say --join.
+start() { founder=$1 start_member "$@" --create-on-push true; }
+start_cluster() {
+  start "$1" && start "$2" --join "127.0.0.1:$(<"$work/$1.peer")" && start "$3" --join "127.0.0.1:$(<"$work/$1.peer")" &&
+    on "$1" cluster health --wait 60
+}
+end() {
+  local node
+  for node; do
+    kill -KILL "${pid[$node]}" || return
+    wait "${pid[$node]}"
+    unset "pid[$node]"
+  done
+}
+# push NODE REPOSITORY
+push() { git -C w push --quiet "${url_of[$1]}/$2.git" main; }
+# add_entries NODE COUNT
+add_entries() { for i in $(seq "$2"); do on "$1" repo config set project receive.maxInputSize $((1000000 + i)) || return; done; }
+# soon COMMAND...: nodes renew some metrics only every few seconds.
+soon() { for _ in {1..9}; do eventually "$@" 2>/dev/null && return; done; "$@"; }
+
+# scrape SNAPSHOT NODE...: the file of a node that has ended is empty. One node has an expired certificate.
+scrape() {
+  local node
+  mkdir -p "$1"
+  for node in "${@:2}"; do
+    : >"$1/$node"
+    [[ -z ${pid[$node]:-} ]] || curl --silent --show-error --fail --insecure "${url_of[$node]}/metrics" >"$1/$node" || return
+  done
+  # The disk of the machine that runs the test may really be almost full. Such a value is raised.
+  [[ $1 == full ]] || sed -i -E 's/^(quorate_disk_free_bytes.*) [0-9]{1,10}$/\1 1e10/; s/^(quorate_disk_free_files.*) [0-9]{1,5}$/\1 1e5/' "$1"/*
+}
+# value SNAPSHOT SERIES: the sum over the nodes, without its fraction.
+value() { awk -v series="$2" 'index($1, series) == 1 { sum += $2 } END { printf "%.0f\n", int(sum) }' "$1"/*; }
+# shows SNAPSHOT SERIES LEAST NODE...: scrapes, and finds at least that value.
+shows() {
+  scrape "$1" "${@:4}" && (($(value "$1" "$2") >= $3)) && return
+  echo "$2 is below $3" >&2
+  return 1
+}
+# derive SNAPSHOT NEW NODE SED_SCRIPT
+derive() { cp -a "$1" "$2" && sed -i -E "$4" "$2/$3"; }
+# check SNAPSHOT... --after MINUTES [--fire ALERT...] [--silent PATTERN...]
+check() {
+  python3 "$source_dir/test/e2e/alerts.py" "$rules" "$@" >test.json && promtool test rules test.json &&
+    sed -n 's/.*--fire//p' <<<"$*" | sed 's/--.*//' >>fired
+}
+
+test_expect_success 'promtool accepts the rules, the queries of the dashboard, and the configuration in the manual' '
+  "$QUORATE" cluster certificates tls --node 127.0.0.1 && promtool check rules "$rules" &&
+  { echo "groups: [{name: dashboard, rules: [" && sed -n "s/^ *\(\"expr\": .*\),$/{record: panel, \1},/p" "${rules%/*}/grafana.json" && echo "]}]"; } >panels.yml &&
+  promtool check rules --lint none panels.yml &&
+  cp tls/ca.crt quorate-ca.crt && echo token >quorate-token && cp "$rules" quorate-alerts.yml &&
+  sed -n "/^\`\`\`yaml/,/^\`\`\`$/{/^\`/d; s#/etc/prometheus#$PWD#; p}" "$page" >prometheus.yml && grep "job_name: quorate$" prometheus.yml &&
+  promtool check config prometheus.yml'
+
+is_calm() {
+  scrape "$@" && (($(value "$1" quorate_ready) == $# - 1)) &&
+    ! grep -E '^quorate_(nodes_unreachable|partitions_(unavailable|without_leader|short_of_replicas)|replicas_behind) [^0]' "$1"/*
+}
+
+# The nodes of the next two tests need many seconds to notice their faults. Later tests check them.
+
+# Nodes x and z accept a push. Then z returns to an old copy, and goes on with y. When x is back, z has written so much that
+# x cannot notice the old copy. Fixed ports keep the directory of repositories unchanged.
+test_expect_success 'a cluster forgets a push that one node still has' '
+  for node in x y z; do free_port >"$work/$node.http"; done && git init --quiet w && test_commit w first &&
+  start_cluster x y z && push x project && soon is_calm agreed x y z &&
+  end y z && cp -a "$work/data-z" old-z && start z && test_commit w lost && soon push x project &&
+  end x z && rm -r "$work/data-z" && mv old-z "$work/data-z" && start y && start z &&
+  git -C w reset --quiet --hard HEAD^ && test_commit w instead && soon push y project && add_entries y 40 && end z && start z && start x'
+
+spoil_pack() {
+  local pack
+  pack=$(echo "$work/data-packs/partitions/$(on packs repo info "$1" | awk '$1 == "partition" { print $2 }')"/objects/pack/*.pack)
+  chmod u+w "$pack" && damage "$pack"
+}
+test_expect_success 'packs are damaged, and an archive is taken away' '
+  rm -rf w && git init --quiet w && test_commit w first &&
+  printf "[scrub]\ninterval_ms = 1000\n" >scrub.toml && start packs --config scrub.toml &&
+  for name in r1 r2 r3; do push packs $name && on packs repo gc $name || return 1; done && scrape whole packs &&
+  test_commit w second && for name in r1 r2 r3; do push packs $name && spoil_pack $name || return 1; done &&
+  mkdir archive && printf "[backup]\ntarget = \"$PWD/archive\"\n" >archive.toml && start backup --config archive.toml && push backup project &&
+  soon shows archived quorate_archive_segments_total 1 backup &&
+  mv archive unmounted && touch archive && test_commit w third && push backup project'
+
+has_all_gauges() { is_calm "$@" && [[ -z $(grep --files-without-match ^quorate_scrub_age_seconds "$1"/*) ]]; }
+test_expect_success 'no alert fires on a healthy cluster' '
+  start_cluster a b c && push a project && soon is_calm healthy a b c &&
+  push b other && git clone --quiet "${url_of[c]}/project.git" clone && soon has_all_gauges used a b c &&
+  check healthy used --after 1500 --silent ".+"'
+
+is_degraded() {
+  shows degraded quorate_replicas_behind 1 a b c && (($(value degraded quorate_nodes_unreachable) == 2 && $(value degraded quorate_ready) == 2))
+}
+test_expect_success 'one node of three is killed, and misses more than 100 entries' '
+  end c && add_entries a 110 && soon is_degraded &&
+  check healthy degraded --after 30 --fire QuorateDown QuorateNodeUnreachable QuorateShortOfReplicas QuorateReplicasBehind \
+    --silent QuorateMajorityLost QuorateNotReady QuorateReleasesDiffer'
+
+test_expect_success 'a node that is away for a minute fires no alert' '
+  check healthy degraded used --after 1 --silent ".+"'
+
+unavailable='quorate_pushes_total{outcome="unavailable"}'
+has_lost_majority() {
+  shows alone quorate_partitions_without_leader 1 a b c && (($(value alone quorate_ready) == 0 && $(value alone quorate_partitions_unavailable) > 0))
+}
+test_expect_success 'two nodes of three are killed, and three pushes fail' '
+  end b && test_commit w refused && pushes=() && for _ in 1 2 3; do test_must_fail push a project & pushes+=($!); done &&
+  soon has_lost_majority && wait "${pushes[@]}" &&
+  soon shows refused "$unavailable" 3 a b c && end a &&
+  check healthy alone --after 5 --fire QuorateMajorityLost QuorateNoLeader QuorateNotReady &&
+  check healthy refused --after 1 --fire QuoratePushesFail &&
+  check refused --after 1 --fire QuoratePushesFail &&
+  check healthy refused --after 20 --silent QuoratePushesFail'
+
+test_expect_success 'damaged packs on a single node' '
+  soon shows damaged quorate_upkeep_failures_total 3 packs && soon shows damaged quorate_replicas_damaged 1 packs && end packs &&
+  check whole damaged --after 64 --fire QuorateReplicaDamaged QuorateUpkeepFails'
+
+test_expect_success 'an archive that cannot be written' '
+  soon shows unarchived quorate_archive_failing 1 backup && soon shows unarchived quorate_archive_behind_seconds 1 backup && end backup &&
+  check archived unarchived --after 5 --fire QuorateNotArchived'
+
+test_expect_success 'derived: the same archive, with an age of 301 seconds' '
+  derive unarchived late backup "s/^(quorate_archive_behind_seconds) .*/\1 301/" && check archived late --after 5 --fire QuorateArchiveBehind'
+
+test_expect_success 'replicas with different histories' '
+  soon shows diverged quorate_replicas_kept 1 x y z && end x y z && check agreed diverged --after 1 --fire QuorateReplicaKept'
+
+# The comparison of histories fenced that replica, and this counter has only the fences of Raft.
+test_expect_success 'derived: the same scrape, with one fence by Raft' '
+  derive diverged fenced x "s/^(quorate_raft_fences_total) .*/\1 1/" &&
+  check agreed fenced --after 1 --fire QuorateReplicaFenced && check fenced --after 1 --fire QuorateReplicaFenced'
+
+failed_requests='quorate_webhooks_total{outcome="failed"}'
+test_expect_success 'a webhook refuses events' '
+  port=$(free_port) && { python3 -m http.server --bind 127.0.0.1 "$port" >/dev/null 2>&1 & } && pid[receiver]=$! &&
+  printf "[webhooks]\nallow = \"127.0.0.1\"\n" >hooks.toml && start single --config hooks.toml && scrape calm single &&
+  soon curl --silent --output /dev/null "http://127.0.0.1:$port" && on single webhook add ci "http://127.0.0.1:$port/hook" --scope "*" &&
+  push single r0 && soon shows once "$failed_requests" 1 single &&
+  for name in r1 r2 r3 r4; do push single $name || return 1; done &&
+  soon shows often "$failed_requests" $(($(value once "$failed_requests") + 4)) single && end receiver &&
+  check calm once often --after 36 --fire QuorateWebhooksFail && check calm once often --after 45 --silent QuorateWebhooksFail'
+
+is_short_of_files() {
+  local open=("/proc/${pid[single]}/fd"/*)
+  prlimit --pid "${pid[single]}" --nofile=$((${#open[@]} * 9 / 8 + 2)): && scrape crowded single &&
+    ((10 * $(value crowded process_open_fds) > 8 * $(value crowded process_max_fds)))
+}
+test_expect_success 'a low limit of open files' '
+  soon is_short_of_files && end single && check calm crowded --after 5 --fire QuorateOpenFilesNearLimit'
+
+# renew DAYS SNAPSHOT: replaces the certificate, and scrapes once the node uses it.
+renew() {
+  openssl x509 -in tls/127.0.0.1.crt -signkey tls/127.0.0.1.key -days "$1" -out next.crt && mv next.crt https.crt && kill -HUP "${pid[https]}" &&
+    soon expires_at "$(date --date "$(openssl x509 -in https.crt -noout -enddate | cut -d= -f2)" +%s)" "$2"
+}
+expires_at() { scrape "$2" https && same "$(value "$2" quorate_certificate_expiry_timestamp_seconds)" "$1"; }
+test_expect_success 'a certificate expires in a week, has expired, which ends the scrapes, and is renewed' '
+  cp tls/127.0.0.1.crt https.crt && start https --tls-cert https.crt --tls-key tls/127.0.0.1.key && scrape valid https &&
+  renew 7 expiring && renew 0 expired && renew 90 renewed && end https && scrape rejected https &&
+  check valid expiring --after 10 --fire QuorateCertificateExpiresSoon --silent QuorateCertificateExpired &&
+  check valid expired rejected --after 30 --fire QuorateCertificateExpired QuorateDown --silent QuorateCertificateExpiresSoon &&
+  check valid expired renewed --after 1 --silent ".+"'
+
+# The node gets a small file system, in a mount namespace of its own.
+small_disk=(unshare --map-root-user --mount sh -c 'mount -t tmpfs -o size=1g,nr_inodes=20000 none "$0" && exec "$@"' "$work/data-small")
+if mkdir "$work/data-small" && "${small_disk[@]}" true 2>/dev/null; then
+  test_expect_success 'a disk with little space and few inodes' '
+    { echo "#!/bin/bash" && echo "exec ${small_disk[*]@Q} ${QUORATE@Q} \"\$@\""; } >confined && chmod +x confined &&
+    QUORATE=$PWD/confined start small && soon shows full quorate_disk_free_files 1 small && end small &&
+    check full --after 10 --fire QuorateDiskAlmostFull QuorateInodesLow'
+else
+  test_expect_success 'derived, for lack of mount namespaces: a disk with 1 GB and 20,000 inodes free' '
+    derive used full a "s/^quorate_disk_free_bytes(.*) .*/quorate_disk_free_bytes\1 1e9\nquorate_disk_free_files\1 20000/; /^quorate_disk_free_files/d" &&
+    check healthy full --after 10 --fire QuorateDiskAlmostFull QuorateInodesLow'
+fi
+
+test_expect_success 'derived: the oldest check of a pack is 22 days old' '
+  derive used unchecked a "s/^(quorate_scrub_age_seconds) .*/\1 $((22 * 86400))/" && check healthy unchecked --after 1 --fire QuorateScrubbingBehind'
+
+test_expect_success 'derived: one node names another release, or none' '
+  derive healthy newer a "s/^(quorate_build_info.version=\")/\1new-/" && derive healthy older a "/^quorate_build_info/d" &&
+  check healthy newer --after 60 --silent ".+" &&
+  check healthy newer --after 1450 --fire QuorateReleasesDiffer && check healthy older --after 1450 --fire QuorateReleasesDiffer'
+
+test_expect_success 'the job has another name' '
+  check healthy --job git --after 10 --fire QuorateNotScraped'
+
+test_expect_success 'each alert has fired, and links to its section of the manual' '
+  for name in $(sed -n "s/^ *- alert: //p" "$rules"); do
+    grep --quiet --word-regexp "$name" fired || { echo "$name has no scenario" && return 1; }
+    grep --quiet --line-regexp "### $name" "$page" || { echo "$name has no section" && return 1; }
+    same "$(sed -n "/- alert: $name$/,/runbook:/s/^ *runbook: //p" "$rules")" "/usr/share/doc/quorate/operating/monitoring.md#${name,,}" || return 1
+  done'
+
+test_done

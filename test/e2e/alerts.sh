@@ -29,8 +29,15 @@ end() {
 }
 # push NODE REPOSITORY
 push() { git -C w push --quiet "${url_of[$1]}/$2.git" main; }
-# add_entries NODE COUNT
-add_entries() { for i in $(seq "$2"); do on "$1" repo config set project receive.maxInputSize $((1000000 + i)) || return; done; }
+# add_entries NODE COUNT: one curl for all of them is much faster than the command.
+add_entries() {
+  local entry requests=()
+  for entry in $(seq "$2"); do
+    requests+=(--next --fail --output /dev/null --request PUT --json "{\"values\":[\"$((1000000 + entry))\"]}"
+      "${url_of[$1]}/api/v1/repositories/project/config/receive.maxInputSize")
+  done
+  curl --silent --show-error --fail-early "${requests[@]:1}"
+}
 # soon COMMAND...: nodes renew some metrics only every few seconds.
 soon() { for _ in {1..9}; do eventually "$@" 2>/dev/null && return; done; "$@"; }
 

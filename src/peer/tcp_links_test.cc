@@ -520,6 +520,17 @@ TEST_F(TcpLinksTlsTest, RefusesNodesWithoutAValidCertificate) {
   EXPECT_THAT(plain.events(), testing::IsEmpty());
 }
 
+TEST_F(TcpLinksTlsTest, LogsARepeatedRefusalOnce) {
+  Host expired(kB, kCluster, With("e", authority_, Certify(authority_, hours(0))));
+  for (int attempt = 0; attempt < 5; ++attempt) {
+    EXPECT_FALSE(expired.CallAddress(a_.address(), "join"));
+  }
+  while (a_.logger().Count("certificate has expired") == 0) {
+    std::this_thread::sleep_for(milliseconds(1));
+  }
+  EXPECT_EQ(a_.logger().Count("certificate has expired"), 1);
+}
+
 TEST_F(TcpLinksTlsTest, ReadsRenewedFilesWithoutARestart) {
   Host b(kB, kCluster, With("b", authority_, Certify(other_authority_)));
   b.links().SetAddress(kA, a_.address());

@@ -48,13 +48,18 @@ void Core::SetRemoved(NodeId node, bool removed) {
 void Core::LogRefusal(std::string_view event, const std::string& address,
                       const std::string& reason) {
   const auto now = std::chrono::steady_clock::now();
-  const std::string host = address.substr(0, address.rfind(':'));
+  // Each connection comes from another port, which the reason may name, too.
+  std::string key = reason;
+  if (const std::size_t at = key.find(address); at != std::string::npos) {
+    key.erase(at, address.size());
+  }
+  key += address.substr(0, address.rfind(':'));
   {
     const MutexLock lock(mutex_);
     if (logged_refusals_.size() >= kLoggedRefusalsMax) {
       logged_refusals_.clear();
     }
-    const auto [logged, is_new] = logged_refusals_.try_emplace(host + " " + reason, now);
+    const auto [logged, is_new] = logged_refusals_.try_emplace(std::move(key), now);
     if (!is_new && now - logged->second < kLogAgain) {
       return;
     }

@@ -25,6 +25,11 @@ constexpr std::chrono::seconds kRemovalPauseMax(30);
 // Seconds. Others hold the connections of a process whose machine has failed for two of them.
 constexpr int kRefusedAsTwinMax = 6;
 
+// Debian resolves the machine's own name to 127.0.1.1, where a node with another address does not listen.
+bool IsOwnHostName(const std::string& resolved, const std::string& own) {
+  return resolved == "127.0.1.1" + own.substr(std::min(own.rfind(':'), own.size()));
+}
+
 // Each node that got such an address would call itself.
 Status CheckCanBeReached(const std::string& address) {
   const Result<HostPort> parsed = ParseHostPort(address);
@@ -80,8 +85,12 @@ Status Joiner::Join(const std::vector<std::string>& addresses, std::uint64_t inc
   for (;;) {
     // Before the round: of two nodes that found at once, at least one hears of the other.
     const bool founds = init != nullptr && init->Begin();
+    std::vector<std::string> entries = addresses;
+    if (std::string caller = init == nullptr ? "" : init->caller(); !caller.empty()) {
+      entries.push_back(std::move(caller));
+    }
     JoinRound round;
-    if (const bool joined = QUORATE_TRY(AskAll(addresses, incarnation, round)); joined) {
+    if (const bool joined = QUORATE_TRY(AskAll(entries, incarnation, round)); joined) {
       return Ok();
     }
     if (founds) {
@@ -118,6 +127,10 @@ Result<bool> Joiner::AskAll(const std::vector<std::string>& entries, std::uint64
       const std::optional<Error> refusal = QUORATE_TRY(Ask(address, incarnation));
       if (!refusal) {
         return true;
+      }
+      const bool is_closed = refusal->message().ends_with("Connection refused");
+      if (is_closed && entry != address && IsOwnHostName(address, deps_.identity.peer_address())) {
+        continue;
       }
       round.Add(entry, address, *refusal);
       LogRefusal(address, refusal->message());

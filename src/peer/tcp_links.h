@@ -23,7 +23,7 @@ namespace quorate::peer {
 struct TcpOptions {
   std::string listen;             // HOST:PORT with a numeric host. Port 0 picks a free one.
   std::optional<TlsOptions> tls;  // Without it anyone who reaches the port can pose as a node.
-  // A node of another cluster, which listens at `address`, has called this one as a member of that cluster. Must not block.
+  // A node that listens at `address` has called this one as a member of its cluster, which it is not. Must not block.
   std::function<void(const std::string& address)> on_mistaken{};
 
   std::chrono::milliseconds connect_max{2000};  // With the handshake and the introduction.

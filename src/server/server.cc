@@ -10,6 +10,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/bytes.h"
 #include "base/fault_point.h"
 #include "base/host_port.h"
 #include "http_client/local_addresses.h"
@@ -149,8 +150,7 @@ Status Server::StartNode(const Options& options) {
   }
   QUORATE_TRY(CreatePrivateDirectory(config_.data));
   QUORATE_TRY(GiveWay(options));
-  const bool is_new = config_.join.empty() && (!files_.Exists(config_.data + "/VERSION") ||
-                                               IsUnusedDirectory(config_.data));
+  const bool is_new = !files_.Exists(config_.data + "/VERSION") || IsUnusedDirectory(config_.data);
   QUORATE_TRY(FinishRecovery(config_.data, config_.accept_damaged_wal, deps_.logger));
   cluster::NodeOptions node_options = NodeOptionsOf(config_);
   if (!options.mistaken_by.empty()) {
@@ -179,6 +179,7 @@ Status Server::StartNode(const Options& options) {
   const LinkEvents events{
       .on_mistaken =
           [this, report = options.on_mistaken](const std::string& member) {
+            init_.NoteCaller(member);
             if (MayBeMistake()) {
               report(member);
             }
@@ -216,7 +217,11 @@ bool Server::MayBeMistake() const {
 
 // A node that has lost its disk and starts without --join founds a cluster without users, at the address of the real one.
 Status Server::GiveWay(const Options& options) {
-  const std::string& member = options.mistaken_by;
+  const std::string mark = config_.data + "/second-cluster";
+  std::string member = options.mistaken_by;
+  if (files_.Exists(mark)) {  // A restart is no decision.
+    member = Printable(QUORATE_TRY(files_.ReadFile(mark)));
+  }
   if (config_.join.empty() && member.empty() && !IsHalfEmptied(config_.data)) {
     return Ok();
   }
@@ -232,12 +237,17 @@ Status Server::GiveWay(const Options& options) {
   if (member.empty()) {
     return Ok();
   }
+  if (!files_.Exists(mark)) {
+    QUORATE_TRY(files_.WriteFile(mark, member));
+    QUORATE_TRY(files_.Sync(mark));
+    QUORATE_TRY(files_.Sync(config_.data));
+  }
   // An exit would only make a service manager start it again.
   const std::string reason = fmt::format(
       "this node has founded a second cluster at the address of a member of another one, which {} "
       "belongs to. Its data directory has changes that the other cluster lacks. To join, move it "
-      "away and start with --join. To keep it, start the node again",
-      member);
+      "away and start with --join. To keep it, remove {} and start the node again",
+      member, mark);
   deps_.logger.Fail("not serving", {{"reason", reason}});
   init_.Close(Error(Code::kConflict, reason));
   QUORATE_TRY(StartWaiting(reason));

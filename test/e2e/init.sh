@@ -81,9 +81,12 @@ in_cluster() { same "$(id_of d)" "$cluster"; }
 test_expect_success 'a wiped node without --join joins the cluster that calls it' '
   found_again true && { eventually in_cluster || eventually in_cluster; }'
 
+test_expect_success 'so does one whose list names only itself' '
+  end d KILL && rm -r "$work/data-d" && launch d --join "$(peer_of d)" && { eventually in_cluster || eventually in_cluster; }'
+
 test_expect_success 'if it has taken a push by then, it keeps that and stops serving' '
   found_again git -C w push --quiet "${url_of[d]}/stray.git" main && eventually status_of d readyz 503 &&
   test_must_fail git ls-remote "${url_of[d]}/stray.git" 2>said && grep "second cluster" said &&
-  end d && "$QUORATE" inspect "$work/data-d" | grep stray'
+  end d KILL && launch d && status_of d readyz 503 && end d && "$QUORATE" inspect "$work/data-d" | grep stray'
 
 test_done

@@ -45,4 +45,14 @@ void InitRequest::Close(const Result<std::size_t>& outcome) {
   Answer(outcome);
 }
 
+void InitRequest::NoteCaller(const std::string& address) {
+  const MutexLock lock(mutex_);
+  caller_ = address;
+}
+
+std::string InitRequest::caller() const {
+  const MutexLock lock(mutex_);
+  return caller_;
+}
+
 }  // namespace quorate::cluster

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <string>
 
 #include "base/callback.h"
 #include "base/mutex.h"
@@ -28,10 +29,15 @@ class InitRequest {
   // The same, and all later requests get this answer, too.
   void Close(const Result<std::size_t>& outcome);
 
+  // A member of a cluster expects one of its nodes at this address. It is asked like those of `join`.
+  void NoteCaller(const std::string& address);
+  std::string caller() const;  // The last one, or empty.
+
  private:
   mutable Mutex mutex_;
   std::optional<Done> done_ QUORATE_GUARDED_BY(mutex_);
   bool begun_ QUORATE_GUARDED_BY(mutex_) = false;
+  std::string caller_ QUORATE_GUARDED_BY(mutex_);
   std::optional<Result<std::size_t>> closed_ QUORATE_GUARDED_BY(mutex_);
 };
 

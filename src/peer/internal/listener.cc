@@ -140,7 +140,7 @@ Awaitable<void> Listener::Refuse(Socket& socket, const Hello& hello, const std::
   core_.metrics.refused.Add();
   core_.LogRefusal("connection refused", socket.remote(), reason);
   if (core_.options.on_mistaken && hello.expected != NodeId{} &&
-      RefusalIn(reason) == Refusal::kOtherCluster) {
+      (RefusalIn(reason) == Refusal::kOtherCluster || reason == kNotJoined)) {
     core_.options.on_mistaken(hello.identity.peer_address);
   }
   Identity nobody;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cli/answers.h"
+#include "cli/cluster_health.h"
 #include "cli/terminal.h"
 
 namespace quorate::cli {
@@ -74,19 +75,21 @@ Status ClusterInit(ApiClient& client) {
     Print("the cluster exists already\n");
     return Ok();
   }
-  // Otherwise a `cluster health` that follows would find a healthy cluster of one.
+  // Otherwise the next command would meet a cluster of one, or nodes that do not vote yet.
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
   std::size_t nodes = 0;
-  while (nodes < expected && std::chrono::steady_clock::now() < deadline) {
+  for (bool formed = false; !formed && std::chrono::steady_clock::now() < deadline;) {
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    const Result<Json> status = FetchCluster(client);
-    nodes = status ? status->value("nodes", Json::array()).size() : nodes;
+    if (const Result<Json> status = FetchCluster(client); status) {
+      nodes = status->value("nodes", Json::array()).size();
+      formed = nodes >= expected && FindTroubles(*status).empty();
+    }
   }
   if (nodes < expected) {
-    return Error(
-        Code::kUnavailable,
-        fmt::format("founded the cluster, but only {} of {} nodes are in it so far: see their logs",
-                    nodes, expected));
+    return Error(Code::kUnavailable,
+                 fmt::format("founded the cluster, but only {} of {} nodes are in it so far: see "
+                             "their logs, and check that their `join` names this node",
+                             nodes, expected));
   }
   Print("founded the cluster; nodes: {}\n", nodes);
   return Ok();

@@ -59,6 +59,35 @@ std::map<std::uint64_t, std::set<std::uint64_t>> FindBroken(const Json& status) 
   return broken;
 }
 
+// Why a node that answers cannot be counted on for the next push, or nothing.
+std::string HindranceOf(const Json& node) {
+  if (node.value("stopping", false)) {
+    return "is stopping";
+  }
+  return MemberOf(node, "spare_bytes") == 0 ? "has a full disk" : "";
+}
+
+// By node: those that it reaches and that reach it, itself included. Only nodes that take pushes.
+std::map<std::uint64_t, std::set<std::uint64_t>> FindLinks(const Json& status) {
+  std::set<std::uint64_t> usable;
+  for (const Json& node : MemberOf(status, "nodes")) {
+    if (Answers(node) && HindranceOf(node).empty()) {
+      usable.insert(NumberOf(node, "id"));
+    }
+  }
+  std::map<std::uint64_t, std::set<std::uint64_t>> links;
+  for (const std::uint64_t node : usable) {
+    links.emplace(node, usable);
+  }
+  for (const Json& node : MemberOf(status, "nodes")) {
+    for (const Json& other : MemberOf(node, "unreachable")) {
+      links[NumberOf(node, "id")].erase(other.get<std::uint64_t>());
+      links[other.get<std::uint64_t>()].erase(NumberOf(node, "id"));
+    }
+  }
+  return links;
+}
+
 std::string DescribeStops(const Json& status) {
   std::vector<std::uint64_t> may_stop;
   for (const Json& node : MemberOf(status, "nodes")) {
@@ -118,6 +147,8 @@ std::vector<std::string> FindTroubles(const Json& status) {
     const std::string name = "node " + Text(node, "id");
     if (found == broken.end()) {
       troubles.push_back(name + " does not answer");
+    } else if (const std::string hindrance = HindranceOf(node); !hindrance.empty()) {
+      troubles.push_back(fmt::format("{} {}", name, hindrance));
     } else if (!found->second.empty()) {
       troubles.push_back(
           fmt::format("{} has {} fenced or damaged replicas", name, found->second.size()));
@@ -150,9 +181,10 @@ Status CheckMayStop(const Json& status, std::uint64_t node) {
     return Error(Code::kNotFound, fmt::format("there is no node {}", node));
   }
   const auto broken = FindBroken(status);
+  auto links = FindLinks(status);
   for (const Json& partition : MemberOf(status, "partitions")) {
     std::size_t voters = 0;
-    std::size_t remaining = 0;
+    std::vector<std::uint64_t> remaining;
     bool has_vote = false;
     for (const Json& replica : MemberOf(partition, "replicas")) {
       if (replica.value("votes", false)) {
@@ -161,13 +193,20 @@ Status CheckMayStop(const Json& status, std::uint64_t node) {
                               !there->second.contains(NumberOf(partition, "id")) && !Lags(replica);
         const bool is_it = NumberOf(replica, "node") == node;
         voters += 1;
-        remaining += is_sound && !is_it ? 1 : 0;
+        if (is_sound && !is_it) {
+          remaining.push_back(NumberOf(replica, "node"));
+        }
         has_vote = has_vote || is_it;
       }
     }
     // The status leaves out a voter whose node was removed, but its group still counts it.
     voters = NumberOf(partition, "replicas_missing") > 0 ? std::max(voters, kFullVoters) : voters;
-    if (has_vote && 2 * remaining <= voters) {
+    const auto can_lead = [&](std::uint64_t leader) {
+      const auto reached = std::ranges::count_if(
+          remaining, [&](std::uint64_t voter) { return links[leader].contains(voter); });
+      return 2 * static_cast<std::size_t>(reached) > voters;
+    };
+    if (has_vote && std::ranges::none_of(remaining, can_lead)) {
       return Error(Code::kUnavailable,
                    fmt::format("node {} may not be stopped now: {} would have no majority", node,
                                NameOf(partition)));

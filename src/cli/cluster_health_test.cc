@@ -54,6 +54,23 @@ TEST_F(ClusterHealthTest, ADamagedReplicaDoesNotCount) {
   EXPECT_THAT(MayStop(), ElementsAre(1));
 }
 
+TEST_F(ClusterHealthTest, TheRemainingNodesMustReachEachOther) {
+  status_["nodes"][0]["unreachable"] = {2};
+  EXPECT_THAT(MayStop(), ElementsAre(1, 2));
+}
+
+TEST_F(ClusterHealthTest, ANodeWithAFullDiskDoesNotCount) {
+  status_["nodes"][1]["spare_bytes"] = 0;
+  EXPECT_THAT(FindTroubles(status_), ElementsAre("node 2 has a full disk"));
+  EXPECT_THAT(MayStop(), ElementsAre(2));
+}
+
+TEST_F(ClusterHealthTest, ANodeThatHasAnnouncedItsStopDoesNotCount) {
+  status_["nodes"][2]["stopping"] = true;
+  EXPECT_THAT(FindTroubles(status_), ElementsAre("node 3 is stopping"));
+  EXPECT_THAT(MayStop(), ElementsAre(3));
+}
+
 TEST_F(ClusterHealthTest, ManyPartitionsMakeOnePhrase) {
   for (Json& partition : status_["partitions"]) {
     partition["available"] = false;

@@ -153,7 +153,8 @@ std::optional<ProcessDescription> DecodeProcess(const Result<std::string>& answe
     return std::nullopt;
   }
   return ProcessDescription{.release = message->release(),
-                            .warnings = {message->warnings().begin(), message->warnings().end()}};
+                            .warnings = {message->warnings().begin(), message->warnings().end()},
+                            .stopping = message->stopping()};
 }
 
 void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,
@@ -325,6 +326,7 @@ std::string EncodeFindings(const ReplicaFindings& findings) {
 std::string EncodeProcess(const ProcessDescription& process) {
   proto::ProcessDescription message;
   message.set_release(process.release);
+  message.set_stopping(process.stopping);
   message.mutable_warnings()->Add(process.warnings.begin(), process.warnings.end());
   return message.SerializeAsString();
 }

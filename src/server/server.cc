@@ -174,7 +174,9 @@ Status Server::StartNode(const Options& options) {
         "one node");
   };
   node_options.describe_process = [this] {
-    return cluster::ProcessDescription{.release = kVersion, .warnings = certificates_.Warnings()};
+    return cluster::ProcessDescription{.release = kVersion,
+                                       .warnings = certificates_.Warnings(),
+                                       .stopping = !stop_notice_.Check()};
   };
   const LinkEvents events{
       .on_mistaken =

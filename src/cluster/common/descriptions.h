@@ -68,6 +68,7 @@ struct ReplicaFindings {
 struct ProcessDescription {
   std::string release{};
   std::vector<std::string> warnings{};  // Sentences without their subject, the node.
+  bool stopping = false;                // It has announced its stop, and still serves.
 };
 
 struct NodeDescription {

@@ -36,6 +36,7 @@ Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node
           {"zone", node.zone},
           {"release", node.process ? Json(node.process->release) : Json()},
           {"alive", node.alive},
+          {"stopping", node.process && node.process->stopping},
           {"leaving", node.leaving},
           {"drained", node.drained},
           {"problems", node.problems},

@@ -224,7 +224,9 @@ Status Server::GiveWay(const Options& options) {
   if (files_.Exists(mark)) {  // A restart is no decision.
     member = Printable(QUORATE_TRY(files_.ReadFile(mark)));
   }
-  if (config_.join.empty() && member.empty() && !IsHalfEmptied(config_.data)) {
+  // A node that has only waited keeps its store: a cluster may have taken it in, with an answer that was lost.
+  const bool gives_way = !config_.join.empty() && files_.Exists(config_.data + "/VERSION");
+  if (!gives_way && member.empty() && !IsHalfEmptied(config_.data)) {
     return Ok();
   }
   if (!member.empty()) {

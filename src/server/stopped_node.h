@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "base/result.h"
 #include "cluster/disk/data_directory.h"
@@ -19,7 +20,11 @@ namespace quorate::server {
 class StoppedNode {
  public:
   Status Open(const std::string& data, const kv::RocksDbOptions& options) {
-    directory_ = QUORATE_TRY(cluster::DataDirectory::OpenStopped(data, files_));
+    return Open(QUORATE_TRY(cluster::DataDirectory::OpenStopped(data, files_)), options);
+  }
+  Status Open(std::unique_ptr<cluster::DataDirectory> directory,
+              const kv::RocksDbOptions& options) {
+    directory_ = std::move(directory);
     store_ = QUORATE_TRY(kv::RocksDbStore::Open(directory_->database(), options, logger_));
     logs_ = std::make_unique<log::LogStore>(*store_, pool_.NewStrand(), log::LogStoreOptions{},
                                             logger_, metrics_);

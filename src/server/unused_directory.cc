@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/fault_point.h"
+#include "cluster/disk/local_records.h"
 #include "cluster/meta/node_table.h"
 #include "cluster/recovery/recovery.h"
 #include "server/stopped_node.h"
@@ -37,17 +38,30 @@ Result<bool> HoldsNothing(StoppedNode& node) {
   return only_own_keys && state.lsn() == meta.applied;
 }
 
+bool HasNoPartitions(const std::string& data, env::FileSystem& files) {
+  const Result<std::vector<std::string>> names = files.List(data + "/partitions");
+  return names && (names->empty() || *names == std::vector<std::string>{"lost+found"});
+}
+
+// A node that has only waited for others has a store, but no identity in it.
+Result<bool> HasOnlyWaited(const std::string& data, env::FileSystem& files, StoppedNode& node) {
+  QUORATE_TRY(
+      node.Open(QUORATE_TRY(cluster::DataDirectory::Open(data, files)), {.read_only = true}));
+  cluster::LocalRecords records(node.store());
+  QUORATE_TRY(records.Load());
+  return !records.identity().has_value();
+}
+
 // Most directories in use are told apart without opening their store.
 bool OpenIfUnused(const std::string& data, StoppedNode& node) {
   env::PosixFileSystem files;
-  const Result<std::vector<std::string>> partitions = files.List(data + "/partitions");
-  if (!partitions ||
-      (!partitions->empty() && *partitions != std::vector<std::string>{"lost+found"}) ||
-      files.Exists(data + "/restored") || files.Exists(data + "/restoring") ||
-      !node.Open(data, {.read_only = true})) {
+  if (!HasNoPartitions(data, files) || files.Exists(data + "/restored") ||
+      files.Exists(data + "/restoring")) {
     return false;
   }
-  const Result<bool> unused = HoldsNothing(node);
+  const Result<bool> unused = !files.Exists(data + "/VERSION") ? HasOnlyWaited(data, files, node)
+                              : node.Open(data, {.read_only = true}) ? HoldsNothing(node)
+                                                                     : false;
   return unused && *unused;
 }
 
@@ -56,6 +70,7 @@ Status RemoveContents(const std::string& data, env::FileSystem& files) {
   for (const char* name : {"VERSION", "admin.sock", "scrub", "suspects", "views"}) {
     QUORATE_TRY(files.RemoveAll(data + "/" + name));
   }
+  QUORATE_TRY(files.Sync(data));  // No VERSION may stand beside a part of a store.
   QUORATE_FAULT("server.half_emptied");
   for (const std::string& name : QUORATE_TRY(files.List(data + "/db"))) {
     QUORATE_TRY(name == "lost+found" ? Ok() : files.RemoveAll(fmt::format("{}/db/{}", data, name)));
@@ -70,7 +85,7 @@ Status RemoveContents(const std::string& data, env::FileSystem& files) {
 Status CheckOnlyOurFiles(const std::string& data, env::FileSystem& files) {
   for (const std::string& name : QUORATE_TRY(files.List(data))) {
     if (!cluster::MayLieInANewDirectory(name) && name != "VERSION" && name != "scrub" &&
-        name != "suspects") {
+        name != "suspects" && name != kEmptying) {
       return Error(
           Code::kInvalidArgument,
           fmt::format("data directory {} is unused, but cannot be emptied: move '{}' out of it",
@@ -87,8 +102,11 @@ bool IsUnusedDirectory(const std::string& data) {
   return OpenIfUnused(data, node);
 }
 
+// The mark alone is not trusted: a directory with data may have been copied over it.
 bool IsHalfEmptied(const std::string& data) {
-  return env::PosixFileSystem().Exists(fmt::format("{}/{}", data, kEmptying));
+  env::PosixFileSystem files;
+  return files.Exists(fmt::format("{}/{}", data, kEmptying)) && !files.Exists(data + "/VERSION") &&
+         HasNoPartitions(data, files);
 }
 
 // Deleting is safe: the store holds only the identity of a cluster that no other node and no client has used.

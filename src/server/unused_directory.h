@@ -1,4 +1,4 @@
-// An unused data directory never had a repository, a user, a webhook, a script or a second node. A package leaves
+// An unused data directory never had a repository, a user, a webhook, a script, an archive or a second node. A package leaves
 // one, because it starts the server. It gives way to `--join` and to `restore`.
 //
 // All calls block.
@@ -10,7 +10,7 @@
 
 namespace quorate::server {
 
-// Whether a node has founded a cluster in `data`, and nothing else has happened. False if that is not certain.
+// Whether a node has at most founded a cluster in `data`, or waited for one. False if that is not certain.
 bool IsUnusedDirectory(const std::string& data);
 
 // Makes an unused directory a new one, under its lock. Returns false if it is in use, and then changes nothing. After a

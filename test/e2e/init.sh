@@ -64,11 +64,20 @@ test_expect_success 'a directory whose only repository was deleted has been used
   test_must_fail timeout 60 "$QUORATE" serve --data "$data" --http 127.0.0.1:0 --peer 127.0.0.1:0 --join "$all" 2>said &&
   grep "has a cluster of its own" said'
 
+test_expect_success 'the mark of an interrupted emptying removes no data that was copied over it' '
+  touch "$data/emptying" && cp "$data/db/IDENTITY" identity && start_server && stop_server && cmp identity "$data/db/IDENTITY"'
+
 test_expect_success 'an unused directory gives way to restore, but not while its server runs' '
   mkdir archive && printf "[backup]\ntarget = \"%s\"\n" "$PWD/archive" >backup.toml && data=$work/archived &&
   start_server --config backup.toml && git -C w push --quiet "$url/tool.git" main && stop_server &&
   data=$work/installed && start_server && test_must_fail "$QUORATE" restore archive --data "$data" && stop_server &&
   "$QUORATE" restore archive --data "$data" && start_server &&
+  same "$(remote_ref tool main)" "$(git -C w rev-parse main)" && stop_server'
+
+test_expect_success 'so does one that has only waited to join' '
+  free_port >"$work/e.peer" && url_of[e]=http://127.0.0.1:$(free_port) && launch e --join "$(peer_of e)" &&
+  test_must_fail "$QUORATE" restore archive --data "$work/data-e" && end e &&
+  data=$work/data-e && "$QUORATE" restore archive --data "$data" && start_server &&
   same "$(remote_ref tool main)" "$(git -C w rev-parse main)" && stop_server'
 
 # The other nodes stand still meanwhile, so that it has time to found a cluster.

@@ -178,8 +178,11 @@ Result<std::string> Scripts::MakeRepository(const Push& push) {
     objects.push_back(push.new_objects);
   }
   QUORATE_TRY(deps_.files.CreateDirectories(options_.directory));
+  const auto exists = [&push](const git::ObjectId& id) {
+    return push.repository.objects().Contains(id);
+  };
   QUORATE_TRY(txn::WriteGitView(deps_.files, push.snapshot, *info, path, std::move(objects),
-                                {.for_scripts = true, .as_of = push.committed}));
+                                {.for_scripts = true, .as_of = push.committed, .exists = exists}));
   return path;
 }
 

@@ -94,6 +94,11 @@ Status WriteGitView(env::FileSystem& files, const Snapshot& snapshot,
   FormerRefs former;
   if (choice.as_of) {
     former = QUORATE_TRY(FindFormerRefs(snapshot, repository.id, *choice.as_of));
+    for (auto& [name, value] : former) {
+      if (value && value->symref.empty() && !QUORATE_TRY(choice.exists(value->id))) {
+        value.reset();
+      }
+    }
   }
   const auto former_head = former.extract("HEAD");
   const RefValue head =

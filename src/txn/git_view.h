@@ -30,8 +30,10 @@ Status ShowRefs(const Snapshot& snapshot, const RepositoryInfo& repository, std:
 struct ViewChoice {
   git::HiddenRefs left_out{};
   bool for_scripts = false;  // git::ViewOptions
-  std::optional<Lsn>
-      as_of{};  // HEAD and the references are those right after this entry. Reads all later events.
+  // HEAD and the references are those right after this entry. Reads all later events.
+  std::optional<Lsn> as_of{};
+  // With `as_of`. A former reference is left out if a purge or pruning has removed its object.
+  std::function<Result<bool>(const git::ObjectId&)> exists{};
 };
 
 // Makes a view (git/view.h) at `path`, by default with all references, also hidden ones. `objects` are the

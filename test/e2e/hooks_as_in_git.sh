@@ -95,4 +95,11 @@ test_expect_success 'without it, the queue waits until its event is skipped' '
   eventually eval "q webhook list one_branch | grep \"quorate webhook skip\"" && runs 2 &&
   eventually q webhook skip post-receive:one_branch one_branch && eventually runs 3'
 
+test_expect_success 'a script that has waited sees no reference whose commit was purged' '
+  scene=purged here=$PWD/purged to=$url/purged.git && git init --quiet "$here/w" && q repo create purged &&
+  test_commit "$here/w" one && push main:first && test_commit "$here/w" secret && push main:secret && git -C "$here/w" reset --quiet --hard HEAD^ &&
+  echo "test -e \$here/go && git log --all --oneline && echo done" | script post-receive &&
+  push main && push :secret && q repo purge purged "$(git -C "$here/w" rev-parse "main@{1}")" && touch "$here/go" &&
+  eventually runs 2'
+
 test_done

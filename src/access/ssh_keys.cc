@@ -39,6 +39,15 @@ bool IsKeyType(std::string_view word) {
   return std::ranges::count(kKeyTypes, word, &KeyType::name) > 0;
 }
 
+// A comment may name a type, too. Each key begins with the length of its type, which is small.
+std::size_t CountKeys(const std::vector<std::string_view>& words) {
+  std::size_t keys = 0;
+  for (std::size_t i = 1; i < words.size(); ++i) {
+    keys += IsKeyType(words[i - 1]) && words[i].starts_with("AAAA") ? 1 : 0;
+  }
+  return keys;
+}
+
 std::vector<std::string_view> WordsOf(std::string_view text) {
   std::vector<std::string_view> words;
   for (std::size_t at = text.find_first_not_of(kBlanks); at < text.size();) {
@@ -143,7 +152,7 @@ Result<PublicKey> ParsePublicKey(std::string_view text) {
   constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
   text.remove_prefix(text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
   const std::vector<std::string_view> words = WordsOf(text);
-  if (std::ranges::count_if(words, IsKeyType) > 1 || std::ranges::count(words, "SSH2") > 2) {
+  if (CountKeys(words) > 1 || std::ranges::count(words, "SSH2") > 2) {
     return NoKey("there are several keys: add them one at a time");
   }
   return has("---- BEGIN SSH2 PUBLIC KEY") ? ParseSsh2(text) : ParseOpenSsh(words);

@@ -15,7 +15,8 @@ constexpr std::string_view kBlob =
 
 TEST(SshKeysTest, AreReadAsTheyAreWritten) {
   const std::string key = "ssh-ed25519 " + std::string(kBlob);
-  for (const std::string& line : {key, key + " ann@laptop\n", key + "\r\n", "  " + key}) {
+  for (const std::string& line :
+       {key, key + " ann@laptop\n", key + " my ssh-rsa key", key + "\r\n", "  " + key}) {
     const Result<PublicKey> parsed = ParsePublicKey(line);
     ASSERT_TRUE(parsed) << line;
     EXPECT_EQ(parsed->type, "ssh-ed25519");

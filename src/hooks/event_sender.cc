@@ -21,6 +21,18 @@ constexpr int kTooManyRequests = 429;
 // Stays below 100 KiB, the lowest default of common web frameworks.
 constexpr EventLimits kBriefEvent = {.commits = 20, .text_bytes = 20 << 10, .path_bytes = 16 << 10};
 
+bool Refuses(const http_client::Response& response) {
+  return response.status / 100 == 4 && response.status != kRequestTimeout &&
+         response.status != kTooManyRequests;
+}
+
+const char* OutcomeOf(const Result<http_client::Response>& response, bool skips_refused) {
+  if (response && response->ok()) {
+    return "delivered";
+  }
+  return response && skips_refused && Refuses(*response) ? "refused" : "failed";
+}
+
 }  // namespace
 
 EventSender::EventSender(AllowedHosts allowed, const env::Clock& clock, env::Metrics& metrics,
@@ -39,9 +51,8 @@ Status EventSender::Send(const Event& event, const std::atomic<bool>& stopping,
   }
   retry_after = response.retry_after.count();
   std::string reason = fmt::format("it answered with status {}", response.status);
-  const bool refuses = response.status / 100 == 4 && response.status != kRequestTimeout &&
-                       response.status != kTooManyRequests;
-  return refuses ? Refusal(std::move(reason)) : Error(Code::kUnavailable, std::move(reason));
+  return Refuses(response) ? Refusal(std::move(reason))
+                           : Error(Code::kUnavailable, std::move(reason));
 }
 
 Result<http_client::Response> EventSender::SendWithin(const EventLimits& limits, const Event& event,
@@ -57,7 +68,7 @@ Result<http_client::Response> EventSender::SendWithin(const EventLimits& limits,
       send_(delivery, allowed_, clock_.WallUnix() / std::chrono::seconds(1), stopping);
   metrics_
       .GetCounter("quorate_webhooks_total", "Requests to webhooks, by outcome",
-                  {{"outcome", response && response->ok() ? "delivered" : "failed"}})
+                  {{"outcome", OutcomeOf(response, event.webhook.skips_refused)}})
       .Add();
   return response;
 }

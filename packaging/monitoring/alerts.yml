@@ -77,9 +77,11 @@ groups:
       # A replica may be fenced at the start, before the first scrape.
       - alert: QuorateReplicaFenced
         expr: |
-          quorate_raft_fences_total > 0 and on (job, instance) time() - process_start_time_seconds < 15 * 60
+          quorate_fences_total > 0 and on (job, instance) time() - process_start_time_seconds < 15 * 60
           or
-          increase(quorate_raft_fences_total[15m]) > 0
+          quorate_fences_total unless quorate_fences_total offset 15m and on (job, instance) up offset 15m == 1
+          or
+          increase(quorate_fences_total[15m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} stopped serving a replica. Its log has the reason."

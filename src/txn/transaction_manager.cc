@@ -361,6 +361,9 @@ void TransactionManager::Fence(const Error& reason, std::string_view event) {
     return;
   }
   status_->SetFenced(reason);
+  deps_.metrics
+      .GetCounter("quorate_fences_total", "Replicas fenced since the start, for any reason.", {})
+      .Add();
   applied_->EndAllWaits();
   deps_.logger.Fail(event, {{"partition", deps_.partition.value},
                             {"applied", applied_->lsn().value},

@@ -150,10 +150,8 @@ test_expect_success 'derived: the same archive, with an age of 301 seconds' '
 test_expect_success 'replicas with different histories' '
   soon shows diverged quorate_replicas_kept 1 x y z && end x y z && check agreed diverged --after 1 --fire QuorateReplicaKept'
 
-# The comparison of histories fenced that replica, and this counter has only the fences of Raft.
-test_expect_success 'derived: the same scrape, with one fence by Raft' '
-  derive diverged fenced x "s/^(quorate_raft_fences_total) .*/\1 1/" &&
-  check agreed fenced --after 1 --fire QuorateReplicaFenced && check fenced --after 1 --fire QuorateReplicaFenced'
+test_expect_success 'the comparison of histories has fenced one of them' '
+  check agreed diverged --after 1 --fire QuorateReplicaFenced && check diverged --after 1 --fire QuorateReplicaFenced'
 
 failed_requests='quorate_webhooks_total{outcome="failed"}'
 test_expect_success 'a webhook refuses events' '

@@ -50,8 +50,7 @@ Status Remove(txn::Transaction& transaction, std::string key) {
 // Users, groups and the two other subjects of grants share their names.
 Status CheckFree(txn::Transaction& transaction, const std::string& name) {
   if (name == kAnonymous || name == kAuthenticated || name == "quorate" || git::IsKeyword(name)) {
-    return Error(Code::kAlreadyExists,
-                 fmt::format("the name {} is reserved: it has a meaning of its own", name));
+    return Error(Code::kAlreadyExists, fmt::format("the name {} is reserved", name));
   }
   if (QUORATE_TRY(Has(transaction, UserKey(name))) ||
       QUORATE_TRY(Has(transaction, GroupKey(name)))) {
@@ -264,8 +263,8 @@ Result<std::string> AccessChanges::CreateUser(const NewUser& user) {
         FindKeys(transaction, KeyPrefix(Key::Kind::kUser), [](const Key&) { return true; }));
     if (users.empty() && (!user.administrator || token.empty())) {
       return Error(Code::kInvalidArgument,
-                   "the first user must be an administrator with a token, because from then on "
-                   "nobody else can create users");
+                   "the first user must be an administrator with a token, because only an "
+                   "administrator can create more users");
     }
     QUORATE_TRY(Put(transaction, UserKey(name),
                     Encode(User{.robot = user.robot,
@@ -388,7 +387,7 @@ Result<std::string> AccessChanges::CreateToken(const NewToken& token) {
         fmt::format("a token expires between 1 and {} seconds after 1970, or never", kExpiryMax));
   }
   if (record.level_max == Level::kNone) {
-    return Error(Code::kInvalidArgument, "a token allows to read, at least");
+    return Error(Code::kInvalidArgument, "a token needs at least the level read");
   }
   std::string text = MakeToken(random_);
   const Status created = Run([&](txn::Transaction& transaction) -> Status {
@@ -422,7 +421,7 @@ Status AccessChanges::AddKey(std::string_view user, std::string_view name, std::
   return Run([&](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(FindUser(transaction, record.user));
     if (QUORATE_TRY(Has(transaction, place))) {
-      return Error(Code::kAlreadyExists, "the key is in use. Each user needs a key of his own");
+      return Error(Code::kAlreadyExists, "the key is in use: two users cannot share a key");
     }
     const auto others = QUORATE_TRY(FindSshKeys(transaction, record.user));
     if (others.size() >= kSshKeysMax) {

@@ -140,13 +140,13 @@ Status AccessTable::CheckCurrent() const {
   const std::chrono::nanoseconds confirmed = confirmed_.load();
   if (confirmed == kNever) {
     return Error(Code::kUnavailable,
-                 "this node has not reached a majority of its cluster since it started, and does "
-                 "not know who may use it. Its administrator's socket works without that");
+                 "this node has not reached a majority of its cluster since it started, and cannot "
+                 "authenticate clients. The admin socket still works");
   }
   if (clock_.Monotonic() - confirmed > kUnconfirmedMax) {
-    return Error(Code::kUnavailable,
-                 "this node has lost its cluster, and does not know which tokens still "
-                 "count. Its administrator's socket needs none");
+    return Error(
+        Code::kUnavailable,
+        "this node has lost its cluster, and cannot check tokens. The admin socket needs no token");
   }
   return Ok();
 }

@@ -57,7 +57,7 @@ Result<std::string> ArchiveFiles::ReadId() const {
         names, [](const ListedFile& file) { return file.name == "lost+found"; });
     return empty ? Result<std::string>("")
                  : Error(Code::kInvalidArgument,
-                         fmt::format("{} has other files; an archive needs a place of its own",
+                         fmt::format("{} has other files; a new archive needs an empty location",
                                      address()));
   }
   std::string text;
@@ -87,7 +87,7 @@ Result<std::string> ArchiveFiles::CheckId(std::string_view text) const {
     return fail("is encrypted: name the file with its key");
   }
   if (plain && cipher_) {
-    return fail("is not encrypted, and has no key; to encrypt, begin a new one");
+    return fail("is not encrypted, and has no key; to encrypt, start a new archive");
   }
   std::string id(words[3]);
   if (encrypted && words[4] != cipher_->Fingerprint(id)) {

@@ -21,8 +21,7 @@ Result<pugi::xml_node> ParseAnswer(const std::string& body, std::string_view roo
                                    pugi::xml_document& document) {
   if (!document.load_buffer(body.data(), body.size()) ||
       document.document_element().name() != root) {
-    return Error(Code::kUnavailable,
-                 fmt::format("the bucket answers with something else than a {}", root));
+    return Error(Code::kUnavailable, fmt::format("the response of the bucket is not a {}", root));
   }
   return document.document_element();
 }
@@ -260,7 +259,7 @@ Result<std::string> UrlOfBucket(const std::string& bucket, std::string endpoint,
   }
   if (!endpoint.starts_with("http://") && !endpoint.starts_with("https://")) {
     return Error(Code::kInvalidArgument,
-                 fmt::format("'{}' is no http:// or https:// URL of a service", endpoint));
+                 fmt::format("'{}' is not an http:// or https:// URL of a service", endpoint));
   }
   const std::size_t host = endpoint.find("//") + 2;
   while (endpoint.size() > host && endpoint.ends_with('/')) {

@@ -73,7 +73,7 @@ Result<Credentials> BucketCredentials::Find() {
   }
   Result<Credentials> fresh = Renew();
   if (fresh && (fresh->id.empty() || fresh->secret.empty())) {
-    fresh = Error(Code::kUnavailable, "the service for credentials answers without any");
+    fresh = Error(Code::kUnavailable, "the credential service returned no credentials");
   }
   if (fresh) {
     renewed_ = *fresh;
@@ -208,7 +208,7 @@ Result<std::string> BucketCredentials::Ask(http_client::Request request, bool us
   if (!response->ok()) {
     const bool passes = response->status == kTooMany || response->status >= kBroken;
     return Error(passes ? Code::kUnavailable : Code::kInvalidArgument,
-                 fmt::format("the service for credentials answers HTTP {}: {}", response->status,
+                 fmt::format("the credential service returned HTTP {}: {}", response->status,
                              Printable(response->body, kShownBytesMax)));
   }
   return std::move(response->body);

@@ -59,7 +59,7 @@ Result<Cipher> Cipher::FromText(std::string_view text) {
   std::optional<std::string> key = HexDecode(text);
   if (!key || key->size() != kKeyBytes) {
     return Error(Code::kInvalidArgument,
-                 "a key has 64 hexadecimal digits; `openssl rand -hex 32` makes one");
+                 "a key must have 64 hexadecimal digits; `openssl rand -hex 32` makes one");
   }
   return Cipher(*std::move(key));
 }

@@ -193,7 +193,7 @@ Result<std::chrono::seconds> ParseKeep(std::string_view text) {
       seconds ? std::chrono::seconds(*seconds) : QUORATE_TRY(ParseTimeSpan(text));
   if (keep.count() == 0) {
     return Error(Code::kInvalidArgument,
-                 "a retention time is longer than 0; leave it out to keep everything");
+                 "the retention time must be longer than 0; omit it to keep everything");
   }
   return keep;
 }

@@ -116,8 +116,8 @@ Status ArchiveIdentity::Adopt(const std::string& found) {
   const std::optional<std::string> places = QUORATE_TRY(meta.FindKey(KnownKeyOf(found)));
   if (found.empty() || (recorded.id != found && !places)) {
     return Error(Code::kInvalidArgument,
-                 fmt::format("{} has the archive of another cluster, or an earlier one; an archive "
-                             "begins in an empty place",
+                 fmt::format("{} has the archive of another cluster, or an earlier one; a new "
+                             "archive needs an empty location",
                              address));
   }
   KeyValues values;
@@ -143,11 +143,10 @@ Status ArchiveIdentity::CheckMounted() const {
 Error ArchiveIdentity::NotThere() const {
   const std::string& address = deps_.files.address();
   return IsBucket(address)
-             ? Error(
-                   Code::kInvalidArgument,
-                   fmt::format(
-                       "{} does not have the archive of this cluster any more; give another place",
-                       address))
+             ? Error(Code::kInvalidArgument,
+                     fmt::format("{} does not have the archive of this cluster any more; choose "
+                                 "another location",
+                                 address))
              : Error(Code::kUnavailable,
                      fmt::format("{} is not the archive of this cluster; is its disk mounted?",
                                  address));

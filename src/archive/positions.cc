@@ -93,7 +93,7 @@ Status CommitKeys(txn::TransactionManager& meta, const KeyValues& values,
   while (done.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready) {
     if (cancelled.stop_requested()) {
       pending.GiveUp();
-      return Error(Code::kOutcomeUnknown, "the commit was given up");
+      return Error(Code::kOutcomeUnknown, "the commit was cancelled");
     }
   }
   return done.get();

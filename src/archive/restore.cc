@@ -99,8 +99,9 @@ class Restorer {
     if (replay_.progress().timeline != 0 && replay_.progress().timeline != timeline) {
       return Error(
           Code::kInvalidArgument,
-          fmt::format("{} has begun a new timeline since this restore began; begin it anew",
-                      archived_.name));
+          fmt::format(
+              "{} has begun a new timeline since this restore began; start the restore again",
+              archived_.name));
     }
     const Routes routes(names);
     while (!ended_ && at() < routes.last()) {
@@ -272,7 +273,7 @@ class Restorer {
     const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
     return QUORATE_TRY(DigestOfRefs(snapshot, repository_.id())) == prepared.segment.refs_digest
                ? Ok()
-               : Status(Damaged(PathOf(name), "the references are not what they were"));
+               : Status(Damaged(PathOf(name), "the references do not match the archived digest"));
   }
 
   Status RemoveObjects() {

@@ -12,7 +12,8 @@ Result<std::chrono::seconds> ParseTimeSpan(std::string_view text) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
   const std::string_view unit = text.substr(static_cast<std::size_t>(end - text.data()));
   if (error != std::errc() || count <= 0 || count > kCountMax || (unit != "d" && unit != "h")) {
-    return Error(Code::kInvalidArgument, fmt::format("'{}' is no time such as 90d or 12h", text));
+    return Error(Code::kInvalidArgument,
+                 fmt::format("'{}' is not a time such as 90d or 12h", text));
   }
   return std::chrono::seconds(std::chrono::hours(unit == "d" ? 24 * count : count));
 }
@@ -41,8 +42,9 @@ Result<std::int64_t> ParseMoment(std::string_view text, std::int64_t now) {
       good ? std::chrono::year(part(0, 4)) / part(5, 2) / part(8, 2)
            : std::chrono::year_month_day();
   if (!good || !day.ok() || part(11, 2) > 23 || part(14, 2) > 59 || part(17, 2) > 59) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("'{}' is no time such as '2026-12-31 23:59' (in UTC) or 12h", text));
+    return Error(
+        Code::kInvalidArgument,
+        fmt::format("'{}' is not a time such as '2026-12-31 23:59' (in UTC) or 12h", text));
   }
   const std::chrono::seconds time =
       std::chrono::sys_days(day).time_since_epoch() + std::chrono::hours(part(11, 2)) +

@@ -60,12 +60,11 @@ void PrintEarlierExpiry(const Json& token, std::int64_t wanted) {
 
 void ExplainFirstUser(const std::string& name) {
   Print(
-      "\nFrom now on every clone, push and command needs a token; before, everybody could do "
-      "everything.\nTo let everybody read as before:\n  quorate grant set anonymous read '*'\nTo "
-      "let all users write:\n  quorate grant set authenticated write '*'\nThe command `quorate` "
-      "asks "
-      "Git for a credential, and takes the environment variable QUORATE_TOKEN instead if it is "
-      "set. {} can create the other users.\n",
+      "\nFrom now on every clone, push and command needs a token; until now, all access was "
+      "anonymous.\nTo allow anonymous reads:\n  quorate grant set anonymous read '*'\nTo let all "
+      "users write:\n  quorate grant set authenticated write '*'\nThe command `quorate` asks Git "
+      "for a credential, and takes the environment variable QUORATE_TOKEN instead if it is set. {} "
+      "can create the other users.\n",
       name);
 }
 
@@ -76,7 +75,7 @@ Result<std::string> OwnName(ApiClient& client, const AccessArguments& arguments)
   const Json caller = QUORATE_TRY(Ask(client, "GET", "/api/v1/whoami"));
   const Json user = caller.value("user", Json());
   if (!user.is_string()) {
-    return Error(Code::kInvalidArgument, "the server knows no user of yours: give --user NAME");
+    return Error(Code::kInvalidArgument, "you are not authenticated as a user: give --user NAME");
   }
   return user.get<std::string>();
 }

@@ -36,9 +36,9 @@ std::string DescribeUpkeep(const Json& storage) {
   if (need == "none") {
     return "nothing to do";
   }
-  std::string text = need == "soon" ? "due now" : "due when no push comes for some seconds";
+  std::string text = need == "soon" ? "due now" : "due after some seconds without a push";
   if (const auto packs = storage.value("packs_to_join", std::uint64_t{0}); packs > 0) {
-    text += fmt::format("; {} packs to join", packs);
+    text += fmt::format("; {} packs to merge", packs);
   }
   if (const auto loose = storage.value("loose_objects", std::uint64_t{0}); loose > 0) {
     text += fmt::format("; {} loose objects to pack", loose);
@@ -131,8 +131,8 @@ void SayWhichGrantsRemain(ApiClient& client, const std::string& name) {
   for (const Json& grant : answer ? answer->value("grants", Json::array()) : Json::array()) {
     if (grant.value("scope", "") == name) {
       Print(
-          "{} may {} the next repository of this name, too. To end that: quorate grant remove {} "
-          "{}\n",
+          "{} may {} the next repository of this name, too. To revoke that: quorate grant remove "
+          "{} {}\n",
           Text(grant, "subject"), Text(grant, "level"), Text(grant, "subject"), name);
     }
   }
@@ -191,7 +191,7 @@ Status RepoTransaction(ApiClient& client, const RepoTransactionArguments& argume
         "not committed; it never arrived, or it was aborted on another node or too long ago for "
         "the reason to be remembered\n");
   } else {
-    Print("too old to tell: ids are known from {} on, and it is not among them\n",
+    Print("too old: transaction ids are kept from {} on, and it is not among them\n",
           Text(document, "known_from"));
   }
   return Ok();

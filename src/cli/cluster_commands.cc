@@ -149,7 +149,7 @@ Status ClusterRemoveNode(ApiClient& client, std::uint64_t node) {
       Print("node {} leaves; its replicas move to other nodes\n", node);
       WarnOfFewNodes(status, node);
     } else if (polls % kPollsPerReport == 0 && !FindNode(status, node)->value("leaving", true)) {
-      return Error(Code::kCancelled, fmt::format("the removal of node {} was taken back", node));
+      return Error(Code::kCancelled, fmt::format("the removal of node {} was cancelled", node));
     } else if (polls % kPollsPerReport == 0 && reported != DescribeRemoval(status, node)) {
       reported = DescribeRemoval(status, node);
       Print("{}. `quorate cluster remove-node {} --undo` keeps it\n", reported, node);
@@ -172,8 +172,9 @@ Status ClusterDrain(ApiClient& client, std::uint64_t node) {
   QUORATE_TRY(client.Request("POST", NodePath(node) + "/drain", ""));
   const Json load = QUORATE_TRY(WaitUntilEmpty(client, NodePath(node)));
   if (load.value("replicas", 0) > 0) {
-    Print("node {} leads nothing. Its replicas stay, because fewer than three other nodes run\n",
-          node);
+    Print(
+        "node {} leads no partition. Its replicas stay, because fewer than three other nodes run\n",
+        node);
   } else {
     Print("node {} is drained\n", node);
   }

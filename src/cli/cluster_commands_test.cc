@@ -48,7 +48,7 @@ TEST(ClusterCommandsTest, AnArchiveIsUpToDateOnlyIfThatIsKnown) {
   EXPECT_EQ(DescribeArchive({{"behind_seconds", 3}, {"unknown", "why"}}),
             "The state of the archive is unknown: why.");
   EXPECT_EQ(DescribeArchive({{"behind_seconds", 40}}),
-            "The archive lacks changes since 40 seconds.");
+            "The archive lacks the changes of the last 40 seconds.");
 }
 
 TEST(ClusterCommandsTest, TheStatusSaysWhenTheVersionRises) {

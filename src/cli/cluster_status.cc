@@ -197,8 +197,9 @@ std::string DescribeArchive(const Json& archive) {
   }
   return behind < kArchivedSeconds ? "The archive is up to date."
          : behind < 2 * kMinute
-             ? fmt::format("The archive lacks changes since {} seconds.", behind)
-             : fmt::format("The archive lacks changes since {} minutes.", behind / kMinute);
+             ? fmt::format("The archive lacks the changes of the last {} seconds.", behind)
+             : fmt::format("The archive lacks the changes of the last {} minutes.",
+                           behind / kMinute);
 }
 
 }  // namespace quorate::cli

@@ -58,7 +58,7 @@ Status RepoConfigGet(ApiClient& client, const RepoConfigArguments& arguments) {
   const auto name = git::CanonicalConfigName(arguments.variable);
   if (!name) {
     return Error(Code::kInvalidArgument,
-                 fmt::format("'{}' is no variable's name", arguments.variable));
+                 fmt::format("'{}' is not a variable name", arguments.variable));
   }
   const Json config = QUORATE_TRY(FetchConfig(client, arguments, *name));
   const auto found = std::ranges::find_if(

@@ -48,7 +48,7 @@ Status RepoFollow(ApiClient& client, const FollowArguments& arguments) {
     }
     const bool written = std::fwrite(lines.data(), 1, lines.size(), stdout) == lines.size();
     if (!written || std::fflush(stdout) != 0) {
-      return Error(Code::kUnavailable, "standard output takes no more");
+      return Error(Code::kUnavailable, "cannot write to standard output");
     }
     const Json ack = {{"lsn", QUORATE_TRY(LastLsn(lines))}};
     QUORATE_TRY(client.Request("POST", acknowledge, ack.dump()));

@@ -49,19 +49,18 @@ std::string RenderManual(const CLI::App& app, std::string_view version) {
   std::string page = fmt::format(
       ".TH QUORATE 1 \"\" \"quorate {}\" \"User Commands\"\n.SH NAME\nquorate \\- transactional, "
       "replicated Git server\n.SH SYNOPSIS\n.B quorate\n.I COMMAND\n[options]\n.SH "
-      "DESCRIPTION\nOne "
-      "program is the server (quorate serve) and the commands that speak to it.\n.SH COMMANDS\n",
+      "DESCRIPTION\nOne program is the server (quorate serve) and its client commands.\n.SH "
+      "COMMANDS\n",
       Escaped(version));
   for (const CLI::App* command : app.get_subcommands({})) {
     AddCommand(*command, "quorate", page);
   }
   page +=
       ".SH ENVIRONMENT\n.TP\n.B QUORATE_SERVER\nThe server that the commands call, as \\-\\-server "
-      "names it.\n.TP\n.B QUORATE_TOKEN\nThe token that they show. Without it they ask Git's "
-      "credential helpers (gitcredentials(7)).\n.SH EXIT STATUS\n0: done. 1: failed, with a line "
-      "on "
-      "standard error. 2: the command line is wrong.\n.SH SEE ALSO\ngit(1), and the pages in "
-      "/usr/share/doc/quorate/operating\n";
+      "names it.\n.TP\n.B QUORATE_TOKEN\nThe token that they authenticate with. Without it they "
+      "ask Git's credential helpers (gitcredentials(7)).\n.SH EXIT STATUS\n0: done. 1: failed, "
+      "with a line on standard error. 2: the command line is wrong.\n.SH SEE ALSO\ngit(1), and the "
+      "pages in /usr/share/doc/quorate/operating\n";
   return page;
 }
 

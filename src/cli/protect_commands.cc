@@ -114,7 +114,7 @@ Status ListRules(ApiClient& client, const std::string& name) {
           names("force", "nobody"), names("delete", "nobody"));
   }
   if (!unknown.empty()) {
-    Print("no longer there, or never were: {}. Set their rules again\n", fmt::join(unknown, ", "));
+    Print("unknown users or groups: {}. Set their rules again\n", fmt::join(unknown, ", "));
   }
   return Ok();
 }

@@ -27,11 +27,10 @@ void PrintOtherCopies(const Json& result) {
   const auto forks = result.value("forks", std::vector<std::string>());
   const auto hidden = result.value("hidden_forks", std::uint64_t{0});
   if (!forks.empty()) {
-    Print("related by forks, and to be purged on their own: {}\n", fmt::join(forks, ", "));
+    Print("related forks, which need their own purge: {}\n", fmt::join(forks, ", "));
   }
   if (hidden > 0) {
-    Print("related by forks, and not readable for you: {}. Ask an administrator to purge them\n",
-          hidden);
+    Print("related forks that you may not read: {}. Ask an administrator to purge them\n", hidden);
   }
   const auto archive = result.find("archive");
   if (archive == result.end()) {
@@ -109,7 +108,7 @@ Status RepoGc(ApiClient& client, const std::string& name, const std::string& pru
     return Ok();
   }
   if (result.value("objects_removed", std::uint64_t{0}) > 0) {
-    Print("removed {} that nothing needs\n", Count(result, "objects_removed", "object"));
+    Print("removed {} that were unreachable\n", Count(result, "objects_removed", "object"));
   }
   if (result.value("waits_for_archive", false)) {
     Print("what the archive lacks stays until it is archived; --without-archive removes it now\n");
@@ -117,7 +116,7 @@ Status RepoGc(ApiClient& client, const std::string& name, const std::string& pru
     Print("did not wait for the archive\n");
   }
   if (result.value("packs_joined", std::uint64_t{0}) == 0) {
-    Print("{} has nothing to join\n", name);
+    Print("{} has nothing to repack\n", name);
   } else {
     Print("joined {} with {}\n", Count(result, "packs_joined", "pack"),
           Count(result, "objects", "object"));

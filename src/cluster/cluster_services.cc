@@ -388,7 +388,7 @@ Status ClusterServices::CheckContact() const {
   }
   if (local_.meta.status().fenced) {
     return Error(Code::kUnavailable,
-                 "this node's replica of the directory is fenced; its log says why");
+                 "this node's replica of the directory is fenced; its log has the reason");
   }
   return contact_.Check();
 }

@@ -183,14 +183,14 @@ void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std:
     advice.push_back(fmt::format("Node {} {}.", node.id.value, warning));
   }
   if (!node.fenced.empty()) {
-    advice.push_back(fmt::format(
-        "Node {} does not serve its data of {}, which is damaged or not readable: the log of the "
-        "node says more.",
-        node.id.value, Name("partition", "partitions", node.fenced)));
+    advice.push_back(
+        fmt::format("Node {} does not serve its data of {}, which is damaged or not readable: the "
+                    "log of the node has the reason.",
+                    node.id.value, Name("partition", "partitions", node.fenced)));
   }
   if (has_others && std::ranges::count(node.fenced, kMetaPartition) > 0) {
     advice.push_back(fmt::format(
-        "Node {0} does not mend its directory by itself. Stop it, keep its data, run `quorate "
+        "Node {0} cannot repair its directory automatically. Stop it, keep its data, run `quorate "
         "cluster remove-node {0}`, and let it join with an empty data directory.",
         node.id.value));
   }
@@ -423,8 +423,8 @@ std::vector<std::string> Advise(const ClusterDescription& cluster) {
   }
   if (cluster.nodes.size() == 2) {
     advice.emplace_back(
-        "Two nodes do not replace each other, because the second has a copy without a vote: add a "
-        "third node, and any one of them may fail.");
+        "Two nodes tolerate no failure, because the second has a copy without a vote: add a third "
+        "node, and any one of them may fail.");
   }
   return advice;
 }

@@ -110,9 +110,7 @@ Status Joiner::Join(const std::vector<std::string>& addresses, std::uint64_t inc
       return Error(
           Code::kUnavailable,
           "this data directory is an old copy or had a damaged log, and the other nodes cannot "
-          "take "
-          "this one in again: most of them must run, with data of their own. If they do, start "
-          "with "
+          "readmit this one: most of them must run, with data of their own. If they do, start with "
           "an empty directory and --join. If they never will, see `quorate recover --help`");
     }
     std::this_thread::sleep_for(milliseconds(500));
@@ -157,7 +155,7 @@ Result<std::optional<Error>> Joiner::Ask(const std::string& address, std::uint64
     // A node of a cluster tries the others, too: one that was given up may be back at its address.
     if (!known && refusal.code() == Code::kInvalidArgument) {
       return Error(Code::kInvalidArgument,
-                   fmt::format("{} does not take this node in: {}", address, refusal.message()));
+                   fmt::format("{} refuses to admit this node: {}", address, refusal.message()));
     }
     return std::optional(refusal);
   }
@@ -294,7 +292,7 @@ void Joiner::StartAnew(NodeId told_by) {
       Code::kCorruption,
       fmt::format(
           "this data directory is an old copy: node {} knows that node {} had written more. It has "
-          "forgotten what it promised to the others. Start it again, and it joins its cluster anew",
+          "lost votes and acknowledged entries. Start it again, and it rejoins its cluster",
           told_by.value, self().value)));
 }
 

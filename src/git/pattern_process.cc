@@ -186,7 +186,7 @@ Result<bool> PatternProcess::Ask(char kind, std::string_view text) {
     case PatternAnswer::kNo:
       return false;
     case PatternAnswer::kMalformed:
-      return Error(Code::kInvalidArgument, "it is no extended regular expression");
+      return Error(Code::kInvalidArgument, "it is not an extended regular expression");
     case PatternAnswer::kOutOfMemory:
       return PatternsNeedTooMuchMemory();
     case PatternAnswer::kNoLocale:

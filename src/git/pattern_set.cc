@@ -39,7 +39,7 @@ RE2::Options OptionsForPatterns() {
 Result<internal::PatternTokens> TokensOfPattern(const std::string& pattern) {
   std::optional<internal::PatternTokens> tokens = internal::ParsePattern(pattern);
   if (!tokens) {
-    return Error(Code::kInvalidArgument, "it is no extended regular expression");
+    return Error(Code::kInvalidArgument, "it is not an extended regular expression");
   }
   return *std::move(tokens);
 }

@@ -185,8 +185,8 @@ TEST_F(PatternSetTest, WhatIsTooLargeForRe2StillWorks) {
 
 TEST_F(PatternSetTest, AMalformedPatternIsNamed) {
   EXPECT_FALSE(IsPattern(""));
-  EXPECT_EQ(Answer({"a", "("}, "a"), "pattern '(': it is no extended regular expression");
-  EXPECT_EQ(Answer({"(a)\\2"}, "a"), "pattern '(a)\\2': it is no extended regular expression");
+  EXPECT_EQ(Answer({"a", "("}, "a"), "pattern '(': it is not an extended regular expression");
+  EXPECT_EQ(Answer({"(a)\\2"}, "a"), "pattern '(a)\\2': it is not an extended regular expression");
 }
 
 TEST_F(PatternSetTest, MemoryIsLimited) {

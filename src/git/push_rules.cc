@@ -13,7 +13,7 @@ namespace quorate::git {
 namespace {
 
 constexpr int kLinesMax = 10;
-constexpr std::string_view kCannotJudge = "the rules of this repository cannot judge it";
+constexpr std::string_view kCannotJudge = "the rules of this repository cannot check it";
 // Further parents of a merge count as empty, so that more files are judged.
 constexpr std::size_t kComparedParentsMax = 100;
 // Of all commits on the way from a tip to the commit under way.
@@ -254,7 +254,7 @@ std::string PushRuleJudge::DescribeBound(DiffEnd end) const {
   };
   switch (end) {
     case DiffEnd::kDepth:
-      return fmt::format("it has more than {} folders within each other", kTreeDepthMax);
+      return fmt::format("it has more than {} nested folders", kTreeDepthMax);
     case DiffEnd::kTreeSize:
       return fmt::format("the tree of a folder has more than {} bytes, or those on one path {}",
                          kParsedObjectBytesMax, kOpenTreeBytesMax);

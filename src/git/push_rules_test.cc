@@ -110,7 +110,7 @@ TEST_F(PushRulesTest, DeepFoldersAreRefused) {
   Set("pushrule.maxfilesize", "10");
   const ObjectId tree = objects_.Bury(objects_.Repeat("100644", objects_.Blob("x"), 1), 20'000);
   EXPECT_THAT(Refusal(objects_.Commit({.tree = tree, .parents = {}})),
-              HasSubstr("more than 4096 folders within each other"));
+              HasSubstr("more than 4096 nested folders"));
 }
 
 TEST_F(PushRulesTest, ARepeatedFolderIsRefused) {
@@ -141,7 +141,7 @@ TEST_F(PushRulesTest, AllCommitsOfAPushShareABudgetThatGrowsWithThem) {
 TEST_F(PushRulesTest, AHugeCommitIsRefusedButDoesNotStopItsChildrenOnceItIsOld) {
   Set("pushrule.maxfilesize", "10");
   const ObjectId huge = Commit(std::string(kParsedObjectBytesMax, 'x'), {});
-  EXPECT_THAT(Refusal(huge), HasSubstr("cannot judge it"));
+  EXPECT_THAT(Refusal(huge), HasSubstr("cannot check it"));
   old_.insert(huge);
   EXPECT_EQ(Refusal(Commit("small", {huge})), "");
 }
@@ -158,10 +158,10 @@ TEST_F(PushRulesTest, APatternThatFailsAllowsNothing) {
   for (const char* rule : {"pushrule.message", "pushrule.email", "pushrule.forbiddenfile"}) {
     entries_.clear();
     Set(rule, "(a)\\1");
-    EXPECT_THAT(Refusal(commit), HasSubstr("cannot judge it: pattern '(a)\\1': no child")) << rule;
+    EXPECT_THAT(Refusal(commit), HasSubstr("cannot check it: pattern '(a)\\1': no child")) << rule;
   }
   Set("pushrule.branch", "(a)\\1");
-  EXPECT_THAT(Judge().RefusalOfBranch("aa"), HasSubstr("cannot judge it"));
+  EXPECT_THAT(Judge().RefusalOfBranch("aa"), HasSubstr("cannot check it"));
 }
 
 }  // namespace

@@ -31,7 +31,7 @@ Status CheckCharacters(std::string_view name) {
       return Refusal(name, "is not UTF-8");
     }
     if (!IsVisible(*point)) {
-      return Refusal(name, "has a character that does not show");
+      return Refusal(name, "has an invisible character");
     }
     if (*point < 0x80 && kForbidden.find(static_cast<char>(*point)) != std::string_view::npos) {
       return Refusal(name, fmt::format("has a '{}'", static_cast<char>(*point)));

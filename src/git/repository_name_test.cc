@@ -51,10 +51,10 @@ TEST(RepositoryNameTest, SaysWhichRuleIsBroken) {
       {" a", "begins or ends with a space"},
       {"a /b", "begins or ends with a space"},
       {"\xe4", "'\\xe4' is not UTF-8"},
-      {std::string("a\0b", 3), "'a\\x00b' has a character that does not show"},
+      {std::string("a\0b", 3), "'a\\x00b' has an invisible character"},
       {"a\xe2\x80\xae"
        "b",
-       "does not show"},
+       "invisible character"},
       {"a\\b", "has a '\\'"},
       {"a%b", "has a '%'"},
       {"a?", "has a '?'"},

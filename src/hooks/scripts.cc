@@ -253,7 +253,7 @@ int Scripts::Execute(const Entry& script, const Run& run, std::string& said) {
   child.CloseStdin();
   const Result<int> status = child.Wait();
   if (guard.End()) {
-    said += fmt::format("error: hook {} took longer than {} s and was ended\n", script.event,
+    said += fmt::format("error: hook {} took longer than {} s and was killed\n", script.event,
                         std::chrono::duration<double>(options_.time_max).count());
     return kTimedOut;
   }

@@ -53,7 +53,7 @@ Awaitable<void> SendGoImport(const Frontend& frontend, Exchange& exchange, std::
   exchange.notes().service = "page";
   const std::string url = ServerUrl(frontend.options, exchange.head());
   if (!IsImportText(url) || !IsImportText(path)) {
-    co_return co_await SendText(exchange, 400, "this is no import path of Go");
+    co_return co_await SendText(exchange, 400, "this is not a Go import path");
   }
   const std::string no_repository;
   const Result<service::RequestContext> context =

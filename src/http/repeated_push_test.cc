@@ -101,7 +101,7 @@ TEST_F(RepeatedPushTest, AfterAnUnknownOutcomeTheClientAsksOrTriesAgain) {
   ASSERT_TRUE(ArmFaultPoints(""));
 
   EXPECT_EQ(BandText(Body(first), '\2'),
-            "hint: quorate repo txn a " + std::string(kName) + " tells what became of it\n");
+            "hint: quorate repo txn a " + std::string(kName) + " shows its outcome\n");
   EXPECT_THAT(Outcome(), StartsWith("200 {\"transaction\":\"" + std::string(kName) +
                                     "\",\"state\":\"committed\",\"lsn\":"));
   EXPECT_EQ(Report(Named(create_, one_.pack)), "200\nunpack ok\nok refs/heads/main\nflush\n");
@@ -179,7 +179,7 @@ TEST_F(RepeatedPushTest, WhatIsNoIdIsRefused) {
                                        "Content-Type: application/x-git-receive-pack-request\r\n"
                                        "Quorate-Transaction: short\r\n",
                                        PushBody({create_}, "report-status", one_.pack));
-  const std::string why = "a transaction's id has 32 hexadecimal digits\n";
+  const std::string why = "a transaction's id must have 32 hexadecimal digits\n";
   EXPECT_EQ(Status(response), "200");
   EXPECT_EQ(ShowPackets(Body(response)), "unpack " + why + "ng refs/heads/main " + why + "flush\n");
   EXPECT_EQ(Json("POST", "/api/v1/repositories/a/transactions/" + std::string(kName)).substr(0, 3),

@@ -114,7 +114,7 @@ TEST_F(StorageTest, AThirdJobWaitsForItsTurn) {
   RawClient third(server_->port());
   Ask(third, "gc");
   EXPECT_THAT(third.ReadUntil("checked"),
-              EndsWith("waiting: other repositories are being joined or checked"));
+              EndsWith("waiting: other repositories are being repacked or checked"));
 }
 
 TEST_F(StorageTest, AJobEndsWhenItsClientLeaves) {

@@ -29,7 +29,7 @@ Result<HostPort> EndpointOf(const std::string& url) {
       return endpoint;
     }
   }
-  return Error(Code::kInvalidArgument, fmt::format("'{}' is no http:// or https:// URL", url));
+  return Error(Code::kInvalidArgument, fmt::format("'{}' is not an http:// or https:// URL", url));
 }
 
 std::string PercentEncode(std::string_view text, std::string_view kept) {

@@ -173,7 +173,7 @@ Status Listener::Impl::ListenOnSocket(asio::local::stream_protocol::acceptor& ac
   error_code failed;
   if (path.size() >= sizeof(sockaddr_un::sun_path)) {
     return Error(Code::kInvalidArgument,
-                 fmt::format("the path of a socket has less than {} bytes: {}",
+                 fmt::format("the path of a socket must have fewer than {} bytes: {}",
                              sizeof(sockaddr_un::sun_path), path));
   }
   struct stat old {};

@@ -136,7 +136,8 @@ Awaitable<Status> Stream::Secure(const std::string& fingerprint) {
   }
   const X509* const certificate = SSL_get0_peer_certificate(layers_->tls->native_handle());
   if (certificate == nullptr || peer::FingerprintOf(certificate) != fingerprint) {
-    co_return Error(Code::kUnavailable, "the other node has another certificate than it says");
+    co_return Error(Code::kUnavailable,
+                    "the other node's certificate is not the one that it announced");
   }
   co_return Ok();
 }

@@ -99,7 +99,7 @@ Result<Job> JudgeClaims(const IssuerOptions& options, const Json& claims, std::i
   }
   if (!IsFor(claims, options.audience)) {
     return Refused(
-        fmt::format("the identity token is for another audience than {}", options.audience));
+        fmt::format("the identity token does not have the audience {}", options.audience));
   }
   for (const RobotRule& rule : options.robots) {
     if (std::ranges::all_of(rule.claims, [&claims](const auto& wanted) {

@@ -20,7 +20,7 @@ constexpr std::chrono::seconds kPatience(3);    // Of a request.
 constexpr std::size_t kWaitingMax = 1000;
 
 constexpr const char* kTokens = "quorate_identity_tokens_total";
-constexpr const char* kTokensHelp = "Identity tokens of other systems that clients have shown.";
+constexpr const char* kTokensHelp = "Identity tokens of other systems that clients have presented.";
 
 // OpenID Connect Discovery 1.0, 4.
 std::string DiscoveryUrl(std::string_view issuer) {

@@ -173,7 +173,7 @@ Result<KeySet> KeySet::Parse(std::string_view json) {
   const std::optional<Json> set = ParseObject(json);
   // No copy of it: copying JSON recurses once for each level of the input.
   if (!set || !set->contains("keys") || !set->at("keys").is_array()) {
-    return Error(Code::kInvalidArgument, "this is no JSON Web Key Set");
+    return Error(Code::kInvalidArgument, "this is not a JSON Web Key Set");
   }
   KeySet result;
   for (const Json& json_key : set->at("keys")) {

@@ -42,7 +42,7 @@ TEST(CommandLineTest, UsageErrorsExitWithTwoAndSayWhatIsWrong) {
   };
   const std::vector<Row> rows = {
       {{}, "subcommand"},
-      {{"no-such-command"}, "subcommand"},
+      {{"no-such-command"}, "unknown command"},
       {{"serve", "--no-such-option"}, "--no-such-option"},
       {{"serve"}, "no data directory"},
       {{"serve", "--data", data, "--http", "nonsense"}, "nonsense"},
@@ -64,8 +64,8 @@ TEST(CommandLineTest, UsageErrorsExitWithTwoAndSayWhatIsWrong) {
       {{"repo", "txn", "a"}, "ID"},
       {{"repo", "follow", "a"}, "--consumer"},
       {{"repo", "consumer", "create", "a"}, "CONSUMER"},
-      {{"repo", "config", "get", "a", "nodot"}, "no variable"},
-      {{"repo", "config", "set", "a", "nodot", "1"}, "no variable"},
+      {{"repo", "config", "get", "a", "nodot"}, "not a valid variable name"},
+      {{"repo", "config", "set", "a", "nodot", "1"}, "not a valid variable name"},
       {{"repo", "config", "unset", "a"}, "VARIABLE"},
       {{"cluster"}, "subcommand"},
       {{"cluster", "status", "--server", "127.0.0.1:1"}, "127.0.0.1:1"},

@@ -273,7 +273,7 @@ Status CheckPeer(const Config& config) {
                     config.peer));
   }
   if (config.log_mode == "local" && !config.join.empty()) {
-    return Error(Code::kInvalidArgument, "log.mode = \"local\" is for a node that stands alone");
+    return Error(Code::kInvalidArgument, "log.mode = \"local\" is only for a single node");
   }
   return Ok();
 }
@@ -292,7 +292,7 @@ Status CheckConfig(const Config& config) {
   constexpr std::size_t kZoneBytesMax = 64;
   if (config.zone.size() > kZoneBytesMax) {
     return Error(Code::kInvalidArgument,
-                 fmt::format("the name of a zone has at most {} bytes", kZoneBytesMax));
+                 fmt::format("the name of a zone may have at most {} bytes", kZoneBytesMax));
   }
   if (!config.backup_target.empty() && !config.backup_folder.empty()) {
     return Error(Code::kInvalidArgument,
@@ -319,12 +319,11 @@ Status CheckConfig(const Config& config) {
                  "configuration)");
   }
   if (!http.IsLoopback() && !config.insecure && config.tls_certificate.empty()) {
-    return Error(
-        Code::kInvalidArgument,
-        fmt::format("refusing to listen on {} without TLS: tokens and repositories could be "
-                    "read on the way; give --tls-cert and --tls-key, or listen on loopback "
-                    "behind a proxy that speaks HTTPS, or give --insecure",
-                    config.http));
+    return Error(Code::kInvalidArgument,
+                 fmt::format("refusing to listen on {} without TLS: tokens and repositories could "
+                             "be read in transit; give --tls-cert and --tls-key, or listen on "
+                             "loopback behind a proxy that speaks HTTPS, or give --insecure",
+                             config.http));
   }
   return Ok();
 }

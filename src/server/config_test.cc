@@ -117,7 +117,7 @@ TEST(ConfigTest, IssuersOfIdentityTokensAreTables) {
       Complaint(issuer + "[[oidc.robots]]\nname = \"build\"\n"),
       "test.toml:1: oidc: build needs claims: otherwise every token of the issuer is this robot");
   EXPECT_EQ(Complaint(issuer + robot + issuer + robot),
-            "test.toml:7: oidc: https://ci.example is there twice");
+            "test.toml:7: oidc: https://ci.example is listed twice");
 }
 
 TEST(ConfigTest, RefusesToListenOpenlyUnlessInsecure) {

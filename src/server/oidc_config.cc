@@ -103,7 +103,7 @@ Result<std::vector<oidc::IssuerOptions>> ReadIssuers(const toml::node& node,
   for (const toml::table* const table : *tables) {
     oidc::IssuerOptions issuer = QUORATE_TRY(ReadIssuer(*table, origin));
     if (std::ranges::find(issuers, issuer.issuer, &oidc::IssuerOptions::issuer) != issuers.end()) {
-      return ErrorAt(*table, origin, fmt::format("oidc: {} is there twice", issuer.issuer));
+      return ErrorAt(*table, origin, fmt::format("oidc: {} is listed twice", issuer.issuer));
     }
     issuers.push_back(std::move(issuer));
   }

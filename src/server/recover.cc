@@ -144,7 +144,7 @@ Status WaitUntilRecovered(cli::ApiClient& client, const std::string& cluster) {
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
   }
   return Error(Code::kUnavailable,
-               "the recovery was begun, but the node does not serve again. Its log says why");
+               "the recovery was begun, but the node does not serve again. Its log has the reason");
 }
 
 }  // namespace
@@ -230,10 +230,9 @@ Status RecoverApply(const RecoverArguments& arguments) {
                  fmt::format("no summary is that of node {}, whose data this is", now.node.value));
   }
   if (cluster::EncodeSummary(*given) != cluster::EncodeSummary(now)) {
-    return Error(Code::kConflict,
-                 fmt::format("node {} has run since its summary was made. Make all summaries anew, "
-                             "while all nodes are stopped",
-                             now.node.value));
+    return Error(Code::kConflict, fmt::format("node {} has run since its summary was made. Create "
+                                              "all summaries again, while all nodes are stopped",
+                                              now.node.value));
   }
   Print(plan);
   if (!arguments.yes && !Confirm()) {

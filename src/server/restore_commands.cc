@@ -62,9 +62,8 @@ void PrintServerDamage(const archive::ServerState& server) {
   }
   cli::Print(
       "That file may have taken a right away, so no token, key, grant, administrator, webhook or "
-      "hook is restored, and the "
-      "server admits nobody. Give them anew through its socket. A repository that it deleted may "
-      "be back.\n");
+      "hook is restored, and the server refuses all clients. Create them again through the admin "
+      "socket. A repository that it deleted may be back.\n");
   if (server.whole_until != 0) {
     cli::Print("With --until '{}' everything of that earlier moment is restored.\n",
                MomentText(server.whole_until));
@@ -205,12 +204,12 @@ Status Restore(const ArchiveArguments& arguments) {
   const Result<Totals> totals = RestoreInto(arguments.data, archived, contents, until);
   if (!totals) {
     return Error(totals.error().code(),
-                 totals.error().message() + ". Repeat the command, and it goes on from here");
+                 totals.error().message() + ". Repeat the command to resume");
   }
   QUORATE_TRY(EndRestore(arguments.data, files));
   cli::Print("entries have new numbers, and webhooks that were not delivered are not sent{}\n",
              contents.server.last.digest.empty()
-                 ? "; this archive has no consumers, so create them anew"
+                 ? "; this archive has no consumers, so create them again"
                  : "");
   cli::Print("start it with: quorate serve --data {}\n", ShellWord(arguments.data));
   return FailIfIncomplete(*totals, contents.server);
@@ -238,14 +237,14 @@ Status BackupVerify(const ArchiveArguments& arguments) {
   PrintAgeOfManifest(contents.server.last);
   if (!contents.server.damage.empty()) {
     cli::Print(
-        "the leader of partition 1 writes users and names anew when it starts: restart its node\n");
+        "the leader of partition 1 rewrites users and names when it starts: restart its node\n");
   }
 
   QUORATE_TRY(FailIfIncomplete(*totals, contents.server));
   if (damaged > 0) {
     return Error(Code::kCorruption,
                  "the last state can be restored, but files that lead to it are damaged; `quorate "
-                 "repo archive` writes a repository anew");
+                 "repo archive` writes a new base of a repository");
   }
   cli::Print("everything in {} can be restored\n", arguments.archive.target);
   return Ok();

@@ -37,7 +37,7 @@ Status CheckIsNotHalfRestored(const std::string& data) {
              : Status(
                    Error(Code::kInvalidArgument,
                          fmt::format("the restore into {} has not ended, so it lacks repositories "
-                                     "and users. Repeat `quorate restore`, which goes on",
+                                     "and users. Repeat `quorate restore` to resume",
                                      data)));
 }
 

@@ -38,7 +38,7 @@ Status NeedLevel(const AccessTable& table, const RequestContext& context, std::s
 }
 
 Status NeedAdministrator(const AccessTable& table, const RequestContext& context) {
-  return Unless(table.IsAdministrator(context.caller), context, "is no administrator");
+  return Unless(table.IsAdministrator(context.caller), context, "is not an administrator");
 }
 
 Status NeedLasting(const RequestContext& context) {
@@ -83,7 +83,7 @@ Status Decide(const AccessTable& table, const RequestContext& context, Action ac
     case Action::kGrant:
       QUORATE_TRY(NeedLasting(context));
       return Unless(table.LevelOf(caller, scope) == Level::kAdmin, context,
-                    fmt::format("is no administrator of {}", scope));
+                    fmt::format("is not an administrator of {}", scope));
     case Action::kManageCredentials:
       return !IsAnonymous(caller) && ManagesOwnCredentials(caller, scope)
                  ? Ok()

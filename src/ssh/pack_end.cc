@@ -14,7 +14,7 @@ namespace {
 constexpr char kMore = '\x80';  // Another byte of a number follows.
 
 Error NoPack() {
-  return {Code::kInvalidArgument, "what follows the commands of the push is no pack"};
+  return {Code::kInvalidArgument, "the commands of the push are not followed by a pack"};
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ Error CutOffError(const Consumer& consumer) {
   detail->lost_last = consumer.lost_last;
   return Error(Code::kNotFound,
                fmt::format("consumer {} fell too far behind and was cut off: entries {} to {} are "
-                           "lost; create it again to go on from now",
+                           "lost; create it again to continue from the newest entry",
                            consumer.name, consumer.lost_first.value, consumer.lost_last.value))
       .WithDetail(std::move(detail));
 }
@@ -54,7 +54,7 @@ Status CheckConsumerName(std::string_view name) {
                     std::ranges::all_of(name, IsNameCharacter);
   return good ? Ok()
               : Error(Code::kInvalidArgument,
-                      fmt::format("'{}' is no name of a consumer: 1 to {} of A-Z a-z 0-9 . _ -",
+                      fmt::format("'{}' is not a consumer name: 1 to {} of A-Z a-z 0-9 . _ -",
                                   Printable(name), kConsumerNameBytesMax));
 }
 

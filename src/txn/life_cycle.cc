@@ -34,7 +34,7 @@ std::string TextOf(Reason reason) {
     case Reason::kCancelled:
       return "cancelled before it was admitted; nothing was done";
     case Reason::kGivenUp:
-      return "it is in the log, and nobody waited for its commit";
+      return "it is in the log, and no request waited for its commit";
   }
   return "unknown";
 }

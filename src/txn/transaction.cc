@@ -26,7 +26,7 @@ Error Invalid(std::string message) {
 Status CheckValue(const RefValue& value, git::ObjectFormat format) {
   if (!value.symref.empty()) {
     if (!git::IsValidRefName(value.symref)) {
-      return Invalid(fmt::format("'{}' is not a reference's name", Printable(value.symref)));
+      return Invalid(fmt::format("'{}' is not a valid reference name", Printable(value.symref)));
     }
     return Ok();
   }
@@ -124,7 +124,7 @@ const Snapshot& Transaction::snapshot() const {
 Status Transaction::StageRef(RefUpdate update) {
   QUORATE_TRY(CheckOpen(LifeCycleError::Call::kStage));
   if (!git::IsValidRefName(update.name)) {
-    return Invalid(fmt::format("'{}' is not a reference's name", Printable(update.name)));
+    return Invalid(fmt::format("'{}' is not a valid reference name", Printable(update.name)));
   }
   StagedRepository* repository = QUORATE_TRY(TouchExisting(*state_, update.repository));
   if (update.value) {
@@ -174,7 +174,7 @@ Status Transaction::StageHead(RepositoryId id, RefValue value, std::optional<Ref
 Status Transaction::VerifyRef(RepositoryId id, std::string name, std::optional<RefValue> expected) {
   QUORATE_TRY(CheckOpen(LifeCycleError::Call::kStage));
   if (name != kHead && !git::IsValidRefName(name)) {
-    return Invalid(fmt::format("'{}' is not a reference's name", Printable(name)));
+    return Invalid(fmt::format("'{}' is not a valid reference name", Printable(name)));
   }
   StagedRepository* repository = QUORATE_TRY(TouchExisting(*state_, id));
   if (expected) {
@@ -232,7 +232,7 @@ Status Transaction::StageRepositoryCreate(RepositoryId id, git::ObjectFormat for
                                           std::string default_branch) {
   QUORATE_TRY(CheckOpen(LifeCycleError::Call::kStage));
   if (!git::IsValidRefName(default_branch)) {
-    return Invalid(fmt::format("'{}' is not a reference's name", Printable(default_branch)));
+    return Invalid(fmt::format("'{}' is not a valid reference name", Printable(default_branch)));
   }
   StagedRepository* repository = QUORATE_TRY(Touch(*state_, id));
   if (repository->create || repository->changed) {

@@ -130,7 +130,8 @@ void TransactionManager::FindForwarded(const std::string& transaction, CommitDon
            found->known_from <= state->snapshot.lsn().Next())) {
         return Error(Code::kUnavailable, "the leader was lost; nothing was done");
       }
-      return Error(Code::kOutcomeUnknown, "the leader was lost, and nobody knows the transaction");
+      return Error(Code::kOutcomeUnknown,
+                   "the leader was lost, and no reachable node knows the transaction");
     };
     Result<CommitOutcome> answer = outcome();
     self->deps_.strand.Post([answer = std::move(answer), done = std::move(done)]() mutable {

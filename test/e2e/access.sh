@@ -65,7 +65,7 @@ test_expect_success 'a rule names whom there is, and does not pass to the next u
   test_commit b rule && git -C b push --quiet "$(as "$(token_in eve)")/team/tool.git" main &&
   quorate user delete eve && quorate user create eve >eve && quorate grant set eve write team/ && test_commit b again &&
   test_must_fail git -C b push "$(as "$(token_in eve)")/team/tool.git" main 2>err && grep "protected: only eve, ann may push" err &&
-  quorate repo protect team/tool | grep "no longer there.*eve" && git -C b push --quiet "$(as "$QUORATE_TOKEN")/team/tool.git" main &&
+  quorate repo protect team/tool | grep "unknown users or groups.*eve" && git -C b push --quiet "$(as "$QUORATE_TOKEN")/team/tool.git" main &&
   quorate repo unprotect team/tool main && quorate user delete eve'
 
 test_expect_success 'everybody may read what is granted to anonymous' '

@@ -18,7 +18,7 @@ sys.exit(any(n["alive"] for n in json.load(sys.stdin)["nodes"] if n["id"] == int
 
 test_expect_success 'three nodes have three replicas, and keep them when one is drained' '
   start_member 1 && start_member 2 && start_member 3 && url=${url_of[1]} && eventually has_voters 3 && git init --quiet w && push 1 &&
-  timeout 60 "$QUORATE" cluster drain 1 --server "${url_of[2]}" >drained && grep "leads nothing. Its replicas stay" drained &&
+  timeout 60 "$QUORATE" cluster drain 1 --server "${url_of[2]}" >drained && grep "leads no partition. Its replicas stay" drained &&
   has_load 2 1 leads 0 && push 2'
 
 test_expect_success 'with a fourth node, the drained one has no replica' '

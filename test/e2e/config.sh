@@ -22,7 +22,7 @@ test_expect_success 'what is not as expected is not changed' '
   same "$(config get my.number)" 2'
 
 test_expect_success 'what is no name or value is refused' '
-  test_must_fail config set nodot 1 2>err && grep "no variable" err && test_must_fail config get nodot &&
+  test_must_fail config set nodot 1 2>err && grep "not a valid variable name" err && test_must_fail config get nodot &&
   test_must_fail "$QUORATE" repo config list missing --server "$url"'
 
 test_expect_success 'git is told what is harmless, at once and after a restart' '

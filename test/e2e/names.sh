@@ -47,7 +47,7 @@ refused() {
 }
 test_expect_success 'git push says which rule a name breaks' '
   refused "a%3Fb" "has a '"'?'"'" && refused "a%25b" "has a '"'%'"'" && refused "api/x" "reserved" && refused "%FF" "is not UTF-8" &&
-  refused "-x" "begins with '"'-'"'" && refused "a%07b" "does not show" && refused "b.git/c" "ends with '"'.git'"'"'
+  refused "-x" "begins with '"'-'"'" && refused "a%07b" "invisible character" && refused "b.git/c" "ends with '"'.git'"'"'
 
 test_expect_success 'quorate repo create says it, too' '
   test_must_fail quorate repo create "a?b" 2>err && grep "repository name" err'

@@ -48,7 +48,7 @@ test_expect_success 'other tokens are refused as any wrong token is' '
   same "$(status_for "$(job repository=acme/tool)")" 200 &&
   same "$(status_for "$(job repository=acme/other)")" 401 && grep "no robot" "$work/answer" &&
   same "$(status_for "$(job repository=acme/tool exp=1)")" 401 && grep expired "$work/answer" &&
-  same "$(status_for "$(job repository=acme/tool aud=https://other.example)")" 401 && grep "for another audience" "$work/answer" &&
+  same "$(status_for "$(job repository=acme/tool aud=https://other.example)")" 401 && grep "does not have the audience" "$work/answer" &&
   same "$(status_for "$(job repository=acme/tool ref=refs/tags/v1)")" 401 && grep "no user release" "$work/answer" &&
   same "$(status_for "$(job repository=acme/tool)x")" 401 && grep "not signed by" "$work/answer" &&
   same "$(status_for eyJ.eyJ.x)" 401 && grep malformed "$work/answer" &&
@@ -58,7 +58,7 @@ test_expect_success 'other tokens are refused as any wrong token is' '
 test_expect_success 'the grants of the robot decide, and a job makes no token that would outlive it' '
   token=$(job repository=acme/tool) && test_must_fail git -C a push --quiet "$(as "$token")/other/tool.git" main 2>err && grep "not found" err &&
   (export QUORATE_TOKEN=$token && quorate whoami | grep build &&
-    test_must_fail quorate token create lasting 2>err && grep "is no administrator" err &&
+    test_must_fail quorate token create lasting 2>err && grep "is not an administrator" err &&
     test_must_fail quorate grant set build read team/ 2>err && grep "may not change what outlives its token" err)'
 
 test_expect_success 'the tokens of a deleted robot count no more' '

@@ -132,8 +132,8 @@ Status DataDirectory::Check() {
     for (const std::string& name : QUORATE_TRY(files_.List(path_))) {
       if (!MayLieInANewDirectory(name)) {
         return Error(Code::kInvalidArgument,
-                     fmt::format("data directory {} is not empty and not ours: it has '{}' but no "
-                                 "VERSION",
+                     fmt::format("data directory {} is not empty and not a Quorate data directory: "
+                                 "it has '{}' but no VERSION",
                                  path_, Printable(name)));
       }
     }

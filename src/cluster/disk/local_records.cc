@@ -99,14 +99,14 @@ std::string EncodeJoiningAnew(const JoiningAnew& joining) {
 
 Result<JoiningAnew> DecodeJoiningAnew(std::string_view bytes) {
   if (bytes.size() < 1 + 8 || bytes[0] != kFormatVersion) {
-    return Damaged("how it joins its cluster anew cannot be read");
+    return Damaged("its rejoin record cannot be read");
   }
   JoiningAnew joining{
       .before = {}, .incarnation = ReadBigEndian64(bytes.substr(1)), .addresses = {}};
   bytes.remove_prefix(1 + 8);
   std::optional<std::vector<NodeId>> before = TakeNodes(bytes);
   if (!before) {
-    return Damaged("which node it was is cut off");
+    return Damaged("its list of former node ids is truncated");
   }
   joining.before = *std::move(before);
   joining.addresses = ReadAddresses(bytes);
@@ -123,12 +123,12 @@ std::string EncodeRecovery(const RecoveryRest& rest) {
 
 Result<RecoveryRest> DecodeRecovery(std::string_view bytes) {
   if (bytes.empty() || bytes[0] != kFormatVersion) {
-    return Damaged("what a recovery left to do cannot be read");
+    return Damaged("its recovery record cannot be read");
   }
   bytes.remove_prefix(1);
   std::optional<std::vector<NodeId>> given_up = TakeNodes(bytes);
   if (!given_up) {
-    return Damaged("what a recovery left to do is cut off");
+    return Damaged("its recovery record is truncated");
   }
   RecoveryRest rest;
   rest.given_up = *std::move(given_up);
@@ -180,7 +180,7 @@ Status LocalRecords::Load() {
   const auto it = store_.NewIterator(Family::kState, first, end);
   for (; it->Valid(); it->Next()) {
     if (it->key().size() != first.size() || it->value().size() != 1 + 8) {
-      return Damaged("the place of a replica cannot be read");
+      return Damaged("the location record of a replica cannot be read");
     }
     numbers_.emplace(PartitionId{ReadBigEndian64(it->key().substr(8 + 1))},
                      PartitionId{ReadBigEndian64(it->value().substr(1))});
@@ -256,7 +256,7 @@ Status LocalRecords::LoadWrites() {
   const auto begin = QUORATE_TRY(store_.Get(Family::kState, Key(Kind::kBegin)));
   const auto heard = QUORATE_TRY(store_.Get(Family::kState, Key(Kind::kHeard)));
   if ((begin && begin->size() != 1 + 8) || (heard && heard->size() % kHeardBytes != 1)) {
-    return Damaged("how far nodes had written cannot be read");
+    return Damaged("the write positions of the nodes cannot be read");
   }
   if (begin) {
     begun_at_ = ReadBigEndian64(begin->substr(1));

@@ -132,7 +132,7 @@ std::uint64_t PackScanner::ReadPiece() {
   }
   if (piece && !check_->Finish()) {
     deps_.on_damage(number_,
-                    Error(Code::kCorruption, files_.front() + " does not have its checksum"));
+                    Error(Code::kCorruption, files_.front() + " does not match its checksum"));
   } else if (!piece &&
              piece.error().code() != Code::kNotFound) {  // Otherwise a repack has replaced it.
     deps_.on_damage(number_, piece.error());

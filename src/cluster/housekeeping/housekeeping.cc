@@ -33,10 +33,8 @@ Housekeeping::Housekeeping(const NodeEnv& env, const ArchiveLink& archive,
       grace_(grace),
       prunes_(std::move(prunes)),
       may_prune_(std::move(may_prune)),
-      runs_(env_.metrics.GetCounter("quorate_upkeep_runs_total",
-                                    "Times that the packs of a repository were joined.", {})),
-      failures_(env_.metrics.GetCounter("quorate_upkeep_failures_total",
-                                        "Times that joining packs failed.", {})),
+      runs_(env_.metrics.GetCounter("quorate_upkeep_runs_total", "Completed repacks.", {})),
+      failures_(env_.metrics.GetCounter("quorate_upkeep_failures_total", "Failed repacks.", {})),
       strand_(env_.storage.NewStrand()) {
 }
 

@@ -31,8 +31,7 @@ Status ObjectTasks::Share(Repository& origin, Lsn lsn, Repository& fork) {
   return here && failed.size() <= (members - 1) / 2
              ? Ok()
              : Status(Error(Code::kUnavailable,
-                            "most nodes could not share the objects; the log "
-                            "of each says why"));
+                            "most nodes could not share the objects; their logs have the reasons"));
 }
 
 std::vector<NodeId> ObjectTasks::Erase(Repository& repository, Lsn entry,

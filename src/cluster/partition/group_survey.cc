@@ -76,8 +76,8 @@ Status CheckCanLose(const SurveyedGroup& report, const std::string& group, NodeI
     return Ok();
   }
   return Error(Code::kConflict,
-               fmt::format("{} has no majority: of the nodes {} that decide for it, {} can be "
-                           "reached. Without node {} it may never have one again",
+               fmt::format("{} has no majority: of its voters {}, {} can be reached. Without node "
+                           "{} it may never have one again",
                            group, ListOf(report.voters), ListOf(live), node.value));
 }
 

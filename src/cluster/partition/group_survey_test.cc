@@ -21,7 +21,7 @@ TEST(GroupSurveyTest, AGroupWithoutAMajorityKeepsItsNodes) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code(), Code::kConflict);
   EXPECT_EQ(refused.error().message(),
-            "repository a has no majority: of the nodes 1, 2 and 3 that decide for it, 1 can be "
+            "repository a has no majority: of its voters 1, 2 and 3, 1 can be "
             "reached. Without node 3 it may never have one again");
 }
 

@@ -23,7 +23,7 @@ Error NotOpen() {
 Result<Sha256Digest> DigestOf(std::string_view raw) {
   Sha256Digest digest;
   if (raw.size() != digest.bytes.size()) {
-    return Error(Code::kInvalidArgument, "a digest has another size");
+    return Error(Code::kInvalidArgument, "a digest has the wrong size");
   }
   std::ranges::copy(raw, digest.bytes.begin());
   return digest;

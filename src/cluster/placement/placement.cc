@@ -209,7 +209,7 @@ std::optional<MemberMove> Placement::FindMove(PartitionId partition) {
 Status Placement::MoveLeader(PartitionId id, NodeId to) {
   const std::shared_ptr<Partition> partition = deps_.registry.Find(id);
   if (partition == nullptr || !partition->transactions().status().leading) {
-    return Error(Code::kUnavailable, "the group is not led here");
+    return Error(Code::kUnavailable, "this node does not lead the group");
   }
   if (partition->IsReceiving() || IsUnfinishedFork(id)) {
     return Error(Code::kUnavailable, "a large push is arriving");

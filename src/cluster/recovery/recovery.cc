@@ -187,7 +187,7 @@ Status ListNodes(const std::vector<NodeSummary>& survivors, const NodeSummary& d
     const bool known =
         listed != directory.nodes.end() && listed->incarnation == survivor.incarnation;
     if (!known && survivors.size() > 1) {
-      return CannotPlan(fmt::format("node {} is no member of the cluster any more. Leave it out",
+      return CannotPlan(fmt::format("node {} is no longer a member of the cluster. Omit it",
                                     survivor.node.value));
     }
     plan.survivors.push_back(known ? *listed

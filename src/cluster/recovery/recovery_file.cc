@@ -119,7 +119,7 @@ Status Survivors::Add(std::string_view text) {
     return Ok();
   } catch (const Json::exception&) {
     return Error(Code::kInvalidArgument,
-                 "is no summary; `quorate recover summary DATA > FILE` makes one");
+                 "is not a summary; `quorate recover summary DATA > FILE` makes one");
   }
 }
 

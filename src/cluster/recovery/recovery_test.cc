@@ -126,7 +126,7 @@ TEST(RecoveryTest, RefusesSummariesThatDoNotFit) {
 
   NodeSummary removed = Survivor(3, 3, 10);
   removed.incarnation = 99;
-  EXPECT_THAT(WhyNot({Survivor(2, 3, 10), removed}), HasSubstr("Leave it out"));
+  EXPECT_THAT(WhyNot({Survivor(2, 3, 10), removed}), HasSubstr("Omit it"));
 
   NodeSummary damaged = Survivor(2, 3, 10);
   damaged.replicas[0].damage = "unreadable";

@@ -137,7 +137,7 @@ Status CheckpointClient::Pause(milliseconds time) const {
 
 Status CheckpointClient::CheckCancelled() const {
   return cancelled_ && cancelled_()
-             ? Status(Error(Code::kCancelled, "the copy of a partition was given up"))
+             ? Status(Error(Code::kCancelled, "the copy of a partition was cancelled"))
              : Ok();
 }
 

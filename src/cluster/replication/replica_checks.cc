@@ -68,7 +68,7 @@ void CompareReferences(const std::vector<internal::CheckReplicaResponse>& answer
         report.found += 1;
         report.damages.push_back({.kind = git::Damage::Kind::kReference,
                                   .name = "refs",
-                                  .reason = "the references are not those of the other nodes"});
+                                  .reason = "the references differ from those of the other nodes"});
       }
     }
     return;

@@ -126,7 +126,7 @@ void ReplicaProvisioner::Bootstrap(const CatalogRecord& record, Callback<Status>
     return NodeOf(member) == deps_.records.identity()->node;
   });
   if (self == record.first_members.end()) {
-    std::move(done)(Error(Code::kInvalidArgument, "this node is no member of the group"));
+    std::move(done)(Error(Code::kInvalidArgument, "this node is not a member of the group"));
     return;
   }
   Status written = Partition::Bootstrap(record.partition, *self, record.first_members,

@@ -49,7 +49,7 @@ Status CommitDeletion(txn::TransactionManager& group) {
       return outcome.error();
     }
   }
-  return Error(Code::kUnavailable, "other changes of the repository kept coming first");
+  return Error(Code::kUnavailable, "concurrent changes kept preceding the deletion");
 }
 
 }  // namespace

@@ -154,7 +154,7 @@ Result<Repositories::Handle> Repositories::Serve(Slot& slot) {
   const auto status = slot.open->transactions().status();
   if (status.fenced) {
     return status.damaged ? Error(Code::kCorruption,
-                                  fmt::format("the replica of {} is fenced; the log says why",
+                                  fmt::format("the replica of {} is fenced; the log has the reason",
                                               slot.open->name()))
                           : Error(Code::kUnavailable,
                                   fmt::format("{} is opened again when running requests end",
@@ -169,7 +169,8 @@ Result<Repositories::Handle> Repositories::Serve(Slot& slot) {
 
 void Repositories::Join(Slot& slot, FindDone done) {
   if (slot.finds.size() >= options_.waiters_max) {
-    Answer(std::move(done), Error(Code::kResourceExhausted, "too many wait for this repository"));
+    Answer(std::move(done),
+           Error(Code::kResourceExhausted, "too many requests wait for this repository"));
     return;
   }
   slot.finds.push_back(std::move(done));

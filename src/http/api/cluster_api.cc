@@ -137,7 +137,7 @@ Result<Json> DescribeCluster(const Frontend& frontend) {
 Result<NodeId> NodeOf(const Request& request) {
   const std::optional<std::uint64_t> number = ParseNumber(request.arguments[0]);
   return number ? Result<NodeId>(NodeId{*number})
-                : Error(Code::kInvalidArgument, "a node has a number");
+                : Error(Code::kInvalidArgument, "a node id must be a number");
 }
 
 Result<Json> ChangeNode(const Request& request, Status (cluster::ClusterAdmin::*change)(NodeId)) {
@@ -193,7 +193,7 @@ Result<Json> BeginRecovery(Request& request) {
     survivors.push_back(NodeId{node});
   }
   if (survivors.empty()) {
-    return Error(Code::kInvalidArgument, "\"survivors\" must have the number of a node");
+    return Error(Code::kInvalidArgument, "\"survivors\" must list node ids");
   }
   const std::string id = QUORATE_TRY(request.node().admin().BeginRecovery(std::move(survivors)));
   return Json{{"id", HexEncode(id)}};

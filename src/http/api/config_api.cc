@@ -33,7 +33,7 @@ Result<service::ConfigChange> ParseChange(const std::string& name, const JsonReq
   std::optional<std::string> canonical = git::CanonicalConfigName(name);
   if (!canonical) {
     return Error(Code::kInvalidArgument,
-                 "'" + Printable(name) + "' is no variable's name, such as gc.auto");
+                 "'" + Printable(name) + "' is not a variable name, such as gc.auto");
   }
   Values values = QUORATE_TRY(json.RequiredTexts("values"));
   std::optional<Values> expected = QUORATE_TRY(json.Texts("expected"));

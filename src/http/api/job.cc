@@ -131,7 +131,7 @@ Awaitable<Result<Json>> JobRunner::Work() {
 // Each job takes a thread of the pool for long. Those that wait for their turn take none.
 Awaitable<Result<Json>> JobRunner::Attempt() {
   if (!services_.jobs.try_acquire()) {
-    co_return Error(Code::kUnavailable, "other repositories are being joined or checked");
+    co_return Error(Code::kUnavailable, "other repositories are being repacked or checked");
   }
   auto start = [this](Callback<Result<Json>> done) {
     services_.deps.git.Post([this, done = std::move(done)]() mutable {

@@ -38,7 +38,7 @@ Result<std::vector<git::ObjectId>> IdsOf(cluster::Repository& repository,
   for (const std::string& name : names) {
     const auto id = git::ObjectId::FromHex(repository.format(), name);
     if (!id) {
-      return Error(Code::kInvalidArgument, "'" + name + "' is not the whole id of an object");
+      return Error(Code::kInvalidArgument, "'" + name + "' is not a full object id");
     }
     ids.push_back(*id);
   }
@@ -220,7 +220,7 @@ Result<Job> PurgeObjects(Request& request) {
   const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"objects"}));
   const std::vector<std::string> objects = QUORATE_TRY(json.RequiredTexts("objects"));
   if (objects.empty()) {
-    return Error(Code::kInvalidArgument, "\"objects\" must have the id of an object");
+    return Error(Code::kInvalidArgument, "\"objects\" must list object ids");
   }
   return Job{.repository = request.repository, .work = [&request, objects](const JobHandle& job) {
                return Purge(request, objects, job);

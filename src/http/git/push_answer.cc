@@ -90,7 +90,7 @@ std::string PushAnswer::RenderUnknown(std::string_view repository,
   if (capabilities_.side_band_64k) {
     git::AppendSideband(
         bytes, git::Band::kProgress,
-        fmt::format("hint: quorate repo txn {} {} tells what became of it\n", repository, id));
+        fmt::format("hint: quorate repo txn {} {} shows its outcome\n", repository, id));
   }
   return bytes + git::RenderPushFailure(capabilities_,
                                         fmt::format("outcome unknown: {}; ask for transaction {}",

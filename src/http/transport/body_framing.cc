@@ -121,7 +121,7 @@ Status BodyFraming::OnSizeLine(std::string_view line) {
   }
   const std::string_view rest = line.substr(static_cast<std::size_t>(end - line.data()));
   if (failed != std::errc() || !IsExtension(rest)) {
-    return Malformed("the size of a chunk is no hexadecimal number");
+    return Malformed("the size of a chunk is not a hexadecimal number");
   }
   state_ = content_left_ == 0 ? State::kTrailer : State::kContent;
   return Ok();
@@ -135,7 +135,7 @@ Status BodyFraming::OnTrailerLine(std::string_view line) {
   const std::size_t colon = line.find(':');
   const std::string_view name = line.substr(0, colon);
   if (colon == std::string_view::npos || name.empty() || !std::ranges::all_of(name, IsTokenByte)) {
-    return Malformed("its trailer is no header");
+    return Malformed("its trailer is malformed");
   }
   trailer_bytes_ += line.size();
   return trailer_bytes_ <= kTrailerBytesMax ? Ok() : Status(Malformed("its trailer is too long"));

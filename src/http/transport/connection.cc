@@ -223,7 +223,7 @@ Awaitable<bool> Connection::WaitForBytes() {
 std::optional<Connection::Refusal> Connection::CheckFraming(const RequestParser& parser) {
   const auto& message = parser.get();
   if (message.version() != 10 && message.version() != 11) {
-    return Refusal{505, "only HTTP/1.0 and HTTP/1.1 are spoken here\n"};
+    return Refusal{505, "only HTTP/1.0 and HTTP/1.1 are supported\n"};
   }
   const std::size_t hosts = message.count(beast_http::field::host);
   if (hosts > 1 || (hosts == 0 && message.version() == 11)) {

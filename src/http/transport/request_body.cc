@@ -169,7 +169,7 @@ Awaitable<Status> RequestBody::ReadRest(std::uint64_t bytes_max) {
       co_return std::move(piece).error();
     }
     if (raw_bytes_ > until) {
-      co_return Error(Code::kResourceExhausted, "the body is longer than what was asked for");
+      co_return Error(Code::kResourceExhausted, "the body is longer than expected");
     }
   }
   co_return Ok();

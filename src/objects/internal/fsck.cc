@@ -106,7 +106,7 @@ Result<int> Fsck::RunGit(const GitPlace& place, std::vector<std::string> argumen
   if (status > kSignals) {
     return Error(Code::kResourceExhausted, "git was ended by signal " +
                                                std::to_string(status - kSignals) +
-                                               "; perhaps the memory does not suffice");
+                                               "; it may have run out of memory");
   }
   return status;
 }

@@ -246,7 +246,7 @@ void IndexPack::TakeIn(std::string_view said) {
 
 Error IndexPack::Failure(int status) const {
   if (cancelled_.stop_requested()) {
-    return {Code::kCancelled, "the push was given up"};
+    return {Code::kCancelled, "the push was cancelled"};
   }
   std::string message = Shorten(errors_);
   if (SaysDiskIsFull(message)) {

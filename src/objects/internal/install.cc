@@ -130,7 +130,7 @@ Status InstallInline(StoreContext& context, Lsn lsn, const PackRecord& record,
     return AddRecent(context, lsn, record, small->objects());
   }
   if (Sha256(record.inline_bytes) != record.digest) {
-    return Error(Code::kCorruption, "its bytes do not have its digest");
+    return Error(Code::kCorruption, "its bytes do not match its digest");
   }
   return InstallFromBytes(context, lsn, record, local);
 }

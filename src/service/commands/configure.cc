@@ -66,9 +66,10 @@ Status CheckGrowth(const ConfigSize& before, const ConfigSize& after) {
       after.bytes <= std::max(kBytesMax, before.bytes)) {
     return Ok();
   }
-  return Error(Code::kResourceExhausted,
-               fmt::format("the configuration of a repository has at most {} variables and {} MiB",
-                           kVariablesMax, kBytesMax >> 20));
+  return Error(
+      Code::kResourceExhausted,
+      fmt::format("the configuration of a repository may have at most {} variables and {} MiB",
+                  kVariablesMax, kBytesMax >> 20));
 }
 
 // Variables that other programs store here may hold secrets. Rules do not.

@@ -250,8 +250,8 @@ Awaitable<void> PushSession::RepeatAnswer() {
     co_await Answer();
     co_return;
   }
-  const Error unknown(Code::kOutcomeUnknown, looked ? "an earlier attempt is not found any more"
-                                                    : looked.error().message());
+  const Error unknown(Code::kOutcomeUnknown,
+                      looked ? "an earlier attempt is no longer known" : looked.error().message());
   AnswerUnknown(unknown);
 }
 

@@ -240,7 +240,7 @@ Proposals::Proposal* Sequencer::FindPending(std::string_view id) {
 void Sequencer::Join(Proposals::Proposal& first, Waiting repeat) {
   if (first.repeats.size() >= options_.in_flight_max) {
     Refuse(std::move(repeat.transaction), std::move(repeat.done),
-           Error(Code::kResourceExhausted, "too many wait for the same transaction"));
+           Error(Code::kResourceExhausted, "too many requests wait for the same transaction"));
     return;
   }
   DiscardPacksOf(*repeat.transaction);

@@ -131,7 +131,7 @@ Result<git::ObjectId> IdFromProto(std::string_view raw) {
                           : git::ObjectFormat::kSha256;
   const std::optional<git::ObjectId> id = git::ObjectId::FromRaw(format, raw);
   if (!id || id->IsZero()) {
-    return Damaged("an object id is not one");
+    return Damaged("an object id is malformed");
   }
   return *id;
 }
@@ -191,14 +191,14 @@ Result<Change> FromProto(proto::PackAdd& from) {
   PackAdd change;
   change.repository = QUORATE_TRY(RepositoryFromProto(from.repository()));
   if (from.sha256().size() != change.pack.digest.bytes.size()) {
-    return Damaged("a pack's digest has not 32 bytes");
+    return Damaged("a pack's digest is not 32 bytes long");
   }
   std::copy(from.sha256().begin(), from.sha256().end(), change.pack.digest.bytes.begin());
   change.pack.size = from.size();
   change.pack.objects = from.objects();
   change.pack.inline_bytes = std::move(*from.mutable_inline_());
   if (!change.pack.inline_bytes.empty() && change.pack.inline_bytes.size() != from.size()) {
-    return Damaged("an inline pack has not its size");
+    return Damaged("an inline pack has the wrong size");
   }
   return Change(std::move(change));
 }
@@ -239,7 +239,7 @@ Result<Change> FromProto(proto::KeyChange& from) {
 Result<std::vector<std::string>> ConfigValues(
     google::protobuf::RepeatedPtrField<std::string>& from) {
   if (!std::ranges::all_of(from, git::IsConfigValue)) {
-    return Damaged("a value of the configuration is not one");
+    return Damaged("a value of the configuration is malformed");
   }
   return std::vector<std::string>(std::make_move_iterator(from.begin()),
                                   std::make_move_iterator(from.end()));
@@ -368,13 +368,13 @@ Result<LogRecord> DecodeRecord(std::string_view data) {
     return Damaged(fmt::format("format {} is not known to this version", entry.format()));
   }
   if (entry.transaction_id().size() != kTransactionIdBytes) {
-    return Damaged("a transaction's id has not 16 bytes");
+    return Damaged("a transaction's id is not 16 bytes long");
   }
   LogRecord record;
   if (const std::string_view link = entry.link(); link.size() == 8 + 8) {
     record.link = {.before = ReadBigEndian64(link), .after = ReadBigEndian64(link.substr(8))};
   } else if (!link.empty()) {
-    return Damaged("a link has not 16 bytes");
+    return Damaged("a link is not 16 bytes long");
   }
   record.options_once = entry.format() == kFormatWithOptionsOnce;
   record.transaction_id = std::move(*entry.mutable_transaction_id());

@@ -161,7 +161,7 @@ TEST(EntryCodecTest, WhatIsNotKnownOrNotSoundIsRefused) {
       "default branch");
   ExpectRefused(with(PackAdd{.repository = one,
                              .pack = {.digest = {}, .size = 9, .objects = 1, .inline_bytes = "x"}}),
-                "has not its size");
+                "has the wrong size");
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 namespace quorate::peer::internal {
 namespace {
 
+constexpr const char* kReplaced = "the connection was lost";
 using Clock = std::chrono::steady_clock;
 
 constexpr std::array kOtherChannels = {Channel::kLog, Channel::kCalls, Channel::kBulk};
@@ -86,7 +87,7 @@ void OtherNode::OnConnected() {
     lane(channel).Hurry();  // Before the report, so that calls made in response wait for them.
   }
   if (std::exchange(lost_, false) && alive()) {
-    SetState(State::kSilent, "the connection was lost");
+    SetState(State::kSilent, kReplaced);
   }
   SetState(State::kAlive, "");
 }
@@ -129,9 +130,12 @@ void OtherNode::SetState(State state, const std::string& reason) {
     if (before == State::kAlive) {
       core_.metrics.alive.Add(-1);
     }
-    core_.logger.Warn("node cannot be reached", {{"node", id_.value},
-                                                 {"address", std::string_view(address_)},
-                                                 {"reason", std::string_view(reason)}});
+    // A connection that was replaced at once, as when a node joins, needs no attention.
+    core_.logger.Log(reason == kReplaced ? env::Severity::kInfo : env::Severity::kWarning,
+                     "node cannot be reached",
+                     {{"node", id_.value},
+                      {"address", std::string_view(address_)},
+                      {"reason", std::string_view(reason)}});
   }
   core_.handlers.on_change(id_, is_alive, state == State::kRefused);
 }

@@ -237,8 +237,11 @@ Result<ApiClient::Answer> ApiClient::Send(std::string_view method, std::string_v
   const CURLcode done = curl_easy_perform(curl.get());
   if (done != CURLE_OK) {
     return Error(Code::kUnavailable,
-                 fmt::format("{}: {}", socket_.empty() ? url_ : socket_,
-                             reason[0] != '\0' ? reason.data() : curl_easy_strerror(done)));
+                 fmt::format("{}: {}{}", socket_.empty() ? url_ : socket_,
+                             reason[0] != '\0' ? reason.data() : curl_easy_strerror(done),
+                             done == CURLE_COULDNT_CONNECT
+                                 ? "; check that the server runs, or name it with --server"
+                                 : ""));
   }
   Answer answer{.status = 0, .body = std::move(arriving.body)};
   curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &answer.status);

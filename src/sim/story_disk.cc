@@ -37,7 +37,7 @@ void CopyTorn(const fs::path& from, const fs::path& to, std::uint64_t synced, Pr
 
 // Only RocksDB and the lock change files in place, so others need no more than a second name.
 void CopyTree(const fs::path& from, const fs::path& to, const std::set<std::string>& unsynced,
-              Prng& prng) {
+              const SyncedFiles& synced, Prng& prng) {
   fs::create_directory(to);
   const fs::directory_iterator entries(from);
   // The seed's numbers go to the same files.
@@ -46,9 +46,9 @@ void CopyTree(const fs::path& from, const fs::path& to, const std::set<std::stri
     const fs::path& one = entry.path();
     const fs::path target = to / one.filename();
     if (entry.is_directory()) {
-      CopyTree(one, target, unsynced, prng);
+      CopyTree(one, target, unsynced, synced, prng);
     } else if (one.extension() == ".log") {
-      CopyTorn(one, target, SyncedBytes(one), prng);
+      CopyTorn(one, target, synced.BytesOf(one), prng);
     } else if (unsynced.contains(one) && prng.OneIn(2)) {
       CopyTorn(one, target, 0, prng);
     } else if (from.filename() == "db" || one.filename() == "LOCK") {
@@ -64,7 +64,8 @@ void CopyTree(const fs::path& from, const fs::path& to, const std::set<std::stri
 void StoryDisk::CopyAsAfterPowerCut(const std::string& from, const std::string& to,
                                     Prng& prng) const {
   const std::lock_guard lock(mutex_);
-  CopyTree(from, to, unsynced_bytes_, prng);
+  // RocksDB must not go on meanwhile: its manifest could name a file that the listing lacks.
+  CopyTree(from, to, unsynced_bytes_, SyncedFiles(), prng);
   const auto in_copy = [&](const std::string& path) { return to + path.substr(from.size()); };
   const std::size_t kept = prng.Below(unsynced_names_.size() + 1);
   for (std::size_t i = unsynced_names_.size(); i-- > kept;) {

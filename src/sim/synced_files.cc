@@ -45,13 +45,16 @@ int NoteSync(int file) {
 
 }  // namespace
 
-std::uint64_t SyncedBytes(const std::string& path) {
+SyncedFiles::SyncedFiles() : lock_(AllSynced().mutex) {
+}
+
+// NOLINTNEXTLINE(readability-convert-member-functions-to-static): it needs the lock.
+std::uint64_t SyncedFiles::BytesOf(const std::string& path) const {
   struct statx found {};
   if (::statx(AT_FDCWD, path.c_str(), 0, kWanted, &found) != 0) {
     return 0;
   }
-  Synced& synced = AllSynced();
-  const std::lock_guard lock(synced.mutex);
+  const Synced& synced = AllSynced();
   const auto size = synced.sizes.find(FileOf(found));
   return size == synced.sizes.end() ? 0 : size->second;
 }

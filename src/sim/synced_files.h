@@ -5,11 +5,21 @@
 #pragma once
 
 #include <cstdint>
+#include <mutex>
 #include <string>
 
 namespace quorate::sim {
 
-// The size that the file had at its last sync; 0 if it was never synced. Safe from any thread.
-std::uint64_t SyncedBytes(const std::string& path);
+// While it exists, every sync waits. Its calls take no lock, so no other thread of a story gets a turn in them.
+class SyncedFiles {
+ public:
+  SyncedFiles();
+
+  // The size that the file had at its last sync; 0 if it was never synced.
+  std::uint64_t BytesOf(const std::string& path) const;
+
+ private:
+  const std::lock_guard<std::mutex> lock_;
+};
 
 }  // namespace quorate::sim

@@ -72,8 +72,9 @@ void Partition::Retire(Partition* partition) {
 // After the tasks that discard the packs of refused pushes.
 void Partition::Destroy(Partition* partition) {
   partition->env_.storage.Post([owned = std::unique_ptr<Partition>(partition)]() mutable {
-    env::Strand& storage = *owned->storage_;
-    storage.Post([last = std::move(owned)]() mutable { last.reset(); });
+    // The task must not own its strand: if the pool has stopped, neither would ever be freed.
+    const std::unique_ptr<env::Strand> storage = std::move(owned->storage_);
+    storage->Post([last = std::move(owned)]() mutable { last.reset(); });
   });
 }
 

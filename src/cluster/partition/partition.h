@@ -250,7 +250,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   std::atomic<bool> deleted_{false};
 
   const std::unique_ptr<env::Strand> strand_;
-  const std::unique_ptr<env::Strand> storage_;
+  std::unique_ptr<env::Strand> storage_;
   std::unique_ptr<GroupLink> link_;             // Null without other members.
   std::unique_ptr<raft::Transport> transport_;  // Null with a link, and with LogMode::kLocal.
   std::unique_ptr<git::ObjectStore> objects_;

@@ -58,7 +58,10 @@ TEST_F(ClusterDamageTest, AMissingPackIsReported) {
   ScrubEvery(std::chrono::seconds(1));
   const PartitionId partition = Start(0).Create("a").value()->partition();
   ASSERT_TRUE(Push(*nodes_[0], "a", "text"));
-  ASSERT_TRUE(Eventually([&] { return HasIntactPacks(0); }));
+  // A pack that vanishes while it is being installed fences the replica instead. A read waits for the installation.
+  auto [done, applied] = World::Promise<Result<txn::Snapshot>>();
+  Open(*nodes_[0], "a")->transactions().ReadSnapshot(std::move(done));
+  ASSERT_TRUE(applied.get());
 
   std::filesystem::remove(ListPacks(Data(0)).at(0));
   EXPECT_TRUE(Eventually([&] { return Findings(0).damaged == std::vector{partition}; }));

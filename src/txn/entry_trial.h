@@ -7,8 +7,8 @@
 #include <memory>
 
 #include "base/ids.h"
-#include "consensus/entry.h"
 #include "kv/store.h"
+#include "log/log_manager.h"
 
 namespace quorate::txn {
 

@@ -8,8 +8,9 @@ for name in a b c d; do
   url_of[$name]=http://127.0.0.1:$(free_port)
 done
 peer_of() { echo "127.0.0.1:$(<"$work/$1.peer")"; }
-all=$(peer_of a),$(peer_of b),$(peer_of c)
+everyone=$(peer_of a),$(peer_of b),$(peer_of c)
 
+cluster=
 status_of() { same "$(curl --silent --output /dev/null --write-out '%{http_code}' "${url_of[$1]}/$2")" "$3"; }
 # launch NAME [options]: does not wait until the node serves.
 launch() {
@@ -23,15 +24,15 @@ id_of() { at "$1" cluster status --json | python3 -c 'import json, sys; print(js
 formed() { url=unix:$work/data-$1/admin.sock has_voters 3; }
 
 test_expect_success 'nodes with the same list wait, and are alive but not ready' '
-  launch a --join "$all" && launch b --join "$all" && status_of a readyz 503 &&
+  launch a --join "$everyone" && launch b --join "$everyone" && status_of a readyz 503 &&
   test_must_fail git ls-remote "${url_of[a]}/tool.git" 2>said && grep "cluster init" said &&
-  end b KILL && launch b --join "$all"'
+  end b KILL && launch b --join "$everyone"'
 
 test_expect_success 'init names a node that does not answer' '
   test_must_fail at a cluster init 2>said && grep "$(peer_of c) may belong to one" said'
 
 test_expect_success 'commands on all nodes at once found one cluster' '
-  launch c --join "$all" && inits=() &&
+  launch c --join "$everyone" && inits=() &&
   for name in a b c; do { at $name cluster init >$name.said 2>&1 & } && inits+=($!); done &&
   { wait "${inits[@]}" || :; } && eventually at a cluster init >again.said &&
   same "$(cat ./*.said | grep --count "^founded the cluster")" 1 &&
@@ -42,26 +43,26 @@ test_expect_success 'health waits for a node that restarts, and says which one m
   eventually test_must_fail at a cluster health &&
   own=$(at a cluster status | awk -v peer="$(peer_of a)" "\$3 == peer { print \$1 }") &&
   test_must_fail at a cluster health --stop "$own" --wait 1s 2>said &&
-  grep "the directory would have no majority" said && launch c --join "$all" && at a cluster health --wait 2m'
+  grep "the directory would have no majority" said && launch c --join "$everyone" && at a cluster health --wait 2m'
 
 test_expect_success 'a node that has lost its disk founds no second cluster' '
   git init --quiet w && test_commit w one && git -C w push --quiet "${url_of[a]}/tool.git" main &&
-  cluster=$(id_of a) && end a && end b && end c && rm -r "$work/data-c" && launch c --join "$all" &&
+  cluster=$(id_of a) && end a && end b && end c && rm -r "$work/data-c" && launch c --join "$everyone" &&
   test_must_fail at c cluster init &&
-  launch a --join "$all" && launch b --join "$all" && { eventually id_of c || eventually id_of c; } && same "$(id_of c)" "$cluster"'
+  launch a --join "$everyone" && launch b --join "$everyone" && { eventually id_of c || eventually id_of c; } && same "$(id_of c)" "$cluster"'
 
 test_expect_success 'a wildcard is not advertised' '
-  test_must_fail timeout 60 "$QUORATE" serve --data wild --http 127.0.0.1:0 --peer 0.0.0.0:0 --insecure --join "$all" 2>said &&
+  test_must_fail timeout 60 "$QUORATE" serve --data wild --http 127.0.0.1:0 --peer 0.0.0.0:0 --insecure --join "$everyone" 2>said &&
   grep -e --advertise said'
 
 test_expect_success 'an unused directory gives way to --join, also after a crash' '
   launch d && end d && printf "[unsafe]\nfault_points = \"server.half_emptied=crash\"\n" >crash.toml &&
-  ! "$QUORATE" serve --data "$work/data-d" --http 127.0.0.1:0 --peer 127.0.0.1:0 --join "$all" --config crash.toml &&
-  test -e "$work/data-d/emptying" && launch d --join "$all" && eventually id_of d && same "$(id_of d)" "$cluster"'
+  ! "$QUORATE" serve --data "$work/data-d" --http 127.0.0.1:0 --peer 127.0.0.1:0 --join "$everyone" --config crash.toml &&
+  test -e "$work/data-d/emptying" && launch d --join "$everyone" && eventually id_of d && same "$(id_of d)" "$cluster"'
 
 test_expect_success 'a directory whose only repository was deleted has been used' '
   start_server && "$QUORATE" repo create own --server "$url" && "$QUORATE" repo delete own --server "$url" && stop_server &&
-  test_must_fail timeout 60 "$QUORATE" serve --data "$data" --http 127.0.0.1:0 --peer 127.0.0.1:0 --join "$all" 2>said &&
+  test_must_fail timeout 60 "$QUORATE" serve --data "$data" --http 127.0.0.1:0 --peer 127.0.0.1:0 --join "$everyone" 2>said &&
   grep "has a cluster of its own" said'
 
 test_expect_success 'the mark of an interrupted emptying removes no data that was copied over it' '

@@ -3,6 +3,7 @@
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 
+token=
 start_server || exit 1
 q() { "$QUORATE" "$@" --server "unix:$data/admin.sock"; }
 # go_import PATH [options of curl]

@@ -19,9 +19,12 @@ constexpr std::size_t kSameSize = 2500;  // Later parts are larger, because ther
 // kUnavailable unless `body` is XML with this root. A proxy may answer with a page of its own.
 Result<pugi::xml_node> ParseAnswer(const std::string& body, std::string_view root,
                                    pugi::xml_document& document) {
-  if (!document.load_buffer(body.data(), body.size()) ||
-      document.document_element().name() != root) {
-    return Error(Code::kUnavailable, fmt::format("the response of the bucket is not a {}", root));
+  const bool is_xml = document.load_buffer(body.data(), body.size());
+  const std::string name = document.document_element().name();
+  // `rclone serve s3` names one of its answers without "Result".
+  if (!is_xml || (name != root && name + "Result" != root)) {
+    return Error(Code::kUnavailable,
+                 fmt::format("the response of the bucket is not XML with the root {}", root));
   }
   return document.document_element();
 }

@@ -36,6 +36,11 @@ ForceCommand sh -c "\$SSH_ORIGINAL_COMMAND"
 CONFIG
 echo "QUORATE_SSH_SOCKET=$QUORATE_SSH_SOCKET $program \"\$@\" | sed s#/usr/bin/quorate-ssh#$program#" >"$work/command"
 sed "s/User git/User $(id -un)/; s#/usr/bin/quorate-ssh#/bin/sh $work/command#" "$source_dir/packaging/ssh/sshd_config.conf" >>"$work/sshd_config"
+# From OpenSSH 9.8 on, sshd starts other programs.
+for part in Session Auth; do
+  helper=$unpacked/usr/lib/openssh/sshd-${part,,}
+  [[ ! -x $helper ]] || sed -i "1i Sshd${part}Path $helper" "$work/sshd_config"
+done
 LD_LIBRARY_PATH=$(printf '%s:' "$unpacked"/lib/*/ "$unpacked"/usr/lib/*/)
 export LD_LIBRARY_PATH
 sshd=("$unpacked/usr/sbin/sshd" -D -e -f "$work/sshd_config")

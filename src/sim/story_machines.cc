@@ -4,8 +4,10 @@
 // node may be harmed: it loses its disk, or its data is damaged.
 #include <fmt/format.h>
 
+#include <cstdlib>
 #include <memory>
 
+#include "cluster/disk/local_records.h"
 #include "cluster/testing/rot.h"
 #include "sim/story.h"
 
@@ -116,7 +118,18 @@ void Story::DamageReplica() {
 
 // False: it has no pack.
 bool Story::Rot(StoryNode& node) {
-  const std::vector<std::filesystem::path> packs = cluster::ListPacks(node.data());
+  std::vector<std::filesystem::path> packs = cluster::ListPacks(node.data());
+  // No other node has what a former replica is kept for, so nothing could repair it.
+  std::erase_if(packs, [](const std::filesystem::path& pack) {
+    const std::filesystem::path replica = pack.parent_path().parent_path().parent_path();
+    const PartitionId number{std::strtoull(replica.filename().c_str(), nullptr, 10)};
+    return std::ranges::any_of(
+        std::filesystem::directory_iterator(replica.parent_path()), [number](const auto& one) {
+          const PartitionId other{std::strtoull(one.path().filename().c_str(), nullptr, 10)};
+          return other > number && cluster::LocalRecords::PartitionOf(other) ==
+                                       cluster::LocalRecords::PartitionOf(number);
+        });
+  });
   if (packs.empty()) {
     return false;
   }

@@ -92,7 +92,9 @@ Result<Archiver::Lag> Archiver::Measure(const cluster::StoredRepository& stored,
   const std::optional<Lsn> next =
       QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, lag.archived));
   const auto first = next ? QUORATE_TRY(FindStamp(stored, *next)) : std::nullopt;
-  lag.oldest = first ? std::optional(first->time_unix_micros) : std::nullopt;
+  if (first) {
+    lag.oldest = first->time_unix_micros;
+  }
   lag.is_certain = lag.is_certain || !first;
   return lag;
 }

@@ -170,9 +170,8 @@ Status PushRequestParser::OnCapabilities(std::string_view list) {
   PushCapabilities& known = request_.capabilities;
   std::string_view format_name = FormatName(ObjectFormat::kSha1);  // Unless the client names one.
   while (!list.empty()) {
-    const std::size_t end = std::min(list.find(' '), list.size());
-    const std::string_view item = list.substr(0, end);
-    list.remove_prefix(std::min(end + 1, list.size()));
+    const std::string_view item(list.begin(), std::ranges::find(list, ' '));
+    list.remove_prefix(std::min(item.size() + 1, list.size()));
     const std::size_t equals = std::min(item.find('='), item.size());
     const std::string_view key = item.substr(0, equals);
     const std::string_view value = item.substr(std::min(equals + 1, item.size()));

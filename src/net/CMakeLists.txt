@@ -24,3 +24,6 @@ quorate_module(net
   DEPS base env peer
   EXTERNAL Boost::headers
   PRIVATE_EXTERNAL fmt::fmt OpenSSL::SSL)
+
+# When it optimizes, GCC inlines Asio's operator new of a coroutine frame but not its operator delete, and reports the pair as mismatched.
+target_compile_options(quorate_net PUBLIC $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>:-Wno-mismatched-new-delete>)

@@ -7,7 +7,7 @@ namespace quorate::service {
 
 Result<std::string> ParseTransactionId(std::string_view hex) {
   std::optional<std::string> id = HexDecode(hex);
-  if (!id || id->size() != txn::kTransactionIdBytes) {
+  if (!id || hex.size() != 2 * txn::kTransactionIdBytes) {
     return Error(Code::kInvalidArgument, "a transaction's id must have 32 hexadecimal digits");
   }
   return *std::move(id);

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "git/internal/delta.h"
+#include "git/delta.h"
 #include "git/pack_format.h"
 #include "git/zlib.h"
 
@@ -239,7 +239,7 @@ Status Unpacking::SettleDeltas(const Children& children, const ObjectId& base_id
                                std::string_view base) {
   for (const std::size_t child : children) {
     Entry& entry = entries_[child];
-    Result<std::string> target = internal::ApplyDelta(base, entry.data, room());
+    Result<std::string> target = ApplyDelta(base, entry.data, room());
     if (!target) {
       return std::move(target).error().Wrap("bad pack: object at offset " +
                                             std::to_string(entry.offset));

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/prng.h"
-#include "git/internal/delta.h"
+#include "git/delta.h"
 #include "git/pack_format.h"
 #include "git/testing/git_repo.h"
 #include "git/testing/pack_builder.h"

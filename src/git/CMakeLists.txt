@@ -4,6 +4,7 @@ find_package(ZLIB REQUIRED)
 pkg_check_modules(libgit2 REQUIRED IMPORTED_TARGET libgit2>=1.5)
 # Only its library: its flags for the compiler would differ from those of the precompiled headers.
 pkg_check_modules(re2 REQUIRED re2)
+pkg_check_modules(libdeflate REQUIRED libdeflate)
 
 set(protocol_headers advertisement.h config_value.h config_variables.h fetch_arguments.h fetch_request.h hidden_refs.h
   pkt_line.h protocol.h push_report.h push_request.h push_rules.h ref_protection.h repository_config.h repository_name.h repository_settings.h tree_diff.h view.h)
@@ -34,7 +35,7 @@ quorate_module(git
         ${protocol_tests} pattern_set_test.cc
   TEST_DEPS env_testing git_testing
   DEPS base env
-  PRIVATE_EXTERNAL OpenSSL::Crypto PkgConfig::libgit2 ${re2_LINK_LIBRARIES} ZLIB::ZLIB)
+  PRIVATE_EXTERNAL OpenSSL::Crypto PkgConfig::libgit2 ${libdeflate_LINK_LIBRARIES} ${re2_LINK_LIBRARIES} ZLIB::ZLIB)
 
 quorate_testing(git
   HEADERS testing/git_repo.h testing/no_children.h testing/object_map.h testing/pack_builder.h

@@ -60,7 +60,7 @@ class PackReaderTest : public ::testing::TestWithParam<ObjectFormat> {
   }
   ObjectId Blob(std::string_view content) { return IdOf(GetParam(), ObjectType::kBlob, content); }
   std::string ReferenceDeltaEntry(const ObjectId& base, std::string_view delta) {
-    return EntryHead(kReferenceDelta, delta.size()) + std::string(base.raw()) + Deflate(delta, 1);
+    return EntryHead(kReferenceDelta, delta.size()) + std::string(base.raw()) + Deflate(delta);
   }
 
   PackReadLimits limits_;
@@ -215,11 +215,11 @@ TEST_P(PackReaderTest, DamageIsNamed) {
   std::string wrong = pack;
   wrong.back() = static_cast<char>(wrong.back() ^ 1);
   EXPECT_EQ(Refusal(wrong), bad + "its checksum does not match");
-  EXPECT_EQ(Refusal(Sealed(1, EntryHead(5, 1) + Deflate("x", 1))),
+  EXPECT_EQ(Refusal(Sealed(1, EntryHead(5, 1) + Deflate("x"))),
             bad + "object at offset 12: unknown type 5");
-  EXPECT_EQ(Refusal(Sealed(1, EntryHead(3, 2) + Deflate("x", 1))),
+  EXPECT_EQ(Refusal(Sealed(1, EntryHead(3, 2) + Deflate("x"))),
             bad + "object at offset 12: data does not have its declared size");
-  EXPECT_EQ(Refusal(Sealed(1, EntryHead(3, 2) + Deflate("xyz", 1))),
+  EXPECT_EQ(Refusal(Sealed(1, EntryHead(3, 2) + Deflate("xyz"))),
             bad + "object at offset 12: data does not have its declared size");
   EXPECT_EQ(Refusal(Sealed(1, EntryHead(3, 2) + "no zlib here")),
             bad + "object at offset 12: data is not a valid zlib stream");
@@ -270,7 +270,7 @@ TEST_P(PackReaderTest, DeltasWithoutABaseAreRefused) {
 
   // Offsets: to itself, before the pack, and between two objects.
   const auto offset_delta = [](std::string_view distance) {
-    return EntryHead(kOffsetDelta, 4) + std::string(distance) + Deflate("\x01\x01\x01x", 1);
+    return EntryHead(kOffsetDelta, 4) + std::string(distance) + Deflate("\x01\x01\x01x");
   };
   const std::string blob = WholeEntry(ObjectType::kBlob, "b");
   EXPECT_NE(Refusal(Sealed(1, offset_delta(std::string(1, '\0')))).find("lies outside"),
@@ -307,7 +307,7 @@ TEST_P(PackReaderTest, LimitsAreNotRefusals) {
 
 TEST_P(PackReaderTest, DeclaredSizesAllocateNothingByThemselves) {
   limits_.memory_bytes_max = std::size_t{1} << 60;
-  const std::string huge = EntryHead(3, std::uint64_t{1} << 50) + Deflate("x", 1);
+  const std::string huge = EntryHead(3, std::uint64_t{1} << 50) + Deflate("x");
   EXPECT_EQ(Refusal(Sealed(1, huge)),
             "invalid_argument: bad pack: object at offset 12: data ends before its declared size");
 }

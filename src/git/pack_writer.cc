@@ -6,12 +6,6 @@
 
 namespace quorate::git {
 
-namespace {
-
-constexpr int kLevel = 1;
-
-}  // namespace
-
 std::string EntryHead(int kind, std::uint64_t size) {
   std::string head;
   std::uint64_t byte = (static_cast<std::uint64_t>(kind) << 4) | (size & 0x0f);
@@ -25,18 +19,27 @@ std::string EntryHead(int kind, std::uint64_t size) {
   return head;
 }
 
-std::string CompressContent(std::string_view content) {
-  return Deflate(content, kLevel);
+std::string DeltaDistance(std::uint64_t distance) {
+  std::string bytes(1, static_cast<char>(distance & 0x7f));
+  while ((distance >>= 7) != 0) {
+    bytes.insert(bytes.begin(), static_cast<char>(--distance | 0x80));
+  }
+  return bytes;
+}
+
+std::string PackHead(std::uint32_t count) {
+  std::string head(kPackSignature);
+  AppendBigEndian32(head, 2);
+  AppendBigEndian32(head, count);
+  return head;
 }
 
 std::string WholeEntry(ObjectType type, std::string_view content) {
-  return EntryHead(static_cast<int>(type), content.size()) + CompressContent(content);
+  return EntryHead(static_cast<int>(type), content.size()) + Deflate(content);
 }
 
 std::string SealPack(ObjectFormat format, std::uint32_t count, std::string_view entries) {
-  std::string pack(kPackSignature);
-  AppendBigEndian32(pack, 2);
-  AppendBigEndian32(pack, count);
+  std::string pack = PackHead(count);
   pack += entries;
   return pack + PackChecksum(format, pack);
 }

@@ -14,8 +14,11 @@ namespace quorate::git {
 // the values of ObjectType.
 std::string EntryHead(int kind, std::uint64_t size);
 
-// Returns the content as a zlib stream with the fastest compression.
-std::string CompressContent(std::string_view content);
+// Returns what follows the head of a delta whose base begins `distance` bytes before it.
+std::string DeltaDistance(std::uint64_t distance);
+
+// Returns the first bytes of a pack with `count` entries.
+std::string PackHead(std::uint32_t count);
 
 // Returns the entry of a whole object: its head and its compressed content.
 std::string WholeEntry(ObjectType type, std::string_view content);

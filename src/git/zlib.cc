@@ -1,9 +1,11 @@
 #include "git/zlib.h"
 
+#include <libdeflate.h>
 #include <zlib.h>
 
 #include <algorithm>
 #include <limits>
+#include <memory>
 #include <utility>
 
 #include "base/check.h"
@@ -58,14 +60,33 @@ class Inflater {
 
 }  // namespace
 
-std::string Deflate(std::string_view bytes, int level) {
-  uLongf size = compressBound(static_cast<uLong>(bytes.size()));
-  std::string out(size, '\0');
-  QUORATE_CHECK(compress2(reinterpret_cast<Bytef*>(out.data()), &size,
-                          reinterpret_cast<const Bytef*>(bytes.data()),
-                          static_cast<uLong>(bytes.size()), level) == Z_OK);
-  out.resize(size);
+std::string Deflate(std::string_view bytes) {
+  constexpr int kLevel = 6;
+  thread_local const std::unique_ptr<libdeflate_compressor, void (*)(libdeflate_compressor*)>
+      kCompressor(libdeflate_alloc_compressor(kLevel), &libdeflate_free_compressor);
+  QUORATE_CHECK(kCompressor != nullptr);
+  std::string out(libdeflate_zlib_compress_bound(kCompressor.get(), bytes.size()), '\0');
+  out.resize(libdeflate_zlib_compress(kCompressor.get(), bytes.empty() ? "" : bytes.data(),
+                                      bytes.size(), out.data(), out.size()));
+  QUORATE_CHECK(!out.empty());
   return out;
+}
+
+Result<std::string> InflateStored(std::string_view input, std::size_t size) {
+  thread_local const std::unique_ptr<libdeflate_decompressor, void (*)(libdeflate_decompressor*)>
+      kDecompressor(libdeflate_alloc_decompressor(), &libdeflate_free_decompressor);
+  QUORATE_CHECK(kDecompressor != nullptr);
+  if (size / kRatioMax > input.size()) {
+    return Error(Code::kInvalidArgument, "data ends before its declared size");
+  }
+  std::string bytes(size, '\0');
+  std::size_t consumed = 0;
+  if (libdeflate_zlib_decompress_ex(kDecompressor.get(), input.data(), input.size(), bytes.data(),
+                                    size, &consumed, nullptr) == LIBDEFLATE_SUCCESS) {
+    return bytes;
+  }
+  bytes = {};
+  return QUORATE_TRY(InflateExactly(input, size)).bytes;  // zlib decides, and names the cause.
 }
 
 Result<Inflated> InflateExactly(std::string_view input, std::size_t size) {
@@ -102,8 +123,7 @@ Result<std::string> InflateHead(std::string_view input, std::size_t size_max) {
 }
 
 std::uint32_t Crc32(std::string_view bytes) {
-  return static_cast<std::uint32_t>(
-      crc32_z(0, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size()));
+  return libdeflate_crc32(0, bytes.data(), bytes.size());
 }
 
 }  // namespace quorate::git

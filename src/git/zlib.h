@@ -1,4 +1,6 @@
 // zlib streams, whole and in memory.
+//
+// libdeflate does the bulk work, because it is two to three times as fast. zlib judges what clients push, so that the server accepts the same streams as Git.
 #pragma once
 
 #include <cstddef>
@@ -10,8 +12,8 @@
 
 namespace quorate::git {
 
-// `level` as zlib's: 1 is fast, 9 is small.
-std::string Deflate(std::string_view bytes, int level);
+// Compresses about as well as Git does by default.
+std::string Deflate(std::string_view bytes);
 
 struct Inflated {
   std::string bytes;
@@ -21,6 +23,9 @@ struct Inflated {
 // Inflates the stream at the front of `input`. kInvalidArgument: it does not produce exactly `size`
 // bytes, or it is broken or truncated. Allocates at most as much as the input can produce.
 Result<Inflated> InflateExactly(std::string_view input, std::size_t size);
+
+// Like InflateExactly(), for a stream that was checked when it was stored.
+Result<std::string> InflateStored(std::string_view input, std::size_t size);
 
 // Inflates at most `size_max` bytes from the head of a stream, which may be longer.
 Result<std::string> InflateHead(std::string_view input, std::size_t size_max);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "git/pack_writer.h"
+#include "git/zlib.h"
 #include "objects/testing/object_store_fixture.h"
 
 namespace quorate::git {
@@ -26,9 +27,9 @@ class ObjectStoreTest : public ObjectStoreFixture {
     const std::string hex = id.ToHex();
     const std::string directory = root() + "/objects/" + hex.substr(0, 2);
     ASSERT_TRUE(files_.CreateDirectories(directory));
-    ASSERT_TRUE(files_.WriteFile(
-        directory + "/" + hex.substr(2),
-        CompressContent(ObjectHeader(type, content.size()) + std::string(content))));
+    ASSERT_TRUE(
+        files_.WriteFile(directory + "/" + hex.substr(2),
+                         Deflate(ObjectHeader(type, content.size()) + std::string(content))));
   }
 };
 

@@ -9,8 +9,6 @@
 namespace quorate::git {
 namespace {
 
-constexpr int kLevel = 1;
-
 // Seven bits a byte, lowest first.
 std::string DeltaSize(std::uint64_t size) {
   std::string bytes;
@@ -45,15 +43,6 @@ void AppendLiterals(std::string& delta, std::string_view bytes) {
     delta += piece;
     bytes.remove_prefix(piece.size());
   }
-}
-
-std::string DistanceBytes(std::uint64_t distance) {
-  std::string bytes(1, static_cast<char>(distance & 0x7f));
-  while ((distance >>= 7) > 0) {
-    --distance;
-    bytes.insert(bytes.begin(), static_cast<char>(0x80 | (distance & 0x7f)));
-  }
-  return bytes;
 }
 
 }  // namespace
@@ -116,9 +105,9 @@ ObjectId PackBuilder::OffsetDelta(const ObjectId& base, std::string_view content
   const Added from = found->second;
   const std::string delta = MakeDelta(from.content, content);
   const ObjectId id = IdOf(format_, from.type, content);
-  const std::string distance = DistanceBytes(offset() - from.offset);
+  const std::string distance = DeltaDistance(offset() - from.offset);
   Remember(id, from.type, content);
-  Raw(EntryHead(kOffsetDelta, delta.size()) + distance + Deflate(delta, kLevel));
+  Raw(EntryHead(kOffsetDelta, delta.size()) + distance + Deflate(delta));
   return id;
 }
 
@@ -128,7 +117,7 @@ ObjectId PackBuilder::ReferenceDelta(ObjectType type, std::string_view base_cont
   const std::string delta = MakeDelta(base_content, content);
   const ObjectId id = IdOf(format_, type, content);
   Remember(id, type, content);
-  Raw(EntryHead(kReferenceDelta, delta.size()) + std::string(base.raw()) + Deflate(delta, kLevel));
+  Raw(EntryHead(kReferenceDelta, delta.size()) + std::string(base.raw()) + Deflate(delta));
   return id;
 }
 

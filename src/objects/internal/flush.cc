@@ -7,6 +7,7 @@
 
 #include "base/fault_point.h"
 #include "git/pack_writer.h"
+#include "git/zlib.h"
 #include "objects/internal/pack_assembler.h"
 #include "objects/internal/pack_names.h"
 #include "objects/internal/recent_objects.h"
@@ -48,8 +49,7 @@ class Join {
       depths_.emplace(object.id.raw(), depth);
       return;
     }
-    assembler_.AddWhole(object.id, object.type, object.content.size(),
-                        CompressContent(object.content));
+    assembler_.AddWhole(object.id, object.type, object.content.size(), Deflate(object.content));
   }
 
   int DepthOf(const ObjectId& id) const {

@@ -10,6 +10,7 @@
 #include "base/fault_point.h"
 #include "base/planted.h"
 #include "git/pack_writer.h"
+#include "git/zlib.h"
 #include "objects/internal/git_step.h"
 #include "objects/internal/merge_plan.h"
 #include "objects/internal/pack_assembler.h"
@@ -235,8 +236,7 @@ Result<std::uint64_t> Upkeep::PackOneBatch(const std::vector<ObjectId>& ids) {
     if (!object || !object->has_value()) {
       continue;
     }
-    assembler.AddWhole(id, (*object)->type, (*object)->content.size(),
-                       CompressContent((*object)->content));
+    assembler.AddWhole(id, (*object)->type, (*object)->content.size(), Deflate((*object)->content));
     done.push_back(context_.loose.Path(id));
     if (assembler.bytes() >= kLooseBatchBytes) {
       break;

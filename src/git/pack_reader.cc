@@ -29,12 +29,6 @@ struct Entry {
   bool repeats = false;  // An earlier entry is the same object.
 };
 
-// The head of an entry, before the compressed data.
-struct EntryHead {
-  int kind = 0;
-  std::uint64_t size = 0;
-};
-
 class Unpacking {
  public:
   Unpacking(ObjectFormat format, std::string_view pack, const PackReadLimits& limits,
@@ -48,9 +42,6 @@ class Unpacking {
 
   Status ReadEntries(std::uint32_t count);
   Result<Entry> ReadEntry();
-  Result<EntryHead> TakeHead();
-  Result<std::uint64_t> TakeBaseOffset(std::uint64_t entry_offset);
-  Result<std::string_view> Take(std::size_t size);
 
   Status ResolveWithin();
   Status ResolveThin();
@@ -127,18 +118,15 @@ Status Unpacking::ReadEntries(std::uint32_t count) {
 Result<Entry> Unpacking::ReadEntry() {
   Entry entry;
   entry.offset = at_;
-  const EntryHead head = QUORATE_TRY(TakeHead());
-  if (head.kind == kOffsetDelta) {
-    entry.base_at = QUORATE_TRY(TakeBaseOffset(entry.offset));
-    by_offset_[*entry.base_at].push_back(entries_.size());
-  } else if (head.kind == kReferenceDelta) {
-    const std::string_view raw = QUORATE_TRY(Take(RawSize(format_)));
-    entry.base_id = ObjectId::FromRaw(format_, raw);
-    by_id_[*entry.base_id].push_back(entries_.size());
-  } else if (head.kind >= 1 && head.kind <= 4) {
-    entry.type = static_cast<ObjectType>(head.kind);
-  } else {
-    return Error(Code::kInvalidArgument, "unknown type " + std::to_string(head.kind));
+  const PackEntry head = QUORATE_TRY(ParsePackEntry(format_, body_, at_));
+  at_ = head.stream_at;
+  entry.type = head.type;
+  entry.base_at = head.base_at;
+  entry.base_id = head.base_id;
+  if (head.base_at) {
+    by_offset_[*head.base_at].push_back(entries_.size());
+  } else if (head.base_id) {
+    by_id_[*head.base_id].push_back(entries_.size());
   }
   if (head.size > room()) {
     return Error(Code::kResourceExhausted, "pack is too large to unpack in memory");
@@ -149,44 +137,6 @@ Result<Entry> Unpacking::ReadEntry() {
   QUORATE_TRY(Charge(head.size));
   entry.data = std::move(inflated.bytes);
   return entry;
-}
-
-// Type in bits 4 to 6 of the first byte, size in its low 4 and 7 of each that follows.
-Result<EntryHead> Unpacking::TakeHead() {
-  auto byte = static_cast<std::uint8_t>(QUORATE_TRY(Take(1)).front());
-  EntryHead head;
-  head.kind = (byte >> 4) & 7;
-  head.size = byte & 0x0f;
-  for (int shift = 4; (byte & 0x80) != 0; shift += 7) {
-    constexpr int kShiftMax = 53;  // 60 bits: more than any file has.
-    if (shift > kShiftMax) {
-      return Error(Code::kInvalidArgument, "its size is not a number");
-    }
-    byte = static_cast<std::uint8_t>(QUORATE_TRY(Take(1)).front());
-    head.size |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
-  }
-  return head;
-}
-
-Result<std::uint64_t> Unpacking::TakeBaseOffset(std::uint64_t entry_offset) {
-  auto byte = static_cast<std::uint8_t>(QUORATE_TRY(Take(1)).front());
-  std::uint64_t distance = byte & 0x7f;
-  while ((byte & 0x80) != 0 && distance <= entry_offset) {
-    byte = static_cast<std::uint8_t>(QUORATE_TRY(Take(1)).front());
-    distance = ((distance + 1) << 7) | (byte & 0x7f);
-  }
-  if (distance == 0 || distance > entry_offset) {
-    return Error(Code::kInvalidArgument, "its base lies outside the pack");
-  }
-  return entry_offset - distance;
-}
-
-Result<std::string_view> Unpacking::Take(std::size_t size) {
-  if (size > body_.size() - at_) {
-    return Error(Code::kInvalidArgument, "it is cut off");
-  }
-  at_ += size;
-  return body_.substr(at_ - size, size);
 }
 
 Status Unpacking::ResolveWithin() {

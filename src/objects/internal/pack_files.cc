@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "git/chunk_table.h"
 #include "objects/internal/name_set.h"
 
 namespace quorate::git::internal {
@@ -69,49 +70,22 @@ class SortedNames {
   std::size_t piece_at_ = 0;
 };
 
-// The chunks of a multi-pack-index: gitformat-pack, "multi-pack-index (MIDX) files".
-class Chunks {
- public:
-  static constexpr std::size_t kHeaderBytes = 12;
-  static constexpr std::size_t kEntryBytes = 12;
-
-  explicit Chunks(std::string_view table) : table_(table) {}
-
-  struct Chunk {
-    std::uint64_t begin = 0;
-    std::uint64_t end = 0;
-  };
-  std::optional<Chunk> Find(std::string_view id) const {
-    for (std::size_t at = 0; at + 2 * kEntryBytes <= table_.size(); at += kEntryBytes) {
-      if (table_.substr(at, id.size()) == id) {
-        return Chunk{OffsetAt(at), OffsetAt(at + kEntryBytes)};
-      }
-    }
-    return std::nullopt;
-  }
-
- private:
-  std::uint64_t OffsetAt(std::size_t entry) const {
-    return ReadBigEndian64(table_.substr(entry + 4, 8));
-  }
-
-  const std::string_view table_;
-};
-
+// gitformat-pack, "multi-pack-index (MIDX) files".
 Result<MultiPackIndex> Parse(env::FileSystem& files, const std::string& path) {
+  constexpr std::size_t kHeaderBytes = 12;
   constexpr std::size_t kChunkCountAt = 6;
   MultiPackIndex index;
-  const std::string header = QUORATE_TRY(files.ReadRange(path, 0, Chunks::kHeaderBytes));
-  if (header.size() != Chunks::kHeaderBytes || !header.starts_with("MIDX")) {
+  const std::string header = QUORATE_TRY(files.ReadRange(path, 0, kHeaderBytes));
+  if (header.size() != kHeaderBytes || !header.starts_with("MIDX")) {
     return Unreadable(path);
   }
   const std::size_t entries = static_cast<std::uint8_t>(header[kChunkCountAt]) + std::size_t{1};
   const std::string table =
-      QUORATE_TRY(files.ReadRange(path, Chunks::kHeaderBytes, entries * Chunks::kEntryBytes));
-  const Chunks chunks(table);
-  const std::optional<Chunks::Chunk> names = chunks.Find("PNAM");
-  const std::optional<Chunks::Chunk> fanout = chunks.Find("OIDF");
-  if (!names || !fanout || names->end < names->begin) {
+      QUORATE_TRY(files.ReadRange(path, kHeaderBytes, entries * kChunkRowBytes));
+
+  const std::optional<Chunk> names = FindChunk(table, "PNAM");
+  const std::optional<Chunk> fanout = FindChunk(table, "OIDF");
+  if (!names || !fanout) {
     return Unreadable(path);
   }
   const std::string last = QUORATE_TRY(files.ReadRange(path, fanout->begin + kFanoutBytes - 4, 4));

@@ -14,6 +14,7 @@ quorate_module(env
     posix/file_descriptor.h
     posix/file_system.h
     posix/hard_link.h
+    posix/mapped_file.h
     posix/mounts.h
     posix/prometheus_metrics.h
     posix/random.h
@@ -29,6 +30,7 @@ quorate_module(env
     posix/clock.cc
     posix/file_system.cc
     posix/hard_link.cc
+    posix/mapped_file.cc
     posix/mounts.cc
     posix/prometheus_metrics.cc
     posix/random.cc
@@ -40,6 +42,7 @@ quorate_module(env
     posix/child_test.cc
     posix/clock_test.cc
     posix/file_system_test.cc
+    posix/mapped_file_test.cc
     posix/mounts_test.cc
     posix/prometheus_metrics_test.cc
     posix/random_test.cc

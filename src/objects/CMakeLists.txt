@@ -1,10 +1,9 @@
-find_package(PkgConfig REQUIRED)
+find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
-pkg_check_modules(libgit2 REQUIRED IMPORTED_TARGET libgit2>=1.5)
 
 quorate_module(objects
-  HEADERS drop_plan.h fsck.h lost_pack.h object_names.h object_store.h pack_installer.h pack_selection.h small_fetch.h
-    store_copy.h store_source.h upkeep.h
+  HEADERS drop_plan.h fetch_source.h fsck.h internal/commit_graphs.h internal/lru_map.h internal/pack_view.h internal/packed_objects.h internal/store_fetch_source.h lost_pack.h object_cache.h object_names.h object_store.h pack_installer.h pack_selection.h small_fetch.h
+    store_copy.h store_source.h stored_object.h upkeep.h
     internal/ancestry.h
     internal/unsafe_options.h
     internal/bounded_objects.h
@@ -32,7 +31,6 @@ quorate_module(objects
     internal/pack_files.h
     internal/pack_names.h
     internal/origin.h
-    internal/packed_objects.h
     internal/quarantined.h
     internal/recent_objects.h
     internal/receiver.h
@@ -47,7 +45,7 @@ quorate_module(objects
   SOURCES
     internal/ancestry.cc
     internal/bounded_objects.cc
-    internal/cat_file_packs.cc
+    internal/commit_graphs.cc
     internal/commit_walk.cc
     internal/drop_planner.cc
     internal/drop_watch.cc
@@ -60,7 +58,6 @@ quorate_module(objects
     internal/git_step.cc
     internal/index_pack.cc
     internal/install.cc
-    internal/libgit2_packs.cc
     internal/links.cc
     internal/loose_objects.cc
     internal/merge_plan.cc
@@ -71,6 +68,8 @@ quorate_module(objects
     internal/pack_assembler.cc
     internal/pack_files.cc
     internal/pack_names.cc
+    internal/pack_view.cc
+    internal/packed_objects.cc
     internal/quarantined.cc
     internal/recent_objects.cc
     internal/receiver.cc
@@ -79,6 +78,7 @@ quorate_module(objects
     internal/repeated_objects.cc
     internal/small_check.cc
     internal/store_context.cc
+    internal/store_fetch_source.cc
     internal/unsynced_packs.cc
     internal/upkeep.cc
     internal/upkeep_dropped.cc
@@ -95,6 +95,7 @@ quorate_module(objects
     fsck_test.cc
     internal/ancestry_test.cc
     internal/links_test.cc
+    internal/lru_map_test.cc
     internal/merge_plan_test.cc
     internal/object_reader_test.cc
     internal/store_context_test.cc
@@ -109,7 +110,8 @@ quorate_module(objects
     upkeep_test.cc
   TEST_DEPS env_testing objects_testing
   DEPS base env git
-  PRIVATE_EXTERNAL PkgConfig::libgit2 fmt::fmt)
+  EXTERNAL absl::flat_hash_map absl::flat_hash_set
+  PRIVATE_EXTERNAL fmt::fmt)
 
 quorate_testing(objects
   HEADERS testing/fake_packs.h testing/object_store_fixture.h testing/store_life.h

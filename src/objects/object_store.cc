@@ -21,6 +21,7 @@
 #include "objects/internal/share_packs.h"
 #include "objects/internal/side_packs.h"
 #include "objects/internal/store_context.h"
+#include "objects/internal/store_fetch_source.h"
 
 namespace quorate::git {
 
@@ -83,6 +84,10 @@ Result<Object> ObjectStore::Read(const ObjectId& id) {
   return *std::move(object);
 }
 
+std::unique_ptr<FetchSource> ObjectStore::NewFetchSource() {
+  return internal::NewFetchSource(*impl_);
+}
+
 Result<PackReceiver::Target> ObjectStore::Resolve(const ObjectId& id) {
   const internal::ObjectSource source{
       .find_head = [this](const ObjectId& at) { return impl_->reader.FindHead(at); },
@@ -96,16 +101,15 @@ std::optional<bool> ObjectStore::IsAncestorNearby(const ObjectId& ancestor,
                                                   const ObjectId& descendant) {
   constexpr std::uint32_t kCommitsMax = 256;
   constexpr std::uint64_t kCommitBytesMax = 64 << 10;
-  if (impl_->format != ObjectFormat::kSha1) {
-    return std::nullopt;  // Each look-up in a pack would start a process.
-  }
   const auto find = [this](const ObjectId& id) { return Find(id, kCommitBytesMax); };
   const Result<bool> found = internal::IsAncestorNearby(ancestor, descendant, find, kCommitsMax);
   return found ? std::optional(*found) : std::nullopt;
 }
 
 Status ObjectStore::BeginRedo(Lsn durable) {
-  return impl_->unsynced.SetAside(durable);
+  Status hidden = impl_->unsynced.SetAside(durable);
+  impl_->packed.OnAllChanged();
+  return hidden;
 }
 
 Result<Lsn> ObjectStore::Flush() {
@@ -132,7 +136,10 @@ Status ObjectStore::CheckOrigin(PartitionId partition, Lsn lsn) {
 }
 
 Status ObjectStore::ShareWith(ObjectStore& other, PartitionId partition, Lsn lsn) {
-  QUORATE_TRY(internal::SharePacks(*other.impl_, *impl_));
+  const Status shared = internal::SharePacks(*other.impl_, *impl_);
+  impl_->packed.OnAllChanged();
+  impl_->graphs.OnChanged();
+  QUORATE_TRY(shared);
   return impl_->origin.Set(partition, lsn);
 }
 
@@ -244,6 +251,7 @@ Result<std::vector<std::string>> ObjectStore::FindReferencesTo(const ObjectId& i
 }
 
 Result<FsckReport> ObjectStore::Fsck(const FsckRequest& request) {
+  impl_->packed.OnAllChanged();  // An operator may have put files back.
   return CatchExceptions([&] { return internal::Fsck(*impl_, request).Run(); });
 }
 

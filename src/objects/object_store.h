@@ -39,6 +39,9 @@
 
 namespace quorate::git {
 
+class FetchSource;
+struct ObjectCache;
+
 struct ObjectStoreOptions {
   std::size_t inline_bytes_max = 128 << 10;     // Larger packs are stored beside the log.
   std::uint32_t unpack_objects_max = 100;       // More objects than this stay a pack.
@@ -47,6 +50,8 @@ struct ObjectStoreOptions {
   std::uint64_t object_bytes_max = 4ULL << 30;  // A larger declared object is refused.
   std::vector<FsckChange> fsck{};               // Changes of the levels by which pushes are judged.
   std::uint64_t indexed_objects_min = 500;  // With fewer, a store gets no indexes over all packs.
+  std::shared_ptr<ObjectCache>
+      cache{};  // Shared by the stores of a node. Null: each has a small one.
   internal::UnsafeOptions testing{};
 };
 
@@ -155,6 +160,8 @@ class ObjectStore final : public PackInstaller {
   Result<std::optional<Object>> Find(const ObjectId& id, std::uint64_t size_max);
   // kNotFound, or kCorruption when its bytes do not hash to its name.
   Result<Object> Read(const ObjectId& id);
+  // For one fetch that is answered in process. The store outlives it. Like a GitHold, it delays the removal of files.
+  std::unique_ptr<FetchSource> NewFetchSource();
   // As PackReceiver::Resolve, for objects already in the store (a push without a pack).
   Result<PackReceiver::Target> Resolve(const ObjectId& id);
   // As PackReceiver::IsAncestor, but reads few commits and starts no process. Nothing: that does not decide it, or a

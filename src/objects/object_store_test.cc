@@ -41,9 +41,7 @@ TEST_P(ObjectStoreTest, SmallPushStaysInMemoryUntilAFlush) {
   EXPECT_EQ(record.digest, Sha256(push.pack));
   EXPECT_EQ(record.size, push.pack.size());
   EXPECT_EQ(record.objects, 3U);
-  if (is_sha1()) {
-    EXPECT_TRUE(NothingIsLeft());  // All of it is in memory.
-  }
+  EXPECT_TRUE(NothingIsLeft());  // All of it is in memory.
   EXPECT_FALSE(Has(push.commit));
 
   ASSERT_TRUE(quarantined->Persist());
@@ -62,14 +60,14 @@ TEST_P(ObjectStoreTest, SmallPushStaysInMemoryUntilAFlush) {
 
 TEST_P(ObjectStoreTest, ManySmallPushesBecomeFewPacks) {
   std::vector<ObjectId> parents;
-  const int pushes = is_sha1() ? 700 : 5;  // Git checks each pack of SHA-256, and needs files.
+  const int pushes = 700;
   for (int i = 0; i < pushes; ++i) {
     const SmallPush push = Small("text " + std::to_string(i), parents);
     Install(push.pack);
     parents = {push.commit};
   }
   ASSERT_TRUE(store_->Flush());
-  EXPECT_EQ(Packs(), is_sha1() ? 3U : 5U);
+  EXPECT_EQ(Packs(), 3U);
   Reopen();
   EXPECT_TRUE(Has(parents.front()));
   ExpectSound(parents);

@@ -173,7 +173,7 @@ TEST_P(StoreCopyTest, AnObjectThatTheSourceLacksIsNotKept) {
 // Random pushes, also to branches that are deleted later or that no reference ever had, while both
 // nodes join their packs at times of their own. At any moment the connection may break.
 TEST_P(StoreCopyTest, RandomStoriesEndComplete) {
-  const int stories = is_sha1() ? 6 : 2;
+  const int stories = 4;
   for (int story = 0; story < stories; ++story) {
     SCOPED_TRACE("story " + std::to_string(story));
     Prng prng(static_cast<std::uint64_t>(story) + 1);
@@ -193,12 +193,12 @@ TEST_P(StoreCopyTest, RandomStoriesEndComplete) {
         }
       }
     };
-    push(static_cast<int>(below(is_sha1() ? 150 : 15)));
+    push(static_cast<int>(below(150)));
     std::unique_ptr<ObjectStore> old = CopyToOld();
     if (below(2) == 0) {
       Join(*old, below(2) == 0);
     }
-    push(static_cast<int>(below(is_sha1() ? 30 : 5)));
+    push(static_cast<int>(below(30)));
     if (below(2) == 0) {
       Join(*store_, below(2) == 0);
     }

@@ -64,7 +64,7 @@ class UpkeepTest : public ObjectStoreFixture {
 };
 
 TEST_P(UpkeepTest, ManyPacksBecomeOneWithAnIndex) {
-  Push(is_sha1() ? 250 : 30);
+  Push(250);
   EXPECT_EQ(store_->NeedsUpkeep().value(), UpkeepNeed::kSoon);
   EXPECT_GE(KeepUp().packs_joined, 25U);
 
@@ -73,7 +73,7 @@ TEST_P(UpkeepTest, ManyPacksBecomeOneWithAnIndex) {
   const StoreFigures figures = store_->Measure().value();
   EXPECT_EQ(figures.packs, 1U);
   EXPECT_EQ(figures.objects, static_cast<std::uint64_t>(pushed_) * 3);
-  EXPECT_EQ(figures.indexed, is_sha1() ? figures.objects : 0U);  // Few objects need no index.
+  EXPECT_EQ(figures.indexed, figures.objects);
   EXPECT_TRUE(Has(tips_.front()));
   ExpectSound(tips_);
 }
@@ -286,7 +286,7 @@ TEST_P(UpkeepTest, PushesDuringARunKeepTheirPacks) {
                       }});
   ASSERT_TRUE(report) << report.error().ToString();
   EXPECT_NE(tips_, before);
-  EXPECT_EQ(Packs(), is_sha1() ? 2U : 11U);  // With SHA-256 each push has a pack of its own.
+  EXPECT_EQ(Packs(), 2U);
   ExpectSound(tips_);
 }
 

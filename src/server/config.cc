@@ -103,6 +103,7 @@ const std::vector<Key>& Keys() {
       {"timeouts.drain_ms", &Config::drain_ms, 0, kDayMs},
       {"timeouts.hooks_ms", &Config::hooks_ms, 1, kDayMs},
       {"cache.advertisement_bytes", &Config::advertisement_bytes, 0, 64 * kGibibyte},
+      {"cache.object_bytes", &Config::object_cache_bytes, 0, 1LL << 40},
       {"cache.views", &Config::views, 1, 1'000'000},
       {"cache.pack_bytes", &Config::pack_cache_bytes, 0, 1LL << 40},
       {"cache.pack_answer_bytes", &Config::pack_cache_answer_bytes, 1, 1LL << 40},

@@ -113,6 +113,7 @@ struct Config {
 
   // [cache]
   std::int64_t advertisement_bytes = 128 << 20;
+  std::int64_t object_cache_bytes = 192 << 20;
   std::int64_t views = 256;
   std::int64_t pack_cache_bytes = 2LL << 30;
   std::int64_t pack_cache_answer_bytes = 1LL << 30;

@@ -5,6 +5,7 @@
 #include <thread>
 #include <utility>
 
+#include "objects/object_cache.h"
 #include "server/private_directory.h"
 
 namespace quorate::server {
@@ -30,6 +31,8 @@ cluster::NodeOptions NodeOptionsOf(const Config& config) {
   options.objects.pack_bytes_max = static_cast<std::uint64_t>(config.pack_bytes);
   options.objects.object_bytes_max = static_cast<std::uint64_t>(config.object_bytes);
   options.objects.fsck = config.fsck;
+  options.objects.cache =
+      std::make_shared<git::ObjectCache>(static_cast<std::size_t>(config.object_cache_bytes));
   options.prune_grace = std::chrono::days(config.prune_days);
   options.free_bytes_min = static_cast<std::uint64_t>(config.free_disk_bytes);
   options.free_files_min = static_cast<std::uint64_t>(config.free_disk_files);

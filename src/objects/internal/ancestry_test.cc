@@ -130,7 +130,7 @@ class ReceivedAncestryTest : public ObjectStoreFixture {
 
 TEST_P(ReceivedAncestryTest, APackIsJudgedWithTheStoreThatItBuildsOn) {
   const ObjectId root = Extend(ObjectId::Zero(GetParam()), 1);
-  const ObjectId far = Extend(root, is_sha1() ? 400 : 5);  // Farther than is walked in process.
+  const ObjectId far = Extend(root, 400);  // Farther than is walked in process.
   const ObjectId other = Extend(ObjectId::Zero(GetParam()), 1);
   const SmallPush push = Small("x", {far});
 
@@ -148,9 +148,9 @@ TEST_P(ReceivedAncestryTest, APackIsJudgedWithTheStoreThatItBuildsOn) {
 TEST_P(ReceivedAncestryTest, TheStoreAnswersOnlyWhatAShortWalkShows) {
   const ObjectId root = Extend(ObjectId::Zero(GetParam()), 1);
   const ObjectId next = Extend(root, 1);
-  const ObjectId far = Extend(next, is_sha1() ? 300 : 1);
+  const ObjectId far = Extend(next, 300);
 
-  EXPECT_EQ(store_->IsAncestorNearby(root, next), is_sha1() ? std::optional(true) : std::nullopt);
+  EXPECT_EQ(store_->IsAncestorNearby(root, next), std::optional(true));
   EXPECT_EQ(store_->IsAncestorNearby(root, far), std::nullopt);
   EXPECT_EQ(store_->IsAncestorNearby(ObjectId::Zero(GetParam()), next), std::nullopt);
 }

@@ -176,7 +176,9 @@ Status IndexPack::Finish() {
   base_ = objects() + "/pack/pack-" + answer.substr(tab + 1, HexSize(context_.format));
   QUORATE_TRY(CheckEnd(std::string_view(answer).substr(end + 1)));
   QUORATE_TRY(CheckSizes());
-  reader_ = std::make_unique<ObjectReader>(nullptr, nullptr, NewPackedObjects(context_, Place()));
+  packed_ = std::make_unique<PackedObjects>(objects() + "/pack", context_.format, context_.files,
+                                            *context_.cache);
+  reader_ = std::make_unique<ObjectReader>(nullptr, nullptr, *packed_, nullptr);
   return Ok();
 }
 

@@ -78,6 +78,7 @@ class IndexPack {
   std::unique_ptr<env::Child> child_;
   std::stop_token cancelled_;
   std::optional<std::stop_callback<std::function<void()>>> kill_;  // Kills child_.
+  std::unique_ptr<PackedObjects> packed_;
   std::unique_ptr<ObjectReader> reader_;
   std::uint64_t allocation_max_ = 0;  // GIT_ALLOC_LIMIT of the process; 0 with Checks::kNone.
   std::string head_;                  // The header of the pack as it was written.

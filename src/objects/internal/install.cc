@@ -42,6 +42,7 @@ Status AddRecent(StoreContext& context, Lsn lsn, const PackRecord& record,
 
 // A pack has its place. It may have brought dropped objects again.
 Status NotePack(StoreContext& context, const PackRecord& record) {
+  context.packed.OnChanged(InstalledName(record.digest));
   context.drop_watch.OnPack(InstalledName(record.digest));
   if (!context.dropped.any()) {
     return Ok();
@@ -71,9 +72,7 @@ Status MoveIntoPlace(StoreContext& context, Lsn lsn, const PackRecord& record,
   QUORATE_TRY(context.files.Rename(pack, context.InstalledPath(record.digest, ".pack")));
   QUORATE_FAULT("git.install_between_files");
   QUORATE_TRY(context.files.Rename(index, installed_index));
-  if (replaces) {
-    context.reader.ForgetPackFiles();
-  }
+
   return NotePack(context, record);
 }
 

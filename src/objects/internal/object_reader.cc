@@ -4,83 +4,95 @@
 #include <utility>
 #include <vector>
 
+#include "git/pack_format.h"
 #include "git/parsed_object.h"
 
 namespace quorate::git::internal {
 namespace {
 
-bool IsCorruption(const Error& error) {
-  return error.code() == Code::kCorruption;
+// Loose objects are rare, so the packs come first. Upkeep may pack a loose object between the two
+// look-ups, so they come last as well. A sound copy counts before a damaged one.
+template <class Packed, class Loose>
+auto SearchDisk(const Packed& packed, const Loose& loose) {
+  const auto goes_on = [](const auto& found) {
+    return found ? !found->has_value() : found.error().code() == Code::kCorruption;
+  };
+  auto found = packed();
+  if (!goes_on(found)) {
+    return found;
+  }
+  auto as_file = loose();
+  if (!goes_on(as_file)) {
+    return as_file;
+  }
+  found = packed();
+  return found && !found->has_value() ? as_file : found;
 }
 
-Status CheckName(const ObjectId& id, const Object& object) {
-  const Result<ObjectId> actual = HashObject(id.format(), object.type, object.content);
-  if (!actual || *actual != id) {
+Result<std::optional<SharedObject>> Named(const ObjectId& id,
+                                          Result<std::optional<SharedObject>> found) {
+  if (found && found->has_value() && !HashesTo(id, (*found)->type, (*found)->content)) {
     return Error(Code::kCorruption, "object " + id.ToHex() + " does not hash to its name");
   }
-  return Ok();
+  return found;
 }
 
 }  // namespace
 
-Result<std::optional<ObjectHead>> ObjectReader::FindLooseHead(const ObjectId& id) {
-  return loose_ == nullptr ? std::optional<ObjectHead>() : loose_->FindHead(id);
-}
-
-Result<std::optional<Object>> ObjectReader::FindLoose(const ObjectId& id, std::uint64_t size_max) {
-  return loose_ == nullptr ? std::optional<Object>() : loose_->Find(id, size_max);
-}
-
 Result<std::optional<ObjectHead>> ObjectReader::FindHead(const ObjectId& id) {
-  if (dropped_ != nullptr && dropped_->Contains(id)) {
+  if (IsDropped(id)) {
     return std::optional<ObjectHead>();
   }
-  if (recent_ != nullptr) {
-    if (const std::optional<ObjectHead> recent = recent_->FindHead(id)) {
-      return recent;
-    }
+  if (const std::optional<ObjectHead> recent =
+          recent_ == nullptr ? std::nullopt : recent_->FindHead(id)) {
+    return recent;
   }
-  Result<std::optional<ObjectHead>> loose = FindLooseHead(id);
-  const bool damaged = !loose && IsCorruption(loose.error());
-  if ((loose && loose->has_value()) || (!loose && !damaged)) {
-    return loose;
-  }
-  // A pack may have the object that is damaged as a file.
-  Result<std::optional<ObjectHead>> packed = packed_->FindHead(id);
-  return damaged && packed && !packed->has_value() ? loose : packed;
+  return SearchDisk(
+      [&] { return packed_.FindHead(id); },
+      [&] { return loose_ == nullptr ? std::optional<ObjectHead>() : loose_->FindHead(id); });
 }
 
 Result<std::optional<Object>> ObjectReader::Find(const ObjectId& id, std::uint64_t size_max) {
-  return dropped_ != nullptr && dropped_->Contains(id) ? std::optional<Object>()
-                                                       : FindForRedo(id, size_max);
+  return IsDropped(id) ? std::optional<Object>() : FindForRedo(id, size_max);
 }
 
 Result<std::optional<Object>> ObjectReader::FindForRedo(const ObjectId& id,
                                                         std::uint64_t size_max) {
+  const std::optional<SharedObject> found = QUORATE_TRY(FindShared(id, size_max, /*hashes=*/true));
+  return found ? std::optional(Object{found->type, std::string(found->content)}) : std::nullopt;
+}
+
+Result<std::optional<SharedObject>> ObjectReader::FindQuickly(const ObjectId& id,
+                                                              std::uint64_t size_max) {
+  return IsDropped(id) ? std::optional<SharedObject>() : FindShared(id, size_max, /*hashes=*/false);
+}
+
+Result<std::optional<SharedObject>> ObjectReader::FindShared(const ObjectId& id,
+                                                             std::uint64_t size_max, bool hashes) {
   if (recent_ != nullptr) {  // Their names were checked when they arrived.
-    std::optional<Object> recent = QUORATE_TRY(recent_->Find(id, size_max));
-    if (recent) {
+    if (std::optional<SharedObject> recent = QUORATE_TRY(recent_->Find(id, size_max))) {
       return recent;
     }
   }
-  Result<std::optional<Object>> loose = FindLoose(id, size_max);
-  if (loose && loose->has_value()) {
-    const Status named = CheckName(id, **loose);
-    if (named) {
-      return loose;
-    }
-    loose = named.error();
+  const auto packed = [&] {
+    return hashes ? Named(id, packed_.Find(id, size_max)) : packed_.Find(id, size_max);
+  };
+  const auto loose = [&]() -> Result<std::optional<SharedObject>> {
+    std::optional<Object> object =
+        loose_ == nullptr ? std::nullopt : QUORATE_TRY(loose_->Find(id, size_max));
+    return Named(id, object
+                         ? std::optional(SharedObject::Of(object->type, std::move(object->content)))
+                         : std::nullopt);
+  };
+  return SearchDisk(packed, loose);
+}
+
+Result<std::optional<PackedForm>> ObjectReader::FindForm(const ObjectId& id) {
+  if (IsDropped(id)) {
+    return std::optional<PackedForm>();
   }
-  const bool damaged = !loose && IsCorruption(loose.error());
-  if (!loose && !damaged) {
-    return loose;
-  }
-  Result<std::optional<Object>> packed = packed_->Find(id, size_max);
-  if (packed && packed->has_value()) {
-    QUORATE_TRY(CheckName(id, **packed));
-    return packed;
-  }
-  return damaged && packed ? loose : packed;
+  std::optional<PackedForm> recent = recent_ == nullptr ? std::nullopt : recent_->FindForm(id);
+  return recent ? std::move(recent) : packed_.FindForm(id);
 }
 
 Result<ResolvedTarget> ResolveTarget(const ObjectId& id, const ObjectSource& source,

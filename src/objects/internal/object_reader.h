@@ -1,7 +1,7 @@
 // The objects that a store has: recent ones in memory, loose ones, packed ones.
 //
-// They move in this order, and each is found in its new place before it leaves the old one. So a
-// look-up that asks the places in the same order does not miss an object on its way. What was dropped is not found.
+// Recent and loose objects move into packs, and each is found in its pack before it leaves the old
+// place. So a look-up that asks the packs last does not miss an object on its way. What was dropped is not found.
 #pragma once
 
 #include <cstdint>
@@ -23,10 +23,10 @@ namespace quorate::git::internal {
 // Safe from any thread.
 class ObjectReader {
  public:
-  // `recent`, `loose` and `dropped` may be null: then there are none.
-  ObjectReader(const RecentObjects* recent, LooseObjects* loose,
-               std::unique_ptr<PackedObjects> packed, const DroppedObjects* dropped = nullptr)
-      : recent_(recent), loose_(loose), packed_(std::move(packed)), dropped_(dropped) {}
+  // All outlive it. `recent`, `loose` and `dropped` may be null: then there are none.
+  ObjectReader(const RecentObjects* recent, LooseObjects* loose, PackedObjects& packed,
+               const DroppedObjects* dropped)
+      : recent_(recent), loose_(loose), packed_(packed), dropped_(dropped) {}
 
   // Nothing: there is none. kCorruption: it is there only in damaged form.
   Result<std::optional<ObjectHead>> FindHead(const ObjectId& id);
@@ -34,16 +34,20 @@ class ObjectReader {
   Result<std::optional<Object>> Find(const ObjectId& id, std::uint64_t size_max);
   // The same, also if it was dropped: what the log has again may build on it.
   Result<std::optional<Object>> FindForRedo(const ObjectId& id, std::uint64_t size_max);
-  // The files of an installed pack were replaced.
-  void ForgetPackFiles() { packed_->ForgetFiles(); }
+  // Like Find(), but neither copies nor hashes a packed object. It relies on zlib's checksum.
+  Result<std::optional<SharedObject>> FindQuickly(const ObjectId& id, std::uint64_t size_max);
+  // Nothing: there is none, or it is loose.
+  Result<std::optional<PackedForm>> FindForm(const ObjectId& id);
+
+  bool IsDropped(const ObjectId& id) const { return dropped_ != nullptr && dropped_->Contains(id); }
 
  private:
-  Result<std::optional<ObjectHead>> FindLooseHead(const ObjectId& id);
-  Result<std::optional<Object>> FindLoose(const ObjectId& id, std::uint64_t size_max);
+  Result<std::optional<SharedObject>> FindShared(const ObjectId& id, std::uint64_t size_max,
+                                                 bool hashes);
 
   const RecentObjects* const recent_;
   LooseObjects* const loose_;
-  const std::unique_ptr<PackedObjects> packed_;
+  PackedObjects& packed_;
   const DroppedObjects* const dropped_;
 };
 

@@ -1,44 +1,72 @@
-// Objects in packs of one object directory.
+// PackedObjects: the objects in the packs of one directory, for SHA-1 and SHA-256.
+//
+// It lists the directory at the first look-up, and again only after OnChanged(). So code that adds a
+// pack must call OnChanged() before the objects leave their former place. Open packs stay readable
+// when their files are removed.
+//
+// Safe from any thread; calls may block on the disk. A look-up fails with kCorruption if the object
+// is there only in damaged form.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 
+#include "base/mutex.h"
 #include "base/result.h"
-#include "env/child.h"
 #include "env/file_system.h"
-#include "git/object.h"
 #include "git/object_id.h"
-#include "objects/internal/git_child.h"
-#include "objects/internal/git_readers.h"
 #include "objects/internal/object_head.h"
+#include "objects/stored_object.h"
+
+namespace quorate::git {
+struct ObjectCache;
+}
 
 namespace quorate::git::internal {
 
-// Safe from any thread.
 class PackedObjects {
  public:
-  virtual ~PackedObjects() = default;
+  // `files` and `cache` outlive it.
+  PackedObjects(std::string directory, ObjectFormat format, env::FileSystem& files,
+                ObjectCache& cache)
+      : directory_(std::move(directory)), format_(format), files_(files), cache_(cache) {}
 
-  // Nothing: no pack has it, not even one that came since the last look.
-  virtual Result<std::optional<ObjectHead>> FindHead(const ObjectId& id) = 0;
-  // Also kResourceExhausted: its content is larger than `size_max`. Does not check the hash.
-  virtual Result<std::optional<Object>> Find(const ObjectId& id, std::uint64_t size_max) = 0;
+  // Reads only indexes.
+  Result<bool> Contains(const ObjectId& id);
+  Result<std::optional<ObjectHead>> FindHead(const ObjectId& id);
+  // Also kResourceExhausted: the content is larger than `size_max`. Does not check the hash.
+  Result<std::optional<SharedObject>> Find(const ObjectId& id, std::uint64_t size_max);
+  Result<std::optional<PackedForm>> FindForm(const ObjectId& id);
 
-  // The files of a known pack were replaced: what is remembered of them must not be used again.
-  virtual void ForgetFiles() = 0;
+  // The pack with this name (without a suffix) was added, replaced or removed.
+  void OnChanged(const std::string& name);
+  // Any pack may have been.
+  void OnAllChanged();
+
+ private:
+  struct Pack;
+  class PackList;
+
+  template <class Found, class Read>
+  Result<std::optional<Found>> Search(const ObjectId& id, const Read& read);
+  Result<std::shared_ptr<const PackList>> CurrentList();
+  Result<std::shared_ptr<const Pack>> OpenPack(const std::string& name) const;
+  bool CloseIfOutdated(const Pack& pack);
+
+  const std::string directory_;
+  const ObjectFormat format_;
+  env::FileSystem& files_;
+  ObjectCache& cache_;
+
+  // Also held while the directory is listed. So a listing cannot miss both a new pack and those that it replaces.
+  Mutex mutex_;
+  std::map<std::string, std::shared_ptr<const Pack>> open_ QUORATE_GUARDED_BY(mutex_);
+  std::shared_ptr<const PackList> list_ QUORATE_GUARDED_BY(mutex_);  // Null after a change.
 };
-
-// For SHA-1: libgit2, in process. Opens nothing before the first look-up. `packs` is the directory
-// of the packs; `files` outlives it.
-std::unique_ptr<PackedObjects> NewLibgit2Packs(std::string packs, env::FileSystem& files);
-
-// For SHA-256, which libgit2 cannot read: a `git cat-file` for each look-up. Finds loose objects
-// too.
-// The children enter `readers`, if it is not null.
-std::unique_ptr<PackedObjects> NewCatFilePacks(GitPlace place, env::ChildLauncher& children,
-                                               GitReaders* readers);
 
 }  // namespace quorate::git::internal

@@ -72,9 +72,7 @@ Status Receiver::CheckHeader() {
                                              " objects, which do not fit into the largest pack");
   }
   objects_ = header.objects;
-  const bool in_memory = context_.format == ObjectFormat::kSha1 &&
-                         header.objects <= context_.options.unpack_objects_max;
-  return in_memory ? Ok() : Spill();
+  return header.objects <= context_.options.unpack_objects_max ? Ok() : Spill();
 }
 
 // Moves the pack from memory to `git index-pack`, which also gets the following bytes.
@@ -159,12 +157,9 @@ Result<PackReceiver::Target> Receiver::Resolve(const ObjectId& id) {
 
 Result<bool> Receiver::IsAncestor(const ObjectId& ancestor, const ObjectId& descendant) {
   const ObjectSource source = Source();
-  // With SHA-256, each look-up in a pack would start a process.
-  if (context_.format == ObjectFormat::kSha1) {
-    Result<bool> nearby = IsAncestorNearby(ancestor, descendant, source.find, kShortWalkCommits);
-    if (nearby || nearby.error().code() != Code::kResourceExhausted) {
-      return nearby;
-    }
+  Result<bool> nearby = IsAncestorNearby(ancestor, descendant, source.find, kShortWalkCommits);
+  if (nearby || nearby.error().code() != Code::kResourceExhausted) {
+    return nearby;
   }
   for (const ObjectId& id : {ancestor, descendant}) {
     const std::optional<ObjectHead> head = QUORATE_TRY(source.find_head(id));

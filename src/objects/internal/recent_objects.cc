@@ -31,7 +31,7 @@ void RecentObjects::Add(std::shared_ptr<const Pack> pack) {
   const MutexLock lock(mutex_);
   bytes_ += Weight(*pack);
   for (const UnpackedObject& object : *pack->objects) {
-    places_.insert_or_assign(object.id, Place{.pack = pack.get(), .object = &object});
+    places_.insert_or_assign(object.id, Place{.pack = pack, .object = &object});
   }
   packs_.push_back(std::move(pack));
 }
@@ -46,18 +46,32 @@ std::optional<ObjectHead> RecentObjects::FindHead(const ObjectId& id) const {
   return ObjectHead{object.type, object.content.size()};
 }
 
-Result<std::optional<Object>> RecentObjects::Find(const ObjectId& id,
-                                                  std::uint64_t size_max) const {
+Result<std::optional<SharedObject>> RecentObjects::Find(const ObjectId& id,
+                                                        std::uint64_t size_max) const {
   const MutexLock lock(mutex_);
   const auto found = places_.find(id);
   if (found == places_.end()) {
-    return std::optional<Object>();
+    return std::optional<SharedObject>();
   }
   const UnpackedObject& object = *found->second.object;
   if (object.content.size() > size_max) {
     return ObjectTooLarge(id, size_max);
   }
-  return std::optional<Object>(Object{object.type, object.content});
+  return std::optional(SharedObject{object.type, object.content, found->second.pack});
+}
+
+std::optional<PackedForm> RecentObjects::FindForm(const ObjectId& id) const {
+  const MutexLock lock(mutex_);
+  const auto found = places_.find(id);
+  if (found == places_.end()) {
+    return std::nullopt;
+  }
+  const StoredEntry& stored = found->second.object->stored;
+  return PackedForm{
+      .stream = std::string_view(found->second.pack->bytes).substr(stored.offset, stored.length),
+      .size = stored.size,
+      .base = stored.base,
+      .owner = found->second.pack};
 }
 
 RecentObjects::Packs RecentObjects::List() const {
@@ -73,7 +87,7 @@ void RecentObjects::Forget(const Packs& packs) {
     bytes_ -= Weight(*pack);
     for (const UnpackedObject& object : *pack->objects) {
       const auto found = places_.find(object.id);
-      if (found != places_.end() && found->second.pack == pack.get()) {
+      if (found != places_.end() && found->second.pack == pack) {
         places_.erase(found);
       }
     }

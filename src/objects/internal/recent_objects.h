@@ -22,6 +22,7 @@
 #include "git/object_id.h"
 #include "git/pack_reader.h"
 #include "objects/internal/object_head.h"
+#include "objects/stored_object.h"
 
 namespace quorate::git::internal {
 
@@ -40,7 +41,9 @@ class RecentObjects {
 
   std::optional<ObjectHead> FindHead(const ObjectId& id) const;
   // kResourceExhausted: its content is larger than `size_max`.
-  Result<std::optional<Object>> Find(const ObjectId& id, std::uint64_t size_max) const;
+  Result<std::optional<SharedObject>> Find(const ObjectId& id, std::uint64_t size_max) const;
+  // As it was pushed. The base of a delta may be any object of the store.
+  std::optional<PackedForm> FindForm(const ObjectId& id) const;
 
   // In the order in which they were added.
   Packs List() const;
@@ -51,7 +54,7 @@ class RecentObjects {
 
  private:
   struct Place {
-    const Pack* pack = nullptr;
+    std::shared_ptr<const Pack> pack;
     const UnpackedObject* object = nullptr;
   };
   struct Hash {

@@ -1,7 +1,8 @@
 #include "objects/internal/small_check.h"
 
+#include <absl/container/flat_hash_map.h>
+
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "git/object_check.h"
@@ -28,7 +29,7 @@ class SmallCheck {
   const FsckLevels& levels_;
   const std::string_view pack_;
   // Objects in the pack, and objects known to be in the store.
-  std::map<ObjectId, ObjectType> known_;
+  absl::flat_hash_map<ObjectId, ObjectType> known_;
 };
 
 Result<SmallPackObjects> SmallCheck::Run() {

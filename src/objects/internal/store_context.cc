@@ -6,16 +6,12 @@
 #include "base/check.h"
 #include "base/planted.h"
 #include "objects/internal/pack_names.h"
+#include "objects/object_cache.h"
 
 namespace quorate::git::internal {
 namespace {
 
-std::unique_ptr<PackedObjects> NewPacks(ObjectFormat format, const GitPlace& place,
-                                        env::FileSystem& files, env::ChildLauncher& children,
-                                        GitReaders* readers) {
-  return format == ObjectFormat::kSha1 ? NewLibgit2Packs(place.objects + "/pack", files)
-                                       : NewCatFilePacks(place, children, readers);
-}
+constexpr std::size_t kOwnCacheBytes = 16 << 20;
 
 }  // namespace
 
@@ -110,14 +106,14 @@ StoreContext::StoreContext(std::string root_directory, ObjectFormat object_forma
       children(launcher),
       random(randomness),
       options(limits),
+      cache(limits.cache != nullptr ? limits.cache : std::make_shared<ObjectCache>(kOwnCacheBytes)),
       recent(limits.recent_packs_max),
       loose(objects(), object_format, file_system),
+      packed(packs(), object_format, file_system, *cache),
+      graphs(objects() + "/info/commit-graphs", object_format, file_system),
       dropped(objects() + "/" + std::string(kDroppedFile), object_format, file_system),
       origin(objects() + "/" + std::string(kOriginFile), file_system),
-      reader(&recent, &loose,
-             NewPacks(object_format, GitPlace{git_dir(), objects(), {}, 0}, file_system, launcher,
-                      &git_readers),
-             &dropped),
+      reader(&recent, &loose, packed, &dropped),
       flush(*this),
       unsynced(packs(), file_system),
       upkeep(*this) {
@@ -175,11 +171,6 @@ std::string StoreContext::StagedPath(const Sha256Digest& digest, std::string_vie
 
 std::string StoreContext::InstalledPath(const Sha256Digest& digest, std::string_view suffix) const {
   return packs() + "/" + InstalledName(digest) + std::string(suffix);
-}
-
-std::unique_ptr<PackedObjects> NewPackedObjects(const StoreContext& context,
-                                                const GitPlace& place) {
-  return NewPacks(context.format, place, context.files, context.children, nullptr);
 }
 
 }  // namespace quorate::git::internal

@@ -18,6 +18,7 @@
 #include "env/random.h"
 #include "git/object_check.h"
 #include "git/object_id.h"
+#include "objects/internal/commit_graphs.h"
 #include "objects/internal/drop_watch.h"
 #include "objects/internal/dropped_objects.h"
 #include "objects/internal/flush.h"
@@ -108,9 +109,12 @@ struct StoreContext {
   env::ChildLauncher& children;
   env::Random& random;
   const ObjectStoreOptions options;
+  const std::shared_ptr<ObjectCache> cache;
   GitReaders git_readers;
   RecentObjects recent;
   LooseObjects loose;
+  PackedObjects packed;
+  CommitGraphs graphs;
   DroppedObjects dropped;
   DropWatch drop_watch;
   Origin origin;
@@ -128,7 +132,5 @@ struct StoreContext {
   bool prepared_ = false;
   std::atomic<std::uint64_t> placed_{0};  // Names temporary files.
 };
-
-std::unique_ptr<PackedObjects> NewPackedObjects(const StoreContext& context, const GitPlace& place);
 
 }  // namespace quorate::git::internal

@@ -325,6 +325,7 @@ Status Upkeep::Publish(const std::string& scratch, const std::string& name) {
   QUORATE_TRY(context_.files.Rename(scratch + ".pack", path + ".pack"));
   QUORATE_FAULT("git.upkeep_between_files");
   QUORATE_TRY(context_.files.Rename(scratch + ".idx", path + ".idx"));
+  context_.packed.OnChanged(name);
   QUORATE_TRY(context_.files.RemoveAll(arriving));
   return SyncFolders();
 }
@@ -407,6 +408,7 @@ Status Upkeep::WriteMultiPackIndex(const std::vector<PackFile>& packs, const Upk
                               without_dropped ? "--split=replace" : "--split"},
                              JoinLines(tips), /*background=*/true));
   }
+  context_.graphs.OnChanged();
   QUORATE_TRY(context_.files.RemoveAll(snapshot));
   return context_.files.Sync(context_.packs());
 }
@@ -461,6 +463,7 @@ Status Upkeep::RemoveRetired() {
     // nothing that finds one may remove it. This one is known by its name if the process ends here.
     const std::string path = context_.packs() + "/" + name;
     QUORATE_TRY(context_.files.Rename(path + ".pack", path + std::string(kReplaced)));
+    context_.packed.OnChanged(name);
     QUORATE_FAULT("git.upkeep_remove");
     QUORATE_TRY(RemoveReplaced(path));
   }

@@ -87,7 +87,7 @@ Status Upkeep::ForgetDropped(Lsn newest, const UpkeepRequest& request) {
   if (!with_dropped.empty()) {
     return Ok();
   }
-  context_.reader.ForgetPackFiles();  // Open files of removed packs still have them.
+  context_.packed.OnAllChanged();  // Open files of removed packs still have them.
   context_.dropped.Forget(newest);
   return context_.dropped.Save();
 }

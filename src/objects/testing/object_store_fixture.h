@@ -141,7 +141,6 @@ class ObjectStoreFixture : public ::testing::TestWithParam<ObjectFormat> {
     }
     return builder.Finish();
   }
-  bool is_sha1() const { return GetParam() == ObjectFormat::kSha1; }
 
   TemporaryDirectory directory_;
   env::PosixFileSystem files_;

@@ -39,8 +39,7 @@ Awaitable<std::optional<std::string>> AnswerInProcess(const Services& services,
   git::SmallFetchLimits limits;
   limits.objects_max = services.options.in_process_fetch_objects_max;
   limits.clone_objects_max = limits.objects_max / 4;
-  // With SHA-256, each look-up in a pack would start a process.
-  if (limits.objects_max == 0 || repository.format() != git::ObjectFormat::kSha1) {
+  if (limits.objects_max == 0) {
     co_return std::nullopt;
   }
   const std::optional<git::FetchArguments> parsed =

@@ -1,0 +1,34 @@
+// FetchSource: the objects of a repository, as a fetch in process reads them.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "base/result.h"
+#include "git/commit_graph.h"
+#include "git/object_id.h"
+#include "objects/internal/object_head.h"
+#include "objects/stored_object.h"
+
+namespace quorate::git {
+
+struct ObjectCache;
+
+// Used by one thread at a time; calls may block. Each look-up returns nullopt for an object that does not
+// exist or was removed, and fails with kCorruption for a damaged one.
+class FetchSource {
+ public:
+  virtual ~FetchSource() = default;
+
+  // Does not check the hash. kResourceExhausted: the object is larger than `size_max`.
+  virtual Result<std::optional<SharedObject>> Find(const ObjectId& id, std::uint64_t size_max) = 0;
+  virtual Result<std::optional<internal::ObjectHead>> FindHead(const ObjectId& id) = 0;
+  // Also nullopt if no pack has the object.
+  virtual Result<std::optional<PackedForm>> FindForm(const ObjectId& id) = 0;
+  // Also nullopt if no commit-graph has the commit.
+  virtual std::optional<CommitLinks> FindInGraph(const ObjectId& id) = 0;
+
+  virtual ObjectCache& cache() = 0;
+};
+
+}  // namespace quorate::git

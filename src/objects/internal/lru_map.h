@@ -1,0 +1,61 @@
+// LruMap: a map that drops the least recently used values when their weight exceeds a bound.
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+
+#include <cstddef>
+#include <iterator>
+#include <list>
+#include <optional>
+#include <utility>
+
+#include "base/mutex.h"
+
+namespace quorate::git::internal {
+
+// Safe from any thread.
+template <class Key, class Value>
+class LruMap {
+ public:
+  explicit LruMap(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+
+  std::optional<Value> Find(const Key& key) {
+    const MutexLock lock(mutex_);
+    const auto found = by_key_.find(key);
+    if (found == by_key_.end()) {
+      return std::nullopt;
+    }
+    items_.splice(items_.begin(), items_, found->second);
+    return found->second->value;
+  }
+
+  // `bytes` is the memory that the value points to. Ignores a value that would displace many others.
+  void Insert(const Key& key, Value value, std::size_t bytes) {
+    bytes += 2 * sizeof(Item);
+    const MutexLock lock(mutex_);
+    if (bytes > bytes_max_ / 4 || by_key_.contains(key)) {
+      return;
+    }
+    items_.push_front({key, std::move(value), bytes});
+    by_key_.emplace(key, items_.begin());
+    for (bytes_ += bytes; bytes_ > bytes_max_; items_.pop_back()) {
+      bytes_ -= items_.back().bytes;
+      by_key_.erase(items_.back().key);
+    }
+  }
+
+ private:
+  struct Item {
+    Key key;
+    Value value;
+    std::size_t bytes;
+  };
+
+  const std::size_t bytes_max_;
+  Mutex mutex_;
+  std::list<Item> items_ QUORATE_GUARDED_BY(mutex_);  // Most recently used first.
+  absl::flat_hash_map<Key, typename std::list<Item>::iterator> by_key_ QUORATE_GUARDED_BY(mutex_);
+  std::size_t bytes_ QUORATE_GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace quorate::git::internal

@@ -23,13 +23,35 @@ void HiddenRefs::Add(std::string_view value) {
   }
 }
 
-bool HiddenRefs::Hides(std::string_view ref) const {
+const HiddenRefs::Rule* HiddenRefs::LastMatch(std::string_view ref) const {
   const auto matches = [ref](const Rule& rule) {
     return ref.starts_with(rule.name) &&
            (ref.size() == rule.name.size() || ref[rule.name.size()] == '/');
   };
   const auto last = std::find_if(rules_.rbegin(), rules_.rend(), matches);
-  return last != rules_.rend() && !last->shows;
+  return last == rules_.rend() ? nullptr : &*last;
+}
+
+bool HiddenRefs::Hides(std::string_view ref) const {
+  const Rule* const rule = LastMatch(ref);
+  return rule != nullptr && !rule->shows;
+}
+
+std::string HiddenRefs::SkipFrom(std::string_view ref) const {
+  const Rule* const hides = LastMatch(ref);
+  if (hides == nullptr || hides->shows || hides->name == ref) {
+    return std::string(ref) + '\0';
+  }
+  std::string next = hides->name + static_cast<char>('/' + 1);  // After all names below it.
+  for (const Rule& rule : rules_) {
+    // Other names may lie between a name and those below it: "a", "a-b", "a/b".
+    for (const std::string& shown : {rule.name, rule.name + '/'}) {
+      if (rule.shows && shown > ref) {
+        next = std::min(next, shown);
+      }
+    }
+  }
+  return next;
 }
 
 }  // namespace quorate::git

@@ -19,12 +19,16 @@ class HiddenRefs {
 
   // The last value that matches decides. HEAD can be hidden, too.
   bool Hides(std::string_view ref) const;
+  // Returns a name after `ref` such that all names between the two are hidden.
+  std::string SkipFrom(std::string_view ref) const;
 
  private:
   struct Rule {
     std::string name;
     bool shows = false;
   };
+
+  const Rule* LastMatch(std::string_view ref) const;
 
   std::vector<Rule> rules_;  // In their order.
 };

@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include <initializer_list>
+#include <string>
+#include <vector>
 
 namespace quorate::git {
 namespace {
@@ -47,6 +49,31 @@ TEST(HiddenRefsTest, AnEmptyNameMatchesNothing) {
     EXPECT_FALSE(Hidden({value}).Hides("refs/heads/main")) << value;
   }
   EXPECT_TRUE(Hidden({"refs/heads", "!"}).Hides("refs/heads/main"));
+}
+
+TEST(HiddenRefsTest, SkippingPassesNoVisibleName) {
+  const std::vector<std::string> names = {"r/a",     "r/a-x", "r/a/b", "r/a/b-x", "r/a/b/c",
+                                          "r/a/b/d", "r/a/c", "r/a0",  "r/b"};
+  const std::vector<std::string> values = {"r",      "r/a",      "!r/a",   "r/a/b",
+                                           "!r/a/b", "!r/a/b/d", "r/a/b/c"};
+  const std::size_t count = values.size();
+  for (std::size_t choice = 0; choice < count * count * count; ++choice) {
+    HiddenRefs hidden;
+    for (const std::size_t value : {choice, choice / count, choice / count / count}) {
+      hidden.Add(values[value % count]);
+    }
+    for (const std::string& from : names) {
+      const std::string next = hidden.SkipFrom(from);
+      ASSERT_GT(next, from);
+      for (const std::string& name : names) {
+        EXPECT_TRUE(name <= from || name >= next || hidden.Hides(name))
+            << choice << " " << from << " " << name;
+      }
+    }
+  }
+  HiddenRefs hidden;
+  hidden.Add("r/a");
+  EXPECT_EQ(hidden.SkipFrom("r/a/b"), "r/a0");
 }
 
 }  // namespace

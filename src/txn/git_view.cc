@@ -32,19 +32,23 @@ Result<git::AdvertisedRef> ShowRef(const Snapshot& snapshot, const RepositoryInf
   return ref;
 }
 
-Status ShowRefs(const Snapshot& snapshot, const RepositoryInfo& repository, std::string_view prefix,
+Status ShowRefs(const Snapshot& snapshot, const RepositoryInfo& repository, RefRange range,
                 const git::HiddenRefs& hidden,
                 const std::function<Status(const git::AdvertisedRef&)>& add) {
   Status added = Ok();
-  const Status walked = snapshot.ForEachRef(repository.id, prefix, [&](const Ref& ref) {
-    if (hidden.Hides(ref.name)) {
-      return true;
-    }
-    Result<git::AdvertisedRef> shown = ShowRef(snapshot, repository, ref.name, ref.value);
-    added = shown ? add(*shown) : Status(std::move(shown).error());
-    return added.has_value();
-  });
-  QUORATE_TRY(Status(walked));
+  for (std::optional<std::string> next(range.first); next;) {
+    const std::string first = *std::exchange(next, std::nullopt);
+    range.first = first;
+    QUORATE_TRY(snapshot.ForEachRefIn(repository.id, range, [&](const Ref& ref) {
+      if (hidden.Hides(ref.name)) {
+        next = hidden.SkipFrom(ref.name);
+        return false;
+      }
+      Result<git::AdvertisedRef> shown = ShowRef(snapshot, repository, ref.name, ref.value);
+      added = shown ? add(*shown) : Status(std::move(shown).error());
+      return added.has_value();
+    }));
+  }
   return added;
 }
 
@@ -79,7 +83,7 @@ Status WriteRefs(const Snapshot& snapshot, const RepositoryInfo& repository,
     return Ok();
   };
   QUORATE_TRY(
-      ShowRefs(snapshot, repository, "", left_out, [&](const git::AdvertisedRef& ref) -> Status {
+      ShowRefs(snapshot, repository, {}, left_out, [&](const git::AdvertisedRef& ref) -> Status {
         QUORATE_TRY(add_former_before(ref.name));
         return next != former.end() && next->first == ref.name ? Ok() : writer.Add(ref);
       }));

@@ -21,8 +21,8 @@ namespace quorate::txn {
 Result<git::AdvertisedRef> ShowRef(const Snapshot& snapshot, const RepositoryInfo& repository,
                                    std::string_view name, const RefValue& value);
 
-// Calls `add` for every reference that begins with `prefix` and is not hidden.
-Status ShowRefs(const Snapshot& snapshot, const RepositoryInfo& repository, std::string_view prefix,
+// Calls `add` for every reference of the range that is not hidden. Seeks past hidden folders without reading them.
+Status ShowRefs(const Snapshot& snapshot, const RepositoryInfo& repository, RefRange range,
                 const git::HiddenRefs& hidden,
                 const std::function<Status(const git::AdvertisedRef&)>& add);
 

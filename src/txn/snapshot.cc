@@ -112,12 +112,31 @@ Result<std::optional<RefValue>> Snapshot::FindRef(RepositoryId repository,
 
 Status Snapshot::ForEachRef(RepositoryId repository, std::string_view prefix,
                             const std::function<bool(const Ref&)>& visit) const {
-  return Walk(*view_, internal::RefKey(partition_, repository, prefix),
-              [&](std::string_view key, std::string_view value) -> Result<bool> {
-                Ref ref{.name = std::string(internal::RefNameOfKey(key)), .value = {}};
-                ref.value = QUORATE_TRY(internal::DecodeRefValue(value));
-                return visit(ref);
-              });
+  return ForEachRefIn(repository, {.prefix = prefix}, visit);
+}
+
+Status Snapshot::ForEachRefIn(RepositoryId repository, const RefRange& range,
+                              const std::function<bool(const Ref&)>& visit) const {
+  const auto key_of = [&](std::string_view name) {
+    return internal::RefKey(partition_, repository, name);
+  };
+  const std::string first = key_of(std::max(range.prefix, range.first));
+  std::string end = internal::PrefixEnd(key_of(range.prefix));
+  if (!range.end.empty()) {
+    end = std::min(end, key_of(range.end));
+  }
+  if (first >= end) {
+    return Ok();
+  }
+  const auto it = view_->NewIterator(Family::kState, first, end);
+  for (Ref ref; it->Valid(); it->Next()) {
+    ref.name = internal::RefNameOfKey(it->key());
+    ref.value = QUORATE_TRY(internal::DecodeRefValue(it->value()));
+    if (!visit(ref)) {
+      return Ok();
+    }
+  }
+  return it->status();
 }
 
 Result<std::vector<std::string>> Snapshot::FindConfig(RepositoryId repository,

@@ -36,6 +36,13 @@ struct Ref {
   RefValue value;
 };
 
+// The names that begin with `prefix`, from `first` on and before `end`. An empty member sets no limit.
+struct RefRange {
+  std::string_view prefix{};
+  std::string_view first{};
+  std::string_view end{};
+};
+
 struct RepositoryInfo {
   RepositoryId id;
   git::ObjectFormat format = git::ObjectFormat::kSha1;
@@ -111,6 +118,8 @@ class Snapshot {
   // returns false. HEAD is not included.
   Status ForEachRef(RepositoryId repository, std::string_view prefix,
                     const std::function<bool(const Ref&)>& visit) const;
+  Status ForEachRefIn(RepositoryId repository, const RefRange& range,
+                      const std::function<bool(const Ref&)>& visit) const;
   // All values of a canonical name, in order; none if it is not set.
   Result<std::vector<std::string>> FindConfig(RepositoryId repository, std::string_view name) const;
   Status ForEachConfig(RepositoryId repository, std::string_view prefix,

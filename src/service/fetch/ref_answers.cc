@@ -112,7 +112,7 @@ Result<std::string> RenderReferences(const Services& services, const RepositoryV
     writer.Add(head);
   }
   QUORATE_TRY(
-      txn::ShowRefs(view.snapshot, view.info, "", hidden, [&writer](const git::AdvertisedRef& ref) {
+      txn::ShowRefs(view.snapshot, view.info, {}, hidden, [&writer](const git::AdvertisedRef& ref) {
         writer.Add(ref);
         return Ok();
       }));
@@ -157,7 +157,7 @@ Result<RefCache::Answer> RenderLsRefs(const Services& services,
       writer.Add(QUORATE_TRY(txn::ShowRef(view.snapshot, view.info, "HEAD", view.info.head)));
     }
     for (const std::string& prefix : git::MergedPrefixes(request)) {
-      QUORATE_TRY(txn::ShowRefs(view.snapshot, view.info, prefix, hidden,
+      QUORATE_TRY(txn::ShowRefs(view.snapshot, view.info, {.prefix = prefix}, hidden,
                                 [&writer](const git::AdvertisedRef& ref) {
                                   writer.Add(ref);
                                   return Ok();

@@ -42,6 +42,10 @@ class StateMachine {
   // delivered have an unknown outcome, until it delivers an entry with the same LSN.
   virtual void OnFollowing(Term term, ReplicaId leader) = 0;
 
+  // The members in status() have changed. After a start this may also happen for an entry that the machine
+  // had applied before, because the log stores its configuration later.
+  virtual void OnReconfigured() {}
+
   // The replica is fenced: the engine panicked, or stored bytes are damaged. No further call
   // follows.
   virtual void OnFenced(const Error& reason) = 0;

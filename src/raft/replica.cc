@@ -330,6 +330,7 @@ Status Replica::ApplyConfChanges(Lsn upto) {
       logger_.Info("configuration changed", {{"partition", partition_.value},
                                              {"lsn", change->lsn.value},
                                              {"configuration", members_.conf().ToString()}});
+      machine_->OnReconfigured();
     } else if (conf.error().code() != Code::kConflict) {
       return conf.error();
     }

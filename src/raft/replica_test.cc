@@ -103,6 +103,22 @@ TEST_F(SoleVoterTest, ACommitIsWrittenWithAChangeOfTheConfigurationNotForItsOwnS
   EXPECT_EQ(written(), Lsn{9});
 }
 
+TEST_F(SoleVoterTest, ReportsAChangeOfMembersThatOnlyTheMachineHadStored) {
+  Start();
+  cluster_.Run(kOne, [&] {
+    ASSERT_TRUE(cluster_.replica(kOne)->ProposeConfChange(
+        {.changes = {{.kind = consensus::ConfChangeKind::kAddVoter, .replica = ReplicaId{9}}},
+         .context = {}}));
+  });
+  cluster_.Crash(kOne, cluster_.store(kOne).unsynced() - 1);  // The configuration is written last.
+
+  Start();
+
+  EXPECT_EQ(cluster_.machine(kOne).applied().lsn, Lsn{7});
+  EXPECT_EQ(cluster_.machine(kOne).reconfigurations(), 1);
+  EXPECT_EQ(cluster_.StatusOf(kOne).voters.size(), 2U);
+}
+
 // Though the engine says nothing of it: to it, that is how it began.
 TEST(FollowerTest, WhatWasAppliedBeforeARestartIsWrittenAsCommittedWithTheNextChange) {
   constexpr ReplicaId kFollower{2};

@@ -44,6 +44,7 @@ class ObservedLog final : public log::LogManager, private log::StateMachine {
   void OnCommitted(std::vector<consensus::Entry> entries) override;
   void OnLeading(Term term, Lsn no_op) override;
   void OnFollowing(Term term, ReplicaId leader) override;
+  void OnReconfigured() override { machine_->OnReconfigured(); }
   void OnFenced(const Error& reason) override;
 
   const ReplicaId at_;

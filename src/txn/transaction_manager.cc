@@ -244,9 +244,6 @@ void TransactionManager::OnCommitted(std::vector<consensus::Entry> entries) {
     if (status_->fenced()) {
       return;
     }
-    if (entry.type != consensus::EntryType::kNormal) {
-      reconfigured_at_ = entry.lsn;
-    }
     Result<internal::ApplyItem> item = sequencer_->Committed(std::move(entry));
     if (!item) {
       Fence(item.error());
@@ -327,7 +324,6 @@ void TransactionManager::OnBatch(const internal::ApplyBatch& batch) {
 void TransactionManager::OnApplied(const internal::ApplyBatch& batch) {
   deps_.strand.AssertCurrent();
   const Lsn lsn = batch.applied.lsn;
-  const bool reconfigured = reconfigured_at_ > applied_->lsn();
   applied_->Advance(lsn);
   apply_moved_at_ = deps_.clock.Monotonic();
   refusing_reads_ = false;
@@ -337,9 +333,6 @@ void TransactionManager::OnApplied(const internal::ApplyBatch& batch) {
   // the no-op is applied, and the sequencer may append those that waited for this.
   if (!log_stopping_) {
     deps_.log.Applied(lsn);
-  }
-  if (reconfigured) {
-    PublishMembers();  // The log changes its configuration when the entry is applied.
   }
   sequencer_->OnApplied();
   LogReady();

@@ -305,6 +305,7 @@ class TransactionManager final : private log::StateMachine,
   void OnCommitted(std::vector<consensus::Entry> entries) override;
   void OnLeading(Term term, Lsn no_op) override;
   void OnFollowing(Term term, ReplicaId leader) override;
+  void OnReconfigured() override { PublishMembers(); }
   void OnFenced(const Error& reason) override;
 
   static Error WrongIdSize();
@@ -360,7 +361,6 @@ class TransactionManager final : private log::StateMachine,
   std::chrono::nanoseconds apply_moved_at_ QUORATE_GUARDED_BY(deps_.strand){0};
   bool refusing_reads_ QUORATE_GUARDED_BY(deps_.strand) = false;  // And has logged that.
   std::optional<Leadership> leading_ QUORATE_GUARDED_BY(deps_.strand);
-  Lsn reconfigured_at_ QUORATE_GUARDED_BY(deps_.strand);  // The newest change of configuration.
   bool log_started_ QUORATE_GUARDED_BY(deps_.strand) = false;
   bool log_stopping_ QUORATE_GUARDED_BY(deps_.strand) = false;
   std::chrono::nanoseconds drained_by_ QUORATE_GUARDED_BY(deps_.strand){0};  // After Stop().

@@ -38,12 +38,14 @@ class RecordingMachine final : public log::StateMachine {
   void OnCommitted(std::vector<consensus::Entry> entries) override;
   void OnLeading(Term term, Lsn no_op) override;
   void OnFollowing(Term term, ReplicaId leader) override;
+  void OnReconfigured() override { reconfigurations_ += 1; }
   void OnFenced(const Error& reason) override;
 
   void ApplySome(std::size_t count);
   std::size_t unapplied() const { return waiting_.size(); }
   std::size_t unapplied_bytes() const;
 
+  int reconfigurations() const { return reconfigurations_; }
   Position applied() const { return applied_; }
   // All applied entries' data by LSN; empty for those without.
   const std::map<Lsn, std::string>& state() const { return state_; }
@@ -56,6 +58,7 @@ class RecordingMachine final : public log::StateMachine {
   MachineObserver& observer_;
   log::LogManager* log_ = nullptr;
   bool lazy_ = false;
+  int reconfigurations_ = 0;
 
   Position applied_ = kBootstrapPosition;
   std::map<Lsn, std::string> state_;

@@ -114,6 +114,7 @@ void ScriptedLog::Applied(Lsn lsn) {
   if (next_voters_ && lsn >= next_voters_->first) {
     voters_ = std::move(next_voters_->second);
     next_voters_.reset();
+    machine_->OnReconfigured();
   }
 }
 

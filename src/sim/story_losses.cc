@@ -126,8 +126,9 @@ void Story::Forgive(const cluster::RecoveryPlan& plan) {
       repository->forgiven = true;
     }
     // The creation itself is a change that only the lost nodes may have had.
-    const bool unknown = group == plan.groups.end() && !plan.groups.front().complete &&
-                         repository->state == State::kThere;
+    const bool unnamed = group == plan.groups.end() || group->repository.empty();
+    const bool unknown =
+        unnamed && !plan.groups.front().complete && repository->state == State::kThere;
     if (unknown || (group != plan.groups.end() && group->from == NodeId{})) {
       Tell(repository->name + " is lost");
       repository->state = State::kDeleting;

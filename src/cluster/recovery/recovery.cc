@@ -82,7 +82,10 @@ ReplicaSummary SummarizeReplica(PartitionId partition, PartitionId number,
 Status ReadMeta(PartitionId number, const kv::Store& store, NodeSummary& summary) {
   const txn::Snapshot meta = QUORATE_TRY(txn::Snapshot::Take(number, store));
   for (const auto& [name, record] : QUORATE_TRY(ReadDirectory(meta))) {
-    summary.repositories.push_back({.partition = record.partition, .name = name});
+    // Such a fork is deleted after the recovery, unless the end of the log finishes it. So the plan must not promise it.
+    if (!record.is_unfinished_fork()) {
+      summary.repositories.push_back({.partition = record.partition, .name = name});
+    }
   }
   for (const auto& [node, record] : QUORATE_TRY(ReadNodes(meta))) {
     if (record.state != NodeRecord::State::kRemoved) {

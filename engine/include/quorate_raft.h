@@ -120,7 +120,8 @@ typedef struct {
   uint8_t batch_append;                          /* keep 0: loses acknowledged entries */
   uint8_t skip_bcast_commit;                     /* RawNodeOptions::announce_commits */
   uint8_t allow_remove_leader;                   /* keep 0: tests only */
-  uint8_t pad[6];
+  uint8_t trust_any_follower;                    /* keep 0: tests only */
+  uint8_t pad[5];
   uint64_t max_size_per_msg;     /* encoded entry bytes in one MsgAppend; at least one entry */
   uint64_t max_uncommitted_size; /* sum of entry data (not ctx) on the leader */
   uint64_t max_committed_size_per_ready;

@@ -11,6 +11,7 @@ use crate::abi::{Sink, Slice};
 use crate::error::*;
 use crate::guards;
 use crate::node::Node;
+use crate::reads;
 
 #[no_mangle]
 pub unsafe extern "C" fn qr_tick(node: *mut Node) -> c_int {
@@ -34,7 +35,7 @@ pub unsafe extern "C" fn qr_step(node: *mut Node, message: Slice) -> c_int {
         if !guards::may_step(node, &message) {
             return guards::refuse_message(&message);
         }
-        if guards::is_stale_rejection(node, &message) {
+        if guards::is_stale_rejection(node, &message) || reads::intercept(node, &message) {
             return OK;
         }
         let may_restore = message.get_msg_type() == MessageType::MsgSnapshot;
@@ -194,7 +195,7 @@ pub unsafe extern "C" fn qr_read_index(node: *mut Node, ctx: Slice) -> c_int {
             set_error("nothing is committed in this term yet".into());
             return DROPPED;
         }
-        node.raw.read_index(ctx.bytes().to_vec());
+        reads::ask(node, ctx.bytes().to_vec());
         OK
     })
 }

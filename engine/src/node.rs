@@ -20,6 +20,9 @@ pub struct Node {
     pub pending: Option<Ready>,
     pub poisoned: bool,
     pub allow_remove_leader: bool,
+    pub trust_any_follower: bool,
+    /// The members whose answers completed the majority for the last read.
+    pub confirmers: Vec<u64>,
     pub timeouts: SeededTimeouts,
     /// The configuration is a joint one. Kept, because the engine copies all members to tell.
     pub joint: bool,
@@ -69,6 +72,8 @@ fn open(config: &ConfigC, store: Store, logger: &slog::Logger) -> raft::Result<B
         pending: None,
         poisoned: false,
         allow_remove_leader: config.allow_remove_leader != 0,
+        trust_any_follower: config.trust_any_follower != 0,
+        confirmers: Vec::new(),
         timeouts,
         joint,
     }))

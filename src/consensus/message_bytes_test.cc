@@ -88,7 +88,16 @@ TEST_F(MessageBytesTest, ReadIndex) {
   Elect();
   ASSERT_TRUE(net_.node(22).ReadIndex("read"));
   ExpectSent({
-      "080f 1015 1816 3a06220472656164",            // read index
+      "080f 1015 1816 2802 3a06220472656164",       // read index; earlier releases ignore its term
+      "0810 1016 1815 2002 3006 3a06220472656164",  // answer
+  });
+  EXPECT_EQ(net_.at(22).reads.size(), 1U);
+}
+
+TEST_F(MessageBytesTest, ReadIndexOfAnEarlierRelease) {
+  Elect();
+  ASSERT_TRUE(net_.node(21).Step(HexDecode("080f101518163a06220472656164").value()));
+  ExpectSent({
       "0808 1016 1815 2002 4006 620472656164",      // heartbeat
       "0809 1015 1816 2002 4006 620472656164",      // answer
       "0810 1016 1815 2002 3006 3a06220472656164",  // answer

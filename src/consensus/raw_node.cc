@@ -43,6 +43,7 @@ qr_config EngineConfig(const RawNodeOptions& options) {
   config.pre_vote = !QUORATE_PLANTED(options.testing, no_pre_vote);
   config.check_quorum = !QUORATE_PLANTED(options.testing, no_check_quorum);
   config.lease_read = QUORATE_PLANTED(options.testing, lease_read);
+  config.trust_any_follower = QUORATE_PLANTED(options.testing, trust_any_follower);
   config.batch_append = QUORATE_PLANTED(options.testing, batch_append);
   config.skip_bcast_commit = !options.announce_commits;
   config.allow_remove_leader = QUORATE_PLANTED(options.testing, allow_remove_leader);

@@ -1,4 +1,4 @@
-// Directed probes: ReadIndex, and the two ways to get a stale answer out of it.
+// Directed probes: ReadIndex, and its shortcuts, and the ways to get a stale answer out of it.
 #include <gtest/gtest.h>
 
 #include "consensus/testing/probe_net.h"
@@ -103,6 +103,68 @@ TEST(ReadProbe, SafeReadIsNotStaleWhenTicksStall) {
   ASSERT_TRUE(net.node(1).ReadIndex("x"));
   net.Settle();
   EXPECT_TRUE(net.at(1).reads.empty());
+}
+
+// Returns how many messages a read at this replica takes.
+int MessagesOfRead(ProbeNet& net, std::uint64_t at, const std::string& context) {
+  int messages = 0;
+  net.drop = [&messages](const Envelope&) { return ++messages < 0; };
+  EXPECT_TRUE(net.node(at).ReadIndex(context));
+  net.Settle();
+  net.drop = nullptr;
+  EXPECT_TRUE(!net.at(at).reads.empty() && net.at(at).reads.back().context == context);
+  return messages;
+}
+
+TEST(ReadProbe, AmongThreeAReadTakesTwoMessages) {
+  ProbeNet net({1, 2, 3}, kThree);
+  net.Elect(1);
+
+  EXPECT_EQ(MessagesOfRead(net, 2, "a"), 2);
+  EXPECT_EQ(MessagesOfRead(net, 1, "b"), 4);
+  EXPECT_EQ(MessagesOfRead(net, 1, "c"), 2);
+}
+
+TEST(ReadProbe, TheNextHeartbeatReplacesASilentFollower) {
+  for (const std::uint64_t silent : {2U, 3U}) {
+    ProbeNet net({1, 2, 3}, kThree);
+    net.Elect(1);
+    MessagesOfRead(net, 1, "a");
+    net.isolated = {silent};
+
+    ASSERT_TRUE(net.node(1).ReadIndex("b"));
+    net.Ticks(3);
+
+    EXPECT_EQ(net.at(1).reads.back().context, "b");
+    EXPECT_EQ(MessagesOfRead(net, 1, "c"), 2);
+  }
+}
+
+// The old leader and one follower are cut off while their clocks stand still. The other three go on.
+TEST(ReadProbe, AmongFiveAQuestionProvesNoMajority) {
+  for (const bool planted : {false, true}) {
+    ProbeNet net({1, 2, 3, 4, 5},
+                 {ReplicaId{1}, ReplicaId{2}, ReplicaId{3}, ReplicaId{4}, ReplicaId{5}},
+                 [planted](ModelReplica& r) { r.unsafe.trust_any_follower = planted; });
+    net.Elect(1);
+    net.drop = [](const Envelope& envelope) {
+      return (envelope.from.value <= 2) != (envelope.message.to.value <= 2);
+    };
+    for (int i = 0; i < 60 && net.Leader() == 1; ++i) {
+      for (const std::uint64_t id : {3U, 4U, 5U}) {
+        ASSERT_TRUE(net.node(id).Tick());
+      }
+      net.Settle(4);
+    }
+    ASSERT_GT(net.Leader(), 2U);
+    ASSERT_TRUE(net.Propose(net.Leader(), "new"));
+    net.Settle();
+
+    ASSERT_TRUE(net.node(2).ReadIndex("x"));
+    net.Settle();
+
+    EXPECT_EQ(net.at(2).reads.size(), planted ? 1U : 0U) << "an answer is stale";
+  }
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "sim/nemesis.h"
 
+#include <set>
 #include <string>
 
 namespace quorate::sim {
@@ -180,14 +181,18 @@ void Nemesis::HarmNetwork() {
 void Nemesis::Isolate(ReplicaId id) {
   HealLinks();
   const bool deaf = prng_.OneIn(2);
-  trace_.Note("n{} is {}, and its clock stands", id.value, deaf ? "deaf" : "alone");
-  group_.SetClockStands(id, true);
-  for (const ReplicaId other : group_.ids()) {
-    if (other != id) {
-      group_.network().Cut(other, id);
-    }
-    if (other != id && !deaf) {
-      group_.network().Cut(id, other);
+  // Among five, a follower may share its fate, and go on believing in it.
+  const ReplicaId companion = group_.ids().size() >= 5 && prng_.OneIn(2) ? Anyone() : id;
+  for (const ReplicaId inside : std::set{id, companion}) {
+    trace_.Note("n{} is {}, and its clock stands", inside.value, deaf ? "deaf" : "alone");
+    group_.SetClockStands(inside, true);
+    for (const ReplicaId other : group_.ids()) {
+      if (other != id && other != companion) {
+        group_.network().Cut(other, inside);
+        if (!deaf) {
+          group_.network().Cut(inside, other);
+        }
+      }
     }
   }
   if (deaf) {

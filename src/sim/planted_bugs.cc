@@ -50,6 +50,12 @@ constexpr auto kBugs = std::to_array<PlantedBug>({
      [](Options& options) { options.mistakes.raft.repeat_read_contexts = true; }},
     {"lease-read", "the engine answers reads on trust in its clock", 150,
      [](Options& options) { options.mistakes.raft.engine.lease_read = true; }},
+    {"trust-any-follower", "a leader of five takes one follower's question for a majority", 100,
+     [](Options& options) {
+       options.replicas = 5;
+       options.faults = kOnlyIsolation;
+       options.mistakes.raft.engine.trust_any_follower = true;
+     }},
     {"batch-append", "the engine appends to messages that it has handed out", 150,
      [](Options& options) { options.mistakes.raft.engine.batch_append = true; }},
     // Verification

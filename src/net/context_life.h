@@ -20,9 +20,9 @@ class ContextLife final : public asio::execution_context::service {
  public:
   static inline asio::execution_context::id id;
 
-  // A context that Hold() can keep.
+  // A context for one thread, which Hold() can keep.
   static std::shared_ptr<asio::io_context> MakeContext() {
-    auto context = std::make_shared<asio::io_context>();
+    auto context = std::make_shared<asio::io_context>(/*concurrency_hint=*/1);
     asio::make_service<ContextLife>(*context, context);
     return context;
   }

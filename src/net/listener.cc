@@ -62,13 +62,21 @@ std::string NameOfAccount(uid_t uid) {
 class Listener::Impl : public std::enable_shared_from_this<Listener::Impl> {
  public:
   Impl(ListenerOptions options, const ListenerDeps& deps, MakeConnection make_connection)
-      : options_(std::move(options)), deps_(deps), make_connection_(std::move(make_connection)) {}
+      : options_(std::move(options)),
+        deps_(deps),
+        make_connection_(std::move(make_connection)),
+        loops_(static_cast<std::size_t>(options_.threads)) {}
 
   Status Open();
   std::uint16_t port() const { return port_; }
   void Stop(std::chrono::milliseconds drain, Callback<> give_up);
 
  private:
+  struct Loop {
+    std::shared_ptr<asio::io_context> context = ContextLife::MakeContext();
+    asio::executor_work_guard<asio::io_context::executor_type> work{context->get_executor()};
+  };
+
   Status ListenOnPort();
   Status ListenOnSocket(asio::local::stream_protocol::acceptor& acceptor, const std::string& path,
                         mode_t mode);
@@ -88,9 +96,11 @@ class Listener::Impl : public std::enable_shared_from_this<Listener::Impl> {
   const ListenerDeps deps_;
   const MakeConnection make_connection_;
 
-  const std::shared_ptr<asio::io_context> context_ = ContextLife::MakeContext();
-  asio::executor_work_guard<asio::io_context::executor_type> work_{context_->get_executor()};
-  asio::strand<asio::io_context::executor_type> accept_strand_{context_->get_executor()};
+  // Threads that share a context wake each other for every event. Connections take these in turn.
+  std::vector<Loop> loops_;
+  std::size_t accepted_ = 0;  // On accept_strand_.
+  asio::strand<asio::io_context::executor_type> accept_strand_{
+      loops_.front().context->get_executor()};
   asio::ip::tcp::acceptor acceptor_{accept_strand_};
   asio::local::stream_protocol::acceptor local_acceptor_{accept_strand_};
   asio::local::stream_protocol::acceptor ssh_acceptor_{accept_strand_};
@@ -124,7 +134,7 @@ Status Listener::Impl::Open() {
   for (int i = 0; i < options_.threads; ++i) {
     threads_.emplace_back([this, i] {
       pthread_setname_np(pthread_self(), fmt::format("{}-{}", options_.threads_name, i).c_str());
-      context_->run();
+      loops_[static_cast<std::size_t>(i)].context->run();
     });
   }
   return Ok();
@@ -201,7 +211,8 @@ template <class Acceptor>
 Awaitable<void> Listener::Impl::Accept(Acceptor& acceptor) {
   while (acceptor.is_open()) {
     error_code failed;
-    auto socket = co_await acceptor.async_accept(asio::make_strand(*context_),
+    asio::io_context& context = *loops_[accepted_++ % loops_.size()].context;
+    auto socket = co_await acceptor.async_accept(asio::make_strand(context),
                                                  asio::redirect_error(asio::use_awaitable, failed));
     if (!failed) {
       std::optional<Peer> peer;
@@ -362,7 +373,9 @@ void Listener::Impl::Stop(std::chrono::milliseconds drain, Callback<> give_up) {
     connection->Abort();
   }
   WaitUntilEnded(std::chrono::steady_clock::time_point::max());
-  work_.reset();
+  for (Loop& loop : loops_) {
+    loop.work.reset();
+  }
   for (std::thread& thread : threads_) {
     thread.join();
   }

@@ -53,7 +53,7 @@ class TcpLinks::Impl {
                                  }
                                }};
   internal::SingleCalls single_calls_{core_};
-  internal::asio::steady_timer certificate_timer_{core_.context};
+  internal::asio::steady_timer certificate_timer_{core_.contexts.main};
 
   mutable Mutex mutex_;  // Guards what follows.
   std::map<NodeId, std::shared_ptr<OtherNode>> nodes_ QUORATE_GUARDED_BY(mutex_);
@@ -75,12 +75,11 @@ Status TcpLinks::Impl::Start() {
     ScheduleCertificateCheck();
   }
   QUORATE_TRY(listener_.Open());
-  constexpr int kThreads = 2;  // With one, a large transfer delays heartbeats; more gain nothing.
-  for (int i = 0; i < kThreads; ++i) {
-    threads_.emplace_back([this, i] {
-      pthread_setname_np(pthread_self(), fmt::format("peer-{}", i).c_str());
-      const auto work = internal::asio::make_work_guard(core_.context);
-      core_.context.run();
+  for (auto* context : {&core_.contexts.main, &core_.contexts.bulk}) {
+    threads_.emplace_back([context, name = fmt::format("peer-{}", threads_.size())] {
+      pthread_setname_np(pthread_self(), name.c_str());
+      const auto work = internal::asio::make_work_guard(context->get_executor());
+      context->run();
     });
   }
   return Ok();
@@ -91,7 +90,8 @@ void TcpLinks::Impl::Stop() {
     return;
   }
   listener_.DropAnswers();
-  core_.context.stop();
+  core_.contexts.main.stop();
+  core_.contexts.bulk.stop();
   for (std::thread& thread : threads_) {
     thread.join();
   }
@@ -221,7 +221,7 @@ void TcpLinks::Impl::FailLater(CallDone done, Error error) {
   }
   failures_.emplace_back(std::move(done), std::move(error));
   lock.Unlock();
-  internal::asio::post(core_.context, [this] { RunOneFailure(); });
+  internal::asio::post(core_.contexts.main.get_executor(), [this] { RunOneFailure(); });
 }
 
 void TcpLinks::Impl::RunOneFailure() {

@@ -17,6 +17,23 @@
 
 namespace quorate::peer::internal {
 
+// Each has one thread, because threads that share a context wake each other for every event.
+struct Contexts {
+  struct Context : asio::io_context {
+    Context() : io_context(/*concurrency_hint=*/1) {}
+    using io_context::shutdown;
+  };
+
+  // A waiting handler of one may own objects of the other, so all handlers go before either context.
+  ~Contexts() {
+    main.shutdown();
+    bulk.shutdown();
+  }
+
+  Context main;
+  Context bulk;  // For the large transfers that this node asks for.
+};
+
 // Safe from any thread.
 class Core {
  public:
@@ -31,7 +48,9 @@ class Core {
     }
   }
 
-  Strand NewStrand() { return asio::make_strand(context); }
+  Strand NewStrand(std::optional<Channel> channel = std::nullopt) {
+    return asio::make_strand(channel == Channel::kBulk ? contexts.bulk : contexts.main);
+  }
   TlsContext tls() const { return certificates ? certificates->context() : nullptr; }
   ConnectionLimits LimitsOf(std::optional<Channel> channel) const;
 
@@ -51,7 +70,7 @@ class Core {
   // Logs a refusal, the same one at most every ten minutes: a refused node tries again every second.
   void LogRefusal(std::string_view event, const std::string& address, const std::string& reason);
 
-  asio::io_context context;  // Outlives everything else here.
+  Contexts contexts;  // Outlive everything else here.
   const TcpOptions options;
   env::Logger& logger;
   PeerMetrics metrics;

@@ -31,7 +31,7 @@ Lane::Lane(Core& core, NodeId node, std::string address, Channel channel, Events
       address_(std::move(address)),
       channel_(channel),
       events_(std::move(events)),
-      strand_(core.NewStrand()),
+      strand_(core.NewStrand(channel)),
       pause_(strand_) {
 }
 

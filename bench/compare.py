@@ -17,6 +17,8 @@ import tempfile
 import time
 
 from against import compare_builds
+from day import day_rows
+from fleet import fleet_rows
 from forks import fork_rows, pruning_rows
 from history import make_history, make_noise
 from measure import Bench, Engine
@@ -30,7 +32,7 @@ from archive import archive_rows
 from cluster import Sizes, compare_cluster
 
 PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "memory", "engine", "upkeep", "cluster",
-         "replicas", "backup", "forks", "pruning", "access", "own")
+         "replicas", "backup", "forks", "pruning", "access", "own", "day", "fleet")
 PARTS_AGAINST = ("push", "lsrefs", "fetch")
 QUICK = {"rounds": 1, "seconds": 0.5, "refs": 1000, "clone_megabytes": 2, "push_megabytes": 10, "replica_megabytes": 20, "pushes": 200,
          "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200}
@@ -236,6 +238,10 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
         many_refs(bench, main_server, arguments.refs)
     if arguments.repository and wanted("own"):
         push_and_clone(bench, main_server, peer, folder / "own", arguments.repository)
+    if arguments.repository and wanted("day"):
+        day_rows(bench, main_server, peer, folder / "day", arguments.repository.resolve(), arguments.revision, arguments.steps, arguments.hidden_refs)
+    if wanted("fleet"):
+        fleet_rows(bench, main_server, peer)
     if wanted("upkeep"):
         many_pushes(bench, main_server, peer, folder, arguments.pushes)
         clones_at_once(bench, main_server, peer, folder / "storm", arguments.clone_megabytes, clones=100)
@@ -261,7 +267,10 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--small", type=int, default=1000, help="small repositories of the node that is wiped")
     parser.add_argument("--sleeping", type=int, default=10_000, help="repositories that nobody uses")
     parser.add_argument("--many", type=int, default=50_000, help="repositories with which a node starts and is replaced")
-    parser.add_argument("--repository", type=pathlib.Path, metavar="FOLDER", help="a repository to push and clone (part: own)")
+    parser.add_argument("--repository", type=pathlib.Path, metavar="FOLDER", help="a repository to push and clone (parts: own, day)")
+    parser.add_argument("--revision", default="HEAD", help="the last commit of the day")
+    parser.add_argument("--steps", type=int, default=40, help="commits of the day, along first parents")
+    parser.add_argument("--hidden-refs", type=int, default=0, help="references that the repository of the day hides, as a forge does")
     parser.add_argument("--quick", action="store_true", help="tiny sizes, to try the program: the figures mean nothing")
     parser.add_argument("--only", default="", help=f"comma-separated: {', '.join(PARTS)}")
     parser.add_argument("--folder", type=pathlib.Path, help="where the data goes: a disk whose fsync is real (default: a temporary folder)")
@@ -275,8 +284,8 @@ def parse_arguments() -> argparse.Namespace:
     for name in arguments.only:
         if name not in known:
             parser.error(f"--only: there is no part '{name}' here; there are {', '.join(known)}")
-    if "own" in arguments.only and not arguments.repository:
-        parser.error("--only own: name the repository with --repository FOLDER")
+    if arguments.only & {"own", "day"} and not arguments.repository:
+        parser.error("--only own, day: name the repository with --repository FOLDER")
     if arguments.against and not os.access(arguments.against, os.X_OK):
         parser.error(f"--against: {arguments.against} is not a program")
     return arguments

@@ -21,10 +21,10 @@ def free_port() -> int:
         return port
 
 
-def git(*arguments: str, folder: pathlib.Path | None = None) -> str:
+def git(*arguments: str, folder: pathlib.Path | None = None, variables: dict[str, str] | None = None) -> str:
     environment = dict(os.environ, GIT_CONFIG_NOSYSTEM="1", HOME="/nonexistent", no_proxy="*",
                        GIT_AUTHOR_NAME="A", GIT_AUTHOR_EMAIL="a@example.org",
-                       GIT_COMMITTER_NAME="C", GIT_COMMITTER_EMAIL="c@example.org")
+                       GIT_COMMITTER_NAME="C", GIT_COMMITTER_EMAIL="c@example.org") | (variables or {})
     done = subprocess.run(["git", *arguments], capture_output=True, text=True, env=environment, cwd=folder, check=False)
     if done.returncode:
         sys.exit(f"git {' '.join(arguments)}: {done.stderr}")
@@ -40,6 +40,13 @@ class Server:
 
     def create(self, name: str) -> None:
         """Creates an empty repository."""
+        raise NotImplementedError
+
+    def configure(self, name: str, variable: str, value: str) -> None:
+        raise NotImplementedError
+
+    def repack(self, name: str) -> None:
+        """Brings a repository into its best form."""
         raise NotImplementedError
 
     def create_all(self, prefix: str, count: int) -> None:
@@ -115,10 +122,16 @@ class Quorate(Server):
         self.process.send_signal(signal.SIGKILL)
         self.process.wait()
 
-    def create(self, name: str) -> None:
-        request = urllib.request.Request(self.url + "/api/v1/repositories", json.dumps({"name": name}).encode(),
+    def create(self, name: str, object_format: str = "sha1") -> None:
+        request = urllib.request.Request(self.url + "/api/v1/repositories", json.dumps({"name": name, "object_format": object_format}).encode(),
                                          {"Content-Type": "application/json"})
         urllib.request.urlopen(request).read()
+
+    def configure(self, name: str, variable: str, value: str) -> None:
+        subprocess.run([self.binary, "repo", "config", "set", name, variable, value, "--server", self.url], check=True, capture_output=True)
+
+    def repack(self, name: str) -> None:
+        subprocess.run([self.binary, "repo", "gc", name, "--server", self.url], check=True, capture_output=True)
 
     def delete(self, name: str) -> None:
         urllib.request.urlopen(urllib.request.Request(f"{self.url}/api/v1/repositories/{name}", method="DELETE")).read()
@@ -160,3 +173,9 @@ setenv.set-environment = ("GIT_PROJECT_ROOT" => "{self.repositories}", "GIT_HTTP
 
     def create(self, name: str) -> None:
         git("init", "--quiet", "--bare", "--initial-branch=main", str(self.repositories / f"{name}.git"))
+
+    def configure(self, name: str, variable: str, value: str) -> None:
+        git("config", variable, value, folder=self.repositories / f"{name}.git")
+
+    def repack(self, name: str) -> None:
+        git("gc", "--quiet", folder=self.repositories / f"{name}.git")

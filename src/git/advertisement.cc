@@ -37,7 +37,30 @@ void FillLength(std::string& out, std::size_t begin) {
   }
 }
 
+void AppendRefLine(const ObjectId& id, std::string_view name, std::string_view end,
+                   std::string& out) {
+  const std::size_t begin = out.size();
+  out.append("0000");
+  AppendHex(out, id);
+  out.push_back(' ');
+  out.append(name);
+  out.append(end);
+  FillLength(out, begin);
+}
+
 }  // namespace
+
+void AppendAdvertisedRef(Service service, const AdvertisedRef& ref, std::string& out) {
+  QUORATE_CHECK(ref.name.size() <= kNameBytesMax);
+  const bool upload = service == Service::kUploadPack;
+  if (ref.id.IsZero() || (!upload && ref.name == "HEAD")) {
+    return;
+  }
+  AppendRefLine(ref.id, ref.name, "\n", out);
+  if (upload && ref.peeled) {
+    AppendRefLine(*ref.peeled, ref.name, "^{}\n", out);
+  }
+}
 
 AdvertisementWriter::AdvertisementWriter(AdvertisementOptions options, std::string& out)
     : options_(std::move(options)), out_(out) {
@@ -51,42 +74,30 @@ AdvertisementWriter::AdvertisementWriter(AdvertisementOptions options, std::stri
 }
 
 void AdvertisementWriter::Add(const AdvertisedRef& ref) {
-  QUORATE_CHECK(ref.name.size() <= kNameBytesMax);
-  const bool upload = options_.service == Service::kUploadPack;
-  if (ref.id.IsZero() || (!upload && ref.name == "HEAD")) {
-    return;
+  std::string lines;
+  AppendAdvertisedRef(options_.service, ref, lines);
+  AddLines(lines);
+}
+
+void AdvertisementWriter::AddLines(std::string_view lines) {
+  if (!lines.empty() && std::exchange(first_, false)) {
+    const std::string_view line = WithoutNewline(TakePacket(lines).value()->payload);
+    AppendPacket(out_, std::string(line) + '\0' + Capabilities() + '\n');
   }
-  AppendLine(ref.id, ref.name);
-  if (upload && ref.peeled) {
-    const std::size_t begin = out_.size();
-    out_.append("0000");
-    AppendHex(out_, *ref.peeled);
-    out_.push_back(' ');
-    out_.append(ref.name);
-    out_.append("^{}\n");
-    FillLength(out_, begin);
+  out_ += lines;
+}
+
+void AdvertisementWriter::FinishHead() {
+  if (first_) {
+    std::string line;
+    AppendRefLine(ObjectId::Zero(options_.format), "capabilities^{}", "\n", line);
+    AddLines(line);
   }
 }
 
 void AdvertisementWriter::Finish() {
-  if (first_) {
-    AppendLine(ObjectId::Zero(options_.format), "capabilities^{}");
-  }
+  FinishHead();
   AppendFlush(out_);
-}
-
-void AdvertisementWriter::AppendLine(const ObjectId& id, std::string_view name) {
-  const std::size_t begin = out_.size();
-  out_.append("0000");
-  AppendHex(out_, id);
-  out_.push_back(' ');
-  out_.append(name);
-  if (std::exchange(first_, false)) {
-    out_.push_back('\0');
-    out_.append(Capabilities());
-  }
-  out_.push_back('\n');
-  FillLength(out_, begin);
 }
 
 std::string AdvertisementWriter::Capabilities() const {

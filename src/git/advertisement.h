@@ -35,6 +35,9 @@ struct AdvertisementOptions {
   bool reachable_in_want = true;
 };
 
+// Appends the lines of one reference in a v0 or v1 advertisement, without capabilities.
+void AppendAdvertisedRef(Service service, const AdvertisedRef& ref, std::string& out);
+
 // The v0 or v1 advertisement. As in Git, only upload-pack clients get HEAD and the peeled ids of
 // tags. A reference whose id is zero is left out.
 class AdvertisementWriter {
@@ -43,12 +46,15 @@ class AdvertisementWriter {
   AdvertisementWriter(AdvertisementOptions options, std::string& out);
 
   void Add(const AdvertisedRef& ref);
+  // Adds references that AppendAdvertisedRef() has rendered.
+  void AddLines(std::string_view lines);
+  // Ends the part that depends on the capabilities. The caller appends further lines, if any were added, and a flush.
+  void FinishHead();
   // Appends the flush, and before it the line of an empty repository if no reference was added.
   // Call it once.
   void Finish();
 
  private:
-  void AppendLine(const ObjectId& id, std::string_view name);
   std::string Capabilities() const;
   std::string UploadPackCapabilities() const;
   std::string ReceivePackCapabilities() const;

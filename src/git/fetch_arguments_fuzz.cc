@@ -24,6 +24,12 @@ std::string Render(const FetchArguments& arguments) {
   for (const ObjectId& id : arguments.haves) {
     quorate::git::AppendPacket(out, "have " + id.ToHex());
   }
+  for (const ObjectId& id : arguments.shallows) {
+    quorate::git::AppendPacket(out, "shallow " + id.ToHex());
+  }
+  if (arguments.depth > 0) {
+    quorate::git::AppendPacket(out, "deepen " + std::to_string(arguments.depth));
+  }
   if (arguments.done) {
     quorate::git::AppendPacket(out, "done\n");
   }
@@ -38,6 +44,10 @@ std::string Render(const FetchArguments& arguments) {
 }
 
 void Check(ObjectFormat format, std::string_view bytes) {
+  if (quorate::git::ParseV0Fetch(format, bytes)) {
+    QUORATE_CHECK(!quorate::git::ParseV0Fetch(format, bytes.substr(0, bytes.size() - 1)));
+    QUORATE_CHECK(!quorate::git::ParseV0Fetch(format, std::string(bytes) + "0"));
+  }
   const auto arguments = ParseFetchArguments(format, bytes);
   if (!arguments) {
     return;

@@ -51,12 +51,13 @@ TEST(FetchArgumentsTest, WhatAnOrdinaryFetchSaysIsUnderstoodInAnyOrder) {
 
 TEST(FetchArgumentsTest, WhatAsksForMoreIsForGit) {
   for (const char* more :
-       {"sideband-all", "wait-for-done", "deepen 1", "deepen-relative", "deepen-since 1",
-        "deepen-not refs/heads/main", "filter blob:none", "want-ref refs/heads/main",
-        "packfile-uris https", "hello", "", "done ", "Done"}) {
+       {"sideband-all", "wait-for-done", "deepen 0", "deepen 010", "deepen 2147483647", "deepen -1",
+        "deepen 1 ", "deepen-relative", "deepen-since 1", "deepen-not refs/heads/main",
+        "filter tree:0", "want-ref refs/heads/main", "packfile-uris https", "hello", "", "done ",
+        "Done"}) {
     EXPECT_EQ(Show(Packets({"want " + kA, more, "done"}) + "0000"), "for git") << more;
   }
-  EXPECT_EQ(Show(Packets({"want " + kA, "shallow " + kB}) + "0000"), "for git");
+  EXPECT_EQ(Show(Packets({"filter blob:none", "filter blob:none"}) + "0000"), "for git");
 }
 
 TEST(FetchArgumentsTest, WhatIsMalformedIsForGit) {
@@ -78,6 +79,40 @@ TEST(FetchArgumentsTest, IdsHaveTheLengthOfTheFormat) {
 
   EXPECT_EQ(Show(body), "for git");
   EXPECT_EQ(Show(body, ObjectFormat::kSha256), "want c done ");
+}
+
+TEST(FetchArgumentsTest, BothVersionsDescribeAShallowFetch) {
+  const std::string needs = Packets({"shallow " + kB, "deepen 20", "filter blob:none"});
+  const std::string v0 =
+      Packets({"want " + kA + " thin-pack side-band filter multi_ack agent=x\n"}) + needs + "0000";
+  const std::string v2 = Packets({"want " + kA, "thin-pack"}) + needs + "0000";
+
+  for (const auto& parsed :
+       {ParseV0Fetch(ObjectFormat::kSha1, v0), ParseFetchArguments(ObjectFormat::kSha1, v2)}) {
+    ASSERT_TRUE(parsed);
+    EXPECT_EQ(parsed->shallows.at(0).ToHex(), kB);
+    EXPECT_EQ(parsed->depth, 20U);
+    EXPECT_TRUE(parsed->no_blobs && parsed->thin && !parsed->offset_deltas);
+    EXPECT_EQ(parsed->band_bytes, parsed->v0 ? kSmallSidebandBytesMax : kSidebandBytesMax);
+  }
+}
+
+TEST(FetchArgumentsTest, AnOldRequestEndsAfterItsWantsItsHavesOrDone) {
+  const auto parse = [](const std::string& bytes) {
+    return ParseV0Fetch(ObjectFormat::kSha1, bytes);
+  };
+  const std::string wants = Packets({"want " + kA}) + "0000";
+  const std::string have = Packets({"have " + kB});
+
+  EXPECT_FALSE(parse(wants).value().v0->negotiates);
+  EXPECT_FALSE(parse(wants + have + "0000").value().done);
+  EXPECT_TRUE(parse(wants + have + Packets({"done"})).value().done);
+  for (const std::string& other : {wants + have, wants + "00", wants + have + "0000" + have,
+                                   Packets({"want " + kA}), Packets({"want " + kA + "a"}) + "0000",
+                                   Packets({"want " + kA + " deepen-relative"}) + "0000",
+                                   Packets({"want " + kA, "filter blob:none"}) + "0000"}) {
+    EXPECT_FALSE(parse(other)) << other;
+  }
 }
 
 }  // namespace

@@ -230,4 +230,23 @@ Status UploadRequestProbe::Look(std::string_view begin) {
   return Ok();
 }
 
+std::set<ObjectId> WantsIn(ObjectFormat format, std::string_view request) {
+  std::set<ObjectId> wants;
+  for (;;) {
+    const Result<std::optional<Packet>> packet = TakePacket(request);
+    if (!packet || !packet->has_value()) {
+      return wants;
+    }
+    std::string_view line = (*packet)->payload;
+    for (const std::string_view word : {"want ", "oid "}) {
+      if (line.starts_with(word)) {
+        line.remove_prefix(word.size());
+        if (const auto id = ObjectId::FromHex(format, line.substr(0, HexSize(format)))) {
+          wants.insert(*id);
+        }
+      }
+    }
+  }
+}
+
 }  // namespace quorate::git

@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -126,5 +127,8 @@ class UploadRequestProbe {
   Kind kind_ = Kind::kNeedsMore;
   std::string session_id_;
 };
+
+// Returns the ids that a whole request names as "want" in any version of the protocol, or as "oid" of object-info.
+std::set<ObjectId> WantsIn(ObjectFormat format, std::string_view request);
 
 }  // namespace quorate::git

@@ -104,6 +104,9 @@ void ReadFetchSettings(const Variables& variables, RepositorySettings& settings)
     setting = variables.Bool(name).value_or(setting);
   };
   read("uploadpack.allowfilter", settings.allow_filter);
+  read("uploadpackfilter.allow", settings.allow_blobless);
+  read("uploadpackfilter.blob:none.allow", settings.allow_blobless);
+  settings.allow_blobless = settings.allow_blobless && settings.allow_filter;
   read("uploadpack.allowrefinwant", settings.allow_ref_in_want);
   read("uploadpack.allowanysha1inwant", settings.allow_any_id_in_want);
   read("uploadpack.allowreachablesha1inwant", settings.allow_reachable_id_in_want);

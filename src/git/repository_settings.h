@@ -48,6 +48,7 @@ struct RepositorySettings {
 
   // Fetches.
   bool allow_filter = true;
+  bool allow_blobless = true;  // The filter blob:none.
   bool allow_ref_in_want = false;
   bool allow_any_id_in_want = true;
   bool allow_reachable_id_in_want = false;  // allow_any_id_in_want implies these two.

@@ -23,6 +23,8 @@ std::string FirstError(const std::string& response) {
 class FetchFailureTest : public ServerTest {
  protected:
   FetchFailureTest() {
+    service_options_.in_process_fetch_objects_max = 0;
+    StartServer();
     QUORATE_CHECK(world_.Create("a").has_value());
     const git::SmallPush one = git::MakeSmallPush(git::ObjectFormat::kSha1, "one");
     commit_ = one.commit.ToHex();

@@ -2,11 +2,16 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
 #include <string>
 #include <vector>
 
+#include "base/prng.h"
 #include "git/testing/pack_builder.h"
 #include "http/testing/server_world.h"
+#include "http/transport/inflate.h"
 
 namespace quorate::http {
 namespace {
@@ -44,6 +49,21 @@ class InProcessFetchTest : public ServerTest {
     return pack.size() < 12 ? -1 : static_cast<unsigned char>(pack[11]);
   }
 
+  // Pushes a commit with so many megabytes that do not compress, in one file each. Returns the request for a shallow clone.
+  std::string PushNoise(int megabytes) {
+    Prng prng(1);
+    git::PackBuilder builder;
+    std::vector<git::TreeItem> items;
+    for (int i = 0; i < megabytes; ++i) {
+      std::string noise(1 << 20, ' ');
+      std::ranges::generate(noise, [&prng] { return static_cast<char>(prng.Next()); });
+      items.push_back({"100644", std::to_string(100 + i), builder.Blob(noise)});
+    }
+    const std::string commit = builder.Commit({.tree = builder.Tree(items), .parents = {}}).ToHex();
+    Push({kZero + " " + commit + " refs/heads/noise"}, builder.Finish());
+    return V2Fetch({"want " + commit, "deepen 1", "done"});
+  }
+
   std::string first_;
   std::string second_;
 };
@@ -62,13 +82,15 @@ TEST_F(InProcessFetchTest, OneNewCommitNeedsNoProcess) {
   EXPECT_EQ(logger_.Count("memory"), 1);
 }
 
-TEST_F(InProcessFetchTest, WhatIsNotSmallOrNotPlainIsForGit) {
+TEST_F(InProcessFetchTest, WhatIsRareIsForGit) {
   EXPECT_EQ(AnsweredBy({"want " + second_, "done"}), "memory");
-  EXPECT_EQ(AnsweredBy({"want " + second_, "deepen 1", "done"}), "process");
-  EXPECT_EQ(AnsweredBy({"want " + second_, "filter blob:none", "done"}), "process");
+  EXPECT_EQ(AnsweredBy({"want " + second_, "deepen 1", "filter blob:none", "done"}), "memory");
+  EXPECT_EQ(AnsweredBy({"want " + second_, "deepen-since 1", "done"}), "process");
+  EXPECT_EQ(AnsweredBy({"want " + second_, "filter tree:0", "done"}), "process");
   EXPECT_EQ(AnsweredBy({"want " + std::string(40, '1'), "done"}), "process");
   EXPECT_EQ(AnsweredBy({}), "process");
-  EXPECT_THAT(Fetch(Packets({"want " + second_}) + Packets({"done"}, false)), HasSubstr("by git"));
+  EXPECT_THAT(Fetch(Packets({"want " + second_}) + Packets({"done"}, false)),
+              HasSubstr("NAK\nPACK"));
 }
 
 TEST_F(InProcessFetchTest, ALimitOfNothingSwitchesItOff) {
@@ -80,11 +102,11 @@ TEST_F(InProcessFetchTest, ALimitOfNothingSwitchesItOff) {
 
 TEST_F(InProcessFetchTest, AFetchBeyondTheLimitIsForGit) {
   service_options_.in_process_fetch_objects_max =
-      4;  // The fetch needs 5: two commits, two trees and a file.
+      5;  // The fetch needs 6: a commit, a tree and a file, now and before.
   StartServer();
 
   EXPECT_EQ(AnsweredBy({"want " + second_, "have " + first_}), "process");
-  service_options_.in_process_fetch_objects_max = 5;
+  service_options_.in_process_fetch_objects_max = 6;
   StartServer();
   EXPECT_EQ(AnsweredBy({"want " + second_, "have " + first_}), "memory");
 }
@@ -102,7 +124,7 @@ TEST_F(InProcessFetchTest, AnnotatedTagsOfWhatIsSentComeAlong) {
   EXPECT_EQ(ObjectsIn(Fetch(V2Fetch(with_tags), kV2)), 4);
 }
 
-TEST_F(InProcessFetchTest, TooManyTagsAreNotSearched) {
+TEST_F(InProcessFetchTest, ManyTagsNeedNoProcessAndAreAdvertisedInGzip) {
   std::vector<std::string> commands;
   for (int i = 0; i <= 2000; ++i) {
     commands.push_back(kZero + " " + first_ + " refs/tags/t" + std::to_string(i));
@@ -110,8 +132,19 @@ TEST_F(InProcessFetchTest, TooManyTagsAreNotSearched) {
   git::PackBuilder nothing;
   Push(commands, nothing.Finish());
 
-  EXPECT_EQ(AnsweredBy({"want " + second_, "have " + first_, "include-tag"}), "process");
-  EXPECT_EQ(AnsweredBy({"want " + second_, "have " + first_}), "memory");
+  EXPECT_EQ(AnsweredBy({"want " + second_, "have " + first_, "include-tag"}), "memory");
+  const std::string path = "/a/info/refs?service=git-receive-pack";
+  const std::string plain = Body(Request("GET", path));
+  const std::string response = Request("GET", path, "Accept-Encoding: deflate, gzip\r\n");
+  EXPECT_THAT(response, HasSubstr("Content-Encoding: gzip\r\n"));
+  const std::string compressed = Body(response);
+  EXPECT_LT(compressed.size(), plain.size() / 4);
+  Inflater inflater;
+  std::string inflated;
+  for (std::string_view rest = compressed; !inflater.ended() && inflated.size() <= plain.size();) {
+    inflated += inflater.Next(rest).value();
+  }
+  EXPECT_EQ(inflated, plain);
 }
 
 TEST_F(InProcessFetchTest, NoPlaceForAProcessIsTaken) {
@@ -120,19 +153,57 @@ TEST_F(InProcessFetchTest, NoPlaceForAProcessIsTaken) {
   StartServer();
   children_.RunInPlace("printf '0008NAK\\n'; exec sleep 1000");
   RawClient slow(server_->port());
-  const std::string body = V2Fetch({"want " + second_, "deepen 1", "done"});
+  const std::string body = V2Fetch({"want " + second_, "deepen-since 1", "done"});
   slow.Send("POST /a/git-upload-pack HTTP/1.1\r\nHost: h\r\n" + kV2 +
             "Content-Type: application/x-git-upload-pack-request\r\nContent-Length: " +
             std::to_string(body.size()) + "\r\n\r\n" + body);
   ASSERT_THAT(slow.ReadUntil("NAK"), HasSubstr("NAK"));
 
   const std::string small = Fetch(V2Fetch({"want " + second_, "have " + first_}), kV2);
-  const std::string other = Fetch(V2Fetch({"want " + second_, "deepen 1", "done"}), kV2);
+  const std::string other = Fetch(V2Fetch({"want " + second_, "deepen-since 1", "done"}), kV2);
   slow.Close();
 
   EXPECT_THAT(Body(small), HasSubstr("packfile"));
   EXPECT_EQ(Status(other), "503");
   ServeUntil([this] { return metrics_.Value("quorate_git_children") == 0; });
+}
+
+TEST_F(InProcessFetchTest, ALargeFetchHoldsAPermitOfItsOwnUntilItsClientLeaves) {
+  service_options_.children_max = 1;
+  service_options_.children_waiting_max = 0;
+  StartServer();
+  const std::string body = PushNoise(24);  // More than sockets hold.
+  RawClient slow(server_->port());
+  slow.Send("POST /a/git-upload-pack HTTP/1.1\r\nHost: h\r\n" + kV2 +
+            "Content-Type: application/x-git-upload-pack-request\r\nContent-Length: " +
+            std::to_string(body.size()) + "\r\n\r\n" + body);
+  ASSERT_THAT(slow.ReadUntil("PACK"), HasSubstr("PACK"));
+
+  EXPECT_EQ(Status(Fetch(body, kV2)), "503");
+  EXPECT_EQ(AnsweredBy({"want " + second_, "deepen 1", "done"}), "memory");
+  EXPECT_EQ(AnsweredBy({"want " + second_, "deepen-since 1", "done"}), "process");
+
+  slow.Close();
+  ServeUntil([this] { return metrics_.Value("quorate_fetch_streams") == 0; });
+  EXPECT_GT(Fetch(body, kV2).size(), 24U << 20);
+}
+
+TEST_F(InProcessFetchTest, DamageAfterTheFirstByteEndsTheAnswerWithAMessage) {
+  const std::string body = PushNoise(3);
+  ASSERT_THAT(Refs(), HasSubstr("noise"));  // The pack is installed.
+  for (const auto& file :
+       std::filesystem::recursive_directory_iterator(folder_.path() + "/data/partitions")) {
+    if (file.path().extension() == ".pack" && file.file_size() > (3 << 20)) {
+      std::filesystem::permissions(file.path(), std::filesystem::perms::owner_all);
+      std::fstream(file.path(), std::ios::in | std::ios::out).seekp(5 << 19) << "rotten";
+    }
+  }
+
+  const std::string response = Fetch(body, kV2);
+
+  EXPECT_NE(response.find("\3upload-pack: an object cannot be read"), std::string::npos);
+  EXPECT_EQ(response.find("rotten"), std::string::npos);
+  EXPECT_EQ(logger_.Count("fetch failed"), 1);
 }
 
 }  // namespace

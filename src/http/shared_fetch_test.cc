@@ -69,6 +69,7 @@ class SharedFetchTest : public ServerTest {
  protected:
   SharedFetchTest() {
     service_options_.pack_cache_bytes_max = 256 * kMegabyte;
+    service_options_.in_process_fetch_objects_max = 0;
     StartServer();
     QUORATE_CHECK(world_.Create("a").has_value());
     const git::SmallPush one = git::MakeSmallPush(git::ObjectFormat::kSha1, "one");
@@ -140,7 +141,7 @@ TEST_F(SharedFetchTest, OtherRequestsHaveTheirOwnProcess) {
   EXPECT_EQ(started(), 4);
 }
 
-TEST_F(SharedFetchTest, AfterAPushAndAfterAChangeOfTheConfigurationTheAnswerIsNew) {
+TEST_F(SharedFetchTest, TheAnswerOutlivesAPushToAnotherBranchButNoChangeOfTheConfiguration) {
   AnswerWith(0);
   GoOn();
   Ask()->ReadToEnd();
@@ -148,13 +149,13 @@ TEST_F(SharedFetchTest, AfterAPushAndAfterAChangeOfTheConfigurationTheAnswerIsNe
   const git::SmallPush two = git::MakeSmallPush(git::ObjectFormat::kSha1, "two");
   Push({kZero + " " + two.commit.ToHex() + " refs/heads/other"}, two.pack);
   Ask()->ReadToEnd();
-  EXPECT_EQ(started(), 2);
+  EXPECT_EQ(started(), 1);
 
   ASSERT_THAT(Json("PUT", "/api/v1/repositories/a/config/uploadpack.hideRefs",
                    R"({"values": ["refs/heads/other"]})"),
               StartsWith("200"));
   Ask()->ReadToEnd();
-  EXPECT_EQ(started(), 3);
+  EXPECT_EQ(started(), 2);
 }
 
 TEST_F(SharedFetchTest, AClientThatDoesNotReadHoldsNobodyBack) {

@@ -2,11 +2,10 @@ find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 
 quorate_module(objects
-  HEADERS drop_plan.h fetch_source.h fsck.h internal/commit_graphs.h internal/lru_map.h internal/pack_view.h internal/packed_objects.h internal/store_fetch_source.h lost_pack.h object_cache.h object_names.h object_store.h pack_installer.h pack_selection.h small_fetch.h
+  HEADERS drop_plan.h fetch_answer.h fetch_source.h fsck.h internal/bounded_objects.h internal/commit_graphs.h internal/lru_map.h internal/negotiation.h internal/new_objects.h internal/pack_stream.h internal/pack_view.h internal/packed_objects.h internal/store_fetch_source.h lost_pack.h object_cache.h object_names.h object_store.h pack_installer.h pack_selection.h
     store_copy.h store_source.h stored_object.h upkeep.h
     internal/ancestry.h
     internal/unsafe_options.h
-    internal/bounded_objects.h
     internal/commit_walk.h
     internal/drop_planner.h
     internal/drop_watch.h
@@ -23,7 +22,6 @@ quorate_module(objects
     internal/loose_objects.h
     internal/merge_plan.h
     internal/name_set.h
-    internal/new_objects.h
     internal/object_head.h
     internal/object_reader.h
     internal/object_sizes.h
@@ -43,6 +41,7 @@ quorate_module(objects
     internal/upkeep.h
     internal/warning_lines.h
   SOURCES
+    fetch_answer.cc
     internal/ancestry.cc
     internal/bounded_objects.cc
     internal/commit_graphs.cc
@@ -61,6 +60,7 @@ quorate_module(objects
     internal/links.cc
     internal/loose_objects.cc
     internal/merge_plan.cc
+    internal/negotiation.cc
     internal/new_objects.cc
     internal/object_reader.cc
     internal/object_sizes.cc
@@ -68,6 +68,7 @@ quorate_module(objects
     internal/pack_assembler.cc
     internal/pack_files.cc
     internal/pack_names.cc
+    internal/pack_stream.cc
     internal/pack_view.cc
     internal/packed_objects.cc
     internal/quarantined.cc
@@ -86,24 +87,25 @@ quorate_module(objects
     object_names.cc
     object_store.cc
     pack_selection.cc
-    small_fetch.cc
     store_copy.cc
     store_source.cc
   TESTS
     both_checks_test.cc
     drop_plan_test.cc
+    fetch_answer_test.cc
+    fetch_like_git_test.cc
     fsck_test.cc
     internal/ancestry_test.cc
     internal/links_test.cc
     internal/lru_map_test.cc
     internal/merge_plan_test.cc
     internal/object_reader_test.cc
+    internal/packed_objects_test.cc
     internal/store_context_test.cc
     object_store_check_test.cc
     object_store_crash_test.cc
     object_store_random_test.cc
     object_store_test.cc
-    small_fetch_test.cc
     side_packs_test.cc
     store_copy_test.cc
     testing/fake_packs_test.cc
@@ -114,6 +116,8 @@ quorate_module(objects
   PRIVATE_EXTERNAL fmt::fmt)
 
 quorate_testing(objects
-  HEADERS testing/fake_packs.h testing/object_store_fixture.h testing/store_life.h
+  HEADERS testing/fake_packs.h testing/fetch_world.h testing/memory_source.h testing/object_store_fixture.h testing/store_life.h
   SOURCES testing/fake_packs.cc testing/store_life.cc
   DEPS env_testing git_testing)
+
+quorate_fuzzer(objects stored_files_fuzz.cc CORPUS stored_files)

@@ -1,3 +1,4 @@
+find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
@@ -16,11 +17,14 @@ quorate_module(service
     commands/webhook_commands.h
     fetch/fetch_guard.h
     fetch/fetch_session.h
+    fetch/fetch_views.h
     fetch/in_process_fetch.h
     fetch/pack_cache.h
     fetch/pack_spool.h
     fetch/ref_answers.h
     fetch/ref_cache.h
+    fetch/ref_listing.h
+    fetch/ref_sections.h
     fetch/shared_fetch.h
     fetch/spool_disk.h
     fetch/upload_archive.h
@@ -57,11 +61,14 @@ quorate_module(service
     commands/webhook_commands.cc
     fetch/fetch_guard.cc
     fetch/fetch_session.cc
+    fetch/fetch_views.cc
     fetch/in_process_fetch.cc
     fetch/pack_cache.cc
     fetch/pack_spool.cc
     fetch/ref_answers.cc
     fetch/ref_cache.cc
+    fetch/ref_listing.cc
+    fetch/ref_sections.cc
     fetch/shared_fetch.cc
     fetch/spool_disk.cc
     fetch/upload_archive.cc
@@ -84,6 +91,7 @@ quorate_module(service
     service_metrics.cc
     services.cc
   TESTS
+    fetch/ref_answers_test.cc
     fetch/ref_cache_test.cc
     fetch/view_cache_test.cc
     layer_test.cc
@@ -99,6 +107,7 @@ set_source_files_properties(services.cc PROPERTIES
   COMPILE_DEFINITIONS QUORATE_VERSION="${PROJECT_VERSION}")
 
 quorate_fuzzer(service pushed_content_fuzz.cc CORPUS pushed_content
-  ONLY ../archive/segment.cc ../archive/words.cc ../hooks/commit_graph.cc ../hooks/new_commits.cc ../hooks/push_event.cc ../objects/small_fetch.cc
-       ../objects/internal/bounded_objects.cc ../objects/internal/commit_walk.cc ../objects/internal/new_objects.cc
-  LINK quorate::git quorate::http_client nlohmann_json::nlohmann_json)
+  ONLY ../archive/segment.cc ../archive/words.cc ../hooks/commit_graph.cc ../hooks/new_commits.cc ../hooks/push_event.cc ../objects/fetch_answer.cc
+       ../objects/internal/bounded_objects.cc ../objects/internal/commit_walk.cc ../objects/internal/negotiation.cc ../objects/internal/new_objects.cc
+       ../objects/internal/pack_stream.cc
+  LINK absl::flat_hash_map absl::flat_hash_set quorate::git quorate::http_client nlohmann_json::nlohmann_json)

@@ -41,6 +41,11 @@ struct ServiceLayer::Parts {
                            .what = "large pushes"},
                           deps.clock,
                           metrics.indexers_running};
+  ProcessLimiter streams{{.running_max = options.children_max,
+                          .waiting_max = options.children_waiting_max,
+                          .wait_max = options.child_wait},
+                         deps.clock,
+                         metrics.streams_running};
   std::unique_ptr<ViewCache> views;
   std::shared_ptr<PackCache> packs;
   std::atomic<bool> stopping = false;
@@ -89,6 +94,7 @@ Result<std::unique_ptr<ServiceLayer>> ServiceLayer::Open(ServiceOptions options,
                                    .packs = *parts->packs,
                                    .children = parts->children,
                                    .indexers = parts->indexers,
+                                   .streams = parts->streams,
                                    .stopping = parts->stopping,
                                    .jobs = parts->jobs});
   return std::unique_ptr<ServiceLayer>(new ServiceLayer(std::move(parts)));

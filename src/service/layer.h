@@ -43,12 +43,12 @@ struct ServiceOptions {
   std::uint64_t pack_cache_answer_bytes_max = 1 << 30;  // Longer answers are not kept.
   std::chrono::milliseconds pack_cache_age_max{300'000};
   // Limits the `git upload-pack` processes that run at the same time. The same limit applies
-  // separately to the `git index-pack` processes that receive large pushes.
+  // separately to the `git index-pack` processes that receive large pushes, and to large fetches in process.
   std::size_t children_max = 16;
   std::size_t children_waiting_max = 4096;        // Requests that wait for a process; beyond: 503.
   std::chrono::milliseconds child_wait{600'000};  // The longest such wait; then 503.
   // A fetch that reads more objects than this runs `git upload-pack`. 0: every fetch does.
-  std::uint32_t in_process_fetch_objects_max = 256;
+  std::uint32_t in_process_fetch_objects_max = 250'000;
   std::size_t pack_threads = 1;                                // For one `git pack-objects`.
   std::string path_variable = "/usr/local/bin:/usr/bin:/bin";  // PATH of child processes.
 

@@ -37,6 +37,12 @@ Awaitable<Result<ProcessLimiter::Permit>> ProcessLimiter::Acquire(net::Client& c
   co_return Error(Code::kUnavailable, fmt::format("too many {} are running", options_.what));
 }
 
+Awaitable<Result<ProcessLimiter::Permit>> ProcessLimiter::AcquireFor(Source& source) {
+  std::stop_source gone;
+  const std::unique_ptr<net::GoneWatch> watch = source.WatchGone([&gone] { gone.request_stop(); });
+  co_return co_await Acquire(source.client(), gone.get_token());
+}
+
 // Returns true if the waiter got a permit. Otherwise its time is over or its client left, and it is
 // no longer in the queue.
 Awaitable<bool> ProcessLimiter::WaitFor(std::shared_ptr<Waiter> waiter, std::stop_token given_up) {

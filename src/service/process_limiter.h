@@ -1,4 +1,4 @@
-// ProcessLimiter: limits the child processes that run at the same time, and queues requests for a
+// ProcessLimiter: limits the child processes or streamed fetches that run at the same time, and queues requests for a
 // permit.
 //
 // Permits are granted in the order of the requests. While requests wait, the gate closes the
@@ -23,6 +23,7 @@
 #include "env/metrics.h"
 #include "net/asio.h"
 #include "net/client.h"
+#include "service/channel.h"
 
 namespace quorate::service {
 
@@ -63,6 +64,9 @@ class ProcessLimiter {
   //   kUnavailable  too many requests wait already, or no permit became free in time
   //   kCancelled    `given_up` was requested during the wait; noticed within a second
   Awaitable<Result<Permit>> Acquire(net::Client& client, std::stop_token given_up = {});
+
+  // The same, until the client of `source` leaves. REQUIRES: its request was read to the end.
+  Awaitable<Result<Permit>> AcquireFor(Source& source);
 
   // Cuts off an overdue client if more requests wait than permits are about to be returned. Each
   // waiting request calls this every second.

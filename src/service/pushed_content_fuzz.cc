@@ -1,5 +1,5 @@
 // Feeds objects that the check of a push accepts to everything that reads them later: the rules, the
-// events of webhooks, answers to small fetches, and the segments of the archive.
+// events of webhooks, answers to fetches, and the segments of the archive.
 //
 // The input is a list of records, each after "\n==" and a letter:
 //   b c t g   a blob, commit, tree or tag. "@3" in it stands for the id of object 3, counted from 0
@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -24,7 +25,8 @@
 #include "git/push_rules.h"
 #include "git/testing/no_children.h"
 #include "hooks/push_event.h"
-#include "objects/small_fetch.h"
+#include "objects/fetch_answer.h"
+#include "objects/testing/memory_source.h"
 
 namespace quorate::service {
 namespace {
@@ -105,7 +107,7 @@ class FuzzedPush {
     }
   }
 
-  git::FindObject Finder() const {
+  hooks::FindObject Finder() const {
     return [this](const ObjectId& id, std::uint64_t size_max) -> Result<std::optional<Object>> {
       const auto found = objects_.find(id);
       if (found != objects_.end() && found->second.content.size() > size_max) {
@@ -159,16 +161,23 @@ class FuzzedPush {
   }
 
   void AnswerFetch() const {
-    git::FetchArguments arguments = {.wants = {after()}, .include_tag = true};
+    git::FetchArguments arguments = {.wants = {after()},
+                                     .depth = static_cast<std::uint32_t>(ids_.size() % 3),
+                                     .include_tag = true,
+                                     .thin = true};
     if (const std::optional<ObjectId> have = before()) {
       arguments.haves.push_back(*have);
     }
-    const auto no_tags = [] { return std::vector<git::AnnotatedTag>(); };
-    const Result<std::string> answer =
-        git::AnswerSmallFetch(format_, arguments, Finder(), no_tags, {});
+    int reads = 0;
+    const auto answer = git::FetchAnswer::Plan(format_, arguments,
+                                               std::make_unique<git::MemorySource>(objects_, reads),
+                                               [](const git::VisitTag&) { return Ok(); }, {});
     // Both errors leave the answer to `git upload-pack`.
     QUORATE_CHECK(answer || answer.error().code() == Code::kInvalidArgument ||
                   answer.error().code() == Code::kResourceExhausted);
+    while (answer && !(*answer)->done()) {
+      QUORATE_CHECK((*answer)->Next(100).has_value());
+    }
   }
 
   // `git pack-objects` archives the objects. A segment has the names and values that users chose.

@@ -25,13 +25,28 @@ Result<RepositoryView> ViewOf(const cluster::Repository& repository, txn::Snapsh
 // Returns a snapshot with everything that was committed before this call.
 Awaitable<Result<txn::Snapshot>> TakeSnapshot(txn::TransactionManager& transactions);
 
+// The second half of ReadRepository(). REQUIRES: `snapshot` is from TakeSnapshot(), or CurrentLsn() has returned a value.
+template <class Read>
+Awaitable<std::invoke_result_t<Read&, const RepositoryView&>> ReadOnPool(
+    const Services& services, cluster::Repository& repository,
+    std::optional<txn::Snapshot> snapshot, Read read) {
+  using T = std::invoke_result_t<Read&, const RepositoryView&>;
+  auto work = [&repository, snapshot = std::move(snapshot), read = std::move(read)]() mutable -> T {
+    if (!snapshot) {
+      snapshot = QUORATE_TRY(repository.transactions().LocalSnapshot());
+    }
+    const RepositoryView view = QUORATE_TRY(ViewOf(repository, *std::move(snapshot)));
+    return read(view);
+  };
+  return net::OnPool(services.deps.git, std::move(work));
+}
+
 // Calls `read(const RepositoryView&)` on the `git` pool and returns its Result. The view contains
 // everything that was committed before this call. Also fails like ReadSnapshot(), and with
 // kNotFound if the repository was deleted.
 template <class Read>
 Awaitable<std::invoke_result_t<Read&, const RepositoryView&>> ReadRepository(
     const Services& services, cluster::Repository& repository, Read read) {
-  using T = std::invoke_result_t<Read&, const RepositoryView&>;
   // A hop between threads costs as much as a small answer. If this replica knows that it is
   // current, one task on the pool takes the snapshot and reads it.
   std::optional<txn::Snapshot> asked;
@@ -42,14 +57,7 @@ Awaitable<std::invoke_result_t<Read&, const RepositoryView&>> ReadRepository(
     }
     asked = *std::move(snapshot);
   }
-  auto work = [&repository, &asked, &read]() -> T {
-    if (!asked) {
-      asked = QUORATE_TRY(repository.transactions().LocalSnapshot());
-    }
-    const RepositoryView view = QUORATE_TRY(ViewOf(repository, *std::move(asked)));
-    return read(view);
-  };
-  co_return co_await net::OnPool(services.deps.git, std::move(work));
+  co_return co_await ReadOnPool(services, repository, std::move(asked), std::move(read));
 }
 
 }  // namespace quorate::service

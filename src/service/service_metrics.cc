@@ -32,6 +32,8 @@ ServiceMetrics::ServiceMetrics(env::Metrics& metrics)
       children_running(metrics.GetGauge("quorate_git_children", "git processes running", {})),
       indexers_running(metrics.GetGauge("quorate_git_indexers",
                                         "Places for git index-pack taken by pushes.", {})),
+      streams_running(metrics.GetGauge("quorate_fetch_streams",
+                                       "Large fetches that are being answered in process", {})),
       children_started(metrics.GetCounter("quorate_git_children_started_total",
                                           "git processes started for fetches", {})),
       fetches_by_process(Fetches(metrics, "process")),

@@ -21,6 +21,7 @@ class ServiceMetrics {
   env::Gauge& pack_cache_bytes;
   env::Gauge& children_running;
   env::Gauge& indexers_running;
+  env::Gauge& streams_running;
   env::Counter& children_started;
   env::Counter& fetches_by_process;
   env::Counter& fetches_by_memory;

@@ -29,6 +29,7 @@ struct Services {
   PackCache& packs;
   ProcessLimiter& children;  // For `git upload-pack`.
   ProcessLimiter& indexers;  // For `git index-pack` while a pack arrives.
+  ProcessLimiter& streams;   // For large fetches that are answered in process.
   const std::atomic<bool>& stopping;
   std::counting_semaphore<>& jobs;  // How many more long jobs, such as repacking, may run.
 };

@@ -90,6 +90,16 @@ Status WriteRefs(const Snapshot& snapshot, const RepositoryInfo& repository,
   return add_former_before(std::nullopt);
 }
 
+// The target of a symbolic reference may be missing in the view, so each is written with its value.
+Status WriteTags(const Snapshot& snapshot, const RepositoryInfo& repository,
+                 git::ViewWriter& writer) {
+  return ShowRefs(snapshot, repository, {.prefix = "refs/tags/"}, {},
+                  [&writer](git::AdvertisedRef ref) {
+                    ref.symref_target = {};
+                    return ref.peeled ? writer.Add(ref) : Ok();
+                  });
+}
+
 }  // namespace
 
 Status WriteGitView(env::FileSystem& files, const Snapshot& snapshot,
@@ -111,7 +121,8 @@ Status WriteGitView(env::FileSystem& files, const Snapshot& snapshot,
       .path = path,
       .objects_directories = std::move(objects),
       .format = repository.format,
-      .head_symref_target = choice.left_out.Hides("HEAD") ? "refs/unborn" : head.symref,
+      .head_symref_target =
+          choice.only_annotated_tags || choice.left_out.Hides("HEAD") ? "refs/unborn" : head.symref,
       .head_id = QUORATE_TRY(ShowRef(snapshot, repository, "HEAD", head)).id,
       .for_scripts = choice.for_scripts};
   QUORATE_TRY(snapshot.ForEachConfig(repository.id, "", [&options](const git::ConfigEntry& entry) {
@@ -119,7 +130,9 @@ Status WriteGitView(env::FileSystem& files, const Snapshot& snapshot,
     return true;
   }));
   const auto writer = QUORATE_TRY(git::ViewWriter::Create(files, std::move(options)));
-  QUORATE_TRY(WriteRefs(snapshot, repository, choice.left_out, former, *writer));
+  QUORATE_TRY(choice.only_annotated_tags
+                  ? WriteTags(snapshot, repository, *writer)
+                  : WriteRefs(snapshot, repository, choice.left_out, former, *writer));
   return writer->Finish();
 }
 

@@ -29,7 +29,8 @@ Status ShowRefs(const Snapshot& snapshot, const RepositoryInfo& repository, RefR
 // How a view differs from the repository as it is now.
 struct ViewChoice {
   git::HiddenRefs left_out{};
-  bool for_scripts = false;  // git::ViewOptions
+  bool only_annotated_tags = false;  // HEAD is unborn then.
+  bool for_scripts = false;          // git::ViewOptions
   // HEAD and the references are those right after this entry. Reads all later events.
   std::optional<Lsn> as_of{};
   // With `as_of`. A former reference is left out if a purge or pruning has removed its object.

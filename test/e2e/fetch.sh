@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Small fetches, which are answered in process, by stock git; the same with that switched off.
+# Fetches that are answered in process, by stock git; the same with that switched off.
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 
@@ -79,14 +79,41 @@ test_expect_success 'dates that run backwards' '
   git -C src push --quiet origin main && git -C dst fetch --quiet && sound dst &&
   same "$(git -C dst rev-parse origin/main)" "$(git -C src rev-parse main)"'
 
-test_expect_success 'more than is small is answered by git' '
-  for i in $(seq 1 300); do echo "$i" >"src/many$i" || return 1; done && git -C src add . &&
-  git -C src commit --quiet --message many && git -C src push --quiet origin main && before=$(by process) &&
-  git -C dst fetch --quiet && sound dst && same "$(by process)" $((before + 1)) &&
+test_expect_success 'a large fetch is streamed' '
+  for i in $(seq 1 1200); do echo "$i" >"src/many$i" || return 1; done && head -c 900000 /dev/urandom >src/noise && git -C src add . &&
+  git -C src commit --quiet --message many && git -C src push --quiet origin main &&
+  in_process git -C dst fetch --quiet && sound dst &&
   same "$(git -C dst rev-parse origin/main)" "$(git -C src rev-parse main)"'
 
 test_expect_success 'from packs, as from loose objects' '
   test_commit src late && git -C src push --quiet origin main && in_process git -C dst fetch --quiet && sound dst'
+
+for version in 0 2; do
+  test_expect_success "shallow clones and fetches in protocol v$version" '
+    rm -rf job && in_process git clone --quiet --depth=1 --config protocol.version=$version "$url/p.git" job && sound job &&
+    test_commit src "for-job$version" && git -C src push --quiet origin main &&
+    in_process git -C job fetch --quiet --depth=1 && sound job && same "$(git -C job rev-list --count origin/main)" 1 &&
+    in_process git -C job fetch --quiet --depth=4 && sound job && same "$(git -C job rev-list --count origin/main)" 4 &&
+    git -C job fetch --quiet --deepen=2 && same "$(git -C job rev-list --count origin/main)" 6 &&
+    git -C job fetch --quiet --unshallow && sound job && same "$(git -C job rev-list origin/main)" "$(git -C src rev-list main)"'
+done
+
+test_expect_success 'a shallow clone without files gets them later, unless filters are forbidden' '
+  in_process git clone --quiet --depth=1 --filter=blob:none "$url/p.git" lazy && cmp src/noise lazy/noise &&
+  "$QUORATE" repo config set p uploadpackfilter.blob:none.allow false --server "$url" &&
+  test_must_fail git clone --quiet --depth=1 --filter=blob:none "$url/p.git" refused'
+
+test_expect_success 'a hidden commit can be cloned and deepened by its id' '
+  git -C src commit --quiet --allow-empty --message hidden && hidden=$(git -C src rev-parse HEAD) &&
+  git -C src push --quiet origin HEAD:refs/keep/a && git -C src reset --quiet HEAD~ &&
+  "$QUORATE" repo config set p transfer.hideRefs refs/keep --server "$url" && git init --quiet by-id &&
+  in_process git -C by-id fetch --quiet --depth=1 "$url/p.git" "$hidden" && git -C by-id fetch --quiet --deepen=2 "$url/p.git" "$hidden" &&
+  same "$(git -C by-id rev-list --count "$hidden")" 3'
+
+test_expect_success 'SHA-256 needs no process either' '
+  "$QUORATE" repo create new --object-format sha256 --server "$url" && git init --quiet --object-format=sha256 new &&
+  test_commit new one && git -C new push --quiet "$url/new.git" main && in_process git clone --quiet --depth=1 "$url/new.git" new-copy &&
+  test_commit new two && git -C new push --quiet "$url/new.git" main && in_process git -C new-copy pull --quiet --ff-only && sound new-copy'
 
 test_expect_success 'switched off, git answers' '
   stop_server && printf "[limits]\nin_process_fetch_objects = 0\n" >off.toml && start_server --config off.toml &&

@@ -31,12 +31,16 @@ test_expect_success 'clones at once, and one after them, start one process' '
   clone_at_once 8 && same "$(started)" 1 && clone_at_once 1 && same "$(started)" 1 &&
   same "$(metric quorate_pack_cache_hits_total)" 8 && test "$(cached_files)" -gt 0'
 
-test_expect_success 'shallow clones, partial clones and the earlier protocol get their own answers' '
+test_expect_success 'partial clones and the earlier protocol get their own answers, and shallow clones need no process' '
   clone_at_once 2 --depth 1 && same "$(git -C copy1 rev-parse --is-shallow-repository)" true &&
-  clone_at_once 2 --no-checkout --filter=blob:limit=1k && clone_at_once 2 --config protocol.version=0 && same "$(started)" 4'
+  clone_at_once 2 --no-checkout --filter=blob:limit=1k && clone_at_once 2 --config protocol.version=0 && same "$(started)" 3'
+
+test_expect_success 'a push to another branch keeps the answer' '
+  clone_at_once 1 --single-branch && before=$(started) && git -C src push --quiet "$url/p.git" main:other &&
+  clone_at_once 1 --single-branch && same "$(started)" "$before"'
 
 test_expect_success 'a clone after a push has the push' '
-  test_commit src new && git -C src push --quiet "$url/p.git" main && clone_at_once 2 && same "$(started)" 5'
+  test_commit src new && git -C src push --quiet "$url/p.git" main && clone_at_once 2 && same "$(started)" $((before + 1))'
 
 test_expect_success 'a reference that is hidden later is in no later clone' '
   git -C src tag --annotate --message t secret && git -C src push --quiet "$url/p.git" secret && clone_at_once 2 &&

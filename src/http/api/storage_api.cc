@@ -15,7 +15,7 @@
 #include "service/commands/archive_commands.h"
 #include "service/commands/fork.h"
 #include "service/commands/restoration.h"
-#include "service/fetch/ref_answers.h"
+#include "service/fetch/fetch_views.h"
 
 namespace quorate::http {
 namespace {

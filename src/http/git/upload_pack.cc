@@ -6,6 +6,7 @@
 
 #include "http/common/text_answers.h"
 #include "http/git/git_channel.h"
+#include "http/transport/uri.h"
 #include "service/fetch/fetch_session.h"
 
 namespace quorate::http {
@@ -15,17 +16,39 @@ git::ProtocolVersion VersionOf(const Exchange& exchange) {
   return git::ParseGitProtocol(exchange.head().Find("git-protocol"));
 }
 
+Awaitable<void> SendListing(Exchange& exchange, ResponseHead head, service::ListingReader listing) {
+  if (listing.is_gzip()) {
+    head.headers.emplace_back("Content-Encoding", "gzip");
+    head.headers.emplace_back("Vary", "Accept-Encoding");
+  }
+  const std::string_view first = listing.Next();
+  if (listing.done()) {
+    co_await SendWhole(exchange, std::move(head), first);
+    co_return;
+  }
+  ResponseWriter& response = exchange.response();
+  response.Start(head, listing.size());
+  Status sent = co_await response.Write(first);
+  while (sent && !listing.done()) {
+    sent = co_await response.Write(listing.Next());
+  }
+  if (sent) {
+    sent = co_await response.Finish();
+  }
+}
+
 }  // namespace
 
 Awaitable<bool> HandleInfoRefs(const Frontend& frontend, Exchange& exchange,
                                const service::RequestContext& context, const std::string& name,
                                service::RepositoryHandle repository, git::Service git_service) {
-  const Result<service::RefCache::Answer> answer = co_await service::Advertise(
-      frontend.services, context, name, repository, git_service, VersionOf(exchange));
+  const bool may_compress = AcceptsGzip(exchange.head().Find("accept-encoding"));
+  Result<service::ListingReader> answer = co_await service::Advertise(
+      frontend.services, context, name, repository, git_service, VersionOf(exchange), may_compress);
   if (answer) {
     ResponseHead head =
         GitHead(fmt::format("application/x-{}-advertisement", git::ServiceName(git_service)));
-    co_await SendWhole(exchange, std::move(head), **answer);
+    co_await SendListing(exchange, std::move(head), *std::move(answer));
     co_return true;
   }
   if (repository != nullptr && repository->closing().stop_requested() &&

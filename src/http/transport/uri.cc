@@ -83,4 +83,18 @@ std::string MediaType(std::string_view content_type) {
   return lower;
 }
 
+bool AcceptsGzip(std::string_view codings) {
+  while (!codings.empty()) {
+    const std::string_view coding(codings.begin(), std::ranges::find(codings, ','));
+    if (MediaType(coding.substr(std::min(coding.find_first_not_of(" \t"), coding.size()))) ==
+        "gzip") {
+      const std::size_t weight = coding.find('=');
+      return weight == std::string_view::npos ||
+             coding.find_first_of("123456789", weight) != std::string_view::npos;
+    }
+    codings.remove_prefix(std::min(coding.size() + 1, codings.size()));
+  }
+  return false;
+}
+
 }  // namespace quorate::http

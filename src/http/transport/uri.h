@@ -28,4 +28,7 @@ std::optional<std::uint64_t> ParseNumber(std::string_view text);
 // Returns the media type of a Content-Type header in lower case, without parameters.
 std::string MediaType(std::string_view content_type);
 
+// Whether the value of Accept-Encoding names gzip with a weight above zero (RFC 9110, 12.5.3).
+bool AcceptsGzip(std::string_view codings);
+
 }  // namespace quorate::http

@@ -43,5 +43,15 @@ TEST(UriTest, AnAbsoluteTargetIsReducedToItsPath) {
   }
 }
 
+TEST(UriTest, GzipIsAcceptedUnlessItsWeightIsZero) {
+  for (const char* codings : {"gzip", "deflate, GZIP, br", "gzip;q=0.5", "br;q=0,gzip ; q=1"}) {
+    EXPECT_TRUE(AcceptsGzip(codings)) << codings;
+  }
+  for (const char* codings :
+       {"", "identity", "gzip;q=0", "gzip; q=0.000, br;q=1", "gzipped", " ,"}) {
+    EXPECT_FALSE(AcceptsGzip(codings)) << codings;
+  }
+}
+
 }  // namespace
 }  // namespace quorate::http

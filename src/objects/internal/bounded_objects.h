@@ -1,45 +1,56 @@
-// BoundedObjects: reads each object once, until a limit on their number or size is reached.
+// BoundedObjects: reads objects for one fetch, until a limit on their number or size is reached.
 #pragma once
 
 #include <algorithm>
-#include <cstddef>
 #include <cstdint>
-#include <map>
 #include <optional>
 
 #include "base/result.h"
 #include "git/object.h"
 #include "git/object_id.h"
-#include "objects/small_fetch.h"
+#include "objects/fetch_source.h"
 
 namespace quorate::git::internal {
 
-// Used by one thread. Returned objects live as long as this one.
+// Used by one thread. Each function fails with kResourceExhausted at a limit, and otherwise like the source.
 class BoundedObjects {
  public:
-  // `find` outlives this object.
-  BoundedObjects(const FindObject& find, std::uint32_t objects_max, std::size_t bytes_max)
-      : find_(find), objects_left_(objects_max), bytes_left_(bytes_max) {}
+  // `source` outlives this object.
+  BoundedObjects(FetchSource& source, std::uint32_t objects_max, std::uint64_t bytes_max)
+      : source_(source),
+        objects_left_(objects_max),
+        steps_left_(kStepsPerObject * objects_max),
+        bytes_left_(bytes_max) {}
 
   BoundedObjects(const BoundedObjects&) = delete;
   BoundedObjects& operator=(const BoundedObjects&) = delete;
 
-  // Null: the object does not exist. kResourceExhausted: the limit of objects or bytes is reached.
-  // Otherwise the result of `find`.
-  Result<const Object*> Find(const ObjectId& id);
-  // Like Find(). kNotFound: the object does not exist, or has another type.
-  Result<const Object*> Read(const ObjectId& id, ObjectType type);
-
+  // Counts an object that the fetch keeps track of.
+  Status CountObject();
+  // Counts work that reads nothing and keeps nothing.
+  Status CountSteps(std::uint64_t steps);
   // Allows at most this many further objects.
   void LowerLimit(std::uint32_t objects_max) {
     objects_left_ = std::min(objects_left_, objects_max);
   }
 
+  // These count only bytes. kNotFound: the object does not exist, or has another type.
+  Result<SharedObject> Read(const ObjectId& id, ObjectType type);
+  Result<ObjectType> ReadType(const ObjectId& id);
+  // Returns nullopt if the object does not exist. kInvalidArgument: it is no commit.
+  Result<std::optional<CommitLinks>> FindCommit(const ObjectId& id);
+
+  FetchSource& source() { return source_; }
+
  private:
-  const FindObject& find_;
+  static constexpr std::uint64_t kStepsPerObject = 32;
+
+  Result<std::optional<SharedObject>> Find(const ObjectId& id);
+
+  FetchSource& source_;
   std::uint32_t objects_left_;
-  std::size_t bytes_left_;
-  std::map<ObjectId, std::optional<Object>> read_;
+  std::uint64_t steps_left_;
+  std::uint64_t bytes_left_;
 };
 
 }  // namespace quorate::git::internal

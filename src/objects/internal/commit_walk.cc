@@ -1,22 +1,29 @@
 #include "objects/internal/commit_walk.h"
 
+#include <absl/container/flat_hash_set.h>
+
 #include <algorithm>
 #include <limits>
-#include <set>
+#include <optional>
+#include <span>
 #include <utility>
 
 #include "base/check.h"
-#include "git/parsed_object.h"
 
 namespace quorate::git::internal {
 namespace {
 
 constexpr int kSameDateMax = 5;  // As Git does.
 
+std::span<const ObjectId> ParentsOf(const WalkedCommit& commit) {
+  return {commit.parents.data(), commit.is_cut ? 0 : commit.parents.size()};
+}
+
 // Returns `found` and all descendants that `children` leads to.
-std::set<ObjectId> Descendants(std::vector<ObjectId> found,
-                               const std::map<ObjectId, std::vector<ObjectId>>& children) {
-  std::set<ObjectId> descendants;
+absl::flat_hash_set<ObjectId> Descendants(
+    std::vector<ObjectId> found,
+    const absl::flat_hash_map<ObjectId, std::vector<ObjectId>>& children) {
+  absl::flat_hash_set<ObjectId> descendants;
   while (!found.empty()) {
     const ObjectId id = found.back();
     found.pop_back();
@@ -30,67 +37,113 @@ std::set<ObjectId> Descendants(std::vector<ObjectId> found,
 
 }  // namespace
 
-Result<WalkedCommit*> CommitWalk::Load(const ObjectId& id) {
-  const auto at = commits_.find(id);
-  if (at != commits_.end()) {
-    return &at->second;
+// Returns null if the commit does not exist.
+Result<WalkedCommit*> CommitWalk::Find(const ObjectId& id) {
+  QUORATE_TRY(objects_.CountSteps(1));
+  if (const auto at = by_id_.find(id); at != by_id_.end()) {
+    return at->second;
   }
-  WalkedCommit commit{.id = id, .object = QUORATE_TRY(objects_.Read(id, ObjectType::kCommit))};
-  ParsedCommit parsed = QUORATE_TRY(ParseCommit(format_, commit.object->content));
-  commit.tree = parsed.tree;
-  commit.parents = std::move(parsed.parents);
-  commit.date = parsed.Date();
-  return &commits_.emplace(id, std::move(commit)).first->second;
+  std::optional<CommitLinks> links = QUORATE_TRY(objects_.FindCommit(id));
+  if (!links) {
+    return nullptr;
+  }
+  QUORATE_TRY(objects_.CountObject());
+  commits_.push_back({*std::move(links), id});
+  return by_id_[id] = &commits_.back();
+}
+
+Result<WalkedCommit*> CommitWalk::Load(const ObjectId& id) {
+  WalkedCommit* const commit = QUORATE_TRY(Find(id));
+  if (commit == nullptr) {
+    return Error(Code::kNotFound, "commit " + id.ToHex() + " is missing");
+  }
+  return commit;
 }
 
 Status CommitWalk::AddWant(const ObjectId& id) {
-  ObjectId at = id;
-  for (;;) {
-    const Object* const object = QUORATE_TRY(objects_.Find(at));
-    if (object == nullptr) {
-      return Error(Code::kNotFound, "object " + at.ToHex() + " does not exist");
-    }
-    if (object->type == ObjectType::kCommit) {
-      wants_.push_back(QUORATE_TRY(Load(at)));
-      return Ok();
-    }
-    if (object->type != ObjectType::kTag) {
-      return Error(Code::kInvalidArgument, "object " + at.ToHex() + " leads to no commit");
-    }
-    const ParsedTag tag = QUORATE_TRY(ParseTag(format_, object->content));
-    tags_.push_back(at);
-    at = tag.target;
-  }
+  wants_.push_back(QUORATE_TRY(Load(id)));
+  return Ok();
 }
 
 Result<bool> CommitWalk::AddHave(const ObjectId& id) {
-  const Object* const object = QUORATE_TRY(objects_.Find(id));
-  if (object == nullptr) {
-    return false;
+  WalkedCommit* const commit = QUORATE_TRY(Find(id));
+  if (commit != nullptr) {
+    haves_.push_back(commit);
   }
-  if (object->type != ObjectType::kCommit) {
-    return Error(Code::kInvalidArgument, "the client has " + id.ToHex() + ", which is no commit");
+  return commit != nullptr;
+}
+
+Status CommitWalk::AddShallow(const ObjectId& id) {
+  WalkedCommit* const commit = QUORATE_TRY(Find(id));
+  if (commit != nullptr && !std::exchange(commit->client_shallow, true)) {
+    shallows_.push_back(commit);
   }
-  haves_.push_back(QUORATE_TRY(Load(id)));
-  return true;
+  return Ok();
+}
+
+Result<CommitWalk::Boundary> CommitWalk::Cut(std::uint32_t depth) {
+  Boundary boundary;
+  if (depth > 0) {
+    QUORATE_TRY(CutAtDepth(depth, boundary));
+  }
+  for (WalkedCommit* commit : shallows_) {
+    if (commit->depth > 0 && commit->depth < depth) {
+      // The client gets the parents. It stays cut, because having it says nothing about having them.
+      boundary.unshallow.push_back(commit->id);
+      unshallowed_.push_back(commit);
+      for (const ObjectId& parent : commit->parents) {
+        QUORATE_TRY(AddWant(parent));
+        wants_.back()->deepens = commit;
+      }
+    }
+    commit->is_cut = true;
+  }
+  return boundary;
+}
+
+// Breadth first, so that each commit gets its shortest distance from a want.
+Status CommitWalk::CutAtDepth(std::uint32_t depth, Boundary& boundary) {
+  std::deque<WalkedCommit*> open;
+  const auto reach = [&open](WalkedCommit* commit, std::uint32_t distance) {
+    if (commit->depth == 0) {
+      commit->depth = distance;
+      open.push_back(commit);
+    }
+  };
+  for (WalkedCommit* want : wants_) {
+    reach(want, 1);
+  }
+  for (; !open.empty(); open.pop_front()) {
+    WalkedCommit& commit = *open.front();
+    commit.is_cut = commit.depth == depth;
+    if (commit.is_cut && !commit.client_shallow) {
+      boundary.shallow.push_back(commit.id);
+    }
+    for (const ObjectId& parent : ParentsOf(commit)) {
+      reach(QUORATE_TRY(Load(parent)), commit.depth + 1);
+    }
+  }
+  return Ok();
 }
 
 Result<bool> CommitWalk::EachWantHasCommonCommit() {
-  std::set<ObjectId> common;
+  absl::flat_hash_set<ObjectId> common;
   std::uint64_t oldest = 0;
   for (const WalkedCommit* have : haves_) {
+    QUORATE_TRY(objects_.CountSteps(1 + have->parents.size()));
     common.insert(have->id);
-    common.insert(have->parents.begin(), have->parents.end());
+    common.insert(ParentsOf(*have).begin(), ParentsOf(*have).end());
     // Like Git: a commit without a date (0) counts only if no other have follows it.
     oldest = oldest == 0 ? have->date : std::min(oldest, have->date);
   }
-  std::map<ObjectId, std::vector<ObjectId>> children;
+  absl::flat_hash_map<ObjectId, std::vector<ObjectId>> children;
   std::vector<ObjectId> found;
-  std::set<ObjectId> visited;
+  absl::flat_hash_set<ObjectId> visited;
   std::vector<WalkedCommit*> open = wants_;
   while (!open.empty()) {
     const WalkedCommit& commit = *open.back();
     open.pop_back();
+    QUORATE_TRY(objects_.CountSteps(1));
     if (!visited.insert(commit.id).second) {
       continue;
     }
@@ -98,7 +151,7 @@ Result<bool> CommitWalk::EachWantHasCommonCommit() {
       found.push_back(commit.id);
       continue;
     }
-    for (const ObjectId& id : commit.parents) {
+    for (const ObjectId& id : ParentsOf(commit)) {
       children[id].push_back(commit.id);
       if (common.contains(id)) {
         found.push_back(id);
@@ -110,7 +163,7 @@ Result<bool> CommitWalk::EachWantHasCommonCommit() {
       }
     }
   }
-  const std::set<ObjectId> leading = Descendants(std::move(found), children);
+  const absl::flat_hash_set<ObjectId> leading = Descendants(std::move(found), children);
   return std::ranges::all_of(
       wants_, [&leading](const WalkedCommit* want) { return leading.contains(want->id); });
 }
@@ -137,16 +190,31 @@ void CommitWalk::MarkClientHas(WalkedCommit& commit) {
   }
 }
 
-Result<std::vector<const WalkedCommit*>> CommitWalk::FindNew() {
-  for (WalkedCommit* have : haves_) {
-    MarkClientHas(*have);
+Status CommitWalk::EnqueueParents(const WalkedCommit& commit) {
+  for (const ObjectId& id : ParentsOf(commit)) {
+    WalkedCommit* const parent = QUORATE_TRY(Load(id));
+    if (commit.client_has) {
+      MarkClientHas(*parent);
+    } else if (!parent->seen) {
+      parent->deepens = commit.deepens;
+      Enqueue(*parent);
+    }
+  }
+  return Ok();
+}
+
+Result<std::vector<const WalkedCommit*>> CommitWalk::FindNew(std::size_t count_max) {
+  for (const auto* commits : {&haves_, &unshallowed_}) {
+    for (WalkedCommit* commit : *commits) {
+      MarkClientHas(*commit);
+    }
   }
   for (WalkedCommit* want : wants_) {
     if (!want->seen) {
       Enqueue(*want);
     }
   }
-  std::vector<const WalkedCommit*> found;
+  std::vector<WalkedCommit*> found;
   std::uint64_t oldest = std::numeric_limits<std::uint64_t>::max();
   int same_date = 0;
   // A commit that is not older than a new one may be its descendant, and the client may have it. So
@@ -164,17 +232,66 @@ Result<std::vector<const WalkedCommit*>> CommitWalk::FindNew() {
       found.push_back(&commit);
       oldest = std::min(oldest, commit.date);
     }
-    for (const ObjectId& id : commit.parents) {
-      WalkedCommit* const parent = QUORATE_TRY(Load(id));
-      if (commit.client_has) {
-        MarkClientHas(*parent);
-      } else if (!parent->seen) {
-        Enqueue(*parent);
+    if (found.size() > count_max) {
+      return Error(Code::kInvalidArgument, "more commits than are sent in process");
+    }
+    QUORATE_TRY(EnqueueParents(commit));
+  }
+  return ParentsFirst(found);
+}
+
+// Dates may be wrong, so this follows the parents.
+std::vector<const WalkedCommit*> CommitWalk::ParentsFirst(const std::vector<WalkedCommit*>& found) {
+  struct Visit {
+    const WalkedCommit* commit;
+    std::size_t next_parent = 0;
+  };
+  std::vector<const WalkedCommit*> ordered;
+  std::vector<Visit> path;
+  const auto enter = [&path](WalkedCommit& commit) {
+    if (!commit.client_has && !std::exchange(commit.ordered, true)) {
+      path.push_back({&commit});
+    }
+  };
+  for (auto at = found.rbegin(); at != found.rend(); ++at) {
+    for (enter(**at); !path.empty();) {
+      const std::span<const ObjectId> parents = ParentsOf(*path.back().commit);
+      if (path.back().next_parent < parents.size()) {
+        enter(*by_id_.at(parents[path.back().next_parent++]));
+      } else {
+        ordered.push_back(path.back().commit);
+        path.pop_back();
       }
     }
   }
-  std::erase_if(found, [](const WalkedCommit* commit) { return commit->client_has; });
-  return found;
+  return ordered;
+}
+
+std::vector<ObjectId> CommitWalk::ParentTrees(const WalkedCommit& commit) const {
+  std::vector<ObjectId> trees;
+  for (const ObjectId& parent : ParentsOf(commit)) {
+    trees.push_back(by_id_.at(parent)->tree);
+  }
+  return trees;
+}
+
+std::vector<ObjectId> CommitWalk::ClientTrees(const std::vector<const WalkedCommit*>& found) const {
+  constexpr std::size_t kTreesMax = 256;
+  std::vector<ObjectId> trees;
+  const auto add = [&trees](const WalkedCommit* commit) {
+    if (commit->client_has && trees.size() < kTreesMax &&
+        std::ranges::find(trees, commit->tree) == trees.end()) {
+      trees.push_back(commit->tree);
+    }
+  };
+  for (auto at = found.rbegin(); at != found.rend(); ++at) {
+    for (const ObjectId& parent : ParentsOf(**at)) {
+      add(by_id_.at(parent));
+    }
+  }
+  std::ranges::for_each(unshallowed_, add);
+  std::ranges::for_each(haves_, add);
+  return trees;
 }
 
 }  // namespace quorate::git::internal

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <set>
 
-#include "git/pkt_line.h"
+#include "git/fetch_request.h"
 #include "net/asio.h"
 #include "service/read_repository.h"
 
@@ -13,26 +13,6 @@ namespace {
 
 constexpr std::chrono::milliseconds kPause(100);
 constexpr int kPausesMax = 600;
-
-// "want ID ..." in all versions of the protocol, and "oid ID" of object-info.
-std::set<git::ObjectId> WantsIn(git::ObjectFormat format, std::string_view request) {
-  std::set<git::ObjectId> wants;
-  for (;;) {
-    const Result<std::optional<git::Packet>> packet = git::TakePacket(request);
-    if (!packet || !packet->has_value()) {
-      return wants;
-    }
-    std::string_view line = (*packet)->payload;
-    for (const std::string_view word : {"want ", "oid "}) {
-      if (line.starts_with(word)) {
-        line.remove_prefix(word.size());
-        if (const auto id = git::ObjectId::FromHex(format, line.substr(0, HexSize(format)))) {
-          wants.insert(*id);
-        }
-      }
-    }
-  }
-}
 
 }  // namespace
 
@@ -44,8 +24,13 @@ bool NeedsGuard(const cluster::Repository& repository) {
 Awaitable<Result<std::optional<git::ObjectId>>> FindRefusedWant(const Services& services,
                                                                 cluster::Repository& repository,
                                                                 std::string_view request) {
-  std::set<git::ObjectId> wants = WantsIn(repository.format(), request);
-  auto forget_tips = [&wants](const RepositoryView& view) -> Result<bool> {
+  std::set<git::ObjectId> wants = git::WantsIn(repository.format(), request);
+  git::ObjectStore& objects = repository.objects();
+  const auto is_dropped = [&objects](const git::ObjectId& id) { return objects.IsDropped(id); };
+  auto forget_tips = [&](const RepositoryView& view) -> Result<bool> {
+    if (!objects.has_strangers() && std::ranges::none_of(wants, is_dropped)) {
+      return true;  // Usually, so the references need not be read.
+    }
     QUORATE_TRY(view.snapshot.ForEachRef(view.info.id, "", [&wants](const txn::Ref& ref) {
       wants.erase(ref.value.id);
       return !wants.empty();
@@ -64,8 +49,7 @@ Awaitable<Result<std::optional<git::ObjectId>>> FindRefusedWant(const Services& 
     pause.expires_after(kPause);
     co_await pause.async_wait(asio::use_awaitable);
   }
-  const auto refused = std::ranges::find_if(
-      wants, [&repository](const git::ObjectId& id) { return repository.objects().IsDropped(id); });
+  const auto refused = std::ranges::find_if(wants, is_dropped);
   co_return refused == wants.end() ? std::nullopt : std::optional(*refused);
 }
 

@@ -4,7 +4,6 @@
 
 #include <memory>
 #include <optional>
-#include <stop_token>
 #include <utility>
 
 #include "base/bytes.h"
@@ -92,8 +91,8 @@ std::string CauseOf(std::string_view errors) {
   return Printable(errors);
 }
 
-// One request of a fetch. The caches answer `ls-refs`. A small fetch is answered in process, and any
-// other by `git upload-pack`, whose output equal requests share.
+// One request of a fetch. The caches answer `ls-refs`. Most fetches are answered in process, and the
+// others by `git upload-pack`, whose output equal requests share.
 class FetchSession {
  public:
   FetchSession(const Services& services, RepositoryHandle repository, git::ProtocolVersion version,
@@ -113,6 +112,8 @@ class FetchSession {
   Awaitable<Status> SendObjects(std::optional<std::size_t> arguments);
   Awaitable<Status> Gather(std::size_t bytes_max);
   Awaitable<Result<std::string>> AskGuard();
+  std::optional<git::FetchArguments> ParseWholeFetch(std::optional<std::size_t> arguments) const;
+  Awaitable<Result<UploadPackProcess::View>> FindView();
   Awaitable<std::optional<Status>> RunShared();
   Awaitable<bool> StreamShared(PackSpool::Reader& reader);
   Awaitable<Status> RunProcess();
@@ -132,6 +133,7 @@ class FetchSession {
 
   std::string begin_;  // Read from the client, not yet written to the process.
   bool body_ended_ = false;
+  bool is_whole_fetch_ = false;  // begin_ is a complete request for objects.
   UploadPackProcess::View view_;
   std::string errors_;  // The stderr of the process.
   std::unique_ptr<net::GoneWatch> watch_;
@@ -209,17 +211,18 @@ Awaitable<Status> FetchSession::ListRefs(std::string rest, bool has_arguments) {
   if (!fed) {
     co_return co_await RefuseRequest(channel_, std::move(fed).error());
   }
-  Result<RefCache::Answer> answer = FindLsRefs(services_, *repository_, parser.request());
-  if (*answer == nullptr) {
-    auto render = [this, &parser](const RepositoryView& view) {
-      return RenderLsRefs(services_, *repository_, view, parser.request());
-    };
-    answer = co_await ReadRepository(services_, *repository_, std::move(render));
-  }
+  Result<ListingReader> answer = co_await ReadLsRefs(services_, *repository_, parser.request());
   if (!answer) {
     co_return std::move(answer).error();
   }
-  co_return co_await SendLast(channel_, **answer);
+  std::string_view piece = answer->Next();
+  for (; !answer->done(); piece = answer->Next()) {
+    const Status sent = co_await channel_.Write(piece);
+    if (!sent) {
+      co_return RequestFault(sent.error());
+    }
+  }
+  co_return co_await SendLast(channel_, piece);
 }
 
 // Returns why the request must be refused; empty: it is allowed.
@@ -268,18 +271,16 @@ Awaitable<Status> FetchSession::SendObjects(std::optional<std::size_t> arguments
       co_return co_await SendErrorPacket(channel_, *std::move(refusal));
     }
   }
-  // A v2 fetch that has arrived completely may be small enough to need no process.
-  if (body_ended_ && arguments.has_value()) {
-    const std::optional<std::string> answer = co_await AnswerInProcess(
-        services_, *repository_, std::string_view(begin_).substr(*arguments));
-    if (answer.has_value()) {
-      notes_.answered_by = "memory";
-      services_.metrics.fetches_by_memory.Add();
-      co_return co_await SendLast(channel_, *answer);
+  is_whole_fetch_ = body_ended_ && (arguments.has_value() || version_ != git::ProtocolVersion::kV2);
+  if (const std::optional<git::FetchArguments> parsed = ParseWholeFetch(arguments)) {
+    std::optional<Status> answered =
+        co_await AnswerInProcess(services_, *repository_, *parsed, channel_);
+    if (answered) {
+      notes_.answered_by = channel_.started() ? "memory" : "";
+      co_return *std::move(answered);
     }
   }
-  const bool is_fetch = arguments.has_value() || version_ != git::ProtocolVersion::kV2;
-  if (body_ended_ && is_fetch && services_.packs.is_on()) {
+  if (is_whole_fetch_ && services_.packs.is_on()) {
     std::optional<Status> shared = co_await RunShared();
     if (shared) {
       co_return *std::move(shared);
@@ -290,14 +291,29 @@ Awaitable<Status> FetchSession::SendObjects(std::optional<std::size_t> arguments
   co_return co_await RunProcess();
 }
 
+std::optional<git::FetchArguments> FetchSession::ParseWholeFetch(
+    std::optional<std::size_t> arguments) const {
+  if (!is_whole_fetch_) {
+    return std::nullopt;
+  }
+  return arguments ? git::ParseFetchArguments(repository_->format(),
+                                              std::string_view(begin_).substr(*arguments))
+                   : git::ParseV0Fetch(repository_->format(), begin_);
+}
+
+Awaitable<Result<UploadPackProcess::View>> FetchSession::FindView() {
+  return UploadPackProcess::FindView(
+      services_, *repository_,
+      is_whole_fetch_ ? std::optional<std::string_view>(begin_) : std::nullopt);
+}
+
 // Answers from the pack cache. Returns nothing if nothing was sent, and a process must answer.
 Awaitable<std::optional<Status>> FetchSession::RunShared() {
   const std::optional<std::string> key = SharedFetchKey(version_, begin_);
   if (!key) {
     co_return std::nullopt;
   }
-  Result<UploadPackProcess::View> view =
-      co_await UploadPackProcess::FindView(services_, *repository_);
+  Result<UploadPackProcess::View> view = co_await FindView();
   if (!view) {
     co_return Status(view.error());
   }
@@ -366,18 +382,13 @@ Awaitable<bool> FetchSession::Send(std::string_view output) {
 Awaitable<Status> FetchSession::RunProcess() {
   // A client that leaves while it waits for a permit also leaves the queue. Its departure is
   // visible only if it has nothing more to send.
-  std::stop_source gone;
-  if (body_ended_) {
-    watch_ = channel_.WatchGone([&gone] { gone.request_stop(); });
-  }
-  Result<ProcessLimiter::Permit> permit =
-      co_await services_.children.Acquire(channel_.client(), gone.get_token());
-  watch_.reset();
+  auto acquire = body_ended_ ? services_.children.AcquireFor(channel_)
+                             : services_.children.Acquire(channel_.client());
+  Result<ProcessLimiter::Permit> permit = co_await std::move(acquire);
   if (!permit) {
     co_return permit.error();
   }
-  Result<UploadPackProcess::View> view =
-      co_await UploadPackProcess::FindView(services_, *repository_);
+  Result<UploadPackProcess::View> view = co_await FindView();
   if (!view) {
     co_return view.error();
   }
@@ -496,11 +507,11 @@ void FetchSession::LogFailure(int status) {
 
 }  // namespace
 
-Awaitable<Result<RefCache::Answer>> Advertise(const Services& services,
-                                              const RequestContext& context, std::string_view name,
-                                              const RepositoryHandle& repository,
-                                              git::Service git_service,
-                                              git::ProtocolVersion version) {
+Awaitable<Result<ListingReader>> Advertise(const Services& services, const RequestContext& context,
+                                           std::string_view name,
+                                           const RepositoryHandle& repository,
+                                           git::Service git_service, git::ProtocolVersion version,
+                                           bool may_compress) {
   const bool pushes = git_service == git::Service::kReceivePack;
   const Action action = repository == nullptr ? Action::kCreate
                         : pushes              ? Action::kPush
@@ -514,16 +525,11 @@ Awaitable<Result<RefCache::Answer>> Advertise(const Services& services,
     version = git::ProtocolVersion::kV0;  // Protocol v2 has no push.
   }
   if (repository == nullptr) {
-    co_return std::make_shared<const std::string>(
-        RenderEmptyAdvertisement(git::ObjectFormat::kSha1, version));
+    co_return ListingReader(
+        RefListing::Of(RenderEmptyAdvertisement(git::ObjectFormat::kSha1, version)),
+        /*gzip=*/false);
   }
-  if (RefCache::Answer known = FindAdvertisement(services, *repository, git_service, version)) {
-    co_return known;
-  }
-  auto render = [&](const RepositoryView& view) {
-    return RenderAdvertisement(services, *repository, view, git_service, version);
-  };
-  co_return co_await ReadRepository(services, *repository, std::move(render));
+  co_return co_await ReadAdvertisement(services, *repository, git_service, version, may_compress);
 }
 
 Awaitable<Status> RunFetch(const Services& services, const RequestContext& context,

@@ -1,5 +1,5 @@
 // The path of every fetch, whatever protocol brought it. The server itself answers advertisements,
-// `ls-refs` and small fetches. For every other fetch it runs `git upload-pack` on a view (view_cache.h).
+// `ls-refs` and most fetches (in_process_fetch.h). For every other fetch it runs `git upload-pack` on a view (view_cache.h).
 //
 // Runs on the strand of the channel. Work that may block runs on the `git` pool.
 #pragma once
@@ -10,20 +10,20 @@
 #include "base/result.h"
 #include "git/protocol.h"
 #include "service/channel.h"
-#include "service/fetch/ref_cache.h"
+#include "service/fetch/ref_listing.h"
 #include "service/request_context.h"
 #include "service/services.h"
 
 namespace quorate::service {
 
 // Returns the references and capabilities that precede a fetch or a push. If `repository` is null,
-// they are those of the empty repository `name` that a push would create. Fails like Authorize() and
+// they are those of the empty repository `name` that a push would create. With `may_compress`, a long answer is in gzip. Fails like Authorize() and
 // ReadRepository().
-Awaitable<Result<RefCache::Answer>> Advertise(const Services& services,
-                                              const RequestContext& context, std::string_view name,
-                                              const RepositoryHandle& repository,
-                                              git::Service git_service,
-                                              git::ProtocolVersion version);
+Awaitable<Result<ListingReader>> Advertise(const Services& services, const RequestContext& context,
+                                           std::string_view name,
+                                           const RepositoryHandle& repository,
+                                           git::Service git_service, git::ProtocolVersion version,
+                                           bool may_compress = false);
 
 // For the access log.
 struct FetchNotes {

@@ -1,65 +1,152 @@
 #include "service/fetch/in_process_fetch.h"
 
+#include <algorithm>
+#include <memory>
+#include <string>
 #include <utility>
-#include <vector>
 
-#include "git/fetch_arguments.h"
+#include "objects/fetch_answer.h"
 #include "objects/object_store.h"
-#include "objects/small_fetch.h"
+#include "service/fetch/ref_answers.h"
+#include "service/process_limiter.h"
 #include "service/read_repository.h"
+#include "service/repository_settings.h"
 
 namespace quorate::service {
 namespace {
 
-// With more tags, reading them all costs more than a process.
-constexpr std::size_t kTagsMax = 2000;
+constexpr std::size_t kAnswerPieceBytes = 256 << 10;
+constexpr std::uint64_t kStreamReadBytesMax = 512 << 20;
 
-// Symbolic references are left out: their tags are found under their own names.
-Result<std::vector<git::AnnotatedTag>> ListTags(const RepositoryView& view) {
-  std::vector<git::AnnotatedTag> tags;
-  std::size_t seen = 0;
-  QUORATE_TRY(view.snapshot.ForEachRef(view.info.id, "refs/tags/", [&](const txn::Ref& ref) {
-    seen += 1;
-    if (ref.value.peeled.has_value()) {
-      tags.push_back({ref.value.id, *ref.value.peeled});
-    }
-    return seen <= kTagsMax;
-  }));
-  if (seen > kTagsMax) {
-    return Error(Code::kResourceExhausted, "more tags than are looked at in process");
+class InProcessFetch {
+ public:
+  InProcessFetch(const Services& services, cluster::Repository& repository,
+                 const git::FetchArguments& arguments, Channel& channel)
+      : services_(services), repository_(repository), arguments_(arguments), channel_(channel) {}
+
+  Awaitable<std::optional<Status>> Run();
+
+ private:
+  // What a try has brought.
+  enum class Start : std::uint8_t { kBegun, kTooLarge, kForGit };
+
+  Awaitable<Result<Start>> Try(git::FetchLimits limits);
+  Status Begin(const RepositoryView& view, const git::FetchLimits& limits);
+  Result<bool> IsAllowed(const RepositoryView& view) const;
+  Awaitable<Status> Stream();
+
+  const Services& services_;
+  cluster::Repository& repository_;
+  const git::FetchArguments& arguments_;
+  Channel& channel_;
+  std::unique_ptr<git::FetchAnswer> answer_;
+  std::string piece_;  // The next bytes to send.
+};
+
+Awaitable<std::optional<Status>> InProcessFetch::Run() {
+  const std::uint32_t objects_max = services_.options.in_process_fetch_objects_max;
+  git::FetchLimits limits;
+  limits.objects_max = std::min(limits.objects_max, objects_max);
+  Result<Start> start = co_await Try(limits);
+  if (start && *start == Start::kBegun && answer_->done()) {
+    co_return co_await Stream();
   }
-  return tags;
+  // Git's answer to a clone is shared by all clients that ask for the same.
+  if (!start || *start == Start::kForGit || (*start == Start::kBegun && answer_->is_clone())) {
+    co_return start ? std::nullopt : std::optional<Status>(start.error());
+  }
+  // A request that waits holds no memory.
+  answer_ = nullptr;
+  piece_ = std::string();
+  const Result<ProcessLimiter::Permit> permit = co_await services_.streams.AcquireFor(channel_);
+  if (!permit) {
+    co_return Status(permit.error());
+  }
+  limits.objects_max = objects_max;
+  limits.bytes_max = kStreamReadBytesMax;
+  start = co_await Try(limits);
+  if (!start || *start != Start::kBegun) {
+    co_return start ? std::nullopt : std::optional<Status>(start.error());
+  }
+  co_return co_await Stream();
+}
+
+// Fails only like ReadRepository(). For any other error Git has a better message, or another copy of the object.
+Awaitable<Result<InProcessFetch::Start>> InProcessFetch::Try(git::FetchLimits limits) {
+  return ReadRepository(
+      services_, repository_, [this, limits](const RepositoryView& view) -> Result<Start> {
+        const Status begun = Begin(view, limits);
+        return begun                                              ? Start::kBegun
+               : begun.error().code() == Code::kResourceExhausted ? Start::kTooLarge
+                                                                  : Start::kForGit;
+      });
+}
+
+Status InProcessFetch::Begin(const RepositoryView& view, const git::FetchLimits& limits) {
+  if (!QUORATE_TRY(IsAllowed(view))) {
+    return Error(Code::kInvalidArgument, "the configuration restricts this fetch");
+  }
+  const git::ForEachTag for_each_tag = [&](const git::VisitTag& visit) -> Status {
+    VisitTags(view.info.format, *QUORATE_TRY(RenderTags(services_, repository_, view)), visit);
+    return Ok();
+  };
+  answer_ = QUORATE_TRY(git::FetchAnswer::Plan(
+      view.info.format, arguments_, repository_.objects().NewFetchSource(), for_each_tag, limits));
+  piece_ = QUORATE_TRY(answer_->Next(kAnswerPieceBytes));
+  return Ok();
+}
+
+// In protocol v2 Git lets a client want any object, whatever the configuration says.
+Result<bool> InProcessFetch::IsAllowed(const RepositoryView& view) const {
+  if (!arguments_.no_blobs && !arguments_.v0) {
+    return true;
+  }
+  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view.snapshot, view.info.id));
+  return (!arguments_.no_blobs || settings->allow_blobless) &&
+         (!arguments_.v0 || settings->allow_any_id_in_want);
+}
+
+Awaitable<Status> InProcessFetch::Stream() {
+  services_.metrics.fetches_by_memory.Add();
+  while (!answer_->done()) {
+    if (!piece_.empty()) {
+      const Status sent = co_await channel_.Write(piece_);
+      if (!sent) {
+        co_return RequestFault(sent.error());
+      }
+    }
+    auto render = [this] { return answer_->Next(kAnswerPieceBytes); };
+    Result<std::string> next = co_await net::OnPool(services_.deps.git, std::move(render));
+    if (!next) {
+      services_.deps.logger.Warn(
+          "fetch failed", {{"repository", repository_.name()}, {"reason", next.error().message()}});
+      piece_ = answer_->Abort(
+          "upload-pack: an object cannot be read on the server; try again, or run `quorate repo "
+          "fsck`\n");
+      if (piece_.empty()) {
+        co_return std::move(next).error();
+      }
+      break;
+    }
+    piece_ = *std::move(next);
+  }
+  answer_ = nullptr;  // A slow client must not delay the removal of files.
+  const Status sent = co_await channel_.Finish(piece_);
+  static_cast<void>(sent);  // A client that left needs no answer.
+  co_return Ok();
 }
 
 }  // namespace
 
-Awaitable<std::optional<std::string>> AnswerInProcess(const Services& services,
-                                                      cluster::Repository& repository,
-                                                      std::string_view arguments) {
-  git::SmallFetchLimits limits;
-  limits.objects_max = services.options.in_process_fetch_objects_max;
-  limits.clone_objects_max = limits.objects_max / 4;
-  if (limits.objects_max == 0) {
+Awaitable<std::optional<Status>> AnswerInProcess(const Services& services,
+                                                 cluster::Repository& repository,
+                                                 const git::FetchArguments& arguments,
+                                                 Channel& channel) {
+  if (services.options.in_process_fetch_objects_max == 0) {
     co_return std::nullopt;
   }
-  const std::optional<git::FetchArguments> parsed =
-      git::ParseFetchArguments(repository.format(), arguments);
-  if (!parsed) {
-    co_return std::nullopt;
-  }
-  auto read = [&](const RepositoryView& view) -> Result<std::string> {
-    git::ObjectStore& objects = repository.objects();
-    const git::FindObject find = [&objects](const git::ObjectId& id, std::uint64_t size_max) {
-      return objects.Find(id, size_max);
-    };
-    const git::ListTags list_tags = [&view] { return ListTags(view); };
-    return git::AnswerSmallFetch(view.info.format, *parsed, find, list_tags, limits);
-  };
-  Result<std::string> answer = co_await ReadRepository(services, repository, std::move(read));
-  if (!answer) {
-    co_return std::nullopt;  // git reports the problem with a better message.
-  }
-  co_return *std::move(answer);
+  InProcessFetch fetch(services, repository, arguments, channel);
+  co_return co_await fetch.Run();
 }
 
 }  // namespace quorate::service

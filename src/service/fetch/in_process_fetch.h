@@ -1,24 +1,24 @@
-// Answers small fetches without a child process. Clients make many of them, because each push is
-// followed by small fetches of other clients.
+// Answers fetches without a child process: shallow ones, and those of a client that lacks a part of the history.
+//
+// A small answer takes one task on the `git` pool and no permit. A larger one waits for a permit, is planned
+// again with higher limits, and is streamed with one task for each piece.
 #pragma once
 
 #include <optional>
-#include <string>
-#include <string_view>
 
+#include "git/fetch_arguments.h"
 #include "net/asio.h"
+#include "service/channel.h"
 #include "service/services.h"
 
 namespace quorate::service {
 
-// Returns the body of the answer to a v2 fetch with these arguments, which are everything after the
-// head of the request. Returns nullopt if the fetch is not small, if only git can answer it, or if
-// this feature is switched off; `git upload-pack` then answers.
-//
-// Reads objects on the `git` pool, up to the limits. It holds a snapshot and no permit for a
-// process. The work is small, so it is not cancelled when the client disconnects.
-Awaitable<std::optional<std::string>> AnswerInProcess(const Services& services,
-                                                      cluster::Repository& repository,
-                                                      std::string_view arguments);
+// Returns nullopt if nothing was sent and `git upload-pack` must answer: the fetch exceeds the limits, Git has the
+// better message for what is wrong with it, or this feature is switched off. Otherwise returns like RunFetch().
+// REQUIRES: the request was read to its end.
+Awaitable<std::optional<Status>> AnswerInProcess(const Services& services,
+                                                 cluster::Repository& repository,
+                                                 const git::FetchArguments& arguments,
+                                                 Channel& channel);
 
 }  // namespace quorate::service

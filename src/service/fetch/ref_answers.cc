@@ -1,6 +1,8 @@
 #include "service/fetch/ref_answers.h"
 
+#include <algorithm>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -41,10 +43,55 @@ std::string LsRefsKey(const cluster::Repository& repository, const git::LsRefsRe
   return CacheKey(repository, kind);
 }
 
-RefCache::Answer FindKnown(const Services& services, cluster::Repository& repository,
-                           const std::string& key) {
-  const std::optional<Lsn> current = repository.transactions().CurrentLsn();
-  return current ? services.refs.FindCurrent(key, *current) : nullptr;
+// Returns the cached answer for `key` if it is current, without a hop to the pool. Otherwise calls `render` there.
+template <class Render>
+Awaitable<Result<ListingReader>> ReadListing(const Services& services,
+                                             cluster::Repository& repository, std::string key,
+                                             bool may_compress, Render render) {
+  std::optional<txn::Snapshot> snapshot;
+  std::optional<Lsn> current = repository.transactions().CurrentLsn();
+  if (!current) {
+    Result<txn::Snapshot> taken = co_await TakeSnapshot(repository.transactions());
+    if (!taken) {
+      co_return std::move(taken).error();
+    }
+    snapshot = *std::move(taken);
+    current = snapshot->lsn();
+  }
+  const auto compresses = [may_compress](const RefCache::Answer& answer) {
+    return may_compress && answer->is_worth_compressing();
+  };
+  const RefCache::Answer known = services.refs.FindCurrent(key, *current);
+  if (known != nullptr && (!compresses(known) || known->compressed_size())) {
+    co_return ListingReader(known, compresses(known));
+  }
+  auto read = [&](const RepositoryView& view) -> Result<ListingReader> {
+    const RefCache::Answer answer = QUORATE_TRY(render(view));
+    if (compresses(answer)) {
+      answer->Compress();
+    }
+    return ListingReader(answer, compresses(answer));
+  };
+  co_return co_await ReadOnPool(services, repository, std::move(snapshot), std::move(read));
+}
+
+Result<RefSections> RenderSections(const RepositoryView& view, const RefQuestion& question,
+                                   const RefListing* former) {
+  return former == nullptr ? RefSections::Render(view, question, RefSections())
+                           : RefSections::Render(view, question, former->sections());
+}
+
+// `head` replaces the first of the `parts`. Ends the answer with a flush.
+RefCache::Answer Assemble(std::string head, AnswerParts parts, RefSections sections,
+                          const RepositoryView& view, const RefListing* former) {
+  static const auto kFlush = std::make_shared<const AnswerPart>("0000");
+  parts.resize(std::max<std::size_t>(parts.size(), 1));
+  const bool is_known = former != nullptr && former->parts().front()->text() == head;
+  parts.front() =
+      is_known ? former->parts().front() : std::make_shared<const AnswerPart>(std::move(head));
+  parts.push_back(kFlush);
+  return std::make_shared<const RefListing>(std::move(parts), std::move(sections),
+                                            view.info.ref_version, former);
 }
 
 // Returns one id for all clients while this process runs. Server and clients log it, so that their
@@ -77,7 +124,8 @@ void ApplySettings(const git::RepositorySettings& settings, git::AdvertisementOp
   options.reachable_in_want = settings.allow_any_id_in_want || settings.allow_reachable_id_in_want;
 }
 
-Result<std::string> RenderV2Capabilities(const Services& services, const RepositoryView& view) {
+Result<RefCache::Answer> RenderV2Capabilities(const Services& services,
+                                              const RepositoryView& view) {
   const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view.snapshot, view.info.id));
   git::V2CapabilityOptions options;
   options.format = view.info.format;
@@ -89,47 +137,90 @@ Result<std::string> RenderV2Capabilities(const Services& services, const Reposit
   options.object_info = settings->advertise_object_info;
   std::string text;
   git::AppendV2Capabilities(text, options);
-  return text;
+  return RefListing::Of(std::move(text));
 }
 
-Result<std::string> RenderReferences(const Services& services, const RepositoryView& view,
-                                     git::Service service, git::ProtocolVersion version) {
+Result<RefCache::Answer> RenderReferences(const Services& services, const RepositoryView& view,
+                                          git::Service service, git::ProtocolVersion version,
+                                          const RefListing* former) {
   const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view.snapshot, view.info.id));
   const bool fetches = service == git::Service::kUploadPack;
-  const git::HiddenRefs& hidden =
-      fetches ? settings->hidden_from_fetches : settings->hidden_from_pushes;
+  const RefQuestion question{
+      .hidden = fetches ? settings->hidden_from_fetches : settings->hidden_from_pushes,
+      .append = [service](const git::AdvertisedRef& ref, std::string& out) {
+        git::AppendAdvertisedRef(service, ref, out);
+      }};
+  RefSections sections = QUORATE_TRY(RenderSections(view, question, former));
+  AnswerParts parts = sections.Parts();
+
   git::AdvertisementOptions options = OptionsOf(view.info.format, service, version);
   ApplySettings(*settings, options);
   options.session_id = SessionId(services, *settings);
-  const git::AdvertisedRef head =
-      QUORATE_TRY(txn::ShowRef(view.snapshot, view.info, "HEAD", view.info.head));
-  if (!head.id.IsZero()) {
-    options.head_symref_target = view.info.head.symref;
+  std::optional<git::AdvertisedRef> head;
+  if (fetches) {
+    head = QUORATE_TRY(txn::ShowRef(view.snapshot, view.info, "HEAD", view.info.head));
+    options.head_symref_target = head->id.IsZero() ? "" : view.info.head.symref;
   }
   std::string text;
   git::AdvertisementWriter writer(options, text);
-  if (fetches && !hidden.Hides("HEAD")) {
-    writer.Add(head);
+  if (head && !question.hidden.Hides("HEAD")) {
+    writer.Add(*head);
   }
-  QUORATE_TRY(
-      txn::ShowRefs(view.snapshot, view.info, {}, hidden, [&writer](const git::AdvertisedRef& ref) {
-        writer.Add(ref);
-        return Ok();
-      }));
-  writer.Finish();
-  return text;
+  if (!parts.empty()) {
+    writer.AddLines(parts.front()->text());
+  }
+  writer.FinishHead();
+  return Assemble(std::move(text), std::move(parts), std::move(sections), view, former);
+}
+
+Result<RefCache::Answer> RenderLsRefs(const RepositoryView& view, git::LsRefsRequest request,
+                                      const RefListing* former) {
+  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view.snapshot, view.info.id));
+  request.unborn = request.unborn && settings->unborn != git::RepositorySettings::Unborn::kIgnore;
+  std::string line;
+  git::LsRefsWriter writer(request, line);
+  const RefQuestion question{.prefixes = git::MergedPrefixes(request),
+                             .hidden = settings->hidden_from_fetches,
+                             .append = [&](const git::AdvertisedRef& ref, std::string& out) {
+                               writer.Add(ref);
+                               out += line;
+                               line.clear();
+                             }};
+  RefSections sections = QUORATE_TRY(RenderSections(view, question, former));
+  AnswerParts parts = sections.Parts();
+  std::string text;
+  if (!question.hidden.Hides("HEAD")) {
+    question.append(QUORATE_TRY(txn::ShowRef(view.snapshot, view.info, "HEAD", view.info.head)),
+                    text);
+  }
+  if (!parts.empty()) {
+    text += parts.front()->text();
+  }
+  return Assemble(std::move(text), std::move(parts), std::move(sections), view, former);
 }
 
 }  // namespace
+
+Awaitable<Result<ListingReader>> ReadAdvertisement(const Services& services,
+                                                   cluster::Repository& repository,
+                                                   git::Service service,
+                                                   git::ProtocolVersion version,
+                                                   bool may_compress) {
+  return ReadListing(services, repository, AdvertisementKey(repository, service, version),
+                     may_compress,
+                     [&services, &repository, service, version](const RepositoryView& view) {
+                       return RenderAdvertisement(services, repository, view, service, version);
+                     });
+}
 
 Result<RefCache::Answer> RenderAdvertisement(const Services& services,
                                              const cluster::Repository& repository,
                                              const RepositoryView& view, git::Service service,
                                              git::ProtocolVersion version) {
-  const auto render = [&] {
+  const auto render = [&](const RefListing* former) {
     return version == git::ProtocolVersion::kV2
                ? RenderV2Capabilities(services, view)
-               : RenderReferences(services, view, service, version);
+               : RenderReferences(services, view, service, version, former);
   };
   return services.refs.GetOrRender(AdvertisementKey(repository, service, version), VersionOf(view),
                                    render);
@@ -142,54 +233,44 @@ std::string RenderEmptyAdvertisement(git::ObjectFormat format, git::ProtocolVers
   return text;
 }
 
-Result<RefCache::Answer> RenderLsRefs(const Services& services,
-                                      const cluster::Repository& repository,
-                                      const RepositoryView& view,
-                                      const git::LsRefsRequest& request) {
-  const auto render = [&]() -> Result<std::string> {
-    const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view.snapshot, view.info.id));
-    const git::HiddenRefs& hidden = settings->hidden_from_fetches;
-    git::LsRefsRequest allowed = request;
-    allowed.unborn = request.unborn && settings->unborn != git::RepositorySettings::Unborn::kIgnore;
-    std::string text;
-    git::LsRefsWriter writer(allowed, text);
-    if (!hidden.Hides("HEAD")) {
-      writer.Add(QUORATE_TRY(txn::ShowRef(view.snapshot, view.info, "HEAD", view.info.head)));
-    }
-    for (const std::string& prefix : git::MergedPrefixes(request)) {
-      QUORATE_TRY(txn::ShowRefs(view.snapshot, view.info, {.prefix = prefix}, hidden,
-                                [&writer](const git::AdvertisedRef& ref) {
-                                  writer.Add(ref);
-                                  return Ok();
-                                }));
-    }
-    writer.Finish();
-    return text;
+Awaitable<Result<ListingReader>> ReadLsRefs(const Services& services,
+                                            cluster::Repository& repository,
+                                            const git::LsRefsRequest& request) {
+  return ReadListing(
+      services, repository, LsRefsKey(repository, request), /*may_compress=*/false,
+      [&services, &repository, &request](const RepositoryView& view) {
+        return services.refs.GetOrRender(
+            LsRefsKey(repository, request), VersionOf(view),
+            [&](const RefListing* former) { return RenderLsRefs(view, request, former); });
+      });
+}
+
+// Each tag is its raw id and that of the peeled object.
+Result<RefCache::Answer> RenderTags(const Services& services, const cluster::Repository& repository,
+                                    const RepositoryView& view) {
+  const auto render = [&view](const RefListing* former) -> Result<RefCache::Answer> {
+    const RefQuestion question{.prefixes = {"refs/tags/"},
+                               .append = [](const git::AdvertisedRef& ref, std::string& out) {
+                                 if (ref.peeled) {
+                                   out.append(ref.id.raw()).append(ref.peeled->raw());
+                                 }
+                               }};
+    RefSections sections = QUORATE_TRY(RenderSections(view, question, former));
+    AnswerParts parts = sections.Parts();
+    return std::make_shared<const RefListing>(std::move(parts), std::move(sections),
+                                              view.info.ref_version, former);
   };
-  return services.refs.GetOrRender(LsRefsKey(repository, request), VersionOf(view), render);
+  return services.refs.GetOrRender(CacheKey(repository, "tags"), VersionOf(view), render);
 }
 
-RefCache::Answer FindAdvertisement(const Services& services, cluster::Repository& repository,
-                                   git::Service service, git::ProtocolVersion version) {
-  return FindKnown(services, repository, AdvertisementKey(repository, service, version));
-}
-
-RefCache::Answer FindLsRefs(const Services& services, cluster::Repository& repository,
-                            const git::LsRefsRequest& request) {
-  return FindKnown(services, repository, LsRefsKey(repository, request));
-}
-
-Result<std::shared_ptr<const ViewCache::View>> RenderView(const Services& services,
-                                                          cluster::Repository& repository,
-                                                          const RepositoryView& view) {
-  // The view has the hidden references, too. `git upload-pack` must know them to refuse them and
-  // their objects.
-  const auto render = [&](const std::string& path) {
-    return txn::WriteGitView(services.deps.files, view.snapshot, view.info, path,
-                             {repository.objects().objects_directory()});
-  };
-  return services.views.Get({repository.partition(), repository.id(), view.info.ref_version},
-                            render);
+void VisitTags(git::ObjectFormat format, const RefListing& tags, const git::VisitTag& visit) {
+  const std::size_t size = git::RawSize(format);
+  for (const auto& part : tags.parts()) {
+    for (std::string_view rest = part->text(); !rest.empty(); rest.remove_prefix(2 * size)) {
+      visit(*git::ObjectId::FromRaw(format, rest.substr(0, size)),
+            *git::ObjectId::FromRaw(format, rest.substr(size, size)));
+    }
+  }
 }
 
 }  // namespace quorate::service

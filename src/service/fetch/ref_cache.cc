@@ -13,8 +13,9 @@ RefCache::Answer RefCache::FindCurrent(const std::string& key, Lsn at) {
 }
 
 Result<RefCache::Answer> RefCache::GetOrRender(const std::string& key, Version version,
-                                               const std::function<Result<std::string>()>& render) {
+                                               const Render& render) {
   const std::string flight = key + "@" + std::to_string(version.changed.value);
+  Answer former;
   {
     MutexLock lock(mutex_);
     for (;;) {
@@ -25,6 +26,7 @@ Result<RefCache::Answer> RefCache::GetOrRender(const std::string& key, Version v
         return Use(found->second);
       }
       if (rendering_.insert(flight).second) {
+        former = found == by_key_.end() ? nullptr : found->second->answer;
         break;
       }
       // Another thread renders this answer. Then look again: it may have failed, or its result may
@@ -33,16 +35,14 @@ Result<RefCache::Answer> RefCache::GetOrRender(const std::string& key, Version v
     }
   }
   misses_.Add();
-  Result<std::string> text = render();
+  Result<Answer> answer = render(former.get());
 
   const MutexLock lock(mutex_);
   rendering_.erase(flight);
   rendered_.NotifyAll();
-  if (!text) {
-    return std::move(text).error();
+  if (answer) {
+    Insert(key, version, *answer);
   }
-  auto answer = std::make_shared<const std::string>(std::move(*text));
-  Insert(key, version, answer);
   return answer;
 }
 
@@ -60,7 +60,7 @@ void RefCache::Insert(const std::string& key, Version version, const Answer& ans
     }
     Erase(found->second);
   }
-  const std::size_t size = key.size() + answer->size();
+  const std::size_t size = key.size() + answer->weight();
   if (size > bytes_max_) {
     return;
   }
@@ -73,7 +73,7 @@ void RefCache::Insert(const std::string& key, Version version, const Answer& ans
 }
 
 void RefCache::Erase(Entries::iterator entry) {
-  bytes_ -= entry->key.size() + entry->answer->size();
+  bytes_ -= entry->key.size() + entry->answer->weight();
   by_key_.erase(entry->key);
   entries_.erase(entry);
 }

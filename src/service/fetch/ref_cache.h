@@ -21,12 +21,15 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "env/metrics.h"
+#include "service/fetch/ref_listing.h"
 
 namespace quorate::service {
 
 class RefCache {
  public:
-  using Answer = std::shared_ptr<const std::string>;
+  using Answer = std::shared_ptr<const RefListing>;
+  // `former` is the answer for another version, or null.
+  using Render = std::function<Result<Answer>(const RefListing* former)>;
 
   // The counters outlive it.
   RefCache(std::size_t bytes_max, env::Counter& hits, env::Counter& misses)
@@ -46,8 +49,7 @@ class RefCache {
 
   // The answer for `key` at `version`. `render` is called without a lock if it is not there; its
   // errors are returned and not remembered.
-  Result<Answer> GetOrRender(const std::string& key, Version version,
-                             const std::function<Result<std::string>()>& render);
+  Result<Answer> GetOrRender(const std::string& key, Version version, const Render& render);
 
   std::size_t bytes() const;
 

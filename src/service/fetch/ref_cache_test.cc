@@ -15,17 +15,22 @@ namespace {
 
 constexpr RefCache::Version kFirst{.changed = Lsn{1}, .read_at = Lsn{1}};
 
+std::string TextOf(const RefCache::Answer& answer) {
+  return answer->parts().at(0)->text();
+}
+
 class RefCacheTest : public ::testing::Test {
  protected:
   // Returns the answer of the cache, with "!" in front if it was rendered.
   std::string Get(const std::string& key, std::uint64_t version, const std::string& text) {
     bool rendered = false;
     const RefCache::Version at{.changed = Lsn{version}, .read_at = Lsn{version}};
-    const auto answer = cache_.GetOrRender(key, at, [&]() -> Result<std::string> {
-      rendered = true;
-      return text;
-    });
-    return (rendered ? "!" : "") + **answer;
+    const auto answer =
+        cache_.GetOrRender(key, at, [&](const RefListing*) -> Result<RefCache::Answer> {
+          rendered = true;
+          return RefListing::Of(text);
+        });
+    return (rendered ? "!" : "") + TextOf(*answer);
   }
 
   env::FakeMetrics metrics_;
@@ -53,15 +58,17 @@ TEST_F(RefCacheTest, AnOlderSnapshotDoesNotReplaceANewerAnswer) {
 
 TEST_F(RefCacheTest, AnAnswerIsCurrentUpToTheLsnAtWhichItWasLastFoundGood) {
   Get("a", 3, "three");
-  EXPECT_EQ(*cache_.FindCurrent("a", Lsn{3}), "three");
+  EXPECT_EQ(TextOf(cache_.FindCurrent("a", Lsn{3})), "three");
   EXPECT_EQ(cache_.FindCurrent("a", Lsn{4}), nullptr);
   EXPECT_EQ(cache_.FindCurrent("b", Lsn{3}), nullptr);
 
-  const auto never = []() -> Result<std::string> { return Error(Code::kInternal, "rendered"); };
+  const auto never = [](const RefListing*) -> Result<RefCache::Answer> {
+    return Error(Code::kInternal, "rendered");
+  };
   ASSERT_TRUE(cache_.GetOrRender("a", {.changed = Lsn{3}, .read_at = Lsn{9}}, never));
   ASSERT_TRUE(cache_.GetOrRender("a", {.changed = Lsn{3}, .read_at = Lsn{5}}, never));
 
-  EXPECT_EQ(*cache_.FindCurrent("a", Lsn{9}), "three");
+  EXPECT_EQ(TextOf(cache_.FindCurrent("a", Lsn{9})), "three");
   EXPECT_EQ(cache_.FindCurrent("a", Lsn{10}), nullptr);
   EXPECT_EQ(metrics_.Value("hits"), 4);
 }
@@ -90,8 +97,10 @@ TEST_F(RefCacheTest, AnAnswerLargerThanTheCacheIsGivenAndNotKept) {
 }
 
 TEST_F(RefCacheTest, AFailureIsTheCallersAndIsNotRemembered) {
-  const auto failed = cache_.GetOrRender(
-      "a", kFirst, []() -> Result<std::string> { return Error(Code::kCorruption, "planted"); });
+  const auto failed =
+      cache_.GetOrRender("a", kFirst, [](const RefListing*) -> Result<RefCache::Answer> {
+        return Error(Code::kCorruption, "planted");
+      });
 
   EXPECT_EQ(failed.error().code(), Code::kCorruption);
   EXPECT_EQ(Get("a", 1, "one"), "!one");
@@ -102,22 +111,24 @@ TEST_F(RefCacheTest, WhoeverAsksWhileItIsRenderedWaitsForThat) {
   std::promise<void> rendering;
   std::promise<void> go;
   std::thread first([&] {
-    const auto answer = cache_.GetOrRender("a", kFirst, [&]() -> Result<std::string> {
-      renders += 1;
-      rendering.set_value();
-      go.get_future().wait();
-      return std::string("one");
-    });
-    EXPECT_EQ(**answer, "one");
+    const auto answer =
+        cache_.GetOrRender("a", kFirst, [&](const RefListing*) -> Result<RefCache::Answer> {
+          renders += 1;
+          rendering.set_value();
+          go.get_future().wait();
+          return RefListing::Of("one");
+        });
+    EXPECT_EQ(TextOf(*answer), "one");
   });
   rendering.get_future().wait();
 
   std::thread second([&] {
-    const auto answer = cache_.GetOrRender("a", kFirst, [&]() -> Result<std::string> {
-      renders += 1;
-      return std::string("twice");
-    });
-    EXPECT_EQ(**answer, "one");
+    const auto answer =
+        cache_.GetOrRender("a", kFirst, [&](const RefListing*) -> Result<RefCache::Answer> {
+          renders += 1;
+          return RefListing::Of("twice");
+        });
+    EXPECT_EQ(TextOf(*answer), "one");
   });
   go.set_value();
   first.join();

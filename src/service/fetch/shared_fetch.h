@@ -1,7 +1,7 @@
 // Fetches whose answer several clients can share (pack_cache.h).
 //
 // The answer depends on the references, the configuration, the protocol version and the request.
-// A view has the first two and never changes, so its path is part of the key. Requests that name
+// A view has what matters of the first two (fetch_views.h) and never changes, so its path is part of the key. Requests that name
 // objects of the client (`have`) are not shared: they are mostly small, and hardly two are alike.
 #pragma once
 

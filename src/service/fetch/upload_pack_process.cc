@@ -4,15 +4,17 @@
 
 #include "git/view.h"
 #include "net/hop.h"
-#include "service/fetch/ref_answers.h"
+#include "service/fetch/fetch_views.h"
 #include "service/read_repository.h"
 
 namespace quorate::service {
 
 Awaitable<Result<UploadPackProcess::View>> UploadPackProcess::FindView(
-    const Services& services, cluster::Repository& repository) {
-  auto render = [&services, &repository](const RepositoryView& read) {
-    return RenderView(services, repository, read);
+    const Services& services, cluster::Repository& repository,
+    std::optional<std::string_view> fetch) {
+  auto render = [&services, &repository, fetch](const RepositoryView& read) -> Result<View> {
+    return RenderView(services, repository, read,
+                      QUORATE_TRY(ChooseViewScope(services, repository, read, fetch)));
   };
   co_return co_await ReadRepository(services, repository, std::move(render));
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string_view>
 
 #include "git/protocol.h"
@@ -16,10 +17,10 @@ class UploadPackProcess {
  public:
   using View = std::shared_ptr<const ViewCache::View>;
 
-  // Returns the view with everything that was committed before this call. Fails like
+  // Returns a view with everything that was committed before this call and that `fetch` needs (fetch_views.h). Fails like
   // ReadRepository().
-  static Awaitable<Result<View>> FindView(const Services& services,
-                                          cluster::Repository& repository);
+  static Awaitable<Result<View>> FindView(const Services& services, cluster::Repository& repository,
+                                          std::optional<std::string_view> fetch);
 
   // REQUIRES: `view` is one of `repository`.
   static Awaitable<Result<std::unique_ptr<UploadPackProcess>>> Start(const Services& services,

@@ -1,7 +1,7 @@
-// ViewCache: the views (git/view.h) that `git upload-pack` children read, one for each repository
-// and ref version, shared by all requests.
+// ViewCache: the views (git/view.h) that `git upload-pack` children read, one for each repository,
+// scope and ref version, shared by all requests.
 //
-// A view is rendered at the first request. It stays while it is the newest of its repository and
+// A view is rendered at the first request. It stays while it is the newest of its repository and scope, and
 // among the most recently used, and in any case while a request uses it. Then the pool removes its
 // directory. The next Open() removes what a crash leaves.
 //
@@ -28,10 +28,18 @@
 
 namespace quorate::service {
 
+// Which references a view has. Each has the configuration.
+enum class ViewScope : std::uint8_t {
+  kAll,
+  kAdvertised,  // Those that are not hidden from fetches.
+  kTags,        // Annotated tags: enough for a fetch by ids.
+};
+
 struct ViewKey {
   PartitionId partition;
   RepositoryId repository;
-  Lsn ref_version;
+  Lsn ref_version;  // One at which the view had the same content.
+  ViewScope scope = ViewScope::kAll;
 
   friend auto operator<=>(const ViewKey&, const ViewKey&) = default;
 };
@@ -59,7 +67,7 @@ class ViewCache {
       const ViewKey& key, const std::function<Status(const std::string& path)>& render);
 
  private:
-  using RepositoryKey = std::pair<PartitionId, RepositoryId>;
+  using RepositoryKey = std::tuple<PartitionId, RepositoryId, ViewScope>;
   struct Entry {
     RepositoryKey repository;
     Lsn ref_version;

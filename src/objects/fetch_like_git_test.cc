@@ -1,0 +1,232 @@
+// Random clients fetch random histories from a real store, and from `git upload-pack` on the same objects.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <random>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "objects/fetch_answer.h"
+#include "objects/testing/fetch_world.h"
+#include "objects/testing/object_store_fixture.h"
+
+namespace quorate::git::fetch_world {
+namespace {
+
+std::string RenderRequest(ObjectFormat format, const FetchArguments& arguments) {
+  std::vector<std::string> options = {"no-progress", "include-tag"};
+  if (arguments.thin) {
+    options.emplace_back("thin-pack");
+  }
+  if (arguments.offset_deltas) {
+    options.emplace_back("ofs-delta");
+  }
+  std::string body;
+  std::string capabilities;
+  if (arguments.v0) {
+    const std::vector<std::string> acks = {"filter", "filter multi_ack",
+                                           "filter multi_ack_detailed"};
+    options.push_back(acks.at(static_cast<std::size_t>(arguments.v0->acks)));
+    options.emplace_back(arguments.v0->no_done ? "no-done" : "agent=test");
+    options.emplace_back(arguments.band_bytes == 0     ? "agent=test"
+                         : arguments.band_bytes < 1000 ? "side-band"
+                                                       : "side-band-64k");
+    std::ranges::for_each(options,
+                          [&](const std::string& option) { capabilities += " " + option; });
+  } else {
+    AppendPacket(body, "command=fetch");
+    AppendPacket(body, "object-format=" + std::string(FormatName(format)));
+    AppendDelimiter(body);
+    std::ranges::for_each(options, [&](const std::string& option) { AppendPacket(body, option); });
+  }
+  const auto append = [&](const std::string& word, const std::vector<ObjectId>& ids) {
+    for (const ObjectId& id : ids) {
+      AppendPacket(body, word + id.ToHex() + std::exchange(capabilities, ""));
+    }
+  };
+  append("want ", arguments.wants);
+  append("shallow ", arguments.shallows);
+  if (arguments.depth > 0) {
+    AppendPacket(body, "deepen " + std::to_string(arguments.depth));
+  }
+  if (arguments.no_blobs) {
+    AppendPacket(body, "filter blob:none");
+  }
+  body += arguments.v0 ? "0000" : "";
+  if (!arguments.v0 || arguments.v0->negotiates) {
+    append("have ", arguments.haves);
+    body += arguments.done ? "0008done" : "";
+    body += arguments.done && arguments.v0 ? "" : "0000";
+  }
+  return body;
+}
+
+class FetchLikeGitTest : public ObjectStoreFixture {
+ protected:
+  struct Client {
+    std::set<ObjectId> objects{};
+    std::set<ObjectId> shallow{};
+    std::vector<ObjectId> tips{};
+    bool no_blobs = false;
+  };
+
+  FetchLikeGitTest() {
+    options_.indexed_objects_min = 1;
+    Reopen();
+  }
+
+  std::size_t Below(std::size_t n) { return random_numbers_() % n; }
+
+  // Git makes thin packs of a few commits. The oldest end in one pack with a commit-graph, the newest stay in memory.
+  void Fill(const History& history) {
+    tag_ = objects_.Tag(history.commits[20], ObjectType::kCommit, "v1");
+    tagged_ = history.commits[20];
+    repo_.Output({"index-pack", "--stdin", "--strict"}, objects_.Pack());
+    repo_.Output({"update-ref", "refs/tags/v1", tag_.ToHex()});
+    std::string known;
+    for (std::size_t end = 5; end <= history.commits.size(); end += 5) {
+      std::string tips = end == 25 ? tag_.ToHex() + "\n" : "";
+      for (std::size_t i = end - 5; i < end; ++i) {
+        tips += history.commits[i].ToHex() + "\n";
+      }
+      Install(repo_
+                  .Run({"pack-objects", "--revs", "--thin", "--stdout", "--delta-base-offset"},
+                       tips + "--not\n" + known)
+                  .out);
+      known += tips;
+      ASSERT_TRUE(end > 30 || store_->Flush());
+      if (end == 20) {
+        ASSERT_TRUE(store_->KeepUp({.durable = newest_,
+                                    .tips = {history.commits.begin(), history.commits.begin() + 20},
+                                    .everything = true}));
+      }
+    }
+  }
+
+  FetchArguments Choose(const History& history, const Client& client) {
+    FetchArguments arguments{.wants = history.Some(random_numbers_, 1 + Below(2)),
+                             .haves = client.tips,
+                             .shallows = {client.shallow.begin(), client.shallow.end()},
+                             .depth = static_cast<std::uint32_t>(Below(3) == 0 ? 0 : 1 + Below(9)),
+                             .done = Below(2) == 0,
+                             .thin = Below(4) > 0,
+                             .offset_deltas = Below(2) == 0,
+                             .no_blobs = client.no_blobs};
+    if (Below(5) == 0) {
+      arguments.wants.push_back(tag_);
+    }
+    if (Below(3) == 0) {
+      arguments.haves.insert(
+          arguments.haves.begin() + static_cast<std::ptrdiff_t>(Below(client.tips.size() + 1)),
+          objects_.unknown());
+    }
+    if (Below(2) == 0) {
+      arguments.v0 = {.acks = static_cast<V0Choices::Acks>(Below(3)),
+                      .no_done = Below(2) == 0,
+                      .negotiates = Below(8) > 0};
+      arguments.band_bytes = Below(3) * 900;
+    }
+    return arguments;
+  }
+
+  Answer Read(const std::string& body, const Client& client, bool thin) {
+    return Parse(body, GetParam(), [&](const ObjectId& id, std::size_t) -> Result<Object> {
+      return thin && client.objects.contains(id) ? Result<Object>(objects_.At(id))
+                                                 : Error(Code::kNotFound, "");
+    });
+  }
+  std::string Ours(const std::string& request, bool v0) {
+    const std::string_view v2 = std::string_view(request).substr(request.find("0001") + 4);
+    const FetchArguments parsed =
+        (v0 ? ParseV0Fetch(GetParam(), request) : ParseFetchArguments(GetParam(), v2)).value();
+    const ForEachTag for_each_tag = [this](const VisitTag& visit) {
+      visit(tag_, tagged_);
+      return Ok();
+    };
+    return WholeAnswer(FetchAnswer::Plan(GetParam(), parsed, store_->NewFetchSource(), for_each_tag,
+                                         {.clone_objects_max = 1000}),
+                       1 + Below(3000))
+        .value();
+  }
+  std::string Theirs(const std::string& request, bool v0) {
+    const std::string version = v0 ? "0" : "2";
+    return repo_
+        .Run({"-c", "uploadpack.allowAnySHA1InWant=true", "-c", "uploadpack.allowFilter=true", "-c",
+              "alias.serve=!GIT_PROTOCOL=version=" + version + " git upload-pack --stateless-rpc .",
+              "serve"},
+             request)
+        .out;
+  }
+
+  void Fetch(const History& history, Client& client, bool skewed) {
+    const FetchArguments arguments = Choose(history, client);
+    const std::string request = RenderRequest(GetParam(), arguments);
+    SCOPED_TRACE(request);
+    const Answer ours = Read(Ours(request, arguments.v0.has_value()), client, arguments.thin);
+    const Answer theirs = Read(Theirs(request, arguments.v0.has_value()), client, arguments.thin);
+
+    EXPECT_EQ(ours.head, theirs.head);
+    EXPECT_EQ(ours.shallow, theirs.shallow);
+    EXPECT_EQ(ours.unshallow, theirs.unshallow);
+    EXPECT_EQ(Without(Without(theirs.sent, ours.sent), client.objects), std::set<ObjectId>());
+    EXPECT_EQ(Without(Without(ours.sent, theirs.sent), client.objects), std::set<ObjectId>());
+    if (!skewed) {
+      EXPECT_EQ(objects_.CommitsOf(ours.sent), objects_.CommitsOf(theirs.sent));
+    }
+    if (!ours.pack.empty()) {
+      Accept(ours, arguments.wants, client);
+    }
+  }
+
+  // The client's own check of connectivity.
+  void Accept(const Answer& answer, const std::vector<ObjectId>& wants, Client& client) {
+    client.objects.insert(answer.sent.begin(), answer.sent.end());
+    client.shallow.insert(answer.shallow.begin(), answer.shallow.end());
+    client.shallow = Without(client.shallow, answer.unshallow);
+    for (const ObjectId& id : wants) {
+      const ObjectId tip = id == tag_ ? tagged_ : id;
+      if (std::ranges::find(client.tips, tip) == client.tips.end()) {
+        client.tips.push_back(tip);
+      }
+    }
+    for (const ObjectId& id :
+         Without(objects_.Closure(client.tips, client.shallow), client.objects)) {
+      EXPECT_TRUE(client.no_blobs && objects_.At(id).type == ObjectType::kBlob) << id.ToHex();
+    }
+  }
+
+  void Play(unsigned seed, bool skewed) {
+    random_numbers_.seed(seed + static_cast<unsigned>(GetParam()) * 1000 +
+                         static_cast<unsigned>(GTEST_FLAG_GET(random_seed)) * 10'000);
+    const History history(objects_, random_numbers_, {.skewed = skewed}, 40);
+    Fill(history);
+    for (int clients = 0; clients < 12 && !HasFailure(); ++clients) {
+      Client client{.no_blobs = Below(5) == 0};
+      for (int fetches = 0; fetches < 5 && !HasFailure(); ++fetches) {
+        Fetch(history, client, skewed);
+      }
+    }
+  }
+
+  std::mt19937 random_numbers_;
+  Objects objects_{GetParam()};
+  GitRepo repo_{GetParam()};
+  ObjectId tag_;
+  ObjectId tagged_;
+};
+
+// --gtest_random_seed=N plays other histories.
+TEST_P(FetchLikeGitTest, WithDatesInOrder) {
+  Play(1, /*skewed=*/false);
+}
+
+TEST_P(FetchLikeGitTest, WithSkewedDates) {
+  Play(2, /*skewed=*/true);
+}
+
+INSTANTIATE_TEST_SUITE_P(Formats, FetchLikeGitTest, kBothFormats, NameOfFormat);
+
+}  // namespace
+}  // namespace quorate::git::fetch_world

@@ -1,0 +1,245 @@
+// Histories in memory, and a reader of answers, for the tests of FetchAnswer.
+#pragma once
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <memory>
+#include <random>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "git/object_check.h"
+#include "git/pack_reader.h"
+#include "git/pkt_line.h"
+#include "git/testing/pack_builder.h"
+#include "objects/fetch_answer.h"
+#include "objects/testing/memory_source.h"
+
+namespace quorate::git::fetch_world {
+
+// What a directory holds: files' contents by path, "file" or "directory/file".
+using Files = std::map<std::string, std::string>;
+
+// Objects in memory: as a store, and as a pack for git to judge by.
+class Objects {
+ public:
+  explicit Objects(ObjectFormat format = ObjectFormat::kSha1) : format_(format), builder_(format) {}
+
+  ObjectId Add(ObjectType type, const std::string& content) {
+    const ObjectId id = IdOf(format_, type, content);
+    if (objects_.emplace(id, Object{type, content}).second) {
+      builder_.Add(type, content);
+    }
+    return id;
+  }
+  ObjectId Tree(const Files& files) {
+    std::map<std::string, Files> directories;
+    std::vector<TreeItem> items;
+    for (const auto& [path, content] : files) {
+      const std::size_t slash = path.find('/');
+      if (slash != std::string::npos) {
+        directories[path.substr(0, slash)][path.substr(slash + 1)] = content;
+      } else if (content == "submodule") {
+        items.push_back({"160000", path, unknown()});
+      } else {
+        items.push_back({"100644", path, Add(ObjectType::kBlob, content)});
+      }
+    }
+    for (const auto& [name, below] : directories) {
+      items.push_back({"40000", name, Tree(below)});
+    }
+    std::ranges::sort(items, {}, &TreeItem::name);
+    return Add(ObjectType::kTree, TreeContent(items));
+  }
+  ObjectId Commit(const Files& files, const std::vector<ObjectId>& parents, int date) {
+    return Add(ObjectType::kCommit,
+               CommitContent({.tree = Tree(files),
+                              .parents = parents,
+                              .message = "commit " + std::to_string(commits_++) + "\n",
+                              .identity = "A <a@example.com> " + std::to_string(date) + " +0000"}));
+  }
+  ObjectId Tag(const ObjectId& target, ObjectType type, const std::string& name) {
+    return Add(ObjectType::kTag, TagContent({.target = target, .type = type, .name = name}));
+  }
+
+  const Object& At(const ObjectId& id) const { return objects_.at(id); }
+  std::string Pack() const { return builder_.Finish(); }
+
+  ObjectId unknown() const {
+    return *ObjectId::FromHex(format_, std::string(HexSize(format_), '7'));
+  }
+
+  int reads = 0;  // By all sources.
+  std::unique_ptr<FetchSource> NewSource() {
+    return std::make_unique<MemorySource>(objects_, reads);
+  }
+
+  // These and everything that they reach, except through the parents of `shallow` commits.
+  std::set<ObjectId> Closure(std::vector<ObjectId> open,
+                             const std::set<ObjectId>& shallow = {}) const {
+    std::set<ObjectId> closure;
+    while (!open.empty()) {
+      const ObjectId id = open.back();
+      open.pop_back();
+      const auto at = objects_.find(id);
+      if (at == objects_.end() || !closure.insert(id).second) {
+        continue;
+      }
+      const CheckedObject checked =
+          CheckObject(id, at->second.type, at->second.content, FsckLevels()).value();
+      for (const Reference& reference : checked.references) {
+        if (reference.type != ObjectType::kCommit || !shallow.contains(id)) {
+          open.push_back(reference.id);
+        }
+      }
+    }
+    return closure;
+  }
+  std::set<ObjectId> CommitsOf(const std::set<ObjectId>& ids) const {
+    std::set<ObjectId> commits;
+    for (const ObjectId& id : ids) {
+      if (At(id).type == ObjectType::kCommit) {
+        commits.insert(id);
+      }
+    }
+    return commits;
+  }
+
+ private:
+  const ObjectFormat format_;
+  std::map<ObjectId, Object> objects_;
+  PackBuilder builder_;
+  int commits_ = 0;
+};
+
+inline std::set<ObjectId> Without(const std::set<ObjectId>& all, const std::set<ObjectId>& some) {
+  std::set<ObjectId> rest;
+  std::ranges::set_difference(all, some, std::inserter(rest, rest.end()));
+  return rest;
+}
+
+// A random history of commits that change some files of their first parent's, and of merges that
+// take each file from either.
+struct History {
+  struct Shape {
+    bool merges = true;
+    bool deletes = true;
+    bool skewed = false;  // Dates are arbitrary; else some are equal, but none runs back.
+  };
+
+  History(Objects& objects, std::mt19937& random, Shape shape, std::size_t count) {
+    const auto below = [&random](std::size_t n) { return static_cast<std::size_t>(random() % n); };
+    const auto new_content = [&] {
+      // Long enough for deltas to pay.
+      std::string content = "content " + std::to_string(unique++) + "\n";
+      for (int line = 0; line < 40; ++line) {
+        content += "line " + std::to_string(line * line) + "\n";
+      }
+      return content;
+    };
+    for (std::size_t i = 0; i < count; ++i) {
+      std::vector<std::size_t> parents;
+      Files changed;
+      if (i > 0) {
+        parents.push_back(i - 1 - below(std::min<std::size_t>(i, 4)));
+        changed = files[parents[0]];
+      }
+      if (shape.merges && i > 1 && below(3) == 0) {
+        const std::size_t other = i - 1 - below(std::min<std::size_t>(i, 8));
+        if (other != parents[0]) {
+          parents.push_back(other);
+        }
+      }
+      if (parents.size() == 2) {
+        for (const auto& [path, content] : files[parents[1]]) {
+          if (below(2) == 0 || !changed.contains(path)) {
+            changed[path] = content;
+          }
+        }
+      }
+      for (std::size_t changes = below(4); changes > 0; --changes) {
+        const std::string path = std::string(below(4) == 0   ? ""
+                                             : below(2) == 0 ? "x/"
+                                                             : "y/") +
+                                 "file" + std::to_string(below(5));
+        if (shape.deletes && below(4) == 0) {
+          changed.erase(path);
+        } else {
+          changed[path] = below(10) == 0 && path.front() == 'f' ? "submodule" : new_content();
+        }
+      }
+      std::vector<ObjectId> parent_ids;
+      parent_ids.reserve(parents.size());
+      for (const std::size_t parent : parents) {
+        parent_ids.push_back(commits[parent]);
+      }
+      const int date = 1000 + static_cast<int>(shape.skewed ? below(50) : i / 3);
+      commits.push_back(objects.Commit(changed, parent_ids, date));
+      files.push_back(std::move(changed));
+    }
+  }
+
+  std::vector<ObjectId> Some(std::mt19937& random, std::size_t count) const {
+    std::vector<ObjectId> some;
+    for (std::size_t i = 0; i < count; ++i) {
+      some.push_back(commits[random() % commits.size()]);
+    }
+    return some;
+  }
+
+  int unique = 0;
+  std::vector<ObjectId> commits;
+  std::vector<Files> files;
+};
+
+inline Result<std::string> WholeAnswer(Result<std::unique_ptr<FetchAnswer>> planned,
+                                       std::size_t piece_bytes = 1 << 20) {
+  const std::unique_ptr<FetchAnswer> answer = QUORATE_TRY(std::move(planned));
+  std::string body;
+  while (!answer->done()) {
+    body += QUORATE_TRY(answer->Next(piece_bytes));
+  }
+  return body;
+}
+
+struct Answer {
+  std::string head;  // The packets before the pack, except those about shallow commits.
+  std::set<ObjectId> shallow;
+  std::set<ObjectId> unshallow;
+  std::string pack;
+  std::set<ObjectId> sent;
+};
+
+// Deltas may build on objects that `find_base` returns.
+inline Answer Parse(std::string_view body, ObjectFormat format = ObjectFormat::kSha1,
+                    const FindBase& find_base = nullptr) {
+  Answer answer;
+  while (!body.empty() && !body.starts_with("PACK")) {
+    const std::string_view before = body;
+    std::string_view line = TakePacket(body).value()->payload;
+    if (line.starts_with('\1') || line.starts_with('\2')) {
+      answer.pack += line.front() == '\1' ? line.substr(1) : "";
+    } else if (line.starts_with("shallow ") || line.starts_with("unshallow ")) {
+      const ObjectId id =
+          ObjectId::FromHex(format, line.substr(line.find(' ') + 1, HexSize(format))).value();
+      (line.front() == 's' ? answer.shallow : answer.unshallow).insert(id);
+    } else {
+      answer.head += before.substr(0, before.size() - body.size());
+    }
+  }
+  answer.pack += body;
+  if (!answer.pack.empty()) {
+    const PackReadLimits limits{.objects_max = 100'000, .memory_bytes_max = 64 << 20};
+    const auto objects = ReadPack(format, answer.pack, limits, find_base);
+    for (const UnpackedObject& object : objects.value()) {
+      answer.sent.insert(object.id);
+    }
+  }
+  return answer;
+}
+
+}  // namespace quorate::git::fetch_world

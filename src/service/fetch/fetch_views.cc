@@ -1,0 +1,82 @@
+#include "service/fetch/fetch_views.h"
+
+#include <set>
+#include <string>
+
+#include "git/fetch_request.h"
+#include "git/pkt_line.h"
+#include "service/fetch/ref_answers.h"
+#include "service/repository_settings.h"
+#include "txn/git_view.h"
+
+namespace quorate::service {
+namespace {
+
+Result<RefCache::Answer> Advertised(const Services& services, const cluster::Repository& repository,
+                                    const RepositoryView& view) {
+  return RenderAdvertisement(services, repository, view, git::Service::kUploadPack,
+                             git::ProtocolVersion::kV0);
+}
+
+bool AreAllAdvertised(std::set<git::ObjectId> ids, git::ObjectFormat format,
+                      const RefListing& advertisement) {
+  for (const auto& part : advertisement.parts()) {
+    for (std::string_view rest = part->text(); !rest.empty() && !ids.empty();) {
+      const std::string_view line = git::TakePacket(rest).value()->payload;
+      if (const auto id = git::ObjectId::FromHex(format, line.substr(0, HexSize(format)))) {
+        ids.erase(*id);
+      }
+    }
+  }
+  return ids.empty();
+}
+
+}  // namespace
+
+Result<ViewScope> ChooseViewScope(const Services& services, cluster::Repository& repository,
+                                  const RepositoryView& view,
+                                  std::optional<std::string_view> fetch) {
+  // A word in another place, such as the client's agent, only makes the view larger.
+  const auto mentions = [&fetch](std::string_view word) {
+    return fetch->find(word) != std::string_view::npos;
+  };
+  // Git must know hidden references to refuse their objects, and to exclude the history of one.
+  if (!fetch || mentions("deepen-not") ||
+      !QUORATE_TRY(ReadSettings(view.snapshot, view.info.id))->allow_any_id_in_want) {
+    return ViewScope::kAll;
+  }
+  const std::set<git::ObjectId> wants = git::WantsIn(view.info.format, *fetch);
+  for (const git::ObjectId& id : wants) {
+    if (const Result<bool> exists = repository.objects().Contains(id); !exists || !*exists) {
+      return ViewScope::
+          kAll;  // The refusal must not be shared with a request that comes after the push of the object.
+    }
+  }
+  if (!mentions("want-ref") && !mentions("deepen-relative")) {
+    return ViewScope::kTags;
+  }
+  // Git deepens only the histories that references reach.
+  const RefCache::Answer advertised = QUORATE_TRY(Advertised(services, repository, view));
+  return AreAllAdvertised(wants, view.info.format, *advertised) ? ViewScope::kAdvertised
+                                                                : ViewScope::kAll;
+}
+
+Result<std::shared_ptr<const ViewCache::View>> RenderView(const Services& services,
+                                                          cluster::Repository& repository,
+                                                          const RepositoryView& view,
+                                                          ViewScope scope) {
+  ViewKey key{repository.partition(), repository.id(), view.info.ref_version, scope};
+  txn::ViewChoice choice{.only_annotated_tags = scope == ViewScope::kTags};
+  if (scope == ViewScope::kTags) {
+    key.ref_version = QUORATE_TRY(RenderTags(services, repository, view))->same_since();
+  } else if (scope == ViewScope::kAdvertised) {
+    key.ref_version = QUORATE_TRY(Advertised(services, repository, view))->same_since();
+    choice.left_out = QUORATE_TRY(ReadSettings(view.snapshot, view.info.id))->hidden_from_fetches;
+  }
+  return services.views.Get(key, [&](const std::string& path) {
+    return txn::WriteGitView(services.deps.files, view.snapshot, view.info, path,
+                             {repository.objects().objects_directory()}, choice);
+  });
+}
+
+}  // namespace quorate::service

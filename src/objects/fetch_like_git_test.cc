@@ -226,6 +226,20 @@ TEST_P(FetchLikeGitTest, WithSkewedDates) {
   Play(2, /*skewed=*/true);
 }
 
+// Each file would cost unpacking the large one.
+TEST_P(FetchLikeGitTest, SmallDeltasOnAHugeFileAreLeftToGit) {
+  PackBuilder pack(GetParam());
+  const ObjectId huge = pack.Blob(std::string(17 << 20, 'x'));
+  const ObjectId commit = pack.Commit(
+      {.tree = pack.Tree({{"100644", "a", pack.OffsetDelta(huge, "xx")}}), .parents = {}});
+  Install(pack.Finish());
+
+  const auto answer = FetchAnswer::Plan(GetParam(), {.wants = {commit}, .depth = 1, .done = true},
+                                        store_->NewFetchSource(), nullptr, {});
+
+  EXPECT_EQ(answer.error().code(), Code::kInvalidArgument);
+}
+
 INSTANTIATE_TEST_SUITE_P(Formats, FetchLikeGitTest, kBothFormats, NameOfFormat);
 
 }  // namespace

@@ -17,6 +17,7 @@ struct SharedObject {
   ObjectType type = ObjectType::kBlob;
   std::string_view content{};
   std::shared_ptr<const void> owner{};
+  std::uint64_t work = 0;  // Bytes of bases and deltas that were unpacked for this read.
 
   static SharedObject Of(ObjectType type, std::string content) {
     auto owner = std::make_shared<const std::string>(std::move(content));

@@ -27,7 +27,8 @@ Result<std::optional<SharedObject>> BoundedObjects::Find(const ObjectId& id) {
   QUORATE_TRY(CountSteps(1));
   std::optional<SharedObject> object =
       QUORATE_TRY(source_.Find(id, std::min(bytes_left_, kParsedObjectBytesMax)));
-  bytes_left_ -= object ? object->content.size() : 0;
+  // Unpacking a byte of a base costs less than parsing and comparing one.
+  bytes_left_ -= std::min(bytes_left_, object ? object->content.size() + object->work / 4 : 0);
   return object;
 }
 

@@ -13,6 +13,9 @@ namespace quorate::git::internal {
 struct ObjectHead {
   ObjectType type;
   std::uint64_t size = 0;
+  // If it is stored as a delta: the number of deltas in its chain, and the size of the object at the end.
+  std::size_t deltas = 0;
+  std::uint64_t base_size = 0;
 };
 
 inline Error ObjectTooLarge(const ObjectId& id, std::uint64_t size_max) {

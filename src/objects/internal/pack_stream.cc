@@ -12,6 +12,7 @@ namespace quorate::git::internal {
 namespace {
 
 constexpr std::uint8_t kSentDepthMax = 50;            // As in Git.
+constexpr std::size_t kStoredDepthMax = 4095;         // Git writes no longer chains.
 constexpr std::uint64_t kEncodedBytesMax = 16 << 20;  // Larger objects are only copied.
 constexpr std::uint64_t kWorthADeltaBytes = 128;
 constexpr std::uint64_t kPieceWorkBytes = 8 << 20;
@@ -101,12 +102,13 @@ Status PackStream::CheckSize(const Step& step) {
     if (!head) {
       return Vanished(id);
     }
-    size = head->size;
+    size = head->deltas > kStoredDepthMax ? kEncodedBytesMax + 1
+                                          : std::max(head->size, head->base_size);
   }
   return size <= kEncodedBytesMax
              ? Ok()
              : Status(Error(Code::kInvalidArgument,
-                            "object " + id.ToHex() + " is too large to compress"));
+                            "object " + id.ToHex() + " is too expensive to compress"));
 }
 
 Result<std::string_view> PackStream::Next(std::size_t bytes) {
@@ -192,7 +194,7 @@ Result<std::optional<SharedObject>> PackStream::ReadChecked(const ObjectId& id) 
   if (object && !HashesTo(id, object->type, object->content)) {
     return Error(Code::kCorruption, "object " + id.ToHex() + " does not hash to its name");
   }
-  work_ += object ? object->content.size() : 0;
+  work_ += object ? object->content.size() + object->work : 0;
   return object;
 }
 

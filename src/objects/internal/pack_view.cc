@@ -14,6 +14,7 @@ namespace {
 // Git makes no deltas of larger objects (core.bigFileThreshold).
 constexpr std::uint64_t kDeltaBaseBytesMax = 512 << 20;
 constexpr std::size_t kKeptLinks = 6;
+constexpr std::uint64_t kLinkWork = 1024;  // What a tiny delta costs, in bytes of a large one.
 
 Error BadEntry(std::string what) {
   return {Code::kCorruption, std::move(what)};
@@ -89,10 +90,11 @@ Result<std::uint64_t> PackView::ObjectSize(const PackEntry& entry) const {
 Result<ObjectHead> PackView::HeadAt(std::uint32_t position) const {
   Link link = QUORATE_TRY(LinkAt(index_.OffsetAt(position)));
   const std::uint64_t size = QUORATE_TRY(ObjectSize(link.entry));
-  for (std::size_t depth = 0; !link.entry.type; ++depth) {
-    link = QUORATE_TRY(LinkAt(QUORATE_TRY(BaseOffset(link.entry, depth))));
+  std::size_t deltas = 0;
+  for (; !link.entry.type; ++deltas) {
+    link = QUORATE_TRY(LinkAt(QUORATE_TRY(BaseOffset(link.entry, deltas))));
   }
-  return ObjectHead{*link.entry.type, size};
+  return ObjectHead{*link.entry.type, size, deltas, deltas == 0 ? 0 : link.entry.size};
 }
 
 Result<SharedObject> PackView::ObjectAt(std::uint32_t position, std::uint64_t size_max) const {
@@ -114,7 +116,9 @@ Result<SharedObject> PackView::Resolve(Link link, std::uint64_t bytes_max) const
     link = QUORATE_TRY(LinkAt(QUORATE_TRY(BaseOffset(link.entry, deltas.size() - 1))));
     object = cache_.contents.Find({serial_, link.offset});
   }
+  std::uint64_t work = 0;
   if (!object) {
+    work = deltas.empty() ? 0 : link.entry.size;
     object = SharedObject::Of(*link.entry.type, QUORATE_TRY(Inflate(link.entry, bytes_max)));
     Remember(link.offset, *object, !deltas.empty());
   }
@@ -122,11 +126,13 @@ Result<SharedObject> PackView::Resolve(Link link, std::uint64_t bytes_max) const
     const std::string delta = QUORATE_TRY(Inflate(deltas.back().entry, bytes_max));
     object = SharedObject::Of(object->type,
                               QUORATE_TRY(AsStored(ApplyDelta(object->content, delta, bytes_max))));
+    work += delta.size() + kLinkWork + (deltas.size() > 1 ? object->content.size() : 0);
     // Fresh memory costs more than applying a few deltas again, so most links of a long chain are not kept.
     if (deltas.size() <= 2 || deltas.size() % kKeptLinks == 0) {
       Remember(deltas.back().offset, *object, deltas.size() > 1);
     }
   }
+  object->work = work;
   return *std::move(object);
 }
 

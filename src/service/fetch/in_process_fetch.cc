@@ -103,12 +103,17 @@ Result<bool> InProcessFetch::IsAllowed(const RepositoryView& view) const {
   }
   const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view.snapshot, view.info.id));
   return (!arguments_.no_blobs || settings->allow_blobless) &&
-         (!arguments_.v0 || settings->allow_any_id_in_want);
+         (!arguments_.v0 || !settings->checks_wants);
 }
 
 Awaitable<Status> InProcessFetch::Stream() {
   services_.metrics.fetches_by_memory.Add();
+  bool is_gone = false;  // Pieces may be empty, so a write would not always show it.
+  auto watch = answer_->done() ? nullptr : channel_.WatchGone([&is_gone] { is_gone = true; });
   while (!answer_->done()) {
+    if (is_gone) {
+      co_return RequestFault(ClientGone());
+    }
     if (!piece_.empty()) {
       const Status sent = co_await channel_.Write(piece_);
       if (!sent) {
@@ -130,6 +135,7 @@ Awaitable<Status> InProcessFetch::Stream() {
     }
     piece_ = *std::move(next);
   }
+  watch.reset();
   answer_ = nullptr;  // A slow client must not delay the removal of files.
   const Status sent = co_await channel_.Finish(piece_);
   static_cast<void>(sent);  // A client that left needs no answer.

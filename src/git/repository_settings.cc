@@ -111,6 +111,10 @@ void ReadFetchSettings(const Variables& variables, RepositorySettings& settings)
   read("uploadpack.allowanysha1inwant", settings.allow_any_id_in_want);
   read("uploadpack.allowreachablesha1inwant", settings.allow_reachable_id_in_want);
   read("uploadpack.allowtipsha1inwant", settings.allow_tip_id_in_want);
+  // To Git "any" is a mask that includes the other two, and a view has it first.
+  settings.checks_wants = !settings.allow_any_id_in_want ||
+                          variables.Bool("uploadpack.allowreachablesha1inwant") == false ||
+                          variables.Bool("uploadpack.allowtipsha1inwant") == false;
   read("transfer.advertiseobjectinfo", settings.advertise_object_info);
   if (const std::optional<std::string> value = variables.Last("lsrefs.unborn")) {
     settings.unborn = ParseUnborn(*value);

@@ -53,6 +53,7 @@ struct RepositorySettings {
   bool allow_any_id_in_want = true;
   bool allow_reachable_id_in_want = false;  // allow_any_id_in_want implies these two.
   bool allow_tip_id_in_want = false;
+  bool checks_wants = false;  // In protocols v0 and v1, Git compares the wants with the references.
   HiddenRefs hidden_from_fetches;  // transfer.hideRefs, then uploadpack.hideRefs.
   enum class Unborn : std::uint8_t { kIgnore, kAllow, kAdvertise };
   Unborn unborn = Unborn::kAdvertise;  // lsrefs.unborn

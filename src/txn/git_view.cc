@@ -70,8 +70,8 @@ Result<FormerRefs> FindFormerRefs(const Snapshot& snapshot, RepositoryId reposit
 
 // Merges the current references with the former values, in the order of names.
 Status WriteRefs(const Snapshot& snapshot, const RepositoryInfo& repository,
-                 const git::HiddenRefs& left_out, const FormerRefs& former,
-                 git::ViewWriter& writer) {
+                 const ViewChoice& choice, const FormerRefs& former, git::ViewWriter& writer) {
+  const git::HiddenRefs& left_out = choice.left_out;
   auto next = former.begin();
   const auto add_former_before = [&](std::optional<std::string_view> name) -> Status {
     for (; next != former.end() && (!name || next->first < *name); ++next) {
@@ -82,11 +82,13 @@ Status WriteRefs(const Snapshot& snapshot, const RepositoryInfo& repository,
     }
     return Ok();
   };
-  QUORATE_TRY(
-      ShowRefs(snapshot, repository, {}, left_out, [&](const git::AdvertisedRef& ref) -> Status {
-        QUORATE_TRY(add_former_before(ref.name));
-        return next != former.end() && next->first == ref.name ? Ok() : writer.Add(ref);
-      }));
+  QUORATE_TRY(ShowRefs(snapshot, repository, {}, left_out, [&](git::AdvertisedRef ref) -> Status {
+    QUORATE_TRY(add_former_before(ref.name));
+    if (choice.follows_symrefs && !ref.id.IsZero()) {
+      ref.symref_target = {};
+    }
+    return next != former.end() && next->first == ref.name ? Ok() : writer.Add(ref);
+  }));
   return add_former_before(std::nullopt);
 }
 
@@ -125,6 +127,9 @@ Status WriteGitView(env::FileSystem& files, const Snapshot& snapshot,
           choice.only_annotated_tags || choice.left_out.Hides("HEAD") ? "refs/unborn" : head.symref,
       .head_id = QUORATE_TRY(ShowRef(snapshot, repository, "HEAD", head)).id,
       .for_scripts = choice.for_scripts};
+  if (choice.follows_symrefs && !options.head_id.IsZero() && !choice.left_out.Hides("HEAD")) {
+    options.head_symref_target.clear();
+  }
   QUORATE_TRY(snapshot.ForEachConfig(repository.id, "", [&options](const git::ConfigEntry& entry) {
     options.config.push_back(entry);
     return true;
@@ -132,7 +137,7 @@ Status WriteGitView(env::FileSystem& files, const Snapshot& snapshot,
   const auto writer = QUORATE_TRY(git::ViewWriter::Create(files, std::move(options)));
   QUORATE_TRY(choice.only_annotated_tags
                   ? WriteTags(snapshot, repository, *writer)
-                  : WriteRefs(snapshot, repository, choice.left_out, former, *writer));
+                  : WriteRefs(snapshot, repository, choice, former, *writer));
   return writer->Finish();
 }
 

@@ -30,7 +30,9 @@ Status ShowRefs(const Snapshot& snapshot, const RepositoryInfo& repository, RefR
 struct ViewChoice {
   git::HiddenRefs left_out{};
   bool only_annotated_tags = false;  // HEAD is unborn then.
-  bool for_scripts = false;          // git::ViewOptions
+  bool follows_symrefs =
+      false;  // Symbolic references are written with their values, because their targets may be left out.
+  bool for_scripts = false;  // git::ViewOptions
   // HEAD and the references are those right after this entry. Reads all later events.
   std::optional<Lsn> as_of{};
   // With `as_of`. A former reference is left out if a purge or pruning has removed its object.

@@ -110,6 +110,13 @@ test_expect_success 'a hidden commit can be cloned and deepened by its id' '
   in_process git -C by-id fetch --quiet --depth=1 "$url/p.git" "$hidden" && git -C by-id fetch --quiet --deepen=2 "$url/p.git" "$hidden" &&
   same "$(git -C by-id rev-list --count "$hidden")" 3'
 
+test_expect_success 'Git gets the references that a request names' '
+  echo /year >src/patterns && git -C src add patterns && git -C src commit --quiet --message sparse && git -C src push --quiet origin main &&
+  git clone --quiet --no-checkout --filter=sparse:oid=main:patterns "$url/p.git" sparse &&
+  git -C src push --quiet "$url/named.git" main && "$QUORATE" repo config set named uploadpack.allowRefInWant true --server "$url" &&
+  "$QUORATE" repo config set named uploadpack.hideRefs refs/heads/main --server "$url" && git clone --quiet "$url/named.git" named 2>/dev/null &&
+  same "$(git -C named rev-parse HEAD)" "$(git -C src rev-parse HEAD)"'
+
 test_expect_success 'SHA-256 needs no process either' '
   "$QUORATE" repo create new --object-format sha256 --server "$url" && git init --quiet --object-format=sha256 new &&
   test_commit new one && git -C new push --quiet "$url/new.git" main && in_process git clone --quiet --depth=1 "$url/new.git" new-copy &&

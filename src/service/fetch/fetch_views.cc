@@ -18,6 +18,19 @@ Result<RefCache::Answer> Advertised(const Services& services, const cluster::Rep
                              git::ProtocolVersion::kV0);
 }
 
+// Git resolves these names among all references. A combined filter may have a sparse one in any encoding.
+bool NamesARevision(std::string_view fetch) {
+  for (auto packet = git::TakePacket(fetch); packet && packet->has_value();
+       packet = git::TakePacket(fetch)) {
+    const std::string_view line = (*packet)->payload;
+    if (line.starts_with("deepen-not ") || line.starts_with("filter sparse:") ||
+        line.starts_with("filter combine:")) {
+      return true;
+    }
+  }
+  return false;
+}
+
 bool AreAllAdvertised(std::set<git::ObjectId> ids, git::ObjectFormat format,
                       const RefListing& advertisement) {
   for (const auto& part : advertisement.parts()) {
@@ -36,13 +49,9 @@ bool AreAllAdvertised(std::set<git::ObjectId> ids, git::ObjectFormat format,
 Result<ViewScope> ChooseViewScope(const Services& services, cluster::Repository& repository,
                                   const RepositoryView& view,
                                   std::optional<std::string_view> fetch) {
-  // A word in another place, such as the client's agent, only makes the view larger.
-  const auto mentions = [&fetch](std::string_view word) {
-    return fetch->find(word) != std::string_view::npos;
-  };
-  // Git must know hidden references to refuse their objects, and to exclude the history of one.
-  if (!fetch || mentions("deepen-not") ||
-      !QUORATE_TRY(ReadSettings(view.snapshot, view.info.id))->allow_any_id_in_want) {
+  // Git must know hidden references to refuse their objects.
+  if (!fetch || NamesARevision(*fetch) ||
+      QUORATE_TRY(ReadSettings(view.snapshot, view.info.id))->checks_wants) {
     return ViewScope::kAll;
   }
   const std::set<git::ObjectId> wants = git::WantsIn(view.info.format, *fetch);
@@ -52,6 +61,10 @@ Result<ViewScope> ChooseViewScope(const Services& services, cluster::Repository&
           kAll;  // The refusal must not be shared with a request that comes after the push of the object.
     }
   }
+  // A word in another place, such as the client's agent, only makes the view larger.
+  const auto mentions = [&fetch](std::string_view word) {
+    return fetch->find(word) != std::string_view::npos;
+  };
   if (!mentions("want-ref") && !mentions("deepen-relative")) {
     return ViewScope::kTags;
   }
@@ -66,7 +79,8 @@ Result<std::shared_ptr<const ViewCache::View>> RenderView(const Services& servic
                                                           const RepositoryView& view,
                                                           ViewScope scope) {
   ViewKey key{repository.partition(), repository.id(), view.info.ref_version, scope};
-  txn::ViewChoice choice{.only_annotated_tags = scope == ViewScope::kTags};
+  txn::ViewChoice choice{.only_annotated_tags = scope == ViewScope::kTags,
+                         .follows_symrefs = scope == ViewScope::kAdvertised};
   if (scope == ViewScope::kTags) {
     key.ref_version = QUORATE_TRY(RenderTags(services, repository, view))->same_since();
   } else if (scope == ViewScope::kAdvertised) {

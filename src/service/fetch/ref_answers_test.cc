@@ -162,7 +162,10 @@ TEST_F(RefAnswersTest, AViewOutlivesTheChangesThatItsFetchCannotSee) {
   Set("transfer.hiderefs", {"refs/keep"});
   const std::string want = "want " + first.commit.ToHex();
   const std::vector<std::vector<std::string>> requests = {
-      {want}, {want, "deepen-relative"}, {want, "deepen-not v1"}, {"want " + Value(9).id.ToHex()}};
+      {want + " deepen-since deepen-not agent=x"},
+      {want, "deepen-relative"},
+      {want, "deepen-not v1"},
+      {"want " + Value(9).id.ToHex()}};
   // One letter for each request: whether it has the Same view after the change, or a New one.
   const auto effect_of = [&](const std::function<void()>& change) {
     std::vector<std::string> before(requests.size());
@@ -180,7 +183,7 @@ TEST_F(RefAnswersTest, AViewOutlivesTheChangesThatItsFetchCannotSee) {
   EXPECT_EQ(effect_of([&] { Change({{"refs/heads/other", Value(2)}}); }), "SNNN");
   EXPECT_EQ(effect_of([&] { Change({{"refs/tags/light", Value(3)}}); }), "SNNN");
   EXPECT_EQ(effect_of([&] { Change({{"refs/tags/annotated", Value(4, true)}}); }), "NNNN");
-  EXPECT_EQ(effect_of([&] { Set("uploadpack.allowanysha1inwant", {"false"}); }), "NNNN");
+  EXPECT_EQ(effect_of([&] { Set("uploadpack.allowtipsha1inwant", {"false"}); }), "NNNN");
   EXPECT_EQ(effect_of([&] { Change({{"refs/keep/a", Value(5)}}); }), "NNNN");
 }
 

@@ -172,7 +172,9 @@ Result<std::shared_ptr<const PackedObjects::Pack>> PackedObjects::OpenPack(
   const auto pack = std::make_shared<Pack>(name, *std::move(index), *std::move(data));
   const std::optional<PackIndex> parsed = PackIndex::Parse(format_, pack->index->bytes());
   if (!parsed) {
-    return PackList::Shared();
+    // The disk may deliver it next time, so a list without this pack must not be kept.
+    return pack->index->failed() ? Error(Code::kCorruption, name + ".idx cannot be read")
+                                 : Result<PackList::Shared>(PackList::Shared());
   }
   pack->view.emplace(format_, *parsed, pack->data->bytes(), cache_);
   return PackList::Shared(pack);

@@ -27,7 +27,9 @@ class RefListing {
   const RefSections& sections() const { return sections_; }
   std::size_t size() const { return size_; }
   // The memory that it may take, with its compressed form.
-  std::size_t weight() const { return is_worth_compressing() ? size_ + size_ * 3 / 4 : size_; }
+  std::size_t weight() const {
+    return size_ + (is_worth_compressing() ? size_ * 3 / 4 : 0) + sections_.overhead();
+  }
   // A ref version at which the text and the configuration were the same as now. It stays while both stay.
   Lsn same_since() const { return same_since_; }
 

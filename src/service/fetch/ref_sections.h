@@ -55,6 +55,8 @@ class RefSections {
 
   // In the order of names. None is empty. An unchanged one is the same object as in `former`.
   AnswerParts Parts() const;
+  // The memory that it takes besides the text.
+  std::size_t overhead() const { return sections_.size() * 320; }
   const Sha256Digest& config_digest() const { return config_; }
 
  private:

@@ -58,18 +58,27 @@ class Inflater {
   std::size_t written_ = 0;
 };
 
-}  // namespace
-
-std::string Deflate(std::string_view bytes) {
-  constexpr int kLevel = 6;
+// Each thread keeps one compressor for each level.
+template <int Level>
+std::string DeflateAt(std::string_view bytes) {
   thread_local const std::unique_ptr<libdeflate_compressor, void (*)(libdeflate_compressor*)>
-      kCompressor(libdeflate_alloc_compressor(kLevel), &libdeflate_free_compressor);
+      kCompressor(libdeflate_alloc_compressor(Level), &libdeflate_free_compressor);
   QUORATE_CHECK(kCompressor != nullptr);
   std::string out(libdeflate_zlib_compress_bound(kCompressor.get(), bytes.size()), '\0');
   out.resize(libdeflate_zlib_compress(kCompressor.get(), bytes.empty() ? "" : bytes.data(),
                                       bytes.size(), out.data(), out.size()));
   QUORATE_CHECK(!out.empty());
   return out;
+}
+
+}  // namespace
+
+std::string Deflate(std::string_view bytes) {
+  return DeflateAt<6>(bytes);
+}
+
+std::string DeflateQuickly(std::string_view bytes) {
+  return DeflateAt<1>(bytes);
 }
 
 Result<std::string> InflateStored(std::string_view input, std::size_t size) {

@@ -14,6 +14,8 @@ namespace quorate::git {
 
 // Compresses about as well as Git does by default.
 std::string Deflate(std::string_view bytes);
+// Takes a third of the time, for a tenth more bytes.
+std::string DeflateQuickly(std::string_view bytes);
 
 struct Inflated {
   std::string bytes;

@@ -49,7 +49,8 @@ class Join {
       depths_.emplace(object.id.raw(), depth);
       return;
     }
-    assembler_.AddWhole(object.id, object.type, object.content.size(), Deflate(object.content));
+    assembler_.AddWhole(object.id, object.type, object.content.size(),
+                        DeflateQuickly(object.content));
   }
 
   int DepthOf(const ObjectId& id) const {

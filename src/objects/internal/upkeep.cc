@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/fault_point.h"
 #include "base/planted.h"
+#include "env/posix/hard_link.h"
 #include "git/pack_writer.h"
 #include "git/zlib.h"
 #include "objects/internal/git_step.h"
@@ -65,6 +66,19 @@ std::string JoinLines(const std::vector<std::string>& lines) {
     joined += line + "\n";
   }
   return joined;
+}
+
+// Makes an object directory with second names for `packs`. Fails where the file system has no hard links.
+Status LinkPacks(StoreContext& context, const std::vector<PackFile>& packs,
+                 const std::string& objects) {
+  QUORATE_TRY(context.files.CreateDirectories(objects + "/pack"));
+  for (const PackFile& pack : packs) {
+    for (const char* suffix : {".pack", ".idx"}) {
+      const std::string file = "/pack/" + pack.name + suffix;
+      QUORATE_TRY(env::MakeHardLink(context.objects() + file, objects + file));
+    }
+  }
+  return Ok();
 }
 
 void Tell(const UpkeepRequest& request, const std::string& line) {
@@ -278,7 +292,14 @@ Result<std::string> Upkeep::Join(const std::vector<PackFile>& packs, const Upkee
     old.push_back(context_.packs() + "/" + pack.name + ".idx");
   }
   const std::string scratch = ScratchPath("");
-  const GitPlace place{context_.git_dir(), context_.objects(), {}, 0, context_.git_readers.Enter()};
+  // To learn the paths of objects, Git walks from their commits as far as it can. So it sees only these packs.
+  const std::string alone = ScratchPath("-alone");
+  const bool is_alone = !without_dropped && LinkPacks(context_, packs, alone).has_value();
+  const GitPlace place{context_.git_dir(),
+                       is_alone ? alone : context_.objects(),
+                       {},
+                       0,
+                       context_.git_readers.Enter()};
   std::vector<std::string> arguments = {"-c", "pack.threads=1", "pack-objects", "-q",
                                         "--delta-base-offset"};
   // Of a list of names Git does not know the paths, so it would search long for new deltas, and find few. It keeps
@@ -289,6 +310,7 @@ Result<std::string> Upkeep::Join(const std::vector<PackFile>& packs, const Upkee
       without_dropped ? QUORATE_TRY(NamesWithoutDropped(packs)) : JoinLines(names);
   std::string written = QUORATE_TRY(GitStep::Run(context_.children, place, request.cancelled,
                                                  std::move(arguments), input, /*background=*/true));
+  QUORATE_TRY(context_.files.RemoveAll(alone));
   if (written.ends_with('\n')) {
     written.pop_back();
   }

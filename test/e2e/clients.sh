@@ -22,4 +22,9 @@ for library in dulwich pygit2; do
     grep -i "unauthorized\|authentication" err'
 done
 
+test_expect_success 'dulwich makes a shallow clone, and no library has needed a process' '
+  /usr/bin/python3 -c "import sys; from dulwich import porcelain; porcelain.clone(sys.argv[1], \"shallow\", depth=1)" "$with_token/a.git" 2>/dev/null &&
+  git -C shallow fsck --no-dangling && same "$(git -C shallow rev-list --count HEAD)" 1 &&
+  same "$(curl --silent "$with_token/metrics" | sed -n "s/^quorate_git_children_started_total //p")" 0'
+
 test_done

@@ -11,9 +11,9 @@ namespace {
 
 // OpenSSL 3 would look up the algorithm again for each hash.
 const EVP_MD* HashOf(ObjectFormat format) {
-  static const EVP_MD* const kSha1 = EVP_MD_fetch(nullptr, "SHA1", nullptr);
-  static const EVP_MD* const kSha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);
-  return format == ObjectFormat::kSha1 ? kSha1 : kSha256;
+  static const EVP_MD* const sha1 = EVP_MD_fetch(nullptr, "SHA1", nullptr);
+  static const EVP_MD* const sha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);
+  return format == ObjectFormat::kSha1 ? sha1 : sha256;
 }
 
 Error EntryCutOff() {

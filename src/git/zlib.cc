@@ -62,10 +62,10 @@ class Inflater {
 template <int Level>
 std::string DeflateAt(std::string_view bytes) {
   thread_local const std::unique_ptr<libdeflate_compressor, void (*)(libdeflate_compressor*)>
-      kCompressor(libdeflate_alloc_compressor(Level), &libdeflate_free_compressor);
-  QUORATE_CHECK(kCompressor != nullptr);
-  std::string out(libdeflate_zlib_compress_bound(kCompressor.get(), bytes.size()), '\0');
-  out.resize(libdeflate_zlib_compress(kCompressor.get(), bytes.empty() ? "" : bytes.data(),
+      compressor(libdeflate_alloc_compressor(Level), &libdeflate_free_compressor);
+  QUORATE_CHECK(compressor != nullptr);
+  std::string out(libdeflate_zlib_compress_bound(compressor.get(), bytes.size()), '\0');
+  out.resize(libdeflate_zlib_compress(compressor.get(), bytes.empty() ? "" : bytes.data(),
                                       bytes.size(), out.data(), out.size()));
   QUORATE_CHECK(!out.empty());
   return out;
@@ -83,14 +83,14 @@ std::string DeflateQuickly(std::string_view bytes) {
 
 Result<std::string> InflateStored(std::string_view input, std::size_t size) {
   thread_local const std::unique_ptr<libdeflate_decompressor, void (*)(libdeflate_decompressor*)>
-      kDecompressor(libdeflate_alloc_decompressor(), &libdeflate_free_decompressor);
-  QUORATE_CHECK(kDecompressor != nullptr);
+      decompressor(libdeflate_alloc_decompressor(), &libdeflate_free_decompressor);
+  QUORATE_CHECK(decompressor != nullptr);
   if (size / kRatioMax > input.size()) {
     return Error(Code::kInvalidArgument, "data ends before its declared size");
   }
   std::string bytes(size, '\0');
   std::size_t consumed = 0;
-  if (libdeflate_zlib_decompress_ex(kDecompressor.get(), input.data(), input.size(), bytes.data(),
+  if (libdeflate_zlib_decompress_ex(decompressor.get(), input.data(), input.size(), bytes.data(),
                                     size, &consumed, nullptr) == LIBDEFLATE_SUCCESS) {
     return bytes;
   }

@@ -424,6 +424,7 @@ TEST_P(ObjectStoreTest, ManyPushAtOnce) {
   std::vector<std::thread> threads;
   std::vector<std::vector<ObjectId>> tips(kThreads);
   std::mutex install;  // Installs come from one strand.
+  threads.reserve(kThreads);
   for (int t = 0; t < kThreads; ++t) {
     threads.emplace_back([this, t, &install, &mine = tips[static_cast<std::size_t>(t)]] {
       for (int i = 0; i < kPushes; ++i) {

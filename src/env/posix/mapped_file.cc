@@ -25,8 +25,8 @@ constexpr std::uint64_t kMappedBytesMin = 16 << 10;
 class Mappings {
  public:
   static Mappings& Get() {
-    static auto* const kMappings = new Mappings();  // Never destroyed, as the handler stays.
-    return *kMappings;
+    static auto* const mappings = new Mappings();  // Never destroyed, as the handler stays.
+    return *mappings;
   }
 
   void Add(std::string_view bytes, std::atomic<bool>& failed) {

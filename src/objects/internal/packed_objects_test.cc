@@ -24,7 +24,7 @@ class PackedObjectsTest : public testing::TestWithParam<ObjectFormat> {
   std::string Store(const PackBuilder& pack,
                     const std::string& index_options = "--index-version=2") {
     const std::string said = repo_.Output({"index-pack", "--stdin", index_options}, pack.Finish());
-    const std::string name = "pack-" + said.substr(said.find('\t') + 1);
+    std::string name = "pack-" + said.substr(said.find('\t') + 1);
     packed_.OnChanged(name);
     return name;
   }

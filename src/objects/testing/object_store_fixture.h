@@ -34,9 +34,11 @@ class SharedRandom final : public env::Random {
 };
 
 class ObjectStoreFixture : public ::testing::TestWithParam<ObjectFormat> {
+ public:
+  ~ObjectStoreFixture() override { static_cast<void>(ArmFaultPoints("")); }
+
  protected:
   ObjectStoreFixture() { Reopen(); }
-  ~ObjectStoreFixture() override { static_cast<void>(ArmFaultPoints("")); }
 
   std::string root() const { return directory_.path() + "/1"; }
 
@@ -60,9 +62,9 @@ class ObjectStoreFixture : public ::testing::TestWithParam<ObjectFormat> {
   }
   std::string Refusal(std::string_view pack) {
     const Result<std::unique_ptr<QuarantinedPack>> received = Receive(pack);
-    const std::string message = received ? "none"
-                                         : std::string(CodeName(received.error().code())) + ": " +
-                                               received.error().message();
+    std::string message = received ? "none"
+                                   : std::string(CodeName(received.error().code())) + ": " +
+                                         received.error().message();
     receiver_.reset();
     return message;
   }
@@ -75,7 +77,7 @@ class ObjectStoreFixture : public ::testing::TestWithParam<ObjectFormat> {
     std::unique_ptr<QuarantinedPack> quarantined = Receive(pack).value();
     receiver_.reset();
     EXPECT_TRUE(quarantined->Persist());
-    const PackRecord record = quarantined->record();
+    PackRecord record = quarantined->record();
     const Status installed = Install(record, std::move(quarantined));
     EXPECT_TRUE(installed) << installed.error().ToString();
     return record;

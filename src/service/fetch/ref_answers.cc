@@ -84,12 +84,12 @@ Result<RefSections> RenderSections(const RepositoryView& view, const RefQuestion
 // `head` replaces the first of the `parts`. Ends the answer with a flush.
 RefCache::Answer Assemble(std::string head, AnswerParts parts, RefSections sections,
                           const RepositoryView& view, const RefListing* former) {
-  static const auto kFlush = std::make_shared<const AnswerPart>("0000");
+  static const auto flush = std::make_shared<const AnswerPart>("0000");
   parts.resize(std::max<std::size_t>(parts.size(), 1));
   const bool is_known = former != nullptr && former->parts().front()->text() == head;
   parts.front() =
       is_known ? former->parts().front() : std::make_shared<const AnswerPart>(std::move(head));
-  parts.push_back(kFlush);
+  parts.push_back(flush);
   return std::make_shared<const RefListing>(std::move(parts), std::move(sections),
                                             view.info.ref_version, former);
 }

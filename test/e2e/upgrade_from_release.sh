@@ -28,10 +28,13 @@ keep_pushing() {
     via=$(cat "$work/via" 2>/dev/null) || return 0
     head --bytes $((number % 8 ? 100 : 300000)) /dev/urandom >w/file
     git -C w add file && git -C w commit --quiet --message "$number"
-    git -C w push --quiet --push-option "number=$number" "$via/tool.git" main main:refs/heads/twin 2>>"$work/failed" || echo "push $number failed" >>"$work/failed"
+    flock "$work/pushing" git -C w push --quiet --push-option "number=$number" "$via/tool.git" main main:refs/heads/twin 2>>"$work/failed" ||
+      echo "push $number failed" >>"$work/failed"
     echo "$via" >>"$work/pushed"
   done
 }
+# A push is refused if the rules of its branch change while it is under way.
+between_pushes() { (flock 9 && "$@") 9>"$work/pushing"; }
 has_pushed() { (($(wc --lines <"$work/pushed") >= $1)); }
 # Returns when no push through another node is under way, and some have gone through this one.
 push_through() {
@@ -76,7 +79,8 @@ test_expect_success 'no push fails while the others are upgraded, and the versio
   says 2 "round(s[\"version_rise\"][\"time_unix_micros\"] / 86400e6 - $(date +%s) / 86400)" 3'
 
 test_expect_success 'what the former release can do raises the version no further than it does there' '
-  at 1 webhook add ci "http://localhost:$(free_port)/" --scope tool && at 2 repo protect tool main && at 3 repo fork tool copy && says 3 "s[\"version\"]" 2'
+  at 1 webhook add ci "http://localhost:$(free_port)/" --scope tool && between_pushes at 2 repo protect tool main &&
+  at 3 repo fork tool copy && says 3 "s[\"version\"]" 2'
 
 test_expect_success 'a node that is down, or went back, holds the version back' '
   push_through 1 && end 3 && test_must_fail at 1 cluster finalize 2>said && grep "node 3 does not answer" said &&

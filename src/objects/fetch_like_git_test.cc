@@ -63,6 +63,27 @@ std::string RenderRequest(ObjectFormat format, const FetchArguments& arguments) 
   return body;
 }
 
+int CountReady(std::string_view head) {
+  int count = 0;
+  while (!head.empty()) {
+    const std::string_view line = TakePacket(head).value()->payload;
+    count += line.ends_with("ready\n") || line.ends_with("continue\n") ? 1 : 0;
+  }
+  return count;
+}
+
+std::string WithFirstAckOnly(std::string_view head) {
+  std::string kept;
+  bool has_ack = false;
+  while (!head.empty()) {
+    const std::string_view before = head;
+    if (!TakePacket(head).value()->payload.starts_with("ACK") || !std::exchange(has_ack, true)) {
+      kept += before.substr(0, before.size() - head.size());
+    }
+  }
+  return kept;
+}
+
 class FetchLikeGitTest : public ObjectStoreFixture {
  protected:
   struct Client {
@@ -167,7 +188,13 @@ class FetchLikeGitTest : public ObjectStoreFixture {
     const Answer ours = Read(Ours(request, arguments.v0.has_value()), client, arguments.thin);
     const Answer theirs = Read(Theirs(request, arguments.v0.has_value()), client, arguments.thin);
 
-    EXPECT_EQ(ours.head, theirs.head);
+    // With skewed dates Git's search depends on the order of the wants, and may miss a common commit.
+    if (skewed && CountReady(ours.head) > CountReady(theirs.head)) {
+      return;
+    }
+    // Without multi_ack Git repeats its one acknowledgement for the parents of that commit.
+    const bool acks_once = arguments.v0 && arguments.v0->acks == V0Choices::Acks::kSingle;
+    EXPECT_EQ(ours.head, acks_once ? WithFirstAckOnly(theirs.head) : theirs.head);
     EXPECT_EQ(ours.shallow, theirs.shallow);
     EXPECT_EQ(ours.unshallow, theirs.unshallow);
     EXPECT_EQ(Without(Without(theirs.sent, ours.sent), client.objects), std::set<ObjectId>());

@@ -200,7 +200,8 @@ class FetchLikeGitTest : public ObjectStoreFixture {
     EXPECT_EQ(Without(Without(theirs.sent, ours.sent), client.objects), std::set<ObjectId>());
     EXPECT_EQ(Without(Without(ours.sent, theirs.sent), client.objects), std::set<ObjectId>());
     if (!skewed) {
-      EXPECT_EQ(objects_.CommitsOf(ours.sent), objects_.CommitsOf(theirs.sent));
+      // Git may send more: it forgets a have that is the parent of a shallow have.
+      EXPECT_EQ(objects_.CommitsOf(Without(ours.sent, theirs.sent)), std::set<ObjectId>());
     }
     if (!ours.pack.empty()) {
       Accept(ours, arguments.wants, client);

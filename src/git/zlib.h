@@ -1,6 +1,6 @@
 // zlib streams, whole and in memory.
 //
-// libdeflate does the bulk work, because it is two to three times as fast. zlib judges what clients push, so that the server accepts the same streams as Git.
+// libdeflate does the bulk work, because it is faster. zlib judges what clients push, so that the server accepts the same streams as Git.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,7 @@ namespace quorate::git {
 
 // Compresses about as well as Git does by default.
 std::string Deflate(std::string_view bytes);
-// Takes a third of the time, for a tenth more bytes.
+// The fastest level, with a larger result.
 std::string DeflateQuickly(std::string_view bytes);
 
 struct Inflated {

@@ -1,6 +1,6 @@
 // FetchAnswer: answers a fetch without a process, with the negotiation, the shallow commits and the pack.
 //
-// The negotiation and the shallow commits are those of Git 2.39. The pack holds at least what the
+// The negotiation and the shallow commits follow Git 2.39 (docs/decisions/0005). The pack holds at least what the
 // client lacks, and only objects that its wants or their tags reach. If commit dates are skewed, it may
 // hold some that the client has.
 //

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
@@ -169,8 +170,12 @@ Status RepoFsck(ApiClient& client, const std::string& name, bool json) {
                              name, Count(result, "damages", "finding")));
   }
   if (!json) {
-    Print("{} is whole: {} with {}\n", name, Count(result, "packs", "pack"),
-          Count(result, "objects", "object"));
+    const Json replicas = result.value("replicas", Json::array());
+    const bool all = std::none_of(replicas.begin(), replicas.end(), [](const Json& replica) {
+      return replica.contains("not_checked");
+    });
+    Print("{} is whole{}: {} with {}\n", name, all ? "" : " on the nodes that were checked",
+          Count(result, "packs", "pack"), Count(result, "objects", "object"));
   }
   return Ok();
 }

@@ -9,7 +9,8 @@ url_of() { sed -n 's/^quorate: serving \(http:[^ ]*\).*/\1/p' "$work/$1.out"; }
 # pack_of DATA: the newest pack.
 pack_of() { find "$1"/*/ -name 'pack-*.pack' -printf '%T@ %p\n' | sort -n | tail -1 | cut -d' ' -f2; }
 has_pack() { [[ -n $(pack_of "$1") ]]; }
-is_whole() { fsck "$1" >said 2>&1 && grep "^tool is whole" said; }
+# is_whole URL: on all nodes. A node that waits for its copy is not checked.
+is_whole() { fsck "$1" >said 2>&1; cat said && grep "^tool is whole:" said; }
 
 start_server --create-on-push true || exit 1
 first=$(url_of server)
@@ -30,7 +31,8 @@ test_expect_success 'a node that is damaged itself gets a copy after its answer'
   is_whole "$(url_of node3)"'
 
 test_expect_success 'without an answer of all nodes, nothing is replaced' '
-  rm -f "$(pack_of "$data-3")" && kill -9 "${other_pids[0]}" && sleep 1 && test_must_fail fsck "$first" >said 2>&1 && cat said &&
+  kill -9 "${other_pids[0]}" && sleep 1 && fsck "$first" >said 2>&1 && cat said && grep "^tool is whole on the nodes that were checked:" said &&
+  rm -f "$(pack_of "$data-3")" && test_must_fail fsck "$first" >said 2>&1 && cat said &&
   grep "^node 2 was not checked: " said && grep "^node 3: " said'
 
 test_done

@@ -21,6 +21,9 @@ namespace {
 constexpr int kAttempts = 5;                  // To find objects that no push wants meanwhile.
 constexpr int kCommits = 1000;                // To find a moment without a push.
 constexpr std::size_t kNamesMax = 100 << 20;  // Of one entry.
+// While leadership is handed over, commits are refused. That ends within an election timeout.
+constexpr int kHandOverPauses = 30;
+constexpr std::chrono::milliseconds kHandOverPause(100);
 
 struct Tips {
   std::vector<git::ObjectId> references;  // What references and HEAD point at.
@@ -147,6 +150,7 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
 
 // Nothing: a push needs an object of the plan.
 Result<std::optional<Lsn>> Partition::CommitDrop(git::DropPlan& plan, Lsn planned_at) {
+  int pauses = 0;
   for (int attempt = 0; attempt < kCommits; ++attempt) {
     txn::TransactionOptions options;
     options.actor = "quorate";
@@ -169,7 +173,11 @@ Result<std::optional<Lsn>> Partition::CommitDrop(git::DropPlan& plan, Lsn planne
     if (outcome) {
       return std::optional(outcome->lsn);
     }
-    if (outcome.error().code() != Code::kConflict) {
+    if (outcome.error().code() == Code::kUnavailable && ++pauses <= kHandOverPauses &&
+        !end_upkeep_.stop_requested()) {
+      // If another node leads afterwards, the next attempt fails with kNotLeader.
+      std::this_thread::sleep_for(kHandOverPause);
+    } else if (outcome.error().code() != Code::kConflict) {
       return outcome.error();
     }
   }

@@ -42,6 +42,19 @@ std::optional<std::uint32_t> NameTable::Find(const ObjectId& id) const {
   return std::nullopt;
 }
 
+std::uint32_t NameTable::LowerBound(const ObjectId& id) const {
+  std::uint32_t low = 0;
+  for (std::uint32_t high = count_; low < high;) {
+    const std::uint32_t middle = low + (high - low) / 2;
+    if (At(middle) < id) {
+      low = middle + 1;
+    } else {
+      high = middle;
+    }
+  }
+  return low;
+}
+
 ObjectId NameTable::At(std::uint32_t position) const {
   return *ObjectId::FromRaw(format_, names_.substr(position * RawSize(format_), RawSize(format_)));
 }

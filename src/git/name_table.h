@@ -20,6 +20,8 @@ class NameTable {
 
   std::uint32_t count() const { return count_; }
   std::optional<std::uint32_t> Find(const ObjectId& id) const;
+  // The position of the first name that is `id` or later; count() if there is none.
+  std::uint32_t LowerBound(const ObjectId& id) const;
   // REQUIRES: position < count().
   ObjectId At(std::uint32_t position) const;
 

@@ -4,9 +4,9 @@ find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
 quorate_module(ssh
-  HEADERS command.h pack_end.h server_connection.h session.h
-  SOURCES command.cc pack_end.cc server_connection.cc session.cc
-  TESTS command_test.cc pack_end_test.cc session_test.cc
+  HEADERS command.h server_connection.h session.h
+  SOURCES command.cc server_connection.cc session.cc
+  TESTS command_test.cc session_test.cc
   TEST_DEPS env git_testing
   DEPS base git
   PRIVATE_EXTERNAL Boost::headers fmt::fmt nlohmann_json::nlohmann_json ZLIB::ZLIB)
@@ -18,5 +18,5 @@ target_link_options(quorate-ssh PRIVATE -Wl,--as-needed,--gc-sections)
 quorate_split_symbols(quorate-ssh)
 
 quorate_fuzzer(ssh session_fuzz.cc CORPUS ssh_session
-  ONLY command.cc pack_end.cc session.cc ../git/object_id.cc ../git/pkt_line.cc ../git/protocol.cc ../git/push_request.cc
+  ONLY command.cc session.cc ../git/fetch_conversation.cc ../git/object_id.cc ../git/pack_end.cc ../git/pkt_line.cc ../git/protocol.cc ../git/push_request.cc
   LINK nlohmann_json::nlohmann_json ZLIB::ZLIB)

@@ -14,11 +14,12 @@
 
 #include "base/digest.h"
 #include "base/time_span.h"
+#include "git/fetch_conversation.h"
 #include "git/object_id.h"
+#include "git/pack_end.h"
 #include "git/pkt_line.h"
 #include "git/push_request.h"
 #include "ssh/command.h"
-#include "ssh/pack_end.h"
 #include "ssh/server_connection.h"
 
 namespace quorate::ssh {
@@ -103,8 +104,7 @@ class Session {
 
  private:
   Status Fetch(const std::string& repository);
-  Status FetchStateless(const std::string& path);
-  Status FetchStateful(const std::string& path);
+
   Status Archive(const std::string& repository);
   Status Push(const std::string& repository);
   Status SendPack(ServerConnection& server, std::size_t hash_bytes);
@@ -118,9 +118,10 @@ class Session {
   Result<std::string> Ask(std::string_view method, std::string_view target,
                           std::string_view body = {}) const;
   Result<std::string> Advertise(const std::string& path, const std::string& service);
-  // Posts a fetch request and prints the answer, without a first section that the client has already.
-  Status Post(const std::string& path, const std::string& body, bool skip_section) const;
-  Status PrintAnswer(ServerConnection& server, bool skip_section) const;
+  Status Post(const std::string& path, const std::string& body,
+              git::FetchConversation& conversation) const;
+  // `conversation` is null unless this is a fetch.
+  Status PrintAnswer(ServerConnection& server, git::FetchConversation* conversation) const;
 
   const SessionOptions& options_;
   Input input_;
@@ -226,62 +227,18 @@ Status Session::Fetch(const std::string& repository) {
   const std::string references = QUORATE_TRY(Advertise(path, "git-upload-pack"));
   std::string_view left = references;
   const auto first = QUORATE_TRY(git::TakePacket(left));
-  const bool stateless = first && git::WithoutNewline(first->payload) == "version 2";
-  return stateless ? FetchStateless(path) : FetchStateful(path);
-}
-
-// In version 2 each request says everything, and ends with a flush.
-Status Session::FetchStateless(const std::string& path) {
-  for (;;) {
-    std::string request;
-    std::string packet;
-    do {
-      packet = QUORATE_TRY(input_.ReadPacket());
-      if (packet.empty() || (packet == kFlush && request.empty())) {
-        return Ok();
-      }
-      request += packet;
-      QUORATE_TRY(CheckRequestSize(request.size()));
-    } while (packet != kFlush);
-    QUORATE_TRY(Post(path, request, /*skip_section=*/false));
-  }
-}
-
-// Before version 2 the client says what is new, and remembers the answers. Over HTTP each request repeats
-// what the client has said.
-Status Session::FetchStateful(const std::string& path) {
-  std::string wants;
-  bool deepens = false;
-  for (std::string packet; packet != kFlush;) {
-    packet = QUORATE_TRY(input_.ReadPacket());
-    if (packet.empty() || (packet == kFlush && wants.empty())) {
-      return Ok();
+  const bool is_v2 = first && git::WithoutNewline(first->payload) == "version 2";
+  git::FetchConversation conversation(is_v2, options_.request_bytes_max);
+  while (!conversation.ended()) {
+    std::string_view bytes = QUORATE_TRY(input_.Read());
+    if (bytes.empty()) {
+      return conversation.is_between_packets() ? Ok() : ClientGone();
     }
-    deepens = deepens || packet.substr(4).starts_with("deepen");
-    wants += packet;
-    QUORATE_TRY(CheckRequestSize(wants.size()));
-  }
-  if (deepens) {  // The client waits for the new borders of its history.
-    QUORATE_TRY(Post(path, wants, /*skip_section=*/false));
-  }
-  std::string haves;
-  for (;;) {
-    const std::string packet = QUORATE_TRY(input_.ReadPacket());
-    if (packet.empty()) {
-      return Ok();
-    }
-    if (packet != kFlush) {
-      haves += packet;
-    }
-    QUORATE_TRY(CheckRequestSize(wants.size() + haves.size()));
-    const bool done = packet.substr(4).starts_with("done");
-    if (packet == kFlush || done) {
-      QUORATE_TRY(Post(path, wants + haves + (done ? "" : std::string(kFlush)), deepens));
-    }
-    if (done) {
-      return Ok();
+    while (const std::optional<std::string> request = QUORATE_TRY(conversation.Take(bytes))) {
+      QUORATE_TRY(Post(path, *request, conversation));
     }
   }
+  return Ok();
 }
 
 // The client sends its arguments and a flush, and then only reads.
@@ -298,41 +255,30 @@ Status Session::Archive(const std::string& repository) {
                                               "application/x-git-upload-archive-request", true));
   server.Write(request);
   server.Write("");
-  return PrintAnswer(server, /*skip_section=*/false);
+  return PrintAnswer(server, nullptr);
 }
 
-Status Session::Post(const std::string& path, const std::string& body, bool skip_section) const {
+Status Session::Post(const std::string& path, const std::string& body,
+                     git::FetchConversation& conversation) const {
   ServerConnection server = QUORATE_TRY(
       Begin("POST", path + "git-upload-pack", "application/x-git-upload-pack-request", true));
   server.Write(body);
   server.Write("");
-  return PrintAnswer(server, skip_section);
+  return PrintAnswer(server, &conversation);
 }
 
-Status Session::PrintAnswer(ServerConnection& server, bool skip_section) const {
+Status Session::PrintAnswer(ServerConnection& server, git::FetchConversation* conversation) const {
   const unsigned status = QUORATE_TRY(server.ReadHead());
   if (status != 200) {
     return RefusalIn(QUORATE_TRY(server.ReadAll()));
   }
-  std::string skipped;
+
   for (;;) {
     std::string_view piece = QUORATE_TRY(server.Read());
     if (piece.empty()) {
       return Ok();
     }
-    if (skip_section) {
-      skipped += piece;
-      std::string_view left = skipped;
-      std::optional<git::Packet> packet = QUORATE_TRY(git::TakePacket(left));
-      while (packet && packet->kind != git::Packet::Kind::kFlush) {
-        packet = QUORATE_TRY(git::TakePacket(left));
-      }
-      if (!packet) {
-        continue;
-      }
-      skip_section = false;
-      piece = left;
-    }
+    piece = conversation != nullptr ? QUORATE_TRY(conversation->Pass(piece)) : piece;
     QUORATE_TRY(Print(piece));
   }
 }
@@ -382,13 +328,13 @@ Status Session::Push(const std::string& repository) {
     QUORATE_TRY(SendPack(server, git::HexSize(format) / 2));
   }
   server.Write("");
-  return PrintAnswer(server, /*skip_section=*/false);
+  return PrintAnswer(server, nullptr);
 }
 
 // Ends early if the server reads no more, as after a pack that is far too large. Git reads the
 // report also when it could not send all of its pack.
 Status Session::SendPack(ServerConnection& server, std::size_t hash_bytes) {
-  PackEnd pack(hash_bytes);
+  git::PackEnd pack(hash_bytes);
   while (!pack.reached()) {
     const std::string_view bytes = QUORATE_TRY(input_.Read());
     if (bytes.empty()) {

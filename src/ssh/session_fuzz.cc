@@ -17,9 +17,9 @@
 
 #include "base/check.h"
 #include "base/testing/pieces.h"
+#include "git/pack_end.h"
 #include "git/pkt_line.h"
 #include "ssh/command.h"
-#include "ssh/pack_end.h"
 #include "ssh/server_connection.h"
 #include "ssh/session.h"
 
@@ -180,7 +180,7 @@ void CheckCommand(std::string_view command) {
 }
 
 std::optional<std::size_t> EndOfPack(std::string_view bytes, std::size_t piece_size) {
-  PackEnd pack(20);
+  quorate::git::PackEnd pack(20);
   std::size_t size = 0;
   for (const std::string& piece : PiecesOf(bytes, piece_size)) {
     const Result<std::size_t> used = pack.Feed(piece);

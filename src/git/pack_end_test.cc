@@ -1,4 +1,4 @@
-#include "ssh/pack_end.h"
+#include "git/pack_end.h"
 
 #include <gtest/gtest.h>
 
@@ -6,22 +6,22 @@
 
 #include "git/testing/pack_builder.h"
 
-namespace quorate::ssh {
+namespace quorate::git {
 namespace {
 
 // A whole object, a large one, and a delta of each kind.
-std::string Pack(git::ObjectFormat format) {
-  git::PackBuilder builder(format);
-  const git::ObjectId hello = builder.Blob("hello");
+std::string Pack(ObjectFormat format) {
+  PackBuilder builder(format);
+  const ObjectId hello = builder.Blob("hello");
   builder.Blob(std::string(300'000, 'x') + "end");
   builder.OffsetDelta(hello, "hello world");
-  builder.ReferenceDelta(git::ObjectType::kBlob, "hello", "hello there");
+  builder.ReferenceDelta(ObjectType::kBlob, "hello", "hello there");
   return builder.Finish();
 }
 
 TEST(PackEndTest, IsFoundInAnyPieces) {
-  for (const git::ObjectFormat format : {git::ObjectFormat::kSha1, git::ObjectFormat::kSha256}) {
-    const std::size_t hash = format == git::ObjectFormat::kSha1 ? 20 : 32;
+  for (const ObjectFormat format : {ObjectFormat::kSha1, ObjectFormat::kSha256}) {
+    const std::size_t hash = format == ObjectFormat::kSha1 ? 20 : 32;
     const std::string pack = Pack(format);
     const std::string stream = pack + "what follows";
     for (const std::size_t piece :
@@ -38,7 +38,7 @@ TEST(PackEndTest, IsFoundInAnyPieces) {
 }
 
 TEST(PackEndTest, AnEmptyPackEnds) {
-  const std::string pack = git::PackBuilder().Finish();
+  const std::string pack = PackBuilder().Finish();
   PackEnd end(20);
   EXPECT_EQ(end.Feed(pack + "x").value(), pack.size());
   EXPECT_TRUE(end.reached());
@@ -48,10 +48,10 @@ TEST(PackEndTest, SomethingElseIsRefused) {
   PackEnd end(20);
   EXPECT_FALSE(end.Feed("this is no pack at all"));
   PackEnd broken(20);
-  std::string pack = Pack(git::ObjectFormat::kSha1);
+  std::string pack = Pack(ObjectFormat::kSha1);
   pack[14] = '\xFF';
   EXPECT_FALSE(broken.Feed(pack));
 }
 
 }  // namespace
-}  // namespace quorate::ssh
+}  // namespace quorate::git

@@ -1,4 +1,4 @@
-#include "ssh/pack_end.h"
+#include "git/pack_end.h"
 
 #include <zlib.h>
 
@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "git/pack_format.h"
 
-namespace quorate::ssh {
+namespace quorate::git {
 namespace {
 
 constexpr char kMore = '\x80';  // Another byte of a number follows.
@@ -123,4 +123,4 @@ Result<std::size_t> PackEnd::Inflate(std::string_view bytes) {
   return given - stream.avail_in;
 }
 
-}  // namespace quorate::ssh
+}  // namespace quorate::git

@@ -9,7 +9,7 @@
 
 #include "base/result.h"
 
-namespace quorate::ssh {
+namespace quorate::git {
 
 class PackEnd {
  public:
@@ -44,4 +44,4 @@ class PackEnd {
   const std::unique_ptr<Inflater> inflater_;
 };
 
-}  // namespace quorate::ssh
+}  // namespace quorate::git

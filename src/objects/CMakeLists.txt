@@ -2,8 +2,8 @@ find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 
 quorate_module(objects
-  HEADERS drop_plan.h fetch_answer.h fetch_source.h fsck.h internal/bounded_objects.h internal/commit_graphs.h internal/lru_map.h internal/negotiation.h internal/new_objects.h internal/pack_stream.h internal/pack_view.h internal/packed_objects.h internal/store_fetch_source.h lost_pack.h object_cache.h object_names.h object_store.h pack_installer.h pack_selection.h
-    store_copy.h store_source.h stored_object.h upkeep.h
+  HEADERS drop_plan.h fetch_answer.h fetch_source.h fsck.h internal/bounded_objects.h internal/commit_graphs.h internal/negotiation.h internal/new_objects.h internal/pack_stream.h internal/pack_view.h internal/packed_objects.h internal/store_fetch_source.h lost_pack.h lru_map.h object_cache.h object_names.h object_store.h pack_installer.h pack_selection.h
+    quarantine_reader.h query_source.h store_copy.h store_source.h stored_object.h upkeep.h
     internal/ancestry.h
     internal/unsafe_options.h
     internal/commit_walk.h
@@ -87,6 +87,7 @@ quorate_module(objects
     object_names.cc
     object_store.cc
     pack_selection.cc
+    quarantine_reader.cc
     store_copy.cc
     store_source.cc
   TESTS
@@ -97,11 +98,11 @@ quorate_module(objects
     fsck_test.cc
     internal/ancestry_test.cc
     internal/links_test.cc
-    internal/lru_map_test.cc
     internal/merge_plan_test.cc
     internal/object_reader_test.cc
     internal/packed_objects_test.cc
     internal/store_context_test.cc
+    lru_map_test.cc
     object_store_check_test.cc
     object_store_crash_test.cc
     object_store_random_test.cc

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "git/object_id.h"
-#include "objects/internal/lru_map.h"
+#include "objects/lru_map.h"
 #include "objects/stored_object.h"
 
 namespace quorate::git {
@@ -19,10 +19,10 @@ struct ObjectCache {
       : contents(bytes_max / 3), forms(bytes_max - bytes_max / 3) {}
 
   // Trees, commits and delta bases, by the serial number of an open pack and the offset in it.
-  internal::LruMap<std::pair<std::uint64_t, std::uint64_t>, SharedObject> contents;
+  LruMap<std::pair<std::uint64_t, std::uint64_t>, SharedObject> contents;
   // What fetches had to compress, by the object and the base of the delta. A whole object is its own
   // base. An empty stream means that a delta on this base does not pay.
-  internal::LruMap<std::pair<ObjectId, ObjectId>, PackedForm> forms;
+  LruMap<std::pair<ObjectId, ObjectId>, PackedForm> forms;
 };
 
 }  // namespace quorate::git

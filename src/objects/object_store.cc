@@ -85,7 +85,11 @@ Result<Object> ObjectStore::Read(const ObjectId& id) {
 }
 
 std::unique_ptr<FetchSource> ObjectStore::NewFetchSource() {
-  return internal::NewFetchSource(*impl_);
+  return NewQuerySource();
+}
+
+std::unique_ptr<QuerySource> ObjectStore::NewQuerySource() {
+  return internal::NewQuerySource(*impl_);
 }
 
 Result<PackReceiver::Target> ObjectStore::Resolve(const ObjectId& id) {

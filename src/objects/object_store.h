@@ -40,6 +40,7 @@
 namespace quorate::git {
 
 class FetchSource;
+class QuerySource;
 struct ObjectCache;
 
 struct ObjectStoreOptions {
@@ -162,6 +163,8 @@ class ObjectStore final : public PackInstaller {
   Result<Object> Read(const ObjectId& id);
   // For one fetch that is answered in process. The store outlives it. Like a GitHold, it delays the removal of files.
   std::unique_ptr<FetchSource> NewFetchSource();
+  // The same for one query.
+  std::unique_ptr<QuerySource> NewQuerySource();
   // As PackReceiver::Resolve, for objects already in the store (a push without a pack).
   Result<PackReceiver::Target> Resolve(const ObjectId& id);
   // As PackReceiver::IsAncestor, but reads few commits and starts no process. Nothing: that does not decide it, or a

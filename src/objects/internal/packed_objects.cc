@@ -48,6 +48,7 @@ class PackedObjects::PackList {
            static_cast<std::ptrdiff_t>(found == first_pack_.end() ? small_ : found->second);
   }
   auto end() const { return packs_.end(); }
+  const std::vector<Shared>& all() const { return packs_; }
 
  private:
   std::vector<Shared> packs_;                                   // The smallest first.
@@ -82,6 +83,33 @@ Result<std::optional<Found>> PackedObjects::Search(const ObjectId& id, const Rea
     }
   }
   return damage ? Result<std::optional<Found>>(*std::move(damage)) : std::optional<Found>();
+}
+
+Status PackedObjects::ForEachId(const ObjectId& first, std::size_t bytes,
+                                const std::set<ObjectId>& others,
+                                const std::function<Status(const ObjectId&)>& visit) {
+  const std::shared_ptr<const PackList> list = QUORATE_TRY(CurrentList());
+  for (const ObjectId& id : others) {
+    QUORATE_TRY(visit(id));
+  }
+  for (auto pack = list->all().begin(); pack != list->end(); ++pack) {
+    const NameTable& names = (*pack)->view->names();
+    for (std::uint32_t at = names.LowerBound(first); at < names.count(); ++at) {
+      const ObjectId id = names.At(at);
+      if (!id.raw().starts_with(first.raw().substr(0, bytes))) {
+        break;
+      }
+      const auto has_it = [&id](const PackList::Shared& other) {
+        return other->view->names().Find(id).has_value();
+      };
+      // The last pack that has an object reports it.
+      if (!others.contains(id) &&
+          std::none_of(std::max(pack + 1, list->begin(id)), list->end(), has_it)) {
+        QUORATE_TRY(visit(id));
+      }
+    }
+  }
+  return Ok();
 }
 
 Result<bool> PackedObjects::Contains(const ObjectId& id) {

@@ -9,9 +9,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -42,6 +44,9 @@ class PackedObjects {
   // Also kResourceExhausted: the content is larger than `size_max`. Does not check the hash.
   Result<std::optional<SharedObject>> Find(const ObjectId& id, std::uint64_t size_max);
   Result<std::optional<PackedForm>> FindForm(const ObjectId& id);
+  // As QuerySource::ForEachId(), for the objects of the packs and `others` together.
+  Status ForEachId(const ObjectId& first, std::size_t bytes, const std::set<ObjectId>& others,
+                   const std::function<Status(const ObjectId&)>& visit);
 
   // The pack with this name (without a suffix) was added, replaced or removed.
   void OnChanged(const std::string& name);

@@ -1,12 +1,14 @@
 #include "objects/internal/store_fetch_source.h"
 
+#include <limits>
 #include <optional>
+#include <set>
 #include <utility>
 
 namespace quorate::git::internal {
 namespace {
 
-class StoreFetchSource final : public FetchSource {
+class StoreFetchSource final : public QuerySource {
  public:
   explicit StoreFetchSource(StoreContext& context) : context_(context) {}
 
@@ -32,6 +34,30 @@ class StoreFetchSource final : public FetchSource {
 
   ObjectCache& cache() override { return *context_.cache; }
 
+  // Objects move into packs, so the packs are listed last.
+  Status ForEachId(const ObjectId& first, std::size_t bytes, const VisitId& visit) override {
+    std::set<ObjectId> unpacked;
+    const auto add = [&](const ObjectId& id) {
+      if (id >= first && id.raw().starts_with(first.raw().substr(0, bytes))) {
+        unpacked.insert(id);
+      }
+    };
+    for (const auto& pack : context_.recent.List()) {
+      for (const UnpackedObject& object : *pack->objects) {
+        add(object.id);
+      }
+    }
+    for (const ObjectId& id :
+         QUORATE_TRY(context_.loose.List(std::numeric_limits<std::size_t>::max()))) {
+      add(id);
+    }
+    return context_.packed.ForEachId(first, bytes, unpacked, [&](const ObjectId& id) {
+      return context_.reader.IsDropped(id) ? Ok() : visit(id);
+    });
+  }
+
+  Result<GitPlace> FindPlace() override { return context_.ForGit(); }
+
  private:
   StoreContext& context_;
   // A purge must not end while this fetch may still send a purged object.
@@ -41,7 +67,7 @@ class StoreFetchSource final : public FetchSource {
 
 }  // namespace
 
-std::unique_ptr<FetchSource> NewFetchSource(StoreContext& context) {
+std::unique_ptr<QuerySource> NewQuerySource(StoreContext& context) {
   return std::make_unique<StoreFetchSource>(context);
 }
 

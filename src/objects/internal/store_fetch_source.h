@@ -3,12 +3,12 @@
 
 #include <memory>
 
-#include "objects/fetch_source.h"
 #include "objects/internal/store_context.h"
+#include "objects/query_source.h"
 
 namespace quorate::git::internal {
 
 // `context` outlives the result.
-std::unique_ptr<FetchSource> NewFetchSource(StoreContext& context);
+std::unique_ptr<QuerySource> NewQuerySource(StoreContext& context);
 
 }  // namespace quorate::git::internal

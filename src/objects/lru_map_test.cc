@@ -1,8 +1,8 @@
-#include "objects/internal/lru_map.h"
+#include "objects/lru_map.h"
 
 #include <gtest/gtest.h>
 
-namespace quorate::git::internal {
+namespace quorate::git {
 namespace {
 
 TEST(LruMapTest, KeepsTheMostRecentlyUsedValuesWithinItsBound) {
@@ -22,4 +22,4 @@ TEST(LruMapTest, KeepsTheMostRecentlyUsedValuesWithinItsBound) {
 
 }  // namespace
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::git

@@ -1,0 +1,157 @@
+#include "objects/quarantine_reader.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "objects/internal/packed_objects.h"
+#include "objects/object_cache.h"
+
+namespace quorate::git {
+
+class QuarantineReader::Source final : public QuerySource {
+ public:
+  Source(std::shared_ptr<QuarantineReader> reader, bool with_store)
+      : reader_(std::move(reader)),
+        with_store_(with_store),
+        store_(reader_->store_.NewQuerySource()) {}
+
+  Result<std::optional<SharedObject>> Find(const ObjectId& id, std::uint64_t size_max) override {
+    if (reader_->packed_ != nullptr) {
+      if (auto found = QUORATE_TRY(reader_->packed_->Find(id, size_max))) {
+        return found;
+      }
+    } else if (const auto found = reader_->unpacked_.find(id); found != reader_->unpacked_.end()) {
+      const Object& object = found->second;
+      if (object.content.size() > size_max) {
+        return internal::ObjectTooLarge(id, size_max);
+      }
+      return std::optional(
+          SharedObject{.type = object.type, .content = object.content, .owner = reader_});
+    }
+    return with_store_ ? store_->Find(id, size_max) : std::optional<SharedObject>();
+  }
+
+  Result<std::optional<internal::ObjectHead>> FindHead(const ObjectId& id) override {
+    const auto head = QUORATE_TRY(FindPushed(id));
+    return head || !with_store_ ? head : store_->FindHead(id);
+  }
+
+  Result<std::optional<PackedForm>> FindForm(const ObjectId& /*id*/) override {
+    return std::optional<PackedForm>();
+  }
+  std::optional<CommitLinks> FindInGraph(const ObjectId& id) override {
+    return with_store_ ? store_->FindInGraph(id) : std::nullopt;
+  }
+  ObjectCache& cache() override { return store_->cache(); }
+
+  Status ForEachId(const ObjectId& first, std::size_t bytes, const VisitId& visit) override {
+    if (reader_->packed_ != nullptr) {
+      QUORATE_TRY(reader_->packed_->ForEachId(first, bytes, {}, visit));
+    }
+    const std::string_view prefix = first.raw().substr(0, bytes);
+    for (auto it = reader_->unpacked_.lower_bound(first);
+         it != reader_->unpacked_.end() && it->first.raw().starts_with(prefix); ++it) {
+      QUORATE_TRY(visit(it->first));
+    }
+    const auto unless_pushed = [&](const ObjectId& id) -> Status {
+      return QUORATE_TRY(FindPushed(id)) ? Ok() : visit(id);
+    };
+    return with_store_ ? store_->ForEachId(first, bytes, unless_pushed) : Ok();
+  }
+
+  Result<bool> IsQuarantined(const ObjectId& id) override {
+    return QUORATE_TRY(FindPushed(id)) && !QUORATE_TRY(store_->FindHead(id));
+  }
+
+  Result<internal::GitPlace> FindPlace() override {
+    internal::GitPlace place = QUORATE_TRY(store_->FindPlace());
+    std::string directory = QUORATE_TRY(reader_->Directory());
+    if (with_store_) {
+      place.alternates.push_back(std::move(directory));
+    } else {
+      place.objects = std::move(directory);
+    }
+    return place;
+  }
+
+ private:
+  Result<std::optional<internal::ObjectHead>> FindPushed(const ObjectId& id) {
+    if (reader_->packed_ != nullptr) {
+      return reader_->packed_->FindHead(id);
+    }
+    const auto found = reader_->unpacked_.find(id);
+    return found == reader_->unpacked_.end()
+               ? std::nullopt
+               : std::optional(
+                     internal::ObjectHead{found->second.type, found->second.content.size()});
+  }
+
+  const std::shared_ptr<QuarantineReader> reader_;
+  const bool with_store_;
+  const std::unique_ptr<QuerySource> store_;
+};
+
+QuarantineReader::QuarantineReader(ObjectStore& store, FindDirectory find_directory)
+    : store_(store), find_directory_(std::move(find_directory)) {
+}
+
+QuarantineReader::~QuarantineReader() = default;
+
+Result<std::shared_ptr<QuarantineReader>> QuarantineReader::Open(ObjectStore& store,
+                                                                 env::FileSystem& files,
+                                                                 const PackRecord& record,
+                                                                 FindDirectory find_directory) {
+  constexpr std::size_t kCacheBytes = 24 << 20;
+  auto reader = std::make_shared<QuarantineReader>(store, std::move(find_directory));
+  reader->bytes_ = record.size;
+  // A pack in memory needs neither a process nor a file, unless it inflates beyond the limits.
+  if (!record.inline_bytes.empty() && reader->Unpack(record)) {
+    return reader;
+  }
+  reader->cache_ = std::make_unique<ObjectCache>(kCacheBytes);
+  reader->packed_ = std::make_unique<internal::PackedObjects>(
+      QUORATE_TRY(reader->Directory()) + "/pack", store.format(), files, *reader->cache_);
+  // Opens the files now. The push moves them when it goes on.
+  QUORATE_TRY(reader->packed_->Contains(ObjectId::Zero(store.format())));
+  return reader;
+}
+
+Status QuarantineReader::Unpack(const PackRecord& record) {
+  const FindBase find_base = [this](const ObjectId& id, std::size_t size_max) -> Result<Object> {
+    std::optional<Object> base = QUORATE_TRY(store_.Find(id, size_max));
+    return base ? Result<Object>(*std::move(base))
+                : Error(Code::kNotFound, "no object " + id.ToHex());
+  };
+  for (UnpackedObject& object :
+       QUORATE_TRY(ReadPack(store_.format(), record.inline_bytes, {}, find_base))) {
+    unpacked_.emplace(object.id, Object{object.type, std::move(object.content)});
+  }
+  return Ok();
+}
+
+std::unique_ptr<QuerySource> QuarantineReader::NewSource(bool with_store) {
+  return std::make_unique<Source>(shared_from_this(), with_store);
+}
+
+void QuarantineReader::Close() {
+  const MutexLock lock(mutex_);
+  find_directory_ = nullptr;
+}
+
+Result<std::string> QuarantineReader::Directory() {
+  const MutexLock lock(mutex_);
+  if (!find_directory_) {
+    return Error(Code::kInvalidArgument, "the push of this quarantine has been decided");
+  }
+  if (directory_.empty()) {
+    directory_ = QUORATE_TRY(find_directory_());
+  }
+  return directory_;
+}
+
+}  // namespace quorate::git

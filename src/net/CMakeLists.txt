@@ -1,4 +1,5 @@
-find_package(Boost 1.81 REQUIRED)
+set(Boost_USE_STATIC_LIBS ON)
+find_package(Boost 1.81 REQUIRED COMPONENTS context)
 find_package(OpenSSL REQUIRED)
 find_package(fmt REQUIRED)
 
@@ -10,20 +11,24 @@ quorate_module(net
     connection.h
     context_life.h
     hop.h
+    internal/stack_switch.h
     listener.h
     pace.h
+    pausable.h
     side_tasks.h
+    signal.h
     stream.h
   SOURCES
     certificate_watch.cc
     listener.cc
+    pausable.cc
     stream.cc
   TESTS
     client_test.cc
     pace_test.cc
   DEPS base env peer
   EXTERNAL Boost::headers
-  PRIVATE_EXTERNAL fmt::fmt OpenSSL::SSL)
+  PRIVATE_EXTERNAL Boost::context fmt::fmt OpenSSL::SSL)
 
 # When it optimizes, GCC inlines Asio's operator new of a coroutine frame but not its operator delete, and reports the pair as mismatched.
 target_compile_options(quorate_net PUBLIC $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>:-Wno-mismatched-new-delete>)

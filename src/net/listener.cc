@@ -119,11 +119,12 @@ class Listener::Impl : public std::enable_shared_from_this<Listener::Impl> {
 };
 
 Status Listener::Impl::Open() {
-  QUORATE_TRY(ListenOnPort());
+  QUORATE_TRY(options_.host.empty() ? Ok() : ListenOnPort());
   constexpr mode_t kOwnerOnly = 0600;
   constexpr mode_t kEverybody = 0666;  // PeerBehind() looks at the account.
   if (!options_.socket.empty()) {
-    QUORATE_TRY(ListenOnSocket(local_acceptor_, options_.socket, kOwnerOnly));
+    QUORATE_TRY(ListenOnSocket(local_acceptor_, options_.socket,
+                               options_.socket_is_open ? kEverybody : kOwnerOnly));
   }
   if (!options_.ssh_socket.empty()) {
     QUORATE_TRY(ListenOnSocket(ssh_acceptor_, options_.ssh_socket, kEverybody));
@@ -247,7 +248,7 @@ std::optional<Peer> Listener::Impl::PeerBehind(int socket, bool is_ssh) const {
   }
   std::string account = NameOfAccount(peer.uid);
   const bool is_own = peer.uid == 0 || peer.uid == ::geteuid();
-  if (!is_own && !(is_ssh && account == options_.ssh_account)) {
+  if (!is_own && !options_.socket_is_open && !(is_ssh && account == options_.ssh_account)) {
     deps_.logger.Warn("connection of another account refused", {{"account", account}});
     return std::nullopt;
   }

@@ -21,9 +21,11 @@
 namespace quorate::net {
 
 struct ListenerOptions {
-  std::string host = "127.0.0.1";  // A numeric address.
+  std::string host = "127.0.0.1";  // A numeric address. Empty: only sockets.
   std::uint16_t port = 0;          // 0 picks a free one.
   std::string socket{};            // The path of a Unix socket for administrators; empty: none.
+  bool socket_is_open =
+      false;  // Any account may connect, because the protocol checks a credential.
   // The same for the program that sshd runs as this account.
   std::string ssh_socket{};
   std::string ssh_account{};

@@ -1,0 +1,66 @@
+find_package(absl REQUIRED)
+find_package(fmt REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(libgit2 REQUIRED IMPORTED_TARGET libgit2)
+
+quorate_module(query
+  HEADERS
+    ancestry.h
+    attributes.h
+    blob.h
+    changes.h
+    commit_table.h
+    decorations.h
+    function_line.h
+    generated.h
+    git_log.h
+    git_tools.h
+    glob.h
+    languages.h
+    last_commits.h
+    license.h
+    mailmap.h
+    object_lists.h
+    object_text.h
+    patch.h
+    pathspec.h
+    ref_list.h
+    repo.h
+    revision.h
+    revision_set.h
+    trailers.h
+    tree.h
+    walk.h
+  SOURCES
+    ancestry.cc
+    attributes.cc
+    blob.cc
+    changes.cc
+    commit_table.cc
+    decorations.cc
+    function_line.cc
+    generated.cc
+    git_log.cc
+    git_tools.cc
+    glob.cc
+    languages.cc
+    last_commits.cc
+    license.cc
+    mailmap.cc
+    object_lists.cc
+    object_text.cc
+    patch.cc
+    pathspec.cc
+    ref_list.cc
+    repo.cc
+    revision.cc
+    revision_set.cc
+    trailers.cc
+    tree.cc
+    walk.cc
+  TESTS
+    walk_test.cc
+  TEST_DEPS env_testing git_testing objects_testing
+  DEPS base env git objects
+  EXTERNAL absl::flat_hash_map absl::flat_hash_set absl::inlined_vector
+  PRIVATE_EXTERNAL absl::strings fmt::fmt PkgConfig::libgit2)

@@ -1,0 +1,270 @@
+#include "query/changes.h"
+
+#include <absl/container/flat_hash_map.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "query/tree.h"
+
+namespace quorate::query {
+namespace {
+
+bool IsFolderMode(std::uint32_t mode) {
+  return (mode & git::kTypeMask) == git::kDirectoryMode;
+}
+
+// Trees sort a folder as if its name ended with a slash.
+int CompareEntries(const git::TreeEntry& a, const git::TreeEntry& b) {
+  const std::size_t common = std::min(a.name.size(), b.name.size());
+  if (const int order = a.name.substr(0, common).compare(b.name.substr(0, common)); order != 0) {
+    return order;
+  }
+  const auto next = [common](const git::TreeEntry& entry) -> int {
+    if (entry.name.size() > common) {
+      return static_cast<unsigned char>(entry.name[common]);
+    }
+    return IsFolderMode(entry.mode) ? '/' : 0;
+  };
+  return next(a) - next(b);
+}
+
+// Removes the entries with which both trees begin, without parsing them.
+void SkipEqual(std::size_t id_size, std::string_view& before, std::string_view& after) {
+  constexpr std::size_t kBlock = 128;
+  const std::size_t size = std::min(before.size(), after.size());
+  std::size_t equal = 0;
+  while (equal + kBlock <= size &&
+         std::memcmp(before.data() + equal, after.data() + equal, kBlock) == 0) {
+    equal += kBlock;
+  }
+  while (equal < size && before[equal] == after[equal]) {
+    ++equal;
+  }
+  std::size_t whole = equal == before.size() || equal == after.size() ? equal : 0;
+  while (whole < equal) {
+    const std::size_t nul = before.find('\0', whole);
+    if (nul == std::string_view::npos || nul + 1 + id_size > equal) {
+      break;
+    }
+    whole = nul + 1 + id_size;
+  }
+  before.remove_prefix(whole);
+  after.remove_prefix(whole);
+}
+
+// Whether the pathspec covers the entry, or for a folder something below it.
+bool IsWanted(const std::vector<std::string>& paths, std::string_view path, std::uint32_t mode) {
+  const bool is_folder = IsFolderMode(mode);
+  return paths.empty() || std::ranges::any_of(paths, [&](std::string_view wanted) {
+           if (path.starts_with(wanted)) {
+             return wanted.empty() || wanted.ends_with('/') || path.size() == wanted.size() ||
+                    path[wanted.size()] == '/';
+           }
+           const bool leads_there = wanted.starts_with(path) && wanted[path.size()] == '/';
+           return leads_there &&
+                  (is_folder || (mode == git::kSubmoduleMode && wanted.size() == path.size() + 1));
+         });
+}
+
+Change::Kind KindOf(const EntryPair& pair) {
+  if (pair.mode_before == 0 || pair.mode_after == 0) {
+    return pair.mode_before == 0 ? Change::Kind::kAdded : Change::Kind::kDeleted;
+  }
+  return ((pair.mode_before ^ pair.mode_after) & git::kTypeMask) == 0 ? Change::Kind::kModified
+                                                                      : Change::Kind::kTypeChanged;
+}
+
+// Returns false, and changes nothing, if Git must choose or measure.
+bool PairExactRenames(std::vector<Change>& changes) {
+  absl::flat_hash_map<ObjectId, Change*> deleted;
+  std::vector<Change*> added;
+  bool is_ambiguous = false;
+  for (Change& change : changes) {
+    if (change.kind == Change::Kind::kDeleted) {
+      is_ambiguous = !deleted.emplace(change.before.id, &change).second || is_ambiguous;
+    } else if (change.kind == Change::Kind::kAdded) {
+      added.push_back(&change);
+    }
+  }
+  std::vector<std::pair<Change*, Change*>> renames;
+  for (Change* const target : added) {
+    if (auto source = deleted.extract(target->after.id)) {
+      is_ambiguous = is_ambiguous ||
+                     ((source.mapped()->before.mode ^ target->after.mode) & git::kTypeMask) != 0;
+      renames.emplace_back(source.mapped(), target);
+    }
+  }
+  if (!added.empty() && (is_ambiguous || (!deleted.empty() && renames.size() < added.size()))) {
+    return false;
+  }
+  for (const auto& [source, target] : renames) {
+    target->kind = Change::Kind::kRenamed;
+    target->before = std::exchange(source->before, {});
+  }
+  std::erase_if(changes, [](const Change& change) {
+    return change.before.mode == 0 && change.after.mode == 0;
+  });
+  return true;
+}
+
+Error TooManyChanges() {
+  return Error(Code::kResourceExhausted, fmt::format("more than {} files differ", kChangesMax));
+}
+
+// ":MODE MODE ID ID STATUS"
+Result<Change> ParseRawChange(git::ObjectFormat format, std::string_view line) {
+  line.remove_prefix(std::min<std::size_t>(line.size(), 1));
+  Change change;
+  for (FileVersion* const side : {&change.before, &change.after}) {
+    const std::string_view digits = TakeLine(line, ' ');
+    std::from_chars(digits.data(), digits.data() + digits.size(), side->mode, 8);
+  }
+  const auto before = ObjectId::FromHex(format, TakeLine(line, ' '));
+  const auto after = ObjectId::FromHex(format, TakeLine(line, ' '));
+  if (!before || !after || line.find_first_of("ADMRT") != 0) {
+    return Error(Code::kInternal, "the answer of git diff-tree cannot be read");
+  }
+  change.before.id = *before;
+  change.after.id = *after;
+  change.kind = static_cast<Change::Kind>(line.front());
+  return change;
+}
+
+Result<std::vector<Change>> AskGitForChanges(Repo& repo, const ObjectId& before,
+                                             const ObjectId& after, const ChangeOptions& options) {
+  const std::string renames = options.rename_score > 0
+                                  ? fmt::format("--find-renames={}%", options.rename_score)
+                                  : "--no-renames";
+  std::vector<Change> changes;
+  int paths_left = 0;
+  const Sink take = [&](std::string_view record) -> Status {
+    if (paths_left == 0) {
+      changes.push_back(QUORATE_TRY(ParseRawChange(repo.format(), record)));
+      paths_left = changes.back().kind == Change::Kind::kRenamed ? 2 : 1;
+      return changes.size() > kChangesMax ? TooManyChanges() : Ok();
+    }
+    Change& change = changes.back();
+    change.before.path = change.before.path.empty() ? record : change.before.path;
+    change.after.path = record;
+    paths_left -= 1;
+    return Ok();
+  };
+  const GitCommand command{.arguments =
+                               options.paths.Around({"diff-tree", "-r", "-z", "--no-abbrev",
+                                                     renames, before.ToHex(), after.ToHex()})};
+  QUORATE_TRY(repo.RunGit(command, RecordSplitter('\0', take)));
+  return changes;
+}
+
+}  // namespace
+
+Result<std::optional<EntryPair>> TakeDifference(git::ObjectFormat format, std::string_view& before,
+                                                std::string_view& after) {
+  for (;;) {
+    SkipEqual(git::RawSize(format), before, after);
+    if (before.empty() && after.empty()) {
+      return std::optional<EntryPair>();
+    }
+    std::string_view rest_before = before;
+    std::string_view rest_after = after;
+    const git::TreeEntry a =
+        before.empty() ? git::TreeEntry() : QUORATE_TRY(git::TakeTreeEntry(format, rest_before));
+    const git::TreeEntry b =
+        after.empty() ? git::TreeEntry() : QUORATE_TRY(git::TakeTreeEntry(format, rest_after));
+    const int order = before.empty() ? 1 : after.empty() ? -1 : CompareEntries(a, b);
+    EntryPair pair{.name = order <= 0 ? a.name : b.name,
+                   .before = ObjectId::Zero(format),
+                   .after = ObjectId::Zero(format)};
+    if (order <= 0) {
+      before = rest_before;
+      pair.mode_before = CanonicalMode(a.mode);
+      pair.before = a.id;
+    }
+    if (order >= 0) {
+      after = rest_after;
+      pair.mode_after = CanonicalMode(b.mode);
+      pair.after = b.id;
+    }
+    if (pair.mode_before != pair.mode_after || pair.before != pair.after) {
+      return std::optional(pair);
+    }
+  }
+}
+
+Status ForEachChange(Repo& repo, const ObjectId& before, const ObjectId& after,
+                     const std::vector<std::string>& paths, const Visit<Change>& visit) {
+  struct Level {
+    git::SharedObject before;
+    git::SharedObject after;
+    std::size_t prefix_size;
+    std::size_t open_bytes;
+  };
+  std::vector<Level> levels;
+  std::string path;
+  const auto enter = [&](const ObjectId& a, const ObjectId& b) -> Status {
+    Level level{QUORATE_TRY(repo.Read(a.IsZero() ? repo.empty_tree() : a, ObjectType::kTree)),
+                {},
+                path.size(),
+                levels.empty() ? 0 : levels.back().open_bytes};
+    level.after = QUORATE_TRY(repo.Read(b.IsZero() ? repo.empty_tree() : b, ObjectType::kTree));
+    level.open_bytes += level.before.content.size() + level.after.content.size();
+    levels.push_back(std::move(level));
+    return CheckOpenTrees(levels.size(), levels.back().open_bytes);
+  };
+  QUORATE_TRY(enter(before, after));
+  while (!levels.empty()) {
+    QUORATE_TRY(repo.Step());
+    Level& level = levels.back();
+    const std::optional<EntryPair> pair =
+        QUORATE_TRY(TakeDifference(repo.format(), level.before.content, level.after.content));
+    if (!pair) {
+      levels.pop_back();
+      continue;
+    }
+    path.resize(level.prefix_size);
+    path += pair->name;
+    const bool had = pair->mode_before != 0 && IsWanted(paths, path, pair->mode_before);
+    const bool has = pair->mode_after != 0 && IsWanted(paths, path, pair->mode_after);
+    if ((had || has) && IsFolderMode(std::max(pair->mode_before, pair->mode_after))) {
+      path += '/';
+      QUORATE_TRY(enter(pair->before, pair->after));
+    } else if (had || has) {
+      QUORATE_TRY(visit({KindOf(*pair),
+                         {path, pair->mode_before, pair->before},
+                         {path, pair->mode_after, pair->after}}));
+    }
+  }
+  return Ok();
+}
+
+Result<std::vector<Change>> FindChanges(Repo& repo, const ObjectId& before, const ObjectId& after,
+                                        const ChangeOptions& options) {
+  constexpr std::size_t kPathBytesMax = 256 << 20;
+  const std::optional<std::vector<std::string>> paths = options.paths.AsPaths();
+  std::vector<Change> changes;
+  std::size_t path_bytes = 0;
+  if (paths) {
+    QUORATE_TRY(ForEachChange(repo, before, after, *paths, [&](const Change& change) {
+      changes.push_back(change);
+      path_bytes += 2 * change.after.path.size();
+      return changes.size() > kChangesMax || path_bytes > kPathBytesMax ? TooManyChanges() : Ok();
+    }));
+  }
+  if (paths && (options.rename_score == 0 || PairExactRenames(changes))) {
+    return changes;
+  }
+  changes = {};
+  return AskGitForChanges(repo, before, after, options);
+}
+
+}  // namespace quorate::query

@@ -1,0 +1,67 @@
+// Finds the files that differ between two trees, like `git diff-tree -r`.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "query/pathspec.h"
+#include "query/repo.h"
+
+namespace quorate::query {
+
+// One side of a change. A missing side has mode 0 and the zero id.
+struct FileVersion {
+  std::string path{};
+  std::uint32_t mode = 0;
+  ObjectId id{};
+};
+
+struct Change {
+  enum class Kind : char {
+    kAdded = 'A',
+    kDeleted = 'D',
+    kModified = 'M',
+    kRenamed = 'R',
+    kTypeChanged = 'T'
+  };
+
+  Kind kind = Kind::kModified;
+  FileVersion before{};
+  FileVersion after{};
+};
+
+struct ChangeOptions {
+  Pathspec paths{};
+  int rename_score =
+      0;  // How similar in percent two files must be to count as a rename. 0: there are no renames.
+};
+
+// Git's default.
+inline constexpr int kRenameScore = 50;
+// FindChanges() refuses more with kResourceExhausted.
+inline constexpr std::size_t kChangesMax = 1'000'000;
+
+// In the order of the paths. `paths` is from Pathspec::AsPaths().
+Status ForEachChange(Repo& repo, const ObjectId& before, const ObjectId& after,
+                     const std::vector<std::string>& paths, const Visit<Change>& visit);
+
+// The same with renames and any pathspec. Asks Git unless all renames are exact and unambiguous.
+Result<std::vector<Change>> FindChanges(Repo& repo, const ObjectId& before, const ObjectId& after,
+                                        const ChangeOptions& options);
+
+// Takes the next name from two trees, each of which may lack it. Passes equal entries quickly. Nothing: both have ended.
+struct EntryPair {
+  std::string_view name;
+  std::uint32_t mode_before = 0;  // Canonical.
+  std::uint32_t mode_after = 0;
+  ObjectId before;
+  ObjectId after;
+};
+Result<std::optional<EntryPair>> TakeDifference(git::ObjectFormat format, std::string_view& before,
+                                                std::string_view& after);
+
+}  // namespace quorate::query

@@ -1,0 +1,129 @@
+#include "query/last_commits.h"
+
+#include <absl/container/flat_hash_map.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <numeric>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "query/changes.h"
+#include "query/commit_table.h"
+#include "query/tree.h"
+
+namespace quorate::query {
+namespace {
+
+// Each name moves from a commit to its first parent that has the same entry. If there is none, the commit is the answer.
+// The newest commit goes first, so that names which took different ways travel together again.
+class LastCommitWalk {
+ public:
+  LastCommitWalk(Repo& repo, const std::vector<Entry>& entries)
+      : repo_(repo),
+        folder_(
+            std::string_view(entries.front().path).substr(0, entries.front().path.rfind('/') + 1)),
+        table_(repo),
+        found_(entries.size()),
+        changed_(entries.size()) {
+    for (std::uint32_t i = 0; i < entries.size(); ++i) {
+      numbers_.emplace(entries[i].name(), i);
+    }
+  }
+
+  Result<std::vector<ObjectId>> Run(const ObjectId& commit) {
+    CommitNode& tip = *QUORATE_TRY(table_.Get(commit));
+    Travellers all{.folder = QUORATE_TRY(FolderIn(tip)),
+                   .names = std::vector<std::uint32_t>(found_.size())};
+    std::iota(all.names.begin(), all.names.end(), 0);
+    Send(tip, std::move(all));
+    while (!queue_.empty()) {
+      CommitNode& node = queue_.Pop();
+      Travellers here = std::move(waiting_.extract(&node).mapped());
+      for (std::size_t i = 0; i < node.parents.size() && !here.names.empty(); ++i) {
+        QUORATE_TRY(PassOn(here, *node.parents[i]));
+      }
+      for (const std::uint32_t name : here.names) {
+        found_[name] = node.id;
+      }
+    }
+    return std::move(found_);
+  }
+
+ private:
+  struct Travellers {
+    ObjectId folder;
+    std::vector<std::uint32_t> names{};
+  };
+
+  Result<ObjectId> FolderIn(const CommitNode& node) {
+    const std::optional<Entry> entry = QUORATE_TRY(FindEntry(repo_, node.tree, folder_));
+    return entry && entry->is_folder() ? entry->id : repo_.empty_tree();
+  }
+
+  // Leaves in `here` the names that the parent has otherwise.
+  Status PassOn(Travellers& here, CommitNode& parent) {
+    QUORATE_TRY(table_.Load(parent));
+    Travellers leaving{.folder = QUORATE_TRY(FolderIn(parent))};
+    leaving.names = std::exchange(here.names, {});
+    if (leaving.folder != here.folder) {
+      QUORATE_TRY(MarkChanged(leaving.folder, here.folder));
+      std::erase_if(leaving.names, [&](std::uint32_t name) {
+        if (changed_[name] == comparisons_) {
+          here.names.push_back(name);
+        }
+        return changed_[name] == comparisons_;
+      });
+    }
+    Send(parent, std::move(leaving));
+    return Ok();
+  }
+
+  Status MarkChanged(const ObjectId& before, const ObjectId& after) {
+    comparisons_ += 1;
+    git::SharedObject a = QUORATE_TRY(repo_.Read(before, ObjectType::kTree));
+    git::SharedObject b = QUORATE_TRY(repo_.Read(after, ObjectType::kTree));
+    while (const std::optional<EntryPair> pair =
+               QUORATE_TRY(TakeDifference(repo_.format(), a.content, b.content))) {
+      if (const auto found = numbers_.find(pair->name); found != numbers_.end()) {
+        changed_[found->second] = comparisons_;
+      }
+    }
+    return Ok();
+  }
+
+  void Send(CommitNode& node, Travellers travellers) {
+    if (travellers.names.empty()) {
+      return;
+    }
+    if (const auto there = waiting_.find(&node); there != waiting_.end()) {
+      there->second.names.insert(there->second.names.end(), travellers.names.begin(),
+                                 travellers.names.end());
+    } else {
+      waiting_.emplace(&node, std::move(travellers));
+      queue_.Push(node);
+    }
+  }
+
+  Repo& repo_;
+  const std::string_view folder_;
+  CommitTable table_;
+  DateQueue queue_;
+  absl::flat_hash_map<const CommitNode*, Travellers> waiting_;  // For the commits of the queue.
+  absl::flat_hash_map<std::string_view, std::uint32_t> numbers_;
+  std::vector<ObjectId> found_;
+  std::vector<std::uint64_t> changed_;  // The last comparison in which each name differed.
+  std::uint64_t comparisons_ = 0;
+};
+
+}  // namespace
+
+Result<std::vector<ObjectId>> FindLastCommits(Repo& repo, const ObjectId& commit,
+                                              const std::vector<Entry>& entries) {
+  return entries.empty() ? std::vector<ObjectId>() : LastCommitWalk(repo, entries).Run(commit);
+}
+
+}  // namespace quorate::query

@@ -1,0 +1,215 @@
+#include "query/patch.h"
+
+#include <fmt/format.h>
+#include <git2/diff.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "git/libgit2.h"
+#include "query/blob.h"
+#include "query/function_line.h"
+#include "query/tree.h"
+
+namespace quorate::query {
+namespace {
+
+struct Side {
+  git::SharedObject blob{};
+  bool binary = false;
+  std::string driver{};
+};
+
+Result<Side> LoadSide(Repo& repo, Attributes& attributes, const FileVersion& version) {
+  if (version.mode == git::kSubmoduleMode) {
+    return Side{.blob = git::SharedObject::Of(ObjectType::kBlob,
+                                              "Subproject commit " + version.id.ToHex() + "\n")};
+  }
+  const bool is_file = version.mode == 0 || (version.mode & git::kTypeMask) == git::kRegularMode;
+  const Attribute diff = is_file ? QUORATE_TRY(attributes.Find(version.path, "diff")) : Attribute();
+  Side side{.binary = diff.state == Attribute::State::kUnset, .driver = diff.value};
+  if (version.id.IsZero() || version.id == repo.empty_blob() || side.binary) {
+    return side;
+  }
+  side.binary = QUORATE_TRY(repo.ReadInfo(version.id)).size > kTextBytesMax;
+  if (!side.binary) {
+    side.blob = QUORATE_TRY(repo.Read(version.id, ObjectType::kBlob));
+    side.binary = diff.state != Attribute::State::kSet && LooksBinary(side.blob.content);
+  }
+  return side;
+}
+
+std::string LabelOf(std::string_view prefix, const FileVersion& version) {
+  return version.mode == 0 ? "/dev/null" : QuotedPath(std::string(prefix) + version.path);
+}
+
+// Receives the hunks and lines of libgit2.
+struct HunkWriter {
+  static int OnHunk(const git_diff_delta* /*delta*/, const git_diff_hunk* hunk, void* self) {
+    auto& writer = *static_cast<HunkWriter*>(self);
+    const auto range = [](int start, int count) {
+      return count == 1 ? std::to_string(start) : fmt::format("{},{}", start, count);
+    };
+    const auto before = static_cast<std::size_t>(hunk->old_start - (hunk->old_lines > 0 ? 1 : 0));
+    writer.is_within = writer.is_within || before > 0;
+    if (writer.with_text) {
+      const std::string_view quote = writer.functions.Before(before);
+      writer.patch.text +=
+          fmt::format("@@ -{} +{} @@{}{}\n", range(hunk->old_start, hunk->old_lines),
+                      range(hunk->new_start, hunk->new_lines), quote.empty() ? "" : " ", quote);
+    }
+    return 0;
+  }
+
+  static int OnLine(const git_diff_delta* /*delta*/, const git_diff_hunk* /*hunk*/,
+                    const git_diff_line* line, void* self) {
+    auto& writer = *static_cast<HunkWriter*>(self);
+    writer.patch.added += line->origin == GIT_DIFF_LINE_ADDITION ? 1 : 0;
+    writer.patch.removed += line->origin == GIT_DIFF_LINE_DELETION ? 1 : 0;
+    if (writer.with_text) {
+      // The other kinds are the remark about a missing newline.
+      const bool is_line = std::string_view(" +-").find(line->origin) != std::string_view::npos;
+      writer.patch.text.append(is_line ? 1 : 0, line->origin)
+          .append(line->content, line->content_len);
+    }
+    return 0;
+  }
+
+  FunctionLines functions;
+  bool with_text = true;
+  Patch patch{};
+  bool is_within = false;  // Some hunk has lines before it.
+};
+
+Status CompareLines(std::string_view before, std::string_view after, const PatchOptions& options,
+                    HunkWriter& writer) {
+  using Whitespace = PatchOptions::Whitespace;
+  git::StartLibgit2();
+  git_diff_options settings;
+  git_diff_options_init(&settings, GIT_DIFF_OPTIONS_VERSION);
+  settings.flags = GIT_DIFF_FORCE_TEXT | GIT_DIFF_INDENT_HEURISTIC;
+  settings.flags |=
+      options.whitespace == Whitespace::kIgnored ? std::uint32_t{GIT_DIFF_IGNORE_WHITESPACE} : 0;
+  settings.flags |= options.whitespace == Whitespace::kAmountIgnored
+                        ? std::uint32_t{GIT_DIFF_IGNORE_WHITESPACE_CHANGE}
+                        : 0;
+  if (git_diff_buffers(before.data(), before.size(), nullptr, after.data(), after.size(), nullptr,
+                       &settings, nullptr, nullptr, HunkWriter::OnHunk, HunkWriter::OnLine,
+                       &writer) != 0) {
+    return Error(Code::kInternal, "compare two files: " + git::Libgit2Message());
+  }
+  return Ok();
+}
+
+// The words of a file that is all new or all gone: each line is one run, without the white space at the ends of the text.
+Patch WordsOfWholeFile(const Patch& lines) {
+  std::string_view rest = lines.text;
+  Patch words{.text = std::string(TakeLine(rest)) + "\n"};
+  const char mark = lines.added > 0 ? '+' : '-';
+  std::string text;
+  while (!rest.empty()) {
+    const std::string_view line = TakeLine(rest);
+    text.append(line.starts_with(mark) ? line.substr(1) : "")
+        .append(line.starts_with(mark) ? "\n" : "");
+  }
+  const auto write = [&words, mark](std::string_view part, char prefix) {
+    while (!part.empty()) {
+      const bool ends_line = part.find('\n') != std::string_view::npos;
+      if (const std::string_view run = TakeLine(part); !run.empty()) {
+        words.text.append(1, prefix).append(run).append("\n");
+        (mark == '+' ? words.added : words.removed) += prefix == mark ? 1 : 0;
+      }
+      words.text += ends_line ? "~\n" : "";
+    }
+  };
+  const std::string_view all = text;
+  const std::size_t begin =
+      mark == '-' ? 0 : std::min(all.find_first_not_of(" \t\r\n"), all.size());
+  const std::size_t end =
+      mark == '-' ? all.size() : std::max(begin, all.find_last_not_of(" \t\r\n") + 1);
+  write(all.substr(0, begin), ' ');
+  write(all.substr(begin, end - begin), mark);
+  write(all.substr(end), ' ');
+  return words;
+}
+
+Result<Patch> AskGitForPatch(Repo& repo, const Change& change, const std::string& driver,
+                             const PatchOptions& options) {
+  using Whitespace = PatchOptions::Whitespace;
+  GitCommand command{.arguments = {"diff", "--text", "--no-ext-diff", "--no-textconv"},
+                     .attributes = driver.empty() ? "" : "* diff=" + driver + "\n"};
+  if (options.whitespace != Whitespace::kCounts) {
+    command.arguments.emplace_back(options.whitespace == Whitespace::kIgnored
+                                       ? "--ignore-all-space"
+                                       : "--ignore-space-change");
+  }
+  command.arguments.insert(command.arguments.end(),
+                           {options.words ? "--word-diff=porcelain" : "--word-diff=none",
+                            change.before.id.ToHex(), change.after.id.ToHex()});
+  Patch patch{.text = QUORATE_TRY(repo.AskGit(command))};
+  patch.text.erase(0, patch.text.find("\n@@") == std::string::npos ? patch.text.size()
+                                                                   : patch.text.find("\n@@") + 1);
+  for (std::string_view rest = patch.text; !rest.empty();) {
+    const std::string_view line = TakeLine(rest);
+    patch.added += line.starts_with('+') ? 1 : 0;
+    patch.removed += line.starts_with('-') ? 1 : 0;
+  }
+  return patch;
+}
+
+// "Subproject commit ID" differs in its last word.
+Patch WordsOfSubmodule(const Change& change) {
+  return {.text = fmt::format("@@ -1 +1 @@\n Subproject commit \n-{}\n+{}\n~\n",
+                              change.before.id.ToHex(), change.after.id.ToHex()),
+          .added = 1,
+          .removed = 1};
+}
+
+}  // namespace
+
+Result<Patch> MakePatch(Repo& repo, Attributes& attributes, const Change& change,
+                        const PatchOptions& options) {
+  if (change.before.id == change.after.id) {
+    return Patch();
+  }
+  const Side before = QUORATE_TRY(LoadSide(repo, attributes, change.before));
+  const Side after = QUORATE_TRY(LoadSide(repo, attributes, change.after));
+  if (before.binary || after.binary) {
+    return Patch{.binary = true,
+                 .text = fmt::format("Binary files {} and {} differ\n",
+                                     LabelOf("a/", change.before), LabelOf("b/", change.after))};
+  }
+  const std::string& driver = before.driver.empty() ? after.driver : before.driver;
+  const bool has_both = !before.blob.content.empty() && !after.blob.content.empty();
+  if (options.words && has_both) {
+    return change.after.mode == git::kSubmoduleMode ? WordsOfSubmodule(change)
+                                                    : AskGitForPatch(repo, change, driver, options);
+  }
+  const FunctionRule rule = FindFunctionRule(driver);
+  HunkWriter writer{
+      .functions = {before.blob.content, rule != nullptr ? rule : FindFunctionRule("")},
+      .with_text = options.with_text};
+  QUORATE_TRY(CompareLines(before.blob.content, after.blob.content, options, writer));
+  QUORATE_TRY(repo.host().Pace());
+  if (rule == nullptr && writer.is_within && options.with_text) {
+    return AskGitForPatch(repo, change, driver, options);
+  }
+  return options.words && !writer.patch.text.empty() ? WordsOfWholeFile(writer.patch)
+                                                     : std::move(writer.patch);
+}
+
+std::vector<Change> SplitTypeChange(const Change& change) {
+  if (change.kind != Change::Kind::kTypeChanged) {
+    return {change};
+  }
+  const FileVersion none{.path = change.after.path, .id = ObjectId::Zero(change.after.id.format())};
+  return {{Change::Kind::kDeleted, change.before, none},
+          {Change::Kind::kAdded, none, change.after}};
+}
+
+}  // namespace quorate::query

@@ -1,0 +1,165 @@
+// Repo: one repository as a query sees it. Every function of this module reads through one.
+//
+// Queries are plain blocking functions that pass long results to a visitor. The error of a visitor ends the query.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/result.h"
+#include "git/commit_graph.h"
+#include "git/object.h"
+#include "git/object_id.h"
+#include "objects/lru_map.h"
+#include "objects/query_source.h"
+
+namespace quorate::query {
+
+using git::ObjectId;
+using git::ObjectType;
+
+template <class T>
+using Visit = std::function<Status(const T&)>;
+using Sink = std::function<Status(std::string_view bytes)>;
+
+// For a visitor that needs no more. UntilEnough() turns it into a success.
+Error Enough();
+Status UntilEnough(Status status);
+
+// kInvalidArgument: the caller has named something that the repository lacks.
+Error UnknownRevision(std::string_view name);
+bool IsUnknownRevision(const Error& error);
+// What a `git` process has said when it refused its arguments; null for other errors.
+const std::string* GitRefusalOf(const Error& error);
+// Whether the error is one of these two. Any other error says nothing about the repository.
+bool IsRefusal(const Error& error);
+
+struct Ref {
+  std::string name;
+  ObjectId id;
+  std::optional<ObjectId> peeled{};  // What an annotated tag finally points at.
+};
+
+// A `git` process that sees all objects and no reference.
+struct GitCommand {
+  std::vector<std::string> arguments;
+  std::string input{};
+  std::string attributes{};                // In the format of gitattributes(5).
+  std::vector<std::string> environment{};  // NAME=VALUE
+  std::vector<std::string>
+      then{};  // The arguments of a second one, which reads the output and sees no repository.
+};
+struct GitOutcome {
+  int status = 0;
+  std::string errors{};
+};
+
+// What a Repo needs of the server. All references are those of one snapshot.
+class Host {
+ public:
+  virtual ~Host() = default;
+
+  // Takes a full name or "HEAD", and follows symbolic references.
+  virtual Result<std::optional<Ref>> FindRef(std::string_view name) = 0;
+  // In the order of names, from `first` on, and without HEAD.
+  virtual Status ForEachRef(std::string_view prefix, std::string_view first,
+                            const Visit<Ref>& visit) = 0;
+  // The branch that HEAD names, which need not exist. Empty if HEAD is detached.
+  virtual Result<std::string> HeadTarget() = 0;
+  // The object of HEAD, perhaps as of a moment ago.
+  virtual Result<std::optional<ObjectId>> RecentHead() = 0;
+  // Waits for the objects of all that was committed before the query. Returns false if they were there already.
+  virtual Result<bool> CatchUp() = 0;
+  // Whether the store has objects of another repository, which no caller may name.
+  virtual bool HasStrangers() = 0;
+
+  // Fails like `output`, and then kills the process.
+  virtual Result<GitOutcome> RunGit(const GitCommand& command, const Sink& output) = 0;
+  // Long loops call it now and then. Fails if the caller has given up.
+  virtual Status Pace() = 0;
+};
+
+class Mailmap;
+
+// What the queries of a node share. Keys are object ids, so nothing becomes stale. Safe from any thread.
+struct Caches {
+  git::LruMap<ObjectId, std::shared_ptr<const Mailmap>> mailmaps{8
+                                                                 << 20};  // By commit, and by blob.
+  git::LruMap<ObjectId, std::shared_ptr<const std::string>> attributes{8 << 20};  // By tree.
+};
+
+struct ObjectInfo {
+  ObjectType type;
+  std::uint64_t size = 0;
+};
+
+// Used by one thread at a time. The empty tree exists in every repository.
+class Repo {
+ public:
+  // No query reads a larger object into memory.
+  static constexpr std::uint64_t kObjectBytesMax = 64 << 20;
+
+  // All references outlive it.
+  Repo(git::ObjectFormat format, git::QuerySource& objects, Host& host, Caches& caches)
+      : format_(format), objects_(objects), host_(host), caches_(caches) {}
+
+  git::ObjectFormat format() const { return format_; }
+  git::QuerySource& objects() { return objects_; }
+  Host& host() { return host_; }
+  Caches& caches() { return caches_; }
+  ObjectId zero() const { return ObjectId::Zero(format_); }
+  const ObjectId& empty_tree() const;
+  const ObjectId& empty_blob() const;
+
+  Result<std::optional<ObjectInfo>> FindInfo(const ObjectId& id);
+  // For objects that must exist, because another one refers to them. kResourceExhausted: it is too large.
+  Result<ObjectInfo> ReadInfo(const ObjectId& id);
+  Result<git::SharedObject> Read(const ObjectId& id, ObjectType type);
+  Result<git::CommitLinks> ReadLinks(const ObjectId& commit);
+  Result<ObjectId> TargetOf(const ObjectId& tag);
+
+  // Follows tags, and a commit to its tree, until it meets this type. Without a type it follows only tags.
+  Result<std::optional<ObjectId>> Peel(ObjectId id, std::optional<ObjectType> type);
+
+  // Cheap. Loops call it for each step.
+  Status Step() { return ++steps_ % kStepsPerPace == 0 ? host_.Pace() : Ok(); }
+
+  // If the process fails, GitRefusalOf() has its message.
+  Status RunGit(const GitCommand& command, const Sink& output);
+  // The same for a short output.
+  Result<std::string> AskGit(const GitCommand& command);
+
+ private:
+  static constexpr std::uint32_t kStepsPerPace = 64;
+
+  const git::ObjectFormat format_;
+  git::QuerySource& objects_;
+  Host& host_;
+  Caches& caches_;
+  std::uint32_t steps_ = 0;
+};
+
+// Cuts a stream into records that end with `end`, and passes them on without it.
+class RecordSplitter {
+ public:
+  RecordSplitter(char end, Sink sink) : end_(end), sink_(std::move(sink)) {}
+
+  // kResourceExhausted: a record is longer than Repo::kObjectBytesMax.
+  Status operator()(std::string_view bytes);
+
+ private:
+  char end_;
+  Sink sink_;
+  std::string begun_;
+};
+
+// Removes the first line from `text`, and returns it without its end.
+std::string_view TakeLine(std::string_view& text, char end = '\n');
+
+}  // namespace quorate::query

@@ -1,0 +1,49 @@
+// ClientPool makes calls to other servers, over one lasting connection to each.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/host_port.h"
+#include "env/clock.h"
+#include "grpc/call.h"
+#include "grpc/link.h"
+#include "net/side_tasks.h"
+
+namespace quorate::grpc {
+
+struct Endpoint {
+  std::string address;        // HOST:PORT
+  std::string certificate{};  // Its fingerprint (peer/certificates.h). Empty: no TLS.
+
+  friend bool operator==(const Endpoint&, const Endpoint&) = default;
+};
+
+// Belongs to one strand. REQUIRES: Close() was awaited before it is destroyed.
+class ClientPool {
+ public:
+  // `clock` outlives it.
+  ClientPool(const asio::any_io_executor& executor, const env::Clock& clock)
+      : executor_(executor), clock_(clock), tasks_(executor) {}
+
+  // Connects in the background if necessary. If that fails, the call ends without a status.
+  std::shared_ptr<Call> Start(const Endpoint& endpoint, std::string_view method, Metadata metadata);
+  // Ends all calls to a server that may have gone without closing its connection.
+  void Disconnect(const Endpoint& endpoint);
+  Awaitable<void> Close();
+
+ private:
+  struct Entry {
+    Endpoint endpoint;
+    std::shared_ptr<Link> link;
+  };
+
+  const asio::any_io_executor executor_;
+  const env::Clock& clock_;
+  std::vector<Entry> links_;  // The newest last.
+  net::SideTasks tasks_;
+};
+
+}  // namespace quorate::grpc

@@ -36,9 +36,9 @@ void AccessTable::OnKey(Lsn lsn, const std::string& key, const std::optional<std
 Status AccessTable::Load(const txn::TransactionManager& meta) {
   const txn::Snapshot snapshot = QUORATE_TRY(meta.LocalSnapshot());
   const MutexLock lock(mutex_);
-  for (const Key::Kind kind :
-       {Key::Kind::kUser, Key::Kind::kGroup, Key::Kind::kMember, Key::Kind::kGrant,
-        Key::Kind::kToken, Key::Kind::kSshKey, Key::Kind::kWebhook, Key::Kind::kScript}) {
+  for (const Key::Kind kind : {Key::Kind::kUser, Key::Kind::kGroup, Key::Kind::kMember,
+                               Key::Kind::kGrant, Key::Kind::kToken, Key::Kind::kSshKey,
+                               Key::Kind::kWebhook, Key::Kind::kScript, Key::Kind::kStorage}) {
     QUORATE_TRY(snapshot.ForEachKey(KeyPrefix(kind),
                                     [&](std::string_view key, std::string_view value)
                                         QUORATE_REQUIRES(mutex_) {
@@ -133,7 +133,35 @@ void AccessTable::Set(const std::string& key, const std::optional<std::string>& 
       }
       break;
     }
+    case Key::Kind::kStorage:
+      storages_.erase(parsed.first);
+      if (value) {
+        storages_.emplace(parsed.first, *value);
+      }
+      break;
   }
+}
+
+std::optional<std::string> AccessTable::FindStorage(std::string_view name) const {
+  const MutexLock lock(mutex_);
+  const auto found = storages_.find(name);
+  return found == storages_.end() ? std::nullopt : std::optional(found->second);
+}
+
+bool AccessTable::IsInStorage(std::string_view repository) const {
+  const MutexLock lock(mutex_);
+  return StoragePrefixSize(repository) > 0;
+}
+
+std::size_t AccessTable::StoragePrefixSize(std::string_view repository) const {
+  if (!repository.starts_with(kStoragesPrefix)) {
+    return 0;
+  }
+  const std::size_t begin = kStoragesPrefix.size();
+  const std::size_t end = repository.find('/', begin);
+  return end != std::string_view::npos && storages_.contains(repository.substr(begin, end - begin))
+             ? end + 1
+             : 0;
 }
 
 Status AccessTable::CheckCurrent() const {
@@ -283,10 +311,12 @@ Level AccessTable::Granted(std::string_view subject, std::string_view repository
     const auto found = scopes.find(scope);
     return found == scopes.end() ? Level::kNone : found->second;
   };
-  Level level =
-      std::max(level_on(kEverything), prefixes_only ? Level::kNone : level_on(repository));
-  for (std::size_t slash = repository.find('/'); slash != std::string_view::npos;
-       slash = repository.find('/', slash + 1)) {
+  // A grant that is wider than a storage of GitLab does not open it.
+  const std::size_t closed = StoragePrefixSize(repository);
+  Level level = std::max(closed > 0 ? Level::kNone : level_on(kEverything),
+                         prefixes_only ? Level::kNone : level_on(repository));
+  for (std::size_t slash = repository.find('/', closed > 0 ? closed - 1 : 0);
+       slash != std::string_view::npos; slash = repository.find('/', slash + 1)) {
     level = std::max(level, level_on(repository.substr(0, slash + 1)));
   }
   return level;
@@ -294,7 +324,7 @@ Level AccessTable::Granted(std::string_view subject, std::string_view repository
 
 Level AccessTable::Find(const Caller& caller, std::string_view repository,
                         bool prefixes_only) const {
-  if (caller.unrestricted) {
+  if (caller.unrestricted && (caller.on_socket || StoragePrefixSize(repository) == 0)) {
     return Level::kAdmin;
   }
   const Level anybody = Granted(kAnonymous, repository, prefixes_only);

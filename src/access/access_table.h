@@ -34,6 +34,8 @@ namespace quorate::access {
 
 inline constexpr std::size_t kGrantsMax = 1'000'000;
 inline constexpr std::size_t kWebhooksMax = 10'000;
+// The repositories of GitLab's storage NAME are below gitlab/NAME/.
+inline constexpr std::string_view kStoragesPrefix = "gitlab/";
 
 // Who makes a request.
 struct Caller {
@@ -114,6 +116,11 @@ class AccessTable {
   // Whether the caller may change users, nodes and what else belongs to the whole server.
   bool IsAdministrator(const Caller& caller) const;
 
+  // The filesystem id of a storage of GitLab. Nothing: no call has used that storage yet.
+  std::optional<std::string> FindStorage(std::string_view name) const;
+  // Whether the name belongs to such a storage. Only administrators, the local socket and grants within the storage open it.
+  bool IsInStorage(std::string_view repository) const;
+
   // In the order of names.
   struct UserEntry {
     std::string name;
@@ -166,6 +173,8 @@ class AccessTable {
   Level Find(const Caller& caller, std::string_view repository, bool prefixes_only) const
       QUORATE_REQUIRES(mutex_);
 
+  // The length of gitlab/NAME/ if the repository is in a storage, else 0.
+  std::size_t StoragePrefixSize(std::string_view repository) const QUORATE_REQUIRES(mutex_);
   // When the user or group was created; 0: it is a word that every rule knows. Nothing: there is none.
   std::optional<std::int64_t> CreationOf(std::string_view name) const QUORATE_REQUIRES(mutex_);
   bool Has(const git::RefProtection::Holder& holder) const QUORATE_REQUIRES(mutex_);
@@ -191,6 +200,7 @@ class AccessTable {
   std::map<std::string, Webhook> webhooks_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::pair<std::string, std::string>, std::shared_ptr<const Script>> scripts_
       QUORATE_GUARDED_BY(mutex_);  // By event and scope.
+  std::map<std::string, std::string, std::less<>> storages_ QUORATE_GUARDED_BY(mutex_);
   std::set<std::string> first_uses_ QUORATE_GUARDED_BY(mutex_);
   // The day on which TakeExpired() last returned a token, by key.
   std::map<std::string, std::int64_t> expiry_days_ QUORATE_GUARDED_BY(mutex_);

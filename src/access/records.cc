@@ -11,8 +11,8 @@ namespace quorate::access {
 namespace {
 
 // In the order of Key::Kind.
-constexpr std::array<std::string_view, 8> kPrefixes = {"user/",  "group/",   "member/",  "grant/",
-                                                       "token/", "ssh-key/", "webhook/", "hook/"};
+constexpr std::array<std::string_view, 9> kPrefixes = {
+    "user/", "group/", "member/", "grant/", "token/", "ssh-key/", "webhook/", "hook/", "storage/"};
 
 bool HasTwoNames(Key::Kind kind) {
   return kind == Key::Kind::kMember || kind == Key::Kind::kGrant || kind == Key::Kind::kScript;

@@ -70,7 +70,8 @@ struct Key {
     kToken,
     kSshKey,
     kWebhook,
-    kScript
+    kScript,
+    kStorage  // Of GitLab. The value is its filesystem id.
   };
   Kind kind;
   std::string first;     // What the key names first.

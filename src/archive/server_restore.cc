@@ -167,7 +167,8 @@ Result<ServerRecords> WithoutRights(const ServerRecords& records, std::int64_t n
       closed[key] = access::Encode(user);
       has_user = true;
     } else if (parsed && (parsed->kind == access::Key::Kind::kGroup ||
-                          parsed->kind == access::Key::Kind::kMember)) {
+                          parsed->kind == access::Key::Kind::kMember ||
+                          parsed->kind == access::Key::Kind::kStorage)) {
       closed[key] = value;
     }
   }

@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/cluster_status.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/partition/partition_calls.h"
+#include "cluster/rpc/proto_calls.h"
 
 namespace quorate::cluster {
 namespace {
@@ -130,6 +132,20 @@ Result<FinalizeReport> ClusterAdmin::Finalize() {
         .ShareCatalog();  // A node that misses it learns the version from the log.
   }
   return FinalizeReport{.before = before, .version = version.own()};
+}
+
+void ClusterAdmin::DescribeProcess(NodeId node,
+                                   Callback<std::optional<ProcessDescription>> done) const {
+  constexpr std::chrono::seconds kTimeout(3);
+  peer::Links* const links = impl_->others() == nullptr ? nullptr : impl_->others()->links();
+  if (links == nullptr) {
+    std::move(done)(std::nullopt);
+    return;
+  }
+  links->Call(node, peer::Channel::kCalls, std::string(internal::kDescribeProcess), "", kTimeout,
+              [done = std::move(done)](const Result<std::string>& answer) mutable {
+                std::move(done)(DecodeProcess(answer));
+              });
 }
 
 Result<ClusterDescription> ClusterAdmin::DescribeCluster() const {

@@ -19,6 +19,8 @@ class ClusterAdmin {
   // The partitions and nodes, with what the other nodes report. Blocks for two seconds at most if
   // one of them does not answer.
   Result<ClusterDescription> DescribeCluster() const;
+  // Asks another node. `done` runs on any thread, within seconds. Nothing: the node does not answer.
+  void DescribeProcess(NodeId node, Callback<std::optional<ProcessDescription>> done) const;
 
   // Makes the replica on `to` the leader of a partition. Ok: the leader has begun to hand over. Blocks.
   //   kNotFound          there is no such partition

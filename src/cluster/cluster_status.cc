@@ -147,16 +147,6 @@ std::optional<ReplicaFindings> DecodeFindings(const Result<std::string>& answer)
   return findings;
 }
 
-std::optional<ProcessDescription> DecodeProcess(const Result<std::string>& answer) {
-  const auto message = internal::ParseResponse<proto::ProcessDescription>(answer);
-  if (!message) {
-    return std::nullopt;
-  }
-  return ProcessDescription{.release = message->release(),
-                            .warnings = {message->warnings().begin(), message->warnings().end()},
-                            .stopping = message->stopping()};
-}
-
 void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,
                       std::vector<std::string>& advice) {
   if (!findings.kept.empty()) {
@@ -323,10 +313,25 @@ std::string EncodeFindings(const ReplicaFindings& findings) {
   return message.SerializeAsString();
 }
 
+std::optional<ProcessDescription> DecodeProcess(const Result<std::string>& answer) {
+  const auto message = internal::ParseResponse<proto::ProcessDescription>(answer);
+  if (!message) {
+    return std::nullopt;
+  }
+  return ProcessDescription{
+      .release = message->release(),
+      .warnings = {message->warnings().begin(), message->warnings().end()},
+      .stopping = message->stopping(),
+      .gitlab_address = message->gitlab_address(),
+      .gitlab_writes = {message->gitlab_writes().begin(), message->gitlab_writes().end()}};
+}
+
 std::string EncodeProcess(const ProcessDescription& process) {
   proto::ProcessDescription message;
   message.set_release(process.release);
   message.set_stopping(process.stopping);
+  message.set_gitlab_address(process.gitlab_address);
+  message.mutable_gitlab_writes()->Add(process.gitlab_writes.begin(), process.gitlab_writes.end());
   message.mutable_warnings()->Add(process.warnings.begin(), process.warnings.end());
   return message.SerializeAsString();
 }

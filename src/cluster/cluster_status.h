@@ -70,6 +70,7 @@ NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
 std::string EncodeFindings(const ReplicaFindings& findings);
 // The answer to the call kDescribeProcess.
 std::string EncodeProcess(const ProcessDescription& process);
+std::optional<ProcessDescription> DecodeProcess(const Result<std::string>& answer);
 
 // Adds what the nodes reported to the nodes and partitions in `cluster`.
 void AddReports(const NodeReports& reports, ClusterDescription& cluster);

@@ -69,6 +69,10 @@ struct ProcessDescription {
   std::string release{};
   std::vector<std::string> warnings{};  // Sentences without their subject, the node.
   bool stopping = false;                // It has announced its stop, and still serves.
+  std::string
+      gitlab_address{};  // Where it takes gRPC calls: tcp://HOST:PORT or tls://HOST:PORT; empty: nowhere.
+  std::vector<std::string>
+      gitlab_writes{};  // The ids of the transactions of which it will tell GitLab itself.
 };
 
 struct NodeDescription {

@@ -17,4 +17,7 @@ inline constexpr std::uint32_t kVersionOfGroupRecords = 3;
 // Also 3: repositories have a random id, and the archive has timelines and manifests (docs/formats/archive.md).
 inline constexpr std::uint32_t kVersionOfManifests = 3;
 
+// Also 3: the meta partition has the storages of GitLab, whose repositories are closed to other callers.
+inline constexpr std::uint32_t kVersionOfStorages = 3;
+
 }  // namespace quorate::cluster

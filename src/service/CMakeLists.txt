@@ -11,10 +11,13 @@ quorate_module(service
     commands/change_access.h
     commands/configure.h
     commands/fork.h
+    commands/import_bundle.h
+    commands/move_refs.h
     commands/repository_commands.h
     commands/restoration.h
     commands/transact.h
     commands/webhook_commands.h
+    config_overlay.h
     fetch/fetch_guard.h
     fetch/fetch_session.h
     fetch/fetch_views.h
@@ -37,11 +40,15 @@ quorate_module(service
     push/held_commit.h
     push/pack_intake.h
     push/push.h
+    push/push_gate.h
     push/push_policy.h
     push/push_session.h
     push/push_validator.h
     push/pusher.h
     push/transaction_name.h
+    read/query_child.h
+    read/repository_reader.h
+    read/worker.h
     read_repository.h
     repository_settings.h
     request_context.h
@@ -55,10 +62,13 @@ quorate_module(service
     commands/archive_commands.cc commands/change_access.cc
     commands/configure.cc
     commands/fork.cc
+    commands/import_bundle.cc
+    commands/move_refs.cc
     commands/repository_commands.cc
     commands/restoration.cc
     commands/transact.cc
     commands/webhook_commands.cc
+    config_overlay.cc
     fetch/fetch_guard.cc
     fetch/fetch_session.cc
     fetch/fetch_views.cc
@@ -85,6 +95,9 @@ quorate_module(service
     push/push_validator.cc
     push/pusher.cc
     push/transaction_name.cc
+    read/query_child.cc
+    read/repository_reader.cc
+    read/worker.cc
     read_repository.cc
     repository_settings.cc
     service_child.cc
@@ -100,7 +113,7 @@ quorate_module(service
     push/push_policy_test.cc
     push/transaction_name_test.cc
   TEST_DEPS env_testing git_testing objects_testing
-  DEPS base env net git objects txn access oidc cluster hooks archive
+  DEPS base env net git objects query txn access oidc cluster hooks archive
   PRIVATE_EXTERNAL fmt::fmt
   PRECOMPILE [["net/asio.h"]])
 set_source_files_properties(services.cc PROPERTIES

@@ -115,7 +115,19 @@ bool HasScope(Action action) {
 
 Status Authorize(const AccessTable& table, const RequestContext& context, Action action,
                  std::string_view scope) {
+  if (context.is_gitlab) {
+    return Unless(action >= Action::kRead && action <= Action::kDelete && table.IsInStorage(scope),
+                  context, "may use only its storages");
+  }
   Status allowed = Decide(table, context, action, scope);
+  if (allowed && (action == Action::kPush || action == Action::kCreate) &&
+      table.IsInStorage(scope)) {
+    allowed = Error(
+        Code::kPermissionDenied,
+        fmt::format(
+            "{} belongs to GitLab, which would not learn of this change; make it through GitLab",
+            scope));
+  }
   if (allowed || !IsAnonymous(context.caller)) {
     return allowed;
   }

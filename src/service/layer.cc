@@ -5,6 +5,7 @@
 #include <semaphore>
 #include <utility>
 
+#include "query/repo.h"
 #include "service/fetch/pack_cache.h"
 #include "service/fetch/ref_cache.h"
 #include "service/fetch/view_cache.h"
@@ -24,6 +25,10 @@ struct ServiceLayer::Parts {
       : options(std::move(its_options)), deps(its_deps) {}
 
   Status OpenCaches();
+  env::Gauge& QueryProcesses(const std::string& kind) const {
+    return deps.metrics.GetGauge("quorate_query_processes", "git processes that run for queries.",
+                                 {{"for", kind}});
+  }
 
   const ServiceOptions options;
   const ServiceDeps deps;
@@ -46,6 +51,13 @@ struct ServiceLayer::Parts {
                           .wait_max = options.child_wait},
                          deps.clock,
                          metrics.streams_running};
+  const ProcessLimiterOptions for_queries{.running_max = options.children_max,
+                                          .waiting_max = options.children_waiting_max,
+                                          .wait_max = options.child_wait,
+                                          .what = "queries"};
+  ProcessLimiter queries{for_queries, deps.clock, QueryProcesses("queries")};
+  ProcessLimiter callbacks{for_queries, deps.clock, QueryProcesses("quarantines")};
+  query::Caches query_caches;
   std::unique_ptr<ViewCache> views;
   std::shared_ptr<PackCache> packs;
   std::atomic<bool> stopping = false;
@@ -95,6 +107,9 @@ Result<std::unique_ptr<ServiceLayer>> ServiceLayer::Open(ServiceOptions options,
                                    .children = parts->children,
                                    .indexers = parts->indexers,
                                    .streams = parts->streams,
+                                   .queries = parts->queries,
+                                   .callbacks = parts->callbacks,
+                                   .query_caches = parts->query_caches,
                                    .stopping = parts->stopping,
                                    .jobs = parts->jobs});
   return std::unique_ptr<ServiceLayer>(new ServiceLayer(std::move(parts)));

@@ -73,6 +73,7 @@ struct ServiceDeps {
   env::Metrics& metrics;
   hooks::Scripts* scripts = nullptr;  // Null: pushes run none.
   oidc::Issuers* issuers = nullptr;   // Null: identity tokens of other systems do not count.
+  env::StrandPool& queries = git;     // Its tasks wait for the disk, but for no process or node.
 };
 
 // Safe from any thread. Destroy it after the last request has ended, and before its pools stop.

@@ -27,7 +27,7 @@ Result<RepositoryView> ViewOf(const cluster::Repository& repository, txn::Snapsh
   if (!info.has_value()) {
     return Error(Code::kNotFound, "no repository " + repository.name());
   }
-  return RepositoryView{std::move(snapshot), std::move(*info)};
+  return RepositoryView{std::move(snapshot), std::move(*info), OverlayOf(repository)};
 }
 
 }  // namespace quorate::service

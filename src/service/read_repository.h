@@ -9,6 +9,7 @@
 #include "base/result.h"
 #include "cluster/node.h"
 #include "net/hop.h"
+#include "service/config_overlay.h"
 #include "service/services.h"
 
 namespace quorate::service {
@@ -20,6 +21,7 @@ Awaitable<Result<RepositoryHandle>> FindRepository(const Services& services, std
 struct RepositoryView {
   txn::Snapshot snapshot;
   txn::RepositoryInfo info;
+  const ConfigOverlay* overlay = nullptr;  // OverlayOf() the repository.
 };
 Result<RepositoryView> ViewOf(const cluster::Repository& repository, txn::Snapshot snapshot);
 // Returns a snapshot with everything that was committed before this call.

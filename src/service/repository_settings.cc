@@ -5,13 +5,17 @@
 
 namespace quorate::service {
 
-Result<git::SharedSettings> ReadSettings(const txn::Snapshot& snapshot, RepositoryId repository) {
+Result<git::SharedSettings> ReadSettings(const txn::Snapshot& snapshot, RepositoryId repository,
+                                         const ConfigOverlay* overlay) {
   static const auto defaults = std::make_shared<const git::RepositorySettings>();
   std::vector<git::ConfigEntry> entries;
   QUORATE_TRY(snapshot.ForEachConfig(repository, "", [&entries](const git::ConfigEntry& entry) {
     entries.push_back(entry);
     return true;
   }));
+  if (overlay != nullptr) {
+    overlay->AddTo(entries);
+  }
   if (entries.empty()) {
     return git::SharedSettings(defaults);
   }

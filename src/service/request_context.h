@@ -18,6 +18,8 @@ struct RequestContext {
   std::optional<std::string> forwarded_transaction{};
   // A node that was lost may have committed the request. Then no failure means that nothing was done.
   bool may_be_committed = false;
+  // The request has shown GitLab's token, which opens the storages and nothing else.
+  bool is_gitlab = false;
 };
 
 }  // namespace quorate::service

@@ -10,6 +10,10 @@
 #include "service/layer.h"
 #include "service/service_metrics.h"
 
+namespace quorate::query {
+struct Caches;
+}
+
 namespace quorate::service {
 
 class ProcessLimiter;
@@ -27,9 +31,12 @@ struct Services {
   RefCache& refs;
   ViewCache& views;
   PackCache& packs;
-  ProcessLimiter& children;  // For `git upload-pack`.
-  ProcessLimiter& indexers;  // For `git index-pack` while a pack arrives.
-  ProcessLimiter& streams;   // For large fetches that are answered in process.
+  ProcessLimiter& children;   // For `git upload-pack`.
+  ProcessLimiter& indexers;   // For `git index-pack` while a pack arrives.
+  ProcessLimiter& streams;    // For large fetches that are answered in process.
+  ProcessLimiter& queries;    // For the processes of queries.
+  ProcessLimiter& callbacks;  // The same for queries about a push that waits for their answer.
+  query::Caches& query_caches;
   const std::atomic<bool>& stopping;
   std::counting_semaphore<>& jobs;  // How many more long jobs, such as repacking, may run.
 };

@@ -134,6 +134,7 @@ Status WriteGitView(env::FileSystem& files, const Snapshot& snapshot,
     options.config.push_back(entry);
     return true;
   }));
+  options.config.insert(options.config.end(), choice.more_config.begin(), choice.more_config.end());
   const auto writer = QUORATE_TRY(git::ViewWriter::Create(files, std::move(options)));
   QUORATE_TRY(choice.only_annotated_tags
                   ? WriteTags(snapshot, repository, *writer)

@@ -32,7 +32,8 @@ struct ViewChoice {
   bool only_annotated_tags = false;  // HEAD is unborn then.
   bool follows_symrefs =
       false;  // Symbolic references are written with their values, because their targets may be left out.
-  bool for_scripts = false;  // git::ViewOptions
+  bool for_scripts = false;                     // git::ViewOptions
+  std::vector<git::ConfigEntry> more_config{};  // Follows that of the repository.
   // HEAD and the references are those right after this entry. Reads all later events.
   std::optional<Lsn> as_of{};
   // With `as_of`. A former reference is left out if a purge or pruning has removed its object.

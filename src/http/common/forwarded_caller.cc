@@ -37,6 +37,7 @@ std::string FormatCaller(const access::Caller& caller) {
                      {"job", caller.is_job},
                      {"ssh", caller.over_ssh},
                      {"expires_unix", caller.expires_unix},
+                     {"socket", caller.on_socket},
                      {"unrestricted", caller.unrestricted}};
   return json.dump(-1, ' ', /*ensure_ascii=*/true, Json::error_handler_t::replace);
 }
@@ -54,6 +55,7 @@ Result<access::Caller> ParseCaller(std::string_view text) {
     json.at("ssh").get_to(caller.over_ssh);
     json.at("expires_unix").get_to(caller.expires_unix);
     json.at("unrestricted").get_to(caller.unrestricted);
+    caller.on_socket = json.value("socket", false);
     return caller;
   } catch (const Json::exception& error) {
     return Error(Code::kInvalidArgument, error.what());

@@ -100,8 +100,9 @@ Awaitable<void> ServeArchive(Request& request, Exchange& exchange) {
   if (!*found) {
     co_return co_await channel.Fail(found->error());
   }
-  const Status answered =
-      co_await service::RunUploadArchive(request.services, request.context, **found, channel);
+  bool refused = false;
+  const Status answered = co_await service::RunUploadArchive(request.services, request.context,
+                                                             **found, channel, refused);
   if (!answered) {
     co_await channel.Fail(answered.error());
   }

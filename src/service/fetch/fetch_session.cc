@@ -40,21 +40,6 @@ Awaitable<Status> SendLast(Channel& channel, std::string_view bytes) {
   co_return Ok();
 }
 
-Awaitable<Status> SendErrorPacket(Channel& channel, std::string message) {
-  std::string packet;
-  git::AppendErrorPacket(packet, message);
-  co_return co_await SendLast(channel, packet);
-}
-
-// Sends the error of a malformed request as an ERR packet, because Git shows that to its user.
-// Returns other errors of a parser.
-Awaitable<Status> RefuseRequest(Channel& channel, Error error) {
-  if (error.code() != Code::kInvalidArgument) {
-    co_return RequestFault(std::move(error));
-  }
-  co_return co_await SendErrorPacket(channel, error.message());
-}
-
 // Returns whether an ERR packet may follow the output `said`. It may after whole packets, unless a
 // pack, a side band or another ERR has begun.
 bool MayTellError(std::string_view said) {
@@ -106,6 +91,8 @@ class FetchSession {
   Awaitable<Status> Run() { return version_ == git::ProtocolVersion::kV2 ? RunV2() : RunV0(); }
 
  private:
+  Awaitable<Status> SendErrorPacket(std::string message);
+  Awaitable<Status> RefuseRequest(Error error);
   Awaitable<Status> RunV0();
   Awaitable<Status> RunV2();
   Awaitable<Status> ListRefs(std::string rest, bool has_arguments);
@@ -143,6 +130,22 @@ class FetchSession {
   std::optional<std::string> said_{std::in_place};
 };
 
+Awaitable<Status> FetchSession::SendErrorPacket(std::string message) {
+  notes_.refused = true;
+  std::string packet;
+  git::AppendErrorPacket(packet, message);
+  co_return co_await SendLast(channel_, packet);
+}
+
+// Sends the error of a malformed request as an ERR packet, because Git shows that to its user.
+// Returns other errors of a parser.
+Awaitable<Status> FetchSession::RefuseRequest(Error error) {
+  if (error.code() != Code::kInvalidArgument) {
+    co_return RequestFault(std::move(error));
+  }
+  co_return co_await SendErrorPacket(error.message());
+}
+
 Awaitable<Status> FetchSession::RunV0() {
   git::UploadRequestProbe probe(repository_->format());
   while (!body_ended_ && probe.kind() == git::UploadRequestProbe::Kind::kNeedsMore) {
@@ -151,7 +154,7 @@ Awaitable<Status> FetchSession::RunV0() {
       co_return gathered;
     }
     if (Status looked = probe.Look(begin_); !looked) {
-      co_return co_await RefuseRequest(channel_, std::move(looked).error());
+      co_return co_await RefuseRequest(std::move(looked).error());
     }
   }
   notes_.session = probe.session_id();
@@ -176,7 +179,7 @@ Awaitable<Status> FetchSession::RunV2() {
     std::string_view left = *piece;
     body_ended_ = left.empty();
     if (Status fed = body_ended_ ? parser.Finish() : parser.Feed(left); !fed) {
-      co_return co_await RefuseRequest(channel_, std::move(fed).error());
+      co_return co_await RefuseRequest(std::move(fed).error());
     }
     rest = left;
   }
@@ -209,7 +212,7 @@ Awaitable<Status> FetchSession::ListRefs(std::string rest, bool has_arguments) {
     fed = more.empty() ? parser.Finish() : parser.Feed(more);
   }
   if (!fed) {
-    co_return co_await RefuseRequest(channel_, std::move(fed).error());
+    co_return co_await RefuseRequest(std::move(fed).error());
   }
   Result<ListingReader> answer = co_await ReadLsRefs(services_, *repository_, parser.request());
   if (!answer) {
@@ -268,7 +271,7 @@ Awaitable<Status> FetchSession::SendObjects(std::optional<std::size_t> arguments
       co_return std::move(refusal).error();
     }
     if (!refusal->empty()) {
-      co_return co_await SendErrorPacket(channel_, *std::move(refusal));
+      co_return co_await SendErrorPacket(*std::move(refusal));
     }
   }
   is_whole_fetch_ = body_ended_ && (arguments.has_value() || version_ != git::ProtocolVersion::kV2);
@@ -472,6 +475,7 @@ Awaitable<Status> FetchSession::Conclude(int status) {
     co_return RequestFault(*cut_);
   }
   if (status != 0) {
+    notes_.refused = true;
     LogFailure(status);
     co_return co_await SendFailure(status);
   }
@@ -494,7 +498,7 @@ Awaitable<Status> FetchSession::SendFailure(int status) {
   const bool unfit = killed || cause.empty() || cause.find(view_->path()) != std::string::npos ||
                      cause.find(repository_->objects().objects_directory()) != std::string::npos;
   std::string message = "upload-pack: " + (unfit ? "failed on the server" : cause);
-  co_return co_await SendErrorPacket(channel_, std::move(message));
+  co_return co_await SendErrorPacket(std::move(message));
 }
 
 void FetchSession::LogFailure(int status) {

@@ -29,6 +29,7 @@ Awaitable<Result<ListingReader>> Advertise(const Services& services, const Reque
 struct FetchNotes {
   std::string session;      // The client's session id, sanitised.
   std::string answered_by;  // "memory", "process" or "cache"; empty if no objects were asked for.
+  bool refused = false;     // The answer is an error of Git's protocol.
 };
 
 // Answers one request of Git's stateless protocol. What Git can show to its user goes into the

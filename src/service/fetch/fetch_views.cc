@@ -50,8 +50,7 @@ Result<ViewScope> ChooseViewScope(const Services& services, cluster::Repository&
                                   const RepositoryView& view,
                                   std::optional<std::string_view> fetch) {
   // Git must know hidden references to refuse their objects.
-  if (!fetch || NamesARevision(*fetch) ||
-      QUORATE_TRY(ReadSettings(view.snapshot, view.info.id))->checks_wants) {
+  if (!fetch || NamesARevision(*fetch) || QUORATE_TRY(ReadSettings(view))->checks_wants) {
     return ViewScope::kAll;
   }
   const std::set<git::ObjectId> wants = git::WantsIn(view.info.format, *fetch);
@@ -81,11 +80,15 @@ Result<std::shared_ptr<const ViewCache::View>> RenderView(const Services& servic
   ViewKey key{repository.partition(), repository.id(), view.info.ref_version, scope};
   txn::ViewChoice choice{.only_annotated_tags = scope == ViewScope::kTags,
                          .follows_symrefs = scope == ViewScope::kAdvertised};
+  if (view.overlay != nullptr) {
+    key.overlay = view.overlay->key();
+    choice.more_config = view.overlay->entries();
+  }
   if (scope == ViewScope::kTags) {
     key.ref_version = QUORATE_TRY(RenderTags(services, repository, view))->same_since();
   } else if (scope == ViewScope::kAdvertised) {
     key.ref_version = QUORATE_TRY(Advertised(services, repository, view))->same_since();
-    choice.left_out = QUORATE_TRY(ReadSettings(view.snapshot, view.info.id))->hidden_from_fetches;
+    choice.left_out = QUORATE_TRY(ReadSettings(view))->hidden_from_fetches;
   }
   return services.views.Get(key, [&](const std::string& path) {
     return txn::WriteGitView(services.deps.files, view.snapshot, view.info, path,

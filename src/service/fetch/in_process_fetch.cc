@@ -101,7 +101,7 @@ Result<bool> InProcessFetch::IsAllowed(const RepositoryView& view) const {
   if (!arguments_.no_blobs && !arguments_.v0) {
     return true;
   }
-  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view.snapshot, view.info.id));
+  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view));
   return (!arguments_.no_blobs || settings->allow_blobless) &&
          (!arguments_.v0 || !settings->checks_wants);
 }

@@ -16,8 +16,10 @@ namespace {
 // An earlier repository with the same partition and id has the same keys. Its answers are not
 // reused, because its LSNs are lower.
 std::string CacheKey(const cluster::Repository& repository, std::string_view kind) {
+  const ConfigOverlay* const overlay = OverlayOf(repository);
   return std::to_string(repository.partition().value) + "/" +
-         std::to_string(repository.id().value) + "/" + std::string(kind);
+         std::to_string(repository.id().value) + "/" + (overlay != nullptr ? overlay->key() : "") +
+         "/" + std::string(kind);
 }
 
 RefCache::Version VersionOf(const RepositoryView& view) {
@@ -126,7 +128,7 @@ void ApplySettings(const git::RepositorySettings& settings, git::AdvertisementOp
 
 Result<RefCache::Answer> RenderV2Capabilities(const Services& services,
                                               const RepositoryView& view) {
-  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view.snapshot, view.info.id));
+  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view));
   git::V2CapabilityOptions options;
   options.format = view.info.format;
   options.agent = std::string(kAgent);
@@ -143,7 +145,7 @@ Result<RefCache::Answer> RenderV2Capabilities(const Services& services,
 Result<RefCache::Answer> RenderReferences(const Services& services, const RepositoryView& view,
                                           git::Service service, git::ProtocolVersion version,
                                           const RefListing* former) {
-  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view.snapshot, view.info.id));
+  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view));
   const bool fetches = service == git::Service::kUploadPack;
   const RefQuestion question{
       .hidden = fetches ? settings->hidden_from_fetches : settings->hidden_from_pushes,
@@ -175,7 +177,7 @@ Result<RefCache::Answer> RenderReferences(const Services& services, const Reposi
 
 Result<RefCache::Answer> RenderLsRefs(const RepositoryView& view, git::LsRefsRequest request,
                                       const RefListing* former) {
-  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view.snapshot, view.info.id));
+  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view));
   request.unborn = request.unborn && settings->unborn != git::RepositorySettings::Unborn::kIgnore;
   std::string line;
   git::LsRefsWriter writer(request, line);

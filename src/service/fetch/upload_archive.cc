@@ -44,7 +44,7 @@ Awaitable<Result<std::string>> ReadArchiveRequest(Channel& channel) {
 // `git upload-archive` ignores transfer.hideRefs.
 Result<ArchiveSource> PrepareArchive(const Services& services, cluster::Repository& repository,
                                      const RepositoryView& read) {
-  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(read.snapshot, read.info.id));
+  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(read));
   auto view = QUORATE_TRY(services.views.MakeOwn([&](const std::string& path) {
     return txn::WriteGitView(services.deps.files, read.snapshot, read.info, path,
                              {repository.objects().objects_directory()},
@@ -55,7 +55,8 @@ Result<ArchiveSource> PrepareArchive(const Services& services, cluster::Reposito
 }
 
 // The process reports its own errors in its output.
-Awaitable<Status> RelayArchive(ServiceChild& child, const std::string& request, Channel& channel) {
+Awaitable<Status> RelayArchive(ServiceChild& child, const std::string& request, Channel& channel,
+                               bool& refused) {
   net::SideTasks others(co_await asio::this_coro::executor);
   others.Start([&child, &request]() -> Awaitable<void> {
     static_cast<void>(co_await child.WriteInput(request));
@@ -77,6 +78,7 @@ Awaitable<Status> RelayArchive(ServiceChild& child, const std::string& request, 
   }
   co_await others.Join();
   const Result<int> status = co_await child.Wait();
+  refused = !status || *status != 0;
   if (sent && !channel.started()) {
     co_return Error(Code::kInternal,
                     fmt::format("git upload-archive ended with status {}", status ? *status : -1));
@@ -90,7 +92,7 @@ Awaitable<Status> RelayArchive(ServiceChild& child, const std::string& request, 
 }  // namespace
 
 Awaitable<Status> RunUploadArchive(const Services& services, const RequestContext& context,
-                                   RepositoryHandle repository, Channel& channel) {
+                                   RepositoryHandle repository, Channel& channel, bool& refused) {
   if (Status allowed =
           Authorize(services.deps.node.access(), context, Action::kRead, repository->name());
       !allowed) {
@@ -101,6 +103,7 @@ Awaitable<Status> RunUploadArchive(const Services& services, const RequestContex
     co_return request.error();
   }
   if (const Status checked = git::CheckArchiveRequest(*request); !checked) {
+    refused = true;
     const std::string line = "NACK " + checked.error().message() + "\n";
     const std::string packet = fmt::format("{:04x}{}0000", line.size() + 4, line);
     co_return co_await channel.Finish(packet);
@@ -130,7 +133,7 @@ Awaitable<Status> RunUploadArchive(const Services& services, const RequestContex
   if (!child) {
     co_return child.error();
   }
-  co_return co_await RelayArchive(**child, *request, channel);
+  co_return co_await RelayArchive(**child, *request, channel, refused);
 }
 
 }  // namespace quorate::service

@@ -11,7 +11,8 @@
 namespace quorate::service {
 
 // Needs the rights of a fetch. After an error the answer is missing or incomplete.
+// Sets `refused` if the answer tells the client of a failure.
 Awaitable<Status> RunUploadArchive(const Services& services, const RequestContext& context,
-                                   RepositoryHandle repository, Channel& channel);
+                                   RepositoryHandle repository, Channel& channel, bool& refused);
 
 }  // namespace quorate::service

@@ -26,7 +26,8 @@ Result<std::shared_ptr<const ViewCache::View>> ViewCache::Get(
   {
     MutexLock lock(mutex_);
     for (;;) {
-      const auto found = by_repository_.find({key.partition, key.repository, key.scope});
+      const auto found =
+          by_repository_.find({key.partition, key.repository, key.scope, key.overlay});
       if (found != by_repository_.end() && found->second->ref_version == key.ref_version) {
         entries_.splice(entries_.begin(), entries_, found->second);
         hits_.Add();
@@ -57,7 +58,7 @@ Result<std::shared_ptr<const ViewCache::View>> ViewCache::Get(
 }
 
 void ViewCache::Insert(const ViewKey& key, const std::shared_ptr<const View>& view) {
-  const RepositoryKey repository{key.partition, key.repository, key.scope};
+  const RepositoryKey repository{key.partition, key.repository, key.scope, key.overlay};
   const auto found = by_repository_.find(repository);
   if (found != by_repository_.end()) {
     if (found->second->ref_version > key.ref_version) {

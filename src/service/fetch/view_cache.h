@@ -40,6 +40,7 @@ struct ViewKey {
   RepositoryId repository;
   Lsn ref_version;  // One at which the view had the same content.
   ViewScope scope = ViewScope::kAll;
+  std::string overlay{};  // ConfigOverlay::key()
 
   friend auto operator<=>(const ViewKey&, const ViewKey&) = default;
 };
@@ -67,7 +68,7 @@ class ViewCache {
       const ViewKey& key, const std::function<Status(const std::string& path)>& render);
 
  private:
-  using RepositoryKey = std::tuple<PartitionId, RepositoryId, ViewScope>;
+  using RepositoryKey = std::tuple<PartitionId, RepositoryId, ViewScope, std::string>;
   struct Entry {
     RepositoryKey repository;
     Lsn ref_version;

@@ -81,7 +81,8 @@ void Push::WritePack(std::string_view bytes) {
 // Reads the repository's settings for packs once, when the first bytes arrive.
 Status Push::BeginPack() {
   const txn::Snapshot snapshot = QUORATE_TRY(repository_->transactions().LocalSnapshot());
-  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(snapshot, repository_->id()));
+  const git::SharedSettings settings =
+      QUORATE_TRY(ReadSettings(snapshot, repository_->id(), OverlayOf(*repository_)));
   input_bytes_max_ = settings->max_input_bytes;
   newest_drop_ = repository_->objects().newest_drop();
   fsck_rules_ = git::FsckRulesOf(*settings);
@@ -142,6 +143,7 @@ std::string Push::TakeProgress() {
 void Push::RefuseAll(const Error& error) {
   unpack_error_ = error.message();
   may_retry_ = error.code() == Code::kResourceExhausted || error.code() == Code::kUnavailable;
+  CloseQuarantine();
   pack_.reset();
   receiver_.reset();
   RefuseRest(reason::kUnpackerError);
@@ -164,12 +166,7 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
   options.all_or_nothing = request_.capabilities.atomic;
   options.isolation = txn::Isolation::kSerializable;
   txn::Transaction transaction = QUORATE_TRY(repository_->transactions().Begin(options));
-  QUORATE_TRY(CheckPackAgain());
-  QUORATE_TRY(DeclareUnknownValues(transaction));
-  QUORATE_TRY(Judge(transaction.snapshot(), pusher.is_among));
-  if (pusher.scripts) {
-    QUORATE_TRY(AskScripts(transaction.snapshot(), pusher));
-  }
+  QUORATE_TRY(judged_ahead_ ? JudgeAgain(transaction, pusher) : JudgeFirst(transaction, pusher));
   // Checks and scripts may have taken minutes, and a removal in that time would be a conflict.
   if (repository_->objects().newest_drop() > transaction.snapshot().lsn()) {
     QUORATE_TRY(txn::AwaitSnapshot(repository_->transactions()));
@@ -202,6 +199,7 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
   if (staged_.empty()) {
     return std::optional<txn::Transaction>();
   }
+  QUORATE_TRY(pusher.gate != nullptr ? pusher.gate->Stage(transaction) : Ok());
   checked_by_commit_ = pusher.is_tentative && staged_.size() == commands_.size() && !head_move_ &&
                        !may_lack_branches_ && !transaction.has_counted_names();
   // Deletions need no objects. Those of refused commands would not be new to the rules at the next push.
@@ -223,13 +221,59 @@ Status Push::CheckPackAgain() {
              : Ok();
 }
 
+Status Push::JudgeFirst(txn::Transaction& transaction, const Pusher& pusher) {
+  QUORATE_TRY(CheckPackAgain());
+  QUORATE_TRY(DeclareUnknownValues(transaction));
+  QUORATE_TRY(Judge(transaction.snapshot(), pusher));
+  return pusher.scripts ? AskScripts(transaction.snapshot(), pusher) : Ok();
+}
+
+Result<bool> Push::JudgeAhead(const Pusher& pusher) {
+  txn::Transaction transaction = QUORATE_TRY(repository_->transactions().Begin({}));
+  QUORATE_TRY(JudgeFirst(transaction, pusher));
+  judged_ahead_ = true;
+  return std::ranges::any_of(commands_, &Command::staged);
+}
+
+Result<std::shared_ptr<git::QuarantineReader>> Push::OpenQuarantine(env::FileSystem& files) {
+  if (pack_ != nullptr) {
+    quarantine_ = QUORATE_TRY(git::QuarantineReader::Open(
+        repository_->objects(), files, pack_->record(),
+        [this] { return receiver_->DirectoryForGit(pack_->record()); }));
+  }
+  return quarantine_;
+}
+
+void Push::CloseQuarantine() {
+  if (quarantine_ != nullptr) {
+    std::exchange(quarantine_, nullptr)->Close();
+  }
+}
+
+void Push::TakeAnswer(const PushGate::Answer& answer) {
+  messages_ += answer.said;
+  if (!answer.allowed) {
+    RefuseRest(reason::kPreReceiveHookDeclined);
+  }
+}
+
+std::vector<git::PushCommand> Push::Moves() const {
+  std::vector<git::PushCommand> moves;
+  for (const std::size_t index : staged_) {
+    if (committed_ && commands_[index].refusal.empty()) {
+      moves.push_back(request_.commands[index]);
+    }
+  }
+  return moves;
+}
+
 // For a later snapshot. The scripts are not asked again, so only what was allowed before can be allowed now.
 Status Push::JudgeAgain(txn::Transaction& transaction, const Pusher& pusher) {
   const std::vector<Command> before = commands_;
   const std::string messages = messages_;
   QUORATE_TRY(CheckPackAgain());
   QUORATE_TRY(DeclareUnknownValues(transaction));
-  QUORATE_TRY(Judge(transaction.snapshot(), pusher.is_among));
+  QUORATE_TRY(Judge(transaction.snapshot(), pusher));
   messages_ = messages;
   for (std::size_t i = 0; i < commands_.size(); ++i) {
     if (!before[i].staged) {
@@ -285,9 +329,9 @@ Status Push::StageRefs(txn::Transaction& transaction) {
   return any_deleted ? transaction.VerifyRef(repository_->id(), "HEAD", head_) : Ok();
 }
 
-Status Push::Judge(const txn::Snapshot& snapshot, const PushValidator::IsAmong& is_among) {
-  PushValidator judge(*repository_, snapshot, receiver_.get(), request_, is_among);
-  QUORATE_TRY(judge.Run());
+Status Push::Judge(const txn::Snapshot& snapshot, const Pusher& pusher) {
+  PushValidator judge(*repository_, snapshot, receiver_.get(), request_, pusher.is_among);
+  QUORATE_TRY(judge.Run(/*may_move_head=*/pusher.gate == nullptr));
   // The pack was checked by the settings of an earlier moment.
   const git::RepositorySettings& settings = judge.settings();
   if (receiver_ != nullptr &&
@@ -438,6 +482,7 @@ Status Push::AnswerAsBefore(const txn::Snapshot& snapshot,
                             const txn::CommittedTransaction& before) {
   repeated_ = true;
   unpack_error_.clear();
+  CloseQuarantine();
   pack_.reset();
   receiver_.reset();
   messages_.clear();

@@ -21,6 +21,8 @@
 #include "git/push_request.h"
 #include "hooks/scripts.h"
 #include "objects/object_store.h"
+#include "objects/quarantine_reader.h"
+#include "service/push/push_gate.h"
 #include "service/push/push_validator.h"
 #include "txn/transaction.h"
 
@@ -31,6 +33,9 @@ class Push {
   // Holds `repository` until it is destroyed. `transaction` is the transaction id, 16 raw bytes.
   Push(std::shared_ptr<cluster::Repository> repository, git::PushRequest request,
        std::string transaction, txn::NamedBy named_by);
+  ~Push() { CloseQuarantine(); }
+  Push(const Push&) = delete;
+  Push& operator=(const Push&) = delete;
 
   const git::PushRequest& request() const { return request_; }
   const std::string& transaction() const { return transaction_; }
@@ -54,7 +59,19 @@ class Push {
     // Asks the scripts of the server; null if there are none.
     std::function<Result<hooks::Scripts::Verdict>(const hooks::Scripts::Push&)> scripts = nullptr;
     bool is_tentative = false;  // Others may know of newer commits than this node.
+    PushGate* gate = nullptr;   // It has allowed the push, and it alone moves HEAD.
   };
+
+  // These three block, and are for a push that a gate judges. Lets others read the pack; null if there is none.
+  Result<std::shared_ptr<git::QuarantineReader>> OpenQuarantine(env::FileSystem& files);
+  void CloseQuarantine();
+  // Judges the commands and asks the scripts, which Stage() then does not ask again. Returns whether a command is left.
+  Result<bool> JudgeAhead(const Pusher& pusher);
+  // Shows what the gate has said, and refuses all commands unless it allows them.
+  void TakeAnswer(const PushGate::Answer& answer);
+  // The commands that the commit has carried out.
+  std::vector<git::PushCommand> Moves() const;
+
   // Blocks. Begins the transaction, judges the commands and stages the allowed ones. Returns
   // nothing if no command is left to commit. After an error nothing was done.
   Result<std::optional<txn::Transaction>> Stage(const Pusher& pusher);
@@ -102,10 +119,11 @@ class Push {
   Status BeginPack();
   Status CheckInputSize(std::size_t more);
   void AddProgress(std::string_view line);
-  Status Judge(const txn::Snapshot& snapshot, const PushValidator::IsAmong& is_among);
+  Status Judge(const txn::Snapshot& snapshot, const Pusher& pusher);
   Status AskScripts(const txn::Snapshot& snapshot, const Pusher& pusher);
   void KeepDefaultBranch();
   Status CheckPackAgain();
+  Status JudgeFirst(txn::Transaction& transaction, const Pusher& pusher);
   Status JudgeAgain(txn::Transaction& transaction, const Pusher& pusher);
   Status DeclareUnknownValues(txn::Transaction& transaction);
   Status StageRefs(txn::Transaction& transaction);
@@ -121,6 +139,8 @@ class Push {
   std::stop_source cancel_;
   std::unique_ptr<git::PackReceiver> receiver_;
   std::unique_ptr<git::QuarantinedPack> pack_;
+  std::shared_ptr<git::QuarantineReader> quarantine_;
+  bool judged_ahead_ = false;
   Lsn newest_drop_;                    // Of the store, when the check of the pack began.
   git::FsckRules fsck_rules_;          // By which it is checked.
   std::uint64_t input_bytes_ = 0;      // Bytes of the pack that have arrived.

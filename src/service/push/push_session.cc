@@ -65,6 +65,10 @@ class PushSession {
   void NoteAbort(const Error& reason);
   Awaitable<Status> WaitForApplied();
   Awaitable<void> Commit();
+  Awaitable<Result<bool>> PassGate();
+  template <class T>
+  Awaitable<T> OnPoolWithTicks(env::StrandPool& pool, std::function<T()> work);
+  Awaitable<bool> AskGate(std::function<void(Callback<PushGate::Answer>)> ask);
   Awaitable<Attempt> MakeAttempt();
   void CheckAndCommit(Callback<Attempt> done);
   void CheckPack();
@@ -95,6 +99,7 @@ class PushSession {
   ProgressSink& progress_;
 
   PackIntake intake_;
+  PushGate* gate_ = nullptr;
   RepositoryHandle repository_;
   std::optional<std::string> given_id_;  // The transaction id, if the client chose it.
   std::unique_ptr<Push> push_;  // Null until the repository is found, and after EndUnchanged().
@@ -109,6 +114,7 @@ class PushSession {
 
 Awaitable<void> PushSession::Run(PushTarget target, git::PushRequest request) {
   const std::chrono::nanoseconds began = target.began;
+  gate_ = target.gate;
   const Status prepared = co_await Prepare(std::move(target), request);
   if (!prepared) {
     co_await RefuseUnprepared(request, prepared.error());
@@ -323,12 +329,26 @@ void PushSession::CheckPack() {
 Result<std::optional<txn::Transaction>> PushSession::Stage() {
   Push::Pusher pusher = PusherOf(services_, context_, runs_scripts_);
   pusher.is_tentative = tentative_;
+  pusher.gate = gate_;
+  push_->CloseQuarantine();
   return push_->Stage(pusher);
 }
 
 Awaitable<void> PushSession::Commit() {
   runs_scripts_ = RunsScripts(services_, repository_->name());
-  repeatable_ = tentative_ = intake_.holds_pack() && !runs_scripts_;
+  repeatable_ = tentative_ = intake_.holds_pack() && !runs_scripts_ && gate_ == nullptr;
+  if (gate_ != nullptr) {
+    const Result<bool> passed = co_await PassGate();
+    if (!passed) {
+      co_await AnswerUnavailable(passed.error());
+      co_return;
+    }
+    if (!*passed) {
+      const Attempt refused;
+      co_await Conclude(refused);
+      co_return;
+    }
+  }
   for (;;) {
     const Status applied = co_await WaitForApplied();
     if (!applied) {
@@ -345,6 +365,59 @@ Awaitable<void> PushSession::Commit() {
   }
 }
 
+template <class T>
+Awaitable<T> PushSession::OnPoolWithTicks(env::StrandPool& pool, std::function<T()> work) {
+  auto start = [&pool, &work](Callback<T> done) {
+    pool.Post([&work, done = std::move(done)]() mutable { std::move(done)(work()); });
+  };
+  co_return co_await WaitWithTicks<T>(std::move(start));
+}
+
+Awaitable<bool> PushSession::AskGate(std::function<void(Callback<PushGate::Answer>)> ask) {
+  const PushGate::Answer answer = co_await WaitWithTicks<PushGate::Answer>(std::move(ask));
+  push_->TakeAnswer(answer);
+  co_return answer.allowed;
+}
+
+// Checks the pack. Returns false if the push is refused.
+Awaitable<Result<bool>> PushSession::PassGate() {
+  using Objects = Result<std::shared_ptr<git::QuarantineReader>>;
+  const Status applied = co_await WaitForApplied();
+  if (!applied) {
+    co_return applied.error();
+  }
+  std::function<Objects()> check = [this] {
+    if (push_->request().expects_pack()) {
+      CheckPack();
+    }
+    intake_.GiveUpPlace();
+    return push_->OpenQuarantine(services_.deps.files);
+  };
+  const Objects objects = co_await OnPoolWithTicks(services_.deps.git, std::move(check));
+  if (!objects || push_->unpack_failed()) {
+    co_return objects ? Result<bool>(false) : objects.error();
+  }
+  auto allow = [this, &objects](Callback<PushGate::Answer> done) {
+    gate_->Allow(push_->request(), *objects, std::move(done));
+  };
+  Result<bool> passed = co_await AskGate(allow);
+  if (*passed && runs_scripts_) {
+    std::function<Result<bool>()> judge = [this] {
+      Push::Pusher pusher = PusherOf(services_, context_, /*runs_scripts=*/true);
+      pusher.gate = gate_;
+      push_->CloseQuarantine();
+      return push_->JudgeAhead(pusher);
+    };
+    passed = co_await OnPoolWithTicks(services_.deps.scripts->pool(), std::move(judge));
+  }
+  // The gate expects a commit after its confirmation, and a client that has left causes none.
+  if (passed && *passed && !gone_) {
+    auto confirm = [this](Callback<PushGate::Answer> done) { gate_->Confirm(std::move(done)); };
+    passed = co_await AskGate(confirm);
+  }
+  co_return passed;
+}
+
 // Everything happens in one task, because a hop to the pool and back costs as much as staging a small
 // push.
 Awaitable<PushSession::Attempt> PushSession::MakeAttempt() {
@@ -357,7 +430,7 @@ Awaitable<PushSession::Attempt> PushSession::MakeAttempt() {
 
 // Runs on the `git` pool; blocks.
 void PushSession::CheckAndCommit(Callback<Attempt> done) {
-  if (push_->request().expects_pack()) {
+  if (push_->request().expects_pack() && gate_ == nullptr) {
     CheckPack();
   }
   intake_.GiveUpPlace();  // `git index-pack` has ended.
@@ -511,6 +584,9 @@ Awaitable<void> PushSession::MakeReport() {
   outcome_.progress = push_->TakeProgress();
   outcome_.messages = push_->messages() + ExpiryWarning(services_, context_.caller);
   outcome_.report = push_->Report();
+  if (gate_ != nullptr) {
+    outcome_.moves = push_->Moves();
+  }
   if (push_->changed_nothing()) {
     // Before the report, so that a repository that only this push needed is gone when the client
     // looks for it.

@@ -11,12 +11,14 @@
 #include <chrono>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/result.h"
 #include "git/push_report.h"
 #include "git/push_request.h"
 #include "service/channel.h"
+#include "service/push/push_gate.h"
 #include "service/request_context.h"
 #include "service/services.h"
 
@@ -27,6 +29,7 @@ struct PushTarget {
   // Null: the push has to create the repository. An error: the push is refused with it.
   Result<RepositoryHandle> repository;
   std::chrono::nanoseconds began{};  // When the request arrived, for the metrics.
+  PushGate* gate = nullptr;          // Null: the rules and scripts of the server decide alone.
 };
 
 // What the client hears before the outcome.
@@ -49,8 +52,9 @@ struct PushOutcome {
   Result<git::PushReport> report = git::PushReport();
   std::string transaction{};  // 16 raw bytes; empty if the push was refused before it got an id.
   Lsn lsn{};                  // Of its entry; 0: there is none.
-  std::string progress{};     // The lines since the last Tick().
-  std::string messages{};     // Warnings and errors for people, worded like Git's.
+  std::vector<git::PushCommand> moves{};  // For a gate: what this request has committed.
+  std::string progress{};                 // The lines since the last Tick().
+  std::string messages{};                 // Warnings and errors for people, worded like Git's.
 };
 
 // Takes the result of FindRepository(). Returns null for a missing repository that this caller's

@@ -17,13 +17,13 @@ namespace reason = git::reason;
 
 // Deletions are judged last: the default branch may be deleted if this push has another branch that
 // can replace it.
-Status PushValidator::Run() {
+Status PushValidator::Run(bool may_move_head) {
   auto info = QUORATE_TRY(snapshot_.FindRepository(repository_.id()));
   if (!info.has_value()) {
     return Error(Code::kNotFound, "no repository " + repository_.name());
   }
   head_ = std::move(info->head);
-  settings_ = QUORATE_TRY(ReadSettings(snapshot_, repository_.id()));
+  settings_ = QUORATE_TRY(ReadSettings(snapshot_, repository_.id(), OverlayOf(repository_)));
   rules_.emplace(settings_->push_rules,
                  git::PushRuleJudge::Objects{
                      .find = [this](const auto& id) { return receiver_->Find(id); },
@@ -32,7 +32,7 @@ Status PushValidator::Run() {
   QUORATE_TRY(JudgeCommits());
   QUORATE_TRY(JudgeAll(/*deletions=*/false));
 
-  std::optional<std::string> chosen = ChooseBranch();
+  std::optional<std::string> chosen = may_move_head ? ChooseBranch() : std::nullopt;
   const bool refuses =
       settings_->deny_delete_current == git::RepositorySettings::DenyAction::kRefuse;
   protected_branch_ = chosen && !refuses ? "" : head_.symref;

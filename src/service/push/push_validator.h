@@ -50,7 +50,7 @@ class PushValidator {
 
   // Judges all commands. Call it once, before the functions below. Fails if the repository is gone
   // or damaged.
-  Status Run();
+  Status Run(bool may_move_head);
 
   // The repository's settings in the snapshot.
   const git::RepositorySettings& settings() const { return *settings_; }

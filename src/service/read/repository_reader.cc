@@ -1,0 +1,128 @@
+#include "service/read/repository_reader.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "service/authorize.h"
+#include "service/read/query_child.h"
+#include "service/repository_settings.h"
+#include "txn/git_view.h"
+
+namespace quorate::service {
+namespace {
+
+std::optional<query::Ref> RefOf(const git::AdvertisedRef& shown) {
+  return shown.id.IsZero()
+             ? std::nullopt
+             : std::optional(query::Ref{std::string(shown.name), shown.id, shown.peeled});
+}
+
+}  // namespace
+
+RepositoryReader::RepositoryReader(Worker& worker, RepositoryHandle repository,
+                                   const ReadOptions& options, bool hides)
+    : worker_(worker),
+      repository_(std::move(repository)),
+      hides_(hides),
+      limiter_(options.quarantine != nullptr ? worker.services().callbacks
+                                             : worker.services().queries),
+      objects_(options.quarantine != nullptr ? options.quarantine->NewSource(options.with_store)
+                                             : repository_->objects().NewQuerySource()),
+      repo_(repository_->format(), *objects_, *this, worker.services().query_caches) {
+}
+
+Result<std::unique_ptr<RepositoryReader>> RepositoryReader::Open(Worker& worker,
+                                                                 const RequestContext& context,
+                                                                 RepositoryHandle repository,
+                                                                 const ReadOptions& options) {
+  cluster::Node& node = worker.services().deps.node;
+  QUORATE_TRY(Authorize(node.access(), context, Action::kRead, repository->name()));
+  const bool hides = !context.is_gitlab &&
+                     !Authorize(node.access(), context, Action::kSeeHiddenRefs, repository->name());
+  auto reader = std::make_unique<RepositoryReader>(worker, std::move(repository), options, hides);
+  if (options.snapshot != nullptr) {
+    QUORATE_TRY(reader->Adopt(*options.snapshot));
+  } else if (!options.may_skip_barrier || !node.CheckContact()) {
+    QUORATE_TRY(reader->CatchUp());
+  }
+  return reader;
+}
+
+Status RepositoryReader::Adopt(txn::Snapshot snapshot) {
+  view_ = QUORATE_TRY(ViewOf(*repository_, std::move(snapshot)));
+  if (hides_) {
+    hidden_ = QUORATE_TRY(ReadSettings(*view_))->hidden_from_fetches;
+  }
+  return Ok();
+}
+
+Result<bool> RepositoryReader::CatchUp() {
+  if (view_) {
+    return false;
+  }
+  QUORATE_TRY(Adopt(QUORATE_TRY(worker_.CurrentSnapshot(repository_->transactions()))));
+  return true;
+}
+
+Result<std::optional<query::Ref>> RepositoryReader::FindRef(std::string_view name) {
+  QUORATE_TRY(CatchUp());
+  const std::optional<txn::RefValue> value =
+      name == "HEAD" ? view_->info.head
+                     : QUORATE_TRY(view_->snapshot.FindRef(view_->info.id, name));
+  if (!value || hidden_.Hides(name)) {
+    return std::optional<query::Ref>();
+  }
+  return RefOf(QUORATE_TRY(txn::ShowRef(view_->snapshot, view_->info, name, *value)));
+}
+
+Status RepositoryReader::ForEachRef(std::string_view prefix, std::string_view first,
+                                    const query::Visit<query::Ref>& visit) {
+  QUORATE_TRY(CatchUp());
+  return txn::ShowRefs(view_->snapshot, view_->info, {.prefix = prefix, .first = first}, hidden_,
+                       [&visit](const git::AdvertisedRef& shown) {
+                         const std::optional<query::Ref> ref = RefOf(shown);
+                         return ref ? visit(*ref) : Ok();
+                       });
+}
+
+Result<std::string> RepositoryReader::HeadTarget() {
+  QUORATE_TRY(CatchUp());
+  return hidden_.Hides("HEAD") ? "" : view_->info.head.symref;
+}
+
+Result<std::optional<git::ObjectId>> RepositoryReader::RecentHead() {
+  const RepositoryView view =
+      view_ ? *view_
+            : QUORATE_TRY(
+                  ViewOf(*repository_, QUORATE_TRY(repository_->transactions().LocalSnapshot())));
+  const git::ObjectId id =
+      QUORATE_TRY(txn::ShowRef(view.snapshot, view.info, "HEAD", view.info.head)).id;
+  return id.IsZero() ? std::nullopt : std::optional(id);
+}
+
+Result<query::GitOutcome> RepositoryReader::RunGit(const query::GitCommand& command,
+                                                   const query::Sink& output) {
+  std::optional<ProcessLimiter::Permit> permit;
+  if (!has_permit_) {
+    permit.emplace(QUORATE_TRY(worker_.pauser().Await<Result<ProcessLimiter::Permit>>(
+        [this] { return limiter_.Acquire(worker_.client(), worker_.cancelled()); })));
+  }
+  has_permit_ = true;
+  Result<query::GitOutcome> outcome = RunQueryChild(worker_, *objects_, command, output);
+  has_permit_ = !permit;
+  // The process may have lost its files, and then its refusal says nothing about the repository.
+  QUORATE_TRY(outcome && outcome->status != 0 ? Pace() : Ok());
+  return outcome;
+}
+
+Status RepositoryReader::Pace() {
+  QUORATE_TRY(worker_.Pace());
+  return repository_->closing().stop_requested()
+             ? Error(Code::kUnavailable, "the repository is being closed")
+             : Ok();
+}
+
+}  // namespace quorate::service

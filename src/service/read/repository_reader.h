@@ -1,0 +1,71 @@
+// RepositoryReader lets the queries of one request read one snapshot of a repository.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "git/hidden_refs.h"
+#include "objects/quarantine_reader.h"
+#include "query/repo.h"
+#include "service/process_limiter.h"
+#include "service/read/worker.h"
+#include "service/read_repository.h"
+#include "service/request_context.h"
+
+namespace quorate::service {
+
+struct ReadOptions {
+  // The request names objects by their ids. It then asks the leader only if it meets a name, or misses an object.
+  // At worst it shows an object that was removed a moment ago, or an older mailmap.
+  bool may_skip_barrier = false;
+  // The objects of a push that is being judged, and whether those of the store count too.
+  std::shared_ptr<git::QuarantineReader> quarantine{};
+  bool with_store = true;
+  // Null: the newest one.
+  const txn::Snapshot* snapshot = nullptr;
+};
+
+// Belongs to its worker. While it exists, the files of the repository stay.
+class RepositoryReader final : private query::Host {
+ public:
+  // Needs the rights of a fetch. Hides the references that a fetch would hide, unless the caller may see them. Also fails
+  // like ReadRepository().
+  static Result<std::unique_ptr<RepositoryReader>> Open(Worker& worker,
+                                                        const RequestContext& context,
+                                                        RepositoryHandle repository,
+                                                        const ReadOptions& options = {});
+  RepositoryReader(Worker& worker, RepositoryHandle repository, const ReadOptions& options,
+                   bool hides);
+
+  query::Repo& repo() { return repo_; }
+
+ private:
+  Result<std::optional<query::Ref>> FindRef(std::string_view name) override;
+  Status ForEachRef(std::string_view prefix, std::string_view first,
+                    const query::Visit<query::Ref>& visit) override;
+  Result<std::string> HeadTarget() override;
+  Result<std::optional<git::ObjectId>> RecentHead() override;
+  Result<bool> CatchUp() override;
+  bool HasStrangers() override { return repository_->objects().has_strangers(); }
+  Result<query::GitOutcome> RunGit(const query::GitCommand& command,
+                                   const query::Sink& output) override;
+  Status Pace() override;
+
+  Status Adopt(txn::Snapshot snapshot);
+
+  Worker& worker_;
+  const RepositoryHandle repository_;
+  const bool hides_;
+  ProcessLimiter& limiter_;
+  const std::unique_ptr<git::QuerySource> objects_;
+  query::Repo repo_;
+  std::optional<RepositoryView> view_;
+  git::HiddenRefs hidden_;
+  bool has_permit_ =
+      false;  // A process that starts while another one runs shares its permit, or both could wait for ever.
+};
+
+}  // namespace quorate::service

@@ -24,3 +24,34 @@ if(QUORATE_SANITIZE)
   target_compile_options(quorate_proto PUBLIC -fsanitize=${QUORATE_SANITIZE})
 endif()
 add_library(quorate::proto ALIAS quorate_proto)
+
+# Gitaly's messages, without descriptors and in one unit: each further unit would add seconds.
+set(gitaly_protos gitlab.proto)
+foreach(name analysis blob commit diff errors packfile ref repository server shared smarthttp ssh)
+  list(APPEND gitaly_protos gitaly/${name}.proto)
+endforeach()
+set(made ${CMAKE_CURRENT_BINARY_DIR}/lite)
+list(TRANSFORM gitaly_protos REPLACE "\\.proto$" ".pb.cc" OUTPUT_VARIABLE gitaly_sources)
+list(TRANSFORM gitaly_protos REPLACE "(.*)\\.proto$" "${made}/\\1.pb.h" OUTPUT_VARIABLE gitaly_made)
+list(TRANSFORM gitaly_sources REPLACE ".+" "#include \"\\0\"\n" OUTPUT_VARIABLE includes)
+list(JOIN includes "" includes)
+file(CONFIGURE OUTPUT ${made}/all.cc CONTENT "${includes}")
+list(TRANSFORM gitaly_sources PREPEND ${made}/)
+add_custom_command(
+  OUTPUT ${gitaly_sources} ${gitaly_made}
+  COMMAND protobuf::protoc --proto_path=. --proto_path=${Protobuf_INCLUDE_DIR} --cpp_out=lite:${made} ${gitaly_protos}
+  DEPENDS ${gitaly_protos}
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
+  VERBATIM)
+add_custom_target(quorate_gitaly_generated DEPENDS ${gitaly_made})
+add_dependencies(quorate_generated quorate_gitaly_generated)
+add_library(quorate_gitaly_proto STATIC ${made}/all.cc)
+add_dependencies(quorate_gitaly_proto quorate_gitaly_generated)
+target_compile_features(quorate_gitaly_proto PUBLIC cxx_std_20)
+target_include_directories(quorate_gitaly_proto SYSTEM PUBLIC ${made})
+target_link_libraries(quorate_gitaly_proto PUBLIC protobuf::libprotobuf)
+# More optimization doubles the time to compile, and debug information of accessors helps nobody.
+target_compile_options(quorate_gitaly_proto PRIVATE -g0 $<$<NOT:$<CONFIG:Debug>>:-O1>)
+if(QUORATE_SANITIZE)
+  target_compile_options(quorate_gitaly_proto PUBLIC -fsanitize=${QUORATE_SANITIZE})
+endif()

@@ -21,6 +21,7 @@ quorate_module(server
     data_command_line.h
     file_limit.h
     first_process.h
+    gitlab_options.h
     inspect.h
     join_addresses.h
     listen_check.h
@@ -48,6 +49,7 @@ quorate_module(server
     data_command_line.cc
     file_limit.cc
     first_process.cc
+    gitlab_options.cc
     inspect.cc
     join_addresses.cc
     listen_check.cc
@@ -74,7 +76,7 @@ quorate_module(server
     server_test.cc
   TEST_DEPS env_testing
   # cli comes last: the linker keeps the first copy of a template, and those of cli are not optimized.
-  DEPS base env http_client peer kv log consensus git objects txn oidc raft cluster hooks archive service http cli
+  DEPS base env http_client peer kv log consensus git objects txn oidc raft cluster hooks archive service http gitlab cli
   PRIVATE_EXTERNAL CURL::libcurl tomlplusplus::tomlplusplus nlohmann_json::nlohmann_json)
 target_include_directories(quorate_server PRIVATE ${PROJECT_BINARY_DIR}/generated)
 

@@ -13,19 +13,21 @@
 #include "base/edit_distance.h"
 #include "http_client/url.h"
 #include "server/config_error.h"
+#include "server/gitlab_options.h"
 #include "server/oidc_config.h"
 
 namespace quorate::server {
 namespace {
 
 using TextField = std::string Config::*;
+using TextList = std::vector<std::string> Config::*;
 using Number = std::int64_t Config::*;
 using Switch = bool Config::*;
 using Levels = std::vector<git::FsckChange> Config::*;
 
 struct Key {
   std::string_view name;
-  std::variant<TextField, Number, Switch, Levels> field;
+  std::variant<TextField, TextList, Number, Switch, Levels> field;
   std::int64_t min = 0;  // For a number.
   std::int64_t max = std::numeric_limits<std::int64_t>::max();
 };
@@ -61,6 +63,12 @@ const std::vector<Key>& Keys() {
       {"auth.proxy_from", &Config::proxy_from},
       {"ssh.socket", &Config::ssh_socket},
       {"ssh.account", &Config::ssh_account},
+      {"gitlab.listen", &Config::gitlab_listen},
+      {"gitlab.socket", &Config::gitlab_socket},
+      {"gitlab.token_file", &Config::gitlab_token_file},
+      {"gitlab.storages", &Config::gitlab_storages},
+      {"gitlab.url", &Config::gitlab_url},
+      {"gitlab.secret_file", &Config::gitlab_secret_file},
       {"webhooks.url", &Config::webhook_url},
       {"webhooks.allow", &Config::webhook_hosts},
       {"webhooks.proxy", &Config::webhook_proxy},
@@ -169,6 +177,9 @@ class Loader {
     if (const TextField* text = std::get_if<TextField>(&key->field)) {
       return Assign(path, node, "a string", node.value_exact<std::string>(), config_.*(*text));
     }
+    if (const TextList* list = std::get_if<TextList>(&key->field)) {
+      return LoadTexts(path, node, config_.*(*list));
+    }
     if (const Switch* flag = std::get_if<Switch>(&key->field)) {
       return Assign(path, node, "true or false", node.value_exact<bool>(), config_.*(*flag));
     }
@@ -180,6 +191,19 @@ class Loader {
     if (number < key->min || number > key->max) {
       return Complain(node, fmt::format("{} is {}; it must be from {} to {}", path, number,
                                         key->min, key->max));
+    }
+    return Ok();
+  }
+
+  Status LoadTexts(const std::string& path, const toml::node& node,
+                   std::vector<std::string>& texts) const {
+    if (!node.is_array()) {
+      return Complain(node, fmt::format("{} must be a list of strings", path));
+    }
+    texts.clear();
+    for (const toml::node& item : *node.as_array()) {
+      QUORATE_TRY(Assign(path, item, "a list of strings", item.value_exact<std::string>(),
+                         texts.emplace_back()));
     }
     return Ok();
   }
@@ -314,6 +338,7 @@ Status CheckConfig(const Config& config) {
   const HostPort http = QUORATE_TRY(ParseHostPort(config.http));
   QUORATE_TRY(CheckPeer(config));
   QUORATE_TRY(ProxiesOf(config));
+  QUORATE_TRY(CheckGitLabConfig(config));
   if (config.tls_certificate.empty() != config.tls_key.empty()) {
     return Error(Code::kInvalidArgument,
                  "TLS needs both --tls-cert and --tls-key (tls.certificate and tls.key in the "

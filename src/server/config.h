@@ -58,6 +58,14 @@ struct Config {
   std::string ssh_socket;
   std::string ssh_account = "git";
 
+  // [gitlab]
+  std::string gitlab_listen;
+  std::string gitlab_socket;
+  std::string gitlab_token_file;
+  std::vector<std::string> gitlab_storages = {"default"};
+  std::string gitlab_url;
+  std::string gitlab_secret_file;
+
   // [webhooks]
   std::string webhook_url;    // The older name of `url`, for webhooks alone.
   std::string webhook_hosts;  // HOST[,...]

@@ -1,4 +1,5 @@
 #include "git/pattern_process.h"
+#include "gitlab/lfs_filter.h"
 #include "server/command_line.h"
 #include "server/notify.h"
 
@@ -10,6 +11,9 @@ const char* malloc_conf = "background_thread:true,max_background_threads:1";
 int main(int argc, char** argv) {
   if (argc == 2 && argv[1] == quorate::git::kPatternProcessArgument) {
     return quorate::git::RunPatternProcess();
+  }
+  if (argc == 2 && argv[1] == quorate::gitlab::kLfsFilterArgument) {
+    return quorate::gitlab::RunLfsFilter();
   }
   quorate::server::SurviveReloads();
   return quorate::server::Main(argc, argv);

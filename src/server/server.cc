@@ -16,6 +16,7 @@
 #include "http_client/local_addresses.h"
 #include "oidc/fetch.h"
 #include "peer/certificates.h"
+#include "server/gitlab_options.h"
 #include "server/join_addresses.h"
 #include "server/listen_check.h"
 #include "server/local_node.h"
@@ -65,7 +66,8 @@ Server::Server(Config& config, Deps deps)
       core_pool_({.name = "core", .threads = Threads(config)}),
       storage_pool_({.name = "storage", .threads = StorageThreads(config)}),
       // More threads than processors: the tasks mostly wait for child processes and disks.
-      git_pool_({.name = "git", .threads = Threads(config) + 14}) {
+      git_pool_({.name = "git", .threads = Threads(config) + 14}),
+      queries_pool_({.name = "queries", .threads = 2 * Threads(config) + 2}) {
   curl_global_init(CURL_GLOBAL_DEFAULT);  // Before threads use it.
 }
 
@@ -88,6 +90,7 @@ Result<std::unique_ptr<Server>> Server::Start(Config& config, const Options& opt
   server->StartIssuers();
   QUORATE_TRY(server->StartServices());
   QUORATE_TRY(server->StartHttp());
+  QUORATE_TRY(server->StartGitLab());
   server->StartWebhooks();
   return server;
 }
@@ -125,6 +128,10 @@ Status Server::CheckBeforeJoining() {
     QUORATE_TRY(archive::ArchiveFiles::Open(place, files_));
   }
   QUORATE_TRY(CheckCanListen(QUORATE_TRY(AddressOf(config_))));
+  if (ServesGitLab(config_)) {
+    const gitlab::GitLabOptions gitlab = QUORATE_TRY(GitLabOptionsOf(config_, files_));
+    QUORATE_TRY(gitlab.host.empty() ? Ok() : CheckCanListen({gitlab.host, gitlab.port}));
+  }
   if (!config_.tls_certificate.empty()) {
     peer::Certificates certificates(
         {.ca = "", .cert = config_.tls_certificate, .key = config_.tls_key}, files_);
@@ -173,11 +180,7 @@ Status Server::StartNode(const Options& options) {
         "this node waits for the nodes of `join`. For a new cluster, run `quorate cluster init` on "
         "one node");
   };
-  node_options.describe_process = [this] {
-    return cluster::ProcessDescription{.release = kVersion,
-                                       .warnings = certificates_.Warnings(),
-                                       .stopping = !stop_notice_.Check()};
-  };
+  node_options.describe_process = [this] { return DescribeProcess(); };
   const LinkEvents events{
       .on_mistaken =
           [this, report = options.on_mistaken](const std::string& member) {
@@ -290,6 +293,7 @@ void Server::StartWorkers() {
                            .time_max = milliseconds(config_.hooks_ms)},
       hooks::Scripts::Deps{.files = files_, .children = children_, .pool = scripts_pool_});
   OnStop("workers", [this] {
+    queries_pool_.Stop();
     commands_pool_.Stop();
     scripts_pool_.Stop();
     git_pool_.Stop();
@@ -337,7 +341,8 @@ Status Server::StartServices() {
                                                      .logger = deps_.logger,
                                                      .metrics = metrics_,
                                                      .scripts = &*scripts_,
-                                                     .issuers = issuers_ ? &*issuers_ : nullptr}));
+                                                     .issuers = issuers_ ? &*issuers_ : nullptr,
+                                                     .queries = queries_pool_}));
   OnStop("services", [this] { layer_.reset(); });  // Frees the caches while the workers still run.
   return Ok();
 }
@@ -360,6 +365,59 @@ Status Server::StartHttp() {
   config_.http = JoinHostPort(http_options_.host, http_->port());
   url_ = (http_options_.certificate.empty() ? "http://" : "https://") + config_.http;
   return Ok();
+}
+
+Status Server::StartGitLab() {
+  if (!ServesGitLab(config_)) {
+    return Ok();
+  }
+  gitlab::GitLabOptions options = QUORATE_TRY(GitLabOptionsOf(config_, files_));
+  options.version = kVersion;
+  options.threads = Threads(config_);
+  if (options.rails.url.empty() || options.rails.secret.empty()) {
+    deps_.logger.Warn(
+        "GitLab cannot be asked about pushes without gitlab.url and gitlab.secret_file");
+  }
+  const std::string host = options.host;
+  const auto ready = [this] {
+    stop_notice_.NoteProbe();
+    return CheckReady();
+  };
+  env::ThreadPool& pool = outbox_pool_.emplace(
+      env::ThreadPoolOptions{.name = "outbox", .threads = gitlab::GitLabServer::kOutboxThreads});
+  auto started = QUORATE_TRY(gitlab::GitLabServer::Start(
+      std::move(options),
+      {.layer = *layer_, .random = random_, .outbox_pool = pool, .ready = ready}));
+  deps_.logger.Info("serving GitLab",
+                    {{"listen", host.empty() ? "" : JoinHostPort(host, started->port())},
+                     {"socket", config_.gitlab_socket}});
+  OnStop("gitlab", [this, server = started.get()] {
+    server->Stop(milliseconds(config_.drain_ms));
+    outbox_pool_->Stop();
+    const MutexLock lock(gitlab_mutex_);
+    gitlab_.reset();
+  });
+  const MutexLock lock(gitlab_mutex_);
+  gitlab_ = std::move(started);
+  return Ok();
+}
+
+cluster::ProcessDescription Server::DescribeProcess() {
+  cluster::ProcessDescription process{
+      .release = kVersion, .warnings = certificates_.Warnings(), .stopping = !stop_notice_.Check()};
+  const MutexLock lock(gitlab_mutex_);
+  if (gitlab_ != nullptr) {
+    gitlab_->Describe(process);
+  }
+  return process;
+}
+
+void Server::ReadCertificate() {
+  http_->ReadCertificate();
+  const MutexLock lock(gitlab_mutex_);
+  if (gitlab_ != nullptr) {
+    gitlab_->ReadCertificate();
+  }
 }
 
 void Server::StartWebhooks() {

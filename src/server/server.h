@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "archive/archiver.h"
+#include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/node.h"
 #include "env/clock.h"
@@ -30,6 +31,7 @@
 #include "env/posix/random.h"
 #include "env/posix/thread_pool.h"
 #include "env/posix/timers.h"
+#include "gitlab/server.h"
 #include "hooks/scripts.h"
 #include "hooks/webhooks.h"
 #include "http/server.h"
@@ -76,7 +78,7 @@ class Server {
   const std::string& url() const { return url_; }
 
   // Reads the certificate for HTTPS again. REQUIRES: Stop() was not called.
-  void ReadCertificate() { http_->ReadCertificate(); }
+  void ReadCertificate();
 
   // From now on /readyz answers 503. Returns how long the node should go on serving, so that load balancers notice.
   std::chrono::milliseconds AnnounceStop();
@@ -103,6 +105,8 @@ class Server {
   void StartIssuers();
   Status StartServices();
   Status StartHttp();
+  Status StartGitLab();
+  cluster::ProcessDescription DescribeProcess();
   Status CheckReady() const;
   void StartWebhooks();
   Status StartArchiver();
@@ -134,11 +138,17 @@ class Server {
   env::ThreadPool cache_pool_{{.name = "cache", .threads = 4}};
   // Commands wait for other nodes, and must not keep pushes and fetches from their threads.
   env::ThreadPool commands_pool_{{.name = "commands", .threads = 24}};
+  env::ThreadPool queries_pool_;
   env::ThreadPool scripts_pool_{{.name = "scripts", .threads = 16}};
   env::ThreadPool hooks_pool_{{.name = "hooks", .threads = hooks::Webhooks::kThreads}};
   std::optional<env::ThreadPool> archive_pool_;
+  std::optional<env::ThreadPool> outbox_pool_;
   std::optional<env::ThreadPool> oidc_pool_;  // Never blocks: slow issuers delay no answers.
   std::optional<env::ThreadPool> oidc_keys_pool_;
+
+  // Other nodes ask about it as long as the node runs.
+  Mutex gitlab_mutex_;
+  std::unique_ptr<gitlab::GitLabServer> gitlab_ QUORATE_GUARDED_BY(gitlab_mutex_);
 
   // The parts, in the order of their start.
   cluster::InitRequest init_;

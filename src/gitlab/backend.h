@@ -1,0 +1,34 @@
+// Backend: what all calls share. GitLabServer owns it.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+
+#include "env/random.h"
+#include "gitlab/options.h"
+#include "gitlab/outbox.h"
+#include "gitlab/quarantines.h"
+#include "gitlab/rails.h"
+#include "gitlab/relay.h"
+#include "service/services.h"
+
+namespace quorate::gitlab {
+
+// Safe from any thread. Outlives all calls.
+struct Backend {
+  const service::Services& services;
+  const GitLabOptions& options;
+  env::Random& random;
+  Rails& rails;
+  Outbox& outbox;
+  Quarantines& quarantines;
+  Referrals& referrals;
+  std::function<Status()> ready;  // Whether a load balancer should send calls to this node.
+
+  std::atomic<bool> stopping{false};  // New writes are refused.
+  std::atomic<std::size_t> calls{0};
+  std::atomic<std::size_t> writes{0};
+};
+
+}  // namespace quorate::gitlab

@@ -1,0 +1,372 @@
+#include "gitlab/dispatch.h"
+
+#include <absl/container/flat_hash_map.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/catch_exceptions.h"
+#include "gitlab/health.h"
+#include "gitlab/internal/rpc.h"
+#include "gitlab/names.h"
+#include "gitlab/storages.h"
+#include "gitlab/token.h"
+#include "net/hop.h"
+#include "net/pausable.h"
+#include "service/read_repository.h"
+
+namespace quorate::gitlab {
+namespace {
+
+using grpc::CallStatus;
+
+class Counted {
+ public:
+  explicit Counted(std::atomic<std::size_t>& count) : count_(count), before_(count++) {}
+  ~Counted() { --count_; }
+  Counted(const Counted&) = delete;
+  Counted& operator=(const Counted&) = delete;
+
+  std::size_t before() const { return before_; }
+
+ private:
+  std::atomic<std::size_t>& count_;
+  const std::size_t before_;
+};
+
+class Dispatcher {
+ public:
+  Dispatcher(Backend& backend, const grpc::ServerCall& served, const Rpc& rpc)
+      : backend_(backend),
+        deps_(backend.services.deps),
+        served_(served),
+        rpc_(rpc),
+        exchange_(served.call, rpc.has_sidechannel()) {}
+
+  Awaitable<CallStatus> Run();
+  const std::string& name() const { return name_; }
+
+ private:
+  bool writes() const { return rpc_.effect != Rpc::Effect::kReads; }
+  Awaitable<CallStatus> Persist();
+  Awaitable<Result<CallStatus>> Attempt();
+  Status ParseTarget(std::string_view message);
+  Awaitable<Status> PrepareStorage();
+  Awaitable<Result<CallStatus>> ServeInQuarantine(Request& request);
+  Awaitable<Result<CallStatus>> ServeAtReplica(Request& request);
+  Awaitable<Result<CallStatus>> Serve(Request& request);
+  Status RunBlocking(Request& request, net::Pauser& pauser, std::string& unsent);
+  Awaitable<Result<CallStatus>> PassOn(NodeId node);
+
+  Backend& backend_;
+  const service::ServiceDeps& deps_;
+  const grpc::ServerCall& served_;
+  const Rpc& rpc_;
+  Exchange exchange_;
+  const Counted counted_{backend_.calls};
+
+  gitaly::Repository target_;
+  std::string name_;
+  std::optional<std::string> transaction_;  // Once the call has been passed on.
+  bool may_be_committed_ = false;
+  std::vector<NodeId> failed_;
+};
+
+Awaitable<CallStatus> Dispatcher::Run() {
+  std::optional<Counted> write;
+  if (writes()) {
+    write.emplace(backend_.writes);
+  }
+  if (writes() && backend_.stopping) {
+    co_return StatusOf(Error(Code::kUnavailable, "the node is stopping"));
+  }
+  if (exchange_.is_relayed()) {
+    const std::optional<std::string> id = HexDecode(exchange_.Metadata(kTransactionKey));
+    transaction_ = id && id->size() == txn::kTransactionIdBytes ? id : std::nullopt;
+    may_be_committed_ = !exchange_.Metadata(kRepeatedKey).empty();
+  }
+  CallStatus status = co_await Persist();
+  if (status.code != StatusCode::kOk && served_.call.failure()) {
+    status = StatusOf(*served_.call.failure());
+  } else if (status.code == StatusCode::kUnavailable && may_be_committed_ &&
+             !exchange_.is_relayed()) {
+    status = {StatusCode::kInternal,
+              fmt::format("outcome unknown: {}{}", status.message,
+                          transaction_ ? "; ask for transaction " + HexEncode(*transaction_) : "")};
+  }
+  if (status.code != StatusCode::kOk) {
+    co_await exchange_.EndSide();
+  }
+  co_return status;
+}
+
+// Clients never repeat a write, so the node waits through an election. The node that has passed a call on repeats it itself.
+Awaitable<CallStatus> Dispatcher::Persist() {
+  constexpr std::chrono::seconds kPatience(15);
+  const std::chrono::nanoseconds end =
+      std::min(deps_.clock.Monotonic() + kPatience,
+               served_.call.deadline().value_or(std::chrono::nanoseconds::max()));
+  for (std::chrono::milliseconds pause(5);;
+       pause = std::min(2 * pause, std::chrono::milliseconds(400))) {
+    const Result<CallStatus> served = co_await Attempt();
+    const CallStatus status = served ? *served : StatusOf(served.error());
+    const bool may_repeat = (!may_be_committed_ || rpc_.effect == Rpc::Effect::kWritesOnce) &&
+                            !exchange_.is_relayed() && !served_.call.failure() &&
+                            !backend_.services.stopping;
+    if (status.code != StatusCode::kUnavailable || !may_repeat ||
+        deps_.clock.Monotonic() + 2 * pause > end || !exchange_.Rewind()) {
+      co_return status;
+    }
+    asio::steady_timer timer(co_await asio::this_coro::executor);
+    timer.expires_after(pause);
+    co_await timer.async_wait(asio::use_awaitable);
+  }
+}
+
+Awaitable<Result<CallStatus>> Dispatcher::Attempt() {
+  const Result<std::optional<std::string_view>> first = co_await exchange_.Read();
+  if (!first || !*first) {
+    co_return first ? Error(Code::kInternal, "the call has no request") : first.error();
+  }
+  Status prepared = rpc_.needs == Rpc::Needs::kNothing ? Ok() : ParseTarget(**first);
+  if (prepared && rpc_.needs != Rpc::Needs::kNothing && !deps_.node.access().IsInStorage(name_)) {
+    prepared = co_await PrepareStorage();
+  }
+  if (!prepared) {
+    co_return prepared.error();
+  }
+  const std::string& directory = target_.git_object_directory();
+  const bool in_quarantine = !directory.empty() && directory != "objects";
+  // A push that waits for GitLab counts already, and cannot end without these calls.
+  if (counted_.before() >= backend_.options.calls_max * (in_quarantine ? 2 : 1)) {
+    co_return Error(Code::kResourceExhausted,
+                    fmt::format("the node serves {} calls already; try again later",
+                                backend_.options.calls_max));
+  }
+  Request request{.backend = backend_,
+                  .exchange = exchange_,
+                  .caller = {.actor = "gitlab:",
+                             .forwarded_transaction = transaction_,
+                             .may_be_committed = may_be_committed_,
+                             .is_gitlab = true},
+                  .message = **first,
+                  .name = name_};
+  request.read.may_skip_barrier = rpc_.needs == Rpc::Needs::kReadById;
+  if (in_quarantine && writes()) {
+    co_return Invalid("a write cannot name a quarantine");
+  }
+  auto serve = rpc_.needs < Rpc::Needs::kReplica ? Serve(request)
+               : in_quarantine                   ? ServeInQuarantine(request)
+                                                 : ServeAtReplica(request);
+  co_return co_await std::move(serve);
+}
+
+Status Dispatcher::ParseTarget(std::string_view message) {
+  proto::Target parsed;
+  QUORATE_TRY(Parse(message, parsed));
+  target_ = parsed.repository();
+  if (!parsed.has_repository() || target_.ByteSizeLong() == 0) {
+    return Invalid("repository not set");
+  }
+  if (target_.storage_name().empty() || target_.relative_path().empty()) {
+    return Invalid(target_.storage_name().empty() ? "storage name not set"
+                                                  : "repository path not set");
+  }
+  if (std::ranges::count(backend_.options.storages, target_.storage_name()) == 0) {
+    return Invalid(
+        fmt::format("storage name not found: gitlab.storages lacks '{}'", target_.storage_name()));
+  }
+  Result<std::string> name = NameOf(target_.storage_name(), target_.relative_path());
+  name_ = name ? *name : "";
+  return name ? Ok() : Invalid(name.error().message());
+}
+
+Awaitable<Status> Dispatcher::PrepareStorage() {
+  auto ensure = [this] {
+    return EnsureStorage(deps_.node, backend_.random, target_.storage_name());
+  };
+  const Status ensured = co_await net::OnPool(deps_.commands, ensure);
+  if (!ensured) {
+    co_return ensured.error().code() == Code::kConflict
+        ? Refusal(StatusCode::kFailedPrecondition, ensured.error().message())
+        : ensured.error();
+  }
+  co_return deps_.node.access().IsInStorage(name_)
+      ? Ok()
+      : Error(Code::kUnavailable, "the storage is being created");
+}
+
+// An unknown handle is an error. An empty answer would make GitLab approve a push that it has not seen.
+Awaitable<Result<CallStatus>> Dispatcher::ServeInQuarantine(Request& request) {
+  const std::optional<NodeId> node = Quarantines::NodeOf(target_.git_object_directory());
+  if (node && *node != deps_.node.id() && !exchange_.is_relayed() &&
+      backend_.referrals.IsAlive(*node)) {
+    co_return co_await PassOn(*node);
+  }
+  const std::optional<Quarantine> quarantine =
+      backend_.quarantines.Find(target_.git_object_directory());
+  if (!quarantine || quarantine->repository->name() != name_) {
+    co_return Refusal(StatusCode::kFailedPrecondition,
+                      "no push to this repository waits in " + target_.git_object_directory());
+  }
+  request.repository = quarantine->repository;
+  request.read.quarantine = quarantine->objects;
+  request.read.with_store = target_.git_alternate_object_directories_size() > 0;
+  co_return co_await Serve(request);
+}
+
+Awaitable<Result<CallStatus>> Dispatcher::ServeAtReplica(Request& request) {
+  const Result<service::RepositoryHandle> found =
+      co_await service::FindRepository(backend_.services, name_);
+  if (found) {
+    request.repository = *found;
+    co_return co_await Serve(request);
+  }
+  const cluster::NoLocalReplica* const elsewhere = cluster::NoLocalReplicaOf(found.error());
+  if (elsewhere == nullptr || exchange_.is_relayed()) {
+    co_return elsewhere == nullptr ? found.error()
+                                   : Error(Code::kUnavailable, "the replica has left the node");
+  }
+  const Result<NodeId> node = co_await backend_.referrals.FindReplica(name_, *elsewhere, failed_);
+  if (!node) {
+    failed_.clear();  // The next attempt asks all again.
+    co_return node.error();
+  }
+  co_return co_await PassOn(*node);
+}
+
+Awaitable<Result<CallStatus>> Dispatcher::Serve(Request& request) {
+  Status served;
+  std::string unsent;
+  if (const auto* const streaming = std::get_if<Rpc::Streaming>(&rpc_.handler)) {
+    served = co_await (*streaming)(request);
+  } else {
+    std::function<void(net::Pauser&)> work = [&](net::Pauser& pauser) {
+      served = CatchExceptions([&] { return RunBlocking(request, pauser, unsent); });
+    };
+    co_await net::RunPausable(writes() ? deps_.git : deps_.queries, std::move(work));
+  }
+  if (served) {
+    served = co_await exchange_.WriteFrames(unsent);
+  }
+  if (!served && served.error().code() == Code::kOutcomeUnknown) {
+    co_return std::move(served).error().Wrap("outcome unknown");
+  }
+  co_return served ? Result<CallStatus>(CallStatus()) : served.error();
+}
+
+Status Dispatcher::RunBlocking(Request& request, net::Pauser& pauser, std::string& unsent) {
+  service::Worker worker(backend_.services, pauser, served_.call.client(),
+                         served_.call.cancelled());
+  const std::unique_ptr<service::RepositoryReader> reader =
+      rpc_.needs >= Rpc::Needs::kRead
+          ? QUORATE_TRY(service::RepositoryReader::Open(worker, request.caller, request.repository,
+                                                        request.read))
+          : nullptr;
+  Context context(request, worker, reader.get());
+  QUORATE_TRY(std::get<Rpc::Blocking>(rpc_.handler)(context));
+  unsent = context.TakeUnsent();
+  return Ok();
+}
+
+Awaitable<Result<CallStatus>> Dispatcher::PassOn(NodeId node) {
+  const Result<grpc::Endpoint> endpoint = co_await backend_.referrals.FindEndpoint(node);
+  RelayOutcome outcome{.was_seen = false};
+  if (endpoint) {
+    grpc::Metadata own = {
+        {"authorization", MakeToken(backend_.options.tokens.front(),
+                                    deps_.clock.WallUnix() / std::chrono::seconds(1))}};
+    if (rpc_.effect == Rpc::Effect::kWritesOnce) {
+      transaction_ = transaction_ ? transaction_ : deps_.node.meta().NewTransactionId().bytes;
+      own.emplace_back(kTransactionKey, HexEncode(*transaction_));
+      own.emplace_back(kRepeatedKey, may_be_committed_ ? "1" : "");
+    }
+    exchange_.Rewind();  // Only the first message was read, and that is always kept.
+    std::function<bool()> is_alive = [this, node] { return backend_.referrals.IsAlive(node); };
+    outcome = co_await Relay(served_, exchange_, *endpoint, std::move(own), std::move(is_alive),
+                             deps_.clock);
+  }
+  if (outcome.status && outcome.status->code != StatusCode::kUnavailable) {
+    co_return *outcome.status;
+  }
+  backend_.referrals.Forget(name_, node);
+  failed_.push_back(node);
+  may_be_committed_ = may_be_committed_ || (writes() && !outcome.status && outcome.was_seen);
+  if (outcome.status) {
+    co_return *outcome.status;
+  }
+  co_return endpoint ? Error(Code::kUnavailable,
+                             fmt::format("the call needs node {}, which cannot be reached at {}",
+                                         node.value, endpoint->address))
+                     : endpoint.error();
+}
+
+void Record(const service::ServiceDeps& deps, const grpc::ServerCall& served, std::string_view rpc,
+            std::string_view repository, const CallStatus& status, std::chrono::nanoseconds time) {
+  // Finding an instrument by its labels costs as much as a small call.
+  thread_local absl::flat_hash_map<std::tuple<const env::Metrics*, std::string_view, StatusCode>,
+                                   std::pair<env::Counter*, env::Histogram*>>
+      known;
+  auto& [calls, seconds] = known[{&deps.metrics, rpc, status.code}];
+  if (calls == nullptr) {
+    calls = &deps.metrics.GetCounter(
+        "quorate_gitlab_calls_total", "gRPC calls that have ended.",
+        {{"rpc", std::string(rpc)}, {"code", std::string(grpc::StatusName(status.code))}});
+    seconds = &deps.metrics.GetHistogram("quorate_gitlab_call_seconds", "Time of a gRPC call.",
+                                         {{"rpc", std::string(rpc)}}, env::LatencyBounds());
+  }
+  calls->Add();
+  seconds->Observe(std::chrono::duration<double>(time).count());
+  deps.logger.Info("call", {{"peer", served.peer.name},
+                            {"rpc", served.method},
+                            {"repository", repository},
+                            {"code", grpc::StatusName(status.code)},
+                            {"ms", static_cast<std::uint64_t>(time / std::chrono::milliseconds(1))},
+                            {"correlation_id",
+                             grpc::FindValue(served.call.headers(), "x-gitlab-correlation-id")},
+                            {"error", status.message}});
+}
+
+}  // namespace
+
+Awaitable<CallStatus> Dispatch(Backend& backend, const grpc::ServerCall& served) {
+  if (IsHealthMethod(served.method)) {
+    co_return co_await AnswerHealth(backend, served);
+  }
+  const service::ServiceDeps& deps = backend.services.deps;
+  const std::chrono::nanoseconds began = deps.clock.Monotonic();
+  const Status admitted =
+      CheckToken(grpc::FindValue(served.call.headers(), "authorization"), backend.options.tokens,
+                 deps.clock.WallUnix() / std::chrono::seconds(1));
+  const Rpc* const rpc = FindRpc(served.method);
+  CallStatus status;
+  std::string repository;
+  if (!admitted || rpc == nullptr) {
+    status = StatusOf(admitted ? Refusal(StatusCode::kUnimplemented,
+                                         fmt::format("Quorate does not serve {}", served.method))
+                               : admitted.error());
+  } else {
+    Dispatcher dispatcher(backend, served, *rpc);
+    status = co_await dispatcher.Run();
+    repository = dispatcher.name();
+  }
+  Record(deps, served, rpc != nullptr ? rpc->name : "other", repository, status,
+         deps.clock.Monotonic() - began);
+  co_return status;
+}
+
+}  // namespace quorate::gitlab

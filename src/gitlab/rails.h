@@ -1,0 +1,76 @@
+// Rails: the client of GitLab's internal API.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/callback.h"
+#include "base/result.h"
+#include "env/clock.h"
+#include "env/metrics.h"
+#include "gitlab/options.h"
+#include "gitlab/rails_route.h"
+#include "http_client/async_client.h"
+#include "service/push/push_gate.h"
+
+namespace quorate::gitlab {
+
+// What GitLab learns of a write.
+struct WriteNotice {
+  std::string gl_repository{};
+  std::string gl_id{};           // "user-N", "key-N" or "username-NAME".
+  std::string client_context{};  // In Base64, as the client sent it.
+  std::string changes{};         // Lines "OLD NEW NAME".
+  std::vector<std::string> push_options{};
+  // Only GitLab's logs need these, and they are not stored.
+  std::string correlation_id{};
+  std::string remote_ip{};
+};
+
+struct AccessQuestion {
+  std::string protocol;  // "http" or "ssh".
+  std::string relative_path;
+  std::string quarantine{};  // Its handle; empty if the push has no objects.
+};
+
+struct Delivery {
+  enum class End : std::uint8_t {
+    kDelivered,
+    kNotReached,  // GitLab has done nothing. It is safe to repeat.
+    kFailed,      // GitLab may have begun its work.
+  };
+  End end = End::kFailed;
+  std::string text{};  // GitLab's messages for the person who pushes, or the reason of the failure.
+};
+
+// Safe from any thread. Callbacks run on any thread, and must not block.
+class Rails {
+ public:
+  // Without a route nothing is sent. `clock` and `metrics` outlive it.
+  Rails(std::optional<RailsRoute> route, std::string secret, const env::Clock& clock,
+        env::Metrics& metrics);
+
+  // /allowed and /pre_receive. Every failure is a refusal.
+  void Allow(const WriteNotice& notice, const AccessQuestion& question,
+             Callback<service::PushGate::Answer> done);
+  void Confirm(const WriteNotice& notice, Callback<service::PushGate::Answer> done);
+  // /post_receive, once.
+  void Tell(const WriteNotice& notice, Callback<Delivery> done);
+
+  // Fails all requests, also later ones. Blocks.
+  void Stop() { client_.Stop(); }
+
+ private:
+  void Post(const std::string& endpoint, const WriteNotice& notice, std::string body,
+            http_client::AsyncClient::Done done);
+
+  const std::optional<RailsRoute> route_;
+  const std::string secret_;
+  const env::Clock& clock_;
+  env::Metrics& metrics_;
+  http_client::AsyncClient client_;
+};
+
+}  // namespace quorate::gitlab

@@ -1,0 +1,61 @@
+#include "gitlab/rails_route.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/bytes.h"
+#include "base/hmac.h"
+#include "git/parsed_object.h"
+#include "http_client/url.h"
+#include "query/repo.h"
+
+namespace quorate::gitlab {
+namespace {
+
+std::string Base64Url(std::string_view bytes) {
+  std::string text = Base64Encode(bytes);
+  std::ranges::replace(text, '+', '-');
+  std::ranges::replace(text, '/', '_');
+  return text.substr(0, text.find('='));
+}
+
+}  // namespace
+
+Result<RailsRoute> RouteTo(const RailsOptions& options) {
+  RailsRoute route{
+      .client = {.timeout = options.timeout, .connect_timeout = std::chrono::seconds(10)},
+      .base = options.url};
+  if (std::string_view rest = options.url; git::TakePrefix(rest, "http+unix://")) {
+    for (std::string_view path = query::TakeLine(rest, '/'); !path.empty();) {
+      const auto byte =
+          path.starts_with('%') && path.size() > 2 ? HexDecode(path.substr(1, 2)) : std::nullopt;
+      route.client.unix_socket += byte ? byte->front() : path.front();
+      path.remove_prefix(byte ? 3 : 1);
+    }
+    route.base = route.client.unix_socket.empty() ? "" : fmt::format("http://localhost/{}", rest);
+  }
+  if (!http_client::EndpointOf(route.base)) {
+    return Error(
+        Code::kInvalidArgument,
+        "gitlab.url must be like https://gitlab.example.org, or http+unix://%2Fpath%2Fof%2Fsocket");
+  }
+  route.base.erase(route.base.find_last_not_of('/') + 1);
+  route.base += "/api/v4/internal/";
+  return route;
+}
+
+std::string SignatureHeader(std::string_view secret, std::int64_t now_unix) {
+  constexpr std::int64_t kSeconds = 60;
+  const std::string text = Base64Url(R"({"alg":"HS256","typ":"JWT"})") + "." +
+                           Base64Url(fmt::format(R"({{"iss":"gitlab-shell","exp":{},"iat":{}}})",
+                                                 now_unix + kSeconds, now_unix));
+  return fmt::format("Gitlab-Shell-Api-Request: {}.{}", text, Base64Url(HmacSha256(secret, text)));
+}
+
+}  // namespace quorate::gitlab

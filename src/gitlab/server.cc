@@ -1,0 +1,161 @@
+#include "gitlab/server.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "base/host_port.h"
+#include "gitlab/backend.h"
+#include "gitlab/dispatch.h"
+#include "grpc/server.h"
+#include "net/certificate_watch.h"
+
+namespace quorate::gitlab {
+
+static_assert(GitLabServer::kOutboxThreads == Outbox::kThreads);
+
+class GitLabServer::Impl {
+ public:
+  Impl(GitLabOptions options, GitLabDeps deps, std::optional<RailsRoute> route)
+      : options_(std::move(options)),
+        deps_(std::move(deps)),
+        rails_(std::move(route), options_.rails.secret, node_deps_.clock, node_deps_.metrics) {}
+
+  Status Open();
+  std::uint16_t port() const { return listener_->port(); }
+  void Describe(cluster::ProcessDescription& process);
+  void ReadCertificate() {
+    if (certificate_ != nullptr) {
+      certificate_->ReadAgain();
+    }
+  }
+  void Stop(std::chrono::milliseconds drain);
+
+ private:
+  // The watch of the certificate may outlive the server.
+  struct Fingerprint {
+    Mutex mutex;
+    std::string value QUORATE_GUARDED_BY(mutex);
+  };
+
+  const GitLabOptions options_;
+  const GitLabDeps deps_;
+  const service::ServiceDeps& node_deps_ = deps_.layer.services().deps;
+  Rails rails_;
+  Outbox outbox_{node_deps_, rails_, deps_.outbox_pool};
+  Quarantines quarantines_{node_deps_.node.id(), deps_.random};
+  Referrals referrals_{node_deps_};
+  Backend backend_{.services = deps_.layer.services(),
+                   .options = options_,
+                   .random = deps_.random,
+                   .rails = rails_,
+                   .outbox = outbox_,
+                   .quarantines = quarantines_,
+                   .referrals = referrals_,
+                   .ready = deps_.ready};
+  const std::shared_ptr<Fingerprint> fingerprint_ = std::make_shared<Fingerprint>();
+  std::shared_ptr<net::CertificateWatch> certificate_;  // Null without TLS.
+  std::unique_ptr<net::Listener> listener_;  // Declared last: its threads use all other members.
+};
+
+Status GitLabServer::Impl::Open() {
+  grpc::ServerOptions server{.listener = {.host = options_.host,
+                                          .port = options_.port,
+                                          .socket = options_.socket,
+                                          .socket_is_open = true,
+                                          .threads = options_.threads,
+                                          .threads_name = "grpc",
+                                          .connections_max = options_.connections_max},
+                             .limits = options_.limits};
+  if (!options_.certificate.empty()) {
+    certificate_ = QUORATE_TRY(
+        net::CertificateWatch::Start({.ca = "", .cert = options_.certificate, .key = options_.key},
+                                     {.files = node_deps_.files,
+                                      .pool = node_deps_.git,
+                                      .timers = node_deps_.timers,
+                                      .logger = node_deps_.logger},
+                                     [fingerprint = fingerprint_](std::string value) {
+                                       const MutexLock lock(fingerprint->mutex);
+                                       fingerprint->value = std::move(value);
+                                     }));
+    server.tls = [watch = certificate_] { return watch->context(); };
+  }
+  const net::ListenerDeps deps{.clock = node_deps_.clock,
+                               .logger = node_deps_.logger,
+                               .connections = node_deps_.metrics.GetGauge(
+                                   "quorate_gitlab_connections", "Open gRPC connections.", {}),
+                               .connections_refused = node_deps_.metrics.GetCounter(
+                                   "quorate_gitlab_connections_refused_total",
+                                   "gRPC connections beyond limits.connections.", {})};
+  listener_ =
+      QUORATE_TRY(grpc::Listen(std::move(server), deps, [this](const grpc::ServerCall& served) {
+        return Dispatch(backend_, served);
+      }));
+  outbox_.Start();
+  return Ok();
+}
+
+void GitLabServer::Impl::Describe(cluster::ProcessDescription& process) {
+  if (!options_.host.empty()) {
+    const MutexLock lock(fingerprint_->mutex);
+    process.gitlab_address =
+        Referrals::Describe({JoinHostPort(options_.advertised_host, port()), fingerprint_->value});
+  }
+  process.gitlab_writes = outbox_.InProgress();
+  if (std::string warning = outbox_.Warning(); !warning.empty()) {
+    process.warnings.push_back(std::move(warning));
+  }
+}
+
+void GitLabServer::Impl::Stop(std::chrono::milliseconds drain) {
+  constexpr std::chrono::milliseconds kPause(10);
+  backend_.stopping = true;
+  for (; backend_.writes > 0 && drain >= kPause; drain -= kPause) {
+    std::this_thread::sleep_for(kPause);
+  }
+  listener_->Stop(std::max(drain, 10 * kPause), [this] {
+    node_deps_.logger.Warn("stopping: calls still wait; they are answered with an error", {});
+    rails_.Stop();
+    node_deps_.node.GiveUp();
+  });
+  rails_.Stop();
+  outbox_.Stop();
+}
+
+GitLabServer::GitLabServer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {
+}
+
+GitLabServer::~GitLabServer() = default;
+
+Result<std::unique_ptr<GitLabServer>> GitLabServer::Start(GitLabOptions options, GitLabDeps deps) {
+  std::optional<RailsRoute> route;
+  if (!options.rails.url.empty()) {
+    route = QUORATE_TRY(RouteTo(options.rails));
+  }
+  auto impl = std::make_unique<Impl>(std::move(options), std::move(deps), std::move(route));
+  QUORATE_TRY(impl->Open());
+  return std::unique_ptr<GitLabServer>(new GitLabServer(std::move(impl)));
+}
+
+std::uint16_t GitLabServer::port() const {
+  return impl_->port();
+}
+
+void GitLabServer::Describe(cluster::ProcessDescription& process) const {
+  impl_->Describe(process);
+}
+
+void GitLabServer::ReadCertificate() {
+  impl_->ReadCertificate();
+}
+
+void GitLabServer::Stop(std::chrono::milliseconds drain) {
+  impl_->Stop(drain);
+}
+
+}  // namespace quorate::gitlab

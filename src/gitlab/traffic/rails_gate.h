@@ -1,0 +1,44 @@
+// RailsGate lets GitLab judge one push, and tells it of the outcome.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "gitlab/backend.h"
+#include "service/push/push_gate.h"
+#include "service/push/push_session.h"
+
+namespace quorate::gitlab {
+
+class RailsGate final : public service::PushGate {
+ public:
+  // `notice` lacks the changes and the options, which come with the push.
+  RailsGate(Backend& backend, service::RepositoryHandle repository, WriteNotice notice,
+            AccessQuestion question)
+      : backend_(backend),
+        repository_(std::move(repository)),
+        notice_(std::move(notice)),
+        question_(std::move(question)) {}
+  ~RailsGate() override;
+  RailsGate(const RailsGate&) = delete;
+  RailsGate& operator=(const RailsGate&) = delete;
+
+  void Allow(const git::PushRequest& request, std::shared_ptr<git::QuarantineReader> objects,
+             Callback<Answer> done) override;
+  void Confirm(Callback<Answer> done) override;
+  Status Stage(txn::Transaction& transaction) override;
+
+  // Once, after the push. `done` gets GitLab's messages for the person who pushes.
+  void Tell(const service::PushOutcome& outcome, Callback<std::string> done);
+
+ private:
+  Backend& backend_;
+  const service::RepositoryHandle repository_;
+  WriteNotice notice_;
+  AccessQuestion question_;
+  std::optional<std::string> staged_;  // The transaction, while the outbox counts on this gate.
+};
+
+}  // namespace quorate::gitlab

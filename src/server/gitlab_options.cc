@@ -1,0 +1,106 @@
+#include "server/gitlab_options.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/host_port.h"
+#include "gitlab/names.h"
+#include "gitlab/rails_route.h"
+#include "gitlab/token.h"
+
+namespace quorate::server {
+namespace {
+
+Result<std::vector<std::string>> ReadSecrets(env::FileSystem& files, std::string_view key,
+                                             const std::string& path, std::size_t count_max) {
+  Result<std::string> text = files.ReadFile(path);
+  if (!text) {
+    return std::move(text).error().Wrap(key);
+  }
+  if (text->find('\0') != std::string::npos) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("{}: {} is not plain text; save it as UTF-8, not UTF-16", key, path));
+  }
+  std::vector<std::string> secrets = gitlab::ParseSecrets(*text);
+  if (secrets.empty() || secrets.size() > count_max) {
+    return Error(
+        Code::kInvalidArgument,
+        fmt::format("{}: {} must have {}", key, path,
+                    count_max == 1 ? "one line" : "one line, or two while the token changes"));
+  }
+  return secrets;
+}
+
+}  // namespace
+
+Status CheckGitLabConfig(const Config& config) {
+  const auto refuse = [](std::string_view why) {
+    return Error(Code::kInvalidArgument, std::string(why));
+  };
+  if (!ServesGitLab(config)) {
+    return config.gitlab_token_file.empty() && config.gitlab_url.empty()
+               ? Ok()
+               : refuse("the section [gitlab] needs gitlab.listen or gitlab.socket");
+  }
+  if (config.gitlab_token_file.empty() || config.gitlab_storages.empty()) {
+    return refuse(config.gitlab_token_file.empty() ? "the section [gitlab] needs gitlab.token_file"
+                                                   : "gitlab.storages must name a storage");
+  }
+  for (const std::string& storage : config.gitlab_storages) {
+    QUORATE_TRY(gitlab::CheckStorageName(storage));
+  }
+  if (!config.gitlab_url.empty()) {
+    QUORATE_TRY(gitlab::RouteTo({.url = config.gitlab_url}));
+  }
+  if (config.gitlab_listen.empty()) {
+    return Ok();
+  }
+  Result<HostPort> address = ParseHostPort(config.gitlab_listen);
+  if (!address || config.gitlab_listen.find("://") != std::string::npos) {
+    return refuse(fmt::format("gitlab.listen is '{}'; it must be HOST:PORT, such as 127.0.0.1:8075",
+                              config.gitlab_listen));
+  }
+  if (!address->IsLoopback() && !config.insecure && config.tls_certificate.empty()) {
+    return refuse(
+        fmt::format("refusing to listen on {} (gitlab.listen) without TLS: give --tls-cert and "
+                    "--tls-key, or --insecure",
+                    config.gitlab_listen));
+  }
+  return Ok();
+}
+
+Result<gitlab::GitLabOptions> GitLabOptionsOf(const Config& config, env::FileSystem& files) {
+  gitlab::GitLabOptions options{
+      .socket = config.gitlab_socket,
+      .certificate = config.tls_certificate,
+      .key = config.tls_key,
+      .storages = config.gitlab_storages,
+      .rails = {.url = config.gitlab_url},
+      .data_directory = config.data,
+      .connections_max = static_cast<std::size_t>(config.connections),
+      .limits = {.patience = std::chrono::milliseconds(config.slow_client_ms),
+                 .stall_max = std::chrono::milliseconds(config.body_ms)}};
+  options.tokens =
+      QUORATE_TRY(ReadSecrets(files, "gitlab.token_file", config.gitlab_token_file, 2));
+  if (!config.gitlab_secret_file.empty()) {
+    options.rails.secret =
+        QUORATE_TRY(ReadSecrets(files, "gitlab.secret_file", config.gitlab_secret_file, 1)).front();
+  }
+  if (!config.gitlab_listen.empty()) {
+    const HostPort address = QUORATE_TRY(ParseHostPort(config.gitlab_listen));
+    const Result<HostPort> peer =
+        ParseHostPort(config.advertise.empty() ? config.peer : config.advertise);
+    options.host = address.host == "localhost" ? "127.0.0.1" : address.host;
+    options.port = address.port;
+    options.advertised_host = address.IsWildcard() && peer ? peer->host : options.host;
+  }
+  return options;
+}
+
+}  // namespace quorate::server

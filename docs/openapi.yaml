@@ -1,0 +1,1392 @@
+# A test compares this file with src/http/routes.cc line by line. Write each path unquoted with two spaces before it, and each method with four.
+openapi: 3.0.3
+info:
+  title: Quorate
+  version: v1
+  description: >-
+    The HTTP API of a Quorate node. docs/operating/api.md and docs/operating/browsing.md explain it.
+    A server without users needs no token. A JSON body has at most 64 KiB, except that of a script.
+  license: {name: Apache-2.0}
+servers:
+  - url: http://127.0.0.1:7080
+security: [{bearer: []}, {basic: []}, {}]
+tags: [{name: git}, {name: server}, {name: browsing}, {name: repositories}, {name: consumers}, {name: access}, {name: hooks}, {name: cluster}]
+
+paths:
+  /{repository}/info/refs:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: advertise
+      tags: [git]
+      summary: List references and capabilities
+      parameters:
+        - {name: service, in: query, required: true, schema: {type: string, enum: [git-upload-pack, git-receive-pack]}}
+        - {$ref: '#/components/parameters/gitProtocol'}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/x-git-upload-pack-advertisement: {schema: {type: string, format: binary}}
+            application/x-git-receive-pack-advertisement: {schema: {type: string, format: binary}}
+        default: {$ref: '#/components/responses/Text'}
+  /{repository}/git-upload-pack:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: fetch
+      tags: [git]
+      summary: Fetch or clone
+      parameters: [{$ref: '#/components/parameters/gitProtocol'}]
+      requestBody: {required: true, content: {application/x-git-upload-pack-request: {schema: {type: string, format: binary}}}}
+      responses:
+        '200': {description: OK, content: {application/x-git-upload-pack-result: {schema: {type: string, format: binary}}}}
+        default: {$ref: '#/components/responses/Text'}
+  /{repository}/git-receive-pack:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: push
+      tags: [git]
+      summary: Push
+      parameters: [{$ref: '#/components/parameters/gitProtocol'}, {name: Quorate-Transaction, in: header, schema: {$ref: '#/components/schemas/TransactionId'}}]
+      requestBody: {required: true, content: {application/x-git-receive-pack-request: {schema: {type: string, format: binary}}}}
+      responses:
+        '200':
+          description: 'The report, also of a refused push'
+          headers: {Quorate-Transaction: {schema: {$ref: '#/components/schemas/TransactionId'}}, Quorate-Lsn: {schema: {type: integer}}}
+          content: {application/x-git-receive-pack-result: {schema: {type: string, format: binary}}}
+        default: {$ref: '#/components/responses/Text'}
+  /{repository}/git-upload-archive:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: remoteArchive
+      tags: [git]
+      summary: Serve git archive --remote
+      parameters: [{$ref: '#/components/parameters/gitProtocol'}]
+      requestBody: {required: true, content: {application/x-git-upload-archive-request: {schema: {type: string, format: binary}}}}
+      responses:
+        '200': {description: OK, content: {application/x-git-upload-archive-result: {schema: {type: string, format: binary}}}}
+        default: {$ref: '#/components/responses/Text'}
+  /readyz:
+    get:
+      operationId: showReady
+      tags: [server]
+      summary: Whether clients should use this node
+      security: []
+      responses: {'200': {description: OK, content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
+  /livez:
+    get:
+      operationId: showAlive
+      tags: [server]
+      summary: Whether the process answers
+      security: []
+      responses: {'200': {description: OK, content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
+  /metrics:
+    get:
+      operationId: showMetrics
+      tags: [server]
+      summary: Metrics for Prometheus
+      responses: {'200': {description: OK, content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
+  /:
+    get:
+      operationId: showPage
+      tags: [server]
+      summary: The page for browsers
+      security: []
+      responses: {'200': {description: OK, content: {text/html: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
+  /-/page.css:
+    get:
+      operationId: showPageCss
+      tags: [server]
+      summary: A file of the page
+      security: []
+      responses: {'200': {description: OK, content: {text/css: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
+  /-/page.js:
+    get:
+      operationId: showPageJs
+      tags: [server]
+      summary: A file of the page
+      security: []
+      responses: {'200': {description: OK, content: {text/javascript: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
+  /-/browse.js:
+    get:
+      operationId: showBrowseJs
+      tags: [server]
+      summary: A file of the page
+      security: []
+      responses: {'200': {description: OK, content: {text/javascript: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
+  /-/account.js:
+    get:
+      operationId: showAccountJs
+      tags: [server]
+      summary: A file of the page
+      security: []
+      responses: {'200': {description: OK, content: {text/javascript: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
+  /api/v1/server:
+    get:
+      operationId: showServer
+      tags: [server]
+      summary: Describe the server
+      security: []
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {version: {type: string}, ssh: {type: boolean}, has_users: {type: boolean}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/refs:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: showRefs
+      tags: [browsing]
+      summary: List references
+      parameters:
+        - {name: prefix, in: query, schema: {type: string}}
+        - {$ref: '#/components/parameters/cursor'}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  head: {type: string, nullable: true}
+                  next: {$ref: '#/components/schemas/Next'}
+                  refs:
+                    type: array
+                    items:
+                      type: object
+                      properties: {ref: {type: string}, ref_escaped: {type: string}, id: {type: string}, peeled: {type: string, nullable: true}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/tree:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: showTree
+      tags: [browsing]
+      summary: List a folder
+      parameters:
+        - {$ref: '#/components/parameters/rev'}
+        - {$ref: '#/components/parameters/path'}
+        - {$ref: '#/components/parameters/cursor'}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
+        - {name: last_commits, in: query, schema: {type: boolean, default: false}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                allOf:
+                  - {$ref: '#/components/schemas/Page'}
+                  - {type: object, properties: {entries: {type: array, items: {$ref: '#/components/schemas/TreeEntry'}}, commits: {$ref: '#/components/schemas/CommitsById'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/file:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: downloadFile
+      tags: [browsing]
+      summary: Download a file
+      parameters:
+        - {$ref: '#/components/parameters/rev'}
+        - {$ref: '#/components/parameters/filePath'}
+        - {name: bytes, in: query, description: Send at most this many bytes, schema: {type: integer, minimum: 0}}
+      responses:
+        '200':
+          description: OK
+          headers: {Quorate-Commit: {schema: {type: string}}, Quorate-Blob: {schema: {type: string}}, Quorate-Size: {schema: {type: integer}}}
+          content: {application/octet-stream: {schema: {type: string, format: binary}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/commits:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: showCommits
+      tags: [browsing]
+      summary: List the history
+      parameters:
+        - {$ref: '#/components/parameters/rev'}
+        - {$ref: '#/components/parameters/path'}
+        - {$ref: '#/components/parameters/cursor'}
+        - {name: base, in: query, description: Leave out the history of this revision, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 500, default: 50}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                allOf: [{$ref: '#/components/schemas/Page'}, {type: object, properties: {commits: {type: array, items: {$ref: '#/components/schemas/Commit'}}}}]
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/diff:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: showDiff
+      tags: [browsing]
+      summary: Show the changes of a commit
+      parameters:
+        - {$ref: '#/components/parameters/rev'}
+        - {$ref: '#/components/parameters/path'}
+        - {$ref: '#/components/parameters/cursor'}
+        - {name: base, in: query, description: Compare with this revision instead of the first parent, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  commit: {$ref: '#/components/schemas/Commit'}
+                  base: {type: string, nullable: true}
+                  file_count: {type: integer}
+                  files: {type: array, items: {$ref: '#/components/schemas/FileChange'}}
+                  next: {$ref: '#/components/schemas/Next'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/blame:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: showBlame
+      tags: [browsing]
+      summary: Show the last commit of each line
+      parameters:
+        - {$ref: '#/components/parameters/rev'}
+        - {$ref: '#/components/parameters/filePath'}
+        - {$ref: '#/components/parameters/cursor'}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 2000}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                allOf:
+                  - {$ref: '#/components/schemas/Page'}
+                  - {type: object, properties: {commits: {$ref: '#/components/schemas/CommitsById'}, runs: {type: array, items: {type: object, properties: {commit: {type: string}, first_line: {type: integer}, lines: {type: array, items: {type: string}}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/archive:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: downloadArchive
+      tags: [browsing]
+      summary: Download the files of a commit
+      parameters:
+        - {$ref: '#/components/parameters/rev'}
+        - {$ref: '#/components/parameters/path'}
+        - {name: format, in: query, schema: {type: string, enum: [tar, tar.gz, tar.bz2, zip], default: tar.gz}}
+      responses:
+        '200':
+          description: OK
+          headers: {Quorate-Commit: {schema: {type: string}}}
+          content: {application/octet-stream: {schema: {type: string, format: binary}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories:
+    get:
+      operationId: listRepositories
+      tags: [repositories]
+      summary: List the repositories that the caller may read
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {repositories: {type: array, items: {$ref: '#/components/schemas/Repository'}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: createRepository
+      tags: [repositories]
+      summary: Create a repository
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name]
+              properties:
+                name: {type: string}
+                object_format: {$ref: '#/components/schemas/ObjectFormat'}
+                default_branch: {type: string}
+                replicas: {type: integer, enum: [1, 3]}
+      responses:
+        '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Repository'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: showRepository
+      tags: [repositories]
+      summary: Describe a repository
+      parameters: [{name: refs, in: query, description: Also list this many references, schema: {type: integer, minimum: 1, maximum: 10000}}]
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/RepositoryDetails'}}}}
+        default: {$ref: '#/components/responses/Error'}
+    patch:
+      operationId: changeRepository
+      tags: [repositories]
+      summary: Change the default branch
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [default_branch], properties: {default_branch: {type: string}}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/RepositoryDetails'}}}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: deleteRepository
+      tags: [repositories]
+      summary: Delete a repository permanently
+      parameters:
+        - {name: force, in: query, description: Also without a majority of its replicas, schema: {type: integer, enum: [0, 1]}}
+        - {name: without_archive, in: query, description: Do not wait for the archive, schema: {type: integer, enum: [0, 1]}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {deleted: {type: string}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}/log:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: showLog
+      tags: [repositories]
+      summary: 'List the changes of references, newest first'
+      parameters:
+        - {name: ref, in: query, description: 'A full name, or HEAD', schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 50}}
+        - {name: forced, in: query, description: Report for the first 50 events whether they dropped commits, schema: {type: boolean}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {events: {type: array, items: {$ref: '#/components/schemas/Event'}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}/transactions/{id}:
+    parameters: [{$ref: '#/components/parameters/repository'}, {$ref: '#/components/parameters/id'}]
+    get:
+      operationId: showTransaction
+      tags: [repositories]
+      summary: Show the outcome of a push
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Outcome'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}/config:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: listConfig
+      tags: [repositories]
+      summary: List the configuration
+      parameters: [{name: prefix, in: query, schema: {type: string}}]
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  applied: {type: integer}
+                  config:
+                    type: array
+                    items:
+                      type: object
+                      properties: {name: {type: string}, values: {type: array, items: {type: string}}, unknown: {type: array, items: {type: string}}}
+        default: {$ref: '#/components/responses/Error'}
+    patch:
+      operationId: changeConfig
+      tags: [repositories]
+      summary: Change several variables in one transaction
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                config:
+                  type: array
+                  items:
+                    type: object
+                    required: [name, values]
+                    properties: {name: {type: string}, values: {type: array, items: {type: string}}, expected: {type: array, items: {type: string}}}
+              required: [config]
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  lsn: {type: integer}
+                  config: {type: array, items: {type: object, properties: {name: {type: string}, values: {type: array, items: {type: string}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}/config/{variable}:
+    parameters: [{$ref: '#/components/parameters/repository'}, {$ref: '#/components/parameters/variable'}]
+    put:
+      operationId: setConfig
+      tags: [repositories]
+      summary: Replace the values of a variable
+      description: An empty list unsets it. The status is 409 if it does not have the expected values.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [values]
+              properties: {values: {type: array, items: {type: string}}, expected: {type: array, items: {type: string}}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json: {schema: {type: object, properties: {name: {type: string}, values: {type: array, items: {type: string}}, lsn: {type: integer}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}/fork:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: fork
+      tags: [repositories]
+      summary: Make a fork
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}}}}}}
+      responses:
+        '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}, from: {type: string}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}/gc:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: repack
+      tags: [repositories]
+      summary: Prune and repack
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, properties: {prune_seconds: {type: integer}, without_archive: {type: boolean}}}}}
+      responses:
+        '200':
+          description: One line for each step. The last has the result or an error.
+          content:
+            application/x-ndjson:
+              schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/RepackResult'}}}]}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}/fsck:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: check
+      tags: [repositories]
+      summary: Look for missing and damaged objects on all replicas
+      requestBody: {required: true, content: {application/json: {schema: {type: object}}}}
+      responses:
+        '200':
+          description: One line for each step. The last has the result or an error.
+          content:
+            application/x-ndjson:
+              schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/CheckResult'}}}]}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}/purge:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: purge
+      tags: [repositories]
+      summary: Remove objects permanently
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [objects], properties: {objects: {type: array, items: {type: string}}}}}}
+      responses:
+        '200':
+          description: One line for each step. The last has the result or an error.
+          content:
+            application/x-ndjson:
+              schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/PurgeResult'}}}]}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}/restore:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: restore
+      tags: [repositories]
+      summary: Create the repository from one in the backup archive
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [from]
+              properties: {from: {type: string}, until_unix_micros: {type: integer}, lsn: {type: integer}, archive: {type: string}, key_file: {type: string}}
+      responses:
+        '200':
+          description: One line for each step. The last has the result or an error.
+          content:
+            application/x-ndjson:
+              schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/RestoreResult'}}}]}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}/archive:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: renewInArchive
+      tags: [repositories]
+      summary: Write a new base to the backup archive
+      requestBody: {required: true, content: {application/json: {schema: {type: object}}}}
+      responses:
+        '200':
+          description: One line for each step. The last has the result or an error.
+          content:
+            application/x-ndjson:
+              schema:
+                allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {type: object, properties: {lsn: {type: integer}}}}}]
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}/consumers:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: listConsumers
+      tags: [consumers]
+      summary: List the consumers
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {consumers: {type: array, items: {$ref: '#/components/schemas/Consumer'}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: createConsumer
+      tags: [consumers]
+      summary: Create a consumer
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}}}}}}
+      responses:
+        '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Consumer'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}/consumers/{consumer}:
+    parameters: [{$ref: '#/components/parameters/repository'}, {$ref: '#/components/parameters/consumer'}]
+    delete:
+      operationId: removeConsumer
+      tags: [consumers]
+      summary: Remove a consumer
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {removed: {type: string}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}/consumers/{consumer}/ack:
+    parameters: [{$ref: '#/components/parameters/repository'}, {$ref: '#/components/parameters/consumer'}]
+    post:
+      operationId: acknowledge
+      tags: [consumers]
+      summary: Acknowledge all changes up to an entry
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [lsn], properties: {lsn: {type: integer}}}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Consumer'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}/changes:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: showChanges
+      tags: [consumers]
+      summary: Read the changes after the acknowledged one
+      parameters:
+        - {name: consumer, in: query, required: true, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+        - {name: wait, in: query, description: Seconds to wait for a change, schema: {type: integer, minimum: 0, maximum: 60, default: 0}}
+      responses:
+        '200': {description: One line for each transaction, content: {application/x-ndjson: {schema: {$ref: '#/components/schemas/Change'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/whoami:
+    get:
+      operationId: showCaller
+      tags: [access]
+      summary: Describe the caller
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema: {type: object, properties: {user: {type: string, nullable: true}, token: {type: string, nullable: true}, administrator: {type: boolean}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/users:
+    get:
+      operationId: listUsers
+      tags: [access]
+      summary: List the users
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {users: {type: array, items: {$ref: '#/components/schemas/User'}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: createUser
+      tags: [access]
+      summary: Create a user
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name]
+              properties:
+                name: {type: string}
+                robot: {type: boolean}
+                administrator: {type: boolean}
+                token: {type: string, description: The name of a first token}
+      responses:
+        '201':
+          description: Created
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {name: {type: string}, token: {type: string, nullable: true}, first: {type: boolean}, expires_unix: {type: integer, nullable: true}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/users/{user}:
+    parameters: [{$ref: '#/components/parameters/user'}]
+    patch:
+      operationId: changeUser
+      tags: [access]
+      summary: 'Make a user an administrator, or end that'
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [administrator], properties: {administrator: {type: boolean}}}}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {name: {type: string}, administrator: {type: boolean}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: deleteUser
+      tags: [access]
+      summary: Delete a user
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  deleted: {type: string}
+                  nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}
+                  webhooks: {type: array, items: {type: object, properties: {name: {type: string}, scope: {type: string}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/users/{user}/tokens:
+    parameters: [{$ref: '#/components/parameters/user'}]
+    get:
+      operationId: listTokens
+      tags: [access]
+      summary: List the tokens of a user
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {tokens: {type: array, items: {$ref: '#/components/schemas/Token'}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: createToken
+      tags: [access]
+      summary: Create a token
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name]
+              properties:
+                name: {type: string}
+                level: {$ref: '#/components/schemas/Level'}
+                scope: {$ref: '#/components/schemas/Scope'}
+                expires_unix: {type: integer}
+      responses:
+        '201':
+          description: Created
+          content:
+            application/json: {schema: {type: object, properties: {name: {type: string}, token: {type: string}, expires_unix: {type: integer, nullable: true}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/users/{user}/tokens/{token}:
+    parameters: [{$ref: '#/components/parameters/user'}, {$ref: '#/components/parameters/token'}]
+    delete:
+      operationId: revokeToken
+      tags: [access]
+      summary: Revoke a token
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json: {schema: {type: object, properties: {revoked: {type: string}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/users/{user}/keys:
+    parameters: [{$ref: '#/components/parameters/user'}]
+    get:
+      operationId: listKeys
+      tags: [access]
+      summary: List the SSH keys of a user
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {keys: {type: array, items: {type: object, properties: {name: {type: string}, key: {type: string}, created_unix: {type: integer}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: addKey
+      tags: [access]
+      summary: Add an SSH key
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [name, key], properties: {name: {type: string}, key: {type: string}}}}}
+      responses:
+        '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/users/{user}/keys/{key}:
+    parameters: [{$ref: '#/components/parameters/user'}, {$ref: '#/components/parameters/key'}]
+    delete:
+      operationId: removeKey
+      tags: [access]
+      summary: Remove an SSH key
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json: {schema: {type: object, properties: {removed: {type: string}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/groups:
+    get:
+      operationId: listGroups
+      tags: [access]
+      summary: List the groups
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {groups: {type: array, items: {type: object, properties: {name: {type: string}, members: {type: array, items: {type: string}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: createGroup
+      tags: [access]
+      summary: Create a group
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}}}}}}
+      responses:
+        '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/groups/{group}:
+    parameters: [{$ref: '#/components/parameters/group'}]
+    delete:
+      operationId: deleteGroup
+      tags: [access]
+      summary: Delete a group
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json: {schema: {type: object, properties: {deleted: {type: string}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/groups/{group}/members/{user}:
+    parameters: [{$ref: '#/components/parameters/group'}, {$ref: '#/components/parameters/user'}]
+    put:
+      operationId: addMember
+      tags: [access]
+      summary: Add a user to a group
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {added: {type: string}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: removeMember
+      tags: [access]
+      summary: Remove a user from a group
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json: {schema: {type: object, properties: {removed: {type: string}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/grants:
+    get:
+      operationId: listGrants
+      tags: [access]
+      summary: List the grants that the caller administers
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {grants: {type: array, items: {$ref: '#/components/schemas/Grant'}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      operationId: setGrant
+      tags: [access]
+      summary: 'Set a grant, or take it back with the level none'
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Grant'}}}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema: {allOf: [{$ref: '#/components/schemas/Grant'}, {type: object, properties: {nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}}]}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/webhooks:
+    get:
+      operationId: listWebhooks
+      tags: [hooks]
+      summary: List the webhooks
+      parameters: [{name: repository, in: query, description: 'List those of this repository, with their progress', schema: {type: string}}]
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {webhooks: {type: array, items: {$ref: '#/components/schemas/Webhook'}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: addWebhook
+      tags: [hooks]
+      summary: Add a webhook
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name, url, scope]
+              properties:
+                name: {type: string}
+                url: {type: string}
+                scope: {$ref: '#/components/schemas/Scope'}
+                secret: {type: string}
+                on_refusal: {$ref: '#/components/schemas/OnRefusal'}
+      responses:
+        '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}, warning: {type: string}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/webhooks/{webhook}:
+    parameters: [{$ref: '#/components/parameters/webhook'}]
+    delete:
+      operationId: removeWebhook
+      tags: [hooks]
+      summary: Remove a webhook
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {removed: {type: string}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/webhooks/{webhook}/redeliver:
+    parameters: [{$ref: '#/components/parameters/webhook'}]
+    post:
+      operationId: redeliver
+      tags: [hooks]
+      summary: Deliver events again
+      parameters: [{name: repository, in: query, description: 'Without it, only a node with a replica can answer', schema: {type: string}}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [repository]
+              properties: {repository: {type: string}, from: {type: integer, description: 'An LSN. Without it, the events that wait'}}
+      responses:
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {webhook: {type: string}, repository: {type: string}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/webhooks/{webhook}/skip:
+    parameters: [{$ref: '#/components/parameters/webhook'}]
+    post:
+      operationId: skipEvent
+      tags: [hooks]
+      summary: Give up the event that has failed
+      parameters: [{name: repository, in: query, required: true, schema: {type: string}}]
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {webhook: {type: string}, repository: {type: string}, lsn: {type: integer}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/hooks:
+    get:
+      operationId: listScripts
+      tags: [hooks]
+      summary: List the scripts
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {hooks: {type: array, items: {$ref: '#/components/schemas/Script'}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/hooks/{event}:
+    parameters: [{$ref: '#/components/parameters/event'}]
+    get:
+      operationId: showScript
+      tags: [hooks]
+      summary: Show a script
+      parameters: [{$ref: '#/components/parameters/scope'}]
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {allOf: [{$ref: '#/components/schemas/Script'}, {type: object, properties: {script: {type: string}}}]}}}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      operationId: setScript
+      tags: [hooks]
+      summary: Set a script
+      description: Only through the server's admin socket.
+      parameters: [{$ref: '#/components/parameters/scope'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, required: [script], properties: {script: {type: string}, on_refusal: {$ref: '#/components/schemas/OnRefusal'}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {event: {type: string}, scope: {type: string}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: removeScript
+      tags: [hooks]
+      summary: Remove a script
+      description: Only through the server's admin socket.
+      parameters: [{$ref: '#/components/parameters/scope'}]
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {event: {type: string}, scope: {type: string}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/cluster:
+    get:
+      operationId: showCluster
+      tags: [cluster]
+      summary: Describe the nodes and partitions
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Cluster'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/cluster/init:
+    post:
+      operationId: initCluster
+      tags: [cluster]
+      summary: Found the cluster
+      description: A node that waits to join accepts it only through its socket or from loopback.
+      security: []
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {founded: {type: boolean}, nodes: {type: integer}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/cluster/leader:
+    post:
+      operationId: transferLeadership
+      tags: [cluster]
+      summary: Make a node the leader of a partition
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [partition, node], properties: {partition: {type: integer}, node: {type: integer}}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {partition: {type: integer}, leader: {type: integer}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/cluster/move:
+    post:
+      operationId: moveReplica
+      tags: [cluster]
+      summary: Move a replica to another node
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, required: [partition, from, to], properties: {partition: {type: integer}, from: {type: integer}, to: {type: integer}}}
+      responses:
+        '202':
+          description: Accepted
+          content: {application/json: {schema: {type: object, properties: {partition: {type: integer}, from: {type: integer}, to: {type: integer}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/cluster/finalize:
+    post:
+      operationId: finalize
+      tags: [cluster]
+      summary: Raise the cluster version
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {before: {type: integer}, version: {type: integer}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/cluster/recovery:
+    get:
+      operationId: showRecovery
+      tags: [cluster]
+      summary: Summarize the survivors of a cluster without a majority
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {summaries: {type: array, items: {type: object}}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: beginRecovery
+      tags: [cluster]
+      summary: Make the survivors a new cluster
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [survivors], properties: {survivors: {type: array, items: {type: integer}}}}}}
+      responses:
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {id: {type: string}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/cluster/nodes/{node}:
+    parameters: [{$ref: '#/components/parameters/node'}]
+    get:
+      operationId: showNode
+      tags: [cluster]
+      summary: Count the replicas of a node
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {id: {type: integer}, replicas: {type: integer}, bytes: {type: integer}, leads: {type: integer}, replicas_can_move: {type: boolean}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: removeNode
+      tags: [cluster]
+      summary: Remove a node
+      responses:
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {node: {type: integer}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/cluster/nodes/{node}/keep:
+    parameters: [{$ref: '#/components/parameters/node'}]
+    post:
+      operationId: keepNode
+      tags: [cluster]
+      summary: Take back the removal of a node
+      responses:
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {node: {type: integer}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/cluster/nodes/{node}/drain:
+    parameters: [{$ref: '#/components/parameters/node'}]
+    post:
+      operationId: drainNode
+      tags: [cluster]
+      summary: Move the leaderships and replicas of a node to others
+      responses:
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {node: {type: integer}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: endDrain
+      tags: [cluster]
+      summary: End the drain of a node
+      responses:
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {node: {type: integer}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/cluster/nodes/{node}/replace:
+    parameters: [{$ref: '#/components/parameters/node'}]
+    post:
+      operationId: replaceNode
+      tags: [cluster]
+      summary: Give the replicas of an unreachable node to others now
+      responses:
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {node: {type: integer}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/cluster/nodes/{node}/discard:
+    parameters: [{$ref: '#/components/parameters/node'}]
+    post:
+      operationId: discardKept
+      tags: [cluster]
+      summary: Delete the former replicas that a node keeps
+      responses:
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {node: {type: integer}, replicas: {type: integer}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+
+components:
+  securitySchemes: {bearer: {type: http, scheme: bearer}, basic: {type: http, scheme: basic, description: The password is a token}}
+  parameters:
+    repository: {name: repository, in: path, required: true, description: 'Its slashes may be escaped as %2F', schema: {type: string}}
+    variable: {name: variable, in: path, required: true, schema: {type: string}}
+    consumer: {name: consumer, in: path, required: true, schema: {type: string}}
+    user: {name: user, in: path, required: true, schema: {type: string}}
+    token: {name: token, in: path, required: true, schema: {type: string}}
+    key: {name: key, in: path, required: true, schema: {type: string}}
+    group: {name: group, in: path, required: true, schema: {type: string}}
+    webhook: {name: webhook, in: path, required: true, schema: {type: string}}
+    id: {name: id, in: path, required: true, schema: {$ref: '#/components/schemas/TransactionId'}}
+    event: {name: event, in: path, required: true, schema: {$ref: '#/components/schemas/HookEvent'}}
+    node: {name: node, in: path, required: true, schema: {type: integer}}
+    rev: {name: rev, in: query, description: 'A branch, tag or commit', schema: {type: string, default: HEAD}}
+    path: {name: path, in: query, description: 'A file or folder. Without it, the top folder', schema: {type: string}}
+    filePath: {name: path, in: query, required: true, schema: {type: string}}
+    cursor: {name: cursor, in: query, description: The member next of the previous page, schema: {type: string}}
+    scope: {name: scope, in: query, schema: {$ref: '#/components/schemas/Scope'}}
+    gitProtocol: {name: Git-Protocol, in: header, schema: {type: string, example: 'version=2'}}
+  responses:
+    Error:
+      description: 'An error. docs/operating/api.md lists the codes, their statuses and what each promises'
+      content: {application/json: {schema: {type: object, properties: {error: {$ref: '#/components/schemas/Error'}}}}}
+    Text: {description: An error, content: {text/plain: {schema: {type: string}}}}
+  schemas:
+    Error:
+      type: object
+      properties:
+        code: {type: string}
+        message: {type: string}
+        lost_first: {type: integer, description: With status 410}
+        lost_last: {type: integer, description: With status 410}
+    JobLine: {type: object, properties: {progress: {type: string}, error: {$ref: '#/components/schemas/Error'}}}
+    TransactionId: {type: string, pattern: '^[0-9a-fA-F]{32}$'}
+    ObjectFormat: {type: string, enum: [sha1, sha256]}
+    RefValue: {type: string, nullable: true, description: 'An object id, or "ref: NAME". Null if the reference does not exist'}
+    Repository: {type: object, properties: {name: {type: string}, partition: {type: integer}, object_format: {$ref: '#/components/schemas/ObjectFormat'}}}
+    RepositoryDetails:
+      type: object
+      properties:
+        name: {type: string}
+        partition: {type: integer}
+        object_format: {$ref: '#/components/schemas/ObjectFormat'}
+        head: {$ref: '#/components/schemas/RefValue'}
+        ref_version: {type: integer}
+        applied: {type: integer}
+        forked_from: {type: string}
+        storage: {$ref: '#/components/schemas/Storage'}
+        refs:
+          type: array
+          items:
+            type: object
+            properties: {ref: {type: string}, id: {$ref: '#/components/schemas/RefValue'}, actor: {type: string}, time_unix_micros: {type: integer}}
+    Storage:
+      type: object
+      properties:
+        bytes: {type: integer}
+        files: {type: integer}
+        packs: {type: integer}
+        objects: {type: integer}
+        last_joined_unix_micros: {type: integer, nullable: true}
+        upkeep: {type: string, enum: [none, when_idle, soon]}
+        packs_to_join: {type: integer}
+        loose_objects: {type: integer}
+        objects_not_indexed: {type: integer}
+    Event:
+      type: object
+      properties:
+        lsn: {type: integer}
+        transaction: {$ref: '#/components/schemas/TransactionId'}
+        actor: {type: string}
+        time_unix_micros: {type: integer}
+        ref: {type: string}
+        old: {$ref: '#/components/schemas/RefValue'}
+        new: {$ref: '#/components/schemas/RefValue'}
+        push_options: {type: array, items: {type: string}}
+        forced: {type: boolean, nullable: true}
+    Outcome:
+      type: object
+      properties:
+        transaction: {$ref: '#/components/schemas/TransactionId'}
+        state: {type: string, enum: [committed, aborted, in_flight, not_found, too_old]}
+        lsn: {type: integer}
+        time_unix_micros: {type: integer}
+        actor: {type: string}
+        code: {type: string}
+        reason: {type: string}
+        known_from: {type: integer}
+    Consumer:
+      type: object
+      properties:
+        name: {type: string}
+        acknowledged: {type: integer}
+        created: {type: integer}
+        lag: {type: integer}
+        cut_off: {type: boolean}
+        lost_first: {type: integer}
+        lost_last: {type: integer}
+    Change:
+      type: object
+      properties:
+        lsn: {type: integer}
+        transaction: {$ref: '#/components/schemas/TransactionId'}
+        actor: {type: string}
+        time_unix_micros: {type: integer}
+        head: {type: object, properties: {old: {$ref: '#/components/schemas/RefValue'}, new: {$ref: '#/components/schemas/RefValue'}}}
+        refs:
+          type: array
+          items: {type: object, properties: {ref: {type: string}, old: {$ref: '#/components/schemas/RefValue'}, new: {$ref: '#/components/schemas/RefValue'}}}
+        config:
+          type: array
+          items: {type: object, properties: {name: {type: string}, old: {type: array, items: {type: string}}, new: {type: array, items: {type: string}}}}
+    RepackResult:
+      type: object
+      properties:
+        packs_joined: {type: integer}
+        objects: {type: integer}
+        loose_objects_packed: {type: integer}
+        objects_removed: {type: integer}
+        waits_for_archive: {type: boolean}
+    CheckResult:
+      type: object
+      properties:
+        packs: {type: integer}
+        objects: {type: integer}
+        damages: {type: integer}
+        incomplete: {type: string}
+        replacing: {type: boolean}
+        list:
+          type: array
+          items:
+            type: object
+            properties: {kind: {type: string, enum: [pack, reference, object]}, name: {type: string}, reason: {type: string}, node: {type: integer}}
+        replicas:
+          type: array
+          items: {type: object, properties: {node: {type: integer}, damages: {type: integer}, replaced: {type: boolean}, not_checked: {type: string}}}
+    PurgeResult:
+      type: object
+      properties:
+        objects: {type: integer}
+        missed_nodes: {type: array, items: {type: integer}}
+        forks: {type: array, items: {type: string}}
+        hidden_forks: {type: integer}
+        archive: {type: object, properties: {purged_on_restore: {type: boolean}, expires_unix: {type: integer, nullable: true}}}
+        reached:
+          type: array
+          items: {type: object, properties: {object: {type: string}, references: {type: array, items: {type: string}}}}
+          description: 'If present, nothing was removed'
+    RestoreResult:
+      type: object
+      properties:
+        changes: {type: integer}
+        lsn: {type: integer}
+        unix_micros: {type: integer}
+        warnings: {type: array, items: {type: string}}
+        incomplete: {type: string}
+    Next: {type: string, nullable: true, description: The cursor of the next page. Null on the last one}
+    Page:
+      type: object
+      properties:
+        commit: {type: string}
+        path: {type: string}
+        path_escaped: {type: string, description: 'The exact bytes of the path, percent-encoded'}
+        next: {$ref: '#/components/schemas/Next'}
+    TreeEntry:
+      type: object
+      properties:
+        name: {type: string}
+        path: {type: string}
+        path_escaped: {type: string}
+        type: {type: string, enum: [file, folder, link, submodule]}
+        mode: {type: string}
+        id: {type: string}
+        size: {type: integer, nullable: true}
+        last_commit: {type: string, description: With last_commits. A key of commits}
+    Person:
+      type: object
+      nullable: true
+      properties: {name: {type: string}, email: {type: string}, time_unix: {type: integer, nullable: true}, timezone: {type: string}}
+    Commit:
+      type: object
+      properties:
+        id: {type: string}
+        tree: {type: string}
+        parents: {type: array, items: {type: string}}
+        author: {$ref: '#/components/schemas/Person'}
+        committer: {$ref: '#/components/schemas/Person'}
+        subject: {type: string}
+        message: {type: string}
+        message_cut: {type: boolean}
+    CommitsById: {type: object, description: Without message and message_cut, additionalProperties: {$ref: '#/components/schemas/Commit'}}
+    FileVersion: {type: object, nullable: true, properties: {path: {type: string}, path_escaped: {type: string}, mode: {type: string}, id: {type: string}}}
+    FileChange:
+      type: object
+      properties:
+        change: {type: string, enum: [added, deleted, modified, renamed, type_changed]}
+        old: {$ref: '#/components/schemas/FileVersion'}
+        new: {$ref: '#/components/schemas/FileVersion'}
+        binary: {type: boolean}
+        added: {type: integer}
+        removed: {type: integer}
+        patch: {type: string, nullable: true, description: Null if the file is binary or the patch is too large}
+    Level: {type: string, enum: [read, write, admin]}
+    Scope: {type: string, description: 'A repository, a prefix that ends with a slash, or *'}
+    NodesNotTold: {type: array, items: {type: integer}, description: The nodes that could not be reached}
+    User:
+      type: object
+      properties:
+        name: {type: string}
+        robot: {type: boolean}
+        administrator: {type: boolean}
+        groups: {type: array, items: {type: string}}
+        created_unix: {type: integer}
+    Token:
+      type: object
+      properties:
+        name: {type: string}
+        level: {$ref: '#/components/schemas/Level'}
+        scope: {$ref: '#/components/schemas/Scope'}
+        created_unix: {type: integer}
+        expires_unix: {type: integer, nullable: true}
+        last_used_unix: {type: integer, nullable: true}
+    Grant:
+      type: object
+      required: [subject, level, scope]
+      properties: {subject: {type: string}, level: {type: string, enum: [none, read, write, admin]}, scope: {$ref: '#/components/schemas/Scope'}}
+    OnRefusal: {type: string, enum: [retry, skip]}
+    HookEvent: {type: string, enum: [pre-receive, update, post-receive]}
+    Webhook:
+      description: The members from delivered on appear only with the parameter repository
+      type: object
+      properties:
+        name: {type: string}
+        url: {type: string}
+        scope: {$ref: '#/components/schemas/Scope'}
+        signed: {type: boolean}
+        on_refusal: {$ref: '#/components/schemas/OnRefusal'}
+        created_unix: {type: integer}
+        owner: {type: string, nullable: true}
+        delivered: {type: integer}
+        waiting: {type: integer}
+        attempts: {type: integer}
+        next_unix: {type: integer, nullable: true}
+        reason: {type: string, nullable: true}
+        refused: {type: integer}
+        last_refused: {type: object, nullable: true, properties: {lsn: {type: integer}, reason: {type: string}}}
+    Script:
+      type: object
+      properties:
+        event: {$ref: '#/components/schemas/HookEvent'}
+        scope: {$ref: '#/components/schemas/Scope'}
+        bytes: {type: integer}
+        on_refusal: {$ref: '#/components/schemas/OnRefusal'}
+        created_unix: {type: integer}
+    Cluster:
+      type: object
+      properties:
+        id: {type: string}
+        nodes: {type: array, items: {$ref: '#/components/schemas/Node'}}
+        partitions: {type: array, items: {$ref: '#/components/schemas/Partition'}}
+        advice: {type: array, items: {type: string}}
+        version: {type: integer}
+        version_rise: {$ref: '#/components/schemas/VersionRise'}
+        archive: {$ref: '#/components/schemas/ArchiveStatus'}
+        transfers:
+          type: array
+          items: {type: object, properties: {partition: {type: integer}, from: {type: integer}, bytes_done: {type: integer}, bytes: {type: integer}}}
+    Node:
+      type: object
+      properties:
+        id: {type: integer}
+        http: {type: string}
+        peer: {type: string}
+        zone: {type: string}
+        release: {type: string, nullable: true}
+        alive: {type: boolean}
+        stopping: {type: boolean}
+        leaving: {type: boolean}
+        drained: {type: boolean}
+        problems: {type: array, items: {type: string}}
+        join: {type: boolean, nullable: true}
+        spare_bytes: {type: integer, nullable: true}
+        fenced_partitions: {type: array, items: {type: integer}}
+        damaged_partitions: {type: array, items: {type: integer}, nullable: true}
+        kept_partitions: {type: array, items: {type: integer}, nullable: true}
+        scrubbed_since_unix_micros: {type: integer, nullable: true}
+        unreachable: {type: array, items: {type: integer}, nullable: true}
+        events: {type: array, items: {type: object, properties: {time_unix_micros: {type: integer}, what: {type: string}}}}
+    Partition:
+      type: object
+      properties:
+        id: {type: integer}
+        leader: {type: integer}
+        voters: {type: array, items: {type: integer}}
+        learners: {type: array, items: {type: integer}}
+        applied: {type: integer}
+        fenced: {type: boolean}
+        repositories: {type: array, items: {type: string}}
+        available: {type: boolean}
+        replicas_missing: {type: integer}
+        replicas: {type: array, items: {$ref: '#/components/schemas/Replica'}}
+        move: {type: object, nullable: true, properties: {from: {type: integer}, to: {type: integer}}}
+    Replica:
+      type: object
+      properties:
+        node: {type: integer}
+        votes: {type: boolean}
+        behind: {type: integer, nullable: true}
+        copy: {type: object, properties: {from: {type: integer}, bytes_done: {type: integer}, bytes: {type: integer}}}
+    VersionRise:
+      type: object
+      nullable: true
+      properties:
+        to: {type: integer}
+        time_unix_micros: {type: integer, nullable: true}
+        waiting: {type: array, items: {type: string}}
+        held_back_by: {type: array, items: {type: object, properties: {node: {type: integer}, reason: {type: string}}}}
+    ArchiveStatus:
+      type: object
+      properties:
+        behind_seconds: {type: integer}
+        unknown: {type: string, nullable: true}
+        nodes_without: {type: array, items: {type: integer}}
+        failing: {type: array, items: {type: object, properties: {what: {type: string}, reason: {type: string}}}}

@@ -26,6 +26,7 @@ quorate_module(net
   TESTS
     client_test.cc
     pace_test.cc
+    pausable_test.cc
   DEPS base env peer
   EXTERNAL Boost::headers
   PRIVATE_EXTERNAL Boost::context fmt::fmt OpenSSL::SSL)

@@ -31,7 +31,7 @@ quorate_module(git
           pack_stream_check.cc pack_writer.cc parsed_object.cc ref_name.cc zlib.cc
           internal/file_names.cc internal/flaws.cc internal/header_check.cc internal/tree_check.cc
           ${pattern_sources} ${protocol_sources}
-  TESTS archive_request_test.cc commit_graph_test.cc delta_test.cc fsck_levels_test.cc object_check_test.cc object_id_test.cc pack_end_test.cc pack_reader_test.cc pack_stream_check_test.cc ref_name_test.cc
+  TESTS archive_request_test.cc bundle_header_test.cc commit_graph_test.cc delta_test.cc fetch_conversation_test.cc fsck_levels_test.cc object_check_test.cc object_id_test.cc pack_end_test.cc pack_reader_test.cc pack_stream_check_test.cc ref_name_test.cc
         ${protocol_tests} pattern_set_test.cc
   TEST_DEPS env_testing git_testing
   DEPS base env
@@ -55,3 +55,4 @@ quorate_fuzzer(git pkt_line_fuzz.cc CORPUS pkt_line)
 quorate_fuzzer(git push_request_fuzz.cc CORPUS push_request)
 quorate_fuzzer(git fetch_arguments_fuzz.cc CORPUS fetch_arguments)
 quorate_fuzzer(git fetch_request_fuzz.cc CORPUS fetch_request)
+quorate_fuzzer(git fetch_streams_fuzz.cc CORPUS fetch_streams)

@@ -63,6 +63,7 @@ quorate_module(gitlab
     traffic/rails_gate.cc
   TESTS
     names_test.cc
+    token_test.cc
   DEPS base env http_client peer net grpc git objects query txn access cluster changefeed service
   PRIVATE_EXTERNAL absl::strings fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto quorate_gitaly_proto ${re2_LINK_LIBRARIES}
   PRECOMPILE [["net/asio.h"]] [["gitlab/internal/gitaly.h"]] <nlohmann/json.hpp>)

@@ -19,7 +19,7 @@ void Serve(std::string_view input) {
   const std::size_t piece = 1 + input.size() % 61;
   for (std::size_t at = 0; at < input.size(); at += piece) {
     std::string out;
-    if (!protocol.Feed(input.substr(at, piece)).ok() || !protocol.Produce(out).ok()) {
+    if (!protocol.Feed(input.substr(at, piece)).has_value() || !protocol.Produce(out).has_value()) {
       break;
     }
     for (const auto& stream : streams) {
@@ -38,7 +38,7 @@ void ReadMessages(std::string_view input) {
   MessageReader reader(kBytesMax);
   while (!input.empty()) {
     const auto message = reader.Take(input);
-    if (!message.ok()) {
+    if (!message.has_value()) {
       return;
     }
     QUORATE_CHECK(!message->has_value() || (*message)->size() <= kBytesMax);
@@ -49,6 +49,7 @@ void ReadMessages(std::string_view input) {
 
 }  // namespace quorate::grpc
 
+// NOLINTNEXTLINE(readability-identifier-naming)
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view input(reinterpret_cast<const char*>(data), size);
   quorate::grpc::Serve(input);

@@ -1,5 +1,6 @@
 #include "query/attributes.h"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -149,6 +150,13 @@ Result<ObjectId> TreeOfHead(Repo& repo) {
       .value_or(repo.empty_tree());
 }
 
+bool IsAttributeName(std::string_view name) {
+  return !name.empty() && !name.starts_with('-') && std::ranges::all_of(name, [](char c) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '-' || c == '.' || c == '_';
+  });
+}
+
+// Git ignores the whole line if one name is invalid.
 std::vector<std::pair<std::string, Attribute>> ParseSettings(std::string_view text) {
   using State = Attribute::State;
   std::vector<std::pair<std::string, Attribute>> settings;
@@ -161,6 +169,9 @@ std::vector<std::pair<std::string, Attribute>> ParseSettings(std::string_view te
                         : has_value                  ? State::kValue
                                                      : State::kSet;
     const std::string_view name = TakeLine(word, '=');
+    if (!IsAttributeName(name)) {
+      return {};
+    }
     settings.emplace_back(name, Attribute{state, std::string(word)});
   }
   return settings;

@@ -92,7 +92,8 @@ std::vector<std::string> FindTrailerLines(std::string_view message) {
   bool after_trailer = false;
   for (const std::string_view line : block) {
     if (after_trailer && IsContinuation(line)) {
-      lines.back() += " " + Stripped(line);
+      // Only a trailer without a value so far ends with a space.
+      lines.back() += (lines.back().ends_with(' ') ? "" : " ") + Stripped(line);
       continue;
     }
     const std::size_t colon = FindSeparator(line);

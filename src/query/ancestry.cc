@@ -5,6 +5,8 @@
 #include <functional>
 #include <vector>
 
+#include "query/common_ancestors.h"
+
 namespace quorate::query {
 namespace {
 
@@ -83,6 +85,21 @@ Result<std::vector<ObjectId>> FindMergeBases(Repo& repo, const ObjectId& one,
     }
   }
   return bases;
+}
+
+Status LoadUntilMergeBases(CommitTable& table, const ObjectId& one, const ObjectId& other) {
+  std::vector<CommitNode*> marked = {QUORATE_TRY(table.Get(other))};
+  marked.push_back(QUORATE_TRY(table.Get(one)));
+  QUORATE_TRY(FindCommon(table, *marked.back(), {other}, /*until_one=*/false));
+  while (!marked.empty()) {
+    CommitNode& node = *marked.back();
+    marked.pop_back();
+    if (node.flags != 0) {
+      node.flags = 0;
+      marked.insert(marked.end(), node.parents.begin(), node.parents.end());
+    }
+  }
+  return Ok();
 }
 
 Result<bool> IsAncestor(Repo& repo, const ObjectId& ancestor, const ObjectId& descendant) {

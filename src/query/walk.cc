@@ -10,6 +10,7 @@
 
 #include "query/changes.h"
 #include "query/commit_table.h"
+#include "query/common_ancestors.h"
 #include "query/git_log.h"
 #include "query/tree.h"
 
@@ -122,6 +123,11 @@ Status Walker::AddTip(const Tip& tip) {
 }
 
 Status Walker::Run(const RevisionSet& set, const Visit<CommitNode>& visit) {
+  // Exclusion spreads at once through loaded commits, and which parents are excluded decides how a merge is simplified.
+  for (std::size_t i = 0; i + 1 < set.tips.size(); ++i) {
+    QUORATE_TRY(set.tips[i].left ? LoadUntilMergeBases(table_, set.tips[i].id, set.tips[i + 1].id)
+                                 : Ok());
+  }
   for (const Tip& tip : set.tips) {
     QUORATE_TRY(AddTip(tip));
   }

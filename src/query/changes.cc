@@ -239,9 +239,15 @@ Status ForEachChange(Repo& repo, const ObjectId& before, const ObjectId& after,
       path += '/';
       QUORATE_TRY(enter(pair->before, pair->after));
     } else if (had || has) {
-      QUORATE_TRY(visit({KindOf(*pair),
-                         {path, pair->mode_before, pair->before},
-                         {path, pair->mode_after, pair->after}}));
+      // A path with a slash at its end covers a submodule, but not a file that replaces it.
+      const EntryPair seen{.name = pair->name,
+                           .mode_before = had ? pair->mode_before : 0,
+                           .mode_after = has ? pair->mode_after : 0,
+                           .before = had ? pair->before : repo.zero(),
+                           .after = has ? pair->after : repo.zero()};
+      QUORATE_TRY(visit({KindOf(seen),
+                         {path, seen.mode_before, seen.before},
+                         {path, seen.mode_after, seen.after}}));
     }
   }
   return Ok();

@@ -10,6 +10,7 @@ quorate_module(query
     blob.h
     changes.h
     commit_table.h
+    common_ancestors.h
     decorations.h
     function_line.h
     generated.h
@@ -59,8 +60,26 @@ quorate_module(query
     tree.cc
     walk.cc
   TESTS
+    ancestry_test.cc
+    attributes_test.cc
+    changes_test.cc
+    glob_test.cc
+    last_commits_test.cc
+    mailmap_test.cc
+    patch_test.cc
+    ref_list_test.cc
+    revision_test.cc
+    trailers_test.cc
+    tree_test.cc
     walk_test.cc
-  TEST_DEPS env_testing git_testing objects_testing
+  TEST_DEPS query_testing
   DEPS base env git objects
   EXTERNAL absl::flat_hash_map absl::flat_hash_set absl::inlined_vector
   PRIVATE_EXTERNAL absl::strings fmt::fmt PkgConfig::libgit2)
+
+quorate_testing(query
+  HEADERS testing/random_history.h testing/test_repo.h
+  SOURCES testing/random_history.cc testing/test_repo.cc
+  DEPS git_testing)
+
+quorate_fuzzer(query text_fuzz.cc CORPUS query_text)

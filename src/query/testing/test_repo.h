@@ -1,0 +1,82 @@
+// TestRepo: a repository that both queries and real `git` read, so that tests can compare their answers.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "git/testing/git_repo.h"
+#include "objects/testing/memory_source.h"
+#include "query/repo.h"
+
+namespace quorate::query {
+
+using Strings = std::vector<std::string>;
+
+Strings LinesIn(std::string_view text);
+// For `git fast-import`: a root commit on the branch "main".
+std::string CommitOfFiles(const std::map<std::string, std::string>& files);
+
+class TestRepo final : private Host, private git::QuerySource {
+ public:
+  // `stream` is the input of `git fast-import`. HEAD names the branch "main".
+  explicit TestRepo(std::string_view stream, git::ObjectFormat format = git::ObjectFormat::kSha1);
+
+  Repo& repo() { return repo_; }
+  git::GitRepo& git() { return git_; }
+  // REQUIRES: the branch exists.
+  ObjectId Branch(const std::string& name) const { return refs_.at("refs/heads/" + name).id; }
+  ObjectId TreeOf(const std::string& branch) {
+    return repo_.ReadLinks(Branch(branch)).value().tree;
+  }
+  // How many processes the queries have started.
+  int processes() const { return processes_; }
+
+ private:
+  void Load();
+
+  Result<std::optional<Ref>> FindRef(std::string_view name) override;
+  Status ForEachRef(std::string_view prefix, std::string_view first,
+                    const Visit<Ref>& visit) override;
+  Result<std::string> HeadTarget() override { return std::string("refs/heads/main"); }
+  Result<std::optional<ObjectId>> RecentHead() override { return std::optional(Branch("main")); }
+  Result<bool> CatchUp() override { return false; }
+  bool HasStrangers() override { return false; }
+  Result<GitOutcome> RunGit(const GitCommand& command, const Sink& output) override;
+  Status Pace() override { return Ok(); }
+
+  Result<std::optional<git::SharedObject>> Find(const ObjectId& id,
+                                                std::uint64_t size_max) override {
+    return source_.Find(id, size_max);
+  }
+  Result<std::optional<git::internal::ObjectHead>> FindHead(const ObjectId& id) override {
+    return source_.FindHead(id);
+  }
+  Result<std::optional<git::PackedForm>> FindForm(const ObjectId& id) override {
+    return source_.FindForm(id);
+  }
+  std::optional<git::CommitLinks> FindInGraph(const ObjectId& /*id*/) override {
+    return std::nullopt;
+  }
+  git::ObjectCache& cache() override { return source_.cache(); }
+  Status ForEachId(const ObjectId& first, std::size_t bytes, const VisitId& visit) override;
+  Result<git::internal::GitPlace> FindPlace() override {
+    return Error(Code::kInternal, "queries start processes through their host");
+  }
+
+  git::GitRepo git_;
+  std::map<ObjectId, git::Object> objects_;
+  std::map<std::string, Ref, std::less<>> refs_;
+  int reads_ = 0;
+  int processes_ = 0;
+  git::MemorySource source_{objects_, reads_};
+  Caches caches_;
+  Repo repo_;
+};
+
+}  // namespace quorate::query

@@ -29,7 +29,7 @@ std::string VersionOfGit(const service::Services& services) {
 }
 
 Status ServerInfo(Context& context, const gitaly::ServerInfoRequest& /*request*/) {
-  constexpr std::size_t kReplicasMax = 3;
+  constexpr std::uint32_t kReplicas = 3;
   Backend& backend = context.request().backend;
   cluster::Node& node = context.node();
   gitaly::ServerInfoResponse response;
@@ -50,8 +50,7 @@ Status ServerInfo(Context& context, const gitaly::ServerInfoRequest& /*request*/
     item.set_fs_type("quorate");
     item.set_readable(node.CheckContact().has_value());
     item.set_writeable(item.readable() && node.CheckWritable());
-    item.set_replication_factor(static_cast<std::uint32_t>(
-        std::clamp<std::size_t>(node.DescribeNodes().size(), 1, kReplicasMax)));
+    item.set_replication_factor(node.DescribeNodes().size() < kReplicas ? 1 : kReplicas);
   }
   return context.Send(response);
 }

@@ -15,6 +15,21 @@
 
 namespace quorate::gitlab {
 
+// Counts itself while it exists.
+class Counted {
+ public:
+  explicit Counted(std::atomic<std::size_t>& count) : count_(count), before_(count++) {}
+  ~Counted() { --count_; }
+  Counted(const Counted&) = delete;
+  Counted& operator=(const Counted&) = delete;
+
+  std::size_t before() const { return before_; }
+
+ private:
+  std::atomic<std::size_t>& count_;
+  const std::size_t before_;
+};
+
 // Safe from any thread. Outlives all calls.
 struct Backend {
   const service::Services& services;
@@ -29,6 +44,7 @@ struct Backend {
   std::atomic<bool> stopping{false};  // New writes are refused.
   std::atomic<std::size_t> calls{0};
   std::atomic<std::size_t> writes{0};
+  std::atomic<std::size_t> watches{0};  // Of the health.
 };
 
 }  // namespace quorate::gitlab

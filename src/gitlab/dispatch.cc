@@ -34,20 +34,6 @@ namespace {
 
 using grpc::CallStatus;
 
-class Counted {
- public:
-  explicit Counted(std::atomic<std::size_t>& count) : count_(count), before_(count++) {}
-  ~Counted() { --count_; }
-  Counted(const Counted&) = delete;
-  Counted& operator=(const Counted&) = delete;
-
-  std::size_t before() const { return before_; }
-
- private:
-  std::atomic<std::size_t>& count_;
-  const std::size_t before_;
-};
-
 class Dispatcher {
  public:
   Dispatcher(Backend& backend, const grpc::ServerCall& served, const Rpc& rpc)

@@ -31,6 +31,12 @@ Awaitable<grpc::CallStatus> AnswerHealth(Backend& backend, const grpc::ServerCal
   if (!parsed || !request.service().empty()) {
     co_return StatusOf(parsed ? Refusal(StatusCode::kNotFound, "unknown service") : parsed.error());
   }
+  // A watch needs no token, so watches must not use up what other calls need.
+  const Counted watch(backend.watches);
+  if (served.method == kHealthWatch && watch.before() >= backend.options.calls_max) {
+    co_return StatusOf(
+        Error(Code::kResourceExhausted, "too many clients watch the health of this node"));
+  }
   asio::steady_timer pause(co_await asio::this_coro::executor);
   for (Answer answer; !served.call.failure();) {
     const bool stopping = backend.stopping;

@@ -124,6 +124,9 @@ Result<Json> ChangeRepository(Request& request) {
   cluster::Repository& repository = *request.repository;
   const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"default_branch"}));
   const std::string branch = QUORATE_TRY(json.RequiredText("default_branch"));
+  // GitLab would not learn of it, as of a push.
+  QUORATE_TRY(service::Authorize(request.node().access(), request.context, service::Action::kPush,
+                                 request.name));
   QUORATE_TRY(service::SetDefaultBranch(request.services, request.context, repository, branch));
   txn::Snapshot changed = QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
   return Describe(request, QUORATE_TRY(service::ViewOf(repository, std::move(changed))), 0);

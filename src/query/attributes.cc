@@ -124,7 +124,7 @@ Result<std::string> JoinFiles(Repo& repo, const ObjectId& tree) {
   std::map<std::string, std::string> by_folder;
   std::size_t entries = 0;
   std::size_t bytes = 0;
-  QUORATE_TRY(UntilEnough(WalkTree(repo, tree, "", [&](const Entry& entry) -> Result<bool> {
+  QUORATE_TRY(WalkTree(repo, tree, "", [&](const Entry& entry) -> Result<bool> {
     if (entry.name() == kFileName) {
       const std::string folder = entry.path.substr(
           0, std::max(entry.path.size(), kFileName.size() + 1) - kFileName.size() - 1);
@@ -135,8 +135,13 @@ Result<std::string> JoinFiles(Repo& repo, const ObjectId& tree) {
       }
       bytes += by_folder[folder].size();
     }
-    return ++entries > kEntriesMax || bytes > kBytesMax ? Result<bool>(Enough()) : true;
-  })));
+    // Without the rest an archive could show files that it must leave out.
+    if (++entries > kEntriesMax || bytes > kBytesMax) {
+      return Error(Code::kResourceExhausted,
+                   "HEAD has more than 2,000,000 entries, or more than 16 MiB of attributes");
+    }
+    return true;
+  }));
   std::string joined;
   for (const auto& [folder, lines] : by_folder) {
     joined += lines;

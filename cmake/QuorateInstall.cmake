@@ -39,6 +39,7 @@ install(CODE "quorate_install_setting(\"${made}/quorate.toml\" quorate/quorate.t
 
 install(CODE "quorate_copy_pages(\"${PROJECT_SOURCE_DIR}/docs/operating\" \"${made}/operating\")" COMPONENT server)
 install(DIRECTORY ${made}/operating DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT server)
+install(FILES ${PROJECT_SOURCE_DIR}/docs/openapi.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT server)
 # The examples have the layout of packaging/, because the pages link to them.
 install(DIRECTORY ${packaging}/container ${packaging}/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)
 install(FILES ${packaging}/nginx.conf ${packaging}/quorate.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)

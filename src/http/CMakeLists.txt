@@ -9,14 +9,17 @@ set(page ${CMAKE_CURRENT_SOURCE_DIR}/page)
 set(page_header ${CMAKE_CURRENT_BINARY_DIR}/made/http/page_files.h)
 add_custom_command(OUTPUT ${page_header}
   COMMAND ${CMAKE_COMMAND} -DOUTPUT=${page_header} -DNAMESPACE=quorate::http
-          "-DFILES=kPageHtml=${page}/index.html;kPageCss=${page}/page.css;kPageJs=${page}/page.js"
+          "-DFILES=kPageHtml=${page}/index.html;kPageCss=${page}/page.css;kPageJs=${page}/page.js;kBrowseJs=${page}/browse.js;kAccountJs=${page}/account.js"
           -P ${PROJECT_SOURCE_DIR}/cmake/QuorateEmbed.cmake
-  DEPENDS ${page}/index.html ${page}/page.css ${page}/page.js ${PROJECT_SOURCE_DIR}/cmake/QuorateEmbed.cmake
+  DEPENDS ${page}/index.html ${page}/page.css ${page}/page.js ${page}/browse.js ${page}/account.js
+          ${PROJECT_SOURCE_DIR}/cmake/QuorateEmbed.cmake
   VERBATIM)
 
 quorate_module(http
   HEADERS
     api/access_api.h
+    api/browse_api.h
+    api/browser.h
     api/cluster_api.h
     api/config_api.h
     api/consumers_api.h
@@ -63,6 +66,8 @@ quorate_module(http
     waiting_server.h
   SOURCES
     api/access_api.cc
+    api/browse_api.cc
+    api/browser.cc
     api/cluster_api.cc
     api/config_api.cc
     api/consumers_api.cc
@@ -132,7 +137,7 @@ quorate_module(http
     transport/transport_test.cc
     transport/uri_test.cc
   TEST_DEPS env_testing git_testing objects_testing http_testing
-  DEPS base env peer net git objects txn access oidc cluster hooks archive service
+  DEPS base env http_client peer net git objects query txn access oidc cluster hooks archive service
   PRIVATE_EXTERNAL ZLIB::ZLIB fmt::fmt Boost::headers OpenSSL::SSL nlohmann_json::nlohmann_json
   PRECOMPILE [["http/transport/message_head.h"]] <nlohmann/json.hpp>)
 

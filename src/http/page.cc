@@ -18,10 +18,12 @@ struct PageFile {
   std::string_view bytes;
 };
 
-const std::array<PageFile, 3> kFiles = {{
+const std::array<PageFile, 5> kFiles = {{
     {"/", "text/html; charset=utf-8", kPageHtml},
     {"/-/page.css", "text/css; charset=utf-8", kPageCss},
     {"/-/page.js", "text/javascript; charset=utf-8", kPageJs},
+    {"/-/browse.js", "text/javascript; charset=utf-8", kBrowseJs},
+    {"/-/account.js", "text/javascript; charset=utf-8", kAccountJs},
 }};
 
 void AddSafety(ResponseHead& head) {

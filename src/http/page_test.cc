@@ -16,7 +16,7 @@ TEST_F(PageTest, ComesWithItsFilesAndForbidsOthers) {
   const std::string page = Request("GET", "/");
   EXPECT_EQ(Status(page), "200");
   EXPECT_THAT(page, HasSubstr("Content-Security-Policy: default-src 'self'"));
-  for (const std::string file : {"/-/page.css", "/-/page.js"}) {
+  for (const std::string file : {"/-/page.css", "/-/page.js", "/-/browse.js", "/-/account.js"}) {
     EXPECT_THAT(Body(page), HasSubstr("\"" + file.substr(1) + "\""));
     EXPECT_EQ(Status(Request("GET", file)), "200") << file;
   }

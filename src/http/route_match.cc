@@ -38,7 +38,8 @@ std::size_t LengthOf(std::string_view parameter, std::string_view rest, std::str
       return 0;
     }
   }
-  return end;
+  const std::size_t suffix = std::min(rest.find('/'), rest.size());
+  return end - std::min(end, suffix);
 }
 
 std::optional<std::vector<Parameter>> Fit(std::string_view pattern, std::string_view path) {

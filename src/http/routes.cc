@@ -2,6 +2,7 @@
 
 #include "access/access_changes.h"
 #include "http/api/access_api.h"
+#include "http/api/browse_api.h"
 #include "http/api/cluster_api.h"
 #include "http/api/config_api.h"
 #include "http/api/consumers_api.h"
@@ -39,7 +40,18 @@ std::span<const Route> Routes() {
     {"GET",    "/", kProbe, kHere, &ShowPageFile},
     {"GET",    "/-/page.css", kProbe, kHere, &ShowPageFile},
     {"GET",    "/-/page.js", kProbe, kHere, &ShowPageFile},
+    {"GET",    "/-/browse.js", kProbe, kHere, &ShowPageFile},
+    {"GET",    "/-/account.js", kProbe, kHere, &ShowPageFile},
     {"GET",    "/api/v1/server", kProbe, kWithoutMajority, &ShowServer},
+
+    // No name has a component that ends with ".git", so these cannot hide a repository.
+    {"GET",    "/api/v1/repositories/{repository}.git/refs", kRead, kAtReplica, &Browse<ShowRefs>},
+    {"GET",    "/api/v1/repositories/{repository}.git/tree", kRead, kAtReplica, &Browse<ShowTree>},
+    {"GET",    "/api/v1/repositories/{repository}.git/file", kRead, kAtReplica, &Browse<SendFileContent>},
+    {"GET",    "/api/v1/repositories/{repository}.git/commits", kRead, kAtReplica, &Browse<ShowCommits>},
+    {"GET",    "/api/v1/repositories/{repository}.git/diff", kRead, kAtReplica, &Browse<ShowDiff>},
+    {"GET",    "/api/v1/repositories/{repository}.git/blame", kRead, kAtReplica, &Browse<ShowBlame>},
+    {"GET",    "/api/v1/repositories/{repository}.git/archive", kRead, kAtReplica, &Browse<SendArchive>},
 
     {"GET",    "/api/v1/repositories", kListRepositories, kHere, &ListRepositories},
     {"POST",   "/api/v1/repositories", kCreate, kHere, &PostRepository, kJson, 201},

@@ -2,9 +2,11 @@
 // and not the table: a new route fails until it is entered.
 #include "http/routes.h"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <fstream>
 #include <map>
 #include <set>
 #include <string>
@@ -45,8 +47,8 @@ std::map<std::string, Expectation> Expectations() {
   const std::string api = "/api/v1/";
   const std::string one = api + "repositories/{repository}";
   add(Need::kNothing, "/",
-      {"GET ", "GET -/page.css", "GET -/page.js", "GET readyz", "GET livez", "GET api/v1/server",
-       "POST api/v1/cluster/init"});
+      {"GET ", "GET -/page.css", "GET -/page.js", "GET -/browse.js", "GET -/account.js",
+       "GET readyz", "GET livez", "GET api/v1/server", "POST api/v1/cluster/init"});
   add(Need::kNoBadToken, api, {"GET repositories"});
   add(Need::kUser, "/",
       {"GET metrics", "GET api/v1/whoami", "GET api/v1/grants", "GET api/v1/webhooks"});
@@ -58,7 +60,8 @@ std::map<std::string, Expectation> Expectations() {
       Packets({kZero + " " + kZero + " refs/heads/none" + std::string(1, '\0') + "report-status"}));
   add(Need::kRead, one,
       {"GET ", "GET /log", "GET /changes", "GET /config", "GET /consumers",
-       "GET /transactions/{id}"});
+       "GET /transactions/{id}", "GET .git/refs", "GET .git/tree", "GET .git/file",
+       "GET .git/commits", "GET .git/diff", "GET .git/blame", "GET .git/archive"});
   add(Need::kWrite, one,
       {"POST /consumers", "POST /consumers/{consumer}/ack", "DELETE /consumers/{consumer}"});
   add(Need::kWrite, api, {"POST repositories", "POST repositories/{repository}/fork"},
@@ -238,6 +241,26 @@ TEST_F(RouteTableTest, EveryRowAdmitsExactlyThoseWhoHaveItsRight) {
   for (const auto& [row, expected] : expectations) {
     ADD_FAILURE() << "there is no route " << row;
   }
+}
+
+TEST(OpenApiTest, DescribesExactlyTheRowsOfTheTable) {
+  std::set<std::string> rows;
+  for (const Route& route : Routes()) {
+    rows.insert(absl::AsciiStrToLower(
+        fmt::format("{} {}", route.method, route.path.substr(0, route.path.find('?')))));
+  }
+  std::set<std::string> described;
+  std::ifstream file("docs/openapi.yaml");
+  std::string path;
+  for (std::string line; std::getline(file, line);) {
+    path = line.starts_with("  /") ? line.substr(2, line.size() - 3) : path;
+    for (const std::string_view method : {"get", "post", "put", "patch", "delete"}) {
+      if (line == fmt::format("    {}:", method)) {
+        described.insert(fmt::format("{} {}", method, path));
+      }
+    }
+  }
+  EXPECT_EQ(described, rows);
 }
 
 }  // namespace

@@ -59,6 +59,11 @@ class Browser:
             time.sleep(0.05)
         sys.exit(f"the page never shows {wanted!r}, but:\n{self.text()}")
 
+    def click(self, label):
+        """Waits for a link or a button with this text."""
+        script = "const it = [...document.querySelectorAll('a, button')].find((one) => one.textContent === arguments[0]); it?.click(); return !!it"
+        until(lambda: self.run(script, label), f"there is {label!r} to click")
+
     def resize(self, width, height):
         self.command("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=False)
 
@@ -80,6 +85,77 @@ class Browser:
 def check(condition, what):
     if not condition:
         sys.exit(f"failed: {what}")
+
+
+def until(condition, what):
+    for _ in range(600):
+        if condition():
+            return
+        time.sleep(0.05)
+    check(False, what)
+
+
+def check_widths(browser):
+    for width in (360, 1100):
+        browser.resize(width, 760)
+        overflow = browser.run("return document.documentElement.scrollWidth - document.documentElement.clientWidth")
+        check(overflow <= 0, f"nothing of {browser.run('return location.hash')} is wider than {width} pixels")
+
+
+def browse(browser, folder):
+    """Begins and ends on the page of the repository."""
+    browser.click("docs/")
+    browser.click("<b>note.html")
+    browser.wait_for('<img src=x onerror="window.ran=1">')
+    check(browser.run("return !window.ran && !document.querySelector('main img, main b')"), "contents and names stay text")
+    browser.click("docs")
+    browser.click("caf\ufffd #1?.txt")
+    browser.wait_for("größer")
+
+    browser.click("HEAD")
+    browser.click("src/")
+    browser.click("tax.py")
+    browser.wait_for("def tax(amount, country):")
+    check_widths(browser)
+    with tempfile.TemporaryDirectory() as downloads:
+        browser.command("Browser.setDownloadBehavior", behavior="allow", downloadPath=downloads)
+        browser.click("Download")
+        until(lambda: os.listdir(downloads) == ["tax.py"] and os.path.getsize(f"{downloads}/tax.py") > 0, "the file is downloaded")
+    browser.click("Blame")
+    browser.wait_for("Compute taxes")
+    check_widths(browser)
+    browser.picture(f"{folder}/blame.png")
+    browser.click("History")
+    browser.wait_for("Subject")
+    browser.run("document.querySelector('tbody a').click()")
+    browser.wait_for("+    return round(amount")
+    check("Invoices showed <long> fractions." in browser.text(), "the message is shown")
+    check_widths(browser)
+    browser.picture(f"{folder}/commit.png")
+    browser.click("Overview")
+    browser.wait_for("ann/first")
+
+
+def manage_credentials(browser, folder):
+    browser.run("window.confirm = () => true")
+    browser.click("Tokens and keys")
+    browser.wait_for("SSH keys")
+    browser.run("document.getElementById('token-name').focus()")
+    browser.press("laptop" + ENTER)
+    browser.wait_for("never shown again")
+    check(browser.run("return document.activeElement.value").startswith("qrt_"), "the new token is ready to copy")
+    check_widths(browser)
+    browser.run("document.getElementById('key-name').value = 'desk'; document.getElementById('key').focus()")
+    browser.press("nonsense" + ENTER)
+    until(lambda: browser.run("return document.querySelector('form:last-child .warning').textContent"), "a wrong key is refused")
+    browser.run("document.getElementById('key').value = ''")
+    browser.press("ssh-ed25519 " + base64.b64encode(b"\0\0\0\x0bssh-ed25519\0\0\0\x20" + b"k" * 32).decode() + ENTER)
+    browser.wait_for("The key desk was added.")
+    browser.picture(f"{folder}/account.png")
+    browser.click("Remove")
+    browser.wait_for("The key desk is gone.")
+    browser.run("[...document.querySelectorAll('tr')].find((row) => row.cells[0].textContent === 'laptop').querySelector('button').click()")
+    browser.wait_for("The token laptop is gone.")
 
 
 def main():
@@ -112,17 +188,16 @@ def visit(browser, url, token, folder):
     browser.wait_for("ann/first")
     check("feature/search" in browser.text() and "v1.0" in browser.text(), "branches and tags are shown")
     check(browser.text().count("forced") == 1, "the forced push is marked")
+    browser.wait_for("Round taxes to cents")
     browser.picture(f"{folder}/repository.png")
+    browse(browser, folder)
 
     browser.run("document.querySelector('.skip').focus()")
     browser.press(ENTER)
     check(browser.run("return document.activeElement.id + location.hash").startswith("main#/repository/"), "skipping stays here")
 
-    for width in (1100, 360):
-        browser.resize(width, 760)
-        overflow = browser.run("return document.documentElement.scrollWidth - document.documentElement.clientWidth")
-        check(overflow <= 0, f"nothing is wider than {width} pixels")
-    browser.resize(1100, 760)
+    check_widths(browser)
+    manage_credentials(browser, folder)
     light = browser.run("return getComputedStyle(document.body).backgroundColor")
     browser.scheme("dark")
     check(light != browser.run("return getComputedStyle(document.body).backgroundColor"), "there is a dark page")

@@ -18,6 +18,13 @@ eventually webhook_fails || exit 1
 git clone --quiet "http://ann:$(sed -n 's/^token: //p' "$work/ann")@${url#http://}/platform/billing.git" "$work/b" &&
   (cd "$work/b" && test_commit . invoice && git push --quiet origin main main:feature/search &&
     git push --quiet --force origin main~1:feature/search) || exit 1
+(
+  cd "$work/b" && mkdir src docs && printf '# Billing\n\nWrites invoices.\n' >README.md && echo 'The rates are in src/tax.py.' >docs/rates.md &&
+    printf '<img src=x onerror="window.ran=1">\n' >'docs/<b>note.html' && printf 'gr\366\337er\r\n' >"$(printf 'docs/caf\351 #1?.txt')" &&
+    printf '"""Taxes."""\n\nRATES = {"de": 19, "fr": 20}\n\n\ndef tax(amount, country):\n    return amount * RATES[country] / 100\n' >src/tax.py &&
+    git add . && git commit --quiet --message 'Compute taxes' && sed -i 's|return amount \(.*\)|return round(amount \1, 2)|' src/tax.py &&
+    git commit --quiet --all --message 'Round taxes to cents' --message 'Invoices showed <long> fractions.' && git push --quiet origin main
+) || exit 1
 
 test_expect_success 'the page works in a browser' '
   python3 "$source_dir/test/e2e/page.py" "$url" "$(sed -n "s/^token: //p" "$work/ann")" "$pictures"'

@@ -32,17 +32,27 @@ class Refused extends Error {
   }
 }
 
-async function ask(path) {
+// Ends the requests of a page that was left, so that a slow answer cannot replace the next one.
+let leaving = new AbortController();
+
+async function request(path, {method, body, signal} = {signal: leaving.signal}) {
   const token = sessionStorage.getItem('token');
   const answer = await fetch(`api/v1/${path}`, {
-    headers: token ? {Authorization: `Bearer ${token}`} : {},
+    method,
+    signal,
+    body: body && JSON.stringify(body),
+    headers: {...token && {Authorization: `Bearer ${token}`}, ...body && {'Content-Type': 'application/json'}},
     credentials: 'same-origin',  // A proxy with single sign-on needs its cookie.
   });
-  const document = await answer.json().catch(() => ({}));
   if (!answer.ok) {
-    throw new Refused(answer.status, document.error?.message ?? `The server answered ${answer.status}.`);
+    const {error} = await answer.json().catch(() => ({}));
+    throw new Refused(answer.status, error?.message ?? `The server answered ${answer.status}.`);
   }
-  return document;
+  return answer;
+}
+
+async function ask(path, options) {
+  return (await request(path, options)).json();
 }
 
 function repositoryPath(name) {
@@ -68,12 +78,27 @@ function packedSize({bytes, objects}) {
   return bytes === 0 ? 'no objects packed yet' : `${size(bytes)}, ${objects} objects`;
 }
 
+function tableRow(heads, cells) {
+  return element('tr', {}, ...cells.map((cell, i) => element('td', {'data-head': heads[i]}, cell ?? '')));
+}
+
 // rows: arrays of cells, each a text or an element.
 function table(heads, rows) {
   return element('table', {},
     element('thead', {}, element('tr', {}, ...heads.map((head) => element('th', {scope: 'col'}, head)))),
-    element('tbody', {}, ...rows.map((row) =>
-      element('tr', {}, ...row.map((cell, i) => element('td', {'data-head': heads[i]}, cell ?? ''))))));
+    element('tbody', {}, ...rows.map((row) => tableRow(heads, row))));
+}
+
+// A button that is busy while `work` runs, and shows its failure.
+function action(label, work) {
+  const failure = element('span', {class: 'warning', role: 'alert'});
+  const button = element('button', {type: 'button', onclick: async () => {
+    button.disabled = true;
+    failure.replaceChildren();
+    await work().catch((error) => failure.replaceChildren(` ${error.message}`));
+    button.disabled = false;
+  }}, label);
+  return element('span', {}, button, failure);
 }
 
 function show(title, ...content) {
@@ -135,15 +160,18 @@ function move(event) {
 }
 
 async function showRepository(name) {
-  const [server, repository, log] = await Promise.all([
+  const head = {name, rev: 'HEAD', path: ''};
+  const [files, server, repository, log] = await Promise.all([
+    folderParts(head).catch((error) => error.status === 404 ? [] : [element('p', {class: 'warning'}, error.message)]),
     ask('server'),
     ask(`${repositoryPath(name)}?refs=${kReferences}`),
     ask(`${repositoryPath(name)}/log?limit=${kEvents}&forced=true`),
   ]);
   const path = name.split('/').map(encodeURIComponent).join('/');
   const references = repository.refs.map((reference) => [
-    reference.ref.replace(/^refs\/(heads|tags)\//, ''),
-    element('code', {}, reference.id.slice(0, 10)),
+    element('a', {href: placeLink('tree', {name, rev: reference.ref.includes('\ufffd') ? reference.id : encodeURIComponent(reference.ref)})},
+      reference.ref.replace(/^refs\/(heads|tags)\//, '')),
+    commitLink(name, reference.id),
     reference.time_unix_micros ? time(reference.time_unix_micros) : '',
     reference.actor ?? '',
   ]);
@@ -151,6 +179,9 @@ async function showRepository(name) {
     element('div', {class: 'urls'},
       copyable('URL for HTTP', new URL(`./${path}.git`, location).href),
       server.ssh ? copyable('URL for SSH', `ssh://git@${location.hostname}/${path}.git`) : null),
+    files.length ? element('h2', {}, element('a', {href: placeLink('tree', head)}, 'Files'), ' and ',
+      element('a', {href: placeLink('history', head)}, 'history')) : null,
+    ...files,
     element('h2', {}, 'About'),
     element('dl', {},
       element('dt', {}, 'Default branch'), element('dd', {}, repository.head.replace(/^ref: refs\/heads\//, '')),
@@ -255,7 +286,7 @@ function showSignIn(message) {
   field.focus();
 }
 
-// Returns whether the server wants to know who this is. Others see what everybody may read.
+// Returns null if the server wants to know who this is. Such people see what everybody may read.
 async function showCaller() {
   const caller = await ask('whoami').catch((error) => {
     if (error.status !== 401 || sessionStorage.getItem('token')) {
@@ -268,28 +299,39 @@ async function showCaller() {
   document.getElementById('cluster-link').hidden = !caller?.administrator;
   sign.hidden = caller !== null && caller.user === null;
   sign.textContent = caller === null ? 'Sign in' : 'Sign out';
-  return caller === null;
+  document.getElementById('account-link').hidden = !caller?.user;
+  return caller;
 }
 
 async function route() {
-  const [page, argument] = location.hash.replace(/^#\//, '').split('/');
-  for (const link of document.querySelectorAll('nav a')) {
-    const current = link.hash === (page === 'cluster' ? '#/cluster' : '#/');
+  leaving.abort();
+  const {signal} = leaving = new AbortController();
+const [, page, argument, query] = location.hash.match(/^#?\/?([^/?]*)\/?([^/?]*)[^?]*\??(.*)/);
+  for (const link of document.querySelectorAll('header nav a')) {
+    const current = link.hash === (page === 'cluster' || page === 'account' ? `#/${page}` : '#/');
     current ? link.setAttribute('aria-current', 'page') : link.removeAttribute('aria-current');
   }
+  main.setAttribute('aria-busy', 'true');
   try {
-    const isStranger = await showCaller();
+    const caller = await showCaller();
     if (page === 'cluster') {
       await showCluster();
+    } else if (page === 'account' && caller?.user) {
+      await showAccount(caller);
     } else if (page === 'repository') {
       await showRepository(decodeURIComponent(argument));
+    } else if (kPlaceViews.has(page)) {
+      await kPlaceViews.get(page)(parsePlace(decodeURIComponent(argument), query));
     } else {
-      await showRepositories(isStranger);
+      await showRepositories(caller === null);
     }
-    if (!main.contains(document.activeElement)) {
+if (!main.contains(document.activeElement)) {
       main.focus({preventScroll: true});
     }
   } catch (error) {
+    if (signal.aborted) {
+      return;
+    }
     if (error.status === 401) {
       const wrong = sessionStorage.getItem('token');
       sessionStorage.removeItem('token');
@@ -298,14 +340,18 @@ async function route() {
       show('This did not work', element('p', {role: 'alert'}, error.message));
     }
   }
+  main.removeAttribute('aria-busy');
 }
 
-document.getElementById('sign').addEventListener('click', () => {
+function signOut() {
   sessionStorage.removeItem('token');
   document.getElementById('caller').textContent = '';
   document.getElementById('sign').hidden = true;
+  document.getElementById('account-link').hidden = true;
   showSignIn();
-});
+}
+
+document.getElementById('sign').addEventListener('click', signOut);
 document.querySelector('.skip').addEventListener('click', (event) => {
   event.preventDefault();  // The fragment of the address says which page is shown.
   main.focus();

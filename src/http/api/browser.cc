@@ -1,0 +1,209 @@
+#include "http/api/browser.h"
+
+#include <fmt/format.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/catch_exceptions.h"
+#include "base/to_utf8.h"
+#include "http/transport/uri.h"
+#include "http_client/url.h"
+#include "net/hop.h"
+#include "net/pausable.h"
+#include "query/mailmap.h"
+#include "query/object_text.h"
+#include "query/ref_list.h"
+#include "query/revision.h"
+#include "query/tree.h"
+#include "service/read/repository_reader.h"
+#include "service/repository_settings.h"
+
+namespace quorate::http {
+namespace {
+
+Json PersonJson(const std::optional<query::Person>& person, std::string_view encoding) {
+  if (!person) {
+    return nullptr;
+  }
+  // Browsers know no later date.
+  constexpr std::int64_t kDateMax = 8'640'000'000'000;
+  const bool has_date = person->date && *person->date >= 0 && *person->date <= kDateMax;
+  return {{"name", ToUtf8(person->name, encoding)},
+          {"email", ToUtf8(person->email, encoding)},
+          {"time_unix", has_date ? Json(*person->date) : Json()},
+          {"timezone", person->timezone}};
+}
+
+}  // namespace
+
+std::string Cursor::ToText() const {
+  return fmt::format("{}.{}{}", commit.ToHex(), offset, base ? "." + base->ToHex() : "");
+}
+
+Awaitable<void> Browser::Run(Request& request, Exchange& exchange, Handler handler) {
+  std::stop_source gone;
+  std::unique_ptr<net::GoneWatch> watch = exchange.WatchGone([&gone] { gone.request_stop(); });
+  Result<std::optional<Json>> answer = std::optional<Json>();
+  std::function<void(net::Pauser&)> work = [&](net::Pauser& pauser) {
+    service::Worker worker(request.services, pauser, exchange.client(), gone.get_token());
+    answer = CatchExceptions([&] { return Serve(request, exchange, worker, handler); });
+  };
+  co_await net::RunPausable(request.services.deps.queries, std::move(work));
+  watch.reset();
+  if (answer && *answer) {
+    exchange.response().AddHeader("X-Content-Type-Options", "nosniff");
+    co_await SendJson(exchange, 200, **answer);
+  } else if (answer) {
+    static_cast<void>(
+        co_await exchange.response().Finish());  // A client that left needs no answer.
+  } else if (!exchange.response().started()) {   // Otherwise the missing end tells the client.
+    co_await SendJsonError(exchange, answer.error());
+  }
+}
+
+Result<std::optional<Json>> Browser::Serve(const Request& request, Exchange& exchange,
+                                           service::Worker& worker, Handler handler) {
+  const txn::Snapshot snapshot =
+      QUORATE_TRY(worker.CurrentSnapshot(request.repository->transactions()));
+  const std::unique_ptr<service::RepositoryReader> reader =
+      QUORATE_TRY(service::RepositoryReader::Open(worker, request.context, request.repository,
+                                                  {.snapshot = &snapshot}));
+  const bool restricts_ids =
+      QUORATE_TRY(service::ReadSettings(snapshot, request.repository->id()))->checks_wants;
+  Browser browser(request, exchange, worker, reader->repo(), restricts_ids);
+  QUORATE_TRY(handler(browser));
+  QUORATE_TRY(browser.head_ ? browser.Write("") : Ok());
+  return std::move(browser.json_);
+}
+
+Result<std::string> Browser::Parameter(std::string_view key, std::string_view fallback) const {
+  // A malformed value must not count as a missing one.
+  const std::optional<std::string> all = PercentDecode(request_.query);
+  if (!all || all->find('\0') != std::string::npos) {
+    return Error(Code::kInvalidArgument, "the query has a malformed escape or a NUL");
+  }
+  std::string value = FindQueryValue(request_.query, key).value_or("");
+  return value.empty() ? std::string(fallback) : value;
+}
+
+Result<std::string> Browser::Path() const {
+  const std::string given = QUORATE_TRY(Parameter("path"));
+  std::optional<std::string> path =
+      query::CleanPath(std::string_view(given).substr(given.starts_with('/') ? 1 : 0));
+  if (!path) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("the path '{}' leaves the repository", Printable(given)));
+  }
+  return *std::move(path);
+}
+
+Result<Cursor> Browser::Start() {
+  const std::string cursor = QUORATE_TRY(Parameter("cursor"));
+  std::string revision = QUORATE_TRY(Parameter("rev", "HEAD"));
+  std::string base = QUORATE_TRY(Parameter("base"));
+  std::optional<std::uint64_t> offset = 0;
+  if (std::string_view rest = cursor; !rest.empty()) {
+    revision = query::TakeLine(rest, '.');
+    offset = ParseNumber(query::TakeLine(rest, '.'));
+    base = rest;
+    if (!offset || *offset > std::numeric_limits<std::uint32_t>::max() ||
+        !git::ObjectId::FromHex(repo_.format(), revision)) {
+      return Error(Code::kInvalidArgument, "the cursor is not the member \"next\" of an answer");
+    }
+  }
+  Cursor start{.commit = QUORATE_TRY(FindCommit(revision)), .offset = *offset};
+  if (!base.empty()) {
+    start.base = QUORATE_TRY(FindCommit(base));
+  }
+  return start;
+}
+
+Result<git::ObjectId> Browser::FindCommit(std::string_view revision) {
+  const std::optional<git::ObjectId> commit =
+      revision.find(':') == std::string_view::npos
+          ? QUORATE_TRY(query::ResolveAs(repo_, revision, git::ObjectType::kCommit))
+          : std::nullopt;
+  if (!commit || !QUORATE_TRY(MayName(revision, *commit))) {
+    return Error(Code::kNotFound,
+                 fmt::format("'{}' names no commit of {}", Printable(revision), request_.name));
+  }
+  return *commit;
+}
+
+// A fetch can name what visible references reach, and usually any full id. Abbreviations could be guessed.
+Result<bool> Browser::MayName(std::string_view revision, const git::ObjectId& commit) {
+  const std::string name(revision.substr(0, revision.find_first_of("~^")));
+  const bool is_id = git::ObjectId::FromHex(repo_.format(), name).has_value();
+  if ((is_id && !restricts_ids_) ||
+      request_.Allows(service::Action::kSeeHiddenRefs, request_.name)) {
+    return true;
+  }
+  for (const char* prefix : {"", "refs/heads/", "refs/tags/"}) {
+    if (!is_id && QUORATE_TRY(repo_.host().FindRef(prefix + name))) {
+      return true;
+    }
+  }
+  bool is_reached = false;
+  QUORATE_TRY(query::UntilEnough(query::ListRefs(
+      repo_, {.contains = commit}, [&is_reached](const query::Ref& /*ref*/) -> Status {
+        is_reached = true;
+        return query::Enough();
+      })));
+  return is_reached;
+}
+
+void Browser::BeginDownload(std::string_view file_name, std::vector<Header> headers,
+                            std::optional<std::uint64_t> length) {
+  constexpr std::size_t kNameBytesMax = 255;
+  headers.emplace_back("Content-Disposition",
+                       "attachment; filename*=UTF-8''" +
+                           http_client::PercentEncode(file_name.substr(0, kNameBytesMax)));
+  headers.emplace_back("Content-Security-Policy", "sandbox; default-src 'none'");
+  headers.emplace_back("X-Content-Type-Options", "nosniff");
+  headers.emplace_back("Cache-Control", "no-store");
+  head_ = ResponseHead{.content_type = "application/octet-stream", .headers = std::move(headers)};
+  length_ = length;
+}
+
+Status Browser::Write(std::string_view bytes) {
+  return worker_.pauser().Await<Status>([this, bytes] {
+    if (head_) {
+      exchange_.response().Start(*std::exchange(head_, std::nullopt), length_);
+    }
+    return exchange_.response().Write(bytes);
+  });
+}
+
+void SetName(Json& object, const std::string& key, std::string_view bytes) {
+  object[key] = bytes;
+  object[key + "_escaped"] = http_client::PercentEncode(bytes, "/");
+}
+
+Result<Json> CommitJson(query::Repo& repo, const git::ObjectId& id) {
+  constexpr std::size_t kMessageBytesMax = 32 << 10;
+  constexpr std::size_t kSubjectBytesMax = 1 << 10;
+  const std::shared_ptr<const query::Mailmap> mailmap = QUORATE_TRY(query::Mailmap::Of(repo));
+  const query::CommitText commit = QUORATE_TRY(query::ReadCommit(repo, id, mailmap.get()));
+  const std::string message = ToUtf8(commit.message.substr(0, kMessageBytesMax), commit.encoding);
+  return Json{{"id", id.ToHex()},
+              {"tree", commit.tree},
+              {"parents", commit.parents},
+              {"author", PersonJson(commit.author, commit.encoding)},
+              {"committer", PersonJson(commit.committer, commit.encoding)},
+              {"subject", query::SubjectOf(message).substr(0, kSubjectBytesMax)},
+              {"message", message},
+              {"message_cut", commit.message.size() > kMessageBytesMax}};
+}
+
+}  // namespace quorate::http

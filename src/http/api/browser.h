@@ -1,0 +1,85 @@
+// Browser: what the routes that read the contents of a repository work with.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/result.h"
+#include "http/common/json_answers.h"
+#include "http/common/request.h"
+#include "http/transport/exchange.h"
+#include "query/repo.h"
+#include "service/read/worker.h"
+
+namespace quorate::http {
+
+// Where a page of a list begins. It pins the commits, so that a push between two pages changes nothing.
+struct Cursor {
+  git::ObjectId commit{};
+  std::uint64_t offset = 0;
+  std::optional<git::ObjectId> base{};  // Of a diff.
+
+  std::string ToText() const;
+};
+
+// Belongs to a pausable function, and reads one snapshot.
+class Browser {
+ public:
+  using Handler = Status (*)(Browser& browser);
+
+  // Answers the request, also with the error of `handler`. REQUIRES: the route runs at a replica.
+  static Awaitable<void> Run(Request& request, Exchange& exchange, Handler handler);
+
+  const Request& request() const { return request_; }
+  query::Repo& repo() { return repo_; }
+
+  // A parameter of the query; `fallback` if it is missing or empty.
+  Result<std::string> Parameter(std::string_view key, std::string_view fallback = "") const;
+  // The parameter `path` in its clean form. The top is "".
+  Result<std::string> Path() const;
+  // The parameter `cursor`, or else the beginning of the list for `rev` and `base`.
+  Result<Cursor> Start();
+
+  // A handler either answers with JSON, or streams bytes that no browser interprets.
+  void Answer(Json json) { json_ = std::move(json); }
+  void BeginDownload(std::string_view file_name, std::vector<Header> headers,
+                     std::optional<std::uint64_t> length);
+  Status Write(std::string_view bytes);
+
+ private:
+  Browser(const Request& request, Exchange& exchange, service::Worker& worker, query::Repo& repo,
+          bool restricts_ids)
+      : request_(request),
+        exchange_(exchange),
+        worker_(worker),
+        repo_(repo),
+        restricts_ids_(restricts_ids) {}
+
+  // Returns the JSON, or nothing after a download.
+  static Result<std::optional<Json>> Serve(const Request& request, Exchange& exchange,
+                                           service::Worker& worker, Handler handler);
+  Result<git::ObjectId> FindCommit(std::string_view revision);
+  Result<bool> MayName(std::string_view revision, const git::ObjectId& commit);
+
+  const Request& request_;
+  Exchange& exchange_;
+  service::Worker& worker_;
+  query::Repo& repo_;
+  const bool restricts_ids_;
+  std::optional<Json> json_;
+  std::optional<ResponseHead>
+      head_;  // Until the first byte, so that an early failure gets its status.
+  std::optional<std::uint64_t> length_;
+};
+
+// Adds the member `key`, and `key_escaped` with the same bytes for a query. JSON cannot hold bytes that are not UTF-8.
+void SetName(Json& object, const std::string& key, std::string_view bytes);
+
+// The id, tree, parents, author, committer, subject and message, converted to UTF-8 and with the names of the mailmap.
+Result<Json> CommitJson(query::Repo& repo, const git::ObjectId& id);
+
+}  // namespace quorate::http

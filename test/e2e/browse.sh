@@ -1,0 +1,103 @@
+#!/usr/bin/env bash
+# The routes that read contents give Git's answers, in both object formats.
+# shellcheck source=test/e2e/lib.sh
+source "$(dirname "$0")/lib.sh"
+
+start_server || exit 1
+latin=$(printf 'caf\351 +&?#%%.txt')
+
+# get ROUTE [CURL OPTIONS]
+get() { curl --silent --show-error --fail "${@:2}" "$url/api/v1/repositories/$name.git/$1"; }
+status_of() { curl --silent --output "$work/body" --write-out '%{http_code}' "${@:2}" "$url/api/v1/repositories/$name.git/$1"; }
+# each EXPRESSION: prints a line for each item of a Python expression of the JSON `j`
+each() { python3 -c 'import json, sys; j = json.load(sys.stdin); [print(item) for item in eval(sys.argv[1])]' "$1"; }
+# pages ROUTE EXPRESSION: the same for all pages
+pages() {
+  local next=
+  while [[ $next != None ]]; do
+    get "$1&cursor=$next" >"$work/page" && each "$2" <"$work/page" && next=$(each '[j["next"]]' <"$work/page") || return
+  done
+}
+
+for format in sha1 sha256; do
+  name=team/$format/tree
+  w=$work/$format
+  "$QUORATE" repo create "$name" --object-format "$format" --server "$url" >/dev/null && git init --quiet --object-format="$format" "$w" || exit 1
+  (
+    cd "$w" && mkdir -p src/deep && seq 40 >src/numbers && echo old >"$latin" && echo '<script>' >page.html && : >empty &&
+      head -c 3000000 /dev/urandom >src/deep/noise && ln -s src/numbers link && git add . && git commit --quiet --message first &&
+      sed -i 's/^2.$/changed &/' src/numbers && git mv page.html moved.html && git commit --quiet --all --message second &&
+      git tag --annotate --message one v1 && echo new >>"$latin" && git rm --quiet empty &&
+      git -c i18n.commitEncoding=ISO-8859-1 commit --quiet --all --message "$(printf 'gr\366\337er')" &&
+      git push --quiet "$url/$name.git" main v1 main~1:refs/heads/side
+  ) || exit 1
+
+  test_expect_success "$format: refs are those of ls-remote, page by page" '
+    same "$(pages "refs?limit=1" "(r[\"id\"] + chr(9) + r[\"ref\"] for r in j[\"refs\"])")" "$(git ls-remote --refs "$url/$name.git")" &&
+    same "$(get "refs?prefix=refs/tags/" | each "[j[\"head\"], j[\"refs\"][0][\"peeled\"]]" | xargs)" "refs/heads/main $(git -C "$w" rev-parse "v1^{}")"'
+
+  test_expect_success "$format: a folder has its entries with their last commits" '
+    same "$(pages "tree?limit=2" "(e[\"type\"] for e in j[\"entries\"])" | xargs)" "folder file link file" &&
+    same "$(get "tree?path=src/&last_commits=true" | each "(j[\"commits\"][e[\"last_commit\"]][\"subject\"] + str(e[\"size\"]) for e in j[\"entries\"])" | xargs)" \
+      "firstNone second$(wc -c <"$w/src/numbers")"'
+
+  test_expect_success "$format: a path that is not UTF-8 survives a round trip" '
+    path=$(get tree | each "[j[\"entries\"][1][\"path_escaped\"]]") &&
+    get "file?path=$path" | cmp - "$w/$latin" && same "$(get "file?path=$path&rev=v1")" old &&
+    same "$(get "commits?path=$path" | each "(c[\"subject\"] for c in j[\"commits\"])" | xargs)" "größer first" &&
+    same "$(get "blame?path=$path" | each "[len(j[\"runs\"])]")" 2 &&
+    get "archive?format=tar&path=$path" | tar --extract --to-stdout | cmp - "$w/$latin"'
+
+  test_expect_success "$format: a file is never served as HTML" '
+    get "file?path=moved.html" --dump-header "$work/head" | cmp - "$w/moved.html" &&
+    grep -i "^Content-Type: application/octet-stream" "$work/head" && grep -i "^X-Content-Type-Options: nosniff" "$work/head" &&
+    grep -i "^Content-Security-Policy: sandbox" "$work/head" &&
+    get "file?path=src/deep/noise" | cmp - "$w/src/deep/noise" && same "$(get "file?path=src/deep/noise&bytes=7" | wc -c)" 7 &&
+    same "$(status_of "file?path=empty&rev=v1")" 200 && test ! -s "$work/body"'
+
+  test_expect_success "$format: a diff has the hunks of git diff" '
+    same "$(pages "diff?rev=side&limit=1" "(f[\"change\"] for f in j[\"files\"])" | xargs)" "renamed modified" &&
+    same "$(get "diff?rev=side&path=src" | each "[j[\"files\"][0][\"patch\"]]")" "$(git -C "$w" diff v1~1 v1 src | tail -n +5)" &&
+    same "$(get "diff?rev=main~2" | each "[j[\"base\"], j[\"file_count\"], sum(f[\"binary\"] for f in j[\"files\"])]" | xargs)" "None 6 1" &&
+    same "$(pages "diff?base=main~2&limit=1" "j[\"files\"]" | wc -l)" 4'
+
+  test_expect_success "$format: blame is that of git blame, page by page" '
+    same "$(pages "blame?path=src/numbers&limit=7" "(r[\"commit\"] + \" \" + str(r[\"first_line\"] + i) + \") \" + l for r in j[\"runs\"] for i, l in enumerate(r[\"lines\"]))")" \
+      "$(git -C "$w" blame -s -l --root src/numbers | tr -s " ")"'
+
+  test_expect_success "$format: an archive has the files" '
+    mkdir "$w.out" && get archive | tar --extract --gzip --directory "$w.out" --strip-components 1 &&
+    diff --recursive --exclude .git "$w" "$w.out" && get "archive?format=zip" >"$work/zip" && python3 -m zipfile --test "$work/zip"'
+
+  test_expect_success "$format: a cursor pins its commit" '
+    next=$(get "commits?limit=1" | each "[j[\"next\"]]") && test_commit "$w" later && git -C "$w" push --quiet "$url/$name.git" main &&
+    same "$(get "commits?cursor=$next" | each "(c[\"id\"] for c in j[\"commits\"])")" "$(git -C "$w" rev-list v1)" &&
+    same "$(pages "commits?limit=1&base=v1" "(c[\"id\"] for c in j[\"commits\"])")" "$(git -C "$w" rev-list v1..main)"'
+done
+
+test_expect_success 'mistakes are named' '
+  for route in "tree?rev=none" "tree?rev=main:src" "tree?path=none" "archive?path=none" "diff?base=--all"; do
+    same "$route $(status_of "$route")" "$route 404" || return
+  done &&
+  for route in "tree?path=../x" "tree?path=%zz" "tree?path=link" "file?path=src" "blame?path=src/deep/noise" "archive?format=rar" "commits?cursor=x" "refs?limit=0"; do
+    same "$route $(status_of "$route")" "$route 400" && grep invalid_argument "$work/body" || return
+  done &&
+  same "$(status_of tree --request POST)" 405 &&
+  curl --silent --fail "$url/api/v1/repositories/$name" | grep "\"name\":\"$name\""'
+
+test_expect_success 'what only a hidden reference reaches cannot be guessed' '
+  test_commit "$w" secret && git -C "$w" push --quiet "$url/$name.git" main:refs/private/x && id=$(git -C "$w" rev-parse main) &&
+  config() { curl --silent --fail --request PUT --json "{\"values\":[\"$2\"]}" "${@:3}" "$url/api/v1/repositories/$name/config/$1"; } &&
+  config transfer.hideRefs refs/private &&
+  ann=(--oauth2-bearer "$("$QUORATE" user create ann --admin --server "$url" | sed -n "s/^token: //p")") &&
+  bob=(--oauth2-bearer "$(QUORATE_TOKEN=${ann[1]} "$QUORATE" user create bob --server "$url" | sed -n "s/^token: //p")") &&
+  curl --silent --fail --request PUT --json "{\"subject\":\"bob\",\"level\":\"read\",\"scope\":\"team/\"}" "${ann[@]}" "$url/api/v1/grants" &&
+  same "$(status_of tree)" 401 && get refs "${ann[@]}" | grep refs/private/x && get refs "${bob[@]}" >"$work/refs" && test_must_fail grep private "$work/refs" &&
+  for rev in refs/private/x "${id:0:10}" "x-g${id:0:10}"; do
+    same "$(status_of "tree?rev=$rev" "${bob[@]}") $(status_of "tree?rev=$rev" "${ann[@]}")" "404 200" || return
+  done &&
+  same "$(status_of "tree?rev=$(git -C "$w" rev-parse --short main~1)" "${bob[@]}") $(status_of "tree?rev=$id" "${bob[@]}")" "200 200" &&
+  config uploadpack.allowAnySHA1InWant false "${ann[@]}" &&
+  same "$(status_of "tree?rev=$id" "${bob[@]}") $(status_of "tree?cursor=$id.0" "${bob[@]}")" "404 404"'
+
+test_done

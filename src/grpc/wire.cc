@@ -26,7 +26,8 @@ std::string PercentEncoded(std::string_view text, std::size_t size_max) {
   for (const char c : text) {
     const bool continues = (static_cast<unsigned char>(c) & 0xc0) == 0x80;
     if (encoded.size() >= size_max + (continues ? 9 : 0)) {
-      return encoded + "...";
+      encoded += "...";
+      break;
     }
     encoded += c >= ' ' && c <= '~' && c != '%'
                    ? std::string(1, c)

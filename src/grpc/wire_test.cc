@@ -94,6 +94,11 @@ TEST(TrailersTest, StayBelowTheLimitOfClients) {
   }
 }
 
+TEST(TrailersTest, AShortenedMessageDoesNotBeginWithASpace) {
+  const Metadata trailers = TrailersOf({StatusCode::kInternal, " " + std::string(5000, 'a')});
+  EXPECT_TRUE(FindValue(trailers, "grpc-message").starts_with("%20a"));
+}
+
 TEST(TrailersTest, NeedAKnownStatus) {
   EXPECT_FALSE(ParseTrailers({}));
   for (const char* const code : {"", "x", "-1", "17", "256"}) {

@@ -1,5 +1,7 @@
 #include "hooks/target.h"
 
+#include "access/names.h"
+
 namespace quorate::hooks {
 
 std::map<std::string, Target> TargetsOf(const access::AccessTable& table) {
@@ -19,6 +21,12 @@ std::map<std::string, Target> TargetsOf(const access::AccessTable& table) {
     }
   }
   return targets;
+}
+
+bool Reaches(const access::AccessTable& table, const Target& target, std::string_view repository) {
+  const std::string& scope = target.webhook.scope;
+  return access::Covers(scope, repository) &&
+         (target.script != nullptr || table.IsInStorage(scope) || !table.IsInStorage(repository));
 }
 
 }  // namespace quorate::hooks

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "access/access_table.h"
 
@@ -16,5 +17,8 @@ struct Target {
 
 // By name. That of a script is "post-receive:" and its scope.
 std::map<std::string, Target> TargetsOf(const access::AccessTable& table);
+
+// Whether the target hears of the repository. For those of GitLab the scope of a webhook must name their storage, like that of a grant.
+bool Reaches(const access::AccessTable& table, const Target& target, std::string_view repository);
 
 }  // namespace quorate::hooks

@@ -87,7 +87,7 @@ Status WriteState(cluster::Repository& repository, const std::string& name,
 
 Status SkipChanges(const access::AccessTable& table, cluster::Repository& repository, Lsn upto) {
   for (const auto& [name, target] : TargetsOf(table)) {
-    if (access::Covers(target.webhook.scope, repository.name())) {
+    if (Reaches(table, target, repository.name())) {
       QUORATE_TRY(WriteState(repository, name, target.webhook, {.delivered = upto}));
     }
   }

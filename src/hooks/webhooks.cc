@@ -63,7 +63,7 @@ bool Webhooks::Prepare() {
 std::vector<std::string> Webhooks::NamesFor(const std::string& repository) const {
   std::vector<std::string> names;
   for (const auto& [name, target] : targets_) {
-    if (access::Covers(target.webhook.scope, repository)) {
+    if (Reaches(deps_.node.access(), target, repository)) {
       names.push_back(name);
     }
   }
@@ -83,7 +83,7 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
   const std::shared_ptr<cluster::Repository> repository =
       deps_.node.FindOpenRepository(repository_name);
   if (repository == nullptr || target == targets.end() ||
-      !access::Covers(target->second.webhook.scope, repository_name)) {
+      !Reaches(deps_.node.access(), target->second, repository_name)) {
     // The next round knows that the repository was closed, or the webhook removed.
     return FollowProgress{};
   }

@@ -46,7 +46,7 @@ Result<Json> ShowWebhookStates(Request& request) {
   Json list = Json::array();
   for (const auto& [hook, target] : hooks::TargetsOf(request.node().access())) {
     const access::Webhook& webhook = target.webhook;
-    if (!access::Covers(webhook.scope, request.name)) {
+    if (!hooks::Reaches(request.node().access(), target, request.name)) {
       continue;
     }
     const hooks::WebhookState state =

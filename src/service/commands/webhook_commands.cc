@@ -48,7 +48,7 @@ struct Queue {
 Result<Queue> FindQueue(const Services& services, const RequestContext& context,
                         const std::string& name, const std::string& repository_name) {
   hooks::Target target = QUORATE_TRY(FindManaged(services, context, name));
-  if (!access::Covers(target.webhook.scope, repository_name)) {
+  if (!hooks::Reaches(services.deps.node.access(), target, repository_name)) {
     // The caller administers the scope, and may know nothing of other repositories.
     return Error(Code::kNotFound, fmt::format("{} has no webhook {}", repository_name, name));
   }

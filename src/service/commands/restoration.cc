@@ -38,7 +38,12 @@ Restoration::Restoration(const Services& services, archive::ArchiveFiles files,
 Result<Restoration> Restoration::Begin(const Services& services, const RequestContext& context,
                                        const Source& source, const std::string& name) {
   const archive::Until& until = source.until;
-  QUORATE_TRY(Authorize(services.deps.node.access(), context, Action::kRestore));
+  const access::AccessTable& table = services.deps.node.access();
+  QUORATE_TRY(Authorize(table, context, Action::kRestore));
+  // On a server without users everybody may restore, but not what belongs to GitLab.
+  for (const std::string& one : {source.name, name}) {
+    QUORATE_TRY(table.IsInStorage(one) ? Authorize(table, context, Action::kMaintain, one) : Ok());
+  }
   archive::ArchivePlace place = services.options.archive;
   if (!source.target.empty()) {
     place.target = source.target;
@@ -55,7 +60,9 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
   QUORATE_TRY(archive::CheckUntil(files, archived, until));
   const cluster::CreateRepositoryOptions options{
       .name = name, .format = archived.format, .default_branch = archived.default_branch};
-  RepositoryHandle repository = QUORATE_TRY(CreateRepository(services, context, options));
+  RequestContext creator = context;
+  creator.is_gitlab = table.IsInStorage(name);  // Nobody else creates there.
+  RepositoryHandle repository = QUORATE_TRY(CreateRepository(services, creator, options));
   return Restoration(services, std::move(files), std::move(archived), until, std::move(repository));
 }
 

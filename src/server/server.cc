@@ -358,7 +358,9 @@ Status Server::StartHttp() {
        .on_probe = [this] { stop_notice_.NoteProbe(); },
        .on_scrape = [this] { scrape_metrics_.Update(*node_, CheckReady().has_value()); }}));
   OnStop("http", [this] {
-    http_->Stop(milliseconds(config_.drain_ms));
+    if (!http_has_stopped_) {
+      http_->Stop(milliseconds(config_.drain_ms));
+    }
     http_.reset();  // Closes its sockets.
   });
   node_->Announce(AddressForOthers(config_, http_options_, http_->port()));
@@ -392,7 +394,11 @@ Status Server::StartGitLab() {
                     {{"listen", host.empty() ? "" : JoinHostPort(host, started->port())},
                      {"socket", config_.gitlab_socket}});
   OnStop("gitlab", [this, server = started.get()] {
+    // Both drain at once: the first that runs out of time makes the node give up all requests.
+    std::thread http([this] { http_->Stop(milliseconds(config_.drain_ms)); });
     server->Stop(milliseconds(config_.drain_ms));
+    http.join();
+    http_has_stopped_ = true;
     outbox_pool_->Stop();
     const MutexLock lock(gitlab_mutex_);
     gitlab_.reset();

@@ -162,6 +162,7 @@ class Server {
   std::optional<oidc::Issuers> issuers_;
   std::unique_ptr<service::ServiceLayer> layer_;
   std::unique_ptr<http::HttpServer> http_;
+  bool http_has_stopped_ = false;
   std::string url_;
   std::optional<hooks::Webhooks> webhooks_;
 };

@@ -1,7 +1,12 @@
 #include "server/gitlab_options.h"
 
 #include <fmt/format.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
 
+#include <cerrno>
 #include <chrono>
 #include <cstddef>
 #include <string>
@@ -16,6 +21,32 @@
 
 namespace quorate::server {
 namespace {
+
+// The listener replaces a socket that a killed process has left. That of a running Gitaly must stay.
+Status CheckSocketIsFree(const std::string& path) {
+  const auto refuse = [&path](std::string_view why) {
+    return Error(Code::kInvalidArgument, fmt::format("gitlab.socket {}: {}", path, why));
+  };
+  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+  if (path.size() >= sizeof(address.sun_path)) {
+    return refuse(fmt::format("the path must have fewer than {} bytes", sizeof(address.sun_path)));
+  }
+  const std::size_t slash = path.rfind('/');
+  if (::access(slash == std::string::npos ? "." : path.substr(0, slash + 1).c_str(), W_OK | X_OK) !=
+      0) {
+    return refuse("its folder is missing, or this account cannot write to it");
+  }
+  if (struct stat old{}; ::lstat(path.c_str(), &old) == 0 && !S_ISSOCK(old.st_mode)) {
+    return refuse("it exists, and is no socket");
+  }
+  path.copy(static_cast<char*>(address.sun_path), path.size());
+  const int probe = ::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  const bool is_free =
+      ::connect(probe, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0 &&
+      (errno == ENOENT || errno == ECONNREFUSED);
+  ::close(probe);
+  return is_free ? Ok() : refuse("it is in use, perhaps by Gitaly");
+}
 
 Result<std::vector<std::string>> ReadSecrets(env::FileSystem& files, std::string_view key,
                                              const std::string& path, std::size_t count_max) {
@@ -92,6 +123,7 @@ Result<gitlab::GitLabOptions> GitLabOptionsOf(const Config& config, env::FileSys
     options.rails.secret =
         QUORATE_TRY(ReadSecrets(files, "gitlab.secret_file", config.gitlab_secret_file, 1)).front();
   }
+  QUORATE_TRY(options.socket.empty() ? Ok() : CheckSocketIsFree(options.socket));
   if (!config.gitlab_listen.empty()) {
     const HostPort address = QUORATE_TRY(ParseHostPort(config.gitlab_listen));
     const Result<HostPort> peer =

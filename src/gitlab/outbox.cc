@@ -153,7 +153,7 @@ void Outbox::Send(const std::string& repository, WriteNotice notice, bool repeat
   rails_.Tell(*kept,
               [this, repository, kept, repeats, done = std::move(done)](Delivery delivery) mutable {
                 if (delivery.end == Delivery::End::kFailed && !repeats) {
-                  Send(repository, std::move(*kept), /*repeats=*/true, std::move(done));
+                  Repeat(repository, std::move(*kept), std::move(done));
                   return;
                 }
                 if (delivery.end == Delivery::End::kFailed) {
@@ -165,6 +165,24 @@ void Outbox::Send(const std::string& repository, WriteNotice notice, bool repeat
                 }
                 std::move(done)(std::move(delivery));
               });
+}
+
+// After a pause, because a proxy that fails now also fails a millisecond later.
+void Outbox::Repeat(const std::string& repository, WriteNotice notice, Callback<Delivery> done) {
+  constexpr std::chrono::seconds kPause(2);
+  const MutexLock lock(mutex_);
+  const std::uint64_t number = ++repeats_begun_;
+  repeats_[number] = deps_.timers.After(
+      kPause, *strand_,
+      [this, number, repository, notice = std::move(notice), done = std::move(done)]() mutable {
+        const std::unique_ptr<env::Timer> timer = TakeRepeat(number);
+        Send(repository, std::move(notice), /*repeats=*/true, std::move(done));
+      });
+}
+
+std::unique_ptr<env::Timer> Outbox::TakeRepeat(std::uint64_t number) {
+  const MutexLock lock(mutex_);
+  return std::move(repeats_.extract(number).mapped());
 }
 
 void Outbox::Tell(service::RepositoryHandle repository, const std::string& transaction,

@@ -72,6 +72,8 @@ class Outbox final : private changefeed::Follower {
 
   void Send(const std::string& repository, WriteNotice notice, bool repeats,
             Callback<Delivery> done);
+  void Repeat(const std::string& repository, WriteNotice notice, Callback<Delivery> done);
+  std::unique_ptr<env::Timer> TakeRepeat(std::uint64_t number);
   bool WorksOn(NodeId node, const std::string& transaction);
   Result<Delivery> Deliver(cluster::Repository& repository, const std::string& transaction);
   void RemoveSoon(service::RepositoryHandle repository, const std::string& transaction);
@@ -91,6 +93,8 @@ class Outbox final : private changefeed::Follower {
   std::set<std::string> in_progress_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, Removal> removals_ QUORATE_GUARDED_BY(mutex_);
   std::unique_ptr<env::Timer> timer_ QUORATE_GUARDED_BY(mutex_);  // Runs while removals_ has any.
+  std::map<std::uint64_t, std::unique_ptr<env::Timer>> repeats_ QUORATE_GUARDED_BY(mutex_);
+  std::uint64_t repeats_begun_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::size_t removing_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::map<std::string, Backlog> backlog_ QUORATE_GUARDED_BY(mutex_);  // By repository.
 

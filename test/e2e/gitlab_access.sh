@@ -59,6 +59,26 @@ test_expect_success 'a grant on * does not open it; an administrator and a grant
     git ls-remote "$(as $user)/$name.git" | grep main && test_must_fail git -C w push "$(as $user)/$name.git" main:other || return 1
   done'
 
+test_expect_success 'a webhook hears of it only if its scope names the storage' '
+  by_socket webhook add wide http://127.0.0.1:9/ --scope gitlab/ && by_socket webhook add narrow http://127.0.0.1:9/ --scope gitlab/default/ &&
+  by_socket webhook list $name >list && grep narrow list && ! grep wide list &&
+  by_socket webhook remove wide && by_socket webhook remove narrow'
+
+test_expect_success 'an administrator does not move its HEAD' '
+  test_must_fail by_socket repo set $name --default-branch main 2>said && grep "belongs to GitLab" said'
+
+test_expect_success 'it is restored from the archive into its storage' '
+  stop_member 1 && mkdir "$work/archive" && start_gitaly 1 "$(printf "[backup]\ntarget = \"%s\"" "$work/archive")" &&
+  git -C w push --quiet "$(via http 1 project.git)" main:other &&
+  patiently by_socket repo restore $name --as gitlab/default/copy && gitaly 1 RepositoryService/HasLocalBranches copy.git | grep true'
+
+test_expect_success 'a socket that is in use, or has no folder, is refused before the node joins' '
+  for socket in "$work/data-1/admin.sock:in use" "$work/none/socket:folder is missing"; do
+    configure 5 "socket = \"${socket%:*}\"" &&
+      test_must_fail "$QUORATE" serve --data "$work/data-5" --http 127.0.0.1:0 --peer 127.0.0.1:0 --config "$work/5.toml" 2>said &&
+      grep "${socket##*:}" said || return 1
+  done && by_socket repo list'
+
 test_expect_success 'two tokens are valid while the file has both' '
   stop_member 1 && printf "%s\n" the-next-token "$GITALY_TOKEN" >"$work/token" && start_gitaly 1 &&
   exists && GITALY_TOKEN=the-next-token exists &&

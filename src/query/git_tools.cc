@@ -15,6 +15,7 @@
 #include "query/mailmap.h"
 #include "query/patch.h"
 #include "query/revision.h"
+#include "query/tree.h"
 
 namespace quorate::query {
 namespace {
@@ -43,6 +44,23 @@ Result<GitCommand> DiffOf(Repo& repo, std::string_view before, std::string_view 
   const std::string right = QUORATE_TRY(Pinned(repo, after));
   return DiffCommand(
       repo, {"diff", "--full-index", fmt::format("--unified={}", context), left, right, "--"});
+}
+
+// To find the attributes of a tree, `git archive` first reads all its paths into memory.
+Status CheckFitsIndex(Repo& repo, const ObjectId& id) {
+  constexpr std::size_t kEntriesMax = 2'000'000;
+  constexpr std::size_t kPathBytesMax = 256 << 20;
+  const ObjectId tree = QUORATE_TRY(repo.Peel(id, ObjectType::kTree)).value_or(repo.empty_tree());
+  std::size_t entries = 0;
+  std::size_t bytes = 0;
+  return WalkTree(repo, tree, "", [&](const Entry& entry) -> Result<bool> {
+    bytes += entry.path.size();
+    if (++entries > kEntriesMax || bytes > kPathBytesMax) {
+      return Error(Code::kResourceExhausted,
+                   "an archive needs a commit with at most 2,000,000 paths of 256 MiB together");
+    }
+    return true;
+  });
 }
 
 void AppendTips(const RevisionSet& set, GitCommand& command) {
@@ -80,6 +98,8 @@ Status WriteArchive(Repo& repo, const ObjectId& id, const ArchiveOptions& option
     // There is no work tree, so only the file of the command counts.
     command.arguments.insert(command.arguments.end() - 2, "--worktree-attributes");
     QUORATE_TRY(UseAttributes(repo, command));
+  } else {
+    QUORATE_TRY(CheckFitsIndex(repo, id));
   }
   if (!options.lfs_filter.empty()) {
     command.arguments.insert(

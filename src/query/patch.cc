@@ -106,6 +106,32 @@ Status CompareLines(std::string_view before, std::string_view after, const Patch
   return Ok();
 }
 
+// A file that is all new or all gone needs no comparison.
+Patch WholeFile(std::string_view content, char mark, bool with_text) {
+  const bool ends_line = content.ends_with('\n');
+  const std::uint64_t lines =
+      static_cast<std::uint64_t>(std::ranges::count(content, '\n')) + (ends_line ? 0 : 1);
+  Patch patch{.added = mark == '+' ? lines : 0, .removed = mark == '+' ? 0 : lines};
+  if (with_text) {
+    const std::string range = lines == 1 ? "1" : fmt::format("1,{}", lines);
+    patch.text = mark == '+' ? fmt::format("@@ -0,0 +{} @@\n", range)
+                             : fmt::format("@@ -{} +0,0 @@\n", range);
+    while (!content.empty()) {
+      patch.text.append(1, mark).append(TakeLine(content)).append("\n");
+    }
+    patch.text += ends_line ? "" : "\\ No newline at end of file\n";
+  }
+  return patch;
+}
+
+// A comparison takes about 70 bytes for each line, and only a process can be cancelled.
+bool HasManyLines(const Side& before, const Side& after) {
+  constexpr std::ptrdiff_t kLinesMax = 400'000;
+  return std::ranges::count(before.blob.content, '\n') +
+             std::ranges::count(after.blob.content, '\n') >
+         kLinesMax;
+}
+
 // The words of a file that is all new or all gone: each line is one run, without the white space at the ends of the text.
 Patch WordsOfWholeFile(const Patch& lines) {
   std::string_view rest = lines.text;
@@ -190,6 +216,15 @@ Result<Patch> MakePatch(Repo& repo, Attributes& attributes, const Change& change
     return change.after.mode == git::kSubmoduleMode ? WordsOfSubmodule(change)
                                                     : AskGitForPatch(repo, change, driver, options);
   }
+  if (before.blob.content.empty() != after.blob.content.empty()) {
+    Patch whole = before.blob.content.empty()
+                      ? WholeFile(after.blob.content, '+', options.with_text)
+                      : WholeFile(before.blob.content, '-', options.with_text);
+    return options.words && !whole.text.empty() ? WordsOfWholeFile(whole) : std::move(whole);
+  }
+  if (HasManyLines(before, after)) {
+    return AskGitForPatch(repo, change, driver, options);
+  }
   const FunctionRule rule = FindFunctionRule(driver);
   HunkWriter writer{
       .functions = {before.blob.content, rule != nullptr ? rule : FindFunctionRule("")},
@@ -199,8 +234,7 @@ Result<Patch> MakePatch(Repo& repo, Attributes& attributes, const Change& change
   if (rule == nullptr && writer.is_within && options.with_text) {
     return AskGitForPatch(repo, change, driver, options);
   }
-  return options.words && !writer.patch.text.empty() ? WordsOfWholeFile(writer.patch)
-                                                     : std::move(writer.patch);
+  return std::move(writer.patch);
 }
 
 std::vector<Change> SplitTypeChange(const Change& change) {

@@ -53,6 +53,7 @@ for format in sha1 sha256; do
     grep -i "^Content-Type: application/octet-stream" "$work/head" && grep -i "^X-Content-Type-Options: nosniff" "$work/head" &&
     grep -i "^Content-Security-Policy: sandbox" "$work/head" &&
     get "file?path=src/deep/noise" | cmp - "$w/src/deep/noise" && same "$(get "file?path=src/deep/noise&bytes=7" | wc -c)" 7 &&
+    get "file?path=src/deep/noise" --head | grep -i "^Quorate-Size: 3000000" && get archive --head &&
     same "$(status_of "file?path=empty&rev=v1")" 200 && test ! -s "$work/body"'
 
   test_expect_success "$format: a diff has the hunks of git diff" '
@@ -75,6 +76,12 @@ for format in sha1 sha256; do
     same "$(pages "commits?limit=1&base=v1" "(c[\"id\"] for c in j[\"commits\"])")" "$(git -C "$w" rev-list v1..main)"'
 done
 
+test_expect_success 'a file of very many lines has its diff' '
+  seq 300000 >"$w/long" && git -C "$w" add long && git -C "$w" commit --quiet --message long &&
+  sed -i "s/^77777$/x/" "$w/long" && git -C "$w" commit --quiet --all --message longer && git -C "$w" push --quiet "$url/$name.git" main &&
+  same "$(get diff | each "[j[\"files\"][0][\"patch\"]]")" "$(git -C "$w" diff main~1 main | tail -n +5)" &&
+  same "$(get "diff?rev=main~1" | each "[j[\"files\"][0][key] for key in (\"added\", \"patch\")]" | xargs)" "300000 None"'
+
 test_expect_success 'mistakes are named' '
   for route in "tree?rev=none" "tree?rev=main:src" "tree?path=none" "archive?path=none" "diff?base=--all"; do
     same "$route $(status_of "$route")" "$route 404" || return
@@ -93,7 +100,7 @@ test_expect_success 'what only a hidden reference reaches cannot be guessed' '
   bob=(--oauth2-bearer "$(QUORATE_TOKEN=${ann[1]} "$QUORATE" user create bob --server "$url" | sed -n "s/^token: //p")") &&
   curl --silent --fail --request PUT --json "{\"subject\":\"bob\",\"level\":\"read\",\"scope\":\"team/\"}" "${ann[@]}" "$url/api/v1/grants" &&
   same "$(status_of tree)" 401 && get refs "${ann[@]}" | grep refs/private/x && get refs "${bob[@]}" >"$work/refs" && test_must_fail grep private "$work/refs" &&
-  for rev in refs/private/x "${id:0:10}" "x-g${id:0:10}"; do
+  for rev in refs/private/x "${id:0:10}" "x-g${id:0:10}" "${id:0:10}~1" "${id:0:10}%5E%7B/later%7D"; do
     same "$(status_of "tree?rev=$rev" "${bob[@]}") $(status_of "tree?rev=$rev" "${ann[@]}")" "404 200" || return
   done &&
   same "$(status_of "tree?rev=$(git -C "$w" rev-parse --short main~1)" "${bob[@]}") $(status_of "tree?rev=$id" "${bob[@]}")" "200 200" &&

@@ -195,12 +195,15 @@ Status ShowTree(Browser& browser) {
   const Cursor start = QUORATE_TRY(browser.Start());
   const query::Entry folder = QUORATE_TRY(EntryAt(repo, start.commit, path));
   QUORATE_TRY(folder.is_folder() ? Ok() : WrongType(folder, "folder"));
-  std::vector<query::Entry> entries = QUORATE_TRY(query::ListFolder(repo, folder.id, path));
+  std::vector<query::Entry> entries = QUORATE_TRY(query::ListFolder(repo, folder.id, ""));
   std::ranges::stable_sort(entries, std::greater(), &query::Entry::is_folder);
   entries.erase(entries.begin(), entries.begin() + static_cast<std::ptrdiff_t>(
                                                        std::min(start.offset, entries.size())));
   const bool has_more = entries.size() > limit;
   entries.resize(std::min(entries.size(), limit));
+  for (query::Entry& entry : entries) {
+    entry.path = query::JoinPath(path, entry.path);
+  }
   const std::vector<git::ObjectId> last =
       QUORATE_TRY(browser.Parameter("last_commits")) == "true"
           ? QUORATE_TRY(query::FindLastCommits(repo, start.commit, entries))
@@ -290,7 +293,7 @@ Status ShowDiff(Browser& browser) {
     const query::Change& change = changes[start.offset + files.size()];
     const query::Patch patch = QUORATE_TRY(PatchOf(repo, attributes, change));
     const bool is_shown = !patch.binary && patch.text.size() <= kPatchBytesMax;
-    bytes += is_shown ? patch.text.size() : 0;
+    bytes += patch.text.size();
     files.push_back({{"change", KindName(change.kind)},
                      {"old", SideJson(change.before)},
                      {"new", SideJson(change.after)},

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -32,6 +33,14 @@
 namespace quorate::http {
 namespace {
 
+constexpr std::size_t kLineBytesMax = 1 << 10;
+
+// Cuts after the conversion, which needs whole letters.
+std::string TextOf(std::string_view bytes, std::string_view encoding, std::size_t bytes_max) {
+  constexpr std::size_t kConvertedBytesMax = 1 << 20;
+  return ToUtf8(bytes.substr(0, kConvertedBytesMax), encoding).substr(0, bytes_max);
+}
+
 Json PersonJson(const std::optional<query::Person>& person, std::string_view encoding) {
   if (!person) {
     return nullptr;
@@ -39,10 +48,10 @@ Json PersonJson(const std::optional<query::Person>& person, std::string_view enc
   // Browsers know no later date.
   constexpr std::int64_t kDateMax = 8'640'000'000'000;
   const bool has_date = person->date && *person->date >= 0 && *person->date <= kDateMax;
-  return {{"name", ToUtf8(person->name, encoding)},
-          {"email", ToUtf8(person->email, encoding)},
+  return {{"name", TextOf(person->name, encoding, kLineBytesMax)},
+          {"email", TextOf(person->email, encoding, kLineBytesMax)},
           {"time_unix", has_date ? Json(*person->date) : Json()},
-          {"timezone", person->timezone}};
+          {"timezone", person->timezone.substr(0, kLineBytesMax)}};
 }
 
 }  // namespace
@@ -82,8 +91,8 @@ Result<std::optional<Json>> Browser::Serve(const Request& request, Exchange& exc
   const bool restricts_ids =
       QUORATE_TRY(service::ReadSettings(snapshot, request.repository->id()))->checks_wants;
   Browser browser(request, exchange, worker, reader->repo(), restricts_ids);
-  QUORATE_TRY(handler(browser));
-  QUORATE_TRY(browser.head_ ? browser.Write("") : Ok());
+  QUORATE_TRY(query::UntilEnough(handler(browser)));
+  QUORATE_TRY(browser.head_ ? query::UntilEnough(browser.Write("")) : Ok());
   return std::move(browser.json_);
 }
 
@@ -129,12 +138,20 @@ Result<Cursor> Browser::Start() {
   return start;
 }
 
+// What a suffix leads to would tell of the commit before it, so that one must be visible.
 Result<git::ObjectId> Browser::FindCommit(std::string_view revision) {
-  const std::optional<git::ObjectId> commit =
-      revision.find(':') == std::string_view::npos
-          ? QUORATE_TRY(query::ResolveAs(repo_, revision, git::ObjectType::kCommit))
-          : std::nullopt;
-  if (!commit || !QUORATE_TRY(MayName(revision, *commit))) {
+  std::optional<git::ObjectId> commit;
+  if (revision.find(':') == std::string_view::npos) {
+    const std::string name(revision.substr(0, revision.find_first_of("~^")));
+    const std::optional<git::ObjectId> first =
+        QUORATE_TRY(query::ResolveAs(repo_, name, git::ObjectType::kCommit));
+    if (first && QUORATE_TRY(MayName(name, *first))) {
+      commit = name == revision
+                   ? first
+                   : QUORATE_TRY(query::ResolveAs(repo_, revision, git::ObjectType::kCommit));
+    }
+  }
+  if (!commit) {
     return Error(Code::kNotFound,
                  fmt::format("'{}' names no commit of {}", Printable(revision), request_.name));
   }
@@ -142,8 +159,7 @@ Result<git::ObjectId> Browser::FindCommit(std::string_view revision) {
 }
 
 // A fetch can name what visible references reach, and usually any full id. Abbreviations could be guessed.
-Result<bool> Browser::MayName(std::string_view revision, const git::ObjectId& commit) {
-  const std::string name(revision.substr(0, revision.find_first_of("~^")));
+Result<bool> Browser::MayName(const std::string& name, const git::ObjectId& commit) {
   const bool is_id = git::ObjectId::FromHex(repo_.format(), name).has_value();
   if ((is_id && !restricts_ids_) ||
       request_.Allows(service::Action::kSeeHiddenRefs, request_.name)) {
@@ -177,12 +193,13 @@ void Browser::BeginDownload(std::string_view file_name, std::vector<Header> head
 }
 
 Status Browser::Write(std::string_view bytes) {
-  return worker_.pauser().Await<Status>([this, bytes] {
+  QUORATE_TRY(worker_.pauser().Await<Status>([this, bytes] {
     if (head_) {
       exchange_.response().Start(*std::exchange(head_, std::nullopt), length_);
     }
     return exchange_.response().Write(bytes);
-  });
+  }));
+  return exchange_.head().sent_method() == "HEAD" ? query::Enough() : Ok();
 }
 
 void SetName(Json& object, const std::string& key, std::string_view bytes) {
@@ -192,18 +209,19 @@ void SetName(Json& object, const std::string& key, std::string_view bytes) {
 
 Result<Json> CommitJson(query::Repo& repo, const git::ObjectId& id) {
   constexpr std::size_t kMessageBytesMax = 32 << 10;
-  constexpr std::size_t kSubjectBytesMax = 1 << 10;
+  constexpr std::size_t kParentsMax = 256;
   const std::shared_ptr<const query::Mailmap> mailmap = QUORATE_TRY(query::Mailmap::Of(repo));
-  const query::CommitText commit = QUORATE_TRY(query::ReadCommit(repo, id, mailmap.get()));
-  const std::string message = ToUtf8(commit.message.substr(0, kMessageBytesMax), commit.encoding);
+  query::CommitText commit = QUORATE_TRY(query::ReadCommit(repo, id, mailmap.get()));
+  commit.parents.resize(std::min(commit.parents.size(), kParentsMax));
+  const std::string message = TextOf(commit.message, commit.encoding, kMessageBytesMax + 1);
   return Json{{"id", id.ToHex()},
               {"tree", commit.tree},
               {"parents", commit.parents},
               {"author", PersonJson(commit.author, commit.encoding)},
               {"committer", PersonJson(commit.committer, commit.encoding)},
-              {"subject", query::SubjectOf(message).substr(0, kSubjectBytesMax)},
-              {"message", message},
-              {"message_cut", commit.message.size() > kMessageBytesMax}};
+              {"subject", query::SubjectOf(message).substr(0, kLineBytesMax)},
+              {"message", message.substr(0, kMessageBytesMax)},
+              {"message_cut", message.size() > kMessageBytesMax}};
 }
 
 }  // namespace quorate::http

@@ -121,18 +121,18 @@ Status Grep(Repo& repo, const ObjectId& tree, std::string_view label, std::strin
                                          hex}};
   std::string group;
   bool matched = false;
-  const Status ran = repo.RunGit(
-      command, RecordSplitter('\n', [&](std::string_view line) -> Status {
-        matched = true;
-        if (line != "--") {
-          const bool has_label = line.starts_with(hex);
-          group.append(has_label ? label : "")
-              .append(line.substr(has_label ? hex.size() : 0))
-              .append("\n");
-        }
-        return line == "--" || group.size() > kGroupBytesMax ? sink(std::exchange(group, {}))
-                                                             : Ok();
-      }));
+  Status ran = repo.RunGit(command, RecordSplitter('\n', [&](std::string_view line) -> Status {
+                             matched = true;
+                             if (line != "--") {
+                               const bool has_label = line.starts_with(hex);
+                               group.append(has_label ? label : "")
+                                   .append(line.substr(has_label ? hex.size() : 0))
+                                   .append("\n");
+                             }
+                             return line == "--" || group.size() > kGroupBytesMax
+                                        ? sink(std::exchange(group, {}))
+                                        : Ok();
+                           }));
   // Without a match the process fails and says nothing.
   if (!ran &&
       (matched || GitRefusalOf(ran.error()) == nullptr || !GitRefusalOf(ran.error())->empty())) {

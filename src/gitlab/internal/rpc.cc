@@ -34,7 +34,7 @@ Status Context::Send(const google::protobuf::MessageLite& message) {
 }
 
 Status Context::Flush() {
-  const auto sent = unsent_.empty() ? Ok() : worker_.pauser().Await<Status>([this] {
+  Status sent = unsent_.empty() ? Ok() : worker_.pauser().Await<Status>([this] {
     return request_.exchange.WriteFrames(unsent_);
   });
   unsent_.clear();

@@ -23,6 +23,7 @@ from forks import fork_rows, pruning_rows
 from history import make_history, make_noise
 from measure import Bench, Engine
 from nodes import Cluster
+from queries import query_rows
 from replicas import replica_rows
 from servers import HttpBackend, Quorate, Server, git
 from upkeep import clones_at_once, many_pushes, many_repositories, push_and_clone
@@ -32,7 +33,7 @@ from archive import archive_rows
 from cluster import Sizes, compare_cluster
 
 PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "memory", "engine", "upkeep", "cluster",
-         "replicas", "backup", "forks", "pruning", "access", "own", "day", "fleet")
+         "replicas", "backup", "forks", "pruning", "access", "own", "day", "fleet", "queries")
 PARTS_AGAINST = ("push", "lsrefs", "fetch")
 QUICK = {"rounds": 1, "seconds": 0.5, "refs": 1000, "clone_megabytes": 2, "push_megabytes": 10, "replica_megabytes": 20, "pushes": 200,
          "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200}
@@ -219,7 +220,9 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
         servers.pop().stop()
     if wanted("access"):
         access_rows(bench, binary, folder / "access", servers)
-    if arguments.only and arguments.only <= {"cluster", "replicas", "backup", "forks", "pruning", "access"}:
+    if arguments.repository and wanted("queries"):
+        query_rows(bench, binary, folder / "queries", servers, arguments.repository.resolve(), 10 if arguments.quick else 1000)
+    if arguments.only and arguments.only <= {"cluster", "replicas", "backup", "forks", "pruning", "access", "queries"}:
         return
     main_server = quorate("main")
     peer = HttpBackend(folder / "peer")
@@ -284,8 +287,8 @@ def parse_arguments() -> argparse.Namespace:
     for name in arguments.only:
         if name not in known:
             parser.error(f"--only: there is no part '{name}' here; there are {', '.join(known)}")
-    if arguments.only & {"own", "day"} and not arguments.repository:
-        parser.error("--only own, day: name the repository with --repository FOLDER")
+    if arguments.only & {"own", "day", "queries"} and not arguments.repository:
+        parser.error("--only own, day, queries: name the repository with --repository FOLDER")
     if arguments.against and not os.access(arguments.against, os.X_OK):
         parser.error(f"--against: {arguments.against} is not a program")
     return arguments

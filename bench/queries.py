@@ -1,0 +1,166 @@
+"""Processor time of Gitaly's calls on a real repository, against the `git` command that gives the same answer."""
+
+import concurrent.futures
+import dataclasses
+import itertools
+import os
+import pathlib
+import resource
+import statistics
+import subprocess
+import sys
+import time
+import urllib.request
+from collections.abc import Callable
+
+from grpc_client import GrpcClient, message
+from measure import Bench
+from servers import Quorate, Server, free_port, git
+
+TOKEN = "the token of the benchmark"
+COMMITS = 40  # The calls take turns among the newest ones.
+
+
+@dataclasses.dataclass
+class Query:
+    method: str
+    target: float
+    fields: Callable[[str], dict[int, int | str | bytes]]  # For a commit, without the repository.
+    command: Callable[[str], list[str]]
+
+
+class Storage:
+    def __init__(self, binary: pathlib.Path, folder: pathlib.Path) -> None:
+        folder.mkdir(parents=True)
+        (folder / "token").touch(mode=0o600)
+        (folder / "token").write_text(TOKEN)
+        port = free_port()
+        self.server = Quorate(binary, folder, config=f'[gitlab]\nlisten = "127.0.0.1:{port}"\ntoken_file = "{folder / "token"}"\n')
+        self.client = GrpcClient(port, TOKEN)
+
+    def load(self, name: str, source: pathlib.Path) -> bytes:
+        """Returns the message that names the repository."""
+        repository = message({2: "default", 3: f"{name}.git"})
+        self.client.call("RepositoryService/CreateRepository", [message({1: repository})])
+        bundle = self.server.folder / "bundle"
+        git("bundle", "create", "--quiet", str(bundle), "HEAD", "--branches", "--tags", folder=source)
+        with bundle.open("rb") as file:
+            pieces = (message({2: piece}) for piece in iter(lambda: file.read(1 << 17), b""))
+            self.client.call("RepositoryService/FetchBundle", itertools.chain([message({1: repository, 3: True})], pieces))
+        bundle.unlink()
+        self.check()
+        return repository
+
+    def check(self) -> None:
+        for line in urllib.request.urlopen(self.server.url + "/metrics").read().decode().splitlines():
+            if line.startswith("quorate_gitlab_calls_total{") and 'code="OK"' not in line:
+                sys.exit(f"a call has failed: {line}")
+
+
+def cost(seconds: float, clock: Callable[[], float], step: Callable[[int], object]) -> float:
+    """Seconds of `clock` for each step, over whole turns."""
+    before, end, count = clock(), time.monotonic() + seconds, 0
+    while count % COMMITS or time.monotonic() < end:
+        step(count % COMMITS)
+        count += 1
+    return (clock() - before) / count
+
+
+def children_seconds() -> float:
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
+def compare(bench: Bench, storage: Storage, repository: bytes, peer: pathlib.Path, commits: list[str], query: Query) -> None:
+    requests = [message({1: repository, **query.fields(commit)}) for commit in commits]
+    commands = [["git", "-C", str(peer), *query.command(commit)] for commit in commits]
+
+    def call(i: int) -> None:
+        if storage.client.call(query.method, [requests[i]]) <= 5:
+            sys.exit(f"{query.method} has an empty answer for {commits[i]}")
+
+    ours, theirs = [], []
+    for _ in range(bench.rounds):
+        ours.append(cost(bench.seconds, storage.server.cpu_seconds, call))
+        theirs.append(cost(bench.seconds, children_seconds, lambda i: subprocess.run(commands[i], stdout=subprocess.DEVNULL, check=True)))
+    storage.check()
+    a, b = statistics.median(ours), statistics.median(theirs)
+    work = f"{query.method.partition('/')[2]}: CPU against git"
+    bench.row(work, f"{a / b:.3f}x", f"<= {query.target}x", f"{a * 1000:.3f} ms / {b * 1000:.2f} ms", a / b <= query.target)
+
+
+def last_commits_command(peer: pathlib.Path, commit: str, names: list[str]) -> list[str]:
+    if "last-modified" in git("--list-cmds=builtins").split():
+        return ["last-modified", commit]
+    # An older Git has no such command. This one walks as far back, but does more on its way.
+    last = [git("rev-list", "-1", commit, "--", name, folder=peer).strip() for name in names]
+    oldest = git("rev-list", "--no-walk", *last, folder=peer).split()[-1]
+    return ["log", "--format=%H", "--raw", "--no-renames", commit, "--not", f"{oldest}^@"]
+
+
+def queries_for(peer: pathlib.Path, commit: str) -> list[Query]:
+    names = git("ls-tree", "--name-only", commit, folder=peer).splitlines()
+    file = next(name for name in names if name.upper().startswith("README"))
+    branch = "--format=%(refname) %(objectname) %(tree) %(parent) %(author) %(committer) %(contents)"
+    last = last_commits_command(peer, commit, names)
+    return [
+        Query("CommitService/FindCommit", 0.04, lambda c: {2: c}, lambda c: ["log", "-1", "--format=raw", c]),
+        Query("CommitService/TreeEntry", 0.2, lambda c: {2: c, 3: file}, lambda c: ["cat-file", "blob", f"{c}:{file}"]),
+        Query("CommitService/GetTreeEntries", 0.2, lambda c: {2: c, 3: "."}, lambda c: ["ls-tree", c]),
+        Query("CommitService/FindCommits", 0.2, lambda c: {2: c, 3: 20}, lambda c: ["log", "-20", "--format=raw", c]),
+        Query("RefService/FindLocalBranches", 0.2, lambda _: {}, lambda _: ["for-each-ref", branch, "refs/heads/"]),
+        Query("DiffService/CommitDiff", 0.2, lambda c: {2: f"{c}^", 3: c}, lambda c: ["diff", "--patch", "--raw", "--find-renames=30%", f"{c}^", c]),
+        Query("CommitService/ListLastCommitsForTree", 0.5, lambda _: {2: commit, 3: "/", 4: len(names)}, lambda _: last),
+    ]
+
+
+def with_children_bytes(server: Server) -> int:
+    """The memory that is not the kernel's cache of files."""
+    pids = [str(server.process.pid)]
+    total = 0
+    for pid in pids:
+        try:
+            pids += [child for task in pathlib.Path(f"/proc/{pid}/task").iterdir() for child in (task / "children").read_text().split()]
+            lines = pathlib.Path(f"/proc/{pid}/status").read_text().splitlines()
+        except OSError:  # It has ended.
+            continue
+        total += sum(int(line.split()[1]) * 1024 for line in lines if line.startswith("RssAnon:"))
+    return total
+
+
+def stream_blob(bench: Bench, storage: Storage, folder: pathlib.Path, megabytes: int) -> None:
+    git("init", "--quiet", str(folder))
+    with (folder / "large").open("wb") as file:
+        for _ in range(megabytes):
+            file.write(os.urandom(10_000) * 100)
+    git("add", "large", folder=folder)
+    git("commit", "--quiet", "--message", "large", folder=folder)
+    request = message({1: storage.load("large", folder), 2: git("rev-parse", "HEAD:large", folder=folder).strip(), 3: -1})
+    peak = idle = with_children_bytes(storage.server)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        received = pool.submit(storage.client.call, "BlobService/GetBlob", [request])
+        while not received.done():
+            peak = max(peak, with_children_bytes(storage.server))
+            time.sleep(0.02)
+    if received.result() < megabytes * 1_000_000:
+        sys.exit("the large blob is incomplete")
+    bench.row(
+        f"growth of memory while a blob of {megabytes} MB is read", f"{(peak - idle) / 1e6:.0f} MB", "< 64 MB", "with children", peak - idle < 64e6
+    )
+
+
+def query_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, servers: list[Server], source: pathlib.Path, megabytes: int) -> None:
+    storage = Storage(binary, folder / "server")
+    servers.append(storage.server)
+    peer = folder / "peer.git"
+    git("clone", "--quiet", "--bare", "--no-local", str(source), str(peer))
+    git("gc", "--quiet", folder=peer)
+    repository = storage.load("real", peer)
+    admin = f"unix:{storage.server.folder}/data/admin.sock"  # The storage is closed to HTTP.
+    subprocess.run([binary, "repo", "gc", "gitlab/default/real", "--server", admin], check=True, capture_output=True)
+    commits = git("rev-list", "--first-parent", f"--max-count={COMMITS}", "HEAD", folder=peer).split()
+    if len(commits) < COMMITS:
+        sys.exit(f"the repository needs more than {COMMITS} commits")
+    for query in queries_for(peer, commits[0]):
+        compare(bench, storage, repository, peer, commits, query)
+    stream_blob(bench, storage, folder / "large", megabytes)

@@ -16,7 +16,8 @@ CommitNode* CommitTable::Intern(const ObjectId& id) {
   if (const auto found = by_id_.find(id.raw()); found != by_id_.end()) {
     return found->second;
   }
-  CommitNode& node = nodes_.emplace_back(CommitNode{.id = id});
+  CommitNode& node = nodes_.emplace_back();
+  node.id = id;
   by_id_.emplace(node.id.raw(), &node);
   return &node;
 }

@@ -15,7 +15,9 @@ Result<Decorations> FindDecorations(Repo& repo, std::vector<std::string> pattern
   std::map<std::string, ObjectId, std::greater<>> refs;
   for (std::string& pattern : patterns) {
     pattern.insert(0, pattern.starts_with("refs/") ? "" : "refs/");
-    pattern.resize(pattern.size() - (pattern.ends_with('/') ? 1 : 0));
+    if (pattern.ends_with('/')) {
+      pattern.pop_back();
+    }
     QUORATE_TRY(repo.host().ForEachRef(LiteralPrefix(pattern), "", [&](const Ref& ref) {
       if (IsLiteral(pattern) ? ref.name == pattern || ref.name[pattern.size()] == '/'
                              : MatchesGlob(pattern, ref.name, {.paths = false})) {

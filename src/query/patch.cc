@@ -32,7 +32,9 @@ Result<Side> LoadSide(Repo& repo, Attributes& attributes, const FileVersion& ver
   }
   const bool is_file = version.mode == 0 || (version.mode & git::kTypeMask) == git::kRegularMode;
   const Attribute diff = is_file ? QUORATE_TRY(attributes.Find(version.path, "diff")) : Attribute();
-  Side side{.binary = diff.state == Attribute::State::kUnset, .driver = diff.value};
+  Side side;
+  side.binary = diff.state == Attribute::State::kUnset;
+  side.driver = diff.value;
   if (version.id.IsZero() || version.id == repo.empty_blob() || side.binary) {
     return side;
   }

@@ -6,7 +6,7 @@ pkg_check_modules(libgit2 REQUIRED IMPORTED_TARGET libgit2>=1.5)
 pkg_check_modules(re2 REQUIRED re2)
 pkg_check_modules(libdeflate REQUIRED libdeflate)
 
-set(protocol_headers advertisement.h config_value.h config_variables.h fetch_arguments.h fetch_request.h hidden_refs.h
+set(protocol_headers advertisement.h config_value.h config_variables.h fetch_arguments.h fetch_request.h held_refs.h hidden_refs.h
   pkt_line.h protocol.h push_report.h push_request.h push_rules.h ref_protection.h repository_config.h repository_name.h repository_settings.h tree_diff.h view.h)
 set(protocol_sources advertisement.cc config_value.cc config_variables.cc fetch_arguments.cc fetch_request.cc
   hidden_refs.cc pkt_line.cc protocol.cc push_report.cc push_request.cc push_rules.cc ref_protection.cc repository_config.cc repository_name.cc

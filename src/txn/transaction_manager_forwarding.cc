@@ -12,12 +12,13 @@ namespace quorate::txn {
 namespace {
 
 // What the committed entry at `lsn` did with each reference that the transaction staged. The entry
-// itself has only those that it changed.
+// itself has only those that it changed. Even a single one may have lost, because a key or HEAD
+// also makes an entry.
 Result<CommitOutcome> OutcomeOf(const Transaction::State& transaction, const Snapshot& snapshot,
                                 Lsn lsn) {
   CommitOutcome outcome{.lsn = lsn, .refs = {}};
   outcome.refs.resize(transaction.refs.size());
-  if (transaction.options.all_or_nothing || transaction.refs.size() < 2) {
+  if (transaction.options.all_or_nothing) {
     return outcome;
   }
   for (std::size_t i = 0; i < transaction.refs.size(); ++i) {

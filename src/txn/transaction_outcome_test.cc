@@ -2,6 +2,7 @@
 // are test/scenarios/outcome_*.txt.
 #include <gtest/gtest.h>
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,11 +17,23 @@ namespace {
 constexpr RepositoryId kRepository{1};
 const std::string kId = "0123456789abcdef";
 
+class SilentPeers final : public Peers {
+ public:
+  void Commit(ReplicaId /*leader*/, std::string /*transaction*/,
+              Callback<Result<std::string>> done) override {
+    std::move(done)(Error(Code::kUnavailable, "not sent"));
+  }
+  void Share(std::vector<git::PackRecord> /*packs*/, Callback<Status> done) override {
+    std::move(done)(Ok());
+  }
+};
+
 // Over a log that the test drives. The repository exists.
 class TransactionOutcomeTest : public ::testing::Test {
  protected:
-  void Start(TransactionManagerOptions options = WithoutTail()) {
+  void Start(const TransactionManagerOptions& options = WithoutTail(), bool has_peers = false) {
     world_ = std::make_unique<World>(mode_, std::nullopt, options);
+    world_->front().peers = has_peers ? &peers_ : nullptr;
     ASSERT_TRUE(world_->Open());
     world_->RunOnStrand([this] { log().Lead(); });
     Transaction create = world_->manager().Begin({}).value();
@@ -68,6 +81,7 @@ class TransactionOutcomeTest : public ::testing::Test {
     return told_.at(0);
   }
 
+  SilentPeers peers_;
   ScriptedMode mode_;
   std::unique_ptr<World> world_;
   std::vector<std::string> told_;
@@ -96,6 +110,31 @@ TEST_F(TransactionOutcomeTest, AnEntryThatAnotherLeaderMayKeepIsNotCalledAborted
   CommitLog();
   world_->RunOnStrand([this] { log().Lead(); });
   EXPECT_EQ(OutcomeOf(kId), "committed");
+}
+
+// Its key makes an entry, and the answer of the first leader is lost.
+TEST_F(TransactionOutcomeTest, TheOnlyReferenceOfAnEntryMayHaveLostItsRace) {
+  Start(WithoutTail(), /*has_peers=*/true);
+  TransactionOptions options;
+  options.all_or_nothing = false;
+  Transaction loser = world_->manager().Begin(std::move(options)).value();
+  ASSERT_TRUE(loser.StageRef({.repository = kRepository,
+                              .name = "refs/heads/main",
+                              .expected = RefUpdate::Expectation{},
+                              .value = ValueOf('B')}));
+  ASSERT_TRUE(loser.StageKey("notice", std::nullopt, "due"));
+  HandIn(Creation("refs/heads/main", kId));
+  std::optional<Result<CommitOutcome>> answer;
+  world_->manager().Commit(
+      std::move(loser), [&answer](Result<CommitOutcome> outcome) { answer = std::move(outcome); });
+  world_->Run();
+
+  world_->RunOnStrand([this] { log().Depose(); });
+  CommitLog();
+  world_->RunOnStrand([this] { log().Lead(); });
+
+  ASSERT_TRUE(answer && *answer);
+  EXPECT_TRUE((*answer)->refs.at(0).has_value());
 }
 
 TEST_F(TransactionOutcomeTest, WhatIsCommittedAndNotYetAppliedIsNotCalledAborted) {
@@ -128,6 +167,7 @@ TEST_F(TransactionOutcomeTest, OnlyTransactionsThatClientsNamedAreRemembered) {
   Transaction late = Creation("refs/heads/main", kId);
   Transaction drawn = Creation("refs/heads/main", "drawn-by-server.", NamedBy::kServer);
   std::vector<Transaction> unnamed;
+  unnamed.reserve(3);
   for (int i = 0; i < 3; ++i) {
     unnamed.push_back(Creation("refs/heads/main", ""));
   }

@@ -38,7 +38,7 @@ class Node::Files final : public env::FileSystem {
 Node::Node(env::ManualEnv& env, LogMode& mode, TransactionManagerOptions options)
     : env_(env),
       mode_(mode),
-      options_(options),
+      options_(std::move(options)),
       files_(std::make_unique<Files>(packs)),
       process_(env, logger, metrics) {
 }
@@ -94,6 +94,7 @@ TransactionManagerDeps Node::Deps() {
                 named_beside_the_log = named;
                 return packs.DropStagedExcept(named);
               },
+          .peers = peers,
           .on_appended = [this](std::size_t bytes) { appended.push_back(bytes); }};
 }
 

@@ -67,7 +67,8 @@ class Node {
   git::FakePacks packs;
   env::FakeMetrics metrics;
   env::RecordingLogger logger;
-  Lsn objects_installed;  // TransactionManagerDeps::objects_installed, for the next Open().
+  Lsn objects_installed;   // TransactionManagerDeps::objects_installed, for the next Open().
+  Peers* peers = nullptr;  // For the next Open().
   // What Open() said of packs beside the log.
   std::vector<git::NamedPack> named_beside_the_log;
   std::vector<std::size_t> appended;  // Sizes of the entries that this node appended.

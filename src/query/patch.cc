@@ -129,9 +129,10 @@ Patch WholeFile(std::string_view content, char mark, bool with_text) {
 // A comparison takes about 70 bytes for each line, and only a process can be cancelled.
 bool HasManyLines(const Side& before, const Side& after) {
   constexpr std::ptrdiff_t kLinesMax = 400'000;
-  return std::ranges::count(before.blob.content, '\n') +
-             std::ranges::count(after.blob.content, '\n') >
-         kLinesMax;
+  const std::string_view one = before.blob.content;
+  const std::string_view other = after.blob.content;
+  return std::ssize(one) + std::ssize(other) > kLinesMax &&
+         std::ranges::count(one, '\n') + std::ranges::count(other, '\n') > kLinesMax;
 }
 
 // The words of a file that is all new or all gone: each line is one run, without the white space at the ends of the text.

@@ -41,6 +41,7 @@ quorate_module(objects
     internal/upkeep.h
     internal/warning_lines.h
   SOURCES
+    draft_objects.cc
     fetch_answer.cc
     internal/ancestry.cc
     internal/bounded_objects.cc

@@ -33,6 +33,11 @@ class QuerySource : public FetchSource {
   // Whether the object belongs to a push that is not committed, and the store lacks it.
   virtual Result<bool> IsQuarantined(const ObjectId& /*id*/) { return false; }
 
+  // Only DraftObjects keeps new objects. NOLINTNEXTLINE(performance-unnecessary-value-param)
+  virtual Result<ObjectId> Write(ObjectType /*type*/, std::string /*content*/) {
+    return Error(Code::kInternal, "a query cannot write objects");
+  }
+
   // The process may still find removed objects, so pass it only ids that Find() has found.
   Result<GitProcess> PrepareGit(std::vector<std::string> arguments) {
     const internal::GitPlace place = QUORATE_TRY(FindPlace());

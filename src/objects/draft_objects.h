@@ -1,0 +1,75 @@
+// DraftObjects: the objects of a repository, and on top of them those that one request makes.
+//
+// New objects stay in memory. When they grow large or a `git` process starts, they move to a scratch folder, which is
+// also the only place where that process writes. Nothing is synced, and nothing reaches the store.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/result.h"
+#include "env/file_system.h"
+#include "git/object.h"
+#include "objects/internal/loose_objects.h"
+#include "objects/query_source.h"
+
+namespace quorate::git {
+
+// Used by one thread at a time; calls may block. Destroying it removes the folder.
+class DraftObjects final : public QuerySource {
+ public:
+  // `store` and `files` outlive it. No other object uses the absolute path `scratch`.
+  DraftObjects(ObjectFormat format, QuerySource& store, env::FileSystem& files, std::string scratch)
+      : format_(format),
+        store_(store),
+        base_(&store),
+        files_(files),
+        scratch_(std::move(scratch)),
+        loose_(scratch_ + "/objects", format, files) {}
+  ~DraftObjects() override;
+  DraftObjects(const DraftObjects&) = delete;
+  DraftObjects& operator=(const DraftObjects&) = delete;
+
+  // From now on it reads through `source`, which has the objects of the store and more, and outlives it.
+  void Widen(QuerySource& source) { base_ = &source; }
+  // Creates the folder if necessary. The caller may put other files than "objects" into it.
+  Result<std::string> Scratch();
+
+  Result<ObjectId> Write(ObjectType type, std::string content) override;
+  // Whether the object is here, and the store lacks it.
+  Result<bool> IsQuarantined(const ObjectId& id) override;
+
+  Result<std::optional<SharedObject>> Find(const ObjectId& id, std::uint64_t size_max) override;
+  Result<std::optional<internal::ObjectHead>> FindHead(const ObjectId& id) override;
+  Result<std::optional<PackedForm>> FindForm(const ObjectId& id) override {
+    return base_->FindForm(id);
+  }
+  std::optional<CommitLinks> FindInGraph(const ObjectId& id) override {
+    return base_->FindInGraph(id);
+  }
+  ObjectCache& cache() override { return base_->cache(); }
+  // Leaves out the new objects: no caller has seen their names yet, so none abbreviates them.
+  Status ForEachId(const ObjectId& first, std::size_t bytes, const VisitId& visit) override {
+    return base_->ForEachId(first, bytes, visit);
+  }
+  Result<internal::GitPlace> FindPlace() override;
+
+ private:
+  Status Spill();
+
+  const ObjectFormat format_;
+  QuerySource& store_;
+  QuerySource* base_;
+  env::FileSystem& files_;
+  const std::string scratch_;
+  internal::LooseObjects loose_;
+  bool has_scratch_ = false;
+  std::map<ObjectId, SharedObject> in_memory_;
+  std::size_t bytes_ = 0;  // Of these.
+};
+
+}  // namespace quorate::git

@@ -87,6 +87,7 @@ quorate_module(objects
     lost_pack.cc
     object_names.cc
     object_store.cc
+    pack_owner.cc
     pack_selection.cc
     quarantine_reader.cc
     store_copy.cc

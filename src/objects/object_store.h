@@ -62,6 +62,12 @@ class PackReceiver {
  public:
   virtual ~PackReceiver() = default;
 
+  // Before the first Write(): the pack may also build on the objects that `find` returns, which the store will have
+  // before this pack is installed. The pack may have no delta on them. The receiver then starts no process, and fails
+  // with kResourceExhausted where it would need one.
+  using FindPending = std::function<const Object*(const ObjectId& id)>;
+  virtual void BuildOn(FindPending find) = 0;
+
   // The next bytes of the pack. kInvalidArgument: they cannot be a pack, or exceed a limit; the
   // message is fit for `unpack <error>`.
   virtual Status Write(std::string_view bytes) = 0;

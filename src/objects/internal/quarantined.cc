@@ -64,6 +64,15 @@ void IndexedPack::OnInstalled() {
   }
 }
 
+std::unique_ptr<IndexedPack> IndexedPack::NewOwner() const {
+  auto owner = std::make_unique<IndexedPack>(context_, record_, quarantine_);
+  if (persisted_) {
+    context_.staged_packs.Hold(record_.digest);
+    owner->persisted_ = true;
+  }
+  return owner;
+}
+
 Result<PackRecord> RecordOf(StoreContext& context, const std::string& pack_path) {
   constexpr std::size_t kPieceBytes = 1 << 20;
   PackRecord record;

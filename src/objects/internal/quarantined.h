@@ -45,6 +45,7 @@ class IndexedPack final : public QuarantinedPack {
   Status Persist() override;
   Status Discard() override;
   void OnInstalled();
+  std::unique_ptr<IndexedPack> NewOwner() const;
 
   const IndexPack& quarantine() const { return *quarantine_; }
   bool persisted() const { return persisted_; }

@@ -75,8 +75,14 @@ Status Receiver::CheckHeader() {
   return header.objects <= context_.options.unpack_objects_max ? Ok() : Spill();
 }
 
+// A process would not find the pending objects.
+Status Receiver::MayStartGit() const {
+  return pending_ ? Error(Code::kResourceExhausted, "the pack cannot be checked in memory") : Ok();
+}
+
 // Moves the pack from memory to `git index-pack`, which also gets the following bytes.
 Status Receiver::Spill() {
+  QUORATE_TRY(MayStartGit());
   indexing_ = QUORATE_TRY(IndexPack::Start(context_, IndexPack::Checks::kStrict, objects_,
                                            on_progress_, cancelled_, levels_));
   const std::string bytes = std::exchange(buffer_, {});
@@ -98,7 +104,7 @@ Result<std::unique_ptr<QuarantinedPack>> Receiver::Finish() {
 }
 
 Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishInMemory() {
-  Result<SmallPackObjects> checked = CheckSmallPack(context_, levels_, buffer_);
+  Result<SmallPackObjects> checked = CheckSmallPack(context_, levels_, buffer_, pending_);
   if (!checked && checked.error().code() == Code::kResourceExhausted) {
     QUORATE_TRY(Spill());  // The pack is too large when unpacked.
     return FinishIndexed();
@@ -178,6 +184,7 @@ Result<bool> Receiver::IsAncestor(const ObjectId& ancestor, const ObjectId& desc
 
 // Returns the directories in which git finds the store, and the pack unless that is in memory.
 Result<GitPlace> Receiver::Place() {
+  QUORATE_TRY(MayStartGit());
   GitPlace store = QUORATE_TRY(context_.ForGit());
   if (indexing_ == nullptr) {
     return store;
@@ -192,7 +199,7 @@ Result<std::optional<std::uint64_t>> Receiver::SizeIfNew(const ObjectId& id) {
   if (cancelled_.stop_requested()) {
     return Error(Code::kCancelled, "the client went away");
   }
-  if (const auto known = QUORATE_TRY(context_.reader.FindHead(id))) {
+  if (Pending(id) != nullptr || QUORATE_TRY(context_.reader.FindHead(id)).has_value()) {
     return std::optional<std::uint64_t>();
   }
   const std::optional<ObjectHead> head = QUORATE_TRY(Source().find_head(id));
@@ -219,7 +226,7 @@ Status Receiver::CheckAgain() {
   Status read = Ok();
   const auto has = [this](const ObjectId& id) {
     if (indexing_ == nullptr) {
-      return FindSmall(id) != nullptr;
+      return FindSmall(id) != nullptr || Pending(id) != nullptr;
     }
     const Result<std::optional<ObjectHead>> head = indexing_->reader().FindHead(id);
     return head && head->has_value();
@@ -255,6 +262,7 @@ Result<std::string> Receiver::DirectoryForGit(const PackRecord& record) {
     return indexing_->Place().objects;
   }
   if (copy_ == nullptr) {
+    QUORATE_TRY(MayStartGit());
     auto copy = QUORATE_TRY(IndexPack::Start(context_, IndexPack::Checks::kStrict, record.objects,
                                              nullptr, cancelled_, levels_));
     QUORATE_TRY(copy->Write(record.inline_bytes));
@@ -264,10 +272,13 @@ Result<std::string> Receiver::DirectoryForGit(const PackRecord& record) {
   return copy_->Place().objects;
 }
 
-// Looks for objects in the pack first, then in the store.
+// Looks for objects in the pack first, then among the pending ones and in the store.
 ObjectSource Receiver::Source() const {
   return {.find_head = [this](const ObjectId& id) -> Result<std::optional<ObjectHead>> {
             if (const UnpackedObject* object = FindSmall(id)) {
+              return std::optional<ObjectHead>(ObjectHead{object->type, object->content.size()});
+            }
+            if (const Object* object = Pending(id)) {
               return std::optional<ObjectHead>(ObjectHead{object->type, object->content.size()});
             }
             if (indexing_ != nullptr) {
@@ -281,6 +292,9 @@ ObjectSource Receiver::Source() const {
           .find = [this](const ObjectId& id) -> Result<std::optional<Object>> {
             if (const UnpackedObject* object = FindSmall(id)) {
               return std::optional<Object>(Object{object->type, object->content});
+            }
+            if (const Object* object = Pending(id)) {
+              return std::optional<Object>(*object);
             }
             if (indexing_ != nullptr) {
               std::optional<Object> found =

@@ -25,6 +25,7 @@ class Receiver final : public PackReceiver {
   Receiver(StoreContext& context, const FsckLevels& levels, std::stop_token cancelled)
       : context_(context), levels_(levels), cancelled_(std::move(cancelled)) {}
 
+  void BuildOn(FindPending find) override { pending_ = std::move(find); }
   Status Write(std::string_view bytes) override;
   Result<std::unique_ptr<QuarantinedPack>> Finish() override;
   Result<Target> Resolve(const ObjectId& id) override;
@@ -40,16 +41,19 @@ class Receiver final : public PackReceiver {
  private:
   Status TakeIn(std::string_view bytes);
   Status CheckHeader();
+  Status MayStartGit() const;
   Status Spill();
   Result<std::unique_ptr<QuarantinedPack>> FinishInMemory();
   Result<std::unique_ptr<QuarantinedPack>> FinishIndexed();
   ObjectSource Source() const;
   Result<GitPlace> Place();
   const UnpackedObject* FindSmall(const ObjectId& id) const;
+  const Object* Pending(const ObjectId& id) const { return pending_ ? pending_(id) : nullptr; }
 
   StoreContext& context_;
   const FsckLevels levels_;
   const std::stop_token cancelled_;
+  FindPending pending_;  // Empty without BuildOn().
   std::uint64_t received_ = 0;
   std::optional<Error> failed_;  // The first error; later calls return it again.
   bool header_checked_ = false;

@@ -15,8 +15,9 @@ constexpr std::size_t kMemoryBytesMax = 16 << 20;
 
 class SmallCheck {
  public:
-  SmallCheck(StoreContext& context, const FsckLevels& levels, std::string_view pack)
-      : context_(context), levels_(levels), pack_(pack) {}
+  SmallCheck(StoreContext& context, const FsckLevels& levels, std::string_view pack,
+             const PackReceiver::FindPending& pending)
+      : context_(context), levels_(levels), pack_(pack), pending_(pending) {}
 
   Result<SmallPackObjects> Run();
 
@@ -28,6 +29,7 @@ class SmallCheck {
   StoreContext& context_;
   const FsckLevels& levels_;
   const std::string_view pack_;
+  const PackReceiver::FindPending& pending_;
   // Objects in the pack, and objects known to be in the store.
   absl::flat_hash_map<ObjectId, ObjectType> known_;
 };
@@ -79,7 +81,10 @@ void SmallCheck::TrustEntries(const Object& tree) {
 Status SmallCheck::CheckReference(const Reference& reference) {
   auto known = known_.find(reference.id);
   if (known == known_.end()) {
-    const std::optional<ObjectHead> head = QUORATE_TRY(context_.reader.FindHead(reference.id));
+    const Object* const pending = pending_ ? pending_(reference.id) : nullptr;
+    const std::optional<ObjectHead> head =
+        pending != nullptr ? ObjectHead{pending->type, pending->content.size()}
+                           : QUORATE_TRY(context_.reader.FindHead(reference.id));
     if (!head) {
       return Error(Code::kInvalidArgument,
                    "did not receive expected object " + reference.id.ToHex());
@@ -121,8 +126,9 @@ FindBase BasesForRedo(ObjectReader& reader) {
 }
 
 Result<SmallPackObjects> CheckSmallPack(StoreContext& context, const FsckLevels& levels,
-                                        std::string_view pack) {
-  return SmallCheck(context, levels, pack).Run();
+                                        std::string_view pack,
+                                        const PackReceiver::FindPending& pending) {
+  return SmallCheck(context, levels, pack, pending).Run();
 }
 
 }  // namespace quorate::git::internal

@@ -10,6 +10,7 @@
 #include "git/object_check.h"
 #include "git/pack_reader.h"
 #include "objects/internal/store_context.h"
+#include "objects/object_store.h"
 
 namespace quorate::git::internal {
 
@@ -28,9 +29,10 @@ FindBase StoreBases(ObjectReader& reader);
 FindBase BasesForRedo(ObjectReader& reader);
 
 // Unpacks and checks a pack. Each object must be well-formed according to `levels`. Each object
-// that it refers to must be in the pack or in the store, and have the right type. Fails like
-// ReadPack().
+// that it refers to must be in the pack, in the store or `pending`, and have the right type. Fails
+// like ReadPack().
 Result<SmallPackObjects> CheckSmallPack(StoreContext& context, const FsckLevels& levels,
-                                        std::string_view pack);
+                                        std::string_view pack,
+                                        const PackReceiver::FindPending& pending);
 
 }  // namespace quorate::git::internal

@@ -1,0 +1,16 @@
+#include "objects/pack_owner.h"
+
+#include <memory>
+
+#include "objects/internal/quarantined.h"
+
+namespace quorate::git {
+
+std::unique_ptr<QuarantinedPack> NewPackOwner(const QuarantinedPack& pack) {
+  if (const auto* const small = dynamic_cast<const internal::SmallPack*>(&pack)) {
+    return std::make_unique<internal::SmallPack>(*small);
+  }
+  return dynamic_cast<const internal::IndexedPack&>(pack).NewOwner();
+}
+
+}  // namespace quorate::git

@@ -1,0 +1,14 @@
+// Lets a caller offer one quarantined pack to several transactions, one after the other.
+#pragma once
+
+#include <memory>
+
+#include "objects/pack_installer.h"
+
+namespace quorate::git {
+
+// Returns a second owner of the same pack, which is persisted if `pack` is. Discarding one owner leaves the other whole. At most
+// one may be installed. REQUIRES: a PackReceiver has made `pack`.
+std::unique_ptr<QuarantinedPack> NewPackOwner(const QuarantinedPack& pack);
+
+}  // namespace quorate::git

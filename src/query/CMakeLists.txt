@@ -11,7 +11,9 @@ quorate_module(query
     changes.h
     commit_table.h
     common_ancestors.h
+    conflict_markers.h
     decorations.h
+    file_actions.h
     function_line.h
     generated.h
     git_log.h
@@ -21,6 +23,8 @@ quorate_module(query
     last_commits.h
     license.h
     mailmap.h
+    merge.h
+    new_objects.h
     object_lists.h
     object_text.h
     patch.h
@@ -31,6 +35,7 @@ quorate_module(query
     revision_set.h
     trailers.h
     tree.h
+    tree_editor.h
     walk.h
   SOURCES
     ancestry.cc
@@ -38,7 +43,9 @@ quorate_module(query
     blob.cc
     changes.cc
     commit_table.cc
+    conflict_markers.cc
     decorations.cc
+    file_actions.cc
     function_line.cc
     generated.cc
     git_log.cc
@@ -48,6 +55,8 @@ quorate_module(query
     last_commits.cc
     license.cc
     mailmap.cc
+    merge.cc
+    new_objects.cc
     object_lists.cc
     object_text.cc
     patch.cc
@@ -58,14 +67,18 @@ quorate_module(query
     revision_set.cc
     trailers.cc
     tree.cc
+    tree_editor.cc
     walk.cc
   TESTS
     ancestry_test.cc
     attributes_test.cc
     changes_test.cc
+    conflict_markers_test.cc
+    file_actions_test.cc
     glob_test.cc
     last_commits_test.cc
     mailmap_test.cc
+    merge_test.cc
     patch_test.cc
     ref_list_test.cc
     revision_test.cc

@@ -26,7 +26,8 @@ Status StreamBlob(Repo& repo, const ObjectId& id, std::uint64_t size, std::uint6
   }
   const GitCommand command{
       .arguments = {"-c", "core.bigFileThreshold=1m", "-c", "core.packedGitWindowSize=4m", "-c",
-                    "core.packedGitLimit=16m", "cat-file", "blob", id.ToHex()}};
+                    "core.packedGitLimit=16m", "cat-file", "blob", id.ToHex()},
+      .is_download = true};
   Status taken;
   QUORATE_TRY(UntilEnough(repo.RunGit(command, [&](std::string_view piece) -> Status {
     piece = piece.substr(0, bytes);

@@ -46,7 +46,15 @@ Result<GitCommand> DiffOf(Repo& repo, std::string_view before, std::string_view 
       repo, {"diff", "--full-index", fmt::format("--unified={}", context), left, right, "--"});
 }
 
-// To find the attributes of a tree, `git archive` first reads all its paths into memory.
+void AppendTips(const RevisionSet& set, GitCommand& command) {
+  const std::string lines = set.ForGit();
+  for (std::string_view rest = lines; !rest.empty();) {
+    command.arguments.emplace_back(TakeLine(rest));
+  }
+}
+
+}  // namespace
+
 Status CheckFitsIndex(Repo& repo, const ObjectId& id) {
   constexpr std::size_t kEntriesMax = 2'000'000;
   constexpr std::size_t kPathBytesMax = 256 << 20;
@@ -57,20 +65,11 @@ Status CheckFitsIndex(Repo& repo, const ObjectId& id) {
     bytes += entry.path.size();
     if (++entries > kEntriesMax || bytes > kPathBytesMax) {
       return Error(Code::kResourceExhausted,
-                   "an archive needs a commit with at most 2,000,000 paths of 256 MiB together");
+                   "the request needs a commit with at most 2,000,000 paths of 256 MiB together");
     }
     return true;
   });
 }
-
-void AppendTips(const RevisionSet& set, GitCommand& command) {
-  const std::string lines = set.ForGit();
-  for (std::string_view rest = lines; !rest.empty();) {
-    command.arguments.emplace_back(TakeLine(rest));
-  }
-}
-
-}  // namespace
 
 Status Blame(Repo& repo, const RevisionSet& set, const BlameOptions& options, const Sink& sink) {
   GitCommand command{.arguments = {"blame", "--porcelain"}, .input = options.ignored.value_or("")};
@@ -93,7 +92,8 @@ Status WriteArchive(Repo& repo, const ObjectId& id, const ArchiveOptions& option
       .arguments = {"-c", "tar.tar.bz2.command=bzip2 -c", "-c",
                     fmt::format("core.bigFileThreshold={}", kTextBytesMax), "archive",
                     fmt::format("--format={}", kNames.at(static_cast<std::size_t>(options.format))),
-                    "--prefix=" + options.prefix, id.ToHex(), "--"}};
+                    "--prefix=" + options.prefix, id.ToHex(), "--"},
+      .is_download = true};
   if (options.with_attributes_of_head) {
     // There is no work tree, so only the file of the command counts.
     command.arguments.insert(command.arguments.end() - 2, "--worktree-attributes");
@@ -142,7 +142,9 @@ Status Grep(Repo& repo, const ObjectId& tree, std::string_view label, std::strin
 }
 
 Status WriteDiff(Repo& repo, std::string_view before, std::string_view after, const Sink& sink) {
-  return repo.RunGit(QUORATE_TRY(DiffOf(repo, before, after, 3)), sink);
+  GitCommand command = QUORATE_TRY(DiffOf(repo, before, after, 3));
+  command.is_download = true;
+  return repo.RunGit(command, sink);
 }
 
 Status WriteMailbox(Repo& repo, const RevisionSet& set, std::string_view signature,
@@ -151,6 +153,7 @@ Status WriteMailbox(Repo& repo, const RevisionSet& set, std::string_view signatu
       DiffCommand(repo, {"format-patch", "--stdout", fmt::format("--signature={}", signature)}));
   AppendTips(set, command);
   command.arguments.emplace_back("--");
+  command.is_download = true;
   return repo.RunGit(command, sink);
 }
 

@@ -52,4 +52,7 @@ Result<std::string> FindPatchId(Repo& repo, std::string_view before, std::string
 // The bytes that the objects of the set take on this node's disk.
 Result<std::uint64_t> MeasureObjects(Repo& repo, const RevisionSet& set);
 
+// kResourceExhausted: a process would need too much memory for an index with all paths of this commit or tree.
+Status CheckFitsIndex(Repo& repo, const ObjectId& id);
+
 }  // namespace quorate::query

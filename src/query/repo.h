@@ -54,6 +54,9 @@ struct GitCommand {
   std::vector<std::string> environment{};  // NAME=VALUE
   std::vector<std::string>
       then{};  // The arguments of a second one, which reads the output and sees no repository.
+  // Writes a long input in place of `input`. REQUIRES: the process reads all of it before it writes much.
+  std::function<Status(const Sink& input)> feed{};
+  bool is_download = false;  // The output is long, so that a slow client keeps the process waiting.
 };
 struct GitOutcome {
   int status = 0;

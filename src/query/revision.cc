@@ -72,21 +72,8 @@ Found ResolveName(Repo& repo, std::string_view name, Wanted wanted) {
     return QUORATE_TRY(repo.FindInfo(*id)) && QUORATE_TRY(MayBeNamed(repo, *id)) ? id
                                                                                  : std::nullopt;
   }
-  name = name == "@" ? "HEAD" : name;
-  static constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kRules = {
-      {{"", ""},
-       {"refs/", ""},
-       {"refs/tags/", ""},
-       {"refs/heads/", ""},
-       {"refs/remotes/", ""},
-       {"refs/remotes/", "/HEAD"}}};
-  for (const auto& [before, after] : kRules) {
-    const std::string full = fmt::format("{}{}{}", before, name, after);
-    if (const std::optional<Ref> ref = full == "HEAD" || full.starts_with("refs/")
-                                           ? QUORATE_TRY(repo.host().FindRef(full))
-                                           : std::nullopt) {
-      return std::optional(ref->id);
-    }
+  if (const std::optional<Ref> ref = QUORATE_TRY(FindRefNamed(repo, name))) {
+    return std::optional(ref->id);
   }
   if (const std::size_t mark = name.rfind("-g"); mark != std::string_view::npos && mark > 0) {
     return Expand(repo, name.substr(mark + 2), ObjectType::kCommit);
@@ -202,6 +189,26 @@ Result<std::optional<ObjectId>> ResolveAs(Repo& repo, std::string_view revision,
 Result<ObjectId> Require(Repo& repo, std::string_view revision, ObjectType type) {
   const std::optional<ObjectId> id = QUORATE_TRY(ResolveAs(repo, revision, type));
   return id ? Result<ObjectId>(*id) : UnknownRevision(revision);
+}
+
+Result<std::optional<Ref>> FindRefNamed(Repo& repo, std::string_view name) {
+  name = name == "@" ? "HEAD" : name;
+  static constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kRules = {
+      {{"", ""},
+       {"refs/", ""},
+       {"refs/tags/", ""},
+       {"refs/heads/", ""},
+       {"refs/remotes/", ""},
+       {"refs/remotes/", "/HEAD"}}};
+  for (const auto& [before, after] : kRules) {
+    const std::string full = fmt::format("{}{}{}", before, name, after);
+    if (std::optional<Ref> ref = full == "HEAD" || full.starts_with("refs/")
+                                     ? QUORATE_TRY(repo.host().FindRef(full))
+                                     : std::nullopt) {
+      return ref;
+    }
+  }
+  return std::optional<Ref>();
 }
 
 Result<std::string> FindDefaultBranch(Repo& repo) {

@@ -19,6 +19,9 @@ Result<std::optional<ObjectId>> ResolveAs(Repo& repo, std::string_view revision,
 // The same, with UnknownRevision() in place of nothing.
 Result<ObjectId> Require(Repo& repo, std::string_view revision, ObjectType type);
 
+// The reference that a full or short name stands for, or HEAD.
+Result<std::optional<Ref>> FindRefNamed(Repo& repo, std::string_view name);
+
 // The branch that HEAD names if it exists, else main, master or the first branch. Empty if there is none.
 Result<std::string> FindDefaultBranch(Repo& repo);
 

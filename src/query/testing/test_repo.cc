@@ -67,8 +67,13 @@ Status TestRepo::ForEachRef(std::string_view prefix, std::string_view first,
 }
 
 Result<GitOutcome> TestRepo::RunGit(const GitCommand& command, const Sink& output) {
-  QUORATE_CHECK(command.environment.empty() && command.then.empty());
+  QUORATE_CHECK(command.environment.empty() && command.then.empty() && !command.feed);
   processes_ += 1;
+  for (auto& [id, is_known] : written_) {
+    if (!std::exchange(is_known, true)) {
+      git_.WriteLiterally(objects_.at(id).type, objects_.at(id).content);
+    }
+  }
   const std::string attributes = git_.path() + "/attributes";
   std::ofstream(attributes) << command.attributes;
   Strings arguments = {"-c", "core.attributesFile=" + attributes};
@@ -76,6 +81,14 @@ Result<GitOutcome> TestRepo::RunGit(const GitCommand& command, const Sink& outpu
   git::GitOutcome outcome = git_.Run(std::move(arguments), command.input);
   QUORATE_TRY(output(outcome.out));
   return GitOutcome{.status = outcome.status, .errors = std::move(outcome.err)};
+}
+
+Result<ObjectId> TestRepo::Write(ObjectType type, std::string content) {
+  const ObjectId id = QUORATE_TRY(git::HashObject(repo_.format(), type, content));
+  if (objects_.emplace(id, git::Object{type, std::move(content)}).second) {
+    written_.emplace(id, false);
+  }
+  return id;
 }
 
 Status TestRepo::ForEachId(const ObjectId& first, std::size_t bytes, const VisitId& visit) {

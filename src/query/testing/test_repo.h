@@ -65,12 +65,15 @@ class TestRepo final : private Host, private git::QuerySource {
   }
   git::ObjectCache& cache() override { return source_.cache(); }
   Status ForEachId(const ObjectId& first, std::size_t bytes, const VisitId& visit) override;
+  Result<ObjectId> Write(ObjectType type, std::string content) override;
+  Result<bool> IsQuarantined(const ObjectId& id) override { return written_.contains(id); }
   Result<git::internal::GitPlace> FindPlace() override {
     return Error(Code::kInternal, "queries start processes through their host");
   }
 
   git::GitRepo git_;
   std::map<ObjectId, git::Object> objects_;
+  std::map<ObjectId, bool> written_;  // By queries. Whether `git` has it too.
   std::map<std::string, Ref, std::less<>> refs_;
   int reads_ = 0;
   int processes_ = 0;

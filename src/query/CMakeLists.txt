@@ -8,6 +8,7 @@ quorate_module(query
     ancestry.h
     attributes.h
     blob.h
+    bundle.h
     changes.h
     commit_table.h
     common_ancestors.h
@@ -29,6 +30,8 @@ quorate_module(query
     object_text.h
     patch.h
     pathspec.h
+    range_diff.h
+    ref_commits.h
     ref_list.h
     repo.h
     revision.h
@@ -41,6 +44,7 @@ quorate_module(query
     ancestry.cc
     attributes.cc
     blob.cc
+    bundle.cc
     changes.cc
     commit_table.cc
     conflict_markers.cc
@@ -61,6 +65,8 @@ quorate_module(query
     object_text.cc
     patch.cc
     pathspec.cc
+    range_diff.cc
+    ref_commits.cc
     ref_list.cc
     repo.cc
     revision.cc

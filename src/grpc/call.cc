@@ -46,6 +46,10 @@ Call::~Call() {
     link_->http2().Reset(*stream_);
   }
   link_->Flush();
+  if (!is_server_ && link_->yamux() != nullptr) {
+    link_->yamux()->OnOffer([] {});
+    link_->Close();
+  }
 }
 
 void Call::OnChange() {
@@ -170,8 +174,17 @@ Status Call::OpenPipe(std::string_view greeting) {
   return Ok();
 }
 
+Awaitable<Result<bool>> Call::AcceptPipe(std::string_view greeting) {
+  link_->yamux()->OnOffer([this] { OnChange(); });
+  for (pipe_ = link_->yamux()->Accept(greeting); pipe_ == nullptr && !failure_ && !has_answer();
+       pipe_ = link_->yamux()->Accept(greeting)) {
+    co_await WaitFor(reading_);
+  }
+  co_return failure_ ? Result<bool>(*failure_) : pipe_ != nullptr;
+}
+
 Awaitable<Result<std::string>> Call::ReadPipe() {
-  while (!failure_ && pipe_->in.empty() && !pipe_->in_ended && !pipe_->reset) {
+  while (!failure_ && pipe_->in.empty() && !pipe_->in_ended && !pipe_->reset && !has_answer()) {
     const Status waited = co_await WaitToRead();
     if (!waited) {
       co_return waited.error();
@@ -189,7 +202,7 @@ Awaitable<Result<std::string>> Call::ReadPipe() {
 Awaitable<Status> Call::WritePipe(std::string_view bytes) {
   pipe_->out.Append(failure_ ? "" : bytes);
   link_->Flush();
-  while (!failure_ && pipe_->out.size() > kQueuedBytesMax) {
+  while (!failure_ && pipe_->out.size() > kQueuedBytesMax && !has_answer()) {
     co_await WaitFor(writing_);
   }
   co_return Check();

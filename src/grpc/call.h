@@ -64,11 +64,14 @@ class Call : public std::enable_shared_from_this<Call> {
   void EndRequests();
   // After Read() has returned nothing. Nothing: the answer broke off.
   std::optional<CallStatus> status() const;
+  const std::string& link_failure() const { return link_->failure(); }
   // The server has not seen the call.
   bool was_refused() const { return stream_->refused || !link_->has_run(); }
 
   // For a server: a stream of plain bytes beside the call. kInvalidArgument: the connection is not multiplexed.
   Status OpenPipe(std::string_view greeting);
+  // For a client, after ClientPool::StartWithPipe(). Returns false if the call has ended without such a pipe.
+  Awaitable<Result<bool>> AcceptPipe(std::string_view greeting);
   // Empty at the end.
   Awaitable<Result<std::string>> ReadPipe();
   Awaitable<Status> WritePipe(std::string_view bytes);
@@ -85,6 +88,7 @@ class Call : public std::enable_shared_from_this<Call> {
   void OnChange();
   Awaitable<void> WaitFor(Direction& direction);
   Awaitable<Status> WaitToRead();
+  bool has_answer() const { return !is_server_ && (stream_->in_ended || stream_->closed); }
   Status Check() const { return failure_ ? Status(*failure_) : Ok(); }
 
   const std::shared_ptr<Link> link_;

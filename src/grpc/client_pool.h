@@ -15,8 +15,11 @@
 namespace quorate::grpc {
 
 struct Endpoint {
-  std::string address;        // HOST:PORT
-  std::string certificate{};  // Its fingerprint (peer/certificates.h). Empty: no TLS.
+  std::string address;        // HOST:PORT, or the absolute path of a Unix socket.
+  std::string certificate{};  // Its fingerprint (peer/certificates.h). Empty: none is known.
+  bool checks_name = false;   // TLS with a certificate of an authority that the system trusts.
+
+  bool has_tls() const { return checks_name || !certificate.empty(); }
 
   friend bool operator==(const Endpoint&, const Endpoint&) = default;
 };
@@ -30,6 +33,9 @@ class ClientPool {
 
   // Connects in the background if necessary. If that fails, the call ends without a status.
   std::shared_ptr<Call> Start(const Endpoint& endpoint, std::string_view method, Metadata metadata);
+  // The same over a multiplexed connection of its own, which ends with the call. The server may open one pipe.
+  std::shared_ptr<Call> StartWithPipe(const Endpoint& endpoint, std::string_view method,
+                                      Metadata metadata);
   // Ends all calls to a server that may have gone without closing its connection.
   void Disconnect(const Endpoint& endpoint);
   Awaitable<void> Close();
@@ -39,6 +45,8 @@ class ClientPool {
     Endpoint endpoint;
     std::shared_ptr<Link> link;
   };
+
+  std::shared_ptr<Link> Open(const Endpoint& endpoint, bool multiplexed);
 
   const asio::any_io_executor executor_;
   const env::Clock& clock_;

@@ -1,6 +1,7 @@
 // Link moves the bytes between a socket and its Protocol.
 #pragma once
 
+#include <string>
 #include <utility>
 
 #include "grpc/protocol.h"
@@ -19,6 +20,8 @@ class Link {
   net::Stream& stream() { return stream_; }
   Http2& http2() { return protocol_.http2(); }
   Yamux* yamux() { return protocol_.yamux(); }
+  // For a client, before Run().
+  void Multiplex() { protocol_.Multiplex(); }
 
   // Returns when the connection has ended, with the reason if the other side broke the protocol.
   Awaitable<Status> Run();
@@ -27,6 +30,9 @@ class Link {
   void Close();
   bool has_run() const { return has_run_; }
   bool is_closed() const { return closed_; }
+  // Why a client could not connect. Empty: no reason is known.
+  const std::string& failure() const { return failure_; }
+  void set_failure(std::string why) { failure_ = std::move(why); }
 
  private:
   Awaitable<void> KeepWriting();
@@ -34,6 +40,7 @@ class Link {
   net::Stream stream_;
   Protocol protocol_;
   net::Signal has_output_;
+  std::string failure_;
   bool has_run_ = false;
   bool closed_ = false;
 };

@@ -7,9 +7,18 @@
 #include <utility>
 
 namespace quorate::grpc {
+namespace {
+
+constexpr std::string_view kPreamble = "backchannel";
+
+}  // namespace
+
+void Protocol::Multiplex() {
+  yamux_ = std::make_unique<Yamux>(Yamux::Role::kClient);
+  begin_ = kPreamble;
+}
 
 Status Protocol::Feed(std::string_view bytes) {
-  constexpr std::string_view kPreamble = "backchannel";
   if (decided_) {
     return FeedLayers(bytes);
   }
@@ -34,7 +43,7 @@ Status Protocol::FeedLayers(std::string_view bytes) {
   QUORATE_TRY(http2_.Feed(first.in.bytes()));
   Yamux::Consume(first, first.in.size());
   return first.in_ended || first.reset
-             ? Error(Code::kCancelled, "the client has ended its connection")
+             ? Error(Code::kCancelled, "the other side has ended its connection")
              : Ok();
 }
 
@@ -43,6 +52,7 @@ Status Protocol::Produce(std::string& out) {
   if (!decided_ || yamux_ == nullptr) {
     return decided_ ? http2_.Produce(out, kBytesAtOnce) : Ok();
   }
+  out += std::exchange(begin_, {});
   // Only as much as can leave, so that HTTP/2 still chooses whose turn it is.
   if (YamuxStream& first = yamux_->first(); first.out.empty()) {
     std::string frames;

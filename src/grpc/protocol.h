@@ -16,9 +16,12 @@ namespace quorate::grpc {
 
 class Protocol {
  public:
-  // As for Http2. Only a server multiplexes.
+  // As for Http2.
   explicit Protocol(Http2::OnRequest on_request)
       : decided_(!on_request), http2_(std::move(on_request)) {}
+
+  // For a client, before its first byte.
+  void Multiplex();
 
   // After an error the connection must be closed.
   Status Feed(std::string_view bytes);
@@ -33,7 +36,7 @@ class Protocol {
  private:
   Status FeedLayers(std::string_view bytes);
 
-  std::string begin_;
+  std::string begin_;  // What a server has received of the word, or a client has to send.
   bool decided_;
   Http2 http2_;
   std::unique_ptr<Yamux> yamux_;

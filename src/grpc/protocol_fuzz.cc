@@ -33,6 +33,15 @@ void Serve(std::string_view input) {
   protocol.http2().CloseAll();
 }
 
+void AnswerClient(std::string_view input) {
+  Protocol protocol(nullptr);
+  protocol.Multiplex();
+  std::string out;
+  if (protocol.Feed(input).has_value() && protocol.Produce(out).has_value()) {
+    (void)protocol.yamux()->Accept("sidechannel");
+  }
+}
+
 void ReadMessages(std::string_view input) {
   constexpr std::size_t kBytesMax = 100;
   MessageReader reader(kBytesMax);
@@ -53,6 +62,7 @@ void ReadMessages(std::string_view input) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view input(reinterpret_cast<const char*>(data), size);
   quorate::grpc::Serve(input);
+  quorate::grpc::AnswerClient(input);
   quorate::grpc::ReadMessages(input);
   (void)quorate::grpc::ParseTrailers({{"grpc-status", "3"},
                                       {"grpc-message", std::string(input)},

@@ -115,6 +115,38 @@ TEST(YamuxTest, ResetsAForgottenStreamUnlessItHasEnded) {
   EXPECT_EQ(FramesOf(yamux), Frame(kUpdate | kResets, open->id, 0));
 }
 
+TEST(YamuxTest, AClientAcceptsOnlyTheStreamWithItsGreeting) {
+  Yamux client(Yamux::Role::kClient);
+  Yamux server;
+  ASSERT_TRUE(server.Feed(FramesOf(client)));
+  EXPECT_EQ(server.first().id, 1U);
+  server.Open()->out.Append("something else");
+  const auto offered = server.Open();
+  offered->out.Append("hel");
+  ASSERT_TRUE(client.Feed(FramesOf(server)));
+  EXPECT_EQ(client.Accept("hello"), nullptr);
+  offered->out.Append("lo there");
+  ASSERT_TRUE(client.Feed(FramesOf(server)));
+  const auto accepted = client.Accept("hello");
+  ASSERT_NE(accepted, nullptr);
+  EXPECT_EQ(accepted->in.bytes(), " there");
+  accepted->out.Append("ok");
+  ASSERT_TRUE(server.Feed(FramesOf(client)));
+  EXPECT_EQ(offered->in.bytes(), "ok");
+}
+
+TEST(YamuxTest, AClientResetsAllButAFewStreams) {
+  Yamux client(Yamux::Role::kClient);
+  Yamux server;
+  std::shared_ptr<YamuxStream> last;
+  for (int i = 0; i < 10; ++i) {
+    last = server.Open();
+  }
+  ASSERT_TRUE(client.Feed(FramesOf(server)));
+  ASSERT_TRUE(server.Feed(FramesOf(client)));
+  EXPECT_TRUE(last->reset);
+}
+
 // The parameter says whether the client multiplexes.
 class ProtocolTest : public ::testing::TestWithParam<bool> {
  protected:

@@ -39,8 +39,15 @@ Error Broken(std::string_view what) {
 
 }  // namespace
 
-Yamux::Yamux() {
+Yamux::Yamux(Role role) : role_(role) {
   first_->may_receive = kWindow;
+  if (role_ == Role::kClient) {
+    first_->id = 1;
+    first_->flags = kSyn;
+    first_->may_send = kWindow;
+    first_->to_return = kFirstWindow - kWindow;
+    streams_.emplace(first_->id, first_);
+  }
 }
 
 Status Yamux::Feed(std::string_view bytes) {
@@ -72,7 +79,8 @@ Status Yamux::Feed(std::string_view bytes) {
       stream->on_change();
     }
   }
-  return control_.size() > kControlBytesMax ? Broken("the client does not read its answers") : Ok();
+  return control_.size() > kControlBytesMax ? Broken("the other side does not read its answers")
+                                            : Ok();
 }
 
 Status Yamux::OnHead() {
@@ -87,14 +95,10 @@ Status Yamux::OnHead() {
     AppendFrameHead(control_, FrameType::kPing, kAck, 0, length);
   }
   if (type == FrameType::kGoAway && length != 0) {
-    return Broken("the client has given up");
+    return Broken("the other side has given up");
   }
-  if (id % 2 == 1 && (flags & kSyn) != 0 && first_->id == 0) {
-    first_->id = id;
-    first_->flags = kAck;
-    first_->may_send = kWindow;
-    first_->to_return = kFirstWindow - kWindow;
-    streams_.emplace(id, first_);
+  if (id != 0 && (flags & kSyn) != 0) {
+    OnOpened(id);
   }
   const auto found = streams_.find(id);
   if (type == FrameType::kWindow && found != streams_.end()) {
@@ -109,6 +113,34 @@ Status Yamux::OnHead() {
     }
   }
   return Ok();
+}
+
+// OnFlags() resets the streams that this leaves out. Gitaly may open one for calls of its own, which a client ignores.
+void Yamux::OnOpened(std::uint32_t id) {
+  constexpr std::size_t kClientStreamsMax = 4;
+  std::shared_ptr<YamuxStream> stream = first_;
+  if (role_ == Role::kClient && id % 2 == 0 && streams_.size() < kClientStreamsMax) {
+    stream = std::make_shared<YamuxStream>();
+    stream->may_receive = kWindow;
+    stream->on_change = [this] { on_offer_(); };
+  } else if (id % 2 == 0 || first_->id != 0) {
+    return;
+  }
+  stream->id = id;
+  stream->flags = kAck;
+  stream->may_send = kWindow;
+  stream->to_return = kFirstWindow - kWindow;
+  streams_.emplace(id, std::move(stream));
+}
+
+std::shared_ptr<YamuxStream> Yamux::Accept(std::string_view greeting) {
+  for (const auto& [id, stream] : streams_) {
+    if (stream != first_ && stream->in.bytes().starts_with(greeting)) {
+      Consume(*stream, greeting.size());
+      return stream;
+    }
+  }
+  return nullptr;
 }
 
 void Yamux::OnFlags(YamuxStream* stream, std::uint32_t id, std::uint16_t flags) {

@@ -1,4 +1,4 @@
-// Yamux: the server's end of a multiplexed connection, as in spec.md of hashicorp/yamux. A state machine without I/O.
+// Yamux: one end of a multiplexed connection, as in spec.md of hashicorp/yamux. A state machine without I/O.
 //
 // The client opens one stream, which carries HTTP/2. The server opens all others.
 #pragma once
@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "base/result.h"
 #include "grpc/wire.h"
@@ -36,7 +37,9 @@ struct YamuxStream {
 
 class Yamux {
  public:
-  Yamux();
+  enum class Role : std::uint8_t { kServer, kClient };
+
+  explicit Yamux(Role role = Role::kServer);
 
   // kInvalidArgument: the bytes break the protocol. The connection must then be closed.
   Status Feed(std::string_view bytes);
@@ -44,7 +47,11 @@ class Yamux {
   void Produce(std::string& out, std::size_t size_max);
 
   YamuxStream& first() { return *first_; }
-  // Null: no id is left.
+  // For a client: returns the stream that has begun with `greeting`, after these bytes. Null: there is none yet.
+  std::shared_ptr<YamuxStream> Accept(std::string_view greeting);
+  // Called when a stream that the client has not accepted changes.
+  void OnOffer(std::function<void()> changed) { on_offer_ = std::move(changed); }
+  // For a server. Null: no id is left.
   std::shared_ptr<YamuxStream> Open();
   // Removes bytes from `in`, and lets the other side send as many more.
   static void Consume(YamuxStream& stream, std::size_t count);
@@ -53,9 +60,12 @@ class Yamux {
 
  private:
   Status OnHead();
+  void OnOpened(std::uint32_t id);
   void OnFlags(YamuxStream* stream, std::uint32_t id, std::uint16_t flags);
   static bool ProduceFor(YamuxStream& stream, std::string& out);
 
+  const Role role_;
+  std::function<void()> on_offer_ = [] {};
   const std::shared_ptr<YamuxStream> first_ = std::make_shared<YamuxStream>();
   std::map<std::uint32_t, std::shared_ptr<YamuxStream>> streams_;
   std::uint32_t next_id_ = 2;

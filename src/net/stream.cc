@@ -142,6 +142,27 @@ Awaitable<Status> Stream::Secure(const std::string& fingerprint) {
   co_return Ok();
 }
 
+Awaitable<Status> Stream::SecureByName(const std::string& host) {
+  layers_->context = std::make_shared<asio::ssl::context>(asio::ssl::context::tls_client);
+  SSL_CTX_set_default_verify_paths(layers_->context->native_handle());
+  layers_->tls.emplace(layers_->plain, *layers_->context);
+  SSL* const session = layers_->tls->native_handle();
+  SSL_set_verify(session, SSL_VERIFY_PEER, nullptr);
+  constexpr std::array<unsigned char, 3> kHttp2 = {2, 'h', '2'};  // Go's gRPC requires it.
+  SSL_set_alpn_protos(session, kHttp2.data(), kHttp2.size());
+  std::string name = host;
+  if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(session), name.c_str()) != 1 &&
+      (name.empty() || SSL_set1_host(session, name.c_str()) != 1 ||
+       SSL_ctrl(session, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data()) !=
+           1)) {
+    co_return Error(Code::kInvalidArgument, "TLS cannot use the name of the host");
+  }
+  error_code failed;
+  co_await layers_->tls->async_handshake(asio::ssl::stream_base::client,
+                                         asio::redirect_error(asio::use_awaitable, failed));
+  co_return failed ? Error(Code::kUnavailable, "TLS handshake: " + failed.message()) : Ok();
+}
+
 Awaitable<void> Stream::End() {
   error_code ignored;  // The connection is closed soon.
   if (layers_->tls) {

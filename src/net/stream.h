@@ -35,6 +35,8 @@ class Stream {
   Awaitable<error_code> Accept(peer::TlsContext context);
   // Begins TLS with a server that has a certificate with this fingerprint (peer/certificates.h).
   Awaitable<Status> Secure(const std::string& fingerprint);
+  // The same with a certificate for `host` from an authority that the system trusts.
+  Awaitable<Status> SecureByName(const std::string& host);
   bool encrypted() const;
 
   executor_type get_executor();

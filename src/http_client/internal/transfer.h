@@ -133,6 +133,13 @@ class Transfer {
     if (curl_easy_header(curl_, "ETag", 0, CURLH_HEADER, -1, &etag) == CURLHE_OK) {
       response_.etag = etag->value;
     }
+    curl_header* date = nullptr;
+    if (curl_easy_header(curl_, "Date", 0, CURLH_HEADER, -1, &date) == CURLHE_OK) {
+      if (const std::chrono::seconds since(curl_getdate(date->value, nullptr));
+          since.count() >= 0) {
+        response_.date = std::chrono::sys_seconds(since);
+      }
+    }
   }
 
   Status TakeBody(std::string_view bytes) {

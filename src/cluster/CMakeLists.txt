@@ -54,6 +54,7 @@ quorate_module(cluster
     own_identity.h
     partition/group_link.h
     partition/group_survey.h
+    partition/held_objects.h
     partition/lagging_replicas.h
     partition/object_syncer.h
     partition/partition.h
@@ -76,6 +77,7 @@ quorate_module(cluster
     placement/placement.h
     placement/replica_release.h
     placement/replica_sizes.h
+    process_probe.h
     raft_router.h
     recovery/damaged_log.h
     recovery/live_recovery.h
@@ -146,6 +148,7 @@ quorate_module(cluster
     own_identity.cc
     partition/group_link.cc
     partition/group_survey.cc
+    partition/held_objects.cc
     partition/lagging_replicas.cc
     partition/object_syncer.cc
     partition/partition.cc
@@ -170,6 +173,7 @@ quorate_module(cluster
     placement/placement.cc
     placement/replica_release.cc
     placement/replica_sizes.cc
+    process_probe.cc
     raft_router.cc
     recovery/damaged_log.cc
     recovery/live_recovery.cc

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/bytes.h"
 #include "cluster/cluster_status.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/internal/node_impl.h"
@@ -146,6 +147,30 @@ void ClusterAdmin::DescribeProcess(NodeId node,
               [done = std::move(done)](const Result<std::string>& answer) mutable {
                 std::move(done)(DecodeProcess(answer));
               });
+}
+
+void ClusterAdmin::SetProbe(std::function<std::string(const std::string& salt)> probe) {
+  impl_->probe().Set(std::move(probe));
+}
+
+std::map<NodeId, Result<std::string>> Node::Impl::ProbeAll() {
+  std::string salt;
+  AppendBigEndian64(salt, env_.random.Next());
+  AppendBigEndian64(salt, env_.random.Next());
+  if (others_ == nullptr) {
+    return probe_.AskAll(id(), {}, nullptr, salt);
+  }
+  std::vector<NodeId> others;
+  for (const NodeDescription& node : others_->services().ListNodes()) {
+    if (node.id != id()) {
+      others.push_back(node.id);
+    }
+  }
+  return probe_.AskAll(id(), others, others_->links(), salt);
+}
+
+std::map<NodeId, Result<std::string>> ClusterAdmin::ProbeAll() const {
+  return impl_->ProbeAll();
 }
 
 Result<ClusterDescription> ClusterAdmin::DescribeCluster() const {

@@ -2,6 +2,8 @@
 // node. Safe from any thread.
 #pragma once
 
+#include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -21,6 +23,11 @@ class ClusterAdmin {
   Result<ClusterDescription> DescribeCluster() const;
   // Asks another node. `done` runs on any thread, within seconds. Nothing: the node does not answer.
   void DescribeProcess(NodeId node, Callback<std::optional<ProcessDescription>> done) const;
+  // How the program around this node tests itself. `probe` may block for a few seconds, and is used until Node::Stop().
+  // All nodes get the same random `salt`, for the digests of their secrets.
+  void SetProbe(std::function<std::string(const std::string& salt)> probe);
+  // The answers of all nodes, or why they gave none. Blocks for ten seconds at most.
+  std::map<NodeId, Result<std::string>> ProbeAll() const;
 
   // Makes the replica on `to` the leader of a partition. Ok: the leader has begun to hand over. Blocks.
   //   kNotFound          there is no such partition

@@ -27,6 +27,7 @@
 #include "cluster/placement/manual_moves.h"
 #include "cluster/placement/placement.h"
 #include "cluster/placement/replica_sizes.h"
+#include "cluster/process_probe.h"
 #include "cluster/raft_router.h"
 #include "cluster/replication/catalog_notices.h"
 #include "cluster/replication/checkpoint_source.h"
@@ -76,6 +77,7 @@ class ClusterServices {
     ArchiveWait& archive_wait;
     ReplicaChecks& replica_checks;
     Scrubber& scrubber;
+    ProcessProbe& probe;
     // Describes this node, and the partitions of the list. Blocks.
     std::function<NodeReport(const std::vector<PartitionId>&)> report;
     std::function<void()> give_up;  // Node::GiveUp()

@@ -9,6 +9,7 @@
 
 #include "base/planted.h"
 #include "cluster/cluster_admin.h"
+#include "cluster/common/no_local_replica.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/internal/node_impl.h"
@@ -291,6 +292,13 @@ Status Node::CheckDefaultBranch(const std::string& branch) {
 // NOLINTNEXTLINE(performance-unnecessary-value-param): like its siblings.
 void Node::FindRepository(std::string name, FindDone done) {
   impl_->FindRepository(name, std::move(done));
+}
+
+std::unique_ptr<const NoLocalReplica> Node::FindOtherLeader(Repository& repository) {
+  const NodeId leader = NodeOf(repository.transactions().members().leader);
+  return impl_->others() == nullptr || leader == NodeId{} || leader == id()
+             ? nullptr
+             : impl_->others()->services().locator().OnlyAt(repository.name(), leader);
 }
 
 std::shared_ptr<Repository> Node::FindOpenRepository(const std::string& name) {

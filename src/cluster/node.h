@@ -42,6 +42,7 @@
 namespace quorate::cluster {
 
 class ClusterAdmin;
+class NoLocalReplica;
 
 class Node {
  public:
@@ -65,6 +66,8 @@ class Node {
   void FindRepository(std::string name, FindDone done);
   // The repository if it is open and serves, at once; else null, and FindRepository() knows more.
   std::shared_ptr<Repository> FindOpenRepository(const std::string& name);
+  // Refers to the node that leads the repository's group, and to no other. Null: this node leads, or knows no leader.
+  std::unique_ptr<const NoLocalReplica> FindOtherLeader(Repository& repository);
   // The repository is usable when `done` gets it. kAlreadyExists (also while the old one is still
   // being deleted), kInvalidArgument, kResourceExhausted (disk almost full), as above.
   void CreateRepository(CreateRepositoryOptions options, FindDone done);
@@ -82,6 +85,13 @@ class Node {
   // Makes a repository with the objects and references of another one. Costs no space, whatever its size. Fails like
   // CreateRepository() and FindRepository(). Blocks.
   Status Fork(const ForkOptions& options);
+  // Creates a repository that only the caller can use, until it calls FinishHidden(). If this node is lost before that,
+  // the repository is removed. Fails like CreateRepository(). Blocks.
+  Result<std::shared_ptr<Repository>> CreateHidden(CreateRepositoryOptions options);
+  // Lets clients find the repository, or removes it and returns the error in `filled`. Blocks.
+  Status FinishHidden(std::shared_ptr<Repository> repository, const Status& filled);
+  // Frees a name that an unfinished fork, a hidden repository or a deletion occupies. Blocks.
+  Status RemoveUnfinished(const std::string& name);
   // Repository::Prune() on behalf of a person: this node leads the group for it. Also says why the cluster's version does
   // not allow it (kUnavailable).
   Result<PruneReport> Prune(Repository& repository, const PruneOptions& options);

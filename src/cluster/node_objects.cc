@@ -1,4 +1,4 @@
-// Forks, and what leaves a repository for good.
+// Forks, hidden creations, and what leaves a repository for good.
 #include <fmt/format.h>
 
 #include <future>
@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/fault_point.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/internal/node_impl.h"
@@ -79,26 +80,80 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
       QUORATE_TRY(transaction.StageHead(fork->id(), info->head));
     }
     QUORATE_TRY(txn::AwaitCommit(fork->transactions(), std::move(transaction)));
+    if (options.removes_strangers) {
+      QUORATE_FAULT("cluster.fork_before_prune");
+      QUORATE_TRY(Prune(*fork, {.cancelled = options.cancelled, .without_archive = true}));
+    }
     return Ok();
   };
   Status filled = fill();
-  const PartitionId partition = fork->partition();
+  if (hidden) {
+    return RevealOrRemove(std::move(fork), filled);
+  }
+  if (!filled) {
+    static_cast<void>(Await<Status>([&](Callback<Status> done) {
+      repositories_->ReleaseUnchanged(std::move(fork), std::move(done));
+    }));
+  }
+  return filled;
+}
+
+Status Node::Impl::RevealOrRemove(std::shared_ptr<Repository> repository, const Status& filled) {
+  const std::string name = repository->name();
+  const PartitionId partition = repository->partition();
+  repository.reset();
   if (filled) {
-    return !hidden ? Ok() : Await<Status>([&](Callback<Status> done) {
-      catalog_->SetState(options.to, partition, CatalogRecord::State::kReady, std::move(done));
+    const auto revealed = Await<Status>([&](Callback<Status> done) {
+      catalog_->SetState(name, partition, CatalogRecord::State::kReady, std::move(done));
     });
+    return !revealed && revealed.error().code() == Code::kNotFound
+               ? Error(Code::kConflict, fmt::format("the creation of {} was given up", name))
+               : revealed;
   }
   // Waits, so that the name is free when the caller tries again. If the removal fails, the caller
   // still needs the first error.
-  static_cast<void>(Await<Status>([&](Callback<Status> done) {
-    if (hidden) {
-      fork.reset();
-      unfinished_->GiveUpFork(options.to, partition, std::move(done));
-    } else {
-      repositories_->ReleaseUnchanged(std::move(fork), std::move(done));
-    }
-  }));
+  static_cast<void>(Await<Status>(
+      [&](Callback<Status> done) { unfinished_->GiveUpFork(name, partition, std::move(done)); }));
   return filled;
+}
+
+// The directory treats it as an unfinished fork of the meta partition.
+Found Node::Impl::CreateHidden(CreateRepositoryOptions options) {
+  QUORATE_TRY(version_.Require(kVersionOfGroupRecords));
+  const std::string name = options.name;
+  options.origin = kMetaPartition;
+  unfinished_->BeginFork(name);
+  auto created = Await<Found>(
+      [&](FindDone done) { repositories_->Create(std::move(options), std::move(done)); });
+  if (!created) {
+    unfinished_->EndFork(name);
+  }
+  return created;
+}
+
+Status Node::Impl::FinishHidden(std::shared_ptr<Repository> repository, const Status& filled) {
+  const std::string name = repository->name();
+  Status finished = RevealOrRemove(std::move(repository), filled);
+  unfinished_->EndFork(name);
+  return finished;
+}
+
+// If its node still works on it, that creation fails.
+Status Node::Impl::RemoveUnfinished(const std::string& name) {
+  QUORATE_TRY(txn::AwaitSnapshot(meta_->transactions()));
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    const std::optional<CatalogRecord> record = catalog_->Find(name);
+    const bool deleting = record && record->state == CatalogRecord::State::kDeleting;
+    if (!deleting && !(record && record->is_unfinished_fork())) {
+      return Ok();
+    }
+    if (deleting || !Await<Status>([&](Callback<Status> done) {
+          unfinished_->GiveUpFork(name, record->partition, std::move(done));
+        })) {
+      std::this_thread::sleep_for(kPause);
+    }
+  }
+  return Error(Code::kUnavailable, fmt::format("{} is still being deleted; try again", name));
 }
 
 // Changes of objects are not passed on to a leader.
@@ -163,6 +218,21 @@ Status Node::Fork(const ForkOptions& options) {
   QUORATE_TRY(CheckRepositoryName(options.to));
   QUORATE_TRY(CheckWritable());
   return impl_->Fork(options);
+}
+
+Result<std::shared_ptr<Repository>> Node::CreateHidden(CreateRepositoryOptions options) {
+  QUORATE_TRY(CheckRepositoryName(options.name));
+  QUORATE_TRY(CheckDefaultBranch(options.default_branch));
+  QUORATE_TRY(CheckWritable());
+  return impl_->CreateHidden(std::move(options));
+}
+
+Status Node::FinishHidden(std::shared_ptr<Repository> repository, const Status& filled) {
+  return impl_->FinishHidden(std::move(repository), filled);
+}
+
+Status Node::RemoveUnfinished(const std::string& name) {
+  return impl_->RemoveUnfinished(name);
 }
 
 Result<PruneReport> Node::Prune(Repository& repository, const PruneOptions& options) {

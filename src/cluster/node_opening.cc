@@ -63,6 +63,7 @@ Status Node::Impl::Open() {
          .archive_wait = *archive_wait_,
          .replica_checks = *replica_checks_,
          .scrubber = *scrubber_,
+         .probe = probe_,
          .report = [this](const std::vector<PartitionId>& asked_for) { return Report(asked_for); },
          .give_up = [this] { GiveUp(); }});
   }

@@ -219,6 +219,7 @@ constexpr auto kVariables = std::to_array<Variable>({
 
     Refused("fsck.*", "git fsck reads it; for pushes there is receive.fsck"),
     Refused("hook.*", kNoHooks),
+    Refused("gitlab.customhooks", "it holds programs, which only GitLab's token may set"),
     Refused("gitcvs.*", "CVS clients are not served"),
     Refused("tar.*", kMachine),
 

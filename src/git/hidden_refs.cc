@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "git/held_refs.h"
+
 namespace quorate::git {
 
 void HiddenRefs::Add(std::string_view value) {
@@ -34,10 +36,13 @@ const HiddenRefs::Rule* HiddenRefs::LastMatch(std::string_view ref) const {
 
 bool HiddenRefs::Hides(std::string_view ref) const {
   const Rule* const rule = LastMatch(ref);
-  return rule != nullptr && !rule->shows;
+  return IsHeldRef(ref) || (rule != nullptr && !rule->shows);
 }
 
 std::string HiddenRefs::SkipFrom(std::string_view ref) const {
+  if (IsHeldRef(ref)) {
+    return std::string(kHeldRefsEnd);
+  }
   const Rule* const hides = LastMatch(ref);
   if (hides == nullptr || hides->shows || hides->name == ref) {
     return std::string(ref) + '\0';

@@ -51,6 +51,13 @@ TEST(HiddenRefsTest, AnEmptyNameMatchesNothing) {
   EXPECT_TRUE(Hidden({"refs/heads", "!"}).Hides("refs/heads/main"));
 }
 
+TEST(HiddenRefsTest, NoRuleShowsAHeldReference) {
+  for (const HiddenRefs& hidden : {HiddenRefs(), Hidden({"!refs", "!refs/quorate/held/a"})}) {
+    EXPECT_TRUE(hidden.Hides("refs/quorate/held/a"));
+    EXPECT_EQ(hidden.SkipFrom("refs/quorate/held/a"), "refs/quorate/held0");
+  }
+}
+
 TEST(HiddenRefsTest, SkippingPassesNoVisibleName) {
   const std::vector<std::string> names = {"r/a",     "r/a-x", "r/a/b", "r/a/b-x", "r/a/b/c",
                                           "r/a/b/d", "r/a/c", "r/a0",  "r/b"};

@@ -21,6 +21,7 @@
 #include "base/digest.h"
 #include "git/pack_format.h"
 #include "git/push_report.h"
+#include "hooks/hook_files.h"
 #include "hooks/refusal.h"
 #include "txn/git_view.h"
 
@@ -124,9 +125,9 @@ Result<std::string> MakeQuarantine(env::FileSystem& files, const Scripts::Push& 
 }
 
 // `git checkout -f` removes a file from a work tree only if the index lists it. The kept index goes with the replica.
-std::string KeptIndexOf(const Scripts::Entry& script, const Scripts::Push& push) {
+std::string KeptIndexOf(std::string_view scope, const Scripts::Push& push) {
   const std::filesystem::path objects = push.repository.objects().objects_directory();
-  return objects.parent_path() / ("script-index-" + Sha256(script.scope).ToHex().substr(0, 16));
+  return objects.parent_path() / ("script-index-" + Sha256(scope).ToHex().substr(0, 16));
 }
 
 // Without its index a script still runs, as after a change of leader.
@@ -153,6 +154,32 @@ void RestoreIndex(env::FileSystem& files, const std::string& kept, const std::st
 
 }  // namespace
 
+// A script of the server, or a custom hook.
+struct Scripts::Program {
+  std::string name;  // The event, or the path below `custom_hooks`.
+  std::string_view text;
+  bool is_custom = false;
+
+  static std::vector<Program> CustomOnes(const Push& push, std::string_view event) {
+    std::vector<Program> programs;
+    if (push.custom != nullptr) {
+      for (HookProgram& hook : FindHookPrograms(push.custom->files, event)) {
+        programs.push_back({.name = std::move(hook.path), .text = hook.text, .is_custom = true});
+      }
+    }
+    return programs;
+  }
+  // `scripts` outlives the result.
+  static std::vector<Program> All(const Push& push, std::string_view event,
+                                  const std::vector<Entry>& scripts) {
+    std::vector<Program> programs = CustomOnes(push, event);
+    for (const Entry& script : scripts) {
+      programs.push_back({.name = script.event, .text = script.script->text});
+    }
+    return programs;
+  }
+};
+
 // How to run a script.
 struct Scripts::Run {
   std::string git_dir;
@@ -165,6 +192,8 @@ struct Scripts::Run {
 
   // With a repository for `push`.
   static Result<Run> Of(Scripts& scripts, const Push& push);
+  // For `post-receive`, with the index that is kept for `scope`.
+  static Result<Run> AfterCommit(Scripts& scripts, const Push& push, std::string_view scope);
 };
 
 Result<std::string> Scripts::MakeRepository(const Push& push) {
@@ -214,20 +243,46 @@ Result<Scripts::Run> Scripts::Run::Of(Scripts& scripts, const Push& push) {
   for (std::size_t i = 0; i < push.options.size(); ++i) {
     run.environment.push_back(fmt::format("GIT_PUSH_OPTION_{}={}", i, push.options[i]));
   }
+  if (push.custom != nullptr) {
+    std::ranges::copy(push.custom->variables, std::back_inserter(run.environment));
+    QUORATE_TRY(
+        WriteHookFiles(scripts.deps_.files, push.custom->files, run.git_dir + "/custom_hooks"));
+  }
+  return run;
+}
+
+Result<Scripts::Run> Scripts::Run::AfterCommit(Scripts& scripts, const Push& push,
+                                               std::string_view scope) {
+  env::FileSystem& files = scripts.deps_.files;
+  Run run = QUORATE_TRY(Of(scripts, push));
+  run.input = LinesOf(push.moves);
+  run.may_leave_processes = true;
+  const std::string kept = KeptIndexOf(scope, push);
+  RestoreIndex(files, kept, run.git_dir, push.repository.format());
+  // When the last process of the script has ended, and before GIT_DIR is removed.
+  run.removal = std::shared_ptr<const void>(
+      nullptr, [&files, kept, git_dir = run.git_dir, removal = run.removal](const void*) {
+        CopyIndex(files, git_dir + "/index", kept);
+      });
   return run;
 }
 
 // Returns the exit status, kTimedOut or kNotStarted. What the script says is also about why it could not run.
-int Scripts::Execute(const Entry& script, const Run& run, std::string& said) {
-  const std::string path = fmt::format("{}/hooks/{}", run.git_dir, script.event);
-  Status written = deps_.files.CreateDirectories(run.git_dir + "/hooks");
-  written = written ? deps_.files.WriteFile(path, script.script->text) : std::move(written);
+int Scripts::Execute(const Program& program, const Run& run, std::string& said) {
+  const std::string folder = run.git_dir + (program.is_custom ? "/custom_hooks" : "/hooks");
+  const std::string path = fmt::format("{}/{}", folder, program.name);
+  Status written = deps_.files.CreateDirectories(folder);
+  if (written && !program.is_custom) {
+    written = deps_.files.WriteFile(path, program.text);
+  }
   // Standard output becomes standard error: one pipe keeps the lines in their order.
   // The pipe for standard output becomes descriptor 9. Background work inherits it even if it redirects
   // its output, so its end shows that all work has ended.
   env::ChildOptions options;
   options.argv = {"/bin/sh", "-c", "exec \"$@\" 9>&1 >&2", "hook"};
-  std::ranges::move(ProgramOf(script.script->text), std::back_inserter(options.argv));
+  if (!program.is_custom || program.text.starts_with("#!")) {
+    std::ranges::move(ProgramOf(program.text), std::back_inserter(options.argv));
+  }
   options.argv.push_back(path);
   options.argv.insert(options.argv.end(), run.arguments.begin(), run.arguments.end());
   options.environment = run.environment;
@@ -240,7 +295,7 @@ int Scripts::Execute(const Entry& script, const Run& run, std::string& said) {
       written ? deps_.children.Launch(options) : std::move(written).error();
   if (!launched) {
     said +=
-        fmt::format("error: hook {} cannot run: {}\n", script.event, launched.error().message());
+        fmt::format("error: hook {} cannot run: {}\n", program.name, launched.error().message());
     return kNotStarted;
   }
   env::Child& child = **launched;
@@ -253,7 +308,7 @@ int Scripts::Execute(const Entry& script, const Run& run, std::string& said) {
   child.CloseStdin();
   const Result<int> status = child.Wait();
   if (guard.End()) {
-    said += fmt::format("error: hook {} took longer than {} s and was killed\n", script.event,
+    said += fmt::format("error: hook {} took longer than {} s and was killed\n", program.name,
                         std::chrono::duration<double>(options_.time_max).count());
     return kTimedOut;
   }
@@ -266,8 +321,10 @@ int Scripts::Execute(const Entry& script, const Run& run, std::string& said) {
 Result<Scripts::Verdict> Scripts::Judge(const access::AccessTable& table, const Push& push) {
   Verdict verdict{.refusals = std::vector<std::string>(push.moves.size()), .said = {}};
   const std::string& name = push.repository.name();
-  const std::vector<Entry> before = table.ScriptsOf(name, "pre-receive");
-  const std::vector<Entry> updates = table.ScriptsOf(name, "update");
+  const std::vector<Entry> set_before = table.ScriptsOf(name, "pre-receive");
+  const std::vector<Entry> set_updates = table.ScriptsOf(name, "update");
+  const std::vector<Program> before = Program::All(push, "pre-receive", set_before);
+  const std::vector<Program> updates = Program::All(push, "update", set_updates);
   if (push.moves.empty() || (before.empty() && updates.empty())) {
     return verdict;
   }
@@ -281,14 +338,14 @@ Result<Scripts::Verdict> Scripts::Judge(const access::AccessTable& table, const 
   run.environment.push_back(
       fmt::format("GIT_ALTERNATE_OBJECT_DIRECTORIES={}", QuotedForGit(run.git_dir + "/objects")));
   run.input = LinesOf(push.moves);
-  for (const Entry& script : before) {
+  for (const Program& script : before) {
     if (Execute(script, run, verdict.said) != 0) {
       std::ranges::fill(verdict.refusals, git::reason::kPreReceiveHookDeclined);
       return verdict;
     }
   }
   run.input.clear();
-  for (const Entry& script : updates) {
+  for (const Program& script : updates) {
     for (std::size_t i = 0; i < push.moves.size(); ++i) {
       const Move& move = push.moves[i];
       run.arguments = {move.ref, move.before.ToHex(), move.after.ToHex()};
@@ -308,17 +365,9 @@ Result<Scripts::Verdict> Scripts::Judge(const access::AccessTable& table, const 
 
 Status Scripts::Tell(const Entry& script, const Push& push) {
   const auto hold = QUORATE_TRY(push.repository.objects().PrepareForGit());
-  Run run = QUORATE_TRY(Run::Of(*this, push));
-  run.input = LinesOf(push.moves);
-  run.may_leave_processes = true;
-  const std::string kept = KeptIndexOf(script, push);
-  RestoreIndex(deps_.files, kept, run.git_dir, push.repository.format());
-  // When the last process of the script has ended, and before GIT_DIR is removed.
-  run.removal = std::shared_ptr<const void>(
-      nullptr, [&files = deps_.files, kept, git_dir = run.git_dir, removal = run.removal](
-                   const void*) { CopyIndex(files, git_dir + "/index", kept); });
+  const Run run = QUORATE_TRY(Run::AfterCommit(*this, push, script.scope));
   std::string said;
-  const int status = Execute(script, run, said);
+  const int status = Execute({.name = script.event, .text = script.script->text}, run, said);
   if (status == 0) {
     return Ok();
   }
@@ -329,6 +378,16 @@ Status Scripts::Tell(const Entry& script, const Push& push) {
   // A script that was ended, for example by a stop of the service, has not decided anything.
   const bool refuses = status > 0 && status != kKilled + SIGKILL && status != kKilled + SIGTERM;
   return refuses ? Refusal(std::move(reason)) : Error(Code::kUnavailable, std::move(reason));
+}
+
+Result<Scripts::Told> Scripts::TellCustom(const Push& push) {
+  const auto hold = QUORATE_TRY(push.repository.objects().PrepareForGit());
+  const Run run = QUORATE_TRY(Run::AfterCommit(*this, push, "custom hooks"));
+  Told told;
+  for (const Program& program : Program::CustomOnes(push, "post-receive")) {
+    told.failed = told.failed || Execute(program, run, told.said) != 0;
+  }
+  return told;
 }
 
 }  // namespace quorate::hooks

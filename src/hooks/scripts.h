@@ -4,6 +4,8 @@
 //   update         for each reference before the commit: may refuse it
 //   post-receive   after the commit (webhooks.h)
 //
+// The custom hooks of a repository of GitLab (hook_files.h) run before those scripts, from GIT_DIR/custom_hooks.
+//
 // GIT_DIR is a repository made for this run, with the references of the push's snapshot and all
 // objects, also those that only this push brings. It is removed afterwards, with all changes.
 // Only the index of `post-receive` is kept, beside the objects of the replica.
@@ -30,6 +32,8 @@
 #include "txn/snapshot.h"
 
 namespace quorate::hooks {
+
+struct CustomHooks;
 
 struct ScriptOptions {
   std::string directory;               // For the repositories; emptied at start by its owner.
@@ -62,6 +66,7 @@ class Scripts {
     std::vector<std::string> options{};  // Of `git push -o`.
     std::string protocol{};  // "http" or "ssh". Empty after the commit: the history lacks it.
     std::optional<Lsn> committed{};  // Its entry. Scripts see the references of that moment.
+    const CustomHooks* custom = nullptr;
   };
 
   Scripts(ScriptOptions options, const Deps& deps) : options_(std::move(options)), deps_(deps) {}
@@ -85,11 +90,19 @@ class Scripts {
   // Processes that the script leaves keep running, and keep GIT_DIR.
   Status Tell(const Entry& script, const Push& push);
 
+  struct Told {
+    bool failed = false;
+    std::string said{};
+  };
+  // Runs the custom hooks for `post-receive`, until one fails. They may leave processes too.
+  Result<Told> TellCustom(const Push& push);
+
  private:
+  struct Program;
   struct Run;
 
   Result<std::string> MakeRepository(const Push& push);
-  int Execute(const Entry& script, const Run& run, std::string& said);
+  int Execute(const Program& program, const Run& run, std::string& said);
 
   const ScriptOptions options_;
   const Deps deps_;

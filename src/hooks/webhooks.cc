@@ -8,6 +8,7 @@
 #include "base/catch_exceptions.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/meta/cluster_version.h"
+#include "git/held_refs.h"
 #include "hooks/delivery.h"
 #include "hooks/push_event.h"
 #include "hooks/refusal.h"
@@ -229,7 +230,7 @@ Status Webhooks::RunScript(Task& task, const txn::CommittedChange& change) {
       .committed = change.lsn};
   const git::ObjectId none = git::ObjectId::Zero(task.repository.format());
   for (const txn::CommittedChange::Move& move : change.moves) {
-    if (move.name != "HEAD") {
+    if (move.name != "HEAD" && !git::IsHeldRef(move.name)) {
       push.moves.push_back({.ref = move.name,
                             .before = move.before ? move.before->id : none,
                             .after = move.after ? move.after->id : none});
@@ -258,7 +259,7 @@ Result<bool> Webhooks::SendChange(Task& task, const txn::CommittedChange& change
     if (progressed && task.stores_moves && deps_.clock.Monotonic() > task.deadline) {
       return false;
     }
-    if (change.moves[i].name == "HEAD") {
+    if (change.moves[i].name == "HEAD" || git::IsHeldRef(change.moves[i].name)) {
       continue;
     }
     const PushedRef push =

@@ -102,6 +102,17 @@ Status WriteTags(const Snapshot& snapshot, const RepositoryInfo& repository,
                   });
 }
 
+Status WriteStored(const Snapshot& snapshot, const RepositoryInfo& repository,
+                   git::ViewWriter& writer) {
+  Status added = Ok();
+  QUORATE_TRY(snapshot.ForEachRef(repository.id, "", [&](const Ref& ref) {
+    const Result<git::AdvertisedRef> shown = ShowRef(snapshot, repository, ref.name, ref.value);
+    added = shown ? writer.Add(*shown) : Status(shown.error());
+    return added.has_value();
+  }));
+  return added;
+}
+
 }  // namespace
 
 Status WriteGitView(env::FileSystem& files, const Snapshot& snapshot,
@@ -136,7 +147,8 @@ Status WriteGitView(env::FileSystem& files, const Snapshot& snapshot,
   }));
   options.config.insert(options.config.end(), choice.more_config.begin(), choice.more_config.end());
   const auto writer = QUORATE_TRY(git::ViewWriter::Create(files, std::move(options)));
-  QUORATE_TRY(choice.only_annotated_tags
+  QUORATE_TRY(choice.as_stored ? WriteStored(snapshot, repository, *writer)
+              : choice.only_annotated_tags
                   ? WriteTags(snapshot, repository, *writer)
                   : WriteRefs(snapshot, repository, choice, former, *writer));
   return writer->Finish();

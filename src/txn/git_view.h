@@ -38,6 +38,7 @@ struct ViewChoice {
   std::optional<Lsn> as_of{};
   // With `as_of`. A former reference is left out if a purge or pruning has removed its object.
   std::function<Result<bool>(const git::ObjectId&)> exists{};
+  bool as_stored = false;  // Only for checks: also has the references of held objects.
 };
 
 // Makes a view (git/view.h) at `path`, by default with all references, also hidden ones. `objects` are the

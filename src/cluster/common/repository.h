@@ -54,7 +54,7 @@ struct CreateRepositoryOptions {
   bool removed_if_unchanged = false;
   // The nodes that get a replica, this one among them; none: the cluster chooses.
   std::vector<NodeId> members{};
-  // Of a fork. Its creator finishes it, or gives it up (CatalogRecord::origin).
+  // Of a fork, or kMetaPartition for Node::CreateHidden(). Its creator finishes it, or gives it up (CatalogRecord::origin).
   PartitionId origin{};
   Lsn origin_at{};  // RepositoryIdentity::forked_at
 };
@@ -69,6 +69,10 @@ struct ForkOptions {
   std::function<Status(const txn::Snapshot& origin, const std::shared_ptr<Repository>& fork,
                        txn::Transaction& transaction)>
       stage_refs;
+  // Removes the objects that these references do not need, before any client finds the fork. kResourceExhausted: they
+  // are too many for one entry.
+  bool removes_strangers = false;
+  std::stop_token cancelled{};
 };
 
 struct PurgeReport {

@@ -8,6 +8,7 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition_times.h"
 #include "consensus/conf_state.h"
+#include "git/held_refs.h"
 
 namespace quorate::cluster {
 namespace {
@@ -23,7 +24,13 @@ struct ChangeTimes {
 // Of references. kNotFound: there were none.
 Result<ChangeTimes> FindChangeTimes(const txn::Snapshot& snapshot) {
   const std::optional<Lsn> first = QUORATE_TRY(snapshot.FindChangeAfter(kFirstRepository, Lsn{0}));
-  const std::vector<txn::RefEvent> newest = QUORATE_TRY(snapshot.History(kFirstRepository, "", 1));
+  std::vector<txn::RefEvent> newest;
+  QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&newest](const txn::RefEvent& event) {
+    if (event.after || !git::IsHeldRef(event.name)) {  // Otherwise it may be the work of pruning.
+      newest.push_back(event);
+    }
+    return newest.empty();
+  }));
   const std::vector<txn::RefEvent> oldest =
       first ? QUORATE_TRY(snapshot.EventsOf(kFirstRepository, *first)) : newest;
   if (newest.empty()) {

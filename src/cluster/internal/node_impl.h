@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <stop_token>
 #include <string>
@@ -33,6 +34,7 @@
 #include "cluster/partition/object_syncer.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/partition_registry.h"
+#include "cluster/process_probe.h"
 #include "cluster/recovery/live_recovery.h"
 #include "cluster/replication/replica_checks.h"
 #include "cluster/replication/scrubber.h"
@@ -82,6 +84,9 @@ class Node::Impl {
   std::string views() const { return data_->views(); }
 
   Status Fork(const ForkOptions& options);
+  Result<std::shared_ptr<Repository>> CreateHidden(CreateRepositoryOptions options);
+  Status FinishHidden(std::shared_ptr<Repository> repository, const Status& filled);
+  Status RemoveUnfinished(const std::string& name);
   Result<PruneReport> Prune(Repository& repository, PruneOptions options);
   std::chrono::microseconds prune_grace() const { return options_.prune_grace; }
   Result<PurgeReport> Purge(Repository& repository, const std::vector<git::ObjectId>& objects,
@@ -91,6 +96,9 @@ class Node::Impl {
   ReplicaChecks& replica_checks() { return *replica_checks_; }
   LiveRecovery& recovery() { return *recovery_; }
 
+  ProcessProbe& probe() { return probe_; }
+  std::map<NodeId, Result<std::string>> ProbeAll();
+
   ArchiveLink& archive() { return archive_; }
   ArchiveWait& archive_wait() { return *archive_wait_; }
 
@@ -99,6 +107,7 @@ class Node::Impl {
 
  private:
   Status MakeFork(const ForkOptions& options);
+  Status RevealOrRemove(std::shared_ptr<Repository> repository, const Status& filled);
   Status TakeLead(Repository& repository);
   void LookFor(const std::string& name, Callback<Status> then);
   void FindKnown(const std::string& name, const Status& current, FindDone done);
@@ -137,6 +146,7 @@ class Node::Impl {
   access::AccessTable access_{env_.clock};
   NodeEvents events_{env_.clock};
   ArchiveLink archive_;
+  ProcessProbe probe_;
   TaskGroup lookups_;  // Of names. They may go on to ask the meta partition.
   PeriodicTasks local_tasks_{env_.TasksOn(env_.storage)};
   PeriodicTasks meta_tasks_{env_.TasksOn(env_.remote)};  // They commit to the meta partition.

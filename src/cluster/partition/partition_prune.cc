@@ -11,7 +11,9 @@
 
 #include "base/planted.h"
 #include "cluster/common/unsafe_options.h"
+#include "cluster/partition/held_objects.h"
 #include "cluster/partition/partition.h"
+#include "git/held_refs.h"
 #include "txn/blocking.h"
 #include "txn/consumer.h"
 
@@ -32,8 +34,9 @@ struct Tips {
   bool for_archive = false;  // Some of those are older, and stay until they are archived.
 };
 
-// `since` is a time.
+// `since` is a time. The latest one stands for a purge, which spares no held object.
 Result<Tips> FindTips(const txn::Snapshot& snapshot, std::int64_t since, Lsn archived) {
+  const bool purges = since == std::numeric_limits<std::int64_t>::max();
   bool for_archive = false;
   std::set<git::ObjectId> references;
   std::set<git::ObjectId> recent;
@@ -45,10 +48,10 @@ Result<Tips> FindTips(const txn::Snapshot& snapshot, std::int64_t since, Lsn arc
   const auto info = QUORATE_TRY(snapshot.FindRepository(kFirstRepository));
   add(info ? std::optional(info->head) : std::nullopt, references);
   QUORATE_TRY(snapshot.ForEachRef(kFirstRepository, "", [&](const txn::Ref& ref) {
-    add(ref.value, references);
+    add(purges && git::IsHeldRef(ref.name) ? std::nullopt : std::optional(ref.value), references);
     return true;
   }));
-  if (since != std::numeric_limits<std::int64_t>::max()) {
+  if (!purges) {
     // Consumers read older changes, too.
     Lsn unread = snapshot.lsn();
     for (const txn::Consumer& consumer :
@@ -58,8 +61,8 @@ Result<Tips> FindTips(const txn::Snapshot& snapshot, std::int64_t since, Lsn arc
     QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&](const txn::RefEvent& event) {
       const bool needed = event.time_unix_micros >= since || event.lsn > unread;
       const bool counts = needed || event.lsn > archived;
-      for_archive = for_archive || counts != needed;
-      if (counts) {
+      if (counts && (event.after || !git::IsHeldRef(event.name))) {  // The end of a hold is no use.
+        for_archive = for_archive || !needed;
         add(event.before, recent);
         add(event.after, recent);
       }
@@ -88,6 +91,20 @@ Error BeingRestored() {
   return Error(Code::kUnavailable, "the repository is being restored");
 }
 
+// Returns the current state, without the holds that began before `since`.
+Result<txn::Snapshot> BeginPrune(txn::TransactionManager& transactions, const PruneOptions& options,
+                                 std::int64_t since) {
+  const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(transactions));
+  if (!transactions.status().leading) {
+    return Error(Code::kNotLeader, "another node leads the repository");
+  }
+  if (QUORATE_TRY(snapshot.FindKey(kRestoreKey))) {
+    return BeingRestored();
+  }
+  QUORATE_TRY(options.named.empty() ? ReleaseHeldBefore(transactions, since) : Ok());
+  return transactions.LocalSnapshot();
+}
+
 }  // namespace
 
 Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
@@ -103,17 +120,11 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
   const std::stop_callback by_caller(options.cancelled, cancel);
   const std::stop_callback by_stop(end_upkeep_.get_token(), cancel);
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
-    const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(*transactions_));
-    if (!transactions_->status().leading) {
-      return Error(Code::kNotLeader, "another node leads the repository");
-    }
-    if (QUORATE_TRY(snapshot.FindKey(kRestoreKey))) {
-      return BeingRestored();
-    }
     // Named ones go at once, even if a reference pointed at them a moment ago.
     const std::int64_t since = options.named.empty()
                                    ? (env_.clock.WallUnix() - options.grace).count()
                                    : std::numeric_limits<std::int64_t>::max();
+    const txn::Snapshot snapshot = QUORATE_TRY(BeginPrune(*transactions_, options, since));
     Tips tips = QUORATE_TRY(FindTips(snapshot, since, options.archived));
     // A fork gets its objects before its references, which may need all of them.
     if (objects_->has_strangers() && options.named.empty() && tips.references.empty() &&
@@ -167,6 +178,7 @@ Result<std::optional<Lsn>> Partition::CommitDrop(git::DropPlan& plan, Lsn planne
     if (QUORATE_TRY(transaction.FindKey(kRestoreKey))) {
       return BeingRestored();
     }
+    QUORATE_TRY(StageReleaseOf(plan, transaction));
     QUORATE_TRY(transaction.StageObjectDrop(kFirstRepository, plan.names()));
     const Result<txn::CommitOutcome> outcome =
         txn::AwaitCommit(*transactions_, std::move(transaction));

@@ -250,7 +250,7 @@ Result<ReplicaChecks::Checked> ReplicaChecks::CheckHere(Repository& repository,
   const std::string view =
       fmt::format("{}/check-{:016x}.git", deps_.views, deps_.env.random.Next());
   QUORATE_TRY(txn::WriteGitView(deps_.env.files, *snapshot, *info, view,
-                                {repository.objects().objects_directory()}));
+                                {repository.objects().objects_directory()}, {.as_stored = true}));
   snapshot
       .reset();  // The check may take long, and purged bytes stay on the disk while one is held.
   Result<git::FsckReport> found = repository.objects().Fsck(

@@ -25,13 +25,14 @@ constexpr std::size_t kAnsweredMax = 10'000;
 class ReferredRepository final : public NoLocalReplica {
  public:
   // `damage` is the answer if no other node has a replica that serves.
-  ReferredRepository(ReplicaLocator& referrals, std::string name, std::optional<Error> damage)
-      : referrals_(referrals), name_(std::move(name)), damage_(std::move(damage)) {}
+  ReferredRepository(ReplicaLocator& referrals, std::string name, std::optional<Error> damage,
+                     NodeId only = {})
+      : referrals_(referrals), name_(std::move(name)), damage_(std::move(damage)), only_(only) {}
 
   void Refer(const ReferredClient& client, const std::vector<NodeId>& failed,
              Callback<Result<Referral>> done) const override {
     referrals_.Ask(
-        name_, client, failed,
+        name_, client, failed, only_,
         [damage = damage_, done = std::move(done)](Result<Referral> referral) mutable {
           const bool none = !referral && referral.error().code() == Code::kUnavailable;
           std::move(done)(none && damage ? Result<Referral>(*damage) : std::move(referral));
@@ -43,6 +44,7 @@ class ReferredRepository final : public NoLocalReplica {
   ReplicaLocator& referrals_;
   const std::string name_;
   const std::optional<Error> damage_;
+  const NodeId only_;
 };
 
 struct ReferQuestion {
@@ -128,14 +130,20 @@ FindDone ReplicaLocator::Wrap(const std::string& name, FindDone done) {
   };
 }
 
+std::unique_ptr<const NoLocalReplica> ReplicaLocator::OnlyAt(std::string name, NodeId node) {
+  return std::make_unique<ReferredRepository>(*this, std::move(name), std::nullopt, node);
+}
+
 void ReplicaLocator::Ask(const std::string& name, const ReferredClient& client,
-                         const std::vector<NodeId>& failed, Callback<Result<Referral>> done) {
+                         const std::vector<NodeId>& failed, NodeId only,
+                         Callback<Result<Referral>> done) {
   auto asking = std::make_shared<Asking>();
   asking->name = name;
   asking->method =
       deps_.version.in_use() >= kVersionOfServiceLayer ? internal::kReferCaller : internal::kRefer;
   asking->request = EncodeQuestion(asking->method, {.repository = name, .client = client});
   asking->nodes = NodesFor(name, failed);
+  std::erase_if(asking->nodes, [only](NodeId node) { return only != NodeId{} && node != only; });
   asking->done = std::move(done);
   AskNext(asking);
 }

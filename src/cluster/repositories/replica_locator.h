@@ -58,9 +58,11 @@ class ReplicaLocator {
 
   // Returns a callback that calls `done`, with an NoLocalReplica if only other nodes have a replica that serves.
   FindDone Wrap(const std::string& name, FindDone done);
-  // NoLocalReplica::Refer().
+  // Refers requests about a repository to one node.
+  std::unique_ptr<const NoLocalReplica> OnlyAt(std::string name, NodeId node);
+  // NoLocalReplica::Refer(). Unless `only` is 0, no other node is asked.
   void Ask(const std::string& name, const ReferredClient& client, const std::vector<NodeId>& failed,
-           Callback<Result<Referral>> done);
+           NodeId only, Callback<Result<Referral>> done);
   bool IsAlive(NodeId node) const { return deps_.links.IsAlive(node); }
 
   // Asks no more nodes. Before the links stop.

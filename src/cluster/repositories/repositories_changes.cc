@@ -120,9 +120,10 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
     record.forked_by = records_.identity()->node;
   }
   if (options_.gives_identities && options_.gives_identities()) {
-    record.identity = {.random = env_.random.Next() | 1,
-                       .forked_from = options.origin,
-                       .forked_at = options.origin_at};
+    record.identity = {
+        .random = env_.random.Next() | 1,
+        .forked_from = options.origin == kMetaPartition ? PartitionId{} : options.origin,
+        .forked_at = options.origin_at};
   }
   if (!options.members.empty()) {
     std::ranges::transform(options.members, std::back_inserter(record.first_members),

@@ -75,6 +75,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"move-replica/1", kMoveReplica},
       {"open-checkpoint/2", kOpenCheckpoint},
       {"pack-objects/1", kPackObjects},
+      {"probe-process/1", kProbeProcess},
       {"quiesce/1", kQuiesce},
       {"read-file/1", kReadFile},
       {"read-pack/1", kReadPack},

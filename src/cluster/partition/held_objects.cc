@@ -1,0 +1,84 @@
+#include "cluster/partition/held_objects.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cluster/partition/partition.h"
+#include "git/held_refs.h"
+#include "txn/blocking.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::size_t kReleasedAtOnce = 5000;
+
+Status StageDeletions(std::vector<std::string> names, txn::Transaction& transaction) {
+  for (std::string& name : names) {
+    QUORATE_TRY(transaction.StageRef(
+        {.repository = kFirstRepository, .name = std::move(name), .expected = {}, .value = {}}));
+  }
+  return Ok();
+}
+
+// At most kReleasedAtOnce.
+Result<std::vector<std::string>> FindExpiredHolds(const txn::Snapshot& snapshot,
+                                                  std::int64_t since) {
+  std::optional<std::set<std::string>> recent;  // Most repositories hold nothing.
+  const auto note_recent = [&](const txn::RefEvent& event) {
+    if (event.time_unix_micros >= since && git::IsHeldRef(event.name)) {
+      recent->insert(event.name);
+    }
+    return event.time_unix_micros >= since;
+  };
+  Status read = Ok();
+  std::vector<std::string> expired;
+  QUORATE_TRY(snapshot.ForEachRef(kFirstRepository, git::kHeldRefPrefix, [&](const txn::Ref& ref) {
+    if (!recent) {
+      recent.emplace();
+      read = snapshot.ForEachEvent(kFirstRepository, note_recent);
+    }
+    if (!recent->contains(ref.name)) {
+      expired.push_back(ref.name);
+    }
+    return read && expired.size() < kReleasedAtOnce;
+  }));
+  QUORATE_TRY(read);
+  return expired;
+}
+
+}  // namespace
+
+Status ReleaseHeldBefore(txn::TransactionManager& transactions, std::int64_t since) {
+  for (;;) {
+    txn::TransactionOptions options;
+    options.actor = "quorate";
+    options.all_or_nothing = false;  // A reference that was created again meanwhile stays.
+    txn::Transaction transaction = QUORATE_TRY(transactions.Begin(std::move(options)));
+    std::vector<std::string> expired = QUORATE_TRY(FindExpiredHolds(transaction.snapshot(), since));
+    if (expired.empty()) {
+      return Ok();
+    }
+    QUORATE_TRY(StageDeletions(std::move(expired), transaction));
+    QUORATE_TRY(txn::AwaitCommit(transactions, std::move(transaction)));
+    QUORATE_TRY(txn::AwaitSnapshot(transactions));
+  }
+}
+
+Status StageReleaseOf(const git::DropPlan& plan, txn::Transaction& transaction) {
+  std::vector<std::string> names;
+  QUORATE_TRY(transaction.snapshot().ForEachRef(kFirstRepository, git::kHeldRefPrefix,
+                                                [&](const txn::Ref& ref) {
+                                                  if (plan.Contains(ref.value.id)) {
+                                                    names.push_back(ref.name);
+                                                  }
+                                                  return true;
+                                                }));
+  return StageDeletions(std::move(names), transaction);
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,38 @@
+// ProcessProbe lets one node ask the programs around all nodes to test themselves. Questions and answers are opaque.
+//
+// Safe from any thread.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "cluster/rpc/rpc_server.h"
+#include "peer/links.h"
+
+namespace quorate::cluster {
+
+class ProcessProbe {
+ public:
+  using Probe = std::function<std::string(const std::string& question)>;
+
+  void Set(Probe probe);
+  void Register(RpcServer& rpc);
+
+  // Asks this node and `others` at the same time. `links` is null if the node stands alone. Blocks.
+  std::map<NodeId, Result<std::string>> AskAll(NodeId self, const std::vector<NodeId>& others,
+                                               peer::Links* links,
+                                               const std::string& question) const;
+
+ private:
+  Result<std::string> AskHere(const std::string& question) const;
+
+  mutable Mutex mutex_;
+  Probe probe_ QUORATE_GUARDED_BY(mutex_);
+};
+
+}  // namespace quorate::cluster

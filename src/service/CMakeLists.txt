@@ -6,6 +6,7 @@ quorate_module(service
   HEADERS
     authenticate.h
     authorize.h
+    cancel_watch.h
     channel.h
     commands/archive_commands.h commands/await.h
     commands/change_access.h
@@ -33,6 +34,13 @@ quorate_module(service
     fetch/upload_archive.h
     fetch/upload_pack_process.h
     fetch/view_cache.h
+    import/copy_refs.h
+    import/create_filled.h
+    import/import_pack.h
+    import/import_source.h
+    import/local_source.h
+    import/pack_request.h
+    import/snapshot_tar.h
     layer.h
     process_limiter.h
     push/default_branch.h
@@ -46,8 +54,10 @@ quorate_module(service
     push/push_validator.h
     push/pusher.h
     push/transaction_name.h
+    read/long_job.h
     read/query_child.h
     read/repository_reader.h
+    read/visible_commit.h
     read/worker.h
     read_repository.h
     repository_settings.h
@@ -55,6 +65,13 @@ quorate_module(service
     service_child.h
     service_metrics.h
     services.h
+    write/apply_patches.h
+    write/branch_changes.h
+    write/branch_write.h
+    write/commit_queue.h
+    write/commit_queue_source.h
+    write/draft.h
+    write/push_draft.h
   SOURCES
     authenticate.cc
     authorize.cc
@@ -84,6 +101,12 @@ quorate_module(service
     fetch/upload_archive.cc
     fetch/upload_pack_process.cc
     fetch/view_cache.cc
+    import/copy_refs.cc
+    import/create_filled.cc
+    import/import_pack.cc
+    import/local_source.cc
+    import/pack_request.cc
+    import/snapshot_tar.cc
     layer.cc
     process_limiter.cc
     push/default_branch.cc
@@ -97,13 +120,21 @@ quorate_module(service
     push/transaction_name.cc
     read/query_child.cc
     read/repository_reader.cc
+    read/visible_commit.cc
     read/worker.cc
     read_repository.cc
     repository_settings.cc
     service_child.cc
     service_metrics.cc
     services.cc
+    write/apply_patches.cc
+    write/branch_changes.cc
+    write/branch_write.cc
+    write/commit_queue.cc
+    write/draft.cc
+    write/push_draft.cc
   TESTS
+    commands/move_refs_test.cc
     fetch/ref_answers_test.cc
     fetch/ref_cache_test.cc
     fetch/view_cache_test.cc

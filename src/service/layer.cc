@@ -3,6 +3,7 @@
 #include <atomic>
 #include <optional>
 #include <semaphore>
+#include <string_view>
 #include <utility>
 
 #include "query/repo.h"
@@ -12,6 +13,7 @@
 #include "service/process_limiter.h"
 #include "service/service_metrics.h"
 #include "service/services.h"
+#include "service/write/commit_queue.h"
 
 namespace quorate::service {
 namespace {
@@ -25,6 +27,12 @@ struct ServiceLayer::Parts {
       : options(std::move(its_options)), deps(its_deps) {}
 
   Status OpenCaches();
+  ProcessLimiterOptions Limits(std::string_view what) const {
+    return {.running_max = options.children_max,
+            .waiting_max = options.children_waiting_max,
+            .wait_max = options.child_wait,
+            .what = what};
+  }
   env::Gauge& QueryProcesses(const std::string& kind) const {
     return deps.metrics.GetGauge("quorate_query_processes", "git processes that run for queries.",
                                  {{"for", kind}});
@@ -51,13 +59,12 @@ struct ServiceLayer::Parts {
                           .wait_max = options.child_wait},
                          deps.clock,
                          metrics.streams_running};
-  const ProcessLimiterOptions for_queries{.running_max = options.children_max,
-                                          .waiting_max = options.children_waiting_max,
-                                          .wait_max = options.child_wait,
-                                          .what = "queries"};
-  ProcessLimiter queries{for_queries, deps.clock, QueryProcesses("queries")};
-  ProcessLimiter callbacks{for_queries, deps.clock, QueryProcesses("quarantines")};
+  ProcessLimiter queries{Limits("queries"), deps.clock, QueryProcesses("queries")};
+  ProcessLimiter callbacks{Limits("queries"), deps.clock, QueryProcesses("quarantines")};
+  ProcessLimiter downloads{Limits("downloads"), deps.clock, QueryProcesses("downloads")};
+  ProcessLimiter remotes{Limits("mirrors and imports"), deps.clock, QueryProcesses("remotes")};
   query::Caches query_caches;
+  CommitQueues commit_queues{deps.clock, deps.metrics};
   std::unique_ptr<ViewCache> views;
   std::shared_ptr<PackCache> packs;
   std::atomic<bool> stopping = false;
@@ -109,7 +116,10 @@ Result<std::unique_ptr<ServiceLayer>> ServiceLayer::Open(ServiceOptions options,
                                    .streams = parts->streams,
                                    .queries = parts->queries,
                                    .callbacks = parts->callbacks,
+                                   .downloads = parts->downloads,
+                                   .remotes = parts->remotes,
                                    .query_caches = parts->query_caches,
+                                   .commit_queues = parts->commit_queues,
                                    .stopping = parts->stopping,
                                    .jobs = parts->jobs});
   return std::unique_ptr<ServiceLayer>(new ServiceLayer(std::move(parts)));

@@ -16,6 +16,7 @@ struct Caches;
 
 namespace quorate::service {
 
+class CommitQueues;
 class ProcessLimiter;
 class PackCache;
 class RefCache;
@@ -36,7 +37,10 @@ struct Services {
   ProcessLimiter& streams;    // For large fetches that are answered in process.
   ProcessLimiter& queries;    // For the processes of queries.
   ProcessLimiter& callbacks;  // The same for queries about a push that waits for their answer.
+  ProcessLimiter& downloads;  // The same for long answers, which a slow client holds up.
+  ProcessLimiter& remotes;    // For work with other Git servers, and for rewriting history.
   query::Caches& query_caches;
+  CommitQueues& commit_queues;
   const std::atomic<bool>& stopping;
   std::counting_semaphore<>& jobs;  // How many more long jobs, such as repacking, may run.
 };

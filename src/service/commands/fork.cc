@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "query/repo.h"
 #include "service/authorize.h"
 #include "service/push/pusher.h"
 #include "service/repository_settings.h"
@@ -19,11 +20,12 @@ struct CopiedRefs {
 };
 
 // What a clone has: branches and tags, but for those that are hidden.
-Result<CopiedRefs> ReadRefs(const txn::Snapshot& snapshot, const cluster::Repository& origin) {
+Result<CopiedRefs> ReadRefs(const txn::Snapshot& snapshot, const cluster::Repository& origin,
+                            const std::string& branch) {
   const git::SharedSettings settings = QUORATE_TRY(ReadSettings(snapshot, origin.id()));
   CopiedRefs refs;
   const auto add = [&](const txn::Ref& ref) {
-    if (!settings->hidden_from_fetches.Hides(ref.name)) {
+    if (!settings->hidden_from_fetches.Hides(ref.name) && (branch.empty() || ref.name == branch)) {
       refs.request.commands.push_back({.old_id = git::ObjectId::Zero(origin.format()),
                                        .new_id = ref.value.id,
                                        .ref = ref.name});
@@ -33,25 +35,38 @@ Result<CopiedRefs> ReadRefs(const txn::Snapshot& snapshot, const cluster::Reposi
   };
   QUORATE_TRY(snapshot.ForEachRef(origin.id(), "refs/heads/", add));
   QUORATE_TRY(snapshot.ForEachRef(origin.id(), "refs/tags/", add));
+  if (!branch.empty() && refs.peeled.empty()) {
+    return query::UnknownRevision(branch);
+  }
   return refs;
 }
 
 }  // namespace
 
 Status Fork(const Services& services, const RequestContext& context,
-            const cluster::Repository& origin, const std::string& name) {
+            const cluster::Repository& origin, const std::string& name,
+            const ForkChoices& choices) {
   cluster::Node& node = services.deps.node;
   QUORATE_TRY(Authorize(node.access(), context, Action::kRead, origin.name()));
   QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, name));
   const auto stage = [&](const txn::Snapshot& snapshot, const RepositoryHandle& made,
                          txn::Transaction& transaction) -> Status {
-    CopiedRefs refs = QUORATE_TRY(ReadRefs(snapshot, origin));
+    CopiedRefs refs = QUORATE_TRY(ReadRefs(snapshot, origin, choices.branch));
+    if (!choices.branch.empty()) {
+      QUORATE_TRY(transaction.StageHead(
+          made->id(), {.id = {}, .peeled = std::nullopt, .symref = choices.branch}));
+    }
     Push push(made, std::move(refs.request), transaction.id().bytes, txn::NamedBy::kServer);
-    return push.StageCopy(transaction, std::move(refs.peeled),
-                          PusherOf(services, context, RunsScripts(services, name)));
+    return push.StageCopy(
+        transaction, std::move(refs.peeled),
+        PusherOf(services, context, !context.is_gitlab && RunsScripts(services, name)));
   };
-  return node.Fork(
-      {.from = origin.name(), .to = name, .actor = context.actor, .stage_refs = stage});
+  return node.Fork({.from = origin.name(),
+                    .to = name,
+                    .actor = context.actor,
+                    .stage_refs = stage,
+                    .removes_strangers = choices.removes_strangers,
+                    .cancelled = choices.cancelled});
 }
 
 // Forks of an origin that was deleted are still related through its partition.

@@ -1,7 +1,8 @@
 // Makes a repository with the objects, branches and tags of another one. The scripts for the new name
-// judge these references like a first push. If they refuse one, no fork is made.
+// judge these references like a first push. If they refuse one, no fork is made. GitLab's forks are not judged.
 #pragma once
 
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -11,9 +12,17 @@
 
 namespace quorate::service {
 
+struct ForkChoices {
+  std::string branch{};  // A full name: the fork gets only this reference, and HEAD names it.
+  // As in cluster::ForkOptions.
+  bool removes_strangers = false;
+  std::stop_token cancelled{};
+};
+
 // The caller must be allowed to read `origin` and to create `name`. Fails like Node::Fork(). Blocks.
 Status Fork(const Services& services, const RequestContext& context,
-            const cluster::Repository& origin, const std::string& name);
+            const cluster::Repository& origin, const std::string& name,
+            const ForkChoices& choices = {});
 
 // The other repositories that may have its objects because of forks: its origin, its forks, theirs, and so on.
 Result<std::vector<std::string>> ListRelatives(cluster::Node& node, PartitionId partition);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,10 +9,8 @@
 #include <vector>
 
 #include "git/bundle_header.h"
-#include "git/repository_settings.h"
-#include "service/authorize.h"
 #include "service/commands/move_refs.h"
-#include "service/process_limiter.h"
+#include "service/import/import_pack.h"
 
 namespace quorate::service {
 namespace {
@@ -65,35 +62,22 @@ Result<RefPlan> PlanOf(query::Repo& repo, const git::BundleHeader& header, bool 
 
 Status ImportBundle(Worker& worker, const RequestContext& context,
                     const RepositoryHandle& repository, const ReadMore& read, bool moves_head) {
-  const Services& services = worker.services();
-  QUORATE_TRY(
-      Authorize(services.deps.node.access(), context, Action::kConfigure, repository->name()));
-  QUORATE_TRY(services.deps.node.CheckWritable(*repository));
   git::BundleHeaderParser parser(repository->format());
-  std::string_view piece;
-  while (!parser.complete()) {
-    piece = QUORATE_TRY(read());
-    QUORATE_TRY(piece.empty() ? Error(Code::kInvalidArgument, "the bundle ends within its header")
-                              : parser.Feed(piece));
-  }
-  // The pack may build on the objects of earlier writes.
-  QUORATE_TRY(worker.CurrentSnapshot(repository->transactions()));
-  git::RepositorySettings lenient;
-  lenient.receive_fsck_objects = false;
-  const std::unique_ptr<git::PackReceiver> receiver =
-      repository->objects().NewReceiver(worker.cancelled(), git::FsckRulesOf(lenient));
-  std::optional<ProcessLimiter::Permit> permit(
-      QUORATE_TRY(worker.pauser().Await<Result<ProcessLimiter::Permit>>(
-          [&] { return services.indexers.Acquire(worker.client(), worker.cancelled()); })));
-  do {
-    QUORATE_TRY(receiver->Write(piece));
-    piece = QUORATE_TRY(read());
-  } while (!piece.empty());
-  NewObjects objects{.receiver = *receiver, .pack = QUORATE_TRY(receiver->Finish())};
-  permit.reset();
-  return MoveRefs(
-      worker, context, repository,
-      [&](query::Repo& repo) { return PlanOf(repo, parser.header(), moves_head); }, &objects);
+  const auto send = [&](const query::Sink& pack) -> Status {
+    std::string_view piece;
+    while (!parser.complete()) {
+      piece = QUORATE_TRY(read());
+      QUORATE_TRY(piece.empty() ? Error(Code::kInvalidArgument, "the bundle ends within its header")
+                                : parser.Feed(piece));
+    }
+    do {
+      QUORATE_TRY(pack(piece));
+      piece = QUORATE_TRY(read());
+    } while (!piece.empty());
+    return Ok();
+  };
+  return ImportPack(worker, context, repository, send,
+                    [&](query::Repo& repo) { return PlanOf(repo, parser.header(), moves_head); });
 }
 
 }  // namespace quorate::service

@@ -2,13 +2,19 @@
 
 #include <fmt/format.h>
 
+#include <array>
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <optional>
+#include <set>
+#include <string>
 #include <utility>
 
 #include "base/bytes.h"
+#include "git/held_refs.h"
 #include "git/ref_name.h"
+#include "objects/pack_owner.h"
 #include "service/authorize.h"
 #include "service/push/push_validator.h"
 #include "service/read/repository_reader.h"
@@ -16,82 +22,152 @@
 namespace quorate::service {
 namespace {
 
-Result<txn::RefValue> ValueOf(cluster::Repository& repository, const RefMove& move,
-                              NewObjects* objects) {
-  if (git::HasLongRefComponent(move.name)) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("a component of '{}' is longer than {} bytes", Printable(move.name),
-                             git::kRefComponentBytesMax));
-  }
-  const Result<git::PackReceiver::Target> target = objects != nullptr
-                                                       ? objects->receiver.Resolve(move.value)
-                                                       : repository.objects().Resolve(move.value);
-  if (!target) {
-    return target.error().code() == Code::kNotFound ? query::UnknownRevision(move.value.ToHex())
-                                                    : target.error();
-  }
-  if (move.name.starts_with("refs/heads/") && target->type != git::ObjectType::kCommit) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("the branch '{}' can only point at a commit", Printable(move.name)));
-  }
-  return txn::RefValue{.id = move.value, .peeled = target->peeled, .symref = ""};
+// "refs/quorate" itself would be in the way of the names below it.
+bool IsReservedName(const std::string& name) {
+  return (name + '/').starts_with(kReservedRefPrefix);
 }
 
-// Returns whether the reference will change.
-Result<bool> StageMove(cluster::Repository& repository, const RefMove& move, NewObjects* objects,
-                       txn::Transaction& transaction) {
-  if (!git::IsValidRefName(move.name) || move.name.starts_with(kReservedRefPrefix)) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("'{}' is not a name for a reference", Printable(move.name)));
-  }
-  txn::RefUpdate update{
-      .repository = repository.id(), .name = move.name, .expected = {}, .value = {}};
-  if (move.expected) {
-    update.expected.emplace();
-    if (!move.expected->IsZero()) {
-      update.expected->value =
-          txn::RefValue{.id = *move.expected, .peeled = std::nullopt, .symref = ""};
+// Stages the plans of one request, each in a transaction of its own. It keeps the pack for the next one.
+class PlanStager {
+ public:
+  PlanStager(cluster::Repository& repository, NewObjects* objects)
+      : repository_(repository),
+        receiver_(objects != nullptr ? &objects->receiver : nullptr),
+        pack_(objects != nullptr ? objects->pack.get() : nullptr) {}
+  // The bytes stay if an entry may name them.
+  ~PlanStager() { static_cast<void>(pack_ != nullptr ? pack_->Discard() : Ok()); }
+  PlanStager(const PlanStager&) = delete;
+  PlanStager& operator=(const PlanStager&) = delete;
+
+  Status Stage(const RefPlan& plan, txn::Transaction& transaction) {
+    QUORATE_TRY(transaction.DeclareObjectsRead());
+    QUORATE_TRY(NoticeRemovals());
+    bool needs_pack = !plan.held.empty();
+    for (const RefMove& move : plan.moves) {
+      needs_pack = QUORATE_TRY(StageMove(move, transaction)) || needs_pack;
     }
+    for (const git::ObjectId& id : std::set(plan.held.begin(), plan.held.end())) {
+      QUORATE_TRY(StageHold(id, transaction));
+    }
+    QUORATE_TRY(plan.head ? StageHead(*plan.head, transaction) : Ok());
+    // Pruning and the archive rely on it that every pack moves a reference.
+    if (needs_pack && pack_ != nullptr && pack_->record().objects > 0) {
+      QUORATE_TRY(pack_->Persist());
+      has_moved_ = pack_->record().inline_bytes.empty();
+      QUORATE_TRY(transaction.StagePack(repository_.id(), git::NewPackOwner(*pack_)));
+    }
+    return Ok();
   }
-  if (!move.value.IsZero()) {
-    update.value = QUORATE_TRY(ValueOf(repository, move, objects));
-  }
-  const bool changes = objects != nullptr && QUORATE_TRY(transaction.snapshot().FindRef(
-                                                 repository.id(), move.name)) != update.value;
-  QUORATE_TRY(transaction.StageRef(std::move(update)));
-  return changes;
-}
 
-Status StagePlan(cluster::Repository& repository, const RefPlan& plan, NewObjects* objects,
-                 txn::Transaction& transaction) {
-  QUORATE_TRY(transaction.DeclareObjectsRead());
-  QUORATE_TRY(objects != nullptr && repository.objects().newest_drop() != Lsn{}
-                  ? objects->receiver.CheckAgain()
-                  : Ok());
-  bool needs_pack = false;
-  for (const RefMove& move : plan.moves) {
-    needs_pack = QUORATE_TRY(StageMove(repository, move, objects, transaction)) || needs_pack;
+ private:
+  using Target = git::PackReceiver::Target;
+
+  static Error NotAName(const std::string& name) {
+    return {Code::kInvalidArgument,
+            fmt::format("'{}' is not a name for a reference", Printable(name))};
   }
-  if (plan.head) {
-    QUORATE_TRY(transaction.StageHead(repository.id(),
-                                      {.id = {}, .peeled = std::nullopt, .symref = *plan.head}));
+  static Error CannotRepeat() {
+    return {Code::kConflict, "a concurrent write has changed the repository; try again"};
   }
-  // Pruning and the archive rely on it that every pack moves a reference.
-  if (needs_pack && objects->pack->record().objects > 0) {
-    QUORATE_TRY(objects->pack->Persist());
-    QUORATE_TRY(transaction.StagePack(repository.id(), std::move(objects->pack)));
+
+  Status NoticeRemovals() {
+    const Lsn drop = repository_.objects().newest_drop();
+    if (std::exchange(checked_drop_, drop) == drop || receiver_ == nullptr) {
+      return Ok();
+    }
+    return has_moved_ ? CannotRepeat() : receiver_->CheckAgain();
   }
-  return Ok();
-}
+
+  Result<Target> Resolve(const git::ObjectId& id) {
+    if (const auto known = targets_.find(id); has_moved_ && known != targets_.end()) {
+      return known->second;
+    }
+    Result<Target> target = receiver_ != nullptr && !has_moved_ ? receiver_->Resolve(id)
+                                                                : repository_.objects().Resolve(id);
+    if (!target && target.error().code() == Code::kNotFound) {
+      return has_moved_ ? CannotRepeat() : query::UnknownRevision(id.ToHex());
+    }
+    if (target && pack_ != nullptr) {
+      targets_.insert_or_assign(id, *target);
+    }
+    return target;
+  }
+
+  Result<txn::RefValue> ValueOf(const std::string& name, const git::ObjectId& id) {
+    if (git::HasLongRefComponent(name)) {
+      return Error(Code::kInvalidArgument,
+                   fmt::format("a component of '{}' is longer than {} bytes", Printable(name),
+                               git::kRefComponentBytesMax));
+    }
+    const Target target = QUORATE_TRY(Resolve(id));
+    if (name.starts_with("refs/heads/") && target.type != git::ObjectType::kCommit) {
+      return Error(Code::kInvalidArgument,
+                   fmt::format("the branch '{}' can only point at a commit", Printable(name)));
+    }
+    return txn::RefValue{.id = id, .peeled = target.peeled, .symref = ""};
+  }
+
+  // Returns whether the reference will change.
+  Result<bool> StageMove(const RefMove& move, txn::Transaction& transaction) {
+    const bool is_reserved =
+        move.value.IsZero() ? move.name.starts_with(kReservedRefPrefix) : IsReservedName(move.name);
+    if (!git::IsValidRefName(move.name) || is_reserved) {
+      return NotAName(move.name);
+    }
+    txn::RefUpdate update{
+        .repository = repository_.id(), .name = move.name, .expected = {}, .value = {}};
+    if (move.expected) {
+      update.expected.emplace();
+      if (!move.expected->IsZero()) {
+        update.expected->value =
+            txn::RefValue{.id = *move.expected, .peeled = std::nullopt, .symref = ""};
+      }
+    }
+    if (!move.value.IsZero()) {
+      update.value = QUORATE_TRY(ValueOf(move.name, move.value));
+    }
+    const bool changes = pack_ != nullptr && QUORATE_TRY(transaction.snapshot().FindRef(
+                                                 repository_.id(), move.name)) != update.value;
+    QUORATE_TRY(transaction.StageRef(std::move(update)));
+    return changes;
+  }
+
+  Status StageHold(const git::ObjectId& id, txn::Transaction& transaction) {
+    std::array<std::string, 2> names = git::HeldRefsOf(id);
+    if (QUORATE_TRY(transaction.snapshot().FindRef(repository_.id(), names[0]))) {
+      std::swap(names[0], names[1]);
+    }
+    txn::RefValue value = QUORATE_TRY(ValueOf(names[0], id));
+    QUORATE_TRY(transaction.StageRef({.repository = repository_.id(),
+                                      .name = names[0],
+                                      .expected = {},
+                                      .value = std::move(value)}));
+    return transaction.StageRef(
+        {.repository = repository_.id(), .name = names[1], .expected = {}, .value = {}});
+  }
+
+  Status StageHead(const std::string& target, txn::Transaction& transaction) {
+    return IsReservedName(target)
+               ? NotAName(target)
+               : transaction.StageHead(repository_.id(),
+                                       {.id = {}, .peeled = std::nullopt, .symref = target});
+  }
+
+  cluster::Repository& repository_;
+  git::PackReceiver* const receiver_;
+  git::QuarantinedPack* const pack_;
+  Lsn checked_drop_{};
+  bool has_moved_ = false;  // The receiver cannot read a large pack once it is persisted.
+  std::map<git::ObjectId, Target> targets_;  // What it has found until then.
+};
 
 bool WasOnlyARace(const Error& error, const RefPlan& plan) {
   const txn::Conflicts* const conflicts = txn::ConflictOf(error);
-  for (std::size_t i = 0;
-       conflicts != nullptr && i < conflicts->refs.size() && i < plan.moves.size(); ++i) {
+  for (std::size_t i = 0; conflicts != nullptr && i < conflicts->refs.size(); ++i) {
     const std::optional<txn::Conflict>& conflict = conflicts->refs[i];
-    if (conflict &&
-        (conflict->kind == txn::Conflict::Kind::kNameConflict ||
-         (conflict->kind == txn::Conflict::Kind::kValueChanged && plan.moves[i].expected))) {
+    if (conflict && (conflict->kind == txn::Conflict::Kind::kNameConflict ||
+                     (conflict->kind == txn::Conflict::Kind::kValueChanged &&
+                      i < plan.moves.size() && plan.moves[i].expected))) {
       return false;
     }
   }
@@ -110,6 +186,7 @@ Status MoveRefs(Worker& worker, const RequestContext& context, const RepositoryH
   options.isolation = txn::Isolation::kSerializable;
   options.actor = context.actor;
   options.id = context.forwarded_transaction.value_or("");
+  PlanStager stager(*repository, objects);
   for (int attempt = 1;; ++attempt) {
     const txn::Snapshot current = QUORATE_TRY(worker.CurrentSnapshot(transactions));
     if (!options.id.empty() && QUORATE_TRY(current.FindTransaction(options.id))) {
@@ -121,7 +198,7 @@ Status MoveRefs(Worker& worker, const RequestContext& context, const RepositoryH
         QUORATE_TRY(plan(QUORATE_TRY(RepositoryReader::Open(worker, context, repository,
                                                             {.snapshot = &transaction.snapshot()}))
                              ->repo()));
-    QUORATE_TRY(StagePlan(*repository, planned, objects, transaction));
+    QUORATE_TRY(stager.Stage(planned, transaction));
     QUORATE_TRY(worker.Pace());
     const auto outcome = worker.pauser().AwaitCall<Result<txn::CommitOutcome>>(
         [&](Callback<Result<txn::CommitOutcome>> done) {
@@ -131,8 +208,7 @@ Status MoveRefs(Worker& worker, const RequestContext& context, const RepositoryH
         outcome.error().code() == Code::kAlreadyExists) {  // Of an earlier attempt with this id.
       return Ok();
     }
-    if (!WasOnlyARace(outcome.error(), planned) || attempt == kAttempts ||
-        (objects != nullptr && objects->pack == nullptr)) {
+    if (!WasOnlyARace(outcome.error(), planned) || attempt == kAttempts) {
       return outcome.error();
     }
   }

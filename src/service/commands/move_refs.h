@@ -24,9 +24,12 @@ struct RefMove {
 struct RefPlan {
   std::vector<RefMove> moves{};
   std::optional<std::string> head{};  // The reference that HEAD will name.
+  // Objects that pruning must leave alone for its grace, although no visible reference reaches them.
+  // Holding an object again renews the grace.
+  std::vector<git::ObjectId> held{};
 };
 
-// A checked pack with objects that the new values need.
+// A checked pack with objects that the new values or the held objects need. It serves one call of MoveRefs().
 struct NewObjects {
   git::PackReceiver& receiver;
   std::unique_ptr<git::QuarantinedPack> pack;

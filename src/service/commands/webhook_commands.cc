@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/meta/cluster_version.h"
+#include "git/held_refs.h"
 #include "hooks/allowed_hosts.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
@@ -128,9 +129,10 @@ Result<Lsn> SkipEvent(const Services& services, const RequestContext& context,
   }
   QUORATE_TRY(services.deps.node.RequireVersion(cluster::kVersionOfServiceLayer));
   const txn::CommittedChange& change = next.front();
-  // A move of HEAD is no event.
+  // A move of HEAD is no event, and neither is a hold.
   std::uint64_t failed = state.moves_delivered;
-  while (failed < change.moves.size() && change.moves[failed].name == "HEAD") {
+  while (failed < change.moves.size() &&
+         (change.moves[failed].name == "HEAD" || git::IsHeldRef(change.moves[failed].name))) {
     ++failed;
   }
   state.NoteSkipped(change.lsn, "skipped by " + context.actor);

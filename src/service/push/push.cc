@@ -43,6 +43,11 @@ std::string Describe(std::string_view ref, const txn::Conflict& conflict) {
                      conflict.found->id.ToHex(), conflict.expected->id.ToHex());
 }
 
+bool IsRace(const txn::Conflict& conflict) {
+  return conflict.kind == txn::Conflict::Kind::kValueChanged ||
+         conflict.kind == txn::Conflict::Kind::kReadChanged;
+}
+
 std::string_view ReasonOf(const txn::Conflict& conflict) {
   const bool exists = conflict.kind == txn::Conflict::Kind::kValueChanged &&
                       conflict.found.has_value() && !conflict.expected.has_value();
@@ -87,6 +92,7 @@ Status Push::BeginPack() {
   newest_drop_ = repository_->objects().newest_drop();
   fsck_rules_ = git::FsckRulesOf(*settings);
   receiver_ = repository_->objects().NewReceiver(cancel_.get_token(), fsck_rules_);
+  receiver_->BuildOn(pending_);
   receiver_->OnProgress([this](std::string_view line) { AddProgress(line); });
   return Ok();
 }
@@ -111,6 +117,16 @@ void Push::FinishPack() {
     return;
   }
   pack_ = std::move(*finished);
+}
+
+Result<std::vector<std::pair<git::ObjectId, git::Object>>> Push::CopyObjects() {
+  std::vector<std::pair<git::ObjectId, git::Object>> objects;
+  QUORATE_TRY(receiver_->ForEachObject(
+      [&](const git::ObjectId& id, git::ObjectType /*type*/, std::uint64_t /*size*/) -> Status {
+        objects.emplace_back(id, *QUORATE_TRY(receiver_->Find(id)));
+        return Ok();
+      }));
+  return objects;
 }
 
 // Checks receive.maxInputSize. PackReceiver checks the limits of the server.
@@ -143,6 +159,9 @@ std::string Push::TakeProgress() {
 void Push::RefuseAll(const Error& error) {
   unpack_error_ = error.message();
   may_retry_ = error.code() == Code::kResourceExhausted || error.code() == Code::kUnavailable;
+  if (error.code() != Code::kInvalidArgument) {
+    failure_ = error;
+  }
   CloseQuarantine();
   pack_.reset();
   receiver_.reset();
@@ -306,7 +325,8 @@ Status Push::StageCopy(txn::Transaction& transaction,
 // succeed because that commit arrives before this one. Then it is judged again.
 Status Push::DeclareUnknownValues(txn::Transaction& transaction) {
   for (const git::PushCommand& command : request_.commands) {
-    if (!command.deletes() && !command.old_id.IsZero() &&
+    const bool is_pending = pending_ && pending_(command.old_id) != nullptr;
+    if (!command.deletes() && !command.old_id.IsZero() && !is_pending &&
         !QUORATE_TRY(repository_->objects().Contains(command.old_id))) {
       QUORATE_TRY(transaction.DeclareRefRead(repository_->id(), command.ref));
     }
@@ -447,6 +467,7 @@ void Push::OnCommitted(const txn::CommitOutcome& outcome) {
 }
 
 void Push::RefuseConflict(std::size_t index, const txn::Conflict& conflict) {
+  lost_race_ = lost_race_ || IsRace(conflict);
   commands_[index].conflicted = true;
   commands_[index].refusal = ReasonOf(conflict);
   messages_ += Describe(request_.commands[index].ref, conflict);
@@ -459,7 +480,12 @@ void Push::RefuseConflict(std::size_t index, const txn::Conflict& conflict) {
 
 void Push::OnNothingDone(const Error& error) {
   const txn::Conflicts* conflicts = txn::ConflictOf(error);
+  lost_race_ = conflicts == nullptr ? error.code() == Code::kConflict
+                                    : std::ranges::any_of(conflicts->all, IsRace);
   if (conflicts == nullptr) {
+    if (!lost_race_) {
+      failure_ = error;
+    }
     RefuseRest(error.message());
     return;
   }
@@ -482,6 +508,7 @@ Status Push::AnswerAsBefore(const txn::Snapshot& snapshot,
                             const txn::CommittedTransaction& before) {
   repeated_ = true;
   unpack_error_.clear();
+  failure_.reset();
   CloseQuarantine();
   pack_.reset();
   receiver_.reset();

@@ -12,6 +12,7 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/mutex.h"
@@ -40,6 +41,9 @@ class Push {
   const git::PushRequest& request() const { return request_; }
   const std::string& transaction() const { return transaction_; }
 
+  // Before the pack: git::PackReceiver::BuildOn(). REQUIRES: each command expects an old value that reaches all pending
+  // objects.
+  void BuildOn(git::PackReceiver::FindPending pending) { pending_ = std::move(pending); }
   // Blocks. Takes the next bytes of the pack. After an error it ignores them. REQUIRES: the request
   // expects a pack.
   void WritePack(std::string_view bytes);
@@ -49,6 +53,10 @@ class Push {
   void CancelPack() { cancel_.request_stop(); }
   // The pack was refused, and with it every command. The report has the reason.
   bool unpack_failed() const { return !unpack_error_.empty(); }
+  // Why, if the pack is not to blame.
+  const std::optional<Error>& failure() const { return failure_; }
+  // After FinishPack(). REQUIRES: BuildOn() was called, and the pack was not refused.
+  Result<std::vector<std::pair<git::ObjectId, git::Object>>> CopyObjects();
   // Any thread, also during other calls. Returns the progress lines that are new since the last
   // call.
   std::string TakeProgress();
@@ -88,6 +96,9 @@ class Push {
   void OnCommitted(const txn::CommitOutcome& outcome);
   // The commit failed with kConflict, or with another error that promises that nothing was done.
   void OnNothingDone(const Error& error);
+
+  // A conflict that the same push may not have if it begins again with newer values.
+  bool lost_race() const { return lost_race_; }
 
   // Blocks. An earlier attempt committed the transaction with this id. Reports each command that it
   // carried out as done, and refuses the others: the id may have been used for a different push.
@@ -137,6 +148,7 @@ class Push {
   const std::string transaction_;
   const txn::NamedBy named_by_;
   std::stop_source cancel_;
+  git::PackReceiver::FindPending pending_;
   std::unique_ptr<git::PackReceiver> receiver_;
   std::unique_ptr<git::QuarantinedPack> pack_;
   std::shared_ptr<git::QuarantineReader> quarantine_;
@@ -147,6 +159,7 @@ class Push {
   std::uint64_t input_bytes_max_ = 0;  // receive.maxInputSize; 0: no limit.
   std::string unpack_error_;
   bool may_retry_ = false;  // The cause of unpack_error_ may be temporary.
+  std::optional<Error> failure_;
   Mutex progress_mutex_;
   std::string progress_ QUORATE_GUARDED_BY(progress_mutex_);
   std::string messages_;
@@ -160,6 +173,7 @@ class Push {
   bool checked_by_commit_ = false;
   bool committed_ = false;
   bool repeated_ = false;
+  bool lost_race_ = false;
 };
 
 }  // namespace quorate::service

@@ -14,6 +14,10 @@
 #include "objects/quarantine_reader.h"
 #include "txn/transaction.h"
 
+namespace quorate::hooks {
+struct CustomHooks;
+}
+
 namespace quorate::service {
 
 class PushGate {
@@ -25,6 +29,11 @@ class PushGate {
 
   virtual ~PushGate() = default;
 
+  // The repository's own hooks, and the variables for all scripts; null: there are none. An error refuses the push.
+  // Called first, when all earlier commits are applied. Blocks.
+  virtual Result<std::shared_ptr<const hooks::CustomHooks>> FindHooks() {
+    return std::shared_ptr<const hooks::CustomHooks>();
+  }
   // Both are called on the strand of the push. `done` may run on any thread. `objects` is null if the push has no pack.
   virtual void Allow(const git::PushRequest& request,
                      std::shared_ptr<git::QuarantineReader> objects, Callback<Answer> done) = 0;

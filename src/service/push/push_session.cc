@@ -100,6 +100,7 @@ class PushSession {
 
   PackIntake intake_;
   PushGate* gate_ = nullptr;
+  std::shared_ptr<const hooks::CustomHooks> custom_hooks_;  // From the gate.
   RepositoryHandle repository_;
   std::optional<std::string> given_id_;  // The transaction id, if the client chose it.
   std::unique_ptr<Push> push_;  // Null until the repository is found, and after EndUnchanged().
@@ -214,6 +215,7 @@ Awaitable<void> PushSession::RefuseUnprepared(const git::PushRequest& request, c
                        error.code() == Code::kUnauthenticated;
   services_.metrics.CountPush(refused ? "refused" : "unavailable");
   outcome_.report = git::RefusalOfAll(request, error.message());
+  outcome_.failure = error;
 }
 
 // Every answer carries the transaction id, so that the client can query the outcome later.
@@ -386,11 +388,13 @@ Awaitable<Result<bool>> PushSession::PassGate() {
   if (!applied) {
     co_return applied.error();
   }
-  std::function<Objects()> check = [this] {
+  std::function<Objects()> check = [this]() -> Objects {
     if (push_->request().expects_pack()) {
       CheckPack();
     }
     intake_.GiveUpPlace();
+    custom_hooks_ = QUORATE_TRY(gate_->FindHooks());
+    runs_scripts_ = RunsScripts(services_, repository_->name(), custom_hooks_.get());
     return push_->OpenQuarantine(services_.deps.files);
   };
   const Objects objects = co_await OnPoolWithTicks(services_.deps.git, std::move(check));
@@ -403,7 +407,8 @@ Awaitable<Result<bool>> PushSession::PassGate() {
   Result<bool> passed = co_await AskGate(allow);
   if (*passed && runs_scripts_) {
     std::function<Result<bool>()> judge = [this] {
-      Push::Pusher pusher = PusherOf(services_, context_, /*runs_scripts=*/true);
+      Push::Pusher pusher =
+          PusherOf(services_, context_, /*runs_scripts=*/true, custom_hooks_.get());
       pusher.gate = gate_;
       push_->CloseQuarantine();
       return push_->JudgeAhead(pusher);
@@ -584,6 +589,8 @@ Awaitable<void> PushSession::MakeReport() {
   outcome_.progress = push_->TakeProgress();
   outcome_.messages = push_->messages() + ExpiryWarning(services_, context_.caller);
   outcome_.report = push_->Report();
+  outcome_.lost_race = push_->lost_race();
+  outcome_.failure = push_->failure();
   if (gate_ != nullptr) {
     outcome_.moves = push_->Moves();
   }

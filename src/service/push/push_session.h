@@ -9,6 +9,7 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -55,6 +56,10 @@ struct PushOutcome {
   std::vector<git::PushCommand> moves{};  // For a gate: what this request has committed.
   std::string progress{};                 // The lines since the last Tick().
   std::string messages{};                 // Warnings and errors for people, worded like Git's.
+  bool lost_race =
+      false;  // A reference did not have its old value, or the push was judged by outdated rules.
+  // Nothing was done for a reason outside of the push, such as a lost majority, a full disk or a missing right.
+  std::optional<Error> failure{};
 };
 
 // Takes the result of FindRepository(). Returns null for a missing repository that this caller's

@@ -1,22 +1,30 @@
 #include "service/push/pusher.h"
 
+#include "hooks/hook_files.h"
 #include "hooks/scripts.h"
 
 namespace quorate::service {
 
-bool RunsScripts(const Services& services, std::string_view repository) {
+bool RunsScripts(const Services& services, std::string_view repository,
+                 const hooks::CustomHooks* custom) {
+  const auto has_custom = [custom](std::string_view event) {
+    return custom != nullptr && !hooks::FindHookPrograms(custom->files, event).empty();
+  };
   return services.deps.scripts != nullptr &&
-         hooks::Scripts::HasAny(services.deps.node.access(), repository);
+         (hooks::Scripts::HasAny(services.deps.node.access(), repository) ||
+          has_custom("pre-receive") || has_custom("update"));
 }
 
-Push::Pusher PusherOf(const Services& services, const RequestContext& context, bool runs_scripts) {
+Push::Pusher PusherOf(const Services& services, const RequestContext& context, bool runs_scripts,
+                      const hooks::CustomHooks* custom) {
   const access::AccessTable& table = services.deps.node.access();
   Push::Pusher pusher{.actor = context.actor,
                       .is_among = [&table, &context](const git::RefProtection::Holders& holders) {
                         return table.IsAmong(context.caller, holders);
                       }};
   if (runs_scripts) {
-    pusher.scripts = [&services, &table, &context](hooks::Scripts::Push push) {
+    pusher.scripts = [&services, &table, &context, custom](hooks::Scripts::Push push) {
+      push.custom = custom;
       push.protocol = context.caller.over_ssh ? "ssh" : "http";
       return services.deps.scripts->Judge(table, push);
     };

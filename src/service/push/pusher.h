@@ -10,9 +10,11 @@
 namespace quorate::service {
 
 // Whether scripts judge the changes of references in this repository.
-bool RunsScripts(const Services& services, std::string_view repository);
+bool RunsScripts(const Services& services, std::string_view repository,
+                 const hooks::CustomHooks* custom = nullptr);
 
-// Both references outlive the result.
-Push::Pusher PusherOf(const Services& services, const RequestContext& context, bool runs_scripts);
+// The references and `custom` outlive the result.
+Push::Pusher PusherOf(const Services& services, const RequestContext& context, bool runs_scripts,
+                      const hooks::CustomHooks* custom = nullptr);
 
 }  // namespace quorate::service

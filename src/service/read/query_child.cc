@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -24,11 +25,12 @@ namespace {
 // One process, or two of which the second reads the output of the first. Belongs to the strand of the request.
 class Pipeline {
  public:
-  explicit Pipeline(const Services& services) : deps_(services.deps) {}
+  Pipeline(const Services& services, const ProcessControl& control)
+      : deps_(services.deps), control_(control) {}
 
-  Awaitable<Status> Start(std::vector<git::CommandLine> commands, std::string_view input,
-                          std::stop_token cancelled) {
-    tasks_.emplace(co_await asio::this_coro::executor);
+  Awaitable<Status> Start(std::vector<git::CommandLine> commands, std::stop_token cancelled) {
+    const asio::any_io_executor executor = co_await asio::this_coro::executor;
+    tasks_.emplace(executor);
     for (git::CommandLine& command : commands) {
       Result<std::unique_ptr<ServiceChild>> child =
           co_await ServiceChild::Launch(deps_.children, deps_.git, std::move(command));
@@ -39,10 +41,26 @@ class Pipeline {
     }
     on_cancel_.emplace(std::move(cancelled), [this] { Kill(); });
     for (std::size_t i = 0; i < children_.size(); ++i) {
-      tasks_->Start([this, i, input] { return Feed(i, input); });
+      if (i > 0 || !control_.feed) {
+        tasks_->Start([this, i] { return Feed(i, control_.input); });
+      }
       tasks_->Start([this, i] { return CollectErrors(*children_[i]); });
     }
+    if (control_.check) {
+      watch_.emplace(executor);
+      watch_timer_.emplace(executor);
+      watch_->Start([this] { return Watch(); });
+    }
     co_return Ok();
+  }
+
+  // A process that closes its input early says why when it ends.
+  Awaitable<void> Write(std::string_view bytes, bool is_last) {
+    const Status written = co_await children_.front()->WriteInput(bytes);
+    static_cast<void>(written);
+    if (is_last) {
+      children_.front()->CloseInput();
+    }
   }
 
   Awaitable<std::string_view> Read() { return children_.back()->ReadOutput(); }
@@ -53,14 +71,19 @@ class Pipeline {
     }
     co_await tasks_->Join();
     on_cancel_.reset();
+    if (watch_) {
+      watch_timer_.reset();
+      co_await watch_->Join();
+      watch_.reset();
+    }
     Result<int> status = 0;
     for (const std::unique_ptr<ServiceChild>& child : std::exchange(children_, {})) {
       Result<int> own = co_await child->Wait();
       status = status && *status == 0 ? std::move(own) : std::move(status);
     }
     tasks_.reset();
-    if (!status) {
-      co_return status.error();
+    if (!checked_ || !status) {
+      co_return checked_ ? status.error() : checked_.error();
     }
     query::GitOutcome outcome{*status, std::move(errors_)};
     co_return outcome;
@@ -70,6 +93,19 @@ class Pipeline {
   void Kill() {
     for (const std::unique_ptr<ServiceChild>& child : children_) {
       child->Kill();
+    }
+  }
+
+  Awaitable<void> Watch() {
+    constexpr std::chrono::milliseconds kInterval(200);
+    while (watch_timer_ && checked_) {
+      error_code ended;
+      watch_timer_->expires_after(kInterval);
+      co_await watch_timer_->async_wait(asio::redirect_error(asio::use_awaitable, ended));
+      checked_ = watch_timer_ ? control_.check() : Ok();
+    }
+    if (!checked_) {
+      Kill();
     }
   }
 
@@ -92,9 +128,13 @@ class Pipeline {
   }
 
   const ServiceDeps& deps_;
+  const ProcessControl& control_;
   std::vector<std::unique_ptr<ServiceChild>> children_;
   std::optional<net::SideTasks> tasks_;
   std::optional<std::stop_callback<std::function<void()>>> on_cancel_;
+  std::optional<net::SideTasks> watch_;
+  std::optional<asio::steady_timer> watch_timer_;  // Removing it ends the watch.
+  Status checked_;
   std::string errors_;
 };
 
@@ -105,12 +145,32 @@ git::CommandLine WithoutRepository(const Services& services, std::vector<std::st
                           "GIT_CONFIG_NOSYSTEM=1", "GIT_CONFIG_GLOBAL=/dev/null"}};
 }
 
-Result<query::GitOutcome> RunPipeline(Worker& worker, std::vector<git::CommandLine> commands,
-                                      std::string_view input, const query::Sink& output) {
+Status FeedPipeline(Worker& worker, Pipeline& pipeline, const ProcessControl& control) {
+  constexpr std::size_t kPieceBytes = 64 << 10;
+  std::string pending;
+  const auto flush = [&](bool is_last) {
+    worker.pauser().Pause([&] { return pipeline.Write(pending, is_last); });
+    pending.clear();
+    return worker.Pace();
+  };
+  QUORATE_TRY(control.feed([&](std::string_view bytes) {
+    pending += bytes;
+    return pending.size() >= kPieceBytes ? flush(/*is_last=*/false) : Ok();
+  }));
+  return flush(/*is_last=*/true);
+}
+
+}  // namespace
+
+Result<query::GitOutcome> RunProcesses(Worker& worker, std::vector<git::CommandLine> commands,
+                                       const ProcessControl& control, const query::Sink& output) {
   net::Pauser& pauser = worker.pauser();
-  Pipeline pipeline(worker.services());
-  Status going = pauser.Await<Status>(
-      [&] { return pipeline.Start(std::move(commands), input, worker.cancelled()); });
+  Pipeline pipeline(worker.services(), control);
+  Status going =
+      pauser.Await<Status>([&] { return pipeline.Start(std::move(commands), worker.cancelled()); });
+  if (going && control.feed) {
+    going = FeedPipeline(worker, pipeline, control);
+  }
   while (going) {
     const auto piece = pauser.Await<std::string_view>([&pipeline] { return pipeline.Read(); });
     if (piece.empty()) {
@@ -123,8 +183,6 @@ Result<query::GitOutcome> RunPipeline(Worker& worker, std::vector<git::CommandLi
   QUORATE_TRY(going);
   return worker.cancelled().stop_requested() ? ClientGone() : std::move(outcome);
 }
-
-}  // namespace
 
 Result<query::GitOutcome> RunQueryChild(Worker& worker, git::QuerySource& objects,
                                         const query::GitCommand& command,
@@ -140,7 +198,11 @@ Result<query::GitOutcome> RunQueryChild(Worker& worker, git::QuerySource& object
   });
   environment.insert(environment.end(), {"PATH=" + services.options.path_variable,
                                          "LC_CTYPE=C.UTF-8", "GIT_ATTR_NOSYSTEM=1"});
-  environment.insert(environment.end(), command.environment.begin(), command.environment.end());
+  for (const std::string& variable : command.environment) {
+    const std::string name = variable.substr(0, variable.find('=') + 1);
+    std::erase_if(environment, [&name](const std::string& old) { return old.starts_with(name); });
+    environment.push_back(variable);
+  }
   std::string file;
   if (!command.attributes.empty()) {
     file = fmt::format("{}/attributes-{}", services.options.views_directory, ++files);
@@ -151,8 +213,8 @@ Result<query::GitOutcome> RunQueryChild(Worker& worker, git::QuerySource& object
   if (!command.then.empty()) {
     commands.push_back(WithoutRepository(services, command.then));
   }
-  Result<query::GitOutcome> outcome =
-      RunPipeline(worker, std::move(commands), command.input, output);
+  Result<query::GitOutcome> outcome = RunProcesses(
+      worker, std::move(commands), {.input = command.input, .feed = command.feed}, output);
   if (!file.empty()) {
     static_cast<void>(services.deps.files.RemoveAll(file));  // The next start removes what is left.
   }

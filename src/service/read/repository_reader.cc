@@ -27,11 +27,13 @@ RepositoryReader::RepositoryReader(Worker& worker, RepositoryHandle repository,
     : worker_(worker),
       repository_(std::move(repository)),
       hides_(hides),
-      limiter_(options.quarantine != nullptr ? worker.services().callbacks
-                                             : worker.services().queries),
-      objects_(options.quarantine != nullptr ? options.quarantine->NewSource(options.with_store)
-                                             : repository_->objects().NewQuerySource()),
-      repo_(repository_->format(), *objects_, *this, worker.services().query_caches) {
+      in_quarantine_(options.quarantine != nullptr),
+      own_objects_(options.objects != nullptr ? nullptr
+                   : options.quarantine != nullptr
+                       ? options.quarantine->NewSource(options.with_store)
+                       : repository_->objects().NewQuerySource()),
+      objects_(options.objects != nullptr ? *options.objects : *own_objects_),
+      repo_(repository_->format(), objects_, *this, worker.services().query_caches) {
 }
 
 Result<std::unique_ptr<RepositoryReader>> RepositoryReader::Open(Worker& worker,
@@ -107,11 +109,15 @@ Result<query::GitOutcome> RepositoryReader::RunGit(const query::GitCommand& comm
                                                    const query::Sink& output) {
   std::optional<ProcessLimiter::Permit> permit;
   if (!has_permit_) {
+    const Services& services = worker_.services();
+    ProcessLimiter& limiter = in_quarantine_        ? services.callbacks
+                              : command.is_download ? services.downloads
+                                                    : services.queries;
     permit.emplace(QUORATE_TRY(worker_.pauser().Await<Result<ProcessLimiter::Permit>>(
-        [this] { return limiter_.Acquire(worker_.client(), worker_.cancelled()); })));
+        [&] { return limiter.Acquire(worker_.client(), worker_.cancelled()); })));
   }
   has_permit_ = true;
-  Result<query::GitOutcome> outcome = RunQueryChild(worker_, *objects_, command, output);
+  Result<query::GitOutcome> outcome = RunQueryChild(worker_, objects_, command, output);
   has_permit_ = !permit;
   // The process may have lost its files, and then its refusal says nothing about the repository.
   QUORATE_TRY(outcome && outcome->status != 0 ? Pace() : Ok());

@@ -26,6 +26,8 @@ struct ReadOptions {
   bool with_store = true;
   // Null: the newest one.
   const txn::Snapshot* snapshot = nullptr;
+  // Not null: the reader uses these objects instead, and they outlive it.
+  git::QuerySource* objects = nullptr;
 };
 
 // Belongs to its worker. While it exists, the files of the repository stay.
@@ -59,8 +61,9 @@ class RepositoryReader final : private query::Host {
   Worker& worker_;
   const RepositoryHandle repository_;
   const bool hides_;
-  ProcessLimiter& limiter_;
-  const std::unique_ptr<git::QuerySource> objects_;
+  const bool in_quarantine_;
+  const std::unique_ptr<git::QuerySource> own_objects_;
+  git::QuerySource& objects_;
   query::Repo repo_;
   std::optional<RepositoryView> view_;
   git::HiddenRefs hidden_;

@@ -1,0 +1,43 @@
+#include "service/import/import_pack.h"
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "git/repository_settings.h"
+#include "service/authorize.h"
+#include "service/process_limiter.h"
+
+namespace quorate::service {
+
+Status ImportPack(Worker& worker, const RequestContext& context, const RepositoryHandle& repository,
+                  const PackSender& send,
+                  const std::function<Result<RefPlan>(query::Repo&)>& plan) {
+  const Services& services = worker.services();
+  QUORATE_TRY(
+      Authorize(services.deps.node.access(), context, Action::kConfigure, repository->name()));
+  QUORATE_TRY(services.deps.node.CheckWritable(*repository));
+  // The pack may build on the objects of earlier writes.
+  QUORATE_TRY(worker.CurrentSnapshot(repository->transactions()));
+  git::RepositorySettings lenient;
+  lenient.receive_fsck_objects = false;
+  const std::unique_ptr<git::PackReceiver> receiver =
+      repository->objects().NewReceiver(worker.cancelled(), git::FsckRulesOf(lenient));
+  std::optional<ProcessLimiter::Permit> permit;
+  QUORATE_TRY(send([&](std::string_view bytes) -> Status {
+    if (!permit) {  // Not earlier: a source may need minutes for its first byte.
+      permit.emplace(QUORATE_TRY(worker.pauser().Await<Result<ProcessLimiter::Permit>>(
+          [&] { return services.indexers.Acquire(worker.client(), worker.cancelled()); })));
+    }
+    return receiver->Write(bytes);
+  }));
+  if (!permit) {
+    return MoveRefs(worker, context, repository, plan);
+  }
+  NewObjects objects{.receiver = *receiver, .pack = QUORATE_TRY(receiver->Finish())};
+  permit.reset();
+  return MoveRefs(worker, context, repository, plan, &objects);
+}
+
+}  // namespace quorate::service

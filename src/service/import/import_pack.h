@@ -1,0 +1,24 @@
+// Takes a pack from another repository, and the references that need it, in one transaction.
+#pragma once
+
+#include <functional>
+
+#include "base/result.h"
+#include "query/repo.h"
+#include "service/commands/move_refs.h"
+#include "service/read/worker.h"
+#include "service/request_context.h"
+#include "service/services.h"
+
+namespace quorate::service {
+
+// Passes the bytes of one pack to the sink, or none if no object is needed. Its deltas may build on the repository.
+using PackSender = std::function<Status(const query::Sink& pack)>;
+
+// Checks that no object is missing, but accepts the flaws of old objects. `plan` runs after `send`, as in MoveRefs(), and
+// does not see the objects of the pack. kInvalidArgument: the pack is malformed, or needs objects that the repository
+// lacks. Also fails like `send` and MoveRefs().
+Status ImportPack(Worker& worker, const RequestContext& context, const RepositoryHandle& repository,
+                  const PackSender& send, const std::function<Result<RefPlan>(query::Repo&)>& plan);
+
+}  // namespace quorate::service

@@ -1,0 +1,170 @@
+#include "service/write/apply_patches.h"
+
+#include <fmt/format.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "git/parsed_object.h"
+#include "query/git_tools.h"
+#include "query/revision.h"
+#include "query/tree.h"
+
+namespace quorate::service {
+namespace {
+
+constexpr std::size_t kAmSaidBytesMax = 2000;
+
+Status CheckFitsWorkTree(query::Repo& repo, const git::ObjectId& commit) {
+  constexpr std::uint64_t kBytesMax = 8ULL << 30;
+  std::uint64_t bytes = 0;
+  return query::WalkTree(
+      repo, QUORATE_TRY(repo.ReadLinks(commit)).tree, "",
+      [&](const query::Entry& entry) -> Result<bool> {
+        bytes += entry.is_blob() ? QUORATE_TRY(repo.ReadInfo(entry.id)).size : 0;
+        return bytes <= kBytesMax
+                   ? Result<bool>(true)
+                   : Error(
+                         Code::kResourceExhausted,
+                         "a patch that must be merged needs a commit with at most 8 GiB of files");
+      });
+}
+
+// The commit with its files, and the blobs that the patches name as their bases, as far as the repository has them.
+Result<std::string> ListUsableObjects(query::Repo& repo, env::FileSystem& files,
+                                      const git::ObjectId& parent, const std::string& mailbox) {
+  constexpr std::size_t kPieceBytes = 1 << 20;
+  const git::ObjectId tree = QUORATE_TRY(repo.ReadLinks(parent)).tree;
+  std::set<git::ObjectId> ids = {parent, tree};
+  QUORATE_TRY(query::WalkTree(repo, tree, "", [&ids](const query::Entry& entry) -> Result<bool> {
+    return !entry.is_submodule() && ids.insert(entry.id).second;
+  }));
+  query::RecordSplitter lines('\n', [&](std::string_view line) -> Status {
+    const std::string_view base = git::TakePrefix(line, "index ")
+                                      ? line.substr(0, line.find_first_not_of("0123456789abcdef"))
+                                      : "";
+    if (const auto id = base.empty()
+                            ? std::nullopt
+                            : QUORATE_TRY(query::ResolveAs(repo, base, git::ObjectType::kBlob))) {
+      ids.insert(*id);
+    }
+    return Ok();
+  });
+  const std::uint64_t size = QUORATE_TRY(files.FileSize(mailbox));
+  for (std::uint64_t at = 0; at < size; at += kPieceBytes) {
+    QUORATE_TRY(lines(QUORATE_TRY(files.ReadRange(mailbox, at, kPieceBytes))));
+  }
+  std::string list;
+  for (const git::ObjectId& id : ids) {
+    list += id.ToHex() + "\n";
+  }
+  return list;
+}
+
+// A repository in the folder of a draft. Its work tree gets no links.
+class AmRepository {
+ public:
+  AmRepository(Draft& draft, std::string folder)
+      : files_(draft.worker().services().deps.files),
+        repo_(draft.repo()),
+        folder_(std::move(folder)) {}
+
+  Status Begin(const git::ObjectId& parent, bool with_files) {
+    QUORATE_TRY(files_.RemoveAll(folder_));
+    QUORATE_TRY(files_.CreateDirectories(folder_ + "/files"));
+    QUORATE_TRY(repo_.AskGit(Command(
+        {"init", "--quiet",
+         "--template=", fmt::format("--object-format={}", git::FormatName(repo_.format()))})));
+    QUORATE_TRY(files_.WriteFile(folder_ + "/git/HEAD", parent.ToHex() + "\n"));
+    QUORATE_TRY(repo_.AskGit(with_files ? Command({"read-tree", "-u", "--reset", "HEAD"})
+                                        : Command({"read-tree", "HEAD"})));
+    return Ok();
+  }
+
+  // After Begin(): `git am` sees only these objects of the store.
+  Status Confine(std::string ids) {
+    is_confined_ = true;
+    QUORATE_TRY(files_.CreateDirectories(folder_ + "/usable/pack"));
+    QUORATE_TRY(repo_.AskGit({.arguments = {"-c", "core.fsync=none", "pack-objects", "--quiet",
+                                            "--window=0", folder_ + "/usable/pack/pack"},
+                              .input = std::move(ids)}));
+    return Ok();
+  }
+
+  // Nothing: a patch must be merged, which Git does only with files that it has checked out before.
+  Result<std::optional<git::ObjectId>> Apply(const std::string& mailbox,
+                                             const query::Identity& committer) {
+    query::GitCommand am = Command({"am", "--quiet", "--3way", "--", mailbox});
+    am.environment = {"GIT_COMMITTER_NAME=" + committer.name,
+                      "GIT_COMMITTER_EMAIL=" + committer.email,
+                      "GIT_COMMITTER_DATE=@" + committer.Date()};
+    if (is_confined_) {
+      am.environment.emplace_back("GIT_ALTERNATE_OBJECT_DIRECTORIES=../usable");
+    }
+    std::string said;
+    const query::GitOutcome outcome =
+        QUORATE_TRY(repo_.host().RunGit(am, [&said](std::string_view bytes) {
+          said += bytes.substr(0, kAmSaidBytesMax - said.size());
+          return Ok();
+        }));
+    if (outcome.status != 0 &&
+        outcome.errors.find("would be overwritten by merge") != std::string::npos) {
+      return std::optional<git::ObjectId>();
+    }
+    if (said.starts_with("Patch failed at")) {  // The other lines are advice for a terminal.
+      return Error(Code::kConflict, said.substr(0, said.find('\n')));
+    }
+    const std::string head = QUORATE_TRY(files_.ReadFile(folder_ + "/git/HEAD"));
+    const auto commit = git::ObjectId::FromHex(repo_.format(), head.substr(0, head.find('\n')));
+    if (outcome.status != 0 || !commit) {
+      return Error(Code::kInternal,
+                   "git am has failed: " + (outcome.errors + said).substr(0, kAmSaidBytesMax));
+    }
+    return commit;
+  }
+
+ private:
+  query::GitCommand Command(std::vector<std::string> arguments) const {
+    arguments.insert(arguments.begin(), {"-C", folder_ + "/files", "--git-dir=" + folder_ + "/git",
+                                         "--work-tree=.", "-c", "core.symlinks=false", "-c",
+                                         "core.fsync=none", "-c", "maintenance.auto=false"});
+    return {.arguments = std::move(arguments)};
+  }
+
+  env::FileSystem& files_;
+  query::Repo& repo_;
+  const std::string folder_;
+  bool is_confined_ = false;
+};
+
+}  // namespace
+
+// The first attempt has an empty work tree, so Git checks out only the files that the patches change.
+Result<git::ObjectId> ApplyPatches(Draft& draft, const git::ObjectId& parent,
+                                   const std::string& mailbox, const query::Identity& committer) {
+  AmRepository repository(draft, QUORATE_TRY(draft.objects().Scratch()) + "/am");
+  for (const bool with_files : {false, true}) {
+    QUORATE_TRY(with_files ? CheckFitsWorkTree(draft.repo(), parent)
+                           : query::CheckFitsIndex(draft.repo(), parent));
+    QUORATE_TRY(repository.Begin(parent, with_files));
+    // A patch names objects by id, and Git also finds the bytes of removed ones and of a fork's strangers.
+    if (const git::ObjectStore& store = draft.repository()->objects();
+        store.has_dropped() || store.has_strangers()) {
+      QUORATE_TRY(repository.Confine(QUORATE_TRY(
+          ListUsableObjects(draft.repo(), draft.worker().services().deps.files, parent, mailbox))));
+    }
+    if (const std::optional<git::ObjectId> commit =
+            QUORATE_TRY(repository.Apply(mailbox, committer))) {
+      return *commit;
+    }
+  }
+  return Error(Code::kConflict, "Patch failed: its files cannot be merged");
+}
+
+}  // namespace quorate::service

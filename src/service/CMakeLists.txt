@@ -60,6 +60,14 @@ quorate_module(service
     read/visible_commit.h
     read/worker.h
     read_repository.h
+    remote/clone.h
+    remote/fetch_remote.h
+    remote/push_mirror.h
+    remote/remote.h
+    remote/remote_refs.h
+    remote/rewrite_history.h
+    remote/workshop.h
+    remote/workshop_results.h
     repository_settings.h
     request_context.h
     service_child.h
@@ -123,6 +131,14 @@ quorate_module(service
     read/visible_commit.cc
     read/worker.cc
     read_repository.cc
+    remote/clone.cc
+    remote/fetch_remote.cc
+    remote/push_mirror.cc
+    remote/remote.cc
+    remote/remote_refs.cc
+    remote/rewrite_history.cc
+    remote/workshop.cc
+    remote/workshop_results.cc
     repository_settings.cc
     service_child.cc
     service_metrics.cc
@@ -143,6 +159,7 @@ quorate_module(service
     push/default_branch_test.cc
     push/push_policy_test.cc
     push/transaction_name_test.cc
+    remote/remote_test.cc
   TEST_DEPS env_testing git_testing objects_testing
   DEPS base env net git objects query txn access oidc cluster hooks archive
   PRIVATE_EXTERNAL fmt::fmt

@@ -1,0 +1,70 @@
+#include "service/remote/remote_refs.h"
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "git/parsed_object.h"
+
+namespace quorate::service {
+namespace {
+
+// Takes the lines "ID TAB NAME" and "ref: TARGET TAB NAME" of `git ls-remote`.
+query::Sink RemoteRefCollector(RemoteRefs& refs) {
+  constexpr std::size_t kBytesMax = 256 << 20;
+  constexpr std::size_t kBytesPerRef = 128;
+  return query::RecordSplitter(
+      '\n', [&refs, bytes = std::size_t{0}](std::string_view line) mutable -> Status {
+        bytes += kBytesPerRef + line.size();
+        std::string_view value = query::TakeLine(line, '\t');
+        RemoteRef& ref = refs[std::string(line)];
+        std::string& field = git::TakePrefix(value, "ref: ") ? ref.target : ref.id;
+        field = value;
+        return bytes > kBytesMax
+                   ? Error(Code::kResourceExhausted, "the remote has too many references")
+                   : Ok();
+      });
+}
+
+Workshop::Job AskForRemoteHead() {
+  return {.arguments = {"ls-remote", "--symref", "origin", "HEAD"}};
+}
+
+}  // namespace
+
+Result<RemoteRefs> ListRemoteBranchesAndTags(Workshop& workshop) {
+  RemoteRefs refs;
+  QUORATE_TRY(workshop.Run(
+      {.arguments = {"ls-remote", "--symref", "--refs", "--heads", "--tags", "origin"}},
+      RemoteRefCollector(refs)));
+  return refs;
+}
+
+Result<std::optional<std::string>> FindRemoteBranch(Worker& worker, const Remote& remote) {
+  const auto workshop = QUORATE_TRY(Workshop::Open(worker, {.remote = &remote}));
+  RemoteRefs refs;
+  QUORATE_TRY(workshop->Run(AskForRemoteHead(), RemoteRefCollector(refs)));
+  RemoteRef& head = refs["HEAD"];
+  if (head.target.empty() && !head.id.empty()) {  // An old server does not name the branch.
+    for (const auto& [name, ref] : QUORATE_TRY(ListRemoteBranchesAndTags(*workshop))) {
+      if (head.target.empty() && ref.id == head.id) {
+        head.target = name;
+      }
+    }
+  }
+  std::string_view branch = head.target;
+  return git::TakePrefix(branch, "refs/heads/") ? std::optional<std::string>(branch) : std::nullopt;
+}
+
+Result<bool> HasRemoteHead(Worker& worker, const Remote& remote) {
+  if (!AccessOf(remote)) {
+    return false;
+  }
+  const auto workshop = QUORATE_TRY(Workshop::Open(worker, {.remote = &remote}));
+  RemoteRefs refs;
+  return QUORATE_TRY(workshop->Try(AskForRemoteHead(), RemoteRefCollector(refs))).status == 0 &&
+         refs.contains("HEAD");
+}
+
+}  // namespace quorate::service

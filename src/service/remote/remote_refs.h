@@ -1,0 +1,29 @@
+// Asks a remote for its references.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "base/result.h"
+#include "service/read/worker.h"
+#include "service/remote/remote.h"
+#include "service/remote/workshop.h"
+
+namespace quorate::service {
+
+struct RemoteRef {
+  std::string id{};      // In hexadecimal, because the remote may have another object format.
+  std::string target{};  // Of a symbolic reference.
+};
+using RemoteRefs = std::map<std::string, RemoteRef>;
+
+// Each fails like Workshop::Run(). kResourceExhausted: the remote has too many references.
+Result<RemoteRefs> ListRemoteBranchesAndTags(Workshop& workshop);
+// The branch of the remote's HEAD, without "refs/heads/". Nothing: HEAD is unborn, or no branch has its commit.
+Result<std::optional<std::string>> FindRemoteBranch(Worker& worker, const Remote& remote);
+
+// Whether the URL leads to a repository whose HEAD has a commit. Fails only for reasons of this node.
+Result<bool> HasRemoteHead(Worker& worker, const Remote& remote);
+
+}  // namespace quorate::service

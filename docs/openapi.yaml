@@ -4,13 +4,13 @@ info:
   title: Quorate
   version: v1
   description: >-
-    The HTTP API of a Quorate node. docs/operating/api.md and docs/operating/browsing.md explain it.
-    A server without users needs no token. A JSON body has at most 64 KiB, except that of a script.
+    The HTTP API of a Quorate node. docs/operating/api.md, browsing.md and writing.md explain it.
+    A server without users needs no token. A JSON body has at most 64 KiB, except those of scripts and writes.
   license: {name: Apache-2.0}
 servers:
   - url: http://127.0.0.1:7080
 security: [{bearer: []}, {basic: []}, {}]
-tags: [{name: git}, {name: server}, {name: browsing}, {name: repositories}, {name: consumers}, {name: access}, {name: hooks}, {name: cluster}]
+tags: [{name: git}, {name: server}, {name: browsing}, {name: writing}, {name: repositories}, {name: consumers}, {name: access}, {name: hooks}, {name: cluster}]
 
 paths:
   /{repository}/info/refs:
@@ -157,6 +157,15 @@ paths:
                       type: object
                       properties: {ref: {type: string}, ref_escaped: {type: string}, id: {type: string}, peeled: {type: string, nullable: true}}
         default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: moveRefs
+      tags: [writing]
+      summary: Move references, all or none
+      parameters: [{$ref: '#/components/parameters/transaction'}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/RefMoves'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Written'}}}}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/tree:
     parameters: [{$ref: '#/components/parameters/repository'}]
     get:
@@ -214,6 +223,26 @@ paths:
             application/json:
               schema:
                 allOf: [{$ref: '#/components/schemas/Page'}, {type: object, properties: {commits: {type: array, items: {$ref: '#/components/schemas/Commit'}}}}]
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: commitFiles
+      tags: [writing]
+      summary: Commit files
+      parameters: [{$ref: '#/components/parameters/transaction'}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewCommit'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/BranchWritten'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/merges:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: merge
+      tags: [writing]
+      summary: Merge a commit into a branch
+      parameters: [{$ref: '#/components/parameters/transaction'}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewMerge'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/BranchWritten'}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/diff:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -973,6 +1002,32 @@ paths:
           description: Accepted
           content: {application/json: {schema: {type: object, properties: {partition: {type: integer}, from: {type: integer}, to: {type: integer}}}}}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/gitlab/check:
+    get:
+      operationId: checkGitLab
+      tags: [cluster]
+      summary: Have every node test its connection to GitLab
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  nodes:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        id: {type: integer}
+                        answered: {type: boolean}
+                        listens: {type: boolean, nullable: true}
+                        gitlab_version: {type: string, nullable: true}
+                        clock_ahead_seconds: {type: integer, nullable: true}
+                        problems: {type: array, items: {type: string}}
+                        settings: {type: object, nullable: true, additionalProperties: {type: string}}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/finalize:
     post:
       operationId: finalize
@@ -1084,6 +1139,7 @@ components:
     filePath: {name: path, in: query, required: true, schema: {type: string}}
     cursor: {name: cursor, in: query, description: The member next of the previous page, schema: {type: string}}
     scope: {name: scope, in: query, schema: {$ref: '#/components/schemas/Scope'}}
+    transaction: {name: Quorate-Transaction, in: header, description: Makes a repeat safe, schema: {$ref: '#/components/schemas/TransactionId'}}
     gitProtocol: {name: Git-Protocol, in: header, schema: {type: string, example: 'version=2'}}
   responses:
     Error:
@@ -1098,6 +1154,10 @@ components:
         message: {type: string}
         lost_first: {type: integer, description: With status 410}
         lost_last: {type: integer, description: With status 410}
+        path: {type: string, description: The file of a refused commit}
+        path_escaped: {type: string}
+        found: {type: string, nullable: true, description: What the branch or the file has in place of the expected id}
+        conflicts: {type: array, description: Of a merge, items: {type: object, properties: {path: {type: string}, path_escaped: {type: string}}}}
     JobLine: {type: object, properties: {progress: {type: string}, error: {$ref: '#/components/schemas/Error'}}}
     TransactionId: {type: string, pattern: '^[0-9a-fA-F]{32}$'}
     ObjectFormat: {type: string, enum: [sha1, sha256]}
@@ -1268,6 +1328,66 @@ components:
         added: {type: integer}
         removed: {type: integer}
         patch: {type: string, nullable: true, description: Null if the file is binary or the patch is too large}
+    IdOrNull: {type: string, nullable: true, description: An object id. Null stands for no reference or file}
+    NewPerson:
+      type: object
+      required: [name, email]
+      properties: {name: {type: string}, email: {type: string}, time_unix: {type: integer}, timezone: {type: string, default: '+0000'}}
+    BranchWrite:
+      description: Needs branch, or the percent-encoded branch_escaped
+      type: object
+      properties:
+        branch: {type: string}
+        branch_escaped: {type: string}
+        old: {$ref: '#/components/schemas/IdOrNull'}
+        message: {type: string}
+        author: {$ref: '#/components/schemas/NewPerson'}
+        committer: {$ref: '#/components/schemas/NewPerson'}
+    FileAction:
+      description: Needs path or path_escaped
+      type: object
+      properties:
+        action: {type: string, enum: [write, create, update, move, delete, chmod], default: write}
+        path: {type: string}
+        path_escaped: {type: string}
+        from: {type: string}
+        from_escaped: {type: string}
+        content: {type: string}
+        content_base64: {type: string, format: byte}
+        executable: {type: boolean}
+        old_blob: {$ref: '#/components/schemas/IdOrNull'}
+    NewCommit:
+      allOf:
+        - {$ref: '#/components/schemas/BranchWrite'}
+        - type: object
+          required: [message, files]
+          properties:
+            start: {type: string}
+            start_escaped: {type: string}
+            files: {type: array, minItems: 1, maxItems: 1000, items: {$ref: '#/components/schemas/FileAction'}}
+    NewMerge:
+      description: Needs source or source_escaped
+      allOf:
+        - {$ref: '#/components/schemas/BranchWrite'}
+        - type: object
+          properties: {source: {type: string}, source_escaped: {type: string}, fast_forward: {type: string, enum: [never, allow, only], default: never}}
+    RefMoves:
+      type: object
+      required: [refs]
+      properties:
+        refs:
+          type: array
+          minItems: 1
+          maxItems: 1000
+          items:
+            type: object
+            required: [old, new]
+            properties: {ref: {type: string}, ref_escaped: {type: string}, old: {$ref: '#/components/schemas/IdOrNull'}, new: {$ref: '#/components/schemas/IdOrNull'}}
+    Written: {type: object, properties: {transaction: {$ref: '#/components/schemas/TransactionId'}, lsn: {type: integer}, messages: {type: string}}}
+    BranchWritten:
+      allOf:
+        - {$ref: '#/components/schemas/Written'}
+        - {type: object, properties: {commit: {type: string}, old: {$ref: '#/components/schemas/IdOrNull'}, ref: {type: string}, ref_escaped: {type: string}}}
     Level: {type: string, enum: [read, write, admin]}
     Scope: {type: string, description: 'A repository, a prefix that ends with a slash, or *'}
     NodesNotTold: {type: array, items: {type: integer}, description: The nodes that could not be reached}

@@ -23,6 +23,7 @@ quorate_module(http
     api/cluster_api.h
     api/config_api.h
     api/consumers_api.h
+    api/gitlab_api.h
     api/health.h
     api/history_api.h
     api/job.h
@@ -30,6 +31,8 @@ quorate_module(http
     api/script_api.h
     api/storage_api.h
     api/webhook_api.h
+    api/write_api.h
+    api/write_request.h
     common/error_map.h
     common/forward.h
     common/forwarded_caller.h
@@ -71,6 +74,7 @@ quorate_module(http
     api/cluster_api.cc
     api/config_api.cc
     api/consumers_api.cc
+    api/gitlab_api.cc
     api/health.cc
     api/history_api.cc
     api/job.cc
@@ -78,6 +82,8 @@ quorate_module(http
     api/script_api.cc
     api/storage_api.cc
     api/webhook_api.cc
+    api/write_api.cc
+    api/write_request.cc
     common/error_map.cc
     common/forward.cc
     common/forwarded_caller.cc

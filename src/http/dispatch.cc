@@ -1,6 +1,7 @@
 #include "http/dispatch.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -65,7 +66,7 @@ class Dispatcher {
   Awaitable<void> RunRoute(RouteMatch match);
   Awaitable<Status> IdentifyCaller(service::Action action);
   Awaitable<void> Refuse(const Route& route, Error error);
-  Awaitable<bool> FindReplica();
+  Awaitable<bool> FindReplica(const Route& route);
   Awaitable<void> RunBlocking(const Route& route);
   template <class T>
   Awaitable<Result<T>> Call(const Route& route, Result<T> (*handler)(Request&));
@@ -158,7 +159,7 @@ Awaitable<void> Dispatcher::RunRoute(RouteMatch match) {
     co_return co_await Refuse(route, std::move(allowed).error());
   }
   if (route.runs == Runs::kAtReplica || route.runs == Runs::kAtCurrentReplica) {
-    const bool is_here = co_await FindReplica();
+    const bool is_here = co_await FindReplica(route);
     if (!is_here) {
       co_return;
     }
@@ -172,8 +173,7 @@ Awaitable<void> Dispatcher::RunRoute(RouteMatch match) {
 
 // Git shows nothing of a refused POST but a report. Only 401 makes it ask for a credential.
 Awaitable<void> Dispatcher::Refuse(const Route& route, Error error) {
-  if (route.action != service::Action::kPush || route.method != "POST" ||
-      error.code() == Code::kUnauthenticated) {
+  if (!route.path.ends_with("/git-receive-pack") || error.code() == Code::kUnauthenticated) {
     co_return co_await send_error_(exchange_, error);
   }
   Result<service::RepositoryHandle> refused = std::move(error);
@@ -182,7 +182,7 @@ Awaitable<void> Dispatcher::Refuse(const Route& route, Error error) {
 }
 
 // Returns false if the request is answered, by another node or with an error.
-Awaitable<bool> Dispatcher::FindReplica() {
+Awaitable<bool> Dispatcher::FindReplica(const Route& route) {
   Result<service::RepositoryHandle> found =
       co_await service::FindRepository(request_.services, request_.name);
   if (found) {
@@ -192,7 +192,7 @@ Awaitable<bool> Dispatcher::FindReplica() {
   Status answered = found.error();
   if (cluster::NoLocalReplicaOf(found.error()) != nullptr) {
     answered = co_await Forward(request_.services, exchange_, request_.context, found.error(),
-                                SendJsonError);
+                                SendJsonError, /*is_write=*/route.action == service::Action::kPush);
   }
   if (!answered) {
     co_await SendJsonError(exchange_, answered.error());
@@ -219,7 +219,9 @@ Awaitable<Result<T>> Dispatcher::Call(const Route& route, Result<T> (*handler)(R
 
 Awaitable<void> Dispatcher::RunBlocking(const Route& route) {
   if (route.body_bytes_max > 0) {
-    std::optional<std::string> body = co_await ReadJsonBody(exchange_, route.body_bytes_max);
+    const std::function<Status(std::size_t)> admit_all;
+    std::optional<std::string> body =
+        co_await ReadJsonBody(exchange_, route.body_bytes_max, admit_all);
     if (!body) {
       co_return;
     }

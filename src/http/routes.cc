@@ -6,12 +6,14 @@
 #include "http/api/cluster_api.h"
 #include "http/api/config_api.h"
 #include "http/api/consumers_api.h"
+#include "http/api/gitlab_api.h"
 #include "http/api/health.h"
 #include "http/api/history_api.h"
 #include "http/api/repositories_api.h"
 #include "http/api/script_api.h"
 #include "http/api/storage_api.h"
 #include "http/api/webhook_api.h"
+#include "http/api/write_api.h"
 #include "http/git/git_routes.h"
 #include "http/page.h"
 
@@ -52,6 +54,9 @@ std::span<const Route> Routes() {
     {"GET",    "/api/v1/repositories/{repository}.git/diff", kRead, kAtReplica, &Browse<ShowDiff>},
     {"GET",    "/api/v1/repositories/{repository}.git/blame", kRead, kAtReplica, &Browse<ShowBlame>},
     {"GET",    "/api/v1/repositories/{repository}.git/archive", kRead, kAtReplica, &Browse<SendArchive>},
+    {"POST",   "/api/v1/repositories/{repository}.git/commits", kPush, kAtReplica, &PostCommit},
+    {"POST",   "/api/v1/repositories/{repository}.git/merges", kPush, kAtReplica, &PostMerge},
+    {"POST",   "/api/v1/repositories/{repository}.git/refs", kPush, kAtReplica, &PostRefs},
 
     {"GET",    "/api/v1/repositories", kListRepositories, kHere, &ListRepositories},
     {"POST",   "/api/v1/repositories", kCreate, kHere, &PostRepository, kJson, 201},
@@ -106,6 +111,8 @@ std::span<const Route> Routes() {
     {"GET",    "/api/v1/hooks/{event}", kReadScripts, kWithoutMajority, &ShowScript},
     {"PUT",    "/api/v1/hooks/{event}", kSetScripts, kHere, &SetScript, kScript},
     {"DELETE", "/api/v1/hooks/{event}", kSetScripts, kHere, &RemoveScript},
+
+    {"GET",    "/api/v1/gitlab/check", kManageCluster, kWithoutMajority, &CheckGitLab},
 
     {"GET",    "/api/v1/cluster", kShowCluster, kWithoutMajority, &ShowCluster},
     {"POST",   "/api/v1/cluster/init", kProbe, kWithoutMajority, &ReportInitialized},

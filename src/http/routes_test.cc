@@ -63,7 +63,8 @@ std::map<std::string, Expectation> Expectations() {
        "GET /transactions/{id}", "GET .git/refs", "GET .git/tree", "GET .git/file",
        "GET .git/commits", "GET .git/diff", "GET .git/blame", "GET .git/archive"});
   add(Need::kWrite, one,
-      {"POST /consumers", "POST /consumers/{consumer}/ack", "DELETE /consumers/{consumer}"});
+      {"POST /consumers", "POST /consumers/{consumer}/ack", "DELETE /consumers/{consumer}",
+       "POST .git/commits", "POST .git/merges", "POST .git/refs"});
   add(Need::kWrite, api, {"POST repositories", "POST repositories/{repository}/fork"},
       R"({"name":"team/tool"})");
   add(Need::kAdmin, one,
@@ -92,6 +93,7 @@ std::map<std::string, Expectation> Expectations() {
        "GET /nodes/{node}", "DELETE /nodes/{node}", "POST /nodes/{node}/keep",
        "POST /nodes/{node}/discard", "POST /nodes/{node}/drain", "DELETE /nodes/{node}/drain",
        "POST /nodes/{node}/replace"});
+  add(Need::kServer, api, {"GET gitlab/check"});
   add(Need::kSocket, api, {"PUT hooks/{event}", "DELETE hooks/{event}"});
   return all;
 }

@@ -24,10 +24,9 @@
 #include "net/pausable.h"
 #include "query/mailmap.h"
 #include "query/object_text.h"
-#include "query/ref_list.h"
-#include "query/revision.h"
 #include "query/tree.h"
 #include "service/read/repository_reader.h"
+#include "service/read/visible_commit.h"
 #include "service/repository_settings.h"
 
 namespace quorate::http {
@@ -138,45 +137,14 @@ Result<Cursor> Browser::Start() {
   return start;
 }
 
-// What a suffix leads to would tell of the commit before it, so that one must be visible.
 Result<git::ObjectId> Browser::FindCommit(std::string_view revision) {
-  std::optional<git::ObjectId> commit;
-  if (revision.find(':') == std::string_view::npos) {
-    const std::string name(revision.substr(0, revision.find_first_of("~^")));
-    const std::optional<git::ObjectId> first =
-        QUORATE_TRY(query::ResolveAs(repo_, name, git::ObjectType::kCommit));
-    if (first && QUORATE_TRY(MayName(name, *first))) {
-      commit = name == revision
-                   ? first
-                   : QUORATE_TRY(query::ResolveAs(repo_, revision, git::ObjectType::kCommit));
-    }
+  const service::MayName may_name = service::MayNameOf(
+      request_.Allows(service::Action::kSeeHiddenRefs, request_.name), restricts_ids_);
+  if (const auto commit = QUORATE_TRY(service::FindVisibleCommit(repo_, revision, may_name))) {
+    return *commit;
   }
-  if (!commit) {
-    return Error(Code::kNotFound,
-                 fmt::format("'{}' names no commit of {}", Printable(revision), request_.name));
-  }
-  return *commit;
-}
-
-// A fetch can name what visible references reach, and usually any full id. Abbreviations could be guessed.
-Result<bool> Browser::MayName(const std::string& name, const git::ObjectId& commit) {
-  const bool is_id = git::ObjectId::FromHex(repo_.format(), name).has_value();
-  if ((is_id && !restricts_ids_) ||
-      request_.Allows(service::Action::kSeeHiddenRefs, request_.name)) {
-    return true;
-  }
-  for (const char* prefix : {"", "refs/heads/", "refs/tags/"}) {
-    if (!is_id && QUORATE_TRY(repo_.host().FindRef(prefix + name))) {
-      return true;
-    }
-  }
-  bool is_reached = false;
-  QUORATE_TRY(query::UntilEnough(query::ListRefs(
-      repo_, {.contains = commit}, [&is_reached](const query::Ref& /*ref*/) -> Status {
-        is_reached = true;
-        return query::Enough();
-      })));
-  return is_reached;
+  return Error(Code::kNotFound,
+               fmt::format("'{}' names no commit of {}", Printable(revision), request_.name));
 }
 
 void Browser::BeginDownload(std::string_view file_name, std::vector<Header> headers,

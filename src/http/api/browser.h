@@ -63,7 +63,6 @@ class Browser {
   static Result<std::optional<Json>> Serve(const Request& request, Exchange& exchange,
                                            service::Worker& worker, Handler handler);
   Result<git::ObjectId> FindCommit(std::string_view revision);
-  Result<bool> MayName(const std::string& name, const git::ObjectId& commit);
 
   const Request& request_;
   Exchange& exchange_;

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/bytes.h"
 #include "cluster/common/no_local_replica.h"
 #include "http/common/forwarded_caller.h"
 #include "http/common/relay.h"
@@ -19,6 +20,7 @@ namespace {
 constexpr std::chrono::seconds kConnectPatience(2);
 constexpr std::string_view kIdHeader = "Quorate-Forwarded-Id";
 constexpr std::string_view kAgainHeader = "Quorate-Forwarded-Again";  // After an unknown outcome.
+constexpr std::string_view kLeaderHeader = "Quorate-Forwarded-To-Leader";
 // After so many ticks without a sign of life, the other node is given up.
 constexpr std::chrono::seconds kWatchTick(1);
 constexpr int kMissedMax = 5;
@@ -34,22 +36,29 @@ void Count(const service::Services& services, const std::string& outcome) {
 class Forwarding {
  public:
   Forwarding(const service::Services& services, Exchange& exchange,
-             const service::RequestContext& context, const cluster::NoLocalReplica& elsewhere)
+             const service::RequestContext& context, const cluster::NoLocalReplica& elsewhere,
+             bool is_write)
       : services_(services),
         exchange_(exchange),
         elsewhere_(elsewhere),
-        client_{.actor = context.actor, .caller = FormatCaller(context.caller)} {}
+        client_{.actor = context.actor, .caller = FormatCaller(context.caller)},
+        is_write_(is_write || exchange.notes().service == "git-receive-pack") {}
 
+  // This node has read the body, and could do the work itself.
+  void FromReplica(const service::RequestContext& context, const std::string& body) {
+    kept_ = KeptBody::Whole(body);
+    id_ = HexEncode(*context.forwarded_transaction);
+    unknown_ = context.may_be_committed;
+    to_leader_ = true;
+  }
   // Tries one node after the other.
   Awaitable<Status> Run();
   // A node has got the request, or a part of it.
   bool begun() const { return begun_; }
-  // Of the push, as the client can ask for it. Empty for other requests.
+  // Of the write, as the client can ask for it. Empty for other requests.
   std::string transaction() const {
     const std::string_view own = exchange_.head().Find(kTransactionHeader);
-    return exchange_.notes().service != "git-receive-pack" ? std::string()
-           : own.empty()                                   ? id_
-                                                           : std::string(own);
+    return !is_write_ ? std::string() : own.empty() ? id_ : std::string(own);
   }
 
  private:
@@ -63,6 +72,8 @@ class Forwarding {
   Exchange& exchange_;
   const cluster::NoLocalReplica& elsewhere_;
   const cluster::ReferredClient client_;
+  const bool is_write_;
+  bool to_leader_ = false;
 
   KeptBody kept_;
   std::vector<NodeId> failed_;
@@ -86,7 +97,7 @@ Awaitable<Status> Forwarding::Run() {
     // A later attempt that did nothing says nothing about an earlier one.
     if (last || last.error().code() != Code::kOutcomeUnknown) {
       last = answered;
-      unknown_ = answered.error().code() == Code::kOutcomeUnknown;
+      unknown_ = unknown_ || answered.error().code() == Code::kOutcomeUnknown;
     }
     if (!MayRepeat(answered.error())) {
       co_return last;
@@ -122,6 +133,10 @@ Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
                                  {std::string(kCallerHeader), client_.caller}};
   if (unknown_) {
     headers.emplace_back(kAgainHeader, "1");
+  }
+  if (to_leader_) {
+    headers.emplace_back(kLeaderHeader, "1");
+    relay.RequireInAnswer(kTransactionHeader);  // A node of an earlier release has no such route.
   }
   Status answered = co_await RunWatched(relay, referral.node, std::move(headers));
   const bool started = exchange_.response().started();
@@ -162,8 +177,7 @@ bool Forwarding::MayRepeat(const Error& error) const {
       (error.code() != Code::kUnavailable && error.code() != Code::kOutcomeUnknown)) {
     return false;
   }
-  const bool once = OnlyReads() || exchange_.notes().service == "git-receive-pack";
-  return !begun_ || (once && kept_.whole());
+  return !begun_ || ((OnlyReads() || is_write_) && kept_.whole());
 }
 
 bool Forwarding::OnlyReads() const {
@@ -176,6 +190,25 @@ bool MayBeCommitted(const Exchange& exchange) {
   return !exchange.head().Find(kAgainHeader).empty();
 }
 
+bool IsPassedToLeader(const Exchange& exchange) {
+  return !exchange.head().Find(kLeaderHeader).empty();
+}
+
+Awaitable<bool> ForwardToLeader(const service::Services& services, Exchange& exchange,
+                                service::RequestContext& context,
+                                const cluster::NoLocalReplica& leader, const std::string& body) {
+  Forwarding forwarding(services, exchange, context, leader, /*is_write=*/true);
+  forwarding.FromReplica(context, body);
+  const Status answered = co_await forwarding.Run();
+  if (answered || exchange.response().started() || answered.error().code() == Code::kCancelled) {
+    co_return true;
+  }
+  context.may_be_committed =
+      context.may_be_committed || answered.error().code() == Code::kOutcomeUnknown;
+  exchange.notes().by.clear();
+  co_return false;
+}
+
 std::optional<std::string> ForwardedId(const Exchange& exchange) {
   Result<std::string> id = service::ParseTransactionId(exchange.head().Find(kIdHeader));
   return id ? std::optional(*std::move(id)) : std::nullopt;
@@ -183,11 +216,12 @@ std::optional<std::string> ForwardedId(const Exchange& exchange) {
 
 Awaitable<Status> Forward(const service::Services& services, Exchange& exchange,
                           const service::RequestContext& context, const Error& elsewhere,
-                          SendFailure send_failure) {
+                          SendFailure send_failure, bool is_write) {
   if (!exchange.head().Find(kForwardedHeader).empty()) {
     co_return elsewhere;
   }
-  Forwarding forwarding(services, exchange, context, *cluster::NoLocalReplicaOf(elsewhere));
+  Forwarding forwarding(services, exchange, context, *cluster::NoLocalReplicaOf(elsewhere),
+                        is_write);
   Status answered = co_await forwarding.Run();
   if (answered || !forwarding.begun()) {
     co_return answered;

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "cluster/common/no_local_replica.h"
 #include "http/transport/exchange.h"
 #include "service/request_context.h"
 #include "service/services.h"
@@ -17,8 +18,8 @@ using SendFailure = Awaitable<void> (*)(Exchange& exchange, const Error& error);
 // Answers the request through another node. `elsewhere` is the error of FindRepository().
 //
 // If a node is lost before it answers, short requests are sent to the next one: those that only read,
-// and pushes, which have a transaction id that keeps them from being committed twice. A request that
-// another node has passed on is not passed on again.
+// and pushes and JSON writes (`is_write`), whose transaction id keeps them from being committed twice. A request
+// that another node has passed on is not passed on again.
 //
 // After an error nothing was done, nothing was read and nothing was answered. `send_failure` answers
 // if something fails later.
@@ -26,7 +27,15 @@ using SendFailure = Awaitable<void> (*)(Exchange& exchange, const Error& error);
 // REQUIRES: cluster::NoLocalReplicaOf() finds something, and the body was not read.
 Awaitable<Status> Forward(const service::Services& services, Exchange& exchange,
                           const service::RequestContext& context, const Error& elsewhere,
-                          SendFailure send_failure);
+                          SendFailure send_failure, bool is_write = false);
+
+// Passes a JSON write from this replica to the leader. `body` is all of its body. Returns false if the client still waits
+// for an answer, and then updates `context.may_be_committed`. REQUIRES: `context` has a forwarded transaction.
+Awaitable<bool> ForwardToLeader(const service::Services& services, Exchange& exchange,
+                                service::RequestContext& context,
+                                const cluster::NoLocalReplica& leader, const std::string& body);
+// Whether another node has sent the request that way.
+bool IsPassedToLeader(const Exchange& exchange);
 
 // Names the transaction of a push, in its request and its answer.
 inline constexpr std::string_view kTransactionHeader = "Quorate-Transaction";

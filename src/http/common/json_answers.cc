@@ -11,7 +11,8 @@
 namespace quorate::http {
 namespace {
 
-Awaitable<Result<std::string>> ReadBody(Exchange& exchange, std::size_t bytes_max) {
+Awaitable<Result<std::string>> ReadBody(Exchange& exchange, std::size_t bytes_max,
+                                        const std::function<Status(std::size_t)>& admit) {
   exchange.body().LimitBytes(bytes_max);
   std::string body;
   for (;;) {
@@ -21,6 +22,9 @@ Awaitable<Result<std::string>> ReadBody(Exchange& exchange, std::size_t bytes_ma
     }
     if (piece->empty()) {
       co_return body;
+    }
+    if (Status admitted = admit ? admit(body.size() + piece->size()) : Ok(); !admitted) {
+      co_return std::move(admitted).error();
     }
     body += *piece;
   }
@@ -72,7 +76,8 @@ Json RefJson(const std::optional<txn::RefValue>& value) {
   return value->symref.empty() ? Json(value->id.ToHex()) : Json("ref: " + value->symref);
 }
 
-Awaitable<std::optional<std::string>> ReadJsonBody(Exchange& exchange, std::size_t bytes_max) {
+Awaitable<std::optional<std::string>> ReadJsonBody(
+    Exchange& exchange, std::size_t bytes_max, const std::function<Status(std::size_t)>& admit) {
   // Protects against requests that a foreign web page makes in a user's browser: a form cannot send
   // this type, and a script needs a permission that this server does not give.
   if (MediaType(exchange.head().Find("content-type")) != "application/json") {
@@ -80,7 +85,7 @@ Awaitable<std::optional<std::string>> ReadJsonBody(Exchange& exchange, std::size
     co_await SendJsonErrorAs(exchange, 415, error);
     co_return std::nullopt;
   }
-  Result<std::string> body = co_await ReadBody(exchange, bytes_max);
+  Result<std::string> body = co_await ReadBody(exchange, bytes_max, admit);
   if (!body) {
     const bool large = body.error().code() == Code::kResourceExhausted;
     co_await SendJsonErrorAs(exchange, large ? 413 : HttpErrorOf(body.error().code()).status,

@@ -1,6 +1,7 @@
 // How the admin API reads and answers JSON.
 #pragma once
 
+#include <functional>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -24,8 +25,10 @@ Json ErrorJson(const Error& error);
 Awaitable<void> SendJsonError(Exchange& exchange, const Error& error);
 
 // Returns the JSON body of a request. Returns nullopt if it cannot be read; the function has then
-// answered the client.
-Awaitable<std::optional<std::string>> ReadJsonBody(Exchange& exchange, std::size_t bytes_max);
+// answered the client. Unless `admit` is empty, it learns of each new size of the body, and may refuse it.
+Awaitable<std::optional<std::string>> ReadJsonBody(
+    Exchange& exchange, std::size_t bytes_max,
+    const std::function<Status(std::size_t bytes)>& admit);
 
 // An object id, "ref: NAME", or null.
 Json RefJson(const std::optional<txn::RefValue>& value);

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <stdexcept>
 #include <utility>
 
 #include "base/bytes.h"
@@ -52,16 +53,27 @@ bool IsArrayOf(const Json& json) {
 
 }  // namespace
 
-Result<JsonRequest> JsonRequest::ParseAny(const std::string& body) {
-  // The library copies values by recursion, and finds a member by comparing all names.
+Result<JsonRequest> JsonRequest::ParseAny(const std::string& body, int members_max) {
+  // The library copies values by recursion, finds a member by comparing all names, and scans an array for each object in it.
   constexpr int kDepthMax = 16;
-  constexpr int kMembersMax = 1000;
+  constexpr int kValuesMax = 32 << 10;
+  using Event = Json::parse_event_t;
   int members = 0;
-  bool is_within_limits = true;
-  const auto keep = [&](int depth, Json::parse_event_t event, const Json& /*parsed*/) {
-    members += event == Json::parse_event_t::key ? 1 : 0;
-    is_within_limits = is_within_limits && depth <= kDepthMax && members <= kMembersMax;
-    return is_within_limits;
+  int values = 0;
+  const auto keep = [&](int depth, Event event, const Json& /*parsed*/) {
+    members += event == Event::key ? 1 : 0;
+    values += event == Event::value || event == Event::object_start || event == Event::array_start
+                  ? 1
+                  : 0;
+    // Only an exception ends the parsing.
+    if (depth > kDepthMax || members > members_max) {
+      throw std::length_error(fmt::format("the body may have {} members and {} levels at most",
+                                          members_max, kDepthMax));
+    }
+    if (values > kValuesMax) {
+      throw std::length_error(fmt::format("the body may have {} values at most", kValuesMax));
+    }
+    return true;
   };
   Json json;
   try {
@@ -70,11 +82,8 @@ Result<JsonRequest> JsonRequest::ParseAny(const std::string& body) {
     return SyntaxErrorAt(body, error.byte);
   } catch (const Json::out_of_range&) {
     return Error(Code::kInvalidArgument, "the body has a number that is too large");
-  }
-  if (!is_within_limits) {
-    return Error(
-        Code::kInvalidArgument,
-        fmt::format("the body may have {} members and {} levels at most", kMembersMax, kDepthMax));
+  } catch (const std::length_error& error) {
+    return Error(Code::kInvalidArgument, error.what());
   }
   if (!json.is_object()) {
     return Error(Code::kInvalidArgument, "the body must be a JSON object");
@@ -83,8 +92,9 @@ Result<JsonRequest> JsonRequest::ParseAny(const std::string& body) {
 }
 
 Result<JsonRequest> JsonRequest::Parse(const std::string& body,
-                                       std::initializer_list<std::string_view> known) {
-  JsonRequest request = QUORATE_TRY(ParseAny(body));
+                                       std::initializer_list<std::string_view> known,
+                                       int members_max) {
+  JsonRequest request = QUORATE_TRY(ParseAny(body, members_max));
   QUORATE_TRY(request.CheckMembers(known));
   return request;
 }
@@ -133,6 +143,22 @@ Result<std::optional<std::uint64_t>> JsonRequest::Count(std::string_view member)
 
 Result<std::optional<std::vector<std::string>>> JsonRequest::Texts(std::string_view member) const {
   return Find<std::vector<std::string>>(member, IsArrayOf<IsText>, "an array of strings");
+}
+
+Result<std::optional<JsonRequest>> JsonRequest::Object(
+    std::string_view member, std::initializer_list<std::string_view> known) const {
+  std::optional<Json> json = QUORATE_TRY(Find<Json>(member, IsObject, "an object"));
+  if (!json) {
+    return std::optional<JsonRequest>();
+  }
+  JsonRequest object(*std::move(json));
+  QUORATE_TRY(object.CheckMembers(known));
+  return std::optional(std::move(object));
+}
+
+bool JsonRequest::IsNull(std::string_view member) const {
+  const auto found = json_.find(member);
+  return found != json_.end() && found->is_null();
 }
 
 Result<std::string> JsonRequest::RequiredText(std::string_view member) const {

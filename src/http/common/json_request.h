@@ -15,12 +15,15 @@ namespace quorate::http {
 
 class JsonRequest {
  public:
+  static constexpr int kMembersMax = 1000;  // Of all objects together.
+
   // kInvalidArgument: it is no JSON object, or has a member that is not among `known`.
   static Result<JsonRequest> Parse(const std::string& body,
-                                   std::initializer_list<std::string_view> known);
+                                   std::initializer_list<std::string_view> known,
+                                   int members_max = kMembersMax);
 
   // The same for requests that ignore unknown members.
-  static Result<JsonRequest> ParseAny(const std::string& body);
+  static Result<JsonRequest> ParseAny(const std::string& body, int members_max = kMembersMax);
 
   // The value of a member, or nothing if it is missing. kInvalidArgument: it has another type.
   Result<std::optional<std::string>> Text(std::string_view member) const;
@@ -28,6 +31,9 @@ class JsonRequest {
   Result<std::optional<std::int64_t>> Number(std::string_view member) const;
   Result<std::optional<std::uint64_t>> Count(std::string_view member) const;  // Not negative.
   Result<std::optional<std::vector<std::string>>> Texts(std::string_view member) const;
+  Result<std::optional<JsonRequest>> Object(std::string_view member,
+                                            std::initializer_list<std::string_view> known) const;
+  bool IsNull(std::string_view member) const;
   // kInvalidArgument also if it is missing.
   Result<std::string> RequiredText(std::string_view member) const;
   Result<std::uint64_t> RequiredCount(std::string_view member) const;

@@ -24,6 +24,14 @@ TEST(JsonRequestTest, DepthAndMembersAreBounded) {
   EXPECT_THAT(RefusalOf(wide + R"(,"more":0})"), testing::HasSubstr("1000 members"));
 }
 
+TEST(JsonRequestTest, ValuesAreBounded) {
+  std::string many = R"({"a":[0)";
+  for (int i = 0; i < 40'000; ++i) {
+    many += ",0";
+  }
+  EXPECT_THAT(RefusalOf(many + "]}"), testing::HasSubstr("32768 values"));
+}
+
 TEST(JsonRequestTest, NamesTheMemberThatIsWrong) {
   const JsonRequest request =
       JsonRequest::Parse(R"({"n":-1,"list":["a",1]})", {"n", "list"}).value();

@@ -44,8 +44,15 @@ Error NoAnswer(std::string_view why) {
 
 }  // namespace
 
+KeptBody KeptBody::Whole(std::string bytes) {
+  KeptBody body;
+  body.bytes_ = std::move(bytes);
+  body.whole_ = true;
+  return body;
+}
+
 void KeptBody::Add(std::string_view piece) {
-  if (!too_long_ && bytes_.size() + piece.size() <= kKeptBytesMax) {
+  if (!too_long_ && (piece.empty() || bytes_.size() + piece.size() <= kKeptBytesMax)) {
     bytes_ += piece;
     whole_ = piece.empty();
     return;
@@ -212,9 +219,12 @@ Awaitable<Status> Relay::ReadAnswerHead() {
   }
   framing_ = length_ ? BodyFraming::OfLength(*length_) : BodyFraming::Chunked();
   head_.status = parser.get().result_int();
-  if (parser.get().count(boost::string_view(kMovedHeader.data(), kMovedHeader.size())) > 0) {
-    moved_ = true;
-    co_return NoAnswer("its replica has moved");
+  const auto has = [&parser](std::string_view name) {
+    return parser.get().count(boost::string_view(name.data(), name.size())) > 0;
+  };
+  moved_ = has(kMovedHeader) || (!required_.empty() && !has(required_));
+  if (moved_) {
+    co_return NoAnswer(required_.empty() ? "its replica has moved" : "it does not take the write");
   }
   for (const auto& field : parser.get()) {
     const std::string_view name = FromBeast(field.name_string());

@@ -23,6 +23,9 @@ namespace quorate::http {
 // A short body, kept so that its request can be sent again.
 class KeptBody {
  public:
+  // One that was read before, however long it is.
+  static KeptBody Whole(std::string bytes);
+
   // Without `piece`, the body has ended.
   void Add(std::string_view piece);
 
@@ -58,6 +61,8 @@ class Relay {
   //   other errors     those of RequestBody::Read()
   // If the answer has not started, the client was sent nothing.
   Awaitable<Status> Run(std::vector<Header> added);
+  // Before Run(): an answer without this header counts as none, and means that nothing was done. `name` is a constant.
+  void RequireInAnswer(std::string_view name) { required_ = name; }
   // Closes the connection to the server. Run() fails.
   void Abandon() { server_.close(); }
 
@@ -78,6 +83,7 @@ class Relay {
   beast::flat_buffer buffer_;  // Of the answer.
   std::size_t lent_ = 0;       // Bytes at the front of buffer_ that the last view refers to.
 
+  std::string_view required_;
   bool chunked_ = false;  // The body of the request.
   bool body_ended_ = false;
   std::optional<Error> body_failed_;  // Why the client's body could not be read to its end.

@@ -1,0 +1,35 @@
+// Reads the bodies of the routes that write (docs/operating/writing.md). All errors are kInvalidArgument.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "git/object_id.h"
+#include "git/push_request.h"
+#include "query/new_objects.h"
+#include "service/write/branch_changes.h"
+#include "service/write/branch_write.h"
+
+namespace quorate::http {
+
+// What a body may leave out.
+struct WriteDefaults {
+  git::ObjectFormat format;
+  query::Identity author;  // The caller, now.
+};
+
+template <class Change>
+struct BranchRequest {
+  service::BranchWrite write;  // With its branch and old value.
+  Change change;
+};
+
+Result<BranchRequest<service::FilesCommit>> ParseCommitRequest(const std::string& body,
+                                                               const WriteDefaults& defaults);
+Result<BranchRequest<service::BranchMerge>> ParseMergeRequest(const std::string& body,
+                                                              const WriteDefaults& defaults);
+Result<std::vector<git::PushCommand>> ParseRefsRequest(const std::string& body,
+                                                       git::ObjectFormat format);
+
+}  // namespace quorate::http

@@ -27,7 +27,8 @@ add_library(quorate::proto ALIAS quorate_proto)
 
 # Gitaly's messages, without descriptors and in one unit: each further unit would add seconds.
 set(gitaly_protos gitlab.proto)
-foreach(name analysis blob commit diff errors packfile ref repository server shared smarthttp ssh)
+foreach(name analysis blob cleanup commit conflicts diff errors objectpool operations packfile praefect ref remote repository
+             server shared smarthttp ssh)
   list(APPEND gitaly_protos gitaly/${name}.proto)
 endforeach()
 set(made ${CMAKE_CURRENT_BINARY_DIR}/lite)

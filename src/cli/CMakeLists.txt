@@ -3,8 +3,8 @@ find_package(CURL REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
 # CLI11 takes long to compile, so the files that include it compile together.
-set_source_files_properties(access_command_line.cc cluster_command_line.cc command_line.cc help_command_line.cc
-  hook_command_line.cc manual.cc repo_command_line.cc PROPERTIES UNITY_GROUP options)
+set_source_files_properties(access_command_line.cc cluster_command_line.cc command_line.cc gitlab_command_line.cc
+  help_command_line.cc hook_command_line.cc manual.cc repo_command_line.cc PROPERTIES UNITY_GROUP options)
 
 quorate_module(cli
   HEADERS
@@ -22,6 +22,8 @@ quorate_module(cli
     config_commands.h
     consumer_commands.h
     credentials.h
+    gitlab_check.h
+    gitlab_command_line.h
     help_command_line.h
     hook_command_line.h
     hook_commands.h
@@ -46,6 +48,8 @@ quorate_module(cli
     config_commands.cc
     consumer_commands.cc
     credentials.cc
+    gitlab_check.cc
+    gitlab_command_line.cc
     help_command_line.cc
     hook_command_line.cc
     hook_commands.cc

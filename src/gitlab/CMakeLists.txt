@@ -8,27 +8,50 @@ pkg_check_modules(re2 REQUIRED re2)
 quorate_module(gitlab
   HEADERS
     backend.h
+    checksum.h
+    copies/forks.h
+    copies/pools.h
+    copies/remote_call.h
+    copies/remote_source.h
+    copies/sources.h
     dispatch.h
     errors.h
     exchange.h
     handlers/messages.h
     health.h
+    hooks/custom_hooks.h
+    hooks/hook_runs.h
+    hooks/hook_tar.h
     internal/gitaly.h
     internal/rpc.h
     lfs_filter.h
     names.h
+    operations/file_stream.h
+    operations/operation.h
     options.h
     outbox.h
     quarantines.h
     rails.h
     rails_route.h
     relay.h
+    self_check.h
     server.h
+    signer.h
+    signing/signing_key.h
     storages.h
+    target.h
     token.h
     traffic/git_traffic.h
     traffic/rails_gate.h
+    upkeep/replica_checksums.h
   SOURCES
+    checksum.cc
+    copies/forks.cc
+    copies/moves.cc
+    copies/pools.cc
+    copies/remote_call.cc
+    copies/remote_source.cc
+    copies/sources.cc
     dispatch.cc
     errors.cc
     exchange.cc
@@ -46,24 +69,49 @@ quorate_module(gitlab
     handlers/tags.cc
     handlers/trees.cc
     health.cc
+    hooks/custom_hooks.cc
+    hooks/hook_rpcs.cc
+    hooks/hook_runs.cc
+    hooks/hook_tar.cc
     internal/rpc.cc
     lfs_filter.cc
     names.cc
+    operations/branches.cc
+    operations/commit_writes.cc
+    operations/conflicts.cc
+    operations/file_stream.cc
+    operations/merges.cc
+    operations/operation.cc
+    operations/replays.cc
+    operations/tag_writes.cc
     outbox.cc
     quarantines.cc
     rails.cc
     rails_route.cc
     relay.cc
+    remotes/bundles.cc
+    remotes/cleanups.cc
+    remotes/range_diffs.cc
+    remotes/urls.cc
+    self_check.cc
     server.cc
+    signer.cc
+    signing/openpgp_key.cc
+    signing/signing_key.cc
+    signing/ssh_key.cc
     storages.cc
+    target.cc
     token.cc
     traffic/fetches.cc
     traffic/git_traffic.cc
     traffic/pushes.cc
     traffic/rails_gate.cc
+    upkeep/housekeeping.cc
+    upkeep/replica_checksums.cc
   TESTS
+    hooks/hook_tar_test.cc
     names_test.cc
     token_test.cc
-  DEPS base env http_client peer net grpc git objects query txn access cluster changefeed service
-  PRIVATE_EXTERNAL absl::strings fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto quorate_gitaly_proto ${re2_LINK_LIBRARIES}
+  DEPS base env http_client peer net grpc git objects query txn access cluster changefeed hooks service
+  PRIVATE_EXTERNAL absl::strings absl::time fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto quorate_gitaly_proto ${re2_LINK_LIBRARIES}
   PRECOMPILE [["net/asio.h"]] [["gitlab/internal/gitaly.h"]] <nlohmann/json.hpp>)

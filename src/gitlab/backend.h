@@ -4,7 +4,9 @@
 #include <atomic>
 #include <cstddef>
 #include <functional>
+#include <string>
 
+#include "base/mutex.h"
 #include "env/random.h"
 #include "gitlab/options.h"
 #include "gitlab/outbox.h"
@@ -45,6 +47,9 @@ struct Backend {
   std::atomic<std::size_t> calls{0};
   std::atomic<std::size_t> writes{0};
   std::atomic<std::size_t> watches{0};  // Of the health.
+
+  Mutex mutex{};
+  std::string git_version QUORATE_GUARDED_BY(mutex){};  // Empty until ServerInfo has asked Git.
 };
 
 }  // namespace quorate::gitlab

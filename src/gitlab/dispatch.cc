@@ -2,8 +2,10 @@
 
 #include <absl/container/flat_hash_map.h>
 #include <fmt/format.h>
+#include <google/protobuf/wrappers.pb.h>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <cstddef>
@@ -22,8 +24,8 @@
 #include "base/catch_exceptions.h"
 #include "gitlab/health.h"
 #include "gitlab/internal/rpc.h"
-#include "gitlab/names.h"
 #include "gitlab/storages.h"
+#include "gitlab/target.h"
 #include "gitlab/token.h"
 #include "net/hop.h"
 #include "net/pausable.h"
@@ -33,6 +35,14 @@ namespace quorate::gitlab {
 namespace {
 
 using grpc::CallStatus;
+
+// A few streams begin with a message whose field 1 is a header, which then names the repository.
+bool BeginsWithHeader(const Rpc& rpc) {
+  static constexpr std::array<std::string_view, 4> kWithHeader = {
+      "ConflictsService/ResolveConflicts", "OperationService/UserApplyPatch",
+      "OperationService/UserCommitFiles", "OperationService/UserRebaseConfirmable"};
+  return std::ranges::count(kWithHeader, rpc.name) > 0;
+}
 
 class Dispatcher {
  public:
@@ -53,7 +63,9 @@ class Dispatcher {
   Status ParseTarget(std::string_view message);
   Awaitable<Status> PrepareStorage();
   Awaitable<Result<CallStatus>> ServeInQuarantine(Request& request);
+  Awaitable<Result<CallStatus>> ServeAnywhere(Request& request);
   Awaitable<Result<CallStatus>> ServeAtReplica(Request& request);
+  Awaitable<Result<CallStatus>> PassOnIfElsewhere(Error error);
   Awaitable<Result<CallStatus>> Serve(Request& request);
   Status RunBlocking(Request& request, net::Pauser& pauser, std::string& unsent);
   Awaitable<Result<CallStatus>> PassOn(NodeId node);
@@ -145,6 +157,7 @@ Awaitable<Result<CallStatus>> Dispatcher::Attempt() {
   }
   Request request{.backend = backend_,
                   .exchange = exchange_,
+                  .others = served_.others,
                   .caller = {.actor = "gitlab:",
                              .forwarded_transaction = transaction_,
                              .may_be_committed = may_be_committed_,
@@ -155,7 +168,7 @@ Awaitable<Result<CallStatus>> Dispatcher::Attempt() {
   if (in_quarantine && writes()) {
     co_return Invalid("a write cannot name a quarantine");
   }
-  auto serve = rpc_.needs < Rpc::Needs::kReplica ? Serve(request)
+  auto serve = rpc_.needs < Rpc::Needs::kReplica ? ServeAnywhere(request)
                : in_quarantine                   ? ServeInQuarantine(request)
                                                  : ServeAtReplica(request);
   co_return co_await std::move(serve);
@@ -163,22 +176,12 @@ Awaitable<Result<CallStatus>> Dispatcher::Attempt() {
 
 Status Dispatcher::ParseTarget(std::string_view message) {
   proto::Target parsed;
-  QUORATE_TRY(Parse(message, parsed));
+  google::protobuf::BytesValue header;
+  QUORATE_TRY(BeginsWithHeader(rpc_) ? Parse(message, header) : Ok());
+  QUORATE_TRY(Parse(BeginsWithHeader(rpc_) ? header.value() : message, parsed));
   target_ = parsed.repository();
-  if (!parsed.has_repository() || target_.ByteSizeLong() == 0) {
-    return Invalid("repository not set");
-  }
-  if (target_.storage_name().empty() || target_.relative_path().empty()) {
-    return Invalid(target_.storage_name().empty() ? "storage name not set"
-                                                  : "repository path not set");
-  }
-  if (std::ranges::count(backend_.options.storages, target_.storage_name()) == 0) {
-    return Invalid(
-        fmt::format("storage name not found: gitlab.storages lacks '{}'", target_.storage_name()));
-  }
-  Result<std::string> name = NameOf(target_.storage_name(), target_.relative_path());
-  name_ = name ? *name : "";
-  return name ? Ok() : Invalid(name.error().message());
+  name_ = QUORATE_TRY(NameOfTarget(backend_.options, target_));
+  return Ok();
 }
 
 Awaitable<Status> Dispatcher::PrepareStorage() {
@@ -215,6 +218,15 @@ Awaitable<Result<CallStatus>> Dispatcher::ServeInQuarantine(Request& request) {
   co_return co_await Serve(request);
 }
 
+Awaitable<Result<CallStatus>> Dispatcher::ServeAnywhere(Request& request) {
+  const Result<CallStatus> served = co_await Serve(request);
+  name_ = request.name;
+  if (served) {
+    co_return *served;
+  }
+  co_return co_await PassOnIfElsewhere(served.error());
+}
+
 Awaitable<Result<CallStatus>> Dispatcher::ServeAtReplica(Request& request) {
   const Result<service::RepositoryHandle> found =
       co_await service::FindRepository(backend_.services, name_);
@@ -222,9 +234,13 @@ Awaitable<Result<CallStatus>> Dispatcher::ServeAtReplica(Request& request) {
     request.repository = *found;
     co_return co_await Serve(request);
   }
-  const cluster::NoLocalReplica* const elsewhere = cluster::NoLocalReplicaOf(found.error());
+  co_return co_await PassOnIfElsewhere(found.error());
+}
+
+Awaitable<Result<CallStatus>> Dispatcher::PassOnIfElsewhere(Error error) {
+  const cluster::NoLocalReplica* const elsewhere = cluster::NoLocalReplicaOf(error);
   if (elsewhere == nullptr || exchange_.is_relayed()) {
-    co_return elsewhere == nullptr ? found.error()
+    co_return elsewhere == nullptr ? error
                                    : Error(Code::kUnavailable, "the replica has left the node");
   }
   const Result<NodeId> node = co_await backend_.referrals.FindReplica(name_, *elsewhere, failed_);

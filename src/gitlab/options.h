@@ -4,12 +4,15 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "grpc/call.h"
 
 namespace quorate::gitlab {
+
+class SigningKey;
 
 // How to reach GitLab's internal API.
 struct RailsOptions {
@@ -28,6 +31,11 @@ struct GitLabOptions {
   std::vector<std::string> tokens{};  // The first one also goes to other nodes.
   std::vector<std::string> storages{};
   RailsOptions rails{};
+  std::shared_ptr<const SigningKey> signing_key{};  // Null: commits are not signed.
+  // Each one that is not empty replaces that part of the committer of a signed commit.
+  std::string committer_name{};
+  std::string committer_email{};
+  bool custom_hooks = false;  // The token may store programs, which pushes run.
 
   std::string version{};  // Of this program.
   std::string data_directory{};
@@ -35,6 +43,8 @@ struct GitLabOptions {
   std::size_t connections_max = 4096;
   std::size_t calls_max = 2048;  // Further ones are refused, except those about a push that waits.
   grpc::CallLimits limits{};
+
+  bool signs() const { return signing_key != nullptr; }
 };
 
 }  // namespace quorate::gitlab

@@ -18,7 +18,10 @@
 #include "base/bytes.h"
 #include "base/fault_point.h"
 #include "cluster/cluster_admin.h"
+#include "git/held_refs.h"
+#include "gitlab/hooks/hook_runs.h"
 #include "gitlab/internal/gitaly.h"
+#include "hooks/scripts.h"
 #include "service/commands/await.h"
 #include "txn/blocking.h"
 
@@ -54,7 +57,11 @@ Result<WriteNotice> NoticeOf(const txn::Snapshot& snapshot, const cluster::Repos
                              const std::string& transaction, const proto::UntoldWrite& write) {
   WriteNotice notice{.gl_repository = write.gl_repository(),
                      .gl_id = write.gl_id(),
-                     .client_context = write.client_context()};
+                     .client_context = write.client_context(),
+                     .gl_username = write.gl_username(),
+                     .gl_protocol = write.gl_protocol(),
+                     .gl_project_path = write.gl_project_path(),
+                     .has_custom_hooks = write.has_custom_hooks()};
   const auto id_of = [&repository](const std::optional<txn::RefValue>& value) {
     return (value ? value->id : git::ObjectId::Zero(repository.format())).ToHex();
   };
@@ -65,9 +72,12 @@ Result<WriteNotice> NoticeOf(const txn::Snapshot& snapshot, const cluster::Repos
     if (!first.empty() && first.front().transaction_id == transaction) {
       for (const txn::RefEvent& event : QUORATE_TRY(snapshot.EventsFrom(
                repository.id(), *lsn, 0, std::numeric_limits<std::size_t>::max()))) {
-        notice.changes +=
-            fmt::format("{} {} {}\n", id_of(event.before), id_of(event.after), event.name);
+        if (!git::IsHeldRef(event.name)) {
+          notice.changes +=
+              fmt::format("{} {} {}\n", id_of(event.before), id_of(event.after), event.name);
+        }
       }
+      notice.lsn = *lsn;
       notice.push_options = QUORATE_TRY(snapshot.PushOptionsOf(repository.id(), *lsn));
       break;
     }
@@ -89,8 +99,10 @@ Status RemoveKeys(cluster::Repository& repository, const std::vector<std::string
 
 }  // namespace
 
-Outbox::Outbox(const service::ServiceDeps& deps, Rails& rails, env::StrandPool& pool)
+Outbox::Outbox(const service::ServiceDeps& deps, const GitLabOptions& options, Rails& rails,
+               env::StrandPool& pool)
     : deps_(deps),
+      options_(options),
       rails_(rails),
       pool_(pool),
       waiting_(deps.metrics.GetGauge("quorate_gitlab_untold_writes",
@@ -128,6 +140,12 @@ Status Outbox::Stage(txn::Transaction& transaction, const WriteNotice& notice) {
   write.set_gl_repository(notice.gl_repository);
   write.set_gl_id(notice.gl_id);
   write.set_client_context(notice.client_context);
+  if (notice.has_custom_hooks) {
+    write.set_has_custom_hooks(true);
+    write.set_gl_username(notice.gl_username);
+    write.set_gl_protocol(notice.gl_protocol);
+    write.set_gl_project_path(notice.gl_project_path);
+  }
   {
     const MutexLock lock(mutex_);
     in_progress_.insert(transaction.id().bytes);
@@ -189,16 +207,28 @@ void Outbox::Tell(service::RepositoryHandle repository, const std::string& trans
                   WriteNotice notice, Callback<std::string> done) {
   QUORATE_FAULT("gitlab.before_post_receive");
   const std::string name = repository->name();
+  WriteNotice for_hook = notice.has_custom_hooks ? notice : WriteNotice();
   Send(name, std::move(notice), /*repeats=*/false,
-       [this, repository = std::move(repository), transaction,
+       [this, repository = std::move(repository), transaction, for_hook = std::move(for_hook),
         done = std::move(done)](Delivery delivery) mutable {
          QUORATE_FAULT("gitlab.after_post_receive");
+         std::string said =
+             delivery.end == Delivery::End::kDelivered ? std::move(delivery.text) : "";
          if (delivery.end == Delivery::End::kNotReached) {
            Abandon(transaction);
-         } else {
+           std::move(done)("");
+         } else if (!for_hook.has_custom_hooks) {
            RemoveSoon(std::move(repository), transaction);
+           std::move(done)(std::move(said));
+         } else {
+           deps_.scripts->pool().Post([this, repository = std::move(repository), transaction,
+                                       for_hook = std::move(for_hook), said = std::move(said),
+                                       done = std::move(done)]() mutable {
+             said += RunPostReceive(deps_, options_, *repository, transaction, for_hook);
+             RemoveSoon(std::move(repository), transaction);
+             std::move(done)(std::move(said));
+           });
          }
-         std::move(done)(delivery.end == Delivery::End::kDelivered ? std::move(delivery.text) : "");
        });
 }
 
@@ -282,8 +312,11 @@ Result<Delivery> Outbox::Deliver(cluster::Repository& repository, const std::str
   }
   if (!notice.changes.empty()) {
     delivery = service::Await<Delivery>([&](Callback<Delivery> done) {
-      Send(repository.name(), std::move(notice), /*repeats=*/false, std::move(done));
+      Send(repository.name(), notice, /*repeats=*/false, std::move(done));
     });
+    if (notice.has_custom_hooks && delivery.end != Delivery::End::kNotReached) {
+      RunPostReceive(deps_, options_, repository, transaction, notice);
+    }
   }
   QUORATE_TRY(delivery.end == Delivery::End::kNotReached ? Ok()
                                                          : RemoveKeys(repository, {transaction}));

@@ -4,7 +4,8 @@
 //   2. The node that has received the write tells GitLab, and removes the key a moment later.
 //   3. The leader delivers each key whose node is dead, or no longer works on it.
 //
-// After a crash between 2's two halves GitLab hears of the write twice.
+// After a crash between 2's two halves GitLab hears of the write twice. The custom hook `post-receive` runs between them,
+// on the node that has told GitLab.
 #pragma once
 
 #include <chrono>
@@ -21,6 +22,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "changefeed/follow_loop.h"
+#include "gitlab/options.h"
 #include "gitlab/rails.h"
 #include "service/services.h"
 #include "txn/transaction.h"
@@ -33,7 +35,8 @@ class Outbox final : private changefeed::Follower {
   static constexpr int kThreads = 6;
 
   // All outlive it. The pool has kThreads threads, and its tasks may block.
-  Outbox(const service::ServiceDeps& deps, Rails& rails, env::StrandPool& pool);
+  Outbox(const service::ServiceDeps& deps, const GitLabOptions& options, Rails& rails,
+         env::StrandPool& pool);
 
   void Start() { loop_.Start(); }
   // Removes the keys that are due. Blocks. REQUIRES: no write runs, and Rails has stopped.
@@ -41,7 +44,7 @@ class Outbox final : private changefeed::Follower {
 
   // Step 1. From then on this node works on the write, until Tell() has ended or Abandon() is called.
   Status Stage(txn::Transaction& transaction, const WriteNotice& notice);
-  // Step 2, for a write that has moved references. `done` gets GitLab's messages.
+  // Step 2, for a write that has moved references. `done` gets GitLab's messages and the output of the hook.
   void Tell(service::RepositoryHandle repository, const std::string& transaction,
             WriteNotice notice, Callback<std::string> done);
   // If the write was committed, the leader sees to it.
@@ -82,6 +85,7 @@ class Outbox final : private changefeed::Follower {
   std::int64_t Now() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }
 
   const service::ServiceDeps& deps_;
+  const GitLabOptions& options_;
   Rails& rails_;
   env::StrandPool& pool_;
   env::Gauge& waiting_;

@@ -20,7 +20,6 @@ namespace quorate::gitlab {
 namespace {
 
 using Json = nlohmann::json;
-using Answer = service::PushGate::Answer;
 using Answered = Result<http_client::Response>;
 
 // As Gitaly does, it replaces what is not UTF-8.
@@ -57,9 +56,10 @@ std::string FailureOf(const Answered& answered) {
       answered->status == kUnauthorized ? "; compare gitlab.secret_file and the clocks" : "");
 }
 
-// GitLab's page shows the lines that begin so.
-Answer Refused(std::string_view why) {
-  return {.allowed = false, .said = fmt::format("GitLab: {}\n", why)};
+RailsVerdict Denied(std::string why, const Answered& answered) {
+  constexpr int kTooManyRequests = 429;
+  return Denial{.message = std::move(why),
+                .is_rate_limited = answered && answered->status == kTooManyRequests};
 }
 
 std::string Boxed(std::string_view message) {
@@ -128,7 +128,7 @@ void Rails::Post(const std::string& endpoint, const WriteNotice& notice, std::st
 }
 
 void Rails::Allow(const WriteNotice& notice, const AccessQuestion& question,
-                  Callback<Answer> done) {
+                  Callback<RailsVerdict> done) {
   Json body = BodyOf(notice);
   std::string_view id = notice.gl_id;
   const std::string_view kind = query::TakeLine(id, '-');
@@ -136,9 +136,10 @@ void Rails::Allow(const WriteNotice& notice, const AccessQuestion& question,
       !id.empty() && id.find_first_not_of("0123456789") == std::string_view::npos;
   if (notice.gl_repository.empty() ||
       (kind != "username" && !((kind == "user" || kind == "key") && is_number))) {
-    std::move(done)(Refused(notice.gl_repository.empty()
-                                ? "repository not set"
-                                : fmt::format("who='{}' is invalid", Printable(notice.gl_id))));
+    std::move(done)(
+        Denial{.message = notice.gl_repository.empty()
+                              ? "repository not set"
+                              : fmt::format("who='{}' is invalid", Printable(notice.gl_id))});
     return;
   }
   body[kind == "username" ? "username" : std::string(kind) + "_id"] = id;
@@ -154,24 +155,26 @@ void Rails::Allow(const WriteNotice& notice, const AccessQuestion& question,
     const Json message = MemberOf(answered, "message");
     if (answered && (answered->ok() || answered->status == kMultipleChoices) &&
         MemberOf(answered, "status") == true) {
-      std::move(done)({.allowed = true});
+      std::move(done)(std::nullopt);
     } else {
-      std::move(done)(Refused(MemberOf(answered, "status") == false && message.is_string()
-                                  ? message.get<std::string>()
-                                  : FailureOf(answered)));
+      std::move(done)(Denied(MemberOf(answered, "status") == false && message.is_string()
+                                 ? message.get<std::string>()
+                                 : FailureOf(answered),
+                             answered));
     }
   });
 }
 
-void Rails::Confirm(const WriteNotice& notice, Callback<Answer> done) {
+void Rails::Confirm(const WriteNotice& notice, Callback<RailsVerdict> done) {
   Post("pre_receive", notice, Dump({{"gl_repository", notice.gl_repository}}),
        [done = std::move(done)](const Answered& answered) mutable {
          const Json increased = MemberOf(answered, "reference_counter_increased");
          if (answered && answered->ok() && increased == true) {
-           std::move(done)({.allowed = true});
+           std::move(done)(std::nullopt);
          } else {
-           std::move(done)(Refused(increased == false ? "the repository cannot be written now"
-                                                      : FailureOf(answered)));
+           std::move(done)(Denied(
+               increased == false ? "the repository cannot be written now" : FailureOf(answered),
+               answered));
          }
        });
 }

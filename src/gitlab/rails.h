@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/callback.h"
+#include "base/ids.h"
 #include "base/result.h"
 #include "env/clock.h"
 #include "env/metrics.h"
@@ -27,13 +28,26 @@ struct WriteNotice {
   // Only GitLab's logs need these, and they are not stored.
   std::string correlation_id{};
   std::string remote_ip{};
+  // Only custom hooks need these.
+  std::string gl_username{};
+  std::string gl_protocol{};
+  std::string gl_project_path{};
+  bool has_custom_hooks = false;  // For `post-receive`.
+  Lsn lsn{};                      // Of the write's entry, once it is committed.
 };
 
 struct AccessQuestion {
-  std::string protocol;  // "http" or "ssh".
+  std::string protocol;  // "http", "ssh" or "web".
   std::string relative_path;
   std::string quarantine{};  // Its handle; empty if the push has no objects.
 };
+
+// Why GitLab does not let a write go on, or could not be asked.
+struct Denial {
+  std::string message;
+  bool is_rate_limited = false;  // The HTTP status was 429.
+};
+using RailsVerdict = std::optional<Denial>;  // Nothing: the write may go on.
 
 struct Delivery {
   enum class End : std::uint8_t {
@@ -54,8 +68,8 @@ class Rails {
 
   // /allowed and /pre_receive. Every failure is a refusal.
   void Allow(const WriteNotice& notice, const AccessQuestion& question,
-             Callback<service::PushGate::Answer> done);
-  void Confirm(const WriteNotice& notice, Callback<service::PushGate::Answer> done);
+             Callback<RailsVerdict> done);
+  void Confirm(const WriteNotice& notice, Callback<RailsVerdict> done);
   // /post_receive, once.
   void Tell(const WriteNotice& notice, Callback<Delivery> done);
 

@@ -47,7 +47,7 @@ class GitLabServer::Impl {
   const GitLabDeps deps_;
   const service::ServiceDeps& node_deps_ = deps_.layer.services().deps;
   Rails rails_;
-  Outbox outbox_{node_deps_, rails_, deps_.outbox_pool};
+  Outbox outbox_{node_deps_, options_, rails_, deps_.outbox_pool};
   Quarantines quarantines_{node_deps_.node.id(), deps_.random};
   Referrals referrals_{node_deps_};
   Backend backend_{.services = deps_.layer.services(),

@@ -3,6 +3,7 @@
 #include "cli/access_command_line.h"
 #include "cli/cluster_command_line.h"
 #include "cli/command_line.h"
+#include "cli/gitlab_command_line.h"
 #include "cli/help_command_line.h"
 #include "cli/hook_command_line.h"
 #include "cli/repo_command_line.h"
@@ -22,6 +23,7 @@ int Main(int argc, const char* const* argv) {
   cli::AddHookCommands(line);
   AddRestore(line);
   AddClusterCertificates(line, cli::AddClusterCommands(line));
+  cli::AddGitLabCommands(line);
   AddInspect(line);
   AddRecover(line);
   cli::AddHelpCommands(line, kVersion);

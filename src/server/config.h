@@ -65,6 +65,10 @@ struct Config {
   std::vector<std::string> gitlab_storages = {"default"};
   std::string gitlab_url;
   std::string gitlab_secret_file;
+  std::string gitlab_signing_key_file;
+  std::string gitlab_committer_name;
+  std::string gitlab_committer_email;
+  bool gitlab_custom_hooks = false;
 
   // [webhooks]
   std::string webhook_url;    // The older name of `url`, for webhooks alone.

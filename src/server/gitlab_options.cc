@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <chrono>
 #include <cstddef>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -17,6 +18,7 @@
 #include "base/host_port.h"
 #include "gitlab/names.h"
 #include "gitlab/rails_route.h"
+#include "gitlab/signing/signing_key.h"
 #include "gitlab/token.h"
 
 namespace quorate::server {
@@ -68,6 +70,30 @@ Result<std::vector<std::string>> ReadSecrets(env::FileSystem& files, std::string
   return secrets;
 }
 
+Result<std::shared_ptr<const gitlab::SigningKey>> ReadSigningKey(env::FileSystem& files,
+                                                                 const std::string& path,
+                                                                 env::ChildLauncher& children,
+                                                                 const std::string& path_variable) {
+  Result<std::string> text = files.ReadFile(path);
+  if (!text) {
+    return std::move(text).error().Wrap("gitlab.signing_key_file");
+  }
+  auto key = gitlab::LoadSigningKey(*text, children, path_variable);
+  if (!key) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("gitlab.signing_key_file {}: {}", path, key.error().message()));
+  }
+  return key;
+}
+
+// Both become part of a commit's header.
+Status CheckCommitter(std::string_view key, std::string_view value) {
+  return value.find_first_of(std::string_view("<>\n\0", 4)) == std::string_view::npos
+             ? Ok()
+             : Error(Code::kInvalidArgument,
+                     fmt::format("{} must be one line without < and >", key));
+}
+
 }  // namespace
 
 Status CheckGitLabConfig(const Config& config) {
@@ -86,6 +112,8 @@ Status CheckGitLabConfig(const Config& config) {
   for (const std::string& storage : config.gitlab_storages) {
     QUORATE_TRY(gitlab::CheckStorageName(storage));
   }
+  QUORATE_TRY(CheckCommitter("gitlab.committer_name", config.gitlab_committer_name));
+  QUORATE_TRY(CheckCommitter("gitlab.committer_email", config.gitlab_committer_email));
   if (!config.gitlab_url.empty()) {
     QUORATE_TRY(gitlab::RouteTo({.url = config.gitlab_url}));
   }
@@ -106,13 +134,18 @@ Status CheckGitLabConfig(const Config& config) {
   return Ok();
 }
 
-Result<gitlab::GitLabOptions> GitLabOptionsOf(const Config& config, env::FileSystem& files) {
+Result<gitlab::GitLabOptions> GitLabOptionsOf(const Config& config, env::FileSystem& files,
+                                              env::ChildLauncher& children,
+                                              const std::string& path_variable) {
   gitlab::GitLabOptions options{
       .socket = config.gitlab_socket,
       .certificate = config.tls_certificate,
       .key = config.tls_key,
       .storages = config.gitlab_storages,
       .rails = {.url = config.gitlab_url},
+      .committer_name = config.gitlab_committer_name,
+      .committer_email = config.gitlab_committer_email,
+      .custom_hooks = config.gitlab_custom_hooks,
       .data_directory = config.data,
       .connections_max = static_cast<std::size_t>(config.connections),
       .limits = {.patience = std::chrono::milliseconds(config.slow_client_ms),
@@ -122,6 +155,10 @@ Result<gitlab::GitLabOptions> GitLabOptionsOf(const Config& config, env::FileSys
   if (!config.gitlab_secret_file.empty()) {
     options.rails.secret =
         QUORATE_TRY(ReadSecrets(files, "gitlab.secret_file", config.gitlab_secret_file, 1)).front();
+  }
+  if (!config.gitlab_signing_key_file.empty()) {
+    options.signing_key =
+        QUORATE_TRY(ReadSigningKey(files, config.gitlab_signing_key_file, children, path_variable));
   }
   QUORATE_TRY(options.socket.empty() ? Ok() : CheckSocketIsFree(options.socket));
   if (!config.gitlab_listen.empty()) {

@@ -1,7 +1,10 @@
 // Reads the section [gitlab].
 #pragma once
 
+#include <string>
+
 #include "base/result.h"
+#include "env/child.h"
 #include "env/file_system.h"
 #include "gitlab/options.h"
 #include "server/config.h"
@@ -16,7 +19,9 @@ inline bool ServesGitLab(const Config& config) {
 // Reads no file. kInvalidArgument names the key.
 Status CheckGitLabConfig(const Config& config);
 
-// Reads the token and the secret. An error names the key and its file.
-Result<gitlab::GitLabOptions> GitLabOptionsOf(const Config& config, env::FileSystem& files);
+// Reads the token, the secret and the signing key. An error names the key and its file. `children` outlives the result.
+Result<gitlab::GitLabOptions> GitLabOptionsOf(const Config& config, env::FileSystem& files,
+                                              env::ChildLauncher& children,
+                                              const std::string& path_variable);
 
 }  // namespace quorate::server

@@ -101,6 +101,11 @@ Result<HostPort> AddressOf(const Config& config) {
   return address;
 }
 
+std::string PathForChildren() {
+  const char* const path = std::getenv("PATH");  // NOLINT(concurrency-mt-unsafe)
+  return path != nullptr ? path : service::ServiceOptions().path_variable;
+}
+
 Result<service::ServiceOptions> ServiceOptionsOf(const Config& config, const cluster::Node& node) {
   service::ServiceOptions options;
   options.webhook_hosts = SplitList(config.webhook_hosts);
@@ -118,9 +123,7 @@ Result<service::ServiceOptions> ServiceOptionsOf(const Config& config, const clu
   options.in_process_fetch_objects_max =
       static_cast<std::uint32_t>(config.in_process_fetch_objects);
   options.views_directory = node.views_directory();
-  if (const char* path = std::getenv("PATH"); path != nullptr) {  // NOLINT(concurrency-mt-unsafe)
-    options.path_variable = path;
-  }
+  options.path_variable = PathForChildren();
   return options;
 }
 

@@ -13,6 +13,8 @@
 #include "base/bytes.h"
 #include "base/fault_point.h"
 #include "base/host_port.h"
+#include "cluster/cluster_admin.h"
+#include "gitlab/self_check.h"
 #include "http_client/local_addresses.h"
 #include "oidc/fetch.h"
 #include "peer/certificates.h"
@@ -129,7 +131,8 @@ Status Server::CheckBeforeJoining() {
   }
   QUORATE_TRY(CheckCanListen(QUORATE_TRY(AddressOf(config_))));
   if (ServesGitLab(config_)) {
-    const gitlab::GitLabOptions gitlab = QUORATE_TRY(GitLabOptionsOf(config_, files_));
+    const gitlab::GitLabOptions gitlab =
+        QUORATE_TRY(GitLabOptionsOf(config_, files_, children_, PathForChildren()));
     QUORATE_TRY(gitlab.host.empty() ? Ok() : CheckCanListen({gitlab.host, gitlab.port}));
   }
   if (!config_.tls_certificate.empty()) {
@@ -370,16 +373,23 @@ Status Server::StartHttp() {
 }
 
 Status Server::StartGitLab() {
+  const env::Clock& clock = deps_.clock;
   if (!ServesGitLab(config_)) {
+    node_->admin().SetProbe(
+        [&clock](const std::string& salt) { return gitlab::CheckSelf(nullptr, clock, salt); });
     return Ok();
   }
-  gitlab::GitLabOptions options = QUORATE_TRY(GitLabOptionsOf(config_, files_));
+  gitlab::GitLabOptions options =
+      QUORATE_TRY(GitLabOptionsOf(config_, files_, children_, PathForChildren()));
   options.version = kVersion;
   options.threads = Threads(config_);
   if (options.rails.url.empty() || options.rails.secret.empty()) {
     deps_.logger.Warn(
         "GitLab cannot be asked about pushes without gitlab.url and gitlab.secret_file");
   }
+  node_->admin().SetProbe([options, &clock](const std::string& salt) {
+    return gitlab::CheckSelf(&options, clock, salt);
+  });
   const std::string host = options.host;
   const auto ready = [this] {
     stop_notice_.NoteProbe();

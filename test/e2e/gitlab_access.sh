@@ -67,6 +67,11 @@ test_expect_success 'a webhook hears of it only if its scope names the storage' 
 test_expect_success 'an administrator does not move its HEAD' '
   test_must_fail by_socket repo set $name --default-branch main 2>said && grep "belongs to GitLab" said'
 
+test_expect_success 'nor write to it through the JSON API' '
+  for route in commits merges refs; do
+    curl --silent --json {} --unix-socket "$work/data-1/admin.sock" "http://localhost/api/v1/repositories/$name.git/$route" | grep "belongs to GitLab" || return
+  done'
+
 test_expect_success 'it is restored from the archive into its storage' '
   stop_member 1 && mkdir "$work/archive" && start_gitaly 1 "$(printf "[backup]\ntarget = \"%s\"" "$work/archive")" &&
   git -C w push --quiet "$(via http 1 project.git)" main:other &&

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Every RPC of Gitaly's protocol that Quorate serves, compared with stock Git in both object formats.
+# The RPCs of Gitaly's protocol that read, carry Git's traffic or write references, compared with stock Git in both object formats.
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 # shellcheck source=test/e2e/gitlab/lib.sh
@@ -45,9 +45,7 @@ END
 )
 
 calls() { (cd "$format" && ruby "$helpers/calls.rb" "127.0.0.1:${port_of[1]}" "$format.git" "$1"); }
-served() { grep --recursive --no-filename --only-matching --include '*.cc' --exclude '*_test.cc' -P '\{"\K\w+Service/\w+' "$source_dir/src/gitlab" | sort -u; }
 declared() { awk -F '[ (]+' '$1 == "service" { service = $2 } $2 == "rpc" { print service "/" $3 }' "$source_dir"/proto/gitaly/*.proto | sort; }
-answered() { curl --silent "$url/metrics" | grep '^quorate_gitlab_calls_total.*code="OK"' | grep --only-matching -P 'rpc="\K[^"]*' | sort; }
 
 test_expect_success 'the node starts' 'start_rails && start_front && start_gitaly 1'
 
@@ -73,7 +71,10 @@ for format in sha1 sha256; do
   test_expect_success "$format: a removed repository is gone, and its name is free" 'calls remove'
 done
 
-test_expect_success 'the .proto files declare the RPCs that are served, and this test has called each' '
-  served >served && test -s served && declared | diff served - && answered | diff served -'
+test_expect_success 'this test has called each RPC of its folders' 'has_called_all_of handlers traffic'
+
+test_expect_success 'the .proto files declare the RPCs that are served, and a test checks each folder of them' '
+  served . >served && test -s served && declared | diff served - &&
+  served $(grep --no-filename --only-matching -P "has_called_all_of \K[a-z_ ]*[a-z]" "$source_dir"/test/e2e/gitlab_*.sh) | diff served -'
 
 test_done

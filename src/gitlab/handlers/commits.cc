@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "gitlab/handlers/messages.h"
+#include "gitlab/signer.h"
 #include "query/ancestry.h"
 #include "query/object_lists.h"
 #include "query/revision.h"
@@ -106,7 +107,10 @@ Status SendSignature(Context& context, const query::CommitText& commit) {
   gitaly::GetCommitSignaturesResponse response;
   response.set_commit_id(commit.id.ToHex());
   response.set_signature(parts.signature);
-  response.set_signer(gitaly::GetCommitSignaturesResponse::SIGNER_USER);
+  const bool is_own = QUORATE_TRY(IsOwnSignature(
+      context.worker(), context.request().backend.options, parts.signature, parts.text));
+  response.set_signer(is_own ? gitaly::GetCommitSignaturesResponse::SIGNER_SYSTEM
+                             : gitaly::GetCommitSignaturesResponse::SIGNER_USER);
   SetPerson(commit.author.value_or(query::Person()), *response.mutable_author());
   SetPerson(commit.committer.value_or(query::Person()), *response.mutable_committer());
   QUORATE_TRY(context.Send(response));

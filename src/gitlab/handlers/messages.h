@@ -8,6 +8,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "gitlab/internal/rpc.h"
@@ -134,6 +135,20 @@ class Batch {
 
 // Calls `send` for each piece that fits into a message.
 Status InPieces(std::string_view bytes, const query::Sink& send);
+
+// Returns the field `data` of `request` and of the messages that follow it, and no bytes at their end.
+template <class Message>
+auto DataSource(Context& context, Message& request) {
+  return [&context, &request, is_used = false]() mutable -> Result<std::string_view> {
+    while (std::exchange(is_used, true) || request.data().empty()) {
+      if (!QUORATE_TRY(context.Receive(request))) {
+        return std::string_view();
+      }
+      is_used = false;
+    }
+    return std::string_view(request.data());
+  };
+}
 
 // Sends bytes as the field `data`. The first message also has the other fields of `response`.
 template <class Response>

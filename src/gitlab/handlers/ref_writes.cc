@@ -162,16 +162,7 @@ Status WriteRef(Context& context, const gitaly::WriteRefRequest& request) {
 
 Status FetchBundle(Context& context, const gitaly::FetchBundleRequest& first) {
   gitaly::FetchBundleRequest request = first;
-  bool is_used = false;
-  const service::ReadMore read = [&]() -> Result<std::string_view> {
-    while (std::exchange(is_used, true) || request.data().empty()) {
-      if (!QUORATE_TRY(context.Receive(request))) {
-        return std::string_view();
-      }
-      is_used = false;
-    }
-    return std::string_view(request.data());
-  };
+  const service::ReadMore read = DataSource(context, request);
   QUORATE_TRY(service::ImportBundle(context.worker(), context.request().caller,
                                     context.request().repository, read, first.update_head()));
   return context.Send(gitaly::FetchBundleResponse());

@@ -1,6 +1,5 @@
 // The RPCs that list references and branches.
 #include <fmt/format.h>
-#include <openssl/evp.h>
 
 #include <algorithm>
 #include <array>
@@ -13,6 +12,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "gitlab/checksum.h"
 #include "gitlab/handlers/messages.h"
 #include "query/ref_list.h"
 #include "query/revision.h"
@@ -260,37 +260,9 @@ Status ListTagNamesContainingCommit(Context& context,
       [](auto& batch, const std::string& name) { batch->add_tag_names(name); });
 }
 
-// GitLab compares it after a move between storages, so every detail is Gitaly's: a name counts if it has one of the marks
-// anywhere, and the sum loses its leading zero bytes.
 Status CalculateChecksum(Context& context, const gitaly::CalculateChecksumRequest& /*request*/) {
-  static constexpr std::array<std::string_view, 7> kMarks = {"HEAD",
-                                                             "refs/heads/",
-                                                             "refs/tags/",
-                                                             "refs/keep-around/",
-                                                             "refs/merge-requests/",
-                                                             "refs/environments/",
-                                                             "refs/notes/"};
-  std::string sum(git::RawSize(git::ObjectFormat::kSha1), '\0');
-  const auto add = [&](const Ref& ref) {
-    if (std::ranges::any_of(kMarks, [&ref](std::string_view mark) {
-          return ref.name.find(mark) != std::string::npos;
-        })) {
-      const std::string line = ref.id.ToHex() + " " + ref.name;
-      std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-      EVP_Digest(line.data(), line.size(), digest.data(), nullptr, EVP_sha1(), nullptr);
-      for (std::size_t i = 0; i < sum.size(); ++i) {
-        sum[i] = static_cast<char>(sum[i] ^ digest[i]);
-      }
-    }
-    return context.repo().Step();
-  };
-  if (const std::optional<Ref> head = QUORATE_TRY(context.repo().host().FindRef("HEAD"))) {
-    QUORATE_TRY(add(*head));
-  }
-  QUORATE_TRY(context.repo().host().ForEachRef("", "", add));
-  const std::size_t first = sum.find_first_not_of('\0');
   gitaly::CalculateChecksumResponse response;
-  response.set_checksum(HexEncode(sum.substr(first == std::string::npos ? 0 : first)));
+  response.set_checksum(QUORATE_TRY(ChecksumOf(context.repo())));
   return context.Send(response);
 }
 

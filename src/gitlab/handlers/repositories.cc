@@ -1,6 +1,7 @@
 // The RPCs about a repository as a whole.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -9,9 +10,11 @@
 #include <utility>
 #include <vector>
 
+#include "gitlab/copies/pools.h"
 #include "gitlab/handlers/messages.h"
 #include "query/git_tools.h"
 #include "service/commands/repository_commands.h"
+#include "service/read/long_job.h"
 
 namespace quorate::gitlab {
 namespace {
@@ -37,7 +40,8 @@ Status CreateRepository(Context& context, const gitaly::CreateRepositoryRequest&
   if (!request.default_branch().empty()) {
     options.default_branch = "refs/heads/" + request.default_branch();
   }
-  const Result<service::RepositoryHandle> created = context.worker().Command([&] {
+  const auto created = context.worker().Command([&]() -> Result<service::RepositoryHandle> {
+    QUORATE_TRY(context.node().RemoveUnfinished(options.name));
     return service::CreateRepository(context.worker().services(), context.request().caller,
                                      options);
   });
@@ -73,7 +77,9 @@ Status GetObjectFormat(Context& context, const gitaly::ObjectFormatRequest& /*re
 // GitLab asks after a push, and keeps the answer. So the newest objects must be in files.
 Result<git::StoreFigures> Measure(Context& context) {
   QUORATE_TRY(context.request().repository->objects().PrepareForGit());
-  return QUORATE_TRY(context.request().repository->DescribeStorage()).files;
+  git::StoreFigures files = QUORATE_TRY(context.request().repository->DescribeStorage()).files;
+  files.bytes -= std::min(files.bytes, QUORATE_TRY(MeasurePooled(context)));  // Quotas use it.
+  return files;
 }
 
 Status RepositorySize(Context& context, const gitaly::RepositorySizeRequest& /*request*/) {
@@ -132,25 +138,14 @@ Status ObjectsSize(Context& context, const gitaly::ObjectsSizeRequest& first) {
 Result<cluster::CheckReport> Check(Context& context) {
   service::Worker& worker = context.worker();
   cluster::Repository& repository = *context.request().repository;
-  const auto check = [&]() -> std::optional<Result<cluster::CheckReport>> {
-    std::counting_semaphore<>& jobs = worker.services().jobs;
-    if (!jobs.try_acquire_for(std::chrono::milliseconds(20))) {
-      return std::nullopt;
-    }
+  return service::RunLongJob(worker, [&] {
     Result<cluster::CheckReport> report =
         context.node().Check(repository, {.cancelled = worker.cancelled()});
-    jobs.release();
     if (report && report->replace_here) {
       context.node().ReplaceReplica(repository);
     }
     return report;
-  };
-  for (;;) {
-    QUORATE_TRY(worker.Pace());
-    if (auto report = worker.Command(check)) {
-      return *std::move(report);
-    }
-  }
+  });
 }
 
 Status Fsck(Context& context, const gitaly::FsckRequest& /*request*/) {

@@ -9,7 +9,9 @@
 #include <string_view>
 #include <vector>
 
+#include "base/mutex.h"
 #include "gitlab/handlers/messages.h"
+#include "gitlab/signing/signing_key.h"
 #include "gitlab/storages.h"
 
 namespace quorate::gitlab {
@@ -28,14 +30,27 @@ std::string VersionOfGit(const service::Services& services) {
   return git::TakePrefix(line, "git version ") ? AsUtf8(query::TakeLine(line)) : "";
 }
 
+// Only the first call starts a process.
+std::string KnownVersionOfGit(Backend& backend, service::Worker& worker) {
+  {
+    const MutexLock lock(backend.mutex);
+    if (!backend.git_version.empty()) {
+      return backend.git_version;
+    }
+  }
+  std::string version = worker.Command([&backend] { return VersionOfGit(backend.services); });
+  const MutexLock lock(backend.mutex);
+  backend.git_version = version;
+  return version;
+}
+
 Status ServerInfo(Context& context, const gitaly::ServerInfoRequest& /*request*/) {
   constexpr std::uint32_t kReplicas = 3;
   Backend& backend = context.request().backend;
   cluster::Node& node = context.node();
   gitaly::ServerInfoResponse response;
   response.set_server_version(backend.options.version);
-  response.set_git_version(
-      context.worker().Command([&backend] { return VersionOfGit(backend.services); }));
+  response.set_git_version(KnownVersionOfGit(backend, context.worker()));
   for (const std::string& storage : backend.options.storages) {
     // Without its id GitLab might take the storage for another one.
     if (!node.access().FindStorage(storage)) {
@@ -84,9 +99,11 @@ Status ReadinessCheck(Context& context, const gitaly::ReadinessCheckRequest& /*r
   return context.Send(response);
 }
 
-// The server signs nothing, so it has no key.
 Status ServerSignature(Context& context, const gitaly::ServerSignatureRequest& /*request*/) {
-  return context.Send(gitaly::ServerSignatureResponse());
+  const GitLabOptions& options = context.request().backend.options;
+  gitaly::ServerSignatureResponse response;
+  response.set_public_key(options.signs() ? options.signing_key->public_key() : "");
+  return context.Send(response);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <absl/container/flat_hash_map.h>
 #include <fmt/format.h>
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -10,6 +11,43 @@
 #include <string_view>
 
 namespace quorate::gitlab {
+namespace {
+
+// clang-format off
+constexpr std::array kParts = {
+    BlobRpcs,
+    BranchWriteRpcs,
+    BundleRpcs,
+    CleanupRpcs,
+    CommitRpcs,
+    CommitWriteRpcs,
+    ConflictRpcs,
+    CustomHookRpcs,
+    DiffRpcs,
+    FetchRpcs,
+    FileRpcs,
+    ForkRpcs,
+    HistoryRpcs,
+    MergeRpcs,
+    MoveRpcs,
+    PatchRpcs,
+    PoolRpcs,
+    PushRpcs,
+    RangeDiffRpcs,
+    RefRpcs,
+    RefWriteRpcs,
+    RemoteRpcs,
+    ReplayRpcs,
+    RepositoryRpcs,
+    ServerRpcs,
+    TagRpcs,
+    TagWriteRpcs,
+    TreeRpcs,
+    UpkeepRpcs,
+};
+// clang-format on
+
+}  // namespace
 
 Status Parse(std::string_view bytes, google::protobuf::MessageLite& message) {
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
@@ -54,9 +92,7 @@ Result<bool> Context::Receive(google::protobuf::MessageLite& message) {
 const Rpc* FindRpc(std::string_view method) {
   static const auto table = [] {
     absl::flat_hash_map<std::string, Rpc> all;
-    for (const auto part :
-         {BlobRpcs, CommitRpcs, DiffRpcs, FetchRpcs, FileRpcs, HistoryRpcs, PatchRpcs, PushRpcs,
-          RefRpcs, RefWriteRpcs, RepositoryRpcs, ServerRpcs, TagRpcs, TreeRpcs}) {
+    for (const auto part : kParts) {
       for (const Rpc& rpc : part()) {
         all.emplace(fmt::format("/gitaly.{}", rpc.name), rpc);
       }

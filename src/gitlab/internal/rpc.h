@@ -13,6 +13,7 @@
 #include "gitlab/errors.h"
 #include "gitlab/exchange.h"
 #include "gitlab/internal/gitaly.h"
+#include "grpc/client_pool.h"
 #include "service/read/repository_reader.h"
 #include "service/read/worker.h"
 #include "service/request_context.h"
@@ -23,6 +24,7 @@ namespace quorate::gitlab {
 struct Request {
   Backend& backend;
   Exchange& exchange;
+  grpc::ClientPool& others;  // Belongs to the strand of the call.
   service::RequestContext caller;
   std::string_view message{};  // The first one. Valid until the next is read.
   std::string name{};          // Of the repository.
@@ -62,6 +64,7 @@ Status Parse(std::string_view bytes, google::protobuf::MessageLite& message);
 
 struct Rpc {
   enum class Needs : std::uint8_t {
+    // With the first two, the handler has the call passed on by returning the cluster::NoLocalReplica of Request::name.
     kNothing,
     kName,      // Field 1 names a repository, which need not exist or have a replica here.
     kReplica,   // A node without one passes the call on.
@@ -96,21 +99,36 @@ Status Typed(Context& context) {
   return CallWithRequest(context, kHandle);
 }
 
-// The parts of the table, one for each file of handlers/.
+// The parts of the table, one for each file of handlers.
 std::vector<Rpc> BlobRpcs();
+std::vector<Rpc> BranchWriteRpcs();
+std::vector<Rpc> BundleRpcs();
+std::vector<Rpc> CleanupRpcs();
 std::vector<Rpc> CommitRpcs();
+std::vector<Rpc> CommitWriteRpcs();
+std::vector<Rpc> ConflictRpcs();
+std::vector<Rpc> CustomHookRpcs();
 std::vector<Rpc> DiffRpcs();
 std::vector<Rpc> FetchRpcs();
 std::vector<Rpc> FileRpcs();
+std::vector<Rpc> ForkRpcs();
 std::vector<Rpc> HistoryRpcs();
+std::vector<Rpc> MergeRpcs();
+std::vector<Rpc> MoveRpcs();
 std::vector<Rpc> PatchRpcs();
+std::vector<Rpc> PoolRpcs();
 std::vector<Rpc> PushRpcs();
+std::vector<Rpc> RangeDiffRpcs();
 std::vector<Rpc> RefRpcs();
 std::vector<Rpc> RefWriteRpcs();
+std::vector<Rpc> RemoteRpcs();
+std::vector<Rpc> ReplayRpcs();
 std::vector<Rpc> RepositoryRpcs();
 std::vector<Rpc> ServerRpcs();
 std::vector<Rpc> TagRpcs();
+std::vector<Rpc> TagWriteRpcs();
 std::vector<Rpc> TreeRpcs();
+std::vector<Rpc> UpkeepRpcs();
 
 // `method` is "/gitaly.Service/Method". Null: it is not served.
 const Rpc* FindRpc(std::string_view method);

@@ -14,20 +14,12 @@
 #include <vector>
 
 #include "git/pkt_line.h"
+#include "service/cancel_watch.h"
 #include "service/config_overlay.h"
 #include "service/fetch/fetch_session.h"
 
 namespace quorate::gitlab {
 namespace {
-
-class CancelWatch final : public net::GoneWatch {
- public:
-  CancelWatch(std::stop_token cancelled, std::function<void()> on_gone)
-      : callback_(std::move(cancelled), std::move(on_gone)) {}
-
- private:
-  const std::stop_callback<std::function<void()>> callback_;
-};
 
 std::vector<std::string> DefaultsFor(git::Service service) {
   std::vector<std::string> settings = {"transfer.hideRefs=refs/keep-around",
@@ -46,7 +38,7 @@ std::vector<std::string> DefaultsFor(git::Service service) {
 }  // namespace
 
 std::unique_ptr<net::GoneWatch> CallChannel::WatchGone(std::function<void()> on_gone) {
-  return std::make_unique<CancelWatch>(exchange_.call().cancelled(), std::move(on_gone));
+  return std::make_unique<service::CancelWatch>(exchange_.call().cancelled(), std::move(on_gone));
 }
 
 Awaitable<Status> CallChannel::Write(std::string_view piece) {

@@ -8,7 +8,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -197,18 +196,11 @@ Result<std::unique_ptr<RailsGate>> Prepare(Request& request, typename Over::In& 
   if (first.gl_id().empty() || !Over::BytesOf(first).empty()) {
     return Invalid(first.gl_id().empty() ? "empty GlId" : "non-empty data in first request");
   }
-  const Exchange& exchange = request.exchange;
-  const std::string& project = first.repository().gl_repository();
-  WriteNotice notice{.gl_repository = project.empty() ? first.gl_repository() : project,
-                     .gl_id = first.gl_id(),
-                     .client_context = std::string(exchange.Metadata("gitaly-client-context-bin")),
-                     .correlation_id = std::string(exchange.Metadata("x-gitlab-correlation-id")),
-                     .remote_ip = std::string(exchange.Metadata("remote_ip"))};
-  auto gate = std::make_unique<RailsGate>(
-      request.backend, request.repository, std::move(notice),
-      AccessQuestion{std::string(Over::kProtocol), first.repository().relative_path()});
-  request.caller.actor += Printable(first.gl_id());
-  request.caller.caller.over_ssh = std::is_same_v<Over, OverSsh>;
+  if (first.repository().gl_repository().empty()) {
+    first.mutable_repository()->set_gl_repository(first.gl_repository());
+  }
+  auto gate = MakeGate(request, first.repository(),
+                       {first.gl_id(), first.gl_username(), std::string(Over::kProtocol)});
   QUORATE_TRY(Configure(request, git::Service::kReceivePack, first.git_config_options()));
   return gate;
 }

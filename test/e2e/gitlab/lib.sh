@@ -60,3 +60,23 @@ gitaly() { ruby "$helpers/call.rb" "127.0.0.1:${port_of[$1]}" "${@:2}"; }
 fails_with() {
   test_must_fail "${@:2}" >"$work/status" && same "$(cut -d: -f1 "$work/status")" "$1"
 }
+
+# served FOLDER...: the RPCs that these folders of src/gitlab serve.
+served() { (cd "$source_dir/src/gitlab" && grep --recursive --no-filename --only-matching --include '*.cc' --exclude '*_test.cc' -P '\{"\K\w+Service/\w+' "$@" | sort -u); }
+# has_called_all_of FOLDER...: the node at $url has answered each of them with OK.
+has_called_all_of() {
+  curl --silent "$url/metrics" | grep '^quorate_gitlab_calls_total.*code="OK"' | grep --only-matching -P 'rpc="\K[^"]*' | sort >"$work/answered" &&
+    served "$@" >"$work/served" && test -s "$work/served" && ! comm -23 "$work/served" "$work/answered" | grep .
+}
+
+# admin NODE COMMAND...: as an administrator.
+admin() { "$QUORATE" "${@:2}" --server "unix:$work/data-$1/admin.sock"; }
+
+# find_group NODE NAME: sets $partition, $leader, $voters and $outsider, which is the one of four nodes without a replica.
+find_group() {
+  read -r partition leader outsider voters < <(admin "$1" cluster status --json | python3 -c 'import json, sys
+group = next(p for p in json.load(sys.stdin)["partitions"] if sys.argv[1] in p["repositories"])
+if group["leader"] and len(group["voters"]) == 3:
+    print(group["id"], group["leader"], *({1, 2, 3, 4} - set(group["voters"])), *group["voters"])' "$2")
+  [[ -n $partition && -n $leader && -n $outsider && -n $voters ]]
+}

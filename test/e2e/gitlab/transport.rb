@@ -38,13 +38,28 @@ def unimplemented
   end
 end
 
+# A request of the RPC that needs this repository to exist. Nil if the RPC needs none.
+def naming(name, repository)
+  fresh = REPOSITORY.merge(relative_path: 'fresh.git')
+  pool = { repository: REPOSITORY.merge(relative_path: "@pools/ab/cd/abcd#{'0' * 60}.git") }
+  case name.split('/').last
+  when 'RepositoryExists', 'DeleteObjectPool', 'FindRemoteRepository', /^CreateRepository/ then nil
+  when 'CreateFork' then { repository: fresh, source_repository: repository }
+  when 'ReplicateRepository' then nil # Its source is another server: gitlab_moves.sh.
+  when 'CreateObjectPool', 'FetchIntoObjectPool' then { object_pool: pool, origin: repository }
+  when 'LinkRepositoryToObjectPool' then { object_pool: pool, repository: repository }
+  else Client::RPCS[name].request.descriptor.lookup('header') ? { header: { repository: repository } } : { repository: repository }
+  end
+end
+
 # No RPC takes a missing repository for an empty one.
 def targets
+  none = REPOSITORY.merge(relative_path: 'none.git')
   Client::RPCS.each_key.grep_v(/^ServerService|Sidechannel$/).each do |name|
     check(name) { fails_with(GRPC::InvalidArgument) { CLIENT.call(name, [{}]) } }
-    next if name.end_with?('/RepositoryExists', '/CreateRepository')
-
-    check(name) { fails_with(GRPC::NotFound) { CLIENT.call(name, [{ repository: REPOSITORY.merge(relative_path: 'none.git') }]) } }
+    request = naming(name, none) or next
+    status = name.end_with?('/FetchIntoObjectPool') ? GRPC::FailedPrecondition : GRPC::NotFound # It looks for the pool first.
+    check(name) { fails_with(status) { CLIENT.call(name, [request]) } }
   end
   [{ storage_name: 'other' }, { relative_path: '../x.git' }].each do |wrong|
     fails_with(GRPC::InvalidArgument) { CLIENT.call('CreateRepository', [{ repository: REPOSITORY.merge(wrong) }]) }

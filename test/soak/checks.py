@@ -6,23 +6,42 @@ import pathlib
 import shutil
 import time
 
+from gitlab_writer import NAME, GitLabWriter
 from model import Model, Repository
 from processes import Node, eventually, expect, output_of, run
+from rails import Rails
 from receiver import Receiver
 from writer import Writer
 
 Tips = dict[str, dict[str, str]]  # Of each branch of each repository.
+LIST_BRANCHES = ["for-each-ref", "--format=%(refname:short) %(objectname)"]
+
+
+def clone_and_list(node: Node, name: str, token: str, folder: pathlib.Path, *commands: list[str]) -> list[list[list[str]]]:
+    """Returns the words of each line that each Git command prints in a clone."""
+
+    def clone() -> str:
+        done = run("git", "-c", "transfer.fsckObjects=true", "clone", "--quiet", "--bare", node.url(name, token), folder / "clone")
+        return f"{name} cannot be cloned from {node.name}: {done.stderr}" if done.returncode else ""
+
+    eventually(clone)
+    outputs = [output_of(run("git", "-C", folder / "clone", *command)) for command in commands]
+    shutil.rmtree(folder / "clone")
+    return [[line.split() for line in output.splitlines()] for output in outputs]
 
 
 def read_whole(node: Node, repository: Repository, token: str, folder: pathlib.Path) -> dict[str, str]:
-    def clone() -> str:
-        done = run("git", "-c", "transfer.fsckObjects=true", "clone", "--quiet", "--bare", node.url(repository.name, token), folder / "clone")
-        return f"{repository.name} cannot be cloned from {node.name}: {done.stderr}" if done.returncode else ""
+    return dict(clone_and_list(node, repository.name, token, folder, LIST_BRANCHES)[0])
 
-    eventually(clone)
-    lines = output_of(run("git", "-C", folder / "clone", "for-each-ref", "--format=%(refname:short) %(objectname)")).splitlines()
-    shutil.rmtree(folder / "clone")
-    return dict(line.split() for line in lines)
+
+def check_gitlab(nodes: list[Node], model: Model, writer: GitLabWriter, rails: Rails, folder: pathlib.Path) -> dict[str, str]:
+    """Returns the branches."""
+    for node in nodes:
+        branches, commits = clone_and_list(node, NAME, model.tokens["ann"], folder, LIST_BRANCHES, ["log", "--all", "--format=%s %H"])
+        writer.check({name for name, _ in branches}, [(name, commit) for name, commit in commits])
+    landed = {commit for _, commit in commits}
+    eventually(lambda: f"Rails was not told of {missing}" if (missing := landed - rails.told) else "")
+    return dict(branches)
 
 
 def check_cluster(nodes: list[Node], model: Model, receiver: Receiver, folder: pathlib.Path) -> Tips:

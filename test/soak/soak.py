@@ -13,8 +13,11 @@ from collections.abc import Callable
 
 import checks
 from administrator import REPOSITORIES_MIN, Administrator
+from gitaly import TOKEN
+from gitlab_writer import GitLabWriter
 from model import Model
-from processes import BrokenPromiseError, Node, eventually, expect, output_of, run, token_in
+from processes import BrokenPromiseError, Node, eventually, expect, free_address, output_of, run, token_in
+from rails import Rails
 from receiver import Receiver
 from writer import Writer
 
@@ -30,16 +33,27 @@ class Soak:
         self.nodes: list[Node] = []
         self.administrator = Administrator(self.nodes, self.model, seed + 1)
         self.writers = [Writer("ann", "main", folder / "ann", self.model, seed + 2), Writer("bob", "topic", folder / "bob", self.model, seed + 3)]
+        self.rails = Rails()
+        self.gitlab = GitLabWriter([free_address() for _ in range(NODES)], folder / "gitlab", seed + 4)
         self.faults = 0
         self.end = 0.0
 
+    def configure(self, number: int) -> pathlib.Path:
+        config, secret = self.folder / f"node-{number}.toml", self.folder / "secret"
+        secret.touch(0o600)
+        secret.write_text(TOKEN)
+        config.write_text(
+            f'[backup]\ntarget = "{self.archive}"\nkeep = "{KEEP_SECONDS}s"\n[webhooks]\nallow = "127.0.0.1"\n'
+            f'[gitlab]\nlisten = "{self.gitlab.addresses[number - 1]}"\nurl = "{self.rails.url}"\n'
+            f'token_file = "{secret}"\nsecret_file = "{secret}"\n'
+        )
+        return config
+
     def set_up(self) -> None:
         self.archive.mkdir()
-        config = self.folder / "quorate.toml"
-        config.write_text(f'[backup]\ntarget = "{self.archive}"\nkeep = "{KEEP_SECONDS}s"\n[webhooks]\nallow = "127.0.0.1"\n')
         for number in range(1, NODES + 1):
             join = ["--join", self.nodes[0].peer] if self.nodes else []
-            self.nodes.append(Node(self.binary, self.folder / f"node-{number}", "--config", config, *join))
+            self.nodes.append(Node(self.binary, self.folder / f"node-{number}", "--config", self.configure(number), *join))
             self.nodes[-1].await_ready()
         command = self.nodes[0].command
         output_of(command("user", "create", "root", "--admin"))
@@ -47,6 +61,8 @@ class Soak:
             self.model.tokens[writer.user] = token_in(command("user", "create", writer.user))
             output_of(command("grant", "set", writer.user, "write", "team/"))
         output_of(command("webhook", "add", "receiver", self.receiver.url, "--scope", "*"))
+        self.gitlab.set_up()
+        output_of(command("grant", "set", "ann", "read", "gitlab/default/"))
 
         def create() -> str:
             self.administrator.create()
@@ -82,7 +98,13 @@ class Soak:
 
     def storm(self, seconds: float) -> None:
         self.end = time.time() + seconds
-        acts = [self.strike, self.administrator.act, lambda: self.writers[0].act(self.nodes), lambda: self.writers[1].act(self.nodes)]
+        acts = [
+            self.strike,
+            self.administrator.act,
+            self.gitlab.act,
+            lambda: self.writers[0].act(self.nodes),
+            lambda: self.writers[1].act(self.nodes),
+        ]
         with concurrent.futures.ThreadPoolExecutor(len(acts)) as pool:
             try:
                 list(pool.map(self.repeat, acts))
@@ -90,6 +112,7 @@ class Soak:
                 self.end = 0
         tell(f"{sum(writer.acknowledged for writer in self.writers)} pushes, {self.faults} faults, {dict(self.administrator.succeeded)}")
         expect(all(writer.acknowledged for writer in self.writers), "a user could never push")
+        tell(f"GitLab: {self.gitlab.summary()}")
 
     def restore(self, name: str, *options: str) -> Node:
         tell(output_of(run(self.binary, "restore", self.archive, "--data", self.folder / name / "data", *options)).splitlines()[0])
@@ -102,6 +125,7 @@ class Soak:
         begin = time.time()
         self.storm(seconds)
         tips = checks.check_cluster(self.nodes, self.model, self.receiver, self.folder)
+        gitlab_refs = checks.check_gitlab(self.nodes, self.model, self.gitlab, self.rails, self.folder)
         eventually(lambda: checks.find_lag(self.chance.choice(self.nodes)))
         tell("all nodes are lost")
         for node in self.nodes:
@@ -111,6 +135,10 @@ class Soak:
         output_of(run(self.binary, "backup", "verify", self.archive, "--scratch", self.folder))
         restored = self.restore("end")
         checks.check_end(restored, self.model, tips, self.writers[1], self.folder)
+        expect(
+            checks.check_gitlab([restored], self.model, self.gitlab, self.rails, self.folder) == gitlab_refs,
+            "GitLab's branches are restored otherwise",
+        )
         checks.check_deleted(restored, self.model, self.administrator.spoiled)
         pushed = [push.known for one in self.model.repositories for push in one.branches["main"].pushes[1:]]
         moment = self.chance.randint(int(max(begin, min(pushed), lost - KEEP_SECONDS)) + 1, int(lost) + 1)

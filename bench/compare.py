@@ -17,6 +17,7 @@ import tempfile
 import time
 
 from against import compare_builds
+from branch_writers import shared_branch_row
 from day import day_rows
 from fleet import fleet_rows
 from forks import fork_rows, pruning_rows
@@ -220,6 +221,8 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
         servers.pop().stop()
     if wanted("access"):
         access_rows(bench, binary, folder / "access", servers)
+    if wanted("queries"):
+        shared_branch_row(bench, binary, folder / "writers", servers)
     if arguments.repository and wanted("queries"):
         query_rows(bench, binary, folder / "queries", servers, arguments.repository.resolve(), 10 if arguments.quick else 1000)
     if arguments.only and arguments.only <= {"cluster", "replicas", "backup", "forks", "pruning", "access", "queries"}:

@@ -15,6 +15,8 @@ from collections.abc import Callable
 
 from grpc_client import GrpcClient, message
 from measure import Bench
+from rails_stub import start_rails
+from raw_client import RawClient
 from servers import Quorate, Server, free_port, git
 
 TOKEN = "the token of the benchmark"
@@ -35,7 +37,8 @@ class Storage:
         (folder / "token").touch(mode=0o600)
         (folder / "token").write_text(TOKEN)
         port = free_port()
-        self.server = Quorate(binary, folder, config=f'[gitlab]\nlisten = "127.0.0.1:{port}"\ntoken_file = "{folder / "token"}"\n')
+        config = f'[gitlab]\nlisten = "127.0.0.1:{port}"\ntoken_file = "{folder / "token"}"\n'
+        self.server = Quorate(binary, folder, config=config + f'url = "{start_rails()}"\nsecret_file = "{folder / "token"}"\n')
         self.client = GrpcClient(port, TOKEN)
 
     def load(self, name: str, source: pathlib.Path) -> bytes:
@@ -71,6 +74,19 @@ def children_seconds() -> float:
     return usage.ru_utime + usage.ru_stime
 
 
+def ratio_row(
+    bench: Bench, storage: Storage, work: str, target: float, call: Callable[[int], None], other: tuple[Callable[[], float], Callable[[int], None]]
+) -> None:
+    """`other` is a clock, and the step that it measures."""
+    ours, theirs = [], []
+    for _ in range(bench.rounds):
+        ours.append(cost(bench.seconds, storage.server.cpu_seconds, call))
+        theirs.append(cost(bench.seconds, *other))
+    storage.check()
+    a, b = statistics.median(ours), statistics.median(theirs)
+    bench.row(work, f"{a / b:.3f}x", f"<= {target}x", f"{a * 1000:.3f} ms / {b * 1000:.2f} ms", a / b <= target)
+
+
 def compare(bench: Bench, storage: Storage, repository: bytes, peer: pathlib.Path, commits: list[str], query: Query) -> None:
     requests = [message({1: repository, **query.fields(commit)}) for commit in commits]
     commands = [["git", "-C", str(peer), *query.command(commit)] for commit in commits]
@@ -79,14 +95,61 @@ def compare(bench: Bench, storage: Storage, repository: bytes, peer: pathlib.Pat
         if storage.client.call(query.method, [requests[i]]) <= 5:
             sys.exit(f"{query.method} has an empty answer for {commits[i]}")
 
-    ours, theirs = [], []
-    for _ in range(bench.rounds):
-        ours.append(cost(bench.seconds, storage.server.cpu_seconds, call))
-        theirs.append(cost(bench.seconds, children_seconds, lambda i: subprocess.run(commands[i], stdout=subprocess.DEVNULL, check=True)))
-    storage.check()
-    a, b = statistics.median(ours), statistics.median(theirs)
-    work = f"{query.method.partition('/')[2]}: CPU against git"
-    bench.row(work, f"{a / b:.3f}x", f"<= {query.target}x", f"{a * 1000:.3f} ms / {b * 1000:.2f} ms", a / b <= query.target)
+    def run(i: int) -> None:
+        subprocess.run(commands[i], stdout=subprocess.DEVNULL, check=True)
+
+    ratio_row(bench, storage, f"{query.method.partition('/')[2]}: CPU against git", query.target, call, (children_seconds, run))
+
+
+def compare_commits(bench: Bench, storage: Storage, repository: bytes, peer: pathlib.Path, start: str) -> None:
+    """Each commit changes one file in the top folder."""
+    numbers = itertools.count()
+    user = message({1: "user-1", 2: "W", 3: "w@example.org"})
+
+    def call(_: int, action: int = 2, parent: str = "") -> None:
+        header = message({1: repository, 2: user, 3: "bench", 4: "work", 10: parent})
+        parts = [message({1: message({1: action, 2: "bench.txt"})}), message({2: f"{next(numbers)}\n" * 100})]
+        storage.client.call("OperationService/UserCommitFiles", [message({1: header}), *(message({2: part}) for part in parts)])
+
+    def ask(*arguments: str, given: str = "") -> str:
+        command = ["git", "-C", str(peer), "-c", "user.name=W", "-c", "user.email=w@example.org", *arguments]
+        return subprocess.run(command, input=given, text=True, stdout=subprocess.PIPE, check=True).stdout.strip()
+
+    def run(_: int) -> None:
+        blob = ask("hash-object", "-w", "--stdin", given=f"{next(numbers)}\n" * 100)
+        others = [line + "\n" for line in ask("ls-tree", "bench").splitlines() if not line.endswith("\tbench.txt")]
+        tree = ask("mktree", given="".join(others) + f"100644 blob {blob}\tbench.txt\n")
+        ask("update-ref", "refs/heads/bench", ask("commit-tree", "-p", "bench", "-m", "work", tree))
+
+    call(0, action=0, parent=start)
+    ask("branch", "bench", start)
+    ratio_row(bench, storage, "UserCommitFiles: CPU against git", 0.2, call, (children_seconds, run))
+
+
+def compare_pushes(bench: Bench, storage: Storage) -> None:
+    """Both ways send one commit to the same node, without asking for the references first."""
+    repository = message({2: "default", 3: "pushes.git", 6: "project-1"})
+    storage.client.call("RepositoryService/CreateRepository", [message({1: repository})])
+    storage.server.create("pushes")
+    client = RawClient(f"{storage.server.url}/pushes.git")
+    numbers = itertools.count()
+    tips: dict[str, str] = {}
+
+    def body(branch: str) -> bytes:
+        old, number = tips.get(branch), next(numbers)
+        tips[branch] = client.commit({"file": client.add("blob", f"{number}\n".encode() * 100)}, old, number)
+        return client.push_body([(old, tips[branch], f"refs/heads/{branch}")])
+
+    def call(_: int) -> None:
+        storage.client.call("SmartHTTPService/PostReceivePack", [message({1: repository, 3: "user-1"}), message({2: body("grpc")})])
+
+    def post(_: int) -> None:
+        if b"ok refs/" not in client.ask("git-receive-pack", body("http")):
+            sys.exit("a push over HTTP was refused")
+
+    ratio_row(bench, storage, "PostReceivePack: CPU against a push over HTTP", 3, call, (storage.server.cpu_seconds, post))
+    if storage.client.call("CommitService/FindCommit", [message({1: repository, 2: tips["grpc"]})]) <= 5:
+        sys.exit("a push over gRPC was refused")
 
 
 def last_commits_command(peer: pathlib.Path, commit: str, names: list[str]) -> list[str]:
@@ -163,4 +226,6 @@ def query_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, servers
         sys.exit(f"the repository needs more than {COMMITS} commits")
     for query in queries_for(peer, commits[0]):
         compare(bench, storage, repository, peer, commits, query)
+    compare_commits(bench, storage, repository, peer, commits[0])
+    compare_pushes(bench, storage)
     stream_blob(bench, storage, folder / "large", megabytes)

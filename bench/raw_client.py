@@ -49,14 +49,17 @@ class RawClient:
         parents = f"parent {parent}\n" if parent else ""
         return self.add("commit", f"tree {tree}\n{parents}author {who}\ncommitter {who}\n\nwork\n".encode())
 
-    def push(self, moves: list[tuple[str | None, str, str]]) -> None:
+    def push_body(self, moves: list[tuple[str | None, str, str]]) -> bytes:
         """Each move is the old id, the new id and the name of a reference."""
-        self.ask("info/refs?service=git-receive-pack")
         lines = [f"{old or self.zero} {new} {name}" for old, new, name in moves]
         lines[0] += f"\0report-status object-format={self.format}"
         pack = b"PACK" + struct.pack(">II", 2, len(self.entries)) + b"".join(self.entries.values())
         self.entries = {}
-        report = self.ask("git-receive-pack", b"".join(map(packet, lines)) + b"0000" + pack + hashlib.new(self.format, pack).digest())
+        return b"".join(map(packet, lines)) + b"0000" + pack + hashlib.new(self.format, pack).digest()
+
+    def push(self, moves: list[tuple[str | None, str, str]]) -> None:
+        self.ask("info/refs?service=git-receive-pack")
+        report = self.ask("git-receive-pack", self.push_body(moves))
         if report.count(b"ok refs/") != len(moves):
             sys.exit(f"a push was refused: {report[:300]!r}")
 

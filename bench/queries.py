@@ -43,7 +43,7 @@ class Storage:
 
     def load(self, name: str, source: pathlib.Path) -> bytes:
         """Returns the message that names the repository."""
-        repository = message({2: "default", 3: f"{name}.git"})
+        repository = message({2: "default", 3: f"{name}.git", 6: "project-1"})
         self.client.call("RepositoryService/CreateRepository", [message({1: repository})])
         bundle = self.server.folder / "bundle"
         git("bundle", "create", "--quiet", str(bundle), "HEAD", "--branches", "--tags", folder=source)

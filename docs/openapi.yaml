@@ -10,7 +10,7 @@ info:
 servers:
   - url: http://127.0.0.1:7080
 security: [{bearer: []}, {basic: []}, {}]
-tags: [{name: git}, {name: server}, {name: browsing}, {name: writing}, {name: repositories}, {name: consumers}, {name: access}, {name: hooks}, {name: cluster}]
+tags: [{name: git}, {name: lfs}, {name: server}, {name: browsing}, {name: writing}, {name: repositories}, {name: consumers}, {name: access}, {name: hooks}, {name: cluster}]
 
 paths:
   /{repository}/info/refs:
@@ -65,6 +65,114 @@ paths:
       responses:
         '200': {description: OK, content: {application/x-git-upload-archive-result: {schema: {type: string, format: binary}}}}
         default: {$ref: '#/components/responses/Text'}
+  /{repository}/info/lfs/authenticate:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: authenticateLfs
+      tags: [lfs]
+      summary: Return the URL of the LFS API, and a credential for it
+      parameters: [{name: operation, in: query, schema: {type: string, enum: [download, upload], default: download}}]
+      responses:
+        '200': {description: OK, content: {application/vnd.git-lfs+json: {schema: {$ref: '#/components/schemas/LfsLink'}}}}
+        default: {$ref: '#/components/responses/LfsError'}
+  /{repository}/info/lfs/objects/batch:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: batchLfs
+      tags: [lfs]
+      summary: Return links for LFS files
+      requestBody:
+        required: true
+        content:
+          application/vnd.git-lfs+json:
+            schema:
+              type: object
+              required: [operation, objects]
+              properties:
+                operation: {type: string, enum: [download, upload]}
+                transfers: {type: array, items: {type: string}}
+                hash_algo: {type: string, enum: [sha256]}
+                objects: {type: array, maxItems: 10000, items: {type: object, properties: {oid: {type: string}, size: {type: integer}}}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/vnd.git-lfs+json:
+              schema:
+                type: object
+                properties:
+                  transfer: {type: string, enum: [basic]}
+                  objects:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        oid: {type: string}
+                        size: {type: integer}
+                        authenticated: {type: boolean}
+                        actions: {type: object, additionalProperties: {$ref: '#/components/schemas/LfsLink'}}
+                        error: {type: object, properties: {code: {type: integer}, message: {type: string}}}
+        default: {$ref: '#/components/responses/LfsError'}
+  /{repository}/info/lfs/objects/{oid}:
+    parameters: [{$ref: '#/components/parameters/repository'}, {name: oid, in: path, required: true, schema: {type: string, pattern: '^[0-9a-f]{64}$'}}]
+    get:
+      operationId: downloadLfs
+      tags: [lfs]
+      summary: Return an LFS file
+      parameters: [{name: Range, in: header, schema: {type: string, example: 'bytes=1000-'}}]
+      responses:
+        '200': {description: OK, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+        '206': {description: A range, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+        default: {$ref: '#/components/responses/LfsError'}
+    put:
+      operationId: uploadLfs
+      tags: [lfs]
+      summary: Store an LFS file
+      requestBody: {required: true, content: {'*/*': {schema: {type: string, format: binary}}}}
+      responses: {'200': {description: A majority has it on disk}, default: {$ref: '#/components/responses/LfsError'}}
+  /{repository}/info/lfs/locks:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: listLocks
+      tags: [git]
+      summary: List locks for Git LFS
+      parameters:
+        - {name: path, in: query, schema: {type: string}}
+        - {name: id, in: query, schema: {type: string}}
+        - {name: cursor, in: query, description: The next_cursor of the previous page, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 0}}
+      responses:
+        '200': {description: OK, content: {application/vnd.git-lfs+json: {schema: {$ref: '#/components/schemas/LfsLockPage'}}}}
+        default: {description: An object with a message}
+    post:
+      operationId: lock
+      tags: [git]
+      summary: Lock a path for Git LFS
+      requestBody: {required: true, content: {application/vnd.git-lfs+json: {schema: {type: object, required: [path], properties: {path: {type: string}}}}}}
+      responses:
+        '201': {description: Locked, content: {application/vnd.git-lfs+json: {schema: {$ref: '#/components/schemas/OneLfsLock'}}}}
+        '409': {description: The path has this lock, content: {application/vnd.git-lfs+json: {schema: {$ref: '#/components/schemas/OneLfsLock'}}}}
+        default: {description: An object with a message}
+  /{repository}/info/lfs/locks/verify:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: verifyLocks
+      tags: [git]
+      summary: List the locks of the caller and those of others
+      requestBody: {required: true, content: {application/vnd.git-lfs+json: {schema: {type: object, properties: {cursor: {type: string}, limit: {type: integer}}}}}}
+      responses:
+        '200': {description: OK, content: {application/vnd.git-lfs+json: {schema: {$ref: '#/components/schemas/VerifiedLfsLocks'}}}}
+        default: {description: An object with a message}
+  /{repository}/info/lfs/locks/{id}/unlock:
+    parameters: [{$ref: '#/components/parameters/repository'}, {name: id, in: path, required: true, schema: {type: string}}]
+    post:
+      operationId: unlock
+      tags: [git]
+      summary: Remove a lock of Git LFS
+      requestBody: {required: true, content: {application/vnd.git-lfs+json: {schema: {type: object, properties: {force: {type: boolean}}}}}}
+      responses:
+        '200': {description: OK, content: {application/vnd.git-lfs+json: {schema: {$ref: '#/components/schemas/OneLfsLock'}}}}
+        default: {description: An object with a message}
   /readyz:
     get:
       operationId: showReady
@@ -129,7 +237,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {version: {type: string}, ssh: {type: boolean}, has_users: {type: boolean}}}}}
+          content: {application/json: {schema: {type: object, properties: {version: {type: string}, ssh: {type: boolean}, has_users: {type: boolean}, url: {type: string}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/refs:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -165,6 +273,89 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/RefMoves'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Written'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/import:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: showImport
+      tags: [repositories]
+      summary: Show the state of an import, and which references were changed since
+      parameters: [{name: first, in: query, description: The next of the previous page, schema: {type: string}}]
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Import'}}}}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      operationId: changeImport
+      tags: [repositories]
+      summary: Begin the import into an empty repository, or finish an import
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [state]
+              properties:
+                state: {type: string, enum: [unfinished, finished]}
+                head: {type: string, description: 'Percent-encoded: "ref: BRANCH", or the id of a commit'}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Import'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/imports:
+    post:
+      operationId: createImport
+      tags: [repositories]
+      summary: Create a repository whose import is unfinished
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name]
+              properties:
+                name: {type: string}
+                object_format: {$ref: '#/components/schemas/ObjectFormat'}
+      responses:
+        '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Import'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/lfs/files:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: showLfsFiles
+      tags: [repositories]
+      summary: List the LFS files, or the missing ones
+      parameters:
+        - {name: missing, in: query, schema: {type: boolean, default: false}}
+        - {name: cursor, in: query, description: The next_cursor of the previous page, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 50000, default: 50000}}
+      responses:
+        '200':
+          description: One line for each step. The last has the result or an error.
+          content:
+            application/x-ndjson:
+              schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/LfsFilePage'}}}]}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/lfs/locks:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: showLfsLocks
+      tags: [repositories]
+      summary: List the LFS locks
+      parameters:
+        - {name: cursor, in: query, description: The next_cursor of the previous page, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/LfsLockPage'}}}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: removeLfsLock
+      tags: [repositories]
+      summary: Remove the LFS lock of a path
+      parameters:
+        - {name: path, in: query, required: true, schema: {type: string}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/OneLfsLock'}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/tree:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -333,6 +524,7 @@ paths:
                 object_format: {$ref: '#/components/schemas/ObjectFormat'}
                 default_branch: {type: string}
                 replicas: {type: integer, enum: [1, 3]}
+                reuse_name: {type: boolean}
       responses:
         '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Repository'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -471,6 +663,31 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}}}}}}
       responses:
         '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}, from: {type: string}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}/rename:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: rename
+      tags: [repositories]
+      summary: Rename a repository
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}, reuse_name: {type: boolean}}}}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  name: {type: string}
+                  from: {type: string}
+                  gains: {type: array, items: {$ref: '#/components/schemas/AccessShift'}}
+                  losses: {type: array, items: {$ref: '#/components/schemas/AccessShift'}}
+                  hooks_begun: {type: array, items: {type: string}}
+                  hooks_ended: {type: array, items: {type: string}}
+                  nodes_not_told: {type: array, items: {type: integer}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}/gc:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -1145,8 +1362,26 @@ components:
     Error:
       description: 'An error. docs/operating/api.md lists the codes, their statuses and what each promises'
       content: {application/json: {schema: {type: object, properties: {error: {$ref: '#/components/schemas/Error'}}}}}
+    LfsError: {description: An error, content: {application/vnd.git-lfs+json: {schema: {type: object, properties: {message: {type: string}}}}}}
     Text: {description: An error, content: {text/plain: {schema: {type: string}}}}
   schemas:
+    Import:
+      type: object
+      description: Names of references are percent-encoded
+      properties:
+        state: {type: string, enum: [none, unfinished, finished]}
+        object_format: {$ref: '#/components/schemas/ObjectFormat'}
+        head: {type: string}
+        head_changed_here: {type: boolean}
+        refs: {type: array, items: {type: object, properties: {ref: {type: string}, id: {type: string, nullable: true}, changed_here: {type: boolean}}}}
+        next: {type: string, nullable: true}
+    AccessShift:
+      type: object
+      properties:
+        subject: {type: string}
+        token: {type: string}
+        before: {type: string, enum: [none, read, write, admin]}
+        after: {type: string, enum: [none, read, write, admin]}
     Error:
       type: object
       properties:
@@ -1158,6 +1393,7 @@ components:
         path_escaped: {type: string}
         found: {type: string, nullable: true, description: What the branch or the file has in place of the expected id}
         conflicts: {type: array, description: Of a merge, items: {type: object, properties: {path: {type: string}, path_escaped: {type: string}}}}
+    LfsLink: {type: object, properties: {href: {type: string}, header: {type: object, additionalProperties: {type: string}}, expires_in: {type: integer}}}
     JobLine: {type: object, properties: {progress: {type: string}, error: {$ref: '#/components/schemas/Error'}}}
     TransactionId: {type: string, pattern: '^[0-9a-fA-F]{32}$'}
     ObjectFormat: {type: string, enum: [sha1, sha256]}
@@ -1173,6 +1409,7 @@ components:
         ref_version: {type: integer}
         applied: {type: integer}
         forked_from: {type: string}
+        former_names: {type: array, items: {type: string}}
         storage: {$ref: '#/components/schemas/Storage'}
         refs:
           type: array
@@ -1191,6 +1428,8 @@ components:
         packs_to_join: {type: integer}
         loose_objects: {type: integer}
         objects_not_indexed: {type: integer}
+        lfs_files: {type: integer}
+        lfs_bytes: {type: integer}
     Event:
       type: object
       properties:
@@ -1238,6 +1477,36 @@ components:
         config:
           type: array
           items: {type: object, properties: {name: {type: string}, old: {type: array, items: {type: string}}, new: {type: array, items: {type: string}}}}
+        lfs_files: {type: array, items: {type: object, properties: {old: {type: object, nullable: true}, new: {type: object, nullable: true}}}}
+        lfs_locks: {type: array, items: {type: object, properties: {old: {type: object, nullable: true}, new: {type: object, nullable: true}}}}
+    LfsFilePage:
+      type: object
+      properties:
+        files:
+          type: array
+          items:
+            type: object
+            properties: {oid: {type: string}, size: {type: integer}, added_unix_micros: {type: integer, nullable: true}, path: {type: string, nullable: true}}
+        next_cursor: {type: string}
+    LfsLock:
+      type: object
+      properties:
+        id: {type: string}
+        path: {type: string}
+        locked_at: {type: string, format: date-time}
+        owner: {type: object, properties: {name: {type: string}}}
+    OneLfsLock:
+      type: object
+      properties: {lock: {$ref: '#/components/schemas/LfsLock'}, message: {type: string}}
+    LfsLockPage:
+      type: object
+      properties: {locks: {type: array, items: {$ref: '#/components/schemas/LfsLock'}}, next_cursor: {type: string}}
+    VerifiedLfsLocks:
+      type: object
+      properties:
+        ours: {type: array, items: {$ref: '#/components/schemas/LfsLock'}}
+        theirs: {type: array, items: {$ref: '#/components/schemas/LfsLock'}}
+        next_cursor: {type: string}
     RepackResult:
       type: object
       properties:
@@ -1245,6 +1514,8 @@ components:
         objects: {type: integer}
         loose_objects_packed: {type: integer}
         objects_removed: {type: integer}
+        lfs_files_removed: {type: integer}
+        lfs_bytes_removed: {type: integer}
         waits_for_archive: {type: boolean}
     CheckResult:
       type: object
@@ -1258,7 +1529,16 @@ components:
           type: array
           items:
             type: object
-            properties: {kind: {type: string, enum: [pack, reference, object]}, name: {type: string}, reason: {type: string}, node: {type: integer}}
+            properties: {kind: {type: string, enum: [pack, reference, object, lfs_file]}, name: {type: string}, reason: {type: string}, node: {type: integer}}
+        mended:
+          type: array
+          items: {type: object, properties: {kind: {type: string}, name: {type: string}, reason: {type: string}, node: {type: integer}}}
+        lfs:
+          type: object
+          properties:
+            files: {type: integer}
+            missing: {type: integer}
+            missing_list: {type: array, items: {type: object, properties: {oid: {type: string}, path: {type: string}}}}
         replicas:
           type: array
           items: {type: object, properties: {node: {type: integer}, damages: {type: integer}, replaced: {type: boolean}, not_checked: {type: string}}}
@@ -1266,6 +1546,7 @@ components:
       type: object
       properties:
         objects: {type: integer}
+        lfs_files: {type: integer}
         missed_nodes: {type: array, items: {type: integer}}
         forks: {type: array, items: {type: string}}
         hidden_forks: {type: integer}

@@ -501,6 +501,15 @@ Status AccessChanges::RemoveScript(std::string_view event, std::string_view scop
   });
 }
 
+Status AccessChanges::CreateSigningKey() {
+  return Run([this](txn::Transaction& transaction) -> Status {
+    if (QUORATE_TRY(transaction.FindKey(kSigningKey))) {
+      return Ok();
+    }
+    return transaction.StageKey(std::string(kSigningKey), std::nullopt, MakeToken(random_));
+  });
+}
+
 Status AccessChanges::NoteUses(const std::vector<std::string>& keys) {
   const std::int64_t today = Now() / kDaySeconds;
   return Run([&](txn::Transaction& transaction) -> Status {

@@ -32,6 +32,9 @@ inline constexpr std::size_t kScriptBytesMax = 1 << 20;
 
 inline constexpr std::int64_t kExpiryMax = 253'402'300'799;  // The end of the year 9999.
 
+// The key of the meta partition whose value signs short-lived credentials. It is not archived.
+inline constexpr std::string_view kSigningKey = "secret/signing";
+
 struct NewToken {
   std::string user{};
   std::string name{};
@@ -92,12 +95,17 @@ class AccessChanges {
                    bool skips_refused = false);
   Status RemoveScript(std::string_view event, std::string_view scope);
 
+  // Runs a change that has its own file, such as StageRenaming(). It runs again if what it has read changes before the commit.
+  using Stage = std::function<Status(txn::Transaction&)>;
+  Status Run(const Stage& stage);
+
+  // Gives kSigningKey a random value, unless it has one.
+  Status CreateSigningKey();
+
   // The tokens with these keys were used today.
   Status NoteUses(const std::vector<std::string>& keys);
 
  private:
-  using Stage = std::function<Status(txn::Transaction&)>;
-  Status Run(const Stage& stage);
   Status StageToken(txn::Transaction& transaction, const Token& record,
                     std::string_view token) const;
   std::int64_t Now() const { return clock_.WallUnix() / std::chrono::seconds(1); }

@@ -21,24 +21,27 @@ bool HasExpired(const Token& token, std::int64_t now_unix) {
 
 }  // namespace
 
-void AccessTable::OnKey(Lsn lsn, const std::string& key, const std::optional<std::string>& value) {
-  if (!ParseKey(key)) {
-    return;
-  }
+void AccessTable::OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates) {
   const MutexLock lock(mutex_);
-  if (loaded_) {
-    Set(key, value);
-  } else {
-    early_.push_back({.lsn = lsn, .key = key, .value = value});
+  for (const auto& [key, value] : updates) {
+    if (!ParseKey(key)) {
+      continue;
+    }
+    if (loaded_) {
+      Set(key, value);
+    } else {
+      early_.push_back({.lsn = lsn, .key = key, .value = value});
+    }
   }
 }
 
 Status AccessTable::Load(const txn::TransactionManager& meta) {
   const txn::Snapshot snapshot = QUORATE_TRY(meta.LocalSnapshot());
   const MutexLock lock(mutex_);
-  for (const Key::Kind kind : {Key::Kind::kUser, Key::Kind::kGroup, Key::Kind::kMember,
-                               Key::Kind::kGrant, Key::Kind::kToken, Key::Kind::kSshKey,
-                               Key::Kind::kWebhook, Key::Kind::kScript, Key::Kind::kStorage}) {
+  for (const Key::Kind kind :
+       {Key::Kind::kUser, Key::Kind::kGroup, Key::Kind::kMember, Key::Kind::kGrant,
+        Key::Kind::kToken, Key::Kind::kSshKey, Key::Kind::kWebhook, Key::Kind::kScript,
+        Key::Kind::kStorage, Key::Kind::kFormerName}) {
     QUORATE_TRY(snapshot.ForEachKey(KeyPrefix(kind),
                                     [&](std::string_view key, std::string_view value)
                                         QUORATE_REQUIRES(mutex_) {
@@ -139,6 +142,12 @@ void AccessTable::Set(const std::string& key, const std::optional<std::string>& 
         storages_.emplace(parsed.first, *value);
       }
       break;
+    case Key::Kind::kFormerName:
+      present_names_.erase(parsed.first);
+      if (value) {
+        present_names_.emplace(parsed.first, *value);
+      }
+      break;
   }
 }
 
@@ -225,7 +234,18 @@ Result<Caller> AccessTable::AuthenticateUnconfirmed(std::string_view token) {
     return Error(Code::kInvalidArgument,
                  "invalid token: give a token of this server as the password");
   }
-  const std::string key = KeyOfToken(token).Encode();
+  return OwnerOfToken(KeyOfToken(token).Encode());
+}
+
+Result<Caller> AccessTable::AuthenticateRecord(const std::string& record) {
+  if (const std::optional<Key> key = ParseKey(record); key && key->kind == Key::Kind::kSshKey) {
+    return AuthenticateKey(key->first);
+  }
+  QUORATE_TRY(CheckCurrent());
+  return OwnerOfToken(record);
+}
+
+Result<Caller> AccessTable::OwnerOfToken(const std::string& key) {
   const std::int64_t now = Now();
   const MutexLock lock(mutex_);
   const auto found = tokens_.find(key);
@@ -329,7 +349,9 @@ Level AccessTable::Find(const Caller& caller, std::string_view repository,
   }
   const Level anybody = Granted(kAnonymous, repository, prefixes_only);
   const auto user = users_.find(caller.user);
-  if (user == users_.end() || !Covers(caller.scope, repository)) {
+  // The caller may have shown its credential before a rename.
+  if (user == users_.end() ||
+      !(Covers(caller.scope, repository) || Resolve(caller.scope) == repository)) {
     return anybody;
   }
   Level own = std::max(Granted(caller.user, repository, prefixes_only),
@@ -345,9 +367,35 @@ Level AccessTable::Find(const Caller& caller, std::string_view repository,
   return std::max(anybody, std::min(own, caller.level_max));
 }
 
+std::string_view AccessTable::Resolve(std::string_view name) const {
+  const auto found = present_names_.find(name);
+  return found == present_names_.end() ? name : found->second;
+}
+
+std::string AccessTable::PresentName(std::string_view name) const {
+  const MutexLock lock(mutex_);
+  return std::string(Resolve(name));
+}
+
+std::vector<std::string> AccessTable::FormerNames(std::string_view repository) const {
+  std::vector<std::string> names;
+  const MutexLock lock(mutex_);
+  for (const auto& [former, present] : present_names_) {
+    if (present == repository) {
+      names.push_back(former);
+    }
+  }
+  return names;
+}
+
 Level AccessTable::LevelOf(const Caller& caller, std::string_view repository) const {
   const MutexLock lock(mutex_);
-  return Find(caller, repository, /*prefixes_only=*/false);
+  return Find(caller, Resolve(repository), /*prefixes_only=*/false);
+}
+
+Level AccessTable::LevelOnScope(const Caller& caller, std::string_view scope) const {
+  const MutexLock lock(mutex_);
+  return Find(caller, scope, /*prefixes_only=*/false);
 }
 
 bool AccessTable::MayCreate(const Caller& caller, std::string_view repository) const {
@@ -492,6 +540,16 @@ Status AccessTable::CheckRoomForWebhook() const {
                fmt::format("the server has {} webhooks, which is the limit", kWebhooksMax));
 }
 
+std::vector<Token> AccessTable::Tokens() const {
+  std::vector<Token> list;
+  const MutexLock lock(mutex_);
+  list.reserve(tokens_.size());
+  for (const auto& [key, token] : tokens_) {
+    list.push_back(token);
+  }
+  return list;
+}
+
 std::vector<Token> AccessTable::TokensOf(std::string_view user) const {
   std::vector<Token> list;
   const MutexLock lock(mutex_);
@@ -515,10 +573,14 @@ std::vector<AccessTable::ScriptEntry> AccessTable::Scripts() const {
 
 std::vector<AccessTable::ScriptEntry> AccessTable::ScriptsOf(std::string_view repository,
                                                              std::string_view event) const {
-  std::vector<ScriptEntry> entries = Scripts();
-  std::erase_if(entries, [&](const ScriptEntry& entry) {
-    return entry.event != event || !Covers(entry.scope, repository);
-  });
+  std::vector<ScriptEntry> entries;
+  const MutexLock lock(mutex_);
+  const std::string_view present = Resolve(repository);
+  for (const auto& [name, script] : scripts_) {
+    if (name.first == event && Covers(name.second, present)) {
+      entries.push_back({.event = name.first, .scope = name.second, .script = script});
+    }
+  }
   return entries;
 }
 

@@ -67,8 +67,8 @@ class AccessTable {
   AccessTable(const AccessTable&) = delete;
   AccessTable& operator=(const AccessTable&) = delete;
 
-  // txn::TransactionManagerDeps::on_key of the meta partition, also before Load().
-  void OnKey(Lsn lsn, const std::string& key, const std::optional<std::string>& value);
+  // txn::TransactionManagerDeps::on_keys of the meta partition, also before Load().
+  void OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates);
   // Reads everything. Blocks.
   Status Load(const txn::TransactionManager& meta);
   // This node has just heard that its replica of the meta partition is current.
@@ -91,6 +91,8 @@ class AccessTable {
   // The same for the owner of a key for SSH, by its SHA-256 in hexadecimal.
   Result<Caller> AuthenticateKey(std::string_view digest) const;
 
+  // The same for the owner of a token or of a key, by Caller::record.
+  Result<Caller> AuthenticateRecord(const std::string& record);
   // The same for a user whom somebody else has authenticated, such as a proxy. Capital letters do not matter.
   Result<Caller> FindAuthenticated(std::string_view name) const;
 
@@ -102,7 +104,15 @@ class AccessTable {
   // The beginnings of the keys that give the caller its rights.
   std::vector<std::string> RecordsOf(const Caller& caller) const;
 
+  // The name that a repository has now, if this is a former one. Otherwise `name` itself.
+  std::string PresentName(std::string_view name) const;
+  // In the order of names.
+  std::vector<std::string> FormerNames(std::string_view repository) const;
+
+  // A former name has the grants of the present one. So a rename does not disturb a request that is under way.
   Level LevelOf(const Caller& caller, std::string_view repository) const;
+  // For the settings of a name or a prefix, whichever repository that leads to.
+  Level LevelOnScope(const Caller& caller, std::string_view scope) const;
   // Whether the caller may create this repository: a grant for a prefix of its name allows to write.
   bool MayCreate(const Caller& caller, std::string_view repository) const;
   // Whether the caller is one of these users, or belongs to one of these groups.
@@ -139,6 +149,7 @@ class AccessTable {
   // kResourceExhausted: the server has as many grants, or webhooks, as it may have.
   Status CheckRoomForGrant(std::string_view subject, std::string_view scope) const;
   Status CheckRoomForWebhook() const;
+  std::vector<Token> Tokens() const;  // In no particular order.
   std::vector<Token> TokensOf(std::string_view user) const;
   std::map<std::string, Webhook> Webhooks() const;
   // The latest `created_unix_micros` of any webhook or script, or 0.
@@ -150,7 +161,7 @@ class AccessTable {
   };
   // By event; wider scopes first.
   std::vector<ScriptEntry> Scripts() const;
-  // Those that run for a repository.
+  // Those that run for a repository, also by a former name.
   std::vector<ScriptEntry> ScriptsOf(std::string_view repository, std::string_view event) const;
   std::vector<SshKey> KeysOf(std::string_view user) const;
 
@@ -168,6 +179,7 @@ class AccessTable {
 
   void Set(const std::string& key, const std::optional<std::string>& value)
       QUORATE_REQUIRES(mutex_);
+  std::string_view Resolve(std::string_view name) const QUORATE_REQUIRES(mutex_);
   Level Granted(std::string_view subject, std::string_view repository, bool prefixes_only) const
       QUORATE_REQUIRES(mutex_);
   Level Find(const Caller& caller, std::string_view repository, bool prefixes_only) const
@@ -178,6 +190,7 @@ class AccessTable {
   // When the user or group was created; 0: it is a word that every rule knows. Nothing: there is none.
   std::optional<std::int64_t> CreationOf(std::string_view name) const QUORATE_REQUIRES(mutex_);
   bool Has(const git::RefProtection::Holder& holder) const QUORATE_REQUIRES(mutex_);
+  Result<Caller> OwnerOfToken(const std::string& key);
   std::string NearestName(std::string_view name) const;
   std::int64_t Now() const { return clock_.WallUnix() / std::chrono::seconds(1); }
 
@@ -201,6 +214,8 @@ class AccessTable {
   std::map<std::pair<std::string, std::string>, std::shared_ptr<const Script>> scripts_
       QUORATE_GUARDED_BY(mutex_);  // By event and scope.
   std::map<std::string, std::string, std::less<>> storages_ QUORATE_GUARDED_BY(mutex_);
+  std::map<std::string, std::string, std::less<>> present_names_
+      QUORATE_GUARDED_BY(mutex_);  // By former name.
   std::set<std::string> first_uses_ QUORATE_GUARDED_BY(mutex_);
   // The day on which TakeExpired() last returned a token, by key.
   std::map<std::string, std::int64_t> expiry_days_ QUORATE_GUARDED_BY(mutex_);

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "access/renaming.h"
 #include "access/tokens.h"
 #include "txn/testing/world.h"
 
@@ -25,9 +26,9 @@ class AccessTableTest : public ::testing::Test {
 
   Lsn NextLsn() { return lsn_ = lsn_.Next(); }
   void Set(const Key& key, std::string value) {
-    table_.OnKey(NextLsn(), key.Encode(), std::move(value));
+    table_.OnKeys(NextLsn(), {{key.Encode(), std::move(value)}});
   }
-  void Remove(const Key& key) { table_.OnKey(NextLsn(), key.Encode(), std::nullopt); }
+  void Remove(const Key& key) { table_.OnKeys(NextLsn(), {{key.Encode()}}); }
   void AddUser(const std::string& name, bool administrator = false) {
     Set({.kind = Key::Kind::kUser, .first = name}, Encode(User{.administrator = administrator}));
   }
@@ -48,6 +49,47 @@ class AccessTableTest : public ::testing::Test {
   AccessTable table_{world_.env()};
   Lsn lsn_{100};
 };
+
+TEST_F(AccessTableTest, AFormerNameHasTheGrantsAndScriptsOfThePresentOne) {
+  AddUser("ann");
+  AddUser("bob");
+  Grant("ann", "team/", Level::kAdmin);
+  Grant("bob", "platform/", Level::kWrite);
+  Set({.kind = Key::Kind::kScript, .first = "update", .second = "platform/tool"}, Encode(Script{}));
+  Set(KeyOfFormerName("team/tool"), "platform/tool");
+
+  EXPECT_EQ(LevelOf("ann", "team/tool"), Level::kNone);
+  EXPECT_EQ(LevelOf("bob", "team/tool"), Level::kWrite);
+  EXPECT_EQ(table_.ScriptsOf("team/tool", "update").size(), 1);
+  // A request that began before the rename.
+  EXPECT_EQ(table_.LevelOf({.user = "bob", .scope = "team/tool"}, "platform/tool"), Level::kWrite);
+  EXPECT_EQ(table_.LevelOf({.user = "bob", .scope = "team/"}, "team/tool"), Level::kNone);
+  // The name itself stays with its prefix.
+  EXPECT_EQ(table_.LevelOnScope({.user = "bob"}, "team/tool"), Level::kNone);
+  EXPECT_FALSE(table_.MayCreate({.user = "bob"}, "team/tool"));
+  EXPECT_TRUE(table_.MayCreate({.user = "ann"}, "team/tool"));
+}
+
+TEST_F(AccessTableTest, ARenameShiftsOnlyWhatNoOtherGrantMakesUpFor) {
+  for (const char* user : {"ann", "bob", "eve", "max"}) {
+    AddUser(user);
+    Grant(user, "team/", Level::kWrite);
+  }
+  AddUser("root", /*administrator=*/true);
+  Grant("root", "team/", Level::kRead);
+  Grant("bob", "team/tool", Level::kAdmin);
+  Grant("eve", "platform/", Level::kRead);
+  Grant("ops", "platform/tool", Level::kWrite);
+  Set({.kind = Key::Kind::kMember, .first = "ops", .second = "max"}, EncodeTime(1));
+  AddToken({.user = "bob", .name = "exact", .scope = "team/tool"});
+  AddToken({.user = "bob", .name = "wide", .level_max = Level::kRead, .scope = "team/"});
+
+  EXPECT_THAT(FindShifts(table_, {.from = "team/tool", .to = "platform/tool"}),
+              ::testing::ElementsAre(AccessShift{"ann", "", Level::kWrite, Level::kNone},
+                                     AccessShift{"bob", "wide", Level::kRead, Level::kNone},
+                                     AccessShift{"eve", "", Level::kWrite, Level::kRead},
+                                     AccessShift{"ops", "", Level::kNone, Level::kWrite}));
+}
 
 TEST_F(AccessTableTest, TheHighestGrantCounts) {
   AddUser("ann");
@@ -193,8 +235,10 @@ TEST_F(AccessTableTest, AStartIsNoConfirmation) {
   AccessTable started(world_.env());
   ASSERT_TRUE(started.Load(world_.manager()));
   const std::string token = MakeToken(world_.env());
-  started.OnKey(NextLsn(), Key{.kind = Key::Kind::kUser, .first = "ann"}.Encode(), Encode(User{}));
-  started.OnKey(NextLsn(), KeyOfToken(token).Encode(), Encode(Token{.user = "ann", .name = "a"}));
+  started.OnKeys(NextLsn(),
+                 {{Key{.kind = Key::Kind::kUser, .first = "ann"}.Encode(), Encode(User{})}});
+  started.OnKeys(NextLsn(),
+                 {{KeyOfToken(token).Encode(), Encode(Token{.user = "ann", .name = "a"})}});
   EXPECT_EQ(started.CheckCurrent().error().code(), Code::kUnavailable);
   EXPECT_EQ(started.Authenticate(token).error().code(), Code::kUnavailable);
   EXPECT_EQ(started.FindAuthenticated("ann").error().code(), Code::kUnavailable);

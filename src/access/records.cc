@@ -11,8 +11,9 @@ namespace quorate::access {
 namespace {
 
 // In the order of Key::Kind.
-constexpr std::array<std::string_view, 9> kPrefixes = {
-    "user/", "group/", "member/", "grant/", "token/", "ssh-key/", "webhook/", "hook/", "storage/"};
+constexpr std::array<std::string_view, 10> kPrefixes = {
+    "user/",    "group/",   "member/", "grant/",   "token/",
+    "ssh-key/", "webhook/", "hook/",   "storage/", "former-name/"};
 
 bool HasTwoNames(Key::Kind kind) {
   return kind == Key::Kind::kMember || kind == Key::Kind::kGrant || kind == Key::Kind::kScript;
@@ -88,6 +89,10 @@ std::optional<Key> ParseKey(std::string_view key) {
 
 Key KeyOfToken(std::string_view token) {
   return {.kind = Key::Kind::kToken, .first = Sha256(token).ToHex()};
+}
+
+Key KeyOfFormerName(std::string_view name) {
+  return {.kind = Key::Kind::kFormerName, .first = std::string(name)};
 }
 
 std::string Encode(const User& user) {

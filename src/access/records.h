@@ -60,7 +60,7 @@ struct Script {
 };
 
 // "user/NAME", "group/NAME", "member/GROUP/USER", "grant/SUBJECT/SCOPE", "token/SHA-256",
-// "ssh-key/SHA-256", "webhook/NAME", "hook/EVENT/SCOPE"
+// "ssh-key/SHA-256", "webhook/NAME", "hook/EVENT/SCOPE", "storage/NAME", "former-name/NAME"
 struct Key {
   enum class Kind : std::uint8_t {
     kUser,
@@ -71,7 +71,8 @@ struct Key {
     kSshKey,
     kWebhook,
     kScript,
-    kStorage  // Of GitLab. The value is its filesystem id.
+    kStorage,     // Of GitLab. The value is its filesystem id.
+    kFormerName,  // Of a repository. The value is its present name.
   };
   Kind kind;
   std::string first;     // What the key names first.
@@ -86,6 +87,7 @@ std::string KeyPrefix(Key::Kind kind, std::string_view first = {});
 
 // Of the token itself.
 Key KeyOfToken(std::string_view token);
+Key KeyOfFormerName(std::string_view name);
 
 std::string Encode(const User& user);
 std::string Encode(const Token& token);

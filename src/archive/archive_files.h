@@ -16,6 +16,7 @@
 #include "archive/bucket.h"
 #include "archive/cipher.h"
 #include "archive/storage.h"
+#include "base/digest.h"
 #include "env/file_system.h"
 
 namespace quorate::archive {
@@ -45,6 +46,11 @@ class ArchiveFiles {
   Result<std::string> ReadId() const;
   enum class Format : std::uint8_t { kFormer, kWithManifests };
   Status WriteId(const std::string& id, Format format = Format::kWithManifests);
+
+  // Names the copies of an LFS file. The id would show what an encrypted archive has.
+  std::string StemOf(const Sha256Digest& id) const {
+    return cipher_ ? cipher_->Disguise(id.ToHex()) : id.ToHex();
+  }
 
   // As in Storage.
   Status Write(const std::string& name, const std::function<Status(const Append&)>& write);

@@ -9,6 +9,7 @@
 
 #include "archive/contents.h"
 #include "archive/expiry.h"
+#include "archive/lfs_copies.h"
 #include "base/catch_exceptions.h"
 #include "cluster/common/versions.h"
 #include "txn/blocking.h"
@@ -179,7 +180,7 @@ void Archiver::MeasureLed() {
         found != entries_.end() && found->second.led && found->second.seen >= repository.applied;
     lock.Unlock();
     if (!is_known) {
-      MeasureOne(repository.name, [](Entry& entry) { entry.led = entry.due = true; });
+      MeasureOne(repository.partition, [](Entry& entry) { entry.led = entry.due = true; });
     }
   }
   const MutexLock lock(mutex_);
@@ -210,18 +211,18 @@ Status Archiver::NoticeTimelines() {
 }
 
 void Archiver::MeasureClosed() {
-  const std::vector<std::string> closed =
+  const std::vector<PartitionId> closed =
       deps_.node.ClosedSince(closed_cursor_, cluster::Closings::kAll);
-  const std::vector<std::string> led =
+  const std::vector<PartitionId> led =
       deps_.node.ClosedSince(led_cursor_, cluster::Closings::kLedHere);
-  for (const std::string& name : closed) {
-    MeasureOne(name, [this](Entry& entry) {
+  for (const PartitionId partition : closed) {
+    MeasureOne(partition, [this](Entry& entry) {
       entry.due = true;
       entry.wakes_at = Now() + kLeaderFirstSeconds;
     });
   }
-  for (const std::string& name : led) {
-    MeasureOne(name, [](Entry& entry) {
+  for (const PartitionId partition : led) {
+    MeasureOne(partition, [](Entry& entry) {
       entry.due = true;
       entry.wakes_at = 0;
     });
@@ -229,20 +230,20 @@ void Archiver::MeasureClosed() {
 }
 
 // Gives a replica an entry with its present lag.
-void Archiver::MeasureOne(const std::string& name, const std::function<void(Entry&)>& mark) {
-  const Result<cluster::StoredRepository> stored = deps_.node.ReadStored(name);
+void Archiver::MeasureOne(PartitionId partition, const std::function<void(Entry&)>& mark) {
+  const Result<cluster::StoredRepository> stored = deps_.node.ReadStored(partition);
   if (!stored) {
     return;  // It was deleted. A replica whose store cannot be read is fenced, and reported as that.
   }
   MutexLock lock(mutex_);
-  Entry& before = entries_.try_emplace(stored->partition, Entry{.name = name, .due_since = Now()})
+  Entry& before = entries_.try_emplace(partition, Entry{.name = stored->name, .due_since = Now()})
                       .first->second;
   const Lsn archived = before.lag.archived;
   const bool is_listed = before.standing != nullptr && before.led;
   lock.Unlock();
   const Result<Lag> lag = Measure(*stored, is_listed ? std::optional(archived) : std::nullopt);
   lock.Lock();
-  Entry& entry = entries_.try_emplace(stored->partition, Entry{.name = name, .due_since = Now()})
+  Entry& entry = entries_.try_emplace(partition, Entry{.name = stored->name, .due_since = Now()})
                      .first->second;
   // Otherwise a worker knows better, and the next round measures again.
   if (lag && entry.lag.archived == archived) {
@@ -254,6 +255,7 @@ void Archiver::MeasureOne(const std::string& name, const std::function<void(Entr
   }
   entry.lag.is_certain = entry.lag.is_certain && lag.has_value();
   entry.must_open = entry.must_open || (!measured_all_ && stored->has_unapplied);
+  entry.name = stored->name;
   mark(entry);
 }
 
@@ -265,7 +267,7 @@ Status Archiver::ContinueSweep() {
                                              manifests != swept_with_manifests_))) {
     for (const cluster::RepositoryDescription& repository :
          QUORATE_TRY(deps_.node.ListRepositories())) {
-      to_compare_.push_back(repository.name);
+      to_compare_.push_back(repository.partition);
     }
     to_measure_ = swept_at_ ? to_measure_ : to_compare_;
     swept_at_ = Now();
@@ -331,6 +333,9 @@ void Archiver::Control() {
     const bool was_usable = usable_;
     const Status checked = CatchExceptions([this] { return identity_.Check(); });
     const bool lost_race = !checked && checked.error().code() == Code::kConflict;
+    if (checked && !std::exchange(has_tidied_, true)) {      // No worker has run yet.
+      static_cast<void>(RemoveUnfinishedLfsCopies(files_));  // What stays only takes space.
+    }
     usable_ = checked.has_value();
     next_check_ = Now() + (checked ? kCheckSeconds : lost_race ? 0 : kRecheckSeconds);
     Note(kArchive, lost_race ? Ok() : checked);
@@ -401,13 +406,12 @@ void Archiver::BeginExpiry() {
   Post([this] {
     const Status expired = CatchExceptions([this]() -> Status {
       QUORATE_TRY(identity_.CheckMounted());
-      const std::vector<ListedFile> expired_files =
-          QUORATE_TRY(PlanExpiry(files_, WallSeconds() - keep_.count()));
-      for (const ListedFile& file : expired_files) {
-        QUORATE_TRY(files_.Remove(file.name));
-      }
-      if (!expired_files.empty()) {
-        deps_.logger.Info("archive expired", {{"files", expired_files.size()}});
+      std::size_t deleted = 0;
+      QUORATE_TRY(Expire(
+          files_, WallSeconds() - keep_.count(), [this] { return WallSeconds(); },
+          [&deleted](const ListedFile&) { ++deleted; }));
+      if (deleted > 0) {
+        deps_.logger.Info("archive expired", {{"files", deleted}});
       }
       return Ok();
     });

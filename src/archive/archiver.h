@@ -82,7 +82,7 @@ class Archiver {
   };
   // A repository that this node leads, or that needs work. Times are those of Now().
   struct Entry {
-    std::string name;
+    std::string name;  // For messages. It may be a former one.
     Lag lag{};
     Lsn seen{};  // What was applied when a round measured the lag.
     bool led = false;
@@ -112,7 +112,7 @@ class Archiver {
   void MeasureLed();
   Status NoticeTimelines();
   void MeasureClosed();
-  void MeasureOne(const std::string& name, const std::function<void(Entry&)>& mark);
+  void MeasureOne(PartitionId partition, const std::function<void(Entry&)>& mark);
   Status ContinueSweep();
   void Dispatch() QUORATE_REQUIRES(mutex_);
   void Control();
@@ -143,7 +143,7 @@ class Archiver {
   Status CatchUp(const std::string& name);
   bool IsListed(PartitionId partition) const;
   Status AwaitListed(PartitionId partition, std::chrono::nanoseconds deadline);
-  Result<bool> AwaitArchived(const std::string& name, const cluster::StoredRepository& stored,
+  Result<bool> AwaitArchived(const cluster::StoredRepository& stored,
                              std::chrono::nanoseconds deadline);
 
   // For pauses. It does not follow a clock that is set.
@@ -181,13 +181,14 @@ class Archiver {
   std::unique_ptr<env::Timer> timer_;
   std::uint64_t led_cursor_ = 0;
   std::uint64_t closed_cursor_ = 0;
-  std::deque<std::string> to_measure_;  // After the start.
-  std::deque<std::string> to_compare_;
+  std::deque<PartitionId> to_measure_;  // After the start.
+  std::deque<PartitionId> to_compare_;
   std::optional<std::int64_t> swept_at_;
   bool swept_with_manifests_ = false;
 
   // Of the control task.
   std::int64_t next_expiry_ = 0;
+  bool has_tidied_ = false;
   std::string listed_by_;  // A file below server/.
 
   mutable Mutex mutex_;  // Guards what follows.

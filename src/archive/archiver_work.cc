@@ -126,6 +126,7 @@ void Archiver::FinishWork(PartitionId partition, const Entry& work, const Result
   entry.standing =
       next ? work.standing : nullptr;  // After a failure, the archive may have more than is known.
   entry.timeline = entry.standing == nullptr ? 0 : entry.standing->timeline();
+  entry.name = work.name;
   entry.term = work.term;
   entry.lag = work.lag;
   entry.seen = std::min(entry.seen, work.seen);  // The next round measures what has come since.
@@ -156,11 +157,12 @@ Result<Archiver::Next> Archiver::Work(PartitionId partition, Entry& work) {
     work.standing = nullptr;
     return Next::kNothing;
   };
-  const Result<cluster::StoredRepository> stored = deps_.node.ReadStored(work.name);
-  if (stored ? stored->partition != partition : stored.error().code() == Code::kNotFound) {
+  const Result<cluster::StoredRepository> stored = deps_.node.ReadStored(partition);
+  if (!stored && stored.error().code() == Code::kNotFound) {
     return leave();
   }
   QUORATE_TRY(stored);
+  work.name = stored->name;
   if (work.urgent == 0 && !QUORATE_TRY(NeedsOpening(*stored, work))) {
     return Next::kNothing;
   }
@@ -179,8 +181,8 @@ Result<Archiver::Next> Archiver::Work(PartitionId partition, Entry& work) {
     }
     return is_others ? leave() : Next::kLater;
   }
-  if ((*repository)->partition() != partition) {
-    return leave();
+  if ((*repository)->partition() != partition) {  // The name has just gone to another one.
+    return Next::kLater;
   }
   const NodeId leader = work.urgent > 0
                             ? deps_.node.id()
@@ -209,7 +211,7 @@ Result<bool> Archiver::NeedsOpening(const cluster::StoredRepository& stored, Ent
     }
   }
   QUORATE_TRY(Look(stored, work));
-  if (!QUORATE_TRY(work.standing->Fits(work.name, stored))) {
+  if (!QUORATE_TRY(work.standing->Fits(stored))) {
     return work.must_open || QUORATE_TRY(HasChangeAfter(stored, Lsn{}));
   }
   QUORATE_TRY(NoteArchived(stored, work));
@@ -234,7 +236,9 @@ Status Archiver::Look(const cluster::StoredRepository& stored, Entry& work) {
   }
   work.standing = std::make_shared<Standing>(QUORATE_TRY(Standing::Look(files_, stored.partition)));
   work.term = term;
-  work.compares = false;
+  // A missing LFS file must be found again if the new timeline cannot be written now.
+  work.compares = work.compares && QUORATE_TRY(stored.snapshot.HasHadLfsFiles()) &&
+                  QUORATE_TRY(work.standing->LookForLfsFiles(files_, stored.partition));
   return identity_.CheckMounted();
 }
 
@@ -245,8 +249,7 @@ Result<Archiver::Next> Archiver::Write(const Handle& repository, cluster::Stored
   }
   Standing& standing = *work.standing;
   const std::int64_t now = deps_.clock.WallUnix().count();
-  const bool is_current =
-      work.led && !work.must_open && QUORATE_TRY(standing.Fits(work.name, stored));
+  const bool is_current = work.led && !work.must_open && QUORATE_TRY(standing.Fits(stored));
   Result<txn::Snapshot> snapshot = is_current ? repository->transactions().LocalSnapshot()
                                               : ReadCurrent(*repository, cancelled_.get_token());
   if (!snapshot) {
@@ -255,8 +258,7 @@ Result<Archiver::Next> Archiver::Write(const Handle& repository, cluster::Stored
   stored.snapshot = *std::move(snapshot);
   work.term = work.led ? work.term : stored.snapshot.position().term;
   work.must_open = false;
-  if (!QUORATE_TRY(standing.Fits(work.name, stored)) &&
-      QUORATE_TRY(HasChangeAfter(stored, Lsn{}))) {
+  if (!QUORATE_TRY(standing.Fits(stored)) && QUORATE_TRY(HasChangeAfter(stored, Lsn{}))) {
     work.lag = QUORATE_TRY(Measure(stored, Lsn{}));
     if (!HasManifests()) {
       return Error(Code::kInvalidArgument,
@@ -293,7 +295,7 @@ Result<Archiver::Next> Archiver::Write(const Handle& repository, cluster::Stored
 
 Status Archiver::NoteArchived(const cluster::StoredRepository& stored, Entry& work) {
   const std::optional<Tip>& tip = work.standing->tip();
-  const bool fits = QUORATE_TRY(work.standing->Fits(work.name, stored));
+  const bool fits = QUORATE_TRY(work.standing->Fits(stored));
   work.lag = QUORATE_TRY(Measure(stored, fits ? work.standing->archived() : Lsn{}));
   work.seen = stored.snapshot.lsn();
   if (!tip || !fits || !HasManifests()) {
@@ -331,7 +333,7 @@ Status Archiver::BeginUpkeep(const Handle& repository, const cluster::StoredRepo
   const std::optional<Tip>& tip = work.standing->tip();
   const bool bases = QUORATE_TRY(NeedsBase(stored, *work.standing));
   if (!tip || finishing_ || !(bases || work.standing->IsLong()) ||
-      !QUORATE_TRY(work.standing->Fits(work.name, stored))) {
+      !QUORATE_TRY(work.standing->Fits(stored))) {
     return Ok();
   }
   if (Now() < work.upkeep_at || keeps_up_.exchange(true)) {
@@ -375,12 +377,13 @@ Status Archiver::CatchUp(const std::string& name) {
   }
   for (int look = 0; look < kLooks; ++look) {
     QUORATE_TRY(ReadCurrent(**repository, cancelled_.get_token()));
-    const Result<cluster::StoredRepository> stored = deps_.node.ReadStored(name);
+    const Result<cluster::StoredRepository> stored =
+        deps_.node.ReadStored((*repository)->partition());
     if (!stored) {
       return stored.error().code() == Code::kNotFound ? Ok() : Status(stored.error());
     }
     const bool has_changes = QUORATE_TRY(HasChangeAfter(*stored, Lsn{}));
-    const bool waited = QUORATE_TRY(AwaitArchived(name, *stored, deadline));
+    const bool waited = QUORATE_TRY(AwaitArchived(*stored, deadline));
     const bool waits_for_list = has_changes && !IsListed(stored->partition);
     QUORATE_TRY(waits_for_list ? AwaitListed(stored->partition, deadline) : Ok());
     if (!waited && !waits_for_list) {
@@ -411,10 +414,9 @@ Status Archiver::AwaitListed(PartitionId partition, std::chrono::nanoseconds dea
 }
 
 // Returns whether it had to wait.
-Result<bool> Archiver::AwaitArchived(const std::string& name,
-                                     const cluster::StoredRepository& stored,
+Result<bool> Archiver::AwaitArchived(const cluster::StoredRepository& stored,
                                      std::chrono::nanoseconds deadline) {
-  MeasureOne(name, [this](Entry& entry) {
+  MeasureOne(stored.partition, [this](Entry& entry) {
     entry.due = true;
     entry.recheck_at = std::max(
         entry.recheck_at, Now() + kRetrySeconds);  // The entry stays for a caller that prunes.
@@ -422,7 +424,8 @@ Result<bool> Archiver::AwaitArchived(const std::string& name,
   MutexLock lock(mutex_);
   // The reference stays valid while `urgent` is set.
   Entry& entry =
-      entries_.try_emplace(stored.partition, Entry{.name = name, .due_since = Now()}).first->second;
+      entries_.try_emplace(stored.partition, Entry{.name = stored.name, .due_since = Now()})
+          .first->second;
   ++entry.urgent;
   Result<bool> lacks = HasChangeAfter(stored, entry.lag.archived);
   const bool waits = lacks && *lacks;

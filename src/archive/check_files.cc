@@ -5,8 +5,10 @@
 #include <utility>
 #include <vector>
 
+#include "archive/lfs_copies.h"
 #include "archive/repository_files.h"
 #include "archive/segment_chain.h"
+#include "base/digest.h"
 
 namespace quorate::archive {
 namespace {
@@ -54,6 +56,9 @@ class FileCheck {
         digests[name.ToString()] = read ? read->link.digest : "";
         QUORATE_TRY(read ? CheckPacks(partition, read->segment, is_needed)
                          : Report(read.error(), is_needed));
+        for (const Sha256Digest& id : read ? LfsFilesOf(read->segment) : std::set<Sha256Digest>()) {
+          lfs_files_[files_.StemOf(id)] |= is_needed;
+        }
         if (read && !read->segment.follows.name.empty()) {
           links.emplace_back(name, read->segment.follows);
         }
@@ -76,11 +81,48 @@ class FileCheck {
     return Ok();
   }
 
+  // After the partitions, because a file is written before its segment. Also reads the copies that no segment needs.
+  Status CheckLfsFiles() {
+    for (const std::string& folder : QUORATE_TRY(ListLfsFolders(files_))) {
+      std::map<std::string, std::vector<LfsCopy>> by_stem;
+      for (const LfsCopy& copy : QUORATE_TRY(ListLfsCopies(files_, folder))) {
+        by_stem[copy.stem].push_back(copy);
+      }
+      for (const auto& [stem, copies] : by_stem) {
+        const auto named = lfs_files_.extract(stem);
+        QUORATE_TRY(CheckCopies(copies, named && named.mapped()));
+      }
+    }
+    for (const auto& [stem, is_needed] : lfs_files_) {
+      QUORATE_TRY(Report(Damaged(LfsCopy{.stem = stem}.path(), "it is missing"), is_needed));
+    }
+    return Ok();
+  }
+
  private:
+  // Of one file. An intact copy makes up for the others.
+  Status CheckCopies(const std::vector<LfsCopy>& copies, bool is_needed) {
+    std::vector<Error> failures;
+    for (const LfsCopy& copy : copies) {
+      if (const Status read = verified_.contains(copy.path()) ? Ok() : CheckLfsCopy(files_, copy);
+          !read) {
+        failures.push_back(read.error());
+      }
+    }
+    for (const Error& failure : failures) {
+      QUORATE_TRY(Report(failure, is_needed && failures.size() == copies.size()));
+    }
+    return Ok();
+  }
+
   Status CheckPacks(PartitionId partition, const Segment& segment, bool is_needed) {
     std::vector<SharedPack> packs = segment.needs;
     if (!segment.pack_file.empty()) {
       packs.push_back(PackOf(partition, segment));
+    }
+    if (!segment.claim_file.empty()) {
+      packs.push_back(
+          {.path = FolderOf(partition) + segment.claim_file, .digest = segment.claim_digest});
     }
     for (const SharedPack& pack : packs) {
       if (verified_.contains(pack.path)) {
@@ -105,6 +147,8 @@ class FileCheck {
 
   const ArchiveFiles& files_;
   std::set<std::string> verified_;
+  std::map<std::string, bool>
+      lfs_files_;  // The stems that segments name, and whether a needed one does.
   const std::function<void(const FileDamage&)>& on_damage_;
 };
 
@@ -123,7 +167,7 @@ Status CheckFiles(const ArchiveFiles& files, const Contents& contents, const Unt
   for (const PartitionId partition : QUORATE_TRY(ListPartitions(files))) {
     QUORATE_TRY(check.CheckPartition(partition, needed[partition]));
   }
-  return Ok();
+  return check.CheckLfsFiles();
 }
 
 }  // namespace quorate::archive

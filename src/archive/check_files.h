@@ -17,7 +17,7 @@ struct FileDamage {
   bool is_needed = false;
 };
 
-// Skips the packs in `verified`. Fails if the archive cannot be reached. Blocks.
+// Skips the packs and copies of LFS files in `verified`. Fails if the archive cannot be reached. Blocks.
 Status CheckFiles(const ArchiveFiles& files, const Contents& contents, const Until& until,
                   std::set<std::string> verified,
                   const std::function<void(const FileDamage&)>& on_damage);

@@ -69,6 +69,10 @@ std::string Cipher::Fingerprint(const std::string& archive_id) const {
   return HexEncode(HmacSha256(key_, "quorate archive " + archive_id)).substr(0, kDigits);
 }
 
+std::string Cipher::Disguise(std::string_view text) const {
+  return HexEncode(HmacSha256(key_, fmt::format("quorate name {}", text)));
+}
+
 std::string Cipher::KeyOf(std::string_view name, std::string_view salt) const {
   return HmacSha256(key_, fmt::format("quorate file {}{}", salt, name));
 }

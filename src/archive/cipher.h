@@ -21,6 +21,9 @@ class Cipher {
   // Differs for each key, and does not tell it.
   std::string Fingerprint(const std::string& archive_id) const;
 
+  // Stands for `text` in the name of a file, without revealing it. 64 hexadecimal digits.
+  std::string Disguise(std::string_view text) const;
+
   // One file. `name` is that within the archive; reading it needs the same.
   class Encryption {
    public:

@@ -11,6 +11,7 @@
 #include "access/records.h"
 #include "archive/repository_files.h"
 #include "cluster/meta/catalog.h"
+#include "git/lfs_pointer.h"
 
 namespace quorate::archive {
 namespace {
@@ -53,11 +54,14 @@ Status AddFromNextFile(const ArchiveFiles& files, const ServerFileName& next, co
   if (!file) {
     return file.error().code() == Code::kCorruption ? Ok() : Status(file.error());
   }
+  std::set<PartitionId> partitions;
+  for (const auto& [name, repository] : repositories) {
+    partitions.insert(repository.partition);
+  }
   for (const auto& [key, value] : file->changes) {
     const std::optional<ArchivedRepository> later =
         value ? QUORATE_TRY(ParseRepository(key, *value)) : std::nullopt;
-    const auto known = later ? repositories.find(later->name) : repositories.end();
-    if (!later || (known != repositories.end() && known->second.partition == later->partition)) {
+    if (!later || partitions.contains(later->partition)) {  // Perhaps under another name.
       continue;
     }
     const std::vector<SegmentName> names = QUORATE_TRY(FindTimeline(files, *later, until));
@@ -98,7 +102,10 @@ Status TakeRightsAfterGap(const ArchiveFiles& files, const ServerFileName& next,
   ServerRecords later;
   file->ApplyTo(later);
   RecordChanges changes = Difference(contents.server.records, later);
-  std::erase_if(changes, [](const auto& change) { return !access::ParseKey(change.first); });
+  std::erase_if(changes, [](const auto& change) {
+    const std::optional<access::Key> key = access::ParseKey(change.first);
+    return !key || key->kind == access::Key::Kind::kFormerName;
+  });
   if (!changes.empty()) {
     ServerFile{.changes = std::move(changes)}.ApplyTo(contents.server.records);
     contents.rights_unix_micros = next.unix_micros;
@@ -145,6 +152,43 @@ std::vector<git::ObjectId> FindPurged(const ServerRecords& records,
     }
   }
   return purged;
+}
+
+// The id of an object of SHA-256 has the same form, and then names no file.
+void AddPurgedLfsFiles(const ServerRecords& records, ArchivedRepository& archived) {
+  const std::string prefix = PurgeKeysOf(archived.partition);
+  for (auto key = records.lower_bound(prefix);
+       key != records.end() && key->first.starts_with(prefix); ++key) {
+    if (const auto id = git::ParseLfsId(key->first.substr(prefix.size()))) {
+      std::int64_t& time = archived.purged_lfs_files[*id];
+      time = std::max(time, ParseNumber<std::int64_t>(key->second).value_or(kLatest));
+    }
+  }
+}
+
+// The one of `contents` to which a later file gives this name, or null.
+Result<const ArchivedRepository*> FindRenamed(const ArchiveFiles& files,
+                                              const ServerFileName& later, const std::string& name,
+                                              const Contents& contents) {
+  const Result<ServerFile> file = ReadServerFile(files, later);
+  if (!file && file.error().code() != Code::kCorruption) {
+    return file.error();
+  }
+  ServerRecords records;
+  if (file) {
+    file->ApplyTo(records);
+  }
+  // It may have got the next name before the file was written.
+  const auto former = records.find(access::KeyOfFormerName(name).Encode());
+  const auto record = records.find(std::string(kRepositoryKeys) +
+                                   (former == records.end() ? name : former->second));
+  const std::optional<ArchivedRepository> named =
+      record == records.end() ? std::nullopt
+                              : QUORATE_TRY(ParseRepository(record->first, record->second));
+  const auto found =
+      std::ranges::find(contents.repositories, named ? named->partition : PartitionId{},
+                        &ArchivedRepository::partition);
+  return found == contents.repositories.end() ? nullptr : &*found;
 }
 
 }  // namespace
@@ -204,9 +248,34 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until) {
         archived.position && archived.position->archive == id ? archived.position : std::nullopt;
     archived.purged = FindPurged(server.records, archived);
     std::ranges::copy(FindPurged(newest, archived), std::back_inserter(archived.purged));
+    AddPurgedLfsFiles(server.records, archived);
+    AddPurgedLfsFiles(newest, archived);
     contents.repositories.push_back(std::move(archived));
   }
   return contents;
+}
+
+Result<const ArchivedRepository*> FindByName(const ArchiveFiles& files, const Contents& contents,
+                                             const std::string& name) {
+  const auto former = contents.server.records.find(access::KeyOfFormerName(name).Encode());
+  const std::string& present = former == contents.server.records.end() ? name : former->second;
+  for (const ArchivedRepository& archived : contents.repositories) {
+    if (archived.name == present) {
+      return &archived;
+    }
+  }
+  // Reads each later file, because the repository may have been deleted since.
+  const ServerFileName& last = contents.server.last;
+  for (const ServerFileName& later : QUORATE_TRY(ListServerFiles(files))) {
+    const ArchivedRepository* const renamed =
+        later.timeline == last.timeline && later.lsn > last.lsn
+            ? QUORATE_TRY(FindRenamed(files, later, name, contents))
+            : nullptr;
+    if (renamed != nullptr) {
+      return renamed;
+    }
+  }
+  return static_cast<const ArchivedRepository*>(nullptr);
 }
 
 Result<std::vector<SegmentName>> FindTimeline(const ArchiveFiles& files,
@@ -217,7 +286,7 @@ Result<std::vector<SegmentName>> FindTimeline(const ArchiveFiles& files,
   for (auto timeline = timelines.rbegin(); timeline != timelines.rend(); ++timeline) {
     const std::optional<Segment> any =
         QUORATE_TRY(ReadAnySegment(files, archived.partition, timeline->second));
-    if (any && !any->IsOf(archived.name, archived.identity.random)) {
+    if (any && !any->IsOf(archived.name, archived.identity)) {
       continue;
     }
     // The restore names the damage of one that cannot be read.

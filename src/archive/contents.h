@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "archive/positions.h"
 #include "archive/segment.h"
 #include "archive/server_records.h"
+#include "base/digest.h"
 #include "base/result.h"
 #include "cluster/common/repository_identity.h"
 #include "git/object_id.h"
@@ -33,6 +35,8 @@ struct ArchivedRepository {
   cluster::RepositoryIdentity identity{};
   std::optional<ArchivedPosition> position{};  // The archive must have at least this.
   std::vector<git::ObjectId> purged{};         // Also later than the moment.
+  std::map<Sha256Digest, std::int64_t>
+      purged_lfs_files{};  // The same, with the time of the last purge.
 };
 
 struct Contents {
@@ -43,6 +47,11 @@ struct Contents {
 };
 // With damage below server/, repositories are also found by the names in their segments. kNotFound: there is no archive, or the moment has expired.
 Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until);
+
+// Finds a repository by the name that it had at that moment, by a former name, or else by a name that it got later.
+// Null: there is none.
+Result<const ArchivedRepository*> FindByName(const ArchiveFiles& files, const Contents& contents,
+                                             const std::string& name);
 
 // Nothing: the key is none of a repository that clients can find.
 Result<std::optional<ArchivedRepository>> ParseRepository(const std::string& key,

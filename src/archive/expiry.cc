@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "archive/lfs_expiry.h"
 #include "archive/repository_files.h"
 #include "archive/segment_chain.h"
 #include "archive/server_records.h"
@@ -28,9 +29,10 @@ class ExpiryPlanner {
       QUORATE_TRY(PlanPartition(partition));
     }
     std::erase_if(plan_, [this](const ListedFile& file) { return needed_.contains(file.name); });
-    // Packs go last, because the segment of a fork names those of another folder.
-    std::stable_partition(plan_.begin(), plan_.end(),
-                          [](const ListedFile& file) { return !file.name.ends_with(".pack"); });
+    // Packs and claims go after the segments that name them, which may be those of a fork in another folder.
+    std::stable_partition(plan_.begin(), plan_.end(), [](const ListedFile& file) {
+      return !file.name.ends_with(".pack") && !file.name.ends_with(".claim");
+    });
     return std::move(plan_);
   }
 
@@ -76,7 +78,7 @@ class ExpiryPlanner {
   }
 
   Status PlanPartition(PartitionId partition) {
-    std::map<std::uint32_t, std::vector<SegmentName>> timelines;  // With their packs.
+    std::map<std::uint32_t, std::vector<SegmentName>> timelines;  // With their packs and claims.
     bool is_recent = false;
     for (const ListedFile& file :
          QUORATE_TRY(files_.List(FolderOf(partition), Storage::Sizes::kWanted))) {
@@ -96,8 +98,7 @@ class ExpiryPlanner {
       });
       QUORATE_TRY(PlanTimeline(partition, names, has_ended));
       has_ended = has_ended || std::ranges::any_of(names, [this](const SegmentName& name) {
-                    return name.kind != SegmentName::Kind::kPack && name.is_start() &&
-                           name.written <= since_;
+                    return name.is_segment() && name.is_start() && name.written <= since_;
                   });
     }
     return Ok();
@@ -113,7 +114,7 @@ class ExpiryPlanner {
           !(name.is_start() && name.range.last == base->range.last && name.written > since_);
       if (has_ended || is_covered) {
         plan_.push_back({.name = FolderOf(partition) + name.ToString(), .bytes = name.bytes});
-      } else if (name.kind != SegmentName::Kind::kPack && name.is_start()) {
+      } else if (name.is_segment() && name.is_start()) {
         QUORATE_TRY(NoteNeeds(partition, name));
       }
     }
@@ -124,8 +125,7 @@ class ExpiryPlanner {
   Result<std::optional<SegmentName>> FindBase(PartitionId partition,
                                               const std::vector<SegmentName>& names) const {
     std::vector<SegmentName> segments = names;
-    std::erase_if(segments,
-                  [](const SegmentName& name) { return name.kind == SegmentName::Kind::kPack; });
+    std::erase_if(segments, [](const SegmentName& name) { return !name.is_segment(); });
     const Routes routes(segments);
     for (auto base = segments.rbegin(); base != segments.rend(); ++base) {
       if (!base->is_base() || base->written > since_ ||
@@ -160,13 +160,14 @@ class ExpiryPlanner {
     return Ok();
   }
 
-  // Its own pack, and those of its origin. A segment that cannot be read needs nothing, because nothing can be restored from it.
+  // Its own pack and claim, and the packs of its origin. A segment that cannot be read needs nothing, because nothing can be restored from it.
   Status NoteNeeds(PartitionId partition, const SegmentName& name) {
     const Result<StoredSegment> read = ReadSegment(files_, partition, name);
     if (!read) {
       return read.error().code() == Code::kCorruption ? Ok() : Status(read.error());
     }
     needed_.insert(FolderOf(partition) + read->segment.pack_file);
+    needed_.insert(FolderOf(partition) + read->segment.claim_file);
     for (const SharedPack& pack : read->segment.needs) {
       needed_.insert(pack.path);
     }
@@ -205,7 +206,24 @@ std::chrono::seconds SweepInterval(std::chrono::seconds keep) {
 
 Result<std::vector<ListedFile>> PlanExpiry(const ArchiveFiles& files,
                                            std::int64_t since_unix_seconds) {
-  return ExpiryPlanner(files, since_unix_seconds).Run();
+  std::vector<ListedFile> plan = QUORATE_TRY(ExpiryPlanner(files, since_unix_seconds).Run());
+  std::set<std::string> expiring;
+  for (const ListedFile& file : plan) {
+    expiring.insert(file.name);
+  }
+  const std::vector<ListedFile> copies = QUORATE_TRY(LfsExpiry::Plan(files, expiring)).unneeded();
+  plan.insert(plan.end(), copies.begin(), copies.end());
+  return plan;
+}
+
+Status Expire(ArchiveFiles& files, std::int64_t since_unix_seconds,
+              const std::function<std::int64_t()>& now_unix_seconds,
+              const std::function<void(const ListedFile&)>& on_deleted) {
+  for (const ListedFile& file : QUORATE_TRY(ExpiryPlanner(files, since_unix_seconds).Run())) {
+    QUORATE_TRY(files.Remove(file.name));
+    on_deleted(file);
+  }
+  return QUORATE_TRY(LfsExpiry::Plan(files, {})).Run(files, now_unix_seconds, on_deleted);
 }
 
 }  // namespace quorate::archive

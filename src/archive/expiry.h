@@ -1,11 +1,13 @@
 // Expiry deletes the files that no moment since a given time needs. Calls block, and fail like ArchiveFiles.
 //
 // It is planned from the archive alone, so a server and `quorate backup expire` do the same. Writers may go on meanwhile:
-// they build only on the newest base of a repository that exists, which never expires.
+// they build only on the newest base of a repository that exists, which never expires, and they claim LFS files
+// before they count on them (lfs_copies.h).
 #pragma once
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string_view>
 #include <vector>
 
@@ -24,5 +26,9 @@ std::chrono::seconds SweepInterval(std::chrono::seconds keep);
 // damaged without which the plan could be wrong. kInvalidArgument: the archive has no manifest yet.
 Result<std::vector<ListedFile>> PlanExpiry(const ArchiveFiles& files,
                                            std::int64_t since_unix_seconds);
+// Deletes what PlanExpiry() returns, except the LFS files that a writer claims meanwhile. Fails in the same ways.
+Status Expire(ArchiveFiles& files, std::int64_t since_unix_seconds,
+              const std::function<std::int64_t()>& now_unix_seconds,
+              const std::function<void(const ListedFile&)>& on_deleted);
 
 }  // namespace quorate::archive

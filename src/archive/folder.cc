@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <atomic>
 #include <chrono>
+#include <cstdint>
 #include <future>
 #include <memory>
 #include <thread>
@@ -65,8 +67,9 @@ auto Folder::Run(Call call) const -> decltype(call(std::declval<env::FileSystem&
 
 Status Folder::Write(const std::string& name, const std::function<Status(const Append&)>& write) {
   const std::string path = PathOf(name);
-  // Another node may write the same file at the same time.
-  const std::string part = fmt::format("{}.{}{}", path, writer_, kUnfinished);
+  // Another node or thread may write the same file at the same time.
+  static std::atomic<std::uint64_t> writes = 0;
+  const std::string part = fmt::format("{}.{}.{}{}", path, ++writes, writer_, kUnfinished);
   const auto write_all = [&]() -> Status {
     QUORATE_TRY(Run([path, top = path_](env::FileSystem& files) {
       return MakeFolder(files, ParentOf(path), top);

@@ -14,6 +14,7 @@ namespace {
 class Lives {
  public:
   Status Read(const ServerFileName& name, const ServerFile& file, bool begins_timeline) {
+    QUORATE_TRY(NoteRenames(file));
     if (name.all) {
       for (auto life = open_.begin(); life != open_.end();) {
         life =
@@ -24,8 +25,9 @@ class Lives {
       const std::optional<ArchivedRepository> now =
           value ? QUORATE_TRY(ParseRepository(key, *value)) : std::nullopt;
       const auto before = open_.find(key);
-      if (before != open_.end() && (!now || now->partition != before->second.archived.partition ||
-                                    now->identity != before->second.archived.identity)) {
+      if (before != open_.end() &&
+          (!now || now->partition != before->second.archived.partition ||
+           now->identity.random != before->second.archived.identity.random)) {
         End(before, name, begins_timeline);
       }
       if (now && !open_.contains(key)) {
@@ -56,6 +58,18 @@ class Lives {
     Inventory::Life life;
   };
   using Opens = std::map<std::string, Open>;  // By the key of the name.
+
+  Status NoteRenames(const ServerFile& file) {
+    for (const auto& [key, value] : file.changes) {
+      const std::optional<ArchivedRepository> now =
+          value ? QUORATE_TRY(ParseRepository(key, *value)) : std::nullopt;
+      const auto former = now ? keys_.find(PositionKeyOf(now->partition)) : keys_.end();
+      if (former != keys_.end() && former->second != key && !now->identity.first_name.empty()) {
+        open_.at(former->second).life.renamed_to = now->name;
+      }
+    }
+    return Ok();
+  }
 
   Opens::iterator End(Opens::iterator one, const ServerFileName& name, bool begins_timeline) {
     one->second.life.to = name.unix_micros;

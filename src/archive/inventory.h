@@ -25,7 +25,8 @@ struct Inventory {
     std::string name{};
     std::int64_t from = 0;             // The first manifest that was read and has it.
     std::optional<std::int64_t> to{};  // The first one that lacks it.
-    bool ended_with_timeline = false;  // Otherwise it was deleted.
+    bool ended_with_timeline = false;  // Otherwise it was deleted or renamed.
+    std::string renamed_to{};
     // When each timeline of its own was first recorded, with its last position.
     std::vector<std::pair<std::int64_t, ArchivedPosition>> positions{};
   };

@@ -2,7 +2,7 @@
 // become the archive's manifest. A record of a sleeping repository does not wake it.
 //
 //   archived/PARTITION        how far it is archived, and where its consumers stand
-//   purged/PARTITION/OBJECT   when an object was purged, in microseconds since 1970
+//   purged/PARTITION/OBJECT   when an object or LFS file was purged, in microseconds since 1970
 #pragma once
 
 #include <chrono>
@@ -49,7 +49,7 @@ Result<std::optional<ArchivedPosition>> FindPosition(const txn::Snapshot& meta,
 // For the position at `archived`.
 Result<std::map<std::string, Lsn>> FindConsumers(const txn::Snapshot& snapshot,
                                                  RepositoryId repository, Lsn archived);
-// When an object of the partition was last purged, in seconds since 1970; 0: never.
+// When an object or LFS file of the partition was last purged, in seconds since 1970; 0: never.
 Result<std::int64_t> FindLastPurge(const txn::Snapshot& meta, PartitionId partition);
 
 // The following commit to the meta partition, and block. After `cancelled` the outcome is unknown.

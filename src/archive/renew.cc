@@ -11,14 +11,11 @@ Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository&
                   std::chrono::microseconds now, const std::stop_token& cancelled) {
   Standing standing = QUORATE_TRY(Standing::Look(files, repository.partition()));
   QUORATE_TRY(txn::AwaitSnapshot(repository.transactions(), cancelled));
-  const cluster::StoredRepository stored = QUORATE_TRY(node.ReadStored(repository.name()));
-  if (stored.partition != repository.partition()) {
-    return Error(Code::kNotFound, "the repository was deleted");
-  }
+  const cluster::StoredRepository stored = QUORATE_TRY(node.ReadStored(repository.partition()));
   if (!QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, Lsn{}))) {
     return Lsn{};
   }
-  if (!QUORATE_TRY(standing.Fits(repository.name(), stored))) {
+  if (!QUORATE_TRY(standing.Fits(stored))) {
     standing.BeginTimeline();
   }
   const RepositoryWriter writer({.files = files,
@@ -27,7 +24,8 @@ Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository&
                                  .stored = stored,
                                  .now_unix_micros = now.count(),
                                  .cancelled = cancelled,
-                                 .shares = false});
+                                 .shares = false,
+                                 .hashes_lfs_copies = true});
   // A base lies where a segment ends.
   while (QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, standing.archived()))) {
     QUORATE_TRY(writer.Append(standing));

@@ -11,8 +11,9 @@
 
 namespace quorate::archive {
 
-// Writes a base that needs no other file, and returns its entry; 0: the repository has no changes. Works beside the
-// archiver. REQUIRES: cluster version 3, and `files` is the cluster's archive. Blocks.
+// Writes a base that needs no other segment or pack, and the LFS files without an intact copy. Returns the entry of the
+// base; 0: the repository has no changes. Works beside the archiver.
+// REQUIRES: cluster version 3, and `files` is the cluster's archive. Blocks.
 Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository& repository,
                   std::chrono::microseconds now, const std::stop_token& cancelled);
 

@@ -8,6 +8,7 @@
 
 #include "txn/blocking.h"
 #include "txn/consumer.h"
+#include "txn/lfs_records.h"
 
 namespace quorate::archive {
 namespace {
@@ -17,6 +18,8 @@ constexpr const char* kHead = "HEAD";
 // Well within what may be in flight, and what the conflict window holds.
 constexpr std::size_t kBatchMax = 2000;
 constexpr std::size_t kBatchMovesMax = 50'000;
+constexpr std::size_t kBatchBytesMax = 16 << 20;
+constexpr std::size_t kUnstagedKeysMax = 1000;
 
 }  // namespace
 
@@ -36,6 +39,12 @@ Status Replay::Load() {
   }));
   for (const txn::Consumer& consumer : QUORATE_TRY(txn::ListConsumers(snapshot, id))) {
     options_.consumers.erase(consumer.name);
+  }
+  for (const std::string_view prefix : {txn::kLfsKeyPrefix, kLostKeys}) {
+    QUORATE_TRY(snapshot.ForEachKey(prefix, [this](std::string_view key, std::string_view value) {
+      keys_.emplace(key, value);
+      return true;
+    }));
   }
   return snapshot.ForEachConfig(id, "", [this](const git::ConfigEntry& entry) {
     config_[entry.name] = entry.values;
@@ -88,6 +97,8 @@ Status Replay::Add(const Segment& segment, const SegmentName& name,
                    std::unique_ptr<git::QuarantinedPack>& pack) {
   QUORATE_TRY(AddConsumersBefore(change.lsn));
   const txn::CommittedChange applied = ChangeToApply(segment, name.is_base(), change);
+  // A transaction drops its packs and files if none of its references turns out to change.
+  QUORATE_TRY(applied.moves.empty() || unstaged_.empty() ? Ok() : QueueKeys(change));
   const auto found = segment.push_options.find(change.lsn);
   const std::vector<std::string> options =
       found == segment.push_options.end() ? std::vector<std::string>() : found->second;
@@ -97,6 +108,7 @@ Status Replay::Add(const Segment& segment, const SegmentName& name,
     QUORATE_TRY(Flush());
     transaction = QUORATE_TRY(Stage(applied, options));
   }
+  QUORATE_TRY(StageKeys(transaction));
   if (pack != nullptr && pack->record().objects > 0) {
     QUORATE_TRY(transaction.StagePack(repository_.id(), std::move(pack)));
   }
@@ -150,6 +162,61 @@ Result<txn::Transaction> Replay::BeginOwn() {
   return repository_.transactions().Begin(std::move(options));
 }
 
+Status Replay::SetKey(const txn::CommittedChange& change, const std::string& key,
+                      std::optional<std::string> value,
+                      std::unique_ptr<git::QuarantinedPack> file) {
+  const auto found = keys_.find(key);
+  std::optional<std::string> before =
+      found == keys_.end() ? std::nullopt : std::optional(found->second);
+  if (before == value) {
+    return Ok();
+  }
+  QUORATE_TRY(AddConsumersBefore(change.lsn));
+  if (unstaged_.size() >= kUnstagedKeysMax ||
+      (!unstaged_.empty() && batch_bytes_ >= kBatchBytesMax)) {
+    QUORATE_TRY(QueueKeys(change));
+  }
+  if (value) {
+    keys_[key] = *value;
+  } else {
+    keys_.erase(key);
+  }
+  batch_bytes_ += file == nullptr ? 0 : file->record().size;
+  unstaged_.push_back({.move = {.key = key, .before = std::move(before), .after = std::move(value)},
+                       .file = std::move(file)});
+  return Ok();
+}
+
+Status Replay::StageKeys(txn::Transaction& transaction) {
+  batch_moves_ += unstaged_.size();
+  for (KeyMove& one : std::exchange(unstaged_, {})) {
+    // Later commits would overtake one that waits for the copies of a large file. And the bytes of a file that comes back
+    // must arrive after its removal.
+    ends_batch_ = ends_batch_ || (one.file != nullptr && one.file->record().inline_bytes.empty()) ||
+                  (!one.move.after && one.move.key.starts_with(txn::kLfsFilePrefix));
+    QUORATE_TRY(one.file == nullptr ? Ok()
+                                    : transaction.StagePack(repository_.id(), std::move(one.file)));
+    QUORATE_TRY(transaction.StageKey(
+        std::move(one.move.key),
+        std::optional<std::optional<std::string>>(std::in_place, one.move.before),
+        std::move(one.move.after)));
+  }
+  return Ok();
+}
+
+// The change itself follows, so a restore that is interrupted repeats it and finds these keys.
+Status Replay::QueueKeys(const txn::CommittedChange& change) {
+  txn::Transaction transaction = QUORATE_TRY(Stage({.lsn = change.lsn,
+                                                    .transaction_id = "",
+                                                    .actor = change.actor,
+                                                    .time_unix_micros = change.time_unix_micros,
+                                                    .moves = {},
+                                                    .configs = {}},
+                                                   {}));
+  QUORATE_TRY(StageKeys(transaction));
+  return Queue(std::move(transaction), added_);
+}
+
 Status Replay::AddPack(std::unique_ptr<git::QuarantinedPack> pack) {
   if (pack->record().objects == 0) {
     return Ok();
@@ -188,13 +255,15 @@ Status Replay::Queue(txn::Transaction transaction, const Progress& progress) {
   batch_.push_back({.transaction = std::move(transaction), .progress = progress});
   // Commits that go to another node may overtake each other.
   const bool is_full = batch_.size() >= kBatchMax || batch_moves_ >= kBatchMovesMax ||
+                       batch_bytes_ >= kBatchBytesMax || ends_batch_ ||
                        !repository_.transactions().status().leading;
   return is_full ? Flush() : Ok();
 }
 
 Status Replay::Flush() {
   std::vector<Staged> batch = std::exchange(batch_, {});
-  batch_moves_ = 0;
+  batch_moves_ = batch_bytes_ = 0;
+  ends_batch_ = false;
   std::vector<std::future<Status>> answers;
   for (Staged& staged : batch) {
     std::promise<Status> promise;

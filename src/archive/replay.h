@@ -12,6 +12,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -21,6 +22,9 @@
 #include "txn/changes.h"
 
 namespace quorate::archive {
+
+// In the new repository's partition (lfs_restore.h).
+inline constexpr std::string_view kLostKeys = "restore/lost/";
 
 struct Progress {
   std::size_t changes = 0;
@@ -45,6 +49,11 @@ class Replay {
   // `change` is of `segment`, and its values have what annotated tags name. A base replaces the whole state. Takes `pack`, if any.
   Status Add(const Segment& segment, const SegmentName& name, const txn::CommittedChange& change,
              std::unique_ptr<git::QuarantinedPack>& pack);
+  // Before Add() of `change`, which commits it. Many or large ones are committed earlier, with the same actor and time.
+  // `file` has the bytes if the key is that of a new LFS file.
+  Status SetKey(const txn::CommittedChange& change, const std::string& key,
+                std::optional<std::string> value,
+                std::unique_ptr<git::QuarantinedPack> file = nullptr);
   // Objects without a change.
   Status AddPack(std::unique_ptr<git::QuarantinedPack> pack);
   // Creates the consumers that have read all.
@@ -56,11 +65,17 @@ class Replay {
   const Progress& progress() const { return committed_; }
   // References that have an earlier value, because the archive lacks the objects of their last one.
   const std::set<std::string>& lacking() const { return lacking_; }
+  // The keys of LFS, and kLostKeys, after all that was set.
+  const std::map<std::string, std::string>& keys() const { return keys_; }
 
  private:
   struct Staged {
     txn::Transaction transaction;
     Progress progress;
+  };
+  struct KeyMove {
+    txn::CommittedChange::LfsMove move;
+    std::unique_ptr<git::QuarantinedPack> file;
   };
 
   txn::CommittedChange ChangeToApply(const Segment& segment, bool is_base,
@@ -68,6 +83,8 @@ class Replay {
   Result<txn::Transaction> Stage(const txn::CommittedChange& change,
                                  std::vector<std::string> push_options);
   Result<txn::Transaction> BeginOwn();
+  Status StageKeys(txn::Transaction& transaction);
+  Status QueueKeys(const txn::CommittedChange& change);
   Status AddConsumersBefore(Lsn lsn);
   Status Queue(txn::Transaction transaction, const Progress& progress);
 
@@ -77,12 +94,16 @@ class Replay {
   // As they are after all that was added.
   std::map<std::string, txn::RefValue> refs_;  // With HEAD.
   std::map<std::string, std::vector<std::string>> config_;
+  std::map<std::string, std::string> keys_;
   std::set<std::string> lacking_;
   Progress added_;
   std::optional<std::string> stored_;  // The value of the key.
 
+  std::vector<KeyMove> unstaged_;
   std::vector<Staged> batch_;
   std::size_t batch_moves_ = 0;
+  std::size_t batch_bytes_ = 0;  // Of its LFS files, and of those in unstaged_.
+  bool ends_batch_ = false;      // With the next transaction.
   Progress committed_;
 };
 

@@ -40,7 +40,7 @@ Timelines TimelinesOf(const std::vector<ListedFile>& folder) {
     const std::optional<SegmentName> name = SegmentName::Parse(file.name);
     if (name && name->kind == SegmentName::Kind::kPack) {
       pack_bytes[key(*name)] = file.bytes;
-    } else if (name) {
+    } else if (name && name->is_segment()) {
       timelines[name->timeline].push_back(*name);
     }
   }

@@ -19,7 +19,7 @@ std::string FolderOf(PartitionId partition);
 // All that have a folder.
 Result<std::vector<PartitionId>> ListPartitions(const ArchiveFiles& files);
 
-// The segments of each timeline, without their packs.
+// The segments of each timeline, without their packs and claims.
 using Timelines = std::map<std::uint32_t, std::vector<SegmentName>>;
 Result<Timelines> ListTimelines(const ArchiveFiles& files, PartitionId partition,
                                 Storage::Sizes sizes = Storage::Sizes::kOmitted);

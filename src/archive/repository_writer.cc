@@ -8,12 +8,14 @@
 #include <set>
 #include <string>
 
+#include "archive/lfs_writer.h"
 #include "archive/pack_plan.h"
 #include "archive/positions.h"
 #include "archive/segment_chain.h"
 #include "base/digest.h"
 #include "cluster/common/versions.h"
 #include "txn/changes.h"
+#include "txn/lfs_records.h"
 
 namespace quorate::archive {
 namespace {
@@ -66,7 +68,9 @@ RepositoryWriter::RepositoryWriter(Deps deps)
 }
 
 Segment RepositoryWriter::NewSegment(std::uint32_t timeline, const Tip* before) const {
-  Segment segment{.repository = deps_.repository.name(), .format = deps_.repository.format()};
+  Segment segment{
+      .repository = std::string(deps_.stored.identity.NameInSegments(deps_.stored.name)),
+      .format = deps_.repository.format()};
   segment.range.after = before == nullptr ? Lsn{} : before->lsn();
   if (has_manifests_) {
     segment.timeline = timeline;
@@ -79,12 +83,11 @@ Segment RepositoryWriter::NewSegment(std::uint32_t timeline, const Tip* before) 
 
 Result<bool> RepositoryWriter::WaitsForOrigin(const Standing& standing) const {
   const cluster::RepositoryIdentity& fork = deps_.stored.identity;
-  const std::optional<std::string> name = deps_.node.FindOrigin(deps_.repository.name());
-  if (standing.tip() || !name) {
+  if (standing.tip() || !deps_.node.FindName(fork.forked_from)) {
     return false;
   }
   // The origin may have been empty, or have no replica here.
-  const Result<cluster::StoredRepository> origin = deps_.node.ReadStored(*name);
+  const Result<cluster::StoredRepository> origin = deps_.node.ReadStored(fork.forked_from);
   return origin && QUORATE_TRY(FindStamp(*origin, fork.forked_at)) &&
          QUORATE_TRY(ListChain(deps_.files, fork.forked_from)).end() < fork.forked_at;
 }
@@ -126,7 +129,7 @@ Result<std::int64_t> RepositoryWriter::FindSince(const Standing& standing) const
 // object from expiring, and damage of the origin is a reason for a copy.
 Status RepositoryWriter::ShareWithOrigin(Segment& segment) const {
   const cluster::RepositoryIdentity& fork = deps_.stored.identity;
-  if (!deps_.node.FindOrigin(deps_.repository.name())) {
+  if (!deps_.node.FindName(fork.forked_from)) {
     return Ok();
   }
   const SegmentChain chain = QUORATE_TRY(ListChain(deps_.files, fork.forked_from));
@@ -182,6 +185,10 @@ Result<RepositoryWriter::Draft> RepositoryWriter::ReadDraft(Segment segment,
     more = QUORATE_TRY(snapshot.FindChangeAfter(id, segment.range.last)).has_value();
   } while (more && changes_max == kAllChanges);
   for (const txn::CommittedChange& change : segment.changes) {
+    if (!has_manifests_ && !change.lfs.empty()) {
+      return Error(Code::kUnavailable,
+                   "this node has yet to learn the cluster version that LFS files and locks need");
+    }
     std::vector<std::string> options = has_manifests_
                                            ? QUORATE_TRY(snapshot.PushOptionsOf(id, change.lsn))
                                            : std::vector<std::string>();
@@ -257,6 +264,12 @@ Status RepositoryWriter::WriteBase(const Tip& tip) const {
     state->configs.push_back({.name = entry.name, .before = {}, .after = entry.values});
     return true;
   }));
+  QUORATE_TRY(snapshot.ForEachKey(
+      txn::kLfsKeyPrefix, [&state](std::string_view key, std::string_view value) {
+        state->lfs.push_back(
+            {.key = std::string(key), .before = std::nullopt, .after = std::string(value)});
+        return true;
+      }));
   Segment segment = NewSegment(tip.name.timeline, &tip);
   segment.range = {.after = Lsn{}, .last = tip.lsn()};
   segment.changes = {*std::move(state)};
@@ -301,6 +314,11 @@ Result<Tip> RepositoryWriter::Write(Draft draft, SegmentName::Kind kind, const T
     name.timeline = segment.timeline;
     name.written = std::max<std::int64_t>(deps_.now_unix_micros / 1'000'000, 1);
   }
+  const LfsWriter lfs({.files = deps_.files,
+                       .repository = deps_.repository,
+                       .cancelled = deps_.cancelled,
+                       .hashes_copies = deps_.hashes_lfs_copies});
+  QUORATE_TRY(lfs.Write(segment, NameBeside(name, SegmentName::Kind::kClaim)));
   QUORATE_TRY(WritePack(segment, name, QUORATE_TRY(FindArchived(draft, before))));
   // Otherwise the references are those of a later change, or cannot be restored.
   if (draft.all && !EndsLacking(segment)) {
@@ -312,6 +330,14 @@ Result<Tip> RepositoryWriter::Write(Draft draft, SegmentName::Kind kind, const T
   QUORATE_TRY(deps_.files.Write(FolderOf(partition_) + name.ToString(), bytes));
   return Tip::Of(
       name, {.segment = std::move(segment), .link = {.name = name.ToString(), .digest = digest}});
+}
+
+// Another attempt writes other bytes, so it must not use this name.
+SegmentName RepositoryWriter::NameBeside(SegmentName name, SegmentName::Kind kind) const {
+  constexpr std::size_t kTagDigits = 16;
+  name.kind = kind;
+  name.tag = Sha256(deps_.node.meta().NewTransactionId().bytes).ToHex().substr(0, kTagDigits);
+  return name;
 }
 
 Status RepositoryWriter::WritePack(Segment& segment, SegmentName name,
@@ -327,11 +353,7 @@ Status RepositoryWriter::WritePack(Segment& segment, SegmentName name,
   if (plan.tips.empty()) {
     return Ok();
   }
-  // Another attempt writes other bytes, so it must not use this name.
-  constexpr std::size_t kTagDigits = 16;
-  name.kind = SegmentName::Kind::kPack;
-  name.tag = Sha256(deps_.node.meta().NewTransactionId().bytes).ToHex().substr(0, kTagDigits);
-  segment.pack_file = name.ToString();
+  segment.pack_file = NameBeside(std::move(name), SegmentName::Kind::kPack).ToString();
   Sha256Hasher hasher;
   QUORATE_TRY(deps_.files.Write(
       FolderOf(partition_) + segment.pack_file, [&](const ArchiveFiles::Append& append) {

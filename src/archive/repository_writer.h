@@ -1,6 +1,6 @@
 // RepositoryWriter writes the segments of one repository, as of one snapshot.
 //
-// A pack is written before the segment that names it, so a writer that dies leaves at most a pack that nothing reads. Two
+// Packs and LFS files are written before their segment, so a writer that dies leaves at most files that nothing reads. Two
 // writers at once may write the same changes twice, which readers do not mind. One thread at a time; calls block.
 #pragma once
 
@@ -34,7 +34,8 @@ class RepositoryWriter {
     const cluster::StoredRepository& stored;  // Of `repository`.
     std::int64_t now_unix_micros;             // Not later than the snapshot.
     std::stop_token cancelled;
-    bool shares = true;  // Otherwise the base of a fork needs no file of its origin.
+    bool shares = true;              // Otherwise the base of a fork needs no file of its origin.
+    bool hashes_lfs_copies = false;  // And writes the damaged ones anew.
   };
   explicit RepositoryWriter(Deps deps);
 
@@ -63,6 +64,7 @@ class RepositoryWriter {
   Status ShareWithOrigin(Segment& segment) const;
   Result<std::vector<git::ObjectId>> FindArchived(const Draft& draft, const Tip* before) const;
   Result<Tip> Write(Draft draft, SegmentName::Kind kind, const Tip* before) const;
+  SegmentName NameBeside(SegmentName name, SegmentName::Kind kind) const;
   Status WritePack(Segment& segment, SegmentName name,
                    const std::vector<git::ObjectId>& archived) const;
 

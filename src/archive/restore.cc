@@ -10,6 +10,7 @@
 #include <optional>
 #include <utility>
 
+#include "archive/lfs_restore.h"
 #include "archive/replay.h"
 #include "archive/repository_files.h"
 #include "archive/segment_chain.h"
@@ -40,7 +41,13 @@ class Restorer {
         replay_(repository, {.keeps_times = node.version_in_use() >= cluster::kVersionOfManifests,
                              .consumers = options.with_consumers && archived.position
                                               ? archived.position->consumers
-                                              : std::map<std::string, Lsn>()}) {}
+                                              : std::map<std::string, Lsn>()}),
+        lfs_({.files = files,
+              .archived = archived,
+              .repository = repository,
+              .origin = options.origin,
+              .replay = replay_,
+              .restored = restored_}) {}
 
   Restored Run() {
     const auto run = [this]() -> Status {
@@ -51,6 +58,8 @@ class Restorer {
         QUORATE_TRY(replay_.Flush());
         QUORATE_TRY(Mark(std::nullopt));
         QUORATE_TRY(RemoveObjects());
+        const Status files = lfs_.Report();
+        return applied ? files : applied;
       }
       return applied;
     };
@@ -172,8 +181,7 @@ class Restorer {
 
   Result<Segment> ReadOwn(const SegmentName& name) const {
     Segment segment = QUORATE_TRY(ReadSegment(files_, archived_.partition, name)).segment;
-    if (!segment.IsOf(archived_.name, archived_.identity.random) ||
-        segment.format != archived_.format) {
+    if (!segment.IsOf(archived_.name, archived_.identity) || segment.format != archived_.format) {
       return Damaged(PathOf(name), "it belongs to another repository");
     }
     return segment;
@@ -262,7 +270,10 @@ class Restorer {
         ended_ = true;
         return replay_.Flush();
       }
-      left_out_ = change.moves.empty() && change.configs.empty();  // As the former format does.
+      // As the former format does.
+      left_out_ = change.moves.empty() && change.configs.empty() && change.lfs.empty();
+      QUORATE_TRY(change.lfs.empty() ? Ok() : node_.RequireVersion(cluster::kVersionOfMovingIn));
+      QUORATE_TRY(lfs_.Add(prepared.segment, name.is_base(), change));
       QUORATE_TRY(replay_.Add(prepared.segment, name, change, prepared.pack));
     }
     QUORATE_TRY(replay_.Flush());
@@ -289,6 +300,14 @@ class Restorer {
         break;
       }
       for (const git::ObjectId& id : report.removed.still_reached) {
+        // It keeps an LFS file, which is here only if it was uploaded again.
+        if (const auto pointer = report.removed.reached_pointers.find(id);
+            pointer != report.removed.reached_pointers.end()) {
+          std::erase_if(purged, [&pointer](const git::ObjectId& one) {
+            return one.ToHex() == pointer->second.ToHex();
+          });
+          continue;
+        }
         restored_.warnings.push_back(fmt::format(
             "object {} was purged, but a reference needs it at this moment", id.ToHex()));
         std::erase(purged, id);
@@ -300,7 +319,7 @@ class Restorer {
   // Also if the manifest is damaged, and does not say that this is a fork.
   bool HasOthersPacks() const {
     const auto is_others = [this](const std::string& path) {
-      return !path.starts_with(FolderOf(archived_.partition));
+      return path.ends_with(".pack") && !path.starts_with(FolderOf(archived_.partition));
     };
     return archived_.identity.forked_from != PartitionId{} ||
            std::ranges::any_of(restored_.packs_read, is_others);
@@ -313,6 +332,7 @@ class Restorer {
   cluster::Repository& repository_;
   Replay replay_;
   Restored restored_;
+  LfsRestore lfs_;
   bool has_expired_ = false;
   bool ended_ = false;
   bool left_out_ = false;  // The last change had values that its writer left out.

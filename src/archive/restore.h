@@ -20,6 +20,8 @@ struct RestoreOptions {
   Until until{};
   bool with_consumers =
       false;  // A copy beside the original gets none, because nothing would read from it.
+  // Of a fork: its restored origin, whose LFS files it shares on the disk. It outlives the restore.
+  cluster::Repository* origin = nullptr;
   // Tells the followers of the repository, such as webhooks, that the entries up to `upto` are no news.
   std::function<Status(Lsn upto)> skip = [](Lsn) { return Ok(); };
   std::function<void(std::string_view)> on_step = [](std::string_view) {
@@ -31,12 +33,12 @@ struct Restored {
   Lsn last{};  // In the repository that was archived.
   std::int64_t unix_micros = 0;
   // Why it ended before `until`. What precedes is restored.
-  //   kCorruption   the archive is damaged; the message names the file
+  //   kCorruption   the archive is damaged; the message names the file. A damaged LFS file ends nothing
   //   kNotFound     that moment has expired
   // After another error the restore may be repeated, and goes on.
   Status end{};
   std::vector<std::string> warnings{};  // Sentences without the repository's name.
-  std::set<std::string> packs_read{};   // Their digests were right.
+  std::set<std::string> packs_read{};   // With the copies of LFS files. Their digests were right.
 };
 
 // Fills a new repository of `node` with what an archived one had, and repeats its purges. Every file that it reads is

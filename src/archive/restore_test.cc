@@ -69,6 +69,29 @@ class RestoreTest : public ArchiveFixture {
   Handle repository_;
 };
 
+TEST_F(RestoreTest, ARenameContinuesTheTimelineAndEveryNameFindsIt) {
+  const git::ObjectId first = PushAndArchive(1).front();
+  const Until before{.unix_micros = Now()};
+  ASSERT_TRUE(world_.Rename(repository_->partition(), "b"));
+  ASSERT_TRUE(world_.Rename(repository_->partition(), "c"));
+  const git::ObjectId second = Push(*repository_, "second", {first});
+  ArchiveAll();
+
+  for (const Until& until : {before, Until()}) {
+    const Contents contents = ReadContents(files_, until).value();
+    ASSERT_EQ(contents.repositories.size(), 1);
+    for (const char* name : {"a", "b", "c"}) {
+      EXPECT_EQ(FindByName(files_, contents, name).value(), &contents.repositories.front()) << name;
+    }
+    EXPECT_EQ(FindByName(files_, contents, "d").value(), nullptr);
+  }
+  EXPECT_EQ(ListTimelines(files_, repository_->partition()).value().size(), 1);
+  EXPECT_TRUE(Restore().at("c").end);
+  ASSERT_TRUE(RestoreAccess(ReadContents(files_, {}).value().server, *Restoration().node, Now()));
+  ASSERT_TRUE(txn::AwaitSnapshot(Restoration().node->meta()));
+  EXPECT_EQ(RestoredMain("a"), second);
+}
+
 TEST_F(RestoreTest, ChangesKeepTheirTimesAndConsumersTheirPlaces) {
   const git::ObjectId first = Push(*repository_, "first");
   Commit(*repository_, [&](txn::Transaction& transaction) {

@@ -7,14 +7,15 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "txn/lfs_records.h"
 
 namespace quorate::archive {
 namespace {
 
 constexpr std::string_view kFormerFirstLine = "quorate changes 1";
 constexpr std::string_view kFirstLine = "quorate changes 2";
-constexpr std::array<std::string_view, 3> kEndings = {"changes", "base",
-                                                      "pack"};  // By SegmentName::Kind.
+constexpr std::array<std::string_view, 4> kEndings = {"changes", "base", "pack",
+                                                      "claim"};  // By SegmentName::Kind.
 
 Error Unreadable() {
   return Error(Code::kCorruption, "it is damaged, or was written by a newer release");
@@ -68,6 +69,9 @@ class Reader {
       return !segment_.changes.empty() && words.size() >= 2 &&
              (kind == "ref" ? ReadMove(words) : ReadConfig(words));
     }
+    if (kind == "lfs") {
+      return ReadLfs(words);
+    }
     if (kind == "change" && words.size() == 5) {
       return ReadChange(words);
     }
@@ -95,6 +99,8 @@ class Reader {
       segment_.id = *id;
     } else if (kind == "option" && text && segment_.timeline != 0 && !segment_.changes.empty()) {
       segment_.push_options[segment_.changes.back().lsn].push_back(*text);
+    } else if (kind == "lacks-lfs" && text && segment_.timeline != 0) {
+      segment_.lacking_lfs.insert(*text);
     } else if (kind == "refs" && text) {
       segment_.refs_digest = *text;
     } else {
@@ -117,10 +123,13 @@ class Reader {
     }
     if (words[0] == "needs") {
       segment_.needs.push_back({.path = *file, .digest = *digest});
+    } else if (words[0] == "claim") {
+      segment_.claim_file = *file;
+      segment_.claim_digest = *digest;
     } else {
       segment_.follows = {.name = *file, .digest = *digest};
     }
-    return words[0] == "needs" || words[0] == "follows";
+    return words[0] == "needs" || words[0] == "claim" || words[0] == "follows";
   }
 
   bool ReadObject(bool lacks, std::string_view word) {
@@ -189,6 +198,17 @@ class Reader {
     return true;
   }
 
+  bool ReadLfs(const std::vector<std::string_view>& words) {
+    const auto key = words.size() == 2 || words.size() == 3 ? TextOfWord(words[1]) : std::nullopt;
+    const auto value = words.size() == 3 ? TextOfWord(words[2]) : std::nullopt;
+    if (!key || !key->starts_with(txn::kLfsKeyPrefix) || (words.size() == 3 && !value) ||
+        segment_.changes.empty() || segment_.timeline == 0) {
+      return false;
+    }
+    segment_.changes.back().lfs.push_back({.key = *key, .before = std::nullopt, .after = value});
+    return true;
+  }
+
   Segment segment_;
   bool has_ids_ = false;  // Their format may not change any more.
 };
@@ -205,6 +225,12 @@ std::string EncodeLinks(const Segment& segment) {
   }
   for (const git::ObjectId& id : segment.lacking) {
     text += fmt::format("lacks {}\n", id.ToHex());
+  }
+  if (!segment.claim_file.empty()) {
+    text += fmt::format("claim {} {}\n", Word(segment.claim_file), Word(segment.claim_digest));
+  }
+  for (const std::string& key : segment.lacking_lfs) {
+    text += fmt::format("lacks-lfs {}\n", Word(key));
   }
   return text;
 }
@@ -277,6 +303,9 @@ std::string Segment::Encode() const {
         text += " " + Word(value);
       }
       text += "\n";
+    }
+    for (const txn::CommittedChange::LfsMove& move : change.lfs) {
+      text += fmt::format("lfs {}{}\n", Word(move.key), move.after ? " " + Word(*move.after) : "");
     }
   }
   text += fmt::format("refs {}\n", Word(refs_digest));

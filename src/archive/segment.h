@@ -13,6 +13,7 @@
 #include "archive/words.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "cluster/common/repository_identity.h"
 #include "git/object_id.h"
 #include "txn/changes.h"
 
@@ -28,19 +29,20 @@ struct SegmentRange {
   static std::optional<SegmentRange> Parse(std::string_view text);
 };
 
-// What the name of a segment or of its pack says.
+// What the name of a segment, or of its pack or claim, says.
 struct SegmentName {
-  enum class Kind : std::uint8_t { kChanges, kBase, kPack };
+  enum class Kind : std::uint8_t { kChanges, kBase, kPack, kClaim };
 
   SegmentRange range{};
   Kind kind = Kind::kChanges;
   std::uint32_t timeline = 1;
   std::int64_t written =
       0;              // Seconds since 1970. 0: the name has the former format, without a timeline.
-  std::string tag{};  // Of a segment, DigestOfFile(). Of a pack, a random text.
+  std::string tag{};  // Of a segment, DigestOfFile(). Otherwise a random text.
   std::uint64_t bytes =
       0;  // Not part of the name: of the packs of a segment, if the listing has sizes.
 
+  bool is_segment() const { return kind == Kind::kChanges || kind == Kind::kBase; }
   bool is_base() const { return kind == Kind::kBase; }
   // A restore can begin with it.
   bool is_start() const { return range.after == Lsn{}; }
@@ -76,14 +78,18 @@ struct Segment {
       lacking{};  // Values of references whose objects were removed before they were archived.
   std::vector<SharedPack> needs{};      // In the order in which they build on each other.
   std::vector<git::ObjectId> shared{};  // What `needs` has, with all that it reaches.
+  std::string claim_file{};  // Beside this segment (lfs_copies.h); empty: it adds no LFS file.
+  std::string claim_digest{};
+  std::set<std::string>
+      lacking_lfs{};  // Keys of LFS files that were removed before they were archived.
 
   // Whether the archive has the objects of a value.
   bool Has(const std::optional<txn::RefValue>& value) const {
     return !value || !value->symref.empty() || !lacking.contains(value->id);
   }
   // A partition number alone may have been handed out twice. The former format has only the name.
-  bool IsOf(std::string_view name, std::uint64_t random_id) const {
-    return id == 0 ? repository == name : id == random_id;
+  bool IsOf(std::string_view name, const cluster::RepositoryIdentity& identity) const {
+    return id == 0 ? repository == identity.NameInSegments(name) : id == identity.random;
   }
 
   std::string Encode() const;

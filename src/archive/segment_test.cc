@@ -59,8 +59,11 @@ TEST(SegmentTest, HasItsLinksAndMarks) {
   EXPECT_EQ(read.Encode(), segment.Encode());
   EXPECT_EQ(read.push_options, segment.push_options);
   EXPECT_FALSE(read.Has(gone));
-  EXPECT_TRUE(read.IsOf("renamed", 0xabc));
-  EXPECT_FALSE(read.IsOf("a", 0xabd));
+  EXPECT_TRUE(read.IsOf("renamed", {.random = 0xabc}));
+  EXPECT_FALSE(read.IsOf("a", {.random = 0xabd}));
+  const Segment without_id{.repository = "a"};
+  EXPECT_TRUE(without_id.IsOf("renamed", {.first_name = "a"}));
+  EXPECT_FALSE(without_id.IsOf("a", {.first_name = "b"}));
 }
 
 TEST(SegmentTest, NamesOfBothFormatsAreRead) {

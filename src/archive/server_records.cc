@@ -16,7 +16,7 @@ using Names = std::vector<ServerFileName>;
 
 bool BelongsToNodes(std::string_view key) {
   return key.starts_with("node/") || key == "next-partition" || key.starts_with("archive/") ||
-         key.starts_with("cluster/") || key.starts_with("members/");
+         key.starts_with("cluster/") || key.starts_with("members/") || key.starts_with("secret/");
 }
 
 bool ReadServerLine(const std::vector<std::string_view>& words, ServerFile& file) {

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "archive/positions.h"
 #include "base/catch_exceptions.h"
 #include "base/mutex.h"
+#include "cluster/meta/catalog.h"
 #include "txn/blocking.h"
 
 namespace quorate::archive {
@@ -121,7 +123,10 @@ class ServerRestorer {
                         !QUORATE_TRY(FindTimeline(files_, archived, options_.until)).empty();
     const auto repository =
         QUORATE_TRY(FindOrCreate(node_, archived, shares ? origin->second : nullptr));
-    const Restored restored = RestoreRepository(files_, archived, options_, node_, *repository);
+    const Found source = shares ? FindOpened(node_, origin->second->name) : Found(nullptr);
+    RestoreOptions options = options_;
+    options.origin = source ? source->get() : nullptr;
+    const Restored restored = RestoreRepository(files_, archived, options, node_, *repository);
     if (!restored.end && restored.end.error().code() != Code::kCorruption &&
         restored.end.error().code() != Code::kNotFound) {
       return restored.end;
@@ -154,6 +159,13 @@ Status BeginNow(const access::Key& key, std::int64_t now_unix_micros, std::strin
   return Ok();
 }
 
+// Its repository was left out, or a restored one has this name.
+bool IsVoidFormerName(const access::Key& key, const std::string& present,
+                      const std::set<std::string>& restored) {
+  return key.kind == access::Key::Kind::kFormerName &&
+         (!restored.contains(present) || restored.contains(key.first));
+}
+
 // A user may have credentials outside the archive, at a proxy or as a robot, so none stays an administrator. A server
 // without users would admit everybody, so it gets one.
 Result<ServerRecords> WithoutRights(const ServerRecords& records, std::int64_t now_unix_micros) {
@@ -168,6 +180,7 @@ Result<ServerRecords> WithoutRights(const ServerRecords& records, std::int64_t n
       has_user = true;
     } else if (parsed && (parsed->kind == access::Key::Kind::kGroup ||
                           parsed->kind == access::Key::Kind::kMember ||
+                          parsed->kind == access::Key::Kind::kFormerName ||
                           parsed->kind == access::Key::Kind::kStorage)) {
       closed[key] = value;
     }
@@ -197,11 +210,16 @@ Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_
     }
     return true;
   }));
+  std::set<std::string> names;
+  for (const auto& [name, record] : QUORATE_TRY(cluster::ReadDirectory(before))) {
+    names.insert(name);
+  }
   ServerRecords records = server.damage.empty()
                               ? server.records
                               : QUORATE_TRY(WithoutRights(server.records, now_unix_micros));
   for (auto& [key, value] : records) {
-    if (const std::optional<access::Key> parsed = access::ParseKey(key)) {
+    if (const std::optional<access::Key> parsed = access::ParseKey(key);
+        parsed && !IsVoidFormerName(*parsed, value, names)) {
       QUORATE_TRY(BeginNow(*parsed, now_unix_micros, value));
       values[key] = std::move(value);
     }

@@ -5,8 +5,10 @@
 #include <tuple>
 #include <utility>
 
+#include "archive/lfs_copies.h"
 #include "archive/pack_plan.h"
 #include "archive/segment_chain.h"
+#include "base/digest.h"
 #include "cluster/common/unsafe_options.h"
 
 namespace quorate::archive {
@@ -66,8 +68,9 @@ std::optional<txn::CommittedChange> StampOf(const std::vector<Event>& events) {
 
 Result<std::optional<txn::CommittedChange>> FindStamp(const cluster::StoredRepository& stored,
                                                       Lsn lsn) {
-  const auto of_refs = StampOf(QUORATE_TRY(stored.snapshot.EventsFrom(stored.id, lsn, 0, 1)));
-  return of_refs ? of_refs : StampOf(QUORATE_TRY(stored.snapshot.ConfigEventsOf(stored.id, lsn)));
+  auto stamp = StampOf(QUORATE_TRY(stored.snapshot.EventsFrom(stored.id, lsn, 0, 1)));
+  stamp = stamp ? stamp : StampOf(QUORATE_TRY(stored.snapshot.ConfigEventsOf(stored.id, lsn)));
+  return stamp ? stamp : StampOf(QUORATE_TRY(stored.snapshot.LfsEventsOf(lsn)));
 }
 
 Tip Tip::Of(const SegmentName& name, StoredSegment stored) {
@@ -127,14 +130,35 @@ Result<Standing> Standing::Look(const ArchiveFiles& files, PartitionId partition
   return standing;
 }
 
+Result<bool> Standing::LookForLfsFiles(const ArchiveFiles& files, PartitionId partition) {
+  Timelines timelines = QUORATE_TRY(ListTimelines(files, partition));
+  const SegmentChain chain(std::move(timelines[timeline_]));
+  std::set<Sha256Digest> ids;
+  for (const SegmentName& name : chain.segments()) {
+    const Result<StoredSegment> read = ReadSegment(files, partition, name);
+    if (read) {
+      ids.merge(LfsFilesOf(read->segment));
+    } else if (read.error().code() != Code::kCorruption) {
+      return read.error();
+    }
+  }
+  bool lacks = false;
+  QUORATE_TRY(
+      FindLfsCopies(files, ids, [&lacks](const Sha256Digest&, const std::vector<LfsCopy>& copies) {
+        lacks = lacks || copies.empty();
+        return Ok();
+      }));
+  is_damaged_ = is_damaged_ || lacks;
+  return lacks;
+}
+
 // The id of a transaction is random, so one that both have at one entry stands for all before it.
-Result<bool> Standing::Fits(const std::string& name,
-                            const cluster::StoredRepository& stored) const {
+Result<bool> Standing::Fits(const cluster::StoredRepository& stored) const {
   if (!newest_ || QUORATE_PLANTED(cluster::mistakes, continue_any_archive)) {
     return !is_damaged_;
   }
   const std::optional<txn::CommittedChange> own = QUORATE_TRY(FindStamp(stored, newest_->lsn()));
-  return !is_damaged_ && newest_->head.IsOf(name, stored.identity.random) && own &&
+  return !is_damaged_ && newest_->head.IsOf(stored.name, stored.identity) && own &&
          own->transaction_id == newest_->transaction_id;
 }
 

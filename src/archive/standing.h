@@ -39,9 +39,13 @@ class Standing {
   // Lists the folder, and reads the newest segment.
   static Result<Standing> Look(const ArchiveFiles& files, PartitionId partition);
 
+  // Also looks for the LFS files of the chain, which takes a listing for each. Returns whether one is missing. Then the
+  // timeline no longer fits.
+  Result<bool> LookForLfsFiles(const ArchiveFiles& files, PartitionId partition);
+
   // Whether the newest timeline is the beginning of this history. False also for a replica that is only behind, so the
   // answer counts if the snapshot has all that was committed when Look() returned.
-  Result<bool> Fits(const std::string& name, const cluster::StoredRepository& stored) const;
+  Result<bool> Fits(const cluster::StoredRepository& stored) const;
   // The next segment begins a new timeline, with the first change.
   void BeginTimeline();
   void Add(Tip tip);

@@ -108,9 +108,15 @@ Status FollowLoop::BeginRound() {
   return Ok();
 }
 
+// None for a repository that was deleted.
+std::vector<std::string> FollowLoop::NamesFor(PartitionId partition) const {
+  const std::optional<std::string> repository = deps_.node.FindName(partition);
+  return repository ? follower_.NamesFor(*repository) : std::vector<std::string>();
+}
+
 void FollowLoop::NoteClosed() {
-  for (const std::string& repository : deps_.node.ClosedSince(closed_cursor_)) {
-    for (const std::string& name : follower_.NamesFor(repository)) {
+  for (const PartitionId repository : deps_.node.ClosedSince(closed_cursor_)) {
+    for (const std::string& name : NamesFor(repository)) {
       const MutexLock lock(mutex_);
       Progress& progress = progress_[{repository, name}];
       progress.closed = progress.unfinished = true;
@@ -127,13 +133,9 @@ std::set<FollowLoop::Work> FollowLoop::BeginLed() {
   std::set<Work> led;
   for (const cluster::LedRepository& repository : deps_.node.LedRepositories()) {
     for (const std::string& name : follower_.NamesFor(repository.name)) {
-      const Work& work = *led.emplace(repository.name, name).first;
+      const Work& work = *led.emplace(repository.partition, name).first;
       const MutexLock lock(mutex_);
       Progress& progress = progress_[work];
-      const PartitionId before = std::exchange(progress.partition, repository.partition);
-      if (before != PartitionId{} && before != repository.partition) {
-        progress.closed = true;  // It was deleted and created again.
-      }
       progress.unfinished = progress.closed || progress.at.seen != repository.applied;
       if (IsDue(progress, progress.at.paused_at != repository.applied)) {
         Begin(work, progress, /*led=*/true);
@@ -150,7 +152,7 @@ void FollowLoop::BeginOthers(const std::set<Work>& led) {
     if (led.contains(work) || !IsDue(progress, /*changed=*/false)) {
       continue;
     }
-    progress.unfinished = std::ranges::count(follower_.NamesFor(work.first), work.second) > 0;
+    progress.unfinished = std::ranges::count(NamesFor(work.first), work.second) > 0;
     if (progress.unfinished) {
       Begin(work, progress, /*led=*/false);
     }
@@ -167,15 +169,15 @@ void FollowLoop::FindAll() {
   const auto known = deps_.node.ListRepositories();
   for (const auto& repository : known ? *known : std::vector<cluster::RepositoryDescription>()) {
     if (!follower_.NamesFor(repository.name).empty()) {
-      to_open_.insert(repository.name);
+      to_open_.insert(repository.partition);
     }
   }
 }
 
 void FollowLoop::OpenSome() {
   for (std::size_t i = 0; i < kOpenedAtOnce && !to_open_.empty(); ++i) {
-    const std::string repository = to_open_.extract(to_open_.begin()).value();
-    for (const std::string& name : follower_.NamesFor(repository)) {
+    const PartitionId repository = to_open_.extract(to_open_.begin()).value();
+    for (const std::string& name : NamesFor(repository)) {
       const MutexLock lock(mutex_);
       Progress& progress = progress_[{repository, name}];
       progress.must_open = progress.closed = progress.unfinished = true;
@@ -194,9 +196,7 @@ void FollowLoop::Begin(const Work& work, Progress& progress, bool led) {
       if (stopping_) {
         return FollowProgress{};
       }
-      return led         ? follower_.Follow(work.first, work.second)
-             : must_open ? OpenAndFollow(work)
-                         : FollowClosed(work);
+      return led ? Follow(work) : must_open ? OpenAndFollow(work) : FollowClosed(work);
     });
     {
       const MutexLock lock(mutex_);
@@ -225,10 +225,16 @@ void FollowLoop::Finish(const Work& work, const Result<FollowProgress>& done, bo
     after.failure.clear();
   } else if (!IsRoutine(done.error().code()) && after.failure != done.error().message()) {
     after.failure = done.error().message();
-    deps_.logger.Warn(
-        "cannot follow the changes of a repository",
-        {{"repository", work.first}, {"follower", work.second}, {"reason", after.failure}});
+    deps_.logger.Warn("cannot follow the changes of a repository",
+                      {{"repository", deps_.node.FindName(work.first).value_or("")},
+                       {"follower", work.second},
+                       {"reason", after.failure}});
   }
+}
+
+Result<FollowProgress> FollowLoop::Follow(const Work& work) {
+  const std::optional<std::string> repository = deps_.node.FindName(work.first);
+  return repository ? follower_.Follow(*repository, work.second) : kFinished;
 }
 
 // If the stored state cannot be judged, opening the repository shows why.
@@ -250,7 +256,14 @@ Result<FollowProgress> FollowLoop::OpenAndFollow(const Work& work) {
   if (stopping_) {
     return FollowProgress{};
   }
-  const auto repository = AwaitRepository(deps_.node, work.first);
+  const std::optional<std::string> name = deps_.node.FindName(work.first);
+  if (!name) {
+    return kFinished;
+  }
+  const auto repository = AwaitRepository(deps_.node, *name);
+  if (repository && (*repository)->partition() != work.first) {
+    return Error(Code::kUnavailable, "the name has gone to another repository");
+  }
   if (!repository) {
     const Error& error = repository.error();
     const bool lasts = error.code() == Code::kNotFound || error.code() == Code::kCorruption ||
@@ -262,7 +275,7 @@ Result<FollowProgress> FollowLoop::OpenAndFollow(const Work& work) {
     return kFinished;
   }
   QUORATE_TRY(txn::AwaitSnapshot((*repository)->transactions()));  // Until the log is applied.
-  return follower_.Follow(work.first, work.second);
+  return Follow(work);
 }
 
 }  // namespace quorate::changefeed

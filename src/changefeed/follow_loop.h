@@ -80,19 +80,21 @@ class FollowLoop {
   const std::atomic<bool>& stopping() const { return stopping_; }
 
  private:
-  using Work = std::pair<std::string, std::string>;  // A repository and a name of the follower.
+  using Work =
+      std::pair<PartitionId,
+                std::string>;  // A repository, whatever its name, and a name of the follower.
   struct Progress {
     bool running = false;     // Or it waits for a thread.
     bool unfinished = false;  // Changes may wait.
     bool closed = false;      // The repository was closed after the last task began.
     bool must_open = false;   // Its log may have changes that the stored state lacks.
     FollowProgress at;
-    PartitionId partition{};  // Behind the name, when it was last led here.
-    std::string failure;      // What was logged last, until a task succeeds.
+    std::string failure;  // What was logged last, until a task succeeds.
   };
 
   void Look();
   Status BeginRound();
+  std::vector<std::string> NamesFor(PartitionId partition) const;
   void FindAll();
   void OpenSome();
   void NoteClosed();
@@ -103,6 +105,7 @@ class FollowLoop {
   void StartWaiting() QUORATE_REQUIRES(mutex_);
   void Finish(const Work& work, const Result<FollowProgress>& done, bool must_open)
       QUORATE_REQUIRES(mutex_);
+  Result<FollowProgress> Follow(const Work& work);
   Result<FollowProgress> FollowClosed(const Work& work);
   Result<FollowProgress> OpenAndFollow(const Work& work);
   std::int64_t Now() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }
@@ -116,7 +119,7 @@ class FollowLoop {
   // Used on strand_ alone.
   std::unique_ptr<env::Timer> timer_;
   bool follows_ = false;           // What Prepare() returned.
-  std::set<std::string> to_open_;  // What FindAll() has found.
+  std::set<PartitionId> to_open_;  // What FindAll() has found.
   std::uint64_t closed_cursor_ = 0;
 
   Mutex mutex_;

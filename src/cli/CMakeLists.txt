@@ -4,7 +4,7 @@ find_package(nlohmann_json REQUIRED)
 
 # CLI11 takes long to compile, so the files that include it compile together.
 set_source_files_properties(access_command_line.cc cluster_command_line.cc command_line.cc gitlab_command_line.cc
-  help_command_line.cc hook_command_line.cc manual.cc repo_command_line.cc PROPERTIES UNITY_GROUP options)
+  help_command_line.cc hook_command_line.cc lfs_command_line.cc manual.cc repo_command_line.cc PROPERTIES UNITY_GROUP options)
 
 quorate_module(cli
   HEADERS
@@ -22,13 +22,33 @@ quorate_module(cli
     config_commands.h
     consumer_commands.h
     credentials.h
+    git_process.h
     gitlab_check.h
     gitlab_command_line.h
     help_command_line.h
     hook_command_line.h
     hook_commands.h
+    import/address.h
+    import/destination.h
+    import/git_folder.h
+    import/history_scan.h
+    import/import_command.h
+    import/lfs_download.h
+    import/lfs_sender.h
+    import/listing.h
+    import/plan.h
+    import/push_messages.h
+    import/ref_sender.h
+    import/report.h
+    import/repository_import.h
+    import/scratch_folder.h
+    import/source.h
+    import/tasks.h
+    lfs_command_line.h
+    lfs_commands.h
     manual.h
     protect_commands.h
+    rename_command.h
     repo_command_line.h
     storage_commands.h
     terminal.h
@@ -48,13 +68,33 @@ quorate_module(cli
     config_commands.cc
     consumer_commands.cc
     credentials.cc
+    git_process.cc
     gitlab_check.cc
     gitlab_command_line.cc
     help_command_line.cc
     hook_command_line.cc
     hook_commands.cc
+    import/address.cc
+    import/destination.cc
+    import/git_folder.cc
+    import/history_scan.cc
+    import/import_command.cc
+    import/lfs_download.cc
+    import/lfs_sender.cc
+    import/listing.cc
+    import/plan.cc
+    import/push_messages.cc
+    import/ref_sender.cc
+    import/report.cc
+    import/repository_import.cc
+    import/scratch_folder.cc
+    import/source.cc
+    import/tasks.cc
+    lfs_command_line.cc
+    lfs_commands.cc
     manual.cc
     protect_commands.cc
+    rename_command.cc
     repo_command_line.cc
     storage_commands.cc
     terminal.cc
@@ -63,6 +103,8 @@ quorate_module(cli
     cluster_commands_test.cc
     cluster_health_test.cc
     commands_test.cc
+    import/plan_test.cc
+    import/tasks_test.cc
   DEPS base git access
   EXTERNAL CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json
   PRIVATE_EXTERNAL CURL::libcurl

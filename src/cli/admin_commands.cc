@@ -8,6 +8,7 @@
 
 #include "cli/answers.h"
 #include "cli/terminal.h"
+#include "git/import_marks.h"
 
 namespace quorate::cli {
 namespace {
@@ -55,9 +56,21 @@ void PrintStorage(const Json& storage) {
         Text(storage, "files"));
   Print("{:<16} {}\n", "packs", Text(storage, "packs"));
   Print("{:<16} {}\n", "objects", Text(storage, "objects"));
+  if (storage.value("lfs_files", std::uint64_t{0}) > 0) {
+    Print("{:<16} {} in {} files\n", "lfs",
+          ReadableSize(storage.value("lfs_bytes", std::uint64_t{0})), Text(storage, "lfs_files"));
+  }
   Print("{:<16} {}\n", "packs_joined",
         joined ? EventTime(storage, "last_joined_unix_micros") : "-");
   Print("{:<16} {}\n", "upkeep", DescribeUpkeep(storage));
+}
+
+std::string_view ImportNote(const Json& event) {
+  const auto options = event.value("push_options", std::vector<std::string>());
+  if (git::IsUncheckedImport(options)) {
+    return "  (import without scripts, rules and webhooks)";
+  }
+  return git::IsImport(options) ? "  (import)" : "";
 }
 
 }  // namespace
@@ -66,6 +79,9 @@ Status RepoCreate(ApiClient& client, const RepoCreateArguments& arguments) {
   Json request = {{"name", arguments.name}};
   if (arguments.replicas > 1) {  // Earlier releases refuse the member.
     request["replicas"] = arguments.replicas;
+  }
+  if (arguments.reuses_name) {
+    request["reuse_name"] = true;
   }
   if (!arguments.object_format.empty()) {
     request["object_format"] = arguments.object_format;
@@ -114,7 +130,8 @@ Status RepoInfo(ApiClient& client, const std::string& name, bool json) {
   }
   for (const auto& [field, value] : document.items()) {
     if (!value.is_object()) {
-      Print("{:<16} {}\n", field, Text(document, field.c_str()));
+      Print("{:<16} {}\n", field,
+            value.is_array() ? List(document, field.c_str()) : Text(document, field.c_str()));
     }
   }
   if (const auto storage = document.find("storage"); storage != document.end()) {
@@ -162,8 +179,9 @@ Status RepoLog(ApiClient& client, const RepoLogArguments& arguments) {
     return Ok();
   }
   for (const Json& event : document.value("events", Json::array())) {
-    Print("{:>8}  {}  {:>12} -> {:<12}  {}  {}\n", Text(event, "lsn"), EventTime(event),
-          ShortId(event, "old"), ShortId(event, "new"), Text(event, "ref"), Text(event, "actor"));
+    Print("{:>8}  {}  {:>12} -> {:<12}  {}  {}{}\n", Text(event, "lsn"), EventTime(event),
+          ShortId(event, "old"), ShortId(event, "new"), Text(event, "ref"), Text(event, "actor"),
+          ImportNote(event));
   }
   return Ok();
 }

@@ -17,6 +17,7 @@ struct RepoCreateArguments {
   std::string object_format;
   std::string default_branch;
   std::int64_t replicas = 0;  // 0: the default of the cluster.
+  bool reuses_name = false;
 };
 
 Status RepoCreate(ApiClient& client, const RepoCreateArguments& arguments);

@@ -48,6 +48,12 @@ std::string TimeText(std::int64_t unix_seconds) {
 
 Result<Json> RunJob(ApiClient& client, const std::string& name, std::string_view job, bool quiet,
                     std::string_view body) {
+  const std::string target = fmt::format("/api/v1/repositories/{}/{}", PercentEncode(name), job);
+  return FollowJob(client, "POST", target, quiet, body);
+}
+
+Result<Json> FollowJob(ApiClient& client, std::string_view method, std::string_view target,
+                       bool quiet, std::string_view body) {
   std::string last;
   std::string shown;
   const auto on_line = [&](std::string_view line) {
@@ -60,8 +66,7 @@ Result<Json> RunJob(ApiClient& client, const std::string& name, std::string_view
       shown = step;
     }
   };
-  const std::string target = fmt::format("/api/v1/repositories/{}/{}", PercentEncode(name), job);
-  QUORATE_TRY(client.ReadLines("POST", target, body, on_line));
+  QUORATE_TRY(client.ReadLines(method, target, body, on_line));
   if (std::optional<Error> error = ErrorIn(last)) {
     return *std::move(error);
   }

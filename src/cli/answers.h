@@ -21,6 +21,10 @@ Result<Json> Ask(ApiClient& client, std::string_view method, std::string_view ta
 Result<Json> RunJob(ApiClient& client, const std::string& name, std::string_view job, bool quiet,
                     std::string_view body = "{}");
 
+// The same for a job with any request.
+Result<Json> FollowJob(ApiClient& client, std::string_view method, std::string_view target,
+                       bool quiet, std::string_view body);
+
 void PrintJson(const Json& document);
 
 // A member as text; "-" if it is missing or null.

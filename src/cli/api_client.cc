@@ -70,6 +70,14 @@ Result<std::string> TokenOfEnvironment() {
   return token;
 }
 
+// The LFS API has the text of an error in a member.
+std::string MessageIn(const std::string& body) {
+  const auto json = nlohmann::json::parse(body, nullptr, false);
+  return json.is_object() && json.contains("message") && json["message"].is_string()
+             ? json["message"].get<std::string>()
+             : body;
+}
+
 // An answer while it arrives.
 struct Arriving {
   CURL* curl;
@@ -87,6 +95,65 @@ std::size_t TakeBody(const char* bytes, std::size_t one, std::size_t size, void*
     arriving.on_body(arriving.body);
   }
   return arriving.body.size() > kAnswerBytesMax ? 0 : size;
+}
+
+// The body of a request while it is sent.
+struct Leaving {
+  const ApiClient::Upload* upload;
+  std::chrono::seconds patience;
+  std::string piece{};
+  std::size_t taken = 0;  // Of `piece`.
+  std::optional<Error> failure{};
+  curl_off_t moved = 0;  // Bytes in both directions.
+  std::chrono::steady_clock::time_point moved_at = std::chrono::steady_clock::now();
+};
+
+// curl's CURLOPT_READFUNCTION.
+std::size_t GiveBody(char* bytes, std::size_t one, std::size_t size, void* context) {
+  auto& leaving = *static_cast<Leaving*>(context);
+  if (leaving.taken == leaving.piece.size()) {
+    Result<std::string> next = leaving.upload->next();
+    if (!next) {
+      leaving.failure = std::move(next).error();
+      return CURL_READFUNC_ABORT;
+    }
+    leaving.piece = *std::move(next);
+    leaving.taken = 0;
+  }
+  const std::size_t given = leaving.piece.copy(bytes, one * size, leaving.taken);
+  leaving.taken += given;
+  return given;
+}
+
+// curl's CURLOPT_XFERINFOFUNCTION. Its own limit is a speed, which the keepalives of a long check do not reach.
+int WatchSilence(void* context, curl_off_t /*to_get*/, curl_off_t got, curl_off_t /*to_send*/,
+                 curl_off_t sent) {
+  auto& leaving = *static_cast<Leaving*>(context);
+  const auto now = std::chrono::steady_clock::now();
+  if (std::exchange(leaving.moved, got + sent) != got + sent) {
+    leaving.moved_at = now;
+  }
+  if (now - leaving.moved_at > leaving.patience) {
+    leaving.failure = Error(Code::kUnavailable, "the server has stopped answering");
+  }
+  return leaving.failure ? 1 : 0;
+}
+
+// Returns the headers.
+curl_slist* PrepareUpload(CURL* curl, Leaving& leaving) {
+  curl_easy_setopt(curl, CURLOPT_UPLOAD, 1L);
+  curl_easy_setopt(curl, CURLOPT_READFUNCTION, GiveBody);
+  curl_easy_setopt(curl, CURLOPT_READDATA, static_cast<void*>(&leaving));
+  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 0L);
+  curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
+  curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, WatchSilence);
+  curl_easy_setopt(curl, CURLOPT_XFERINFODATA, static_cast<void*>(&leaving));
+  if (leaving.upload->size) {
+    curl_easy_setopt(curl, CURLOPT_INFILESIZE_LARGE,
+                     static_cast<curl_off_t>(*leaving.upload->size));
+  }
+  return curl_slist_append(curl_slist_append(nullptr, "Expect:"),
+                           ("Content-Type: " + leaving.upload->type).c_str());
 }
 
 }  // namespace
@@ -181,11 +248,27 @@ Result<std::string> ApiClient::Call(std::string_view method, std::string_view ta
       TellGit(*credential_, answer.status != kUnauthorized);
     }
   }
+  return BodyOf(std::move(answer));
+}
+
+Result<std::string> ApiClient::Transfer(std::string_view method, std::string_view target,
+                                        const Upload& body) {
+  last_status_ = 0;
+  return BodyOf(QUORATE_TRY(Send(method, target, "", nullptr, &body)));
+}
+
+ApiClient ApiClient::ForThread() const {
+  ApiClient client = *this;
+  client.kept_.reset(curl_easy_init(), curl_easy_cleanup);
+  return client;
+}
+
+Result<std::string> ApiClient::BodyOf(Answer answer) {
   last_status_ = answer.status;
   if (answer.status / 100 != 2) {
     // What is no answer of the API comes from a proxy, or from a port that speaks HTTPS.
     constexpr std::size_t kShownBytes = 200;
-    const std::string_view text = std::string_view(answer.body).substr(0, kShownBytes);
+    const std::string text = MessageIn(answer.body).substr(0, kShownBytes);
     return ErrorIn(answer.body)
         .value_or(Error(Code::kInternal,
                         fmt::format("the server answered with status {}: {}", answer.status,
@@ -195,8 +278,13 @@ Result<std::string> ApiClient::Call(std::string_view method, std::string_view ta
 }
 
 Result<ApiClient::Answer> ApiClient::Send(std::string_view method, std::string_view target,
-                                          std::string_view body, const OnBody& on_body) {
-  const std::unique_ptr<CURL, void (*)(CURL*)> curl(curl_easy_init(), curl_easy_cleanup);
+                                          std::string_view body, const OnBody& on_body,
+                                          const Upload* upload) {
+  constexpr int kUploadPatience =
+      5;  // Times the timeout: the server may copy a large file before it answers.
+  const std::shared_ptr<CURL> curl =
+      kept_ ? kept_ : std::shared_ptr<CURL>(curl_easy_init(), curl_easy_cleanup);
+  Leaving leaving{.upload = upload, .patience = kUploadPatience * timeout_};
   const std::string url = url_ + std::string(target);
   const std::string verb(method);
   const long patience = timeout_.count();
@@ -222,7 +310,7 @@ Result<ApiClient::Answer> ApiClient::Send(std::string_view method, std::string_v
   if (!socket_.empty()) {
     set(CURLOPT_UNIX_SOCKET_PATH, socket_.c_str());
   }
-  curl_slist* headers = nullptr;
+  curl_slist* headers = upload != nullptr ? PrepareUpload(curl.get(), leaving) : nullptr;
   if (!body.empty()) {
     set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
     set(CURLOPT_POSTFIELDS, body.data());
@@ -235,6 +323,12 @@ Result<ApiClient::Answer> ApiClient::Send(std::string_view method, std::string_v
   const std::unique_ptr<curl_slist, void (*)(curl_slist*)> owned(headers, curl_slist_free_all);
   set(CURLOPT_HTTPHEADER, headers);
   const CURLcode done = curl_easy_perform(curl.get());
+  long status = 0;
+  curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &status);
+  curl_easy_reset(curl.get());  // Its options point into this frame.
+  if (leaving.failure) {
+    return *std::move(leaving.failure);
+  }
   if (done != CURLE_OK) {
     return Error(Code::kUnavailable,
                  fmt::format("{}: {}{}", socket_.empty() ? url_ : socket_,
@@ -243,9 +337,7 @@ Result<ApiClient::Answer> ApiClient::Send(std::string_view method, std::string_v
                                  ? "; check that the server runs, or name it with --server"
                                  : ""));
   }
-  Answer answer{.status = 0, .body = std::move(arriving.body)};
-  curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &answer.status);
-  return answer;
+  return Answer{.status = status, .body = std::move(arriving.body)};
 }
 
 std::string PercentEncode(std::string_view text) {

@@ -5,7 +5,9 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -37,6 +39,22 @@ class ApiClient {
   Status ReadLines(std::string_view method, std::string_view target, std::string_view body,
                    const OnLine& on_line);
 
+  // As Request(), for a body of any size that is read while it is sent. It asks for no credential, so call
+  // Request() first. Also fails with the error of `next`.
+  using NextPiece = std::function<Result<std::string>()>;  // Empty at the end.
+  struct Upload {
+    std::string type;
+    std::optional<std::uint64_t> size{};
+    NextPiece next;
+  };
+  Result<std::string> Transfer(std::string_view method, std::string_view target,
+                               const Upload& body);
+
+  // A client with the same credential for another thread. It keeps its connection, so each of its requests
+  // must be safe to repeat.
+  ApiClient ForThread() const;
+
+  const std::string& url() const { return url_; }
   // The HTTP status of the last request. 0: it got no answer.
   long last_status() const { return last_status_; }
   // Whether the last request was made with neither a token nor a socket.
@@ -52,7 +70,8 @@ class ApiClient {
     std::string body;
   };
   Result<Answer> Send(std::string_view method, std::string_view target, std::string_view body,
-                      const OnBody& on_body);
+                      const OnBody& on_body, const Upload* upload = nullptr);
+  Result<std::string> BodyOf(Answer answer);
 
   ApiClient(std::string url, std::string socket, std::chrono::seconds timeout)
       : url_(std::move(url)), socket_(std::move(socket)), timeout_(timeout) {}
@@ -64,6 +83,8 @@ class ApiClient {
   long last_status_ = 0;
   std::string authority_;  // PEM file; empty: those of this machine.
   bool looked_ = false;    // For a credential and an authority.
+  std::shared_ptr<void>
+      kept_;  // curl's handle with its connection; null: each request has its own.
 };
 
 // The error of an error document, {"error":{"code":"...","message":"..."}}. Nothing: it is another

@@ -12,6 +12,7 @@
 #include "cli/cluster_command_line.h"
 #include "cli/command_line.h"
 #include "cli/hook_command_line.h"
+#include "cli/lfs_command_line.h"
 #include "cli/repo_command_line.h"
 #include "env/testing/scripted_http_server.h"
 #include "env/testing/temporary_folder.h"
@@ -37,6 +38,7 @@ class CommandsTest : public testing::Test {
     AddAccessCommands(line);
     AddWebhookCommands(line);
     AddHookCommands(line);
+    AddLfsCommands(line);
     AddClusterCommands(line);
     testing::internal::CaptureStdout();
     testing::internal::CaptureStderr();
@@ -75,6 +77,10 @@ TEST_F(CommandsTest, NoCommandPrintsControlCharactersOfTheServer) {
       {{"repo", "fsck", "a"},
        {R"({"progress":"@","result":{"list":[{"reason":"@"}]}})"
         "\n"}},
+      {{"lfs", "list", "a"},
+       {R"({"result":{"files":[{"path":"@"}]}})"
+        "\n"}},
+      {{"lfs", "locks", "a"}, {R"({"locks":[{"path":"@"}]})"}},
       {{"key", "list", "--user", "ann"}, {R"({"keys":[{"key":"@"}]})"}},
       {{"webhook", "list", "a"}, {R"({"webhooks":[{"url":"@","attempts":1,"reason":"@"}]})"}},
       {{"cluster", "status"}, {R"({"nodes":[{"events":[{"what":"@"}]}],"advice":["@"]})"}},
@@ -100,6 +106,15 @@ TEST_F(CommandsTest, JsonAndPipedValuesStayExact) {
   EXPECT_EQ(printed_, value + "\n");
   ASSERT_EQ(Call({"hook", "show", "update"}, {{answer}}), 0);
   EXPECT_EQ(printed_, value);
+}
+
+TEST_F(CommandsTest, TheListOfLocksHasAllPages) {
+  ASSERT_EQ(
+      Call({"lfs", "locks", "a", "--json"},
+           {{R"({"locks":[{"id":"1"}],"next_cursor":"b c"})"}, {R"({"locks":[{"id":"2"}]})"}}),
+      0);
+  EXPECT_EQ(Json::parse(printed_), Json::parse(R"({"locks":[{"id":"1"},{"id":"2"}]})"));
+  EXPECT_THAT(requests_.at(1), HasSubstr("locks?cursor=b%20c"));
 }
 
 TEST_F(CommandsTest, APrivateKeyIsNotSent) {

@@ -8,13 +8,18 @@
 #include "cli/admin_commands.h"
 #include "cli/config_commands.h"
 #include "cli/consumer_commands.h"
+#include "cli/import/import_command.h"
 #include "cli/protect_commands.h"
+#include "cli/rename_command.h"
 #include "cli/storage_commands.h"
 #include "git/repository_config.h"
 #include "git/repository_name.h"
 
 namespace quorate::cli {
 namespace {
+
+constexpr const char* kReuseNameHelp =
+    "Take the name although another repository had it. Clones of that one then reach this one.";
 
 // Of the commands that have few.
 struct RepoArguments {
@@ -63,6 +68,57 @@ void AddRepoCreate(CommandLine& line, CLI::App& repo) {
                    "With 3, fail unless the cluster has three nodes. The cluster always keeps "
                    "three replicas if it can.")
       ->check(CLI::Range(0, 7));
+  create->add_flag("--reuse-name", arguments.reuses_name, kReuseNameHelp);
+}
+
+void AddRepoRename(CommandLine& line, CLI::App& repo) {
+  auto& arguments = line.NewArguments<RepoRenameArguments>();
+  CLI::App* rename = line.AddClientCommand(
+      repo, "rename", "Rename a repository. Clones can go on using the former name.",
+      [&arguments](ApiClient& c) { return RepoRename(c, arguments); });
+  rename->add_option("NAME", arguments.name)->required();
+  rename->add_option("NEW", arguments.to, "Such as group/project.")->required();
+  rename->add_flag("--reuse-name", arguments.reuses_name, kReuseNameHelp);
+  rename->add_flag("--json", arguments.json, "Print JSON.");
+}
+
+void AddRepoImport(CommandLine& line, CLI::App& repo) {
+  auto& arguments = line.NewArguments<RepoImportArguments>();
+  CLI::App* command = line.AddClientCommand(
+      repo, "import", "Copy repositories from folders or other servers, with their LFS files.",
+      [&arguments](ApiClient& c) { return RepoImport(c, arguments); });
+  CLI::Option* source = command->add_option(
+      "SOURCE", arguments.source, "A URL, a repository, or a folder with repositories below it.");
+  command
+      ->add_option("--list", arguments.list,
+                   "A file with lines SOURCE<tab>NAME; - is standard input.")
+      ->excludes(source);
+  command->add_option("--as", arguments.as,
+                      "The new name, such as team/tool, or a prefix, such as team/.");
+  command->add_option("--jobs", arguments.jobs, "So many repositories at once.")
+      ->check(CLI::Range(1, 64))
+      ->capture_default_str();
+  command->add_flag("--dry-run", arguments.options.dry_run,
+                    "Show what would happen, and change nothing.");
+  command->add_flag("--update", arguments.options.update,
+                    "Make imported repositories follow their sources, except for references that "
+                    "were changed here.");
+  command
+      ->add_option("--lfs-folder", arguments.options.lfs_folder,
+                   "A store with the LFS files of all sources.")
+      ->check(CLI::ExistingDirectory);
+  command
+      ->add_option("--fsck", arguments.options.fsck,
+                   "ID=warn: admit this flaw of an old history. May be repeated.")
+      ->allow_extra_args(false)
+      ->delimiter(',')
+      ->check(CLI::Validator(FaultOfFsckOption, ""));
+  command->add_flag("--json", arguments.json, "Print only the result, as JSON.");
+  command->parse_complete_callback([&arguments] {
+    if (arguments.source.empty() && arguments.list.empty()) {
+      throw CLI::RequiredError("SOURCE or --list");
+    }
+  });
 }
 
 void AddRepoListAndInfo(CommandLine& line, CLI::App& repo) {
@@ -151,7 +207,7 @@ void AddRepoStorage(CommandLine& line, CLI::App& repo) {
     command->add_option("NAME", arguments.name)->required();
     command->add_flag("--json", arguments.json, "Print only the result, as JSON.");
   }
-  purge->add_option("OBJECT", arguments.objects, "Full ids of blobs, trees or commits.")
+  purge->add_option("OBJECT", arguments.objects, "Full ids of blobs, trees, commits or LFS files.")
       ->required();
 }
 
@@ -281,8 +337,10 @@ void AddRepoConfig(CommandLine& line, CLI::App& repo) {
 void AddRepoCommands(CommandLine& line) {
   CLI::App* repo = AddGroup(line.app(), "repo", "Manage repositories.");
   AddRepoCreate(line, *repo);
+  AddRepoImport(line, *repo);
   AddRepoListAndInfo(line, *repo);
   AddRepoSet(line, *repo);
+  AddRepoRename(line, *repo);
   AddRepoDelete(line, *repo);
   AddRepoLog(line, *repo);
   AddRepoStorage(line, *repo);

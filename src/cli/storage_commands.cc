@@ -10,6 +10,7 @@
 #include <optional>
 #include <string_view>
 
+#include "base/bytes.h"
 #include "base/time_span.h"
 #include "cli/answers.h"
 #include "cli/terminal.h"
@@ -21,6 +22,40 @@ namespace {
 std::string Count(const Json& result, const char* member, std::string_view thing) {
   const auto count = result.value(member, std::uint64_t{0});
   return fmt::format("{} {}{}", count, thing, count == 1 ? "" : "s");
+}
+
+void PrintPurged(const Json& result, const std::string& name) {
+  const bool objects = result.value("objects", std::uint64_t{0}) > 0;
+  const bool files = result.value("lfs_files", std::uint64_t{0}) > 0;
+  if (objects) {
+    Print("removed {}\n", Count(result, "objects", "object"));
+  }
+  if (files) {
+    Print("removed {}\n", Count(result, "lfs_files", "LFS file"));
+  }
+  if (!objects && !files) {
+    Print("{} has no such object. If you did not remove it before, check the id\n", name);
+  }
+}
+
+// Pointers without a file are no damage of the server: their files may never have been sent.
+void PrintLfsCheck(const Json& result, const std::string& name) {
+  for (const Json& mended : result.value("mended", Json::array())) {
+    Print("node {}: {}; mended from another node\n", Text(mended, "node"),
+          mended.value("reason", ""));
+  }
+  const Json lfs = result.value("lfs", Json::object());
+  for (const Json& missing : lfs.value("missing_list", Json::array())) {
+    Print("pointer without a file: {} {}\n", missing.value("oid", ""),
+          Printable(missing.value("path", "")));
+  }
+  if (lfs.value("missing", std::uint64_t{0}) > 0) {
+    Print("{} lacks {}. `git lfs push --all` sends them from a clone that has them\n", name,
+          Count(lfs, "missing", "LFS file"));
+  }
+  if (lfs.value("files", std::uint64_t{0}) > 0) {
+    Print("hashed {}\n", Count(lfs, "files", "LFS file"));
+  }
 }
 
 // Where purged objects may still be.
@@ -75,12 +110,8 @@ Status RepoPurge(ApiClient& client, const std::string& name,
                  "nothing was removed: first delete these references, or move them to a history "
                  "without the objects");
   }
-  if (!json && result.value("objects", std::uint64_t{0}) == 0) {
-    Print("{} has no such object. If you did not remove it before, check the id\n", name);
-  } else if (!json) {
-    Print("removed {}\n", Count(result, "objects", "object"));
-  }
   if (!json) {
+    PrintPurged(result, name);
     PrintOtherCopies(result);
   }
   const auto missed = result.value("missed_nodes", std::vector<std::uint64_t>());
@@ -110,6 +141,9 @@ Status RepoGc(ApiClient& client, const std::string& name, const std::string& pru
   }
   if (result.value("objects_removed", std::uint64_t{0}) > 0) {
     Print("removed {} that were unreachable\n", Count(result, "objects_removed", "object"));
+  }
+  if (result.value("lfs_files_removed", std::uint64_t{0}) > 0) {
+    Print("removed {} that nothing pointed to\n", Count(result, "lfs_files_removed", "LFS file"));
   }
   if (result.value("waits_for_archive", false)) {
     Print("what the archive lacks stays until it is archived; --without-archive removes it now\n");
@@ -153,6 +187,7 @@ Status RepoFsck(ApiClient& client, const std::string& name, bool json) {
     if (damages > list.size()) {
       Print("and {} more\n", damages - list.size());
     }
+    PrintLfsCheck(result, name);
     if (result.contains("incomplete")) {
       Print("not everything was checked: {}\n", result.value("incomplete", ""));
     }

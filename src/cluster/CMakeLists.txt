@@ -31,6 +31,7 @@ quorate_module(cluster
     disk/unsynced_partitions.h
     disk/volumes.h
     housekeeping/archive_wait.h
+    housekeeping/fork_lfs_files.h
     housekeeping/housekeeping.h
     housekeeping/object_tasks.h
     housekeeping/prune_due.h
@@ -56,11 +57,13 @@ quorate_module(cluster
     partition/group_survey.h
     partition/held_objects.h
     partition/lagging_replicas.h
+    partition/lfs_prune.h
     partition/object_syncer.h
     partition/partition.h
     partition/partition_calls.h
     partition/partition_registry.h
     partition/partition_times.h
+    partition/reached_lfs_files.h
     placement/balance_plan.h
     placement/balancer.h
     placement/catch_up.h
@@ -88,6 +91,8 @@ quorate_module(cluster
     replication/checkpoint_copy.h
     replication/checkpoint_source.h
     replication/history_comparison.h
+    replication/lfs_checks.h
+    replication/lfs_copy.h
     replication/rate_limiter.h
     replication/replica_checks.h
     replication/replica_gc.h
@@ -124,6 +129,7 @@ quorate_module(cluster
     disk/unsynced_partitions.cc
     disk/volumes.cc
     housekeeping/archive_wait.cc
+    housekeeping/fork_lfs_files.cc
     housekeeping/housekeeping.cc
     housekeeping/object_tasks.cc
     housekeeping/prune_due.cc
@@ -150,13 +156,16 @@ quorate_module(cluster
     partition/group_survey.cc
     partition/held_objects.cc
     partition/lagging_replicas.cc
+    partition/lfs_prune.cc
     partition/object_syncer.cc
     partition/partition.cc
     partition/partition_calls.cc
     partition/partition_group.cc
+    partition/partition_lfs.cc
     partition/partition_prune.cc
     partition/partition_quiet.cc
     partition/partition_storage.cc
+    partition/reached_lfs_files.cc
     placement/balance_plan.cc
     placement/balancer.cc
     placement/catch_up.cc
@@ -184,6 +193,8 @@ quorate_module(cluster
     replication/checkpoint_copy.cc
     replication/checkpoint_source.cc
     replication/history_comparison.cc
+    replication/lfs_checks.cc
+    replication/lfs_copy.cc
     replication/replica_checks.cc
     replication/replica_gc.cc
     replication/replica_provisioner.cc
@@ -203,8 +214,10 @@ quorate_module(cluster
     cluster_damage_test.cc
     cluster_disk_test.cc
     cluster_identity_test.cc
+    cluster_lfs_test.cc
     cluster_members_test.cc
     cluster_names_test.cc
+    cluster_rename_test.cc
     cluster_sleep_test.cc
     cluster_status_test.cc
     cluster_test.cc

@@ -55,6 +55,7 @@ void Node::Impl::StartTasks() {
   local_tasks_.Add("drop_refused_packs", round, [this] {
     for (const std::shared_ptr<Partition>& partition : repositories_->OpenPartitions()) {
       partition->DropRefusedPacks();
+      static_cast<void>(partition->SweepLfsFiles());  // The next round tries again.
     }
   });
   local_tasks_.Add("choose_repack", round,
@@ -167,7 +168,7 @@ void Node::Impl::Stop() {
 
 // Another node may have created it a moment ago.
 void Node::Impl::LookFor(const std::string& name, Callback<Status> then) {
-  if ((catalog_->Find(name) && !catalog_->IsUnfinishedFork(name)) || !meta_->has_others() ||
+  if ((catalog_->Resolve(name) && !catalog_->IsUnfinishedFork(name)) || !meta_->has_others() ||
       QUORATE_PLANTED(mistakes, trust_old_directory)) {
     std::move(then)(Ok());
     return;
@@ -231,7 +232,7 @@ void Node::Impl::DeleteRepository(std::string name, WithoutMajority without_majo
       return;
     }
     if (others_ == nullptr) {
-      repositories_->Delete(std::move(name), std::move(done));
+      repositories_->Delete(name, std::move(done));
       return;
     }
     auto announce = [this, name, done = std::move(done)](Status deleted) mutable {

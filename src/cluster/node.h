@@ -61,6 +61,7 @@ class Node {
   // kInvalidArgument unless `branch` is a full name below refs/heads/ that clones can store.
   static Status CheckDefaultBranch(const std::string& branch);
 
+  // Also by a former name, like all calls that take the name of an existing repository, except for DeleteRepository().
   // kNotFound, kUnavailable (stopping), kCorruption (its replica is fenced), kResourceExhausted
   // (too many are open, or too many wait for this one).
   void FindRepository(std::string name, FindDone done);
@@ -68,7 +69,7 @@ class Node {
   std::shared_ptr<Repository> FindOpenRepository(const std::string& name);
   // Refers to the node that leads the repository's group, and to no other. Null: this node leads, or knows no leader.
   std::unique_ptr<const NoLocalReplica> FindOtherLeader(Repository& repository);
-  // The repository is usable when `done` gets it. kAlreadyExists (also while the old one is still
+  // The repository is usable when `done` gets it. kAlreadyExists (also for a former name, and while the old one is still
   // being deleted), kInvalidArgument, kResourceExhausted (disk almost full), as above.
   void CreateRepository(CreateRepositoryOptions options, FindDone done);
   // The caller is done with a repository, and changed nothing. One that was created with
@@ -96,7 +97,8 @@ class Node {
   // not allow it (kUnavailable).
   Result<PruneReport> Prune(Repository& repository, const PruneOptions& options);
   std::chrono::microseconds prune_grace() const;
-  // Removes objects at once, and their bytes from every node. Blocks, for minutes with a large repository.
+  // Removes objects at once, and their bytes from every node. Blocks, for minutes with a large repository. An id
+  // of 32 bytes also names an LFS file, whatever the object format is.
   Result<PurgeReport> Purge(Repository& repository, const std::vector<git::ObjectId>& objects,
                             std::stop_token cancelled,
                             const std::function<void(std::string_view)>& on_step);
@@ -113,15 +115,18 @@ class Node {
   Result<std::vector<RepositoryDescription>> ListRepositories() const;
   // Whether this node knows a repository of that name. Reads memory only.
   bool KnowsRepository(const std::string& name) const;
+  // The present name. Nothing: the repository was deleted. Reads memory only.
+  std::optional<std::string> FindName(PartitionId partition) const;
   // Those that are open and led here. Does not keep them open.
   std::vector<LedRepository> LedRepositories() const;
   // Those that were closed since the last call with this cursor. A cursor begins at 0.
-  std::vector<std::string> ClosedSince(std::uint64_t& cursor,
+  std::vector<PartitionId> ClosedSince(std::uint64_t& cursor,
                                        Closings which = Closings::kLedHere) const;
   // The repository from which one was forked, if that still exists. Reads memory only.
   std::optional<std::string> FindOrigin(const std::string& fork) const;
   // What this node has applied of a repository. Does not open it. kNotFound. Blocks.
   Result<StoredRepository> ReadStored(const std::string& name) const;
+  Result<StoredRepository> ReadStored(PartitionId partition) const;
   // In the order of ids, the meta partition first. Blocks.
   Result<std::vector<PartitionDescription>> DescribePartitions() const;
 

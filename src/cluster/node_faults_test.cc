@@ -91,12 +91,16 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
   // Makes the directory name repositories "name0" ... that have no partition. The node is closed.
   void NameWithoutMaking(int count) {
     ChangeDirectory([count](Catalog& catalog) {
-      std::vector<std::future<Result<CatalogRecord>>> adding;
+      std::vector<std::future<Status>> adding;
       for (int i = 0; i < count; ++i) {
-        auto [done, added] = World::Promise<Result<CatalogRecord>>();
+        auto [taken, id] = World::Promise<Result<PartitionId>>();
+        catalog.TakeId(std::move(taken));
+        auto [done, added] = World::Promise<Status>();
         catalog.Add("name" + std::to_string(i),
-                    {.state = CatalogRecord::State::kReady, .default_branch = "refs/heads/main"},
-                    std::move(done));
+                    {.state = CatalogRecord::State::kReady,
+                     .partition = id.get().value(),
+                     .default_branch = "refs/heads/main"},
+                    /*reuses_name=*/false, std::move(done));
         adding.push_back(std::move(added));
       }
       for (auto& one : adding) {
@@ -109,7 +113,7 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
   void MarkAsCreating(const std::string& name) {
     ChangeDirectory([&name](Catalog& catalog) {
       auto [done, marked] = World::Promise<Status>();
-      catalog.SetState(name, catalog.Find(name)->partition, CatalogRecord::State::kCreating,
+      catalog.SetState(catalog.Find(name)->partition, CatalogRecord::State::kCreating,
                        std::move(done));
       ASSERT_TRUE(marked.get());
     });
@@ -130,7 +134,7 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
     std::shared_ptr<Partition> meta = opening.get().value();
     {
       const auto strand = world_.storage.NewStrand();
-      Catalog catalog(*strand);
+      Catalog catalog(*strand, {});
       ASSERT_TRUE(catalog.Load(meta->transactions()));
       change(catalog);
     }
@@ -169,12 +173,12 @@ TEST_P(NodeFaultsTest, ALateStepOfADeletionOrCreationChangesNoRecord) {
   ChangeDirectory([&](Catalog& catalog) {
     const auto set = [&](PartitionId partition, State state) {
       auto [done, marked] = World::Promise<Status>();
-      catalog.SetState("a", partition, state, std::move(done));
+      catalog.SetState(partition, state, std::move(done));
       return marked.get();
     };
     EXPECT_FALSE(set(old, State::kDeleting));
     auto [done, removed] = World::Promise<Status>();
-    catalog.Remove("a", old, std::move(done));
+    catalog.Remove(old, std::move(done));
     EXPECT_TRUE(removed.get());
     EXPECT_EQ(catalog.Find("a").value().state, State::kReady);
 

@@ -10,7 +10,9 @@
 #include "base/fault_point.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
+#include "cluster/housekeeping/fork_lfs_files.h"
 #include "cluster/internal/node_impl.h"
+#include "git/lfs_pointer.h"
 #include "txn/blocking.h"
 
 namespace quorate::cluster {
@@ -80,6 +82,7 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
       QUORATE_TRY(transaction.StageHead(fork->id(), info->head));
     }
     QUORATE_TRY(txn::AwaitCommit(fork->transactions(), std::move(transaction)));
+    QUORATE_TRY(ForkLfsFiles(*object_tasks_, *origin, snapshot, *fork, options, env_.clock));
     if (options.removes_strangers) {
       QUORATE_FAULT("cluster.fork_before_prune");
       QUORATE_TRY(Prune(*fork, {.cancelled = options.cancelled, .without_archive = true}));
@@ -104,7 +107,7 @@ Status Node::Impl::RevealOrRemove(std::shared_ptr<Repository> repository, const 
   repository.reset();
   if (filled) {
     const auto revealed = Await<Status>([&](Callback<Status> done) {
-      catalog_->SetState(name, partition, CatalogRecord::State::kReady, std::move(done));
+      catalog_->SetState(partition, CatalogRecord::State::kReady, std::move(done));
     });
     return !revealed && revealed.error().code() == Code::kNotFound
                ? Error(Code::kConflict, fmt::format("the creation of {} was given up", name))
@@ -113,7 +116,7 @@ Status Node::Impl::RevealOrRemove(std::shared_ptr<Repository> repository, const 
   // Waits, so that the name is free when the caller tries again. If the removal fails, the caller
   // still needs the first error.
   static_cast<void>(Await<Status>(
-      [&](Callback<Status> done) { unfinished_->GiveUpFork(name, partition, std::move(done)); }));
+      [&](Callback<Status> done) { unfinished_->GiveUpFork(partition, std::move(done)); }));
   return filled;
 }
 
@@ -148,7 +151,7 @@ Status Node::Impl::RemoveUnfinished(const std::string& name) {
       return Ok();
     }
     if (deleting || !Await<Status>([&](Callback<Status> done) {
-          unfinished_->GiveUpFork(name, record->partition, std::move(done));
+          unfinished_->GiveUpFork(record->partition, std::move(done));
         })) {
       std::this_thread::sleep_for(kPause);
     }
@@ -204,7 +207,14 @@ Result<PurgeReport> Node::Impl::Purge(Repository& repository,
   if (repository.objects().has_strangers()) {
     QUORATE_TRY(Prune(repository, options));
   }
-  options.named = objects;
+  for (const git::ObjectId& id : objects) {
+    if (id.format() == repository.format()) {
+      options.named.push_back(id);
+    }
+    if (const auto file = git::ParseLfsId(id.ToHex())) {
+      options.named_lfs_files.push_back(*file);
+    }
+  }
   PurgeReport report{.removed = QUORATE_TRY(Prune(repository, options)), .missed = {}};
   if (report.removed.still_reached.empty()) {
     // Also if there was nothing to remove: an earlier call may have been cut off, or have missed a node.

@@ -39,14 +39,9 @@ Status Node::Impl::Open() {
   QUORATE_TRY(OpenStore());
   catalog_strand_ = env_.storage.NewStrand();
   catalog_ = std::make_unique<Catalog>(
-      *catalog_strand_, [this](const std::string& name, const CatalogRecord& before,
-                               const std::optional<CatalogRecord>& now) {
-        // Another node deletes the repository.
-        const bool deleted = !now || now->state == CatalogRecord::State::kDeleting;
-        if (deleted && repositories_ != nullptr) {
-          repositories_->Drop(name, before.partition);
-        }
-      });
+      *catalog_strand_,
+      Catalog::Observer{.deleted = [this](PartitionId id) { repositories_->Drop(id); },
+                        .renamed = [this](PartitionId id) { repositories_->Renamed(id); }});
   QUORATE_TRY(OpenIdentity());
   QUORATE_TRY(OpenMeta());
   QUORATE_TRY(OpenVersion());
@@ -253,13 +248,16 @@ Status Node::Impl::StartMeta() {
        .on_behind = [this](PartitionId,
                            ReplicaId leader) { others_->meta_copier().MetaBehind(leader); },
        .registry = &registry_,
-       .on_key =
-           [this](Lsn lsn, const std::string& key, const std::optional<std::string>& value) {
-             catalog_->OnKey(lsn, key, value);
-             access_.OnKey(lsn, key, value);
-             version_.OnKey(key, value);
-             if (others_ != nullptr) {
-               others_->OnKey(key, value);
+       .on_keys =
+           [this](Lsn lsn, const std::vector<txn::KeyUpdate>& updates) {
+             // First, because the table understands the former name of a repository, but not its future one.
+             access_.OnKeys(lsn, updates);
+             catalog_->OnKeys(lsn, updates);
+             for (const txn::KeyUpdate& update : updates) {
+               version_.OnKey(update.key, update.value);
+               if (others_ != nullptr) {
+                 others_->OnKey(update.key, update.value);
+               }
              }
            },
        .give_up = give_up_.get_token()},
@@ -379,6 +377,7 @@ Status Node::Impl::OpenRepositories() {
   scrubber_ = std::make_unique<Scrubber>(Scrubber::Deps{.options = options_,
                                                         .env = env_,
                                                         .data = *data_,
+                                                        .store = *stores_->store,
                                                         .records = *records_,
                                                         .catalog = *catalog_,
                                                         .repositories = *repositories_,

@@ -8,9 +8,18 @@
 
 #include "cluster/common/replica_ids.h"
 #include "cluster/internal/node_impl.h"
+#include "cluster/repositories/open_repository.h"
 #include "consensus/conf_state.h"
 
 namespace quorate::cluster {
+namespace {
+
+std::optional<CatalogRecord> FindByAnyName(const Catalog& catalog, const std::string& name) {
+  const std::optional<PartitionId> partition = catalog.Resolve(name);
+  return partition ? catalog.Find(*partition) : std::nullopt;
+}
+
+}  // namespace
 
 PartitionDescription Node::Impl::DescribeOpen(const Partition& partition) const {
   const txn::TransactionManager::Members members = partition.transactions().members();
@@ -54,14 +63,15 @@ Result<std::vector<PartitionDescription>> Node::Impl::DescribePartitions() const
       all.push_back(DescribeOpen(*found->second));
     } else {
       Result<PartitionDescription> closed = DescribeClosed(record.partition);
-      if (!closed && closed.error().code() == Code::kNotFound && !catalog_->Find(name)) {
+      if (!closed && closed.error().code() == Code::kNotFound &&
+          !catalog_->Find(record.partition)) {
         continue;  // Deleted while we looked.
       }
       const bool readable = closed.has_value();
       const bool elsewhere =
           !readable && closed.error().code() == Code::kNotFound && meta_->has_others();
       all.push_back(readable ? *std::move(closed) : PartitionDescription{.id = record.partition});
-      all.back().fenced = (!readable && !elsewhere) || repositories_->IsFenced(name);
+      all.back().fenced = (!readable && !elsewhere) || repositories_->IsFenced(record.partition);
     }
     all.back().repositories = {name};
   }
@@ -95,7 +105,7 @@ NodeReport Node::Impl::Report(const std::vector<PartitionId>& asked_for) const {
     }
   }
   for (const auto& [name, record] : catalog_->List()) {
-    if (repositories_->IsFenced(name)) {  // It could not be opened.
+    if (repositories_->IsFenced(record.partition)) {  // It could not be opened.
       report.fenced.push_back(record.partition);
     }
   }
@@ -166,7 +176,7 @@ Result<std::vector<RepositoryDescription>> Node::ListRepositories() const {
   for (auto& [name, record] : impl_->catalog().List()) {
     // An acknowledged creation counts at once, though its record may not say so yet.
     if (record.state == CatalogRecord::State::kReady ||
-        (!record.is_unfinished_fork() && impl_->repositories().IsServing(name))) {
+        (!record.is_unfinished_fork() && impl_->repositories().IsServing(record.partition))) {
       list.push_back({.name = name,
                       .partition = record.partition,
                       .format = record.format,
@@ -177,7 +187,7 @@ Result<std::vector<RepositoryDescription>> Node::ListRepositories() const {
 }
 
 bool Node::KnowsRepository(const std::string& name) const {
-  const std::optional<CatalogRecord> record = impl_->catalog().Find(name);
+  const std::optional<CatalogRecord> record = FindByAnyName(impl_->catalog(), name);
   return record && record->state != CatalogRecord::State::kDeleting &&
          !record->is_unfinished_fork();
 }
@@ -194,18 +204,21 @@ std::vector<LedRepository> Node::LedRepositories() const {
   return led;
 }
 
-std::vector<std::string> Node::ClosedSince(std::uint64_t& cursor, Closings which) const {
-  std::vector<std::string> names;
-  for (const PartitionId partition : impl_->repositories().ClosedSince(cursor, which)) {
-    if (std::optional<std::string> name = impl_->catalog().FindName(partition)) {
-      names.push_back(*std::move(name));
-    }
-  }
-  return names;
+std::optional<std::string> Node::FindName(PartitionId partition) const {
+  return impl_->catalog().FindName(partition);
+}
+
+std::vector<PartitionId> Node::ClosedSince(std::uint64_t& cursor, Closings which) const {
+  return impl_->repositories().ClosedSince(cursor, which);
 }
 
 Result<StoredRepository> Node::ReadStored(const std::string& name) const {
-  return impl_->repositories().ReadStored(name);
+  const std::optional<PartitionId> partition = impl_->catalog().Resolve(name);
+  return partition ? ReadStored(*partition) : internal::NoSuch(name);
+}
+
+Result<StoredRepository> Node::ReadStored(PartitionId partition) const {
+  return impl_->repositories().ReadStored(partition);
 }
 
 Result<std::vector<PartitionDescription>> Node::DescribePartitions() const {
@@ -231,7 +244,7 @@ Status Node::AwaitArchived(const std::string& name) {
 }
 
 std::optional<std::string> Node::FindOrigin(const std::string& fork) const {
-  const std::optional<CatalogRecord> record = impl_->catalog().Find(fork);
+  const std::optional<CatalogRecord> record = FindByAnyName(impl_->catalog(), fork);
   return record ? impl_->catalog().FindName(record->identity.forked_from) : std::nullopt;
 }
 

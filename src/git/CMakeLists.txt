@@ -23,15 +23,15 @@ set_source_files_properties(${pattern_sources} PROPERTIES UNITY_GROUP patterns)
 set_source_files_properties(fetch_conversation.cc object_id.cc pack_end.cc pkt_line.cc protocol.cc push_request.cc PROPERTIES UNITY_GROUP ssh)
 
 quorate_module(git
-  HEADERS archive_request.h bundle_header.h chunk_table.h commit_graph.h delta.h fetch_conversation.h fsck_levels.h gzip_parts.h libgit2.h name_table.h object.h object_check.h object_id.h pack_end.h pack_format.h pack_index.h pack_reader.h pack_stream_check.h pack_writer.h
+  HEADERS archive_request.h bundle_header.h chunk_table.h commit_graph.h delta.h fetch_conversation.h fsck_levels.h gzip_parts.h import_marks.h lfs_pointer.h libgit2.h name_table.h object.h object_check.h object_id.h pack_end.h pack_format.h pack_index.h pack_reader.h pack_stream_check.h pack_writer.h
           parsed_object.h ref_name.h zlib.h
           internal/file_names.h internal/flaws.h internal/header_check.h internal/tree_check.h
           ${pattern_headers} ${protocol_headers}
-  SOURCES archive_request.cc bundle_header.cc chunk_table.cc commit_graph.cc delta.cc fetch_conversation.cc fsck_levels.cc gzip_parts.cc libgit2.cc name_table.cc object.cc object_check.cc object_id.cc pack_end.cc pack_format.cc pack_index.cc pack_reader.cc
+  SOURCES archive_request.cc bundle_header.cc chunk_table.cc commit_graph.cc delta.cc fetch_conversation.cc fsck_levels.cc gzip_parts.cc lfs_pointer.cc libgit2.cc name_table.cc object.cc object_check.cc object_id.cc pack_end.cc pack_format.cc pack_index.cc pack_reader.cc
           pack_stream_check.cc pack_writer.cc parsed_object.cc ref_name.cc zlib.cc
           internal/file_names.cc internal/flaws.cc internal/header_check.cc internal/tree_check.cc
           ${pattern_sources} ${protocol_sources}
-  TESTS archive_request_test.cc bundle_header_test.cc commit_graph_test.cc delta_test.cc fetch_conversation_test.cc fsck_levels_test.cc object_check_test.cc object_id_test.cc pack_end_test.cc pack_reader_test.cc pack_stream_check_test.cc ref_name_test.cc
+  TESTS archive_request_test.cc bundle_header_test.cc commit_graph_test.cc delta_test.cc fetch_conversation_test.cc fsck_levels_test.cc lfs_pointer_test.cc object_check_test.cc object_id_test.cc pack_end_test.cc pack_reader_test.cc pack_stream_check_test.cc ref_name_test.cc
         ${protocol_tests} pattern_set_test.cc
   TEST_DEPS env_testing git_testing
   DEPS base env

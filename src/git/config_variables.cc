@@ -143,6 +143,8 @@ constexpr auto kVariables = std::to_array<Variable>({
     Obeyed("pushrule.branch", Type::kPattern),
     Obeyed("pushrule.email", Type::kPattern),
     Obeyed("pushrule.forbiddenfile", Type::kPattern),
+    Obeyed("pushrule.lfs", Type::kBool),
+    Obeyed("pushrule.locks", Type::kBool),
     Number("pushrule.maxfilesize", Reader::kServer, 0, kInt64Max),
     Obeyed("pushrule.message", Type::kPattern),
     Obeyed("pushrule.signed", Type::kBool),

@@ -19,6 +19,7 @@ class HiddenRefs {
 
   // The last value that matches decides. HEAD can be hidden, too.
   bool Hides(std::string_view ref) const;
+  bool empty() const { return rules_.empty(); }
   // Returns a name after `ref` such that all names between the two are hidden.
   std::string SkipFrom(std::string_view ref) const;
 

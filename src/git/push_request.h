@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "git/fsck_levels.h"
 #include "git/object_id.h"
 #include "git/pkt_line.h"
 
@@ -59,6 +60,11 @@ struct PushRequest {
   // object format or a signed push (kInvalidArgument). Commands after the one that caused it have
   // only their names.
   std::optional<Error> refusal{};
+
+  // What the server has granted to a push of `quorate repo import`. The parser sets none of them.
+  bool is_import = false;    // The push may have pointers to LFS files that the source has lost.
+  bool skips_rules = false;  // No scripts, rules or webhooks.
+  std::vector<FsckChange> admitted_flaws{};
 
   // True if a command is not a deletion. A pack then follows.
   bool expects_pack() const;

@@ -51,6 +51,9 @@ PushRules ParsePushRules(const std::vector<ConfigEntry>& entries) {
       {"pushrule.email", &rules.email},
       {"pushrule.branch", &rules.branch},
       {"pushrule.forbiddenfile", &rules.forbidden_file}};
+  const std::map<std::string_view, bool*> flags = {{"pushrule.signed", &rules.signed_only},
+                                                   {"pushrule.lfs", &rules.lfs_files},
+                                                   {"pushrule.locks", &rules.lfs_locks}};
   for (const ConfigEntry& entry : entries) {
     const auto list = lists.find(entry.name);
     for (const std::string& value : entry.values) {
@@ -58,8 +61,8 @@ PushRules ParsePushRules(const std::vector<ConfigEntry>& entries) {
         list->second->push_back(value);
       }
     }
-    if (entry.name == "pushrule.signed" && !entry.values.empty()) {
-      rules.signed_only = ParseConfigBool(entry.values.back()).value_or(false);
+    if (const auto flag = flags.find(entry.name); flag != flags.end() && !entry.values.empty()) {
+      *flag->second = ParseConfigBool(entry.values.back()).value_or(*flag->second);
     }
     if (entry.name == "pushrule.maxfilesize" && !entry.values.empty()) {
       rules.file_bytes_max = static_cast<std::uint64_t>(
@@ -122,6 +125,10 @@ Result<bool> PushRuleJudge::AllowsObject(const ObjectId& id, ObjectType type, st
   if (type == ObjectType::kCommit) {
     return Allows(id);
   }
+  if (const std::string fault = QUORATE_TRY(FaultOfContent(id)); !fault.empty()) {
+    Say(ShortId(id), "the file " + fault);
+    return false;
+  }
   const bool large =
       type == ObjectType::kBlob && rules_.file_bytes_max > 0 && size > rules_.file_bytes_max;
   if (!large || !QUORATE_TRY(objects_.new_size(id))) {
@@ -162,7 +169,7 @@ Result<PushRuleJudge::Visit> PushRuleJudge::JudgeCommit(const ObjectId& id) {
       fmt::format("{} ({})", ShortId(id), VisibleText(message.substr(0, message.find('\n')), 60));
   const int faults = count_;
   JudgeHeaders(commit, name);
-  if (rules_.judge_files()) {
+  if (JudgesFiles()) {
     QUORATE_TRY(JudgeFiles(commit, name));
   }
   return Visit{.id = id, .parents = commit.parents, .allowed = count_ == faults};
@@ -204,13 +211,48 @@ Status PushRuleJudge::JudgeFiles(const ParsedCommit& commit, const std::string& 
     budget_.*part += first_budget_.*part / kCommitsPerBudget;
   }
   const std::vector<ObjectId> before = QUORATE_TRY(TreesOfParents(commit));
-  const DiffEnd end = QUORATE_TRY(
-      FindNewFiles(before, commit.tree, objects_.find, budget_,
-                   [this, &name](const FileChange& file) { return JudgeFile(file, name); }));
+  DiffEnd end = DiffEnd::kComplete;
+  if (rules_.judge_files() || checks_.fault_of_content) {
+    end = QUORATE_TRY(
+        FindNewFiles(before, commit.tree, objects_.find, budget_,
+                     [this, &name](const FileChange& file) { return JudgeFile(file, name); }));
+  }
+  if (end == DiffEnd::kComplete && checks_.fault_of_change) {
+    end = QUORATE_TRY(JudgeChanges(before, commit.tree, name));
+  }
   if (end != DiffEnd::kComplete) {
     GiveUp(name, DescribeBound(end));
   }
   return Ok();
+}
+
+Result<DiffEnd> PushRuleJudge::JudgeChanges(const std::vector<ObjectId>& before,
+                                            const ObjectId& tree, const std::string& commit) {
+  std::map<std::string, std::string> faults;  // By path.
+  const VisitFile note = [&](const FileChange& file) -> Status {
+    if (std::string fault = QUORATE_TRY(checks_.fault_of_change(file.path)); !fault.empty()) {
+      faults.emplace(file.path, std::move(fault));
+    }
+    return Ok();
+  };
+  const std::optional<ObjectId> first = before.empty() ? std::nullopt : std::optional(before[0]);
+  DiffEnd end = QUORATE_TRY(DiffTrees(first, tree, objects_.find, budget_, note));
+  for (std::size_t i = 1; i < before.size() && !faults.empty() && end == DiffEnd::kComplete; ++i) {
+    std::map<std::string, std::string> suspects = std::exchange(faults, {});
+    end =
+        QUORATE_TRY(DiffTrees(before[i], tree, objects_.find, budget_, [&](const FileChange& file) {
+          faults.insert(suspects.extract(std::string(file.path)));
+          return Ok();
+        }));
+  }
+  for (const auto& [path, fault] : faults) {
+    Say(commit, fmt::format("{} {}", VisibleText(path), fault));
+  }
+  return end;
+}
+
+Result<std::string> PushRuleJudge::FaultOfContent(const ObjectId& blob) const {
+  return checks_.fault_of_content ? checks_.fault_of_content(blob) : std::string();
 }
 
 Status PushRuleJudge::JudgeFile(const FileChange& file, const std::string& commit) {
@@ -220,6 +262,9 @@ Status PushRuleJudge::JudgeFile(const FileChange& file, const std::string& commi
   if (Finds(forbidden_file_, file.path, commit) == true) {
     Say(commit,
         fmt::format("{} is forbidden by {}", VisibleText(file.path), forbidden_file_.Describe()));
+  }
+  if (const std::string fault = QUORATE_TRY(FaultOfContent(*file.after)); !fault.empty()) {
+    Say(commit, fmt::format("{} {}", VisibleText(file.path), fault));
   }
   const std::optional<std::uint64_t> size =
       rules_.file_bytes_max > 0 ? QUORATE_TRY(objects_.new_size(*file.after)) : std::nullopt;

@@ -34,6 +34,9 @@ struct PushRules {
   std::vector<std::string> forbidden_file{};
   std::uint64_t file_bytes_max = 0;  // 0: any size.
   bool signed_only = false;
+  // The owner of a PushRuleJudge turns these two into PushRuleJudge::FileChecks.
+  bool lfs_files = true;
+  bool lfs_locks = false;
 
   bool judge_commits() const {
     return !message.empty() || !email.empty() || signed_only || judge_files();
@@ -57,10 +60,22 @@ class PushRuleJudge {
     // The size of an object that the push brings; nothing if the repository has it.
     std::function<Result<std::optional<std::uint64_t>>(const ObjectId&)> new_size;
   };
+  // Rules that depend on more than the configuration. Each may be null, and returns "" or what is wrong, worded to
+  // follow a path.
+  struct FileChecks {
+    std::function<Result<std::string>(const ObjectId& blob)> fault_of_content{};
+    // For a path that a commit adds, changes or removes. A merge changes only what differs from all its parents.
+    std::function<Result<std::string>(std::string_view path)> fault_of_change{};
+  };
   // `rules` and `children` outlive it.
   PushRuleJudge(const PushRules& rules, Objects objects,
                 env::ChildLauncher& children = PatternLauncher(),
                 const DiffBudget& budget = kFileRulesBudget);
+
+  // Before the first commit is judged.
+  void CheckFilesWith(FileChecks checks) { checks_ = std::move(checks); }
+  // Otherwise it allows every commit and object.
+  bool judges_commits() const { return rules_.judge_commits() || JudgesFiles(); }
 
   // Returns why a new branch may not have this name, or "". The name is without "refs/heads/".
   std::string RefusalOfBranch(std::string_view name);
@@ -87,6 +102,12 @@ class PushRuleJudge {
   std::optional<bool> Finds(PatternSet& patterns, std::string_view text, const std::string& commit);
   Status JudgeFiles(const ParsedCommit& commit, const std::string& name);
   Status JudgeFile(const FileChange& file, const std::string& commit);
+  Result<DiffEnd> JudgeChanges(const std::vector<ObjectId>& before, const ObjectId& tree,
+                               const std::string& commit);
+  bool JudgesFiles() const {
+    return rules_.judge_files() || checks_.fault_of_content || checks_.fault_of_change;
+  }
+  Result<std::string> FaultOfContent(const ObjectId& blob) const;
   Result<std::vector<ObjectId>> TreesOfParents(const ParsedCommit& commit);
   std::string DescribeBound(DiffEnd end) const;
   void GiveUp(const std::string& commit, std::string_view why);
@@ -94,6 +115,7 @@ class PushRuleJudge {
 
   const PushRules& rules_;
   const Objects objects_;
+  FileChecks checks_;
   PatternSet message_;
   PatternSet email_;
   PatternSet branch_;

@@ -5,6 +5,7 @@
 
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "git/testing/no_children.h"
@@ -95,6 +96,29 @@ TEST_F(PushRulesTest, AFileIsJudgedWhereItComesIn) {
   EXPECT_NE(judge.lines().find("a has 11 bytes, and 10 are allowed"), std::string::npos);
   const ObjectId side = Commit("side", {}, "b");
   EXPECT_TRUE(judge.Allows(Commit("a merge brings nothing", {side, old}, "key.pem")).value());
+}
+
+TEST_F(PushRulesTest, APathIsChangedByWhatDiffersFromAllParents) {
+  const auto allows = [this](const ObjectId& commit) {
+    PushRuleJudge judge = Judge();
+    judge.CheckFilesWith({.fault_of_change = [](std::string_view path) -> Result<std::string> {
+      return std::string(path == "locked" ? "is locked" : "");
+    }});
+    const bool allowed = judge.Allows(commit).value();
+    EXPECT_THAT(judge.lines(), HasSubstr(allowed ? "" : "): locked is locked\n"));
+    return allowed;
+  };
+  const ObjectId base = Commit("base", {}, "locked");
+  const ObjectId owners = Commit("by the owner", {base}, "locked", "new");
+  old_ = {base, owners};
+
+  EXPECT_TRUE(allows(Commit("the same", {base}, "locked")));
+  EXPECT_FALSE(allows(Commit("added", {}, "locked")));
+  EXPECT_FALSE(allows(Commit("removed", {base}, "other")));
+  EXPECT_FALSE(allows(Commit("and back", {Commit("changed", {base}, "locked", "y")}, "locked")));
+  EXPECT_TRUE(allows(Commit("merged", {base, owners}, "locked", "new")));
+  EXPECT_FALSE(allows(Commit("changed in a merge", {base, owners}, "locked", "third")));
+  EXPECT_FALSE(allows(Commit("removed in a merge", {base, owners}, "other")));
 }
 
 TEST_F(PushRulesTest, ALongHistoryNeedsNoStack) {

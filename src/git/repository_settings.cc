@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "git/config_value.h"
+#include "git/import_marks.h"
 
 namespace quorate::git {
 namespace {
@@ -133,6 +134,7 @@ RepositorySettings ParseRepositorySettings(const std::vector<ConfigEntry>& entri
   ReadProtections(entries, settings);
   settings.push_rules = ParsePushRules(entries);
   ReadFetchSettings(variables, settings);
+  settings.import_unfinished = variables.Last(kImportStateVariable) == kImportUnfinished;
   settings.advertise_session_id = variables.Bool("transfer.advertisesid").value_or(false);
   return settings;
 }

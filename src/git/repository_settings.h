@@ -47,6 +47,7 @@ struct RepositorySettings {
   std::vector<FsckSeverity> fsck;
 
   // Fetches.
+  bool import_unfinished = false;  // All of them are refused.
   bool allow_filter = true;
   bool allow_blobless = true;  // The filter blob:none.
   bool allow_ref_in_want = false;

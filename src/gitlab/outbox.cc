@@ -66,7 +66,8 @@ Result<WriteNotice> NoticeOf(const txn::Snapshot& snapshot, const cluster::Repos
     return (value ? value->id : git::ObjectId::Zero(repository.format())).ToHex();
   };
   for (std::optional<Lsn> lsn = Lsn{write.after_lsn()};
-       (lsn = QUORATE_TRY(snapshot.FindChangeAfter(repository.id(), *lsn)));) {
+       (lsn = QUORATE_TRY(
+            snapshot.FindChangeAfter(repository.id(), *lsn, txn::ChangeKinds::kWithoutLfs)));) {
     const std::vector<txn::RefEvent> first =
         QUORATE_TRY(snapshot.EventsFrom(repository.id(), *lsn, 0, 1));
     if (!first.empty() && first.front().transaction_id == transaction) {

@@ -11,7 +11,7 @@ std::map<std::string, Target> TargetsOf(const access::AccessTable& table) {
   }
   for (const access::AccessTable::ScriptEntry& entry : table.Scripts()) {
     if (entry.event == "post-receive") {
-      targets.emplace("post-receive:" + entry.scope,
+      targets.emplace(std::string(kScriptTargets) + entry.scope,
                       Target{.webhook = {.url = {},
                                          .secret = {},
                                          .scope = entry.scope,

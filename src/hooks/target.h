@@ -15,7 +15,9 @@ struct Target {
   std::shared_ptr<const access::Script> script = nullptr;
 };
 
-// By name. That of a script is "post-receive:" and its scope.
+inline constexpr std::string_view kScriptTargets = "post-receive:";
+
+// By name. That of a script is kScriptTargets and its scope.
 std::map<std::string, Target> TargetsOf(const access::AccessTable& table);
 
 // Whether the target hears of the repository. For those of GitLab the scope of a webhook must name their storage, like that of a grant.

@@ -1,5 +1,10 @@
 #include "hooks/webhook_state.h"
 
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
 #include "base/bytes.h"
 #include "hooks/target.h"
 #include "proto/webhook.pb.h"
@@ -40,11 +45,36 @@ bool BelongsTo(const proto::WebhookState& record, const access::Webhook& webhook
          record.created_unix_micros() == 0 || script_failed;
 }
 
+// The name of a script has its scope, so that of a single repository changes with a rename. Returns the positions that it has
+// under other names.
+Result<std::map<std::string, std::string>> FindFormerPositions(const txn::Snapshot& snapshot,
+                                                               const std::string& name,
+                                                               const access::Webhook& webhook) {
+  std::map<std::string, std::string> found;
+  if (!webhook.url.empty() || access::IsPrefix(webhook.scope)) {
+    return found;
+  }
+  const std::string prefix = KeyOf(std::string(kScriptTargets));
+  QUORATE_TRY(snapshot.ForEachKey(prefix, [&](std::string_view key, std::string_view value) {
+    proto::WebhookState record;
+    if (key != KeyOf(name) && !access::IsPrefix(key.substr(prefix.size())) &&
+        record.ParseFromString(std::string(value)) &&
+        (record.created_unix_micros() == webhook.created_unix_micros ||
+         record.created_unix_micros() == 0)) {
+      found.emplace(key, value);
+    }
+    return true;
+  }));
+  return found;
+}
+
 }  // namespace
 
 Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repository,
                                const std::string& name, const access::Webhook& webhook) {
-  const auto stored = QUORATE_TRY(snapshot.FindKey(KeyOf(name)));
+  const auto former = QUORATE_TRY(FindFormerPositions(snapshot, name, webhook));
+  const auto stored = former.empty() ? QUORATE_TRY(snapshot.FindKey(KeyOf(name)))
+                                     : std::optional(former.begin()->second);
   proto::WebhookState record;
   if (stored && record.ParseFromString(*stored) && BelongsTo(record, webhook)) {
     return WebhookState{.delivered = Lsn{record.delivered()},
@@ -81,6 +111,10 @@ Status WriteState(cluster::Repository& repository, const std::string& name,
   options.actor = "quorate";
   txn::Transaction transaction = QUORATE_TRY(repository.transactions().Begin(std::move(options)));
   QUORATE_TRY(transaction.StageKey(KeyOf(name), std::move(expected), record.SerializeAsString()));
+  for (const auto& [key, value] :
+       QUORATE_TRY(FindFormerPositions(transaction.snapshot(), name, webhook))) {
+    QUORATE_TRY(transaction.StageKey(key, std::nullopt, std::nullopt));
+  }
   QUORATE_TRY(txn::AwaitCommit(repository.transactions(), std::move(transaction)));
   return Ok();
 }

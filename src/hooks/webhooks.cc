@@ -9,6 +9,7 @@
 #include "cluster/common/unsafe_options.h"
 #include "cluster/meta/cluster_version.h"
 #include "git/held_refs.h"
+#include "git/import_marks.h"
 #include "hooks/delivery.h"
 #include "hooks/push_event.h"
 #include "hooks/refusal.h"
@@ -84,7 +85,7 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
   const std::shared_ptr<cluster::Repository> repository =
       deps_.node.FindOpenRepository(repository_name);
   if (repository == nullptr || target == targets.end() ||
-      !Reaches(deps_.node.access(), target->second, repository_name)) {
+      !Reaches(deps_.node.access(), target->second, repository->name())) {
     // The next round knows that the repository was closed, or the webhook removed.
     return FollowProgress{};
   }
@@ -108,7 +109,7 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
   Recall(task);
   const auto changes = QUORATE_TRY(txn::ReadChanges(
       snapshot, {.repository = repository->id(), .name = name, .acknowledged = stored.delivered},
-      kChangesAtOnce));
+      kChangesAtOnce, txn::ChangeKinds::kWithoutLfs));
   if (changes.empty()) {
     return FollowProgress{.seen = snapshot.lsn()};
   }
@@ -130,7 +131,10 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
 
 Status Webhooks::Deliver(Task& task, const std::vector<txn::CommittedChange>& changes) {
   for (const txn::CommittedChange& change : changes) {
-    if (task.target.script) {
+    if (git::IsUncheckedImport(
+            QUORATE_TRY(task.snapshot.PushOptionsOf(task.repository.id(), change.lsn)))) {
+      task.branch.reset();
+    } else if (task.target.script) {
       QUORATE_TRY(SkipIfRefused(task, change.lsn, RunScript(task, change)));
     } else if (const bool whole = QUORATE_TRY(SendChange(task, change)); !whole) {
       break;
@@ -215,8 +219,8 @@ Result<std::optional<std::int64_t>> Webhooks::FindDue(const cluster::StoredRepos
   }
   const WebhookState state =
       QUORATE_TRY(ReadState(repository.snapshot, repository.id, name, target->second.webhook));
-  const auto change =
-      QUORATE_TRY(repository.snapshot.FindChangeAfter(repository.id, state.delivered));
+  const auto change = QUORATE_TRY(repository.snapshot.FindChangeAfter(
+      repository.id, state.delivered, txn::ChangeKinds::kWithoutLfs));
   return change ? std::optional(state.next_unix) : std::nullopt;
 }
 

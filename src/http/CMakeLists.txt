@@ -26,7 +26,9 @@ quorate_module(http
     api/gitlab_api.h
     api/health.h
     api/history_api.h
+    api/import_api.h
     api/job.h
+    api/lfs_api.h
     api/repositories_api.h
     api/script_api.h
     api/storage_api.h
@@ -43,15 +45,24 @@ quorate_module(http
     common/json_request.h
     common/relay.h
     common/request.h
+    common/server_url.h
     common/text_answers.h
     dispatch.h
     git/git_channel.h
     git/git_routes.h
     git/http_path.h
+    git/new_url.h
     git/push_answer.h
     git/receive_pack.h
     git/upload_pack.h
     go_import.h
+    lfs/batch.h
+    lfs/batch_request.h
+    lfs/byte_range.h
+    lfs/lfs_caller.h
+    lfs/lfs_route.h
+    lfs/lock_routes.h
+    lfs/transfer_routes.h
     page.h
     route_match.h
     routes.h
@@ -77,7 +88,9 @@ quorate_module(http
     api/gitlab_api.cc
     api/health.cc
     api/history_api.cc
+    api/import_api.cc
     api/job.cc
+    api/lfs_api.cc
     api/repositories_api.cc
     api/script_api.cc
     api/storage_api.cc
@@ -93,15 +106,24 @@ quorate_module(http
     common/json_request.cc
     common/relay.cc
     common/request.cc
+    common/server_url.cc
     common/text_answers.cc
     dispatch.cc
     git/git_channel.cc
     git/git_routes.cc
     git/http_path.cc
+    git/new_url.cc
     git/push_answer.cc
     git/receive_pack.cc
     git/upload_pack.cc
     go_import.cc
+    lfs/batch.cc
+    lfs/batch_request.cc
+    lfs/byte_range.cc
+    lfs/lfs_caller.cc
+    lfs/lfs_route.cc
+    lfs/lock_routes.cc
+    lfs/transfer_routes.cc
     page.cc
     route_match.cc
     routes.cc
@@ -128,6 +150,8 @@ quorate_module(http
     git/http_path_test.cc
     in_process_fetch_test.cc
     large_push_test.cc
+    lfs/byte_range_test.cc
+    lfs/lfs_files_test.cc
     page_test.cc
     push_failure_test.cc
     repeated_push_test.cc

@@ -14,6 +14,8 @@
 #include "http/git/http_path.h"
 #include "http/git/receive_pack.h"
 #include "http/go_import.h"
+#include "http/lfs/lfs_caller.h"
+#include "http/lfs/lfs_route.h"
 #include "http/page.h"
 #include "http/route_match.h"
 #include "http/transport/uri.h"
@@ -52,6 +54,14 @@ Status AuthorizeRoute(const Route& route, const Request& request) {
                             scope_in_body ? service::Action::kShowOwn : route.action, request.name);
 }
 
+// For the access log and the metrics.
+std::string_view LfsServiceOf(const Route& route) {
+  if (route.path.ends_with("/{oid}")) {
+    return route.method == "GET" ? "download" : "upload";
+  }
+  return route.path.substr(route.path.rfind('/') + 1);
+}
+
 // One request.
 class Dispatcher {
  public:
@@ -62,6 +72,7 @@ class Dispatcher {
 
  private:
   Awaitable<void> RunGit(std::string_view path);
+  Awaitable<void> RunLfs(std::string_view path);
   Awaitable<void> RefusePushTarget(std::string why);
   Awaitable<void> RunRoute(RouteMatch match);
   Awaitable<Status> IdentifyCaller(service::Action action);
@@ -103,6 +114,9 @@ Awaitable<void> Dispatcher::RunGit(std::string_view path) {
     RouteMatch match = MatchGitRoute(exchange_.head().method(), std::move(*target));
     co_return co_await RunRoute(std::move(match));
   }
+  if (path.find("/info/lfs/") != std::string_view::npos) {
+    co_return co_await RunLfs(path);
+  }
   TargetRefusal& refusal = std::get<TargetRefusal>(parsed);
   if (path.ends_with("/git-receive-pack") && exchange_.head().method() == "POST") {
     co_return co_await RefusePushTarget(std::move(refusal.message));
@@ -114,6 +128,20 @@ Awaitable<void> Dispatcher::RunGit(std::string_view path) {
   if (!redirected) {
     co_await SendText(exchange_, StatusOf(refusal.kind), refusal.message);
   }
+}
+
+Awaitable<void> Dispatcher::RunLfs(std::string_view path) {
+  send_error_ = SendLfsError;
+  Result<RouteMatch> match = MatchLfsRoute(exchange_.head().method(), path);
+  if (!match) {
+    co_return co_await SendLfsError(exchange_, match.error());
+  }
+  if (match->route != nullptr) {
+    exchange_.notes().service = "lfs " + std::string(LfsServiceOf(*match->route));
+    request_.lfs.action = match->route->action;
+    request_.lfs.repository = match->repository;
+  }
+  co_await RunRoute(*std::move(match));
 }
 
 // The path of a push names no repository. Only users get their commands parsed, for the report.
@@ -132,6 +160,11 @@ Awaitable<void> Dispatcher::RefusePushTarget(std::string why) {
 }
 
 Awaitable<Status> Dispatcher::IdentifyCaller(service::Action action) {
+  if (!request_.lfs.repository.empty()) {
+    const Status identified = co_await IdentifyLfsCaller(request_, exchange_);
+    exchange_.notes().user = request_.context.caller.user;
+    co_return identified;
+  }
   Result<service::RequestContext> context =
       co_await Identify(request_.frontend, exchange_, action, request_.name);
   if (!context) {
@@ -185,6 +218,12 @@ Awaitable<void> Dispatcher::Refuse(const Route& route, Error error) {
 Awaitable<bool> Dispatcher::FindReplica(const Route& route) {
   Result<service::RepositoryHandle> found =
       co_await service::FindRepository(request_.services, request_.name);
+  if (found && (*found)->name() != request_.name) {  // The client has used a former name.
+    request_.former_name = std::exchange(request_.name, (*found)->name());
+    if (Status allowed = AuthorizeRoute(route, request_); !allowed) {
+      found = std::move(allowed).error();
+    }
+  }
   if (found) {
     request_.repository = *std::move(found);
     co_return true;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "http/common/identity.h"
+#include "http/common/server_url.h"
 #include "http/common/text_answers.h"
 #include "service/authorize.h"
 
@@ -20,17 +21,6 @@ bool IsImportText(std::string_view text) {
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~+/:[]";
   return text.size() <= kImportPathBytesMax &&
          text.find_first_not_of(kAllowed) == std::string_view::npos;
-}
-
-// Only the client itself gets what its headers say.
-std::string ServerUrl(const HttpOptions& options, const RequestHead& head) {
-  if (!options.url.empty()) {
-    return options.url;
-  }
-  const bool secure = !options.certificate.empty() || head.Find("x-forwarded-proto") == "https";
-  const std::string_view prefix = head.Find("x-forwarded-prefix");
-  return fmt::format("{}://{}{}", secure ? "https" : "http", head.Find("host"),
-                     prefix.substr(0, prefix.find_last_not_of('/') + 1));
 }
 
 std::string_view FindRoot(cluster::Node& node, const service::RequestContext& context,
@@ -51,7 +41,9 @@ std::string_view FindRoot(cluster::Node& node, const service::RequestContext& co
 
 Awaitable<void> SendGoImport(const Frontend& frontend, Exchange& exchange, std::string_view path) {
   exchange.notes().service = "page";
-  const std::string url = ServerUrl(frontend.options, exchange.head());
+  const std::string url = frontend.options.url.empty()
+                              ? RequestedUrl(frontend.options, exchange.head())
+                              : frontend.options.url;
   if (!IsImportText(url) || !IsImportText(path)) {
     co_return co_await SendText(exchange, 400, "this is not a Go import path");
   }

@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::string_view kRepository = "{repository}";
 constexpr std::string_view kGitPrefix = "/{repository}/";
+constexpr std::string_view kLfsPrefix = "/{repository}/info/lfs/";
 
 struct Parameter {
   std::string_view name;  // With its braces.
@@ -119,6 +120,25 @@ Result<RouteMatch> MatchRoute(std::string_view method, std::string_view path,
     if (match.route != nullptr && QueriesRepository(*match.route)) {
       match.repository = std::move(queried);
     }
+    QUORATE_TRY(Decode(*parameters, match));
+    return match;
+  }
+  return Error(Code::kNotFound, "no such resource");
+}
+
+Result<RouteMatch> MatchLfsRoute(std::string_view method, std::string_view path) {
+  constexpr std::string_view kSuffix = ".git";
+  for (const Route& route : Routes()) {
+    std::optional<std::vector<Parameter>> parameters =
+        route.path.starts_with(kLfsPrefix) ? Fit(route.path, path) : std::nullopt;
+    if (!parameters) {
+      continue;
+    }
+    if (std::string_view& name = parameters->front().text;
+        name.size() > kSuffix.size() && name.ends_with(kSuffix)) {
+      name.remove_suffix(kSuffix.size());
+    }
+    RouteMatch match = ChooseMethod(route.path, method, /*has_repository=*/false);
     QUORATE_TRY(Decode(*parameters, match));
     return match;
   }

@@ -25,6 +25,9 @@ struct RouteMatch {
 Result<RouteMatch> MatchRoute(std::string_view method, std::string_view path,
                               std::string_view query);
 
+// For the paths below NAME[.git]/info/lfs. Fails like MatchRoute().
+Result<RouteMatch> MatchLfsRoute(std::string_view method, std::string_view path);
+
 RouteMatch MatchGitRoute(std::string_view method, GitTarget target);
 
 }  // namespace quorate::http

@@ -9,12 +9,18 @@
 #include "http/api/gitlab_api.h"
 #include "http/api/health.h"
 #include "http/api/history_api.h"
+#include "http/api/import_api.h"
+#include "http/api/lfs_api.h"
 #include "http/api/repositories_api.h"
 #include "http/api/script_api.h"
 #include "http/api/storage_api.h"
 #include "http/api/webhook_api.h"
 #include "http/api/write_api.h"
 #include "http/git/git_routes.h"
+#include "http/lfs/batch.h"
+#include "http/lfs/lfs_caller.h"
+#include "http/lfs/lock_routes.h"
+#include "http/lfs/transfer_routes.h"
 #include "http/page.h"
 
 namespace quorate::http {
@@ -35,6 +41,18 @@ std::span<const Route> Routes() {
     {"POST",   "/{repository}/git-upload-pack", kRead, kHere, &ServeFetch},
     {"POST",   "/{repository}/git-receive-pack", kPush, kHere, &ServePush},
     {"POST",   "/{repository}/git-upload-archive", kRead, kHere, &ServeArchive},
+
+    // Git LFS: files (lfs/lfs_route.h).
+    {"POST",   "/{repository}/info/lfs/authenticate", kRead, kHere, &ServeLfsAuthenticate},
+    {"POST",   "/{repository}/info/lfs/objects/batch", kRead, kHere, &ServeLfsBatch},
+    {"GET",    "/{repository}/info/lfs/objects/{oid}", kRead, kHere, &ServeLfsDownload},
+    {"PUT",    "/{repository}/info/lfs/objects/{oid}", kPush, kHere, &ServeLfsUpload},
+
+    // Git LFS: locks.
+    {"GET",    "/{repository}/info/lfs/locks", kRead, kHere, &ServeLockList},
+    {"POST",   "/{repository}/info/lfs/locks", kPush, kHere, &ServeLock},
+    {"POST",   "/{repository}/info/lfs/locks/verify", kPush, kHere, &ServeLockVerify},
+    {"POST",   "/{repository}/info/lfs/locks/{id}/unlock", kPush, kHere, &ServeUnlock},
 
     {"GET",    "/readyz", kProbe, kHere, &ShowReady},
     {"GET",    "/livez", kProbe, kHere, &ShowAlive},
@@ -57,6 +75,12 @@ std::span<const Route> Routes() {
     {"POST",   "/api/v1/repositories/{repository}.git/commits", kPush, kAtReplica, &PostCommit},
     {"POST",   "/api/v1/repositories/{repository}.git/merges", kPush, kAtReplica, &PostMerge},
     {"POST",   "/api/v1/repositories/{repository}.git/refs", kPush, kAtReplica, &PostRefs},
+    {"GET",    "/api/v1/repositories/{repository}.git/lfs/files", kRead, kAtReplica, &ShowLfsFiles},
+    {"GET",    "/api/v1/repositories/{repository}.git/lfs/locks", kRead, kAtCurrentReplica, &ShowLfsLocks},
+    {"DELETE", "/api/v1/repositories/{repository}.git/lfs/locks", kPush, kAtReplica, &RemoveLfsLock},
+    {"GET",    "/api/v1/repositories/{repository}.git/import", kPush, kAtCurrentReplica, &ShowImport},
+    {"PUT",    "/api/v1/repositories/{repository}.git/import", kPush, kAtReplica, &ChangeImport, kJson},
+    {"POST",   "/api/v1/imports", kCreate, kHere, &PostImport, kJson, 201},
 
     {"GET",    "/api/v1/repositories", kListRepositories, kHere, &ListRepositories},
     {"POST",   "/api/v1/repositories", kCreate, kHere, &PostRepository, kJson, 201},
@@ -70,6 +94,7 @@ std::span<const Route> Routes() {
     {"POST",   "/api/v1/repositories/{repository}/fsck", kMaintain, kAtReplica, &CheckObjects, kJson},
     {"POST",   "/api/v1/repositories/{repository}/purge", kMaintain, kAtReplica, &PurgeObjects, kJson},
     {"POST",   "/api/v1/repositories/{repository}/fork", kRead, kAtCurrentReplica, &PostFork, kJson, 201},
+    {"POST",   "/api/v1/repositories/{repository}/rename", kDelete, kAtReplica, &PostRename, kJson},
     {"POST",   "/api/v1/repositories/{repository}/restore", kRestore, kHere, &RestoreFromArchive, kJson},
     {"POST",   "/api/v1/repositories/{repository}/archive", kRestore, kAtReplica, &RenewInArchive, kJson},
     {"PUT",    "/api/v1/repositories/{repository}/config/{variable}", kConfigure, kAtCurrentReplica, &SetConfig, kJson},

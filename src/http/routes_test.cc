@@ -58,14 +58,24 @@ std::map<std::string, Expectation> Expectations() {
   add(Need::kWrite, "/{repository}/",
       {"GET info/refs?service=git-receive-pack", "POST git-receive-pack"},
       Packets({kZero + " " + kZero + " refs/heads/none" + std::string(1, '\0') + "report-status"}));
+  const std::string lfs_files = "/{repository}/info/lfs/";
+  add(Need::kRead, lfs_files, {"POST authenticate", "POST objects/batch", "GET objects/{oid}"});
+  add(Need::kWrite, lfs_files, {"PUT objects/{oid}"});
   add(Need::kRead, one,
       {"GET ", "GET /log", "GET /changes", "GET /config", "GET /consumers",
        "GET /transactions/{id}", "GET .git/refs", "GET .git/tree", "GET .git/file",
        "GET .git/commits", "GET .git/diff", "GET .git/blame", "GET .git/archive"});
+  add(Need::kRead, one, {"GET .git/lfs/files", "GET .git/lfs/locks"});
+  add(Need::kWrite, one, {"DELETE .git/lfs/locks"});
+  add(Need::kRead, "/{repository}/info/lfs/", {"GET locks"});
+  add(Need::kWrite, "/{repository}/info/lfs/",
+      {"POST locks", "POST locks/verify", "POST locks/{id}/unlock"});
   add(Need::kWrite, one,
       {"POST /consumers", "POST /consumers/{consumer}/ack", "DELETE /consumers/{consumer}",
        "POST .git/commits", "POST .git/merges", "POST .git/refs"});
-  add(Need::kWrite, api, {"POST repositories", "POST repositories/{repository}/fork"},
+  add(Need::kWrite, one, {"GET .git/import", "PUT .git/import"});
+  add(Need::kWrite, api,
+      {"POST imports", "POST repositories", "POST repositories/{repository}/fork"},
       R"({"name":"team/tool"})");
   add(Need::kAdmin, one,
       {"PATCH ", "DELETE ", "PATCH /config", "PUT /config/{variable}", "POST /gc", "POST /fsck",

@@ -2,7 +2,7 @@ find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 
 quorate_module(objects
-  HEADERS draft_objects.h drop_plan.h fetch_answer.h fetch_source.h fsck.h internal/bounded_objects.h internal/commit_graphs.h internal/negotiation.h internal/new_objects.h internal/pack_stream.h internal/pack_view.h internal/packed_objects.h internal/store_fetch_source.h lost_pack.h lru_map.h object_cache.h object_names.h object_store.h pack_installer.h pack_owner.h pack_selection.h
+  HEADERS draft_objects.h drop_plan.h fetch_answer.h fetch_source.h fsck.h internal/bounded_objects.h internal/commit_graphs.h internal/find_lfs_pointers.h internal/lfs_part.h internal/negotiation.h internal/new_objects.h internal/pack_stream.h internal/pack_view.h internal/packed_objects.h internal/store_fetch_source.h lfs_pointers.h lfs_store.h lost_pack.h lru_map.h object_cache.h object_names.h object_store.h pack_installer.h pack_owner.h pack_selection.h
     quarantine_reader.h query_source.h store_copy.h store_source.h stored_object.h upkeep.h
     internal/ancestry.h
     internal/unsafe_options.h
@@ -50,6 +50,7 @@ quorate_module(objects
     internal/drop_planner.cc
     internal/drop_watch.cc
     internal/dropped_objects.cc
+    internal/find_lfs_pointers.cc
     internal/find_references.cc
     internal/flush.cc
     internal/fsck.cc
@@ -84,6 +85,9 @@ quorate_module(objects
     internal/unsynced_packs.cc
     internal/upkeep.cc
     internal/upkeep_dropped.cc
+    lfs_receiver.cc
+    lfs_store.cc
+    lfs_sweep.cc
     lost_pack.cc
     object_names.cc
     object_store.cc
@@ -104,6 +108,7 @@ quorate_module(objects
     internal/object_reader_test.cc
     internal/packed_objects_test.cc
     internal/store_context_test.cc
+    lfs_store_test.cc
     lru_map_test.cc
     object_store_check_test.cc
     object_store_crash_test.cc

@@ -11,6 +11,7 @@
 #include "git/parsed_object.h"
 #include "objects/internal/ancestry.h"
 #include "objects/internal/drop_planner.h"
+#include "objects/internal/find_lfs_pointers.h"
 #include "objects/internal/find_references.h"
 #include "objects/internal/fsck.h"
 #include "objects/internal/git_step.h"
@@ -52,6 +53,10 @@ Result<std::unique_ptr<ObjectStore>> ObjectStore::Open(std::string root, ObjectF
 
 ObjectFormat ObjectStore::format() const {
   return impl_->format;
+}
+
+LfsStore& ObjectStore::lfs() {
+  return impl_->lfs;
 }
 
 std::string ObjectStore::objects_directory() const {
@@ -132,6 +137,10 @@ Status ObjectStore::Drop(Lsn lsn, std::string_view names) {
   return Ok();
 }
 
+void ObjectStore::DropLfsFile(Lsn lsn, const Sha256Digest& id) {
+  impl_->lfs.Drop(lsn, id);
+}
+
 Status ObjectStore::CheckOrigin(PartitionId partition, Lsn lsn) {
   return impl_->origin.Is(partition, lsn)
              ? Ok()
@@ -155,6 +164,15 @@ Result<std::unique_ptr<DropPlan>> ObjectStore::PlanDrop(const DropRequest& reque
   return internal::PlanDrop(*impl_, request);
 }
 
+std::unique_ptr<UnusedLfsFiles> ObjectStore::NewUnusedLfsFiles(std::stop_token cancelled) {
+  return internal::NewUnusedLfsFiles(*impl_, std::move(cancelled));
+}
+
+Status ObjectStore::ForEachLfsPointer(const std::vector<ObjectId>& tips, const OnLfsPointer& visit,
+                                      const std::stop_token& cancelled) {
+  return internal::ForEachLfsPointer(*impl_, tips, visit, cancelled);
+}
+
 bool ObjectStore::has_dropped() const {
   return impl_->dropped.any();
 }
@@ -169,6 +187,9 @@ bool ObjectStore::IsDropped(const ObjectId& id) const {
 
 Status ObjectStore::Install(Lsn lsn, const PackRecord& record,
                             std::unique_ptr<QuarantinedPack> local) {
+  if (record.kind == PackKind::kLfsFile) {
+    return impl_->lfs.Install(lsn, record);
+  }
   QUORATE_TRY(internal::InstallPack(*impl_, lsn, record, local.get()));
   if (auto* indexed = dynamic_cast<internal::IndexedPack*>(local.get()); indexed != nullptr) {
     indexed->OnInstalled();
@@ -178,16 +199,23 @@ Status ObjectStore::Install(Lsn lsn, const PackRecord& record,
 }
 
 void ObjectStore::KeepFor(const NamedPack& pack) {
-  impl_->upkeep.NoteInstalled(internal::InstalledName(pack.digest), pack.entry);
+  if (pack.kind == PackKind::kLfsFile) {
+    impl_->lfs.KeepFor(pack);
+  } else {
+    impl_->upkeep.NoteInstalled(internal::InstalledName(pack.digest), pack.entry);
+  }
 }
 
 bool ObjectStore::KeepSidePack(const NamedPack& pack) {
-  return internal::KeepSidePack(*impl_, pack);
+  return pack.kind == PackKind::kLfsFile ? impl_->lfs.Keep(pack)
+                                         : internal::KeepSidePack(*impl_, pack);
 }
 
 Result<std::string> ObjectStore::ReadSidePack(const Sha256Digest& digest, PackPart part,
                                               std::uint64_t offset, std::size_t size_max) const {
-  return internal::ReadSidePack(*impl_, digest, part, offset, size_max);
+  return part == PackPart::kLfsFile
+             ? impl_->lfs.ReadForCopy(digest, offset, size_max)
+             : internal::ReadSidePack(*impl_, digest, part, offset, size_max);
 }
 
 Status ObjectStore::DropRefusedPacks() {
@@ -198,6 +226,13 @@ Status ObjectStore::DropRefusedPacks() {
 }
 
 Status ObjectStore::CopySidePack(const NamedPack& pack, const ReadPiece& read) {
+  if (KeepSidePack(pack)) {
+    return Ok();
+  }
+  if (pack.kind == PackKind::kLfsFile) {
+    return impl_->lfs.Copy(
+        pack, [&read](std::uint64_t offset) { return read(PackPart::kLfsFile, offset); });
+  }
   return internal::CopySidePack(*impl_, pack, read);
 }
 
@@ -264,6 +299,10 @@ Status ObjectStore::DropStagedExcept(const std::vector<NamedPack>& named) {
   QUORATE_TRY(impl_->upkeep.RemoveLeftovers());
   std::set<std::string> keep;
   for (const NamedPack& pack : named) {
+    if (pack.kind == PackKind::kLfsFile) {
+      impl_->lfs.KeepFor(pack);
+      continue;
+    }
     keep.insert(pack.digest.ToHex());
     // The redo may have installed it for an earlier entry that names it, too.
     impl_->upkeep.KeepFor(internal::InstalledName(pack.digest), pack.entry);

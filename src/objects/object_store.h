@@ -34,12 +34,14 @@
 #include "objects/drop_plan.h"
 #include "objects/fsck.h"
 #include "objects/internal/unsafe_options.h"
+#include "objects/lfs_pointers.h"
 #include "objects/pack_installer.h"
 #include "objects/upkeep.h"
 
 namespace quorate::git {
 
 class FetchSource;
+class LfsStore;
 class QuerySource;
 struct ObjectCache;
 
@@ -115,8 +117,8 @@ class PackReceiver {
   virtual std::string warnings() const = 0;
 };
 
-// The two files of a pack.
-enum class PackPart : std::uint8_t { kPack, kIndex };
+// The two files of a pack. An LFS file has one part.
+enum class PackPart : std::uint8_t { kPack, kIndex, kLfsFile };
 // Returns the bytes of a part from `offset` on, some at a time, and none at its end.
 using ReadPiece = std::function<Result<std::string>(PackPart part, std::uint64_t offset)>;
 
@@ -147,6 +149,7 @@ class ObjectStore final : public PackInstaller {
   ObjectStore& operator=(const ObjectStore&) = delete;
 
   ObjectFormat format() const;
+  LfsStore& lfs();
   // A Git object directory (GIT_OBJECT_DIRECTORY, or alternates of a view). It lacks the newest
   // objects: a `git` process needs PrepareForGit().
   std::string objects_directory() const;
@@ -181,6 +184,7 @@ class ObjectStore final : public PackInstaller {
   Status Install(Lsn lsn, const PackRecord& record,
                  std::unique_ptr<QuarantinedPack> local) override;
   Status Drop(Lsn lsn, std::string_view names) override;
+  void DropLfsFile(Lsn lsn, const Sha256Digest& id) override;
   Status CheckOrigin(PartitionId partition, Lsn lsn) override;
   Result<Lsn> Flush() override;
 
@@ -200,7 +204,12 @@ class ObjectStore final : public PackInstaller {
   // Whether some file still has the bytes of any.
   bool has_dropped() const;
 
-  // Packs beside the log, which other nodes copy. Each is in the store as long as an entry names it.
+  std::unique_ptr<UnusedLfsFiles> NewUnusedLfsFiles(std::stop_token cancelled);
+  // Calls `visit` once for each pointer that `tips` reach, until it fails. Blocks, for minutes with a long history.
+  Status ForEachLfsPointer(const std::vector<ObjectId>& tips, const OnLfsPointer& visit,
+                           const std::stop_token& cancelled);
+
+  // Packs and LFS files beside the log, which other nodes copy. Each is in the store as long as an entry names it.
   // Whether this one is here. If so, neither a refused push nor upkeep removes it before its entry is applied.
   bool KeepSidePack(const NamedPack& pack);
   void KeepFor(const NamedPack& pack) override;

@@ -12,6 +12,9 @@
 
 namespace quorate::git {
 
+// An LFS file travels like a pack.
+enum class PackKind : std::uint8_t { kObjects, kLfsFile };
+
 // A pack as the log names it, equal on every replica. Small packs travel in the entry. Large ones
 // are stored beside the log under their digest.
 struct PackRecord {
@@ -20,12 +23,14 @@ struct PackRecord {
   std::uint64_t size = 0;  // Bytes.
   std::uint32_t objects = 0;
   std::string inline_bytes;  // The whole pack if inline, else empty.
+  PackKind kind = PackKind::kObjects;
 };
 
 // A pack beside the log, and an entry that names it. Without an entry: a later one may name it.
 struct NamedPack {
   Sha256Digest digest;
   Lsn entry{};
+  PackKind kind = PackKind::kObjects;
 
   friend bool operator==(const NamedPack&, const NamedPack&) = default;
 };
@@ -71,6 +76,9 @@ class PackInstaller {
   // The entry `lsn` removes objects: raw names, in order. Readers of this partition do not find them any more, unless a
   // later entry brings them again. Also called for an entry that is redone.
   virtual Status Drop(Lsn lsn, std::string_view names) = 0;
+
+  // An entry removes the record of an LFS file.
+  virtual void DropLfsFile(Lsn /*lsn*/, const Sha256Digest& /*id*/) {}
 
   // The entry says that the repository began with the objects of another partition, which every replica got before.
   // kCorruption: this one did not.

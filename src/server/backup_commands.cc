@@ -20,7 +20,9 @@ std::string DescribeLife(const archive::Inventory::Life& life) {
   std::string text = fmt::format("{}: from {}", life.name, MomentText(life.from));
   if (life.to) {
     text += fmt::format(", {} {}",
-                        life.ended_with_timeline ? "left behind with its timeline" : "deleted",
+                        life.ended_with_timeline  ? "left behind with its timeline"
+                        : life.renamed_to.empty() ? "deleted"
+                                                  : "renamed to " + life.renamed_to,
                         MomentText(*life.to));
   }
   for (const auto& [recorded, position] : life.positions) {
@@ -94,16 +96,24 @@ Status BackupExpire(const ArchiveArguments& arguments) {
     cli::Print("nothing expires: the server has no [backup] keep, and --keep is not given\n");
     return Ok();
   }
-  const std::int64_t since = NowInMicroseconds() / 1'000'000 - keep;
-  const std::vector<archive::ListedFile> plan = QUORATE_TRY(archive::PlanExpiry(archived, since));
+  const auto now = [] { return NowInMicroseconds() / 1'000'000; };
+  const std::int64_t since = now() - keep;
+  std::size_t count = 0;
   std::uint64_t bytes = 0;
-  for (const archive::ListedFile& file : plan) {
-    QUORATE_TRY(arguments.dry_run ? Ok() : archived.Remove(file.name));
+  const auto print = [&](const archive::ListedFile& file) {
     cli::Print("{}\n", file.name);
+    ++count;
     bytes += file.bytes;
+  };
+  if (arguments.dry_run) {
+    for (const archive::ListedFile& file : QUORATE_TRY(archive::PlanExpiry(archived, since))) {
+      print(file);
+    }
+  } else {
+    QUORATE_TRY(archive::Expire(archived, since, now, print));
   }
   cli::Print("{} {} files with {:.1f} MB; every moment since {} UTC stays\n",
-             arguments.dry_run ? "would delete" : "deleted", plan.size(),
+             arguments.dry_run ? "would delete" : "deleted", count,
              static_cast<double>(bytes) / 1e6, MomentText(since * 1'000'000));
   return Ok();
 }

@@ -6,6 +6,7 @@
 #include "cli/gitlab_command_line.h"
 #include "cli/help_command_line.h"
 #include "cli/hook_command_line.h"
+#include "cli/lfs_command_line.h"
 #include "cli/repo_command_line.h"
 #include "server/data_command_line.h"
 #include "server/serve_command_line.h"
@@ -18,6 +19,7 @@ int Main(int argc, const char* const* argv) {
   cli::CommandLine line(kVersion);
   AddServe(line);
   cli::AddRepoCommands(line);
+  cli::AddLfsCommands(line);
   cli::AddAccessCommands(line);
   cli::AddWebhookCommands(line);
   cli::AddHookCommands(line);

@@ -103,6 +103,7 @@ const std::vector<Key>& Keys() {
       {"limits.free_disk_files", &Config::free_disk_files, 0, 1'000'000'000},
       {"limits.connections", &Config::connections, 1, 100'000},
       {"limits.children", &Config::children, 1, 4096},
+      {"limits.lfs_transfers", &Config::lfs_transfers, 1, 4096},
       {"limits.in_process_fetch_objects", &Config::in_process_fetch_objects, 0, 10'000'000},
       {"limits.open_partitions", &Config::open_partitions, 1, 1'000'000},
       {"limits.consumer_entries", &Config::consumer_entries, 1, 100'000'000},

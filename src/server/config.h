@@ -108,6 +108,7 @@ struct Config {
   std::int64_t free_disk_files = 10'000;
   std::int64_t connections = 4096;
   std::int64_t children = 16;
+  std::int64_t lfs_transfers = 128;
   std::int64_t in_process_fetch_objects = 250'000;
   std::int64_t open_partitions = 1024;
 

@@ -48,6 +48,13 @@ Status CheckArchiveIsElsewhere(const std::string& target, const std::string& dat
              : Ok();
 }
 
+// A server that listens everywhere is reached where other nodes reach it.
+std::string HostForOthers(const Config& config, const std::string& host) {
+  const Result<HostPort> peer =
+      ParseHostPort(config.advertise.empty() ? config.peer : config.advertise);
+  return HostPort{.host = host}.IsWildcard() && peer ? peer->host : host;
+}
+
 }  // namespace
 
 // Several single nodes may run on one machine with the same default port. Then only the first can
@@ -120,6 +127,8 @@ Result<service::ServiceOptions> ServiceOptionsOf(const Config& config, const clu
   options.pack_cache_answer_bytes_max = static_cast<std::uint64_t>(config.pack_cache_answer_bytes);
   options.pack_cache_age_max = milliseconds(config.pack_cache_age_ms);
   options.children_max = static_cast<std::size_t>(config.children);
+  options.lfs_transfers_max = static_cast<std::size_t>(config.lfs_transfers);
+  options.lfs_file_bytes_max = static_cast<std::uint64_t>(config.object_bytes);
   options.in_process_fetch_objects_max =
       static_cast<std::uint32_t>(config.in_process_fetch_objects);
   options.views_directory = node.views_directory();
@@ -148,16 +157,10 @@ Result<http::HttpOptions> HttpOptionsOf(const Config& config, env::Logger& logge
   options.slow_client_grace = milliseconds(config.slow_client_ms);
   options.peer_address = config.peer;
   options.url = config.url.substr(0, config.url.find_last_not_of('/') + 1);
+  const std::string& lfs_url = config.url.empty() ? config.webhook_url : config.url;
+  options.lfs_url = lfs_url.substr(0, lfs_url.find_last_not_of('/') + 1);
+  options.public_host = HostForOthers(config, options.host);
   return options;
-}
-
-// A server that listens everywhere is reached where other nodes reach it.
-std::string AddressForOthers(const Config& config, const http::HttpOptions& options,
-                             std::uint16_t port) {
-  const bool everywhere = HostPort{.host = options.host}.IsWildcard();
-  const Result<HostPort> peer =
-      ParseHostPort(config.advertise.empty() ? config.peer : config.advertise);
-  return JoinHostPort(everywhere && peer ? peer->host : options.host, port);
 }
 
 }  // namespace quorate::server

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
 #include <functional>
 #include <string>
 
@@ -37,8 +36,5 @@ std::string PathForChildren();
 Result<HostPort> AddressOf(const Config& config);
 Result<service::ServiceOptions> ServiceOptionsOf(const Config& config, const cluster::Node& node);
 Result<http::HttpOptions> HttpOptionsOf(const Config& config, env::Logger& logger);
-// Where other nodes reach the HTTP server, which listens on `port`.
-std::string AddressForOthers(const Config& config, const http::HttpOptions& options,
-                             std::uint16_t port);
 
 }  // namespace quorate::server

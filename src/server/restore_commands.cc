@@ -34,12 +34,14 @@ Result<archive::Contents> Choose(const archive::ArchiveFiles& files, const archi
                                  const std::string& only) {
   archive::Contents contents = QUORATE_TRY(archive::ReadContents(files, until));
   if (!only.empty()) {
-    std::erase_if(contents.repositories, [&only](const auto& one) { return one.name != only; });
-    if (contents.repositories.empty()) {
+    const archive::ArchivedRepository* const found =
+        QUORATE_TRY(archive::FindByName(files, contents, only));
+    if (found == nullptr) {
       return Error(Code::kNotFound, fmt::format("the archive has no repository {} at that time; "
                                                 "`quorate backup list` shows what it has",
                                                 only));
     }
+    contents.repositories = std::vector{*found};
     QUORATE_TRY(archive::CheckUntil(files, contents.repositories.front(), until));
   }
   const auto has_push = [&](const archive::ArchivedRepository& one) {

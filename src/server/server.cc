@@ -69,7 +69,8 @@ Server::Server(Config& config, Deps deps)
       storage_pool_({.name = "storage", .threads = StorageThreads(config)}),
       // More threads than processors: the tasks mostly wait for child processes and disks.
       git_pool_({.name = "git", .threads = Threads(config) + 14}),
-      queries_pool_({.name = "queries", .threads = 2 * Threads(config) + 2}) {
+      queries_pool_({.name = "queries", .threads = 2 * Threads(config) + 2}),
+      lfs_bytes_pool_({.name = "lfs-bytes", .threads = Threads(config) + 2}) {
   curl_global_init(CURL_GLOBAL_DEFAULT);  // Before threads use it.
 }
 
@@ -296,6 +297,8 @@ void Server::StartWorkers() {
                            .time_max = milliseconds(config_.hooks_ms)},
       hooks::Scripts::Deps{.files = files_, .children = children_, .pool = scripts_pool_});
   OnStop("workers", [this] {
+    lfs_waits_pool_.Stop();
+    lfs_bytes_pool_.Stop();
     queries_pool_.Stop();
     commands_pool_.Stop();
     scripts_pool_.Stop();
@@ -345,7 +348,9 @@ Status Server::StartServices() {
                                                      .metrics = metrics_,
                                                      .scripts = &*scripts_,
                                                      .issuers = issuers_ ? &*issuers_ : nullptr,
-                                                     .queries = queries_pool_}));
+                                                     .queries = queries_pool_,
+                                                     .lfs_bytes = lfs_bytes_pool_,
+                                                     .lfs_waits = lfs_waits_pool_}));
   OnStop("services", [this] { layer_.reset(); });  // Frees the caches while the workers still run.
   return Ok();
 }
@@ -366,7 +371,7 @@ Status Server::StartHttp() {
     }
     http_.reset();  // Closes its sockets.
   });
-  node_->Announce(AddressForOthers(config_, http_options_, http_->port()));
+  node_->Announce(JoinHostPort(http_options_.public_host, http_->port()));
   config_.http = JoinHostPort(http_options_.host, http_->port());
   url_ = (http_options_.certificate.empty() ? "http://" : "https://") + config_.http;
   return Ok();

@@ -139,6 +139,9 @@ class Server {
   // Commands wait for other nodes, and must not keep pushes and fetches from their threads.
   env::ThreadPool commands_pool_{{.name = "commands", .threads = 24}};
   env::ThreadPool queries_pool_;
+  // Transfers of LFS files take no threads from pushes.
+  env::ThreadPool lfs_bytes_pool_;
+  env::ThreadPool lfs_waits_pool_{{.name = "lfs-waits", .threads = 16}};
   env::ThreadPool scripts_pool_{{.name = "scripts", .threads = 16}};
   env::ThreadPool hooks_pool_{{.name = "hooks", .threads = hooks::Webhooks::kThreads}};
   std::optional<env::ThreadPool> archive_pool_;

@@ -13,7 +13,9 @@ quorate_module(service
     commands/configure.h
     commands/fork.h
     commands/import_bundle.h
+    commands/import_state.h
     commands/move_refs.h
+    commands/rename.h
     commands/repository_commands.h
     commands/restoration.h
     commands/transact.h
@@ -42,10 +44,16 @@ quorate_module(service
     import/pack_request.h
     import/snapshot_tar.h
     layer.h
+    lfs/credential.h
+    lfs/list_files.h
+    lfs/locks.h
+    lfs/transfers.h
     process_limiter.h
     push/default_branch.h
     push/first_push.h
     push/held_commit.h
+    push/import_push.h
+    push/lfs_rules.h
     push/pack_intake.h
     push/push.h
     push/push_gate.h
@@ -88,7 +96,9 @@ quorate_module(service
     commands/configure.cc
     commands/fork.cc
     commands/import_bundle.cc
+    commands/import_state.cc
     commands/move_refs.cc
+    commands/rename.cc
     commands/repository_commands.cc
     commands/restoration.cc
     commands/transact.cc
@@ -116,9 +126,15 @@ quorate_module(service
     import/pack_request.cc
     import/snapshot_tar.cc
     layer.cc
+    lfs/credential.cc
+    lfs/list_files.cc
+    lfs/locks.cc
+    lfs/transfers.cc
     process_limiter.cc
     push/default_branch.cc
     push/first_push.cc
+    push/import_push.cc
+    push/lfs_rules.cc
     push/pack_intake.cc
     push/push.cc
     push/push_policy.cc
@@ -155,8 +171,10 @@ quorate_module(service
     fetch/ref_cache_test.cc
     fetch/view_cache_test.cc
     layer_test.cc
+    lfs/locks_test.cc
     process_limiter_test.cc
     push/default_branch_test.cc
+    push/lfs_rules_test.cc
     push/push_policy_test.cc
     push/transaction_name_test.cc
     remote/remote_test.cc

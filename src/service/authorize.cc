@@ -23,9 +23,7 @@ Status Unless(bool allowed, const RequestContext& context, std::string_view reas
   return Error(Code::kPermissionDenied, fmt::format("{} {}", context.actor, reason));
 }
 
-Status NeedLevel(const AccessTable& table, const RequestContext& context, std::string_view scope,
-                 Level needed) {
-  const Level has = table.LevelOf(context.caller, scope);
+Status CheckLevel(const RequestContext& context, std::string_view scope, Level has, Level needed) {
   if (has >= needed) {
     return Ok();
   }
@@ -35,6 +33,17 @@ Status NeedLevel(const AccessTable& table, const RequestContext& context, std::s
   return Unless(false, context,
                 fmt::format("may only {} {}; this needs {}", access::LevelName(has), scope,
                             access::LevelName(needed)));
+}
+
+Status NeedLevel(const AccessTable& table, const RequestContext& context,
+                 std::string_view repository, Level needed) {
+  return CheckLevel(context, repository, table.LevelOf(context.caller, repository), needed);
+}
+
+// Settings belong to a name, and apply to the next repository that takes it.
+Status NeedAdminOfScope(const AccessTable& table, const RequestContext& context,
+                        std::string_view scope) {
+  return CheckLevel(context, scope, table.LevelOnScope(context.caller, scope), Level::kAdmin);
 }
 
 Status NeedAdministrator(const AccessTable& table, const RequestContext& context) {
@@ -75,14 +84,15 @@ Status Decide(const AccessTable& table, const RequestContext& context, Action ac
     case Action::kConfigure:
     case Action::kMaintain:
     case Action::kDelete:
-    case Action::kShowSettings:
       return NeedLevel(table, context, scope, Level::kAdmin);
+    case Action::kShowSettings:
+      return NeedAdminOfScope(table, context, scope);
     case Action::kManageWebhooks:
       QUORATE_TRY(NeedLasting(context));
-      return NeedLevel(table, context, scope, Level::kAdmin);
+      return NeedAdminOfScope(table, context, scope);
     case Action::kGrant:
       QUORATE_TRY(NeedLasting(context));
-      return Unless(table.LevelOf(caller, scope) == Level::kAdmin, context,
+      return Unless(table.LevelOnScope(caller, scope) == Level::kAdmin, context,
                     fmt::format("is not an administrator of {}", scope));
     case Action::kManageCredentials:
       return !IsAnonymous(caller) && ManagesOwnCredentials(caller, scope)
@@ -93,6 +103,7 @@ Status Decide(const AccessTable& table, const RequestContext& context, Action ac
     case Action::kManageCluster:
     case Action::kCallAnyHost:
     case Action::kRestore:
+    case Action::kSkipRules:
     case Action::kReadScripts:
       return NeedAdministrator(table, context);
     case Action::kSetScripts:

@@ -16,7 +16,7 @@ enum class Action : std::uint8_t {
   kShowOwn,           // Any user: its name, and the grants and webhooks that it administers.
   kReadMetrics,       // Any user, because metrics name repositories.
 
-  // The scope is a repository.
+  // The scope is a repository. A former name counts as the present one, except for kCreate.
   kRead,           // Level read: fetch, history, configuration, the origin of a fork.
   kPush,           // Level write.
   kConsume,        // Level write: create, advance and remove consumers.
@@ -40,6 +40,7 @@ enum class Action : std::uint8_t {
   kManageCluster,
   kCallAnyHost,  // With a webhook.
   kRestore,
+  kSkipRules,  // With an import.
   kReadScripts,
   kSetScripts,  // Only through the socket: a script is a program that runs on this machine.
 };

@@ -50,6 +50,7 @@ class OverlaidRepository final : public cluster::Repository {
     return inner_->Prune(std::move(options));
   }
   Status EraseRemoved(Lsn entry) override { return inner_->EraseRemoved(entry); }
+  Status MendLfsFile(const Sha256Digest& id) override { return inner_->MendLfsFile(id); }
   std::stop_token closing() const override { return inner_->closing(); }
 
  private:

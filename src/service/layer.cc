@@ -1,6 +1,7 @@
 #include "service/layer.h"
 
 #include <atomic>
+#include <chrono>
 #include <optional>
 #include <semaphore>
 #include <string_view>
@@ -38,6 +39,17 @@ struct ServiceLayer::Parts {
                                  {{"for", kind}});
   }
 
+  ProcessLimiterOptions LfsLimits(std::string_view what) const {
+    return {.running_max = options.lfs_transfers_max,
+            .waiting_max = options.children_waiting_max,
+            .wait_max = std::chrono::seconds(20),  // git-lfs gives up after 30 s of silence.
+            .what = what};
+  }
+  env::Gauge& LfsTransfers(const std::string& operation) const {
+    return deps.metrics.GetGauge("quorate_lfs_transfers", "Running transfers of LFS files.",
+                                 {{"operation", operation}});
+  }
+
   const ServiceOptions options;
   const ServiceDeps deps;
   ServiceMetrics metrics{deps.metrics};
@@ -63,6 +75,8 @@ struct ServiceLayer::Parts {
   ProcessLimiter callbacks{Limits("queries"), deps.clock, QueryProcesses("quarantines")};
   ProcessLimiter downloads{Limits("downloads"), deps.clock, QueryProcesses("downloads")};
   ProcessLimiter remotes{Limits("mirrors and imports"), deps.clock, QueryProcesses("remotes")};
+  ProcessLimiter lfs_uploads{LfsLimits("LFS uploads"), deps.clock, LfsTransfers("upload")};
+  ProcessLimiter lfs_downloads{LfsLimits("LFS downloads"), deps.clock, LfsTransfers("download")};
   query::Caches query_caches;
   CommitQueues commit_queues{deps.clock, deps.metrics};
   std::unique_ptr<ViewCache> views;
@@ -118,6 +132,8 @@ Result<std::unique_ptr<ServiceLayer>> ServiceLayer::Open(ServiceOptions options,
                                    .callbacks = parts->callbacks,
                                    .downloads = parts->downloads,
                                    .remotes = parts->remotes,
+                                   .lfs_uploads = parts->lfs_uploads,
+                                   .lfs_downloads = parts->lfs_downloads,
                                    .query_caches = parts->query_caches,
                                    .commit_queues = parts->commit_queues,
                                    .stopping = parts->stopping,

@@ -49,6 +49,9 @@ struct ServiceOptions {
   std::chrono::milliseconds child_wait{600'000};  // The longest such wait; then 503.
   // A fetch that reads more objects than this runs `git upload-pack`. 0: every fetch does.
   std::uint32_t in_process_fetch_objects_max = 250'000;
+  std::size_t lfs_transfers_max =
+      128;  // Uploads of LFS files at the same time, and as many downloads.
+  std::uint64_t lfs_file_bytes_max = 64ULL << 30;
   std::size_t pack_threads = 1;                                // For one `git pack-objects`.
   std::string path_variable = "/usr/local/bin:/usr/bin:/bin";  // PATH of child processes.
 
@@ -74,6 +77,8 @@ struct ServiceDeps {
   hooks::Scripts* scripts = nullptr;  // Null: pushes run none.
   oidc::Issuers* issuers = nullptr;   // Null: identity tokens of other systems do not count.
   env::StrandPool& queries = git;     // Its tasks wait for the disk, but for no process or node.
+  env::StrandPool& lfs_bytes = git;   // Hashes, writes and reads LFS files.
+  env::StrandPool& lfs_waits = commands;  // For transfers of LFS files that wait for other nodes.
 };
 
 // Safe from any thread. Destroy it after the last request has ended, and before its pools stop.

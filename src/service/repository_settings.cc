@@ -23,4 +23,13 @@ Result<git::SharedSettings> ReadSettings(const txn::Snapshot& snapshot, Reposito
       std::make_shared<const git::RepositorySettings>(git::ParseRepositorySettings(entries)));
 }
 
+Status CheckNotImporting(const git::RepositorySettings& settings) {
+  if (!settings.import_unfinished) {
+    return Ok();
+  }
+  return Error(Code::kConflict,
+               "the import of this repository is not finished; if it was interrupted, run "
+               "`quorate repo import` again");
+}
+
 }  // namespace quorate::service

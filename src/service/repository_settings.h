@@ -18,4 +18,7 @@ inline Result<git::SharedSettings> ReadSettings(const RepositoryView& view) {
   return ReadSettings(view.snapshot, view.info.id, view.overlay);
 }
 
+// kConflict: the repository has only a part of its history so far, and must not be copied.
+Status CheckNotImporting(const git::RepositorySettings& settings);
+
 }  // namespace quorate::service

@@ -39,6 +39,8 @@ struct Services {
   ProcessLimiter& callbacks;  // The same for queries about a push that waits for their answer.
   ProcessLimiter& downloads;  // The same for long answers, which a slow client holds up.
   ProcessLimiter& remotes;    // For work with other Git servers, and for rewriting history.
+  ProcessLimiter& lfs_uploads;
+  ProcessLimiter& lfs_downloads;
   query::Caches& query_caches;
   CommitQueues& commit_queues;
   const std::atomic<bool>& stopping;

@@ -108,6 +108,7 @@ class Session {
   Status Archive(const std::string& repository);
   Status Push(const std::string& repository);
   Status SendPack(ServerConnection& server, std::size_t hash_bytes);
+  Status AuthenticateLfs(const std::vector<std::string>& words) const;
   Status CreateToken(const std::vector<std::string>& words);
 
   Status Print(std::string_view bytes) const { return WriteAll(options_.output, bytes); }
@@ -151,6 +152,9 @@ Status Session::Run() {
   if (words.size() == 2 && words[0] == "git-upload-archive") {
     return Archive(RepositoryIn(words[1]));
   }
+  if (!words.empty() && words[0] == "git-lfs-authenticate") {
+    return AuthenticateLfs(words);
+  }
   if (words.size() >= 2 && words[0] == "token" && words[1] == "create") {
     return CreateToken(words);
   }
@@ -190,6 +194,9 @@ Error RefusalIn(const std::string& body) {
   const Json json = Json::parse(body, nullptr, /*allow_exceptions=*/false);
   if (json.is_object() && json.contains("error") && json["error"].is_object()) {
     return {Code::kUnavailable, json["error"].value("message", "")};
+  }
+  if (json.is_object() && json.contains("message") && json["message"].is_string()) {  // Git LFS
+    return {Code::kUnavailable, json.value("message", "")};
   }
   return {Code::kUnavailable, std::string(git::WithoutNewline(body))};
 }
@@ -346,6 +353,20 @@ Status Session::SendPack(ServerConnection& server, std::size_t hash_bytes) {
     }
   }
   return Ok();
+}
+
+// "git-lfs-authenticate team/art.git upload". The client does not quote a path with spaces.
+Status Session::AuthenticateLfs(const std::vector<std::string>& words) const {
+  if (words.size() < 3 || (words.back() != "download" && words.back() != "upload")) {
+    return Error(Code::kInvalidArgument, "usage: git-lfs-authenticate REPOSITORY download|upload");
+  }
+  std::string path = words[1];
+  for (std::size_t i = 2; i + 1 < words.size(); ++i) {
+    path += " " + words[i];
+  }
+  const std::string target =
+      PathOf(RepositoryIn(path)) + "info/lfs/authenticate?operation=" + words.back();
+  return Print(QUORATE_TRY(Ask("POST", target)));
 }
 
 // "token create NAME --expires 90d"

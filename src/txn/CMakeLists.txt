@@ -1,10 +1,11 @@
 find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 quorate_module(txn
-  HEADERS blocking.h changes.h conflict.h consumer.h describe_entry.h entry_packs.h entry_trial.h git_view.h internal/unsafe_options.h life_cycle.h outcome.h peers.h snapshot.h transaction.h transaction_manager.h
+  HEADERS blocking.h changes.h commit_lfs_files.h conflict.h consumer.h describe_entry.h entry_packs.h entry_trial.h git_view.h internal/unsafe_options.h key_update.h lfs_locks.h lfs_records.h life_cycle.h outcome.h peers.h snapshot.h transaction.h transaction_manager.h
     window_bounds.h
   SOURCES
     changes.cc
+    commit_lfs_files.cc
     conflict.cc
     consumer.cc
     describe_entry.cc
@@ -35,6 +36,8 @@ quorate_module(txn
     internal/verification/unknown_proposals.cc
     internal/verification/verifier.cc
     internal/verification/window_keys.cc
+    lfs_locks.cc
+    lfs_records.cc
     life_cycle.cc
     outcome.cc
     snapshot.cc

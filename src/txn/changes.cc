@@ -31,9 +31,16 @@ Result<CommittedChange> ChangeAt(const Snapshot& snapshot, RepositoryId reposito
                               .before = std::move(event.before),
                               .after = std::move(event.after)});
   }
+  for (LfsEvent& event : QUORATE_TRY(snapshot.LfsEventsOf(lsn))) {
+    SetOrigin(change, event);
+    change.lfs.push_back({.key = std::move(event.name),
+                          .before = std::move(event.before),
+                          .after = std::move(event.after)});
+  }
   // The history has the last change first.
   std::ranges::reverse(change.moves);
   std::ranges::reverse(change.configs);
+  std::ranges::reverse(change.lfs);
   return change;
 }
 
@@ -49,24 +56,27 @@ std::size_t TextBytesOf(const CommittedChange& change) {
       }
     }
   }
+  for (const CommittedChange::LfsMove& move : change.lfs) {
+    bytes += move.key.size();
+  }
   return bytes;
 }
 
 }  // namespace
 
 Result<std::vector<CommittedChange>> ReadChanges(const Snapshot& snapshot, const Consumer& consumer,
-                                                 std::size_t count_max) {
+                                                 std::size_t count_max, ChangeKinds kinds) {
   std::vector<CommittedChange> changes;
   std::size_t moves = 0;
   std::size_t bytes = 0;
   Lsn read = consumer.acknowledged;
   while (changes.size() < count_max && moves < kPageMovesMax && bytes < kPageBytesMax) {
-    const auto next = QUORATE_TRY(snapshot.FindChangeAfter(consumer.repository, read));
+    const auto next = QUORATE_TRY(snapshot.FindChangeAfter(consumer.repository, read, kinds));
     if (!next) {
       break;
     }
     CommittedChange change = QUORATE_TRY(ChangeAt(snapshot, consumer.repository, *next));
-    moves += change.moves.size() + change.configs.size();
+    moves += change.moves.size() + change.configs.size() + change.lfs.size();
     bytes += TextBytesOf(change);
     changes.push_back(std::move(change));
     read = *next;

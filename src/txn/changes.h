@@ -30,13 +30,21 @@ struct CommittedChange {
 
     friend bool operator==(const ConfigMove&, const ConfigMove&) = default;
   };
+  struct LfsMove {
+    std::string key;  // txn/lfs_records.h
+    std::optional<std::string> before;
+    std::optional<std::string> after;
+
+    friend bool operator==(const LfsMove&, const LfsMove&) = default;
+  };
   Lsn lsn;
   std::string transaction_id;  // 16 raw bytes.
   std::string actor;
   std::int64_t time_unix_micros = 0;
-  // At least one of either.
+  // At least one of the three is not empty.
   std::vector<Move> moves;
   std::vector<ConfigMove> configs;
+  std::vector<LfsMove> lfs{};
 
   friend bool operator==(const CommittedChange&, const CommittedChange&) = default;
 };
@@ -46,6 +54,7 @@ struct CommittedChange {
 // moves, and an empty list only if there are none. Every replica returns the same, whatever its log
 // still has. Blocks. kCorruption.
 Result<std::vector<CommittedChange>> ReadChanges(const Snapshot& snapshot, const Consumer& consumer,
-                                                 std::size_t count_max);
+                                                 std::size_t count_max,
+                                                 ChangeKinds kinds = ChangeKinds::kAll);
 
 }  // namespace quorate::txn

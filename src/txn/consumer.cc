@@ -85,9 +85,12 @@ Result<std::vector<Consumer>> ListConsumers(const Snapshot& snapshot) {
   return ListBelow(snapshot, internal::ConsumersPrefix(snapshot.partition()));
 }
 
-std::uint64_t LagOf(const Consumer& consumer, const RepositoryInfo& repository, Lsn applied) {
-  const bool behind = !consumer.cut_off() && repository.ref_version > consumer.acknowledged;
-  return behind ? applied.value - consumer.acknowledged.value : 0;
+Result<std::uint64_t> LagOf(const Consumer& consumer, const Snapshot& snapshot) {
+  const auto info = QUORATE_TRY(snapshot.FindRepository(consumer.repository));
+  const bool behind = info && !consumer.cut_off() &&
+                      (info->ref_version > consumer.acknowledged ||
+                       QUORATE_TRY(snapshot.LfsVersion()) > consumer.acknowledged);
+  return behind ? snapshot.lsn().value - consumer.acknowledged.value : 0;
 }
 
 }  // namespace quorate::txn

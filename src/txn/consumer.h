@@ -65,9 +65,8 @@ Result<std::vector<Consumer>> ListConsumers(const Snapshot& snapshot, Repository
 // Those of all repositories, by repository and name.
 Result<std::vector<Consumer>> ListConsumers(const Snapshot& snapshot);
 
-struct RepositoryInfo;
-// The entries up to `applied` that it has not acknowledged. 0 if none of them changed the
+// The entries of the snapshot that it has not acknowledged. 0 if none of them changed the
 // repository, or if it was cut off.
-std::uint64_t LagOf(const Consumer& consumer, const RepositoryInfo& repository, Lsn applied);
+Result<std::uint64_t> LagOf(const Consumer& consumer, const Snapshot& snapshot);
 
 }  // namespace quorate::txn

@@ -28,6 +28,9 @@ struct Describer {
     return fmt::format("HEAD {} -> {}", Describe(change.before), Describe(change.after));
   }
   std::string operator()(const internal::PackAdd& change) const {
+    if (change.pack.kind == git::PackKind::kLfsFile) {
+      return fmt::format("LFS file {} ({} bytes)", change.pack.digest.ToHex(), change.pack.size);
+    }
     return fmt::format("pack {} ({} objects, {} bytes, {})",
                        change.pack.digest.ToHex().substr(0, 16), change.pack.objects,
                        change.pack.size,

@@ -47,27 +47,31 @@ void ForEachMessage(std::string_view bytes, int number, const Visit& visit) {
 template <class Visit>
 void ForEachSidePack(std::string_view data, const Visit& visit) {
   ForEachMessage(data, proto::LogEntry::kOperationsFieldNumber, [&](std::string_view operation) {
-    ForEachMessage(operation, proto::Operation::kPackFieldNumber, [&](std::string_view bytes) {
-      bool contained = false;
-      ForEachMessage(bytes, proto::PackAdd::kInlineFieldNumber,
-                     [&](std::string_view content) { contained = !content.empty(); });
-      proto::PackAdd pack;
-      if (!contained && pack.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-        visit(pack);
-      }
-    });
+    for (const git::PackKind kind : {git::PackKind::kObjects, git::PackKind::kLfsFile}) {
+      const int field = kind == git::PackKind::kObjects ? proto::Operation::kPackFieldNumber
+                                                        : proto::Operation::kLfsFileFieldNumber;
+      ForEachMessage(operation, field, [&](std::string_view bytes) {
+        bool contained = false;
+        ForEachMessage(bytes, proto::PackAdd::kInlineFieldNumber,
+                       [&](std::string_view content) { contained = !content.empty(); });
+        proto::PackAdd pack;
+        if (!contained && pack.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+          visit(pack, kind);
+        }
+      });
+    }
   });
 }
 
 }  // namespace
 
-std::vector<Sha256Digest> SidePacksOfEntry(std::string_view data) {
-  std::vector<Sha256Digest> packs;
-  ForEachSidePack(data, [&packs](const proto::PackAdd& pack) {
+std::vector<git::NamedPack> SidePacksOfEntry(Lsn lsn, std::string_view data) {
+  std::vector<git::NamedPack> packs;
+  ForEachSidePack(data, [&](const proto::PackAdd& pack, git::PackKind kind) {
     Sha256Digest digest;
     if (pack.sha256().size() == digest.bytes.size()) {
       std::ranges::copy(pack.sha256(), digest.bytes.begin());
-      packs.push_back(digest);
+      packs.push_back({.digest = digest, .entry = lsn, .kind = kind});
     }
   });
   return packs;
@@ -75,7 +79,8 @@ std::vector<Sha256Digest> SidePacksOfEntry(std::string_view data) {
 
 std::uint64_t SideBytesOfEntry(std::string_view data) {
   std::uint64_t bytes = 0;
-  ForEachSidePack(data, [&bytes](const proto::PackAdd& pack) { bytes += pack.size(); });
+  ForEachSidePack(data,
+                  [&bytes](const proto::PackAdd& pack, git::PackKind) { bytes += pack.size(); });
   return bytes;
 }
 

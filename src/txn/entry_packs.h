@@ -1,5 +1,5 @@
-// The packs that a log entry names and does not contain. A replica must have them on disk before it
-// acknowledges the entry.
+// The packs and LFS files that a log entry names and does not contain. A replica must have them on disk
+// before it acknowledges the entry.
 #pragma once
 
 #include <cstdint>
@@ -7,14 +7,14 @@
 #include <string_view>
 #include <vector>
 
-#include "base/digest.h"
 #include "base/ids.h"
+#include "objects/pack_installer.h"
 
 namespace quorate::txn {
 
 // `data` is that of a log entry. Costs little: packs that the entry contains are skipped. Empty if
 // the bytes are damaged, which apply finds out.
-std::vector<Sha256Digest> SidePacksOfEntry(std::string_view data);
+std::vector<git::NamedPack> SidePacksOfEntry(Lsn lsn, std::string_view data);
 // The size of these packs together.
 std::uint64_t SideBytesOfEntry(std::string_view data);
 

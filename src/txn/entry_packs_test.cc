@@ -19,10 +19,11 @@ TEST(EntryPacksTest, NamesThePacksThatTheEntryLacks) {
       .repository = RepositoryId{1},
       .pack = {.digest = Sha256("large"), .size = 1 << 30, .objects = 1, .inline_bytes = {}}});
   const std::string data = internal::EncodeRecord(record);
-  EXPECT_EQ(SidePacksOfEntry(data), std::vector{Sha256("large")});
-  EXPECT_TRUE(SidePacksOfEntry("").empty());
+  EXPECT_EQ(SidePacksOfEntry(Lsn{7}, data),
+            (std::vector<git::NamedPack>{{.digest = Sha256("large"), .entry = Lsn{7}}}));
+  EXPECT_TRUE(SidePacksOfEntry(Lsn{7}, "").empty());
   for (std::size_t size = 0; size < data.size(); ++size) {
-    SidePacksOfEntry(data.substr(0, size));  // Reads nothing beyond.
+    SidePacksOfEntry(Lsn{7}, data.substr(0, size));  // Reads nothing beyond.
   }
 }
 

@@ -281,14 +281,41 @@ Result<std::vector<ConfigEvent>> Snapshot::ConfigEventsOf(RepositoryId repositor
   return events;
 }
 
+Result<std::vector<LfsEvent>> Snapshot::LfsEventsOf(Lsn lsn) const {
+  std::vector<LfsEvent> events;
+  QUORATE_TRY(
+      Walk(*view_,
+           internal::HistoryOf(partition_, internal::History::kLfs, internal::kWholePartition, lsn),
+           [&](std::string_view, std::string_view bytes) -> Result<bool> {
+             events.push_back(QUORATE_TRY(internal::DecodeLfsEvent(lsn, bytes)));
+             return true;
+           }));
+  return events;
+}
+
+Result<bool> Snapshot::HasHadLfsFiles() const {
+  return QUORATE_TRY(view_->Get(Family::kState, internal::LfsUseKey(partition_))).has_value();
+}
+
+Result<Lsn> Snapshot::LfsVersion() const {
+  const auto bytes = QUORATE_TRY(view_->Get(Family::kState, internal::LfsVersionKey(partition_)));
+  return bytes ? internal::DecodeLsn(*bytes) : Result<Lsn>(Lsn{});
+}
+
 // The newest entry in (after, last] that has events.
-Result<std::optional<Lsn>> Snapshot::FindNewestChange(RepositoryId repository, Lsn after,
-                                                      Lsn last) const {
+Result<std::optional<Lsn>> Snapshot::FindNewestChange(RepositoryId repository, Lsn after, Lsn last,
+                                                      ChangeKinds kinds) const {
   std::optional<Lsn> newest;
-  for (const internal::History history : {internal::History::kRefs, internal::History::kConfig}) {
-    const auto it = view_->NewIterator(Family::kState,
-                                       internal::HistoryOf(partition_, history, repository, last),
-                                       internal::HistoryOf(partition_, history, repository, after));
+  for (const internal::History history :
+       {internal::History::kRefs, internal::History::kConfig, internal::History::kLfs}) {
+    if (history == internal::History::kLfs && kinds == ChangeKinds::kWithoutLfs) {
+      continue;
+    }
+    const RepositoryId owner =
+        history == internal::History::kLfs ? internal::kWholePartition : repository;
+    const auto it =
+        view_->NewIterator(Family::kState, internal::HistoryOf(partition_, history, owner, last),
+                           internal::HistoryOf(partition_, history, owner, after));
     if (it->Valid()) {
       newest = std::max(newest, std::optional(QUORATE_TRY(LsnOf(it->key()))));
     }
@@ -299,13 +326,16 @@ Result<std::optional<Lsn>> Snapshot::FindNewestChange(RepositoryId repository, L
 
 // The events are stored newest first, and a reader of changes wants the oldest. It is usually near
 // `lsn`. So this looks at stretches of the log that grow until one has an event, and then shrink.
-Result<std::optional<Lsn>> Snapshot::FindChangeAfter(RepositoryId repository, Lsn lsn) const {
+Result<std::optional<Lsn>> Snapshot::FindChangeAfter(RepositoryId repository, Lsn lsn,
+                                                     ChangeKinds kinds) const {
   const auto info = QUORATE_TRY(FindRepository(repository));
   std::optional<Lsn> found;
-  Lsn last = info ? info->ref_version : lsn;  // Nothing is left to look at after this entry.
+  const Lsn lfs_version = kinds == ChangeKinds::kAll ? QUORATE_TRY(LfsVersion()) : Lsn{};
+  // Nothing is left to look at after this entry.
+  Lsn last = info ? std::max(info->ref_version, lfs_version) : lsn;
   for (std::uint64_t width = 1; lsn < last;) {
     const Lsn end{lsn.value + std::min(width, last.value - lsn.value)};
-    if (const auto newest = QUORATE_TRY(FindNewestChange(repository, lsn, end))) {
+    if (const auto newest = QUORATE_TRY(FindNewestChange(repository, lsn, end, kinds))) {
       found = newest;
       last = Lsn{newest->value - 1};
       width = (width + 1) / 2;

@@ -78,6 +78,20 @@ struct ConfigEvent {
   friend bool operator==(const ConfigEvent&, const ConfigEvent&) = default;
 };
 
+// A change of an LFS file or lock (txn/lfs_records.h).
+struct LfsEvent {
+  Lsn lsn;
+  std::string transaction_id;  // 16 raw bytes.
+  std::string actor;
+  std::int64_t time_unix_micros = 0;
+  std::string name;  // The key.
+  std::optional<std::string> before;
+  std::optional<std::string> after;
+};
+
+// Which changes a reader of the history gets.
+enum class ChangeKinds : std::uint8_t { kAll, kWithoutLfs };
+
 namespace internal {
 class AppliedPosition;
 }
@@ -144,8 +158,15 @@ class Snapshot {
   Result<std::vector<std::string>> PushOptionsOf(RepositoryId repository, Lsn lsn) const;
   // Returns the changes of the configuration by the entry at `lsn`, the last one first.
   Result<std::vector<ConfigEvent>> ConfigEventsOf(RepositoryId repository, Lsn lsn) const;
+  // The same for LFS files and locks.
+  Result<std::vector<LfsEvent>> LfsEventsOf(Lsn lsn) const;
+  // Whether the partition has ever had an LFS file. One point read.
+  Result<bool> HasHadLfsFiles() const;
+  // Returns the newest entry that changed an LFS file or lock, or 0. RepositoryInfo::ref_version leaves these out.
+  Result<Lsn> LfsVersion() const;
   // Returns the first entry after `lsn` with any of these changes, or nullopt if there is none.
-  Result<std::optional<Lsn>> FindChangeAfter(RepositoryId repository, Lsn lsn) const;
+  Result<std::optional<Lsn>> FindChangeAfter(RepositoryId repository, Lsn lsn,
+                                             ChangeKinds kinds = ChangeKinds::kAll) const;
   // Returns the value of a reference, or HEAD, right after the entry at `lsn`, or nullopt if it did
   // not exist. Walks the events before `lsn`.
   Result<std::optional<RefValue>> FindRefAt(RepositoryId repository, std::string_view name,
@@ -173,7 +194,8 @@ class Snapshot {
 
   Status WalkHistory(RepositoryId repository, Lsn newest,
                      const std::function<bool(RefEvent)>& visit) const;
-  Result<std::optional<Lsn>> FindNewestChange(RepositoryId repository, Lsn after, Lsn last) const;
+  Result<std::optional<Lsn>> FindNewestChange(RepositoryId repository, Lsn after, Lsn last,
+                                              ChangeKinds kinds) const;
 
   PartitionId partition_;
   std::shared_ptr<const kv::Snapshot> view_;

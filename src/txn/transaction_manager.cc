@@ -70,7 +70,7 @@ Status TransactionManager::Open() {
   apply_ = std::make_shared<internal::ApplyQueue>(
       deps_.strand, deps_.storage,
       std::make_shared<internal::Applier>(deps_.partition, deps_.store, deps_.states, deps_.packs,
-                                          applied_, options_.testing, deps_.on_key),
+                                          applied_, options_.testing, deps_.on_keys),
       applied_, [weak = weak_from_this()](const internal::ApplyBatch& batch) {
         if (const std::shared_ptr<TransactionManager> self = weak.lock()) {
           self->OnBatch(batch);

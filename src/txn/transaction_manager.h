@@ -48,6 +48,7 @@
 #include "log/log_store.h"
 #include "objects/pack_installer.h"
 #include "txn/internal/unsafe_options.h"
+#include "txn/key_update.h"
 #include "txn/outcome.h"
 #include "txn/peers.h"
 #include "txn/snapshot.h"
@@ -97,10 +98,9 @@ struct TransactionManagerDeps {
   // Removes all staged packs except these: git::ObjectStore::DropStagedExcept(). Open() calls it
   // once. May be empty.
   std::function<Status(const std::vector<git::NamedPack>& named)> drop_staged_except = {};
-  // Receives each committed change of a user key, in order, some of them twice after an error. Runs on
-  // `storage`, shortly before snapshots have the change. May be empty.
-  std::function<void(Lsn lsn, const std::string& key, const std::optional<std::string>& value)>
-      on_key = {};
+  // Receives the committed changes of user keys, in order, some of them twice after an error. Runs on
+  // `storage`, shortly before snapshots have the changes. May be empty.
+  KeyObserver on_keys = {};
   // The other members of the group; null if it never has any. With it, Commit() works on every
   // replica: it finds the leader, and the next one if that is lost.
   Peers* peers = nullptr;

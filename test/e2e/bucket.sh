@@ -25,6 +25,7 @@ END
 service=(s3://backups/our/quorate --s3-endpoint "$endpoint")
 place=("${service[@]}" --key-file "$work/key" --s3-credentials "$work/credentials")
 quorate() { "$QUORATE" "$@" --server "$url"; }
+up_to_date() { quorate cluster status --json | grep -E '"behind_seconds": ?0[,}]'; }
 
 start_server --create-on-push true --config "$work/config" || exit 1
 
@@ -35,10 +36,15 @@ test_expect_success 'pushes of any size reach the bucket' '
   git ls-remote "$url/team/tool.git" >before && eventually segments 2 &&
   "$QUORATE" backup list "${place[@]}" | grep team/tool && quorate cluster status | grep "archive is up to date"'
 
+test_expect_success 'so does an LFS file that needs several parts' '
+  git lfs install --skip-repo && git init --quiet art && git -C art lfs track large && cp w/large art && git -C art add --all && git -C art commit --quiet --message large &&
+  git -C art push --quiet "$url/art.git" main && eventually up_to_date'
+
 test_expect_success 'it all comes back' '
   stop_server && "$QUORATE" backup verify "${place[@]}" | grep "everything in s3://backups/our/quorate can be restored" &&
   "$QUORATE" restore "${place[@]}" --data "$work/restored" && start_node restored "$work/restored" && other_pids+=("$node_pid") &&
-  git ls-remote "$node_url/team/tool.git" >after && same "$(<after)" "$(<before)" && git clone --quiet "$node_url/team/tool.git" clone && git -C clone fsck --strict'
+  git ls-remote "$node_url/team/tool.git" >after && same "$(<after)" "$(<before)" && git clone --quiet "$node_url/team/tool.git" clone && git -C clone fsck --strict &&
+  git clone --quiet "$node_url/art.git" art_clone && cmp art_clone/large w/large'
 
 test_expect_success 'who has a wrong key, or may not read the bucket, is told' '
   printf "%064d\n" 8 >other && test_must_fail "$QUORATE" backup list "${service[@]}" --s3-credentials "$work/credentials" --key-file other 2>said && grep "has another key" said &&

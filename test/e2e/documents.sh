@@ -34,6 +34,9 @@ test_expect_success 'rules' '
 test_expect_success 'webhooks' '
   run_page webhooks'
 
+test_expect_success 'renaming' '
+  run_page renaming'
+
 test_expect_success 'SSH' '
   mkdir ~/.ssh && ssh-keygen -q -t ed25519 -N "" -f ~/.ssh/id_ed25519 && run_page ssh quorate'
 

@@ -67,6 +67,10 @@ test_expect_success 'a webhook hears of it only if its scope names the storage' 
 test_expect_success 'an administrator does not move its HEAD' '
   test_must_fail by_socket repo set $name --default-branch main 2>said && grep "belongs to GitLab" said'
 
+test_expect_success 'nor rename it, or move another repository beside it' '
+  test_must_fail by_socket repo rename $name elsewhere 2>why && grep "belongs to GitLab" why && by_socket repo create outsider &&
+  test_must_fail by_socket repo rename outsider gitlab/default/outsider 2>why && grep "belongs to GitLab" why && by_socket repo delete outsider'
+
 test_expect_success 'nor write to it through the JSON API' '
   for route in commits merges refs; do
     curl --silent --json {} --unix-socket "$work/data-1/admin.sock" "http://localhost/api/v1/repositories/$name.git/$route" | grep "belongs to GitLab" || return

@@ -104,22 +104,6 @@ test_expect_success 'a reload by systemd does not end a server without a certifi
   NOTIFY_SOCKET=$work/no-manager start_node plain "$work/plain" && pid[8]=$node_pid &&
   kill -HUP "$node_pid" && kill -TERM "$node_pid" && wait "$node_pid"'
 
-# The shipped example in front of the node at $node_url, as one process that writes only below $work.
-start_nginx() {
-  local port
-  port=$(free_port) && proxy=https://127.0.0.1:$port && unpack nginx || return
-  {
-    echo "daemon off; master_process off; pid $work/nginx.pid; events {} http { access_log off;"
-    printf "%s_temp_path $work/nginx;\n" client_body proxy fastcgi uwsgi scgi
-    sed "s#listen 443#listen 127.0.0.1:$port#; s#http://127.0.0.1:7080#$node_url#
-      s#/etc/.*/fullchain.pem#$work/tls/127.0.0.1.crt#; s#/etc/.*/privkey.pem#$work/tls/127.0.0.1.key#" "$source_dir/packaging/nginx.conf"
-    echo "}"
-  } >"$work/nginx.conf"
-  "$unpacked/usr/sbin/nginx" -e "$work/nginx.log" -c "$work/nginx.conf" &
-  pid[nginx]=$!
-  eventually curl --silent --fail "$proxy/readyz"
-}
-
 test_expect_success 'a large push and a clone pass through nginx with the shipped example' '
   start_node behind "$work/behind" && pid[behind]=$node_pid && start_nginx &&
   QUORATE_TOKEN=$("$QUORATE" user create ann --admin --server "$proxy" | sed -n "s/^token: //p") &&

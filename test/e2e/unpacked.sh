@@ -24,3 +24,21 @@ unpack() {
     for package in *.deb; do dpkg --extract "$package" root || exit; done && mv --no-target-directory root "$unpacked")
   [[ -x $unpacked/$program ]] || { echo "$1 cannot be fetched; does 'apt-get update' help?" >&2; return 1; }
 }
+
+# start_nginx [PATH]: the shipped example in front of the node at $node_url, as one process that writes only below $work.
+# It uses the certificate in $work/tls, and $proxy is its URL.
+# shellcheck disable=SC2154
+start_nginx() {
+  local port
+  port=$(free_port) && proxy=https://127.0.0.1:$port${1:-} && unpack nginx || return
+  {
+    echo "daemon off; master_process off; pid $work/nginx.pid; events {} http { access_log off;"
+    printf "%s_temp_path $work/nginx;\n" client_body proxy fastcgi uwsgi scgi
+    sed "s#listen 443#listen 127.0.0.1:$port#; s#http://127.0.0.1:7080#$node_url${1:+/}#; s#location / #location ${1:-}/ #
+      s#/etc/.*/fullchain.pem#$work/tls/127.0.0.1.crt#; s#/etc/.*/privkey.pem#$work/tls/127.0.0.1.key#" "$source_dir/packaging/nginx.conf"
+    echo "}"
+  } >"$work/nginx.conf"
+  "$unpacked/usr/sbin/nginx" -e "$work/nginx.log" -c "$work/nginx.conf" &
+  pid[nginx]=$!
+  eventually curl --silent --fail "$proxy/readyz"
+}

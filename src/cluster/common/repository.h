@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/digest.h"
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/common/repository_identity.h"
@@ -24,6 +25,7 @@ namespace quorate::cluster {
 class Repository {
  public:
   virtual ~Repository() = default;
+  // Follows renames. The reference keeps its value, and is valid as long as this object.
   virtual const std::string& name() const = 0;
   virtual PartitionId partition() const = 0;
   virtual RepositoryId id() const = 0;
@@ -42,6 +44,9 @@ class Repository {
   // Removes the bytes of all objects that entries up to this one have removed, from packs, log and store. Blocks, until
   // no `git` process can read them any more.
   virtual Status EraseRemoved(Lsn entry) = 0;
+  // Replaces an LFS file that is missing or damaged here with that of another replica. Blocks. kCorruption: no replica
+  // that answers has it intact.
+  virtual Status MendLfsFile(const Sha256Digest& id) = 0;
   // Requested when the repository is deleted or the node stops. Then its files may disappear.
   virtual std::stop_token closing() const = 0;
 };
@@ -52,6 +57,7 @@ struct CreateRepositoryOptions {
   std::string default_branch = "refs/heads/main";
   // See Node::ReleaseUnchanged().
   bool removed_if_unchanged = false;
+  bool reuses_name = false;  // It may be a former name of another repository, which loses it.
   // The nodes that get a replica, this one among them; none: the cluster chooses.
   std::vector<NodeId> members{};
   // Of a fork, or kMetaPartition for Node::CreateHidden(). Its creator finishes it, or gives it up (CatalogRecord::origin).
@@ -92,9 +98,18 @@ struct CheckedReplica {
   bool replaced = false;      // By a copy, in which no damage was found.
 };
 
+// A pointer that a reference reaches, and whose LFS file the repository does not have.
+struct LostLfsFile {
+  Sha256Digest id;
+  std::string path;
+};
+
 struct CheckReport {
   std::vector<CheckedReplica> replicas{};  // That of this node first.
   bool replace_here = false;               // The caller should call Node::ReplaceReplica().
+  std::uint64_t lfs_files = 0;             // That each replica has hashed.
+  std::uint64_t lfs_files_lost = 0;
+  std::vector<LostLfsFile> first_lost{};
 };
 
 struct RepositoryDescription {
@@ -120,6 +135,7 @@ enum class WithoutMajority : std::uint8_t {
 };
 
 struct StoredRepository {
+  std::string name{};
   PartitionId partition;
   RepositoryId id;
   txn::Snapshot snapshot;

@@ -2,17 +2,25 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <string_view>
 
 #include "base/ids.h"
 
 namespace quorate::cluster {
 
-// Repositories that were created before cluster version 3 have none: all members are 0.
+// Repositories that were created before cluster version 3 have none: all numbers are 0.
 struct RepositoryIdentity {
   // A data directory that comes back from a snapshot hands out a partition number again, but not this one.
   std::uint64_t random = 0;
   PartitionId forked_from{};  // 0: it is no fork.
   Lsn forked_at{};            // The last change of the origin that the fork has.
+  // Empty until the first rename. The archive knows a repository without a random id by this name.
+  std::string first_name{};
+
+  std::string_view NameInSegments(std::string_view present) const {
+    return random == 0 && !first_name.empty() ? first_name : present;
+  }
 
   friend bool operator==(const RepositoryIdentity&, const RepositoryIdentity&) = default;
 };

@@ -3,11 +3,13 @@
 
 #include <chrono>
 #include <functional>
+#include <map>
 #include <optional>
 #include <stop_token>
 #include <string_view>
 #include <vector>
 
+#include "base/digest.h"
 #include "base/ids.h"
 #include "cluster/common/archive_link.h"
 #include "git/object_id.h"
@@ -41,6 +43,8 @@ struct PruneOptions {
   // What later entries have named stays, unless it is among `named`. Node::Prune() sets it, except `without_archive`.
   Lsn archived = ArchiveLink::kEverything;
   bool without_archive = false;
+  // For a purge, like `named`: only these LFS files, unless a reference reaches a pointer to one.
+  std::vector<Sha256Digest> named_lfs_files{};
 };
 
 struct PruneReport {
@@ -50,6 +54,10 @@ struct PruneReport {
   std::vector<git::ObjectId> still_reached{};
   bool waits_for_archive =
       false;  // Changes before the grace time are not archived, so their objects stay.
+  std::uint64_t lfs_files = 0;  // That are removed.
+  std::uint64_t lfs_bytes = 0;
+  // Those of `still_reached` that are pointers, each with the named LFS file that it keeps.
+  std::map<git::ObjectId, Sha256Digest> reached_pointers{};
 };
 
 }  // namespace quorate::cluster

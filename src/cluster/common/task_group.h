@@ -24,7 +24,8 @@ class TaskGroup {
   }
 
   // The task counts until it has run and is destroyed.
-  void Post(env::StrandPool& pool, env::Task task) {
+  template <class Pool>
+  void Post(Pool& pool, env::Task task) {
     pool.Post([ticket = Enter(), task = std::move(task)]() mutable {
       const Ticket held = std::move(ticket);
       std::exchange(task, nullptr)();

@@ -12,14 +12,16 @@ struct UnsafeOptions {
   bool keep_removed_replicas = false;  // A replica that its group has removed stays.
   bool trust_old_directory =
       false;  // Says "not found" without asking whether its directory is current.
-  bool drop_wanted_objects = false;  // Removes objects although a push has come to need them.
-  bool keep_old_directory = false;   // Goes on with a directory that cannot catch up.
-  bool accept_old_disks = false;     // Accepts a node that has forgotten writes.
-  bool ignore_addresses = false;     // Looks for nodes only where the directory lists them.
-  bool lead_when_unwell = false;     // With a slow or full disk, or a wrong clock.
-  bool never_rest = false;           // Stores entries on a full disk.
-  bool always_rest = false;          // Stores none there, although the group needs that.
-  bool forget_left_behind = false;   // Wakes no group for a member that lacks entries.
+  bool drop_wanted_objects = false;       // Removes objects although a push has come to need them.
+  bool prune_needed_lfs_files = false;    // Removes LFS files although a blob points to them.
+  bool sweep_recorded_lfs_files = false;  // Removes the bytes of LFS files that have a record.
+  bool keep_old_directory = false;        // Goes on with a directory that cannot catch up.
+  bool accept_old_disks = false;          // Accepts a node that has forgotten writes.
+  bool ignore_addresses = false;          // Looks for nodes only where the directory lists them.
+  bool lead_when_unwell = false;          // With a slow or full disk, or a wrong clock.
+  bool never_rest = false;                // Stores entries on a full disk.
+  bool always_rest = false;               // Stores none there, although the group needs that.
+  bool forget_left_behind = false;        // Wakes no group for a member that lacks entries.
   bool keep_damaged_replicas = false;
   bool wait_for_lost_source = false;   // Of a copy, although another node leads now.
   bool install_unchecked = false;      // A copy takes packs without checking them.
@@ -34,6 +36,7 @@ struct UnsafeOptions {
   bool continue_any_archive = false;    // A writer does not compare the archive with its history.
   bool overlook_sleepers = false;       // The archiver takes a closed repository for archived.
   bool give_up_webhooks = false;        // A delivery that has failed is not repeated.
+  bool drop_renamed = false;  // A node takes a name that leaves the directory for a deletion.
 #endif
 };
 

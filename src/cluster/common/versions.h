@@ -20,4 +20,7 @@ inline constexpr std::uint32_t kVersionOfManifests = 3;
 // Also 3: the meta partition has the storages of GitLab, whose repositories are closed to other callers.
 inline constexpr std::uint32_t kVersionOfStorages = 3;
 
+// Also 3: entries name LFS files, partitions have locks, and repositories have former names.
+inline constexpr std::uint32_t kVersionOfMovingIn = 3;
+
 }  // namespace quorate::cluster

@@ -7,7 +7,10 @@
 #include <utility>
 #include <vector>
 
+#include "objects/lfs_store.h"
 #include "objects/lost_pack.h"
+#include "txn/lfs_records.h"
+#include "txn/snapshot.h"
 
 namespace quorate::cluster {
 namespace {
@@ -62,6 +65,10 @@ Status PackScanner::Continue(std::uint64_t bytes_max) {
   for (std::uint64_t bytes = 0; bytes < bytes_max;) {
     if (!files_.empty()) {
       bytes += std::max(kStepBytesMin, ReadPiece());
+    } else if (!lfs_files_.empty()) {
+      bytes += std::max(kStepBytesMin, ReadLfsPiece());
+    } else if (lfs_ranges_left_ > 0) {
+      QUORATE_TRY(ListNextLfsFiles());
     } else if (!numbers_.empty()) {
       bytes += kStepBytesMin;
       QUORATE_TRY(ListNextReplica());
@@ -95,6 +102,8 @@ Status PackScanner::ListNextReplica() {
     return Ok();
   }
   format_ = *format;
+  const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(number_, deps_.store));
+  lfs_ranges_left_ = QUORATE_TRY(snapshot.HasHadLfsFiles()) ? 256 : 0;
   const std::string folder = deps_.data.partition(number_) + "/objects/pack";
   const Result<std::vector<std::string>> names = deps_.env.files.List(folder);
   if (!names && names.error().code() == Code::kNotFound) {
@@ -139,6 +148,46 @@ std::uint64_t PackScanner::ReadPiece() {
   }
   check_.reset();
   files_.pop_front();
+  return size;
+}
+
+// From the records, so that a lost file is noticed.
+Status PackScanner::ListNextLfsFiles() {
+  const std::string prefix = fmt::format("{}{:02x}", txn::kLfsFilePrefix, --lfs_ranges_left_);
+  const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(number_, deps_.store));
+  return snapshot.ForEachKey(prefix, [this](std::string_view key, std::string_view) {
+    if (const auto id = txn::IdOfLfsFileKey(key)) {
+      lfs_files_.push_back(*id);
+    }
+    return true;
+  });
+}
+
+std::uint64_t PackScanner::ReadLfsPiece() {
+  if (!lfs_hasher_) {
+    lfs_hasher_.emplace();
+    offset_ = 0;
+  }
+  const Sha256Digest id = lfs_files_.front();
+  const std::string path = deps_.data.partition(number_) + "/" + git::NameOfLfsFile(id);
+  const Result<std::string> piece = deps_.env.files.ReadRange(path, offset_, kPieceBytes);
+  const std::size_t size = piece ? piece->size() : 0;
+  lfs_hasher_->Update(piece ? std::string_view(*piece) : "");
+  offset_ += size;
+  if (size == kPieceBytes) {
+    return size;
+  }
+  if (!piece || lfs_hasher_->Finish() != id) {
+    // It may have been pruned since it was listed.
+    const Result<txn::Snapshot> now = txn::Snapshot::Take(number_, deps_.store);
+    const auto file = now ? txn::FindLfsFile(*now, id) : now.error();
+    if (!file || *file) {
+      deps_.on_damage(number_, piece ? Error(Code::kCorruption, path + " does not match its id")
+                                     : piece.error());
+    }
+  }
+  lfs_hasher_.reset();
+  lfs_files_.pop_front();
   return size;
 }
 

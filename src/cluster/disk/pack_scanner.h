@@ -1,5 +1,5 @@
-// PackScanner reads all packs and indexes of this node against their checksums, again and again, at a limited rate. It
-// reads files only, so it wakes no group. The file DATA/scrub lets a pass go on after a restart.
+// PackScanner reads all packs, indexes and LFS files of this node against their checksums, again and again, at a
+// limited rate. It opens no partition, so it wakes no group. The file DATA/scrub lets a pass go on after a restart.
 //
 // Continue() is for one thread at a time, and blocks. checked_since() is safe from any thread.
 #pragma once
@@ -12,11 +12,13 @@
 #include <optional>
 #include <string>
 
+#include "base/digest.h"
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/common/node_env.h"
 #include "cluster/disk/data_directory.h"
 #include "git/pack_format.h"
+#include "kv/store.h"
 
 namespace quorate::cluster {
 
@@ -26,6 +28,7 @@ class PackScanner {
   struct Deps {
     const NodeEnv& env;
     const DataDirectory& data;
+    const kv::Store& store;
     std::chrono::microseconds interval;  // From the beginning of one pass to that of the next.
     // Nothing: the data under this number (LocalRecords) is no replica in use.
     std::function<std::optional<git::ObjectFormat>(PartitionId number)> find_format;
@@ -50,6 +53,8 @@ class PackScanner {
   Status BeginPass();
   Status ListNextReplica();
   std::uint64_t ReadPiece();
+  Status ListNextLfsFiles();
+  std::uint64_t ReadLfsPiece();
   Status Save();
 
   const Deps deps_;
@@ -66,6 +71,10 @@ class PackScanner {
   std::deque<std::string> files_;  // Of number_. The first one is being read.
   std::uint64_t offset_ = 0;
   std::optional<git::TrailerCheck> check_;
+  // The LFS files of number_ follow its packs. They are listed by the first byte of their ids.
+  int lfs_ranges_left_ = 0;
+  std::deque<Sha256Digest> lfs_files_;
+  std::optional<Sha256Hasher> lfs_hasher_;
   std::chrono::nanoseconds saved_at_{0};
 };
 

@@ -26,7 +26,9 @@ Status ArchiveWait::Await(const std::string& name) const {
   }
   // Another node may have created it a moment ago.
   QUORATE_TRY(internal::WaitUntilCurrent(deps_.meta, kDirectoryTimeout));
-  const std::optional<CatalogRecord> record = deps_.catalog.Find(name);
+  const std::optional<PartitionId> partition = deps_.catalog.Resolve(name);
+  const std::optional<CatalogRecord> record =
+      partition ? deps_.catalog.Find(*partition) : std::nullopt;
   if (!record || record->state == CatalogRecord::State::kDeleting || record->is_unfinished_fork()) {
     return Ok();
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <thread>
 #include <utility>
 
@@ -10,6 +11,8 @@
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "cluster/rpc/wait_until_current.h"
+#include "git/lfs_pointer.h"
+#include "objects/lfs_store.h"
 
 namespace quorate::cluster {
 namespace {
@@ -32,6 +35,19 @@ Status ObjectTasks::Share(Repository& origin, Lsn lsn, Repository& fork) {
              ? Ok()
              : Status(Error(Code::kUnavailable,
                             "most nodes could not share the objects; their logs have the reasons"));
+}
+
+void ObjectTasks::ShareLfsFiles(Repository& origin, const std::vector<Sha256Digest>& ids,
+                                Repository& fork) {
+  internal::ShareLfsFilesRequest call{
+      .origin = origin.partition(), .fork = fork.partition(), .ids = {}};
+  call.ids.reserve(ids.size());
+  for (const Sha256Digest& id : ids) {
+    call.ids.push_back(id.ToHex());
+  }
+  const txn::TransactionManager::Members group = fork.transactions().members();
+  OnAll(fork, NodesBut(deps_.self, group.voters, group.learners), internal::kShareLfsFiles,
+        EncodeFields(call), [&] { return LinkLfsFilesHere(call); });
 }
 
 std::vector<NodeId> ObjectTasks::Erase(Repository& repository, Lsn entry,
@@ -108,6 +124,21 @@ Status ObjectTasks::ShareHere(PartitionId origin, Lsn lsn, PartitionId fork) {
   return to->objects().ShareWith(from->objects(), origin, lsn);
 }
 
+Status ObjectTasks::LinkLfsFilesHere(const internal::ShareLfsFilesRequest& call) {
+  const std::shared_ptr<Repository> from =
+      QUORATE_TRY(internal::OpenNow(deps_.repositories, call.origin));
+  const std::shared_ptr<Repository> to =
+      QUORATE_TRY(internal::OpenNow(deps_.repositories, call.fork));
+  Status result;
+  for (const std::string& hex : call.ids) {
+    const std::optional<Sha256Digest> id = git::ParseLfsId(hex);
+    const Status linked = id ? to->objects().lfs().Link(from->objects().lfs(), *id)
+                             : Status(MalformedCall(internal::kShareLfsFiles));
+    result = linked ? result : linked;
+  }
+  return result;
+}
+
 // The log of a replica that was removed is deleted, but its bytes stay in the store's files for a while.
 Status ObjectTasks::EraseWithoutReplica() {
   constexpr std::chrono::milliseconds kPause(100);
@@ -135,6 +166,9 @@ Status ObjectTasks::EraseHere(PartitionId partition, Lsn entry) {
 }
 
 void ObjectTasks::Register(RpcServer& rpc) {
+  rpc.HandleFields<internal::ShareLfsFilesRequest>(
+      internal::kShareLfsFiles, Pool::kRemote,
+      [this](const auto& call, NodeId) { return EmptyResponse(LinkLfsFilesHere(call)); });
   rpc.Handle({internal::kShareObjects, internal::kEraseObjects}, Pool::kRemote,
              [this](const Call& call) { return Answer(call.method, call.request); });
 }

@@ -11,12 +11,14 @@
 #include <string_view>
 #include <vector>
 
+#include "base/digest.h"
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/common/node_env.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/repositories/repositories.h"
+#include "cluster/rpc/calls.h"
 #include "cluster/rpc/rpc_server.h"
 #include "peer/links.h"
 
@@ -36,6 +38,8 @@ class ObjectTasks {
 
   // Every member of the fork's group gets the objects that the origin had at `lsn`. kUnavailable: most of them did not.
   Status Share(Repository& origin, Lsn lsn, Repository& fork);
+  // The members link these LFS files of the origin. A member that fails copies them when an entry names them.
+  void ShareLfsFiles(Repository& origin, const std::vector<Sha256Digest>& ids, Repository& fork);
   // On all nodes, because the store of a former member may still have the bytes. Returns those that did not answer, or failed.
   std::vector<NodeId> Erase(Repository& repository, Lsn entry,
                             const std::function<void(std::string_view)>& on_step);
@@ -51,6 +55,7 @@ class ObjectTasks {
  private:
   Result<std::string> Answer(std::string_view method, const std::string& request);
   Status ShareHere(PartitionId origin, Lsn lsn, PartitionId fork);
+  Status LinkLfsFilesHere(const internal::ShareLfsFilesRequest& call);
   Status EraseHere(PartitionId partition, Lsn entry);
   Status EraseWithoutReplica();
   // Does `here`, and has `others` do the same. Returns those that failed.

@@ -9,6 +9,7 @@
 #include "cluster/partition/partition_times.h"
 #include "consensus/conf_state.h"
 #include "git/held_refs.h"
+#include "txn/lfs_records.h"
 
 namespace quorate::cluster {
 namespace {
@@ -23,7 +24,8 @@ struct ChangeTimes {
 };
 // Of references. kNotFound: there were none.
 Result<ChangeTimes> FindChangeTimes(const txn::Snapshot& snapshot) {
-  const std::optional<Lsn> first = QUORATE_TRY(snapshot.FindChangeAfter(kFirstRepository, Lsn{0}));
+  const std::optional<Lsn> first = QUORATE_TRY(
+      snapshot.FindChangeAfter(kFirstRepository, Lsn{0}, txn::ChangeKinds::kWithoutLfs));
   std::vector<txn::RefEvent> newest;
   QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&newest](const txn::RefEvent& event) {
     if (event.after || !git::IsHeldRef(event.name)) {  // Otherwise it may be the work of pruning.
@@ -42,13 +44,27 @@ Result<ChangeTimes> FindChangeTimes(const txn::Snapshot& snapshot) {
                      .last = std::chrono::microseconds(newest.front().time_unix_micros)};
 }
 
+// The same with LFS files, which may arrive without a push.
+Result<ChangeTimes> FindTimesWithLfs(const txn::Snapshot& snapshot) {
+  Result<ChangeTimes> times = FindChangeTimes(snapshot);
+  QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&times](const txn::LfsFile& file) {
+    const std::chrono::microseconds added(file.added_unix_micros);
+    times = ChangeTimes{.first = times ? std::min(times->first, added) : added,
+                        .last = times ? std::max(times->last, added) : added};
+    return Ok();
+  }));
+  return times;
+}
+
 }  // namespace
 
 bool IsPruneDue(const txn::Snapshot& snapshot, std::optional<std::chrono::microseconds> last,
                 std::chrono::microseconds grace, std::chrono::microseconds now) {
-  const Result<ChangeTimes> changes = FindChangeTimes(snapshot);
-  return changes && changes->first + grace <= now &&
-         (!last || (*last + kPruneEvery <= now && *last <= changes->last + grace));
+  if (last && now < *last + kPruneEvery) {
+    return false;
+  }
+  const Result<ChangeTimes> changes = FindTimesWithLfs(snapshot);
+  return changes && changes->first + grace <= now && (!last || *last <= changes->last + grace);
 }
 
 void PruneSweep::Continue(std::size_t looks_max) {

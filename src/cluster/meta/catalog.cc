@@ -4,8 +4,11 @@
 
 #include <algorithm>
 
+#include "access/records.h"
+#include "access/renaming.h"
 #include "base/bytes.h"
 #include "base/check.h"
+#include "cluster/common/unsafe_options.h"
 
 namespace quorate::cluster {
 namespace {
@@ -14,6 +17,7 @@ constexpr char kWithoutMembers = 1;  // Format versions.
 constexpr char kWithMembers = 2;
 constexpr char kWithOrigin = 3;
 constexpr char kWithIdentity = 4;
+constexpr char kWithRenames = 5;
 constexpr std::string_view kNamePrefix = "repository/";
 constexpr std::string_view kNextPartitionKey = "next-partition";
 constexpr std::uint64_t kReservedIds = 64;  // At once, so that not every creation writes the key.
@@ -44,10 +48,32 @@ Error Damaged(std::string_view what) {
   return Error(Code::kCorruption, fmt::format("directory record: {}", what));
 }
 
+Status TakeRenames(std::string_view& rest, CatalogRecord& record) {
+  if (rest.size() < 8 + 8 || ReadBigEndian64(rest) == 0 ||
+      ReadBigEndian64(rest.substr(8)) > rest.size() - 8 - 8) {
+    return Damaged("its first name cannot be read");
+  }
+  record.renames = ReadBigEndian64(rest);
+  record.identity.first_name = rest.substr(8 + 8, ReadBigEndian64(rest.substr(8)));
+  rest.remove_prefix(8 + 8 + record.identity.first_name.size());
+  return Ok();
+}
+
+// The transaction conflicts with a rename that makes it a former name.
+Status StageTakingOfName(txn::Transaction& transaction, const std::string& name, bool reuses_name) {
+  const std::string key = access::KeyOfFormerName(name).Encode();
+  if (!QUORATE_TRY(transaction.FindKey(key))) {
+    return Ok();
+  }
+  return reuses_name ? transaction.StageKey(key, std::nullopt, std::nullopt)
+                     : Status(access::FormerNameInUse(name));
+}
+
 }  // namespace
 
 std::string CatalogRecord::Encode() const {
-  const char version = identity.random != 0    ? kWithIdentity
+  const char version = renames != 0            ? kWithRenames
+                       : identity.random != 0  ? kWithIdentity
                        : is_unfinished_fork()  ? kWithOrigin
                        : first_members.empty() ? kWithoutMembers
                                                : kWithMembers;
@@ -57,10 +83,15 @@ std::string CatalogRecord::Encode() const {
     AppendBigEndian64(bytes, origin.value);
     AppendBigEndian64(bytes, forked_by.value);
   }
-  if (version == kWithIdentity) {
+  if (version >= kWithIdentity) {
     AppendBigEndian64(bytes, identity.random);
     AppendBigEndian64(bytes, identity.forked_from.value);
     AppendBigEndian64(bytes, identity.forked_at.value);
+  }
+  if (version == kWithRenames) {
+    AppendBigEndian64(bytes, renames);
+    AppendBigEndian64(bytes, identity.first_name.size());
+    bytes += identity.first_name;
   }
   if (version != kWithoutMembers) {
     bytes.push_back(static_cast<char>(first_members.size()));
@@ -76,7 +107,7 @@ Result<CatalogRecord> CatalogRecord::Decode(std::string_view bytes) {
   if (bytes.size() < kFixedBytes) {
     return Damaged(fmt::format("{} bytes are too few", bytes.size()));
   }
-  if (bytes[0] < kWithoutMembers || bytes[0] > kWithIdentity) {
+  if (bytes[0] < kWithoutMembers || bytes[0] > kWithRenames) {
     return Damaged(fmt::format("format {} is unknown", static_cast<unsigned char>(bytes[0])));
   }
   CatalogRecord record;
@@ -101,14 +132,17 @@ Result<CatalogRecord> CatalogRecord::Decode(std::string_view bytes) {
     record.forked_by = NodeId{ReadBigEndian64(rest.substr(8))};
     rest.remove_prefix(8 + 8);
   }
-  if (bytes[0] == kWithIdentity) {
-    if (rest.size() < 8 + 8 + 8 || ReadBigEndian64(rest) == 0) {
+  if (bytes[0] >= kWithIdentity) {
+    if (rest.size() < 8 + 8 + 8 || (bytes[0] == kWithIdentity && ReadBigEndian64(rest) == 0)) {
       return Damaged("its identity cannot be read");
     }
     record.identity = {.random = ReadBigEndian64(rest),
                        .forked_from = PartitionId{ReadBigEndian64(rest.substr(8))},
                        .forked_at = Lsn{ReadBigEndian64(rest.substr(8 + 8))}};
     rest.remove_prefix(8 + 8 + 8);
+  }
+  if (bytes[0] == kWithRenames) {
+    QUORATE_TRY(TakeRenames(rest, record));
   }
   if (bytes[0] != kWithoutMembers) {
     const std::size_t count = rest.empty() ? 0 : static_cast<std::uint8_t>(rest[0]);
@@ -124,8 +158,8 @@ Result<CatalogRecord> CatalogRecord::Decode(std::string_view bytes) {
   return record;
 }
 
-Catalog::Catalog(env::Strand& strand, Observer on_change)
-    : strand_(strand), on_change_(std::move(on_change)) {
+Catalog::Catalog(env::Strand& strand, Observer observer)
+    : strand_(strand), observer_(std::move(observer)) {
 }
 
 Result<std::vector<std::pair<std::string, CatalogRecord>>> ReadDirectory(
@@ -146,82 +180,142 @@ Result<std::vector<std::pair<std::string, CatalogRecord>>> ReadDirectory(
   return records;
 }
 
+Result<std::optional<CatalogRecord>> ReadRecord(const txn::Snapshot& meta,
+                                                const std::string& name) {
+  const std::optional<std::string> stored = QUORATE_TRY(meta.FindKey(NameKey(name)));
+  return stored ? std::optional(QUORATE_TRY(CatalogRecord::Decode(*stored))) : std::nullopt;
+}
+
+Status StageNewName(txn::Transaction& transaction, PartitionId partition, const std::string& from,
+                    const std::string& to) {
+  const std::optional<std::string> stored = QUORATE_TRY(transaction.FindKey(NameKey(from)));
+  CatalogRecord record = stored ? QUORATE_TRY(CatalogRecord::Decode(*stored)) : CatalogRecord();
+  if (record.partition != partition || record.state == CatalogRecord::State::kDeleting ||
+      record.is_unfinished_fork()) {
+    return Error(Code::kNotFound, fmt::format("there is no repository {}", from));
+  }
+  if (record.state == CatalogRecord::State::kCreating) {
+    return Error(Code::kUnavailable, fmt::format("{} is still being created; try again", from));
+  }
+  if (QUORATE_TRY(transaction.FindKey(NameKey(to)))) {
+    return Error(Code::kAlreadyExists, fmt::format("repository {} exists already", to));
+  }
+  if (++record.renames == 1) {
+    record.identity.first_name = from;
+  }
+  QUORATE_TRY(transaction.StageKey(NameKey(from), std::nullopt, std::nullopt));
+  return transaction.StageKey(NameKey(to), std::nullopt, record.Encode());
+}
+
 Status Catalog::Load(txn::TransactionManager& meta) {
   meta_ = &meta;
   const txn::Snapshot snapshot = QUORATE_TRY(meta.LocalSnapshot());
   const auto stored = QUORATE_TRY(ReadDirectory(snapshot));
-  const std::optional<std::string> next = QUORATE_TRY(snapshot.FindKey(kNextPartitionKey));
-  if (next && next->size() != 8) {
+  std::vector<txn::KeyUpdate> others = {
+      {.key = std::string(kNextPartitionKey),
+       .value = QUORATE_TRY(snapshot.FindKey(kNextPartitionKey))}};
+  if (const std::optional<std::string>& next = others.front().value; next && next->size() != 8) {
     return Damaged("next-partition is not a number");
   }
-  std::vector<KeyEvent> early;
-  {
-    const MutexLock lock(mutex_);
-    for (const auto& [name, record] : stored) {
-      Set(name, record);
-    }
-    if (next) {
-      next_partition_ = std::max(next_partition_, PartitionId{ReadBigEndian64(*next)});
-    }
-    loaded_ = true;
-    early = std::exchange(early_, {});
+  QUORATE_TRY(snapshot.ForEachKey(access::KeyPrefix(access::Key::Kind::kFormerName),
+                                  [&others](std::string_view key, std::string_view value) {
+                                    others.push_back({std::string(key), std::string(value)});
+                                    return true;
+                                  }));
+  // No repository is open yet. The replicas of those that these entries delete are dropped as strays.
+  const MutexLock lock(mutex_);
+  for (const auto& [name, record] : stored) {
+    Set(name, record);
   }
-  for (const KeyEvent& event : early) {
-    if (event.lsn > snapshot.lsn()) {
-      OnKey(event.lsn, event.key, event.value);
+  for (const txn::KeyUpdate& other : others) {
+    ApplyOther(other);
+  }
+  for (const auto& [lsn, updates] : std::exchange(early_, {})) {
+    if (lsn > snapshot.lsn()) {
+      Apply(lsn, updates);
     }
   }
+  loaded_ = true;
   return Ok();
 }
 
-void Catalog::OnKey(Lsn lsn, const std::string& key, const std::optional<std::string>& value) {
-  std::string name;
-  std::optional<CatalogRecord> before;
-  std::optional<CatalogRecord> now;
+void Catalog::OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates) {
+  News news;
   {
     const MutexLock lock(mutex_);
     if (!loaded_) {
-      early_.push_back({.lsn = lsn, .key = key, .value = value});
-      return;
+      early_[lsn] = updates;
+    } else if (lsn > seen_) {  // An entry that comes again would bring back a former name.
+      news = Apply(lsn, updates);
     }
-    seen_ = std::max(seen_, lsn);
-    if (key == kNextPartitionKey && value && value->size() == 8) {
-      next_partition_ = std::max(next_partition_, PartitionId{ReadBigEndian64(*value)});
-      return;
+  }
+  std::ranges::for_each(news.renamed, observer_.renamed);
+  std::ranges::for_each(news.deleted, observer_.deleted);
+}
+
+// A name that leaves the directory is a deletion only if the same entry gives its partition no other one.
+Catalog::News Catalog::Apply(Lsn lsn, const std::vector<txn::KeyUpdate>& updates) {
+  seen_ = std::max(seen_, lsn);
+  std::set<PartitionId> ended;
+  News news;
+  for (const txn::KeyUpdate& update : updates) {
+    if (!update.key.starts_with(kNamePrefix)) {
+      ApplyOther(update);
+      continue;
     }
-    if (!key.starts_with(kNamePrefix)) {
-      return;
-    }
-    name = key.substr(kNamePrefix.size());
+    const std::string name = update.key.substr(kNamePrefix.size());
+    const Result<CatalogRecord> now = CatalogRecord::Decode(update.value.value_or(""));
     if (const auto ahead = ahead_.find(name); ahead != ahead_.end()) {
       const bool ours = lsn <= ahead->second;
       if (lsn >= ahead->second) {
         ahead_.erase(ahead);
       }
       if (ours) {
-        return;
+        continue;
       }
     }
-    if (value) {
-      Result<CatalogRecord> record = CatalogRecord::Decode(*value);
-      if (!record) {
-        return;  // The next start reports it.
-      }
-      now = *std::move(record);
+    if (update.value && !now) {
+      continue;  // The next start reports it.
     }
-    if (const auto found = records_.find(name); found != records_.end()) {
-      before = found->second;
+    if (const auto before = records_.find(name);
+        before != records_.end() &&
+        (!now || (now->state == CatalogRecord::State::kDeleting && *now != before->second))) {
+      ended.insert(before->second.partition);
     }
-    Set(name, now);
+    if (now && now->renames != 0 && now->state != CatalogRecord::State::kDeleting) {
+      news.renamed.push_back(now->partition);
+    }
+    Set(name, now ? std::optional(*now) : std::nullopt);
   }
-  if (before && before != now && on_change_) {
-    on_change_(name, *before, now);
+  for (const PartitionId partition : ended) {
+    if (std::ranges::count(news.renamed, partition) == 0 ||
+        QUORATE_PLANTED(mistakes, drop_renamed)) {
+      news.deleted.push_back(partition);
+    }
+  }
+  return news;
+}
+
+void Catalog::ApplyOther(const txn::KeyUpdate& update) {
+  const std::optional<std::string>& value = update.value;
+  if (update.key == kNextPartitionKey && value && value->size() == 8) {
+    next_partition_ = std::max(next_partition_, PartitionId{ReadBigEndian64(*value)});
+  } else if (const std::optional<access::Key> key = access::ParseKey(update.key);
+             key && key->kind == access::Key::Kind::kFormerName) {
+    present_names_.erase(key->first);
+    if (value) {
+      present_names_.emplace(key->first, *value);
+    }
   }
 }
 
 void Catalog::Set(const std::string& name, const std::optional<CatalogRecord>& record) {
   if (const auto found = records_.find(name); found != records_.end()) {
-    names_.erase(found->second.partition);
+    // A rename may have set the new name first.
+    if (const auto named = names_.find(found->second.partition);
+        named != names_.end() && named->second == name) {
+      names_.erase(named);
+    }
     records_.erase(found);
     unfinished_.erase(name);
   }
@@ -230,7 +324,7 @@ void Catalog::Set(const std::string& name, const std::optional<CatalogRecord>& r
       unfinished_.insert(name);
     }
     records_.emplace(name, *record);
-    names_.emplace(record->partition, name);
+    names_.insert_or_assign(record->partition, name);
     next_partition_ = std::max(next_partition_, record->partition.Next());
   }
   any_unfinished_ = !unfinished_.empty();
@@ -240,6 +334,26 @@ std::optional<CatalogRecord> Catalog::Find(const std::string& name) const {
   const MutexLock lock(mutex_);
   const auto found = records_.find(name);
   return found == records_.end() ? std::nullopt : std::optional(found->second);
+}
+
+std::optional<PartitionId> Catalog::Resolve(const std::string& name) const {
+  const MutexLock lock(mutex_);
+  auto found = records_.find(name);
+  if (found == records_.end()) {
+    const auto present = present_names_.find(name);
+    found = present == present_names_.end() ? found : records_.find(present->second);
+  }
+  return found == records_.end() ? std::nullopt : std::optional(found->second.partition);
+}
+
+std::optional<std::pair<std::string, CatalogRecord>> Catalog::FindNamed(
+    PartitionId partition) const {
+  const MutexLock lock(mutex_);
+  const auto found = names_.find(partition);
+  if (found == names_.end()) {
+    return std::nullopt;
+  }
+  return std::pair(found->second, records_.at(found->second));
 }
 
 std::optional<CatalogRecord> Catalog::Find(PartitionId partition) const {
@@ -297,29 +411,24 @@ PartitionId Catalog::next_partition() const {
 Result<txn::Transaction> Catalog::Begin() {
   txn::TransactionOptions options;
   options.actor = "quorate";
+  options.isolation = txn::Isolation::kSerializable;
   return meta_->Begin(std::move(options));
 }
 
 // Each node hands out ids of blocks that it has reserved for itself, so that two nodes never hand out
 // the same.
-void Catalog::Add(std::string name, CatalogRecord record, Callback<Result<CatalogRecord>> done) {
-  strand_.Post(
-      [this, name = std::move(name), record = std::move(record), done = std::move(done)]() mutable {
-        if (Find(name)) {
-          std::move(done)(Error(Code::kAlreadyExists, fmt::format("repository {} exists", name)));
-          return;
-        }
-        waiting_.push_back(
-            {.name = std::move(name), .record = std::move(record), .done = std::move(done)});
-        TakeIds();
-      });
+void Catalog::TakeId(Callback<Result<PartitionId>> done) {
+  strand_.Post([this, done = std::move(done)]() mutable {
+    waiting_.push_back(std::move(done));
+    TakeIds();
+  });
 }
 
 void Catalog::TakeIds() {
   while (!waiting_.empty() && next_id_ < end_of_ids_) {
-    Addition addition = std::move(waiting_.front());
+    Callback<Result<PartitionId>> done = std::move(waiting_.front());
     waiting_.pop_front();
-    AddUnder(std::exchange(next_id_, next_id_.Next()), std::move(addition));
+    std::move(done)(std::exchange(next_id_, next_id_.Next()));
   }
   if (!waiting_.empty() && !std::exchange(reserving_, true)) {
     ReserveIds(/*attempts=*/0);
@@ -369,54 +478,51 @@ void Catalog::Reserved(const Status& committed, PartitionId first, int attempts)
     TakeIds();
     return;
   }
-  for (Addition& addition : std::exchange(waiting_, {})) {
-    std::move(addition.done)(committed.error());
+  for (Callback<Result<PartitionId>>& done : std::exchange(waiting_, {})) {
+    std::move(done)(committed.error());
   }
 }
 
-void Catalog::AddUnder(PartitionId id, Addition addition) {
-  addition.record.partition = id;
-  CatalogRecord record = addition.record;
-  Change(std::move(addition.name), std::nullopt, addition.record,
-         [record = std::move(record), done = std::move(addition.done)](Status added) mutable {
-           std::move(done)(added ? Result<CatalogRecord>(std::move(record))
-                                 : std::move(added).error());
-         });
+void Catalog::Add(std::string name, CatalogRecord record, bool reuses_name, ChangeDone done) {
+  strand_.Post([this, name = std::move(name), record = std::move(record), reuses_name,
+                done = std::move(done)]() mutable {
+    if (Find(name)) {
+      std::move(done)(Error(Code::kAlreadyExists, fmt::format("repository {} exists", name)));
+      return;
+    }
+    const auto take_name = [&](txn::Transaction& transaction) {
+      return StageTakingOfName(transaction, name, reuses_name);
+    };
+    Change(name, std::nullopt, std::move(record), take_name, std::move(done));
+  });
 }
 
-void Catalog::SetState(std::string name, PartitionId partition, CatalogRecord::State state,
-                       ChangeDone done) {
-  Update(std::move(name), partition, {.state = state}, /*attempt=*/0, std::move(done));
+void Catalog::SetState(PartitionId partition, CatalogRecord::State state, ChangeDone done) {
+  Update(partition, {.state = state}, /*attempt=*/0, std::move(done));
 }
 
-void Catalog::GiveUpFork(std::string name, PartitionId partition, ChangeDone done) {
-  Update(std::move(name), partition,
-         {.state = CatalogRecord::State::kDeleting, .only_of_fork = true}, /*attempt=*/0,
-         std::move(done));
+void Catalog::GiveUpFork(PartitionId partition, ChangeDone done) {
+  Update(partition, {.state = CatalogRecord::State::kDeleting, .only_of_fork = true},
+         /*attempt=*/0, std::move(done));
 }
 
-void Catalog::Remove(std::string name, PartitionId partition, ChangeDone done) {
-  Update(std::move(name), partition, {}, /*attempt=*/0, std::move(done));
+void Catalog::Remove(PartitionId partition, ChangeDone done) {
+  Update(partition, {}, /*attempt=*/0, std::move(done));
 }
 
 // Another node may have changed the record, which this one has
 // not applied yet: then it waits until it has.
-void Catalog::Update(std::string name, PartitionId partition, Wanted wanted, int attempt,
-                     ChangeDone done) {
-  strand_.Post([this, name = std::move(name), partition, wanted, attempt,
-                done = std::move(done)]() mutable {
-    const std::optional<CatalogRecord> before = Find(name);
+void Catalog::Update(PartitionId partition, Wanted wanted, int attempt, ChangeDone done) {
+  strand_.Post([this, partition, wanted, attempt, done = std::move(done)]() mutable {
+    const auto named = FindNamed(partition);
     const std::optional<CatalogRecord::State> state = wanted.state;
     constexpr auto kDeleting = CatalogRecord::State::kDeleting;
-    if (!before || before->partition != partition ||
-        (wanted.only_of_fork && !before->is_unfinished_fork()) ||
-        (before->state == kDeleting && state.value_or(kDeleting) != kDeleting)) {
-      std::move(done)(
-          state ? Status(Error(Code::kNotFound, fmt::format("there is no repository {}", name)))
-                : Ok());
+    if (!named || (wanted.only_of_fork && !named->second.is_unfinished_fork()) ||
+        (named->second.state == kDeleting && state.value_or(kDeleting) != kDeleting)) {
+      std::move(done)(state ? Status(Error(Code::kNotFound, "the repository was deleted")) : Ok());
       return;
     }
-    std::optional<CatalogRecord> after = before;
+    std::optional<CatalogRecord> after = named->second;
     if (state) {
       after->state = *state;
       after->origin = {};
@@ -424,30 +530,50 @@ void Catalog::Update(std::string name, PartitionId partition, Wanted wanted, int
     } else {
       after.reset();
     }
-    Change(
-        name, before, std::move(after),
-        [this, name, partition, wanted, attempt, done = std::move(done)](Status changed) mutable {
-          if (changed || changed.error().code() != Code::kConflict || attempt == kAttemptsMax) {
-            std::move(done)(std::move(changed));
-            return;
-          }
-          meta_->ReadSnapshot(
-              [this, name = std::move(name), partition, wanted, attempt,
-               done = std::move(done)](const Result<txn::Snapshot>& current) mutable {
-                Update(std::move(name), partition, wanted, current ? attempt + 1 : kAttemptsMax,
-                       std::move(done));
-              });
-        });
+    const auto free_names = [&](txn::Transaction& transaction) {
+      return state ? Ok() : StageRemovalOfFormerNames(transaction, named->first);
+    };
+    Change(named->first, named->second, std::move(after), free_names,
+           [this, partition, wanted, attempt, done = std::move(done)](Status changed) mutable {
+             if (changed || changed.error().code() != Code::kConflict || attempt == kAttemptsMax) {
+               std::move(done)(std::move(changed));
+               return;
+             }
+             meta_->ReadSnapshot([this, partition, wanted, attempt, done = std::move(done)](
+                                     const Result<txn::Snapshot>& current) mutable {
+               Update(partition, wanted, current ? attempt + 1 : kAttemptsMax, std::move(done));
+             });
+           });
   });
 }
 
+// Only a rename adds one, and that changes the record which the transaction expects.
+Status Catalog::StageRemovalOfFormerNames(txn::Transaction& transaction,
+                                          const std::string& name) const {
+  std::vector<std::string> keys;
+  {
+    const MutexLock lock(mutex_);
+    for (const auto& [former, present] : present_names_) {
+      if (present == name) {
+        keys.push_back(access::KeyOfFormerName(former).Encode());
+      }
+    }
+  }
+  for (std::string& key : keys) {
+    QUORATE_TRY(
+        transaction.StageKey(std::move(key), Expectation(std::in_place, name), std::nullopt));
+  }
+  return Ok();
+}
+
 void Catalog::Change(std::string name, const std::optional<CatalogRecord>& before,
-                     std::optional<CatalogRecord> after, ChangeDone done) {
+                     std::optional<CatalogRecord> after, const Stage& stage_more, ChangeDone done) {
   Result<txn::Transaction> transaction = Begin();
   const auto stage = [&]() -> Status {
     if (!transaction) {
       return transaction.error();
     }
+    QUORATE_TRY(stage_more(*transaction));
     return transaction->StageKey(NameKey(name), Expect(before), Encoded(after));
   };
   if (Status staged = stage(); !staged) {

@@ -1,4 +1,4 @@
-// Directory maps repository names to partitions and records unfinished operations on them.
+// Catalog maps the present and former names of repositories to partitions, and records unfinished operations on them.
 //
 // The meta partition's keys hold the truth. A copy in memory answers all questions. It is loaded when
 // the node opens. From then on it follows the entries that this node's replica of the meta partition
@@ -44,6 +44,8 @@ struct CatalogRecord {
   PartitionId origin{};
   NodeId forked_by{};
   RepositoryIdentity identity{};
+  // So a record that was renamed and renamed back is not the one that a slow node expects.
+  std::uint64_t renames = 0;
 
   bool is_unfinished_fork() const { return origin != PartitionId{}; }
 
@@ -58,31 +60,49 @@ struct CatalogRecord {
 // kCorruption.
 Result<std::vector<std::pair<std::string, CatalogRecord>>> ReadDirectory(const txn::Snapshot& meta);
 
-// Safe from any thread. The caller changes one name at a time; changes of different names may run
+// By the present name. Blocks. kCorruption.
+Result<std::optional<CatalogRecord>> ReadRecord(const txn::Snapshot& meta, const std::string& name);
+
+// Moves the record of a repository to another name, in a serializable transaction of the meta partition.
+//   kNotFound        `from` is not the present name of `partition`, or clients cannot find it
+//   kUnavailable     its creation has yet to end
+//   kAlreadyExists   `to` is the present name of a repository
+Status StageNewName(txn::Transaction& transaction, PartitionId partition, const std::string& from,
+                    const std::string& to);
+
+// Safe from any thread. The caller changes one record at a time; changes of different records may run
 // together.
 class Catalog {
  public:
   using ChangeDone = Callback<Status>;
-  // Told of a record that was changed by another node, or removed (`now` is empty).
-  using Observer = std::function<void(const std::string& name, const CatalogRecord& before,
-                                      const std::optional<CatalogRecord>& now)>;
+  // Told of applied entries, after Load(), when the catalog has all of the entry.
+  struct Observer {
+    std::function<void(PartitionId)>
+        deleted;  // By another node. Also told when the deletion begins.
+    std::function<void(PartitionId)> renamed;
+  };
 
   // `strand` outlives it and may block: changes are staged on it.
-  explicit Catalog(env::Strand& strand, Observer on_change = {});
+  Catalog(env::Strand& strand, Observer observer);
 
   Catalog(const Catalog&) = delete;
   Catalog& operator=(const Catalog&) = delete;
 
-  // txn::TransactionManagerDeps::on_key of the meta partition, also before Load().
-  void OnKey(Lsn lsn, const std::string& key, const std::optional<std::string>& value);
+  // txn::TransactionManagerDeps::on_keys of the meta partition, also before Load().
+  void OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates);
 
   // Reads everything. Before any call below. Blocks. `done` callbacks of later calls run before
   // `meta` has stopped.
   Status Load(txn::TransactionManager& meta);
 
+  // By the present name only.
   std::optional<CatalogRecord> Find(const std::string& name) const;
+  // By the present name, or a former one.
+  std::optional<PartitionId> Resolve(const std::string& name) const;
+  // With its present name.
+  std::optional<std::pair<std::string, CatalogRecord>> FindNamed(PartitionId partition) const;
   std::optional<CatalogRecord> Find(PartitionId partition) const;
-  // The name that leads to a partition.
+  // The present name.
   std::optional<std::string> FindName(PartitionId partition) const;
   // In the order of names.
   std::vector<std::pair<std::string, CatalogRecord>> List() const;
@@ -97,26 +117,21 @@ class Catalog {
   // Ids below it were handed out once, and are never handed out again.
   PartitionId next_partition() const;
 
-  // Takes `record` in under a partition id of its own, which `done` gets. kAlreadyExists. `done` of
-  // all three runs on the meta partition's strand, or on `strand` if nothing could be staged; the
+  // Hands out a partition id that no other caller on any node gets. `done` runs on `strand`.
+  void TakeId(Callback<Result<PartitionId>> done);
+  // Takes `record` in. kAlreadyExists, also for a former name unless `reuses_name`. `done` of this and the next
+  // three runs on the meta partition's strand, or on `strand` if nothing could be staged; the
   // errors are those of TransactionManager::Commit().
-  void Add(std::string name, CatalogRecord record, Callback<Result<CatalogRecord>> done);
-  // Several nodes may work on one deletion, and the name may be in use again before the slowest is through. So these change a
-  // record only while it leads to `partition`. kNotFound: it does not, or its deletion has begun, which nothing undoes.
-  void SetState(std::string name, PartitionId partition, CatalogRecord::State state,
-                ChangeDone done);
+  void Add(std::string name, CatalogRecord record, bool reuses_name, ChangeDone done);
+  // Several nodes may work on one deletion, and the name may change or be in use again before the slowest is through. So these
+  // go by the partition. kNotFound: it has no record, or its deletion has begun, which nothing undoes.
+  void SetState(PartitionId partition, CatalogRecord::State state, ChangeDone done);
   // Marks an unfinished fork as kDeleting. kNotFound: it is none any more. Of this and SetState() only one succeeds.
-  void GiveUpFork(std::string name, PartitionId partition, ChangeDone done);
-  // Ok, too, if there is no such record.
-  void Remove(std::string name, PartitionId partition, ChangeDone done);
+  void GiveUpFork(PartitionId partition, ChangeDone done);
+  // With its former names. Ok, too, if there is no such record.
+  void Remove(PartitionId partition, ChangeDone done);
 
  private:
-  struct Addition {
-    std::string name;
-    CatalogRecord record;
-    Callback<Result<CatalogRecord>> done;
-  };
-
   void TakeIds();
   void ReserveIds(int attempts);
   void Reserved(const Status& committed, PartitionId first, int attempts);
@@ -124,20 +139,28 @@ class Catalog {
     std::optional<CatalogRecord::State> state{};  // Nothing: the record is removed.
     bool only_of_fork = false;
   };
-  void Update(std::string name, PartitionId partition, Wanted wanted, int attempt, ChangeDone done);
-  void AddUnder(PartitionId id, Addition addition);
+  void Update(PartitionId partition, Wanted wanted, int attempt, ChangeDone done);
+  using Stage = std::function<Status(txn::Transaction&)>;
   void Change(std::string name, const std::optional<CatalogRecord>& before,
-              std::optional<CatalogRecord> after, ChangeDone done);
+              std::optional<CatalogRecord> after, const Stage& stage_more, ChangeDone done);
+  Status StageRemovalOfFormerNames(txn::Transaction& transaction, const std::string& name) const;
   Result<txn::Transaction> Begin();
+  // What an entry has done to the records that were there before it.
+  struct News {
+    std::vector<PartitionId> deleted{};
+    std::vector<PartitionId> renamed{};
+  };
+  News Apply(Lsn lsn, const std::vector<txn::KeyUpdate>& updates) QUORATE_REQUIRES(mutex_);
+  void ApplyOther(const txn::KeyUpdate& update) QUORATE_REQUIRES(mutex_);
   void Set(const std::string& name, const std::optional<CatalogRecord>& record)
       QUORATE_REQUIRES(mutex_);
 
   txn::TransactionManager* meta_ = nullptr;  // Set by Load().
   env::Strand& strand_;
-  const Observer on_change_;
+  const Observer observer_;
 
   // Used on strand_ alone.
-  std::deque<Addition> waiting_;  // For ids.
+  std::deque<Callback<Result<PartitionId>>> waiting_;  // For ids.
   bool reserving_ = false;
   PartitionId next_id_;  // The block of ids that this node may hand out: [next_id_, end_of_ids_).
   PartitionId end_of_ids_;
@@ -147,17 +170,13 @@ class Catalog {
   mutable Mutex mutex_;  // Guards the members below.
   std::map<std::string, CatalogRecord> records_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, std::string> names_ QUORATE_GUARDED_BY(mutex_);
+  std::map<std::string, std::string> present_names_ QUORATE_GUARDED_BY(mutex_);  // By former name.
   std::set<std::string> unfinished_ QUORATE_GUARDED_BY(mutex_);
   PartitionId next_partition_ QUORATE_GUARDED_BY(mutex_){kMetaPartition.value + 1};
   // Names that this node has changed, until its replica of the meta partition applies the change.
   std::map<std::string, Lsn> ahead_ QUORATE_GUARDED_BY(mutex_);
-  Lsn seen_ QUORATE_GUARDED_BY(mutex_);  // The newest entry of which OnKey() was told.
-  struct KeyEvent {
-    Lsn lsn;
-    std::string key;
-    std::optional<std::string> value;
-  };
-  std::vector<KeyEvent> early_ QUORATE_GUARDED_BY(mutex_);  // Before Load().
+  Lsn seen_ QUORATE_GUARDED_BY(mutex_);  // The newest entry of which OnKeys() was told.
+  std::map<Lsn, std::vector<txn::KeyUpdate>> early_ QUORATE_GUARDED_BY(mutex_);  // Before Load().
   bool loaded_ QUORATE_GUARDED_BY(mutex_) = false;
 };
 

@@ -56,6 +56,27 @@ TEST(CatalogRecordTest, AnIdentityNamesTheOriginForGood) {
   EXPECT_EQ(CatalogRecord::Decode(record.Encode()).value(), record);
 }
 
+TEST(CatalogRecordTest, ARenamedOneHasItsFirstName) {
+  CatalogRecord record{.state = State::kReady, .partition = PartitionId{5}, .default_branch = "b"};
+  record.identity.first_name = "a";
+  record.renames = 2;
+  const std::string bytes = record.Encode();
+
+  EXPECT_EQ(HexEncode(bytes),
+            "050201"
+            "0000000000000005" +
+                std::string(std::size_t{5} * 16, '0') +
+                "0000000000000002"
+                "0000000000000001"
+                "61"
+                "00"
+                "62");
+  EXPECT_EQ(CatalogRecord::Decode(bytes).value(), record);
+  for (std::size_t size = 0; size + 1 < bytes.size(); ++size) {
+    EXPECT_FALSE(CatalogRecord::Decode(bytes.substr(0, size))) << size;
+  }
+}
+
 TEST(CatalogRecordTest, AnUnfinishedForkNamesItsOriginAndItsCreator) {
   CatalogRecord record{
       .state = State::kCreating, .partition = PartitionId{5}, .default_branch = "b"};

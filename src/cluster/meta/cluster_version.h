@@ -39,7 +39,7 @@ class ClusterVersion {
                  std::function<void(std::uint32_t)> on_rise)
       : own_(own), clock_(clock), logger_(logger), on_rise_(std::move(on_rise)) {}
 
-  // txn::TransactionManagerDeps::on_key of the meta partition.
+  // For each key from txn::TransactionManagerDeps::on_keys of the meta partition.
   void OnKey(const std::string& key, const std::optional<std::string>& value);
   // Before the calls below. `links` is null for a node that stands alone for ever.
   // kInvalidArgument: the cluster uses a newer version than this node understands.

@@ -34,7 +34,7 @@ class Descriptors {
 
   // Before the calls below.
   void SetCluster(std::string cluster) { cluster_ = std::move(cluster); }
-  // txn::TransactionManagerDeps::on_key of the meta partition, also before Load().
+  // For each key from txn::TransactionManagerDeps::on_keys of the meta partition, also before Load().
   void OnKey(const std::string& key, const std::optional<std::string>& value);
   // Reads everything. Blocks.
   Status Load(const txn::TransactionManager& meta);

@@ -60,7 +60,7 @@ class NodeTable {
   NodeTable(const NodeTable&) = delete;
   NodeTable& operator=(const NodeTable&) = delete;
 
-  // txn::TransactionManagerDeps::on_key of the meta partition.
+  // For each key from txn::TransactionManagerDeps::on_keys of the meta partition.
   void OnKey(const std::string& key, const std::optional<std::string>& value);
   // Reads everything. Blocks.
   Status Load(txn::TransactionManager& meta);

@@ -99,6 +99,10 @@ void GroupLink::Commit(ReplicaId leader, std::string transaction,
 void GroupLink::Share(std::vector<git::PackRecord> packs, Callback<Status> done) {
   on_send_({});
   internal::TakePacksRequest call{.partition = partition_, .digests = {}};
+  // A transaction has packs of one kind.
+  const git::PackKind kind = packs.empty() ? git::PackKind::kObjects : packs.front().kind;
+  const std::string method(kind == git::PackKind::kLfsFile ? internal::kTakeLfsFiles
+                                                           : internal::kTakePacks);
   for (const git::PackRecord& pack : packs) {
     call.digests.emplace_back(pack.digest.view());
   }
@@ -114,8 +118,8 @@ void GroupLink::Share(std::vector<git::PackRecord> packs, Callback<Status> done)
   const auto copies = std::make_shared<Copies>(needed, voters.size(), with_leader, std::move(done));
   const std::string request = EncodeFields(call);
   const auto ask = [&](ReplicaId member, Callback<Result<std::string>> answered) {
-    links_.Call(NodeOf(member), peer::Channel::kCalls, std::string(internal::kTakePacks), request,
-                kPackTimeout, std::move(answered));
+    links_.Call(NodeOf(member), peer::Channel::kCalls, method, request, kPackTimeout,
+                std::move(answered));
   };
   for (const ReplicaId voter : voters) {
     ask(voter, [copies, leads = voter == leader](Result<std::string> taken) {
@@ -126,6 +130,16 @@ void GroupLink::Share(std::vector<git::PackRecord> packs, Callback<Status> done)
     if (learner != self_) {
       ask(learner, [](const Result<std::string>&) {});
     }
+  }
+}
+
+void GroupLink::ShareArriving(const Sha256Digest& id) {
+  const Members members = members_();
+  const std::string request = EncodeFields(
+      internal::TakePacksRequest{.partition = partition_, .digests = {std::string(id.view())}});
+  for (const NodeId node : NodesBut(NodeOf(self_), members.voters, members.learners)) {
+    links_.Call(node, peer::Channel::kCalls, std::string(internal::kTakeArrivingLfsFiles), request,
+                kCommitTimeout, [](const Result<std::string>&) {});
   }
 }
 

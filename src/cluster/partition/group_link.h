@@ -41,6 +41,8 @@ class GroupLink final : public raft::Transport, public txn::Peers {
   void Commit(ReplicaId leader, std::string transaction,
               Callback<Result<std::string>> done) override;
   void Share(std::vector<git::PackRecord> packs, Callback<Status> done) override;
+  // Asks the other members to copy what has arrived of an LFS file, and waits for none.
+  void ShareArriving(const Sha256Digest& id);
 
  private:
   const PartitionId partition_;

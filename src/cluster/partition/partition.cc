@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "consensus/conf_state.h"
 #include "log/local_log.h"
+#include "objects/lfs_store.h"
 #include "raft/replica.h"
 
 namespace quorate::cluster {
@@ -111,6 +112,9 @@ Status Partition::OpenParts() {
   }
   log_ = MakeLog();
   txn::TransactionManagerOptions options = options_.transactions;
+  if (link_ != nullptr && objects_ != nullptr) {
+    objects_->lfs().OnArriving(std::bind_front(&GroupLink::ShareArriving, link_.get()));
+  }
   if (link_ != nullptr) {
     options.window.entries_for_others = kEntriesForOthers;
   }
@@ -131,7 +135,7 @@ Status Partition::OpenParts() {
                                   .log_store = *stores_->logs,
                                   .objects_installed = options_.installed,
                                   .drop_staged_except = DropStagedExcept(),
-                                  .on_key = std::bind_front(&Partition::OnKey, this),
+                                  .on_keys = std::bind_front(&Partition::OnKeys, this),
                                   .peers = link_.get(),
                                   .on_appended = options_.on_appended},
       options);
@@ -145,12 +149,14 @@ Status Partition::OpenParts() {
   return Ok();
 }
 
-void Partition::OnKey(Lsn lsn, const std::string& key, const std::optional<std::string>& value) {
-  if (objects_ != nullptr && key == kRemovedKey) {
-    deleted_ = value.has_value();
+void Partition::OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates) {
+  for (const txn::KeyUpdate& update : updates) {
+    if (objects_ != nullptr && update.key == kRemovedKey) {
+      deleted_ = update.value.has_value();
+    }
   }
-  if (options_.on_key) {
-    options_.on_key(lsn, key, value);
+  if (options_.on_keys) {
+    options_.on_keys(lsn, updates);
   }
 }
 
@@ -270,6 +276,7 @@ Result<git::UpkeepReport> Partition::KeepUpObjects(UpkeepOptions options) {
   if (objects_ == nullptr || end_upkeep_.stop_requested()) {
     return Error(Code::kUnavailable, "the repository is being closed");
   }
+  static_cast<void>(SweepLfsFiles());  // The node tries again every few seconds.
   const Lsn durable = QUORATE_TRY(transactions_->SyncObjectsDurable());
   if (objects_->newest_drop() > Lsn{} && objects_->newest_drop() <= durable) {
     transactions_->ForgetLog();  // Its entries name packs that should be written anew.
@@ -343,6 +350,7 @@ void Partition::Stop(Callback<> done) {
     strand_->Post([this, done = std::move(done)]() mutable {
       storage_->Post([this, done = std::move(done)]() mutable {
         { const MutexLock upkeep(upkeep_mutex_); }  // It ends soon.
+        { const MutexLock sweep(sweep_mutex_); }
         {
           const MutexLock fetching(fetching_mutex_);
           while (!fetching_.empty()) {

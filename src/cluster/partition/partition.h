@@ -73,9 +73,7 @@ struct PartitionOptions {
   // thread; must not block.
   std::function<void(PartitionId id, ReplicaId leader)> on_behind{};
   PartitionRegistry* registry = nullptr;  // Has it while it runs. May be null.
-  // txn::TransactionManagerDeps::on_key
-  std::function<void(Lsn, const std::string& key, const std::optional<std::string>& value)>
-      on_key{};
+  txn::KeyObserver on_keys{};             // txn::TransactionManagerDeps::on_keys
   // Once requested, callers that wait for the partition to open, lead or apply get kUnavailable,
   // now and later, and no transaction begins. Stop() must still be called.
   std::stop_token give_up{};
@@ -128,7 +126,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   //   kCancelled     `options.cancelled` was requested, or the partition stops
   Result<git::UpkeepReport> KeepUpObjects(UpkeepOptions options);
   Result<git::UpkeepNeed> NeedsUpkeep();
-  // Removes objects that nobody needs from every replica. Their bytes go with the next upkeep of each. Blocks as the
+  // Removes objects and LFS files that nobody needs from every replica. Their bytes go with the next upkeep of each. Blocks as the
   // above.
   //   kNotLeader     another node has to do it
   //   kUnavailable   try again later
@@ -194,6 +192,12 @@ class Partition final : public std::enable_shared_from_this<Partition> {
 
   // Fetches packs that lie beside the log from `node`. Ok: all are durable here. Blocks.
   Status TakePacks(NodeId node, const std::vector<git::NamedPack>& packs);
+  // Copies the part of an LFS file that `node` has received so far. Does nothing if another thread copies it. Blocks.
+  Status TakeArrivingLfsFile(NodeId node, const Sha256Digest& id);
+  // Repository::MendLfsFile()
+  Status MendLfsFile(const Sha256Digest& id);
+  // Now and then. Removes the bytes of LFS files that have no record. Blocks.
+  Status SweepLfsFiles();
 
   // Any thread.
   void UpdateMetrics();
@@ -218,7 +222,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   PartitionId stored_as() const {
     return options_.stored_as.value == 0 ? options_.id : options_.stored_as;
   }
-  void OnKey(Lsn lsn, const std::string& key, const std::optional<std::string>& value);
+  void OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates);
   void WaitUntilOpen();
   void OpenIfGrown();
   void
@@ -233,7 +237,11 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   T AskGroup(Ask ask, T closed);
   void FetchForLog(ReplicaId leader, const std::vector<git::NamedPack>& packs, env::Task step);
   Status TakeIntactPacks(NodeId first, const std::vector<git::NamedPack>& packs);
-  Status FetchPack(NodeId node, const git::NamedPack& pack);
+  bool BeginFetch(const Sha256Digest& digest, bool waits);
+  void EndFetch(const Sha256Digest& digest);
+  Result<std::string> ReadPiece(NodeId node, const git::NamedPack& pack, git::PackPart part,
+                                std::uint64_t offset);
+  Result<PruneReport> DropObjects(const PruneOptions& options, const std::stop_token& cancelled);
   void Opened(Status status);
   void RecordJoined();
   void RecordTime(const char* file);
@@ -293,6 +301,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
 
   std::stop_source end_upkeep_;  // Ends copies of packs, too.
   Mutex upkeep_mutex_;           // Held while packs are joined.
+  Mutex sweep_mutex_;            // Held during SweepLfsFiles().
 
   Mutex mutex_;  // Guards the members below.
   std::optional<Opening> opening_ QUORATE_GUARDED_BY(mutex_);

@@ -2,19 +2,24 @@
 
 #include <algorithm>
 #include <chrono>
+#include <memory>
 #include <utility>
+#include <vector>
 
+#include "cluster/common/limited_pool.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/wait_for_call.h"
+#include "objects/lfs_store.h"
 #include "proto/cluster.pb.h"
 
 namespace quorate::cluster {
 namespace {
 
 constexpr std::chrono::seconds kTransferTimeout(10);
+constexpr int kLfsCopiesMax = 4;  // At once. Pushes need the other threads of the pool.
 
 Error NotOpen() {
   return Error(Code::kUnavailable, "the replica is not open here");
@@ -30,15 +35,22 @@ Result<Sha256Digest> DigestOf(std::string_view raw) {
 }
 
 Result<std::string> TakePacks(const PartitionRegistry& registry, NodeId from,
-                              const std::string& request) {
+                              std::string_view method, const std::string& request) {
   const auto call = DecodeFields<internal::TakePacksRequest>(request);
   const auto partition = call ? registry.Find(call->partition) : std::shared_ptr<Partition>();
   if (partition == nullptr || !partition->has_objects()) {
     return NotOpen();
   }
   std::vector<git::NamedPack> packs;
+  const auto kind =
+      method == internal::kTakePacks ? git::PackKind::kObjects : git::PackKind::kLfsFile;
   for (const std::string& raw : call->digests) {
-    packs.push_back({.digest = QUORATE_TRY(DigestOf(raw))});
+    const Sha256Digest digest = QUORATE_TRY(DigestOf(raw));
+    if (method == internal::kTakeArrivingLfsFiles) {
+      QUORATE_TRY(partition->TakeArrivingLfsFile(from, digest));
+    } else {
+      packs.push_back({.digest = digest, .kind = kind});
+    }
   }
   QUORATE_TRY(partition->TakePacks(from, packs));
   return std::string();
@@ -95,24 +107,31 @@ void AnswerCommit(const PartitionRegistry& registry, TaskGroup& tasks, env::Stra
     return;
   }
   const auto packs = txn::TransactionManager::SidePacksOf(call->transaction);
-  auto commit = [partition, transaction = std::move(call->transaction),
+  std::vector<git::NamedPack> named;
+  std::vector<git::LfsStore::Hold> holds;  // Until the entry keeps the files.
+  for (const git::PackRecord& pack : packs ? *packs : std::vector<git::PackRecord>()) {
+    named.push_back({.digest = pack.digest, .kind = pack.kind});
+    if (pack.kind == git::PackKind::kLfsFile && partition->has_objects()) {
+      holds.push_back(partition->objects().lfs().HoldOne(pack.digest));
+    }
+  }
+  // The holds end before the partition.
+  auto held = std::make_shared<std::pair<std::shared_ptr<Partition>, decltype(holds)>>(
+      partition, std::move(holds));
+  auto commit = [held, transaction = std::move(call->transaction),
                  answer = std::move(answer)](const Status& ready) mutable {
     if (!ready) {
       std::move(answer)(ready.error());
       return;
     }
-    partition->transactions().CommitForwarded(
-        std::move(transaction), [partition, answer = std::move(answer)](std::string done) mutable {
+    held->first->transactions().CommitForwarded(
+        std::move(transaction), [held, answer = std::move(answer)](std::string done) mutable {
           std::move(answer)(std::move(done));
         });
   };
   if (!packs || packs->empty()) {
     commit(packs ? Ok() : Status(packs.error()));
     return;
-  }
-  std::vector<git::NamedPack> named;
-  for (const git::PackRecord& pack : *packs) {
-    named.push_back({.digest = pack.digest});
   }
   tasks.Post(remote,
              [from = forwarded.from, partition, named = std::move(named),
@@ -131,8 +150,17 @@ void RegisterPartitionCalls(RpcServer& rpc, const NodeEnv& env, const PartitionR
                     AnswerQuiesce(registry, call, std::move(respond));
                   });
   rpc.Handle({internal::kTakePacks}, Pool::kRemote, [&registry](const Call& call) {
-    return TakePacks(registry, call.from, call.request);
+    return TakePacks(registry, call.from, call.method, call.request);
   });
+  rpc.HandleLater(
+      {internal::kTakeLfsFiles, internal::kTakeArrivingLfsFiles}, Pool::kNone,
+      [&registry, &rpc, copies = std::make_shared<LimitedPool>(env.remote, kLfsCopiesMax)](
+          const Call& call, Respond respond) {
+        rpc.tasks().Post(*copies, [&registry, from = call.from, method = std::string(call.method),
+                                   request = call.request, respond = std::move(respond)]() mutable {
+          std::move(respond)(TakePacks(registry, from, method, request));
+        });
+      });
   rpc.Handle({internal::kReadPack}, Pool::kStorage,
              [&registry](const Call& call) { return ReadPack(registry, call.request); });
   rpc.Handle({internal::kTransferLeadership}, Pool::kRemote,

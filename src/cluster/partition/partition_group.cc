@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <chrono>
 #include <future>
+#include <iterator>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -52,9 +53,7 @@ Needs NeedsOf(const raft::Message& message, Lsn applied) {
     if (lsn <= applied) {
       return;
     }
-    for (const Sha256Digest& pack : txn::SidePacksOfEntry(data)) {
-      needs.packs.push_back({.digest = pack, .entry = lsn});
-    }
+    std::ranges::copy(txn::SidePacksOfEntry(lsn, data), std::back_inserter(needs.packs));
     if (!needs.origin) {
       needs.origin = txn::OriginOfEntry(data);
     }
@@ -359,45 +358,55 @@ Status Partition::ChangeMembers(const consensus::ConfChange& change) {
 
 Status Partition::TakePacks(NodeId node, const std::vector<git::NamedPack>& packs) {
   for (const git::NamedPack& pack : packs) {
-    MutexLock lock(fetching_mutex_);
-    while (fetching_.contains(pack.digest)) {
-      fetched_.Wait(fetching_mutex_);
-    }
-    fetching_.insert(pack.digest);
-    lock.Unlock();
-    const Status fetched = FetchPack(node, pack);
+    BeginFetch(pack.digest, /*waits=*/true);
+    const Status fetched =
+        objects_->CopySidePack(pack, [&](git::PackPart part, std::uint64_t offset) {
+          return ReadPiece(node, pack, part, offset);
+        });
     if (!fetched && fetched.error().code() == Code::kCorruption) {
       env_.logger.Warn("damaged pack refused", {{"partition", options_.id.value},
                                                 {"from", node.value},
                                                 {"reason", fetched.error().message()}});
       ReportDamage(*options_.links, node, options_.id);
     }
-    lock.Lock();
-    fetching_.erase(pack.digest);
-    fetched_.NotifyAll();
+    EndFetch(pack.digest);
     QUORATE_TRY(fetched);
   }
   return Ok();
 }
 
-Status Partition::FetchPack(NodeId node, const git::NamedPack& pack) {
-  return objects_->CopySidePack(pack, [&](git::PackPart part, std::uint64_t offset) {
-    if (end_upkeep_.stop_requested()) {
-      return Result<std::string>(Error(Code::kCancelled, "the partition is being closed"));
-    }
-    // No copy of the state has an entry that cannot be committed without this replica.
-    if (options_.spare_bytes && options_.spare_bytes() == 0 &&
-        (pack.entry == Lsn{} || !options_.may_use_reserve(options_.id))) {
-      return Result<std::string>(Error(Code::kResourceExhausted, "disk is almost full"));
-    }
-    return internal::WaitForCall(
-        *options_.links, node, peer::Channel::kBulk, internal::kReadPack,
-        EncodeFields(internal::ReadPackRequest{.partition = options_.id,
-                                               .digest = std::string(pack.digest.view()),
-                                               .part = static_cast<std::uint8_t>(part),
-                                               .offset = offset}),
-        kPieceTimeout);
-  });
+// One thread at a time copies a pack. False: another one does, and the caller does not wait for it.
+bool Partition::BeginFetch(const Sha256Digest& digest, bool waits) {
+  const MutexLock lock(fetching_mutex_);
+  while (waits && fetching_.contains(digest)) {
+    fetched_.Wait(fetching_mutex_);
+  }
+  return fetching_.insert(digest).second;
+}
+
+void Partition::EndFetch(const Sha256Digest& digest) {
+  const MutexLock lock(fetching_mutex_);
+  fetching_.erase(digest);
+  fetched_.NotifyAll();
+}
+
+Result<std::string> Partition::ReadPiece(NodeId node, const git::NamedPack& pack,
+                                         git::PackPart part, std::uint64_t offset) {
+  if (end_upkeep_.stop_requested()) {
+    return Error(Code::kCancelled, "the partition is being closed");
+  }
+  // No copy of the state has an entry that cannot be committed without this replica.
+  if (options_.spare_bytes && options_.spare_bytes() == 0 &&
+      (pack.entry == Lsn{} || !options_.may_use_reserve(options_.id))) {
+    return Error(Code::kResourceExhausted, "disk is almost full");
+  }
+  return internal::WaitForCall(
+      *options_.links, node, peer::Channel::kBulk, internal::kReadPack,
+      EncodeFields(internal::ReadPackRequest{.partition = options_.id,
+                                             .digest = std::string(pack.digest.view()),
+                                             .part = static_cast<std::uint8_t>(part),
+                                             .offset = offset}),
+      kPieceTimeout);
 }
 
 }  // namespace quorate::cluster

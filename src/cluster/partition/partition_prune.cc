@@ -12,8 +12,10 @@
 #include "base/planted.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/held_objects.h"
+#include "cluster/partition/lfs_prune.h"
 #include "cluster/partition/partition.h"
 #include "git/held_refs.h"
+#include "objects/lfs_store.h"
 #include "txn/blocking.h"
 #include "txn/consumer.h"
 
@@ -119,6 +121,32 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
   const auto cancel = [&cancelled] { cancelled.request_stop(); };
   const std::stop_callback by_caller(options.cancelled, cancel);
   const std::stop_callback by_stop(end_upkeep_.get_token(), cancel);
+  const std::int64_t since = (env_.clock.WallUnix() - options.grace).count();
+  const bool purges = !options.named.empty() || !options.named_lfs_files.empty();
+  PruneReport report;
+  if (!options.named_lfs_files.empty()) {
+    QUORATE_TRY(FindReachedLfsFiles(*transactions_, *objects_, options.named_lfs_files,
+                                    cancelled.get_token(), report));
+  }
+  if (report.still_reached.empty() && (!purges || !options.named.empty())) {
+    report = QUORATE_TRY(DropObjects(options, cancelled.get_token()));
+  }
+  if (!purges) {
+    QUORATE_TRY(PruneLfsFiles(*transactions_, *objects_, since, options.archived,
+                              cancelled.get_token(), report));
+  } else if (report.still_reached.empty()) {
+    QUORATE_TRY(PurgeLfsFiles(*transactions_, options.named_lfs_files, report));
+  }
+  if (report.lfs_files > 0) {
+    env_.logger.Info(
+        "LFS files removed",
+        {{"partition", id().value}, {"files", report.lfs_files}, {"entry", report.entry.value}});
+  }
+  return report;
+}
+
+Result<PruneReport> Partition::DropObjects(const PruneOptions& options,
+                                           const std::stop_token& cancelled) {
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
     // Named ones go at once, even if a reference pointed at them a moment ago.
     const std::int64_t since = options.named.empty()
@@ -135,7 +163,7 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
         QUORATE_TRY(objects_->PlanDrop({.references = std::move(tips.references),
                                         .tips = std::move(tips.recent),
                                         .named = options.named,
-                                        .cancelled = cancelled.get_token(),
+                                        .cancelled = cancelled,
                                         .on_step = options.on_step}));
     PruneReport report{.objects = plan->names().size() / git::RawSize(format()),
                        .entry = {},
@@ -216,8 +244,9 @@ Status Partition::EraseRemoved(Lsn entry) {
     QUORATE_TRY(transactions_->SyncObjects());
     transactions_->ForgetLog();
     const Result<git::UpkeepReport> swept = KeepUpObjects({.unshares = true});
+    QUORATE_TRY(SweepLfsFiles());
     const Lsn truncated = QUORATE_TRY(stores_->logs->FindTruncated(stored_as())).lsn;
-    if (swept && truncated >= entry && !objects_->has_dropped()) {
+    if (swept && truncated >= entry && !objects_->has_dropped() && !objects_->lfs().has_dropped()) {
       break;
     }
     if (!swept && swept.error().code() != Code::kUnavailable) {

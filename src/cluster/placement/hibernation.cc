@@ -29,8 +29,8 @@ Hibernation::Hibernation(const Deps& deps) : deps_(deps), awake_(kAwakeAtLeast) 
 
 void Hibernation::PutToSleep(std::chrono::nanoseconds unused_since) {
   awake_ = std::min(kAwakeAtLeast, deps_.env.clock.Monotonic() - unused_since);
-  for (const std::string& name : deps_.repositories.ListUnused(unused_since)) {
-    TrySleep(name, unused_since, internal::kSleep);
+  for (const PartitionId id : deps_.repositories.ListUnused(unused_since)) {
+    TrySleep(id, unused_since, internal::kSleep);
   }
 }
 
@@ -56,15 +56,15 @@ void Hibernation::MakeRoom() {
     return;
   }
   const std::chrono::nanoseconds unused_since = deps_.env.clock.Monotonic() - kAwakeIfCrowded;
-  for (const std::string& name : deps_.repositories.ListUnused(unused_since)) {
-    const std::shared_ptr<Partition> partition = FindOpen(name);
+  for (const PartitionId id : deps_.repositories.ListUnused(unused_since)) {
+    const std::shared_ptr<Partition> partition = FindOpen(id);
     if (partition == nullptr) {
       continue;
     }
     const NodeId leader = NodeOf(partition->transactions().members().leader);
     const bool sleeps =
         leader == self()
-            ? TrySleep(name, unused_since, internal::kSleepEarly)
+            ? TrySleep(id, unused_since, internal::kSleepEarly)
             : deps_.links.IsAlive(leader) &&
                   internal::WaitForCall(deps_.links, leader, peer::Channel::kCalls,
                                         internal::kAskForSleep,
@@ -78,17 +78,16 @@ void Hibernation::MakeRoom() {
   }
 }
 
-std::shared_ptr<Partition> Hibernation::FindOpen(const std::string& name) const {
-  const std::optional<CatalogRecord> record = deps_.catalog.Find(name);
-  return record ? deps_.registry.Find(record->partition) : nullptr;
+std::shared_ptr<Partition> Hibernation::FindOpen(PartitionId id) const {
+  return deps_.catalog.FindName(id) ? deps_.registry.Find(id) : nullptr;
 }
 
-bool Hibernation::TrySleep(const std::string& name, std::chrono::nanoseconds unused_since,
+bool Hibernation::TrySleep(PartitionId id, std::chrono::nanoseconds unused_since,
                            std::string_view method) {
-  const std::shared_ptr<Partition> partition = FindOpen(name);
+  const std::shared_ptr<Partition> partition = FindOpen(id);
   if (partition == nullptr || !partition->transactions().status().leading ||
       !partition->has_others() || partition->is_deleted() ||
-      deps_.repositories.IsUsedSince(name, unused_since) ||
+      deps_.repositories.IsUsedSince(id, unused_since) ||
       !deps_.placement.IsStillComplete(partition->id()) ||
       !deps_.publisher.IsPublished(*partition)) {
     return false;
@@ -111,7 +110,7 @@ bool Hibernation::TrySleep(const std::string& name, std::chrono::nanoseconds unu
     }
   }
   // If a client has come meanwhile, its requests wake the others.
-  const Status closed = deps_.repositories.CloseUnused(name, unused_since);
+  const Status closed = deps_.repositories.CloseUnused(id, unused_since);
   // GroupWaker may have passed it by while it was open, because of a change that came now.
   if (!deps_.placement.IsStillComplete(partition->id())) {
     deps_.repositories.Wake(partition->id());
@@ -138,16 +137,14 @@ bool Hibernation::AllAgree(PartitionId partition, const Partition::Group& group,
 
 Result<std::string> Hibernation::Answer(std::string_view method, const std::string& request) {
   const auto call = DecodeFields<internal::SleepRequest>(request);
-  const auto partition = call ? deps_.registry.Find(call->partition) : std::shared_ptr<Partition>();
-  const std::optional<std::string> name =
-      call ? deps_.catalog.FindName(call->partition) : std::optional<std::string>();
-  if (partition == nullptr || !name) {
+  const auto partition = call ? FindOpen(call->partition) : std::shared_ptr<Partition>();
+  if (partition == nullptr) {
     return std::string();  // It sleeps.
   }
   const std::chrono::nanoseconds before =
       deps_.env.clock.Monotonic() - (method == internal::kSleep ? awake_.load() : kAwakeIfCrowded);
   if (method == internal::kAskForSleep) {
-    return TrySleep(*name, before, internal::kSleepEarly)
+    return TrySleep(call->partition, before, internal::kSleepEarly)
                ? std::string()
                : Result<std::string>(Error(Code::kUnavailable, "the group stays awake"));
   }
@@ -155,11 +152,11 @@ Result<std::string> Hibernation::Answer(std::string_view method, const std::stri
     return Error(Code::kUnavailable, "this replica has not applied everything");
   }
   if (!call->close) {
-    return deps_.repositories.IsUsedSince(*name, before)
+    return deps_.repositories.IsUsedSince(call->partition, before)
                ? Result<std::string>(Error(Code::kUnavailable, "the repository is in use"))
                : std::string();
   }
-  QUORATE_TRY(deps_.repositories.CloseUnused(*name, before));
+  QUORATE_TRY(deps_.repositories.CloseUnused(call->partition, before));
   deps_.lagging.NoteAsleep(call->partition);
   return std::string();
 }

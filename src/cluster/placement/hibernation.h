@@ -66,10 +66,9 @@ class Hibernation {
 
  private:
   Result<std::string> Answer(std::string_view method, const std::string& request);
-  std::shared_ptr<Partition> FindOpen(const std::string& name) const;
+  std::shared_ptr<Partition> FindOpen(PartitionId id) const;
   // `method` asks the other members. False: the group stays awake, or is not led here.
-  bool TrySleep(const std::string& name, std::chrono::nanoseconds unused_since,
-                std::string_view method);
+  bool TrySleep(PartitionId id, std::chrono::nanoseconds unused_since, std::string_view method);
   bool AllAgree(PartitionId partition, const Partition::Group& group, std::string_view method,
                 bool close);
   NodeId self() const { return deps_.records.identity()->node; }

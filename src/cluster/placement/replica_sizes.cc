@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <set>
 
+#include "txn/lfs_records.h"
+
 namespace quorate::cluster {
 namespace {
 
@@ -61,11 +63,18 @@ void ReplicaSizes::DropLost() {
 // Without the result the record stays as it is. Upkeep may remove files meanwhile, for example.
 bool ReplicaSizes::Measure(PartitionId partition, const std::string& objects) {
   const std::string packs = objects + "/pack/";
-  const Result<std::vector<std::string>> names = env_.files.List(packs);
-  if (!names) {
+  const Result<std::vector<std::string>> names =
+      env_.files.Exists(packs) ? env_.files.List(packs) : std::vector<std::string>();
+  const Result<txn::Snapshot> snapshot =
+      txn::Snapshot::Take(records_.StoredAs(partition), *stores_.store);
+  std::uint64_t bytes = 0;
+  const auto add = [&bytes](const txn::LfsFile& file) {
+    bytes += file.size;
+    return Ok();
+  };
+  if (!names || !snapshot || !txn::ForEachLfsFile(*snapshot, add)) {
     return false;
   }
-  std::uint64_t bytes = 0;
   for (const std::string& name : *names) {
     const Result<std::uint64_t> size = env_.files.FileSize(packs + name);
     if (!size) {

@@ -6,6 +6,8 @@
 #include "base/fault_point.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/replication/checkpoint_client.h"
+#include "cluster/replication/lfs_copy.h"
+#include "objects/lfs_store.h"
 #include "objects/store_copy.h"
 #include "txn/transaction_manager.h"
 
@@ -42,11 +44,14 @@ Status CopyRecords(CheckpointClient& source, PartitionId number, kv::Store& stor
   return store.Write(std::move(durable), {});
 }
 
-Status CopyAll(CheckpointClient& source, git::StoreCopy& objects, PartitionId number,
-               kv::Store& store) {
+// Returns the bytes of LFS files that were sent. The records name these files, so they come last.
+Result<std::uint64_t> CopyAll(const CopyRequest& request, CheckpointClient& source,
+                              git::StoreCopy& objects, git::LfsStore& lfs, kv::Store& store) {
   QUORATE_TRY(objects.Run(source));
   QUORATE_FAULT("cluster.copy_after_files");
-  return CopyRecords(source, number, store);
+  QUORATE_TRY(CopyRecords(source, request.number, store));
+  const txn::Snapshot copied = QUORATE_TRY(txn::Snapshot::Take(request.number, store));
+  return CopyLfsFiles(request, copied, source, lfs);
 }
 
 }  // namespace
@@ -60,18 +65,19 @@ Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env, kv
                           .on_progress = request.on_progress,
                           .checks = !QUORATE_PLANTED(mistakes, install_unchecked)},
                          env.files, env.random);
+  git::LfsStore lfs(data.partition(request.number), env.files, env.random, 0);
   for (int checkpoint = 1;; ++checkpoint) {
     CheckpointClient source(links, env.clock, env.random, request.from, request.cancelled,
                             request.on_piece);
     QUORATE_TRY(
         source.Open(request.partition, request.complete,
                     checkpoint == 1 ? std::chrono::seconds(0) : CheckpointClient::kLostMax));
-    const Status copied = CopyAll(source, objects, request.number, store);
+    const Result<std::uint64_t> copied = CopyAll(request, source, objects, lfs, store);
     if (copied) {
       source.Close();
       return CopiedState{.position = {.lsn = source.opened().lsn, .term = source.opened().term},
                          .conf_state = source.opened().conf_state,
-                         .object_bytes = objects.bytes_copied()};
+                         .object_bytes = objects.bytes_copied() + *copied};
     }
     // The other node was restarted, or has closed the partition. The files that are here stay.
     const bool again = copied.error().code() == Code::kNotFound && checkpoint < kCheckpointsMax;

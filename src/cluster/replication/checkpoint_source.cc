@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_until_current.h"
+#include "git/lfs_pointer.h"
 
 namespace quorate::cluster {
 namespace {
@@ -103,6 +104,8 @@ Result<std::string> CheckpointSource::Open(NodeId from, std::string_view request
   if (call->complete) {
     QUORATE_TRY(ApplyWholeLog(*partition));
   }
+  git::LfsStore::Hold lfs_files =
+      partition->has_objects() ? partition->objects().lfs().HoldAll() : nullptr;
   // The snapshot first: the files then have all objects of its entries, and perhaps more.
   const Partition::GroupSnapshot state = QUORATE_TRY(partition->TakeGroupSnapshot());
   std::unique_ptr<git::StoreSource> objects;
@@ -125,6 +128,7 @@ Result<std::string> CheckpointSource::Open(NodeId from, std::string_view request
                                                          .partition = partition,
                                                          .snapshot = state.snapshot,
                                                          .objects = std::move(objects),
+                                                         .lfs_files = std::move(lfs_files),
                                                          .last_used = env_.clock.Monotonic()}));
   return EncodeFields(answer);
 }
@@ -199,7 +203,15 @@ Result<std::string> CheckpointSource::ReadFile(std::string_view request) {
     return Malformed();
   }
   const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call->checkpoint));
-  return checkpoint->objects->Read(call->name, call->offset);
+  const auto file = git::ParseLfsId(std::string_view(call->name).substr(call->name.rfind('/') + 1));
+  if (!file || call->name != git::NameOfLfsFile(*file)) {
+    return checkpoint->objects->Read(call->name, call->offset);
+  }
+  Result<std::string> piece =
+      checkpoint->partition->objects().lfs().Read(*file, call->offset, kPageBytes);
+  // For the caller, kNotFound means that the checkpoint is gone.
+  return piece ? std::move(piece)
+               : Error(Code::kCorruption, "an LFS file cannot be read: " + piece.error().message());
 }
 
 Result<std::string> CheckpointSource::CompareObjects(std::string_view request) {

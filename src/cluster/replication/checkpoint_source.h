@@ -24,6 +24,7 @@
 #include "cluster/common/node_env.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/rpc_server.h"
+#include "objects/lfs_store.h"
 #include "objects/store_source.h"
 
 namespace quorate::cluster {
@@ -59,6 +60,7 @@ class CheckpointSource {
     std::shared_ptr<Partition> partition;
     txn::Snapshot snapshot;
     std::unique_ptr<git::StoreSource> objects;  // May be null.
+    git::LfsStore::Hold lfs_files;              // Null without objects.
     std::chrono::nanoseconds last_used{0};
   };
   struct Waiting {

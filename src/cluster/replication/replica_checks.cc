@@ -9,6 +9,7 @@
 
 #include "base/digest.h"
 #include "cluster/common/replica_ids.h"
+#include "cluster/replication/lfs_checks.h"
 #include "cluster/repositories/open_now.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
@@ -112,6 +113,9 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
     }
   }
   CompareReferences(answers, checked);
+  if (IsWhole(report.replicas.front())) {
+    QUORATE_TRY(FindLostLfsFiles(repository, options, report));
+  }
   // Without the damaged one, the others must still be most. So all must answer.
   const bool all = checked.size() == report.replicas.size();
   if (!all || std::ranges::none_of(report.replicas, IsWhole)) {
@@ -257,6 +261,7 @@ Result<ReplicaChecks::Checked> ReplicaChecks::CheckHere(Repository& repository,
       {.view = view, .cancelled = options.cancelled, .on_step = options.on_step});
   static_cast<void>(deps_.env.files.RemoveAll(view));  // The next start removes what is left.
   checked.objects = QUORATE_TRY(std::move(found));
+  QUORATE_TRY(CheckLfsFiles(repository, options, checked.objects));
   return checked;
 }
 

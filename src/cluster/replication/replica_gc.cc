@@ -148,8 +148,7 @@ void ReplicaGc::FollowDescriptors() {
 // Deleting is safe: the group has applied a configuration without this replica, after its successor had the log, and
 // the id of a replica is never used again. A newer replica of the group on this node has another id.
 void ReplicaGc::DropReplica(const internal::DropReplicaRequest& removed) {
-  const std::optional<std::string> name = deps_.catalog.FindName(removed.partition);
-  if (!name) {
+  if (!deps_.catalog.FindName(removed.partition)) {
     return;
   }
   const Result<log::Member> stored =
@@ -160,7 +159,7 @@ void ReplicaGc::DropReplica(const internal::DropReplicaRequest& removed) {
   }
   deps_.env.logger.Info("replica removed: its group has replaced it",
                         {{"partition", removed.partition.value}});
-  deps_.repositories.Drop(*name, removed.partition, removed.replica);
+  deps_.repositories.Drop(removed.partition, removed.replica);
 }
 
 }  // namespace quorate::cluster

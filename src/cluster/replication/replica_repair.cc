@@ -21,20 +21,21 @@ constexpr std::chrono::seconds kTimeout(5);
 
 Status ReplicaRepair::Poll() {
   Status failure = Ok();
-  for (const std::string& name : deps_.repositories.ListDamaged()) {
-    const std::optional<CatalogRecord> record = deps_.catalog.Find(name);
-    if (!record || record->state == CatalogRecord::State::kDeleting ||
-        deps_.keeper.IsBusy(record->partition)) {
+  for (const PartitionId partition : deps_.repositories.ListDamaged()) {
+    const auto named = deps_.catalog.FindNamed(partition);
+    if (!named || named->second.state == CatalogRecord::State::kDeleting ||
+        deps_.keeper.IsBusy(partition)) {
       continue;
     }
-    Status repaired = Repair(name, record->partition);
+    const std::string& name = named->first;
+    Status repaired = Repair(name, partition);
     if (repaired) {
       continue;
     }
-    if (reported_.insert(record->partition).second) {
+    if (reported_.insert(partition).second) {
       deps_.env.logger.Fail("damaged replica not replaced",
                             {{"repository", name},
-                             {"partition", record->partition.value},
+                             {"partition", partition.value},
                              {"reason", repaired.error().ToString()}});
     }
     failure = std::move(repaired);
@@ -106,9 +107,7 @@ Result<Lsn> ReplicaRepair::AppliedAt(PartitionId partition) const {
 
 Result<std::string> ReplicaRepair::Describe(const std::string& request) {
   const auto call = DecodeFields<internal::DescribeReplicaRequest>(request);
-  const std::optional<std::string> name =
-      call ? deps_.catalog.FindName(call->partition) : std::optional<std::string>();
-  if (!name) {
+  if (!call || !deps_.catalog.FindName(call->partition)) {
     return Error(Code::kNotFound, "there is no such partition");
   }
   const std::shared_ptr<Partition> open = deps_.registry.Find(call->partition);
@@ -119,7 +118,7 @@ Result<std::string> ReplicaRepair::Describe(const std::string& request) {
     answer.leading = status.leading;
     answer.damaged = status.damaged;
     answer.applied = status.applied;
-  } else if (deps_.repositories.IsFenced(*name)) {
+  } else if (deps_.repositories.IsFenced(call->partition)) {
     answer.damaged = true;
     answer.applied = QUORATE_TRY(AppliedAt(call->partition));
   } else {

@@ -1,6 +1,7 @@
 #include "cluster/replication/replica_switch.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "base/fault_point.h"
 #include "cluster/common/unsafe_options.h"
@@ -50,9 +51,7 @@ Status CarryEntries(const ReplicaSwitch& change, PartitionId before, Lsn last,
   QUORATE_TRY(
       logs.ForEachSize(before, lsn.Next(), last.Next(), [&](std::size_t, std::string_view data) {
         lsn = lsn.Next();
-        for (const Sha256Digest& digest : txn::SidePacksOfEntry(data)) {
-          packs.push_back({.digest = digest, .entry = lsn});
-        }
+        std::ranges::copy(txn::SidePacksOfEntry(lsn, data), std::back_inserter(packs));
       }));
   if (!packs.empty()) {
     QUORATE_TRY(change.carry_packs(packs));

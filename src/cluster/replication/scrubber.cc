@@ -23,6 +23,7 @@ Scrubber::Scrubber(const Deps& deps)
     : deps_(deps),
       scanner_({.env = deps.env,
                 .data = deps.data,
+                .store = deps.store,
                 .interval = deps.options.scrub_interval,
                 .find_format = [this](PartitionId number) { return FindFormat(number); },
                 .on_damage = [this](PartitionId number,

@@ -33,6 +33,7 @@ class Scrubber {
     const NodeOptions& options;
     const NodeEnv& env;
     const DataDirectory& data;
+    const kv::Store& store;
     const LocalRecords& records;
     const Catalog& catalog;
     Repositories& repositories;

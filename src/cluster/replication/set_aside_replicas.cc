@@ -12,6 +12,7 @@
 #include "cluster/rpc/wait_until_current.h"
 #include "consensus/conf_state.h"
 #include "proto/cluster.pb.h"
+#include "txn/lfs_records.h"
 
 namespace quorate::cluster {
 namespace {
@@ -21,6 +22,35 @@ constexpr std::chrono::seconds kTimeout(10);
 constexpr std::size_t kEventsCompared = 10'000;
 constexpr std::size_t kEventsLogged = 100;
 constexpr std::size_t kVotersMeant = 3;  // A group has more only while a replica moves.
+
+// The newest moves of references, and the newest uploads of LFS files in the same form.
+Result<std::vector<txn::RefEvent>> ListChangesToCompare(const txn::Snapshot& snapshot) {
+  std::vector<txn::RefEvent> events =
+      QUORATE_TRY(snapshot.History(kFirstRepository, "", kEventsCompared));
+  const Lsn newest = QUORATE_TRY(snapshot.LfsVersion());
+  for (std::uint64_t back = 0; back < std::min<std::uint64_t>(newest.value, kEventsCompared);
+       ++back) {
+    const auto of_entry = QUORATE_TRY(snapshot.LfsEventsOf(Lsn{newest.value - back}));
+    if (!of_entry.empty() && of_entry.front().after && txn::IdOfLfsFileKey(of_entry.front().name)) {
+      txn::RefEvent& event = events.emplace_back();
+      event.lsn = of_entry.front().lsn;
+      event.transaction_id = of_entry.front().transaction_id;
+      event.actor = of_entry.front().actor;
+      event.name = of_entry.front().name;
+    }
+  }
+  return events;
+}
+
+Result<bool> HasChange(const txn::Snapshot& snapshot,
+                       const proto::FindChangesRequest::Change& change) {
+  const auto moves = QUORATE_TRY(snapshot.EventsFrom(kFirstRepository, Lsn{change.lsn()}, 0, 1));
+  if (!moves.empty()) {
+    return moves.front().transaction_id == change.transaction_id();
+  }
+  const auto uploads = QUORATE_TRY(snapshot.LfsEventsOf(Lsn{change.lsn()}));
+  return !uploads.empty() && uploads.front().transaction_id == change.transaction_id();
+}
 
 Result<proto::FindChangesResponse> FindChanges(Repositories& repositories,
                                                const proto::FindChangesRequest& request) {
@@ -33,8 +63,7 @@ Result<proto::FindChangesResponse> FindChanges(Repositories& repositories,
   }
   proto::FindChangesResponse response;
   for (const proto::FindChangesRequest::Change& change : request.changes()) {
-    const auto events = QUORATE_TRY(snapshot.EventsFrom(open->id(), Lsn{change.lsn()}, 0, 1));
-    if (events.empty() || events.front().transaction_id != change.transaction_id()) {
+    if (!QUORATE_TRY(HasChange(snapshot, change))) {
       response.add_lacking(change.lsn());
     }
   }
@@ -99,8 +128,7 @@ bool SetAsideReplicas::MayDelete(PartitionId number) {
 // Also false if `voter` cannot tell now. Data whose history is damaged is of no use to a person.
 bool SetAsideReplicas::HasNothingMore(PartitionId number, NodeId voter) {
   const Result<txn::Snapshot> snapshot = txn::Snapshot::Take(number, *deps_.stores.store);
-  const auto events =
-      snapshot ? snapshot->History(kFirstRepository, "", kEventsCompared) : snapshot.error();
+  const auto events = snapshot ? ListChangesToCompare(*snapshot) : snapshot.error();
   if (!events) {
     return events.error().code() == Code::kCorruption || events.error().code() == Code::kNotFound;
   }

@@ -86,8 +86,8 @@ Status GroupDeletion::DeleteNow(const std::string& name, PartitionId meant,
                                 WithoutMajority without_majority) {
   // Without the directory the name could not be freed.
   QUORATE_TRY(internal::WaitUntilCurrent(deps_.meta, kMetaTimeout));
-  const std::optional<CatalogRecord> current = deps_.catalog.Find(name);
-  if (!current || current->partition != meant) {
+  const std::optional<CatalogRecord> current = deps_.catalog.Find(meant);
+  if (!current) {
     return internal::NoSuch(name);
   }
   const Status committed =
@@ -180,8 +180,8 @@ bool GroupDeletion::DecidesAlone(PartitionId partition) const {
 Status GroupDeletion::FreeName(const std::string& name, PartitionId partition) {
   for (int attempt = 0; attempt < kAttempts && deps_.catalog.FindName(partition); ++attempt) {
     std::promise<Status> promise;
-    deps_.repositories.Delete(
-        name, [&promise](Status status) { promise.set_value(std::move(status)); }, partition);
+    deps_.repositories.Delete(partition,
+                              [&promise](Status status) { promise.set_value(std::move(status)); });
     Status deleted = promise.get_future().get();
     if (deleted || deleted.error().code() != Code::kNotFound) {
       return deleted;

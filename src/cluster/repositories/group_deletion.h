@@ -35,7 +35,7 @@ class GroupDeletion {
 
   void Register(RpcServer& rpc);
 
-  // As Node::DeleteRepository(), while the name leads to `partition`.
+  // As Node::DeleteRepository(). `name` is for the messages.
   void Delete(std::string name, PartitionId partition, WithoutMajority without_majority,
               Callback<Status> done);
 

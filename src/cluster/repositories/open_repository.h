@@ -3,7 +3,9 @@
 
 #include <fmt/format.h>
 
+#include <atomic>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -72,9 +74,14 @@ inline Result<bool> IsInside(Partition& partition) {
 class Repositories::OpenRepository final : public Repository, public Tickets {
  public:
   OpenRepository(std::string name, std::shared_ptr<Partition> partition)
-      : name_(std::move(name)), partition_(std::move(partition)) {}
+      : partition_(std::move(partition)) {
+    SetName(std::move(name));
+  }
 
-  const std::string& name() const override { return name_; }
+  // One caller at a time.
+  void SetName(std::string name) { name_ = &*names_.insert(std::move(name)).first; }
+
+  const std::string& name() const override { return *name_; }
   PartitionId partition() const override { return partition_->id(); }
   RepositoryId id() const override { return internal::kFirstRepository; }
   git::ObjectFormat format() const override { return partition_->format(); }
@@ -88,12 +95,14 @@ class Repositories::OpenRepository final : public Repository, public Tickets {
     return partition_->PruneObjects(options);
   }
   Status EraseRemoved(Lsn entry) override { return partition_->EraseRemoved(entry); }
+  Status MendLfsFile(const Sha256Digest& id) override { return partition_->MendLfsFile(id); }
   std::stop_token closing() const override { return partition_->stopping(); }
 
   const std::shared_ptr<Partition>& partition_handle() const { return partition_; }
 
  private:
-  const std::string name_;
+  std::set<std::string> names_;  // Callers may still refer to earlier ones.
+  std::atomic<const std::string*> name_;
   const std::shared_ptr<Partition> partition_;
 };
 

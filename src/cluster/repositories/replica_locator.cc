@@ -152,7 +152,8 @@ void ReplicaLocator::Ask(const std::string& name, const ReferredClient& client,
 std::deque<NodeId> ReplicaLocator::NodesFor(const std::string& name,
                                             const std::vector<NodeId>& failed) const {
   std::vector<NodeId> likely;
-  if (const std::optional<CatalogRecord> record = deps_.catalog.Find(name)) {
+  const std::optional<PartitionId> partition = deps_.catalog.Resolve(name);
+  if (const auto record = partition ? deps_.catalog.Find(*partition) : std::nullopt) {
     const std::optional<GroupDescriptor> descriptor = deps_.descriptors.Find(record->partition);
     likely = NodesOf(descriptor ? descriptor->voters : record->first_members);
   }
@@ -248,7 +249,7 @@ std::optional<ReferredClient> RedeemTicket(Repository& repository, std::string_v
 
 // The node that asks may have heard of the repository earlier.
 void ReplicaLocator::Find(const std::string& name, FindDone done) {
-  if (deps_.catalog.Find(name)) {
+  if (deps_.catalog.Resolve(name)) {
     deps_.repositories.Find(name, std::move(done));
     return;
   }

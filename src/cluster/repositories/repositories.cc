@@ -43,48 +43,53 @@ Repositories::~Repositories() {
   QUORATE_CHECK(slots_.empty());
 }
 
-void Repositories::Find(std::string name, FindDone done) {
-  FindOrOpen(std::move(name), Want::kRepository, std::move(done));
+std::optional<PartitionId> Repositories::SlotOf(const std::string& name) const {
+  const std::optional<PartitionId> id = catalog_.Resolve(name);
+  const auto adding = id ? adding_.end() : adding_.find(name);
+  return adding == adding_.end() ? id : adding->second;
 }
 
-// The name may lead to another partition by the time the slot answers.
-void Repositories::Open(PartitionId partition, FindDone done) {
-  std::optional<std::string> name = catalog_.FindName(partition);
-  if (!name) {
-    Refuse(std::move(done), internal::WasDeleted());
+void Repositories::Find(const std::string& name, FindDone done) {
+  const MutexLock lock(mutex_);
+  const std::optional<PartitionId> id = SlotOf(name);
+  if (!id) {
+    Answer(std::move(done), stopping_ ? Stopping() : NoSuch(name));
     return;
   }
-  FindOrOpen(
-      *std::move(name), Want::kReplica,
-      [partition, done = std::move(done)](Result<std::shared_ptr<Repository>> found) mutable {
-        if (found && (*found)->partition() != partition) {
-          found = internal::WasDeleted();
-        }
-        std::move(done)(std::move(found));
-      });
+  FindOrOpen(*id, name, Want::kRepository, std::move(done));
+}
+
+void Repositories::Open(PartitionId partition, FindDone done) {
+  FindReplica(partition, Want::kReplica, std::move(done));
 }
 
 void Repositories::WakeAndCampaign(PartitionId partition) {
-  if (std::optional<std::string> name = catalog_.FindName(partition)) {
-    Find(*std::move(name), [](const auto&) {});
+  FindReplica(partition, Want::kRepository, [](const auto&) {});
+}
+
+void Repositories::FindReplica(PartitionId id, Want want, FindDone done) {
+  const MutexLock lock(mutex_);
+  if (const std::optional<std::string> name = catalog_.FindName(id)) {
+    FindOrOpen(id, *name, want, std::move(done));
+  } else {
+    Answer(std::move(done), internal::WasDeleted());
   }
 }
 
-void Repositories::FindOrOpen(std::string name, Want want, FindDone done) {
-  const MutexLock lock(mutex_);
+void Repositories::FindOrOpen(PartitionId id, const std::string& name, Want want, FindDone done) {
   if (stopping_) {
     Answer(std::move(done), Stopping());
     return;
   }
-  const auto found = slots_.find(name);
+  const auto found = slots_.find(id);
   if (found == slots_.end()) {
-    FindClosed(std::move(name), want, std::move(done));
+    FindClosed(id, name, want, std::move(done));
     return;
   }
   Slot& slot = found->second;
   slot.has_clients = slot.has_clients || want == Want::kRepository;
   if (MayRecover(slot)) {
-    StartClosing(name, slot);
+    StartClosing(id, slot);
   }
   switch (slot.doing) {
     case Doing::kServing:
@@ -100,8 +105,12 @@ void Repositories::FindOrOpen(std::string name, Want want, FindDone done) {
         Answer(std::move(done), Error(Code::kResourceExhausted, "too many wait for " + name));
         break;
       }
-      Wait(slot, [this, name, want, done = std::move(done)]() mutable {
-        FindOrOpen(std::move(name), want, std::move(done));
+      Wait(slot, [this, id, name, want, done = std::move(done)]() mutable {
+        if (want == Want::kRepository) {
+          Find(name, std::move(done));  // The name may lead to another partition by then.
+        } else {
+          Open(id, std::move(done));
+        }
       });
       break;
     case Doing::kFenced:
@@ -115,7 +124,8 @@ void Repositories::FindOrOpen(std::string name, Want want, FindDone done) {
 
 std::shared_ptr<Repository> Repositories::FindOpen(const std::string& name) {
   const MutexLock lock(mutex_);
-  const auto found = slots_.find(name);
+  const std::optional<PartitionId> id = catalog_.Resolve(name);
+  const auto found = id ? slots_.find(*id) : slots_.end();
   if (stopping_ || found == slots_.end() || found->second.doing != Doing::kServing) {
     return nullptr;
   }
@@ -124,8 +134,8 @@ std::shared_ptr<Repository> Repositories::FindOpen(const std::string& name) {
   return handle ? *std::move(handle) : nullptr;
 }
 
-void Repositories::FindClosed(std::string name, Want want, FindDone done) {
-  const std::optional<CatalogRecord> record = catalog_.Find(name);
+void Repositories::FindClosed(PartitionId id, const std::string& name, Want want, FindDone done) {
+  const std::optional<CatalogRecord> record = catalog_.Find(id);
   if (!record || record->state == CatalogRecord::State::kDeleting) {
     Answer(std::move(done), NoSuch(name));
     return;
@@ -140,8 +150,9 @@ void Repositories::FindClosed(std::string name, Want want, FindDone done) {
   Slot slot{.doing = created ? Doing::kOpening : Doing::kCreating,
             .has_clients = want == Want::kRepository};
   slot.finds.push_back(std::move(done));
-  slots_.emplace(name, std::move(slot));
-  openings_.Post([this, name = std::move(name), record = *record, created, want]() mutable {
+  slots_.emplace(id, std::move(slot));
+  openings_.Post([this, name = catalog_.FindName(id).value_or(name), record = *record, created,
+                  want]() mutable {
     if (created) {
       StartOpening(std::move(name), record, want);
     } else {
@@ -195,13 +206,13 @@ bool Repositories::MayRecover(const Slot& slot) {
   return status.fenced && !status.damaged;
 }
 
-void Repositories::StartClosing(const std::string& name, Slot& slot, std::function<void()> then) {
+void Repositories::StartClosing(PartitionId id, Slot& slot, std::function<void()> then) {
   slot.doing = Doing::kClosing;
   const std::shared_ptr<Partition> partition = slot.open->partition_handle();
   slot.open.reset();
   slot.counted.reset();
   const bool led = partition->transactions().status().leading || !partition->has_others();
-  partition->Stop([this, name, partition, led, then = std::move(then)] {
+  partition->Stop([this, id, partition, led, then = std::move(then)] {
     const auto status = partition->transactions().status();
     // If its objects cannot be written, the next opening takes them from the log.
     if (status.applied > status.objects_durable && !status.fenced && partition->FlushObjects()) {
@@ -216,20 +227,18 @@ void Repositories::StartClosing(const std::string& name, Slot& slot, std::functi
       last.any = ++closings_;
       last.led = led ? last.any : last.led;
     }
-    Forget(name);
+    Forget(id);
   });
 }
 
 void Repositories::Replace(PartitionId partition, std::function<Status()> replace,
                            Callback<Status> done) {
   const MutexLock lock(mutex_);
-  const std::optional<std::string> known = catalog_.FindName(partition);
-  if (stopping_ || !known) {
+  if (stopping_ || !catalog_.FindName(partition)) {
     Answer(std::move(done), stopping_ ? Stopping() : internal::WasDeleted());
     return;
   }
-  std::string name = *known;
-  const auto found = slots_.find(name);
+  const auto found = slots_.find(partition);
   if (found != slots_.end() && IsBusy(found->second)) {
     Wait(found->second,
          [this, partition, replace = std::move(replace), done = std::move(done)]() mutable {
@@ -242,13 +251,13 @@ void Repositories::Replace(PartitionId partition, std::function<Status()> replac
     Answer(std::move(*result), replace());
   };
   if (found != slots_.end() && found->second.open != nullptr) {
-    StartClosing(name, found->second, std::move(run));
+    StartClosing(partition, found->second, std::move(run));
     return;
   }
-  slots_.insert_or_assign(name, Slot{.doing = Doing::kClosing});
-  openings_.Post([this, name = std::move(name), run = std::move(run)] {
+  slots_.insert_or_assign(partition, Slot{.doing = Doing::kClosing});
+  openings_.Post([this, partition, run = std::move(run)] {
     run();
-    Forget(name);
+    Forget(partition);
   });
 }
 
@@ -261,11 +270,10 @@ Status Repositories::KeepClosed(PartitionId partition, const Error& why) {
         [&closed](Status status) { closed.set_value(std::move(status)); });
     QUORATE_TRY(closed.get_future().get());
     const MutexLock lock(mutex_);
-    const std::optional<std::string> name = catalog_.FindName(partition);
-    if (stopping_ || !name) {
+    if (stopping_ || !catalog_.FindName(partition)) {
       return stopping_ ? Stopping() : internal::WasDeleted();
     }
-    if (slots_.try_emplace(*name, Slot{.doing = Doing::kFenced, .fenced = why}).second) {
+    if (slots_.try_emplace(partition, Slot{.doing = Doing::kFenced, .fenced = why}).second) {
       return Ok();
     }
   }
@@ -278,7 +286,7 @@ void Repositories::StartOpening(std::string name, const CatalogRecord& record, W
       // A repository that should be there is not: that is damage, whatever it is called below.
       Error why = std::move(opened).error();
       if (why.code() == Code::kNotFound && options_.links != nullptr) {
-        Settle(name, internal::NoReplicaHere());
+        Settle(record.partition, internal::NoReplicaHere());
         return;
       }
       if (why.code() == Code::kNotFound) {
@@ -286,7 +294,7 @@ void Repositories::StartOpening(std::string name, const CatalogRecord& record, W
       }
       env_.logger.Fail("repository cannot be opened",
                        {{"repository", name}, {"reason", why.ToString()}});
-      Settle(name, std::move(why));
+      Settle(record.partition, std::move(why));
       return;
     }
     const std::shared_ptr<Partition> partition = *std::move(opened);
@@ -297,7 +305,7 @@ void Repositories::StartOpening(std::string name, const CatalogRecord& record, W
     // Another member may know of entries that are not here yet.
     const Result<bool> inside = partition->has_others() ? true : IsInside(*partition);
     if (inside && *inside) {
-      Settle(name, std::make_shared<OpenRepository>(name, partition));
+      Settle(record.partition, std::make_shared<OpenRepository>(name, partition));
       return;
     }
     if (inside && HasWholeLog(record.partition)) {
@@ -310,8 +318,9 @@ void Repositories::StartOpening(std::string name, const CatalogRecord& record, W
     Error why = inside ? Error(Code::kCorruption,
                                fmt::format("partition {} has no repository", partition->id().value))
                        : inside.error();
-    partition->Stop(
-        [this, name, partition, why = std::move(why)]() mutable { Settle(name, std::move(why)); });
+    partition->Stop([this, partition, why = std::move(why)]() mutable {
+      Settle(partition->id(), std::move(why));
+    });
   });
 }
 
@@ -360,15 +369,19 @@ void Repositories::OpenPartition(const CatalogRecord& record, Partition::OpenDon
 }
 
 // Opening or creating is through.
-void Repositories::Settle(const std::string& name, Result<Handle> outcome, bool marking_ready) {
+void Repositories::Settle(PartitionId id, Result<Handle> outcome, bool marking_ready) {
   const MutexLock lock(mutex_);
-  const auto found = slots_.find(name);
+  const auto found = slots_.find(id);
   QUORATE_CHECK(found != slots_.end());
   Slot& slot = found->second;
   QUORATE_CHECK(slot.doing == Doing::kOpening || slot.doing == Doing::kCreating);
   if (outcome) {
     slot.doing = Doing::kServing;
     slot.open = *outcome;
+    if (std::optional<std::string> name =
+            catalog_.FindName(id)) {  // It may have changed meanwhile.
+      slot.open->SetName(*std::move(name));
+    }
     open_gauge_.Add(1);
     slot.counted.reset(&open_gauge_);
     slot.marking_ready = marking_ready;
@@ -384,12 +397,21 @@ void Repositories::Settle(const std::string& name, Result<Handle> outcome, bool 
   }
 }
 
-// Closing or deleting is through.
-void Repositories::Forget(const std::string& name) {
+void Repositories::Renamed(PartitionId partition) {
   const MutexLock lock(mutex_);
-  const auto found = slots_.find(name);
+  const auto found = slots_.find(partition);
+  std::optional<std::string> name = catalog_.FindName(partition);
+  if (name && found != slots_.end() && found->second.open != nullptr) {
+    found->second.open->SetName(*std::move(name));
+  }
+}
+
+// Closing or deleting is through.
+void Repositories::Forget(PartitionId id) {
+  const MutexLock lock(mutex_);
+  const auto found = slots_.find(id);
   QUORATE_CHECK(found != slots_.end());
-  Release(found->second, NoSuch(name));
+  Release(found->second, internal::WasDeleted());
   slots_.erase(found);
   GiveRoom();
 }
@@ -438,7 +460,7 @@ void Repositories::Refuse(FindDone done, Error error) {
 std::vector<std::shared_ptr<Partition>> Repositories::OpenPartitions() const {
   const MutexLock lock(mutex_);
   std::vector<std::shared_ptr<Partition>> open;
-  for (const auto& [name, slot] : slots_) {
+  for (const auto& [id, slot] : slots_) {
     if (slot.doing == Doing::kServing) {
       open.push_back(slot.open->partition_handle());
     }
@@ -461,19 +483,20 @@ std::vector<PartitionId> Repositories::ClosedSince(std::uint64_t& cursor, Closin
   return closed;
 }
 
-Result<StoredRepository> Repositories::ReadStored(const std::string& name) const {
-  const std::optional<CatalogRecord> record = catalog_.Find(name);
-  if (!record) {
-    return NoSuch(name);
+Result<StoredRepository> Repositories::ReadStored(PartitionId id) const {
+  const auto named = catalog_.FindNamed(id);
+  if (!named) {
+    return internal::WasDeleted();
   }
-  const PartitionId number = records_.StoredAs(record->partition);
+  const PartitionId number = records_.StoredAs(id);
   const Result<log::StoredReplica> log = stores_->logs->FindReplica(number);
   txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(number, *stores_->store));
   const bool has_unapplied = log && log->last > snapshot.lsn();
-  return StoredRepository{.partition = record->partition,
+  return StoredRepository{.name = named->first,
+                          .partition = id,
                           .id = internal::kFirstRepository,
                           .snapshot = std::move(snapshot),
-                          .identity = record->identity,
+                          .identity = named->second.identity,
                           .has_unapplied = has_unapplied};
 }
 
@@ -481,25 +504,25 @@ bool Repositories::HasReplica(PartitionId partition) const {
   return stores_->logs->FindMember(records_.StoredAs(partition)).has_value();
 }
 
-bool Repositories::IsServing(const std::string& name) const {
+bool Repositories::IsServing(PartitionId id) const {
   const MutexLock lock(mutex_);
-  const auto found = slots_.find(name);
+  const auto found = slots_.find(id);
   return found != slots_.end() && found->second.doing == Doing::kServing;
 }
 
-bool Repositories::IsFenced(const std::string& name) const {
+bool Repositories::IsFenced(PartitionId id) const {
   const MutexLock lock(mutex_);
-  const auto found = slots_.find(name);
+  const auto found = slots_.find(id);
   return found != slots_.end() && found->second.doing == Doing::kFenced;
 }
 
-std::vector<std::string> Repositories::ListDamaged() const {
-  std::vector<std::string> damaged;
+std::vector<PartitionId> Repositories::ListDamaged() const {
+  std::vector<PartitionId> damaged;
   const MutexLock lock(mutex_);
-  for (const auto& [name, slot] : slots_) {
+  for (const auto& [id, slot] : slots_) {
     const bool open = slot.doing == Doing::kServing && slot.open != nullptr;
     if (slot.doing == Doing::kFenced || (open && slot.open->transactions().status().damaged)) {
-      damaged.push_back(name);
+      damaged.push_back(id);
     }
   }
   return damaged;
@@ -514,15 +537,15 @@ void Repositories::Stop() {
   const auto timeout = std::chrono::steady_clock::now() + kMarkingTimeout;
   while (!IsSettled() && idle_.WaitUntil(mutex_, timeout)) {
   }
-  for (auto& [name, slot] : slots_) {
+  for (auto& [id, slot] : slots_) {
     if (std::exchange(slot.marking_ready, false)) {
       Release(slot, Result<Handle>(slot.open));
     }
   }
   WaitUntilSettled();
-  for (auto& [name, slot] : slots_) {
+  for (auto& [id, slot] : slots_) {
     if (slot.open != nullptr) {
-      StartClosing(name, slot);
+      StartClosing(id, slot);
     }
   }
   WaitUntilSettled();

@@ -1,7 +1,8 @@
 // Repositories owns the open repositories, and opens, creates, deletes and closes them.
 //
-// At most one operation runs per repository name. Callers that arrive while a repository is being
-// opened or created queue in its slot and share the result. Callbacks run on the core pool.
+// At most one operation runs per partition. Callers that arrive while a repository is being
+// opened or created queue in its slot and share the result. A name only leads to the slot, so a rename
+// disturbs nothing. Callbacks run on the core pool.
 //
 //   (no slot) ──Find──► opening ──► serving ──idle──► closing ──► (no slot)
 //             ─Create─► creating ─► serving           (or fenced, from opening, until deleted)
@@ -13,13 +14,13 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <stop_token>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "base/callback.h"
@@ -45,7 +46,7 @@ struct RepositoriesOptions {
   txn::TransactionManagerOptions transactions{};
   std::size_t open_max = 4096;
   int openings_max = 1;              // NodeOptions::openings_max
-  std::size_t waiters_max = 10'000;  // For one name; beyond, kResourceExhausted.
+  std::size_t waiters_max = 10'000;  // For one repository; beyond, kResourceExhausted.
   std::function<void(std::size_t)> on_appended{};
   std::function<std::uint64_t()> spare_bytes{};        // As PartitionOptions has it.
   std::function<bool(PartitionId)> may_use_reserve{};  // The same.
@@ -80,14 +81,15 @@ class Repositories {
   Repositories(const Repositories&) = delete;
   Repositories& operator=(const Repositories&) = delete;
 
-  void Find(std::string name, FindDone done);
+  // Both also by a former name.
+  void Find(const std::string& name, FindDone done);
   // Null unless it is open and serves.
   std::shared_ptr<Repository> FindOpen(const std::string& name);
   // REQUIRES: name and branch were checked.
   void Create(CreateRepositoryOptions options, FindDone done);
-  // Deletes only `meant`, or without it what has the name at this call: it may have to wait, and the name be used again.
-  void Delete(std::string name, Callback<Status> done,
-              std::optional<PartitionId> meant = std::nullopt);
+  // Deletes what has this name at this call. A former name is not enough.
+  void Delete(const std::string& name, Callback<Status> done);
+  void Delete(PartitionId id, Callback<Status> done);
   // As Node::ReleaseUnchanged().
   void ReleaseUnchanged(std::shared_ptr<Repository> repository, Callback<Status> done);
 
@@ -108,12 +110,13 @@ class Repositories {
   Status KeepClosed(PartitionId partition, const Error& why);
   // Another node has deleted the repository, or its group has removed the replica `only`: removes this node's
   // replica of it.
-  void Drop(const std::string& name, PartitionId partition,
-            std::optional<ReplicaId> only = std::nullopt);
+  void Drop(PartitionId partition, std::optional<ReplicaId> only = std::nullopt);
+  // The catalog has another name for it, which the open repository takes.
+  void Renamed(PartitionId partition);
   // Drop() has not ended, so the replica may still run.
   bool IsBeingDropped(PartitionId partition) const;
   // This node leads a group whose creation was cut off: finishes it.
-  void Finish(const std::string& name);
+  void Finish(PartitionId id);
   // Now and then. Marks names as "deleting" whose group has deleted its repository for a node that then failed. Blocks on the store.
   void MarkRemoved();
 
@@ -125,14 +128,14 @@ class Repositories {
   // As Node::ClosedSince().
   std::vector<PartitionId> ClosedSince(std::uint64_t& cursor, Closings which) const;
   // As Node::ReadStored().
-  Result<StoredRepository> ReadStored(const std::string& name) const;
+  Result<StoredRepository> ReadStored(PartitionId id) const;
   // Open or not. Blocks on the store.
   bool HasReplica(PartitionId partition) const;
-  bool IsServing(const std::string& name) const;
+  bool IsServing(PartitionId id) const;
   // Whether it could not be opened because of damage.
-  bool IsFenced(const std::string& name) const;
-  // The names of repositories whose replicas serve nothing because of damage.
-  std::vector<std::string> ListDamaged() const;
+  bool IsFenced(PartitionId id) const;
+  // The repositories whose replicas serve nothing because of damage.
+  std::vector<PartitionId> ListDamaged() const;
 
   // Answers a call with `error`, as if it had been made.
   void Refuse(FindDone done, Error error);
@@ -144,11 +147,11 @@ class Repositories {
   // (Clock::Monotonic()). Removes those that were released unchanged while they had other users.
   void CloseIdle(std::chrono::nanoseconds before);
 
-  // The names of repositories without users that no client has requested since `before`, the oldest first.
-  std::vector<std::string> ListUnused(std::chrono::nanoseconds before) const;
-  bool IsUsedSince(const std::string& name, std::chrono::nanoseconds before) const;
+  // The repositories without users that no client has requested since `before`, the oldest first.
+  std::vector<PartitionId> ListUnused(std::chrono::nanoseconds before) const;
+  bool IsUsedSince(PartitionId id, std::chrono::nanoseconds before) const;
   // Closes such a repository although its group has other members. kUnavailable: it is in use.
-  Status CloseUnused(const std::string& name, std::chrono::nanoseconds before);
+  Status CloseUnused(PartitionId id, std::chrono::nanoseconds before);
 
   // So many should be closed, because more than `open_max` are open.
   std::size_t CountSurplus() const;
@@ -180,7 +183,7 @@ class Repositories {
     std::vector<FindDone> finds{};          // Want what is being opened or created.
     std::vector<Callback<>> retries{};      // Ask again when this is through.
   };
-  using Slots = std::unordered_map<std::string, Slot>;
+  using Slots = std::map<PartitionId, Slot>;
   struct RoomWaiter {
     std::chrono::nanoseconds since;
     Callback<FindDone> retry;
@@ -192,8 +195,13 @@ class Repositories {
   static bool IsUnused(const Slot& slot, std::chrono::nanoseconds before);
 
   enum class Want : std::uint8_t { kRepository, kReplica };
-  void FindOrOpen(std::string name, Want want, FindDone done);
-  void FindClosed(std::string name, Want want, FindDone done) QUORATE_REQUIRES(mutex_);
+  std::optional<PartitionId> SlotOf(const std::string& name) const QUORATE_REQUIRES(mutex_);
+  // `name` is for the messages.
+  void FindOrOpen(PartitionId id, const std::string& name, Want want, FindDone done)
+      QUORATE_REQUIRES(mutex_);
+  void FindClosed(PartitionId id, const std::string& name, Want want, FindDone done)
+      QUORATE_REQUIRES(mutex_);
+  void FindReplica(PartitionId id, Want want, FindDone done);
   Result<Handle> Serve(Slot& slot) QUORATE_REQUIRES(mutex_);
   void Join(Slot& slot, FindDone done) QUORATE_REQUIRES(mutex_);
   void Wait(Slot& slot, Callback<> retry) QUORATE_REQUIRES(mutex_);
@@ -205,7 +213,7 @@ class Repositories {
   void RefuseRoomWaiters(std::chrono::nanoseconds since, const Error& why) QUORATE_REQUIRES(mutex_);
   Error NoRoom() const QUORATE_REQUIRES(mutex_);
   void PostRetry(Callback<> retry) QUORATE_REQUIRES(mutex_);
-  void StartClosing(const std::string& name, Slot& slot, std::function<void()> then = {})
+  void StartClosing(PartitionId id, Slot& slot, std::function<void()> then = {})
       QUORATE_REQUIRES(mutex_);
   void Release(Slot& slot, const Result<Handle>& outcome) QUORATE_REQUIRES(mutex_);
 
@@ -219,35 +227,34 @@ class Repositories {
   // Steps of operations; each ends in the next, or in Settle() or Forget(). Without mutex_.
   void StartOpening(std::string name, const CatalogRecord& record, Want want);
   enum class Creation : std::uint8_t { kNew, kResumed };
+  void AddRecord(const std::string& name, CatalogRecord record, bool reuses_name);
+  PartitionId NumberSlot(const std::string& name, const Result<PartitionId>& id);
+  void EndAdding(const std::string& name);
   void ContinueCreating(std::string name, const CatalogRecord& record, Creation creation);
   Status BootstrapFirst(const CatalogRecord& record);
   void OpenNew(std::string name, const CatalogRecord& record, Creation creation);
   void CreateInside(std::string name, const CatalogRecord& record,
                     std::shared_ptr<Partition> partition, Creation creation);
   void AwaitApply(std::string name, std::shared_ptr<Partition> partition, Creation creation);
-  void FinishCreating(std::string name, std::shared_ptr<Partition> partition);
-  void FailCreating(std::string name, std::shared_ptr<Partition> partition, Error why,
-                    Creation creation);
-  void StartDeleting(std::string name, PartitionId id, std::shared_ptr<Partition> partition,
-                     Callback<Status> done);
-  void FinishDeleting(std::string name, PartitionId id, std::shared_ptr<Partition> partition,
-                      Callback<Status> done);
+  void FinishCreating(const std::string& name, std::shared_ptr<Partition> partition);
+  void FailCreating(const std::string& name, PartitionId id, std::shared_ptr<Partition> partition,
+                    Error why, Creation creation);
+  void StartDeleting(PartitionId id, std::shared_ptr<Partition> partition, Callback<Status> done);
+  void FinishDeleting(PartitionId id, std::shared_ptr<Partition> partition, Callback<Status> done);
   void OpenPartition(const CatalogRecord& record, Partition::OpenDone done);
   Status UseVolumeOf(const std::string& root);
   bool HasWholeLog(PartitionId partition) const;
 
   // REQUIRES: the slot serves, is not busy, and nobody holds its repository.
-  void StartRemoving(const std::string& name, Slot& slot, Callback<Status> done)
-      QUORATE_REQUIRES(mutex_);
-  void RemoveUnchanged(const std::string& name, const std::shared_ptr<Partition>& partition,
-                       Callback<Status> done);
-  void FinishRemoving(const std::string& name, const std::shared_ptr<Partition>& partition,
+  void StartRemoving(Slot& slot, Callback<Status> done) QUORATE_REQUIRES(mutex_);
+  void RemoveUnchanged(const std::shared_ptr<Partition>& partition, Callback<Status> done);
+  void FinishRemoving(PartitionId id, const std::shared_ptr<Partition>& partition,
                       Callback<Status> done);
 
-  void Settle(const std::string& name, Result<Handle> outcome, bool marking_ready = false);
-  void MarkedReady(const std::string& name, const Status& marked);
-  void Deleted(const std::string& name, Callback<Status> done, Status status);
-  void Forget(const std::string& name);
+  void Settle(PartitionId id, Result<Handle> outcome, bool marking_ready = false);
+  void MarkedReady(PartitionId id, const Status& marked);
+  void Deleted(PartitionId id, const std::string& name, Callback<Status> done, Status status);
+  void Forget(PartitionId id);
 
   std::stop_source give_up_;
   const RepositoriesOptions options_;
@@ -264,6 +271,10 @@ class Repositories {
   mutable Mutex mutex_;  // Guards the members below. Locked before the directory's.
   Condition idle_;
   Slots slots_ QUORATE_GUARDED_BY(mutex_);
+  // The slots of creations that have no record yet. Until one has a partition, its slot has a number that no partition gets.
+  std::map<std::string, PartitionId> adding_ QUORATE_GUARDED_BY(mutex_);
+  std::uint64_t next_placeholder_ QUORATE_GUARDED_BY(mutex_) =
+      std::numeric_limits<std::uint64_t>::max();
   std::set<PartitionId> dropping_ QUORATE_GUARDED_BY(mutex_);
   std::deque<RoomWaiter> room_waiters_ QUORATE_GUARDED_BY(mutex_);
   std::chrono::nanoseconds next_search_ QUORATE_GUARDED_BY(mutex_){0};  // Of MakeRoom().

@@ -82,13 +82,15 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
     Answer(std::move(done), Stopping());
     return;
   }
-  std::string name = options.name;
-  if (const auto found = slots_.find(name); found != slots_.end()) {
+  const std::string name = options.name;
+  const std::optional<CatalogRecord> known = catalog_.Find(name);
+  const auto adding = adding_.find(name);
+  const auto found = adding != adding_.end() ? slots_.find(adding->second)
+                     : known                 ? slots_.find(known->partition)
+                                             : slots_.end();
+  if (found != slots_.end()) {
     Slot& slot = found->second;
-    // One that another node has deleted is being closed here, or is about to be.
-    const bool deleted = slot.doing != Doing::kDeleting && !catalog_.Find(name);
-    const bool ends_soon =
-        slot.doing == Doing::kCreating || slot.doing == Doing::kRemoving || deleted;
+    const bool ends_soon = slot.doing == Doing::kCreating || slot.doing == Doing::kRemoving;
     if (ends_soon && slot.retries.size() < options_.waiters_max) {
       Wait(slot, [this, options = std::move(options), done = std::move(done)]() mutable {
         Create(std::move(options), std::move(done));
@@ -98,8 +100,8 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
     Answer(std::move(done), slot.doing == Doing::kDeleting ? BeingDeleted(name) : Exists(name));
     return;
   }
-  if (const std::optional<CatalogRecord> record = catalog_.Find(name)) {
-    const bool deleting = record->state == CatalogRecord::State::kDeleting;
+  if (known) {
+    const bool deleting = known->state == CatalogRecord::State::kDeleting;
     Answer(std::move(done), deleting ? BeingDeleted(name) : Exists(name));
     return;
   }
@@ -111,7 +113,9 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
   }
   Slot slot{.doing = Doing::kCreating, .removed_if_unchanged = options.removed_if_unchanged};
   slot.finds.push_back(std::move(done));
-  slots_.emplace(name, std::move(slot));
+  const PartitionId placeholder{next_placeholder_--};
+  slots_.emplace(placeholder, std::move(slot));
+  adding_.emplace(name, placeholder);
   CatalogRecord record{.state = CatalogRecord::State::kCreating,
                        .format = options.format,
                        .default_branch = std::move(options.default_branch)};
@@ -132,18 +136,48 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
   } else if (options_.choose_members) {
     record.first_members = options_.choose_members();
   }
-  catalog_.Add(name, std::move(record), [this, name](Result<CatalogRecord> added) mutable {
-    if (!added) {
-      // Another node has created it in the same moment.
-      const bool exists = added.error().code() == Code::kConflict;
-      Settle(name, exists ? Exists(name) : std::move(added).error());
-      return;
-    }
-    QUORATE_FAULT("cluster.create_after_meta");
-    openings_.Post([this, name = std::move(name), record = *std::move(added)]() mutable {
-      ContinueCreating(std::move(name), record, Creation::kNew);
-    });
-  });
+  AddRecord(name, std::move(record), options.reuses_name);
+}
+
+// The slot has the number of its partition before any caller can find that in the catalog.
+void Repositories::AddRecord(const std::string& name, CatalogRecord record, bool reuses_name) {
+  catalog_.TakeId(
+      [this, name, record = std::move(record), reuses_name](const Result<PartitionId>& id) mutable {
+        record.partition = NumberSlot(name, id);
+        auto go_on = [this, name, record](Status added) {
+          EndAdding(name);
+          if (!added) {
+            // Another node has created it in the same moment.
+            const bool exists = added.error().code() == Code::kConflict;
+            Settle(record.partition, exists ? Exists(name) : std::move(added).error());
+            return;
+          }
+          QUORATE_FAULT("cluster.create_after_meta");
+          openings_.Post([this, name, record] { ContinueCreating(name, record, Creation::kNew); });
+        };
+        if (id) {
+          catalog_.Add(name, std::move(record), reuses_name, std::move(go_on));
+        } else {
+          go_on(id.error());
+        }
+      });
+}
+
+// Returns the number that the slot has afterwards.
+PartitionId Repositories::NumberSlot(const std::string& name, const Result<PartitionId>& id) {
+  const MutexLock lock(mutex_);
+  PartitionId& number = adding_.at(name);
+  if (id) {
+    auto slot = slots_.extract(number);
+    number = slot.key() = *id;
+    slots_.insert(std::move(slot));
+  }
+  return number;
+}
+
+void Repositories::EndAdding(const std::string& name) {
+  const MutexLock lock(mutex_);
+  adding_.erase(name);
 }
 
 // Also where a creation goes on that a crash or an error cut off: every step may have been made.
@@ -151,11 +185,11 @@ void Repositories::ContinueCreating(std::string name, const CatalogRecord& recor
                                     Creation creation) {
   Status bootstrapped = BootstrapFirst(record);
   if (!bootstrapped && internal::IsNoReplica(bootstrapped.error())) {
-    Settle(name, std::move(bootstrapped).error());  // Another node creates it.
+    Settle(record.partition, std::move(bootstrapped).error());  // Another node creates it.
     return;
   }
   if (!bootstrapped) {
-    FailCreating(std::move(name), nullptr, std::move(bootstrapped).error(), creation);
+    FailCreating(name, record.partition, nullptr, std::move(bootstrapped).error(), creation);
     return;
   }
   QUORATE_FAULT("cluster.create_after_bootstrap");
@@ -173,11 +207,11 @@ void Repositories::OpenNew(std::string name, const CatalogRecord& record, Creati
                          creation](Result<std::shared_ptr<Partition>> opened) mutable {
     // The others have finished the creation, and have removed this replica since.
     if (!opened && opened.error().code() == Code::kNotFound && record.first_members.size() > 1) {
-      Settle(name, internal::NoReplicaHere());
+      Settle(record.partition, internal::NoReplicaHere());
       return;
     }
     if (!opened) {
-      FailCreating(std::move(name), nullptr, std::move(opened).error(), creation);
+      FailCreating(name, record.partition, nullptr, std::move(opened).error(), creation);
       return;
     }
     const std::shared_ptr<Partition> partition = *std::move(opened);
@@ -214,13 +248,13 @@ void Repositories::CreateInside(std::string name, const CatalogRecord& record,
                                 std::shared_ptr<Partition> partition, Creation creation) {
   const Result<bool> inside = IsInside(*partition);
   if (inside && *inside) {
-    FinishCreating(std::move(name), std::move(partition));
+    FinishCreating(name, std::move(partition));
     return;
   }
   Result<txn::Transaction> staged =
       inside ? StageCreation(partition->transactions(), name, record, options_) : inside.error();
   if (!staged) {
-    FailCreating(std::move(name), std::move(partition), std::move(staged).error(), creation);
+    FailCreating(name, partition->id(), partition, std::move(staged).error(), creation);
     return;
   }
   txn::TransactionManager& transactions = partition->transactions();
@@ -230,7 +264,7 @@ void Repositories::CreateInside(std::string name, const CatalogRecord& record,
         // Another member may have finished the same creation.
         const bool conflict = !outcome && outcome.error().code() == Code::kConflict;
         if (!outcome && !conflict) {
-          FailCreating(std::move(name), std::move(partition), std::move(outcome).error(), creation);
+          FailCreating(name, partition->id(), partition, std::move(outcome).error(), creation);
           return;
         }
         AwaitApply(std::move(name), std::move(partition), creation);
@@ -246,50 +280,51 @@ void Repositories::AwaitApply(std::string name, std::shared_ptr<Partition> parti
       const MutexLock lock(mutex_);
       // The creator comes first. To it, kUnavailable would promise that nothing was done.
       Code failure = creation == Creation::kNew ? Code::kOutcomeUnknown : Code::kUnavailable;
-      for (FindDone& done : slots_.at(name).finds) {
+      for (FindDone& done : slots_.at(partition->id()).finds) {
         done = AnswerWhenCurrent(std::move(done), std::exchange(failure, Code::kUnavailable),
                                  env_.core);
       }
     }
-    FinishCreating(std::move(name), std::move(partition));
+    FinishCreating(name, std::move(partition));
     return;
   }
   txn::TransactionManager& transactions = partition->transactions();
   transactions.ReadSnapshot([this, name = std::move(name), partition = std::move(partition),
                              creation](Result<txn::Snapshot> snapshot) mutable {
     if (!snapshot) {
-      FailCreating(std::move(name), std::move(partition), std::move(snapshot).error(), creation);
+      FailCreating(name, partition->id(), partition, std::move(snapshot).error(), creation);
       return;
     }
-    FinishCreating(std::move(name), std::move(partition));
+    FinishCreating(name, std::move(partition));
   });
 }
 
 // The creator need not wait until the record says "ready": after a crash the next start finds a
 // finished repository behind a record that says "creating", and corrects it.
-void Repositories::FinishCreating(std::string name, std::shared_ptr<Partition> partition) {
+void Repositories::FinishCreating(const std::string& name, std::shared_ptr<Partition> partition) {
   env_.logger.Info("repository created",
                    {{"repository", name},
                     {"partition", partition->id().value},
                     {"lsn", partition->transactions().status().applied.value}});
   const PartitionId id = partition->id();
   const bool is_fork = catalog_.IsUnfinishedFork(name);
-  Settle(name, std::make_shared<OpenRepository>(name, std::move(partition)),
+  Settle(id, std::make_shared<OpenRepository>(name, std::move(partition)),
          /*marking_ready=*/!is_fork);
   if (is_fork) {
     return;
   }
-  catalog_.SetState(name, id, CatalogRecord::State::kReady,
-                    [this, name](const Status& marked) { MarkedReady(name, marked); });
+  catalog_.SetState(id, CatalogRecord::State::kReady,
+                    [this, id](const Status& marked) { MarkedReady(id, marked); });
 }
 
-void Repositories::MarkedReady(const std::string& name, const Status& marked) {
+void Repositories::MarkedReady(PartitionId id, const Status& marked) {
   if (!marked) {
     env_.logger.Warn("repository not marked as ready",
-                     {{"repository", name}, {"reason", marked.error().ToString()}});
+                     {{"repository", catalog_.FindName(id).value_or("")},
+                      {"reason", marked.error().ToString()}});
   }
   const MutexLock lock(mutex_);
-  const auto found = slots_.find(name);
+  const auto found = slots_.find(id);
   if (found == slots_.end() || !found->second.marking_ready) {
     return;  // Stop() did not wait for it.
   }
@@ -299,111 +334,114 @@ void Repositories::MarkedReady(const std::string& name, const Status& marked) {
 
 // A new one is undone. One that an earlier run began may be finished, and hold what was pushed
 // since, behind a record that never came to say so: it is left as it is, for the next who asks.
-void Repositories::FailCreating(std::string name, std::shared_ptr<Partition> partition, Error why,
+void Repositories::FailCreating(const std::string& name, PartitionId id,
+                                std::shared_ptr<Partition> partition, Error why,
                                 Creation creation) {
   env_.logger.Warn("repository not created", {{"repository", name}, {"reason", why.ToString()}});
   // In a group with others somebody may have finished it, and taken pushes.
-  const std::optional<CatalogRecord> record = catalog_.Find(name);
+  const std::optional<CatalogRecord> record = catalog_.Find(id);
   const bool alone = record && record->first_members.size() < 2;
   if (creation == Creation::kNew && alone) {
-    StartDeleting(name, record->partition, std::move(partition),
-                  [this, name, why = std::move(why)](const Status& undone) mutable {
+    StartDeleting(id, std::move(partition),
+                  [this, name, id, why = std::move(why)](const Status& undone) mutable {
                     if (!undone) {
                       env_.logger.Fail(
                           "unfinished repository left behind",
                           {{"repository", name}, {"reason", undone.error().ToString()}});
                     }
-                    Settle(name, std::move(why));
+                    Settle(id, std::move(why));
                   });
   } else if (partition == nullptr) {
-    Settle(name, std::move(why));
+    Settle(id, std::move(why));
   } else {
-    partition->Stop([this, name = std::move(name), partition, why = std::move(why)]() mutable {
-      Settle(name, std::move(why));
-    });
+    partition->Stop(
+        [this, id, partition, why = std::move(why)]() mutable { Settle(id, std::move(why)); });
   }
 }
 
-void Repositories::Delete(std::string name, Callback<Status> done,
-                          std::optional<PartitionId> meant) {
-  const MutexLock lock(mutex_);
-  if (stopping_) {
-    Answer(std::move(done), Stopping());
-    return;
-  }
+void Repositories::Delete(const std::string& name, Callback<Status> done) {
+  MutexLock lock(mutex_);
   const std::optional<CatalogRecord> record = catalog_.Find(name);
-  if (meant && (!record || record->partition != *meant)) {
-    Answer(std::move(done), NoSuch(name));
-    return;
-  }
+  const auto adding = adding_.find(name);
   if (record) {
-    meant = record->partition;
+    lock.Unlock();
+    Delete(record->partition, std::move(done));
+  } else if (stopping_ || adding == adding_.end()) {
+    Answer(std::move(done), stopping_ ? Stopping() : NoSuch(name));
+  } else if (Slot& slot = slots_.at(adding->second); slot.retries.size() < options_.waiters_max) {
+    Wait(slot, [this, name, done = std::move(done)]() mutable { Delete(name, std::move(done)); });
+  } else {
+    Answer(std::move(done), Error(Code::kResourceExhausted, "too many wait for " + name));
+  }
+}
+
+void Repositories::Delete(PartitionId id, Callback<Status> done) {
+  const MutexLock lock(mutex_);
+  const std::optional<std::string> name = catalog_.FindName(id);
+  if (stopping_ || !name) {
+    Answer(std::move(done), stopping_ ? Stopping() : internal::WasDeleted());
+    return;
   }
   std::shared_ptr<Partition> partition;
-  if (const auto found = slots_.find(name); found != slots_.end()) {
+  if (const auto found = slots_.find(id); found != slots_.end()) {
     Slot& slot = found->second;
-    if (slot.doing == Doing::kDeleting || (!record && slot.doing != Doing::kCreating)) {
-      Answer(std::move(done), NoSuch(name));
+    if (slot.doing == Doing::kDeleting) {
+      Answer(std::move(done), NoSuch(*name));
       return;
     }
     if (IsBusy(slot)) {
       if (slot.retries.size() >= options_.waiters_max) {
-        Answer(std::move(done), Error(Code::kResourceExhausted, "too many wait for " + name));
+        Answer(std::move(done), Error(Code::kResourceExhausted, "too many wait for " + *name));
         return;
       }
-      Wait(slot, [this, name, meant, done = std::move(done)]() mutable {
-        Delete(std::move(name), std::move(done), meant);
-      });
+      Wait(slot, [this, id, done = std::move(done)]() mutable { Delete(id, std::move(done)); });
       return;
     }
     slot.doing = Doing::kDeleting;
     if (slot.open != nullptr) {
       partition = slot.open->partition_handle();
     }
-  } else if (record) {
-    slots_.emplace(name, Slot{.doing = Doing::kDeleting});
   } else {
-    Answer(std::move(done), NoSuch(name));
-    return;
+    slots_.emplace(id, Slot{.doing = Doing::kDeleting});
   }
-  StartDeleting(name, meant.value_or(PartitionId{}), std::move(partition),
-                [this, name, done = std::move(done)](Status status) mutable {
-                  Deleted(name, std::move(done), std::move(status));
+  StartDeleting(id, std::move(partition),
+                [this, id, name = *name, done = std::move(done)](Status status) mutable {
+                  Deleted(id, name, std::move(done), std::move(status));
                 });
 }
 
-void Repositories::StartDeleting(std::string name, PartitionId id,
-                                 std::shared_ptr<Partition> partition, Callback<Status> done) {
-  const std::optional<CatalogRecord> record = catalog_.Find(name);
-  if (!record || record->partition != id || (partition != nullptr && partition->id() != id)) {
-    Answer(std::move(done), NoSuch(name));  // Another node has deleted it.
+void Repositories::StartDeleting(PartitionId id, std::shared_ptr<Partition> partition,
+                                 Callback<Status> done) {
+  const std::optional<CatalogRecord> record = catalog_.Find(id);
+  if (!record) {
+    Answer(std::move(done), internal::WasDeleted());  // By another node.
     return;
   }
   if (record->state == CatalogRecord::State::kDeleting) {
-    FinishDeleting(std::move(name), record->partition, std::move(partition), std::move(done));
+    FinishDeleting(id, std::move(partition), std::move(done));
     return;
   }
-  catalog_.SetState(name, record->partition, CatalogRecord::State::kDeleting,
-                    [this, name, id, partition = std::move(partition),
-                     done = std::move(done)](Status marked) mutable {
-                      if (!marked) {
-                        std::move(done)(std::move(marked));
-                        return;
-                      }
-                      QUORATE_FAULT("cluster.delete_after_mark");
-                      FinishDeleting(std::move(name), id, std::move(partition), std::move(done));
-                    });
+  catalog_.SetState(
+      id, CatalogRecord::State::kDeleting,
+      [this, id, partition = std::move(partition), done = std::move(done)](Status marked) mutable {
+        if (!marked) {
+          std::move(done)(std::move(marked));
+          return;
+        }
+        QUORATE_FAULT("cluster.delete_after_mark");
+        FinishDeleting(id, std::move(partition), std::move(done));
+      });
 }
 
-void Repositories::FinishDeleting(std::string name, PartitionId id,
-                                  std::shared_ptr<Partition> partition, Callback<Status> done) {
-  auto destroy = [this, name = std::move(name), id, done = std::move(done)]() mutable {
+void Repositories::FinishDeleting(PartitionId id, std::shared_ptr<Partition> partition,
+                                  Callback<Status> done) {
+  auto destroy = [this, id, done = std::move(done)]() mutable {
     Status destroyed = DestroyData(records_.StoredAs(id));
     if (!destroyed) {
       std::move(done)(std::move(destroyed));
       return;
     }
-    catalog_.Remove(std::move(name), id, std::move(done));
+    catalog_.Remove(id, std::move(done));
   };
   if (partition == nullptr) {
     openings_.Post(std::move(destroy));
@@ -434,8 +472,7 @@ Status Repositories::DestroyData(PartitionId number) {
   return data_.RemovePartition(number);
 }
 
-void Repositories::Drop(const std::string& name, PartitionId partition,
-                        std::optional<ReplicaId> only) {
+void Repositories::Drop(PartitionId partition, std::optional<ReplicaId> only) {
   const MutexLock lock(mutex_);
   if (stopping_) {
     return;  // The next start does it.
@@ -457,21 +494,19 @@ void Repositories::Drop(const std::string& name, PartitionId partition,
     const MutexLock again(mutex_);
     dropping_.erase(partition);
   };
-  const auto found = slots_.find(name);
+  const auto found = slots_.find(partition);
   if (found == slots_.end()) {
     openings_.Post(destroy);
   } else if (IsBusy(found->second)) {
-    Wait(found->second, [this, name, partition, only] { Drop(name, partition, only); });
+    Wait(found->second, [this, partition, only] { Drop(partition, only); });
   } else if (found->second.open == nullptr) {  // Fenced.
-    if (!catalog_.Find(name)) {
-      Release(found->second, NoSuch(name));
+    if (!catalog_.FindName(partition)) {
+      Release(found->second, internal::WasDeleted());
       slots_.erase(found);
     }
     openings_.Post(destroy);
-  } else if (found->second.open->partition_handle()->id() != partition) {
-    openings_.Post(destroy);  // Another repository has the name now.
   } else {
-    StartClosing(name, found->second, destroy);
+    StartClosing(partition, found->second, destroy);
   }
 }
 
@@ -481,18 +516,19 @@ bool Repositories::IsBeingDropped(PartitionId partition) const {
 }
 
 // The slot may serve already, because this node opened its replica before the repository was in it.
-void Repositories::Finish(const std::string& name) {
-  const std::optional<CatalogRecord> record = catalog_.Find(name);
-  if (!record || record->state != CatalogRecord::State::kCreating || record->is_unfinished_fork()) {
+void Repositories::Finish(PartitionId id) {
+  const auto named = catalog_.FindNamed(id);
+  if (!named || named->second.state != CatalogRecord::State::kCreating ||
+      named->second.is_unfinished_fork()) {
     return;
   }
-  const std::shared_ptr<Repository> open = FindOpen(name);
-  if (open == nullptr) {
+  const std::shared_ptr<Repository> open = FindOpen(named->first);
+  if (open == nullptr || open->partition() != id) {
     return;
   }
 
-  auto mark = [this, name, id = open->partition()] {
-    catalog_.SetState(name, id, CatalogRecord::State::kReady, [](const Status&) {});
+  auto mark = [this, id] {
+    catalog_.SetState(id, CatalogRecord::State::kReady, [](const Status&) {});
   };
   const txn::TransactionManager::ManagerStatus status = open->transactions().status();
   const Result<txn::Snapshot> snapshot = open->transactions().LocalSnapshot();
@@ -504,7 +540,8 @@ void Repositories::Finish(const std::string& name) {
     mark();
     return;
   }
-  Result<txn::Transaction> staged = StageCreation(open->transactions(), name, *record, options_);
+  Result<txn::Transaction> staged =
+      StageCreation(open->transactions(), named->first, named->second, options_);
   if (staged) {
     open->transactions().Commit(*std::move(staged),
                                 [open, mark](const Result<txn::CommitOutcome>& outcome) {
@@ -515,7 +552,8 @@ void Repositories::Finish(const std::string& name) {
   }
 }
 
-void Repositories::Deleted(const std::string& name, Callback<Status> done, Status status) {
+void Repositories::Deleted(PartitionId id, const std::string& name, Callback<Status> done,
+                           Status status) {
   if (status) {
     env_.logger.Info("repository deleted", {{"repository", name}});
   } else {
@@ -523,7 +561,7 @@ void Repositories::Deleted(const std::string& name, Callback<Status> done, Statu
                      {{"repository", name}, {"reason", status.error().ToString()}});
   }
   const MutexLock lock(mutex_);
-  const auto found = slots_.find(name);
+  const auto found = slots_.find(id);
   QUORATE_CHECK(found != slots_.end());
   Slot& slot = found->second;
   const bool runs = slot.open != nullptr && !slot.open->closing().stop_requested();
@@ -554,7 +592,7 @@ Status Repositories::Recover() {
     if (record.state == CatalogRecord::State::kCreating && !record.is_unfinished_fork()) {
       Find(name, [done = std::move(done)](auto) { done->set_value(); });
     } else {
-      Delete(name, [done = std::move(done)](const Status&) { done->set_value(); });
+      Delete(record.partition, [done = std::move(done)](const Status&) { done->set_value(); });
     }
   }
   for (std::future<void>& one : finished) {

@@ -101,14 +101,14 @@ void Repositories::CloseIdle(std::chrono::nanoseconds before) {
   } else {
     RefuseRoomWaiters(env_.clock.Monotonic() - kRoomPatience, NoRoom());
   }
-  for (auto& [name, slot] : slots_) {
+  for (auto& [id, slot] : slots_) {
     // Only the table copies a handle that nobody else holds, and it does so under the mutex.
     const bool unused = !IsBusy(slot) && slot.open != nullptr && slot.open.use_count() == 1;
     if (unused && slot.released) {
-      StartRemoving(name, slot, [](const Status&) {});
+      StartRemoving(slot, [](const Status&) {});
     } else if (unused && slot.last_used <= before &&
                !slot.open->partition_handle()->has_others()) {  // The others rely on it.
-      StartClosing(name, slot);
+      StartClosing(id, slot);
     }
   }
 }
@@ -120,20 +120,20 @@ bool Repositories::IsUnused(const Slot& slot, std::chrono::nanoseconds before) {
          !slot.open->transactions().status().damaged;
 }
 
-std::vector<std::string> Repositories::ListUnused(std::chrono::nanoseconds before) const {
-  std::multimap<std::chrono::nanoseconds, std::string> by_age;
+std::vector<PartitionId> Repositories::ListUnused(std::chrono::nanoseconds before) const {
+  std::multimap<std::chrono::nanoseconds, PartitionId> by_age;
   {
     const MutexLock lock(mutex_);
-    for (const auto& [name, slot] : slots_) {
+    for (const auto& [id, slot] : slots_) {
       if (IsUnused(slot, before)) {
-        by_age.emplace(slot.last_used, name);
+        by_age.emplace(slot.last_used, id);
       }
     }
   }
-  std::vector<std::string> unused;
+  std::vector<PartitionId> unused;
   unused.reserve(by_age.size());
-  for (auto& [used, name] : by_age) {
-    unused.push_back(std::move(name));
+  for (auto& [used, id] : by_age) {
+    unused.push_back(id);
   }
   return unused;
 }
@@ -146,23 +146,23 @@ std::size_t Repositories::CountSurplus() const {
              : 0;
 }
 
-bool Repositories::IsUsedSince(const std::string& name, std::chrono::nanoseconds before) const {
+bool Repositories::IsUsedSince(PartitionId id, std::chrono::nanoseconds before) const {
   const MutexLock lock(mutex_);
-  const auto found = slots_.find(name);
+  const auto found = slots_.find(id);
   return found != slots_.end() && found->second.doing != Doing::kClosing &&
          !IsUnused(found->second, before);
 }
 
-Status Repositories::CloseUnused(const std::string& name, std::chrono::nanoseconds before) {
+Status Repositories::CloseUnused(PartitionId id, std::chrono::nanoseconds before) {
   const MutexLock lock(mutex_);
-  const auto found = slots_.find(name);
+  const auto found = slots_.find(id);
   if (stopping_ || found == slots_.end() || found->second.doing == Doing::kClosing) {
     return Ok();
   }
   if (!IsUnused(found->second, before)) {
     return Error(Code::kUnavailable, "the repository is in use");
   }
-  StartClosing(name, found->second);
+  StartClosing(id, found->second);
   return Ok();
 }
 

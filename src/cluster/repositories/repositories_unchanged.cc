@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "base/check.h"
@@ -9,6 +10,7 @@
 #include "cluster/repositories/open_repository.h"
 #include "cluster/repositories/repositories.h"
 #include "txn/consumer.h"
+#include "txn/lfs_records.h"
 
 namespace quorate::cluster {
 namespace {
@@ -17,7 +19,13 @@ namespace {
 Result<bool> IsUnchanged(const txn::Snapshot& snapshot) {
   const auto info = QUORATE_TRY(snapshot.FindRepository(internal::kFirstRepository));
   const auto consumers = QUORATE_TRY(ListConsumers(snapshot, internal::kFirstRepository));
-  return info && info->ref_version == info->created && consumers.empty();
+  bool has_lfs = false;  // Files and locks leave the ref version alone.
+  QUORATE_TRY(
+      snapshot.ForEachKey(txn::kLfsKeyPrefix, [&has_lfs](std::string_view, std::string_view) {
+        has_lfs = true;
+        return false;
+      }));
+  return info && info->ref_version == info->created && consumers.empty() && !has_lfs;
 }
 
 // The transaction conflicts with pushes that come before it in the log, and those after it fail. kConflict: it was changed.
@@ -33,6 +41,7 @@ Result<txn::Transaction> StageRemoval(txn::TransactionManager& transactions) {
   QUORATE_TRY(transaction.FindHead(kFirstRepository));
   QUORATE_TRY(transaction.DeclareRefPrefixRead(kFirstRepository, "refs/"));
   QUORATE_TRY(transaction.DeclareConfigPrefixRead(kFirstRepository, ""));
+  QUORATE_TRY(transaction.DeclareKeyPrefixRead(txn::kLfsKeyPrefix));
   QUORATE_TRY(transaction.StageRepositoryDelete(kFirstRepository));
   QUORATE_TRY(transaction.StageKey(std::string(internal::kRemovedKey), std::nullopt, "unchanged"));
   return transaction;
@@ -50,8 +59,8 @@ Result<bool> IsRemoved(Partition& partition) {
 
 void Repositories::ReleaseUnchanged(std::shared_ptr<Repository> repository, Callback<Status> done) {
   const MutexLock lock(mutex_);
-  const std::string name = repository->name();
-  const auto found = slots_.find(name);
+  const PartitionId id = repository->partition();
+  const auto found = slots_.find(id);
   const bool ours = found != slots_.end() && found->second.open == repository;
   if (stopping_ || !ours || !found->second.removed_if_unchanged) {
     Answer(std::move(done), Ok());
@@ -70,47 +79,45 @@ void Repositories::ReleaseUnchanged(std::shared_ptr<Repository> repository, Call
     Answer(std::move(done), Ok());
     return;
   }
-  StartRemoving(name, slot, std::move(done));
+  StartRemoving(slot, std::move(done));
 }
 
-void Repositories::StartRemoving(const std::string& name, Slot& slot, Callback<Status> done) {
+void Repositories::StartRemoving(Slot& slot, Callback<Status> done) {
   slot.doing = Doing::kRemoving;
   env_.storage.Post(
-      [this, name, partition = slot.open->partition_handle(), done = std::move(done)]() mutable {
-        RemoveUnchanged(name, partition, std::move(done));
+      [this, partition = slot.open->partition_handle(), done = std::move(done)]() mutable {
+        RemoveUnchanged(partition, std::move(done));
       });
 }
 
 // Callers that ask for this name wait in its slot until it is decided. Those on other nodes do not, so the log of the group decides.
-void Repositories::RemoveUnchanged(const std::string& name,
-                                   const std::shared_ptr<Partition>& partition,
+void Repositories::RemoveUnchanged(const std::shared_ptr<Partition>& partition,
                                    Callback<Status> done) {
   Result<txn::Transaction> removal = StageRemoval(partition->transactions());
   if (!removal || !partition->has_others()) {
-    FinishRemoving(name, removal ? partition : nullptr, std::move(done));
+    FinishRemoving(partition->id(), removal ? partition : nullptr, std::move(done));
     return;
   }
   partition->transactions().Commit(
-      *std::move(removal), [this, name, partition, done = std::move(done)](
-                               const Result<txn::CommitOutcome>& outcome) mutable {
+      *std::move(removal),
+      [this, partition, done = std::move(done)](const Result<txn::CommitOutcome>& outcome) mutable {
         const bool removed = outcome && QUORATE_FAULT_STATUS("cluster.remove_after_entry");
-        FinishRemoving(name, removed ? partition : nullptr, std::move(done));
+        FinishRemoving(partition->id(), removed ? partition : nullptr, std::move(done));
       });
 }
 
 // Without a partition the repository stays.
-void Repositories::FinishRemoving(const std::string& name,
-                                  const std::shared_ptr<Partition>& partition,
+void Repositories::FinishRemoving(PartitionId id, const std::shared_ptr<Partition>& partition,
                                   Callback<Status> done) {
   if (partition != nullptr) {
-    StartDeleting(name, partition->id(), partition,
-                  [this, name, done = std::move(done)](Status status) mutable {
-                    Deleted(name, std::move(done), std::move(status));
-                  });
+    StartDeleting(
+        id, partition,
+        [this, id, name = catalog_.FindName(id).value_or(""), done = std::move(done)](
+            Status status) mutable { Deleted(id, name, std::move(done), std::move(status)); });
     return;
   }
   const MutexLock lock(mutex_);
-  const auto found = slots_.find(name);
+  const auto found = slots_.find(id);
   QUORATE_CHECK(found != slots_.end());
   Slot& slot = found->second;
   slot.doing = Doing::kServing;
@@ -126,9 +133,8 @@ void Repositories::MarkRemoved() {
         partition->is_deleted() && partition->transactions().status().leading
             ? IsRemoved(*partition)
             : false;
-    if (const auto name = removed && *removed ? catalog_.FindName(partition->id()) : std::nullopt) {
-      catalog_.SetState(*name, partition->id(), CatalogRecord::State::kDeleting,
-                        [](const Status&) {});
+    if (removed && *removed) {
+      catalog_.SetState(partition->id(), CatalogRecord::State::kDeleting, [](const Status&) {});
     }
   }
 }

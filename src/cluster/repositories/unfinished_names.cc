@@ -13,16 +13,15 @@ void UnfinishedNames::Poll() {
     const bool stalled = seen_.contains(record.partition);
     if (record.is_unfinished_fork()) {
       if (IsAbandoned(name, record, stalled)) {
-        GiveUpFork(name, record.partition, [](const Status&) {});
+        GiveUpFork(record.partition, [](const Status&) {});
       }
     } else if (record.state == CatalogRecord::State::kCreating) {
-      deps_.repositories.Finish(name);
+      deps_.repositories.Finish(record.partition);
       if (stalled) {
         ResumeCreation(name, record);
       }
     } else if (deps_.meta.status().leading && (stalled || deps_.meta.members().voters.size() > 1)) {
-      deps_.repositories.Delete(
-          name, [](const Status&) {}, record.partition);
+      deps_.repositories.Delete(record.partition, [](const Status&) {});
     }
   }
   seen_ = std::move(seen);
@@ -64,17 +63,15 @@ void UnfinishedNames::EndFork(const std::string& name) {
 }
 
 // Deleting is safe: no client could find the fork, and the record decides against a node that finishes it.
-void UnfinishedNames::GiveUpFork(const std::string& name, PartitionId partition,
-                                 Callback<Status> done) {
-  deps_.catalog.GiveUpFork(name, partition,
-                           [&repositories = deps_.repositories, name, partition,
-                            done = std::move(done)](Status marked) mutable {
-                             if (marked) {
-                               repositories.Delete(name, std::move(done), partition);
-                             } else {
-                               std::move(done)(std::move(marked));
-                             }
-                           });
+void UnfinishedNames::GiveUpFork(PartitionId partition, Callback<Status> done) {
+  deps_.catalog.GiveUpFork(partition, [&repositories = deps_.repositories, partition,
+                                       done = std::move(done)](Status marked) mutable {
+    if (marked) {
+      repositories.Delete(partition, std::move(done));
+    } else {
+      std::move(done)(std::move(marked));
+    }
+  });
 }
 
 }  // namespace quorate::cluster

@@ -35,7 +35,7 @@ class UnfinishedNames {
   void BeginFork(const std::string& name);
   void EndFork(const std::string& name);
   // Deletes the fork, unless it is finished. Its name is free when `done` gets Ok.
-  void GiveUpFork(const std::string& name, PartitionId partition, Callback<Status> done);
+  void GiveUpFork(PartitionId partition, Callback<Status> done);
 
  private:
   void ResumeCreation(const std::string& name, const CatalogRecord& record);

@@ -66,6 +66,10 @@ struct CommitRequest {
 // To a member of a group: the caller has packs that an entry is about to name. Answered with nothing,
 // once they are durable there.
 inline constexpr std::string_view kTakePacks = "take-packs/1";
+// The same for LFS files.
+inline constexpr std::string_view kTakeLfsFiles = "take-lfs-files/1";
+// The caller still receives these LFS files, and the member should copy what is there. The answer means nothing.
+inline constexpr std::string_view kTakeArrivingLfsFiles = "take-arriving-lfs-files/1";
 struct TakePacksRequest {
   PartitionId partition;
   std::vector<std::string> digests;
@@ -80,7 +84,7 @@ inline constexpr std::string_view kRecoverGoOn = "recover-go-on/1";   // EncodeR
 inline constexpr std::string_view kRecoverDrop = "recover-drop/1";    // The id; empty: only hold.
 inline constexpr std::string_view kRecoverOutcome = "recover-outcome/1";  // The id.
 
-// A piece of a pack or of its index. Answer: the bytes; none at the end.
+// A piece of a pack, of its index, or of an LFS file. Answer: the bytes; none at the end.
 inline constexpr std::string_view kReadPack = "read-pack/1";
 struct ReadPackRequest {
   PartitionId partition;
@@ -205,6 +209,12 @@ struct ShareObjectsRequest {
   PartitionId origin;
   Lsn lsn;
   PartitionId fork;
+};
+inline constexpr std::string_view kShareLfsFiles = "share-lfs-files/1";
+struct ShareLfsFilesRequest {
+  PartitionId origin;
+  PartitionId fork;
+  std::vector<std::string> ids;  // Hexadecimal.
 };
 inline constexpr std::string_view kEraseObjects = "erase-objects/1";
 struct EraseObjectsRequest {
@@ -413,6 +423,10 @@ struct Fields<cluster::internal::DescribeRequest> {
 template <>
 struct Fields<cluster::internal::ShareObjectsRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.origin, call.lsn, call.fork); }
+};
+template <>
+struct Fields<cluster::internal::ShareLfsFilesRequest> {
+  static void Visit(auto& archive, auto& call) { archive(call.origin, call.fork, call.ids); }
 };
 template <>
 struct Fields<cluster::internal::EraseObjectsRequest> {

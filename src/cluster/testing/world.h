@@ -10,9 +10,11 @@
 #include <utility>
 #include <vector>
 
+#include "access/renaming.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "cluster/disk/local_records.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/node.h"
 #include "env/posix/clock.h"
 #include "env/posix/file_system.h"
@@ -79,6 +81,15 @@ class World {
     auto [done, result] = Promise<Status>();
     node->DeleteRepository(name, std::move(done));
     return result.get();
+  }
+  // Without what the server does for webhooks, and without telling the other nodes.
+  Status Rename(PartitionId partition, const std::string& to, bool reuses_name = false) {
+    return node->ChangeAccess("test").Run([&](txn::Transaction& transaction) -> Status {
+      const std::string from = node->FindName(partition).value_or("");
+      QUORATE_TRY(StageNewName(transaction, partition, from, to));
+      return access::StageRenaming(transaction,
+                                   {.from = from, .to = to, .reuses_name = reuses_name});
+    });
   }
   std::future<Found> CreateLater(const std::string& name) {
     auto [done, result] = Promise<Found>();

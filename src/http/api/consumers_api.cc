@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "git/ref_protection.h"
+#include "http/api/lfs_api.h"
 #include "http/common/json_request.h"
 #include "http/common/text_answers.h"
 #include "http/transport/uri.h"
@@ -15,6 +16,7 @@
 #include "txn/blocking.h"
 #include "txn/changes.h"
 #include "txn/consumer.h"
+#include "txn/lfs_records.h"
 
 namespace quorate::http {
 namespace {
@@ -26,11 +28,12 @@ constexpr std::chrono::milliseconds kWaitTick{200};  // Between checks whether t
 
 using Changes = std::vector<txn::CommittedChange>;
 
-Json ConsumerJson(const txn::Consumer& consumer, const service::RepositoryView& view) {
+Result<Json> ConsumerJson(const txn::Consumer& consumer, const service::RepositoryView& view) {
+  const std::uint64_t lag = QUORATE_TRY(txn::LagOf(consumer, view.snapshot));
   Json json = {{"name", consumer.name},
                {"acknowledged", consumer.acknowledged.value},
                {"created", consumer.created.value},
-               {"lag", txn::LagOf(consumer, view.info, view.snapshot.lsn())},
+               {"lag", lag},
                {"cut_off", consumer.cut_off()}};
   if (consumer.cut_off()) {
     json["lost_first"] = consumer.lost_first.value;
@@ -39,7 +42,7 @@ Json ConsumerJson(const txn::Consumer& consumer, const service::RepositoryView& 
   return json;
 }
 
-Json ChangeJson(const txn::CommittedChange& change) {
+Result<Json> ChangeJson(const txn::CommittedChange& change) {
   Json json = {{"lsn", change.lsn.value},
                {"transaction", HexEncode(change.transaction_id)},
                {"actor", change.actor},
@@ -59,13 +62,15 @@ Json ChangeJson(const txn::CommittedChange& change) {
                               {"old", git::ValuesForPeople(move.name, move.before)},
                               {"new", git::ValuesForPeople(move.name, move.after)}});
   }
+  QUORATE_TRY(AddLfsMoves(change, json));
   return json;
 }
 
-std::string ChangeLines(const Changes& changes) {
+Result<std::string> ChangeLines(const Changes& changes) {
   std::string lines;
   for (const txn::CommittedChange& change : changes) {
-    lines += ChangeJson(change).dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+    const Json json = QUORATE_TRY(ChangeJson(change));
+    lines += json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
   }
   return lines;
 }
@@ -100,6 +105,10 @@ Awaitable<Result<Page>> ReadPage(const Request& request, const ChangesQuery& que
     const git::HiddenRefs hidden = QUORATE_TRY(request.HiddenRefsIn(view));
     for (txn::CommittedChange& change : page.changes) {
       std::erase_if(change.moves, [&hidden](const auto& move) { return hidden.Hides(move.name); });
+      // The id of a file is enough to download it, and it may be meant for a hidden reference.
+      std::erase_if(change.lfs, [&hidden](const auto& move) {
+        return !hidden.empty() && move.key.starts_with(txn::kLfsFilePrefix);
+      });
     }
     return page;
   };
@@ -164,15 +173,15 @@ Awaitable<void> ShowChanges(Request& request, Exchange& exchange) {
     }
     page = co_await ReadPage(request, *parsed);
   }
-  if (!page) {
-    co_await SendJsonError(exchange, page.error());
+  const Result<std::string> lines = page ? ChangeLines(page->changes) : page.error();
+  if (!lines) {
+    co_await SendJsonError(exchange, lines.error());
     co_return;
   }
   ResponseHead head;
   head.content_type = "application/x-ndjson";
   head.headers.emplace_back("Cache-Control", "no-store");
-  const std::string lines = ChangeLines(page->changes);
-  co_await SendWhole(exchange, std::move(head), lines);
+  co_await SendWhole(exchange, std::move(head), *lines);
 }
 
 Result<Json> ListConsumers(Request& request) {
@@ -180,7 +189,7 @@ Result<Json> ListConsumers(Request& request) {
   Json list = Json::array();
   for (const txn::Consumer& consumer :
        QUORATE_TRY(txn::ListConsumers(view.snapshot, view.info.id))) {
-    list.push_back(ConsumerJson(consumer, view));
+    list.push_back(QUORATE_TRY(ConsumerJson(consumer, view)));
   }
   return Json{{"consumers", std::move(list)}};
 }

@@ -45,7 +45,8 @@ Awaitable<void> ShowMetrics(Request& request, Exchange& exchange) {
 Result<Json> ShowServer(Request& request) {
   return Json{{"version", service::kAgent.substr(service::kAgent.find('/') + 1)},
               {"ssh", !request.frontend.options.ssh_socket.empty()},
-              {"has_users", request.node().access().has_users()}};
+              {"has_users", request.node().access().has_users()},
+              {"url", request.frontend.options.url}};
 }
 
 }  // namespace quorate::http

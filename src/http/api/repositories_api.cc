@@ -6,12 +6,15 @@
 #include <utility>
 #include <vector>
 
+#include "access/renaming.h"
 #include "http/api/storage_api.h"
 #include "http/common/json_request.h"
 #include "service/commands/fork.h"
+#include "service/commands/rename.h"
 #include "service/commands/repository_commands.h"
 #include "service/push/default_branch.h"
 #include "txn/blocking.h"
+#include "txn/lfs_records.h"
 
 namespace quorate::http {
 namespace {
@@ -36,8 +39,8 @@ Status CheckReplicas(std::int64_t replicas, const cluster::Node& node) {
 }
 
 Result<cluster::CreateRepositoryOptions> ParseCreate(const Request& request) {
-  const auto json = QUORATE_TRY(
-      JsonRequest::Parse(request.body, {"name", "object_format", "default_branch", "replicas"}));
+  const auto json = QUORATE_TRY(JsonRequest::Parse(
+      request.body, {"name", "object_format", "default_branch", "replicas", "reuse_name"}));
   QUORATE_TRY(CheckReplicas(QUORATE_TRY(json.Number("replicas")).value_or(1), request.node()));
   const auto format =
       git::ParseFormatName(QUORATE_TRY(json.Text("object_format")).value_or("sha1"));
@@ -46,6 +49,7 @@ Result<cluster::CreateRepositoryOptions> ParseCreate(const Request& request) {
   }
   cluster::CreateRepositoryOptions options{.name = QUORATE_TRY(json.RequiredText("name")),
                                            .format = *format};
+  options.reuses_name = QUORATE_TRY(json.Flag("reuse_name")).value_or(false);
   if (const auto branch = QUORATE_TRY(json.Text("default_branch"))) {
     options.default_branch = service::FullBranchName(*branch);
   }
@@ -75,6 +79,19 @@ Result<Json> ReferencesJson(const service::RepositoryView& view, const git::Hidd
   return list;
 }
 
+Status AddLfsFigures(const txn::Snapshot& snapshot, Json& storage) {
+  std::uint64_t files = 0;
+  std::uint64_t bytes = 0;
+  QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&](const txn::LfsFile& file) {
+    ++files;
+    bytes += file.size;
+    return Ok();
+  }));
+  storage["lfs_files"] = files;
+  storage["lfs_bytes"] = bytes;
+  return Ok();
+}
+
 Result<Json> Describe(const Request& request, const service::RepositoryView& view,
                       std::size_t references) {
   cluster::Repository& repository = *request.repository;
@@ -86,11 +103,25 @@ Result<Json> Describe(const Request& request, const service::RepositoryView& vie
       origin && request.Allows(service::Action::kRead, *origin)) {
     json["forked_from"] = *origin;
   }
+  if (const auto former = request.node().access().FormerNames(repository.name()); !former.empty()) {
+    json["former_names"] = former;
+  }
   if (references > 0) {
     const git::HiddenRefs hidden = QUORATE_TRY(request.HiddenRefsIn(view));
     json["refs"] = QUORATE_TRY(ReferencesJson(view, hidden, references));
   }
   json["storage"] = StorageJson(QUORATE_TRY(repository.DescribeStorage()));
+  QUORATE_TRY(AddLfsFigures(view.snapshot, json["storage"]));
+  return json;
+}
+
+Json ShiftJson(const access::AccessShift& shift) {
+  Json json = {{"subject", shift.subject},
+               {"before", access::LevelName(shift.before)},
+               {"after", access::LevelName(shift.after)}};
+  if (!shift.token.empty()) {
+    json["token"] = shift.token;
+  }
   return json;
 }
 
@@ -137,6 +168,30 @@ Result<Json> PostFork(Request& request) {
   const std::string name = QUORATE_TRY(json.RequiredText("name"));
   QUORATE_TRY(service::Fork(request.services, request.context, *request.repository, name));
   return Json{{"name", name}, {"from", request.name}};
+}
+
+Result<Json> PostRename(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "reuse_name"}));
+  const access::Renaming renaming{
+      .from = request.former_name.empty() ? request.name : request.former_name,
+      .to = QUORATE_TRY(json.RequiredText("name")),
+      .reuses_name = QUORATE_TRY(json.Flag("reuse_name")).value_or(false)};
+  const service::RenameReport report = QUORATE_TRY(
+      service::RenameRepository(request.services, request.context, *request.repository, renaming));
+  Json answer = {{"name", renaming.to},
+                 {"from", renaming.from},
+                 {"gains", Json::array()},
+                 {"losses", Json::array()},
+                 {"hooks_begun", report.hooks_begun},
+                 {"hooks_ended", report.hooks_ended},
+                 {"nodes_not_told", Json::array()}};
+  for (const access::AccessShift& shift : report.shifts) {
+    answer[shift.after > shift.before ? "gains" : "losses"].push_back(ShiftJson(shift));
+  }
+  for (const NodeId node : report.not_told) {
+    answer["nodes_not_told"].push_back(node.value);
+  }
+  return answer;
 }
 
 Result<Json> RemoveRepository(Request& request) {

@@ -10,6 +10,7 @@ Result<Json> PostRepository(Request& request);
 Result<Json> ShowRepository(Request& request);
 Result<Json> ChangeRepository(Request& request);
 Result<Json> PostFork(Request& request);
+Result<Json> PostRename(Request& request);
 Result<Json> RemoveRepository(Request& request);
 
 }  // namespace quorate::http

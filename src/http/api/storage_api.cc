@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <chrono>
 #include <cstdint>
 #include <limits>
@@ -36,9 +37,15 @@ Result<std::vector<git::ObjectId>> IdsOf(cluster::Repository& repository,
                                          const std::vector<std::string>& names) {
   std::vector<git::ObjectId> ids;
   for (const std::string& name : names) {
-    const auto id = git::ObjectId::FromHex(repository.format(), name);
+    // An LFS id has the form of a SHA-256 object id. A pointer shows it after "sha256:".
+    std::string hex = name.starts_with("sha256:") ? name.substr(name.find(':') + 1) : name;
+    std::ranges::transform(hex, hex.begin(),
+                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    auto id = git::ObjectId::FromHex(repository.format(), hex);
+    id = id ? id : git::ObjectId::FromHex(git::ObjectFormat::kSha256, hex);
     if (!id) {
-      return Error(Code::kInvalidArgument, "'" + name + "' is not a full object id");
+      return Error(Code::kInvalidArgument,
+                   "'" + name + "' is not a full object id, nor the id of an LFS file");
     }
     ids.push_back(*id);
   }
@@ -47,17 +54,20 @@ Result<std::vector<git::ObjectId>> IdsOf(cluster::Repository& repository,
 
 // Says which references keep an object from being removed.
 Result<Json> ReachedJson(const service::Services& services, cluster::Repository& repository,
-                         const std::vector<git::ObjectId>& reached) {
+                         const cluster::PruneReport& report) {
   constexpr std::size_t kNamesMax = 20;
   txn::Snapshot snapshot = QUORATE_TRY(repository.transactions().LocalSnapshot());
   const service::RepositoryView read =
       QUORATE_TRY(service::ViewOf(repository, std::move(snapshot)));
   const auto view = QUORATE_TRY(service::RenderView(services, repository, read));
   Json list = Json::array();
-  for (const git::ObjectId& id : reached) {
+  for (const git::ObjectId& id : report.still_reached) {
     const std::vector<std::string> references =
         QUORATE_TRY(repository.objects().FindReferencesTo(id, view->path(), kNamesMax));
-    list.push_back({{"object", id.ToHex()}, {"references", references}});
+    const auto pointer = report.reached_pointers.find(id);
+    const std::string named =
+        pointer == report.reached_pointers.end() ? id.ToHex() : pointer->second.ToHex();
+    list.push_back({{"object", named}, {"references", references}});
   }
   return list;
 }
@@ -81,10 +91,11 @@ Result<Json> Purge(const Request& request, const std::vector<std::string>& names
   const cluster::PurgeReport report =
       QUORATE_TRY(services.deps.node.Purge(repository, ids, job.cancelled, job.on_step));
   if (!report.removed.still_reached.empty()) {
-    return Json{
-        {"reached", QUORATE_TRY(ReachedJson(services, repository, report.removed.still_reached))}};
+    return Json{{"reached", QUORATE_TRY(ReachedJson(services, repository, report.removed))}};
   }
-  Json json = {{"objects", report.removed.objects}, {"missed_nodes", IdsJson(report.missed)}};
+  Json json = {{"objects", report.removed.objects},
+               {"lfs_files", report.removed.lfs_files},
+               {"missed_nodes", IdsJson(report.missed)}};
   // Also if nothing was removed: the archive may have what pruning or an earlier call has removed here.
   if (const auto copies =
           QUORATE_TRY(service::ArchivePurge(services, repository, ids, job.cancelled))) {
@@ -104,8 +115,21 @@ std::string_view KindName(git::Damage::Kind kind) {
       return "object";
     case git::Damage::Kind::kPack:
       return "pack";
+    case git::Damage::Kind::kLfsFile:
+    case git::Damage::Kind::kMendedLfsFile:
+      return "lfs_file";
   }
   return "object";
+}
+
+Json LfsCheckJson(const cluster::CheckReport& report) {
+  Json missing = Json::array();
+  for (const cluster::LostLfsFile& lost : report.first_lost) {
+    missing.push_back({{"oid", lost.id.ToHex()}, {"path", lost.path}});
+  }
+  return {{"files", report.lfs_files},
+          {"missing", report.lfs_files_lost},
+          {"missing_list", std::move(missing)}};
 }
 
 // What is damaged, and stays so for now.
@@ -114,6 +138,7 @@ Json FsckJson(const cluster::CheckReport& report) {
   Json json = {{"packs", here.packs}, {"objects", here.objects}};
   std::uint64_t found = 0;
   Json list = Json::array();
+  Json mended = Json::array();
   Json replicas = Json::array();
   for (const cluster::CheckedReplica& replica : report.replicas) {
     Json one = {{"node", replica.node.value},
@@ -128,7 +153,8 @@ Json FsckJson(const cluster::CheckReport& report) {
     }
     found += replica.found.found;
     for (const git::Damage& damage : replica.found.damages) {
-      list.push_back({{"kind", KindName(damage.kind)},
+      (damage.kind == git::Damage::Kind::kMendedLfsFile ? mended : list)
+          .push_back({{"kind", KindName(damage.kind)},
                       {"name", damage.name},
                       {"reason", damage.reason},
                       {"node", replica.node.value}});
@@ -139,7 +165,9 @@ Json FsckJson(const cluster::CheckReport& report) {
   }
   json["damages"] = found;
   json["list"] = std::move(list);
+  json["mended"] = std::move(mended);
   json["replicas"] = std::move(replicas);
+  json["lfs"] = LfsCheckJson(report);
   json["replacing"] = report.replace_here;
   return json;
 }
@@ -158,6 +186,8 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository,
   const git::UpkeepReport report = QUORATE_TRY(
       repository.Repack({.everything = true, .cancelled = job.cancelled, .on_step = job.on_step}));
   return Json{{"packs_joined", report.packs_joined},
+              {"lfs_files_removed", removed ? removed->lfs_files : 0},
+              {"lfs_bytes_removed", removed ? removed->lfs_bytes : 0},
               {"objects", report.objects},
               {"loose_objects_packed", report.loose_packed},
               {"objects_removed", removed ? removed->objects : 0},

@@ -53,7 +53,7 @@ Result<Json> ShowWebhookStates(Request& request) {
         QUORATE_TRY(hooks::ReadState(view.snapshot, view.info.id, hook, webhook));
     const auto waiting = QUORATE_TRY(txn::ReadChanges(
         view.snapshot, {.repository = view.info.id, .name = hook, .acknowledged = state.delivered},
-        kWaitingMax));
+        kWaitingMax, txn::ChangeKinds::kWithoutLfs));
     Json json = WebhookJson(hook, webhook);
     if (!request.Allows(service::Action::kShowSettings, webhook.scope)) {
       json["url"] = "";  // It may contain a password.

@@ -51,6 +51,8 @@ class Forwarding {
     unknown_ = context.may_be_committed;
     to_leader_ = true;
   }
+  void AddHeaders(std::vector<Header> headers) { added_ = std::move(headers); }
+
   // Tries one node after the other.
   Awaitable<Status> Run();
   // A node has got the request, or a part of it.
@@ -75,6 +77,7 @@ class Forwarding {
   const bool is_write_;
   bool to_leader_ = false;
 
+  std::vector<Header> added_;
   KeptBody kept_;
   std::vector<NodeId> failed_;
   std::string id_;  // Of the push, for all attempts.
@@ -131,6 +134,7 @@ Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
   std::vector<Header> headers = {{std::string(kForwardedHeader), std::move(referral.ticket)},
                                  {std::string(kIdHeader), id_},
                                  {std::string(kCallerHeader), client_.caller}};
+  headers.insert(headers.end(), added_.begin(), added_.end());
   if (unknown_) {
     headers.emplace_back(kAgainHeader, "1");
   }
@@ -181,7 +185,8 @@ bool Forwarding::MayRepeat(const Error& error) const {
 }
 
 bool Forwarding::OnlyReads() const {
-  return exchange_.head().method() == "GET" || exchange_.notes().service == "git-upload-pack";
+  return exchange_.head().method() == "GET" || exchange_.notes().service == "git-upload-pack" ||
+         exchange_.notes().service == "lfs batch" || exchange_.notes().service == "lfs verify";
 }
 
 }  // namespace
@@ -217,11 +222,18 @@ std::optional<std::string> ForwardedId(const Exchange& exchange) {
 Awaitable<Status> Forward(const service::Services& services, Exchange& exchange,
                           const service::RequestContext& context, const Error& elsewhere,
                           SendFailure send_failure, bool is_write) {
+  return ForwardWith({}, services, exchange, context, elsewhere, send_failure, is_write);
+}
+
+Awaitable<Status> ForwardWith(std::vector<Header> headers, const service::Services& services,
+                              Exchange& exchange, const service::RequestContext& context,
+                              const Error& elsewhere, SendFailure send_failure, bool is_write) {
   if (!exchange.head().Find(kForwardedHeader).empty()) {
     co_return elsewhere;
   }
   Forwarding forwarding(services, exchange, context, *cluster::NoLocalReplicaOf(elsewhere),
                         is_write);
+  forwarding.AddHeaders(std::move(headers));
   Status answered = co_await forwarding.Run();
   if (answered || !forwarding.begun()) {
     co_return answered;

@@ -4,9 +4,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "cluster/common/no_local_replica.h"
 #include "http/transport/exchange.h"
+#include "http/transport/response_writer.h"
 #include "service/request_context.h"
 #include "service/services.h"
 
@@ -28,6 +30,11 @@ using SendFailure = Awaitable<void> (*)(Exchange& exchange, const Error& error);
 Awaitable<Status> Forward(const service::Services& services, Exchange& exchange,
                           const service::RequestContext& context, const Error& elsewhere,
                           SendFailure send_failure, bool is_write = false);
+// The same with more headers. The other node may trust them, because no client can send a request with a ticket.
+Awaitable<Status> ForwardWith(std::vector<Header> headers, const service::Services& services,
+                              Exchange& exchange, const service::RequestContext& context,
+                              const Error& elsewhere, SendFailure send_failure,
+                              bool is_write = false);
 
 // Passes a JSON write from this replica to the leader. `body` is all of its body. Returns false if the client still waits
 // for an answer, and then updates `context.may_be_committed`. REQUIRES: `context` has a forwarded transaction.

@@ -11,25 +11,6 @@
 namespace quorate::http {
 namespace {
 
-Awaitable<Result<std::string>> ReadBody(Exchange& exchange, std::size_t bytes_max,
-                                        const std::function<Status(std::size_t)>& admit) {
-  exchange.body().LimitBytes(bytes_max);
-  std::string body;
-  for (;;) {
-    Result<std::string_view> piece = co_await exchange.body().Read();
-    if (!piece) {
-      co_return std::move(piece).error();
-    }
-    if (piece->empty()) {
-      co_return body;
-    }
-    if (Status admitted = admit ? admit(body.size() + piece->size()) : Ok(); !admitted) {
-      co_return std::move(admitted).error();
-    }
-    body += *piece;
-  }
-}
-
 Awaitable<void> SendJsonErrorAs(Exchange& exchange, unsigned status, const Error& error) {
   const Json json = ErrorJson(error);
   co_await SendJson(exchange, status, json);
@@ -76,6 +57,25 @@ Json RefJson(const std::optional<txn::RefValue>& value) {
   return value->symref.empty() ? Json(value->id.ToHex()) : Json("ref: " + value->symref);
 }
 
+Awaitable<Result<std::string>> ReadWholeBody(Exchange& exchange, std::size_t bytes_max,
+                                             const std::function<Status(std::size_t)>& admit) {
+  exchange.body().LimitBytes(bytes_max);
+  std::string body;
+  for (;;) {
+    Result<std::string_view> piece = co_await exchange.body().Read();
+    if (!piece) {
+      co_return std::move(piece).error();
+    }
+    if (piece->empty()) {
+      co_return body;
+    }
+    if (Status admitted = admit ? admit(body.size() + piece->size()) : Ok(); !admitted) {
+      co_return std::move(admitted).error();
+    }
+    body += *piece;
+  }
+}
+
 Awaitable<std::optional<std::string>> ReadJsonBody(
     Exchange& exchange, std::size_t bytes_max, const std::function<Status(std::size_t)>& admit) {
   // Protects against requests that a foreign web page makes in a user's browser: a form cannot send
@@ -85,7 +85,7 @@ Awaitable<std::optional<std::string>> ReadJsonBody(
     co_await SendJsonErrorAs(exchange, 415, error);
     co_return std::nullopt;
   }
-  Result<std::string> body = co_await ReadBody(exchange, bytes_max, admit);
+  Result<std::string> body = co_await ReadWholeBody(exchange, bytes_max, admit);
   if (!body) {
     const bool large = body.error().code() == Code::kResourceExhausted;
     co_await SendJsonErrorAs(exchange, large ? 413 : HttpErrorOf(body.error().code()).status,

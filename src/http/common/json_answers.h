@@ -24,6 +24,10 @@ Awaitable<void> SendJson(Exchange& exchange, unsigned status, const Json& json,
 Json ErrorJson(const Error& error);
 Awaitable<void> SendJsonError(Exchange& exchange, const Error& error);
 
+// Fails like RequestBody::Read(), or with the error of `admit` (see below).
+Awaitable<Result<std::string>> ReadWholeBody(Exchange& exchange, std::size_t bytes_max,
+                                             const std::function<Status(std::size_t bytes)>& admit);
+
 // Returns the JSON body of a request. Returns nullopt if it cannot be read; the function has then
 // answered the client. Unless `admit` is empty, it learns of each new size of the body, and may refuse it.
 Awaitable<std::optional<std::string>> ReadJsonBody(

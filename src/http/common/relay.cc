@@ -25,10 +25,20 @@ constexpr std::uint64_t kWholeBytesMax = 64 << 10;  // Longer answers are stream
 
 // What a server of this kind understands, and what traces a request. The others concern the client's
 // connection, or nobody.
-constexpr std::array<std::string_view, 12> kRequestHeaders = {
-    "Host",         "User-Agent",       "Accept",       "Accept-Encoding",     "Accept-Language",
-    "Content-Type", "Content-Encoding", "Git-Protocol", "Quorate-Transaction", "Traceparent",
-    "Tracestate",   "X-Request-Id"};
+constexpr std::array<std::string_view, 14> kRequestHeaders = {"Host",
+                                                              "User-Agent",
+                                                              "Accept",
+                                                              "Accept-Encoding",
+                                                              "Accept-Language",
+                                                              "Content-Type",
+                                                              "Content-Encoding",
+                                                              "Git-Protocol",
+                                                              "Quorate-Transaction",
+                                                              "Traceparent",
+                                                              "Tracestate",
+                                                              "X-Request-Id",
+                                                              "Range",
+                                                              "If-Range"};
 
 // ResponseWriter writes these itself.
 bool IsOfOneHop(std::string_view name) {
@@ -96,8 +106,7 @@ Awaitable<Status> Relay::Connect(std::string address, std::string fingerprint,
 
 std::string Relay::RenderHead(const std::vector<Header>& added) const {
   const RequestHead& request = exchange_.head();
-  // HEAD becomes GET: ResponseWriter leaves the body out.
-  std::string text = fmt::format("{} {} HTTP/1.1\r\n", request.method(), request.target());
+  std::string text = fmt::format("{} {} HTTP/1.1\r\n", request.sent_method(), request.target());
   for (const std::string_view name : kRequestHeaders) {
     const std::string_view value = request.Find(name);
     if (!value.empty() || name == "Host") {  // HTTP/1.1 needs one, even if it is empty.
@@ -259,7 +268,19 @@ Awaitable<Result<std::string_view>> Relay::ReadAnswer() {
   }
 }
 
+void Relay::StartAnswer() {
+  if (length_) {
+    exchange_.response().StartSized(head_, *length_);
+  } else {
+    exchange_.response().Start(head_);
+  }
+}
+
 Awaitable<Status> Relay::PassAnswer() {
+  if (exchange_.head().sent_method() == "HEAD") {
+    StartAnswer();
+    co_return co_await exchange_.response().Finish();
+  }
   if (length_ && *length_ <= kWholeBytesMax) {
     co_return co_await PassWhole();
   }
@@ -281,7 +302,7 @@ Awaitable<Status> Relay::PassWhole() {
 
 Awaitable<Status> Relay::PassStream() {
   ResponseWriter& response = exchange_.response();
-  response.Start(head_, length_);
+  StartAnswer();
   for (;;) {
     const Result<std::string_view> piece = co_await ReadAnswer();
     if (!piece) {

@@ -72,6 +72,7 @@ class Relay {
   Awaitable<bool> SendPiece(std::string_view piece);
   Awaitable<Status> ReadAnswerHead();
   Awaitable<Result<std::string_view>> ReadAnswer();
+  void StartAnswer();
   Awaitable<Status> PassAnswer();
   Awaitable<Status> PassWhole();
   Awaitable<Status> PassStream();

@@ -177,6 +177,23 @@ TEST_F(RelayTest, HeadGetsNoBody) {
   EXPECT_EQ(answer.find("GET /a"), std::string::npos) << answer;
 }
 
+TEST_F(RelayTest, HeadAndRangeReachTheServer) {
+  Start([](Exchange& exchange) -> Awaitable<void> {
+    ResponseHead head = PlainTextHead(206);
+    head.headers.emplace_back("Seen", exchange.head().sent_method());
+    head.headers.emplace_back("Seen", exchange.head().Find("range"));
+    exchange.response().StartSized(head, 1'000'000);
+    const Status finished = co_await exchange.response().Finish();
+    EXPECT_TRUE(finished);
+  });
+
+  const std::string answer =
+      Talk("HEAD /a HTTP/1.1\r\nHost: h\r\nRange: bytes=5-\r\nConnection: close\r\n\r\n");
+
+  EXPECT_NE(answer.find("Seen: HEAD\r\nSeen: bytes=5-\r\n"), std::string::npos) << answer;
+  EXPECT_TRUE(answer.ends_with("Content-Length: 1000000\r\n\r\n")) << answer;
+}
+
 TEST_F(RelayTest, AnAnswerThatBreaksOffDoesNotLookComplete) {
   Start([](Exchange& exchange) -> Awaitable<void> {
     const ResponseHead head = PlainTextHead(200);

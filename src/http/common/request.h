@@ -17,6 +17,15 @@
 
 namespace quorate::http {
 
+// The client of a route of Git LFS (lfs/lfs_caller.h).
+struct LfsClient {
+  service::Action action = service::Action::kRead;  // Of the route.
+  std::string repository{};                         // As the client calls it.
+  std::string url{};                                // Of its links. Ends with "/info/lfs".
+  std::string record{};     // The Caller::record that its links stand for; empty: none.
+  std::string operation{};  // The only one that its credential allows; empty: both.
+};
+
 struct Request {
   const Frontend& frontend;
   const service::Services& services;
@@ -26,6 +35,9 @@ struct Request {
   std::vector<std::string> arguments{};  // The other parameters of the path, decoded.
   std::string_view query{};
   std::string body{};
+  std::string
+      former_name{};  // If the route runs at a replica, and the client has used one in place of `name`.
+  LfsClient lfs{};
 
   service::RepositoryHandle repository{};         // If the route runs at a replica.
   std::optional<service::RepositoryView> view{};  // With Runs::kAtCurrentReplica.

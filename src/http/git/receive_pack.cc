@@ -5,6 +5,7 @@
 #include "git/push_request.h"
 #include "http/common/forward.h"
 #include "http/git/git_channel.h"
+#include "http/git/new_url.h"
 #include "http/git/push_answer.h"
 #include "service/push/push_session.h"
 
@@ -67,8 +68,9 @@ Awaitable<void> HandleReceivePack(const Frontend& frontend, Exchange& exchange,
   }
   context.named_transaction = exchange.head().Find(kTransactionHeader);
   PushAnswer answer(frontend, exchange, channel, request->capabilities);
-  const service::PushOutcome outcome = co_await service::RunPush(
+  service::PushOutcome outcome = co_await service::RunPush(
       frontend.services, context, std::move(target), *std::move(request), channel, answer);
+  outcome.messages += DescribeNewUrl(frontend, exchange, context, name);
   co_await answer.Send(name, outcome);
 }
 

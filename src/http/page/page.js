@@ -177,7 +177,7 @@ async function showRepository(name) {
   ]);
   show(name,
     element('div', {class: 'urls'},
-      copyable('URL for HTTP', new URL(`./${path}.git`, location).href),
+      copyable('URL for HTTP', new URL(`./${path}.git`, server.url ? `${server.url}/` : location).href),
       server.ssh ? copyable('URL for SSH', `ssh://git@${location.hostname}/${path}.git`) : null),
     files.length ? element('h2', {}, element('a', {href: placeLink('tree', head)}, 'Files'), ' and ',
       element('a', {href: placeLink('history', head)}, 'history')) : null,

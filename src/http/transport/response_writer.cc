@@ -168,6 +168,13 @@ void ResponseWriter::Start(const ResponseHead& head, std::optional<std::uint64_t
   pending_head_ += "\r\n";
 }
 
+void ResponseWriter::StartSized(const ResponseHead& head, std::uint64_t length) {
+  QUORATE_CHECK(!started());
+  status_ = head.status;
+  CloseIfInDoubt();
+  pending_head_ = fmt::format("{}Content-Length: {}\r\n\r\n", RenderHead(head), length);
+}
+
 Awaitable<Status> ResponseWriter::Write(std::string_view piece) {
   QUORATE_CHECK(started());
   QUORATE_CHECK(!finished_);

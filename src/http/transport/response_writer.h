@@ -60,6 +60,8 @@ class ResponseWriter {
   // sees that the answer is incomplete.
   // An HTTP/1.0 client sees that only if it knows the length.
   void Start(const ResponseHead& head, std::optional<std::uint64_t> length = std::nullopt);
+  // The same with Content-Length instead of chunks. REQUIRES: Finish() comes after exactly so many bytes.
+  void StartSized(const ResponseHead& head, std::uint64_t length);
   Awaitable<Status> Write(std::string_view piece);
   Awaitable<Status> Finish();
 

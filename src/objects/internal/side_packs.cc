@@ -77,9 +77,6 @@ Result<std::string> ReadSidePack(const StoreContext& context, const Sha256Digest
 }
 
 Status CopySidePack(StoreContext& context, const NamedPack& pack, const ReadPiece& read) {
-  if (KeepSidePack(context, pack)) {
-    return Ok();
-  }
   const Sha256Digest& digest = pack.digest;
   QUORATE_TRY(context.Prepare());
   const std::string scratch = context.incoming() + "/copy-" + digest.ToHex();

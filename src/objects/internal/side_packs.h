@@ -13,7 +13,7 @@ namespace quorate::git::internal {
 
 struct StoreContext;
 
-// As the calls of ObjectStore.
+// As the calls of ObjectStore, for packs of objects. CopySidePack() does not look whether the pack is here.
 bool KeepSidePack(StoreContext& context, const NamedPack& pack);
 Result<std::string> ReadSidePack(const StoreContext& context, const Sha256Digest& digest,
                                  PackPart part, std::uint64_t offset, std::size_t size_max);

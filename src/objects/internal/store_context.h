@@ -30,6 +30,7 @@
 #include "objects/internal/recent_objects.h"
 #include "objects/internal/unsynced_packs.h"
 #include "objects/internal/upkeep.h"
+#include "objects/lfs_store.h"
 #include "objects/object_store.h"
 
 namespace quorate::git::internal {
@@ -124,6 +125,7 @@ struct StoreContext {
   Upkeep upkeep;
   StagedPacks staged_packs;
   ApprovedFiles approved;
+  LfsStore lfs{root, files, random, options.inline_bytes_max};
 
  private:
   Status WriteGitDirectory();

@@ -23,6 +23,7 @@ struct CopiedRefs {
 Result<CopiedRefs> ReadRefs(const txn::Snapshot& snapshot, const cluster::Repository& origin,
                             const std::string& branch) {
   const git::SharedSettings settings = QUORATE_TRY(ReadSettings(snapshot, origin.id()));
+  QUORATE_TRY(CheckNotImporting(*settings));
   CopiedRefs refs;
   const auto add = [&](const txn::Ref& ref) {
     if (!settings->hidden_from_fetches.Hides(ref.name) && (branch.empty() || ref.name == branch)) {

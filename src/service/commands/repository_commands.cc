@@ -8,8 +8,10 @@
 #include "base/bytes.h"
 #include "service/authorize.h"
 #include "service/commands/await.h"
+#include "service/commands/rename.h"
 #include "service/commands/transact.h"
 #include "service/push/default_branch.h"
+#include "txn/blocking.h"
 
 namespace quorate::service {
 namespace {
@@ -37,14 +39,24 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
   cluster::Node& node = services.deps.node;
   QUORATE_TRY(cluster::Node::CheckRepositoryName(options.name));
   QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, options.name));
-  return Await<Result<RepositoryHandle>>(
-      [&](cluster::FindDone done) { node.CreateRepository(std::move(options), std::move(done)); });
+  const bool reuses_name = options.reuses_name;
+  if (reuses_name) {  // Another node may have freed it a moment ago.
+    QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+  }
+  RepositoryHandle made = QUORATE_TRY(Await<Result<RepositoryHandle>>(
+      [&](cluster::FindDone done) { node.CreateRepository(std::move(options), std::move(done)); }));
+  if (reuses_name) {  // A node that lacks the change would send pushes to the other repository.
+    QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+    node.ShareAccess();
+  }
+  return made;
 }
 
 Status DeleteRepository(const Services& services, const RequestContext& context,
                         const std::string& name, const DeletionOptions& options) {
   cluster::Node& node = services.deps.node;
   QUORATE_TRY(Authorize(node.access(), context, Action::kDelete, name));
+  QUORATE_TRY(CheckIsNotFormer(node.access(), name));
   if (options.without_majority == cluster::WithoutMajority::kDelete || options.without_archive) {
     QUORATE_TRY(Authorize(node.access(), context, Action::kManageCluster));
     if (!services.options.archive.target.empty()) {

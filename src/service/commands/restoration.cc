@@ -1,5 +1,6 @@
 #include "service/commands/restoration.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "hooks/webhook_state.h"
@@ -9,14 +10,31 @@
 namespace quorate::service {
 namespace {
 
-Result<archive::ArchivedRepository> FindArchived(const archive::ArchiveFiles& files,
+// The manifest has a rename only a moment after this node.
+const archive::ArchivedRepository* FindJustRenamed(const cluster::Node& node,
+                                                   const archive::Contents& contents,
+                                                   const std::string& name) {
+  const Result<cluster::StoredRepository> live = node.ReadStored(name);
+  const auto is_same = [&live](const archive::ArchivedRepository& archived) {
+    return live && !live->identity.first_name.empty() && archived.partition == live->partition &&
+           archived.identity.random == live->identity.random &&
+           archived.identity.NameInSegments(archived.name) ==
+               (live->identity.random == 0 ? live->identity.first_name : archived.name);
+  };
+  const auto found = std::ranges::find_if(contents.repositories, is_same);
+  return found == contents.repositories.end() ? nullptr : &*found;
+}
+
+Result<archive::ArchivedRepository> FindArchived(const cluster::Node& node,
+                                                 const archive::ArchiveFiles& files,
                                                  const std::string& from,
                                                  const archive::Until& until) {
-  archive::Contents contents = QUORATE_TRY(archive::ReadContents(files, until));
-  for (archive::ArchivedRepository& archived : contents.repositories) {
-    if (archived.name == from) {
-      return std::move(archived);
-    }
+  const archive::Contents contents = QUORATE_TRY(archive::ReadContents(files, until));
+  const archive::ArchivedRepository* found =
+      QUORATE_TRY(archive::FindByName(files, contents, from));
+  found = found != nullptr ? found : FindJustRenamed(node, contents, from);
+  if (found != nullptr) {
+    return *found;
   }
   return Error(Code::kNotFound, "the archive has no repository " + from +
                                     " at that time; name a time after it was created, and before "
@@ -56,7 +74,8 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
   }
   archive::ArchiveFiles files =
       QUORATE_TRY(archive::ArchiveFiles::Open(place, services.deps.files));
-  archive::ArchivedRepository archived = QUORATE_TRY(FindArchived(files, source.name, until));
+  archive::ArchivedRepository archived =
+      QUORATE_TRY(FindArchived(services.deps.node, files, source.name, until));
   QUORATE_TRY(archive::CheckUntil(files, archived, until));
   const cluster::CreateRepositoryOptions options{
       .name = name, .format = archived.format, .default_branch = archived.default_branch};

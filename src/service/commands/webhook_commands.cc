@@ -122,7 +122,8 @@ Result<Lsn> SkipEvent(const Services& services, const RequestContext& context,
   hooks::WebhookState& state = queue.state;
   const auto next = QUORATE_TRY(txn::ReadChanges(
       queue.snapshot,
-      {.repository = queue.repository->id(), .name = name, .acknowledged = state.delivered}, 1));
+      {.repository = queue.repository->id(), .name = name, .acknowledged = state.delivered}, 1,
+      txn::ChangeKinds::kWithoutLfs));
   if (state.attempts == 0 || next.empty()) {
     return Error(Code::kConflict,
                  fmt::format("no event of {} has failed for {}", repository_name, name));

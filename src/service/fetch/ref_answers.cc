@@ -129,6 +129,7 @@ void ApplySettings(const git::RepositorySettings& settings, git::AdvertisementOp
 Result<RefCache::Answer> RenderV2Capabilities(const Services& services,
                                               const RepositoryView& view) {
   const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view));
+  QUORATE_TRY(CheckNotImporting(*settings));
   git::V2CapabilityOptions options;
   options.format = view.info.format;
   options.agent = std::string(kAgent);
@@ -147,6 +148,7 @@ Result<RefCache::Answer> RenderReferences(const Services& services, const Reposi
                                           const RefListing* former) {
   const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view));
   const bool fetches = service == git::Service::kUploadPack;
+  QUORATE_TRY(fetches ? CheckNotImporting(*settings) : Ok());
   const RefQuestion question{
       .hidden = fetches ? settings->hidden_from_fetches : settings->hidden_from_pushes,
       .append = [service](const git::AdvertisedRef& ref, std::string& out) {
@@ -178,6 +180,7 @@ Result<RefCache::Answer> RenderReferences(const Services& services, const Reposi
 Result<RefCache::Answer> RenderLsRefs(const RepositoryView& view, git::LsRefsRequest request,
                                       const RefListing* former) {
   const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view));
+  QUORATE_TRY(CheckNotImporting(*settings));
   request.unborn = request.unborn && settings->unborn != git::RepositorySettings::Unborn::kIgnore;
   std::string line;
   git::LsRefsWriter writer(request, line);

@@ -45,6 +45,7 @@ Awaitable<Result<std::string>> ReadArchiveRequest(Channel& channel) {
 Result<ArchiveSource> PrepareArchive(const Services& services, cluster::Repository& repository,
                                      const RepositoryView& read) {
   const git::SharedSettings settings = QUORATE_TRY(ReadSettings(read));
+  QUORATE_TRY(CheckNotImporting(*settings));
   auto view = QUORATE_TRY(services.views.MakeOwn([&](const std::string& path) {
     return txn::WriteGitView(services.deps.files, read.snapshot, read.info, path,
                              {repository.objects().objects_directory()},

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "service/push/import_push.h"
 #include "service/repository_settings.h"
 #include "txn/blocking.h"
 
@@ -90,7 +91,7 @@ Status Push::BeginPack() {
       QUORATE_TRY(ReadSettings(snapshot, repository_->id(), OverlayOf(*repository_)));
   input_bytes_max_ = settings->max_input_bytes;
   newest_drop_ = repository_->objects().newest_drop();
-  fsck_rules_ = git::FsckRulesOf(*settings);
+  fsck_rules_ = FsckRulesFor(*settings, request_);
   receiver_ = repository_->objects().NewReceiver(cancel_.get_token(), fsck_rules_);
   receiver_->BuildOn(pending_);
   receiver_->OnProgress([this](std::string_view line) { AddProgress(line); });
@@ -202,7 +203,7 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
     // That is an option of Begin(), so begin again.
     options.all_or_nothing = true;
     transaction = QUORATE_TRY(repository_->transactions().Begin(options));
-    QUORATE_TRY(CheckPackAgain());
+    QUORATE_TRY(JudgeAgain(transaction, pusher));
   }
   // A push that was judged by rules that have changed since is a conflict. Other settings count as of its beginning, if
   // that is known to be the newest state.
@@ -214,6 +215,7 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
     QUORATE_TRY(transaction.DeclareConfigPrefixRead(repository_->id(), "transfer."));
   }
   QUORATE_TRY(transaction.DeclareObjectsRead());
+  QUORATE_TRY(lfs_reads_.Declare(transaction, pusher.is_tentative));
   QUORATE_TRY(StageRefs(transaction));
   if (staged_.empty()) {
     return std::optional<txn::Transaction>();
@@ -350,12 +352,13 @@ Status Push::StageRefs(txn::Transaction& transaction) {
 }
 
 Status Push::Judge(const txn::Snapshot& snapshot, const Pusher& pusher) {
-  PushValidator judge(*repository_, snapshot, receiver_.get(), request_, pusher.is_among);
-  QUORATE_TRY(judge.Run(/*may_move_head=*/pusher.gate == nullptr));
+  PushValidator judge(*repository_, snapshot, receiver_.get(), request_, pusher.is_among,
+                      pusher.is_lock_owner);
+  QUORATE_TRY(judge.Run(/*may_move_head=*/pusher.gate == nullptr && !request_.is_import));
   // The pack was checked by the settings of an earlier moment.
   const git::RepositorySettings& settings = judge.settings();
-  if (receiver_ != nullptr &&
-      (settings.max_input_bytes != input_bytes_max_ || git::FsckRulesOf(settings) != fsck_rules_)) {
+  if (receiver_ != nullptr && (settings.max_input_bytes != input_bytes_max_ ||
+                               FsckRulesFor(settings, request_) != fsck_rules_)) {
     return Error(Code::kConflict, "the settings of the repository have just changed; push again");
   }
   for (std::size_t i = 0; i < commands_.size(); ++i) {
@@ -367,6 +370,7 @@ Status Push::Judge(const txn::Snapshot& snapshot, const Pusher& pusher) {
   head_ = judge.head();
   head_move_ = judge.head_move();
   may_lack_branches_ = judge.may_lack_branches();
+  lfs_reads_ = judge.TakeLfsReads();
   messages_ += judge.messages();
   return Ok();
 }

@@ -23,6 +23,7 @@
 #include "hooks/scripts.h"
 #include "objects/object_store.h"
 #include "objects/quarantine_reader.h"
+#include "service/push/lfs_rules.h"
 #include "service/push/push_gate.h"
 #include "service/push/push_validator.h"
 #include "txn/transaction.h"
@@ -63,7 +64,8 @@ class Push {
 
   struct Pusher {
     std::string actor;
-    PushValidator::IsAmong is_among;  // Who that is, for the repository's rules.
+    PushValidator::IsAmong is_among;            // Who that is, for the repository's rules.
+    LfsRules::IsOwner is_lock_owner = nullptr;  // Null: another server has the LFS files and locks.
     // Asks the scripts of the server; null if there are none.
     std::function<Result<hooks::Scripts::Verdict>(const hooks::Scripts::Push&)> scripts = nullptr;
     bool is_tentative = false;  // Others may know of newer commits than this node.
@@ -170,6 +172,7 @@ class Push {
   std::vector<std::optional<git::ObjectId>> peeled_;  // In the same order.
   std::vector<std::size_t> staged_;  // Indices of commands, in the order of StageRef().
   bool may_lack_branches_ = false;   // PushValidator::may_lack_branches()
+  LfsReads lfs_reads_;
   bool checked_by_commit_ = false;
   bool committed_ = false;
   bool repeated_ = false;

@@ -6,11 +6,13 @@
 #include <utility>
 
 #include "base/fault_point.h"
+#include "git/import_marks.h"
 #include "net/hop.h"
 #include "service/authenticate.h"
 #include "service/authorize.h"
 #include "service/push/first_push.h"
 #include "service/push/held_commit.h"
+#include "service/push/import_push.h"
 #include "service/push/pack_intake.h"
 #include "service/push/push.h"
 #include "service/push/pusher.h"
@@ -57,7 +59,7 @@ class PushSession {
     Result<std::optional<txn::CommitOutcome>> outcome = std::optional<txn::CommitOutcome>();
   };
 
-  Awaitable<Status> Prepare(PushTarget target, const git::PushRequest& request);
+  Awaitable<Status> Prepare(PushTarget target, git::PushRequest& request);
   Awaitable<void> RefuseUnprepared(const git::PushRequest& request, const Error& error);
   void NameTransaction(git::PushRequest request);
   Awaitable<Status> LookForEarlierAttempt();
@@ -161,7 +163,7 @@ Awaitable<void> PushSession::Run(PushTarget target, git::PushRequest request) {
 
 // Makes all checks that do not need the pack, and creates the repository if necessary. It is
 // created last, so that a push that these checks refuse leaves no repository.
-Awaitable<Status> PushSession::Prepare(PushTarget target, const git::PushRequest& request) {
+Awaitable<Status> PushSession::Prepare(PushTarget target, git::PushRequest& request) {
   Result<RepositoryHandle> repository = std::move(target.repository);
   if (!repository) {
     co_return std::move(repository).error();
@@ -173,6 +175,10 @@ Awaitable<Status> PushSession::Prepare(PushTarget target, const git::PushRequest
   }
   if (request.refusal) {
     co_return *request.refusal;
+  }
+  if (Status admitted = AdmitImport(services_.deps.node.access(), context_, name, request);
+      !admitted) {
+    co_return admitted;
   }
   Result<std::optional<std::string>> id =
       NamedTransaction(context_.named_transaction, request.push_options);
@@ -337,7 +343,7 @@ Result<std::optional<txn::Transaction>> PushSession::Stage() {
 }
 
 Awaitable<void> PushSession::Commit() {
-  runs_scripts_ = RunsScripts(services_, repository_->name());
+  runs_scripts_ = !push_->request().skips_rules && RunsScripts(services_, repository_->name());
   repeatable_ = tentative_ = intake_.holds_pack() && !runs_scripts_ && gate_ == nullptr;
   if (gate_ != nullptr) {
     const Result<bool> passed = co_await PassGate();
@@ -650,8 +656,13 @@ Awaitable<PushOutcome> RunPush(const Services& services, const RequestContext& c
                                PushTarget target, git::PushRequest request, Source& pack,
                                ProgressSink& progress) {
   PushSession session(services, context, pack, progress);
+  const bool is_import = git::IsImport(request.push_options);
   co_await session.Run(std::move(target), std::move(request));
-  co_return session.TakeOutcome();
+  PushOutcome outcome = session.TakeOutcome();
+  if (is_import && (outcome.lost_race || (outcome.failure && IsPassing(*outcome.failure)))) {
+    outcome.messages += git::kImportRetryHint;
+  }
+  co_return outcome;
 }
 
 Result<RepositoryHandle> FoundForPush(const Services& services, const RequestContext& context,

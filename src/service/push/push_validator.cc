@@ -8,6 +8,7 @@
 #include "git/push_report.h"
 #include "git/ref_name.h"
 #include "service/push/default_branch.h"
+#include "service/push/import_push.h"
 #include "service/push/push_policy.h"
 #include "service/repository_settings.h"
 
@@ -23,7 +24,8 @@ Status PushValidator::Run(bool may_move_head) {
     return Error(Code::kNotFound, "no repository " + repository_.name());
   }
   head_ = std::move(info->head);
-  settings_ = QUORATE_TRY(ReadSettings(snapshot_, repository_.id(), OverlayOf(repository_)));
+  settings_ = SettingsFor(
+      QUORATE_TRY(ReadSettings(snapshot_, repository_.id(), OverlayOf(repository_))), request_);
   rules_.emplace(settings_->push_rules,
                  git::PushRuleJudge::Objects{
                      .find = [this](const auto& id) { return receiver_->Find(id); },
@@ -105,16 +107,24 @@ Result<std::string> PushValidator::JudgeByRules(const git::PushCommand& command)
       return refusal;
     }
   }
-  return std::string(commits_allowed_ ? "" : "a commit of this push breaks a rule");
+  if (commits_allowed_) {
+    return std::string();
+  }
+  return std::string(lfs_.refusal().empty() ? "a commit of this push breaks a rule"
+                                            : lfs_.refusal());
 }
 
 // All commits of the push, whatever else is wrong with it: what the repository has taken in once is not new at the
 // next push.
 Status PushValidator::JudgeCommits() {
-  if (!settings_->push_rules.judge_commits() || receiver_ == nullptr) {
+  if (receiver_ == nullptr) {
     return Ok();
   }
   git::PushRuleJudge& judge = *rules_;
+  judge.CheckFilesWith(QUORATE_TRY(lfs_.Begin(settings_->push_rules, request_, *receiver_)));
+  if (!judge.judges_commits()) {
+    return Ok();
+  }
   for (const git::PushCommand& command : request_.commands) {
     if (!command.deletes()) {
       const bool allowed = QUORATE_TRY(judge.Allows(command.new_id));

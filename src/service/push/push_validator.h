@@ -16,6 +16,7 @@
 #include "git/push_request.h"
 #include "git/repository_settings.h"
 #include "objects/object_store.h"
+#include "service/push/lfs_rules.h"
 #include "txn/snapshot.h"
 
 namespace quorate::service {
@@ -41,12 +42,13 @@ class PushValidator {
   // All arguments outlive the judge. `receiver` holds the pack; null if the push has none.
   PushValidator(const cluster::Repository& repository, const txn::Snapshot& snapshot,
                 git::PackReceiver* receiver, const git::PushRequest& request,
-                const IsAmong& is_among)
+                const IsAmong& is_among, const LfsRules::IsOwner& is_lock_owner)
       : repository_(repository),
         snapshot_(snapshot),
         receiver_(receiver),
         request_(request),
-        is_among_(is_among) {}
+        is_among_(is_among),
+        lfs_(snapshot, is_lock_owner) {}
 
   // Judges all commands. Call it once, before the functions below. Fails if the repository is gone
   // or damaged.
@@ -61,6 +63,7 @@ class PushValidator {
   const std::optional<HeadMove>& head_move() const { return head_move_; }
   // HEAD stays, because there are branches. But they may have been deleted since, and then it would move.
   bool may_lack_branches() const { return may_lack_branches_; }
+  LfsReads TakeLfsReads() { return lfs_.TakeReads(); }
   const std::string& messages() const { return messages_; }  // For side band 2.
 
  private:
@@ -82,6 +85,7 @@ class PushValidator {
   const git::PushRequest& request_;
   const IsAmong& is_among_;
 
+  LfsRules lfs_;
   git::SharedSettings settings_;
   std::optional<git::PushRuleJudge> rules_;
   bool commits_allowed_ = true;  // By the rules of the repository.

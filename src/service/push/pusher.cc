@@ -2,6 +2,7 @@
 
 #include "hooks/hook_files.h"
 #include "hooks/scripts.h"
+#include "service/lfs/locks.h"
 
 namespace quorate::service {
 
@@ -22,6 +23,11 @@ Push::Pusher PusherOf(const Services& services, const RequestContext& context, b
                       .is_among = [&table, &context](const git::RefProtection::Holders& holders) {
                         return table.IsAmong(context.caller, holders);
                       }};
+  if (!context.is_gitlab) {
+    pusher.is_lock_owner = [&table, &context](const txn::LfsLockOwner& owner) {
+      return IsLockOwner(table, context.caller, owner);
+    };
+  }
   if (runs_scripts) {
     pusher.scripts = [&services, &table, &context, custom](hooks::Scripts::Push push) {
       push.custom = custom;

@@ -1,10 +1,13 @@
 // What the classes of this module do wrongly when a test plants a mistake (base/planted.h).
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "txn/internal/apply/applier.h"
 #include "txn/internal/apply/recovery.h"
 #include "txn/internal/sequencer.h"
+#include "txn/internal/verification/window_keys.h"
+#include "txn/lfs_locks.h"
 #include "txn/transaction_manager.h"
 
 namespace quorate::txn {
@@ -39,6 +42,14 @@ void Sequencer::ForgetChecks(Transaction::State& transaction) const {
   }
   if (options_.testing.forget_assertions) {
     transaction.assertions.clear();
+  }
+  for (StagedKey& key : transaction.keys) {
+    if (options_.testing.forget_new_locks && key.value && key.key.starts_with(kLfsLockPrefix)) {
+      const auto newer = window_->FindAfter(UserWindowKey(key.key), transaction.snapshot.lsn());
+      if (newer && newer->value) {
+        key.expected.emplace(std::string(*newer->value));
+      }
+    }
   }
 }
 

@@ -394,7 +394,7 @@ bool Sequencer::Append(Waiting commit, Verdict verdict) {
     if (verdict.packs[i]) {
       if (const git::PackRecord& pack = transaction.packs[i].pack.record();
           pack.inline_bytes.empty()) {
-        deps_.packs->KeepFor({.digest = pack.digest, .entry = appended->lsn});
+        deps_.packs->KeepFor({.digest = pack.digest, .entry = appended->lsn, .kind = pack.kind});
       }
       packs.push_back(transaction.packs[i].pack.Take());
     }

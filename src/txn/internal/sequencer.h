@@ -118,7 +118,8 @@ class Sequencer {
   void Trim() QUORATE_REQUIRES(strand_);
   void Publish() QUORATE_REQUIRES(strand_);
 
-  void ForgetChecks(Transaction::State& transaction) const;  // mistakes.cc
+  void ForgetChecks(Transaction::State& transaction) const
+      QUORATE_REQUIRES(strand_);  // mistakes.cc
 
   const TransactionManagerDeps& deps_;
   const TransactionManagerOptions& options_;

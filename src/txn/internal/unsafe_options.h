@@ -10,6 +10,7 @@ struct UnsafeOptions {
   bool forget_point_reads = false;      // A serializable transaction's reads of single names,
   bool forget_prefix_reads = false;     // and of ranges, are not checked.
   bool forget_assertions = false;       // VerifyRef() holds whatever the reference is.
+  bool forget_new_locks = false;        // A lock replaces one that was taken after its snapshot.
   bool forget_transaction_ids = false;  // A retry is admitted while its first attempt is under way.
 
   bool forget_term_fence = false;  // A new leader verifies before its first entry is applied.
@@ -33,7 +34,7 @@ struct UnsafeOptions {
   bool forget_config_events = false;  // The history has no changes of the configuration.
 
   bool forgets_checks() const {
-    return forget_point_reads || forget_prefix_reads || forget_assertions;
+    return forget_point_reads || forget_prefix_reads || forget_assertions || forget_new_locks;
   }
   bool trust_the_clock = false;  // An entry may have an earlier time than the one before it.
 #endif

@@ -47,9 +47,7 @@ TEST_P(ConsumersTest, AChangeOfTheConfigurationIsReadAndAcknowledged) {
   EXPECT_EQ(changes[0].configs[0].after, (Texts{"1", "2"}));
   EXPECT_EQ(Acknowledge("c", changes[0].lsn), "");
   const Snapshot now = Now();
-  EXPECT_EQ(LagOf(FindConsumer(now, kRepository, "c").value(),
-                  *now.FindRepository(kRepository).value(), now.lsn()),
-            0u);
+  EXPECT_EQ(LagOf(FindConsumer(now, kRepository, "c").value(), now).value(), 0u);
 }
 
 TEST_P(ConsumersAloneTest, AConsumerReadsOnAfterTheLogWasCutBelowItsPosition) {

@@ -16,6 +16,7 @@
 #include "txn/internal/formats/state_batch.h"
 #include "txn/internal/formats/state_codec.h"
 #include "txn/internal/formats/state_keys.h"
+#include "txn/lfs_records.h"
 
 namespace quorate::txn::internal {
 namespace {
@@ -123,6 +124,9 @@ class ChangeApplier {
     }
     state_.Set(std::move(key),
                change.after ? std::optional(EncodeKeyValue(*change.after)) : std::nullopt);
+    if (change.key.starts_with(kLfsKeyPrefix)) {
+      AddLfsEvent(change);
+    }
     return Ok();
   }
 
@@ -210,12 +214,29 @@ class ChangeApplier {
     }
   }
 
+  void AddLfsEvent(const KeyChange& change) {
+    const PartitionId partition = state_.partition();
+    state_.Set(HistoryKey(partition, History::kLfs, kWholePartition, lsn_, lfs_events_++),
+               EncodeLfsEvent({.lsn = lsn_,
+                               .transaction_id = record_.transaction_id,
+                               .actor = record_.actor,
+                               .time_unix_micros = record_.time_unix_micros,
+                               .name = change.key,
+                               .before = change.before,
+                               .after = change.after}));
+    state_.Set(LfsVersionKey(partition), EncodeLsn(lsn_));
+    if (change.after && change.key.starts_with(kLfsFilePrefix)) {
+      state_.Set(LfsUseKey(partition), EncodeLsn(lsn_));
+    }
+  }
+
   const LogRecord& record_;
   const Lsn lsn_;
   StateBatch& state_;
   const UnsafeOptions& testing_;
   std::uint32_t ref_events_ = 0;
   std::uint32_t config_events_ = 0;
+  std::uint32_t lfs_events_ = 0;
   std::set<RepositoryId> with_options_;  // Their history has the push options of this entry.
 };
 
@@ -290,10 +311,14 @@ Status Applier::StageEntry(ApplyItem& item) {
     item.record = QUORATE_TRY(DecodeRecord(item.entry.data));
   }
   QUORATE_TRY(StageChanges(*item.record, lsn, state_, testing_));
+  std::vector<KeyUpdate> updates;
   for (const Change& change : item.record->changes) {
-    if (const auto* key = std::get_if<KeyChange>(&change); key != nullptr && on_key_) {
-      on_key_(lsn, key->key, key->after);
+    if (const auto* key = std::get_if<KeyChange>(&change); key != nullptr && on_keys_) {
+      updates.push_back({.key = key->key, .value = key->after});
     }
+  }
+  if (!updates.empty()) {
+    on_keys_(lsn, updates);
   }
   if (!QUORATE_PLANTED(testing_, install_after_apply)) {
     QUORATE_TRY(InstallPacks(item));
@@ -314,6 +339,11 @@ Status Applier::InstallPacks(ApplyItem& item) {
     if (const auto* origin = std::get_if<ObjectOrigin>(&change);
         origin != nullptr && packs_ != nullptr) {
       QUORATE_TRY(packs_->CheckOrigin(origin->partition, origin->lsn));
+    }
+    if (const auto* key = std::get_if<KeyChange>(&change); key != nullptr && packs_ != nullptr) {
+      if (const auto file = IdOfLfsFileKey(key->key); file && !key->after) {
+        packs_->DropLfsFile(item.entry.lsn, *file);
+      }
     }
     const auto* add = std::get_if<PackAdd>(&change);
     if (add == nullptr) {

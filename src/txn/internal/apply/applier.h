@@ -22,6 +22,7 @@
 #include "txn/internal/formats/log_record.h"
 #include "txn/internal/formats/state_batch.h"
 #include "txn/internal/unsafe_options.h"
+#include "txn/key_update.h"
 
 namespace quorate::txn::internal {
 
@@ -44,22 +45,19 @@ bool IsMismatch(const Error& error);
 class Applier {
  public:
   using ApplyDone = Callback<Status, std::vector<ApplyItem>>;
-  // TransactionManagerDeps::on_key
-  using KeyObserver =
-      std::function<void(Lsn, const std::string& key, const std::optional<std::string>& value)>;
 
   // `states` writes into the store, and `applied` learns of it. If `packs` is null, an entry with a
   // pack is corruption.
   Applier(PartitionId partition, kv::Store& store, kv::GroupWriter& states,
           git::PackInstaller* packs, std::shared_ptr<AppliedPosition> applied,
-          const UnsafeOptions& testing = {}, KeyObserver on_key = {})
+          const UnsafeOptions& testing = {}, KeyObserver on_keys = {})
       : partition_(partition),
         store_(store),
         states_(states),
         packs_(packs),
         applied_(std::move(applied)),
         testing_(testing),
-        on_key_(std::move(on_key)),
+        on_keys_(std::move(on_keys)),
         state_(partition, store) {}
 
   Applier(const Applier&) = delete;
@@ -88,7 +86,7 @@ class Applier {
   git::PackInstaller* const packs_;
   const std::shared_ptr<AppliedPosition> applied_;
   const UnsafeOptions testing_;
-  const KeyObserver on_key_;
+  const KeyObserver on_keys_;
   StateBatch state_;
 };
 

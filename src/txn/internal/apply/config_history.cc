@@ -19,8 +19,7 @@ namespace {
 Result<Lsn> ReadByAll(const Snapshot& snapshot) {
   Lsn read = snapshot.lsn();
   for (const Consumer& consumer : QUORATE_TRY(ListConsumers(snapshot))) {
-    const auto info = QUORATE_TRY(snapshot.FindRepository(consumer.repository));
-    if (info && LagOf(consumer, *info, snapshot.lsn()) > 0) {
+    if (QUORATE_TRY(LagOf(consumer, snapshot)) > 0) {
       read = std::min(read, consumer.acknowledged);
     }
   }

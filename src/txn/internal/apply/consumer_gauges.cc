@@ -26,9 +26,8 @@ ConsumerGauges::~ConsumerGauges() {
 Status ConsumerGauges::Update(const Snapshot& snapshot) {
   std::map<std::string, std::uint64_t> lags;
   for (const Consumer& consumer : QUORATE_TRY(ListConsumers(snapshot))) {
-    const auto info = QUORATE_TRY(snapshot.FindRepository(consumer.repository));
     // If several repositories of the partition have a consumer of this name, the first one counts.
-    lags.emplace(consumer.name, info ? LagOf(consumer, *info, snapshot.lsn()) : 0);
+    lags.emplace(consumer.name, QUORATE_TRY(LagOf(consumer, snapshot)));
   }
   Show(lags);
   return Ok();

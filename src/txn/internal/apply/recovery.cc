@@ -46,7 +46,8 @@ class Redo {
         continue;
       }
       if (add->pack.inline_bytes.empty()) {
-        beside_the_log_.push_back({.digest = add->pack.digest, .entry = entry.lsn});
+        beside_the_log_.push_back(
+            {.digest = add->pack.digest, .entry = entry.lsn, .kind = add->pack.kind});
       }
       if (lost) {
         QUORATE_TRY(deps_.packs->Install(entry.lsn, add->pack, nullptr));

@@ -64,7 +64,8 @@ struct ChangeWriter {
     ToProto(change.after, *to.mutable_new_());
   }
   void operator()(PackAdd& change) const {
-    proto::PackAdd& to = *out.mutable_pack();
+    proto::PackAdd& to =
+        change.pack.kind == git::PackKind::kLfsFile ? *out.mutable_lfs_file() : *out.mutable_pack();
     to.set_repository(change.repository.value);
     to.set_sha256(std::string(change.pack.digest.view()));
     to.set_size(change.pack.size);
@@ -187,8 +188,9 @@ Result<Change> FromProto(proto::HeadChange& from) {
   return Change(std::move(change));
 }
 
-Result<Change> FromProto(proto::PackAdd& from) {
+Result<Change> FromProto(proto::PackAdd& from, git::PackKind kind) {
   PackAdd change;
+  change.pack.kind = kind;
   change.repository = QUORATE_TRY(RepositoryFromProto(from.repository()));
   if (from.sha256().size() != change.pack.digest.bytes.size()) {
     return Damaged("a pack's digest is not 32 bytes long");
@@ -300,7 +302,9 @@ Result<Change> FromProto(proto::Operation& from) {
     case proto::Operation::kHead:
       return FromProto(*from.mutable_head());
     case proto::Operation::kPack:
-      return FromProto(*from.mutable_pack());
+      return FromProto(*from.mutable_pack(), git::PackKind::kObjects);
+    case proto::Operation::kLfsFile:
+      return FromProto(*from.mutable_lfs_file(), git::PackKind::kLfsFile);
     case proto::Operation::kCreate:
       return FromProto(*from.mutable_create());
     case proto::Operation::kDelete:

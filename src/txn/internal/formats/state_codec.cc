@@ -396,6 +396,30 @@ Result<ConfigEvent> DecodeConfigEvent(Lsn lsn, std::string_view bytes) {
   return event;
 }
 
+std::string EncodeLfsEvent(const LfsEvent& event) {
+  std::string out = EncodeOrigin(event);
+  AppendText(out, event.before ? EncodeKeyValue(*event.before) : "");
+  AppendText(out, event.after ? EncodeKeyValue(*event.after) : "");
+  return out;
+}
+
+Result<LfsEvent> DecodeLfsEvent(Lsn lsn, std::string_view bytes) {
+  Cursor cursor(bytes);
+  LfsEvent event = QUORATE_TRY(TakeOrigin<LfsEvent>(lsn, cursor));
+  const auto before = cursor.TakeText();
+  const auto after = cursor.TakeText();
+  if (!before || !after || !cursor.AtEnd()) {
+    return Damaged("event (length)");
+  }
+  if (!before->empty()) {
+    event.before = QUORATE_TRY(DecodeKeyValue(*before));
+  }
+  if (!after->empty()) {
+    event.after = QUORATE_TRY(DecodeKeyValue(*after));
+  }
+  return event;
+}
+
 std::uint64_t OldestGeneration(Lsn applied) {
   constexpr std::uint64_t kKept = kTransactionIdsKept / kGenerationEntries;
   const std::uint64_t now = GenerationOf(applied);

@@ -33,6 +33,7 @@ std::size_t SizeInEvent(const std::vector<std::string>& options);
 // Without `lsn` and `index`: they are in the key.
 std::string EncodeEvent(const RefEvent& event, const std::vector<std::string>& push_options);
 std::string EncodeConfigEvent(const ConfigEvent& event);
+std::string EncodeLfsEvent(const LfsEvent& event);
 
 // All decoders return kCorruption if the encoder cannot have written the bytes.
 Result<RefValue> DecodeRefValue(std::string_view bytes);
@@ -49,6 +50,7 @@ Result<std::vector<std::string>> DecodePushOptions(std::string_view bytes);
 Result<RefEvent> DecodeEvent(Lsn lsn, std::string_view bytes);
 Result<std::vector<std::string>> DecodePushOptionsOfEvent(std::string_view bytes);
 Result<ConfigEvent> DecodeConfigEvent(Lsn lsn, std::string_view bytes);
+Result<LfsEvent> DecodeLfsEvent(Lsn lsn, std::string_view bytes);
 
 // Transaction ids are stored by generation, a range of LSNs. Applying the first entry of a
 // generation forgets the newest generation that lies completely more than kTransactionIdsKept

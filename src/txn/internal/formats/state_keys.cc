@@ -40,6 +40,14 @@ std::string HistoryHashKey(PartitionId partition) {
   return KeyOf(partition, 'Z');
 }
 
+std::string LfsVersionKey(PartitionId partition) {
+  return KeyOf(partition, 'V');
+}
+
+std::string LfsUseKey(PartitionId partition) {
+  return KeyOf(partition, 'U');
+}
+
 std::string RepositoryKey(PartitionId partition, RepositoryId repository) {
   return KeyOf(partition, 'I', repository);
 }

@@ -15,6 +15,9 @@ namespace quorate::txn::internal {
 std::string AppliedKey(PartitionId partition);
 std::string ObjectsDurableKey(PartitionId partition);
 std::string HistoryHashKey(PartitionId partition);
+// The newest entry that changed an LFS file or lock, and the newest one that added a file.
+std::string LfsVersionKey(PartitionId partition);
+std::string LfsUseKey(PartitionId partition);
 
 std::string RepositoryKey(PartitionId partition, RepositoryId repository);
 
@@ -32,8 +35,9 @@ std::string UserKey(PartitionId partition, std::string_view key);
 std::string_view NameOfUserKey(std::string_view key);
 
 // A repository has two histories: the events of its references with HEAD, and those of its
-// configuration.
-enum class History : char { kRefs = 'L', kConfig = 'E' };
+// configuration. A third one has the LFS files and locks of the partition, under kWholePartition.
+enum class History : char { kRefs = 'L', kConfig = 'E', kLfs = 'F' };
+inline constexpr RepositoryId kWholePartition{0};
 // Newest first. `index` counts the events of one entry in this history.
 std::string HistoryKey(PartitionId partition, History history, RepositoryId repository, Lsn lsn,
                        std::uint32_t index);

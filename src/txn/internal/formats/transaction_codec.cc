@@ -246,11 +246,19 @@ std::string EncodeTransaction(const Transaction::State& transaction) {
   VisitStaged(writer, transaction);
   writer(transaction.reads.Sorted());
   writer(transaction.packs.size());
+  std::vector<git::PackKind> kinds;
+  kinds.reserve(transaction.packs.size());
   for (const StagedPack& staged : transaction.packs) {
     writer(staged.repository, staged.pack.record());
+    kinds.push_back(staged.pack.record().kind);
   }
-  if (transaction.options.time_unix_micros != 0) {
+  // Earlier releases refuse what follows, so it is written only if it is needed.
+  const bool has_files = std::ranges::count(kinds, git::PackKind::kLfsFile) > 0;
+  if (transaction.options.time_unix_micros != 0 || has_files) {
     writer(transaction.options.time_unix_micros);
+  }
+  if (has_files) {
+    writer(kinds);
   }
   return std::move(writer).Take();
 }
@@ -269,6 +277,13 @@ Result<std::unique_ptr<Transaction::State>> DecodeTransaction(PartitionId partit
   reader(reads, packs);
   if (!reader.Finish()) {
     reader(state->options.time_unix_micros);
+  }
+  std::vector<git::PackKind> kinds;
+  if (!reader.Finish()) {
+    reader(kinds);
+  }
+  for (std::size_t i = 0; i < std::min(kinds.size(), packs.size()); ++i) {
+    packs[i].record.kind = kinds[i];
   }
   const bool valid_id = state->id.bytes.size() == kTransactionIdBytes;
   // Verification looks up each repository that a change names.

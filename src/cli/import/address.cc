@@ -1,0 +1,47 @@
+#include "cli/import/address.h"
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/bytes.h"
+
+namespace quorate::cli {
+
+SourceAddress SourceAddress::Parse(std::string_view given) {
+  constexpr std::string_view kFile = "file://";
+  if (given.starts_with(kFile)) {
+    return {.text = PercentDecoded(given.substr(kFile.size())), .is_path = true};
+  }
+  SourceAddress address{.text = std::string(given), .is_path = given.find(':') >= given.find('/')};
+  const std::size_t scheme = given.find("://");
+  if (address.is_path || scheme == std::string_view::npos) {
+    return address;
+  }
+  const std::size_t begin = scheme + 3;
+  const std::size_t at = given.substr(0, given.find('/', begin)).rfind('@');
+  if (at == std::string_view::npos || !address.is_http()) {
+    return address;
+  }
+  const std::string_view credential = given.substr(begin, at - begin);
+  const std::size_t colon = credential.find(':');
+  address.user = PercentDecoded(credential.substr(0, colon));
+  address.password =
+      colon == std::string_view::npos ? "" : PercentDecoded(credential.substr(colon + 1));
+  address.text.erase(begin, at + 1 - begin);
+  return address;
+}
+
+std::string PercentDecoded(std::string_view text) {
+  std::string decoded;
+  while (!text.empty()) {
+    const std::optional<std::string> byte =
+        text.front() == '%' && text.size() >= 3 ? HexDecode(text.substr(1, 2)) : std::nullopt;
+    decoded += byte ? byte->front() : text.front();
+    text.remove_prefix(byte ? 3 : 1);
+  }
+  return decoded;
+}
+
+}  // namespace quorate::cli

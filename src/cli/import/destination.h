@@ -1,0 +1,57 @@
+// Destination: the repository on the server, as an import speaks to it: the API, receive-pack and the LFS API, all
+// over the connection of one ApiClient. Calls block. kUnavailable: the call may succeed later, and may have been
+// carried out.
+#pragma once
+
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/result.h"
+#include "cli/api_client.h"
+#include "cli/import/history_scan.h"
+#include "cli/import/plan.h"
+
+namespace quorate::cli {
+
+class Destination {
+ public:
+  // `client` outlives it. `fsck` has texts ID=LEVEL.
+  Destination(ApiClient& client, std::string name, std::vector<std::string> fsck)
+      : client_(client), name_(std::move(name)), fsck_(std::move(fsck)) {}
+
+  // These four return the repository as it is afterwards.
+  Result<StoredRepository> Read();
+  Result<StoredRepository> Create(const std::string& format);
+  Result<StoredRepository> Begin();
+  Result<StoredRepository> Finish(const std::string& head);  // Empty: HEAD stays.
+
+  // Returns the reason for each name that was refused. `pack` is null if all moves are deletions.
+  // kResourceExhausted: the server or a proxy takes only smaller packs.
+  using Refusals = std::map<std::string, std::string>;
+  Result<Refusals> Push(std::span<const RefMove> moves, const std::string& format,
+                        const ApiClient::NextPiece& pack);
+
+  struct LfsNeed {
+    bool is_needed = false;
+    std::string refusal{};
+  };
+  Result<std::vector<LfsNeed>> AskForLfsFiles(std::span<const LfsFile> files);
+  Status UploadLfsFile(const LfsFile& file, const ApiClient::NextPiece& content);
+
+ private:
+  Result<std::string> Classify(Result<std::string> answer) const;
+  Result<StoredRepository> Describe(std::string_view method, const std::string& target,
+                                    const std::string& body);
+  std::string ImportTarget() const;
+  std::string GitTarget(std::string_view below) const;
+
+  ApiClient& client_;
+  const std::string name_;
+  const std::vector<std::string> fsck_;
+};
+
+}  // namespace quorate::cli

@@ -1,0 +1,134 @@
+#include "cli/import/lfs_download.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <fstream>
+#include <map>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "cli/git_process.h"
+
+namespace quorate::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+// The line about this file, or else the first one.
+std::string ComplaintAbout(const LfsFile& file, std::string_view errors) {
+  constexpr std::size_t kComplaintBytesMax = 300;
+  const std::vector<std::string_view> lines = Pieces(errors);
+  const auto own = std::ranges::find_if(lines, [&file](std::string_view line) {
+    return line.find(file.id) != std::string_view::npos;
+  });
+  const auto general = std::ranges::find_if(
+      lines, [](std::string_view line) { return !line.starts_with("fetch: "); });
+  const auto chosen = own != lines.end() ? own : general;
+  return std::string(chosen == lines.end() ? "git-lfs did not fetch it"
+                                           : chosen->substr(0, kComplaintBytesMax));
+}
+
+// A Git server without LFS also answers with 404.
+bool DeniesHavingIt(std::string_view complaint) {
+  constexpr std::array<std::string_view, 4> kDenials = {"[404]", "[410]", "object not found",
+                                                        "Not Implemented"};
+  return std::ranges::any_of(kDenials, [complaint](std::string_view denial) {
+    return complaint.find(denial) != std::string_view::npos;
+  });
+}
+
+}  // namespace
+
+Result<std::map<std::string, std::string>> LfsDownload::Fetch(std::vector<LfsFile> files) {
+  QUORATE_TRY(MakeRepository());
+  std::vector<std::pair<SourceAddress, bool>> servers;
+  servers.reserve(source_.lfs_servers.size() + 1);
+  if (!source_.address.is_path) {
+    servers.emplace_back(source_.address, /*is_git_url=*/true);
+  }
+  for (const SourceAddress& server : source_.lfs_servers) {
+    servers.emplace_back(server, /*is_git_url=*/false);
+  }
+  std::map<std::string, std::string> reasons;
+  for (std::size_t i = 0; i < servers.size() && !files.empty(); ++i) {
+    const std::string errors = QUORATE_TRY(FetchFrom(servers[i].first, servers[i].second, files));
+    std::erase_if(files, [this](const LfsFile& file) {
+      std::error_code unknown;
+      return fs::exists(PathOf(file), unknown);
+    });
+    for (const LfsFile& file : files) {
+      reasons.try_emplace(file.id, ComplaintAbout(file, errors));
+    }
+  }
+  std::map<std::string, std::string> lost;
+  for (const LfsFile& file : files) {
+    const std::string& reason = lost[file.id] = reasons[file.id];
+    if (source_.address.is_http() && !DeniesHavingIt(reason)) {
+      return Error(Code::kInternal, fmt::format("cannot get the LFS file {} from the source: {}",
+                                                file.path, reason));
+    }
+  }
+  return lost;
+}
+
+fs::path LfsDownload::PathOf(const LfsFile& file) const {
+  return repository_.git_dir / "lfs" / "objects" / file.id.substr(0, 2) / file.id.substr(2, 2) /
+         file.id;
+}
+
+// git-lfs writes to its repository, so it gets one that only borrows the objects of the source.
+Status LfsDownload::MakeRepository() {
+  if (!RunGit(CallOutside({"lfs", "version"}))) {
+    return Error(Code::kInternal,
+                 "install git-lfs, which gets the LFS files from the source's server");
+  }
+  scratch_ = QUORATE_TRY(ScratchFolder::Make());
+  const fs::path path = scratch_->path() / "lfs.git";
+  QUORATE_TRY(RunGit(CallOutside({"init", "--quiet", "--bare", "--template=",
+                                  "--object-format=" + source_.format, path.string()})));
+  std::ofstream(path / "objects" / "info" / "alternates")
+      << (source_.folder.common_dir / "objects").string() << "\n";
+  repository_ = QUORATE_TRY(GitFolder::Find(path));
+  return Ok();
+}
+
+// `git lfs fetch` takes commits, not files.
+Result<std::string> LfsDownload::CommitPointers(const std::vector<LfsFile>& files) const {
+  std::string entries;
+  for (const LfsFile& file : files) {
+    entries += fmt::format("100644 blob {0}\t{0}\n", file.blob);
+  }
+  const std::string tree = QUORATE_TRY(repository_.Run({"mktree"}, entries));
+  const std::string commit = QUORATE_TRY(repository_.Run(
+      {"hash-object", "-w", "-t", "commit", "--stdin"},
+      fmt::format(
+          "tree {}author import <import> 0 +0000\ncommitter import <import> 0 +0000\n\nfiles\n",
+          tree)));
+  return commit.substr(0, commit.find('\n'));
+}
+
+Result<std::string> LfsDownload::FetchFrom(const SourceAddress& server, bool is_git_url,
+                                           const std::vector<LfsFile>& files) const {
+  GitCall call =
+      repository_.Call({"--config-env=remote.origin.url=QUORATE_LFS_SERVER", "-c",
+                        "lfs.storage=" + (repository_.git_dir / "lfs").string(), "-c",
+                        "core.hooksPath=" + (repository_.git_dir / "hooks").string(), "-c",
+                        "lfs.fetchrecentalways=false", "lfs", "fetch",
+                        "--include=", "--exclude=", "origin", QUORATE_TRY(CommitPointers(files))});
+  if (!is_git_url) {
+    call.words.insert(call.words.begin(), "--config-env=lfs.url=QUORATE_LFS_SERVER");
+  }
+  call.environment.push_back("QUORATE_LFS_SERVER=" + server.text);
+  const bool has_own = !server.user.empty() || !server.password.empty();
+  const auto process = QUORATE_TRY(
+      GitProcess::Start(WithCredential(has_own ? server : source_.address, std::move(call))));
+  return process->Finish() ? std::string() : process->errors();
+}
+
+}  // namespace quorate::cli

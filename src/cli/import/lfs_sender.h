@@ -1,0 +1,45 @@
+// LfsSender: uploads the LFS files of a source that the server lacks. It looks for a file in the stores on this
+// machine, and then on the source's LFS servers. A file that is nowhere is named in the report, and is no error.
+//
+// Its arguments outlive it. Calls block.
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "cli/import/destination.h"
+#include "cli/import/history_scan.h"
+#include "cli/import/report.h"
+#include "cli/import/source.h"
+
+namespace quorate::cli {
+
+class LfsSender {
+ public:
+  // `common_store` is the value of --lfs-folder.
+  LfsSender(const ImportSource& source, const std::string& common_store, Destination& destination,
+            ImportReport& report, const ShowProgress& progress);
+
+  Status Send();
+  // Only counts what Send() would upload. It asks no LFS server of the source.
+  Status Count(bool repository_exists);
+
+ private:
+  Result<std::vector<LfsFile>> FindNeeded(std::span<const LfsFile> files);
+  std::optional<std::filesystem::path> FindStored(const LfsFile& file, bool hashes) const;
+  Status SendFromServers(const std::vector<LfsFile>& files);
+  Status Upload(const LfsFile& file, const std::filesystem::path& path);
+  void NoteMissing(const LfsFile& file, std::string reason);
+
+  const ImportSource& source_;
+  Destination& destination_;
+  ImportReport& report_;
+  const ShowProgress& progress_;
+  std::vector<std::filesystem::path> stores_;
+};
+
+}  // namespace quorate::cli

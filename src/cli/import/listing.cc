@@ -1,0 +1,165 @@
+#include "cli/import/listing.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cstddef>
+#include <filesystem>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "cli/git_process.h"
+#include "git/ref_name.h"
+
+namespace quorate::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view kBranchFolder = "refs/heads/";
+
+// `type` is empty if it is not known.
+void AddListedRef(RefListing& listing, const std::string& name, std::string_view id,
+                  std::string_view type) {
+  if (name == "refs/stash") {
+    listing.Skip(name, "a stash belongs to one working tree", /*is_missing=*/false);
+  } else if (type == "missing") {
+    listing.Skip(name, fmt::format("it is broken: the source lacks the object {}", id),
+                 /*is_missing=*/false);
+  } else if (!git::IsValidRefName(name) || git::IsOneLevelRefName(name) ||
+             git::HasLongRefComponent(name) || name.starts_with("refs/quorate/")) {
+    listing.Skip(name, "the name is invalid on the server; rename it in the source",
+                 /*is_missing=*/true);
+  } else if (name.starts_with(kBranchFolder) && !type.empty() && type != "commit") {
+    listing.Skip(name, fmt::format("it is broken: a branch cannot point at a {}", type),
+                 /*is_missing=*/true);
+  } else {
+    listing.refs.emplace(name, id);
+  }
+}
+
+void SetListedHead(RefListing& listing, std::string head) {
+  listing.head = std::move(head);
+  if (listing.is_detached() || listing.head.empty()) {
+    return;
+  }
+  const std::string branch = listing.head.substr(kSymbolicPrefix.size());
+  if (!branch.starts_with(kBranchFolder) || !git::IsValidRefName(branch) ||
+      git::HasLongRefComponent(branch)) {
+    listing.Skip("HEAD", fmt::format("it points at '{}', which is no branch", branch),
+                 /*is_missing=*/true);
+  }
+}
+
+// Git takes a folder that it cannot read for an empty one.
+Status CheckRefsReadable(const GitFolder& folder) {
+  std::error_code error;
+  for (fs::recursive_directory_iterator entry(folder.common_dir / "refs", error), end;
+       !error && entry != end; entry.increment(error)) {
+    if (!entry->is_symlink(error) && ::access(entry->path().c_str(), R_OK) != 0) {
+      error = std::make_error_code(std::errc::permission_denied);
+      break;
+    }
+  }
+  if (error) {
+    return Error(Code::kInternal, "cannot read the folder refs of the source: " + error.message());
+  }
+  return Ok();
+}
+
+void AddIgnoredRefs(RefListing& listing, std::string_view errors) {
+  for (const std::string_view line : Pieces(errors)) {
+    const std::size_t name = line.find(" refs/");
+    if (line.starts_with("warning: ignoring ") && name != std::string_view::npos) {
+      const bool has_id = line.find("broken name") < name;
+      listing.Skip(std::string(line.substr(name + 1)),
+                   has_id ? "it is broken: Git ignores its invalid name"
+                          : "it is broken: Git cannot read it",
+                   /*is_missing=*/false);
+    }
+  }
+}
+
+// `git for-each-ref` fails if it must show the type of a missing object. Without `asks_types` another command finds them.
+Result<RefListing> ListRefsOf(const GitFolder& folder, bool asks_types) {
+  const auto process = QUORATE_TRY(GitProcess::Start(
+      folder.Call({"for-each-ref", fmt::format("--format=%(objectname) {} %(refname) %(symref)",
+                                               asks_types ? "%(objecttype)" : "-")})));
+  const std::string output = QUORATE_TRY(process->Finish());
+  const std::vector<std::string_view> lines = Pieces(output);
+  std::vector<std::string> ids;
+  for (std::size_t i = 0; i < lines.size() && !asks_types; ++i) {
+    ids.emplace_back(lines[i].substr(0, lines[i].find(' ')));
+  }
+  const std::vector<std::string> types = QUORATE_TRY(folder.TypesOf(ids));
+  RefListing listing;
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    const std::vector<std::string_view> words = Pieces(lines[i], ' ');
+    const std::string name(words.at(2));
+    AddListedRef(listing, name, words[0], asks_types ? words[1] : types[i]);
+    if (words.size() > 3 && listing.refs.contains(name)) {
+      listing.symbolic.push_back(name);
+    }
+  }
+  AddIgnoredRefs(listing, process->errors());
+  return listing;
+}
+
+// The usual file saves a process.
+Result<std::string> ReadHeadOf(const GitFolder& folder) {
+  std::error_code unknown;
+  const fs::path file = folder.git_dir / "HEAD";
+  if (std::string head = FirstLineOf(file); !fs::is_symlink(file, unknown) &&
+                                            head.starts_with("ref: refs/") &&
+                                            !head.ends_with("/.invalid")) {
+    return head;
+  }
+  const Result<std::string> branch = folder.Run({"symbolic-ref", "--quiet", "HEAD"});
+  const std::string line = branch ? std::string(kSymbolicPrefix) + *branch
+                                  : QUORATE_TRY(folder.Run({"rev-parse", "--verify", "HEAD"}));
+  return line.substr(0, line.find('\n'));
+}
+
+}  // namespace
+
+void RefListing::Skip(const std::string& name, std::string reason, bool is_missing) {
+  skipped[name] = {.reason = std::move(reason), .is_missing = is_missing};
+  refs.erase(name);
+  if (name == "HEAD") {
+    head.clear();
+  }
+}
+
+Result<RefListing> ListFolder(const GitFolder& folder) {
+  QUORATE_TRY(CheckRefsReadable(folder));
+  Result<RefListing> listed = ListRefsOf(folder, /*asks_types=*/true);
+  RefListing listing =
+      listed ? *std::move(listed) : QUORATE_TRY(ListRefsOf(folder, /*asks_types=*/false));
+  SetListedHead(listing, QUORATE_TRY(ReadHeadOf(folder)));
+  return listing;
+}
+
+Result<RefListing> ListRemote(const SourceAddress& address) {
+  const std::string output = QUORATE_TRY(
+      RunGit(WithCredential(address, CallOutside({"ls-remote", "--symref", "--", address.text}))));
+  RefListing listing;
+  std::string head;
+  for (const std::string_view line : Pieces(output)) {
+    const std::string_view value = line.substr(0, line.find('\t'));
+    const std::string name(line.substr(line.find('\t') + 1));
+    if (name == "HEAD") {
+      head = head.empty() ? value : head;  // The branch comes before the id.
+    } else if (value.starts_with(kSymbolicPrefix)) {
+      listing.symbolic.push_back(name);
+    } else if (!name.ends_with("^{}")) {
+      AddListedRef(listing, name, value, "");
+    }
+  }
+  SetListedHead(listing, std::move(head));
+  return listing;
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,244 @@
+#include "cli/import/repository_import.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "base/catch_exceptions.h"
+#include "base/result.h"
+#include "cli/import/destination.h"
+#include "cli/import/lfs_sender.h"
+#include "cli/import/plan.h"
+#include "cli/import/ref_sender.h"
+#include "cli/import/source.h"
+
+namespace quorate::cli {
+namespace {
+
+// The pauses double up to the longest one. Together they outlast an election, and the restart of a node.
+constexpr std::chrono::milliseconds kFirstImportPause(250);
+constexpr std::chrono::milliseconds kLongestImportPause(4000);
+constexpr int kImportAttemptsMax = 12;
+
+// Without the deletion of the branch that HEAD points at, which must wait for HEAD. Unless its name is in the way.
+std::vector<RefMove> MovesBeforeHead(const ImportPlan& plan, const StoredRepository& stored) {
+  std::vector<RefMove> moves = plan.moves;
+  std::erase_if(moves, [&](const RefMove& move) {
+    const auto collides = [&move](const RefMove& other) {
+      return other.name.starts_with(move.name + "/") || move.name.starts_with(other.name + "/");
+    };
+    return plan.moves_head && move.new_id.empty() &&
+           stored.head == std::string(kSymbolicPrefix) + move.name &&
+           std::ranges::none_of(plan.moves, collides);
+  });
+  return moves;
+}
+
+class RepositoryImport {
+ public:
+  RepositoryImport(ApiClient& client, const ImportSource& source, const ImportOptions& options,
+                   const ShowProgress& progress, ImportReport& report)
+      : source_(source),
+        options_(options),
+        progress_(progress),
+        report_(report),
+        destination_(client, report.name, options.fsck),
+        refs_(source, destination_, report, progress),
+        files_(source, options.lfs_folder, destination_, report, progress) {}
+
+  Status Run(std::atomic<bool>& server_is_gone);
+
+ private:
+  Status Attempt();
+  Status Rehearse(const ImportPlan& plan);
+  Status Open();
+  Result<bool> SendRefs(std::vector<RefMove> moves);
+  Status SendAll(const ImportPlan& plan);
+  Status Compare();
+  void NoteLeftOut(const ImportPlan& plan);
+  void NoteRef(const std::string& name, std::string reason, bool is_missing);
+
+  const ImportSource& source_;
+  const ImportOptions& options_;
+  const ShowProgress& progress_;
+  ImportReport& report_;
+  Destination destination_;
+  RefSender refs_;
+  LfsSender files_;
+  StoredRepository stored_;
+  bool tried_to_open_ = false;
+  std::set<std::string> noted_;  // References that are in the report.
+};
+
+Status RepositoryImport::Run(std::atomic<bool>& server_is_gone) {
+  for (int failures = 0;;) {
+    const std::uint64_t before = refs_.steps() + report_.lfs_files_sent;
+    Status done = Attempt();
+    if (done || done.error().code() != Code::kUnavailable) {
+      server_is_gone = false;
+      return done;
+    }
+    failures =
+        refs_.steps() + report_.lfs_files_sent > before && !options_.dry_run ? 1 : failures + 1;
+    if (failures == kImportAttemptsMax || server_is_gone) {
+      server_is_gone = true;
+      return done;
+    }
+    progress_("trying again: " + done.error().message());
+    std::this_thread::sleep_for(
+        std::min(kFirstImportPause * (1 << (failures - 1)), kLongestImportPause));
+  }
+}
+
+Status RepositoryImport::Attempt() {
+  report_.left_out = source_.left_out;
+  noted_.clear();
+  stored_ = QUORATE_TRY(destination_.Read());
+  if (stored_.exists && stored_.format != source_.format) {
+    return Error(
+        Code::kAlreadyExists,
+        fmt::format(
+            "the repository exists already with the object format {}, and the source has {}",
+            stored_.format, source_.format));
+  }
+  const ImportPlan plan = PlanImport(source_.listing, stored_);
+  QUORATE_TRY(CheckPlan(plan, source_.listing, stored_, options_.update));
+  NoteLeftOut(plan);
+  report_.is_new = report_.is_new || stored_.is_new();
+  report_.moved_head = report_.moved_head || plan.moves_head;
+  if (options_.dry_run) {
+    return Rehearse(plan);
+  }
+  QUORATE_TRY(Open());
+  QUORATE_TRY(files_.Send());
+  QUORATE_TRY(SendAll(plan));
+  return Compare();
+}
+
+Status RepositoryImport::Rehearse(const ImportPlan& plan) {
+  report_.refs_sent = static_cast<std::uint64_t>(std::ranges::count_if(
+      plan.moves, [](const RefMove& move) { return move.name != kHeadCarrier; }));
+  report_.lfs_files_sent = 0;
+  return files_.Count(stored_.exists);
+}
+
+Status RepositoryImport::Open() {
+  if (!stored_.is_new() || stored_.import == StoredRepository::Import::kUnfinished) {
+    return Ok();
+  }
+  const bool repeats = std::exchange(tried_to_open_, true);
+  Result<StoredRepository> opened =
+      stored_.exists ? destination_.Begin() : destination_.Create(source_.format);
+  if (!opened && repeats && opened.error().code() == Code::kAlreadyExists) {
+    return Error(Code::kUnavailable, opened.error().message());  // The first request may still run.
+  }
+  stored_ = QUORATE_TRY(std::move(opened));
+  return Ok();
+}
+
+// Returns whether the server has taken all.
+Result<bool> RepositoryImport::SendRefs(std::vector<RefMove> moves) {
+  const Destination::Refusals refusals = QUORATE_TRY(refs_.Send(std::move(moves), stored_));
+  for (const auto& [name, reason] : refusals) {
+    NoteRef(name, "the server refuses it: " + reason, /*is_missing=*/true);
+  }
+  return refusals.empty();
+}
+
+Status RepositoryImport::SendAll(const ImportPlan& plan) {
+  const bool is_unfinished = stored_.import == StoredRepository::Import::kUnfinished;
+  const bool is_taken = QUORATE_TRY(SendRefs(MovesBeforeHead(plan, stored_)));
+  if (!is_taken && is_unfinished) {
+    return Error(Code::kPermissionDenied,
+                 "the server refuses references, so the import stays unfinished");
+  }
+  if (!is_taken || (!is_unfinished && !plan.moves_head)) {
+    stored_ = QUORATE_TRY(destination_.Read());
+    return Ok();
+  }
+  stored_ = QUORATE_TRY(destination_.Finish(stored_.head_changed_here ? "" : source_.listing.head));
+  // The former default branch, or the carrier of a detached HEAD.
+  if (std::vector<RefMove> rest = PlanImport(source_.listing, stored_).moves; !rest.empty()) {
+    QUORATE_TRY(SendRefs(std::move(rest)));
+    stored_ = QUORATE_TRY(destination_.Read());
+  }
+  return Ok();
+}
+
+Status RepositoryImport::Compare() {
+  Result<RefListing> now = source_.ListAgain();
+  if (!now) {
+    return std::move(now).error().Wrap("compare with the source");
+  }
+  now->skipped.insert(source_.listing.skipped.begin(), source_.listing.skipped.end());
+  ImportPlan rest = PlanImport(*now, stored_);
+  if (rest.moves_head) {
+    rest.refused.emplace_back("HEAD");
+  }
+  for (const RefMove& move : rest.moves) {
+    if (move.name != kHeadCarrier) {
+      rest.refused.push_back(move.name);
+    }
+  }
+  for (const std::string& name : rest.refused) {
+    NoteRef(name,
+            "it differs from the source; one side changed during the import, so run it again with "
+            "--update",
+            /*is_missing=*/true);
+  }
+  return Ok();
+}
+
+void RepositoryImport::NoteLeftOut(const ImportPlan& plan) {
+  for (const auto& [name, skipped] : source_.listing.skipped) {
+    NoteRef(name, skipped.reason, skipped.is_missing);
+  }
+  for (const std::string& name : plan.refused) {
+    NoteRef(name, "refused, because it was changed here and differs from the source",
+            /*is_missing=*/true);
+  }
+  for (const std::string& name : plan.only_here) {
+    NoteRef(name, "it was changed here and stays, although the source does not have it",
+            /*is_missing=*/false);
+  }
+}
+
+// The first reason for a name counts.
+void RepositoryImport::NoteRef(const std::string& name, std::string reason, bool is_missing) {
+  if (noted_.insert(name).second) {
+    report_.left_out.push_back({.kind = Omission::Kind::kReference,
+                                .name = name,
+                                .reason = std::move(reason),
+                                .is_missing = is_missing});
+  }
+}
+
+}  // namespace
+
+ImportReport ImportRepository(ApiClient& client, const ImportTask& task,
+                              const ImportOptions& options, const ShowProgress& progress,
+                              std::atomic<bool>& server_is_gone) {
+  ImportReport report{.name = task.name, .source = task.source.text, .error = task.error};
+  const auto run = [&]() -> Status {
+    const ImportSource source =
+        QUORATE_TRY(ImportSource::Open(task.source, client.url(), progress));
+    report.refs = source.listing.refs.size();
+    report.lfs_files = source.lfs_files.size();
+    return RepositoryImport(client, source, options, progress, report).Run(server_is_gone);
+  };
+  // The JSON library throws for an answer of another shape.
+  if (const Status done = task.error.empty() ? CatchExceptions(run) : Ok(); !done) {
+    report.error = done.error().message();
+  }
+  return report;
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,234 @@
+#include "cli/import/source.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "cli/git_process.h"
+
+namespace quorate::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+Status CloneSource(ImportSource& source) {
+  source.clone = QUORATE_TRY(ScratchFolder::Make());
+  const fs::path path = source.clone->path() / "clone.git";
+  // The server judges the objects.
+  QUORATE_TRY(RunGit(WithCredential(
+      source.address, CallOutside({"-c", "fetch.fsckObjects=false", "clone", "--mirror", "--quiet",
+                                   "--template=", "--", source.address.text, path.string()}))));
+  source.folder = QUORATE_TRY(GitFolder::Find(path));
+  return Ok();
+}
+
+Status CheckWholeHistory(const ImportSource& source) {
+  std::error_code unknown;
+  if (fs::exists(source.folder.common_dir / "shallow", unknown) &&
+      !fs::is_empty(source.folder.common_dir / "shallow", unknown)) {
+    return Error(
+        Code::kInvalidArgument,
+        "the source is shallow; `git fetch --unshallow` there gets the rest of its history");
+  }
+  const auto is_partial = [](const GitConfig::value_type& entry) {
+    return entry.first == "extensions.partialclone" || entry.first.ends_with(".promisor");
+  };
+  if (std::ranges::any_of(source.config, is_partial)) {
+    return Error(Code::kInvalidArgument,
+                 "the source is a partial clone; import its origin, or a full clone");
+  }
+  return Ok();
+}
+
+// `git init` and `git clone` write these.
+bool IsUsualSetting(const std::string& name) {
+  constexpr std::array<std::string_view, 12> kUsual = {"core.repositoryformatversion",
+                                                       "core.filemode",
+                                                       "core.bare",
+                                                       "core.logallrefupdates",
+                                                       "core.ignorecase",
+                                                       "core.symlinks",
+                                                       "core.precomposeunicode",
+                                                       "core.worktree",
+                                                       "extensions.",
+                                                       "remote.origin.",
+                                                       "branch.",
+                                                       "lfs.repositoryformatversion"};
+  return std::ranges::any_of(kUsual,
+                             [&name](std::string_view usual) { return name.starts_with(usual); });
+}
+
+// Only names: values and subsections may hold credentials.
+void NoteSettings(ImportSource& source) {
+  std::set<std::string> names;
+  for (const auto& [name, value] : source.config) {
+    if (!IsUsualSetting(name)) {
+      const bool has_url = name.find("://") != std::string::npos;
+      names.insert(has_url ? name.substr(0, name.find('.')) + ".*" + name.substr(name.rfind('.'))
+                           : name);
+    }
+  }
+  std::error_code unknown;
+  if (fs::exists(source.folder.common_dir / "info" / "grafts", unknown)) {
+    names.insert("info/grafts");
+  }
+  if (!names.empty()) {
+    source.left_out.push_back({.kind = Omission::Kind::kSettings,
+                               .name = fmt::format("{}", fmt::join(names, ", ")),
+                               .reason = "set what you need with `quorate repo config set`"});
+  }
+}
+
+void NoteHooks(ImportSource& source) {
+  std::set<std::string> names;
+  for (const char* folder : {"hooks", "custom_hooks"}) {
+    std::error_code error;
+    for (fs::directory_iterator entry(source.folder.common_dir / folder, error), end;
+         !error && entry != end; entry.increment(error)) {
+      if (entry->path().extension() != ".sample") {
+        names.insert(entry->path().filename().string());
+      }
+    }
+  }
+  if (!names.empty()) {
+    source.left_out.push_back({.kind = Omission::Kind::kHooks,
+                               .name = fmt::format("{}", fmt::join(names, ", ")),
+                               .reason = "see `quorate hook set` and `quorate webhook add`"});
+  }
+}
+
+std::vector<SourceAddress> LfsServersIn(const GitConfig& config) {
+  std::vector<SourceAddress> servers;
+  for (const auto& [name, value] : config) {
+    if (name == "lfs.url" || name == "lfs.pushurl" ||
+        (name.starts_with("remote.") && name.ends_with(".lfsurl"))) {
+      servers.push_back(SourceAddress::Parse(value));
+    }
+  }
+  return servers;
+}
+
+void AddLfsServer(ImportSource& source, const SourceAddress& server) {
+  if (std::ranges::find(source.lfs_servers, server.text, &SourceAddress::text) ==
+      source.lfs_servers.end()) {
+    source.lfs_servers.push_back(server);
+  }
+}
+
+// The versions of .lfsconfig at the tips of the branches, each with one of its branches.
+Result<std::map<std::string, std::string>> FindLfsConfigs(const ImportSource& source) {
+  std::string input;
+  for (const auto& [name, id] : source.listing.refs) {
+    input += name.starts_with("refs/heads/") ? fmt::format("{}:.lfsconfig {}\n", id, name) : "";
+  }
+  const std::string found = QUORATE_TRY(source.folder.Run(
+      {"cat-file", "--buffer", "--batch-check=%(objecttype) %(objectname) %(rest)"}, input));
+  std::map<std::string, std::string> branches;
+  for (const std::string_view line : Pieces(found)) {
+    if (const std::vector<std::string_view> words = Pieces(line, ' ');
+        words.size() == 3 && words[0] == "blob") {
+      branches.emplace(words[1], words[2]);
+    }
+  }
+  return branches;
+}
+
+Status NoteLfsConfigs(ImportSource& source, std::string_view new_server) {
+  for (const auto& [blob, branch] : QUORATE_TRY(FindLfsConfigs(source))) {
+    const Result<GitConfig> config = source.folder.ReadConfig("--blob=" + blob);
+    // Clients cannot read a malformed one either.
+    for (const SourceAddress& server :
+         config ? LfsServersIn(*config) : std::vector<SourceAddress>()) {
+      if (!server.text.starts_with(std::string(new_server) + "/")) {
+        AddLfsServer(source, server);
+        source.left_out.push_back(
+            {.kind = Omission::Kind::kLfsConfig,
+             .name = ".lfsconfig of " + branch,
+             .reason =
+                 fmt::format("it still leads clients to {}; commit its removal", server.text)});
+      }
+    }
+  }
+  return Ok();
+}
+
+Status ListSource(ImportSource& source) {
+  source.listing = QUORATE_TRY(ListFolder(source.folder));
+  // A clone guesses a branch for a detached HEAD. Only a bundle knows no better.
+  if (!source.address.is_path) {
+    RefListing remote = QUORATE_TRY(ListRemote(source.address));
+    if (!remote.head.empty()) {
+      source.listing.head = remote.head;
+    }
+    source.listing.symbolic = std::move(remote.symbolic);
+    source.listing.skipped.merge(remote.skipped);
+  }
+  for (const std::string& name : source.listing.symbolic) {
+    source.left_out.push_back({.kind = Omission::Kind::kReference,
+                               .name = name,
+                               .reason = "it is symbolic, and arrives as an ordinary reference"});
+  }
+  return Ok();
+}
+
+// An empty repository would look like a success.
+Status CheckSomeRefIsWhole(const RefListing& listing) {
+  for (const auto& [name, skipped] : listing.skipped) {
+    if (listing.refs.empty() && name.starts_with("refs/heads/")) {
+      return Error(
+          Code::kInvalidArgument,
+          fmt::format("no reference of the source can be imported; {}: {}", name, skipped.reason));
+    }
+  }
+  return Ok();
+}
+
+}  // namespace
+
+Result<ImportSource> ImportSource::Open(SourceAddress address, std::string_view new_server,
+                                        const ShowProgress& progress) {
+  ImportSource source{.address = std::move(address)};
+  std::error_code unknown;
+  if (source.address.is_path && !fs::is_regular_file(source.address.text, unknown)) {
+    source.folder = QUORATE_TRY(GitFolder::Find(source.address.text));
+  } else {
+    progress("cloning the source");
+    QUORATE_TRY(CloneSource(source));
+  }
+  progress("reading the history");
+  if (const fs::path file = source.folder.common_dir / "config"; fs::exists(file, unknown)) {
+    source.config = QUORATE_TRY(source.folder.ReadConfig("--file=" + file.string()));
+  }
+  const auto format = source.config.find("extensions.objectformat");
+  source.format = format == source.config.end() ? "sha1" : format->second;
+  QUORATE_TRY(CheckWholeHistory(source));
+  if (source.clone == nullptr) {
+    NoteHooks(source);
+    NoteSettings(source);
+  }
+  QUORATE_TRY(ListSource(source));
+  HistoryScan scan = QUORATE_TRY(ScanHistory(source.folder, source.listing));
+  QUORATE_TRY(CheckSomeRefIsWhole(source.listing));
+  source.lfs_files = std::move(scan.lfs_files);
+  source.lfs_servers = LfsServersIn(source.config);
+  if (scan.had_lfs_config || !source.lfs_files.empty()) {
+    QUORATE_TRY(NoteLfsConfigs(source, new_server));
+  }
+  return source;
+}
+
+Result<RefListing> ImportSource::ListAgain() const {
+  return address.is_path ? ListFolder(folder) : ListRemote(address);
+}
+
+}  // namespace quorate::cli

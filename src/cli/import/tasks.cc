@@ -1,0 +1,173 @@
+#include "cli/import/tasks.h"
+
+#include <fmt/format.h>
+#include <strings.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <filesystem>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "cli/git_process.h"
+#include "cli/import/git_folder.h"
+#include "git/repository_name.h"
+
+namespace quorate::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+std::string_view WithoutAround(std::string_view text, std::string_view characters) {
+  text.remove_prefix(std::min(text.find_first_not_of(characters), text.size()));
+  return text.substr(0, text.find_last_not_of(characters) + 1);
+}
+
+std::string WithoutGitSuffix(std::string name) {
+  constexpr std::size_t kSuffixBytes = 4;
+  if (name.size() >= kSuffixBytes && strcasecmp(&name[name.size() - kSuffixBytes], ".git") == 0) {
+    name.resize(name.size() - kSuffixBytes);
+  }
+  return name;
+}
+
+std::string AsPrefix(std::string_view as) {
+  return as.empty() || as.ends_with('/') ? std::string(as) : std::string(as) + "/";
+}
+
+// "tool" of "host:team/tool.git/" and of "/srv/tool/.git".
+std::string LastNameOf(const SourceAddress& source) {
+  std::error_code unknown;
+  const std::string whole =
+      source.is_path ? fs::absolute(source.text, unknown).lexically_normal().string() : source.text;
+  const std::string path = WithoutGitSuffix(std::string(WithoutAround(whole, "/")));
+  const std::string_view stem = WithoutAround(path, "/");
+  return std::string(stem.substr(stem.find_last_of(source.is_path ? "/" : "/:") + 1));
+}
+
+// Finds the repositories below a folder. It follows symbolic links, and looks into no repository.
+class FolderSearch {
+ public:
+  explicit FolderSearch(std::vector<ImportTask>& tasks) : tasks_(tasks) {}
+
+  void Search(const fs::path& folder, const std::string& prefix) {
+    std::error_code error;
+    if (!seen_.insert(fs::canonical(folder, error)).second && !error) {
+      return;
+    }
+    std::set<fs::path> folders;
+    for (fs::directory_iterator entry(folder, error), end; !error && entry != end;
+         entry.increment(error)) {
+      std::error_code dangling;
+      if (entry->is_directory(dangling) || entry->path().extension() == ".git") {
+        folders.insert(entry->path());
+      }
+    }
+    // Every file system has that folder, which only root can read.
+    if (error && folder.filename() != "lost+found") {
+      Add(folder, std::string(WithoutAround(prefix, "/")),
+          "cannot read the folder: " + error.message());
+    }
+    for (const fs::path& one : folders) {
+      const std::string name = prefix + one.filename().string();
+      if (IsRepositoryFolder(one) || one.extension() == ".git" || one.filename() == ".git") {
+        Add(one, WithoutGitSuffix(name), "");
+      } else {
+        Search(one, name + "/");
+      }
+    }
+  }
+
+ private:
+  void Add(const fs::path& folder, std::string name, std::string error) {
+    tasks_.push_back({.source = {.text = folder.string(), .is_path = true},
+                      .name = std::move(name),
+                      .error = std::move(error)});
+  }
+
+  std::vector<ImportTask>& tasks_;
+  std::set<fs::path> seen_;
+};
+
+}  // namespace
+
+std::vector<ImportTask> TasksOfSource(std::string_view source, std::string_view as) {
+  std::error_code unknown;
+  SourceAddress address = SourceAddress::Parse(source);
+  if (fs::exists(source, unknown)) {  // Also with a colon.
+    address = {.text = std::string(source), .is_path = true};
+  }
+  std::vector<ImportTask> tasks;
+  if (address.is_path && fs::is_directory(address.text, unknown) &&
+      !IsRepositoryFolder(address.text)) {
+    FolderSearch(tasks).Search(address.text, AsPrefix(as));
+    if (tasks.empty()) {
+      tasks.push_back({.source = address,
+                       .name = std::string(as),
+                       .error = "there is no repository in this folder"});
+    }
+    return tasks;
+  }
+  const bool is_prefix = as.empty() || as.ends_with('/');
+  tasks.push_back({.source = address,
+                   .name = is_prefix ? std::string(as) + LastNameOf(address)
+                                     : WithoutGitSuffix(std::string(as))});
+  return tasks;
+}
+
+Result<std::vector<ImportTask>> TasksOfList(std::string_view list, std::string_view prefix) {
+  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+  constexpr std::string_view kBlanks = " \t\r";
+  if (list.find('\0') != std::string_view::npos) {
+    return Error(Code::kInvalidArgument,
+                 "the list is not UTF-8 text; save it as UTF-8, not UTF-16");
+  }
+  list.remove_prefix(list.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
+  std::vector<ImportTask> tasks;
+  for (std::string_view line : Pieces(list)) {
+    line = WithoutAround(line, kBlanks);
+    if (line.empty() || line.starts_with('#')) {
+      continue;
+    }
+    const std::size_t tab = std::min(line.find('\t'), line.size());
+    const std::string_view source = WithoutAround(line.substr(0, tab), kBlanks);
+    const std::string name(WithoutAround(line.substr(tab), kBlanks));
+    for (ImportTask& task : TasksOfSource(source, AsPrefix(prefix) + name)) {
+      std::error_code unknown;
+      if (name.empty() && source.find(' ') != std::string_view::npos &&
+          !fs::exists(source, unknown)) {
+        task.error = "a tab, not a space, must separate the source from the name";
+      }
+      tasks.push_back(std::move(task));
+    }
+  }
+  if (tasks.empty()) {
+    return Error(Code::kInvalidArgument, "the list names no repository");
+  }
+  return tasks;
+}
+
+void CheckTaskNames(std::vector<ImportTask>& tasks) {
+  std::map<std::string, int> uses;
+  for (const ImportTask& task : tasks) {
+    uses[task.name] += task.error.empty() ? 1 : 0;
+  }
+  for (ImportTask& task : tasks) {
+    if (!task.error.empty()) {
+      continue;
+    }
+    if (const Status valid = git::CheckRepositoryName(task.name); !valid) {
+      task.error = valid.error().message() + "; give it another name with --as or --list";
+    } else if (uses[task.name] > 1) {
+      task.error =
+          fmt::format("{} sources would get this name; name them with --list", uses[task.name]);
+    }
+  }
+}
+
+}  // namespace quorate::cli

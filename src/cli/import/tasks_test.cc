@@ -1,0 +1,39 @@
+#include "cli/import/tasks.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace quorate::cli {
+namespace {
+
+TEST(ImportTasksTest, AUrlLosesItsCredentialAndGivesAName) {
+  const ImportTask task =
+      TasksOfSource("https://ann:a%40b@c@old.example:8443/x@y/Tool.GIT/", "team/").at(0);
+  EXPECT_EQ(task.source.text, "https://old.example:8443/x@y/Tool.GIT/");
+  EXPECT_EQ(task.source.user, "ann");
+  EXPECT_EQ(task.source.password, "a@b@c");
+  EXPECT_EQ(task.name, "team/Tool");
+}
+
+TEST(ImportTasksTest, SshKeepsItsUser) {
+  for (const char* url : {"git@old.example:tool.git", "ssh://git@old.example/tool"}) {
+    const ImportTask task = TasksOfSource(url, "").at(0);
+    EXPECT_FALSE(task.source.is_path);
+    EXPECT_EQ(task.source.text, url);
+    EXPECT_EQ(task.name, "tool");
+  }
+}
+
+TEST(ImportTasksTest, FaultsOfAListAreNamed) {
+  EXPECT_THAT(TasksOfList("https://old.example/a.git team/a\n", "")->at(0).error,
+              ::testing::HasSubstr("a tab"));
+  EXPECT_THAT(TasksOfList(std::string("\xff\xfeh\0", 4), "").error().message(),
+              ::testing::HasSubstr("UTF-16"));
+  EXPECT_FALSE(TasksOfList("# nothing\r\n", ""));
+}
+
+}  // namespace
+
+}  // namespace quorate::cli

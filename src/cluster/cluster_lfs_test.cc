@@ -1,0 +1,133 @@
+// LFS files in a group: they reach every replica, and only what nothing points to is pruned.
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <cstddef>
+#include <filesystem>
+#include <fstream>
+#include <future>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cluster/testing/cluster_fixture.h"
+#include "objects/lfs_store.h"
+#include "txn/blocking.h"
+#include "txn/changes.h"
+#include "txn/commit_lfs_files.h"
+#include "txn/lfs_records.h"
+
+namespace quorate::cluster {
+namespace {
+
+class ClusterLfsTest : public ClusterTest {
+ protected:
+  static std::string Content(int number) {
+    return std::string(300 << 10, 'x') + std::to_string(number);
+  }
+
+  Status Upload(std::size_t node, const std::string& bytes) {
+    const std::shared_ptr<Repository> repository = Open(*nodes_[node], "art");
+    const auto receiver = repository->objects().lfs().NewReceiver(Sha256(bytes), bytes.size());
+    QUORATE_TRY(receiver->Write(bytes));
+    std::vector<std::unique_ptr<git::QuarantinedPack>> files;
+    files.push_back(QUORATE_TRY(receiver->Finish()));
+    return txn::CommitLfsFiles(repository->transactions(), repository->id(), std::move(files),
+                               "ann", 1);
+  }
+  std::string PathOf(std::size_t node, const std::string& bytes) {
+    return Open(*nodes_[node], "art")->objects().lfs().PathOf(Sha256(bytes));
+  }
+  bool Serves(std::size_t node, const std::string& bytes) {
+    const std::shared_ptr<Repository> repository = Open(*nodes_[node], "art");
+    const Result<txn::Snapshot> snapshot = txn::AwaitSnapshot(repository->transactions());
+    return snapshot && txn::FindLfsFile(*snapshot, Sha256(bytes)).value() &&
+           repository->objects().lfs().Check(Sha256(bytes), [](std::size_t) { return Ok(); });
+  }
+};
+
+TEST_F(ClusterLfsTest, AFileFromAnyNodeReachesAllAndLeavesTheRefVersionAlone) {
+  Replicate("art");
+  const std::shared_ptr<Repository> repository = Open(*nodes_[0], "art");
+  const txn::Snapshot before = txn::AwaitSnapshot(repository->transactions()).value();
+  const std::vector<std::string> files = {Content(0), "small", "", std::string(20 << 20, 'y')};
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    ASSERT_TRUE(Upload(i % 3, files[i]));
+    ASSERT_TRUE(Upload((i + 1) % 3, files[i]));  // Changes nothing.
+    EXPECT_TRUE(Serves(0, files[i]) && Serves(1, files[i]) && Serves(2, files[i])) << i;
+  }
+  const txn::Snapshot after = txn::AwaitSnapshot(repository->transactions()).value();
+  EXPECT_FALSE(before.HasHadLfsFiles().value());
+  EXPECT_TRUE(after.HasHadLfsFiles().value());
+  EXPECT_EQ(after.FindRepository(repository->id()).value()->ref_version,
+            before.FindRepository(repository->id()).value()->ref_version);
+  txn::Consumer reader;
+  reader.repository = repository->id();
+  reader.acknowledged = before.lsn();
+  const auto changes = txn::ReadChanges(after, reader, 10).value();
+  ASSERT_EQ(changes.size(), files.size());
+  EXPECT_EQ(changes.front().actor, "ann");
+  EXPECT_EQ(changes.front().lfs.at(0).key, txn::LfsFileKey(Sha256(files.front())));
+}
+
+TEST_F(ClusterLfsTest, ThreeUploadsOfOneFileAllSucceed) {
+  Replicate("art");
+  for (int round = 0; round < 5; ++round) {
+    std::vector<std::future<Status>> uploads;
+    uploads.reserve(3);
+    for (std::size_t node = 0; node < 3; ++node) {
+      uploads.push_back(std::async(std::launch::async,
+                                   [this, node, round] { return Upload(node, Content(round)); }));
+    }
+    for (std::future<Status>& upload : uploads) {
+      const Status done = upload.get();
+      EXPECT_TRUE(done) << done.error().ToString();
+    }
+  }
+}
+
+TEST_F(ClusterLfsTest, ACopyOfAReplicaLinksTheFilesThatItHad) {
+  log_bytes_kept_ = 0;
+  Replicate("art");
+  ASSERT_TRUE(Upload(0, Content(0)));
+  ASSERT_TRUE(Serves(2, Content(0)));
+  const std::string old_path = PathOf(2, Content(0));
+  const std::string witness = folder_.path() + "/witness";
+  std::filesystem::create_hard_link(old_path, witness);
+  Stop(2);
+  ASSERT_TRUE(Upload(0, Content(1)));
+  ASSERT_TRUE(Upload(1, "small"));
+  for (std::size_t node = 0; node < 2; ++node) {
+    const std::shared_ptr<Repository> repository = Open(*nodes_[node], "art");
+    ASSERT_TRUE(txn::AwaitSnapshot(repository->transactions()));
+    ASSERT_TRUE(
+        repository->EraseRemoved(repository->transactions().status().applied));  // Drops the log.
+  }
+  Start(2);
+  ASSERT_TRUE(Eventually([&] { return Serves(2, Content(1)) && Serves(2, "small"); }));
+  EXPECT_NE(PathOf(2, Content(0)), old_path);
+  EXPECT_TRUE(std::filesystem::equivalent(PathOf(2, Content(0)), witness));
+}
+
+TEST_F(ClusterLfsTest, TheScrubberMendsDamagedAndLostFiles) {
+  configure_ = [](NodeOptions& options) {
+    options.scrub_interval = std::chrono::milliseconds(100);
+  };
+  Replicate("art");
+  for (const bool lost : {false, true}) {
+    const std::string bytes = Content(lost ? 1 : 0);
+    ASSERT_TRUE(Upload(0, bytes));
+    ASSERT_TRUE(Serves(1, bytes));
+    if (lost) {
+      std::filesystem::remove(PathOf(1, bytes));
+    } else {
+      std::fstream(PathOf(1, bytes), std::ios::in | std::ios::out) << "rot";
+    }
+    EXPECT_TRUE(Eventually([&] { return Serves(1, bytes); })) << lost;
+  }
+}
+
+}  // namespace
+
+}  // namespace quorate::cluster

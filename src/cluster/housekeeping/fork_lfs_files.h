@@ -1,0 +1,18 @@
+// Gives a new fork the LFS files that its references need.
+#pragma once
+
+#include "base/result.h"
+#include "cluster/common/repository.h"
+#include "cluster/housekeeping/object_tasks.h"
+#include "env/clock.h"
+#include "txn/snapshot.h"
+
+namespace quorate::cluster {
+
+// `forked` is the origin's state from which the fork has its references. The members link the files, and ordinary
+// entries add them. The fork gets no other file, and no lock. Blocks.
+//   kUnavailable   a file was removed meanwhile; try again
+Status ForkLfsFiles(ObjectTasks& tasks, Repository& origin, const txn::Snapshot& forked,
+                    Repository& fork, const ForkOptions& options, const env::Clock& clock);
+
+}  // namespace quorate::cluster

@@ -1,0 +1,162 @@
+#include "cluster/partition/lfs_prune.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <set>
+#include <stop_token>
+#include <utility>
+#include <vector>
+
+#include "base/planted.h"
+#include "cluster/common/unsafe_options.h"
+#include "cluster/partition/partition.h"
+#include "cluster/partition/reached_lfs_files.h"
+#include "txn/blocking.h"
+#include "txn/lfs_records.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr int kLfsCommits = 200;  // In a row, to find a moment without a push.
+constexpr std::size_t kLfsRemovalsPerEntry = 10'000;
+
+Result<txn::Transaction> BeginLfsRemoval(txn::TransactionManager& transactions) {
+  QUORATE_TRY(txn::AwaitSnapshot(transactions));
+  txn::TransactionOptions options;
+  options.actor = "quorate";
+  options.isolation = txn::Isolation::kSerializable;
+  return transactions.Begin(std::move(options));
+}
+
+// Removes the first of `ids` that were added before `since`, and takes them from `ids`. After a conflict they stay.
+Result<bool> CommitLfsRemoval(txn::TransactionManager& transactions, txn::Transaction transaction,
+                              std::int64_t since, std::set<Sha256Digest>& ids,
+                              PruneReport& report) {
+  std::uint64_t files = 0;
+  std::uint64_t bytes = 0;
+  auto end = ids.begin();
+  for (; end != ids.end() && files < kLfsRemovalsPerEntry; ++end) {
+    const auto file = QUORATE_TRY(txn::FindLfsFile(transaction.snapshot(), *end));
+    if (file && file->added_unix_micros < since) {
+      QUORATE_TRY(txn::StageLfsRemoval(transaction, *end));
+      ++files;
+      bytes += file->size;
+    }
+  }
+  const Result<txn::CommitOutcome> outcome = txn::AwaitCommit(transactions, std::move(transaction));
+  if (!outcome) {
+    return outcome.error().code() == Code::kConflict ? Result<bool>(false) : outcome.error();
+  }
+  ids.erase(ids.begin(), end);
+  report.lfs_files += files;
+  report.lfs_bytes += bytes;
+  report.entry = std::max(report.entry, outcome->lsn);
+  return true;
+}
+
+// Calls `prepare` for each transaction, until `ids` is empty.
+Status RemoveLfsFiles(txn::TransactionManager& transactions, std::int64_t since,
+                      std::set<Sha256Digest>& ids,
+                      const std::function<Status(txn::Transaction&)>& prepare,
+                      PruneReport& report) {
+  for (int conflicts = 0; !ids.empty();) {
+    if (conflicts == kLfsCommits) {
+      return Error(Code::kUnavailable,
+                   "pruning of LFS files found no moment between two pushes; try again");
+    }
+    txn::Transaction transaction = QUORATE_TRY(BeginLfsRemoval(transactions));
+    QUORATE_TRY(prepare(transaction));
+    const bool committed =
+        QUORATE_TRY(CommitLfsRemoval(transactions, std::move(transaction), since, ids, report));
+    conflicts = committed ? 0 : conflicts + 1;
+  }
+  return Ok();
+}
+
+// Takes from `ids` the files that entries after `archived` have added.
+Status SpareUnarchived(const txn::Snapshot& snapshot, Lsn archived, std::set<Sha256Digest>& ids) {
+  const Lsn newest = QUORATE_TRY(snapshot.LfsVersion());
+  for (std::optional<Lsn> lsn = archived; lsn && *lsn < newest && !ids.empty();) {
+    lsn = QUORATE_TRY(snapshot.FindChangeAfter(kFirstRepository, *lsn));
+    for (const txn::LfsEvent& event : QUORATE_TRY(snapshot.LfsEventsOf(lsn.value_or(newest)))) {
+      if (const auto id = txn::IdOfLfsFileKey(event.name)) {
+        ids.erase(*id);
+      }
+    }
+  }
+  return Ok();
+}
+
+}  // namespace
+
+Status PruneLfsFiles(txn::TransactionManager& transactions, git::ObjectStore& objects,
+                     std::int64_t since, Lsn archived, const std::stop_token& cancelled,
+                     PruneReport& report) {
+  std::set<Sha256Digest> ids;
+  {
+    const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(transactions));
+    QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&](const txn::LfsFile& file) {
+      if (file.added_unix_micros < since) {
+        ids.insert(file.id);
+      }
+      return Ok();
+    }));
+  }
+  if (ids.empty()) {
+    return Ok();
+  }
+  const std::unique_ptr<git::UnusedLfsFiles> unused = objects.NewUnusedLfsFiles(cancelled);
+  if (!QUORATE_PLANTED(mistakes, prune_needed_lfs_files)) {
+    QUORATE_TRY(unused->Narrow(ids));
+  }
+  const std::size_t before = ids.size();
+  QUORATE_TRY(SpareUnarchived(QUORATE_TRY(transactions.LocalSnapshot()), archived, ids));
+  report.waits_for_archive = report.waits_for_archive || ids.size() < before;
+  const auto prepare = [&](txn::Transaction& transaction) -> Status {
+    if (QUORATE_TRY(transaction.FindKey(kRestoreKey))) {
+      return Error(Code::kUnavailable, "the repository is being restored");
+    }
+    // Every push moves a reference, so one after the snapshot is a conflict. The scan reads the packs of earlier ones.
+    QUORATE_TRY(transaction.DeclareRefPrefixRead(kFirstRepository, ""));
+    QUORATE_TRY(transaction.FindHead(kFirstRepository));
+    return QUORATE_PLANTED(mistakes, prune_needed_lfs_files) ? Ok() : unused->Narrow(ids);
+  };
+  return RemoveLfsFiles(transactions, since, ids, prepare, report);
+}
+
+Status FindReachedLfsFiles(txn::TransactionManager& transactions, git::ObjectStore& objects,
+                           const std::vector<Sha256Digest>& ids, const std::stop_token& cancelled,
+                           PruneReport& report) {
+  txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(transactions));
+  std::set<Sha256Digest> stored;
+  for (const Sha256Digest& id : ids) {
+    if (QUORATE_TRY(txn::FindLfsFile(snapshot, id))) {
+      stored.insert(id);
+    }
+  }
+  const auto visit = [&](const git::LfsPointer& pointer, const git::ObjectId& blob,
+                         std::string_view) {
+    if (stored.contains(pointer.id)) {
+      report.still_reached.push_back(blob);
+      report.reached_pointers.emplace(blob, pointer.id);
+    }
+    return Ok();
+  };
+  return stored.empty() ? Ok()
+                        : ForEachReachedLfsPointer(std::move(snapshot), objects, visit, cancelled);
+}
+
+Status PurgeLfsFiles(txn::TransactionManager& transactions, const std::vector<Sha256Digest>& ids,
+                     PruneReport& report) {
+  std::set<Sha256Digest> left(ids.begin(), ids.end());
+  return RemoveLfsFiles(
+      transactions, std::numeric_limits<std::int64_t>::max(), left,
+      [](const txn::Transaction&) { return Ok(); }, report);
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,33 @@
+// Removes the records of LFS files by entries of the log. Each replica removes the bytes later (git::LfsStore::Sweep()).
+#pragma once
+
+#include <cstdint>
+#include <stop_token>
+#include <vector>
+
+#include "base/result.h"
+#include "cluster/common/storage.h"
+#include "objects/object_store.h"
+#include "txn/transaction_manager.h"
+
+namespace quorate::cluster {
+
+// These block, add their results to `report`, and work on every replica.
+
+// Removes the files that no blob of `objects` points to, and that were added before `since`, a time in microseconds.
+// Files of entries after `archived` stay. REQUIRES: the packs of `objects` are not joined meanwhile.
+//   kUnavailable   try again later
+Status PruneLfsFiles(txn::TransactionManager& transactions, git::ObjectStore& objects,
+                     std::int64_t since, Lsn archived, const std::stop_token& cancelled,
+                     PruneReport& report);
+
+// Notes in `report` the pointers to these files that a reference reaches.
+Status FindReachedLfsFiles(txn::TransactionManager& transactions, git::ObjectStore& objects,
+                           const std::vector<Sha256Digest>& ids, const std::stop_token& cancelled,
+                           PruneReport& report);
+
+// Removes these files, whatever points to them. Those that do not exist are left out.
+Status PurgeLfsFiles(txn::TransactionManager& transactions, const std::vector<Sha256Digest>& ids,
+                     PruneReport& report);
+
+}  // namespace quorate::cluster

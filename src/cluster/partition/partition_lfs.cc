@@ -1,0 +1,86 @@
+// What a partition does for its LFS files: it copies them ahead of their entry, mends them, and removes their bytes.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/planted.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
+#include "cluster/partition/partition.h"
+#include "objects/lfs_store.h"
+#include "txn/lfs_records.h"
+
+namespace quorate::cluster {
+
+Status Partition::TakeArrivingLfsFile(NodeId node, const Sha256Digest& id) {
+  // Then the thread serves other files. The next call continues.
+  constexpr std::uint64_t kTurnBytes = 64 << 20;
+  if (!BeginFetch(id, /*waits=*/false)) {
+    return Ok();
+  }
+  const git::NamedPack file{.digest = id, .entry = {}, .kind = git::PackKind::kLfsFile};
+  std::optional<std::uint64_t> begin;
+  const auto read = [&](std::uint64_t offset) -> Result<std::string> {
+    begin = std::min(begin.value_or(offset), offset);
+    if (offset - *begin >= kTurnBytes) {
+      return Error(Code::kUnavailable, "the copy goes on later");
+    }
+    return ReadPiece(node, file, git::PackPart::kLfsFile, offset);
+  };
+  git::LfsStore& lfs = objects_->lfs();
+  Status copied = env_.files.Exists(lfs.PathOf(id)) ? Ok() : lfs.Copy(file, read);
+  EndFetch(id);
+  return copied;
+}
+
+Status Partition::MendLfsFile(const Sha256Digest& id) {
+  const txn::TransactionManager::Members members = transactions_->members();
+  // With an entry, the copy may use the disk's reserve, and Sweep() does not wait for another entry.
+  const git::NamedPack file{
+      .digest = id, .entry = transactions_->status().applied, .kind = git::PackKind::kLfsFile};
+  for (const NodeId node : NodesBut(NodeOf(replica_), members.voters, members.learners)) {
+    BeginFetch(id, /*waits=*/true);
+    const Status copied = objects_->lfs().Copy(file, [&](std::uint64_t offset) {
+      return ReadPiece(node, file, git::PackPart::kLfsFile, offset);
+    });
+    EndFetch(id);
+    if (copied) {
+      env_.logger.Warn(
+          "LFS file mended",
+          {{"partition", options_.id.value}, {"file", id.ToHex()}, {"from", node.value}});
+      return Ok();
+    }
+  }
+  objects_->lfs().NoteLost(id);
+  return Error(
+      Code::kCorruption,
+      fmt::format("LFS file {} is missing or damaged, and no replica that answers has it intact",
+                  id.ToHex()));
+}
+
+Status Partition::SweepLfsFiles() {
+  if (objects_ == nullptr || !objects_->lfs().needs_sweep()) {
+    return Ok();
+  }
+  const MutexLock lock(sweep_mutex_);
+  if (end_upkeep_.stop_requested()) {
+    return Ok();  // The next opening has a store of its own.
+  }
+  const txn::Snapshot snapshot = QUORATE_TRY(transactions_->LocalSnapshot());
+  return objects_->lfs().Sweep(
+      {.settled = std::min(snapshot.lsn(), QUORATE_TRY(snapshot.ObjectsDurable())),
+       .now = env_.clock.Monotonic(),
+       .is_recorded = [&](const Sha256Digest& id) -> Result<bool> {
+         return QUORATE_TRY(txn::FindLfsFile(snapshot, id)).has_value() &&
+                !QUORATE_PLANTED(mistakes, sweep_recorded_lfs_files);
+       },
+       .sync_state = [this]() -> Status {
+         QUORATE_TRY(transactions_->SyncObjectsDurable());
+         return Ok();
+       }});
+}
+
+}  // namespace quorate::cluster

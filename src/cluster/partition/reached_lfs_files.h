@@ -1,0 +1,18 @@
+// The LFS pointers that the references of a repository reach.
+#pragma once
+
+#include <stop_token>
+
+#include "base/result.h"
+#include "objects/lfs_pointers.h"
+#include "objects/object_store.h"
+#include "txn/snapshot.h"
+
+namespace quorate::cluster {
+
+// Calls `visit` once for each pointer that a reference or HEAD reaches, until it fails. Held objects do not count.
+// Blocks, for minutes with a long history, and releases `snapshot` before that.
+Status ForEachReachedLfsPointer(txn::Snapshot snapshot, git::ObjectStore& objects,
+                                const git::OnLfsPointer& visit, const std::stop_token& cancelled);
+
+}  // namespace quorate::cluster

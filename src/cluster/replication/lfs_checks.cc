@@ -1,0 +1,84 @@
+#include "cluster/replication/lfs_checks.h"
+
+#include <fmt/format.h>
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "cluster/partition/reached_lfs_files.h"
+#include "objects/lfs_store.h"
+#include "txn/lfs_records.h"
+
+namespace quorate::cluster {
+namespace {
+
+Result<std::vector<Sha256Digest>> ListLfsIdsOf(Repository& repository) {
+  std::vector<Sha256Digest> ids;
+  const txn::Snapshot snapshot = QUORATE_TRY(repository.transactions().LocalSnapshot());
+  QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&ids](const txn::LfsFile& file) {
+    ids.push_back(file.id);
+    return Ok();
+  }));
+  return ids;
+}
+
+// With a new snapshot each time: the check may take hours, and purged bytes stay on the disk while one is held.
+Result<bool> HasLfsFileNow(Repository& repository, const Sha256Digest& id) {
+  const txn::Snapshot snapshot = QUORATE_TRY(repository.transactions().LocalSnapshot());
+  return QUORATE_TRY(txn::FindLfsFile(snapshot, id)).has_value();
+}
+
+}  // namespace
+
+Status CheckLfsFiles(Repository& repository, const CheckOptions& options, git::FsckReport& report) {
+  constexpr std::size_t kFilesPerStep = 100;
+  const std::vector<Sha256Digest> ids = QUORATE_TRY(ListLfsIdsOf(repository));
+  const auto go_on = [&options](std::size_t) {
+    return options.cancelled.stop_requested()
+               ? Status(Error(Code::kCancelled, "the check was stopped"))
+               : Ok();
+  };
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    if (i % kFilesPerStep == 0) {
+      options.on_step(fmt::format("hashing LFS files: {} of {}\r", i, ids.size()));
+    }
+    const Status checked = repository.objects().lfs().Check(ids[i], go_on);
+    QUORATE_TRY(go_on(0));
+    if (checked || !QUORATE_TRY(HasLfsFileNow(repository, ids[i]))) {
+      continue;
+    }
+    const bool mended = static_cast<bool>(repository.MendLfsFile(ids[i]));
+    report.found += mended ? 0 : 1;
+    if (report.damages.size() < git::FsckReport::kDamagesMax) {
+      report.damages.push_back(
+          {.kind = mended ? git::Damage::Kind::kMendedLfsFile : git::Damage::Kind::kLfsFile,
+           .name = ids[i].ToHex(),
+           .reason = checked.error().message()});
+    }
+  }
+  return Ok();
+}
+
+Status FindLostLfsFiles(Repository& repository, const CheckOptions& options, CheckReport& report) {
+  txn::Snapshot snapshot = QUORATE_TRY(repository.transactions().LocalSnapshot());
+  if (!QUORATE_TRY(snapshot.HasHadLfsFiles())) {
+    return Ok();
+  }
+  report.lfs_files = QUORATE_TRY(ListLfsIdsOf(repository)).size();
+  options.on_step("looking for LFS pointers without a file");
+  const auto visit = [&](const git::LfsPointer& pointer, const git::ObjectId&,
+                         std::string_view path) -> Status {
+    if (pointer.size > 0 && !QUORATE_TRY(HasLfsFileNow(repository, pointer.id)) &&
+        ++report.lfs_files_lost <= git::FsckReport::kDamagesMax) {
+      report.first_lost.push_back({.id = pointer.id, .path = std::string(path)});
+    }
+    return Ok();
+  };
+  return ForEachReachedLfsPointer(std::move(snapshot), repository.objects(), visit,
+                                  options.cancelled);
+}
+
+}  // namespace quorate::cluster

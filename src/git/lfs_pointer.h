@@ -1,0 +1,30 @@
+// The pointer files of Git LFS: small blobs that name a large file.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "base/digest.h"
+
+namespace quorate::git {
+
+// Every pointer has fewer bytes.
+inline constexpr std::size_t kLfsPointerBytesEnd = 1024;
+
+struct LfsPointer {
+  Sha256Digest id;
+  std::uint64_t size = 0;
+
+  friend bool operator==(const LfsPointer&, const LfsPointer&) = default;
+};
+
+// 64 hexadecimal digits in lower case.
+std::optional<Sha256Digest> ParseLfsId(std::string_view hex);
+
+// Accepts whatever git-lfs would replace with a file: also the two older version lines, extensions, CRLF and blank
+// lines. An empty blob is no pointer.
+std::optional<LfsPointer> ParseLfsPointer(std::string_view blob);
+
+}  // namespace quorate::git

@@ -1,0 +1,109 @@
+#include "http/api/import_api.h"
+
+#include <fmt/format.h>
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "git/import_marks.h"
+#include "http/common/json_request.h"
+#include "http/transport/uri.h"
+#include "service/commands/import_state.h"
+#include "txn/blocking.h"
+
+namespace quorate::http {
+namespace {
+
+constexpr std::size_t kImportedRefsAtOnce = 50'000;
+
+std::string EncodeRefName(std::string_view name) {
+  std::string text;
+  for (const char c : name) {
+    const auto byte = static_cast<unsigned char>(c);
+    text += byte == '%' || byte > '~' ? fmt::format("%{:02X}", byte) : std::string(1, c);
+  }
+  return text;
+}
+
+Result<std::optional<std::string>> DecodedMember(const JsonRequest& json, std::string_view member) {
+  const std::optional<std::string> text = QUORATE_TRY(json.Text(member));
+  std::optional<std::string> decoded = text ? PercentDecode(*text) : std::nullopt;
+  if (text && !decoded) {
+    return Error(Code::kInvalidArgument, fmt::format("{} is not percent-encoded", member));
+  }
+  return decoded;
+}
+
+std::string_view ImportStateName(service::ImportState state) {
+  if (state == service::ImportState::kNone) {
+    return "none";
+  }
+  return state == service::ImportState::kFinished ? git::kImportFinished : git::kImportUnfinished;
+}
+
+Result<Json> ImportJson(const Request& request, const service::RepositoryView& view,
+                        std::string_view first) {
+  const service::ImportStatus status = QUORATE_TRY(service::ReadImportStatus(view));
+  const service::ImportedRefs page =
+      QUORATE_TRY(service::ReadImportedRefs(view, first, kImportedRefsAtOnce));
+  const git::HiddenRefs hidden = QUORATE_TRY(request.HiddenRefsIn(view));
+  Json refs = Json::array();
+  for (const auto& [name, ref] : page.refs) {
+    if (!hidden.Hides(name)) {
+      refs.push_back({{"ref", EncodeRefName(name)},
+                      {"id", ref.id ? Json(ref.id->ToHex()) : Json()},
+                      {"changed_here", ref.changed_here()}});
+    }
+  }
+  return Json{{"state", ImportStateName(status.state)},
+              {"object_format", git::FormatName(view.info.format)},
+              {"head", EncodeRefName(RefJson(view.info.head).get<std::string>())},
+              {"head_changed_here", status.head_changed_here},
+              {"refs", std::move(refs)},
+              {"next", page.next.empty() ? Json() : Json(EncodeRefName(page.next))}};
+}
+
+Result<Json> ChangedImportJson(const Request& request, cluster::Repository& repository) {
+  txn::Snapshot changed = QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
+  return ImportJson(request, QUORATE_TRY(service::ViewOf(repository, std::move(changed))), "");
+}
+
+}  // namespace
+
+Result<Json> PostImport(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "object_format"}));
+  const auto format =
+      git::ParseFormatName(QUORATE_TRY(json.Text("object_format")).value_or("sha1"));
+  if (!format) {
+    return Error(Code::kInvalidArgument, "object_format must be sha1 or sha256");
+  }
+  const service::RepositoryHandle made = QUORATE_TRY(service::CreateForImport(
+      request.services, request.context,
+      {.name = QUORATE_TRY(json.RequiredText("name")), .format = *format}));
+  request.name = made->name();
+  return ChangedImportJson(request, *made);
+}
+
+Result<Json> ShowImport(Request& request) {
+  return ImportJson(request, *request.view, FindQueryValue(request.query, "first").value_or(""));
+}
+
+Result<Json> ChangeImport(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"state", "head"}));
+  const std::string state = QUORATE_TRY(json.RequiredText("state"));
+  const std::optional<std::string> head = QUORATE_TRY(DecodedMember(json, "head"));
+  if (state == git::kImportFinished) {
+    QUORATE_TRY(
+        service::FinishImport(request.services, request.context, *request.repository, head));
+  } else if (state == git::kImportUnfinished && !head) {
+    QUORATE_TRY(service::BeginImport(request.services, request.context, *request.repository));
+  } else {
+    return Error(Code::kInvalidArgument, "state must be finished, or unfinished without a head");
+  }
+  return ChangedImportJson(request, *request.repository);
+}
+
+}  // namespace quorate::http

@@ -1,0 +1,118 @@
+#include "http/api/lfs_api.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "git/lfs_pointer.h"
+#include "http/lfs/lock_routes.h"
+#include "http/transport/uri.h"
+#include "service/lfs/list_files.h"
+#include "service/lfs/locks.h"
+#include "txn/blocking.h"
+#include "txn/lfs_locks.h"
+#include "txn/lfs_records.h"
+
+namespace quorate::http {
+namespace {
+
+constexpr std::uint64_t kLfsFilesPerPageMax = 50'000;
+
+Result<service::LfsFileQuery> ParseLfsFileQuery(const Request& request) {
+  service::LfsFileQuery query;
+  const std::string missing = FindQueryValue(request.query, "missing").value_or("false");
+  if (missing != "true" && missing != "false") {
+    return Error(Code::kInvalidArgument, "missing must be true or false");
+  }
+  query.missing = missing == "true";
+  query.limit =
+      QUORATE_TRY(request.QueryNumber("limit", kLfsFilesPerPageMax, 1, kLfsFilesPerPageMax));
+  if (const std::optional<std::string> cursor = FindQueryValue(request.query, "cursor")) {
+    query.after = git::ParseLfsId(*cursor);
+    if (!query.after) {
+      return Error(Code::kInvalidArgument, "cursor must be the next_cursor of an earlier answer");
+    }
+  }
+  return query;
+}
+
+Result<Json> ReadLfsFilePage(const Request& request, service::LfsFileQuery query,
+                             const JobHandle& job) {
+  cluster::Repository& repository = *request.repository;
+  txn::Snapshot snapshot =
+      QUORATE_TRY(txn::AwaitSnapshot(repository.transactions(), job.cancelled));
+  const service::RepositoryView view =
+      QUORATE_TRY(service::ViewOf(repository, std::move(snapshot)));
+  query.hidden = QUORATE_TRY(request.HiddenRefsIn(view));
+  const service::LfsFilePage page =
+      QUORATE_TRY(service::ListLfsFiles(repository.objects(), view, query, job.cancelled));
+  Json json = {{"files", Json::array()}};
+  for (const auto& [id, file] : page.files) {
+    json["files"].push_back(
+        {{"oid", id.ToHex()},
+         {"size", file.size},
+         {"added_unix_micros", file.added_unix_micros ? Json(*file.added_unix_micros) : Json()},
+         {"path", file.path ? Json(*file.path) : Json()}});
+  }
+  if (page.has_more) {
+    json["next_cursor"] = page.files.rbegin()->first.ToHex();
+  }
+  return json;
+}
+
+Result<Json> LockValueJson(const std::string& key, const std::optional<std::string>& value) {
+  return value ? LockJson(QUORATE_TRY(txn::ParseLfsLock(key, *value))) : Json();
+}
+
+Result<Json> FileValueJson(const std::string& key, const std::optional<std::string>& value) {
+  if (!value) {
+    return Json();
+  }
+  const txn::LfsFile file = QUORATE_TRY(txn::ParseLfsFile(key, *value));
+  return Json{{"oid", file.id.ToHex()}, {"size", file.size}};
+}
+
+}  // namespace
+
+Result<Job> ShowLfsFiles(Request& request) {
+  const service::LfsFileQuery query = QUORATE_TRY(ParseLfsFileQuery(request));
+  return Job{.repository = request.repository, .work = [&request, query](const JobHandle& job) {
+               return ReadLfsFilePage(request, query, job);
+             }};
+}
+
+Result<Json> ShowLfsLocks(Request& request) {
+  service::LockQuery query{.cursor = FindQueryValue(request.query, "cursor").value_or("")};
+  query.limit = QUORATE_TRY(request.QueryNumber("limit", query.limit, 1, query.limit));
+  const service::LockPage page = QUORATE_TRY(service::ListLocks(request.view->snapshot, query));
+  Json json = {{"locks", Json::array()}};
+  for (const txn::LfsLock& lock : page.locks) {
+    json["locks"].push_back(LockJson(lock));
+  }
+  if (!page.next_cursor.empty()) {
+    json["next_cursor"] = page.next_cursor;
+  }
+  return json;
+}
+
+Result<Json> RemoveLfsLock(Request& request) {
+  const service::LockQuery which{.path = FindQueryValue(request.query, "path").value_or("")};
+  const txn::LfsLock lock = QUORATE_TRY(service::RemoveLock(
+      request.services, request.context, *request.repository, which, /*force=*/true));
+  return Json{{"lock", LockJson(lock)}};
+}
+
+Status AddLfsMoves(const txn::CommittedChange& change, Json& json) {
+  for (const txn::CommittedChange::LfsMove& move : change.lfs) {
+    const bool is_lock = move.key.starts_with(txn::kLfsLockPrefix);
+    const auto value_json = is_lock ? &LockValueJson : &FileValueJson;
+    Json both = Json::object();
+    both["old"] = QUORATE_TRY(value_json(move.key, move.before));
+    both["new"] = QUORATE_TRY(value_json(move.key, move.after));
+    json[is_lock ? "lfs_locks" : "lfs_files"].push_back(std::move(both));
+  }
+  return Ok();
+}
+
+}  // namespace quorate::http

@@ -1,0 +1,198 @@
+#include "http/lfs/batch.h"
+
+#include <fmt/format.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/digest.h"
+#include "base/result.h"
+#include "http/common/json_answers.h"
+#include "http/lfs/batch_request.h"
+#include "http/lfs/lfs_caller.h"
+#include "http/lfs/lfs_route.h"
+#include "net/hop.h"
+#include "objects/lfs_store.h"
+#include "service/lfs/transfers.h"
+
+namespace quorate::http {
+namespace {
+
+constexpr std::size_t kBatchBytesMax = 1 << 20;
+
+// Answers one batch.
+class BatchAnswer {
+ public:
+  BatchAnswer(const Request& request, BatchRequest batch)
+      : request_(request), batch_(std::move(batch)), uploads_(batch_.operation == "upload") {}
+
+  // kResourceExhausted: the disk has no room for the files.
+  Awaitable<Result<Json>> Make() {
+    Status status = AuthorizeLfs(request_, batch_.operation);
+    if (status) {
+      status = co_await FindSizes();
+    }
+    if (const std::optional<std::uint64_t> bytes = status ? BytesToTransfer() : std::nullopt) {
+      status = co_await PrepareLinks(*bytes);
+    }
+    if (!status) {
+      co_return std::move(status).error();
+    }
+    co_return co_await net::OnPool(request_.services.deps.lfs_bytes, [this] { return Render(); });
+  }
+
+ private:
+  struct Refusal {
+    unsigned code;
+    std::string message;
+  };
+
+  Awaitable<Status> FindSizes() {
+    if (request_.repository == nullptr) {  // The first upload creates it.
+      sizes_.resize(batch_.objects.size());
+      co_return uploads_
+          ? Ok()
+          : Status(Error(Code::kNotFound, "there is no repository " + request_.name));
+    }
+    std::vector<Sha256Digest> ids;
+    ids.reserve(batch_.objects.size());
+    for (const BatchObject& object : batch_.objects) {
+      ids.push_back(object.id.value_or(Sha256Digest()));
+    }
+    Result<service::LfsSizes> sizes = co_await service::FindLfsSizes(
+        request_.services, request_.context, *request_.repository, std::move(ids));
+    if (!sizes) {
+      co_return std::move(sizes).error();
+    }
+    sizes_ = *std::move(sizes);
+    if (uploads_) {
+      co_return co_await net::OnPool(request_.services.deps.lfs_bytes,
+                                     [this] { return AskForLostFiles(); });
+    }
+    co_return Ok();
+  }
+
+  // Blocks. The client has a copy that mends them.
+  Status AskForLostFiles() {
+    for (std::size_t i = 0; i < sizes_.size(); ++i) {
+      const std::optional<Sha256Digest>& id = batch_.objects[i].id;
+      if (id && sizes_[i] && request_.repository->objects().lfs().IsLost(*id)) {
+        sizes_[i].reset();
+      }
+    }
+    return Ok();
+  }
+
+  std::optional<Refusal> RefusalOf(std::size_t index) const {
+    const BatchObject& object = batch_.objects[index];
+    const std::optional<std::uint64_t>& stored = sizes_[index];
+    if (!object.id) {
+      return Refusal{422, "`oid` must be a SHA-256 in lower case, and `size` a number of bytes"};
+    }
+    if (stored && *stored != object.size) {
+      return Refusal{422, fmt::format("the file has {} bytes, not {}", *stored, object.size)};
+    }
+    if (!stored && !uploads_) {
+      return Refusal{
+          404,
+          "the repository lacks this file; `git lfs push --all` sends it from a clone that has it"};
+    }
+    const Status fits = stored ? Ok() : service::CheckLfsSize(request_.services, object.size);
+    return fits ? std::nullopt : std::optional(Refusal{422, fits.error().message()});
+  }
+
+  bool NeedsLink(std::size_t index) const {
+    return !RefusalOf(index) && sizes_[index].has_value() != uploads_;
+  }
+
+  // Nothing: no object gets a link.
+  std::optional<std::uint64_t> BytesToTransfer() const {
+    std::optional<std::uint64_t> bytes;
+    for (std::size_t i = 0; i < sizes_.size(); ++i) {
+      if (NeedsLink(i)) {
+        bytes = bytes.value_or(0) + batch_.objects[i].size;
+      }
+    }
+    return bytes;
+  }
+
+  Awaitable<Status> PrepareLinks(std::uint64_t bytes) {
+    if (uploads_) {
+      Status admitted = co_await service::AdmitLfsUploads(request_.services, bytes);
+      if (!admitted) {
+        co_return admitted;
+      }
+    }
+    Result<Json> credential = co_await LfsLinkCredential(request_, batch_.operation);
+    if (credential) {
+      credential_ = *std::move(credential);
+    } else if (!request_.lfs.operation.empty()) {  // Other clients have a password of their own.
+      co_return Error(Code::kUnavailable, credential.error().message());
+    }
+    co_return Ok();
+  }
+
+  Json RenderObject(std::size_t index) const {
+    const BatchObject& object = batch_.objects[index];
+    Json json = {{"oid", object.oid}, {"size", object.size}};
+    if (const std::optional<Refusal> refusal = RefusalOf(index)) {
+      json["error"] = {{"code", refusal->code}, {"message", refusal->message}};
+    } else if (NeedsLink(index)) {
+      if (!credential_.empty()) {
+        json["authenticated"] = true;
+      }
+      Json& link = json["actions"][batch_.operation];
+      link["href"] = fmt::format("{}/objects/{}", request_.lfs.url, object.oid);
+      link.update(credential_);
+    }
+    return json;
+  }
+
+  Json Render() const {
+    Json objects = Json::array();
+    for (std::size_t i = 0; i < sizes_.size(); ++i) {
+      objects.push_back(RenderObject(i));
+    }
+    return {{"transfer", "basic"}, {"objects", std::move(objects)}};
+  }
+
+  const Request& request_;
+  const BatchRequest batch_;
+  const bool uploads_;
+  service::LfsSizes sizes_;  // For each object of the batch.
+  Json credential_ = Json::object();
+};
+
+}  // namespace
+
+Awaitable<void> ServeLfsBatch(Request& request, Exchange& exchange) {
+  const bool is_here = co_await FindLfsReplica(request, exchange, IfCreatable::kAdmit);
+  if (!is_here) {
+    co_return;
+  }
+  const std::optional<std::string> body = co_await ReadLfsJson(exchange, kBatchBytesMax);
+  if (!body) {
+    co_return;
+  }
+  Result<BatchRequest> batch = co_await net::OnPool(request.services.deps.lfs_bytes,
+                                                    [&body] { return ParseBatchRequest(*body); });
+  if (!batch) {
+    const unsigned status = batch.error().code() == Code::kConflict ? 409 : 422;
+    co_return co_await SendLfsMessage(exchange, status, batch.error().message());
+  }
+  BatchAnswer answer(request, *std::move(batch));
+  const Result<Json> json = co_await answer.Make();
+  if (json) {
+    co_await SendLfsJson(exchange, 200, *json);
+  } else if (json.error().code() == Code::kResourceExhausted) {
+    co_await SendLfsMessage(exchange, 507, json.error().message());  // git-lfs shows the message.
+  } else {
+    co_await SendLfsError(exchange, json.error());
+  }
+}
+
+}  // namespace quorate::http

@@ -1,0 +1,190 @@
+#include "http/lfs/transfer_routes.h"
+
+#include <fmt/format.h>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/digest.h"
+#include "base/result.h"
+#include "git/lfs_pointer.h"
+#include "http/common/text_answers.h"
+#include "http/lfs/byte_range.h"
+#include "http/lfs/lfs_caller.h"
+#include "http/lfs/lfs_route.h"
+#include "http/transport/response_writer.h"
+#include "http/transport/uri.h"
+#include "service/lfs/transfers.h"
+#include "service/push/first_push.h"
+
+namespace quorate::http {
+namespace {
+
+// Returns the id in the path.
+Result<Sha256Digest> AuthorizeTransfer(const Request& request, std::string_view operation) {
+  QUORATE_TRY(AuthorizeLfs(request, operation));
+  const std::optional<Sha256Digest> id = git::ParseLfsId(request.arguments.front());
+  if (!id) {
+    return Error(Code::kInvalidArgument, "the id of an LFS file is a SHA-256 in lower case");
+  }
+  return *id;
+}
+
+Awaitable<Result<std::uint64_t>> FindSizeOfDownload(const Request& request,
+                                                    const Sha256Digest& id) {
+  std::vector<Sha256Digest> ids(1, id);
+  const Result<service::LfsSizes> sizes = co_await service::FindLfsSizes(
+      request.services, request.context, *request.repository, std::move(ids));
+  if (!sizes || !sizes->front()) {
+    co_return sizes ? Error(Code::kNotFound, "the repository lacks this file") : sizes.error();
+  }
+  co_return *sizes->front();
+}
+
+std::string EntityTagOf(const Sha256Digest& id) {
+  return fmt::format("\"{}\"", id.ToHex());
+}
+
+std::optional<ByteRange> RequestedRange(const RequestHead& head, const Sha256Digest& id,
+                                        std::uint64_t size) {
+  const std::string_view condition = head.Find("if-range");
+  return condition.empty() || condition == EntityTagOf(id)
+             ? ParseByteRange(head.Find("range"), size)
+             : std::nullopt;
+}
+
+ResponseHead HeadOfDownload(const Sha256Digest& id, std::uint64_t size,
+                            const std::optional<ByteRange>& range) {
+  ResponseHead head{.status = range ? 206U : 200U,
+                    .content_type = "application/octet-stream",
+                    .headers = {{"Accept-Ranges", "bytes"},
+                                {"ETag", EntityTagOf(id)},
+                                {"X-Content-Type-Options", "nosniff"},
+                                {"X-Accel-Buffering", "no"}}};
+  if (range) {
+    head.headers.emplace_back("Content-Range",
+                              fmt::format("bytes {}-{}/{}", range->begin, range->end - 1, size));
+  }
+  return head;
+}
+
+// Starts the answer after the first piece was read, so that an unreadable file gets a status of its own.
+Awaitable<Status> SendLfsBytes(Exchange& exchange, service::LfsDownload& download,
+                               ResponseHead head, ByteRange range) {
+  ResponseWriter& response = exchange.response();
+  const std::uint64_t end = exchange.head().sent_method() == "HEAD" ? range.begin : range.end;
+  std::uint64_t offset = range.begin;
+  do {
+    Result<std::string> piece = std::string();
+    if (offset < end) {
+      piece = co_await download.Read(offset, end);
+    }
+    if (!piece) {
+      co_return std::move(piece).error();
+    }
+    if (!response.started()) {
+      response.StartSized(head, range.end - range.begin);
+    }
+    Status sent = co_await response.Write(*piece);
+    if (!sent) {
+      co_return sent;
+    }
+    offset += piece->size();
+  } while (offset < end);
+  co_return co_await response.Finish();
+}
+
+Awaitable<Status> SendLfsFile(const Request& request, Exchange& exchange, const Sha256Digest& id) {
+  const Result<std::uint64_t> size = co_await FindSizeOfDownload(request, id);
+  if (!size) {
+    co_return size.error();
+  }
+  const std::optional<ByteRange> range = RequestedRange(exchange.head(), id, *size);
+  if (range && range->begin == range->end) {
+    exchange.response().AddHeader("Content-Range", fmt::format("bytes */{}", *size));
+    co_await SendLfsMessage(exchange, 416, "the range is beyond the end of the file");
+    co_return Ok();
+  }
+  Result<service::LfsDownload> download = co_await service::LfsDownload::Open(
+      request.services, *request.repository, id, *size, exchange.client());
+  if (!download) {
+    co_return download.error();
+  }
+  ResponseHead head = HeadOfDownload(id, *size, range);
+  const ByteRange wanted = range.value_or(ByteRange{.begin = 0, .end = *size});
+  co_return co_await SendLfsBytes(exchange, *download, std::move(head), wanted);
+}
+
+Awaitable<Status> StoreLfsFile(const Request& request, Exchange& exchange, const Sha256Digest& id,
+                               std::optional<std::uint64_t> size) {
+  Status admitted = co_await service::AdmitLfsUploads(request.services, size.value_or(0));
+  if (!admitted) {
+    co_return admitted;
+  }
+  const service::LfsUpload upload{
+      .id = id, .size = size, .client = exchange.client(), .read = [&exchange] {
+        return exchange.body().Read();
+      }};
+  exchange.body().LimitBytes(request.services.options.lfs_file_bytes_max);
+  co_return co_await service::ReceiveLfsFile(request.services, request.context, *request.repository,
+                                             upload);
+}
+
+Awaitable<void> RefuseLfsUpload(const Request& request, Exchange& exchange, const Error& error) {
+  if (error.code() != Code::kResourceExhausted) {
+    co_return co_await SendLfsError(exchange, error);
+  }
+  // A chunked body has not announced its size.
+  const bool too_large = !service::CheckLfsSize(request.services, exchange.body().bytes());
+  co_await SendLfsMessage(exchange, too_large ? 413 : 507, error.message());
+}
+
+}  // namespace
+
+Awaitable<void> ServeLfsDownload(Request& request, Exchange& exchange) {
+  const Result<Sha256Digest> id = AuthorizeTransfer(request, "download");
+  if (!id) {
+    co_return co_await SendLfsError(exchange, id.error());
+  }
+  const bool is_here = co_await FindLfsReplica(request, exchange, IfCreatable::kRefuse);
+  if (!is_here) {
+    co_return;
+  }
+  const Status sent = co_await SendLfsFile(request, exchange, *id);
+  if (!sent && sent.error().code() != Code::kCancelled && sent.error().code() != Code::kNotFound) {
+    request.services.deps.logger.Warn(
+        "LFS file not sent",
+        {{"repository", request.name}, {"id", id->ToHex()}, {"reason", sent.error().message()}});
+  }
+  if (!sent && !exchange.response().started()) {
+    co_await SendLfsError(exchange, sent.error());
+  }
+}
+
+Awaitable<void> ServeLfsUpload(Request& request, Exchange& exchange) {
+  const Result<Sha256Digest> id = AuthorizeTransfer(request, "upload");
+  if (!id) {
+    co_return co_await SendLfsError(exchange, id.error());
+  }
+  const std::optional<std::uint64_t> size = ParseNumber(exchange.head().Find("content-length"));
+  if (const Status fits = service::CheckLfsSize(request.services, size.value_or(0)); !fits) {
+    co_return co_await SendLfsMessage(exchange, 413, fits.error().message());
+  }
+  const bool is_here = co_await FindLfsReplica(request, exchange, IfCreatable::kCreate);
+  if (!is_here) {
+    co_return;
+  }
+  const Status stored = co_await StoreLfsFile(request, exchange, *id, size);
+  if (stored) {
+    ResponseHead head;
+    co_return co_await SendWhole(exchange, std::move(head), "");
+  }
+  co_await service::ReleaseUnchanged(request.services, std::move(request.repository));
+  co_await RefuseLfsUpload(request, exchange, stored.error());
+}
+
+}  // namespace quorate::http

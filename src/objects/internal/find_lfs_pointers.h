@@ -1,0 +1,24 @@
+// Reads the LFS pointers among the objects of a store, as the calls of ObjectStore.
+#pragma once
+
+#include <memory>
+#include <stop_token>
+#include <vector>
+
+#include "base/result.h"
+#include "git/object_id.h"
+#include "objects/lfs_pointers.h"
+
+namespace quorate::git {
+
+namespace internal {
+
+struct StoreContext;
+
+std::unique_ptr<UnusedLfsFiles> NewUnusedLfsFiles(StoreContext& context, std::stop_token cancelled);
+Status ForEachLfsPointer(StoreContext& context, const std::vector<ObjectId>& tips,
+                         const OnLfsPointer& visit, const std::stop_token& cancelled);
+
+}  // namespace internal
+
+}  // namespace quorate::git

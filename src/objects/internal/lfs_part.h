@@ -1,0 +1,56 @@
+// An LFS file in `incoming/` while its bytes arrive. One thread at a time. Destroying it removes the file, unless
+// LfsStore::Place() has moved it.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/digest.h"
+#include "base/result.h"
+#include "env/file_system.h"
+#include "objects/lfs_store.h"
+
+namespace quorate::git {
+
+class LfsStore::Part {
+ public:
+  Part(env::FileSystem& files, std::string path, std::unique_ptr<env::WritableFile> file)
+      : files_(files), path_(std::move(path)), file_(std::move(file)) {}
+  ~Part() {
+    file_.reset();
+    static_cast<void>(files_.RemoveAll(path_));  // The next start empties the folder.
+  }
+
+  Part(const Part&) = delete;
+  Part& operator=(const Part&) = delete;
+
+  const std::string& path() const { return path_; }
+  std::uint64_t size() const { return size_; }
+
+  // Syncs now and then, so that the last sync is short and does not delay the log's.
+  Status Append(std::string_view bytes) {
+    constexpr std::uint64_t kSyncEvery = 16 << 20;
+    hasher_.Update(bytes);
+    QUORATE_TRY(file_->Append(bytes));
+    const std::uint64_t before = std::exchange(size_, size_ + bytes.size());
+    return before / kSyncEvery == size_ / kSyncEvery ? Ok() : files_.Sync(path_);
+  }
+
+  // Call it once. Returns the id of the bytes.
+  Result<Sha256Digest> Close() {
+    QUORATE_TRY(file_->Close());
+    return hasher_.Finish();
+  }
+
+ private:
+  env::FileSystem& files_;
+  const std::string path_;
+  std::unique_ptr<env::WritableFile> file_;
+  Sha256Hasher hasher_;
+  std::uint64_t size_ = 0;
+};
+
+}  // namespace quorate::git

@@ -1,0 +1,31 @@
+// The LFS pointers among the objects of a store.
+#pragma once
+
+#include <functional>
+#include <set>
+#include <string_view>
+
+#include "base/digest.h"
+#include "base/result.h"
+#include "git/lfs_pointer.h"
+#include "git/object_id.h"
+
+namespace quorate::git {
+
+// Finds the LFS files that no blob of a store points to, whether a reference reaches the blob or not.
+//
+// One thread at a time; calls block. The store outlives it, and its packs are not joined meanwhile.
+class UnusedLfsFiles {
+ public:
+  virtual ~UnusedLfsFiles() = default;
+
+  // Removes from `ids` each file that a blob points to. Reads only the objects that were installed since the last call.
+  // kCorruption: an object cannot be read, so it may be a pointer.
+  virtual Status Narrow(std::set<Sha256Digest>& ids) = 0;
+};
+
+// `path` is one of those at which the history has the blob.
+using OnLfsPointer =
+    std::function<Status(const LfsPointer& pointer, const ObjectId& blob, std::string_view path)>;
+
+}  // namespace quorate::git

@@ -1,0 +1,135 @@
+#include "service/commands/rename.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "access/access_changes.h"
+#include "cluster/common/versions.h"
+#include "cluster/meta/catalog.h"
+#include "cluster/node.h"
+#include "hooks/target.h"
+#include "hooks/webhook_state.h"
+#include "service/authorize.h"
+#include "service/layer.h"
+#include "txn/blocking.h"
+
+namespace quorate::service {
+namespace {
+
+Status AuthorizeRenaming(const access::AccessTable& table, const RequestContext& context,
+                         const access::Renaming& renaming) {
+  QUORATE_TRY(Authorize(table, context, Action::kDelete, renaming.from));
+  QUORATE_TRY(CheckIsNotFormer(table, renaming.from));
+  if (table.IsInStorage(renaming.from)) {
+    return Error(
+        Code::kPermissionDenied,
+        fmt::format("{} belongs to GitLab, which finds it by this name; rename the project "
+                    "in GitLab",
+                    renaming.from));
+  }
+  return Authorize(table, context, Action::kCreate, renaming.to);
+}
+
+void CompareHooks(const access::AccessTable& table, const access::Renaming& renaming,
+                  RenameReport& report) {
+  const auto compare = [&](const std::string& scope, std::string what) {
+    const bool before = access::Covers(scope, renaming.from);
+    if (before != access::CoversAfter(scope, renaming)) {
+      (before ? report.hooks_ended : report.hooks_begun).push_back(std::move(what));
+    }
+  };
+  for (const auto& [name, webhook] : table.Webhooks()) {
+    compare(webhook.scope, "webhook " + name);
+  }
+  for (const access::AccessTable::ScriptEntry& entry : table.Scripts()) {
+    compare(entry.scope, fmt::format("hook {} of {}", entry.event, entry.scope));
+  }
+}
+
+// Without a position, a target of the new name would get all pushes since its creation. The position does no harm if the
+// rename then fails.
+Status StartNewTargets(const access::AccessTable& table, cluster::Repository& repository,
+                       const access::Renaming& renaming) {
+  for (const auto& [name, target] : hooks::TargetsOf(table)) {
+    if (hooks::Reaches(table, target, renaming.to) &&
+        !hooks::Reaches(table, target, renaming.from)) {
+      const Lsn now = QUORATE_TRY(txn::AwaitSnapshot(repository.transactions())).lsn();
+      QUORATE_TRY(hooks::WriteState(repository, name, target.webhook, {.delivered = now}));
+    }
+  }
+  return Ok();
+}
+
+// A creation is acknowledged shortly before its record says so.
+Status AwaitCreation(cluster::Node& node, const std::string& name) {
+  constexpr int kLooks = 100;
+  for (int look = 0; look < kLooks; ++look) {
+    const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+    const std::optional<cluster::CatalogRecord> record =
+        QUORATE_TRY(cluster::ReadRecord(meta, name));
+    if (!record || record->state != cluster::CatalogRecord::State::kCreating) {
+      break;
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  return Ok();
+}
+
+}  // namespace
+
+Status CheckIsNotFormer(const access::AccessTable& table, const std::string& name) {
+  const std::string present = table.PresentName(name);
+  return present == name
+             ? Ok()
+             : Status(Error(Code::kNotFound, fmt::format("{} was renamed to {}", name, present)));
+}
+
+Result<RenameReport> RenameRepository(const Services& services, const RequestContext& context,
+                                      cluster::Repository& repository,
+                                      const access::Renaming& renaming) {
+  cluster::Node& node = services.deps.node;
+  const access::AccessTable& table = node.access();
+  const auto authorize = [&] { return AuthorizeRenaming(table, context, renaming); };
+  QUORATE_TRY(cluster::Node::CheckRepositoryName(renaming.to));
+  QUORATE_TRY(AwaitCreation(node, renaming.from));
+  QUORATE_TRY(authorize());
+  if (node.FindName(repository.partition()) == renaming.to) {
+    return Error(Code::kInvalidArgument, fmt::format("{} has this name already", renaming.to));
+  }
+
+  RenameReport report;
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    QUORATE_TRY(
+        cluster::StageNewName(transaction, repository.partition(), renaming.from, renaming.to));
+    return access::StageRenaming(transaction, renaming);
+  };
+  // A trial, so that a rename which is refused neither raises the cluster version nor moves a position.
+  {
+    txn::Transaction trial = QUORATE_TRY(node.meta().Begin({}));
+    QUORATE_TRY(stage(trial));
+  }
+  QUORATE_TRY(node.RequireVersion(cluster::kVersionOfMovingIn));
+  QUORATE_TRY(StartNewTargets(table, repository, renaming));
+  report.shifts = access::FindShifts(table, renaming);
+  CompareHooks(table, renaming, report);
+
+  access::AccessChanges changes = node.ChangeAccess(context.actor);
+  changes.OnBehalfOf(table, context.caller, authorize);
+  const Status made = changes.Run(stage);
+  if (made || made.error().code() == Code::kOutcomeUnknown) {
+    services.deps.logger.Info("repository renamed", {{"repository", renaming.to},
+                                                     {"from", renaming.from},
+                                                     {"by", context.actor},
+                                                     {"outcome", made ? "committed" : "unknown"}});
+  }
+  QUORATE_TRY(made);
+  report.not_told = node.ShareAccess();
+  return report;
+}
+
+}  // namespace quorate::service

@@ -1,0 +1,257 @@
+#include "service/lfs/transfers.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "cluster/common/versions.h"
+#include "cluster/node.h"
+#include "net/hop.h"
+#include "net/side_tasks.h"
+#include "objects/lfs_store.h"
+#include "objects/object_store.h"
+#include "service/authorize.h"
+#include "service/read_repository.h"
+#include "txn/commit_lfs_files.h"
+#include "txn/lfs_records.h"
+
+namespace quorate::service {
+namespace {
+
+constexpr std::size_t kLfsPieceBytes = 1 << 20;
+constexpr std::uint64_t kLfsPiecesPerDiskCheck = 16;
+
+void CountLfsBytes(const Services& services, const std::string& operation, std::size_t bytes) {
+  services.deps.metrics
+      .GetCounter("quorate_lfs_bytes_total", "Bytes of LFS files that clients sent or got.",
+                  {{"operation", operation}})
+      .Add(static_cast<double>(bytes));
+}
+
+// Blocks.
+Status CheckRoomForLfs(const Services& services, std::uint64_t bytes) {
+  const std::uint64_t spare = services.deps.node.SpareBytes();
+  if (spare == 0 || bytes > spare) {
+    return Error(Code::kResourceExhausted,
+                 "the disk of the server is too full for these LFS files");
+  }
+  return Ok();
+}
+
+// One upload. It reads the next piece from the client while the pool hashes and writes the last one.
+class LfsIntake {
+ public:
+  LfsIntake(const Services& services, cluster::Repository& repository, const LfsUpload& upload)
+      : services_(services), repository_(repository), upload_(upload) {}
+
+  Awaitable<Status> Run(const std::string& actor) {
+    Status status = co_await ReceiveAll();
+    if (status) {
+      status =
+          co_await net::OnPool(services_.deps.lfs_waits, [this, &actor] { return Commit(actor); });
+    }
+    // On the pool, because it may delete a file.
+    co_await net::OnPool(services_.deps.lfs_bytes, [this] {
+      receiver_.reset();
+      return true;
+    });
+    co_return status;
+  }
+
+ private:
+  Awaitable<Status> ReceiveAll() {
+    net::SideTasks writer(co_await asio::this_coro::executor);
+    Status read = Ok();
+    std::string next;
+    while (read && written_ && !ended_) {
+      read = co_await Fill(next);
+      co_await writer.Join();
+      if (read && written_) {
+        piece_.swap(next);
+        writer.Start([this]() -> Awaitable<void> {
+          written_ =
+              co_await net::OnPool(services_.deps.lfs_bytes, [this] { return WritePiece(); });
+        });
+      }
+    }
+    co_await writer.Join();
+    co_return read ? written_ : read;
+  }
+
+  Awaitable<Status> Fill(std::string& piece) {
+    piece.clear();
+    piece.reserve(std::min<std::uint64_t>(upload_.size.value_or(kLfsPieceBytes), kLfsPieceBytes));
+    while (piece.size() < kLfsPieceBytes && !ended_) {
+      if (unread_.empty()) {
+        const Result<std::string_view> bytes = co_await upload_.read();
+        if (!bytes) {
+          co_return bytes.error();
+        }
+        unread_ = *bytes;
+        ended_ = unread_.empty();
+      }
+      const std::string_view taken = unread_.substr(0, kLfsPieceBytes - piece.size());
+      piece += taken;
+      unread_.remove_prefix(taken.size());
+    }
+    co_return Ok();
+  }
+
+  // Blocks. Other uploads use the same disk, so the check before the first byte is not enough.
+  Status WritePiece() {
+    if (receiver_ == nullptr) {
+      receiver_ = repository_.objects().lfs().NewReceiver(upload_.id, upload_.size);
+    }
+    if (++pieces_ % kLfsPiecesPerDiskCheck == 0) {
+      QUORATE_TRY(CheckRoomForLfs(services_, piece_.size()));
+    }
+    CountLfsBytes(services_, "upload", piece_.size());
+    return receiver_->Write(piece_);
+  }
+
+  // Blocks.
+  Status Commit(const std::string& actor) {
+    std::vector<std::unique_ptr<git::QuarantinedPack>> files;
+    files.push_back(QUORATE_TRY(receiver_->Finish()));
+    return txn::CommitLfsFiles(repository_.transactions(), repository_.id(), std::move(files),
+                               actor,
+                               services_.deps.clock.WallUnix() / std::chrono::microseconds(1));
+  }
+
+  const Services& services_;
+  cluster::Repository& repository_;
+  const LfsUpload& upload_;
+  std::string_view unread_;  // Of the last read().
+  bool ended_ = false;
+  Status written_ = Ok();
+
+  // The pool uses these, one task at a time.
+  std::string piece_;
+  std::uint64_t pieces_ = 0;
+  std::unique_ptr<git::LfsReceiver> receiver_;
+};
+
+}  // namespace
+
+Awaitable<Result<LfsSizes>> FindLfsSizes(const Services& services, const RequestContext& context,
+                                         cluster::Repository& repository,
+                                         std::vector<Sha256Digest> ids) {
+  Status allowed =
+      Authorize(services.deps.node.access(), context, Action::kRead, repository.name());
+  if (!allowed) {
+    co_return std::move(allowed).error();
+  }
+  auto find = [&ids](const RepositoryView& view) -> Result<LfsSizes> {
+    LfsSizes sizes;
+    sizes.reserve(ids.size());
+    for (const Sha256Digest& id : ids) {
+      const std::optional<txn::LfsFile> file = QUORATE_TRY(txn::FindLfsFile(view.snapshot, id));
+      sizes.push_back(file ? std::optional(file->size) : std::nullopt);
+    }
+    return sizes;
+  };
+  co_return co_await ReadRepository(services, repository, std::move(find));
+}
+
+Status CheckLfsSize(const Services& services, std::uint64_t size) {
+  if (size > services.options.lfs_file_bytes_max) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("the file has {} bytes, and limits.object_bytes allows {}", size,
+                             services.options.lfs_file_bytes_max));
+  }
+  return Ok();
+}
+
+Awaitable<Status> AdmitLfsUploads(const Services& services, std::uint64_t bytes) {
+  const bool raises = services.deps.node.version_in_use() < cluster::kVersionOfMovingIn;
+  return net::OnPool(
+      raises ? services.deps.lfs_waits : services.deps.lfs_bytes,
+      [&services, bytes, raises]() -> Status {
+        QUORATE_TRY(CheckRoomForLfs(services, bytes));
+        return raises ? services.deps.node.RequireVersion(cluster::kVersionOfMovingIn) : Ok();
+      });
+}
+
+Awaitable<Status> ReceiveLfsFile(const Services& services, const RequestContext& context,
+                                 cluster::Repository& repository, const LfsUpload& upload) {
+  const Result<ProcessLimiter::Permit> permit =
+      co_await services.lfs_uploads.Acquire(upload.client);
+  if (!permit) {
+    co_return permit.error();
+  }
+  Status allowed =
+      Authorize(services.deps.node.access(), context, Action::kPush, repository.name());
+  if (!allowed) {
+    co_return allowed;
+  }
+  LfsIntake intake(services, repository, upload);
+  co_return co_await intake.Run(context.actor);
+}
+
+Awaitable<Result<LfsDownload>> LfsDownload::Open(const Services& services,
+                                                 cluster::Repository& repository, Sha256Digest id,
+                                                 std::uint64_t size, net::Client& client) {
+  Result<ProcessLimiter::Permit> permit = co_await services.lfs_downloads.Acquire(client);
+  if (!permit) {
+    co_return std::move(permit).error();
+  }
+  const bool is_here = co_await net::OnPool(services.deps.lfs_bytes, [&] {
+    const Result<std::uint64_t> found =
+        services.deps.files.FileSize(repository.objects().lfs().PathOf(id));
+    return found && *found == size;
+  });
+  LfsDownload download(services, repository, id, size, *std::move(permit));
+  if (!is_here) {
+    const Status mended = co_await download.Mend();
+    if (!mended) {
+      co_return mended.error();
+    }
+  }
+  co_return download;
+}
+
+Awaitable<Result<std::string>> LfsDownload::Read(std::uint64_t offset, std::uint64_t end) {
+  const auto read = [this, offset, end] { return ReadAndCheck(offset, end); };
+  Result<std::string> piece = co_await net::OnPool(services_.deps.lfs_bytes, read);
+  if (!piece && piece.error().code() == Code::kCorruption) {
+    const Status mended = co_await Mend();
+    if (mended && offset == 0) {  // The client has none of the damaged bytes.
+      piece = co_await net::OnPool(services_.deps.lfs_bytes, read);
+    }
+  }
+  co_return piece;
+}
+
+Awaitable<Status> LfsDownload::Mend() {
+  return net::OnPool(services_.deps.lfs_waits, [this] { return repository_.MendLfsFile(id_); });
+}
+
+// Blocks.
+Result<std::string> LfsDownload::ReadAndCheck(std::uint64_t offset, std::uint64_t end) {
+  const std::size_t size_max = std::min<std::uint64_t>(end - offset, kLfsPieceBytes);
+  std::string piece = QUORATE_TRY(repository_.objects().lfs().Read(id_, offset, size_max));
+  if (offset == 0 && end == size_) {
+    hasher_ = std::make_unique<Sha256Hasher>();
+  }
+  if (hasher_ != nullptr) {
+    hasher_->Update(piece);
+  }
+  const bool is_last = offset + piece.size() == size_;
+  if (piece.empty() || (is_last && hasher_ != nullptr && hasher_->Finish() != id_)) {
+    return Error(Code::kCorruption,
+                 fmt::format("LFS file {} is damaged on this node", id_.ToHex()));
+  }
+  CountLfsBytes(services_, "download", piece.size());
+  return piece;
+}
+
+}  // namespace quorate::service

@@ -1,0 +1,92 @@
+// Looks up, receives and sends the LFS files of a repository.
+//
+// Transfers have limits and threads of their own (Services::lfs_uploads, ServiceDeps::lfs_bytes), so they take none
+// from pushes. Each holds at most two pieces of 1 MiB in memory.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/digest.h"
+#include "base/result.h"
+#include "net/asio.h"
+#include "net/client.h"
+#include "service/process_limiter.h"
+#include "service/request_context.h"
+#include "service/services.h"
+
+namespace quorate::service {
+
+// The size of each file that was committed before this call, or nothing for one that is missing.
+using LfsSizes = std::vector<std::optional<std::uint64_t>>;
+// Fails like Authorize() and ReadRepository().
+Awaitable<Result<LfsSizes>> FindLfsSizes(const Services& services, const RequestContext& context,
+                                         cluster::Repository& repository,
+                                         std::vector<Sha256Digest> ids);
+
+// kInvalidArgument: the file is larger than `limits.object_bytes`.
+Status CheckLfsSize(const Services& services, std::uint64_t size);
+
+// Before files of so many bytes are received. Raises the cluster version, and fails like Node::RequireVersion().
+// kResourceExhausted: the disk has no room for them.
+Awaitable<Status> AdmitLfsUploads(const Services& services, std::uint64_t bytes);
+
+struct LfsUpload {
+  Sha256Digest id;
+  std::optional<std::uint64_t> size;  // If the client has announced it.
+  net::Client& client;
+  // Returns the next bytes, valid until the next call, and none at the end. Its error ends the upload.
+  std::function<Awaitable<Result<std::string_view>>()> read;
+};
+
+// Returns when a majority has the file. Commits also if the client has left after the last byte.
+//   kInvalidArgument    the bytes have another id or size
+//   kResourceExhausted  the disk is full
+//   kUnavailable        nothing was done; send the file again
+//   kOutcomeUnknown     the file may be stored; sending it again does no harm
+// REQUIRES: AdmitLfsUploads().
+Awaitable<Status> ReceiveLfsFile(const Services& services, const RequestContext& context,
+                                 cluster::Repository& repository, const LfsUpload& upload);
+
+// Reads one file. Belongs to the strand of its request.
+class LfsDownload {
+ public:
+  // `size` is from FindLfsSizes(). Gets the file from another replica if this one has lost it. All references outlive
+  // the download. kUnavailable: too many downloads run. kCorruption: no replica has the file.
+  static Awaitable<Result<LfsDownload>> Open(const Services& services,
+                                             cluster::Repository& repository, Sha256Digest id,
+                                             std::uint64_t size, net::Client& client);
+
+  // Returns at least one byte from `offset` on, and none from `end` on. REQUIRES: offset < end <= size.
+  //
+  // Checks the id if the calls read the whole file in order, and mends a damaged file. kCorruption then takes the place
+  // of the last piece, unless that is also the first.
+  Awaitable<Result<std::string>> Read(std::uint64_t offset, std::uint64_t end);
+
+ private:
+  LfsDownload(const Services& services, cluster::Repository& repository, const Sha256Digest& id,
+              std::uint64_t size, ProcessLimiter::Permit permit)
+      : services_(services),
+        repository_(repository),
+        id_(id),
+        size_(size),
+        permit_(std::move(permit)) {}
+
+  Awaitable<Status> Mend();
+  Result<std::string> ReadAndCheck(std::uint64_t offset, std::uint64_t end);
+
+  const Services& services_;
+  cluster::Repository& repository_;
+  Sha256Digest id_;
+  std::uint64_t size_;
+  ProcessLimiter::Permit permit_;
+  std::unique_ptr<Sha256Hasher> hasher_;  // Null: the client gets only a part.
+};
+
+}  // namespace quorate::service

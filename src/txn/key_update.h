@@ -1,0 +1,21 @@
+// What one entry of the log does to user keys, for those that keep copies of them.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+
+namespace quorate::txn {
+
+struct KeyUpdate {
+  std::string key;
+  std::optional<std::string> value{};  // Nothing: the key was removed.
+};
+
+// Gets all updates of one entry at once, so that a copy never shows a part of a transaction.
+using KeyObserver = std::function<void(Lsn lsn, const std::vector<KeyUpdate>& updates)>;
+
+}  // namespace quorate::txn

@@ -1,0 +1,157 @@
+#!/usr/bin/env bash
+# `quorate repo import` on one node: sources, what is left out, updates, LFS files, rights, and the page of the manual.
+# shellcheck source=test/e2e/lib.sh
+source "$(dirname "$0")/lib.sh"
+# shellcheck source=test/e2e/lfs_lib.sh
+source "$(dirname "$0")/lfs_lib.sh"
+# shellcheck source=test/e2e/import_lib.sh
+source "$(dirname "$0")/import_lib.sh"
+
+start_server || exit 1
+export QUORATE_SERVER=unix:$data/admin.sock
+mkdir -p "$work/trash/old"
+python3 "$source_dir/test/e2e/old_server.py" "$work/trash/old" >"$work/old.out" 2>"$work/old.log" &
+pid[old]=$!
+disown
+eventually test -s "$work/old.out" && old=$(<"$work/old.out") || exit 1
+
+fingerprint() { find "$1" -printf '%p %s %T@\n' | sort | sha256sum; }
+stored_file() { echo "$1/lfs/objects/${2:0:2}/${2:2:2}/$2"; }
+
+# make_lfs_source DIR: the working tree `art` as a bare repository. It has two versions of a.bin, and b.bin.
+make_lfs_source() {
+  [[ -d art ]] || { lfs_commit art a.bin 300000 && lfs_commit art a.bin 2000 && lfs_commit art b.bin 3000; } || return
+  git clone --quiet --mirror art "$1" && cp --recursive art/.git/lfs "$1"
+}
+
+# make_harmful_source DIR: a branch has a file named .git.
+make_harmful_source() {
+  local tree
+  make_source "$1" && tree=$(printf '100644 blob %s\t.git\n' "$(git -C "$1" rev-parse trunk:one)" | git -C "$1" mktree) &&
+    git -C "$1" branch harmful "$(git -C "$1" commit-tree -m harm "$tree")"
+}
+
+test_expect_success 'a dry run changes nothing, and the import brings every kind of repository' '
+  make_source srv/tool.git && make_source srv/web/wide.git --object-format sha256 && git init --quiet --bare -b first srv/empty.git &&
+  git clone --quiet --bare --shared srv/tool.git srv/borrower.git && git init --quiet "srv/work tree" && test_commit "srv/work tree" one &&
+  git -C "srv/work tree" branch "$(printf "caf\xe9%%41")" && make_source srv/detached.git && advance srv/detached.git trunk &&
+  git -C srv/detached.git update-ref --no-deref HEAD trunk && git -C srv/detached.git branch --force trunk main && before=$(fingerprint srv) &&
+  quorate repo import srv --as team/ --dry-run >said && grep "^team/web/wide  *would be imported  *5 of 5" said && ! quorate repo list | grep team/ &&
+  GIT_TEST_ASSUME_DIFFERENT_OWNER=1 quorate repo import srv/ --as team >said && grep "^\[6/6\]" said && same "$(fingerprint srv)" "$before" &&
+  for name in tool web/wide borrower detached; do arrived "srv/$name.git" "team/$name" || return 1; done &&
+  arrived "srv/work tree" "team/work%20tree" && quorate repo info team/empty | grep "ref: refs/heads/first" &&
+  git clone --quiet --mirror "$url/team/borrower.git" borrowed && git -C borrowed fsck'
+
+test_expect_success 'a second run sends nothing' '
+  before=$(quorate repo log team/tool) && quorate repo import srv --as team/ >said && same "$(grep --count " unchanged  *0 of" said)" 6 &&
+  same "$(quorate repo log team/tool)" "$before"'
+
+test_expect_success 'what is left out is named' '
+  make_source odd.git && mkdir odd.git/hooks && touch odd.git/hooks/{update,pre-push.sample} && git -C odd.git config receive.denyDeletes true &&
+  git -C odd.git update-ref refs/stash main && echo rubbish >odd.git/refs/heads/rubbish && printf "%040d\n" 1 >odd.git/refs/heads/dangling &&
+  quorate repo import odd.git >said && cat said && grep "hooks update:" said && grep "settings receive.denydeletes:" said &&
+  grep "refs/stash" said && grep "refs/heads/rubbish: it is broken" said && grep "refs/heads/dangling: it is broken" said &&
+  same "$(git ls-remote --refs "$url/odd.git" | wc -l)" 5 &&
+  advance odd.git main && blob=$(git -C odd.git rev-parse main:noise) && rm -f "odd.git/objects/${blob:0:2}/${blob:2}" && advance odd.git trunk &&
+  test_must_fail quorate repo import odd.git --update >said && grep "missing: reference refs/heads/main: its history is broken" said &&
+  same "$(remote_ref odd trunk) $(remote_ref odd main)" "$(git -C odd.git rev-parse trunk main^ | xargs)"'
+
+test_expect_success 'a dry run finds bad sources, and they stop no other' '
+  make_source bad/good.git && git clone --quiet --bare --depth 1 "file://$PWD/bad/good.git" bad/shallow.git && mkdir bad/none.git &&
+  for name in "what?.git" twin.git twin; do cp --recursive bad/good.git "bad/$name"; done &&
+  for option in --dry-run --jobs=1; do
+    test_must_fail quorate repo import bad --as bad/ $option >said 2>error && grep "is shallow" said && grep "has a .?." said &&
+    grep "2 sources would get this name" said && grep "is no repository" said && same "$(wc -l <error)" 1 || return 1
+  done &&
+  arrived bad/good.git bad/good && same "$(quorate repo list | grep --count bad/)" 1 &&
+  { quorate repo import; same $? 2; } && { quorate repo import bad --fsck nothing=warn; same $? 2; }'
+
+test_expect_success 'a list from Windows, with URLs and a password' '
+  make_source old/tool.git && make_source old/private/secret.git && git -C old/tool.git bundle create ../../tool.bundle --all &&
+  printf "\xef\xbb\xbf# all\r\n%s\tone.git\r\n\r\n%s\r\ntool.bundle\tthree\r\n" "$old/tool.git/" "${old/\/\//\/\/ann:s3cret%2F!@}/private/secret.git" >list &&
+  GIT_TRACE=$PWD/trace quorate repo import --list list --as listed --json >said && arrived "$old/tool.git" listed/one &&
+  arrived old/private/secret.git listed/secret && arrived old/tool.git listed/three && grep remote-http trace && ! grep s3cret trace said &&
+  same "$(reported "r[\"result\"], r[\"refs_sent\"]")" "('"'imported'"', 5)" && same "$(ls "$TMPDIR")" ""'
+
+test_expect_success 'another repository of that name is not touched' '
+  git -C making push --quiet "$url/taken.git" main && before=$(git ls-remote "$url/taken.git" && git ls-remote "$url/team/tool.git") &&
+  test_must_fail quorate repo import srv/tool.git --as taken --update >said && grep "was not imported" said &&
+  test_must_fail quorate repo import old/tool.git --as team/tool >said && grep -e --update said &&
+  test_must_fail quorate repo import srv/empty.git --as team/tool --update >said && grep "source is empty" said &&
+  same "$(git ls-remote "$url/taken.git" && git ls-remote "$url/team/tool.git")" "$before"'
+
+test_expect_success '--update follows the source' '
+  git -C old/tool.git branch --move trunk next && advance old/tool.git next && git -C old/tool.git branch --move main main/old &&
+  git -C old/tool.git tag --force v1 next && quorate repo import "$old/tool.git" --as listed/one --update >said && grep " updated " said &&
+  arrived "$old/tool.git" listed/one'
+
+test_expect_success '--update refuses what was changed here' '
+  git clone --quiet "$url/listed/one.git" here && test_commit here mine && git -C here push --quiet origin next next:own :refs/tags/v1 &&
+  advance old/tool.git next && advance old/tool.git main/old &&
+  test_must_fail quorate repo import old/tool.git --as listed/one --update >said && grep "refs/heads/next: refused" said &&
+  grep "refs/tags/v1: refused" said && grep "refs/heads/own: .* stays" said && same "$(remote_ref listed/one v1)" "" &&
+  same "$(remote_ref listed/one next) $(remote_ref listed/one own)" "$(git -C here rev-parse next next | xargs)" &&
+  same "$(remote_ref listed/one main/old)" "$(git -C old/tool.git rev-parse main/old)" &&
+  git -C here push --quiet --force origin next^:next v1 :own && quorate repo import old/tool.git --as listed/one --update && arrived old/tool.git listed/one'
+
+test_expect_success 'a harmful history stays unfinished, until --fsck admits it for this import' '
+  make_harmful_source harm.git && test_must_fail quorate repo import harm.git >said && grep -e "--fsck hasDotgit=warn" said &&
+  for version in 0 2; do test_must_fail git -c protocol.version=$version clone "$url/harm.git" 2>said && grep "import .* is not finished" said || return 1; done &&
+  test_must_fail quorate repo fork harm forked && quorate repo import --fsck hasDotgit=warn harm.git && arrived harm.git harm &&
+  ! quorate repo config list harm | grep -i fsck'
+
+test_expect_success 'a history goes in steps that the server takes' '
+  make_source long.git && for _ in 1 2 3 4 5 6; do advance long.git trunk 40000; done && quorate repo create long &&
+  quorate repo config set long receive.maxInputSize 100000 && quorate repo import long.git && arrived long.git long &&
+  (($(quorate repo log long --ref refs/heads/trunk | wc -l) >= 3))'
+
+test_expect_success 'LFS files of all history come from the folder, and a lost one from a common store' '
+  make_lfs_source art.git && id=$(lfs_id art/b.bin) && mkdir -p "store/${id:0:2}/${id:2:2}" && cp art/b.bin "store/${id:0:2}/${id:2:2}/${id:4}" &&
+  head -c 3000 /dev/zero >"$(stored_file art.git "$id")" && test_must_fail quorate repo import art.git >said && grep "LFS file b.bin ($id)" said &&
+  arrived art.git art && quorate repo import art.git --lfs-folder store --json >said && same "$(reported "r[\"lfs_files_sent\"]")" 1 &&
+  lfs_clones "$url/art.git" art'
+
+test_expect_success 'LFS files come from the old server, and its failure is no loss' '
+  make_lfs_source old/private/art.git && echo "${old/\/\//\/\/ann:s3cret%2F!@}/private/art.git" >list && touch old/down &&
+  test_must_fail quorate repo import --list list --as remote >said && cat said && test_must_fail git ls-remote "$url/remote/art.git" && rm old/down &&
+  mv "$(stored_file old/private/art.git "$id")" aside && test_must_fail quorate repo import --list list --as remote >said && grep "LFS file b.bin" said &&
+  arrived art.git remote/art && mv aside "$(stored_file old/private/art.git "$id")" && quorate repo import --list list --as remote &&
+  lfs_clones "$url/remote/art.git" art'
+
+test_expect_success 'a .lfsconfig is followed, and named' '
+  make_lfs_source old/art.git && git clone --quiet --no-checkout art led && git -C led reset --quiet &&
+  git config --file led/.lfsconfig lfs.url "$old/art.git/info/lfs" && git -C led add .lfsconfig && git -C led commit --quiet --message led &&
+  git clone --quiet --bare led led.git && quorate repo import led.git >said && grep ".lfsconfig of refs/heads/main: .* $old/art.git" said &&
+  same "$(lfs_get "$url/led.git" art/b.bin)" 200 && test ! -e led.git/lfs'
+
+test_expect_success 'the commands of the manual' '
+  make_source page/git/tool.git && make_harmful_source page/old/kernel.git && mkdir page/lfs-objects && printf "srv/tool.git\tpage/listed\n" >repositories.txt &&
+  grep "^quorate " "$source_dir/docs/operating/moving_in.md" |
+    sed "s#/srv/#page/#g; s#https://old.example.org#$old#; s#team/#page/#" >commands && same "$(wc -l <commands)" 8 &&
+  while read -r command; do eval "$command" </dev/null >>printed || return 1; done <commands &&
+  grep "(import without scripts, rules and webhooks)$" printed && lfs_clones "$url/page/art.git" art && arrived page/old/kernel.git page/kernel'
+
+test_expect_success 'the import of an administrator runs no scripts or rules, and that of another user does' '
+  token() { quorate user create "$@" | sed -n "s/^token: //p"; } && admin=$(token root --admin) && writer=$(token bob) &&
+  quorate grant set bob write guarded/ && make_source guarded.git && url=${url/\/\//\/\/root:$admin@} && plain=${url/root:*@/} &&
+  printf "#!/bin/sh\necho not today; exit 1\n" >refuse && printf "#!/bin/sh\ncat >>$PWD/told\n" >tell &&
+  quorate hook set pre-receive refuse --scope guarded/ && quorate hook set post-receive tell --scope guarded/ &&
+  QUORATE_TOKEN=$admin quorate repo import guarded.git --as guarded/a --server "$plain" && quorate repo protect guarded/a main --push nobody &&
+  advance guarded.git main && QUORATE_TOKEN=$admin quorate repo import guarded.git --as guarded/a --update --server "$plain" && arrived guarded.git guarded/a &&
+  QUORATE_TOKEN=$writer test_must_fail quorate repo import guarded.git --as guarded/b --server "$plain" >said && grep "not today" said &&
+  test_must_fail git ls-remote "$url/guarded/b.git" && quorate hook remove pre-receive --scope guarded/ &&
+  git -C guarded.git push --quiet "$url/guarded/a.git" main:refs/heads/later && eventually test -s told && same "$(cut -d " " -f 3 told)" refs/heads/later &&
+  QUORATE_TOKEN=$writer quorate repo import guarded.git --as guarded/b --server "$plain" && arrived guarded.git guarded/b &&
+  eventually grep refs/heads/trunk told && quorate repo log guarded/b | grep "(import)$"'
+
+test_expect_success 'a writer gets no more by importing' '
+  QUORATE_TOKEN=$writer test_must_fail quorate repo import guarded.git --as elsewhere --server "$plain" >said && grep "may not create" said &&
+  QUORATE_TOKEN=$writer test_must_fail quorate repo import harm.git --as guarded/c --fsck hasDotgit=warn --server "$plain" >said && grep "needs admin" said &&
+  advance guarded.git main && QUORATE_TOKEN=$writer test_must_fail quorate repo import guarded.git --as guarded/a --update --server "$plain" >said &&
+  grep "refs/heads/main: the server refuses it" said &&
+  test_must_fail git -C guarded.git push -o quorate.import.unchecked "${plain/\/\//\/\/bob:$writer@}/guarded/b.git" main 2>said && grep "only the server" said &&
+  same "$(curl --silent --output /dev/null --write-out "%{http_code}" --user "bob:$writer" --request PUT --json "{\"state\":\"unfinished\"}" \
+    "$plain/api/v1/repositories/guarded/a.git/import")" 409'
+
+stop_server
+test_done

@@ -1,0 +1,64 @@
+#!/usr/bin/env bash
+# Git LFS on four nodes, of which one has no replica of the repository. Then nodes are lost.
+# shellcheck source=test/e2e/lib.sh
+source "$(dirname "$0")/lib.sh"
+# shellcheck source=test/e2e/lfs_lib.sh
+source "$(dirname "$0")/lfs_lib.sh"
+
+voters=() fourth='' token=''
+
+# Sets $voters and $fourth.
+find_replicas() {
+  local nodes
+  read -r -a nodes < <("$QUORATE" cluster status --json --server "unix:$work/data-1/admin.sock" | python3 -c 'import json, sys
+voters = next(p["voters"] for p in json.load(sys.stdin)["partitions"] if "team/art" in p["repositories"])
+print(*sorted(voters), *({1, 2, 3, 4} - set(voters)))') && voters=("${nodes[@]:0:3}") && fourth=${nodes[3]}
+}
+# at NODE: the URL of the repository there.
+at() { echo "http://ann:$token@${url_of[$1]#http://}/team/art.git"; }
+# stored NODE FILE: prints the path of its bytes.
+stored() { find "$work/data-$1/partitions" -name "$(lfs_id "$2")" | grep .; }
+lose() { kill -KILL "${pid[$1]}" && { wait "${pid[$1]}" || true; } 2>/dev/null; }
+
+test_expect_success 'the files of the first push create the repository' '
+  for node in 1 2 3 4; do start_member $node || return 1; done &&
+  token=$("$QUORATE" user create ann --admin --server "${url_of[1]}" | sed -n "s/^token: //p") &&
+  for n in 1 2 3 4 5 6 7 8; do lfs_commit w $n.bin $((n * 30000)) || return 1; done &&
+  lfs_push w "$(at 1)" && find_replicas && [[ $fourth == [234] ]]'
+
+test_expect_success 'the node without a replica takes files and serves them' '
+  lfs_commit w large.bin 20000000 && lfs_push w "$(at $fourth)" && lfs_clones "$(at $fourth)" w && test_must_fail stored $fourth w/large.bin'
+
+test_expect_success 'its links lead to itself, and their credential counts on every node' '
+  lfs_batch "$(at $fourth)" download w/large.bin --header "X-Forwarded-Proto: https" >answer &&
+  same "$(lfs_member objects.0.actions.download.href <answer)" "${url_of[$fourth]/http/https}/team/art.git/info/lfs/objects/$(lfs_id w/large.bin)" &&
+  header="Authorization: $(lfs_member objects.0.actions.download.header.Authorization <answer)" &&
+  for node in 1 2 3 4; do
+    same "$(lfs_get "${url_of[$node]}/team/art.git" w/1.bin --header "$header")" 200 &&
+    lfs_batch "${url_of[$node]}/team/art.git" upload w/1.bin --header "$header" | grep "only for downloads" || return 1
+  done'
+
+test_expect_success 'it passes on Range, HEAD and the refusal of wrong bytes' '
+  same "$(lfs_get "$(at $fourth)" w/large.bin --range 19000000-)" 206 && tail -c 1000000 w/large.bin | cmp - got &&
+  same "$(lfs_get "$(at $fourth)" w/large.bin --head)" 200 && grep --ignore-case "^content-length: 20000000" got &&
+  eventually grep --quiet "method=HEAD" "$work/${voters[0]}.log" "$work/${voters[1]}.log" "$work/${voters[2]}.log" &&
+  same "$(lfs_get "$(at $fourth)" w/.gitattributes --upload-file w/large.bin)" 400'
+
+test_expect_success 'a replica gets a file that it has lost from another one' '
+  node=${voters[1]} && eventually stored $node w/8.bin && rm "$(stored $node w/8.bin)" &&
+  same "$(lfs_get "$(at $node)" w/8.bin)" 200 && cmp got w/8.bin'
+
+test_expect_success 'damaged bytes never make a complete answer, and the download mends them' '
+  node=${voters[1]} && eventually stored $node w/large.bin && damage "$(stored $node w/7.bin)" && damage "$(stored $node w/large.bin)" &&
+  same "$(lfs_get "$(at $node)" w/7.bin)" 200 && cmp got w/7.bin &&
+  test_must_fail lfs_get "$(at $node)" w/large.bin && same "$(lfs_get "$(at $node)" w/large.bin)" 200 && cmp got w/large.bin'
+
+test_expect_success 'files outlive the node that took them, and pushes go on' '
+  lfs_commit w last.bin 3000000 && lfs_push w "$(at "${voters[0]}")" && lose "${voters[0]}" &&
+  lfs_clones "$(at $fourth)" w && lfs_commit w after.bin 3000000 && lfs_push w "$(at $fourth)" && lfs_clones "$(at "${voters[2]}")" w'
+
+test_expect_success 'without a majority a batch gets 429, which the client repeats' '
+  lose "${voters[1]}" && lfs_batch "$(at "${voters[2]}")" download w/1.bin --include >answer &&
+  grep "^HTTP/1.1 429" answer && grep "^Retry-After: " answer'
+
+test_done

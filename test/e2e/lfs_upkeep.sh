@@ -1,0 +1,82 @@
+#!/usr/bin/env bash
+# LFS files of three nodes in forks, pruning, purging and checks.
+export QUORATE_NODES=3
+# shellcheck source=test/e2e/lib.sh
+source "$(dirname "$0")/lib.sh"
+
+git lfs install --skip-repo >/dev/null || exit 1
+repo() { "$QUORATE" repo "$@" --server "$url"; }
+id_of() { sha256sum <"$1" | cut -c1-64; }
+# add FILE BYTES: commits random bytes in w, and keeps a copy outside.
+add() { head -c "$2" /dev/urandom >"$1" && cp "$1" w/ && git -C w add -A && git -C w commit -qm "$1"; }
+stored() { find "$data" "$data-2" "$data-3" -path '*/lfs/*' -name "$(id_of "$1")" "${@:2}"; }
+has_copies() { same "$(stored "$1" | wc -l)" "$2"; }
+# serves REPOSITORY FILE: by its id, whatever the history has.
+serves() {
+  rm -rf probe && git init -q probe && git -C probe remote add origin "$url/$1.git" &&
+    git lfs pointer --file "$2" 2>/dev/null | git -C probe lfs smudge 2>/dev/null | cmp -s - "$2"
+}
+clones() { rm -rf copy && git clone -q "$url/$1.git" copy && git -C copy lfs fetch --all && git -C copy lfs fsck; }
+
+start_server --create-on-push true || exit 1
+
+test_expect_success 'files of every size reach all nodes' '
+  git init -q w && git -C w lfs track "*.bin" && git -C w remote add origin "$url/art.git" &&
+  add small.bin 100 && add large.bin 400000 && add dropped.bin 300000 && git -C w push -q origin main &&
+  for file in small.bin large.bin dropped.bin; do eventually has_copies $file 3 || return 1; done &&
+  git -C w reset -q --hard HEAD~ && git -C w push -q --force origin main'
+
+test_expect_success 'a fork links the files that its references need, and no other' '
+  repo fork art twin && clones twin && cmp copy/large.bin large.bin &&
+  eventually has_copies large.bin 6 && same "$(stored large.bin -links 2 | wc -l)" 6 &&
+  has_copies dropped.bin 3 && serves art dropped.bin && ! serves twin dropped.bin'
+
+test_expect_success 'pruning waits for the grace, and then removes what nothing points to' '
+  repo gc art && serves art dropped.bin &&
+  repo gc art --prune now >said && cat said && grep "^removed 1 LFS file that" said &&
+  ! serves art dropped.bin && eventually has_copies dropped.bin 0 && clones art'
+
+test_expect_success 'a pruned file can be pushed again' '
+  cp dropped.bin w/ && git -C w add -A && git -C w commit -qm again && git -C w push -q origin main &&
+  clones art && cmp copy/dropped.bin dropped.bin'
+
+test_expect_success 'pruning beside pushes loses no file' '
+  { while [[ ! -e enough ]]; do repo gc art --prune now >/dev/null 2>&1 || true; done & } && pruner=$! &&
+  for i in 1 2 3 4; do add "more$i.bin" 200000 && { git -C w push -q origin main || true; }; done &&
+  touch enough && wait $pruner && git -C w push -q origin main && clones art'
+
+test_expect_success 'a purge refuses a file that a reference needs' '
+  add secret.bin 5000 && git -C w push -q origin main &&
+  test_must_fail repo purge art "$(id_of secret.bin)" >said 2>&1 && cat said &&
+  grep "^$(id_of secret.bin) is needed by refs/heads/main" said && serves art secret.bin'
+
+test_expect_success 'a purge removes the bytes from all nodes, also from their logs' '
+  git -C w reset -q --hard HEAD~ && git -C w push -q --force origin main &&
+  repo purge art "sha256:$(id_of secret.bin)" >said && cat said && grep "^removed 1 LFS file" said &&
+  has_copies secret.bin 0 && ! serves art secret.bin &&
+  python3 -c "
+import pathlib, sys
+part = open(\"secret.bin\", \"rb\").read()[100:140]
+sys.exit(any(part in f.read_bytes() for d in sys.argv[1:] for f in pathlib.Path(d).rglob(\"*\") if f.is_file()))
+" "$data/db" "$data-2/db" "$data-3/db"'
+
+test_expect_success 'fsck mends damaged and lost files from other nodes' '
+  eventually has_copies dropped.bin 3 &&
+  printf rot | dd of="$(stored dropped.bin | sed -n 1p)" conv=notrunc status=none && rm "$(stored dropped.bin | sed -n 2p)" &&
+  repo fsck art >said && cat said && same "$(grep -c "mended from another node" said)" 2 &&
+  for file in $(stored dropped.bin); do cmp "$file" dropped.bin || return 1; done && has_copies dropped.bin 3'
+
+test_expect_success 'fsck lists pointers without a file' '
+  repo config set art pushRule.lfs false && add unsent.bin 100 && git -C w push -q --no-verify origin main &&
+  repo fsck art >said && cat said && grep "^pointer without a file: $(id_of unsent.bin) unsent.bin" said'
+
+test_expect_success 'fsck reports files that no node has intact, and a clone brings them back' '
+  stored dropped.bin -delete && for file in $(stored small.bin); do rm "$file" && echo rot >"$file"; done &&
+  test_must_fail repo fsck art >said 2>&1 && cat said &&
+  grep "$(id_of dropped.bin) is missing" said && grep "$(id_of small.bin) has other bytes" said &&
+  git -C w lfs push --all origin && repo fsck art && clones art'
+
+test_expect_success 'a fork outlives its origin' '
+  repo delete art && clones twin && cmp copy/large.bin large.bin'
+
+test_done

@@ -1,0 +1,72 @@
+"""The server that a company leaves: `git http-backend`, and downloads of Git LFS from each repository's lfs/objects.
+
+usage: old_server.py ROOT      prints its URL. Paths below /private/ need the password "s3cret/!".
+While the file ROOT/down exists, the LFS API fails.
+"""
+
+import base64
+import http.server
+import json
+import os
+import pathlib
+import subprocess
+import sys
+
+ROOT = pathlib.Path(sys.argv[1])
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    def answer(self, status: int, body: bytes, headers: dict[str, str]) -> None:
+        self.send_response(status)
+        for name, value in (headers | {"Content-Length": str(len(body))}).items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body)
+
+    def serve_git(self, body: bytes) -> None:
+        path, _, query = self.path.partition("?")
+        variables = {
+            "GIT_PROJECT_ROOT": str(ROOT),
+            "GIT_HTTP_EXPORT_ALL": "1",
+            "PATH_INFO": path,
+            "QUERY_STRING": query,
+            "REQUEST_METHOD": self.command,
+        }
+        variables |= {"CONTENT_TYPE": self.headers.get("Content-Type", ""), "HTTP_GIT_PROTOCOL": self.headers.get("Git-Protocol", "")}
+        variables["HTTP_CONTENT_ENCODING"] = self.headers.get("Content-Encoding", "")
+        output = subprocess.run(["git", "http-backend"], input=body, env=dict(os.environ) | variables, stdout=subprocess.PIPE, check=False).stdout
+        head, _, content = output.partition(b"\r\n\r\n")
+        headers = dict(line.split(": ", 1) for line in head.decode().splitlines())
+        self.answer(int(headers.pop("Status", "200").split()[0]), content, headers)
+
+    def serve_lfs(self, repository: str, request: str, body: bytes) -> None:
+        def file(oid: str) -> pathlib.Path:
+            return ROOT / repository.lstrip("/") / "lfs/objects" / oid[:2] / oid[2:4] / oid
+
+        if (ROOT / "down").exists():
+            return self.answer(500, b"", {})
+        if request != "batch":
+            return self.answer(200, file(request).read_bytes(), {})
+        objects = json.loads(body)["objects"]
+        for one in objects:
+            link = {"href": f"http://{self.headers['Host']}{repository}/info/lfs/objects/{one['oid']}"}
+            one.update({"actions": {"download": link}} if file(one["oid"]).exists() else {"error": {"code": 404, "message": "no such file"}})
+        return self.answer(200, json.dumps({"objects": objects}).encode(), {"Content-Type": "application/vnd.git-lfs+json"})
+
+    def do_GET(self) -> None:
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        repository, is_lfs, request = self.path.partition("/info/lfs/objects/")
+        if self.path.startswith("/private/") and self.headers.get("Authorization") != "Basic " + base64.b64encode(b"ann:s3cret/!").decode():
+            self.answer(401, b"", {"WWW-Authenticate": 'Basic realm="old"'})
+        elif is_lfs:
+            self.serve_lfs(repository, request, body)
+        else:
+            self.serve_git(body)
+
+    def do_POST(self) -> None:
+        self.do_GET()
+
+
+server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+print(f"http://127.0.0.1:{server.server_address[1]}", flush=True)
+server.serve_forever()

@@ -35,7 +35,7 @@ else()
   set(threads turns_libc.cc)
   set(stories 300)
 endif()
-add_executable(story_seeds story_main.cc baton.cc cluster_story.cc register_check.cc seed_runner.cc story_bugs.cc story_checks.cc story_client.cc story_disk.cc
+add_executable(story_seeds story_main.cc baton.cc cluster_story.cc lock_check.cc register_check.cc seed_runner.cc story_bugs.cc story_checks.cc story_client.cc story_client_lfs.cc story_disk.cc
                            story_events.cc story_log.cc story_losses.cc story_machines.cc story_members.cc story_node.cc story_overlaps.cc story_place.cc
                            story_rare_faults.cc story_archive.cc story_followers.cc story_receiver.cc story_restore.cc synced_files.cc turns.cc ${threads})
 set_target_properties(story_seeds PROPERTIES ENABLE_EXPORTS ON)  # Shared libraries call its functions, too.

@@ -88,6 +88,7 @@ class Story {
   void CreateThrough(const StoryNode& node);
   void DeleteRepository();
   void DeleteThrough(const StoryNode& node, const std::shared_ptr<StoryRepository>& repository);
+  void RenameRepository();
   void Prune();
   void LeaveAlone();
 

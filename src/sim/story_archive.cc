@@ -129,6 +129,8 @@ Result<StoryArchive::Moment> StoryArchive::End(StoryPlace& place) {
     const std::optional<git::ObjectId> tip = QUORATE_TRY(
         StoryClient(place, 0).ReadTip(place.nodes().front()->life(), *known.repository));
     known.sent = tip ? std::set{*tip} : std::set<git::ObjectId>();
+    known.lfs = QUORATE_TRY(
+        StoryClient(place, 0).ReadLfs(place.nodes().front()->life(), *known.repository));
   }
   return moment;
 }
@@ -140,10 +142,12 @@ std::string StoryArchive::FindWrongRestore(const Moment& moment, NodeLife& empty
     return contents.error().ToString();
   }
   std::map<PartitionId, Status> ends;
+  std::map<PartitionId, std::string> names;  // At that moment.
   const Status restored = archive::RestoreRepositories(
       files, *contents, {.until = moment.until}, empty.node(),
-      [&ends](const archive::ArchivedRepository& archived, const archive::Restored& one) {
+      [&](const archive::ArchivedRepository& archived, const archive::Restored& one) {
         ends[archived.partition] = one.end;
+        names[archived.partition] = archived.name;
       });
   if (!restored) {
     return restored.error().ToString();
@@ -162,11 +166,16 @@ std::string StoryArchive::FindWrongRestore(const Moment& moment, NodeLife& empty
     if (end == ends.end() || !end->second) {
       return name + ": " + (end == ends.end() ? "it is missing" : end->second.error().ToString());
     }
-    const auto tip = StoryClient::ReadRestoredTip(empty, name);
+    const auto tip = StoryClient::ReadRestoredTip(empty, names.at(end->first));
     const std::string wrong =
         tip ? FindWrongTip(known, moment.is_end, *tip) : tip.error().ToString();
     if (!wrong.empty()) {
       return fmt::format("{}: {}", name, wrong);
+    }
+    const Result<std::string> lfs = StoryClient::ReadRestoredLfs(empty, names.at(end->first));
+    if (!lfs || (moment.is_end && *lfs != known.lfs)) {
+      return fmt::format("{} had\n{}and is restored with\n{}", name, known.lfs,
+                         lfs ? *lfs : lfs.error().ToString());
     }
   }
   return {};

@@ -25,6 +25,7 @@ class StoryArchive {
       std::shared_ptr<StoryRepository> repository;
       std::optional<StoryRepository::State> state;  // Nothing: it changed just then.
       std::uint64_t floor = 0;                      // Of its branch.
+      std::string lfs{};                            // At the end: StoryClient::ReadLfs().
       std::set<git::ObjectId> sent{};               // No other commit can have been pushed.
     };
     archive::Until until{};

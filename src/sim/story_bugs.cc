@@ -44,6 +44,18 @@ constexpr auto kBugs = std::to_array<StoryBug>({
          node.transactions.testing.forget_point_reads = true;
        };
      }},
+    {"lost-lfs-file", "the bytes of an acknowledged LFS file are removed", 10,
+     [](StoryOptions& /*options*/) { mistakes.sweep_recorded_lfs_files = true; }},
+    {"pruned-lfs-file", "an LFS file is pruned although a branch points to it", 40,
+     [](StoryOptions& options) {
+       options.often = "prune";
+       mistakes.prune_needed_lfs_files = true;
+     }},
+    {"two-lock-owners", "a lock replaces one that was taken meanwhile", 40,
+     [](StoryOptions& options) {
+       options.busy = true;
+       options.plant = [](NodeOptions& node) { node.transactions.testing.forget_new_locks = true; };
+     }},
     {"old-copy", "a copy of the state takes the place of a replica that has newer entries", 40,
      [](StoryOptions& options) {
        options.often = "late-copy";
@@ -154,6 +166,11 @@ constexpr auto kBugs = std::to_array<StoryBug>({
      [](StoryOptions& options) {
        options.often = "split-delete";
        mistakes.delete_without_entry = true;
+     }},
+    {"renamed-away", "a node drops its replica when a name leaves the directory", 10,
+     [](StoryOptions& options) {
+       options.often = "rename";
+       mistakes.drop_renamed = true;
      }},
     {"half-fork", "a fork can be found before it is whole", 60,
      [](StoryOptions& options) {

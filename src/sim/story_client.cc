@@ -56,10 +56,19 @@ void StoryClient::JudgeRegister(const NodeLife& life, const std::string& where,
   }
 }
 
+// A recovery may have lost a rename.
+std::string StoryClient::ChooseName(StoryRepository& repository) {
+  const std::lock_guard lock(repository.mutex);
+  const std::vector<std::string>& later = repository.later_names;
+  return later.empty() || repository.forgiven || prng_.OneIn(2) ? repository.name
+                                                                : later[prng_.Below(later.size())];
+}
+
 Result<StoryClient::Handle> StoryClient::Find(NodeLife& life, StoryRepository& repository) {
   const State before = repository.state;
   auto [done, answer] = World::Promise<World::Found>();
-  life.node().FindRepository(repository.name, std::move(done));
+  const std::string name = ChooseName(repository);
+  life.node().FindRepository(name, std::move(done));
   Result<Handle> found = Await(std::move(answer), life, repository.name);
   was_gone_ = before == State::kGone;
   repository_ = &repository;
@@ -70,7 +79,7 @@ Result<StoryClient::Handle> StoryClient::Find(NodeLife& life, StoryRepository& r
   }
   // A state that is read later than the answer may have changed since.
   if (!found && found.error().code() == Code::kNotFound && before == State::kThere &&
-      repository.state == State::kThere) {
+      repository.state == State::kThere && (name == repository.name || !repository.forgiven)) {
     Judge(life, repository.name, "it was created, and is not found: " + found.error().ToString());
   }
   return found;
@@ -143,6 +152,10 @@ void StoryClient::Act() {
   const Result<Handle> open = Reach(life, *repository);
   if (open && prng_.OneIn(3)) {
     static_cast<void>(Push(*life, **open, *repository));
+  } else if (open && prng_.OneIn(4)) {
+    static_cast<void>(ToggleLock(*life, **open, *repository));
+  } else if (open && prng_.OneIn(6)) {
+    static_cast<void>(Upload(*life, **open, *repository));
   } else if (open) {
     const std::size_t key = prng_.Below(repository->keys.size());
     where_ = repository->name + " " + KeyName(key);
@@ -170,6 +183,7 @@ Status StoryClient::WriteKey(NodeLife& life, cluster::Repository& open, Register
 
 // The value of the branch is the content of its commit.
 Status StoryClient::Push(NodeLife& life, cluster::Repository& open, StoryRepository& repository) {
+  const std::optional<git::LfsPointer> file = QUORATE_TRY(ChooseLfsFile(life, open, repository));
   where_ = repository.name + " " + kBranch;
   RegisterCheck& check = repository.branch;
   const std::uint64_t floor = check.floor();
@@ -190,7 +204,7 @@ Status StoryClient::Push(NodeLife& life, cluster::Repository& open, StoryReposit
   QUORATE_TRY(life.node().CheckWritable(open));
   const std::string value = check.Next(before);
   const bool on_old = ForgetHistory(repository, parents);
-  const git::SmallPush push = git::MakeSmallPush(open.format(), value, parents);
+  const git::SmallPush push = MakeLfsPush(open.format(), value, parents, file);
   {
     const std::lock_guard lock(repository.mutex);
     repository.commits.emplace(push.commit, value);
@@ -215,6 +229,7 @@ Status StoryClient::Push(NodeLife& life, cluster::Repository& open, StoryReposit
   if (open.objects().newest_drop() != newest_drop) {  // As the server does.
     QUORATE_TRY(receiver->CheckAgain());
   }
+  QUORATE_TRY(file ? RequireLfsFile(transaction, *receiver, open.format(), *file) : Ok());
   QUORATE_TRY((*pack)->Persist());  // Unless the log will have it.
   QUORATE_TRY(transaction.DeclareObjectsRead());
   QUORATE_TRY(transaction.StagePack(open.id(), *std::move(pack)));
@@ -223,12 +238,12 @@ Status StoryClient::Push(NodeLife& life, cluster::Repository& open, StoryReposit
        .name = kBranch,
        .expected = txn::RefUpdate::Expectation{.value = tip},
        .value = txn::RefValue{.id = push.commit, .peeled = std::nullopt, .symref = {}}}));
-  if (on_old && prng_.OneIn(2)) {
+  if ((on_old || file) && prng_.OneIn(2)) {
     std::this_thread::sleep_for(
         std::chrono::milliseconds(prng_.Below(100)));  // What it needs may go.
   }
   QUORATE_TRY(Commit(life, open, std::move(transaction), check, value));
-  return on_old ? CheckTip(life, open) : Ok();
+  return on_old || file ? CheckTip(life, open) : Ok();
 }
 
 // A branch has everything that it needs, whatever is removed meanwhile.
@@ -329,7 +344,7 @@ Result<std::string> StoryClient::ReadAll(NodeLife& life, StoryRepository& reposi
       Judge(life, repository.name, fmt::format("{} lacks {}", tip->id.ToHex(), lost->ToHex()));
     }
   }
-  return all;
+  return all + QUORATE_TRY(CheckLfs(life, *open, repository));
 }
 
 Result<std::optional<git::ObjectId>> StoryClient::ReadTip(std::shared_ptr<NodeLife> life,
@@ -354,7 +369,7 @@ Result<std::optional<git::ObjectId>> StoryClient::ReadRestoredTip(NodeLife& life
   return std::optional(tip->id);
 }
 
-// An object that a commit needs, and that is not there.
+// An object that a commit needs, and that is not there, or a pointer whose LFS file is not.
 Result<std::optional<git::ObjectId>> StoryClient::FindLost(cluster::Repository& open,
                                                            const git::ObjectId& tip) {
   constexpr std::uint64_t kSizeMax = 1 << 20;
@@ -364,7 +379,7 @@ Result<std::optional<git::ObjectId>> StoryClient::FindLost(cluster::Repository& 
     const git::ObjectId id = next.back();
     next.pop_back();
     const std::optional<git::Object> object = QUORATE_TRY(open.objects().Find(id, kSizeMax));
-    if (!object) {
+    if (!object || QUORATE_TRY(LacksLfsFile(open, *object))) {
       return std::optional(id);
     }
     const auto checked =

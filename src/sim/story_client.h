@@ -1,5 +1,5 @@
-// What the clients of a story do: they write keys and push commits through any node, and read them
-// through others. RegisterCheck judges the answers.
+// What the clients of a story do: they write keys, push commits, upload LFS files and take locks through any node, and
+// read them through others. RegisterCheck and LockCheck judge the answers.
 #pragma once
 
 #include <cstdint>
@@ -9,8 +9,11 @@
 #include <vector>
 
 #include "base/prng.h"
+#include "git/lfs_pointer.h"
 #include "git/object_id.h"
+#include "git/testing/pack_builder.h"
 #include "sim/story_place.h"
+#include "txn/lfs_locks.h"
 
 namespace quorate::sim {
 
@@ -31,10 +34,15 @@ class StoryClient {
   // The same of a node without others. An error, too, if an object is missing.
   static Result<std::optional<git::ObjectId>> ReadRestoredTip(NodeLife& life,
                                                               const std::string& name);
+  // The LFS files and locks as text.
+  Result<std::string> ReadLfs(std::shared_ptr<NodeLife> life, StoryRepository& repository);
+  // The same of a node without others. An error, too, if the bytes of a file are missing.
+  static Result<std::string> ReadRestoredLfs(NodeLife& life, const std::string& name);
 
  private:
   using Handle = std::shared_ptr<cluster::Repository>;
 
+  std::string ChooseName(StoryRepository& repository);
   Result<Handle> Find(NodeLife& life, StoryRepository& repository);
   Result<Handle> Reach(std::shared_ptr<NodeLife>& life, StoryRepository& repository);
   void CheckDisks(const NodeLife& life, PartitionId partition, Lsn lsn, int meant);
@@ -51,6 +59,23 @@ class StoryClient {
   void Judge(const NodeLife& life, const std::string& where, const RegisterCheck::Complaint& found);
   void JudgeRegister(const NodeLife& life, const std::string& where,
                      const RegisterCheck::Complaint& found);
+
+  // story_client_lfs.cc
+  Result<git::LfsPointer> Upload(NodeLife& life, cluster::Repository& open,
+                                 StoryRepository& repository);
+  Result<std::optional<git::LfsPointer>> ChooseLfsFile(NodeLife& life, cluster::Repository& open,
+                                                       StoryRepository& repository);
+  static git::SmallPush MakeLfsPush(git::ObjectFormat format, const std::string& value,
+                                    const std::vector<git::ObjectId>& parents,
+                                    const std::optional<git::LfsPointer>& file);
+  static Status RequireLfsFile(txn::Transaction& transaction, git::PackReceiver& receiver,
+                               git::ObjectFormat format, const git::LfsPointer& file);
+  static Result<bool> LacksLfsFile(cluster::Repository& open, const git::Object& object);
+  Status ToggleLock(NodeLife& life, cluster::Repository& open, StoryRepository& repository);
+  Result<std::optional<txn::LfsLock>> ReadLock(NodeLife& life, cluster::Repository& open,
+                                               StoryRepository& repository);
+  Result<std::string> CheckLfs(NodeLife& life, cluster::Repository& open,
+                               StoryRepository& repository);
 
   StoryPlace& place_;
   Prng prng_;

@@ -5,6 +5,7 @@
 #include <array>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <utility>
 
 #include "cluster/cluster_admin.h"
@@ -28,6 +29,7 @@ std::span<const Story::Event> Story::Events() {
       {"leaderships", 6, 2, &Story::MoveLeaderships},
       {"create", 6, 1, &Story::CreateRepository},
       {"delete", 6, 1, &Story::DeleteRepository},
+      {"rename", 6, 1, &Story::RenameRepository},
       {"fork", 6, 1, &Story::Fork},
       {"leave-alone", 4, 1, &Story::LeaveAlone},
       {"prune", 6, 1, &Story::Prune},
@@ -235,13 +237,36 @@ void Story::DeleteThrough(const StoryNode& node,
   repository->state = State::kDeleting;
   errands_.emplace_back([this, life = std::move(life), repository]() mutable {
     const Status archived = life->node().AwaitArchived(repository->name);  // As the server does.
-    const Status deleted = archived ? life->world().Delete(repository->name) : archived;
+    const std::string name =
+        life->node().FindName(repository->partition).value_or(repository->name);
+    const Status deleted = archived ? life->world().Delete(name) : archived;
     Tell(fmt::format("{} is deleted through {}: {}", repository->name, life->name(),
                      deleted ? "ok" : deleted.error().ToString()));
     if (deleted && !life->dead()) {
       repository->state = State::kGone;
     } else if (!archived && !repository->forgiven) {
       repository->state = State::kThere;
+    }
+    life.reset();
+  });
+}
+
+// To a new name, or back to the first one. Clients go on using all of them.
+void Story::RenameRepository() {
+  const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
+  std::shared_ptr<NodeLife> life = AnyNode().life();
+  if (life == nullptr || repository == nullptr || repository->state != State::kThere) {
+    return;
+  }
+  const std::string to =
+      prng_.OneIn(3) ? repository->name : fmt::format("renamed-{}", prng_.Next());
+  errands_.emplace_back([this, life = std::move(life), repository, to]() mutable {
+    const Status renamed = life->world().Rename(repository->partition, to);
+    Tell(fmt::format("{} is renamed to {} through {}: {}", repository->name, to, life->name(),
+                     renamed ? "ok" : renamed.error().ToString()));
+    if (renamed && !life->dead()) {
+      const std::lock_guard lock(repository->mutex);
+      repository->later_names.push_back(to);
     }
     life.reset();
   });

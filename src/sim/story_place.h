@@ -14,7 +14,9 @@
 #include <vector>
 
 #include "base/prng.h"
+#include "git/lfs_pointer.h"
 #include "git/object_id.h"
+#include "sim/lock_check.h"
 #include "sim/register_check.h"
 #include "sim/story_node.h"
 
@@ -28,7 +30,7 @@ struct StoryRepository {
 
   explicit StoryRepository(std::string its_name) : name(std::move(its_name)) {}
 
-  const std::string name;
+  const std::string name;  // The first one. It leads to the repository after renames, too.
   std::atomic<State> state{State::kCreating};
   // Its group, once its creation has ended. Until then a reused name may lead to an earlier repository.
   std::atomic<PartitionId> partition{};
@@ -38,8 +40,11 @@ struct StoryRepository {
   std::atomic<bool> forgiven{false};    // It may have lost writes, as the fault model allows.
   std::array<RegisterCheck, 2> keys{};
   RegisterCheck branch{};
+  LockCheck lock{};
   std::mutex mutex{};                            // Guards what follows.
+  std::vector<std::string> later_names;          // Those whose rename was acknowledged.
   std::map<git::ObjectId, std::string> commits;  // With their values.
+  std::vector<git::LfsPointer> uploaded;         // The acknowledged LFS files, oldest first.
   std::optional<git::ObjectId>
       given_up{};  // What the branch pointed at when it last left its history behind.
 };

@@ -27,7 +27,7 @@ class Administrator:
         return done
 
     def act(self) -> None:
-        acts = (self.create, self.fork, self.delete, self.prune, self.prune, self.renew, self.move, self.drain, self.make_token)
+        acts = (self.create, self.fork, self.rename, self.delete, self.prune, self.prune, self.renew, self.move, self.drain, self.make_token)
         self.chance.choice(acts)()
         time.sleep(self.chance.random() * 2)
 
@@ -60,6 +60,18 @@ class Administrator:
                 known.check(tips.get(branch), begin)
             self.admit(name, tips)
 
+    def present_name(self, repository: Repository) -> str:
+        """A rename without an answer may have happened."""
+        name: str = json.loads(self.command("repo", "info", repository.name, "--json").stdout or "{}").get("name", repository.name)
+        return name
+
+    def rename(self) -> None:
+        repository = self.model.choose(self.chance)
+        self.last_name += 1
+        name = self.chance.choice([f"team/renamed-{self.last_name}", self.chance.choice(repository.names)])
+        if self.command("repo", "rename", self.present_name(repository), name).returncode == 0:
+            repository.names.append(name)
+
     def delete(self) -> None:
         if self.count() <= REPOSITORIES_MIN:
             return
@@ -68,7 +80,7 @@ class Administrator:
             for branch in repository.branches.values():
                 locks.enter_context(branch.lock)
             repository.doomed = time.time()
-        if self.command("repo", "delete", repository.name).returncode == 0:
+        if self.command("repo", "delete", self.present_name(repository)).returncode == 0:
             repository.deleted = time.time()
 
     def prune(self) -> None:

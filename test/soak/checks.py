@@ -31,7 +31,8 @@ def clone_and_list(node: Node, name: str, token: str, folder: pathlib.Path, *com
 
 
 def read_whole(node: Node, repository: Repository, token: str, folder: pathlib.Path) -> dict[str, str]:
-    return dict(clone_and_list(node, repository.name, token, folder, LIST_BRANCHES)[0])
+    """Also fetches the LFS files of all history."""
+    return dict(clone_and_list(node, repository.name, token, folder, LIST_BRANCHES, ["lfs", "fetch", "--all"])[0])
 
 
 def check_gitlab(nodes: list[Node], model: Model, writer: GitLabWriter, rails: Rails, folder: pathlib.Path) -> dict[str, str]:
@@ -50,6 +51,7 @@ def check_cluster(nodes: list[Node], model: Model, receiver: Receiver, folder: p
         for node in nodes:
             begin = time.time()
             tips[repository.name] = read_whole(node, repository, model.tokens["ann"], folder)
+            repository.path_lock.check(node, repository.name, model.tokens["ann"])
             for name, branch in repository.branches.items():
                 branch.note_read(tips[repository.name].get(name), begin)
     pushes = [push for one in model.existing(time.time()) for branch in one.branches.values() for push in branch.pushes]
@@ -68,7 +70,8 @@ def check_end(node: Node, model: Model, tips: Tips, unruly: Writer, folder: path
     for repository in model.existing(time.time()):
         restored = read_whole(node, repository, model.tokens["ann"], folder)
         expect(restored == tips[repository.name], f"{repository.name} had {tips[repository.name]}, and is restored with {restored}")
-        pushed = unruly.send(node, repository.name, "main", restored.get("main"), unruly.make_commit(None))
+        repository.path_lock.check(node, repository.names[-1], model.tokens["ann"])
+        pushed = unruly.send(node, repository.names[-1], "main", restored.get("main"), unruly.make_commit(None))
         expect("protected" in pushed.stderr, f"{repository.name} is restored without its rule: {pushed.stderr}")
     name = model.existing(time.time())[0].name
     for token, is_valid in {**model.spare_tokens, "": False}.items():

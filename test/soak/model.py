@@ -6,6 +6,7 @@ import random
 import threading
 import time
 
+from locks import PathLock
 from processes import expect
 
 BRANCHES = ("main", "topic")
@@ -46,8 +47,10 @@ class Branch:
 
 class Repository:
     def __init__(self, name: str, tips: dict[str, str]) -> None:
-        self.name = name
+        self.name = name  # The first one. It leads here after renames, too.
+        self.names = [name]  # With those whose rename was acknowledged.
         self.branches = {branch: Branch(f"{branch} of {name}", tips.get(branch)) for branch in BRANCHES}
+        self.path_lock = PathLock()
         self.created = time.time()  # With its rule.
         self.doomed = math.inf  # When its deletion began.
         self.deleted = math.inf  # When that was acknowledged.

@@ -112,6 +112,8 @@ class Soak:
                 self.end = 0
         tell(f"{sum(writer.acknowledged for writer in self.writers)} pushes, {self.faults} faults, {dict(self.administrator.succeeded)}")
         expect(all(writer.acknowledged for writer in self.writers), "a user could never push")
+        tell(f"LFS: {sum(writer.files for writer in self.writers)} files, {sum(writer.locks for writer in self.writers)} locks")
+        expect(any(writer.files for writer in self.writers), "no LFS file could be uploaded")
         tell(f"GitLab: {self.gitlab.summary()}")
 
     def restore(self, name: str, *options: str) -> Node:

@@ -22,6 +22,8 @@ from day import day_rows
 from fleet import fleet_rows
 from forks import fork_rows, pruning_rows
 from history import make_history, make_noise
+from imports import import_row
+from lfs import lfs_rows
 from measure import Bench, Engine
 from nodes import Cluster
 from queries import query_rows
@@ -34,10 +36,10 @@ from archive import archive_rows
 from cluster import Sizes, compare_cluster
 
 PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "memory", "engine", "upkeep", "cluster",
-         "replicas", "backup", "forks", "pruning", "access", "own", "day", "fleet", "queries")
+         "replicas", "backup", "forks", "pruning", "access", "own", "day", "fleet", "queries", "lfs")
 PARTS_AGAINST = ("push", "lsrefs", "fetch")
 QUICK = {"rounds": 1, "seconds": 0.5, "refs": 1000, "clone_megabytes": 2, "push_megabytes": 10, "replica_megabytes": 20, "pushes": 200,
-         "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200}
+         "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200, "lfs_megabytes": 20, "lfs_files": 20}
 
 def small_pushes(bench: Bench, quorate: Quorate, peer: HttpBackend) -> None:
     for server in (quorate, peer):
@@ -219,13 +221,16 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
     if wanted("pruning"):
         pruning_rows(bench, quorate("pruning"), folder / "pruned", arguments.replica_megabytes)
         servers.pop().stop()
+    if wanted("lfs"):
+        lfs_rows(bench, binary, folder / "lfs", servers, arguments.lfs_megabytes, arguments.lfs_files)
+        import_row(bench, binary, folder / "import", servers, arguments.small)
     if wanted("access"):
         access_rows(bench, binary, folder / "access", servers)
     if wanted("queries"):
         shared_branch_row(bench, binary, folder / "writers", servers)
     if arguments.repository and wanted("queries"):
         query_rows(bench, binary, folder / "queries", servers, arguments.repository.resolve(), 10 if arguments.quick else 1000)
-    if arguments.only and arguments.only <= {"cluster", "replicas", "backup", "forks", "pruning", "access", "queries"}:
+    if arguments.only and arguments.only <= {"cluster", "replicas", "backup", "forks", "pruning", "access", "queries", "lfs"}:
         return
     main_server = quorate("main")
     peer = HttpBackend(folder / "peer")
@@ -269,8 +274,10 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--archived", type=int, default=1000, help="small repositories, before they are restored")
     parser.add_argument("--replica-megabytes", type=int, default=300,
                         help="of the repository whose replica was away, or that is restored, forked, pruned")
+    parser.add_argument("--lfs-megabytes", type=int, default=2000, help="of the large LFS file")
+    parser.add_argument("--lfs-files", type=int, default=1000, help="of the repository whose replica misses one")
     parser.add_argument("--failovers", type=int, default=10, help="of each kind")
-    parser.add_argument("--small", type=int, default=1000, help="small repositories of the node that is wiped")
+    parser.add_argument("--small", type=int, default=1000, help="small repositories of the node that is wiped, or that are imported")
     parser.add_argument("--sleeping", type=int, default=10_000, help="repositories that nobody uses")
     parser.add_argument("--many", type=int, default=50_000, help="repositories with which a node starts and is replaced")
     parser.add_argument("--repository", type=pathlib.Path, metavar="FOLDER", help="a repository to push and clone (parts: own, day)")

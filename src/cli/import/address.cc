@@ -9,6 +9,22 @@
 
 namespace quorate::cli {
 
+namespace {
+
+// Where the '@' after the credential is. People paste passwords with a slash: what precedes that is no HOST:PORT.
+std::size_t FindEndOfCredential(std::string_view url, std::size_t begin) {
+  const std::string_view authority = url.substr(0, url.find('/', begin));
+  const std::size_t at = authority.rfind('@');
+  const std::size_t colon = authority.find(':', begin);
+  const bool is_cut =
+      at == std::string_view::npos && colon != std::string_view::npos && authority[begin] != '[' &&
+      (colon + 1 == authority.size() ||
+       authority.find_first_not_of("0123456789", colon + 1) != std::string_view::npos);
+  return is_cut ? url.rfind('@') : at;
+}
+
+}  // namespace
+
 SourceAddress SourceAddress::Parse(std::string_view given) {
   constexpr std::string_view kFile = "file://";
   if (given.starts_with(kFile)) {
@@ -20,7 +36,7 @@ SourceAddress SourceAddress::Parse(std::string_view given) {
     return address;
   }
   const std::size_t begin = scheme + 3;
-  const std::size_t at = given.substr(0, given.find('/', begin)).rfind('@');
+  const std::size_t at = FindEndOfCredential(given, begin);
   if (at == std::string_view::npos || !address.is_http()) {
     return address;
   }

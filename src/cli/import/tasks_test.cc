@@ -17,6 +17,17 @@ TEST(ImportTasksTest, AUrlLosesItsCredentialAndGivesAName) {
   EXPECT_EQ(task.name, "team/Tool");
 }
 
+TEST(ImportTasksTest, APasswordMayHaveASlash) {
+  for (const std::string password : {"a/b=", "/a", "a/b@c"}) {
+    const ImportTask task = TasksOfSource("https://ann:" + password + "@old/tool", "").at(0);
+    EXPECT_EQ(task.source.text, "https://old/tool");
+    EXPECT_EQ(task.source.password, password);
+  }
+  for (const char* url : {"http://old:80/x@y", "http://[::1]/x@y", "http://old/x:y@z"}) {
+    EXPECT_EQ(TasksOfSource(url, "").at(0).source.text, url);
+  }
+}
+
 TEST(ImportTasksTest, SshKeepsItsUser) {
   for (const char* url : {"git@old.example:tool.git", "ssh://git@old.example/tool"}) {
     const ImportTask task = TasksOfSource(url, "").at(0);

@@ -56,6 +56,22 @@ test_expect_success 'what is left out is named' '
   test_must_fail quorate repo import odd.git --update >said && grep "missing: reference refs/heads/main: its history is broken" said &&
   same "$(remote_ref odd trunk) $(remote_ref odd main)" "$(git -C odd.git rev-parse trunk main^ | xargs)"'
 
+test_expect_success 'references whose objects are out of reach are missing, and so is a broken default branch' '
+  make_source lender.git && git clone --quiet --bare --shared lender.git debtor.git &&
+  git -C debtor.git branch pages "$(git -C debtor.git commit-tree -m own "$(git -C debtor.git mktree </dev/null)")" &&
+  git -C debtor.git symbolic-ref HEAD refs/heads/pages && mv lender.git away.git &&
+  test_must_fail quorate repo import debtor.git >said && grep "missing: reference refs/heads/main: .* alternate .*lender.git" said &&
+  mv away.git lender.git && git -C lender.git repack --quiet -a -d && index=$(echo lender.git/objects/pack/*.idx) && mv "$index" aside &&
+  test_must_fail quorate repo import debtor.git >said && grep "missing: reference refs/heads/main: .*idx cannot be read" said &&
+  mv aside "$index" && quorate repo import debtor.git && arrived debtor.git debtor &&
+  : >lender.git/refs/heads/trunk && test_must_fail quorate repo import lender.git >said && grep "missing: reference refs/heads/trunk" said'
+
+test_expect_success 'links take no names from folders, and repositories inside another are named' '
+  make_source home/git/web/shop.git && make_source home/private.git && make_source mounted/far.git &&
+  ln --symbolic web home/git/current && ln --symbolic .. home/git/up && ln --symbolic ../../mounted home/git/more &&
+  quorate repo import home/git --as l/ --dry-run >said && same "$(grep --only-matching "^l/[^ ]*" said | xargs)" "l/more/far l/web/shop" &&
+  git init --quiet home/git && quorate repo import home/git/ --as l/ --dry-run >said && grep "left out: repositories web/shop.git:" said'
+
 test_expect_success 'a dry run finds bad sources, and they stop no other' '
   make_source bad/good.git && git clone --quiet --bare --depth 1 "file://$PWD/bad/good.git" bad/shallow.git && mkdir bad/none.git &&
   for name in "what?.git" twin.git twin; do cp --recursive bad/good.git "bad/$name"; done &&

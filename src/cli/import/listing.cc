@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <filesystem>
+#include <fstream>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -70,6 +71,56 @@ Status CheckRefsReadable(const GitFolder& folder) {
   return Ok();
 }
 
+std::string FaultOfAlternates(const fs::path& objects) {
+  std::ifstream alternates(objects / "info" / "alternates");
+  for (std::string line; std::getline(alternates, line);) {
+    if (!line.empty() && !line.starts_with('#') &&
+        ::access((objects / line).c_str(), R_OK | X_OK) != 0) {
+      return fmt::format("its alternate {} cannot be read", line);
+    }
+  }
+  return "";
+}
+
+std::string FaultOfObjectFiles(const fs::path& objects) {
+  std::error_code error;
+  for (fs::recursive_directory_iterator entry(objects, error), end; !error && entry != end;
+       entry.increment(error)) {
+    const fs::path needed = entry->path().extension() == ".pack"
+                                ? fs::path(entry->path()).replace_extension(".idx")
+                                : entry->path();
+    for (const fs::path& file : {entry->path(), needed}) {
+      if (::access(file.c_str(), R_OK) != 0) {
+        return fmt::format("{} cannot be read", file.string());
+      }
+    }
+  }
+  return error ? fmt::format("{} cannot be read", objects.string()) : "";
+}
+
+// Why an object that Git calls missing may well exist; empty if all objects of the source are in reach.
+std::string FaultOfObjects(const GitFolder& folder) {
+  for (const fs::path& objects : folder.ObjectFolders()) {
+    for (const auto look : {FaultOfAlternates, FaultOfObjectFiles}) {
+      if (std::string fault = look(objects); !fault.empty()) {
+        return fault;
+      }
+    }
+  }
+  return "";
+}
+
+// A stale reference is litter, but a repository without its default branch is not whole.
+void RequireDefaultBranch(RefListing& listing) {
+  if (!listing.head.starts_with(kSymbolicPrefix)) {
+    return;
+  }
+  const auto broken = listing.skipped.find(listing.head.substr(kSymbolicPrefix.size()));
+  if (broken != listing.skipped.end()) {
+    broken->second.is_missing = true;
+  }
+}
+
 void AddIgnoredRefs(RefListing& listing, std::string_view errors) {
   for (const std::string_view line : Pieces(errors)) {
     const std::size_t name = line.find(" refs/");
@@ -95,10 +146,16 @@ Result<RefListing> ListRefsOf(const GitFolder& folder, bool asks_types) {
     ids.emplace_back(lines[i].substr(0, lines[i].find(' ')));
   }
   const std::vector<std::string> types = QUORATE_TRY(folder.TypesOf(ids));
+  const std::string fault = asks_types ? "" : FaultOfObjects(folder);
   RefListing listing;
   for (std::size_t i = 0; i < lines.size(); ++i) {
     const std::vector<std::string_view> words = Pieces(lines[i], ' ');
     const std::string name(words.at(2));
+    if (!fault.empty() && types[i] == "missing") {
+      listing.Skip(name, fmt::format("the source lacks the object {}, and {}", words[0], fault),
+                   /*is_missing=*/true);
+      continue;
+    }
     AddListedRef(listing, name, words[0], asks_types ? words[1] : types[i]);
     if (words.size() > 3 && listing.refs.contains(name)) {
       listing.symbolic.push_back(name);
@@ -139,6 +196,7 @@ Result<RefListing> ListFolder(const GitFolder& folder) {
   RefListing listing =
       listed ? *std::move(listed) : QUORATE_TRY(ListRefsOf(folder, /*asks_types=*/false));
   SetListedHead(listing, QUORATE_TRY(ReadHeadOf(folder)));
+  RequireDefaultBranch(listing);
   return listing;
 }
 

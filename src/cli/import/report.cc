@@ -23,11 +23,12 @@ struct OmissionWords {
 };
 
 const OmissionWords& WordsOf(Omission::Kind kind) {
-  static constexpr std::array<OmissionWords, 5> kWords = {{{"hooks", "hooks"},
+  static constexpr std::array<OmissionWords, 6> kWords = {{{"hooks", "hooks"},
                                                            {"settings", "settings"},
                                                            {"reference", "reference"},
                                                            {"lfs_file", "LFS file"},
-                                                           {"lfs_config", "file"}}};
+                                                           {"lfs_config", "file"},
+                                                           {"repositories", "repositories"}}};
   return kWords.at(static_cast<std::size_t>(kind));
 }
 

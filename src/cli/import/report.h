@@ -10,7 +10,14 @@ namespace quorate::cli {
 
 // Something of the source that the server does not have afterwards, or the reverse.
 struct Omission {
-  enum class Kind : std::uint8_t { kHooks, kSettings, kReference, kLfsFile, kLfsConfig };
+  enum class Kind : std::uint8_t {
+    kHooks,
+    kSettings,
+    kReference,
+    kLfsFile,
+    kLfsConfig,
+    kRepositories
+  };
 
   Kind kind;
   std::string name;

@@ -107,6 +107,37 @@ void NoteHooks(ImportSource& source) {
   }
 }
 
+// A stray `git init` in a folder of repositories must not hide them in silence. A working tree may be huge, so the search is shallow.
+void NoteInnerRepositories(ImportSource& source) {
+  constexpr int kDepthMax = 2;
+  constexpr std::array<std::string_view, 7> kOwn = {".git", "objects", "refs",     "logs",
+                                                    "lfs",  "modules", "worktrees"};
+  const fs::path root = source.address.text;
+  std::set<std::string> names;
+  std::error_code error;
+  for (fs::recursive_directory_iterator
+           entry(root, fs::directory_options::skip_permission_denied, error),
+       end;
+       !error && entry != end; entry.increment(error)) {
+    std::error_code unknown;
+    const bool looks = entry->is_directory(unknown) && !entry->is_symlink(unknown) &&
+                       std::ranges::count(kOwn, entry->path().filename().string()) == 0;
+    const bool found = looks && IsRepositoryFolder(entry->path());
+    if (found) {
+      names.insert(entry->path().lexically_relative(root).string());
+    }
+    if (!looks || found || entry.depth() == kDepthMax) {
+      entry.disable_recursion_pending();
+    }
+  }
+  if (!names.empty()) {
+    source.left_out.push_back(
+        {.kind = Omission::Kind::kRepositories,
+         .name = fmt::format("{}", fmt::join(names, ", ")),
+         .reason = "they lie inside this one; import them by their own paths"});
+  }
+}
+
 std::vector<SourceAddress> LfsServersIn(const GitConfig& config) {
   std::vector<SourceAddress> servers;
   for (const auto& [name, value] : config) {
@@ -215,6 +246,7 @@ Result<ImportSource> ImportSource::Open(SourceAddress address, std::string_view 
   if (source.clone == nullptr) {
     NoteHooks(source);
     NoteSettings(source);
+    NoteInnerRepositories(source);
   }
   QUORATE_TRY(ListSource(source));
   HistoryScan scan = QUORATE_TRY(ScanHistory(source.folder, source.listing));

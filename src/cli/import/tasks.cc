@@ -50,10 +50,15 @@ std::string LastNameOf(const SourceAddress& source) {
   return std::string(stem.substr(stem.find_last_of(source.is_path ? "/" : "/:") + 1));
 }
 
+bool IsAtOrBelow(const fs::path& path, const fs::path& folder) {
+  return std::ranges::mismatch(folder, path).in1 == folder.end();
+}
+
 // Finds the repositories below a folder. It follows symbolic links, and looks into no repository.
 class FolderSearch {
  public:
-  explicit FolderSearch(std::vector<ImportTask>& tasks) : tasks_(tasks) {}
+  FolderSearch(fs::path root, std::vector<ImportTask>& tasks)
+      : root_(std::move(root)), tasks_(tasks) {}
 
   void Search(const fs::path& folder, const std::string& prefix) {
     std::error_code error;
@@ -77,19 +82,28 @@ class FolderSearch {
       const std::string name = prefix + one.filename().string();
       if (IsRepositoryFolder(one) || one.extension() == ".git" || one.filename() == ".git") {
         Add(one, WithoutGitSuffix(name), "");
-      } else {
+      } else if (!LeadsBack(one)) {
         Search(one, name + "/");
       }
     }
   }
 
  private:
+  // Such a link would take the names of a folder that the search finds anyway, or bring in the root's neighbours.
+  bool LeadsBack(const fs::path& folder) const {
+    std::error_code error;
+    const fs::path target = fs::canonical(folder, error);
+    return !error && fs::is_symlink(folder, error) &&
+           (IsAtOrBelow(target, root_) || IsAtOrBelow(root_, target));
+  }
+
   void Add(const fs::path& folder, std::string name, std::string error) {
     tasks_.push_back({.source = {.text = folder.string(), .is_path = true},
                       .name = std::move(name),
                       .error = std::move(error)});
   }
 
+  const fs::path root_;  // Canonical.
   std::vector<ImportTask>& tasks_;
   std::set<fs::path> seen_;
 };
@@ -105,7 +119,7 @@ std::vector<ImportTask> TasksOfSource(std::string_view source, std::string_view 
   std::vector<ImportTask> tasks;
   if (address.is_path && fs::is_directory(address.text, unknown) &&
       !IsRepositoryFolder(address.text)) {
-    FolderSearch(tasks).Search(address.text, AsPrefix(as));
+    FolderSearch(fs::canonical(address.text, unknown), tasks).Search(address.text, AsPrefix(as));
     if (tasks.empty()) {
       tasks.push_back({.source = address,
                        .name = std::string(as),

@@ -1058,7 +1058,7 @@ paths:
           description: OK
           content:
             application/json:
-              schema: {allOf: [{$ref: '#/components/schemas/Grant'}, {type: object, properties: {nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}}]}
+              schema: {allOf: [{$ref: '#/components/schemas/Grant'}, {type: object, properties: {nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}, warning: {type: string}}}]}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/webhooks:
     get:
@@ -1164,7 +1164,7 @@ paths:
           application/json:
             schema: {type: object, required: [script], properties: {script: {type: string}, on_refusal: {$ref: '#/components/schemas/OnRefusal'}}}
       responses:
-        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {event: {type: string}, scope: {type: string}}}}}}
+        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {event: {type: string}, scope: {type: string}, warning: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: removeScript
@@ -1173,7 +1173,7 @@ paths:
       description: Only through the server's admin socket.
       parameters: [{$ref: '#/components/parameters/scope'}]
       responses:
-        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {event: {type: string}, scope: {type: string}}}}}}
+        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {event: {type: string}, scope: {type: string}, warning: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster:
     get:

@@ -186,8 +186,9 @@ Status GroupRemove(ApiClient& client, const AccessArguments& arguments) {
 Status GrantSet(ApiClient& client, const AccessArguments& arguments) {
   const Json request = {
       {"subject", arguments.subject}, {"level", arguments.level}, {"scope", arguments.scope}};
-  QUORATE_TRY(Ask(client, "PUT", "/api/v1/grants", request.dump()));
+  const Json answer = QUORATE_TRY(Ask(client, "PUT", "/api/v1/grants", request.dump()));
   Print("{} may {} {}\n", arguments.subject, arguments.level, arguments.scope);
+  PrintWarning(answer);
   return Ok();
 }
 

@@ -25,6 +25,12 @@ void PrintJson(const Json& document) {
   fmt::print("{}\n", EscapeControlsInJson(document.dump(2)));
 }
 
+void PrintWarning(const Json& answer) {
+  if (answer.contains("warning")) {
+    Print("warning: {}\n", Text(answer, "warning"));
+  }
+}
+
 std::string Text(const Json& object, const char* field) {
   const auto found = object.find(field);
   if (found == object.end() || found->is_null()) {

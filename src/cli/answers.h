@@ -26,6 +26,8 @@ Result<Json> FollowJob(ApiClient& client, std::string_view method, std::string_v
                        bool quiet, std::string_view body);
 
 void PrintJson(const Json& document);
+// Prints the member `warning`, if there is one.
+void PrintWarning(const Json& answer);
 
 // A member as text; "-" if it is missing or null.
 std::string Text(const Json& object, const char* field);

@@ -46,11 +46,12 @@ Status HookSet(ApiClient& client, const HookArguments& arguments) {
   if (arguments.on_refusal != "retry") {  // Earlier releases refuse the member.
     request["on_refusal"] = arguments.on_refusal;
   }
-  QUORATE_TRY(Ask(client, "PUT", PathOf(arguments), request.dump()));
+  const Json answer = QUORATE_TRY(Ask(client, "PUT", PathOf(arguments), request.dump()));
   Print("{} runs for each push to {} from now on, on {}\n", arguments.event,
         arguments.scope == "*" ? "any repository" : arguments.scope,
         arguments.event == "post-receive" ? "the node that leads the repository"
                                           : "whichever node it arrives");
+  PrintWarning(answer);
   return Ok();
 }
 

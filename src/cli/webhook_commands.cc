@@ -109,9 +109,7 @@ Status WebhookAdd(ApiClient& client, const WebhookArguments& arguments) {
   }
   const Json answer = QUORATE_TRY(Ask(client, "POST", kWebhooks, request.dump()));
   Print("{} is called after each push to {} from now on\n", arguments.url, arguments.scope);
-  if (answer.contains("warning")) {
-    Print("warning: {}\n", Text(answer, "warning"));
-  }
+  PrintWarning(answer);
   return Ok();
 }
 

@@ -84,6 +84,12 @@ test_expect_success 'the former name has the grants of the new one' '
   test_must_fail as bob repo info team/tool && test_must_fail as ann grant set eve admin team/tool &&
   push ci team/tool && has_all ci platform/tool'
 
+test_expect_success 'a grant, webhook or script for a former name comes with a warning' '
+  quorate grant set bob read team/tool | grep "^warning: team/tool is a former name" && quorate grant remove bob team/tool &&
+  quorate webhook add late http://127.0.0.1:1/ --scope team/tool | grep "^warning: team/tool is a former name" && quorate webhook remove late &&
+  set_hook pre-receive team/tool false | grep "^warning: team/tool is a former name" && quorate hook remove pre-receive --scope team/tool &&
+  same "$(quorate grant set eve read platform/)" "eve may read platform/"'
+
 test_expect_success 'no script hears of a push twice, or of one from before it applied' '
   git -C w rev-parse main >>expected && eventually has_lines "$work/told-team-tool" 2 && eventually has_lines "$work/told-platform-" 1 &&
   same "$(cat "$work/told-team-tool")" "$(cat expected)" && same "$(cat "$work/told-platform-")" "$(tail -n 1 expected)"'

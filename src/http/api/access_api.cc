@@ -12,6 +12,7 @@
 #include "access/access_changes.h"
 #include "http/common/json_request.h"
 #include "service/commands/change_access.h"
+#include "service/commands/rename.h"
 #include "txn/blocking.h"
 
 namespace quorate::http {
@@ -295,10 +296,14 @@ Result<Json> SetGrant(Request& request) {
       .scope = scope,
       .what = fmt::format("grant {} {} on {}", subject, access::LevelName(level), scope)};
   Json not_told = QUORATE_TRY(Change(request, change, make));
-  return Json{{"subject", subject},
-              {"level", access::LevelName(level)},
-              {"scope", scope},
-              {"nodes_not_told", std::move(not_told)}};
+  Json answer = {{"subject", subject},
+                 {"level", access::LevelName(level)},
+                 {"scope", scope},
+                 {"nodes_not_told", std::move(not_told)}};
+  if (const auto warning = service::WarningForScope(table, scope)) {
+    answer["warning"] = *warning;
+  }
+  return answer;
 }
 
 }  // namespace quorate::http

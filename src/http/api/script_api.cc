@@ -11,6 +11,7 @@
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
 #include "service/commands/change_access.h"
+#include "service/commands/rename.h"
 
 namespace quorate::http {
 namespace {
@@ -43,7 +44,11 @@ Result<Json> ChangeScript(const Request& request, const std::optional<std::strin
                   : changes.RemoveScript(event, scope);
   };
   QUORATE_TRY(service::ChangeAccess(request.services, request.context, change, make));
-  return Json{{"event", event}, {"scope", scope}};
+  Json answer = {{"event", event}, {"scope", scope}};
+  if (const auto warning = service::WarningForScope(request.node().access(), scope)) {
+    answer["warning"] = *warning;
+  }
+  return answer;
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
 #include "http/common/json_request.h"
+#include "service/commands/rename.h"
 #include "service/commands/webhook_commands.h"
 #include "txn/changes.h"
 
@@ -83,7 +84,10 @@ Result<Json> PostWebhook(Request& request) {
   webhook.skips_refused = QUORATE_TRY(SkipsRefused(json));
   QUORATE_TRY(service::AddWebhook(request.services, request.context, name, webhook));
   Json answer = {{"name", name}};
-  if (const auto warning = hooks::WarningFor(webhook.url, request.services.options.webhook_hosts)) {
+  const auto of_scope = service::WarningForScope(request.node().access(), webhook.scope);
+  if (const auto warning =
+          of_scope ? of_scope
+                   : hooks::WarningFor(webhook.url, request.services.options.webhook_hosts)) {
     answer["warning"] = *warning;
   }
   return answer;

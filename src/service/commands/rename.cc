@@ -89,6 +89,17 @@ Status CheckIsNotFormer(const access::AccessTable& table, const std::string& nam
              : Status(Error(Code::kNotFound, fmt::format("{} was renamed to {}", name, present)));
 }
 
+std::optional<std::string> WarningForScope(const access::AccessTable& table,
+                                           const std::string& scope) {
+  if (table.PresentName(scope) == scope) {
+    return std::nullopt;
+  }
+  return fmt::format(
+      "{0} is a former name, so this does not apply to the repository that had it; "
+      "`quorate repo info {0}` shows its present name",
+      scope);
+}
+
 Result<RenameReport> RenameRepository(const Services& services, const RequestContext& context,
                                       cluster::Repository& repository,
                                       const access::Renaming& renaming) {

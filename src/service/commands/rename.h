@@ -2,6 +2,7 @@
 // leading to the repository (docs/operating/renaming.md).
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,5 +32,9 @@ Result<RenameReport> RenameRepository(const Services& services, const RequestCon
 // kNotFound for a former name, with the present one. A command that frees a name must not act on a repository that has
 // moved on. REQUIRES: the caller may read the repository.
 Status CheckIsNotFormer(const access::AccessTable& table, const std::string& name);
+
+// For whoever sets a grant, webhook or script on a former name, and means the repository. Nothing for other scopes.
+std::optional<std::string> WarningForScope(const access::AccessTable& table,
+                                           const std::string& scope);
 
 }  // namespace quorate::service

@@ -20,7 +20,7 @@ unpack() {
   promtool) is_offered promtool || packages=(prometheus) ;;  # A package of its own from Debian 13 on.
   esac
   # Two tests may do this at once. The folder appears whole, and the first one stays.
-  (cd "$(mktemp -d "$unpacked.XXXXXX")" && trap 'rm -rf "$PWD"' EXIT && apt-get download --quiet=2 "${packages[@]}" &&
+  (scratch=$(mktemp -d "$unpacked.XXXXXX") && trap 'rm -rf "$scratch"' EXIT && cd "$scratch" && apt-get download --quiet=2 "${packages[@]}" &&
     for package in *.deb; do dpkg --extract "$package" root || exit; done && mv --no-target-directory root "$unpacked")
   [[ -x $unpacked/$program ]] || { echo "$1 cannot be fetched; does 'apt-get update' help?" >&2; return 1; }
 }

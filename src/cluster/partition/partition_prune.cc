@@ -2,6 +2,7 @@
 // replica.
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
 #include <limits>
 #include <set>
 #include <string>
@@ -107,6 +108,24 @@ Result<txn::Snapshot> BeginPrune(txn::TransactionManager& transactions, const Pr
   return transactions.LocalSnapshot();
 }
 
+// A file that no replica has intact serves no reference, and its record stops the archive, forks and new replicas. So
+// its pointers do not keep it from a purge.
+Status OverlookLostLfsFiles(Partition& partition, const std::stop_token& cancelled,
+                            PruneReport& report) {
+  const auto go_on = [&cancelled](std::size_t) {
+    return cancelled.stop_requested() ? Status(Error(Code::kCancelled, "the purge was stopped"))
+                                      : Ok();
+  };
+  for (const auto& [blob, file] : report.reached_pointers) {
+    const Status intact = partition.objects().lfs().Check(file, go_on);
+    QUORATE_TRY(go_on(0));
+    if (!intact && !partition.MendLfsFile(file)) {
+      std::erase(report.still_reached, blob);
+    }
+  }
+  return Ok();
+}
+
 }  // namespace
 
 Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
@@ -127,6 +146,7 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
   if (!options.named_lfs_files.empty()) {
     QUORATE_TRY(FindReachedLfsFiles(*transactions_, *objects_, options.named_lfs_files,
                                     cancelled.get_token(), report));
+    QUORATE_TRY(OverlookLostLfsFiles(*this, cancelled.get_token(), report));
   }
   if (report.still_reached.empty() && (!purges || !options.named.empty())) {
     report = QUORATE_TRY(DropObjects(options, cancelled.get_token()));

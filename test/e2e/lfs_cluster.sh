@@ -53,6 +53,14 @@ test_expect_success 'damaged bytes never make a complete answer, and the downloa
   same "$(lfs_get "$(at $node)" w/7.bin)" 200 && cmp got w/7.bin &&
   test_must_fail lfs_get "$(at $node)" w/large.bin && same "$(lfs_get "$(at $node)" w/large.bin)" 200 && cmp got w/large.bin'
 
+test_expect_success 'a batch refuses uploads while the disks of most replicas are full' '
+  printf "[limits]\nfree_disk_bytes = 1099511627776\n" >full.toml && head -c 100 /dev/urandom >unsent &&
+  for node in "${voters[@]:1}"; do lose $node && start_member $node --config "$PWD/full.toml" || return 1; done &&
+  is_refused() { lfs_batch "$(at "${voters[0]}")" upload unsent --include >answer && grep "^HTTP/1.1 507" answer; } &&
+  eventually is_refused && grep "disk is almost full on node" answer &&
+  for node in "${voters[@]:1}"; do lose $node && start_member $node || return 1; done &&
+  has_room() { lfs_batch "$(at "${voters[0]}")" upload unsent | grep href; } && eventually has_room'
+
 test_expect_success 'files outlive the node that took them, and pushes go on' '
   lfs_commit w last.bin 3000000 && lfs_push w "$(at "${voters[0]}")" && lose "${voters[0]}" &&
   lfs_clones "$(at $fourth)" w && lfs_commit w after.bin 3000000 && lfs_push w "$(at $fourth)" && lfs_clones "$(at "${voters[2]}")" w'

@@ -71,10 +71,27 @@ test_expect_success 'fsck lists pointers without a file' '
   repo fsck art >said && cat said && grep "^pointer without a file: $(id_of unsent.bin) unsent.bin" said'
 
 test_expect_success 'fsck reports files that no node has intact, and a clone brings them back' '
-  stored dropped.bin -delete && for file in $(stored small.bin); do rm "$file" && echo rot >"$file"; done &&
+  add tiny.bin 100 && git -C w push -q origin main && eventually has_copies tiny.bin 3 &&
+  stored dropped.bin -delete && for file in $(stored tiny.bin); do rm "$file" && echo rot >"$file"; done &&
   test_must_fail repo fsck art >said 2>&1 && cat said &&
-  grep "$(id_of dropped.bin) is missing" said && grep "$(id_of small.bin) has other bytes" said &&
+  grep "$(id_of dropped.bin) is missing" said && grep "$(id_of tiny.bin) has other bytes" said &&
   git -C w lfs push --all origin && repo fsck art && clones art'
+
+test_expect_success 'a push brings back lost files that no check has found yet' '
+  stored dropped.bin -delete && stored tiny.bin -delete &&
+  git -C w lfs push --all origin && serves art dropped.bin && serves art tiny.bin'
+
+test_expect_success 'an upload replaces a small file whose damage the node has not noticed' '
+  repo fsck art && for file in $(stored tiny.bin); do damage "$file"; done &&
+  curl --silent --fail --upload-file tiny.bin "$url/art.git/info/lfs/objects/$(id_of tiny.bin)" && serves art tiny.bin'
+
+test_expect_success 'a purge gives up a needed file only if no node has it' '
+  add lost.bin 300000 && git -C w lfs push --object-id origin "$(id_of lost.bin)" && git -C w push -q --no-verify origin main &&
+  eventually has_copies lost.bin 3 && rm $(stored lost.bin | sed 3d) &&
+  test_must_fail repo purge art "$(id_of lost.bin)" && serves art lost.bin &&
+  stored lost.bin -delete && test_must_fail repo fork art second &&
+  repo purge art "$(id_of lost.bin)" | grep "^removed 1 LFS file" && repo fork art second &&
+  repo fsck art >said && grep "^pointer without a file: $(id_of lost.bin)" said'
 
 test_expect_success 'a fork outlives its origin' '
   repo delete art && clones twin && cmp copy/large.bin large.bin'

@@ -16,7 +16,6 @@
 #include "http/lfs/lfs_caller.h"
 #include "http/lfs/lfs_route.h"
 #include "net/hop.h"
-#include "objects/lfs_store.h"
 #include "service/lfs/transfers.h"
 
 namespace quorate::http {
@@ -80,7 +79,8 @@ class BatchAnswer {
   Status AskForLostFiles() {
     for (std::size_t i = 0; i < sizes_.size(); ++i) {
       const std::optional<Sha256Digest>& id = batch_.objects[i].id;
-      if (id && sizes_[i] && request_.repository->objects().lfs().IsLost(*id)) {
+      if (id && sizes_[i] &&
+          service::LacksLfsBytes(request_.services, *request_.repository, *id, *sizes_[i])) {
         sizes_[i].reset();
       }
     }
@@ -122,7 +122,8 @@ class BatchAnswer {
 
   Awaitable<Status> PrepareLinks(std::uint64_t bytes) {
     if (uploads_) {
-      Status admitted = co_await service::AdmitLfsUploads(request_.services, bytes);
+      Status admitted =
+          co_await service::AdmitLfsUploads(request_.services, request_.repository.get(), bytes);
       if (!admitted) {
         co_return admitted;
       }

@@ -121,7 +121,8 @@ Awaitable<Status> SendLfsFile(const Request& request, Exchange& exchange, const 
 
 Awaitable<Status> StoreLfsFile(const Request& request, Exchange& exchange, const Sha256Digest& id,
                                std::optional<std::uint64_t> size) {
-  Status admitted = co_await service::AdmitLfsUploads(request.services, size.value_or(0));
+  Status admitted = co_await service::AdmitLfsUploads(request.services, request.repository.get(),
+                                                      size.value_or(0));
   if (!admitted) {
     co_return admitted;
   }

@@ -47,6 +47,14 @@ Status CheckRoomForLfs(const Services& services, std::uint64_t bytes) {
   return Ok();
 }
 
+// Blocks.
+bool HasLfsBytes(const Services& services, cluster::Repository& repository, const Sha256Digest& id,
+                 std::uint64_t size) {
+  const Result<std::uint64_t> found =
+      services.deps.files.FileSize(repository.objects().lfs().PathOf(id));
+  return found && *found == size;
+}
+
 // One upload. It reads the next piece from the client while the pool hashes and writes the last one.
 class LfsIntake {
  public:
@@ -118,8 +126,23 @@ class LfsIntake {
     return receiver_->Write(piece_);
   }
 
+  // Blocks. A small file travels in its entry, and one that has a record gets none. So its bytes replace those that
+  // are here only if the store knows of the damage, which another node may have found.
+  Status NoteDamageOfSmallFile() {
+    constexpr std::uint64_t kInlineBytesMax = 8 << 20;  // The most that the setting allows.
+    const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
+    const std::optional<txn::LfsFile> file = QUORATE_TRY(txn::FindLfsFile(snapshot, upload_.id));
+    git::LfsStore& lfs = repository_.objects().lfs();
+    if (file && file->size <= kInlineBytesMax &&
+        !lfs.Check(upload_.id, [](std::size_t) { return Ok(); })) {
+      lfs.NoteLost(upload_.id);
+    }
+    return Ok();
+  }
+
   // Blocks.
   Status Commit(const std::string& actor) {
+    QUORATE_TRY(NoteDamageOfSmallFile());
     std::vector<std::unique_ptr<git::QuarantinedPack>> files;
     files.push_back(QUORATE_TRY(receiver_->Finish()));
     return txn::CommitLfsFiles(repository_.transactions(), repository_.id(), std::move(files),
@@ -171,14 +194,21 @@ Status CheckLfsSize(const Services& services, std::uint64_t size) {
   return Ok();
 }
 
-Awaitable<Status> AdmitLfsUploads(const Services& services, std::uint64_t bytes) {
+Awaitable<Status> AdmitLfsUploads(const Services& services, cluster::Repository* repository,
+                                  std::uint64_t bytes) {
   const bool raises = services.deps.node.version_in_use() < cluster::kVersionOfMovingIn;
   return net::OnPool(
       raises ? services.deps.lfs_waits : services.deps.lfs_bytes,
-      [&services, bytes, raises]() -> Status {
+      [&services, repository, bytes, raises]() -> Status {
         QUORATE_TRY(CheckRoomForLfs(services, bytes));
+        QUORATE_TRY(repository == nullptr ? Ok() : services.deps.node.CheckWritable(*repository));
         return raises ? services.deps.node.RequireVersion(cluster::kVersionOfMovingIn) : Ok();
       });
+}
+
+bool LacksLfsBytes(const Services& services, cluster::Repository& repository,
+                   const Sha256Digest& id, std::uint64_t size) {
+  return !HasLfsBytes(services, repository, id, size) || repository.objects().lfs().IsLost(id);
 }
 
 Awaitable<Status> ReceiveLfsFile(const Services& services, const RequestContext& context,
@@ -204,11 +234,8 @@ Awaitable<Result<LfsDownload>> LfsDownload::Open(const Services& services,
   if (!permit) {
     co_return std::move(permit).error();
   }
-  const bool is_here = co_await net::OnPool(services.deps.lfs_bytes, [&] {
-    const Result<std::uint64_t> found =
-        services.deps.files.FileSize(repository.objects().lfs().PathOf(id));
-    return found && *found == size;
-  });
+  const bool is_here = co_await net::OnPool(
+      services.deps.lfs_bytes, [&] { return HasLfsBytes(services, repository, id, size); });
   LfsDownload download(services, repository, id, size, *std::move(permit));
   if (!is_here) {
     const Status mended = co_await download.Mend();

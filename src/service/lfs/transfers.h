@@ -34,8 +34,14 @@ Awaitable<Result<LfsSizes>> FindLfsSizes(const Services& services, const Request
 Status CheckLfsSize(const Services& services, std::uint64_t size);
 
 // Before files of so many bytes are received. Raises the cluster version, and fails like Node::RequireVersion().
-// kResourceExhausted: the disk has no room for them.
-Awaitable<Status> AdmitLfsUploads(const Services& services, std::uint64_t bytes);
+// `repository` is null if the first upload will create it. kResourceExhausted: this disk has no room for the files, or
+// those of most replicas are full.
+Awaitable<Status> AdmitLfsUploads(const Services& services, cluster::Repository* repository,
+                                  std::uint64_t bytes);
+
+// Whether an upload would mend this replica's bytes of a file that has a record. Does not read them. Blocks.
+bool LacksLfsBytes(const Services& services, cluster::Repository& repository,
+                   const Sha256Digest& id, std::uint64_t size);
 
 struct LfsUpload {
   Sha256Digest id;

@@ -226,7 +226,9 @@ void Node::Impl::FindKnown(const std::string& name, const Status& current, FindD
 
 void Node::Impl::DeleteRepository(std::string name, WithoutMajority without_majority,
                                   Callback<Status> done) {
-  LookFor(name, [this, name, without_majority, done = std::move(done)](Status current) mutable {
+  const std::string sought = name;
+  LookFor(sought, [this, name = std::move(name), without_majority,
+                   done = std::move(done)](Status current) mutable {
     if (!current) {
       std::move(done)(std::move(current));
       return;

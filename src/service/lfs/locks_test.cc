@@ -51,6 +51,7 @@ TEST(LockPathTest, EachFileHasOneSpelling) {
 
 TEST_F(LocksTest, OneOfManyGetsTheLockAndTheOthersLearnOfIt) {
   std::vector<std::future<LockOutcome>> attempts;
+  attempts.reserve(8);
   for (int i = 0; i < 8; ++i) {
     attempts.push_back(std::async(
         std::launch::async, [this, i] { return Take(i % 2 == 0 ? ann_ : cat_, "a").value(); }));

@@ -580,22 +580,31 @@ void Catalog::Change(std::string name, const std::optional<CatalogRecord>& befor
     std::move(done)(std::move(staged));
     return;
   }
-  meta_->Commit(*std::move(transaction),
-                [this, name = std::move(name), after = std::move(after),
-                 done = std::move(done)](Result<txn::CommitOutcome> outcome) mutable {
-                  if (!outcome) {
-                    std::move(done)(std::move(outcome).error());
-                    return;
-                  }
-                  {
-                    const MutexLock lock(mutex_);
-                    if (outcome->lsn > seen_) {
-                      Set(name, after);
-                      ahead_[name] = outcome->lsn;
-                    }
-                  }
-                  std::move(done)(Ok());
-                });
+  const bool frees_former_names = !after && before && before->renames != 0;
+  meta_->Commit(*std::move(transaction), [this, name = std::move(name), after = std::move(after),
+                                          frees_former_names, done = std::move(done)](
+                                             Result<txn::CommitOutcome> outcome) mutable {
+    if (!outcome) {
+      std::move(done)(std::move(outcome).error());
+      return;
+    }
+    // Former names go when the entry is applied. Until then the name must stay in use
+    // here, or they would lead to its next repository.
+    if (frees_former_names) {
+      meta_->ReadSnapshot([done = std::move(done)](const Result<txn::Snapshot>&) mutable {
+        std::move(done)(Ok());
+      });
+      return;
+    }
+    {
+      const MutexLock lock(mutex_);
+      if (outcome->lsn > seen_) {
+        Set(name, after);
+        ahead_[name] = outcome->lsn;
+      }
+    }
+    std::move(done)(Ok());
+  });
 }
 
 }  // namespace quorate::cluster

@@ -79,7 +79,7 @@ std::map<std::string, Expectation> Expectations() {
       R"({"name":"team/tool"})");
   add(Need::kAdmin, one,
       {"PATCH ", "DELETE ", "PATCH /config", "PUT /config/{variable}", "POST /gc", "POST /fsck",
-       "POST /purge"},
+       "POST /purge", "POST /rename"},
       R"({"unknown":0})");
   add(Need::kAdmin, api, {"GET webhooks?repository={repository}"});
   add(Need::kAdminButNoJob, api, {"PUT grants"},

@@ -76,10 +76,10 @@ TEST_F(StorageTest, PacksAreJoinedOnRequest) {
 
 TEST_F(StorageTest, DamageIsFoundOnRequest) {
   PushPacks(2);
-  EXPECT_THAT(
-      Json("POST", "/api/v1/repositories/a/fsck", "{}"),
-      HasSubstr(R"({"result":{"packs":2,"objects":6,"damages":0,"list":[],)"
-                R"("replicas":[{"node":1,"damages":0,"replaced":false}],"replacing":false}})"));
+  EXPECT_THAT(Json("POST", "/api/v1/repositories/a/fsck", "{}"),
+              HasSubstr(R"({"result":{"packs":2,"objects":6,"damages":0,"list":[],)"
+                        R"("replicas":[{"node":1,"damages":0,"replaced":false}],"replacing":false,)"
+                        R"("mended":[],"lfs":{"files":0,"missing":0,"missing_list":[]}}})"));
   EXPECT_EQ(logger_.Count("damage found"), 0);
 
   const std::string packs = repository_->objects().objects_directory() + "/pack/";

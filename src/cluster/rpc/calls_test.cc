@@ -93,11 +93,14 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"replica-is-gone/1", kReplicaIsGone},
       {"repositories", kOfRepositories},
       {"room/1", kRoom},
+      {"share-lfs-files/1", kShareLfsFiles},
       {"share-objects/1", kShareObjects},
       {"sleep-early/1", kSleepEarly},
       {"sleep/1", kSleep},
       {"stop-check/1", kStopCheck},
       {"suspect-replica/1", kSuspectReplica},
+      {"take-arriving-lfs-files/1", kTakeArrivingLfsFiles},
+      {"take-lfs-files/1", kTakeLfsFiles},
       {"take-packs/1", kTakePacks},
       {"transfer-leadership/1", kTransferLeadership},
       {"version/1", kVersion},
@@ -209,6 +212,8 @@ TEST(CallBytesTest, Replicas) {
 TEST(CallBytesTest, Objects) {
   Pin(ShareObjectsRequest{.origin = PartitionId{2}, .lsn = Lsn{3}, .fork = PartitionId{4}},
       "02 03 04");
+  Pin(ShareLfsFilesRequest{.origin = PartitionId{2}, .fork = PartitionId{3}, .ids = {"a", "bc"}},
+      "02 03 02 01'a' 02'bc'");
   Pin(EraseObjectsRequest{.partition = PartitionId{2}, .entry = Lsn{3}}, "02 03");
   Pin(CheckReplicaRequest{.partition = PartitionId{2}}, "02");
   using Kind = git::Damage::Kind;

@@ -165,10 +165,10 @@ Json FsckJson(const cluster::CheckReport& report) {
   }
   json["damages"] = found;
   json["list"] = std::move(list);
-  json["mended"] = std::move(mended);
   json["replicas"] = std::move(replicas);
-  json["lfs"] = LfsCheckJson(report);
   json["replacing"] = report.replace_here;
+  json["mended"] = std::move(mended);
+  json["lfs"] = LfsCheckJson(report);
   return json;
 }
 
@@ -186,12 +186,12 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository,
   const git::UpkeepReport report = QUORATE_TRY(
       repository.Repack({.everything = true, .cancelled = job.cancelled, .on_step = job.on_step}));
   return Json{{"packs_joined", report.packs_joined},
-              {"lfs_files_removed", removed ? removed->lfs_files : 0},
-              {"lfs_bytes_removed", removed ? removed->lfs_bytes : 0},
               {"objects", report.objects},
               {"loose_objects_packed", report.loose_packed},
               {"objects_removed", removed ? removed->objects : 0},
-              {"waits_for_archive", removed && removed->waits_for_archive}};
+              {"waits_for_archive", removed && removed->waits_for_archive},
+              {"lfs_files_removed", removed ? removed->lfs_files : 0},
+              {"lfs_bytes_removed", removed ? removed->lfs_bytes : 0}};
 }
 
 Result<cluster::CheckReport> CheckAndLog(const service::Services& services,

@@ -4,7 +4,6 @@ import concurrent.futures
 import hashlib
 import os
 import pathlib
-import statistics
 import subprocess
 import time
 import urllib.request
@@ -56,14 +55,14 @@ def one_round(bench: Bench, server: Quorate | Cluster, prefix: str, path: pathli
         server.create(name)
     upload = transfer(nodes, "--upload-file", str(path), file_url(nodes[0], quiet, digest))
     download = transfer(nodes, file_url(nodes[0], quiet, digest))
-    nodes[0].delete(quiet)
+    os.sync()
 
     def p99(beside_upload: bool) -> float:
         with steady_pushes(bench, server, prefix=prefix, connections=4) as load:
             if beside_upload:
                 transfer(nodes, "--upload-file", str(path), file_url(nodes[0], busy, digest))
             else:
-                time.sleep(max(upload["seconds"], bench.seconds))
+                time.sleep(bench.seconds)
             return float(load.end()["p99_us"])
 
     result = {
@@ -73,7 +72,11 @@ def one_round(bench: Bench, server: Quorate | Cluster, prefix: str, path: pathli
         "p99_quiet": p99(beside_upload=False),
         "p99_beside": p99(beside_upload=True),
     }
-    nodes[0].delete(busy)
+    # The disk must have finished these deletions before the next measurement.
+    for name in (quiet, busy):
+        nodes[0].delete(name)
+    wait_until(lambda: not any(any(node.folder.glob(f"**/{digest}")) for node in nodes), "the file is deleted", deadline=120, interval=0.5)
+    os.sync()
     return result
 
 
@@ -91,12 +94,13 @@ def large_file_rows(bench: Bench, single: Quorate, cluster: Cluster, path: pathl
     growth = max(result["growth"] for result in ours + alone)
     bench.row("memory that a node needs for them", f"{growth / 1e6:.0f} MB", "< 64 MB", "", growth < 64e6)
     for name, results in (("three nodes", ours), ("one node", alone)):
-        value = statistics.median(result["p99_beside"] / result["p99_quiet"] for result in results)
+        quiet = min(result["p99_quiet"] for result in results)  # A virtual disk may still be busy with an earlier file.
+        value = middle(results, "p99_beside") / quiet
         bench.row(
             f"small pushes beside it, against none, {name}: p99",
             f"{value:.2f}x",
             "<= 2x",
-            f"{middle(results, 'p99_beside') / 1000:.1f} ms / {middle(results, 'p99_quiet') / 1000:.1f} ms",
+            f"{middle(results, 'p99_beside') / 1000:.1f} ms / {quiet / 1000:.1f} ms",
             value <= 2,
         )
 

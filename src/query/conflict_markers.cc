@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -20,7 +19,8 @@ Result<std::string> TakeSides(std::string_view text, const ConflictLabels& label
   std::size_t part = kCommon;
   std::size_t their_line = 1;
   std::size_t our_line = 1;
-  std::optional<bool> takes_ours;  // Conflicts without a common line between them count as one.
+  // kCommon: none yet. Conflicts without a common line between them count as one.
+  std::size_t chosen = kCommon;
   std::string_view line_end;
   std::string result;
   while (!text.empty()) {
@@ -36,11 +36,12 @@ Result<std::string> TakeSides(std::string_view text, const ConflictLabels& label
     }
     line_end = !line_end.empty() ? line_end : has_return ? "\r\n" : "\n";
     if (part == kCommon) {
-      takes_ours.reset();
-    } else if (!takes_ours) {
-      takes_ours = QUORATE_TRY(choose(their_line, our_line));
+      chosen = kCommon;
+    } else if (chosen == kCommon) {
+      const bool takes_ours = QUORATE_TRY(choose(their_line, our_line));
+      chosen = takes_ours ? kOurs : kTheirs;
     }
-    if (!takes_ours || *takes_ours == (part == kOurs)) {
+    if (part == chosen) {
       result.append(line).append(line_end);
     }
     their_line += part == kOurs ? 0 : 1;
@@ -49,7 +50,7 @@ Result<std::string> TakeSides(std::string_view text, const ConflictLabels& label
   if (part != kCommon) {
     return Error(Code::kInternal, "missing last delimiter");
   }
-  result.resize(result.size() - (result.empty() ? 0 : line_end.size()));
+  result.erase(result.size() - std::min(result.size(), line_end.size()));
   return ends_with_newline ? result.append(line_end.empty() ? "\n" : line_end) : result;
 }
 

@@ -45,6 +45,7 @@ quorate_module(cluster
     liveness/node_health.h
     liveness/rollback_detector.h
     meta/catalog.h
+    meta/catalog_record.h
     meta/cluster_version.h
     meta/descriptors.h
     meta/node_table.h
@@ -141,6 +142,7 @@ quorate_module(cluster
     liveness/node_health.cc
     liveness/rollback_detector.cc
     meta/catalog.cc
+    meta/catalog_record.cc
     meta/cluster_version.cc
     meta/descriptors.cc
     meta/node_table.cc

@@ -13,16 +13,10 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr char kWithoutMembers = 1;  // Format versions.
-constexpr char kWithMembers = 2;
-constexpr char kWithOrigin = 3;
-constexpr char kWithIdentity = 4;
-constexpr char kWithRenames = 5;
 constexpr std::string_view kNamePrefix = "repository/";
 constexpr std::string_view kNextPartitionKey = "next-partition";
 constexpr std::uint64_t kReservedIds = 64;  // At once, so that not every creation writes the key.
 constexpr int kAttemptsMax = 20;
-constexpr std::size_t kFixedBytes = 1 + 1 + 1 + 8;  // Version, state, object format, partition.
 
 std::string NameKey(std::string_view name) {
   return std::string(kNamePrefix).append(name);
@@ -44,21 +38,6 @@ Expectation Expect(const std::optional<CatalogRecord>& record) {
   return Expectation(std::in_place, Encoded(record));
 }
 
-Error Damaged(std::string_view what) {
-  return Error(Code::kCorruption, fmt::format("directory record: {}", what));
-}
-
-Status TakeRenames(std::string_view& rest, CatalogRecord& record) {
-  if (rest.size() < 8 + 8 || ReadBigEndian64(rest) == 0 ||
-      ReadBigEndian64(rest.substr(8)) > rest.size() - 8 - 8) {
-    return Damaged("its first name cannot be read");
-  }
-  record.renames = ReadBigEndian64(rest);
-  record.identity.first_name = rest.substr(8 + 8, ReadBigEndian64(rest.substr(8)));
-  rest.remove_prefix(8 + 8 + record.identity.first_name.size());
-  return Ok();
-}
-
 // The transaction conflicts with a rename that makes it a former name.
 Status StageTakingOfName(txn::Transaction& transaction, const std::string& name, bool reuses_name) {
   const std::string key = access::KeyOfFormerName(name).Encode();
@@ -70,93 +49,6 @@ Status StageTakingOfName(txn::Transaction& transaction, const std::string& name,
 }
 
 }  // namespace
-
-std::string CatalogRecord::Encode() const {
-  const char version = renames != 0            ? kWithRenames
-                       : identity.random != 0  ? kWithIdentity
-                       : is_unfinished_fork()  ? kWithOrigin
-                       : first_members.empty() ? kWithoutMembers
-                                               : kWithMembers;
-  std::string bytes = {version, static_cast<char>(state), static_cast<char>(format)};
-  AppendBigEndian64(bytes, partition.value);
-  if (version >= kWithOrigin) {
-    AppendBigEndian64(bytes, origin.value);
-    AppendBigEndian64(bytes, forked_by.value);
-  }
-  if (version >= kWithIdentity) {
-    AppendBigEndian64(bytes, identity.random);
-    AppendBigEndian64(bytes, identity.forked_from.value);
-    AppendBigEndian64(bytes, identity.forked_at.value);
-  }
-  if (version == kWithRenames) {
-    AppendBigEndian64(bytes, renames);
-    AppendBigEndian64(bytes, identity.first_name.size());
-    bytes += identity.first_name;
-  }
-  if (version != kWithoutMembers) {
-    bytes.push_back(static_cast<char>(first_members.size()));
-    for (const ReplicaId member : first_members) {
-      AppendBigEndian64(bytes, member.value);
-    }
-  }
-  bytes += default_branch;
-  return bytes;
-}
-
-Result<CatalogRecord> CatalogRecord::Decode(std::string_view bytes) {
-  if (bytes.size() < kFixedBytes) {
-    return Damaged(fmt::format("{} bytes are too few", bytes.size()));
-  }
-  if (bytes[0] < kWithoutMembers || bytes[0] > kWithRenames) {
-    return Damaged(fmt::format("format {} is unknown", static_cast<unsigned char>(bytes[0])));
-  }
-  CatalogRecord record;
-  record.state = static_cast<State>(bytes[1]);
-  if (record.state < State::kCreating || record.state > State::kDeleting) {
-    return Damaged("its state is unknown");
-  }
-  record.format = static_cast<git::ObjectFormat>(bytes[2]);
-  if (record.format != git::ObjectFormat::kSha1 && record.format != git::ObjectFormat::kSha256) {
-    return Damaged("its object format is unknown");
-  }
-  record.partition = PartitionId{ReadBigEndian64(bytes.substr(3))};
-  if (record.partition <= kMetaPartition) {
-    return Damaged("its partition cannot hold a repository");
-  }
-  std::string_view rest = bytes.substr(kFixedBytes);
-  if (bytes[0] >= kWithOrigin) {
-    if (rest.size() < 8 + 8 || (bytes[0] == kWithOrigin && ReadBigEndian64(rest) == 0)) {
-      return Damaged("its origin cannot be read");
-    }
-    record.origin = PartitionId{ReadBigEndian64(rest)};
-    record.forked_by = NodeId{ReadBigEndian64(rest.substr(8))};
-    rest.remove_prefix(8 + 8);
-  }
-  if (bytes[0] >= kWithIdentity) {
-    if (rest.size() < 8 + 8 + 8 || (bytes[0] == kWithIdentity && ReadBigEndian64(rest) == 0)) {
-      return Damaged("its identity cannot be read");
-    }
-    record.identity = {.random = ReadBigEndian64(rest),
-                       .forked_from = PartitionId{ReadBigEndian64(rest.substr(8))},
-                       .forked_at = Lsn{ReadBigEndian64(rest.substr(8 + 8))}};
-    rest.remove_prefix(8 + 8 + 8);
-  }
-  if (bytes[0] == kWithRenames) {
-    QUORATE_TRY(TakeRenames(rest, record));
-  }
-  if (bytes[0] != kWithoutMembers) {
-    const std::size_t count = rest.empty() ? 0 : static_cast<std::uint8_t>(rest[0]);
-    if ((count == 0 && bytes[0] == kWithMembers) || rest.size() < 1 + 8 * count) {
-      return Damaged("its members cannot be read");
-    }
-    rest.remove_prefix(1);
-    for (std::size_t i = 0; i < count; ++i, rest.remove_prefix(8)) {
-      record.first_members.push_back(ReplicaId{ReadBigEndian64(rest)});
-    }
-  }
-  record.default_branch = std::string(rest);
-  return record;
-}
 
 Catalog::Catalog(env::Strand& strand, Observer observer)
     : strand_(strand), observer_(std::move(observer)) {
@@ -215,7 +107,7 @@ Status Catalog::Load(txn::TransactionManager& meta) {
       {.key = std::string(kNextPartitionKey),
        .value = QUORATE_TRY(snapshot.FindKey(kNextPartitionKey))}};
   if (const std::optional<std::string>& next = others.front().value; next && next->size() != 8) {
-    return Damaged("next-partition is not a number");
+    return Error(Code::kCorruption, "directory record: next-partition is not a number");
   }
   QUORATE_TRY(snapshot.ForEachKey(access::KeyPrefix(access::Key::Kind::kFormerName),
                                   [&others](std::string_view key, std::string_view value) {

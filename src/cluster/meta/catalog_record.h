@@ -1,0 +1,44 @@
+// What the directory records of one repository, and its bytes: docs/formats/directory.md.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/common/repository_identity.h"
+#include "git/object_id.h"
+
+namespace quorate::cluster {
+
+struct CatalogRecord {
+  // A record that is not kReady names an operation that a crash may have interrupted. The next
+  // start finishes it.
+  enum class State : std::uint8_t { kCreating = 1, kReady = 2, kDeleting = 3 };
+
+  State state = State::kCreating;
+  git::ObjectFormat format = git::ObjectFormat::kSha1;
+  PartitionId partition{};
+  std::string default_branch{};
+  // The replicas with which the group began: its first voters. Each of them creates the group with
+  // exactly these. Empty for a group of an earlier release, whose one replica is 1.
+  std::vector<ReplicaId> first_members{};
+  // Only of a fork that is not finished, which no client finds: its origin, and the node that makes it.
+  PartitionId origin{};
+  NodeId forked_by{};
+  RepositoryIdentity identity{};
+  // So a record that was renamed and renamed back is not the one that a slow node expects.
+  std::uint64_t renames = 0;
+
+  bool is_unfinished_fork() const { return origin != PartitionId{}; }
+
+  std::string Encode() const;
+  // kCorruption: Encode() cannot have written the bytes, or the format is newer.
+  static Result<CatalogRecord> Decode(std::string_view bytes);
+
+  friend bool operator==(const CatalogRecord&, const CatalogRecord&) = default;
+};
+
+}  // namespace quorate::cluster

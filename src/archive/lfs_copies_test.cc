@@ -74,19 +74,10 @@ std::function<Status()> KilledAfter(int steps) {
   };
 }
 
-class LfsArchiveTest : public ArchiveFixture {
+class LfsArchiveTest : public OneRepositoryFixture {
  protected:
   using Keys = std::map<std::string, std::string>;
   static constexpr days kKeep{30};
-
-  void SetUp() override {
-    ArchiveFixture::SetUp();
-    repository_ = world_.Create("a").value();
-  }
-  void TearDown() override {
-    repository_.reset();
-    ArchiveFixture::TearDown();
-  }
 
   // Too large for an entry, and longer than a piece.
   static std::string Large(char filling) { return std::string((1 << 20) + 7, filling); }
@@ -170,8 +161,6 @@ class LfsArchiveTest : public ArchiveFixture {
   }
   // Leaves a copy that no segment needs.
   void PlaceUnneeded(const std::string& bytes) { ASSERT_TRUE(files_.Write(CopyOf(bytes), bytes)); }
-
-  Handle repository_;
 };
 
 TEST_F(LfsArchiveTest, EachMomentHasItsFilesAndLocks) {

@@ -32,17 +32,8 @@ class FadingFiles final : public env::FileSystemWrapper {
   std::atomic<int> left_;
 };
 
-class RestoreTest : public ArchiveFixture {
+class RestoreTest : public OneRepositoryFixture {
  protected:
-  void SetUp() override {
-    ArchiveFixture::SetUp();
-    repository_ = world_.Create("a").value();
-  }
-  void TearDown() override {
-    repository_.reset();
-    ArchiveFixture::TearDown();
-  }
-
   // Each in a segment of its own.
   Ids PushAndArchive(int count) {
     Ids commits;
@@ -65,8 +56,6 @@ class RestoreTest : public ArchiveFixture {
     }
     return changes;
   }
-
-  Handle repository_;
 };
 
 TEST_F(RestoreTest, ARenameContinuesTheTimelineAndEveryNameFindsIt) {

@@ -176,4 +176,19 @@ class ArchiveFixture : public ::testing::Test {
   int restores_ = 0;
 };
 
+// The node has the repository "a".
+class OneRepositoryFixture : public ArchiveFixture {
+ protected:
+  void SetUp() override {
+    ArchiveFixture::SetUp();
+    repository_ = world_.Create("a").value();
+  }
+  void TearDown() override {
+    repository_.reset();
+    ArchiveFixture::TearDown();
+  }
+
+  Handle repository_;
+};
+
 }  // namespace quorate::archive

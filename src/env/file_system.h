@@ -22,6 +22,9 @@ class WritableFile {
   virtual ~WritableFile() = default;
 
   virtual Status Append(std::string_view bytes) = 0;
+  // Starts to move the appended bytes to the disk, and waits for those of the call before. It makes nothing durable,
+  // but a later Sync() of this or any other file has little to wait for. Only the end of the file stays in the cache.
+  virtual Status WriteBehind() { return Ok(); }
   // Passes the remaining bytes to the operating system. Without it the file's contents are
   // undefined. Call it once.
   virtual Status Close() = 0;

@@ -22,6 +22,8 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kReadBytesMax = 1 << 20;  // For one read().
 constexpr off_t kWriteOutBytes = 4 << 20;
+// Of the end of a file that is written behind. More would push what others read out of the cache.
+constexpr off_t kCachedBytes = 128 << 20;
 
 Result<FileDescriptor> Open(const std::string& path, int flags, int mode = 0) {
   while (true) {
@@ -47,6 +49,19 @@ Status WriteAll(const FileDescriptor& file, std::string_view bytes, const std::s
   return Ok();
 }
 
+constexpr unsigned kWriteAndWait =
+    SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+
+// Does nothing on a file system that cannot.
+Status WriteRange(const FileDescriptor& file, const std::string& path, off_t begin, off_t end,
+                  unsigned flags) {
+  if (begin == end || ::sync_file_range(file.fd(), begin, end - begin, flags) == 0 ||
+      errno == ENOSYS || errno == EOPNOTSUPP || errno == EINVAL || errno == ESPIPE) {
+    return Ok();
+  }
+  return SystemError(errno, "write out " + path);  // fsync() would not report it again.
+}
+
 // Writes a large file to the disk in pieces. A sync of another file on ext4 waits until everything is on the disk that got
 // its place there since the last one: with fsync alone, a pack of 500 MB holds up a log for a second.
 Status WriteOut(const FileDescriptor& file, const std::string& path) {
@@ -58,14 +73,7 @@ Status WriteOut(const FileDescriptor& file, const std::string& path) {
     return Ok();
   }
   for (off_t offset = 0; offset < stats.st_size; offset += kWriteOutBytes) {
-    constexpr unsigned kWriteAndWait =
-        SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
-    if (::sync_file_range(file.fd(), offset, kWriteOutBytes, kWriteAndWait) != 0) {
-      if (errno == ENOSYS || errno == EOPNOTSUPP || errno == EINVAL || errno == ESPIPE) {
-        return Ok();  // This file system cannot.
-      }
-      return SystemError(errno, "write out " + path);  // fsync() would not report it again.
-    }
+    QUORATE_TRY(WriteRange(file, path, offset, offset + kWriteOutBytes, kWriteAndWait));
   }
   return Ok();
 }
@@ -88,7 +96,20 @@ class PosixWritableFile final : public WritableFile {
   PosixWritableFile(FileDescriptor file, std::string path)
       : file_(std::move(file)), path_(std::move(path)) {}
 
-  Status Append(std::string_view bytes) override { return WriteAll(file_, bytes, path_); }
+  Status Append(std::string_view bytes) override {
+    size_ += static_cast<off_t>(bytes.size());
+    return WriteAll(file_, bytes, path_);
+  }
+  Status WriteBehind() override {
+    QUORATE_TRY(
+        WriteRange(file_, path_, std::exchange(written_, started_), started_, kWriteAndWait));
+    if (const off_t end = (written_ - kCachedBytes) / kWriteOutBytes * kWriteOutBytes;
+        end > forgotten_) {
+      const off_t begin = std::exchange(forgotten_, end);
+      ::posix_fadvise(file_.fd(), begin, end - begin, POSIX_FADV_DONTNEED);
+    }
+    return WriteRange(file_, path_, std::exchange(started_, size_), size_, SYNC_FILE_RANGE_WRITE);
+  }
   Status Close() override {
     if (file_.Close() != 0) {
       return SystemError(errno, "close " + path_);
@@ -99,6 +120,10 @@ class PosixWritableFile final : public WritableFile {
  private:
   FileDescriptor file_;
   const std::string path_;
+  off_t forgotten_ = 0;  // forgotten_ <= written_ <= started_ <= size_
+  off_t written_ = 0;
+  off_t started_ = 0;
+  off_t size_ = 0;
 };
 
 Result<std::size_t> ReadSome(const FileDescriptor& file, char* buffer, std::size_t size,

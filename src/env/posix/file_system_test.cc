@@ -54,6 +54,20 @@ TEST_F(PosixFileSystemTest, NewFileIsWrittenFromFrontToBackOverAnOldOne) {
   EXPECT_EQ(files_.NewFile(Path("none/b")).error().code(), Code::kNotFound);
 }
 
+TEST_F(PosixFileSystemTest, WritingBehindKeepsEveryByte) {
+  const auto file = files_.NewFile(Path("a")).value();
+  std::string expected;
+  for (const std::size_t size : {0U, 1U, 5000U, 0U, 3U << 20, 7U}) {
+    const std::string piece(size, static_cast<char>('a' + size % 26));
+    ASSERT_TRUE(file->Append(piece));
+    ASSERT_TRUE(file->WriteBehind());
+    expected += piece;
+  }
+  ASSERT_TRUE(file->Close());
+
+  EXPECT_TRUE(files_.ReadFile(Path("a")).value() == expected);
+}
+
 TEST_F(PosixFileSystemTest, WriteReplacesTheOldFile) {
   ASSERT_TRUE(files_.WriteFile(Path("a"), "a long old text"));
   ASSERT_TRUE(files_.WriteFile(Path("a"), "new"));

@@ -30,13 +30,13 @@ class LfsStore::Part {
   const std::string& path() const { return path_; }
   std::uint64_t size() const { return size_; }
 
-  // Syncs now and then, so that the last sync is short and does not delay the log's.
+  // The disk gets the bytes in small pieces, because each sync of the log waits for those that are on their way.
   Status Append(std::string_view bytes) {
-    constexpr std::uint64_t kSyncEvery = 16 << 20;
+    constexpr std::uint64_t kWriteEvery = 1 << 20;
     hasher_.Update(bytes);
     QUORATE_TRY(file_->Append(bytes));
     const std::uint64_t before = std::exchange(size_, size_ + bytes.size());
-    return before / kSyncEvery == size_ / kSyncEvery ? Ok() : files_.Sync(path_);
+    return before / kWriteEvery == size_ / kWriteEvery ? Ok() : file_->WriteBehind();
   }
 
   // Call it once. Returns the id of the bytes.

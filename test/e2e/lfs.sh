@@ -46,6 +46,12 @@ test_expect_success 'wrong bytes fail the push, and leave no repository' '
   test_must_fail lfs_push bad "$url/bad.git" && grep "lfs upload.*status=400" "$work/server.log" &&
   admin repo list >list && test_must_fail grep bad list'
 
+test_on_one_node 'a file that is lost in a crash leaves its repository open, and a push brings it back' '
+  lfs_commit crashed a.bin 400000 && lfs_push crashed "$url/crashed.git" && lfs_clones "$url/crashed.git" crashed &&
+  kill_server && id=$(lfs_id crashed/a.bin) && rm "$data"/partitions/*/lfs/*/"$id" && restart &&
+  git ls-remote --exit-code "$url/crashed.git" HEAD && test_must_fail admin repo fsck crashed >said 2>&1 && grep "$id is missing" said &&
+  git -C crashed lfs push --all origin && admin repo fsck crashed && lfs_clones "$url/crashed.git" crashed'
+
 test_expect_success 'a refused first push leaves the repository that has its files' '
   same "$(lfs_put "$url/kept.git" w/more.bin)" 200 &&
   test_must_fail git -C w push --no-verify "$url/kept.git" HEAD:refs/quorate/x && same "$(lfs_get "$url/kept.git" w/more.bin)" 200'

@@ -37,6 +37,13 @@ target_compile_options(quorate_options INTERFACE
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>
   # With -Og, GCC 12 reports this for a new std::stop_source.
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Debug>>:-Wno-maybe-uninitialized>)
+# GCC collects its own garbage as if a machine had 1 GB. A larger heap saves a sixth of its time and changes no code.
+cmake_host_system_information(RESULT megabytes QUERY TOTAL_PHYSICAL_MEMORY)
+cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+math(EXPR megabytes_per_job "${megabytes} / (${cores} + 2)")
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND megabytes_per_job GREATER 2500)
+  add_compile_options(--param=ggc-min-heapsize=786432)
+endif()
 # src/base/planted.h
 target_compile_definitions(quorate_options INTERFACE $<$<NOT:$<BOOL:${BUILD_TESTING}>>:QUORATE_NO_PLANTED_MISTAKES>)
 # The gold linker takes a third of the time for unoptimised programs.

@@ -9,7 +9,7 @@
 # into different groups, and one that has a constant with the name of a header's constant is compiled alone. Such definitions
 # begin in the first column (clang-format). The groups are chosen when CMake runs: if an edit makes a name ambiguous, run it again.
 option(QUORATE_UNITY "Compile several sources of a target together" ON)
-set(quorate_unity_files_max 8)
+set(quorate_unity_files_max 16)
 
 # The names that a file defines or declares, except members.
 function(quorate_names file result)

@@ -101,6 +101,18 @@ void LfsStore::KeepFor(const NamedPack& file) {
   watch.awaited_since.reset();
 }
 
+void LfsStore::KeepAtOpening(const NamedPack& file) {
+  KeepFor(file);
+  const MutexLock lock(mutex_);
+  Lsn& newest = watched_[file.digest].at_opening;
+  newest = std::max(newest, file.entry);
+}
+
+bool LfsStore::WasLoggedAtOpening(Lsn lsn, const Sha256Digest& id) {
+  const MutexLock lock(mutex_);
+  return lsn <= watched_[id].at_opening;
+}
+
 // A crash, or another thread, may have left the name without a sync.
 bool LfsStore::Keep(const NamedPack& file) {
   const Hold hold = HoldOne(file.digest);
@@ -221,6 +233,9 @@ Status LfsStore::Install(Lsn lsn, const PackRecord& record) {
   KeepFor({.digest = id, .entry = lsn, .kind = PackKind::kLfsFile});
   const std::string path = PathOf(id);
   if (record.inline_bytes.empty()) {
+    if (WasLoggedAtOpening(lsn, id)) {
+      return Ok();
+    }
     const Result<std::uint64_t> size = files_.FileSize(path);
     if (!size) {
       return size.error().code() == Code::kNotFound ? LfsDamage(id, "is missing") : size.error();

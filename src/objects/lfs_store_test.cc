@@ -94,6 +94,14 @@ TEST_F(LfsStoreTest, OnlyASmallFileTravelsInItsEntry) {
   }
 }
 
+TEST_F(LfsStoreTest, OnlyAnEntryFromBeforeTheOpeningIsAppliedWithoutItsFile) {
+  const PackRecord record = Upload(store_, large_).value()->record();
+  other_.KeepAtOpening(Named(large_, Lsn{2}));
+
+  EXPECT_TRUE(other_.Install(Lsn{2}, record));
+  EXPECT_EQ(other_.Install(Lsn{3}, record).error().code(), Code::kCorruption);
+}
+
 TEST_F(LfsStoreTest, ARefusedUploadLeavesNothing) {
   for (const std::string& sent :
        {large_ + "x", large_.substr(1), "y" + large_.substr(1), std::string("x")}) {

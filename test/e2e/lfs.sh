@@ -52,6 +52,13 @@ test_on_one_node 'a file that is lost in a crash leaves its repository open, and
   git ls-remote --exit-code "$url/crashed.git" HEAD && test_must_fail admin repo fsck crashed >said 2>&1 && grep "$id is missing" said &&
   git -C crashed lfs push --all origin && admin repo fsck crashed && lfs_clones "$url/crashed.git" crashed'
 
+test_on_one_node 'so does one whose entry was not yet applied' '
+  restart "[unsafe]\nfault_points = \"txn.after_install=crash\"" && lfs_commit crashed b.bin 400000 &&
+  { lfs_put "$url/crashed.git" crashed/b.bin; wait_for_server_death; } &&
+  id=$(lfs_id crashed/b.bin) && rm "$data"/partitions/*/lfs/*/"$id" && restart &&
+  test_must_fail admin repo fsck crashed >said 2>&1 && grep "$id is missing" said &&
+  lfs_push crashed "$url/crashed.git" && admin repo fsck crashed && lfs_clones "$url/crashed.git" crashed'
+
 test_expect_success 'a refused first push leaves the repository that has its files' '
   same "$(lfs_put "$url/kept.git" w/more.bin)" 200 &&
   test_must_fail git -C w push --no-verify "$url/kept.git" HEAD:refs/quorate/x && same "$(lfs_get "$url/kept.git" w/more.bin)" 200'

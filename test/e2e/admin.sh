@@ -96,7 +96,7 @@ test_on_one_node 'inspect refuses a running node and shows a stopped one' '
   "$QUORATE" inspect "$data" log >out && grep refs/heads/unread out && grep "no entries" out &&
   "$QUORATE" inspect "$data" state >out && grep -i applied out && start_server'
 
-push_was_indexed() { curl --silent "$url/metrics" | grep --quiet '^quorate_push_stage_seconds_count{stage="index"} [1-9]'; }
+push_was_indexed() { curl --silent "$url/metrics" | grep '^quorate_push_stage_seconds_count{stage="index"} [1-9]' >/dev/null; }
 
 test_expect_success 'SIGTERM while a push is under way: the client sees no error' '
   stop_server && printf "[unsafe]\nfault_points = \"http.before_commit=delay:2000\"\n" >slow.toml && start_server --config slow.toml &&

@@ -26,7 +26,7 @@ has_all() { same "$(tip "$1" "$2")" "$(git -C w rev-parse main)"; }
 set_hook() { printf '#!/bin/sh\n%s\n' "$3" | quorate hook set "$1" - --scope "$2"; }
 has_lines() { (($(wc --lines <"$1") >= $2)); }
 scripts_are_through() { same "$(quorate webhook list team/tool --json | grep --only-matching '"waiting": *0' | wc --lines)" 2; }
-is_archived() { quorate cluster status --json | grep --quiet '"behind_seconds": *0\b'; }
+is_archived() { quorate cluster status --json | grep '"behind_seconds": *0\b' >/dev/null; }
 
 test_expect_success 'the former name takes pushes, which print the new URL' '
   token[root]=$(quorate user create root --admin | token_in) && git init --quiet w && push root first &&
@@ -130,8 +130,8 @@ test_expect_success 'a repository of the former release, which its archive knows
   stop_server && rm -r "$work/data" "$work/archive" && mkdir "$work/archive" && data=$work/data &&
   tar --extract --xz --file "$source_dir/test/compat/e5ee062.tar.xz" --directory "$work" &&
   QUORATE_NODES=1 start_server --config "$work/config" && eventually is_archived &&
-  test_must_fail quorate repo rename group/small group/small/.. && quorate cluster status --json | grep --quiet "\"version\": *[12]\b" &&
-  quorate repo rename group/small moved && quorate cluster status --json | grep --quiet "\"version\": *3\b" &&
+  test_must_fail quorate repo rename group/small group/small/.. && quorate cluster status --json | grep "\"version\": *[12]\b" >/dev/null &&
+  quorate repo rename group/small moved && quorate cluster status --json | grep "\"version\": *3\b" >/dev/null &&
   git -C w push --quiet "$url/group/small.git" main:after && stop_server && ! grep "timeline begun" "$work/server.log" &&
   data=$work/one && "$QUORATE" restore "$work/archive" --data "$data" --repository group/small && QUORATE_NODES=1 start_server &&
   same "$(quorate repo list)" moved && same "$(remote_ref group/small refs/heads/after)" "$(git -C w rev-parse main)"'

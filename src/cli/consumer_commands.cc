@@ -50,7 +50,8 @@ Status RepoFollow(ApiClient& client, const FollowArguments& arguments) {
     if (!written || std::fflush(stdout) != 0) {
       return Error(Code::kUnavailable, "cannot write to standard output");
     }
-    const Json ack = {{"lsn", QUORATE_TRY(LastLsn(lines))}};
+    const auto last = QUORATE_TRY(LastLsn(lines));
+    const Json ack = {{"lsn", last}};
     QUORATE_TRY(client.Request("POST", acknowledge, ack.dump()));
   }
 }

@@ -42,7 +42,8 @@ Result<std::string> ReadScript(const std::string& file) {
 }  // namespace
 
 Status HookSet(ApiClient& client, const HookArguments& arguments) {
-  Json request = {{"script", QUORATE_TRY(ReadScript(arguments.file))}};
+  const auto script = QUORATE_TRY(ReadScript(arguments.file));
+  Json request = {{"script", script}};
   if (arguments.on_refusal != "retry") {  // Earlier releases refuse the member.
     request["on_refusal"] = arguments.on_refusal;
   }

@@ -91,7 +91,8 @@ Result<Json> Purge(const Request& request, const std::vector<std::string>& names
   const cluster::PurgeReport report =
       QUORATE_TRY(services.deps.node.Purge(repository, ids, job.cancelled, job.on_step));
   if (!report.removed.still_reached.empty()) {
-    return Json{{"reached", QUORATE_TRY(ReachedJson(services, repository, report.removed))}};
+    Json reached = QUORATE_TRY(ReachedJson(services, repository, report.removed));
+    return Json{{"reached", std::move(reached)}};
   }
   Json json = {{"objects", report.removed.objects},
                {"lfs_files", report.removed.lfs_files},
@@ -312,12 +313,12 @@ Result<Job> RestoreFromArchive(Request& request) {
 
 Result<Job> RenewInArchive(Request& request) {
   QUORATE_TRY(JsonRequest::Parse(request.body, {}));
-  return Job{
-      .repository = request.repository, .work = [&request](const JobHandle& job) -> Result<Json> {
-        return Json{{"lsn", QUORATE_TRY(service::RenewInArchive(request.services,
-                                                                *request.repository, job.cancelled))
-                                .value}};
-      }};
+  return Job{.repository = request.repository,
+             .work = [&request](const JobHandle& job) -> Result<Json> {
+               const Lsn lsn = QUORATE_TRY(
+                   service::RenewInArchive(request.services, *request.repository, job.cancelled));
+               return Json{{"lsn", lsn.value}};
+             }};
 }
 
 }  // namespace quorate::http

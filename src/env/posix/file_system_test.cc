@@ -8,23 +8,18 @@
 #include <filesystem>
 
 #include "env/posix/system_error.h"
+#include "env/testing/temporary_folder.h"
 
 namespace quorate::env {
 namespace {
 
 class PosixFileSystemTest : public ::testing::Test {
  protected:
-  PosixFileSystemTest() {
-    std::string pattern =
-        (std::filesystem::temp_directory_path() / "quorate-files-XXXXXX").string();
-    root_ = ::mkdtemp(pattern.data());
-  }
-  ~PosixFileSystemTest() override { std::filesystem::remove_all(root_); }
-
   std::string Path(const std::string& name) const { return root_ + "/" + name; }
 
   PosixFileSystem files_;
-  std::string root_;
+  const TemporaryFolder folder_;
+  const std::string root_ = folder_.path();
 };
 
 using Names = std::vector<std::string>;

@@ -213,20 +213,28 @@ void Story::Mend() {
 
 // All nodes start at once, and nobody leads. That takes less time than the timeouts of elections would.
 void Story::CutAllPower() {
-  Tell("all nodes lose power");
-  for (const auto& node : place_.nodes()) {
-    node->CutPower(prng_);
-  }
-  const auto begun = std::chrono::steady_clock::now();
-  for (const auto& node : place_.nodes()) {
-    errands_.emplace_back([this, node] { Start(*node); });
-  }
-  errands_.clear();
-  ExpectReaders();
-  const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - begun;
-  Tell(fmt::format("all can be read after {:.3f} s", taken.count()));
-  if (simulated_ && taken > kRestart) {
-    place_.Fail(fmt::format("all can be read only {:.3f} s after a power cut", taken.count()));
+  for (bool may_repeat = true;; may_repeat = false) {
+    Tell("all nodes lose power");
+    for (const auto& node : place_.nodes()) {
+      node->CutPower(prng_);
+    }
+    const int copies = log_.copies();
+    const auto begun = std::chrono::steady_clock::now();
+    for (const auto& node : place_.nodes()) {
+      errands_.emplace_back([this, node] { Start(*node); });
+    }
+    errands_.clear();
+    ExpectReaders();
+    const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - begun;
+    Tell(fmt::format("all can be read after {:.3f} s", taken.count()));
+    if (!simulated_ || taken <= kRestart) {
+      return;
+    }
+    // A reader may have waited for the copy of a replica that was far behind. That says nothing of elections.
+    if (!may_repeat || log_.copies() == copies) {
+      place_.Fail(fmt::format("all can be read only {:.3f} s after a power cut", taken.count()));
+      return;
+    }
   }
 }
 

@@ -85,6 +85,9 @@ void NodeLogger::Log(env::Severity severity, std::string_view event,
       line.find("objects are missing or damaged") == std::string::npos) {
     log_.NoteSurprise(node_ + ": " + line);
   }
+  if (event == "partition copied") {
+    log_.CountCopy();
+  }
   if (event == "directory copied") {
     log_.SetChanging(node_, kMetaPartition.value, false);
   }

@@ -42,10 +42,14 @@ class StoryLog {
   bool IsDamaged(const std::string& node) const;
   // The node has lost its disk.
   void Forget(const std::string& node);
+  // How many copies of replicas have ended.
+  int copies() const { return copies_; }
+  void CountCopy() { ++copies_; }
 
  private:
   const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
   std::FILE* const file_;
+  std::atomic<int> copies_{0};
   mutable std::mutex mutex_;  // Guards what follows and the file.
   std::set<std::pair<std::string, std::uint64_t>> changing_;
   std::optional<std::string> surprise_;

@@ -101,18 +101,6 @@ void LfsStore::KeepFor(const NamedPack& file) {
   watch.awaited_since.reset();
 }
 
-void LfsStore::KeepAtOpening(const NamedPack& file) {
-  KeepFor(file);
-  const MutexLock lock(mutex_);
-  Lsn& newest = watched_[file.digest].at_opening;
-  newest = std::max(newest, file.entry);
-}
-
-bool LfsStore::WasLoggedAtOpening(Lsn lsn, const Sha256Digest& id) {
-  const MutexLock lock(mutex_);
-  return lsn <= watched_[id].at_opening;
-}
-
 // A crash, or another thread, may have left the name without a sync.
 bool LfsStore::Keep(const NamedPack& file) {
   const Hold hold = HoldOne(file.digest);
@@ -231,16 +219,8 @@ Status LfsStore::Link(const LfsStore& other, const Sha256Digest& id) {
 Status LfsStore::Install(Lsn lsn, const PackRecord& record) {
   const Sha256Digest& id = record.digest;
   KeepFor({.digest = id, .entry = lsn, .kind = PackKind::kLfsFile});
-  const std::string path = PathOf(id);
   if (record.inline_bytes.empty()) {
-    if (WasLoggedAtOpening(lsn, id)) {
-      return Ok();
-    }
-    const Result<std::uint64_t> size = files_.FileSize(path);
-    if (!size) {
-      return size.error().code() == Code::kNotFound ? LfsDamage(id, "is missing") : size.error();
-    }
-    return *size == record.size ? Ok() : Status(LfsDamage(id, "has another size"));
+    return Ok();
   }
   // Not synced: the log has the bytes until the node has synced the file system.
   const std::unique_ptr<Part> part = QUORATE_TRY(NewPart(id));
@@ -248,6 +228,7 @@ Status LfsStore::Install(Lsn lsn, const PackRecord& record) {
   if (QUORATE_TRY(part->Close()) != id) {
     return LfsDamage(id, "has other bytes in the log");
   }
+  const std::string path = PathOf(id);
   QUORATE_TRY(files_.CreateDirectories(FolderOfPath(path)));
   return files_.Rename(part->path(), path);
 }

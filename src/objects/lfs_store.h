@@ -98,9 +98,6 @@ class LfsStore {
   // Files beside the log, as ObjectStore::KeepSidePack() and the calls after it.
   bool Keep(const NamedPack& file);
   void KeepFor(const NamedPack& file);
-  // The same for an entry that the log had at the opening. Its file was durable then, so Install() does not ask for it:
-  // one that is lost since is mended or reported like any other, and the repository stays open.
-  void KeepAtOpening(const NamedPack& file);
   // Also reads a file that is still arriving. kUnavailable: the bytes at `offset` have not arrived yet.
   Result<std::string> ReadForCopy(const Sha256Digest& id, std::uint64_t offset,
                                   std::size_t size_max) const;
@@ -110,7 +107,8 @@ class LfsStore {
   // Gives a file of another store a second name here, or copies it from another file system. Keep() makes it durable.
   Status Link(const LfsStore& other, const Sha256Digest& id);
 
-  // As PackInstaller::Install().
+  // As PackInstaller::Install(). A file beside the log was durable here before its entry. If it is lost since, it is
+  // mended or reported like one that is lost later, and the replica goes on.
   Status Install(Lsn lsn, const PackRecord& record);
   // An entry has removed the record.
   void Drop(Lsn lsn, const Sha256Digest& id);
@@ -132,7 +130,6 @@ class LfsStore {
   struct Watch {
     int holders = 0;
     Lsn entry{};           // The newest one that adds or removes the file.
-    Lsn at_opening{};      // The newest one of KeepAtOpening().
     bool awaited = false;  // Another node is about to propose an entry that names it.
     bool dropped = false;
     bool durable = false;
@@ -148,7 +145,6 @@ class LfsStore {
   std::string MarkOfLoss(const Sha256Digest& id) const { return PathOf(id) + ".lost"; }
   Result<std::unique_ptr<Part>> NewPart(const Sha256Digest& id);
   Status Place(Part& part, const Sha256Digest& id);
-  bool WasLoggedAtOpening(Lsn lsn, const Sha256Digest& id);
   Status SyncName(const Sha256Digest& id);
   std::unique_ptr<Part> TakeUnfinished(const Sha256Digest& id);
   void Release(const Sha256Digest& id);

@@ -90,16 +90,15 @@ TEST_F(LfsStoreTest, OnlyASmallFileTravelsInItsEntry) {
     const PackRecord record = Upload(store_, bytes).value()->record();
     EXPECT_EQ(record.inline_bytes, "");
     EXPECT_TRUE(Has(store_, bytes));
-    EXPECT_EQ(other_.Install(Lsn{2}, record).error().code(), Code::kCorruption);
   }
 }
 
-TEST_F(LfsStoreTest, OnlyAnEntryFromBeforeTheOpeningIsAppliedWithoutItsFile) {
+TEST_F(LfsStoreTest, AnEntryIsAppliedAlthoughItsFileIsLostSince) {
   const PackRecord record = Upload(store_, large_).value()->record();
-  other_.KeepAtOpening(Named(large_, Lsn{2}));
+  std::filesystem::remove(store_.PathOf(Sha256(large_)));
 
-  EXPECT_TRUE(other_.Install(Lsn{2}, record));
-  EXPECT_EQ(other_.Install(Lsn{3}, record).error().code(), Code::kCorruption);
+  EXPECT_TRUE(store_.Install(Lsn{2}, record));
+  EXPECT_FALSE(Has(store_, large_));
 }
 
 TEST_F(LfsStoreTest, ARefusedUploadLeavesNothing) {

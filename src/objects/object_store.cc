@@ -300,7 +300,7 @@ Status ObjectStore::DropStagedExcept(const std::vector<NamedPack>& named) {
   std::set<std::string> keep;
   for (const NamedPack& pack : named) {
     if (pack.kind == PackKind::kLfsFile) {
-      impl_->lfs.KeepAtOpening(pack);
+      impl_->lfs.KeepFor(pack);
       continue;
     }
     keep.insert(pack.digest.ToHex());

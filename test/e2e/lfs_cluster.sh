@@ -53,6 +53,13 @@ test_expect_success 'damaged bytes never make a complete answer, and the downloa
   same "$(lfs_get "$(at $node)" w/7.bin)" 200 && cmp got w/7.bin &&
   test_must_fail lfs_get "$(at $node)" w/large.bin && same "$(lfs_get "$(at $node)" w/large.bin)" 200 && cmp got w/large.bin'
 
+test_expect_success 'a file that is lost before its entry is applied costs no replica' '
+  node=${voters[1]} && printf "[unsafe]\nfault_points = \"txn.before_apply=delay:1000\"\n" >slow.toml &&
+  lose $node && start_member $node --config "$PWD/slow.toml" && same "$(lfs_get "$(at $node)" w/7.bin)" 200 &&
+  lfs_commit w early.bin 300000 && same "$(lfs_put "$(at "${voters[0]}")" w/early.bin)" 200 &&
+  eventually stored $node w/early.bin && rm "$(stored $node w/early.bin)" &&
+  same "$(lfs_get "$(at $node)" w/early.bin)" 200 && cmp got w/early.bin && test_must_fail grep "replica fenced" "$work/$node.log"'
+
 test_expect_success 'a batch refuses uploads while the disks of most replicas are full' '
   printf "[limits]\nfree_disk_bytes = 1099511627776\n" >full.toml && head -c 100 /dev/urandom >unsent &&
   for node in "${voters[@]:1}"; do lose $node && start_member $node --config "$PWD/full.toml" || return 1; done &&

@@ -48,10 +48,6 @@ class Redo {
       if (add->pack.inline_bytes.empty()) {
         beside_the_log_.push_back(
             {.digest = add->pack.digest, .entry = entry.lsn, .kind = add->pack.kind});
-        // It was durable before its entry. If it is lost since, the repository opens and fsck names it.
-        if (add->pack.kind == git::PackKind::kLfsFile) {
-          continue;
-        }
       }
       if (lost) {
         QUORATE_TRY(deps_.packs->Install(entry.lsn, add->pack, nullptr));

@@ -11,7 +11,8 @@ for node in 1 2 3 4; do start_member "$node" || exit 1; done
 export QUORATE_SERVER=$url
 eventually has_voters 3 || exit 1
 
-# of_group NAME EXPRESSION: evaluates Python with `p`, the repository's partition.
+# of_group NAME EXPRESSION: evaluates Python with `p`, the repository's partition. A node without a replica lists a new one
+# a moment after its creation.
 of_group() {
   quorate cluster status --json | python3 -c 'import json, sys
 p = next(p for p in json.load(sys.stdin)["partitions"] if sys.argv[1] in p["repositories"])
@@ -32,7 +33,7 @@ chmod +x "$work/bin/git"
 # prepare NAME: an empty repository that takes only small packs. $url is then the node without a replica.
 prepare() {
   quorate repo create "$1" && quorate repo config set "$1" receive.maxInputSize 100000 &&
-    url=${url_of[$(of_group "$1" 'min({1, 2, 3, 4} - set(p["voters"]))')]} && QUORATE_SERVER=$url
+    url=${url_of[$(eventually of_group "$1" 'min({1, 2, 3, 4} - set(p["voters"]))')]} && QUORATE_SERVER=$url
 }
 
 test_expect_success 'an interrupted import cannot be cloned, and the next run sends the rest' '
@@ -44,7 +45,7 @@ test_expect_success 'an interrupted import cannot be cloned, and the next run se
   same "$(reported "r[\"lfs_files_sent\"], r[\"bytes_sent\"] < 6 * 40000")" "(0, True)" && same "$(lfs_get "$url/first.git" art/a.bin)" 200'
 
 test_expect_success 'an import outlasts the loss of the leader' '
-  prepare second && leader=$(of_group second "p[\"leader\"]") && echo "kill -KILL ${pid[$leader]}" >trap &&
+  prepare second && leader=$(eventually of_group second "p[\"leader\"]") && echo "kill -KILL ${pid[$leader]}" >trap &&
   NAME=second PATH=$work/bin:$PATH quorate repo import long.git --as second && test ! -e trap && arrived long.git second &&
   git clone --quiet --mirror "$url/second.git" copy && git -C copy fsck && same "$(lfs_get "$url/second.git" art/a.bin)" 200'
 

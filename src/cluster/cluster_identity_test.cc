@@ -1,4 +1,5 @@
 // Nodes keep their identities and find each other, whatever happens to their disks and addresses.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -33,6 +34,16 @@ TEST_F(ClusterTest, AnOldCopyIsNoticedAfterARestartOfAllNodes) {
   Prepare(2).options.on_old_copy = [noticed] { *noticed = true; };
   Start(*nodes_[2]);
   EXPECT_TRUE(Eventually([&] { return noticed->load(); }));
+}
+
+TEST_F(ClusterTest, ANodeWithADamagedDirectorySaysHowToReplaceIt) {
+  ReplicateAndCloseLast("a");
+  ASSERT_TRUE(nodes_[2]->DamageNewestEntry(kMetaPartition));
+
+  const Status opened = Prepare(2).Open();
+
+  ASSERT_FALSE(opened);
+  EXPECT_THAT(opened.error().message(), ::testing::HasSubstr("`quorate cluster remove-node 3`"));
 }
 
 TEST_F(ClusterTest, ANodeComesBackAtAnotherAddress) {

@@ -265,8 +265,9 @@ Result<std::unique_ptr<Node>> Node::Open(NodeOptions options, NodeEnv env) {
   auto impl = std::make_unique<Impl>(std::move(options), env);
   Status opened = impl->Open();
   if (!opened) {
+    Error error = impl->ExplainFailedOpening(std::move(opened).error());
     impl->Stop();
-    return std::move(opened).error();
+    return error;
   }
   return std::unique_ptr<Node>(new Node(std::move(impl)));
 }

@@ -82,6 +82,19 @@ Status Node::Impl::Open() {
   return Ok();
 }
 
+// The directory's replica runs while the rest opens, so any step may be the first to find it fenced.
+Error Node::Impl::ExplainFailedOpening(Error error) const {
+  if (error.code() != Code::kCorruption || others_ == nullptr ||
+      (meta_ != nullptr && !meta_->transactions().status().fenced)) {
+    return error;
+  }
+  return Error(Code::kCorruption,
+               fmt::format("this node cannot use its replica of the directory: {}. If most nodes "
+                           "run, keep its data, run `quorate cluster remove-node {}` on another "
+                           "one, and let it join with an empty data directory",
+                           error.message(), id().value));
+}
+
 Result<OpenedStore> Node::Impl::OpenRocksDb() {
   auto store = kv::RocksDbStore::Open(data_->database(), {}, env_.logger);
   if (!store && store.error().code() == Code::kCorruption) {

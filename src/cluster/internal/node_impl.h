@@ -58,6 +58,8 @@ class Node::Impl {
   ~Impl() { QUORATE_CHECK(meta_ == nullptr); }
 
   Status Open();
+  // Adds advice to an error of Open().
+  Error ExplainFailedOpening(Error error) const;
   void Stop();
   void GiveUp() {
     repositories_->GiveUp();

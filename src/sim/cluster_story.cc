@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <future>
 #include <memory>
+#include <string_view>
 #include <utility>
 
 #include "base/check.h"
@@ -28,6 +29,7 @@ constexpr std::chrono::seconds kRestart(2);
 constexpr std::chrono::seconds kEventMax(60);  // On average.
 constexpr std::chrono::seconds kReplaceAfter(5);
 constexpr std::chrono::seconds kScrubInterval(10);
+constexpr std::string_view kUnusableDirectory = "this node cannot use its replica of the directory";
 
 }  // namespace
 
@@ -166,9 +168,15 @@ void Story::Start(StoryNode& node) {
       join.push_back(other->address());
     }
   }
-  if (const Status started = node.Start(join);
-      !started && !node.WantsRestart() && &node != leaving_) {
-    place_.Fail(node.name() + " cannot start: " + started.error().ToString());
+  const Status started = node.Start(join);
+  if (started || node.WantsRestart() || &node == leaving_) {
+    return;
+  }
+  const std::string why = node.name() + " cannot start: " + started.error().ToString();
+  if (histories_meet_ && started.error().message().starts_with(kUnusableDirectory)) {
+    Tell(why);
+  } else {
+    place_.Fail(why);
   }
 }
 

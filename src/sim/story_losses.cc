@@ -179,9 +179,11 @@ void Story::SplitHistory() {
   Start(*old);
   serve();
   place_.quiet = true;
+  histories_meet_ = true;
   Mend();
   Pause(milliseconds(2500));
   Tend();
+  histories_meet_ = false;
   Pause(milliseconds(5000));
   // What the nodes cannot mend needs an administrator.
   StoryNode* fenced = nullptr;

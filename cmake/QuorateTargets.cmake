@@ -37,7 +37,7 @@ target_compile_options(quorate_options INTERFACE
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>
   # With -Og, GCC 12 reports this for a new std::stop_source.
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Debug>>:-Wno-maybe-uninitialized>)
-# GCC collects its own garbage as if a machine had 1 GB. A larger heap saves a sixth of its time and changes no code.
+# GCC collects its own garbage as if a machine had 1 GB. A larger heap saves time and changes no code.
 cmake_host_system_information(RESULT megabytes QUERY TOTAL_PHYSICAL_MEMORY)
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 math(EXPR megabytes_per_job "${megabytes} / (${cores} + 2)")

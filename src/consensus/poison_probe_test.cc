@@ -168,6 +168,28 @@ TEST(PoisonProbe, BytesThatAreNoMessageAreRefused) {
   EXPECT_FALSE(net.node(1).poisoned());
 }
 
+TEST(PoisonProbe, AnAcknowledgementOfAnotherHistoryCommitsNothing) {
+  ProbeNet net({1, 2, 3}, kThree);
+  net.Elect(1);
+  net.isolated = {2, 3};
+  const NodeStatus before = net.status(1);
+  const WireMessage answer{.type = MessageType::kAppendResponse,
+                           .from = 2,
+                           .to = 1,
+                           .term = before.term.value,
+                           .index = before.last.value + 1,
+                           .entries = {}};
+
+  EXPECT_FALSE(net.node(1).Step(answer.Encode()));
+
+  ASSERT_TRUE(net.Propose(1, "alone"));
+  net.Settle();
+  EXPECT_EQ(net.status(1).commit, before.commit);
+  net.isolated.clear();
+  net.Ticks(3);
+  EXPECT_TRUE(net.Applied(2, "alone"));
+}
+
 TEST(PoisonProbe, MutatedMessagesFuzz) {
   const std::string good =
       WireMessage{.type = MessageType::kAppend,

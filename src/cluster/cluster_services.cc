@@ -57,6 +57,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                .catalog = local_.catalog,
                .repositories = local_.repositories,
                .keeper = provisioner_,
+               .comparison = comparison_,
                .links = network_.links}),
       set_aside_({.env = base_.env,
                   .stores = *base_.stores,

@@ -134,6 +134,7 @@ class ClusterServices {
   NodeCapacity capacity_;
   ReplicaSizes sizes_;
   std::uint64_t measured_closings_ = 0;  // Used by one task.
+  HistoryComparison comparison_{*base_.stores->logs, base_.records, base_.registry, network_.links};
   ReplicaRepair repair_;
   SetAsideReplicas set_aside_;
   ManualMoves orders_;
@@ -151,7 +152,6 @@ class ClusterServices {
   ReplicaGc gc_;
   CatalogNotices notices_;
   GroupDeletion deletion_;
-  HistoryComparison comparison_{*base_.stores->logs, base_.records, base_.registry, network_.links};
   LeaderContact contact_{base_.env.clock};
   const RaftRouter::Helpers helpers_{.provisioner = provisioner_, .lagging = lagging_, .gc = gc_};
 

@@ -184,7 +184,7 @@ class Story {
   StoryNode* rotten_ = nullptr;
   StoryNode* leaving_ = nullptr;
   bool histories_meet_ = false;  // A node's directory may be fenced before its start is complete.
-  std::vector<NodeId> lost_;  // An administrator has yet to remove them.
+  std::vector<NodeId> lost_;     // An administrator has yet to remove them.
   std::set<std::string>
       half_joined_;  // Addresses at which a lost disk may have had an id that the story never saw.
 

@@ -115,6 +115,7 @@ void HistoryComparison::Compare(NodeId leader,
   }
   for (const std::shared_ptr<Partition>& partition : replicas) {
     if (std::ranges::count(response->different(), partition->id().value) > 0) {
+      fenced_.insert(records_.StoredAs(partition->id()));
       partition->transactions().GiveUp("its history differs from that of the leader", [] {});
     }
   }

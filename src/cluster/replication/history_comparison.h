@@ -8,6 +8,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,11 @@ class HistoryComparison {
 
   void Poll();
 
+  // Whether Poll() has fenced the present replica. For the thread that calls it.
+  bool HasFenced(PartitionId partition) const {
+    return fenced_.contains(records_.StoredAs(partition));
+  }
+
  private:
   struct Seen {
     Lsn applied;
@@ -44,6 +50,7 @@ class HistoryComparison {
   const PartitionRegistry& registry_;
   peer::Links& links_;
   std::map<PartitionId, Seen> seen_;  // The followers at the last Poll().
+  std::set<PartitionId> fenced_;      // The numbers of their data, which a copy does not have.
 };
 
 }  // namespace quorate::cluster

@@ -157,19 +157,21 @@ void ReplicaProvisioner::Behind(PartitionId partition, ReplicaId leader) {
         });
 }
 
-void ReplicaProvisioner::Damaged(PartitionId partition, ReplicaId source) {
+void ReplicaProvisioner::Damaged(PartitionId partition, ReplicaId source,
+                                 OldReplica if_log_is_intact) {
   Start(partition, {.by = NodeOf(source), .urgent = true},
-        [this, partition, source]() -> std::function<void()> {
+        [this, partition, source, if_log_is_intact]() -> std::function<void()> {
           const PartitionId number = deps_.records.StoredAs(partition);
           const Result<log::Member> stored = deps_.stores->logs->FindMember(number);
           if (!stored) {
             return nullptr;
           }
-          return [this, partition, number, replica = stored->identity.replica, source] {
-            const Old old = HasIntactLog(number) ? Old::kDamaged : Old::kLost;
+          return [this, partition, number, replica = stored->identity.replica, source,
+                  if_log_is_intact] {
+            const Old old = HasIntactLog(number) ? if_log_is_intact : Old::kLost;
             // What a lost log had acknowledged must be in the copy, so it is closed before the leader is asked.
             const Error why(Code::kCorruption, "the replica is damaged, and is being replaced");
-            if (old == Old::kDamaged || deps_.repositories.KeepClosed(partition, why)) {
+            if (old != Old::kLost || deps_.repositories.KeepClosed(partition, why)) {
               CopyAndInstall(partition, replica, NodeOf(source), old);
             }
           };

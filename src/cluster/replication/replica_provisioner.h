@@ -70,7 +70,7 @@ class ReplicaProvisioner {
   // The open replica lacks entries that `leader` has dropped.
   void Behind(PartitionId partition, ReplicaId leader);
   // The replica is damaged: copies the state of `source`. If its log is damaged, too, that must be the leader.
-  void Damaged(PartitionId partition, ReplicaId source);
+  void Damaged(PartitionId partition, ReplicaId source, OldReplica if_log_is_intact);
   // Whether a replica is being opened or copied, or waits for another attempt.
   bool IsBusy(PartitionId partition) const;
   // This node is one of the first members of a new group, which its directory has.

@@ -68,6 +68,7 @@ Status ReplicaRepair::Repair(const std::string& name, PartitionId partition) {
   others.insert(others.end(), members.learners.begin(), members.learners.end());
   std::erase(others, stored.identity.replica);
   std::optional<ReplicaId> source;
+  bool source_is_behind = false;
   for (const ReplicaId other : others) {
     const auto answer = AskForState(deps_.links, NodeOf(other), partition);
     if (!answer) {
@@ -86,6 +87,7 @@ Status ReplicaRepair::Repair(const std::string& name, PartitionId partition) {
         answer->open && !answer->damaged && (!applied || answer->applied >= *applied || stays);
     if (fits && (answer->leading || !source)) {
       source = other;
+      source_is_behind = applied && answer->applied < *applied;
     }
   }
   if (source && !QUORATE_PLANTED(mistakes, keep_damaged_replicas)) {
@@ -94,7 +96,8 @@ Status ReplicaRepair::Repair(const std::string& name, PartitionId partition) {
         {{"repository", name}, {"partition", partition.value}, {"from", NodeOf(*source).value}});
     reported_.erase(partition);
     leaders_applied_.erase(partition);
-    deps_.keeper.Damaged(partition, *source);
+    const bool foreign = source_is_behind && deps_.comparison.HasFenced(partition);
+    deps_.keeper.Damaged(partition, *source, foreign ? OldReplica::kForeign : OldReplica::kDamaged);
   }
   return Ok();
 }

@@ -25,6 +25,7 @@
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/cluster_version.h"
 #include "cluster/partition/partition_registry.h"
+#include "cluster/replication/history_comparison.h"
 #include "cluster/replication/replica_provisioner.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/calls.h"
@@ -49,7 +50,7 @@ class ReplicaRepair {
     Catalog& catalog;
     Repositories& repositories;
     ReplicaProvisioner& keeper;
-
+    const HistoryComparison& comparison;  // Polled by the same thread.
     peer::Links& links;
   };
 

@@ -26,6 +26,9 @@ Result<bool> ContinuesCopy(const ReplicaSwitch& change, PartitionId before, Lsn 
 Result<Lsn> FindLastKept(const ReplicaSwitch& change, PartitionId before,
                          const log::StoredReplica& old, const log::LogStore& logs) {
   const Position copied = change.state.position;
+  if (change.old == OldReplica::kForeign) {
+    return copied.lsn;
+  }
   const Error too_old(Code::kConflict, "the replica has newer entries than the copy");
   if (old.hard_state.commit > copied.lsn && change.old != OldReplica::kDamaged) {
     return too_old;

@@ -19,7 +19,9 @@ namespace quorate::cluster {
 enum class OldReplica : std::uint8_t {
   kSound,    // It only lacks something, or does not exist.
   kDamaged,  // Its state or its objects. Its log is intact, so it goes on voting during the copy.
-  // Its log, too. It is closed before the copy begins, and the copy has every entry that it can have acknowledged
+  // As kDamaged, but it has applied another history than its leader, and further. Its entries would bring that back.
+  kForeign,
+  // Its log is damaged. It is closed before the copy begins, and the copy has every entry that it can have acknowledged
   // (OpenCheckpointRequest::complete).
   kLost,
 };
@@ -35,8 +37,8 @@ struct ReplicaSwitch {
   std::function<Status(const std::vector<git::NamedPack>&)> carry_packs{};
 };
 
-// The replica keeps its vote, its term, and its entries after the copy. REQUIRES: it is closed. Durable when it returns; after a
-// crash before that, the old replica is in use. Blocks.
+// The replica keeps its vote, its term, and unless it is foreign its entries after the copy. REQUIRES: it is closed.
+// Durable when it returns; after a crash before that, the old replica is in use. Blocks.
 //   kConflict   the replica has entries that the group may count on, and the copy lacks them
 Status SwitchReplica(const ReplicaSwitch& change, log::LogStore& logs, LocalRecords& records,
                      env::Random& random);

@@ -24,19 +24,22 @@ pub fn may_step(node: &Node, message: &Message) -> bool {
         && message.to == id
         && message.from != 0
         && message.from != id
-        && !acknowledges_the_unwritten(node, message)
+        && (node.batch_append || !acknowledges_another_history(node, message))
 }
 
 /// A node that has forgotten a vote can give one term two leaders. A follower of the other one
-/// answers with what it has committed. The engine would believe it, and commit its next entries up
-/// to there without that follower.
-fn acknowledges_the_unwritten(node: &Node, message: &Message) -> bool {
+/// answers with what it has committed. The engine would believe it, and commit its own entries up
+/// to there without that follower. In one history, a follower has no entry that its leader lacks,
+/// and learns only from the leader that an entry of this term is committed.
+fn acknowledges_another_history(node: &Node, message: &Message) -> bool {
     let raft = &node.raw.raft;
+    let log = &raft.raft_log;
     message.get_msg_type() == MessageType::MsgAppendResponse
         && !message.reject
         && raft.state == StateRole::Leader
         && message.term == raft.term
-        && message.index > raft.raft_log.last_index()
+        && (message.index > log.last_index()
+            || (message.commit > log.committed && log.match_term(message.commit, raft.term)))
 }
 
 /// A rejection that was overtaken: its sender has acknowledged more since then. In probe state the

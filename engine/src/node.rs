@@ -20,6 +20,8 @@ pub struct Node {
     pub pending: Option<Ready>,
     pub poisoned: bool,
     pub allow_remove_leader: bool,
+    /// Set by tests, which show the engine's fault with it. So no guard may hide that.
+    pub batch_append: bool,
     pub trust_any_follower: bool,
     /// The members whose answers completed the majority for the last read.
     pub confirmers: Vec<u64>,
@@ -71,6 +73,7 @@ fn open(config: &ConfigC, store: Store, logger: &slog::Logger) -> raft::Result<B
         raw,
         pending: None,
         poisoned: false,
+        batch_append: config.batch_append != 0,
         allow_remove_leader: config.allow_remove_leader != 0,
         trust_any_follower: config.trust_any_follower != 0,
         confirmers: Vec::new(),

@@ -178,12 +178,14 @@ TEST(PoisonProbe, AnAcknowledgementOfAnotherHistoryCommitsNothing) {
                            .to = 1,
                            .term = before.term.value,
                            .index = before.last.value + 1,
+                           .commit = before.last.value + 1,
                            .entries = {}};
 
   EXPECT_FALSE(net.node(1).Step(answer.Encode()));
-
   ASSERT_TRUE(net.Propose(1, "alone"));
   net.Settle();
+  EXPECT_FALSE(net.node(1).Step(answer.Encode()));
+
   EXPECT_EQ(net.status(1).commit, before.commit);
   net.isolated.clear();
   net.Ticks(3);
@@ -204,7 +206,7 @@ TEST(PoisonProbe, MutatedMessagesFuzz) {
   ModelReplica replica(ReplicaId{1}, ModelDisk::Bootstrapped(kThree));
   int fenced = 0;
   int accepted = 0;
-  const auto nowhere = [](Envelope) {};
+  const auto nowhere = [](const Envelope&) {};
   for (int i = 0; i < 50'000; ++i) {
     if (replica.fenced() || i % 500 == 0) {
       replica.durable() = ModelDisk::Bootstrapped(kThree);

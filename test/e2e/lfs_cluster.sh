@@ -60,6 +60,14 @@ test_expect_success 'a file that is lost before its entry is applied costs no re
   eventually stored $node w/early.bin && rm "$(stored $node w/early.bin)" &&
   same "$(lfs_get "$(at $node)" w/early.bin)" 200 && cmp got w/early.bin && test_must_fail grep "replica fenced" "$work/$node.log"'
 
+test_expect_success 'a replica that lacks the entry of a lost file is no reason to replace the others' '
+  lose "${voters[1]}" && lfs_commit w late.bin 300000 && same "$(lfs_put "$(at "${voters[0]}")" w/late.bin)" 200 &&
+  rm "$(stored "${voters[0]}" w/late.bin)" "$(stored "${voters[2]}" w/late.bin)" && start_member "${voters[1]}" &&
+  test_must_fail "$QUORATE" repo fsck team/art --server "unix:$work/data-${voters[0]}/admin.sock" >said 2>&1 &&
+  grep "$(lfs_id w/late.bin) is missing" said && test_must_fail grep "replica fenced" "$work"/[1-4].log &&
+  for node in "${voters[0]}" "${voters[2]}"; do same "$(lfs_put "$(at $node)" w/late.bin)" 200 || return 1; done &&
+  { eventually stored "${voters[1]}" w/late.bin || eventually stored "${voters[1]}" w/late.bin; }'
+
 test_expect_success 'a batch refuses uploads while the disks of most replicas are full' '
   printf "[limits]\nfree_disk_bytes = 1099511627776\n" >full.toml && head -c 100 /dev/urandom >unsent &&
   for node in "${voters[@]:1}"; do lose $node && start_member $node --config "$PWD/full.toml" || return 1; done &&

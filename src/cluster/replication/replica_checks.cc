@@ -50,6 +50,21 @@ bool IsWhole(const CheckedReplica& replica) {
   return replica.not_checked.empty() && replica.found.found == 0;
 }
 
+// A replica that lags may be whole only because it lacks the entry of what is lost. This node's is the first; it had applied
+// `begun_at` before the checks, and has applied `applied` now.
+bool HasWholeSource(const std::vector<CheckedReplica>& replicas,
+                    const std::vector<internal::CheckReplicaResponse>& answers, Lsn begun_at,
+                    Lsn applied) {
+  bool lags_here = answers.size() > 1;
+  for (std::size_t i = 1; i < answers.size(); ++i) {
+    if (IsWhole(replicas[i]) && answers[i].lsn >= begun_at) {
+      return true;
+    }
+    lags_here = lags_here && answers[i].lsn > applied;
+  }
+  return IsWhole(replicas.front()) && !lags_here;
+}
+
 }  // namespace
 
 void CompareReferences(const std::vector<internal::CheckReplicaResponse>& answers,
@@ -80,6 +95,7 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
   const txn::TransactionManager::Members members = repository.transactions().members();
   const std::string request =
       EncodeFields(internal::CheckReplicaRequest{.partition = repository.partition()});
+  const Lsn begun_at = repository.transactions().status().applied;
   internal::Answers others;
   if (deps_.links != nullptr) {
     others = internal::CallAll(*deps_.links, NodesBut(deps_.self, members.voters, members.learners),
@@ -118,7 +134,8 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
   }
   // Without the damaged one, the others must still be most. So all must answer.
   const bool all = checked.size() == report.replicas.size();
-  if (!all || std::ranges::none_of(report.replicas, IsWhole)) {
+  const Lsn applied = repository.transactions().status().applied;
+  if (!all || !HasWholeSource(report.replicas, answers, begun_at, applied)) {
     return report;
   }
   // Of two that stop at the same entry none would be replaced: the entry might be the cause.

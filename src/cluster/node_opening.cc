@@ -84,7 +84,9 @@ Status Node::Impl::Open() {
 
 // The directory's replica runs while the rest opens, so any step may be the first to find it fenced.
 Error Node::Impl::ExplainFailedOpening(Error error) const {
-  if (error.code() != Code::kCorruption || others_ == nullptr ||
+  const bool has_others = others_ != nullptr && others_->links() != nullptr &&
+                          records_->identity() && !others_->links()->Peers().empty();
+  if (error.code() != Code::kCorruption || !has_others ||
       (meta_ != nullptr && !meta_->transactions().status().fenced)) {
     return error;
   }

@@ -91,7 +91,9 @@ void HistoryComparison::Poll() {
 void HistoryComparison::Compare(NodeId leader,
                                 const std::vector<std::shared_ptr<Partition>>& replicas) {
   proto::CompareRequest request;
+  std::map<PartitionId, PartitionId> numbers;  // A copy may replace a replica during the call.
   for (const std::shared_ptr<Partition>& partition : replicas) {
+    numbers.emplace(partition->id(), records_.StoredAs(partition->id()));
     const Result<txn::Snapshot> snapshot = partition->transactions().LocalSnapshot();
     const Result<std::uint64_t> hash = snapshot ? snapshot->HistoryHash() : snapshot.error();
     const Term term = partition->DescribeGroup().term;  // None if it was closed meanwhile.
@@ -115,7 +117,7 @@ void HistoryComparison::Compare(NodeId leader,
   }
   for (const std::shared_ptr<Partition>& partition : replicas) {
     if (std::ranges::count(response->different(), partition->id().value) > 0) {
-      fenced_.insert(records_.StoredAs(partition->id()));
+      fenced_.insert(numbers.at(partition->id()));
       partition->transactions().GiveUp("its history differs from that of the leader", [] {});
     }
   }

@@ -64,11 +64,13 @@ become_pod() {
       *) mkdir -p "$work/$pod/$name/lost+found" && mount --bind "$work/$pod/$name" "$root$path" ;;
     esac || return
   done < <(sed -n 's/.*{name: \([a-z]*\), mountPath: \([^,}]*\).*/\1 \2/p' "$manifest")
-  mount -o remount,bind,ro "$root" && ulimit -S -n "$open_files" &&
-    exec unshare --map-user="${account%:*}" --map-group="${account#*:}" --root="$root" env -i "$@"
+  # A build with ThreadSanitizer needs its suppressions here, too.
+  cp "$source_dir/tools/sanitize.tsan.txt" "$root/etc/tsan.txt" &&
+    mount -o remount,bind,ro "$root" && ulimit -S -n "$open_files" &&
+    exec unshare --map-user="${account%:*}" --map-group="${account#*:}" --root="$root" env -i TSAN_OPTIONS=suppressions=/etc/tsan.txt "$@"
 }
 export -f become_pod
-export work manifest account open_files QUORATE
+export source_dir work manifest account open_files QUORATE
 
 # start_container POD ARGUMENT...
 start_container() {

@@ -177,6 +177,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
     bool settled = false;  // No change of members is under way.
     consensus::ConfState members;
     Lsn applied;
+    Lsn committed;
     Lsn last;
     Term term;
     std::vector<consensus::PeerProgress> progress;  // Empty unless it leads.

@@ -286,6 +286,7 @@ Partition::Group Partition::DescribeGroup() {
                      .settled = raft_->IsSettled(),
                      .members = raft_->conf(),
                      .applied = status.applied,
+                     .committed = status.committed,
                      .last = status.last,
                      .term = status.term,
                      .progress = raft_->Progress()};

@@ -28,6 +28,10 @@ std::optional<bool> HasSameHistory(const log::LogStore& logs, PartitionId number
   if (group.last < Lsn{other.applied()}) {
     return false;
   }
+  // Only this leader commits entries of its term. The engine refuses the answers of such a replica.
+  if (Term{other.applied_term()} == group.term && group.committed < Lsn{other.applied()}) {
+    return false;
+  }
   // Such a replica refuses every append, so it never meets a link.
   if (const Result<Term> term = logs.TermAt(number, Lsn{other.applied()});
       term && *term != Term{other.applied_term()}) {

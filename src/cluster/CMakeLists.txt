@@ -258,7 +258,8 @@ quorate_module(cluster
     replication/checkpoint_source_test.cc
     replication/rate_limiter_test.cc
     replication/replica_checks_test.cc
+    replication/replica_switch_test.cc
     rpc/calls_test.cc
-  TEST_DEPS env_testing git_testing kv_testing peer_testing proto
+  TEST_DEPS env_testing git_testing kv_testing log_testing peer_testing proto
   DEPS base env peer git objects kv consensus log txn access raft
   PRIVATE_EXTERNAL fmt::fmt quorate::proto nlohmann_json::nlohmann_json)

@@ -28,7 +28,7 @@ std::optional<bool> HasSameHistory(const log::LogStore& logs, PartitionId number
   if (group.last < Lsn{other.applied()}) {
     return false;
   }
-  // Only this leader commits entries of its term. The engine refuses the answers of such a replica.
+  // While it leads, only it commits entries of its term. The engine refuses the answers of such a replica.
   if (Term{other.applied_term()} == group.term && group.committed < Lsn{other.applied()}) {
     return false;
   }

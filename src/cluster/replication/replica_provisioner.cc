@@ -24,6 +24,13 @@ constexpr std::chrono::seconds kNoticeTimeout(10);
 constexpr std::chrono::seconds kPauseAfterDamage(10);
 constexpr std::size_t kPieceBytes = 1 << 20;
 
+// A person may need what is set aside.
+void FlushForSettingAside(const PartitionRegistry& registry, PartitionId partition) {
+  if (const std::shared_ptr<Partition> open = registry.Find(partition); open != nullptr) {
+    static_cast<void>(open->FlushObjects());
+  }
+}
+
 }  // namespace
 
 ReplicaProvisioner::ReplicaProvisioner(Deps deps)
@@ -169,9 +176,12 @@ void ReplicaProvisioner::Damaged(PartitionId partition, ReplicaId source,
           return [this, partition, number, replica = stored->identity.replica, source,
                   if_log_is_intact] {
             const Old old = HasIntactLog(number) ? if_log_is_intact : Old::kLost;
-            // What a lost log had acknowledged must be in the copy, so it is closed before the leader is asked.
+            // If its entries will be dropped, it must acknowledge none after the source was asked.
             const Error why(Code::kCorruption, "the replica is damaged, and is being replaced");
-            if (old != Old::kLost || deps_.repositories.KeepClosed(partition, why)) {
+            if (old == Old::kForeign) {
+              FlushForSettingAside(deps_.registry, partition);
+            }
+            if (old == Old::kDamaged || deps_.repositories.KeepClosed(partition, why)) {
               CopyAndInstall(partition, replica, NodeOf(source), old);
             }
           };
@@ -236,9 +246,8 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
     return;
   }
   const std::optional<std::string> name = deps_.catalog.FindName(partition);
-  if (const std::shared_ptr<Partition> open = deps_.registry.Find(partition);
-      open != nullptr && old != Old::kSound) {
-    static_cast<void>(open->FlushObjects());  // A person may need what is set aside.
+  if (old != Old::kSound) {
+    FlushForSettingAside(deps_.registry, partition);
   }
   std::promise<Status> replaced;
   if (name) {
@@ -247,15 +256,20 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
         [&]() -> Status {
           const std::uint64_t hash = QUORATE_TRY(
               QUORATE_TRY(txn::Snapshot::Take(number, *deps_.stores->store)).HistoryHash());
-          return Replace(
-              {.partition = partition,
-               .number = number,
-               .replica = replica,
-               .state = *copied,
-               .old = old,
-               .history_hash = hash,
-               .carry_packs = std::bind_front(&ReplicaProvisioner::CarryPacks, this,
-                                              deps_.records.StoredAs(partition), number)});
+          const PartitionId before = deps_.records.StoredAs(partition);
+          Lsn old_applied;
+          if (old == Old::kForeign) {
+            old_applied = QUORATE_TRY(txn::Snapshot::Take(before, *deps_.stores->store)).lsn();
+          }
+          return Replace({.partition = partition,
+                          .number = number,
+                          .replica = replica,
+                          .state = *copied,
+                          .old = old,
+                          .history_hash = hash,
+                          .old_applied = old_applied,
+                          .carry_packs = std::bind_front(&ReplicaProvisioner::CarryPacks, this,
+                                                         before, number)});
         },
         [&replaced](Status status) { replaced.set_value(std::move(status)); });
   } else {
@@ -290,6 +304,10 @@ Result<CopiedState> ReplicaProvisioner::CopyIntact(PartitionId partition, Partit
                                                    ReplicaId replica, NodeId from, Old old) {
   Result<CopiedState> copied = Copy(partition, number, from, old);
   if (copied || copied.error().code() != Code::kCorruption) {
+    return copied;
+  }
+  if (old == Old::kForeign) {  // It keeps no entry, so a source that lags would lose some.
+    Pause(partition);
     return copied;
   }
   for (const peer::PeerState& peer : deps_.links.Peers()) {

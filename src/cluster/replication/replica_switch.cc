@@ -26,25 +26,25 @@ Result<bool> ContinuesCopy(const ReplicaSwitch& change, PartitionId before, Lsn 
 Result<Lsn> FindLastKept(const ReplicaSwitch& change, PartitionId before,
                          const log::StoredReplica& old, const log::LogStore& logs) {
   const Position copied = change.state.position;
-  if (change.old == OldReplica::kForeign) {
+  // A leader that is still behind a foreign replica has counted none of its answers.
+  if (change.old == OldReplica::kForeign && copied.lsn < change.old_applied) {
     return copied.lsn;
   }
+  const bool damaged = change.old == OldReplica::kDamaged || change.old == OldReplica::kForeign;
   const Error too_old(Code::kConflict, "the replica has newer entries than the copy");
-  if (old.hard_state.commit > copied.lsn && change.old != OldReplica::kDamaged) {
+  if (old.hard_state.commit > copied.lsn && !damaged) {
     return too_old;
   }
   if (change.old == OldReplica::kLost || old.last < copied.lsn) {
     return copied.lsn;
   }
   if (QUORATE_TRY(logs.TermAt(before, copied.lsn)) == copied.term) {
-    const bool fits = change.old != OldReplica::kDamaged || old.last == copied.lsn ||
+    const bool fits = !damaged || old.last == copied.lsn ||
                       QUORATE_TRY(ContinuesCopy(change, before, old.last, logs));
     return fits ? old.last : copied.lsn;
   }
   // Its entries from there on were never committed. Otherwise the two histories differ, and the old one is set aside.
-  return old.hard_state.commit < copied.lsn || change.old == OldReplica::kDamaged
-             ? Result<Lsn>(copied.lsn)
-             : too_old;
+  return old.hard_state.commit < copied.lsn || damaged ? Result<Lsn>(copied.lsn) : too_old;
 }
 
 Status CarryEntries(const ReplicaSwitch& change, PartitionId before, Lsn last,

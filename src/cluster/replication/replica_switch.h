@@ -19,7 +19,8 @@ namespace quorate::cluster {
 enum class OldReplica : std::uint8_t {
   kSound,    // It only lacks something, or does not exist.
   kDamaged,  // Its state or its objects. Its log is intact, so it goes on voting during the copy.
-  // As kDamaged, but it has applied another history than its leader, and further. Its entries would bring that back.
+  // It has applied another history than its leader, and further. Its entries would bring that back. It is closed before
+  // the copy begins, because the leader believes its answers again once it has committed as much.
   kForeign,
   // Its log is damaged. It is closed before the copy begins, and the copy has every entry that it can have acknowledged
   // (OpenCheckpointRequest::complete).
@@ -32,12 +33,13 @@ struct ReplicaSwitch {
   ReplicaId replica;
   CopiedState state{};
   OldReplica old = OldReplica::kSound;
-  std::uint64_t history_hash = 0;  // Of the copy. Only needed with kDamaged.
+  std::uint64_t history_hash = 0;  // Of the copy. Only needed with kDamaged and kForeign.
+  Lsn old_applied{};               // Only needed with kForeign.
   // Gives the copy the packs beside the log that its kept entries name.
   std::function<Status(const std::vector<git::NamedPack>&)> carry_packs{};
 };
 
-// The replica keeps its vote, its term, and unless it is foreign its entries after the copy. REQUIRES: it is closed.
+// The replica keeps its vote, its term, and its entries that continue the copy. REQUIRES: it is closed.
 // Durable when it returns; after a crash before that, the old replica is in use. Blocks.
 //   kConflict   the replica has entries that the group may count on, and the copy lacks them
 Status SwitchReplica(const ReplicaSwitch& change, log::LogStore& logs, LocalRecords& records,

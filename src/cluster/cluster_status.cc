@@ -221,6 +221,20 @@ std::string FindArchiveDoubt(const NodeReports& reports, const ClusterDescriptio
 
 }  // namespace
 
+void ShowStalledChange(const consensus::ConfState& members,
+                       const std::function<bool(NodeId)>& is_alive,
+                       PartitionDescription& partition) {
+  const std::vector<NodeId> former = NodesOf(members.voters_outgoing);
+  const auto alive = static_cast<std::size_t>(std::ranges::count_if(former, is_alive));
+  if (former.empty() || alive > former.size() / 2) {
+    return;
+  }
+  partition.voters = former;
+  partition.learners = NodesBut(NodeId{}, members.voters, members.learners);
+  std::erase_if(partition.learners,
+                [&former](NodeId node) { return std::ranges::count(former, node) > 0; });
+}
+
 std::vector<GroupReport> DescribeLedGroups(const PartitionRegistry& registry) {
   std::vector<GroupReport> groups;
   for (const std::shared_ptr<Partition>& partition : registry.List()) {

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -18,6 +19,7 @@
 #include "base/ids.h"
 #include "cluster/common/descriptions.h"
 #include "cluster/partition/partition_registry.h"
+#include "consensus/conf_state.h"
 #include "env/metrics.h"
 #include "peer/links.h"
 
@@ -54,6 +56,12 @@ struct NodeReport {
 };
 
 using NodeReports = std::map<NodeId, NodeReport>;
+
+// A change of voters needs a majority of the former ones, too. If they have none, the group stands still: `partition`
+// then gets them as its voters, and the new ones as learners.
+void ShowStalledChange(const consensus::ConfState& members,
+                       const std::function<bool(NodeId)>& is_alive,
+                       PartitionDescription& partition);
 
 // The groups that this node leads. Blocks.
 std::vector<GroupReport> DescribeLedGroups(const PartitionRegistry& registry);

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "cluster/common/replica_ids.h"
 #include "env/testing/fake_metrics.h"
 
 namespace quorate::cluster {
@@ -86,6 +87,24 @@ TEST_F(ClusterStatusTest, ALostMajorityComesFirst) {
                                                    HasSubstr("start nodes 2 and 3 again")),
                                     HasSubstr("Node 1 refuses pushes")));
   EXPECT_FALSE(partition().available);
+}
+
+TEST_F(ClusterStatusTest, AChangeOfVotersNeedsTheFormerMajorityToo) {
+  consensus::ConfState members;
+  members.voters = {FirstReplicaId(NodeId{1}), FirstReplicaId(NodeId{2}),
+                    FirstReplicaId(NodeId{3})};
+  members.voters_outgoing = {FirstReplicaId(NodeId{1}), FirstReplicaId(NodeId{2}),
+                             FirstReplicaId(NodeId{4})};
+  const auto is_alive = [this](NodeId node) { return reports_.contains(node); };
+  ShowStalledChange(members, is_alive, partition());
+  EXPECT_THAT(partition().voters, ElementsAre(NodeId{1}, NodeId{2}, NodeId{3}));
+
+  Lose(NodeId{2});
+  ShowStalledChange(members, is_alive, partition());
+
+  EXPECT_THAT(Advice(), ElementsAre(HasSubstr("Most replicas of partition 7")));
+  EXPECT_FALSE(partition().available);
+  EXPECT_THAT(partition().learners, ElementsAre(NodeId{3}));
 }
 
 TEST_F(ClusterStatusTest, NodesWithTroubleOfTheirOwnAreNamed) {

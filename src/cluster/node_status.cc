@@ -1,5 +1,6 @@
 // What a node says of itself, its repositories and its cluster.
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -19,17 +20,28 @@ std::optional<CatalogRecord> FindByAnyName(const Catalog& catalog, const std::st
   return partition ? catalog.Find(*partition) : std::nullopt;
 }
 
+bool Reaches(NodeId self, OtherNodes* others, NodeId node) {
+  return node == self || (others != nullptr && others->links()->IsAlive(node));
+}
+
 }  // namespace
 
 PartitionDescription Node::Impl::DescribeOpen(const Partition& partition) const {
   const txn::TransactionManager::Members members = partition.transactions().members();
   const auto status = partition.transactions().status();
-  return {.id = partition.id(),
-          .leader = NodeOf(members.leader),
-          .voters = NodesOf(members.voters),
-          .learners = NodesOf(members.learners),
-          .applied = status.applied,
-          .fenced = status.fenced};
+  PartitionDescription description{.id = partition.id(),
+                                   .leader = NodeOf(members.leader),
+                                   .voters = NodesOf(members.voters),
+                                   .learners = NodesOf(members.learners),
+                                   .applied = status.applied,
+                                   .fenced = status.fenced};
+  // The stored members do not wait for the group's strand.
+  const Result<log::Member> stored = stores_->logs->FindMember(records_->StoredAs(partition.id()));
+  if (const auto conf =
+          stored ? consensus::ConfState::Decode(stored->conf_state) : stored.error()) {
+    ShowStalledChange(*conf, std::bind_front(Reaches, id(), others_.get()), description);
+  }
+  return description;
 }
 
 Result<PartitionDescription> Node::Impl::DescribeClosed(PartitionId partition) const {
@@ -42,11 +54,13 @@ Result<PartitionDescription> Node::Impl::DescribeClosed(PartitionId partition) c
   const bool alone = conf.voters == std::vector<ReplicaId>{own};
   const NodeId last = NodeOf(registry_.LastLeader(partition));
   const NodeId first = conf.voters.empty() ? NodeId() : NodeOf(conf.voters.front());
-  return PartitionDescription{.id = partition,
-                              .leader = alone ? id() : (last.value != 0 ? last : first),
-                              .voters = NodesOf(conf.voters),
-                              .learners = NodesOf(conf.learners),
-                              .applied = snapshot.lsn()};
+  PartitionDescription description{.id = partition,
+                                   .leader = alone ? id() : (last.value != 0 ? last : first),
+                                   .voters = NodesOf(conf.voters),
+                                   .learners = NodesOf(conf.learners),
+                                   .applied = snapshot.lsn()};
+  ShowStalledChange(conf, std::bind_front(Reaches, id(), others_.get()), description);
+  return description;
 }
 
 Result<std::vector<PartitionDescription>> Node::Impl::DescribePartitions() const {

@@ -25,6 +25,8 @@ constexpr std::uint64_t kBusyOneIn = 25;
 constexpr std::uint64_t kArchivesOneIn = 3;
 // For a cluster that comes to rest within seconds, unless a copy waits a minute for its source.
 constexpr std::chrono::seconds kPatience(90);
+// A node serves two copies at once, so two new nodes may get theirs one after the other.
+constexpr std::chrono::seconds kPatienceWithSlowCopies(150);
 constexpr std::chrono::seconds kRestart(2);
 constexpr std::chrono::seconds kEventMax(60);  // On average.
 constexpr std::chrono::seconds kReplaceAfter(5);
@@ -293,7 +295,7 @@ void Story::Eventually(const std::function<std::string()>& find_trouble) {
     }
     const auto waited =
         std::chrono::duration_cast<milliseconds>(std::chrono::steady_clock::now() - begun);
-    if (waited > kPatience) {
+    if (waited > (slow_copies_ ? kPatienceWithSlowCopies : kPatience)) {
       place_.Fail("the cluster does not come to rest: " + trouble);
     }
     Pause(std::clamp(waited / 4, milliseconds(100), milliseconds(500)));

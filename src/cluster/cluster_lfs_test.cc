@@ -128,6 +128,24 @@ TEST_F(ClusterLfsTest, TheScrubberMendsDamagedAndLostFiles) {
   }
 }
 
+TEST_F(ClusterLfsTest, TheScrubberDoesNotSuspectACopyThatLacksFilesYet) {
+  configure_ = [](NodeOptions& options) {
+    options.scrub_interval = std::chrono::milliseconds(100);
+    options.copy_bytes_per_second = 200'000;  // The copy lasts for several passes.
+  };
+  ASSERT_TRUE(Start(0).Create("art"));
+  for (int file = 0; file < 3; ++file) {
+    ASSERT_TRUE(Upload(0, Content(file)));
+  }
+  Start(1);
+  Start(2);
+  ASSERT_TRUE(Eventually([&] { return VotersOf(*nodes_[0], "art") == 3; }));
+  for (std::size_t node = 1; node < 3; ++node) {
+    EXPECT_EQ(nodes_[node]->logger.Count("partition copied"), 1) << node;
+    EXPECT_EQ(nodes_[node]->logger.Count("replica may be damaged"), 0) << node;
+  }
+}
+
 }  // namespace
 
 }  // namespace quorate::cluster

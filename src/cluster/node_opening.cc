@@ -389,14 +389,18 @@ Status Node::Impl::OpenRepositories() {
                           .views = data_->views(),
                           .links = others_ == nullptr ? nullptr : others_->links(),
                           .forget_answers = [this] { object_tasks_->ForgetCopies(); }});
-  scrubber_ = std::make_unique<Scrubber>(Scrubber::Deps{.options = options_,
-                                                        .env = env_,
-                                                        .data = *data_,
-                                                        .store = *stores_->store,
-                                                        .records = *records_,
-                                                        .catalog = *catalog_,
-                                                        .repositories = *repositories_,
-                                                        .checks = *replica_checks_});
+  scrubber_ = std::make_unique<Scrubber>(Scrubber::Deps{
+      .options = options_,
+      .env = env_,
+      .data = *data_,
+      .store = *stores_->store,
+      .records = *records_,
+      .catalog = *catalog_,
+      .repositories = *repositories_,
+      .checks = *replica_checks_,
+      .is_arriving = [this](PartitionId number) {
+        return others_ != nullptr && others_->services().provisioner().IsCopyingTo(number);
+      }});
   return Ok();
 }
 

@@ -201,6 +201,13 @@ bool ReplicaProvisioner::IsBusy(PartitionId partition) const {
          (pause != paused_until_.end() && pause->second > deps_.env.clock.Monotonic());
 }
 
+bool ReplicaProvisioner::IsCopyingTo(PartitionId number) const {
+  const PartitionId partition = LocalRecords::PartitionOf(number);
+  const bool unused = NumberForCopy(partition) == number;
+  const MutexLock lock(mutex_);
+  return unused && transfers_.contains(partition);
+}
+
 // Both stores are closed. The packs are checked on the way.
 Status ReplicaProvisioner::CarryPacks(PartitionId before, PartitionId number,
                                       const std::vector<git::NamedPack>& packs) {

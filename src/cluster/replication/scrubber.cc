@@ -26,8 +26,12 @@ Scrubber::Scrubber(const Deps& deps)
                 .store = deps.store,
                 .interval = deps.options.scrub_interval,
                 .find_format = [this](PartitionId number) { return FindFormat(number); },
-                .on_damage = [this](PartitionId number,
-                                    const Error& why) { AddSuspect(number, why); }}) {
+                .on_damage =
+                    [this](PartitionId number, const Error& why) {
+                      if (!deps_.is_arriving(number)) {
+                        AddSuspect(number, why);
+                      }
+                    }}) {
   const Result<std::string> text = deps_.env.files.ReadFile(deps_.data.suspects());
   std::istringstream words(text ? *text : "");
   const MutexLock lock(mutex_);

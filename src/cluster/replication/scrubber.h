@@ -10,6 +10,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <stop_token>
 #include <vector>
@@ -38,6 +39,8 @@ class Scrubber {
     const Catalog& catalog;
     Repositories& repositories;
     ReplicaChecks& checks;
+    // Whether a copy is still writing the data under this number, so that files may be missing.
+    std::function<bool(PartitionId)> is_arriving;
   };
 
   explicit Scrubber(const Deps& deps);

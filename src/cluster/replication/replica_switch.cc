@@ -26,12 +26,13 @@ Result<bool> ContinuesCopy(const ReplicaSwitch& change, PartitionId before, Lsn 
 Result<Lsn> FindLastKept(const ReplicaSwitch& change, PartitionId before,
                          const log::StoredReplica& old, const log::LogStore& logs) {
   const Position copied = change.state.position;
-  // A leader that is still behind a foreign replica has counted none of its answers.
+  const Error too_old(Code::kConflict, "the replica has newer entries than the copy");
+  // A leader that is still behind a foreign replica has counted none of its answers. A later leader may have.
   if (change.old == OldReplica::kForeign && copied.lsn < change.old_applied) {
-    return copied.lsn;
+    const bool later_leader = QUORATE_TRY(logs.TermAt(before, old.last)) > copied.term;
+    return later_leader ? too_old : Result<Lsn>(copied.lsn);
   }
   const bool damaged = change.old == OldReplica::kDamaged || change.old == OldReplica::kForeign;
-  const Error too_old(Code::kConflict, "the replica has newer entries than the copy");
   if (old.hard_state.commit > copied.lsn && !damaged) {
     return too_old;
   }

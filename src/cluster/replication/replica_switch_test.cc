@@ -32,12 +32,12 @@ class ReplicaSwitchTest : public ::testing::Test {
                [&] { world_.store().Persist(std::move(request), world_.writer(), [] {}); });
   }
 
-  Status Switch(OldReplica old, Lsn copied) {
+  Status Switch(OldReplica old, Lsn copied, Term term = kTerm) {
     return SwitchReplica(
         {.partition = kPartition,
          .number = records_.NumberOfNextCopy(kPartition),
          .replica = kSelf,
-         .state = {.position = {.lsn = copied, .term = kTerm}, .conf_state = "members"},
+         .state = {.position = {.lsn = copied, .term = term}, .conf_state = "members"},
          .old = old,
          .old_applied = Lsn{20}},
         world_.store(), records_, world_.env());
@@ -70,6 +70,11 @@ TEST_F(ReplicaSwitchTest, AForeignReplicaKeepsOnlyItsVoteWhileTheLeaderIsBehind)
   EXPECT_EQ(InUse().last, Lsn{19});
   EXPECT_EQ(InUse().hard_state,
             (consensus::HardState{.term = kTerm, .vote = kLeader, .commit = Lsn{19}}));
+}
+
+TEST_F(ReplicaSwitchTest, AForeignReplicaRefusesTheCopyOfADeposedLeader) {
+  EXPECT_EQ(Switch(OldReplica::kForeign, Lsn{19}, Term{6}).error().code(), Code::kConflict);
+  EXPECT_EQ(records_.StoredAs(kPartition), kPartition);
 }
 
 TEST_F(ReplicaSwitchTest, AForeignReplicaKeepsWhatALeaderThatCaughtUpMayCountOn) {

@@ -250,6 +250,9 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
                                                    {"from", from.value},
                                                    {"reason", copied.error().ToString()}});
     static_cast<void>(deps_.repositories.DestroyData(number));  // The next start does it, too.
+    if (old == Old::kForeign) {
+      Reopen(partition);
+    }
     return;
   }
   const std::optional<std::string> name = deps_.catalog.FindName(partition);
@@ -304,6 +307,15 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
     }
     static_cast<void>(deps_.repositories.DestroyData(number));
   }
+}
+
+// The leader may need the answers of a foreign replica to stay in office, and only a leader can replace it.
+void ReplicaProvisioner::Reopen(PartitionId partition) {
+  std::promise<void> released;
+  deps_.repositories.Replace(
+      partition, [] { return Ok(); }, [&released](const Status&) { released.set_value(); });
+  released.get_future().wait();
+  deps_.repositories.Wake(partition);
 }
 
 // If the files of `from` are damaged, any node will do whose replica knows of `replica`: its state is a committed one.

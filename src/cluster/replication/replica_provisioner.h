@@ -97,6 +97,7 @@ class ReplicaProvisioner {
   void End(PartitionId partition);
   std::function<void()> Open(const raft::Message& message);
   void CopyAndInstall(PartitionId partition, ReplicaId replica, NodeId from, Old old);
+  void Reopen(PartitionId partition);
   Result<CopiedState> CopyIntact(PartitionId partition, PartitionId number, ReplicaId replica,
                                  NodeId from, Old old);
   // For a copy that would fail again in the same way.

@@ -25,8 +25,7 @@ constexpr std::uint64_t kBusyOneIn = 25;
 constexpr std::uint64_t kArchivesOneIn = 3;
 // For a cluster that comes to rest within seconds, unless a copy waits a minute for its source.
 constexpr std::chrono::seconds kPatience(90);
-// A node serves two copies at once, so two new nodes may get theirs one after the other.
-constexpr std::chrono::seconds kPatienceWithSlowCopies(150);
+constexpr std::chrono::minutes kPatienceMax(10);  // While slowed copies advance.
 constexpr std::chrono::seconds kRestart(2);
 constexpr std::chrono::seconds kEventMax(60);  // On average.
 constexpr std::chrono::seconds kReplaceAfter(5);
@@ -280,6 +279,8 @@ void Story::Calm() {
 void Story::Eventually(const std::function<std::string()>& find_trouble) {
   const auto begun = std::chrono::steady_clock::now();
   std::string told;
+  std::chrono::seconds patience = kPatience;
+  std::uint64_t copied = 0;
   while (!place_.failure()) {
     Tend();
     const bool restarts = std::ranges::any_of(place_.nodes(), [this](const auto& node) {
@@ -295,8 +296,12 @@ void Story::Eventually(const std::function<std::string()>& find_trouble) {
     }
     const auto waited =
         std::chrono::duration_cast<milliseconds>(std::chrono::steady_clock::now() - begun);
-    if (waited > (slow_copies_ ? kPatienceWithSlowCopies : kPatience)) {
-      place_.Fail("the cluster does not come to rest: " + trouble);
+    if (waited > patience) {
+      const std::uint64_t now = slow_copies_ ? CountBytesOfCopies(place_) : 0;
+      if (now == 0 || now == std::exchange(copied, now) || waited > kPatienceMax) {
+        place_.Fail("the cluster does not come to rest: " + trouble);
+      }
+      patience += kPatience;
     }
     Pause(std::clamp(waited / 4, milliseconds(100), milliseconds(500)));
   }

@@ -207,6 +207,21 @@ std::string FindUnserved(StoryPlace& place, const StoryLog& log, const StoryPlac
   return {};
 }
 
+std::uint64_t CountBytesOfCopies(StoryPlace& place) {
+  std::uint64_t bytes = 0;
+  for (const auto& node : place.nodes()) {
+    const std::shared_ptr<NodeLife> life = node->life();
+    const auto cluster =
+        life ? life->node().admin().DescribeCluster() : Error(Code::kUnavailable, "");
+    if (cluster) {
+      for (const cluster::TransferDescription& transfer : cluster->transfers) {
+        bytes += transfer.bytes_done;
+      }
+    }
+  }
+  return bytes;
+}
+
 std::vector<NodeId> ListVoters(NodeLife& life, PartitionId partition) {
   const auto cluster = life.node().admin().DescribeCluster();
   if (!cluster) {

@@ -2,6 +2,7 @@
 // for a while before it fails. All nodes run, unless a function says otherwise.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "sim/story_client.h"
@@ -26,6 +27,9 @@ std::string FindRemains(StoryPlace& place, const StoryRepository& repository);
 // serve it. `harmed` does not count for a majority.
 std::string FindUnserved(StoryPlace& place, const StoryLog& log, const StoryPlace::Nodes& connected,
                          const StoryNode* harmed, StoryRepository& repository);
+
+// What the copies under way have received so far.
+std::uint64_t CountBytesOfCopies(StoryPlace& place);
 
 // As the cluster's status has them.
 std::vector<NodeId> ListVoters(NodeLife& life, PartitionId partition);

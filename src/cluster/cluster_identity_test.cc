@@ -39,6 +39,8 @@ TEST_F(ClusterTest, AnOldCopyIsNoticedAfterARestartOfAllNodes) {
 TEST_F(ClusterTest, ANodeWithADamagedDirectorySaysHowToReplaceIt) {
   ReplicateAndCloseLast("a");
   ASSERT_TRUE(nodes_[2]->DamageNewestEntry(kMetaPartition));
+  Stop(0);  // So nobody tells it that it has peers.
+  Stop(1);
 
   const Status opened = Prepare(2).Open();
 

@@ -84,10 +84,12 @@ Status Node::Impl::Open() {
 
 // The directory's replica runs while the rest opens, so any step may be the first to find it fenced.
 Error Node::Impl::ExplainFailedOpening(Error error) const {
-  const bool has_others = others_ != nullptr && others_->links() != nullptr &&
-                          records_->identity() && !others_->links()->Peers().empty();
-  if (error.code() != Code::kCorruption || !has_others ||
-      (meta_ != nullptr && !meta_->transactions().status().fenced)) {
+  if (error.code() != Code::kCorruption || others_ == nullptr || others_->links() == nullptr ||
+      !records_->identity() || (meta_ != nullptr && !meta_->transactions().status().fenced)) {
+    return error;
+  }
+  // The directory lists the peers. If it is unreadable, only those that have connected by now are known.
+  if (others_->links()->Peers().empty() && (meta_ != nullptr || records_->heard().empty())) {
     return error;
   }
   return Error(Code::kCorruption,

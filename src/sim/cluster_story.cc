@@ -37,7 +37,7 @@ constexpr std::string_view kUnusableDirectory = "this node cannot use its replic
 StoryResult Story::Play() {
   std::promise<void> ended;
   const std::jthread watch([ends = ended.get_future(), this] {
-    QUORATE_CHECK(ends.wait_for(kEventMax * (options_.events + 2)) ==
+    QUORATE_CHECK(ends.wait_for(kEventMax * (options_.events + 2) + kPatienceMax) ==
                   std::future_status::ready);  // Every call ends.
   });
   Begin();

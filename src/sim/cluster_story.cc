@@ -25,7 +25,8 @@ constexpr std::uint64_t kBusyOneIn = 25;
 constexpr std::uint64_t kArchivesOneIn = 3;
 // For a cluster that comes to rest within seconds, unless a copy waits a minute for its source.
 constexpr std::chrono::seconds kPatience(90);
-constexpr std::chrono::minutes kPatienceMax(10);  // While slowed copies advance.
+// While slowed copies advance. A busy story's take six minutes a node, and new nodes take turns at one source.
+constexpr std::chrono::minutes kPatienceMax(30);
 constexpr std::chrono::seconds kRestart(2);
 constexpr std::chrono::seconds kEventMax(60);  // On average.
 constexpr std::chrono::seconds kReplaceAfter(5);

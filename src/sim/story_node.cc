@@ -218,6 +218,7 @@ void StoryNode::EndForRestart(Prng& prng) {
 
 void StoryNode::Stop() {
   End(TakeLife(), kRequestsPatience);
+  wants_restart_ = false;
 }
 
 // What the process does after its end is heard by nobody, and its disk is a copy made at that moment.
@@ -225,6 +226,7 @@ void StoryNode::CutPower(Prng& prng) {
   std::shared_ptr<NodeLife> life = TakeLife();
   life->Die();
   network_.Kill(address_);
+  wants_restart_ = false;
   const std::string before = data();
   {
     const auto still = life->disk().Hold();

@@ -93,7 +93,7 @@ class StoryNode {
   void RestoreDisk();  // From the copy.
   void Move() { address_ += "'"; }
 
-  // It has asked for that, or gave up a start for which it needs other nodes.
+  // It has asked for that, or gave up a start for which it needs other nodes. A stop or a power cut ends the wish.
   bool WantsRestart() const { return wants_restart_; }
   void EndForRestart(Prng& prng);
 

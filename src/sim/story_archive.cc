@@ -1,6 +1,7 @@
 #include "sim/story_archive.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <chrono>
 #include <filesystem>
@@ -143,11 +144,14 @@ std::string StoryArchive::FindWrongRestore(const Moment& moment, NodeLife& empty
   }
   std::map<PartitionId, Status> ends;
   std::map<PartitionId, std::string> names;  // At that moment.
+  std::map<PartitionId, std::string> accounts;
   const Status restored = archive::RestoreRepositories(
       files, *contents, {.until = moment.until}, empty.node(),
       [&](const archive::ArchivedRepository& archived, const archive::Restored& one) {
         ends[archived.partition] = one.end;
         names[archived.partition] = archived.name;
+        accounts[archived.partition] = fmt::format("restored up to entry {}, with warnings [{}]",
+                                                   one.last.value, fmt::join(one.warnings, "; "));
       });
   if (!restored) {
     return restored.error().ToString();
@@ -170,7 +174,7 @@ std::string StoryArchive::FindWrongRestore(const Moment& moment, NodeLife& empty
     const std::string wrong =
         tip ? FindWrongTip(known, moment.is_end, *tip) : tip.error().ToString();
     if (!wrong.empty()) {
-      return fmt::format("{}: {}", name, wrong);
+      return fmt::format("{}: {}; {}", name, wrong, accounts.at(end->first));
     }
     const Result<std::string> lfs = StoryClient::ReadRestoredLfs(empty, names.at(end->first));
     if (!lfs || (moment.is_end && *lfs != known.lfs)) {

@@ -1,9 +1,15 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
+#include "cluster/rpc/proto_calls.h"
+#include "cluster/rpc/wait_for_call.h"
 #include "cluster/testing/cluster_fixture.h"
+#include "proto/cluster.pb.h"
 
 namespace quorate::cluster {
 namespace {
@@ -73,6 +79,31 @@ TEST_F(ClusterTest, ARemovalIsTakenBack) {
   ASSERT_TRUE(nodes_[0]->node->admin().KeepNode(NodeId{1}));
   EXPECT_TRUE(Eventually([&] { return !nodes_[1]->node->DescribeNodes().front().leaving; }));
   EXPECT_TRUE(Write(*nodes_[0], "a", "k", "1"));
+}
+
+// Otherwise no node would archive the repository, or deliver its webhooks.
+TEST_F(ClusterTest, AReplicaThatWasToLeaveServesWhenItLeads) {
+  const auto links = std::make_shared<std::vector<peer::Links*>>();
+  configure_ = [links](NodeOptions& options) {
+    options.links = [links, make = options.links](peer::Identity& self, peer::Handlers handlers) {
+      auto made = make(self, std::move(handlers));
+      links->push_back(made->get());
+      return made;
+    };
+  };
+  const PartitionId partition = Replicate("a");
+  const auto serves_although_told_to_leave_with_leader = [&](NodeId leader) {
+    proto::PartitionRequest request;
+    request.set_partition(partition.value);
+    static_cast<void>(nodes_[0]->node->admin().TransferLeadership(partition, leader));
+    EXPECT_TRUE(internal::WaitForCall(*links->front(), NodeId{3}, peer::Channel::kCalls,
+                                      internal::kReleaseReplica, request.SerializeAsString(),
+                                      kWaitMax));
+    return nodes_[2]->Find("a").has_value();
+  };
+
+  EXPECT_TRUE(Eventually([&] { return !serves_although_told_to_leave_with_leader(NodeId{1}); }));
+  EXPECT_TRUE(Eventually([&] { return serves_although_told_to_leave_with_leader(NodeId{3}); }));
 }
 
 }  // namespace

@@ -59,7 +59,8 @@ bool LaggingReplicas::Lags(PartitionId partition) const {
   }
   const Lag lag = Find(partition);
   const std::chrono::nanoseconds now = deps_.clock.Monotonic();
-  return lag.offers.IsLong(now) || lag.leaves_until > now || Rests(*open);
+  const bool was_told = lag.offers.IsLong(now) || lag.leaves_until > now;
+  return (was_told && !open->transactions().status().leading) || Rests(*open);
 }
 
 // A group that keeps electing needs this replica, although it does not seem so from here: the others may not reach each

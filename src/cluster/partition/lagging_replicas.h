@@ -5,6 +5,8 @@
 //   it rests              the disk has no room for it, and the other voters can go on without it
 //   it leaves             its group is about to remove it, and running requests should end before that
 //
+// A leader never lags, whatever a former one has told it. No other node would do its work, such as archiving.
+//
 // A resting replica drops what its leader sends, as a network may, so the log does not fill the rest of the disk. It
 // still votes. The leader sees a member that is away, and keeps no log for it.
 //

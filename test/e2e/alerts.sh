@@ -92,16 +92,17 @@ test_expect_success 'a cluster forgets a push that one node still has' '
   end x z && rm -r "$work/data-z" && mv old-z "$work/data-z" && start y && start z &&
   git -C w reset --quiet --hard HEAD^ && test_commit w instead && soon push y project && add_entries y 40 && end z && start z && start x'
 
-spoil_pack() {
+# The push may get a pack of its own at any moment, so the former one is looked for first.
+push_and_spoil_pack() {
   local pack
   pack=$(echo "$work/data-packs/partitions/$(on packs repo info "$1" | awk '$1 == "partition" { print $2 }')"/objects/pack/*.pack)
-  chmod u+w "$pack" && damage "$pack"
+  push packs "$1" && chmod u+w "$pack" && damage "$pack"
 }
 test_expect_success 'packs are damaged, and an archive is taken away' '
   rm -rf w && git init --quiet w && test_commit w first &&
   printf "[scrub]\ninterval_ms = 1000\n" >scrub.toml && start packs --config scrub.toml &&
   for name in r1 r2 r3; do push packs $name && on packs repo gc $name || return 1; done && scrape whole packs &&
-  test_commit w second && for name in r1 r2 r3; do push packs $name && spoil_pack $name || return 1; done &&
+  test_commit w second && for name in r1 r2 r3; do push_and_spoil_pack $name || return 1; done &&
   mkdir archive && printf "[backup]\ntarget = \"$PWD/archive\"\n" >archive.toml && start backup --config archive.toml && push backup project &&
   soon shows archived quorate_archive_segments_total 1 backup &&
   mv archive unmounted && touch archive && test_commit w third && push backup project'

@@ -25,18 +25,6 @@ Result<Json> FetchCluster(ApiClient& client) {
   return Ask(client, "GET", "/api/v1/cluster");
 }
 
-// Returns when it has no replica left, or keeps those that have no other place, and leads nothing.
-Result<Json> WaitUntilEmpty(ApiClient& client, const std::string& path) {
-  for (;;) {
-    Json load = QUORATE_TRY(Ask(client, "GET", path));
-    const bool stay = !load.value("replicas_can_move", false);
-    if (load.value("leads", 0) == 0 && (stay || load.value("replicas", 0) == 0)) {
-      return load;
-    }
-    std::this_thread::sleep_for(std::chrono::milliseconds(500));
-  }
-}
-
 std::string NodePath(std::uint64_t node) {
   return "/api/v1/cluster/nodes/" + std::to_string(node);
 }
@@ -50,6 +38,33 @@ const Json* FindNode(const Json& status, std::uint64_t node) {
   const auto found = std::ranges::find_if(
       *nodes, [node](const Json& one) { return one.value("id", std::uint64_t{0}) == node; });
   return found == nodes->end() ? nullptr : &*found;
+}
+
+Status CheckStillDrained(ApiClient& client, std::uint64_t node) {
+  const Json status = QUORATE_TRY(FetchCluster(client));
+  const Json* const listed = FindNode(status, node);
+  if (listed != nullptr && !listed->value("drained", true) && !listed->value("leaving", true)) {
+    return Error(Code::kCancelled, fmt::format("the drain of node {} was cancelled", node));
+  }
+  return Ok();
+}
+
+enum class Emptying : std::uint8_t { kDrain, kReplacement };
+
+// Returns when it has no replica left, or keeps those that have no other place, and leads nothing.
+Result<Json> WaitUntilEmpty(ApiClient& client, std::uint64_t node, Emptying emptying) {
+  constexpr int kPollsPerCheck = 10;
+  for (int polls = 1;; ++polls) {
+    Json load = QUORATE_TRY(Ask(client, "GET", NodePath(node)));
+    const bool stay = !load.value("replicas_can_move", false);
+    if (load.value("leads", 0) == 0 && (stay || load.value("replicas", 0) == 0)) {
+      return load;
+    }
+    if (emptying == Emptying::kDrain && polls % kPollsPerCheck == 0) {
+      QUORATE_TRY(CheckStillDrained(client, node));
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(500));
+  }
 }
 
 void WarnOfFewNodes(const Json& status, std::uint64_t leaving) {
@@ -170,7 +185,7 @@ Status ClusterKeepNode(ApiClient& client, std::uint64_t node) {
 
 Status ClusterDrain(ApiClient& client, std::uint64_t node) {
   QUORATE_TRY(client.Request("POST", NodePath(node) + "/drain", ""));
-  const Json load = QUORATE_TRY(WaitUntilEmpty(client, NodePath(node)));
+  const Json load = QUORATE_TRY(WaitUntilEmpty(client, node, Emptying::kDrain));
   if (load.value("replicas", 0) > 0) {
     Print(
         "node {} leads no partition. Its replicas stay, because fewer than three other nodes run\n",
@@ -197,7 +212,8 @@ Status ClusterReplace(ApiClient& client, std::uint64_t node) {
   QUORATE_TRY(client.Request("POST", NodePath(node) + "/replace", ""));
   // Replicas stay while fewer than three other nodes run, which may last only for a moment.
   for (int stopped = 0;; ++stopped) {
-    const int left = QUORATE_TRY(WaitUntilEmpty(client, NodePath(node))).value("replicas", 0);
+    const int left =
+        QUORATE_TRY(WaitUntilEmpty(client, node, Emptying::kReplacement)).value("replicas", 0);
     if (left == 0) {
       break;
     }

@@ -39,16 +39,19 @@ using std::chrono::milliseconds;
 // Members call a node that they miss every second. An older cluster is no accident, whatever calls it.
 constexpr std::chrono::minutes kNewFor(10);
 
+bool WasRemoved(const cluster::Node& node) {
+  const std::vector<cluster::NodeDescription> nodes = node.DescribeNodes();
+  return !nodes.empty() &&
+         std::ranges::find(nodes, node.id(), &cluster::NodeDescription::id) == nodes.end();
+}
+
 // A load balancer sends nobody to a node that was removed, or that is cut off.
 Status CheckServes(const cluster::Node& node) {
-  const std::vector<cluster::NodeDescription> nodes = node.DescribeNodes();
-  const bool removed =
-      !nodes.empty() &&
-      std::ranges::find(nodes, node.id(), &cluster::NodeDescription::id) == nodes.end();
-  return removed ? Status(Error(Code::kUnavailable,
-                                "this node was removed from its cluster; it can join again with an "
-                                "empty data directory"))
-                 : node.CheckContact();
+  return WasRemoved(node)
+             ? Status(Error(Code::kUnavailable,
+                            "this node was removed from its cluster; it can join again with an "
+                            "empty data directory"))
+             : node.CheckContact();
 }
 
 // An orderly stop would write and send more, or wait for a disk that does not answer.
@@ -484,7 +487,8 @@ Status Server::StartArchiver() {
                                             .metrics = metrics_});
   archiver_->Start();
   OnStop("archive", [this] {
-    if (!url_.empty()) {  // Otherwise the start has failed, and there was no push.
+    // Without a URL the start has failed, and there was no push. A removed node has no replica.
+    if (!url_.empty() && !WasRemoved(*node_)) {
       archiver_->Finish(kLastRound);
     }
     archive_cancelled_.request_stop();

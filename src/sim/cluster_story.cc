@@ -38,8 +38,12 @@ constexpr std::string_view kUnusableDirectory = "this node cannot use its replic
 StoryResult Story::Play() {
   std::promise<void> ended;
   const std::jthread watch([ends = ended.get_future(), this] {
-    QUORATE_CHECK(ends.wait_for(kEventMax * (options_.events + 2) + kPatienceMax) ==
-                  std::future_status::ready);  // Every call ends.
+    const auto ends_within = [&ends](std::chrono::seconds time) {
+      return ends.wait_for(time) == std::future_status::ready;
+    };
+    // Every call ends.
+    QUORATE_CHECK(ends_within(kEventMax * (options_.events + 2)) ||
+                  (slow_copies_ && ends_within(kPatienceMax)));
   });
   Begin();
   for (int event = 0; event < options_.events && !place_.failure(); ++event) {

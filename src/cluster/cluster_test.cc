@@ -173,25 +173,51 @@ TEST_F(ClusterTest, ANodeLeavesThatHasMissedItsRemoval) {
   disk_answers.set_value();
 }
 
+PartitionDescription DescribeNewestPartition(World& world) {
+  const Result<ClusterDescription> cluster = world.node->admin().DescribeCluster();
+  return cluster ? cluster->partitions.back() : PartitionDescription{};
+}
+
 TEST_F(ClusterTest, AnOrderedMoveEnds) {
   World& first = Start(0);
   Start(1);
   Start(2);
   ASSERT_TRUE(first.Create("a"));
   World& fourth = Start(3);
-  const auto describe = [&first] {
-    const Result<ClusterDescription> cluster = first.node->admin().DescribeCluster();
-    return cluster ? cluster->partitions.back() : PartitionDescription{};
-  };
-  const PartitionId partition = describe().id;
+  const PartitionId partition = DescribeNewestPartition(first).id;
   ASSERT_TRUE(Eventually([&] {  // The fourth node must be known, and the group have three votes.
     return first.node->admin().MoveReplica(partition, NodeId{2}, NodeId{4}).has_value();
   }));
   EXPECT_TRUE(Eventually([&] {
-    const PartitionDescription group = describe();
+    const PartitionDescription group = DescribeNewestPartition(first);
     return std::ranges::count(group.voters, NodeId{4}) == 1 &&
            std::ranges::count(group.voters, NodeId{2}) == 0 && !group.move;
   })) << "the status lists the order until it has ended";
+  EXPECT_TRUE(Write(fourth, "a", "k", "v"));
+}
+
+// With four voters, a split of the network into two and two would stop the repository.
+TEST_F(ClusterTest, AGroupHasThreeVotersWhileTheReplicaOfItsLeaderMoves) {
+  World& first = Start(0);
+  Start(1);
+  Start(2);
+  ASSERT_TRUE(first.Create("a"));
+  World& fourth = Start(3);
+  PartitionDescription group;
+  NodeId from;
+  ASSERT_TRUE(Eventually([&] {
+    group = DescribeNewestPartition(first);
+    from = group.leader;
+    return first.node->admin().MoveReplica(group.id, from, NodeId{4}).has_value();
+  }));
+  std::size_t most_voters = 0;
+  EXPECT_TRUE(Eventually([&] {
+    group = DescribeNewestPartition(first);
+    most_voters = std::max(most_voters, group.voters.size());
+    return std::ranges::count(group.voters, NodeId{4}) == 1 &&
+           std::ranges::count(group.voters, from) == 0;
+  }));
+  EXPECT_EQ(most_voters, 3U);
   EXPECT_TRUE(Write(fourth, "a", "k", "v"));
 }
 

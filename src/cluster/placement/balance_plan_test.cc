@@ -155,7 +155,8 @@ class Cluster {
   std::vector<GroupState>& groups() { return groups_; }
 
  private:
-  MemberPlan Plan(const GroupState& group) const {
+  MemberPlan Plan(GroupState group) const {
+    group.may_lead = {alive_.begin(), alive_.end()};
     return PlanMembers(group,
                        {.usable = {alive_.begin(), alive_.end()}, .leaving = {}, .gone = {}});
   }
@@ -190,6 +191,7 @@ class Cluster {
     }
     group.last = group.last.Next();
     ASSERT_GT(LiveVoters(group), group.members.voters.size() / 2) << "no majority is left";
+    ASSERT_EQ(group.members.voters.size(), kVoters);
   }
 
   Groups Report() const {

@@ -271,7 +271,21 @@ class Planner {
         steps.push_back({consensus::ConfChangeKind::kAddVoter, learner});
       }
     }
-    return steps.size() < missing ? MemberPlan() : DropUnwanted(std::move(steps));
+    if (steps.size() < missing) {
+      return {};
+    }
+    const bool needs_successor =
+        Has(nodes_.leaving, group_.leader) && !ChooseNextLeader(group_, group_.may_lead);
+    return needs_successor ? PromoteSuccessors(std::move(steps)) : DropUnwanted(std::move(steps));
+  }
+
+  // The leader leaves, and only a learner can take over. One learner waits for the leader's vote, unless it is the only one.
+  MemberPlan PromoteSuccessors(Steps promotions) const {
+    if (promotions.size() == 1) {
+      return Change(std::move(promotions));
+    }
+    promotions.pop_back();
+    return DropUnwantedFollowers(std::move(promotions));
   }
 
   // One vote at a time goes from an absent member to one that runs and has the log.
@@ -399,13 +413,16 @@ class Planner {
   // Those that leave go in the same change in which others take their votes.
   MemberPlan DropUnwanted(Steps steps) const {
     if (Has(nodes_.leaving, group_.leader)) {
-      // A leader cannot remove itself. First the others get their votes, then one of them leads.
-      const bool promotes = good_voters_.size() < voters_;
-      return promotes ? Change(std::move(steps))
-                      : MemberPlan{.change = std::nullopt, .complete = false, .hand_over = true};
+      return {.hand_over = true};  // A leader cannot remove itself. The next one makes the change.
     }
+    return DropUnwantedFollowers(std::move(steps));
+  }
+
+  MemberPlan DropUnwantedFollowers(Steps steps) const {
     for (const ReplicaId voter : unwanted_voters_) {
-      steps.push_back({consensus::ConfChangeKind::kRemove, voter});
+      if (voter != group_.leader) {
+        steps.push_back({consensus::ConfChangeKind::kRemove, voter});
+      }
     }
     return Change(std::move(steps));
   }

@@ -11,6 +11,9 @@
 // node is free it stays: two of three still decide. Only a node that leaves in peace makes a group
 // smaller.
 //
+// A leader cannot remove itself, so it hands over before its replica is replaced. The number of voters then stays odd.
+// Only if no other voter can lead, the new replica gets its vote first.
+//
 // Pure. The leader of each group asks; nobody plans for all.
 #pragma once
 
@@ -72,6 +75,7 @@ struct GroupState {
   std::vector<consensus::PeerProgress> progress{};
   // Waits while a member is away. It has an effect only on a group with all its voters.
   std::optional<MemberMove> move{};
+  std::vector<NodeId> may_lead{};  // The nodes that could take over if the leader's replica leaves.
 };
 
 struct MemberPlan {

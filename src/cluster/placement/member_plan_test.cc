@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <optional>
+#include <vector>
 
 #include "cluster/common/replica_ids.h"
 
@@ -23,12 +25,13 @@ class MemberPlanTest : public ::testing::Test {
   // Takes steps until there is none. Leadership moves when the plan asks for it.
   MemberPlan Settle(std::uint64_t count) { return Settle(Nodes(count)); }
   MemberPlan Settle(const NodesForReplicas& nodes) {
+    group_.may_lead = may_lead_.value_or(nodes.usable);
     MemberPlan plan = PlanMembers(group_, nodes);
     for (; (plan.change || plan.hand_over) && steps_ < 50; plan = PlanMembers(group_, nodes)) {
       ++steps_;
       if (plan.hand_over) {
-        group_.leader = *std::ranges::find_if(group_.members.voters, [&nodes](ReplicaId voter) {
-          return std::ranges::count(nodes.usable, NodeOf(voter)) > 0;
+        group_.leader = *std::ranges::find_if(group_.members.voters, [this](ReplicaId voter) {
+          return voter != group_.leader && std::ranges::count(group_.may_lead, NodeOf(voter)) > 0;
         });
         continue;
       }
@@ -36,6 +39,7 @@ class MemberPlanTest : public ::testing::Test {
         Apply(change);
       }
       group_.last = Lsn{group_.last.value + 1};
+      had_even_voters_ = had_even_voters_ || group_.members.voters.size() % 2 == 0;
     }
     EXPECT_LT(steps_, 50) << "it never ends";
     return plan;
@@ -77,7 +81,9 @@ class MemberPlanTest : public ::testing::Test {
 
   GroupState group_ = OnNodeOne(PartitionId{7});
   bool copied_ = true;
+  std::optional<std::vector<NodeId>> may_lead_;  // By default the usable nodes.
   int steps_ = 0;
+  bool had_even_voters_ = false;  // Then a split of the network can leave no side a majority.
 };
 
 TEST_F(MemberPlanTest, LearnersOfAnIdleGroupGetTheirVotes) {
@@ -188,6 +194,41 @@ TEST_F(MemberPlanTest, ALeaderThatLeavesHandsOverFirst) {
       Settle({.usable = {NodeId{2}, NodeId{3}, NodeId{4}}, .leaving = {NodeId{1}}, .gone = {}});
   EXPECT_TRUE(plan.complete);
   EXPECT_EQ(Voters(), (std::vector{NodeId{2}, NodeId{3}, NodeId{4}}));
+  EXPECT_FALSE(had_even_voters_);
+}
+
+TEST_F(MemberPlanTest, ALeaderWhoseReplicaMovesHandsOverOnceTheCopyIsMade) {
+  Settle(3);
+  group_.move = MemberMove{.from = NodeId{1}, .to = NodeId{5}};
+  copied_ = false;
+  EXPECT_FALSE(Settle(5).complete);
+  EXPECT_EQ(NodeOf(group_.leader), NodeId{1});
+
+  group_.progress.back().matched = group_.last;
+  EXPECT_TRUE(Settle(5).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{2}, NodeId{3}, NodeId{5}}));
+  EXPECT_FALSE(had_even_voters_);
+}
+
+// They would hand the group back, and the move would never end.
+TEST_F(MemberPlanTest, TheNewReplicaTakesOverIfTheOtherVotersMayNotLead) {
+  Settle(3);
+  group_.move = MemberMove{.from = NodeId{1}, .to = NodeId{4}};
+  may_lead_ = {NodeId{1}, NodeId{4}};
+  EXPECT_TRUE(Settle(4).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{2}, NodeId{3}, NodeId{4}}));
+  EXPECT_EQ(NodeOf(group_.leader), NodeId{4});
+}
+
+TEST_F(MemberPlanTest, TheNumberOfVotersStaysOddWhenAllOfThemLeave) {
+  const std::vector others = {NodeId{4}, NodeId{5}, NodeId{6}};
+  for (const std::uint64_t voters : {1U, 3U}) {
+    group_ = OnNodeOne(PartitionId{7});
+    Settle(voters);
+    EXPECT_TRUE(Settle({.usable = others, .leaving = Voters(), .gone = {}}).complete);
+    EXPECT_EQ(Voters(), others);
+    EXPECT_FALSE(had_even_voters_) << voters;
+  }
 }
 
 TEST_F(MemberPlanTest, ReplicasLeaveADrainedNodeIfThereAreOthers) {

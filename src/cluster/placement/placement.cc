@@ -87,7 +87,8 @@ void Placement::PlaceMembers() {
         continue;
       }
     }
-    PlaceMembersOf(*partition, partition->id() == kMetaPartition ? for_meta : nodes, rooms);
+    PlaceMembersOf(*partition, partition->id() == kMetaPartition ? for_meta : nodes, may_lead,
+                   rooms);
   }
 }
 
@@ -119,7 +120,7 @@ bool Placement::HandOver(Partition& partition, const std::vector<NodeId>& may_le
 }
 
 void Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
-                               const NodeRoomMap& rooms) {
+                               const std::vector<NodeId>& may_lead, const NodeRoomMap& rooms) {
   Partition::Group group = partition.DescribeGroup();
   if (!group.leading || !group.settled || IsUnfinishedFork(partition.id())) {
     return;
@@ -133,7 +134,8 @@ void Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nod
                          .members = std::move(group.members),
                          .last = group.last,
                          .progress = std::move(group.progress),
-                         .move = FindMove(partition.id())};
+                         .move = FindMove(partition.id()),
+                         .may_lead = may_lead};
   const MemberPlan plan =
       PlanMembers(state, nodes, WeighRooms(rooms, deps_.records.SizeOf(partition.id())));
   if (plan.complete) {
@@ -145,7 +147,7 @@ void Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nod
   if (plan.change && deps_.release.MayChange(partition.id(), *plan.change)) {
     changed = partition.ChangeMembers(*plan.change);
   } else if (plan.hand_over) {
-    std::optional<ReplicaId> next = ChooseNextLeader(state, deps_.roles.ListMayLead());
+    std::optional<ReplicaId> next = ChooseNextLeader(state, may_lead);
     if (!next) {
       next = ChooseNextLeader(state, nodes.usable);
     }

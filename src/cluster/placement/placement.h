@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/mutex.h"
@@ -82,7 +83,7 @@ class Placement {
   std::optional<consensus::ConfChange> DropDeleted(PartitionId partition,
                                                    const consensus::ConfState& members);
   void PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
-                      const NodeRoomMap& rooms);
+                      const std::vector<NodeId>& may_lead, const NodeRoomMap& rooms);
   bool IsUnfinishedFork(PartitionId partition) const;
 
   const Deps deps_;

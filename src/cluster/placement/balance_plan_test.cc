@@ -314,6 +314,25 @@ TEST(BalancePlanTest, WhatAPersonHasMovedStays) {
   EXPECT_FALSE(PlanReplicaMove(groups, nodes));
 }
 
+TEST(BalancePlanTest, ALeadershipStaysWhileAReplicaOfItsGroupMoves) {
+  const auto with_learner = [](PartitionId partition) {
+    return SurveyedGroup{.partition = partition,
+                         .voters = {NodeId{1}, NodeId{2}, NodeId{3}},
+                         .learners = {NodeId{4}},
+                         .leader = NodeId{1}};
+  };
+  const std::vector<BalancedNode> nodes = {{.node = NodeId{1}, .may_lead = true},
+                                           {.node = NodeId{2}, .may_lead = true}};
+  Groups groups = {{PartitionId{2}, with_learner(PartitionId{2})},
+                   {PartitionId{3}, with_learner(PartitionId{3})}};
+  EXPECT_FALSE(PlanLeaderMove(groups, nodes));
+
+  groups.emplace(kMetaPartition, with_learner(kMetaPartition));
+  const std::optional<LeaderMove> move = PlanLeaderMove(groups, nodes);
+  ASSERT_TRUE(move) << "the learners of the directory are no sign of a move";
+  EXPECT_EQ(move->partition, kMetaPartition);
+}
+
 TEST(BalancePlanTest, ASmallDiskIsNotFilled) {
   Cluster cluster(1);
   for (const std::uint64_t disk : {2000U, 2000U, 2000U, 400U}) {

@@ -281,6 +281,11 @@ class Planner {
 
   // The leader leaves, and only a learner can take over. One learner waits for the leader's vote, unless it is the only one.
   MemberPlan PromoteSuccessors(Steps promotions) const {
+    const auto may_lead = [this](ReplicaId replica) { return Has(group_.may_lead, replica); };
+    if (may_lead(group_.leader) &&
+        std::ranges::none_of(promotions, may_lead, &consensus::ConfChange::Single::replica)) {
+      return {};  // Any successor would hand the group back.
+    }
     if (promotions.size() == 1) {
       return Change(std::move(promotions));
     }

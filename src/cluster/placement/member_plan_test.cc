@@ -30,9 +30,7 @@ class MemberPlanTest : public ::testing::Test {
     for (; (plan.change || plan.hand_over) && steps_ < 50; plan = PlanMembers(group_, nodes)) {
       ++steps_;
       if (plan.hand_over) {
-        group_.leader = *std::ranges::find_if(group_.members.voters, [this](ReplicaId voter) {
-          return voter != group_.leader && std::ranges::count(group_.may_lead, NodeOf(voter)) > 0;
-        });
+        group_.leader = ChooseNextLeader(group_, group_.may_lead).value_or(group_.leader);
         continue;
       }
       for (const auto& change : plan.change->changes) {
@@ -63,6 +61,7 @@ class MemberPlanTest : public ::testing::Test {
       peer.learner = true;
     } else {
       EXPECT_NE(change.replica, group_.leader) << "a leader cannot remove itself";
+      std::erase_if(group_.progress, [&](const auto& peer) { return peer.id == change.replica; });
     }
   }
 
@@ -214,7 +213,11 @@ TEST_F(MemberPlanTest, ALeaderWhoseReplicaMovesHandsOverOnceTheCopyIsMade) {
 TEST_F(MemberPlanTest, TheNewReplicaTakesOverIfTheOtherVotersMayNotLead) {
   Settle(3);
   group_.move = MemberMove{.from = NodeId{1}, .to = NodeId{4}};
-  may_lead_ = {NodeId{1}, NodeId{4}};
+  may_lead_ = std::vector{NodeId{1}};
+  EXPECT_FALSE(Settle(4).complete);
+  EXPECT_FALSE(had_even_voters_) << "a vote is of no use while the new replica may not lead either";
+
+  may_lead_->push_back(NodeId{4});
   EXPECT_TRUE(Settle(4).complete);
   EXPECT_EQ(Voters(), (std::vector{NodeId{2}, NodeId{3}, NodeId{4}}));
   EXPECT_EQ(NodeOf(group_.leader), NodeId{4});

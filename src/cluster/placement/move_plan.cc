@@ -10,8 +10,9 @@ bool Votes(const SurveyedGroup& group, NodeId node) {
   return std::ranges::count(group.voters, node) > 0;
 }
 
+// A new replica that had to take over from the old one votes beside it for a while.
 bool HasEnded(const SurveyedGroup& group, const MemberMove& move) {
-  return Votes(group, move.to) || !Votes(group, move.from);
+  return (Votes(group, move.to) && group.voters.size() <= kVoters) || !Votes(group, move.from);
 }
 
 // The node that gives its replica away may be lost.

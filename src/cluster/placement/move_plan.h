@@ -18,7 +18,7 @@ namespace quorate::cluster {
 
 struct MovePlan {
   std::vector<ReplicaMove> moves{};
-  // The new replica of these orders votes, or the old one is gone otherwise.
+  // The new replica of these orders has replaced a voter, or the old one is gone otherwise.
   std::vector<PartitionId> ended{};
 };
 

@@ -56,6 +56,15 @@ TEST(MovePlanTest, AnOrderEndsWhenTheNewReplicaVotes) {
   EXPECT_TRUE(plan.ended.empty()) << "once is enough";
 }
 
+// Otherwise the leader would forget the order, and remove any of the four.
+TEST(MovePlanTest, AnOrderGoesOnWhileBothReplicasVote) {
+  const Groups groups = {
+      {kFirst, {.partition = kFirst, .voters = {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}}}}};
+  const MovePlan plan = PlanMoves(groups, Nodes(4), {{kFirst, kOrder}}, {});
+  EXPECT_EQ(Moves(plan), (ManualMoves::Moves{{kFirst, kOrder}}));
+  EXPECT_TRUE(plan.ended.empty());
+}
+
 TEST(MovePlanTest, AnOrderDoesNotInterruptTheBalance) {
   Groups groups = CrowdedGroups();
   groups.at(kSecond).learners = {NodeId{4}};

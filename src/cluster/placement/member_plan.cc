@@ -453,15 +453,16 @@ MemberPlan PlanMembers(const GroupState& group, const NodesForReplicas& nodes,
 }
 
 std::optional<ReplicaId> ChooseNextLeader(const GroupState& group,
-                                          const std::vector<NodeId>& may_lead) {
+                                          const std::vector<NodeId>& may_lead, ReplicaId asked) {
   std::optional<ReplicaId> next;
-  Lsn matched;
+  std::pair<bool, Lsn> best;
   for (const consensus::PeerProgress& peer : group.progress) {
     const bool fit = peer.id != group.leader && !peer.learner && Has(may_lead, peer.id) &&
                      HasTheLog(peer, group.last);
-    if (fit && (!next || peer.matched > matched)) {
+    const std::pair rank(peer.id != asked, peer.matched);
+    if (fit && (!next || rank > best)) {
       next = peer.id;
-      matched = peer.matched;
+      best = rank;
     }
   }
   return next;

@@ -93,9 +93,10 @@ MemberPlan PlanMembers(const GroupState& group, const NodesForReplicas& nodes,
                        const Weights& weights = {});
 
 // The voter that should take over from the leader: one that runs, has the log, and is on one of these
-// nodes.
+// nodes. One that was `asked` in vain is the last choice: a fenced replica has the log, but refuses to lead.
 std::optional<ReplicaId> ChooseNextLeader(const GroupState& group,
-                                          const std::vector<NodeId>& may_lead);
+                                          const std::vector<NodeId>& may_lead,
+                                          ReplicaId asked = {});
 
 // The first members of a new group that `self` creates: itself and two others, or itself alone if the
 // cluster has fewer nodes. A node that is `away` is chosen only if there is no other: the group then

@@ -293,6 +293,13 @@ TEST_F(MemberPlanTest, TheNextLeaderHasTheLogAndMayLead) {
   EXPECT_EQ(next(2), std::nullopt);
 }
 
+TEST_F(MemberPlanTest, AVoterThatDidNotTakeOverIsTheLastChoice) {
+  Settle(3);
+  const ReplicaId asked = ChooseNextLeader(group_, Nodes(3).usable).value_or(ReplicaId{});
+  EXPECT_NE(ChooseNextLeader(group_, Nodes(3).usable, asked).value_or(asked), asked);
+  EXPECT_EQ(ChooseNextLeader(group_, {NodeOf(asked)}, asked), asked);
+}
+
 // Otherwise one node alone would acknowledge pushes until the fourth is back.
 TEST_F(MemberPlanTest, AGroupDoesNotShrinkBecauseANodeRestarts) {
   Settle(3);

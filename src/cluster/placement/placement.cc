@@ -76,6 +76,7 @@ void Placement::PlaceMembers() {
       const MutexLock lock(mutex_);
       complete_.erase(partition->id());  // Another leader may change the group.
       deleted_.erase(partition->id());
+      asked_.erase(partition->id());
       continue;
     }
     if (!leads && !IsUnfinishedFork(partition->id()) && HandOver(*partition, may_lead)) {
@@ -111,12 +112,21 @@ bool Placement::IsStillComplete(PartitionId partition) const {
 
 bool Placement::HandOver(Partition& partition, const std::vector<NodeId>& may_lead) {
   Partition::Group group = partition.DescribeGroup();
-  const std::optional<ReplicaId> next = ChooseNextLeader({.partition = partition.id(),
-                                                          .leader = partition.replica(),
-                                                          .last = group.last,
-                                                          .progress = std::move(group.progress)},
-                                                         may_lead);
+  const std::optional<ReplicaId> next = ChooseSuccessor({.partition = partition.id(),
+                                                         .leader = partition.replica(),
+                                                         .last = group.last,
+                                                         .progress = std::move(group.progress)},
+                                                        may_lead);
   return next && partition.TransferLeadership(*next).has_value();
+}
+
+std::optional<ReplicaId> Placement::ChooseSuccessor(const GroupState& group,
+                                                    const std::vector<NodeId>& may_lead) {
+  const MutexLock lock(mutex_);
+  ReplicaId& asked = asked_[group.partition];
+  const std::optional<ReplicaId> next = ChooseNextLeader(group, may_lead, asked);
+  asked = next.value_or(asked);
+  return next;
 }
 
 void Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
@@ -147,9 +157,9 @@ void Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nod
   if (plan.change && deps_.release.MayChange(partition.id(), *plan.change)) {
     changed = partition.ChangeMembers(*plan.change);
   } else if (plan.hand_over) {
-    std::optional<ReplicaId> next = ChooseNextLeader(state, may_lead);
+    std::optional<ReplicaId> next = ChooseSuccessor(state, may_lead);
     if (!next) {
-      next = ChooseNextLeader(state, nodes.usable);
+      next = ChooseSuccessor(state, nodes.usable);
     }
     if (next) {
       changed = partition.TransferLeadership(*next);

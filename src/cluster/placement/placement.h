@@ -79,7 +79,9 @@ class Placement {
   NodesForReplicas NodesForMeta(NodesForReplicas nodes) const;
   std::optional<MemberMove> FindMove(PartitionId partition);
   // False: none of them can take over.
-  static bool HandOver(Partition& partition, const std::vector<NodeId>& may_lead);
+  bool HandOver(Partition& partition, const std::vector<NodeId>& may_lead);
+  std::optional<ReplicaId> ChooseSuccessor(const GroupState& group,
+                                           const std::vector<NodeId>& may_lead);
   std::optional<consensus::ConfChange> DropDeleted(PartitionId partition,
                                                    const consensus::ConfState& members);
   void PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
@@ -96,6 +98,8 @@ class Placement {
   std::map<PartitionId, OrderedMove> moves_ QUORATE_GUARDED_BY(mutex_);
   // Replicas that their nodes have deleted.
   std::map<PartitionId, ReplicaId> deleted_ QUORATE_GUARDED_BY(mutex_);
+  // The replicas that were last asked to take over groups that are still led here.
+  std::map<PartitionId, ReplicaId> asked_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -1,11 +1,13 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "cluster/rpc/calls.h"
 #include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "cluster/testing/cluster_fixture.h"
@@ -81,16 +83,22 @@ TEST_F(ClusterTest, ARemovalIsTakenBack) {
   EXPECT_TRUE(Write(*nodes_[0], "a", "k", "1"));
 }
 
-// Otherwise no node would archive the repository, or deliver its webhooks.
-TEST_F(ClusterTest, AReplicaThatWasToLeaveServesWhenItLeads) {
-  const auto links = std::make_shared<std::vector<peer::Links*>>();
-  configure_ = [links](NodeOptions& options) {
+// For calls in the name of a node. The links are in the order in which the nodes start.
+std::function<void(NodeOptions&)> CollectLinks(
+    const std::shared_ptr<std::vector<peer::Links*>>& links) {
+  return [links](NodeOptions& options) {
     options.links = [links, make = options.links](peer::Identity& self, peer::Handlers handlers) {
       auto made = make(self, std::move(handlers));
       links->push_back(made->get());
       return made;
     };
   };
+}
+
+// Otherwise no node would archive the repository, or deliver its webhooks.
+TEST_F(ClusterTest, AReplicaThatWasToLeaveServesWhenItLeads) {
+  const auto links = std::make_shared<std::vector<peer::Links*>>();
+  configure_ = CollectLinks(links);
   const PartitionId partition = Replicate("a");
   const auto serves_although_told_to_leave_with_leader = [&](NodeId leader) {
     proto::PartitionRequest request;
@@ -104,6 +112,27 @@ TEST_F(ClusterTest, AReplicaThatWasToLeaveServesWhenItLeads) {
 
   EXPECT_TRUE(Eventually([&] { return !serves_although_told_to_leave_with_leader(NodeId{1}); }));
   EXPECT_TRUE(Eventually([&] { return serves_although_told_to_leave_with_leader(NodeId{3}); }));
+}
+
+// The other voters lack the order, as after a restart.
+TEST_F(ClusterTest, ALeaderPassesTheMoveOfItsReplicaOnToItsSuccessor) {
+  const auto links = std::make_shared<std::vector<peer::Links*>>();
+  configure_ = CollectLinks(links);
+  const PartitionId partition = Replicate("a");
+  Start(3);
+  const std::string order = EncodeFields(
+      internal::MoveReplicaRequest{.partition = partition, .from = NodeId{1}, .to = NodeId{4}});
+  ClusterAdmin admin = nodes_[1]->node->admin();
+
+  EXPECT_TRUE(Eventually([&] {
+    const Result<ClusterDescription> cluster = admin.DescribeCluster();
+    if (cluster && cluster->partitions.back().learners.empty()) {
+      static_cast<void>(admin.TransferLeadership(partition, NodeId{1}));
+      static_cast<void>(internal::WaitForCall(*links->back(), NodeId{1}, peer::Channel::kCalls,
+                                              internal::kMoveReplica, order, kWaitMax));
+    }
+    return VotersOfLast(*nodes_[1]) == std::vector{NodeId{2}, NodeId{3}, NodeId{4}};
+  }));
 }
 
 }  // namespace

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <string>
 #include <utility>
 
 #include "cluster/placement/move_plan.h"
@@ -67,23 +66,11 @@ void Balancer::Order(const SurveyedGroup& group, const MemberMove& move) {
   deps_.env.logger.Info(
       "replica moves",
       {{"partition", group.partition.value}, {"from", move.from.value}, {"to", move.to.value}});
-  const ReplicaMove order{.partition = group.partition, .move = move};
   // Any of them may lead before the move ends.
   for (const NodeId voter : group.voters) {
-    OrderAt(voter, order);
+    deps_.placement.OrderMoveAt(voter, group.partition, move);
   }
-  OrderAt(move.to, order);
-}
-
-void Balancer::OrderAt(NodeId node, const ReplicaMove& move) {
-  if (node == self()) {
-    deps_.placement.MoveReplica(move.partition, move.move);
-    return;
-  }
-  deps_.links.Call(node, peer::Channel::kCalls, std::string(internal::kMoveReplica),
-                   EncodeFields(internal::MoveReplicaRequest{
-                       .partition = move.partition, .from = move.move.from, .to = move.move.to}),
-                   kTimeout, [](const Result<std::string>&) {});
+  deps_.placement.OrderMoveAt(move.to, group.partition, move);
 }
 
 // If one leader is busy, another group may do as well.

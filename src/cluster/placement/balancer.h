@@ -53,7 +53,6 @@ class Balancer {
   bool MoveReplicas(const Groups& groups);
   bool MoveLeader(Groups groups);
   void Order(const SurveyedGroup& group, const MemberMove& move);
-  void OrderAt(NodeId node, const ReplicaMove& move);
   Status AskLeader(const LeaderMove& move);
   NodeId self() const { return deps_.records.identity()->node; }
 

@@ -17,6 +17,7 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::chrono::seconds kMoveOrdered(60);  // Balancer repeats the order long before that.
+constexpr std::chrono::seconds kOrderTimeout(10);
 
 }  // namespace
 
@@ -129,6 +130,23 @@ std::optional<ReplicaId> Placement::ChooseSuccessor(const GroupState& group,
   return next;
 }
 
+// A replica that must leave accepts a successor that should not lead, if there is no other.
+Status Placement::HandOverToLeave(Partition& partition, const GroupState& group,
+                                  const std::vector<NodeId>& usable) {
+  std::optional<ReplicaId> next = ChooseSuccessor(group, group.may_lead);
+  if (!next) {
+    next = ChooseSuccessor(group, usable);
+  }
+  if (!next) {
+    return Ok();
+  }
+  // The successor may have restarted since the last order. Without one it would remove the new replica as surplus.
+  if (group.move && group.move->from == deps_.roles.self()) {
+    OrderMoveAt(NodeOf(*next), group.partition, *group.move);
+  }
+  return partition.TransferLeadership(*next);
+}
+
 void Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
                                const std::vector<NodeId>& may_lead, const NodeRoomMap& rooms) {
   Partition::Group group = partition.DescribeGroup();
@@ -157,13 +175,7 @@ void Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nod
   if (plan.change && deps_.release.MayChange(partition.id(), *plan.change)) {
     changed = partition.ChangeMembers(*plan.change);
   } else if (plan.hand_over) {
-    std::optional<ReplicaId> next = ChooseSuccessor(state, may_lead);
-    if (!next) {
-      next = ChooseSuccessor(state, nodes.usable);
-    }
-    if (next) {
-      changed = partition.TransferLeadership(*next);
-    }
+    changed = HandOverToLeave(partition, state, nodes.usable);
   }
   if (!changed) {
     deps_.env.logger.Info("members not changed yet", {{"partition", partition.id().value},
@@ -194,6 +206,17 @@ std::optional<consensus::ConfChange> Placement::DropDeleted(PartitionId partitio
                         {{"partition", partition.value}, {"node", NodeOf(replica).value}});
   return consensus::ConfChange{.changes = {{consensus::ConfChangeKind::kRemove, replica}},
                                .context = {}};
+}
+
+void Placement::OrderMoveAt(NodeId node, PartitionId partition, const MemberMove& move) {
+  if (node == deps_.roles.self()) {
+    MoveReplica(partition, move);
+    return;
+  }
+  deps_.links.Call(node, peer::Channel::kCalls, std::string(internal::kMoveReplica),
+                   EncodeFields(internal::MoveReplicaRequest{
+                       .partition = partition, .from = move.from, .to = move.to}),
+                   kOrderTimeout, [](const Result<std::string>&) {});
 }
 
 void Placement::MoveReplica(PartitionId partition, const MemberMove& move) {

@@ -25,6 +25,7 @@
 #include "cluster/placement/replica_release.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/rpc_server.h"
+#include "peer/links.h"
 
 namespace quorate::cluster {
 
@@ -45,6 +46,7 @@ class Placement {
     const NodeHealth& health;
     const NodeCapacity& rooms;
     const ReplicaRelease& release;
+    peer::Links& links;
   };
 
   explicit Placement(const Deps& deps) : deps_(deps) {}
@@ -60,8 +62,8 @@ class Placement {
   // And the nodes have not changed since that was found.
   bool IsStillComplete(PartitionId partition) const;
 
-  // For Balancer. The group moves one of its replicas if this node leads it in the next minute.
-  void MoveReplica(PartitionId partition, const MemberMove& move);
+  // The group moves one of its replicas if `node` leads it in the next minute. The order may get lost.
+  void OrderMoveAt(NodeId node, PartitionId partition, const MemberMove& move);
   // The replica's node has deleted it. If it is a member of a group that is led here, another one takes its place.
   void ReplaceDeleted(PartitionId partition, ReplicaId replica);
   // Has `to` lead a group that is led here. kUnavailable: a large push is arriving, or it is not led here.
@@ -77,9 +79,12 @@ class Placement {
   };
 
   NodesForReplicas NodesForMeta(NodesForReplicas nodes) const;
+  void MoveReplica(PartitionId partition, const MemberMove& move);
   std::optional<MemberMove> FindMove(PartitionId partition);
   // False: none of them can take over.
   bool HandOver(Partition& partition, const std::vector<NodeId>& may_lead);
+  Status HandOverToLeave(Partition& partition, const GroupState& group,
+                         const std::vector<NodeId>& usable);
   std::optional<ReplicaId> ChooseSuccessor(const GroupState& group,
                                            const std::vector<NodeId>& may_lead);
   std::optional<consensus::ConfChange> DropDeleted(PartitionId partition,

@@ -20,7 +20,7 @@
 namespace quorate::archive {
 namespace {
 
-constexpr std::size_t kChangesMax = 10'000;  // Of one segment.
+constexpr std::size_t kSegmentChangesMax = 10'000;  // Of one segment.
 constexpr std::size_t kJointChangesMax = 100'000;
 constexpr std::size_t kAllChanges = std::numeric_limits<std::size_t>::max();
 
@@ -99,7 +99,7 @@ Result<bool> RepositoryWriter::Append(Standing& standing) const {
     segment.since = QUORATE_TRY(FindSince(standing));
     QUORATE_TRY(ShareWithOrigin(segment));
   }
-  Draft draft = QUORATE_TRY(ReadDraft(segment, kChangesMax));
+  Draft draft = QUORATE_TRY(ReadDraft(segment, kSegmentChangesMax));
   // In the former format, a later segment could not know what this one has left out.
   if (!has_manifests_ && !draft.all &&
       !QUORATE_TRY(FindLacking(deps_.repository.objects(), draft.segment.changes)).empty()) {

@@ -13,7 +13,7 @@
 namespace quorate::cli {
 namespace {
 
-constexpr std::string_view kRepositories = "/api/v1/repositories";
+constexpr std::string_view kRepositoriesPath = "/api/v1/repositories";
 
 std::string ShortId(const Json& event, const char* field) {
   const std::string id = Text(event, field);
@@ -89,21 +89,21 @@ Status RepoCreate(ApiClient& client, const RepoCreateArguments& arguments) {
   if (!arguments.default_branch.empty()) {
     request["default_branch"] = arguments.default_branch;
   }
-  QUORATE_TRY(client.Request("POST", kRepositories, request.dump()));
+  QUORATE_TRY(client.Request("POST", kRepositoriesPath, request.dump()));
   Print("created {}\n", arguments.name);
   return Ok();
 }
 
 Status RepoSet(ApiClient& client, const std::string& name, const std::string& default_branch) {
   const Json request = {{"default_branch", default_branch}};
-  QUORATE_TRY(client.Request("PATCH", fmt::format("{}/{}", kRepositories, PercentEncode(name)),
+  QUORATE_TRY(client.Request("PATCH", fmt::format("{}/{}", kRepositoriesPath, PercentEncode(name)),
                              request.dump()));
   Print("{} has default branch {}\n", name, default_branch);
   return Ok();
 }
 
 Status RepoList(ApiClient& client, bool json) {
-  const Json document = QUORATE_TRY(Ask(client, "GET", kRepositories));
+  const Json document = QUORATE_TRY(Ask(client, "GET", kRepositoriesPath));
   const Result<Json> server =
       client.is_anonymous() ? Ask(client, "GET", "/api/v1/server") : Json::object();
   if (server && server->value("has_users", false)) {
@@ -123,7 +123,7 @@ Status RepoList(ApiClient& client, bool json) {
 
 Status RepoInfo(ApiClient& client, const std::string& name, bool json) {
   const Json document =
-      QUORATE_TRY(Ask(client, "GET", fmt::format("{}/{}", kRepositories, PercentEncode(name))));
+      QUORATE_TRY(Ask(client, "GET", fmt::format("{}/{}", kRepositoriesPath, PercentEncode(name))));
   if (json) {
     PrintJson(document);
     return Ok();
@@ -159,7 +159,7 @@ void SayWhichGrantsRemain(ApiClient& client, const std::string& name) {
 
 Status RepoDelete(ApiClient& client, const std::string& name, bool force, bool without_archive) {
   QUORATE_TRY(client.Request("DELETE",
-                             fmt::format("{}/{}{}", kRepositories, PercentEncode(name),
+                             fmt::format("{}/{}{}", kRepositoriesPath, PercentEncode(name),
                                          force             ? "?force=1"
                                          : without_archive ? "?without_archive=1"
                                                            : ""),
@@ -172,7 +172,7 @@ Status RepoDelete(ApiClient& client, const std::string& name, bool force, bool w
 Status RepoLog(ApiClient& client, const RepoLogArguments& arguments) {
   const Json document = QUORATE_TRY(
       Ask(client, "GET",
-          fmt::format("{}/{}/log?limit={}&ref={}", kRepositories, PercentEncode(arguments.name),
+          fmt::format("{}/{}/log?limit={}&ref={}", kRepositoriesPath, PercentEncode(arguments.name),
                       arguments.limit, PercentEncode(arguments.ref))));
   if (arguments.json) {
     PrintJson(document);
@@ -189,7 +189,7 @@ Status RepoLog(ApiClient& client, const RepoLogArguments& arguments) {
 Status RepoTransaction(ApiClient& client, const RepoTransactionArguments& arguments) {
   const Json document =
       QUORATE_TRY(Ask(client, "GET",
-                      fmt::format("{}/{}/transactions/{}", kRepositories,
+                      fmt::format("{}/{}/transactions/{}", kRepositoriesPath,
                                   PercentEncode(arguments.name), PercentEncode(arguments.id))));
   if (arguments.json) {
     PrintJson(document);

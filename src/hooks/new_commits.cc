@@ -12,7 +12,7 @@
 namespace quorate::hooks {
 namespace {
 
-constexpr std::size_t kMessageBytesMax = 16 << 10;
+constexpr std::size_t kCommitMessageBytesMax = 16 << 10;
 constexpr std::size_t kNameBytesMax = 1 << 10;
 constexpr git::DiffBudget kDiffBudget = {
     .trees = 50'000, .tree_bytes = 256 << 20, .files = 1'000'000, .path_bytes = 64 << 20};
@@ -83,7 +83,7 @@ class Summarizer {
     const std::string_view encoding = parsed->Encoding();
     summary.author = Take(parsed->Author(), encoding);
     summary.committer = Take(parsed->Committer(), encoding);
-    summary.message = Take(parsed->Message(), kMessageBytesMax, encoding);
+    summary.message = Take(parsed->Message(), kCommitMessageBytesMax, encoding);
     return true;
   }
 

@@ -20,7 +20,7 @@ using std::chrono::nanoseconds;
 using std::chrono::seconds;
 
 constexpr microseconds kClockDifferenceMax = seconds(1);
-constexpr seconds kTimeout(1);
+constexpr seconds kHealthTimeout(1);
 // The answer was written at some moment of the call. A longer one says too little about the clock.
 constexpr milliseconds kCallMax(500);
 constexpr seconds kHeardMax(5);
@@ -79,23 +79,23 @@ void NodeHealth::AskOthers() {
     }
     const nanoseconds began = deps_.clock.Monotonic();
     const microseconds wall = deps_.clock.WallUnix();
-    deps_.links.Call(peer.node, peer::Channel::kCalls, std::string(internal::kHealth), "", kTimeout,
-                     [state = state_, &clock = deps_.clock, node = peer.node, began,
-                      wall](const Result<std::string>& answer) {
-                       const nanoseconds now = clock.Monotonic();
-                       const auto report =
-                           answer ? DecodeFields<HealthReport>(*answer) : std::nullopt;
-                       if (!report || now - began > kCallMax) {
-                         return;
-                       }
-                       const microseconds middle = wall + (clock.WallUnix() - wall) / 2;
-                       const MutexLock lock(state->mutex);
-                       Heard& heard = state->heard[node];
-                       heard = {.report = *report,
-                                .ahead = middle - microseconds(report->wall),
-                                .at = now,
-                                .full_since = heard.report.full_disk ? heard.full_since : now};
-                     });
+    deps_.links.Call(
+        peer.node, peer::Channel::kCalls, std::string(internal::kHealth), "", kHealthTimeout,
+        [state = state_, &clock = deps_.clock, node = peer.node, began,
+         wall](const Result<std::string>& answer) {
+          const nanoseconds now = clock.Monotonic();
+          const auto report = answer ? DecodeFields<HealthReport>(*answer) : std::nullopt;
+          if (!report || now - began > kCallMax) {
+            return;
+          }
+          const microseconds middle = wall + (clock.WallUnix() - wall) / 2;
+          const MutexLock lock(state->mutex);
+          Heard& heard = state->heard[node];
+          heard = {.report = *report,
+                   .ahead = middle - microseconds(report->wall),
+                   .at = now,
+                   .full_since = heard.report.full_disk ? heard.full_since : now};
+        });
   }
 }
 

@@ -21,7 +21,7 @@ namespace {
 constexpr int kIdleTicks = 10;
 constexpr int kQuietTicksOfLeader = 300;
 constexpr int kQuietTicksOfMember = 360;
-constexpr std::chrono::milliseconds kTimeout(500);  // Below the timeout of an election.
+constexpr std::chrono::milliseconds kQuiesceTimeout(500);  // Below the timeout of an election.
 
 }  // namespace
 
@@ -93,7 +93,7 @@ bool Partition::TryToQuiesce() {
   for (const NodeId node : NodesBut(NodeOf(replica_), status.voters, status.learners)) {
     options_.links->Call(
         node, peer::Channel::kControl, std::string(internal::kQuiesce), request.SerializeAsString(),
-        kTimeout, [weak = weak_from_this()](const Result<std::string>& answer) {
+        kQuiesceTimeout, [weak = weak_from_this()](const Result<std::string>& answer) {
           if (const std::shared_ptr<Partition> self = answer ? nullptr : weak.lock()) {
             self->EndQuiet();
           }

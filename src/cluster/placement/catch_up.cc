@@ -12,7 +12,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kTimeout(10);
+constexpr std::chrono::seconds kCompareTimeout(10);
 constexpr int kLogsPerCall = 5000;
 constexpr int kWokenMax = 150;  // In one Poll().
 
@@ -95,7 +95,7 @@ Status CatchUp::Compare(NodeId node, const Logs& logs) {
     }
     const Result<std::string> answer =
         internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kCompareLogs,
-                              request.SerializeAsString(), kTimeout);
+                              request.SerializeAsString(), kCompareTimeout);
     if (internal::IsUnknownCall(answer)) {  // Then only the groups themselves can tell.
       for (const auto& log : request.logs()) {
         to_wake_.insert(PartitionId{log.partition()});

@@ -15,7 +15,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kTimeout(10);
+constexpr std::chrono::seconds kSleepTimeout(10);
 constexpr std::size_t kWokenMax = 150;  // In one round.
 // After the last request of a client here, unless idle repositories are closed earlier.
 constexpr std::chrono::nanoseconds kAwakeAtLeast = std::chrono::seconds(30);
@@ -70,7 +70,7 @@ void Hibernation::MakeRoom() {
                                         internal::kAskForSleep,
                                         EncodeFields(internal::SleepRequest{
                                             .partition = partition->id(), .applied = {}}),
-                                        kTimeout)
+                                        kSleepTimeout)
                       .has_value();
     if (sleeps && --surplus == 0) {
       return;
@@ -129,7 +129,8 @@ bool Hibernation::AllAgree(PartitionId partition, const Partition::Group& group,
     }
   }
   bool agree = true;
-  for (auto& [node, answer] : internal::CallAll(deps_.links, others, method, request, kTimeout)) {
+  for (auto& [node, answer] :
+       internal::CallAll(deps_.links, others, method, request, kSleepTimeout)) {
     agree = answer.get().has_value() && agree;
   }
   return agree;

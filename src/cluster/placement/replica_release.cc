@@ -12,7 +12,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kTimeout(1);
+constexpr std::chrono::seconds kReleaseTimeout(1);
 // A client may hold a request open for ever. A large push gets more time, because repeating it costs more.
 constexpr std::chrono::seconds kRequestsMax(10);
 constexpr std::chrono::minutes kLargePushMax(10);
@@ -49,7 +49,7 @@ bool ReplicaRelease::MayChange(PartitionId partition, const consensus::ConfChang
     }
     const auto response = internal::ParseResponse<proto::ReleaseResponse>(
         internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kReleaseReplica,
-                              request.SerializeAsString(), kTimeout));
+                              request.SerializeAsString(), kReleaseTimeout));
     return response && response->in_use();
   });
 }

@@ -14,7 +14,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kTimeout(5);
+constexpr std::chrono::seconds kCompareTimeout(5);
 
 // Nothing: this replica cannot tell now.
 std::optional<bool> HasSameHistory(const log::LogStore& logs, PartitionId number, Partition& leader,
@@ -112,7 +112,7 @@ void HistoryComparison::Compare(NodeId leader,
   }
   const auto response = internal::ParseResponse<proto::CompareResponse>(
       internal::WaitForCall(links_, leader, peer::Channel::kCalls, internal::kCompareHistories,
-                            request.SerializeAsString(), kTimeout));
+                            request.SerializeAsString(), kCompareTimeout));
   if (!response) {
     return;
   }

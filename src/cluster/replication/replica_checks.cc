@@ -19,17 +19,17 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::hours kTimeout(24);
+constexpr std::chrono::hours kCheckTimeout(24);
 constexpr std::chrono::seconds kShortTimeout(10);
-constexpr std::chrono::seconds kCurrentTimeout(10);
-constexpr std::chrono::milliseconds kPause(200);
+constexpr std::chrono::seconds kCatchUpTimeout(10);
+constexpr std::chrono::milliseconds kPollPause(200);
 constexpr std::chrono::minutes kReplacedWithin(60);
 constexpr std::size_t kRunningMax = 2;  // For other nodes. Pushes need threads of the same pool.
 
 using Answer = std::future<Result<std::string>>;
 
 Result<std::string> Await(Answer& answer, const std::stop_token& cancelled) {
-  while (answer.wait_for(kPause) != std::future_status::ready) {
+  while (answer.wait_for(kPollPause) != std::future_status::ready) {
     if (cancelled.stop_requested()) {
       return Error(Code::kCancelled, "the check was stopped");
     }
@@ -99,7 +99,7 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
   internal::Answers others;
   if (deps_.links != nullptr) {
     others = internal::CallAll(*deps_.links, NodesBut(deps_.self, members.voters, members.learners),
-                               internal::kCheckReplica, request, kTimeout);
+                               internal::kCheckReplica, request, kCheckTimeout);
   }
   Result<Checked> here = CheckHere(repository, options);
   if (!here) {
@@ -192,7 +192,8 @@ Result<std::string> ReplicaChecks::Ask(NodeId node, std::string_view method, Par
     return Error(Code::kCancelled, "the check was stopped");
   }
   const std::string request = EncodeFields(internal::CheckReplicaRequest{.partition = partition});
-  internal::Answers answer = internal::CallAll(*deps_.links, {node}, method, request, kTimeout);
+  internal::Answers answer =
+      internal::CallAll(*deps_.links, {node}, method, request, kCheckTimeout);
   return Await(answer.begin()->second, cancelled);
 }
 
@@ -208,7 +209,7 @@ Status ReplicaChecks::WaitUntilWhole(NodeId node, PartitionId partition,
     if (answer && answer->open && !answer->damaged) {
       return Ok();
     }
-    std::this_thread::sleep_for(kPause);
+    std::this_thread::sleep_for(kPollPause);
   }
   return Error(Code::kUnavailable, "the copy is not complete yet");
 }
@@ -259,7 +260,7 @@ Result<std::string> ReplicaChecks::CheckForOthers(Repository& repository) {
 Result<ReplicaChecks::Checked> ReplicaChecks::CheckHere(Repository& repository,
                                                         const CheckOptions& options) {
   // Without a leader it can be checked all the same.
-  static_cast<void>(internal::WaitUntilCurrent(repository.transactions(), kCurrentTimeout));
+  static_cast<void>(internal::WaitUntilCurrent(repository.transactions(), kCatchUpTimeout));
   std::optional<txn::Snapshot> snapshot = QUORATE_TRY(repository.transactions().LocalSnapshot());
   const auto info = QUORATE_TRY(snapshot->FindRepository(repository.id()));
   if (!info) {

@@ -20,7 +20,7 @@ namespace {
 
 constexpr int kOpeningsMax = 2;
 constexpr int kCopiesMax = 2;
-constexpr std::chrono::seconds kNoticeTimeout(10);
+constexpr std::chrono::seconds kGoneNoticeTimeout(10);
 constexpr std::chrono::seconds kPauseAfterDamage(10);
 constexpr std::size_t kPieceBytes = 1 << 20;
 
@@ -107,7 +107,7 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
     deps_.links.Call(
         NodeOf(from), peer::Channel::kCalls, std::string(internal::kReplicaIsGone),
         EncodeFields(internal::DropReplicaRequest{.partition = partition, .replica = replica}),
-        kNoticeTimeout, [](const Result<std::string>&) {});
+        kGoneNoticeTimeout, [](const Result<std::string>&) {});
     return nullptr;
   }
   if ((!stored && stored.error().code() != Code::kNotFound) || !removed ||

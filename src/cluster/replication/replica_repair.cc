@@ -15,7 +15,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kTimeout(5);
+constexpr std::chrono::seconds kDescribeTimeout(5);
 
 }  // namespace
 
@@ -47,7 +47,7 @@ std::optional<internal::DescribeReplicaResponse> AskForState(peer::Links& links,
                                                              PartitionId partition) {
   const Result<std::string> answer = internal::WaitForCall(
       links, node, peer::Channel::kCalls, internal::kDescribeReplica,
-      EncodeFields(internal::DescribeReplicaRequest{.partition = partition}), kTimeout);
+      EncodeFields(internal::DescribeReplicaRequest{.partition = partition}), kDescribeTimeout);
   return answer ? DecodeFields<internal::DescribeReplicaResponse>(*answer) : std::nullopt;
 }
 

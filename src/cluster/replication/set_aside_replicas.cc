@@ -17,7 +17,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kTimeout(10);
+constexpr std::chrono::seconds kKeptDataTimeout(10);
 // A replica is fenced soon after its history has begun to differ, so its newest changes show that.
 constexpr std::size_t kEventsCompared = 10'000;
 constexpr std::size_t kEventsLogged = 100;
@@ -56,7 +56,7 @@ Result<proto::FindChangesResponse> FindChanges(Repositories& repositories,
                                                const proto::FindChangesRequest& request) {
   const std::shared_ptr<Repository> open =
       QUORATE_TRY(internal::OpenNow(repositories, PartitionId{request.partition()}));
-  QUORATE_TRY(internal::WaitUntilCurrent(open->transactions(), kTimeout / 2));
+  QUORATE_TRY(internal::WaitUntilCurrent(open->transactions(), kKeptDataTimeout / 2));
   const txn::Snapshot snapshot = QUORATE_TRY(open->transactions().LocalSnapshot());
   if (!QUORATE_TRY(snapshot.FindRepository(open->id()))) {
     return Error(Code::kNotFound, "the repository was deleted");
@@ -146,7 +146,7 @@ bool SetAsideReplicas::HasNothingMore(PartitionId number, NodeId voter) {
       voter == self() ? FindChanges(deps_.repositories, request)
                       : internal::ParseResponse<proto::FindChangesResponse>(internal::WaitForCall(
                             deps_.links, voter, peer::Channel::kCalls, internal::kFindChanges,
-                            request.SerializeAsString(), kTimeout));
+                            request.SerializeAsString(), kKeptDataTimeout));
   if (!response || response->lacking().empty()) {
     return response.has_value();
   }
@@ -182,9 +182,9 @@ Result<std::size_t> SetAsideReplicas::Discard(NodeId node) {
   if (node == self()) {
     return DiscardHere();
   }
-  return QUORATE_TRY(
-             internal::ParseResponse<proto::DiscardResponse>(internal::WaitForCall(
-                 deps_.links, node, peer::Channel::kCalls, internal::kDiscardKept, "", kTimeout)))
+  return QUORATE_TRY(internal::ParseResponse<proto::DiscardResponse>(
+                         internal::WaitForCall(deps_.links, node, peer::Channel::kCalls,
+                                               internal::kDiscardKept, "", kKeptDataTimeout)))
       .replicas();
 }
 

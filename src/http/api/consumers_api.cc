@@ -22,7 +22,7 @@ namespace quorate::http {
 namespace {
 
 constexpr std::uint64_t kChangesDefault = 100;
-constexpr std::uint64_t kChangesMax = 1000;
+constexpr std::uint64_t kChangesInAnswerMax = 1000;
 constexpr std::uint64_t kWaitSecondsMax = 60;
 constexpr std::chrono::milliseconds kWaitTick{200};  // Between checks whether to go on waiting.
 
@@ -85,7 +85,7 @@ Result<ChangesQuery> ParseChangesQuery(const Request& request) {
   ChangesQuery parsed;
   parsed.consumer = FindQueryValue(request.query, "consumer").value_or("");
   QUORATE_TRY(txn::CheckConsumerName(parsed.consumer));
-  parsed.limit = QUORATE_TRY(request.QueryNumber("limit", kChangesDefault, 1, kChangesMax));
+  parsed.limit = QUORATE_TRY(request.QueryNumber("limit", kChangesDefault, 1, kChangesInAnswerMax));
   parsed.wait_seconds = QUORATE_TRY(request.QueryNumber("wait", 0, 0, kWaitSecondsMax));
   return parsed;
 }

@@ -12,7 +12,7 @@ namespace quorate::git::internal {
 namespace {
 
 constexpr std::size_t kErrorBytesMax = 4096;
-constexpr std::size_t kMessageBytesMax = 300;
+constexpr std::size_t kErrorTextBytesMax = 300;
 
 // Returns a name that is unique among the quarantines and cannot be guessed.
 std::string RandomName(env::Random& random) {
@@ -73,7 +73,7 @@ std::string Shorten(std::string_view errors) {
     if (IsError(line)) {
       line.remove_prefix(7);
     }
-    if (message.size() + line.size() < kMessageBytesMax && !line.empty()) {
+    if (message.size() + line.size() < kErrorTextBytesMax && !line.empty()) {
       message += (message.empty() ? "" : "; ") + std::string(line);
     }
   }
@@ -154,7 +154,7 @@ Status IndexPack::Finish() {
     if (bytes.empty()) {
       break;
     }
-    answer += bytes.substr(0, kMessageBytesMax);
+    answer += bytes.substr(0, kErrorTextBytesMax);
   }
   const int status = QUORATE_TRY(child_->Wait());
   QUORATE_TRY(child_->ReadStderr(0));

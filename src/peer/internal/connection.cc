@@ -9,8 +9,6 @@
 namespace quorate::peer::internal {
 namespace {
 
-using Clock = std::chrono::steady_clock;
-
 constexpr std::size_t kReadBytes = 64 << 10;
 constexpr std::size_t kBatchBytesMax = 1 << 20;
 constexpr std::size_t kCopiedBytesMax = 32 << 10;  // Larger bodies are written from their place.

@@ -21,6 +21,8 @@
 
 namespace quorate::peer::internal {
 
+using Clock = std::chrono::steady_clock;
+
 struct ConnectionLimits {
   std::size_t body_bytes_max;
   std::size_t queue_bytes_max;

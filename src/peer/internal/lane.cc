@@ -9,8 +9,6 @@
 namespace quorate::peer::internal {
 namespace {
 
-using Clock = std::chrono::steady_clock;
-
 // A connection that ends sooner counts as a failed attempt, so that two nodes that keep closing
 // each other's connections do not do so without a pause.
 constexpr std::chrono::seconds kShortLife{1};

@@ -6,8 +6,7 @@
 namespace quorate::peer::internal {
 namespace {
 
-constexpr const char* kReplaced = "the connection was lost";
-using Clock = std::chrono::steady_clock;
+constexpr const char* kConnectionLost = "the connection was lost";
 
 constexpr std::array kOtherChannels = {Channel::kLog, Channel::kCalls, Channel::kBulk};
 
@@ -87,7 +86,7 @@ void OtherNode::OnConnected() {
     lane(channel).Hurry();  // Before the report, so that calls made in response wait for them.
   }
   if (std::exchange(lost_, false) && alive()) {
-    SetState(State::kSilent, kReplaced);
+    SetState(State::kSilent, kConnectionLost);
   }
   SetState(State::kAlive, "");
 }
@@ -131,7 +130,7 @@ void OtherNode::SetState(State state, const std::string& reason) {
       core_.metrics.alive.Add(-1);
     }
     // A connection that was replaced at once, as when a node joins, needs no attention.
-    core_.logger.Log(reason == kReplaced ? env::Severity::kInfo : env::Severity::kWarning,
+    core_.logger.Log(reason == kConnectionLost ? env::Severity::kInfo : env::Severity::kWarning,
                      "node cannot be reached",
                      {{"node", id_.value},
                       {"address", std::string_view(address_)},

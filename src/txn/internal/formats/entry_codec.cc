@@ -12,13 +12,13 @@
 #include "git/ref_name.h"
 #include "git/repository_config.h"
 #include "proto/log_entry.pb.h"
+#include "txn/conflict.h"
 
 namespace quorate::txn::internal {
 namespace {
 
 constexpr std::uint32_t kFormat = 1;
 constexpr std::uint32_t kFormatWithOptionsOnce = 2;
-constexpr std::size_t kTransactionIdBytes = 16;
 
 Error Damaged(std::string_view what) {
   return Error(Code::kCorruption, fmt::format("log entry: {}", what));

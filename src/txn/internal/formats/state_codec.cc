@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "txn/conflict.h"
 #include "txn/internal/formats/state_keys.h"
 
 namespace quorate::txn::internal {
@@ -13,7 +14,6 @@ namespace {
 
 constexpr char kFormat = 1;
 constexpr char kTransactionFormat = 2;
-constexpr std::size_t kTransactionIdBytes = 16;
 
 // The first byte of a reference's value.
 enum class RefForm : char {

@@ -187,7 +187,13 @@ pub unsafe extern "C" fn qr_advance_apply_to(node: *mut Node, applied: u64) -> c
         if !guards::may_apply_to(node, applied) {
             return BAD_ARG;
         }
+        let last = node.raw.raft.raft_log.last_index();
         node.raw.advance_apply_to(applied);
+        // A leader has appended the entry that ends a joint configuration. The engine would send it
+        // only after the next heartbeat, and until then the group needs two majorities.
+        if node.raw.raft.raft_log.last_index() > last {
+            node.raw.raft.bcast_append();
+        }
         OK
     })
 }

@@ -36,6 +36,18 @@ TEST(MembershipProbe, NewLearnersCatchUpByCheckpointAndJointEndsByItself) {
   EXPECT_EQ(net.at(4).disk().conf_state.ToString(), "voters=(1 2 3) learners=(4 5)");
 }
 
+// Until it ends, the group needs two majorities.
+TEST(MembershipProbe, JointEndsWithoutWaitingForAHeartbeat) {
+  ProbeNet net({1, 2, 3, 4, 5}, kThree);
+  JoinLearners(net);
+
+  ASSERT_TRUE(net.Change(1, {AddVoter(4), Remove(3)}));
+  net.Settle();
+
+  EXPECT_FALSE(net.status(1).joint);
+  EXPECT_EQ(net.at(4).disk().conf_state.ToString(), "voters=(1 2 4) learners=(5)");
+}
+
 // It would answer reads without the only voter, who may lead, too.
 TEST(MembershipProbe, ALearnerThatWantsALeaderDoesNotLead) {
   ProbeNet net({1, 2}, {ReplicaId{1}});

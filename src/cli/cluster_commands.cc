@@ -151,7 +151,14 @@ std::string DescribeRemoval(const Json& status, std::uint64_t node) {
           fmt::format("; partition {} is damaged on node {}", damaged.dump(), Text(other, "id"));
     }
   }
-  return fmt::format("node {} is still a member of {} partitions{}", node, held, stuck);
+  if (held == 0) {
+    return fmt::format("node {} has no replica left, and is not marked as removed yet{}", node,
+                       stuck);
+  }
+  return fmt::format(
+      "node {} is still a member of {} partitions{}. `quorate cluster remove-node {} --undo` keeps "
+      "it",
+      node, held, stuck, node);
 }
 
 Status ClusterRemoveNode(ApiClient& client, std::uint64_t node) {
@@ -167,7 +174,7 @@ Status ClusterRemoveNode(ApiClient& client, std::uint64_t node) {
       return Error(Code::kCancelled, fmt::format("the removal of node {} was cancelled", node));
     } else if (polls % kPollsPerReport == 0 && reported != DescribeRemoval(status, node)) {
       reported = DescribeRemoval(status, node);
-      Print("{}. `quorate cluster remove-node {} --undo` keeps it\n", reported, node);
+      Print("{}\n", reported);
     }
     std::fflush(stdout);
     std::this_thread::sleep_for(std::chrono::milliseconds(500));
@@ -188,7 +195,7 @@ Status ClusterDrain(ApiClient& client, std::uint64_t node) {
   const Json load = QUORATE_TRY(WaitUntilEmpty(client, node, Emptying::kDrain));
   if (load.value("replicas", 0) > 0) {
     Print(
-        "node {} leads no partition. Its replicas stay, because fewer than three other nodes run\n",
+        "node {} leads no partition. Its replicas stay unless another node is free to take them\n",
         node);
   } else {
     Print("node {} is drained\n", node);

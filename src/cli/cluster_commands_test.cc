@@ -74,7 +74,11 @@ TEST(ClusterCommandsTest, ARemovalSaysWhatItWaitsFor) {
   status["nodes"][1]["damaged_partitions"] = Json::array({2});
   EXPECT_EQ(DescribeRemoval(status, 4),
             "node 4 is still a member of 1 partitions; partition 2 has no majority; node 1 cannot "
-            "be reached; partition 2 is damaged on node 4");
+            "be reached; partition 2 is damaged on node 4. `quorate cluster remove-node 4 --undo` "
+            "keeps it");
+  EXPECT_EQ(
+      DescribeRemoval(StatusWith({1, 2, 3}, nullptr), 4),
+      "node 4 has no replica left, and is not marked as removed yet; node 1 cannot be reached");
 }
 
 TEST(ClusterCommandsTest, TheOldestCheckOfPacksIsKnownOnlyIfAllNodesReportOne) {

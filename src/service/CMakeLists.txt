@@ -48,6 +48,7 @@ quorate_module(service
     lfs/list_files.h
     lfs/locks.h
     lfs/transfers.h
+    lfs/version.h
     process_limiter.h
     push/default_branch.h
     push/first_push.h
@@ -130,6 +131,7 @@ quorate_module(service
     lfs/list_files.cc
     lfs/locks.cc
     lfs/transfers.cc
+    lfs/version.cc
     process_limiter.cc
     push/default_branch.cc
     push/first_push.cc

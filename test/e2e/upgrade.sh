@@ -30,6 +30,12 @@ test_expect_success 'no push fails while each node is restarted with the new rel
   for n in 2 3; do end "$n" && node "$n" && sleep 1 || return 1; done && touch "$work/enough" && wait "$pusher" && test ! -e "$work/failed" &&
   same "$(git ls-remote "${urls[3]}/tool.git" refs/heads/main | cut -f1)" "$(git -C w rev-parse main)"'
 
+test_expect_success 'the LFS client shows why it cannot upload or lock yet' '
+  git init --quiet art && git -C art lfs install --local && git -C art lfs track "*.psd" && echo picture >art/a.psd &&
+  git -C art add . && git -C art commit --quiet --message picture && git -C art remote add origin "${urls[2]}/tool.git" &&
+  test_must_fail git -C art push origin main:art 2>said && grep "node 1 runs an earlier release" said &&
+  test_must_fail git -C art lfs lock a.psd 2>said && grep "node 1 runs an earlier release" said'
+
 test_expect_success 'what the old release does not know has to wait for the last node' '
   test_must_fail "$QUORATE" repo fork tool copy --server "${urls[2]}" 2>said && grep "node 1 runs an earlier release" said && same "$(version)" 1 &&
   end 1 && node 1 && eventually repo fork tool copy && same "$(version)" 2'

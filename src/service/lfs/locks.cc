@@ -16,9 +16,9 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/utf8.h"
-#include "cluster/common/versions.h"
 #include "service/authorize.h"
 #include "service/commands/transact.h"
+#include "service/lfs/version.h"
 
 namespace quorate::service {
 namespace {
@@ -160,7 +160,7 @@ Result<LockOutcome> TakeLock(const Services& services, const RequestContext& con
   wanted.owner = QUORATE_TRY(AsLockOwner(node.access(), context.caller));
   wanted.locked_unix_micros = services.deps.clock.WallUnix() / std::chrono::microseconds(1);
   QUORATE_TRY(node.CheckWritable(repository));
-  QUORATE_TRY(node.RequireVersion(cluster::kVersionOfMovingIn));
+  QUORATE_TRY(RequireLfsVersion(node));
   std::optional<txn::LfsLock> found;
   const auto stage = [&](txn::Transaction& transaction) -> Status {
     found = QUORATE_TRY(txn::FindLfsLock(transaction.snapshot(), wanted.path));

@@ -20,6 +20,7 @@
 #include "objects/lfs_store.h"
 #include "objects/object_store.h"
 #include "service/authorize.h"
+#include "service/lfs/version.h"
 #include "service/read_repository.h"
 #include "txn/commit_lfs_files.h"
 #include "txn/lfs_records.h"
@@ -202,7 +203,7 @@ Awaitable<Status> AdmitLfsUploads(const Services& services, cluster::Repository*
       [&services, repository, bytes, raises]() -> Status {
         QUORATE_TRY(CheckRoomForLfs(services, bytes));
         QUORATE_TRY(repository == nullptr ? Ok() : services.deps.node.CheckWritable(*repository));
-        return raises ? services.deps.node.RequireVersion(cluster::kVersionOfMovingIn) : Ok();
+        return raises ? RequireLfsVersion(services.deps.node) : Ok();
       });
 }
 

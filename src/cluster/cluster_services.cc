@@ -17,7 +17,9 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
     : base_(std::move(base)),
       network_(network),
       local_(std::move(local)),
-      checkpoints_(base_.env, [this](PartitionId id) { return base_.registry.Find(id); }),
+      checkpoints_(
+          base_.env, [this](PartitionId id) { return base_.registry.Find(id); },
+          [this](NodeId node) { return network_.links.IsAlive(node); }),
       health_({.clock = base_.env.clock,
                .log = network_.disk_stalls,
                .guard = base_.guard,

@@ -34,7 +34,7 @@ class CheckpointClient final : public git::ObjectSource {
         cancelled_(std::move(cancelled)),
         on_piece_(std::move(on_piece)) {}
 
-  // The source keeps a checkpoint longer than this without being asked.
+  // The source keeps a checkpoint longer than this without being asked, unless other nodes wait.
   static constexpr std::chrono::seconds kLostMax{60};
 
   // Waits until the other node has time for it. `complete` is that of internal::OpenCheckpointRequest.

@@ -98,6 +98,7 @@ Result<std::string> CheckpointSource::Open(NodeId from, std::string_view request
   if (partition->has_objects()) {
     turn = TakeTurn(call->ticket);
     if (turn == nullptr) {
+      ReleaseTurnsOfLostNodes();  // For the caller's next question.
       return EncodeFields(internal::OpenCheckpointResponse{});
     }
   }
@@ -131,6 +132,15 @@ Result<std::string> CheckpointSource::Open(NodeId from, std::string_view request
                                                          .lfs_files = std::move(lfs_files),
                                                          .last_used = env_.clock.Monotonic()}));
   return EncodeFields(answer);
+}
+
+// The caller that waits may be the replacement of such a node. If the node comes back, it opens another checkpoint and
+// keeps the files that it has.
+void CheckpointSource::ReleaseTurnsOfLostNodes() {
+  const std::chrono::nanoseconds now = env_.clock.Monotonic();
+  ReleaseIf([&](const Checkpoint& one) {
+    return one.turn != nullptr && now - one.last_used >= lost_after_ && !is_alive_(one.from);
+  });
 }
 
 // Null: others are before the caller.

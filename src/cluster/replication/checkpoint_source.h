@@ -4,7 +4,7 @@
 // The other node asks for one piece after the other, so a slow link holds up nothing here, and a
 // transfer goes on after a lost connection. A checkpoint is a snapshot of the records and the objects of
 // the store (objects/store_source.h); it is released when the other node closes it, or has not asked for
-// a while. Two at most have objects to send. Other callers wait in line.
+// a while. Two at most have objects to send. Other callers wait in line, but not for a node that is lost.
 //
 // Safe from any thread; calls block.
 #pragma once
@@ -34,7 +34,15 @@ class CheckpointSource {
   // Finds an open partition; null if it is not open.
   using Find = std::function<std::shared_ptr<Partition>(PartitionId)>;
 
-  CheckpointSource(const NodeEnv& env, Find find) : env_(env), find_(std::move(find)) {}
+  using IsAlive = std::function<bool(NodeId)>;
+
+  // A node is lost if it is not alive, and has not used its checkpoint for `lost_after`.
+  CheckpointSource(const NodeEnv& env, Find find, IsAlive is_alive,
+                   std::chrono::seconds lost_after = std::chrono::seconds(10))
+      : env_(env),
+        find_(std::move(find)),
+        is_alive_(std::move(is_alive)),
+        lost_after_(lost_after) {}
 
   CheckpointSource(const CheckpointSource&) = delete;
   CheckpointSource& operator=(const CheckpointSource&) = delete;
@@ -71,6 +79,7 @@ class CheckpointSource {
   Result<std::string> Open(NodeId from, std::string_view request);
   template <class Condition>
   void ReleaseIf(Condition condition);
+  void ReleaseTurnsOfLostNodes();
   Turn TakeTurn(std::uint64_t ticket);
   Result<std::string> CompareObjects(std::string_view request);
   Result<std::string> PackObjects(std::string_view request);
@@ -82,6 +91,8 @@ class CheckpointSource {
 
   const NodeEnv env_;
   const Find find_;
+  const IsAlive is_alive_;
+  const std::chrono::seconds lost_after_;
 
   mutable Mutex mutex_;  // Guards what follows.
   std::map<std::uint64_t, std::shared_ptr<Checkpoint>> checkpoints_ QUORATE_GUARDED_BY(mutex_);

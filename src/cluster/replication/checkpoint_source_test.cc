@@ -42,9 +42,15 @@ class CheckpointSourceTest : public ::testing::Test {
 
   // Whether it may copy now. Each question is that of a new attempt.
   bool Open(NodeId from) {
-    const auto answer = source_.Answer(from, internal::kOpenCheckpoint,
-                                       EncodeFields(internal::OpenCheckpointRequest{
-                                           .partition = kPartition, .ticket = ++ticket_}));
+    ++ticket_;
+    return AskAgain(from);
+  }
+
+  // The same attempt keeps its place in the line.
+  bool AskAgain(NodeId from) {
+    const auto answer = source_.Answer(
+        from, internal::kOpenCheckpoint,
+        EncodeFields(internal::OpenCheckpointRequest{.partition = kPartition, .ticket = ticket_}));
     EXPECT_TRUE(answer) << answer.error().ToString();
     return DecodeFields<internal::OpenCheckpointResponse>(*answer)->checkpoint != 0;
   }
@@ -54,7 +60,9 @@ class CheckpointSourceTest : public ::testing::Test {
   const NodeEnv env_ = world_.env();
   const std::shared_ptr<NodeStores> stores_ = std::make_shared<NodeStores>();
   std::shared_ptr<Partition> partition_;
-  CheckpointSource source_{env_, [this](PartitionId) { return partition_; }};
+  NodeId lost_;
+  CheckpointSource source_{env_, [this](PartitionId) { return partition_; },
+                           [this](NodeId node) { return node != lost_; }, std::chrono::seconds(0)};
   std::uint64_t ticket_ = 0;
 };
 
@@ -65,6 +73,18 @@ TEST_F(CheckpointSourceTest, WhoLostTheAnswerAsksAgainAndKeepsNobodyWaiting) {
   EXPECT_EQ(source_.open(), 1U);
   EXPECT_TRUE(Open(kOther));
   EXPECT_EQ(source_.open(), 2U);
+}
+
+TEST_F(CheckpointSourceTest, ALostNodeKeepsItsTurnOnlyUntilAnotherNeedsIt) {
+  const NodeId replacement{4};
+  ASSERT_TRUE(Open(kOne));
+  lost_ = kOne;
+  ASSERT_TRUE(Open(kOther));
+  EXPECT_EQ(source_.open(), 2U);
+
+  EXPECT_FALSE(Open(replacement));
+  EXPECT_EQ(source_.open(), 1U) << "the node that runs keeps its checkpoint";
+  EXPECT_TRUE(AskAgain(replacement));
 }
 
 }  // namespace

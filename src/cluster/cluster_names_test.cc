@@ -182,6 +182,26 @@ TEST_F(ClusterNamesTest, ASlowForkEndsOnTheNodeThatIsOnlyACopy) {
   EXPECT_EQ(Read(*nodes_[0], "b", "k"), "forked");
 }
 
+TEST_F(ClusterNamesTest, AForkTakesTheLeadershipBack) {
+  Replicate("a");
+  Node& node = *nodes_[0]->node;
+  int attempts = 0;
+  const auto stage = [&](const auto&, const auto& fork, txn::Transaction& transaction) {
+    if (++attempts == 1) {
+      EXPECT_TRUE(Eventually([&] {
+        static_cast<void>(node.admin().TransferLeadership(fork->partition(), NodeId{2}));
+        return !fork->transactions().status().leading;
+      }));
+    }
+    return transaction.StageKey("k", std::nullopt, "forked");
+  };
+
+  const Status forked = node.Fork({.from = "a", .to = "b", .actor = "test", .stage_refs = stage});
+
+  ASSERT_TRUE(forked) << forked.error().ToString();
+  EXPECT_EQ(Read(*nodes_[2], "b", "k"), "forked");
+}
+
 TEST_F(ClusterNamesTest, ANodeThatMissedAForkKeepsItsMajorityAlive) {
   Replicate("a");
   Stop(2);

@@ -31,6 +31,34 @@ Outcome Await(const Begin& begin) {
   return done.get_future().get();
 }
 
+// An election or an administrator may take the leadership away during a step. After kNotLeader nothing was done.
+template <class Step>
+Status RepeatIfDeposed(const Step& step) {
+  constexpr int kLeadershipsMax = 10;
+  for (int attempt = 1;; ++attempt) {
+    Status done = step();
+    if (done || done.error().code() != Code::kNotLeader || attempt == kLeadershipsMax) {
+      return done;
+    }
+  }
+}
+
+Status CommitForkedRefs(const ForkOptions& options, PartitionId origin,
+                        const txn::Snapshot& snapshot, const txn::RefValue& head,
+                        const std::shared_ptr<Repository>& fork) {
+  txn::TransactionOptions begin;
+  begin.actor = options.actor;
+  begin.all_or_nothing = true;
+  txn::Transaction transaction = QUORATE_TRY(fork->transactions().Begin(std::move(begin)));
+  QUORATE_TRY(transaction.StageObjectOrigin(fork->id(), origin, snapshot.lsn()));
+  QUORATE_TRY(options.stage_refs(snapshot, fork, transaction));
+  if (head.symref.empty()) {
+    QUORATE_TRY(transaction.StageHead(fork->id(), head));
+  }
+  QUORATE_TRY(txn::AwaitCommit(fork->transactions(), std::move(transaction)));
+  return Ok();
+}
+
 }  // namespace
 
 Status Node::Impl::Fork(const ForkOptions& options) {
@@ -71,17 +99,10 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
     if (origin->objects().newest_drop() > snapshot.lsn()) {  // Perhaps of a branch in `snapshot`.
       return Error(Code::kUnavailable, "objects were removed meanwhile; try again");
     }
-    QUORATE_TRY(TakeLead(*fork));
-    txn::TransactionOptions begin;
-    begin.actor = options.actor;
-    begin.all_or_nothing = true;
-    txn::Transaction transaction = QUORATE_TRY(fork->transactions().Begin(std::move(begin)));
-    QUORATE_TRY(transaction.StageObjectOrigin(fork->id(), origin->partition(), snapshot.lsn()));
-    QUORATE_TRY(options.stage_refs(snapshot, fork, transaction));
-    if (info->head.symref.empty()) {
-      QUORATE_TRY(transaction.StageHead(fork->id(), info->head));
-    }
-    QUORATE_TRY(txn::AwaitCommit(fork->transactions(), std::move(transaction)));
+    QUORATE_TRY(RepeatIfDeposed([&]() -> Status {
+      QUORATE_TRY(TakeLead(*fork));
+      return CommitForkedRefs(options, origin->partition(), snapshot, info->head, fork);
+    }));
     QUORATE_TRY(ForkLfsFiles(*object_tasks_, *origin, snapshot, *fork, options, env_.clock));
     if (options.removes_strangers) {
       QUORATE_FAULT("cluster.fork_before_prune");

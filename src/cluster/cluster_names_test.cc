@@ -192,6 +192,8 @@ TEST_F(ClusterNamesTest, AForkTakesTheLeadershipBack) {
         static_cast<void>(node.admin().TransferLeadership(fork->partition(), NodeId{2}));
         return !fork->transactions().status().leading;
       }));
+    } else if (attempts == 2) {  // The commit meets the hand-over itself.
+      static_cast<void>(node.admin().TransferLeadership(fork->partition(), NodeId{3}));
     }
     return transaction.StageKey("k", std::nullopt, "forked");
   };

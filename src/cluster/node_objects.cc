@@ -31,21 +31,28 @@ Outcome Await(const Begin& begin) {
   return done.get_future().get();
 }
 
-// An election or an administrator may take the leadership away during a step. After kNotLeader nothing was done.
-template <class Step>
-Status RepeatIfDeposed(const Step& step) {
-  constexpr int kLeadershipsMax = 10;
-  for (int attempt = 1;; ++attempt) {
-    Status done = step();
-    if (done || done.error().code() != Code::kNotLeader || attempt == kLeadershipsMax) {
-      return done;
+// An election or an administrator may take the leadership away before the commit. Nothing was done then, so `stage`
+// takes the leadership back and makes the transaction again.
+template <class Stage>
+Status CommitAsLeader(Repository& repository, const Stage& stage) {
+  for (int attempt = 0;; ++attempt) {
+    txn::Transaction transaction = QUORATE_TRY(stage());
+    const auto outcome = txn::AwaitCommit(repository.transactions(), std::move(transaction));
+    if (outcome) {
+      return Ok();
     }
+    const Code code = outcome.error().code();  // kUnavailable: a hand-over is under way.
+    if ((code != Code::kNotLeader && code != Code::kUnavailable) || attempt == kAttempts ||
+        repository.closing().stop_requested()) {
+      return outcome.error();
+    }
+    std::this_thread::sleep_for(kPause);
   }
 }
 
-Status CommitForkedRefs(const ForkOptions& options, PartitionId origin,
-                        const txn::Snapshot& snapshot, const txn::RefValue& head,
-                        const std::shared_ptr<Repository>& fork) {
+Result<txn::Transaction> StageForkedRefs(const ForkOptions& options, PartitionId origin,
+                                         const txn::Snapshot& snapshot, const txn::RefValue& head,
+                                         const std::shared_ptr<Repository>& fork) {
   txn::TransactionOptions begin;
   begin.actor = options.actor;
   begin.all_or_nothing = true;
@@ -55,8 +62,7 @@ Status CommitForkedRefs(const ForkOptions& options, PartitionId origin,
   if (head.symref.empty()) {
     QUORATE_TRY(transaction.StageHead(fork->id(), head));
   }
-  QUORATE_TRY(txn::AwaitCommit(fork->transactions(), std::move(transaction)));
-  return Ok();
+  return transaction;
 }
 
 }  // namespace
@@ -99,9 +105,9 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
     if (origin->objects().newest_drop() > snapshot.lsn()) {  // Perhaps of a branch in `snapshot`.
       return Error(Code::kUnavailable, "objects were removed meanwhile; try again");
     }
-    QUORATE_TRY(RepeatIfDeposed([&]() -> Status {
+    QUORATE_TRY(CommitAsLeader(*fork, [&]() -> Result<txn::Transaction> {
       QUORATE_TRY(TakeLead(*fork));
-      return CommitForkedRefs(options, origin->partition(), snapshot, info->head, fork);
+      return StageForkedRefs(options, origin->partition(), snapshot, info->head, fork);
     }));
     QUORATE_TRY(ForkLfsFiles(*object_tasks_, *origin, snapshot, *fork, options, env_.clock));
     if (options.removes_strangers) {

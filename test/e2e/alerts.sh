@@ -83,12 +83,16 @@ is_calm() {
 
 # The nodes of the next two tests need many seconds to notice their faults. Later tests check them.
 
+# A node answers a push before it has stored that the entry is committed. If it is killed in between, the next leader may
+# overwrite the entry. A read waits until the entry is applied, and the next write takes that to the disk.
+store_commit() { git ls-remote "${url_of[$1]}/project.git" && add_entries "$1" 1; }
+
 # Nodes x and z accept a push. Then z returns to an old copy, and goes on with y. When x is back, z has written so much that
 # x cannot notice the old copy. Fixed ports keep the directory of repositories unchanged.
 test_expect_success 'a cluster forgets a push that one node still has' '
   for node in x y z; do free_port >"$work/$node.http"; done && git init --quiet w && test_commit w first &&
   start_cluster x y z && push x project && soon is_calm agreed x y z &&
-  end y z && cp -a "$work/data-z" old-z && start z && test_commit w lost && soon push x project &&
+  end y z && cp -a "$work/data-z" old-z && start z && test_commit w lost && soon push x project && soon store_commit x &&
   end x z && rm -r "$work/data-z" && mv old-z "$work/data-z" && start y && start z &&
   git -C w reset --quiet --hard HEAD^ && test_commit w instead && soon push y project && add_entries y 40 && end z && start z && start x'
 

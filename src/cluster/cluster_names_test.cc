@@ -204,6 +204,29 @@ TEST_F(ClusterNamesTest, AForkTakesTheLeadershipBack) {
   EXPECT_EQ(Read(*nodes_[2], "b", "k"), "forked");
 }
 
+TEST_F(ClusterNamesTest, AForkOutlastsAnElectionDuringItsCommit) {
+  Replicate("a");
+  std::future<void> restarted;
+  const auto stage = [&](const auto&, const auto& fork, txn::Transaction& transaction) {
+    if (!restarted.valid()) {  // The leader appends the entry, and steps down without a majority.
+      Stop(1);
+      Stop(2);
+      restarted = std::async(std::launch::async, [this, &transactions = fork->transactions()] {
+        EXPECT_TRUE(Eventually([&] { return !transactions.status().leading; }));
+        Start(1);
+      });
+    }
+    return transaction.StageKey("k", std::nullopt, "forked");
+  };
+
+  const Status forked =
+      nodes_[0]->node->Fork({.from = "a", .to = "b", .actor = "test", .stage_refs = stage});
+
+  ASSERT_TRUE(forked) << forked.error().ToString();
+  restarted.get();
+  EXPECT_EQ(Read(*nodes_[1], "b", "k"), "forked");
+}
+
 TEST_F(ClusterNamesTest, ANodeThatMissedAForkKeepsItsMajorityAlive) {
   Replicate("a");
   Stop(2);

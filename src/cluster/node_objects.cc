@@ -3,6 +3,7 @@
 
 #include <future>
 #include <memory>
+#include <string>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -31,38 +32,35 @@ Outcome Await(const Begin& begin) {
   return done.get_future().get();
 }
 
-// An election or an administrator may take the leadership away before the commit. Nothing was done then, so `stage`
-// takes the leadership back and makes the transaction again.
-template <class Stage>
-Status CommitAsLeader(Repository& repository, const Stage& stage) {
+// An election or an administrator may take the leadership away before or during the commit. The transaction is then
+// staged again after `take_lead`. All attempts have one id, so at most one is committed.
+template <class TakeLead, class Stage>
+Status CommitAsLeader(Repository& repository, const std::string& actor, const TakeLead& take_lead,
+                      const Stage& stage) {
+  txn::TransactionManager& transactions = repository.transactions();
+  txn::TransactionOptions options;
+  options.actor = actor;
+  options.id = transactions.NewTransactionId().bytes;
+  options.named_by = txn::NamedBy::kServer;
   for (int attempt = 0;; ++attempt) {
-    txn::Transaction transaction = QUORATE_TRY(stage());
-    const auto outcome = txn::AwaitCommit(repository.transactions(), std::move(transaction));
-    if (outcome) {
+    QUORATE_TRY(take_lead());
+    Result<txn::Transaction> begun = transactions.Begin(options);
+    if (!begun) {
+      return begun.error().code() == Code::kAlreadyExists ? Ok() : Status(begun.error());
+    }
+    QUORATE_TRY(stage(*begun));
+    const auto outcome = txn::AwaitCommit(transactions, *std::move(begun));
+    if (outcome || outcome.error().code() == Code::kAlreadyExists) {
       return Ok();
     }
     const Code code = outcome.error().code();  // kUnavailable: a hand-over is under way.
-    if ((code != Code::kNotLeader && code != Code::kUnavailable) || attempt == kAttempts ||
-        repository.closing().stop_requested()) {
+    const bool lost_lead =
+        code == Code::kNotLeader || code == Code::kUnavailable || code == Code::kOutcomeUnknown;
+    if (!lost_lead || attempt == kAttempts || repository.closing().stop_requested()) {
       return outcome.error();
     }
     std::this_thread::sleep_for(kPause);
   }
-}
-
-Result<txn::Transaction> StageForkedRefs(const ForkOptions& options, PartitionId origin,
-                                         const txn::Snapshot& snapshot, const txn::RefValue& head,
-                                         const std::shared_ptr<Repository>& fork) {
-  txn::TransactionOptions begin;
-  begin.actor = options.actor;
-  begin.all_or_nothing = true;
-  txn::Transaction transaction = QUORATE_TRY(fork->transactions().Begin(std::move(begin)));
-  QUORATE_TRY(transaction.StageObjectOrigin(fork->id(), origin, snapshot.lsn()));
-  QUORATE_TRY(options.stage_refs(snapshot, fork, transaction));
-  if (head.symref.empty()) {
-    QUORATE_TRY(transaction.StageHead(fork->id(), head));
-  }
-  return transaction;
 }
 
 }  // namespace
@@ -99,16 +97,19 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
   }
   std::shared_ptr<Repository> fork = QUORATE_TRY(Await<Found>(
       [&](FindDone done) { repositories_->Create(std::move(create), std::move(done)); }));
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    QUORATE_TRY(transaction.StageObjectOrigin(fork->id(), origin->partition(), snapshot.lsn()));
+    QUORATE_TRY(options.stage_refs(snapshot, fork, transaction));
+    return info->head.symref.empty() ? transaction.StageHead(fork->id(), info->head) : Ok();
+  };
   const auto fill = [&]() -> Status {
     QUORATE_TRY(object_tasks_->Share(*origin, snapshot.lsn(), *fork));
     QUORATE_TRY(txn::AwaitSnapshot(origin->transactions()));
     if (origin->objects().newest_drop() > snapshot.lsn()) {  // Perhaps of a branch in `snapshot`.
       return Error(Code::kUnavailable, "objects were removed meanwhile; try again");
     }
-    QUORATE_TRY(CommitAsLeader(*fork, [&]() -> Result<txn::Transaction> {
-      QUORATE_TRY(TakeLead(*fork));
-      return StageForkedRefs(options, origin->partition(), snapshot, info->head, fork);
-    }));
+    QUORATE_TRY(CommitAsLeader(
+        *fork, options.actor, [&] { return TakeLead(*fork); }, stage));
     QUORATE_TRY(ForkLfsFiles(*object_tasks_, *origin, snapshot, *fork, options, env_.clock));
     if (options.removes_strangers) {
       QUORATE_FAULT("cluster.fork_before_prune");

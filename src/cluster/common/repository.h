@@ -71,7 +71,7 @@ struct ForkOptions {
   std::string to;
   std::string actor;
   // Stages the references of the fork, which has the objects of `origin` by then. An error ends
-  // the fork and leaves nothing.
+  // the fork and leaves nothing. After a change of the leader it is called again, with a new transaction.
   std::function<Status(const txn::Snapshot& origin, const std::shared_ptr<Repository>& fork,
                        txn::Transaction& transaction)>
       stage_refs;

@@ -49,10 +49,11 @@ Status CheckpointClient::Open(PartitionId partition, bool complete, milliseconds
       files_ = FilesOf(opened_.files);
       return Ok();
     }
-    QUORATE_TRY(Pause(kPause));
+    std::this_thread::sleep_for(kPause);
   }
 }
 
+// A cancelled copy sends this too, because other nodes may wait for its turn.
 void CheckpointClient::Close() {
   static_cast<void>(AskOnce(
       internal::kCloseCheckpoint,
@@ -98,7 +99,6 @@ Result<std::string> CheckpointClient::Read(const std::string& name, std::uint64_
 // The answer may come after the caller has given up.
 Result<std::string> CheckpointClient::AskOnce(std::string_view method, const std::string& request,
                                               milliseconds timeout) {
-  QUORATE_TRY(CheckCancelled());
   const auto answer = std::make_shared<std::promise<Result<std::string>>>();
   std::future<Result<std::string>> answered = answer->get_future();
   // A record is sent whole, and may be larger than a piece of a file.
@@ -118,6 +118,7 @@ Result<std::string> CheckpointClient::Ask(std::string_view method, const Call& c
   const std::string request = EncodeFields(call);
   std::optional<std::chrono::nanoseconds> lost_since;
   while (true) {
+    QUORATE_TRY(CheckCancelled());
     Result<std::string> answer = AskOnce(method, request, timeout);
     const bool lost = !answer && (answer.error().code() == Code::kUnavailable ||
                                   answer.error().code() == Code::kOutcomeUnknown);
@@ -126,13 +127,8 @@ Result<std::string> CheckpointClient::Ask(std::string_view method, const Call& c
       return answer;
     }
     lost_since = lost_since.value_or(now);
-    QUORATE_TRY(Pause(kPause));
+    std::this_thread::sleep_for(kPause);
   }
-}
-
-Status CheckpointClient::Pause(milliseconds time) const {
-  std::this_thread::sleep_for(time);
-  return CheckCancelled();
 }
 
 Status CheckpointClient::CheckCancelled() const {

@@ -59,7 +59,6 @@ class CheckpointClient final : public git::ObjectSource {
   Result<std::string> Ask(std::string_view method, const Call& call,
                           std::chrono::milliseconds timeout,
                           std::chrono::milliseconds lost_max = kLostMax);
-  Status Pause(std::chrono::milliseconds time) const;
   Status CheckCancelled() const;
 
   peer::Links& links_;

@@ -3,10 +3,12 @@
 #include <gtest/gtest.h>
 
 #include "cluster/partition/partition.h"
+#include "cluster/replication/checkpoint_client.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/testing/world.h"
 #include "env/testing/temporary_folder.h"
 #include "kv/testing/memory_store.h"
+#include "peer/testing/memory_links.h"
 
 namespace quorate::cluster {
 namespace {
@@ -85,6 +87,37 @@ TEST_F(CheckpointSourceTest, ALostNodeKeepsItsTurnOnlyUntilAnotherNeedsIt) {
   EXPECT_FALSE(Open(replacement));
   EXPECT_EQ(source_.open(), 1U) << "the node that runs keeps its checkpoint";
   EXPECT_TRUE(AskAgain(replacement));
+}
+
+TEST_F(CheckpointSourceTest, ACancelledCopyGivesItsTurnBack) {
+  env::ThreadPool pool({.name = "network", .threads = 2});
+  peer::MemoryNetwork network(pool, env_.timers, env_.clock);
+  const peer::Handlers handlers{
+      .on_message = [](auto...) {},
+      .on_call =
+          [this](const peer::Identity& from, auto method, const auto& request, auto answer) {
+            std::move(answer)(source_.Answer(from.node, method, request));
+          },
+      .on_change = [](auto...) {}};
+  const auto start = [&](NodeId node, const std::string& address) {
+    return network.NewLinks(
+        {.cluster = "c", .node = node, .peer_address = address, .http_address = ""}, handlers);
+  };
+  const auto server = start(kOne, "server");
+  const auto copier = start(kOther, "copier");
+  copier->SetAddress(kOne, "server");
+  bool cancelled = false;
+  CheckpointClient client(
+      *copier, env_.clock, env_.random, kOne, [&] { return cancelled; }, nullptr);
+  ASSERT_TRUE(client.Open(kPartition, /*complete=*/false, CheckpointClient::kLostMax));
+  ASSERT_EQ(source_.open(), 1U);
+
+  cancelled = true;
+  client.Close();
+
+  cancelled = false;  // Calls keep their order, so the answer to this one follows the closing.
+  EXPECT_FALSE(client.Read("none", 0));
+  EXPECT_EQ(source_.open(), 0U);
 }
 
 }  // namespace

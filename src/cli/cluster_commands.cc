@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <set>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -190,6 +191,35 @@ Status ClusterKeepNode(ApiClient& client, std::uint64_t node) {
   return Ok();
 }
 
+std::string WarnOfStop(const Json& status, std::uint64_t node) {
+  std::size_t needing = 0;
+  std::set<std::uint64_t> missed;
+  for (const Json& partition : status.value("partitions", Json::array())) {
+    auto others = partition.value("voters", std::vector<std::uint64_t>());
+    const std::size_t voters = others.size();
+    if (std::erase(others, node) == 0) {
+      continue;
+    }
+    const std::size_t running = std::erase_if(others, [&status](std::uint64_t other) {
+      const Json* const listed = FindNode(status, other);
+      return listed != nullptr && listed->value("alive", false);
+    });
+    if (running <= voters / 2) {
+      needing += 1;
+      missed.insert(others.begin(), others.end());
+    }
+  }
+  if (needing == 0) {
+    return "";
+  }
+  std::string warning = fmt::format(
+      "do not stop node {} yet: {} of its partitions would have no majority", node, needing);
+  for (const std::uint64_t other : missed) {
+    warning += fmt::format("; node {} cannot be reached", other);
+  }
+  return warning + "\n";
+}
+
 Status ClusterDrain(ApiClient& client, std::uint64_t node) {
   QUORATE_TRY(client.Request("POST", NodePath(node) + "/drain", ""));
   const Json load = QUORATE_TRY(WaitUntilEmpty(client, node, Emptying::kDrain));
@@ -197,6 +227,7 @@ Status ClusterDrain(ApiClient& client, std::uint64_t node) {
     Print(
         "node {} leads no partition. Its replicas stay unless another node is free to take them\n",
         node);
+    Print("{}", WarnOfStop(QUORATE_TRY(FetchCluster(client)), node));
   } else {
     Print("node {} is drained\n", node);
   }

@@ -23,6 +23,8 @@ Status ClusterRemoveNode(ApiClient& client, std::uint64_t node);
 Status ClusterKeepNode(ApiClient& client, std::uint64_t node);
 // What the removal of a node waits for, by the answer to GET /api/v1/cluster.
 std::string DescribeRemoval(const Json& status, std::uint64_t node);
+// A line, if partitions need the node for their majority. Otherwise empty.
+std::string WarnOfStop(const Json& status, std::uint64_t node);
 
 // Returns when the node leads nothing, and its replicas are elsewhere if there is room for them.
 Status ClusterDrain(ApiClient& client, std::uint64_t node);

@@ -165,6 +165,21 @@ TEST_F(ClusterNamesTest, AForkIsNotFoundUntilItIsWhole) {
   EXPECT_EQ(Read(*nodes_[1], "b", "k"), "forked");
 }
 
+TEST_F(ClusterNamesTest, AnUnfinishedForkIsNotReportedToExist) {
+  const PartitionId origin = Replicate("a");
+  const auto stage = [&](const auto&, const auto&, txn::Transaction& transaction) {
+    const std::string expected = "the creation of repository b has not finished; try again";
+    EXPECT_EQ(nodes_[0]->Create("b").error().message(), expected);
+    EXPECT_EQ(nodes_[0]->Rename(origin, "b").error().message(), expected);
+    return transaction.StageKey("k", std::nullopt, "forked");
+  };
+
+  ASSERT_TRUE(
+      nodes_[0]->node->Fork({.from = "a", .to = "b", .actor = "test", .stage_refs = stage}));
+
+  EXPECT_EQ(nodes_[0]->Create("b").error().message(), "repository b exists already");
+}
+
 TEST_F(ClusterNamesTest, ASlowForkEndsOnTheNodeThatIsOnlyACopy) {
   ASSERT_TRUE(Start(0).Create("a"));
   ASSERT_EQ(Read(Start(1), "a", "k"), "nothing");

@@ -89,8 +89,8 @@ Status StageNewName(txn::Transaction& transaction, PartitionId partition, const 
   if (record.state == CatalogRecord::State::kCreating) {
     return Error(Code::kUnavailable, fmt::format("{} is still being created; try again", from));
   }
-  if (QUORATE_TRY(transaction.FindKey(NameKey(to)))) {
-    return Error(Code::kAlreadyExists, fmt::format("repository {} exists already", to));
+  if (const auto holder = QUORATE_TRY(transaction.FindKey(NameKey(to)))) {
+    return NameInUse(to, QUORATE_TRY(CatalogRecord::Decode(*holder)));
   }
   if (++record.renames == 1) {
     record.identity.first_name = from;

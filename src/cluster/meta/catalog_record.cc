@@ -120,4 +120,14 @@ Result<CatalogRecord> CatalogRecord::Decode(std::string_view bytes) {
   return record;
 }
 
+Error NameInUse(const std::string& name, const CatalogRecord& holder) {
+  if (holder.state == CatalogRecord::State::kDeleting) {
+    return Error(Code::kAlreadyExists, fmt::format("repository {} is still being deleted", name));
+  }
+  return Error(Code::kAlreadyExists,
+               holder.is_unfinished_fork()
+                   ? fmt::format("the creation of repository {} has not finished; try again", name)
+                   : fmt::format("repository {} exists already", name));
+}
+
 }  // namespace quorate::cluster

@@ -41,4 +41,7 @@ struct CatalogRecord {
   friend bool operator==(const CatalogRecord&, const CatalogRecord&) = default;
 };
 
+// The kAlreadyExists for a caller that wants the name of `holder`. Its message says whether the name may become free.
+Error NameInUse(const std::string& name, const CatalogRecord& holder);
+
 }  // namespace quorate::cluster

@@ -13,6 +13,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/common/tickets.h"
+#include "cluster/meta/catalog_record.h"
 #include "cluster/partition/partition.h"
 #include "cluster/repositories/repositories.h"
 
@@ -33,11 +34,11 @@ inline Error WasDeleted() {
 }
 
 inline Error Exists(const std::string& name) {
-  return Error(Code::kAlreadyExists, fmt::format("repository {} exists already", name));
+  return NameInUse(name, {.state = CatalogRecord::State::kReady});
 }
 
 inline Error BeingDeleted(const std::string& name) {
-  return Error(Code::kAlreadyExists, fmt::format("repository {} is still being deleted", name));
+  return NameInUse(name, {.state = CatalogRecord::State::kDeleting});
 }
 
 inline Error Stopping() {

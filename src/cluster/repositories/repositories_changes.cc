@@ -97,12 +97,13 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
       });
       return;
     }
-    Answer(std::move(done), slot.doing == Doing::kDeleting ? BeingDeleted(name) : Exists(name));
-    return;
+    if (slot.doing == Doing::kDeleting) {
+      Answer(std::move(done), BeingDeleted(name));
+      return;
+    }
   }
-  if (known) {
-    const bool deleting = known->state == CatalogRecord::State::kDeleting;
-    Answer(std::move(done), deleting ? BeingDeleted(name) : Exists(name));
+  if (known || found != slots_.end()) {
+    Answer(std::move(done), known ? NameInUse(name, *known) : Exists(name));
     return;
   }
   if (const Room room = MakeRoom(); room != Room::kThere) {

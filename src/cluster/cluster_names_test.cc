@@ -197,6 +197,25 @@ TEST_F(ClusterNamesTest, ASlowForkEndsOnTheNodeThatIsOnlyACopy) {
   EXPECT_EQ(Read(*nodes_[0], "b", "k"), "forked");
 }
 
+TEST_F(ClusterNamesTest, ANodeForksWhileAReplicaMovesToIt) {
+  const PartitionId origin = Replicate("a");
+  World& fourth = Start(3);
+  ASSERT_TRUE(Eventually([&] {
+    return nodes_[0]->node->admin().MoveReplica(origin, NodeId{1}, NodeId{4}).has_value();
+  }));
+  ASSERT_NE(Open(fourth, "a"), nullptr);  // The replica serves before it votes.
+  const auto stage = [](const auto&, const auto& fork, txn::Transaction& transaction) {
+    EXPECT_EQ(fork->transactions().members().voters.size(), 3U);
+    return transaction.StageKey("k", std::nullopt, "forked");
+  };
+
+  const Status forked =
+      fourth.node->Fork({.from = "a", .to = "b", .actor = "test", .stage_refs = stage});
+
+  ASSERT_TRUE(forked) << forked.error().ToString();
+  EXPECT_EQ(Read(fourth, "b", "k"), "forked");
+}
+
 TEST_F(ClusterNamesTest, AForkTakesTheLeadershipBack) {
   Replicate("a");
   Node& node = *nodes_[0]->node;

@@ -1,6 +1,7 @@
 // Forks, hidden creations, and what leaves a repository for good.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <future>
 #include <memory>
 #include <string>
@@ -30,6 +31,18 @@ Outcome Await(const Begin& begin) {
   std::promise<Outcome> done;
   begin([&done](Outcome outcome) { done.set_value(std::move(outcome)); });
   return done.get_future().get();
+}
+
+// The voters of the origin have its objects. The node that forks must lead, but has no vote while a replica moves to it
+// or from it. It then takes the place of a voter, preferably of one that is down.
+std::vector<NodeId> ChooseMembersOfFork(std::vector<NodeId> voters, NodeId self,
+                                        const peer::Links& links) {
+  if (std::ranges::find(voters, self) == voters.end()) {
+    std::partition(voters.begin(), voters.end(),
+                   [&links](NodeId node) { return links.IsAlive(node); });
+    voters.back() = self;
+  }
+  return voters;
 }
 
 // An election or an administrator may take the leadership away before or during the commit. The transaction is then
@@ -92,8 +105,9 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
   if (!info->head.symref.empty()) {
     create.default_branch = info->head.symref;
   }
-  if (const auto members = origin->transactions().members(); members.voters.size() > 1) {
-    create.members = NodesOf(members.voters);
+  if (const auto members = origin->transactions().members();
+      others_ != nullptr && members.voters.size() > 1) {
+    create.members = ChooseMembersOfFork(NodesOf(members.voters), id(), *others_->links());
   }
   std::shared_ptr<Repository> fork = QUORATE_TRY(Await<Found>(
       [&](FindDone done) { repositories_->Create(std::move(create), std::move(done)); }));

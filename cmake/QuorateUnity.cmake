@@ -1,9 +1,11 @@
-# quorate_unity(<target>): with QUORATE_UNITY, several sources of a target compile as one. The compiler then reads their
+# quorate_unity(<target> [POOL]): with QUORATE_UNITY, several sources of a target compile as one. The compiler then reads their
 # headers once and compiles once what they have in common, which takes half of the processor time. But a change of one file
 # compiles its neighbours again: people who edit one file again and again switch it off. The presets `check` and `lint`
 # compile each file alone, so that they report what it forgets to include.
 #
-# A group has sources of one folder, so a new file leaves the groups of other folders in the compiler's cache.
+# A group has sources of one folder, so a new file leaves the groups of other folders in the compiler's cache. But each group
+# costs about four seconds. So with POOL, the sources of groups that are at most half full form the groups named `pool`.
+# A group that the property UNITY_GROUP chose stays as it is.
 #
 # No file may see another's names. Sources that define the same name outside of any class or function, such as a constant, go
 # into different groups, and one that has a constant with the name of a header's constant is compiled alone. Such definitions
@@ -55,8 +57,9 @@ function(quorate_add_group target name)
   target_sources(${target} PRIVATE ${group})
 endfunction()
 
-# quorate_group_folder(<target> <name of the folder> <its sources>...)
-function(quorate_group_folder target folder)
+# quorate_group_folder(<target> <name of the folder> <size> <its sources>...)
+# The sources of a group that is not larger than <size> are appended to the caller's list `pool` instead.
+function(quorate_group_folder target folder pooled_max)
   set(groups 0)
   foreach(source ${ARGN})
     quorate_names(${CMAKE_CURRENT_SOURCE_DIR}/${source} names)
@@ -84,8 +87,14 @@ function(quorate_group_folder target folder)
   endforeach()
   while(groups GREATER 0)
     math(EXPR groups "${groups} - 1")
-    quorate_add_group(${target} ${folder}_${groups} ${members_${groups}})
+    list(LENGTH members_${groups} size)
+    if(size GREATER pooled_max)
+      quorate_add_group(${target} ${folder}_${groups} ${members_${groups}})
+    else()
+      list(APPEND pool ${members_${groups}})
+    endif()
   endwhile()
+  set(pool ${pool} PARENT_SCOPE)
 endfunction()
 
 function(quorate_unity target)
@@ -101,6 +110,7 @@ function(quorate_unity target)
     get_source_file_property(chosen ${source} UNITY_GROUP)
     if(chosen)
       set(folder ${chosen})
+      set(is_chosen_${folder} TRUE)
     elseif(source MATCHES "^([a-z_]+)/")
       set(folder ${CMAKE_MATCH_1})
     endif()
@@ -108,7 +118,13 @@ function(quorate_unity target)
     list(APPEND sources_${folder} ${source})
   endforeach()
   list(REMOVE_DUPLICATES folders)
+  set(pool "")
   foreach(folder ${folders})
-    quorate_group_folder(${target} ${folder} ${sources_${folder}})
+    set(pooled_max 0)
+    if("POOL" IN_LIST ARGN AND NOT is_chosen_${folder})
+      math(EXPR pooled_max "${quorate_unity_files_max} / 2")
+    endif()
+    quorate_group_folder(${target} ${folder} ${pooled_max} ${sources_${folder}})
   endforeach()
+  quorate_group_folder(${target} pool 0 ${pool})
 endfunction()

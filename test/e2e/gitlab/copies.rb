@@ -93,7 +93,9 @@ def make_histories
   FORMATS.each do |format|
     run('git', 'init', '--quiet', '--bare', '--object-format', format, '--initial-branch', 'trunk', format)
     root = commit(format, nil, Random.bytes(3_000_000))
-    flawed = git(format, 'cat-file', 'commit', commit(format, root, 'old')).sub(/[+-]\d{4}$/, '+051800')
+    # A fork must drop less than a quarter of the objects. Otherwise upkeep soon gives it a pack of its own.
+    early = (1..4).reduce(root) { |parent, number| commit(format, parent, "early #{number}") }
+    flawed = git(format, 'cat-file', 'commit', commit(format, early, 'old')).sub(/[+-]\d{4}$/, '+051800')
     trunk = commit(format, git(format, 'hash-object', '-w', '-t', 'commit', '--literally', '--stdin', input: flawed).chomp, 'new')
     refs = { 'heads/trunk' => trunk, 'heads/topic/one' => commit(format, trunk, 'topic'), 'tags/light' => root,
              'tags/blob' => git(format, 'hash-object', '-w', '--stdin', input: 'key').chomp,

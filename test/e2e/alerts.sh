@@ -83,8 +83,8 @@ is_calm() {
 
 # The nodes of the next two tests need many seconds to notice their faults. Later tests check them.
 
-# A node answers a push before it has stored that the entry is committed. If it is killed in between, the next leader may
-# overwrite the entry. A read waits until the entry is applied, and the next write takes that to the disk.
+# A node answers a push before it has stored that the entry is committed. If it is killed in between, and the other copy
+# is lost too, the next leader overwrites the entry. A read waits until the entry is applied, and the next write takes that to the disk.
 store_commit() { git ls-remote "${url_of[$1]}/project.git" && add_entries "$1" 1; }
 
 # Nodes x and z accept a push. Then z returns to an old copy, and goes on with y. When x is back, z has written so much that

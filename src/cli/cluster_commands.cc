@@ -217,7 +217,7 @@ std::string WarnOfStop(const Json& status, std::uint64_t node) {
   for (const std::uint64_t other : missed) {
     warning += fmt::format("; node {} cannot be reached", other);
   }
-  return warning + "\n";
+  return warning;
 }
 
 Status ClusterDrain(ApiClient& client, std::uint64_t node) {
@@ -227,7 +227,10 @@ Status ClusterDrain(ApiClient& client, std::uint64_t node) {
     Print(
         "node {} leads no partition. Its replicas stay unless another node is free to take them\n",
         node);
-    Print("{}", WarnOfStop(QUORATE_TRY(FetchCluster(client)), node));
+    const std::string warning = WarnOfStop(QUORATE_TRY(FetchCluster(client)), node);
+    if (!warning.empty()) {
+      Print("{}\n", warning);
+    }
   } else {
     Print("node {} is drained\n", node);
   }

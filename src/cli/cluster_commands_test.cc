@@ -85,7 +85,7 @@ TEST(ClusterCommandsTest, ADrainWarnsIfAMajorityNeedsTheNode) {
   Json status = StatusWith({1, 2, 4}, nullptr);
   EXPECT_EQ(WarnOfStop(status, 2),
             "do not stop node 2 yet: 1 of its partitions would have no majority; node 1 cannot be "
-            "reached\n");
+            "reached");
   EXPECT_EQ(WarnOfStop(status, 3), "") << "it has no vote";
   status["nodes"][0]["alive"] = true;
   EXPECT_EQ(WarnOfStop(status, 2), "");

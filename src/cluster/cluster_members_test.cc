@@ -29,6 +29,18 @@ TEST_F(ClusterTest, ARepositoryHasThreeVotersAlthoughANodeIsDrainedAndStopped) {
   EXPECT_EQ(Read(Start(2), "b", "k"), "1");
 }
 
+TEST_F(ClusterTest, ARefusedDrainNamesTheNodeThatIsDown) {
+  Replicate("a");
+  Stop(2);
+  ASSERT_TRUE(Eventually([&] { return !nodes_[0]->node->DescribeNodes().back().alive; }));
+
+  const Status drained = nodes_[0]->node->admin().DrainNode(NodeId{2});
+
+  ASSERT_FALSE(drained);
+  EXPECT_NE(drained.error().message().find("Node 3 cannot be reached: start it"), std::string::npos)
+      << drained.error().message();
+}
+
 TEST_F(ClusterTest, TheSecondOfTwoNodesIsOnlyACopy) {
   Start(0);
   ASSERT_TRUE(Start(1).Create("a"));

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <string>
 
 #include "cluster/common/replica_ids.h"
 #include "cluster/rpc/wait_until_current.h"
@@ -81,6 +82,15 @@ Status NodeCommands::KeepNode(NodeId node) {
   return Ok();
 }
 
+std::string NodeCommands::AdviseMoreNodes() const {
+  for (const auto& [node, record] : deps_.nodes.List()) {
+    if (record.state == NodeRecord::State::kMember && !deps_.roles.IsAlive(node)) {
+      return fmt::format("Node {} cannot be reached: start it, or add a node, first", node.value);
+    }
+  }
+  return "Add a node, or end the drain of another one, first";
+}
+
 Status NodeCommands::Drain(NodeId node) {
   const NodeRecord record = QUORATE_TRY(FindNode(node));
   if (record.state == NodeRecord::State::kDrained) {
@@ -98,8 +108,8 @@ Status NodeCommands::Drain(NodeId node) {
   if (deps_.roles.CountFree(node) < 2) {  // Of two nodes only one decides.
     return Error(Code::kConflict,
                  fmt::format("without node {} fewer than two nodes could lead, and one alone is no "
-                             "majority. Add a node, or end the drain of another one, first",
-                             node.value));
+                             "majority. {}",
+                             node.value, AdviseMoreNodes()));
   }
   QUORATE_TRY(deps_.survey.CheckCanLose(node));
   QUORATE_TRY(deps_.nodes.SetState(node, NodeRecord::State::kDrained));

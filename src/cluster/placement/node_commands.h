@@ -2,6 +2,8 @@
 // groups then carry it out (placement.h). cluster_admin.h has the errors. Safe from any thread; every call blocks.
 #pragma once
 
+#include <string>
+
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/common/descriptions.h"
@@ -40,6 +42,7 @@ class NodeCommands {
  private:
   Result<NodeRecord> FindNode(NodeId node) const;
   Status CheckNoOtherIsAway(NodeId leaving) const;
+  std::string AdviseMoreNodes() const;
   Status CheckMove(const SurveyedGroup& group, const MemberMove& move) const;
   Status CheckTarget(const SurveyedGroup& group, NodeId to) const;
 

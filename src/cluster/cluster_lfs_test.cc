@@ -110,6 +110,34 @@ TEST_F(ClusterLfsTest, ACopyOfAReplicaLinksTheFilesThatItHad) {
   EXPECT_TRUE(std::filesystem::equivalent(PathOf(2, Content(0)), witness));
 }
 
+TEST_F(ClusterLfsTest, AFileThatCameBackCountsAsLostUntilAMajorityHasIt) {
+  Replicate("art");
+  const std::string bytes = Content(0);
+  const Sha256Digest id = Sha256(bytes);
+  ASSERT_TRUE(Upload(0, bytes));
+  ASSERT_TRUE(Serves(1, bytes) && Serves(2, bytes));
+  std::filesystem::remove(PathOf(0, bytes));
+  std::fstream(PathOf(1, bytes), std::ios::in | std::ios::out) << "rot";
+  std::filesystem::remove(PathOf(2, bytes));
+  const std::shared_ptr<Repository> repository = Open(*nodes_[0], "art");
+  ASSERT_FALSE(repository->MendLfsFile(id));
+  ASSERT_TRUE(Upload(0, bytes));
+
+  Stop(1);
+  Stop(2);
+  const Status alone = repository->SpreadLfsFile(id);
+  ASSERT_FALSE(alone);
+  EXPECT_EQ(alone.error().code(), Code::kUnavailable);
+  EXPECT_TRUE(repository->objects().lfs().IsLost(id));
+
+  Start(1);
+  ASSERT_TRUE(Eventually([&] {
+    return txn::AwaitSnapshot(repository->transactions()) && repository->SpreadLfsFile(id);
+  }));
+  EXPECT_TRUE(Serves(1, bytes));
+  EXPECT_FALSE(repository->objects().lfs().IsLost(id));
+}
+
 TEST_F(ClusterLfsTest, TheScrubberMendsDamagedAndLostFiles) {
   configure_ = [](NodeOptions& options) {
     options.scrub_interval = std::chrono::milliseconds(100);

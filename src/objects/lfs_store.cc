@@ -81,6 +81,10 @@ bool LfsStore::IsLost(const Sha256Digest& id) const {
   return files_.Exists(MarkOfLoss(id));
 }
 
+Status LfsStore::ForgetLoss(const Sha256Digest& id) {
+  return IsLost(id) ? files_.RemoveAll(MarkOfLoss(id)) : Ok();
+}
+
 LfsStore::Hold LfsStore::HoldOne(const Sha256Digest& id) {
   const MutexLock lock(mutex_);
   ++watched_[id].holders;
@@ -134,7 +138,7 @@ Status LfsStore::Place(Part& part, const Sha256Digest& id) {
   QUORATE_TRY(files_.Rename(part.path(), path));
   QUORATE_TRY(SyncName(id));
   QUORATE_FAULT("lfs.after_place");
-  return IsLost(id) ? files_.RemoveAll(MarkOfLoss(id)) : Ok();
+  return Ok();
 }
 
 // Also syncs the folders that lead to it, because the store may be new.
@@ -201,7 +205,8 @@ Status LfsStore::Copy(const NamedPack& file, const ReadLfsPiece& read) {
   }
   const Hold hold = HoldOne(id);
   KeepFor(file);
-  return Place(*part, id);
+  QUORATE_TRY(Place(*part, id));
+  return ForgetLoss(id);
 }
 
 Status LfsStore::Link(const LfsStore& other, const Sha256Digest& id) {

@@ -85,9 +85,11 @@ class LfsStore {
                            std::size_t size_max) const;
   // Hashes the file. kCorruption: it is missing or damaged. `on_bytes` gets the size of each piece; its error ends the check.
   Status Check(const Sha256Digest& id, const std::function<Status(std::size_t)>& on_bytes) const;
-  // No replica had the file intact. The next upload of it replaces the bytes.
+  // No other replica is known to have the file intact, so clients are asked to upload it. An upload replaces the bytes
+  // and leaves the mark, because one copy is not enough. Copy() and ForgetLoss() remove it.
   void NoteLost(const Sha256Digest& id);
   bool IsLost(const Sha256Digest& id) const;
+  Status ForgetLoss(const Sha256Digest& id);
 
   // Sweep() removes nothing while a hold exists. Take it before the snapshot whose files must stay.
   using Hold = std::shared_ptr<const void>;

@@ -51,6 +51,7 @@ class OverlaidRepository final : public cluster::Repository {
   }
   Status EraseRemoved(Lsn entry) override { return inner_->EraseRemoved(entry); }
   Status MendLfsFile(const Sha256Digest& id) override { return inner_->MendLfsFile(id); }
+  Status SpreadLfsFile(const Sha256Digest& id) override { return inner_->SpreadLfsFile(id); }
   std::stop_token closing() const override { return inner_->closing(); }
 
  private:

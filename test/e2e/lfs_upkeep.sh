@@ -11,6 +11,10 @@ id_of() { sha256sum <"$1" | cut -c1-64; }
 add() { head -c "$2" /dev/urandom >"$1" && cp "$1" w/ && git -C w add -A && git -C w commit -qm "$1"; }
 stored() { find "$data" "$data-2" "$data-3" -path '*/lfs/*' -name "$(id_of "$1")" "${@:2}"; }
 has_copies() { same "$(stored "$1" | wc -l)" "$2"; }
+count_intact() { for copy in $(stored "$1"); do cmp -s "$copy" "$1" && echo; done | wc -l; }
+# is_mended FILE: a majority has it now, and the last node follows.
+is_mended() { (($(count_intact "$1") >= 2)) && eventually all_intact "$1"; }
+all_intact() { same "$(count_intact "$1")" 3; }
 # serves REPOSITORY FILE: by its id, whatever the history has.
 serves() {
   rm -rf probe && git init -q probe && git -C probe remote add origin "$url/$1.git" &&
@@ -75,15 +79,16 @@ test_expect_success 'fsck reports files that no node has intact, and a clone bri
   stored dropped.bin -delete && for file in $(stored tiny.bin); do rm "$file" && echo rot >"$file"; done &&
   test_must_fail repo fsck art >said 2>&1 && cat said &&
   grep "$(id_of dropped.bin) is missing" said && grep "$(id_of tiny.bin) has other bytes" said &&
-  git -C w lfs push --all origin && repo fsck art && clones art'
+  git -C w lfs push --all origin && is_mended dropped.bin && is_mended tiny.bin && repo fsck art && clones art'
 
 test_expect_success 'a push brings back lost files that no check has found yet' '
   stored dropped.bin -delete && stored tiny.bin -delete &&
-  git -C w lfs push --all origin && serves art dropped.bin && serves art tiny.bin'
+  git -C w lfs push --all origin && is_mended dropped.bin && is_mended tiny.bin && serves art dropped.bin && serves art tiny.bin'
 
 test_expect_success 'an upload replaces a small file whose damage the node has not noticed' '
   repo fsck art && for file in $(stored tiny.bin); do damage "$file"; done &&
-  curl --silent --fail --upload-file tiny.bin "$url/art.git/info/lfs/objects/$(id_of tiny.bin)" && serves art tiny.bin'
+  curl --silent --fail --upload-file tiny.bin "$url/art.git/info/lfs/objects/$(id_of tiny.bin)" && is_mended tiny.bin &&
+  serves art tiny.bin'
 
 test_expect_success 'a purge gives up a needed file only if no node has it' '
   add lost.bin 300000 && git -C w lfs push --object-id origin "$(id_of lost.bin)" && git -C w push -q --no-verify origin main &&

@@ -47,6 +47,9 @@ class Repository {
   // Replaces an LFS file that is missing or damaged here with that of another replica. Blocks. kCorruption: no replica
   // that answers has it intact.
   virtual Status MendLfsFile(const Sha256Digest& id) = 0;
+  // After an upload has brought a lost LFS file back to this replica: the others hash their copies and mend them. Ok
+  // once a majority has the file intact, and then it no longer counts as lost. Blocks. kUnavailable: upload it again.
+  virtual Status SpreadLfsFile(const Sha256Digest& id) = 0;
   // Requested when the repository is deleted or the node stops. Then its files may disappear.
   virtual std::stop_token closing() const = 0;
 };

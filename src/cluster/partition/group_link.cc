@@ -94,18 +94,27 @@ void GroupLink::Commit(ReplicaId leader, std::string transaction,
       kCommitTimeout, std::move(done));
 }
 
-// The others get them, too, but nobody waits for a learner. A voter that is too slow fetches what it
-// lacks when the entry arrives.
+// A voter that is too slow fetches what it lacks when the entry arrives.
 void GroupLink::Share(std::vector<git::PackRecord> packs, Callback<Status> done) {
-  on_send_({});
-  internal::TakePacksRequest call{.partition = partition_, .digests = {}};
   // A transaction has packs of one kind.
   const git::PackKind kind = packs.empty() ? git::PackKind::kObjects : packs.front().kind;
-  const std::string method(kind == git::PackKind::kLfsFile ? internal::kTakeLfsFiles
-                                                           : internal::kTakePacks);
+  std::vector<std::string> digests;
+  digests.reserve(packs.size());
   for (const git::PackRecord& pack : packs) {
-    call.digests.emplace_back(pack.digest.view());
+    digests.emplace_back(pack.digest.view());
   }
+  AskMajority(kind == git::PackKind::kLfsFile ? internal::kTakeLfsFiles : internal::kTakePacks,
+              std::move(digests), std::move(done));
+}
+
+void GroupLink::ShareMended(const Sha256Digest& id, Callback<Status> done) {
+  AskMajority(internal::kMendLfsFiles, {std::string(id.view())}, std::move(done));
+}
+
+// Calls every other member. `done` waits for no learner, and for no voter beyond the majority.
+void GroupLink::AskMajority(std::string_view method, std::vector<std::string> digests,
+                            Callback<Status> done) {
+  on_send_({});
   auto [leader, voters, learners] = members_();
   const std::size_t majority = voters.size() / 2 + 1;
   const bool votes = std::erase(voters, self_) > 0;
@@ -116,9 +125,10 @@ void GroupLink::Share(std::vector<git::PackRecord> packs, Callback<Status> done)
     done = [](const Status&) {};
   }
   const auto copies = std::make_shared<Copies>(needed, voters.size(), with_leader, std::move(done));
-  const std::string request = EncodeFields(call);
+  const std::string request = EncodeFields(
+      internal::TakePacksRequest{.partition = partition_, .digests = std::move(digests)});
   const auto ask = [&](ReplicaId member, Callback<Result<std::string>> answered) {
-    links_.Call(NodeOf(member), peer::Channel::kCalls, method, request, kPackTimeout,
+    links_.Call(NodeOf(member), peer::Channel::kCalls, std::string(method), request, kPackTimeout,
                 std::move(answered));
   };
   for (const ReplicaId voter : voters) {

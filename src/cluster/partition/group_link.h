@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -43,8 +44,13 @@ class GroupLink final : public raft::Transport, public txn::Peers {
   void Share(std::vector<git::PackRecord> packs, Callback<Status> done) override;
   // Asks the other members to copy what has arrived of an LFS file, and waits for none.
   void ShareArriving(const Sha256Digest& id);
+  // Like Share(), for an LFS file that has its record. The members replace their copies unless those are intact.
+  void ShareMended(const Sha256Digest& id, Callback<Status> done);
 
  private:
+  void AskMajority(std::string_view method, std::vector<std::string> digests,
+                   Callback<Status> done);
+
   const PartitionId partition_;
   const ReplicaId self_;
   peer::Links& links_;

@@ -197,6 +197,10 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   Status TakeArrivingLfsFile(NodeId node, const Sha256Digest& id);
   // Repository::MendLfsFile()
   Status MendLfsFile(const Sha256Digest& id);
+  // Hashes the file, and mends it unless it is intact. Blocks.
+  Status EnsureLfsFile(const Sha256Digest& id, const std::stop_token& cancelled = {});
+  // Repository::SpreadLfsFile()
+  Status SpreadLfsFile(const Sha256Digest& id);
   // Now and then. Removes the bytes of LFS files that have no record. Blocks.
   Status SweepLfsFiles();
 

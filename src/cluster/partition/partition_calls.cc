@@ -48,6 +48,8 @@ Result<std::string> TakePacks(const PartitionRegistry& registry, NodeId from,
     const Sha256Digest digest = QUORATE_TRY(DigestOf(raw));
     if (method == internal::kTakeArrivingLfsFiles) {
       QUORATE_TRY(partition->TakeArrivingLfsFile(from, digest));
+    } else if (method == internal::kMendLfsFiles) {
+      QUORATE_TRY(partition->EnsureLfsFile(digest));
     } else {
       packs.push_back({.digest = digest, .kind = kind});
     }
@@ -153,7 +155,8 @@ void RegisterPartitionCalls(RpcServer& rpc, const NodeEnv& env, const PartitionR
     return TakePacks(registry, call.from, call.method, call.request);
   });
   rpc.HandleLater(
-      {internal::kTakeLfsFiles, internal::kTakeArrivingLfsFiles}, Pool::kNone,
+      {internal::kTakeLfsFiles, internal::kTakeArrivingLfsFiles, internal::kMendLfsFiles},
+      Pool::kNone,
       [&registry, &rpc, copies = std::make_shared<LimitedPool>(env.remote, kLfsCopiesMax)](
           const Call& call, Respond respond) {
         rpc.tasks().Post(*copies, [&registry, from = call.from, method = std::string(call.method),

@@ -2,9 +2,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
+#include <cstddef>
 #include <cstdint>
+#include <future>
 #include <optional>
+#include <stop_token>
 #include <string>
+#include <utility>
 
 #include "base/planted.h"
 #include "cluster/common/replica_ids.h"
@@ -59,6 +64,35 @@ Status Partition::MendLfsFile(const Sha256Digest& id) {
       Code::kCorruption,
       fmt::format("LFS file {} is missing or damaged, and no replica that answers has it intact",
                   id.ToHex()));
+}
+
+Status Partition::EnsureLfsFile(const Sha256Digest& id, const std::stop_token& cancelled) {
+  const auto go_on = [&](std::size_t) {
+    return cancelled.stop_requested() || end_upkeep_.stop_requested()
+               ? Status(Error(Code::kCancelled, "the check of an LFS file was stopped"))
+               : Ok();
+  };
+  Status checked = objects_->lfs().Check(id, go_on);
+  return !checked && checked.error().code() == Code::kCorruption ? MendLfsFile(id) : checked;
+}
+
+Status Partition::SpreadLfsFile(const Sha256Digest& id) {
+  if (link_ != nullptr) {
+    std::promise<Status> done;
+    std::future<Status> answer = done.get_future();
+    link_->ShareMended(
+        id, [done = std::move(done)](Status shared) mutable { done.set_value(std::move(shared)); });
+    while (answer.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready) {
+      if (end_upkeep_.stop_requested()) {
+        return Error(Code::kUnavailable, "the repository is being closed");
+      }
+    }
+    if (const Status shared = answer.get(); !shared) {
+      return Error(Code::kUnavailable,
+                   "too few nodes have taken the LFS file: " + shared.error().message());
+    }
+  }
+  return objects_->lfs().ForgetLoss(id);
 }
 
 Status Partition::SweepLfsFiles() {

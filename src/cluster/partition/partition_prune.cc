@@ -112,14 +112,12 @@ Result<txn::Snapshot> BeginPrune(txn::TransactionManager& transactions, const Pr
 // its pointers do not keep it from a purge.
 Status OverlookLostLfsFiles(Partition& partition, const std::stop_token& cancelled,
                             PruneReport& report) {
-  const auto go_on = [&cancelled](std::size_t) {
-    return cancelled.stop_requested() ? Status(Error(Code::kCancelled, "the purge was stopped"))
-                                      : Ok();
-  };
   for (const auto& [blob, file] : report.reached_pointers) {
-    const Status intact = partition.objects().lfs().Check(file, go_on);
-    QUORATE_TRY(go_on(0));
-    if (!intact && !partition.MendLfsFile(file)) {
+    const Status intact = partition.EnsureLfsFile(file, cancelled);
+    if (cancelled.stop_requested()) {
+      return Error(Code::kCancelled, "the purge was stopped");
+    }
+    if (!intact && intact.error().code() == Code::kCorruption) {
       std::erase(report.still_reached, blob);
     }
   }

@@ -97,6 +97,7 @@ class Repositories::OpenRepository final : public Repository, public Tickets {
   }
   Status EraseRemoved(Lsn entry) override { return partition_->EraseRemoved(entry); }
   Status MendLfsFile(const Sha256Digest& id) override { return partition_->MendLfsFile(id); }
+  Status SpreadLfsFile(const Sha256Digest& id) override { return partition_->SpreadLfsFile(id); }
   std::stop_token closing() const override { return partition_->stopping(); }
 
   const std::shared_ptr<Partition>& partition_handle() const { return partition_; }

@@ -70,6 +70,8 @@ inline constexpr std::string_view kTakePacks = "take-packs/1";
 inline constexpr std::string_view kTakeLfsFiles = "take-lfs-files/1";
 // The caller still receives these LFS files, and the member should copy what is there. The answer means nothing.
 inline constexpr std::string_view kTakeArrivingLfsFiles = "take-arriving-lfs-files/1";
+// The caller has these LFS files again after their loss. Answered with nothing, once the member has them intact.
+inline constexpr std::string_view kMendLfsFiles = "mend-lfs-files/1";
 struct TakePacksRequest {
   PartitionId partition;
   std::vector<std::string> digests;

@@ -71,6 +71,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"join", kJoin},
       {"list-groups/1", kListGroups},
       {"list-sizes/1", kListSizes},
+      {"mend-lfs-files/1", kMendLfsFiles},
       {"move-leader/1", kMoveLeader},
       {"move-replica/1", kMoveReplica},
       {"open-checkpoint/2", kOpenCheckpoint},

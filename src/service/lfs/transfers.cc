@@ -127,28 +127,31 @@ class LfsIntake {
     return receiver_->Write(piece_);
   }
 
-  // Blocks. A small file travels in its entry, and one that has a record gets none. So its bytes replace those that
-  // are here only if the store knows of the damage, which another node may have found.
-  Status NoteDamageOfSmallFile() {
+  // Blocks. A file that has a record gets no entry, so only the mark of its loss makes the bytes reach the replicas.
+  // Another node may have found the damage. A large file is not hashed for that, because it is replaced anyway.
+  Status NoteLoss() {
     constexpr std::uint64_t kInlineBytesMax = 8 << 20;  // The most that the setting allows.
     const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
     const std::optional<txn::LfsFile> file = QUORATE_TRY(txn::FindLfsFile(snapshot, upload_.id));
     git::LfsStore& lfs = repository_.objects().lfs();
-    if (file && file->size <= kInlineBytesMax &&
-        !lfs.Check(upload_.id, [](std::size_t) { return Ok(); })) {
-      lfs.NoteLost(upload_.id);
+    if (file && (!HasLfsBytes(services_, repository_, file->id, file->size) ||
+                 (file->size <= kInlineBytesMax &&
+                  !lfs.Check(file->id, [](std::size_t) { return Ok(); })))) {
+      lfs.NoteLost(file->id);
     }
     return Ok();
   }
 
   // Blocks.
   Status Commit(const std::string& actor) {
-    QUORATE_TRY(NoteDamageOfSmallFile());
+    QUORATE_TRY(NoteLoss());
+    const bool was_lost = repository_.objects().lfs().IsLost(upload_.id);
     std::vector<std::unique_ptr<git::QuarantinedPack>> files;
     files.push_back(QUORATE_TRY(receiver_->Finish()));
-    return txn::CommitLfsFiles(repository_.transactions(), repository_.id(), std::move(files),
-                               actor,
-                               services_.deps.clock.WallUnix() / std::chrono::microseconds(1));
+    QUORATE_TRY(
+        txn::CommitLfsFiles(repository_.transactions(), repository_.id(), std::move(files), actor,
+                            services_.deps.clock.WallUnix() / std::chrono::microseconds(1)));
+    return was_lost ? repository_.SpreadLfsFile(upload_.id) : Ok();
   }
 
   const Services& services_;

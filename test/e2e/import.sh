@@ -31,6 +31,18 @@ make_harmful_source() {
     git -C "$1" branch harmful "$(git -C "$1" commit-tree -m harm "$tree")"
 }
 
+# before_first_pack COMMAND IMPORT-ARGUMENTS...: imports, and runs the command after the LFS files and before the references.
+before_first_pack() {
+  mkdir -p shim && echo "$1" >shim/once && cat >shim/git <<END && chmod +x shim/git || return
+#!/usr/bin/env bash
+if [[ " \$* " == *" pack-objects "* ]] && mv "$PWD/shim/once" "$PWD/shim/done" 2>/dev/null; then
+  bash "$PWD/shim/done" </dev/null >"$PWD/shim/said" 2>&1
+fi
+exec "$(command -v git)" "\$@"
+END
+  PATH=$PWD/shim:$PATH quorate repo import "${@:2}"
+}
+
 test_expect_success 'a dry run changes nothing, and the import brings every kind of repository' '
   make_source srv/tool.git && make_source srv/web/wide.git --object-format sha256 && git init --quiet --bare -b first srv/empty.git &&
   git clone --quiet --bare --shared srv/tool.git srv/borrower.git && git init --quiet "srv/work tree" && test_commit "srv/work tree" one &&
@@ -126,6 +138,10 @@ test_expect_success 'LFS files of all history come from the folder, and a lost o
   head -c 3000 /dev/zero >"$(stored_file art.git "$id")" && test_must_fail quorate repo import art.git >said && grep "LFS file b.bin ($id)" said &&
   arrived art.git art && quorate repo import art.git --lfs-folder store --json >said && same "$(reported "r[\"lfs_files_sent\"]")" 1 &&
   lfs_clones "$url/art.git" art'
+
+test_expect_success 'LFS files that are pruned before their pointers arrive are sent again' '
+  make_lfs_source raced.git && before_first_pack "\"$QUORATE\" repo gc raced --prune now" raced.git --json >said &&
+  grep "^removed 3 LFS files" shim/said && same "$(reported "r[\"lfs_files_sent\"]")" 3 && lfs_clones "$url/raced.git" art'
 
 test_expect_success 'LFS files come from the old server, and its failure is no loss' '
   make_lfs_source old/private/art.git && echo "${old/\/\//\/\/ann:s3cret%2F!@}/private/art.git" >list && touch old/down &&

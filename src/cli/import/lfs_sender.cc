@@ -65,10 +65,11 @@ LfsSender::LfsSender(const ImportSource& source, const std::string& common_store
   }
 }
 
-Status LfsSender::Send() {
-  for (std::size_t first = 0; first < source_.lfs_files.size(); first += kLfsFilesAtOnce) {
+Result<std::vector<LfsFile>> LfsSender::Send(const std::vector<LfsFile>& files) {
+  missing_.clear();
+  for (std::size_t first = 0; first < files.size(); first += kLfsFilesAtOnce) {
     std::vector<LfsFile> elsewhere;
-    for (const LfsFile& file : QUORATE_TRY(FindNeeded(BatchAt(source_.lfs_files, first)))) {
+    for (const LfsFile& file : QUORATE_TRY(FindNeeded(BatchAt(files, first)))) {
       if (const std::optional<fs::path> path = FindStored(file, /*hashes=*/true)) {
         QUORATE_TRY(Upload(file, *path));
       } else if (LfsDownload::HasServer(source_)) {
@@ -79,12 +80,16 @@ Status LfsSender::Send() {
     }
     QUORATE_TRY(elsewhere.empty() ? Ok() : SendFromServers(elsewhere));
   }
-  return Ok();
+  std::vector<LfsFile> stored = files;
+  std::erase_if(stored, [this](const LfsFile& file) {
+    return missing_.contains({file.id, file.size});
+  });
+  return stored;
 }
 
-Status LfsSender::Count(bool repository_exists) {
-  for (std::size_t first = 0; first < source_.lfs_files.size(); first += kLfsFilesAtOnce) {
-    const std::span<const LfsFile> batch = BatchAt(source_.lfs_files, first);
+Status LfsSender::Count(const std::vector<LfsFile>& files, bool repository_exists) {
+  for (std::size_t first = 0; first < files.size(); first += kLfsFilesAtOnce) {
+    const std::span<const LfsFile> batch = BatchAt(files, first);
     const std::vector<LfsFile> needed = repository_exists ? QUORATE_TRY(FindNeeded(batch))
                                                           : std::vector(batch.begin(), batch.end());
     for (const LfsFile& file : needed) {
@@ -160,11 +165,13 @@ Status LfsSender::Upload(const LfsFile& file, const fs::path& path) {
   if (Status sent = destination_.UploadLfsFile(file, next); !sent) {
     return std::move(sent).error().Wrap("upload the LFS file " + file.path);
   }
-  report_.lfs_files_sent += 1;
+  uploaded_.insert(file.id);
+  report_.lfs_files_sent = uploaded_.size();
   return Ok();
 }
 
 void LfsSender::NoteMissing(const LfsFile& file, std::string reason) {
+  missing_.emplace(file.id, file.size);
   report_.left_out.push_back({.kind = Omission::Kind::kLfsFile,
                               .name = fmt::format("{} ({})", file.path, file.id),
                               .reason = std::move(reason),

@@ -4,10 +4,13 @@
 // Its arguments outlive it. Calls block.
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
@@ -24,9 +27,10 @@ class LfsSender {
   LfsSender(const ImportSource& source, const std::string& common_store, Destination& destination,
             ImportReport& report, const ShowProgress& progress);
 
-  Status Send();
+  // Returns those of `files` that the server has now.
+  Result<std::vector<LfsFile>> Send(const std::vector<LfsFile>& files);
   // Only counts what Send() would upload. It asks no LFS server of the source.
-  Status Count(bool repository_exists);
+  Status Count(const std::vector<LfsFile>& files, bool repository_exists);
 
  private:
   Result<std::vector<LfsFile>> FindNeeded(std::span<const LfsFile> files);
@@ -40,6 +44,8 @@ class LfsSender {
   ImportReport& report_;
   const ShowProgress& progress_;
   std::vector<std::filesystem::path> stores_;
+  std::set<std::string> uploaded_;                           // Ids. The report counts each once.
+  std::set<std::pair<std::string, std::uint64_t>> missing_;  // Ids and sizes, of one Send().
 };
 
 }  // namespace quorate::cli

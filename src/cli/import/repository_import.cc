@@ -74,6 +74,7 @@ class RepositoryImport {
   RefSender refs_;
   LfsSender files_;
   StoredRepository stored_;
+  std::vector<LfsFile> stored_files_;  // Those of the source that the server had at the last look.
   bool tried_to_open_ = false;
   std::set<std::string> noted_;  // References that are in the report.
 };
@@ -118,7 +119,7 @@ Status RepositoryImport::Attempt() {
     return Rehearse(plan);
   }
   QUORATE_TRY(Open());
-  QUORATE_TRY(files_.Send());
+  stored_files_ = QUORATE_TRY(files_.Send(source_.lfs_files));
   QUORATE_TRY(SendAll(plan));
   return Compare();
 }
@@ -127,7 +128,7 @@ Status RepositoryImport::Rehearse(const ImportPlan& plan) {
   report_.refs_sent = static_cast<std::uint64_t>(std::ranges::count_if(
       plan.moves, [](const RefMove& move) { return move.name != kHeadCarrier; }));
   report_.lfs_files_sent = 0;
-  return files_.Count(stored_.exists);
+  return files_.Count(source_.lfs_files, stored_.exists);
 }
 
 Status RepositoryImport::Open() {
@@ -146,7 +147,11 @@ Status RepositoryImport::Open() {
 
 // Returns whether the server has taken all.
 Result<bool> RepositoryImport::SendRefs(std::vector<RefMove> moves) {
+  const bool sends = !moves.empty();
   const Destination::Refusals refusals = QUORATE_TRY(refs_.Send(std::move(moves), stored_));
+  if (sends) {  // Until its pointer had arrived, nothing kept a file from being pruned.
+    stored_files_ = QUORATE_TRY(files_.Send(stored_files_));
+  }
   for (const auto& [name, reason] : refusals) {
     NoteRef(name, "the server refuses it: " + reason, /*is_missing=*/true);
   }

@@ -2,6 +2,7 @@
 //
 //   read the source ──► plan ──► create, unfinished ──► LFS files ──► references ──► HEAD, finished ──► compare
 //
+// After the references it asks for the files once more, and sends those that the server has lost meanwhile.
 // It keeps no state of its own. After an interruption, or a failure that may pass, it plans again from what the
 // server has.
 #pragma once

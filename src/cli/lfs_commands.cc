@@ -41,12 +41,16 @@ std::string OwnerOfLock(const Json& lock) {
 
 }  // namespace
 
-Status LfsList(ApiClient& client, const LfsArguments& arguments) {
-  const Json files = QUORATE_TRY(JoinLfsPages("files", [&](const std::string& query) {
+Result<Json> FetchLfsFiles(ApiClient& client, const LfsArguments& arguments) {
+  return JoinLfsPages("files", [&](const std::string& query) {
     const std::string target =
         fmt::format("{}?missing={}&{}", LfsTarget(arguments, "files"), arguments.missing, query);
     return FollowJob(client, "GET", target, /*quiet=*/true, "");
-  }));
+  });
+}
+
+Status LfsList(ApiClient& client, const LfsArguments& arguments) {
+  const Json files = QUORATE_TRY(FetchLfsFiles(client, arguments));
   if (arguments.json) {
     PrintJson({{"files", files}});
     return Ok();

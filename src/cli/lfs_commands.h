@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/result.h"
+#include "cli/answers.h"
 #include "cli/api_client.h"
 
 namespace quorate::cli {
@@ -14,6 +15,9 @@ struct LfsArguments {
   bool missing = false;
   bool json = false;
 };
+
+// The list that LfsList() prints.
+Result<Json> FetchLfsFiles(ApiClient& client, const LfsArguments& arguments);
 
 Status LfsList(ApiClient& client, const LfsArguments& arguments);
 Status LfsLocks(ApiClient& client, const LfsArguments& arguments);

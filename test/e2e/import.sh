@@ -143,6 +143,13 @@ test_expect_success 'LFS files that are pruned before their pointers arrive are 
   make_lfs_source raced.git && before_first_pack "\"$QUORATE\" repo gc raced --prune now" raced.git --json >said &&
   grep "^removed 3 LFS files" shim/said && same "$(reported "r[\"lfs_files_sent\"]")" 3 && lfs_clones "$url/raced.git" art'
 
+test_expect_success '--update brings back no purged file, but one that a changed branch lacks' '
+  lfs_commit leak late.bin 2000 && lfs_commit leak secret.bin 2000 && late=$(stored_file leak/.git "$(lfs_id leak/late.bin)") &&
+  mv "$late" aside && test_must_fail quorate repo import leak && mv aside "$late" &&
+  git -C leak push --quiet --force --no-verify "$url/leak.git" main^:main && quorate repo purge leak "$(lfs_id leak/secret.bin)" &&
+  test_must_fail quorate repo import leak --update >said && grep "refs/heads/main: refused" said &&
+  same "$(lfs_get "$url/leak.git" leak/secret.bin) $(lfs_get "$url/leak.git" leak/late.bin)" "404 200"'
+
 test_expect_success 'LFS files come from the old server, and its failure is no loss' '
   make_lfs_source old/private/art.git && echo "${old/\/\//\/\/ann:s3cret%2F!@}/private/art.git" >list && touch old/down &&
   test_must_fail quorate repo import --list list --as remote >said && cat said && test_must_fail git ls-remote "$url/remote/art.git" && rm old/down &&

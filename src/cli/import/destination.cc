@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -15,6 +16,7 @@
 #include "cli/git_process.h"
 #include "cli/import/address.h"
 #include "cli/import/push_messages.h"
+#include "cli/lfs_commands.h"
 #include "git/import_marks.h"
 
 namespace quorate::cli {
@@ -144,6 +146,19 @@ Result<std::vector<Destination::LfsNeed>> Destination::AskForLfsFiles(
                      .refusal = object.contains("error") ? Text(object["error"], "message") : ""});
   }
   return needs;
+}
+
+Result<std::set<std::string>> Destination::ListMissingLfsFiles() {
+  const Result<Json> files =
+      FetchLfsFiles(client_, {.repository = name_, .path = "", .missing = true});
+  if (!files) {
+    return Classify(files.error()).error();
+  }
+  std::set<std::string> ids;
+  for (const Json& file : *files) {
+    ids.insert(Text(file, "oid"));
+  }
+  return ids;
 }
 
 // Not to the link of the batch, which may name an address that this machine cannot reach, or needs a token there.

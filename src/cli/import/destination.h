@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -40,6 +41,8 @@ class Destination {
     std::string refusal{};
   };
   Result<std::vector<LfsNeed>> AskForLfsFiles(std::span<const LfsFile> files);
+  // The ids of the files that the history points to, and the repository lacks.
+  Result<std::set<std::string>> ListMissingLfsFiles();
   Status UploadLfsFile(const LfsFile& file, const ApiClient::NextPiece& content);
 
  private:

@@ -15,6 +15,7 @@
 #include "base/catch_exceptions.h"
 #include "base/result.h"
 #include "cli/import/destination.h"
+#include "cli/import/history_scan.h"
 #include "cli/import/lfs_sender.h"
 #include "cli/import/plan.h"
 #include "cli/import/ref_sender.h"
@@ -58,6 +59,7 @@ class RepositoryImport {
 
  private:
   Status Attempt();
+  Result<std::vector<LfsFile>> ChooseLfsFiles(const ImportPlan& plan);
   Status Rehearse(const ImportPlan& plan);
   Status Open();
   Result<bool> SendRefs(std::vector<RefMove> moves);
@@ -119,16 +121,36 @@ Status RepositoryImport::Attempt() {
     return Rehearse(plan);
   }
   QUORATE_TRY(Open());
-  stored_files_ = QUORATE_TRY(files_.Send(source_.lfs_files));
+  stored_files_ = QUORATE_TRY(files_.Send(QUORATE_TRY(ChooseLfsFiles(plan))));
   QUORATE_TRY(SendAll(plan));
   return Compare();
+}
+
+// A reference may have been rewritten here to purge a file. So a file that only refused references need is left out,
+// unless the history on the server points to it, too.
+Result<std::vector<LfsFile>> RepositoryImport::ChooseLfsFiles(const ImportPlan& plan) {
+  std::vector<LfsFile> files = source_.lfs_files;
+  if (files.empty() || plan.refused.empty()) {
+    return files;
+  }
+  RefListing followed = source_.listing;
+  for (const std::string& name : plan.refused) {
+    followed.Skip(name, "", /*is_missing=*/false);
+  }
+  std::set<std::string> wanted = QUORATE_TRY(destination_.ListMissingLfsFiles());
+  const HistoryScan scan = QUORATE_TRY(ScanHistory(source_.folder, followed));
+  for (const LfsFile& file : scan.lfs_files) {
+    wanted.insert(file.id);
+  }
+  std::erase_if(files, [&wanted](const LfsFile& file) { return !wanted.contains(file.id); });
+  return files;
 }
 
 Status RepositoryImport::Rehearse(const ImportPlan& plan) {
   report_.refs_sent = static_cast<std::uint64_t>(std::ranges::count_if(
       plan.moves, [](const RefMove& move) { return move.name != kHeadCarrier; }));
   report_.lfs_files_sent = 0;
-  return files_.Count(source_.lfs_files, stored_.exists);
+  return files_.Count(QUORATE_TRY(ChooseLfsFiles(plan)), stored_.exists);
 }
 
 Status RepositoryImport::Open() {

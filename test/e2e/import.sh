@@ -78,6 +78,14 @@ test_expect_success 'references whose objects are out of reach are missing, and 
   mv aside "$index" && quorate repo import debtor.git && arrived debtor.git debtor &&
   : >lender.git/refs/heads/trunk && test_must_fail quorate repo import lender.git >said && grep "missing: reference refs/heads/trunk" said'
 
+test_expect_success 'a branch whose object is in a damaged file is missing' '
+  is_missed() { test_must_fail quorate repo import torn.git >said && grep "missing: reference refs/heads/main: .*$1" said; } &&
+  make_source torn.git && advance torn.git main && tip=$(git -C torn.git rev-parse main) &&
+  pack=torn.git/objects/pack/pack-$(echo "$tip" | git -C torn.git pack-objects --quiet objects/pack/pack).pack &&
+  loose=torn.git/objects/${tip:0:2}/${tip:2} && rm -f "$loose" && chmod u+w "$pack" &&
+  truncate --size 40 "$pack" && is_missed "Git reports" && rm "$pack" && is_missed "pack cannot be read" &&
+  rm -f "${pack%.pack}.idx" && : >"$loose" && is_missed "is empty"'
+
 test_expect_success 'links take no names from folders, and repositories inside another are named' '
   make_source home/git/web/shop.git && make_source home/private.git && make_source mounted/far.git &&
   ln --symbolic web home/git/current && ln --symbolic .. home/git/up && ln --symbolic ../../mounted home/git/more &&

@@ -86,9 +86,10 @@ std::string FaultOfObjectFiles(const fs::path& objects) {
   std::error_code error;
   for (fs::recursive_directory_iterator entry(objects, error), end; !error && entry != end;
        entry.increment(error)) {
-    const fs::path needed = entry->path().extension() == ".pack"
-                                ? fs::path(entry->path()).replace_extension(".idx")
-                                : entry->path();
+    fs::path needed = entry->path();
+    if (needed.extension() == ".pack" || needed.extension() == ".idx") {
+      needed.replace_extension(needed.extension() == ".pack" ? ".idx" : ".pack");
+    }
     for (const fs::path& file : {entry->path(), needed}) {
       if (::access(file.c_str(), R_OK) != 0) {
         return fmt::format("{} cannot be read", file.string());
@@ -98,8 +99,23 @@ std::string FaultOfObjectFiles(const fs::path& objects) {
   return error ? fmt::format("{} cannot be read", objects.string()) : "";
 }
 
-// Why an object that Git calls missing may well exist; empty if all objects of the source are in reach.
-std::string FaultOfObjects(const GitFolder& folder) {
+// Git also calls an object missing if its file is cut off or damaged, but then it complains.
+Result<std::string> FaultOfReading(const GitFolder& folder, const std::string& id_lines) {
+  constexpr std::string_view kComplaint = "error: ";
+  const auto process =
+      QUORATE_TRY(GitProcess::Start(folder.Call({"cat-file", "--batch-check"}, id_lines)));
+  QUORATE_TRY(process->Finish());
+  const std::string errors = process->errors();
+  for (const std::string_view line : Pieces(errors)) {
+    if (line.starts_with(kComplaint)) {
+      return fmt::format("Git reports: {}", line.substr(kComplaint.size()));
+    }
+  }
+  return std::string();
+}
+
+// Why objects that Git calls missing may have existed; empty if all files of the source are in reach and intact.
+Result<std::string> FaultOfObjects(const GitFolder& folder, const std::string& id_lines) {
   for (const fs::path& objects : folder.ObjectFolders()) {
     for (const auto look : {FaultOfAlternates, FaultOfObjectFiles}) {
       if (std::string fault = look(objects); !fault.empty()) {
@@ -107,7 +123,7 @@ std::string FaultOfObjects(const GitFolder& folder) {
       }
     }
   }
-  return "";
+  return FaultOfReading(folder, id_lines);
 }
 
 // A stale reference is litter, but a repository without its default branch is not whole.
@@ -146,7 +162,11 @@ Result<RefListing> ListRefsOf(const GitFolder& folder, bool asks_types) {
     ids.emplace_back(lines[i].substr(0, lines[i].find(' ')));
   }
   const std::vector<std::string> types = QUORATE_TRY(folder.TypesOf(ids));
-  const std::string fault = asks_types ? "" : FaultOfObjects(folder);
+  std::string missing;
+  for (std::size_t i = 0; i < types.size(); ++i) {
+    missing += types[i] == "missing" ? ids[i] + "\n" : "";
+  }
+  const std::string fault = missing.empty() ? "" : QUORATE_TRY(FaultOfObjects(folder, missing));
   RefListing listing;
   for (std::size_t i = 0; i < lines.size(); ++i) {
     const std::vector<std::string_view> words = Pieces(lines[i], ' ');

@@ -92,6 +92,12 @@ test_expect_success 'links take no names from folders, and repositories inside a
   quorate repo import home/git --as l/ --dry-run >said && same "$(grep --only-matching "^l/[^ ]*" said | xargs)" "l/more/far l/web/shop" &&
   git init --quiet home/git && quorate repo import home/git/ --as l/ --dry-run >said && grep "left out: repositories web/shop.git:" said'
 
+test_expect_success 'a link that leads nowhere, and a repository without HEAD, are not passed over' '
+  make_source gaps/good && cp --recursive gaps/good gaps/headless && rm gaps/headless/HEAD && ln --symbolic ../unmounted gaps/disk &&
+  test_must_fail quorate repo import gaps --as gaps/ --dry-run >said && cat said && grep "^gaps/good  *would be imported" said &&
+  grep "^gaps/disk  *failed" said && grep "cannot read the folder: No such file" said &&
+  grep "^gaps/headless  *failed" said && grep "lacks HEAD" said'
+
 test_expect_success 'a dry run finds bad sources, and they stop no other' '
   make_source bad/good.git && git clone --quiet --bare --depth 1 "file://$PWD/bad/good.git" bad/shallow.git && mkdir bad/none.git &&
   for name in "what?.git" twin.git twin; do cp --recursive bad/good.git "bad/$name"; done &&

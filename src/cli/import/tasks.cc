@@ -54,6 +54,15 @@ bool IsAtOrBelow(const fs::path& path, const fs::path& folder) {
   return std::ranges::mismatch(folder, path).in1 == folder.end();
 }
 
+// Such a task fails with the reason, so that the repository is not passed over in silence.
+bool IsBrokenRepository(const fs::path& folder) {
+  std::error_code unknown;
+  return folder.extension() == ".git" || folder.filename() == ".git" ||
+         (fs::is_directory(folder / "refs", unknown) &&
+          (fs::is_directory(folder / "objects", unknown) ||
+           fs::is_regular_file(folder / "HEAD", unknown)));
+}
+
 // Finds the repositories below a folder. It follows symbolic links, and looks into no repository.
 class FolderSearch {
  public:
@@ -68,8 +77,9 @@ class FolderSearch {
     std::set<fs::path> folders;
     for (fs::directory_iterator entry(folder, error), end; !error && entry != end;
          entry.increment(error)) {
+      // A link that leads nowhere may be that to a disk which is not mounted.
       std::error_code dangling;
-      if (entry->is_directory(dangling) || entry->path().extension() == ".git") {
+      if (entry->is_directory(dangling) || dangling || entry->path().extension() == ".git") {
         folders.insert(entry->path());
       }
     }
@@ -80,7 +90,7 @@ class FolderSearch {
     }
     for (const fs::path& one : folders) {
       const std::string name = prefix + one.filename().string();
-      if (IsRepositoryFolder(one) || one.extension() == ".git" || one.filename() == ".git") {
+      if (IsRepositoryFolder(one) || IsBrokenRepository(one)) {
         Add(one, WithoutGitSuffix(name), "");
       } else if (!LeadsBack(one)) {
         Search(one, name + "/");

@@ -136,6 +136,12 @@ test_expect_success '--update refuses what was changed here' '
   same "$(remote_ref listed/one main/old)" "$(git -C old/tool.git rev-parse main/old)" &&
   git -C here push --quiet --force origin next^:next v1 :own && quorate repo import old/tool.git --as listed/one --update && arrived old/tool.git listed/one'
 
+test_expect_success '--update refuses two sources that reach one repository through a former name' '
+  make_source was.git && cp --recursive was.git now.git && git -C was.git branch only main && quorate repo import was.git &&
+  quorate repo rename was now && printf "was.git\nnow.git\n" >list && test_must_fail quorate repo import --list list --update >said &&
+  grep "2 sources would get this name, which now leads to now" said && arrived was.git now &&
+  advance was.git main && printf "was.git\nnow.git\tnever\n" >list && quorate repo import --list list --update && arrived was.git now'
+
 test_expect_success 'a harmful history stays unfinished, until --fsck admits it for this import' '
   make_harmful_source harm.git && test_must_fail quorate repo import harm.git >said && grep -e "--fsck hasDotgit=warn" said &&
   for version in 0 2; do test_must_fail git -c protocol.version=$version clone "$url/harm.git" 2>said && grep "import .* is not finished" said || return 1; done &&

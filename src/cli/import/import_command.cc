@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdio>
 #include <fstream>
+#include <set>
 #include <sstream>
 #include <string>
 #include <thread>
@@ -15,11 +16,13 @@
 #include <vector>
 
 #include "base/mutex.h"
+#include "cli/answers.h"
 #include "cli/import/report.h"
 #include "cli/import/scratch_folder.h"
 #include "cli/import/tasks.h"
 #include "cli/terminal.h"
 #include "git/fsck_levels.h"
+#include "git/repository_name.h"
 
 namespace quorate::cli {
 namespace {
@@ -37,6 +40,28 @@ Result<std::vector<ImportTask>> ReadImportTasks(const RepoImportArguments& argum
   std::ostringstream text;
   text << file.rdbuf();
   return TasksOfList(text.str(), arguments.as);
+}
+
+// Asks only for names that no repository has now, so an ordinary update costs one request.
+Status FindPresentNames(ApiClient& client, std::vector<ImportTask>& tasks) {
+  const Json listed = QUORATE_TRY(Ask(client, "GET", "/api/v1/repositories"));
+  std::set<std::string> names;
+  for (const Json& repository : listed.value("repositories", Json::array())) {
+    names.insert(Text(repository, "name"));
+  }
+  for (ImportTask& task : tasks) {
+    if (!task.error.empty() || names.contains(task.name) || !git::CheckRepositoryName(task.name)) {
+      continue;
+    }
+    const Result<Json> found =
+        Ask(client, "GET", "/api/v1/repositories/" + PercentEncode(task.name));
+    if (found && Text(*found, "name") != task.name) {
+      task.present_name = Text(*found, "name");
+    } else if (!found && found.error().code() != Code::kNotFound) {
+      task.error = found.error().message();
+    }
+  }
+  return Ok();
 }
 
 // Runs the tasks on several threads, and prints their progress. Each thread writes only the reports of its tasks.
@@ -130,11 +155,15 @@ Status SummarizeImports(const std::vector<ImportReport>& reports) {
 
 Status RepoImport(ApiClient& client, const RepoImportArguments& arguments) {
   std::vector<ImportTask> tasks = QUORATE_TRY(ReadImportTasks(arguments));
-  CheckTaskNames(tasks);
   // Finds the credential, so that the threads need not ask for it. A node without a majority answers, too.
   if (Result<std::string> known = client.Request("GET", "/api/v1/whoami", ""); !known) {
     return std::move(known).error();
   }
+  // Without --update, the second source for a repository is refused where it differs from the first.
+  if (arguments.options.update && tasks.size() > 1) {
+    QUORATE_TRY(FindPresentNames(client, tasks));
+  }
+  CheckTaskNames(tasks);
   ScratchFolder::RemoveAbandoned();
   const std::vector<ImportReport> reports = ImportRun(tasks, arguments).Run(client);
   if (arguments.json) {

@@ -177,9 +177,12 @@ Result<std::vector<ImportTask>> TasksOfList(std::string_view list, std::string_v
 }
 
 void CheckTaskNames(std::vector<ImportTask>& tasks) {
+  const auto goal = [](const ImportTask& task) -> const std::string& {
+    return task.present_name.empty() ? task.name : task.present_name;
+  };
   std::map<std::string, int> uses;
   for (const ImportTask& task : tasks) {
-    uses[task.name] += task.error.empty() ? 1 : 0;
+    uses[goal(task)] += task.error.empty() ? 1 : 0;
   }
   for (ImportTask& task : tasks) {
     if (!task.error.empty()) {
@@ -187,9 +190,10 @@ void CheckTaskNames(std::vector<ImportTask>& tasks) {
     }
     if (const Status valid = git::CheckRepositoryName(task.name); !valid) {
       task.error = valid.error().message() + "; give it another name with --as or --list";
-    } else if (uses[task.name] > 1) {
+    } else if (const int count = uses[goal(task)]; count > 1) {
       task.error =
-          fmt::format("{} sources would get this name; name them with --list", uses[task.name]);
+          fmt::format("{} sources would get this name{}; name them with --list", count,
+                      task.present_name.empty() ? "" : ", which now leads to " + task.present_name);
     }
   }
 }

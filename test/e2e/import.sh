@@ -153,6 +153,16 @@ test_expect_success 'a history goes in steps that the server takes' '
   quorate repo config set long receive.maxInputSize 100000 && quorate repo import long.git && arrived long.git long &&
   (($(quorate repo log long --ref refs/heads/trunk | wc -l) >= 3))'
 
+test_expect_success 'a large merged history goes in steps, too, and a branch in use only moves forward' '
+  merge_into_trunk() { git -C merged.git update-ref refs/heads/trunk "$(git -C merged.git commit-tree -p "$1" -p "$2" -m merge "$1^{tree}")"; } &&
+  grow_side() { git -C merged.git branch side main && for _ in 1 2 3 4; do advance merged.git side 40000; done; } &&
+  make_source merged.git && grow_side && merge_into_trunk trunk side && git -C merged.git branch --quiet -D side &&
+  quorate repo create merged && quorate repo config set merged receive.maxInputSize 100000 &&
+  quorate repo import merged.git && arrived merged.git merged &&
+  grow_side && merge_into_trunk side trunk && git -C merged.git branch --quiet -D side && before=$(remote_ref merged trunk) &&
+  quorate repo import merged.git --update --json >said && arrived merged.git merged && same "$(reported "r[\"refs_sent\"]")" 1 &&
+  quorate repo log merged --ref refs/heads/trunk --limit 1 --json | grep "\"old\": *\"$before"'
+
 test_expect_success 'LFS files of all history come from the folder, and a lost one from a common store' '
   make_lfs_source art.git && id=$(lfs_id art/b.bin) && mkdir -p "store/${id:0:2}/${id:2:2}" && cp art/b.bin "store/${id:0:2}/${id:2:2}/${id:4}" &&
   head -c 3000 /dev/zero >"$(stored_file art.git "$id")" && test_must_fail quorate repo import art.git >said && grep "LFS file b.bin ($id)" said &&
@@ -202,6 +212,15 @@ test_expect_success 'the import of an administrator runs no scripts or rules, an
   git -C guarded.git push --quiet "$url/guarded/a.git" main:refs/heads/later && eventually test -s told && same "$(cut -d " " -f 3 told)" refs/heads/later &&
   QUORATE_TOKEN=$writer quorate repo import guarded.git --as guarded/b --server "$plain" && arrived guarded.git guarded/b &&
   eventually grep refs/heads/trunk told && quorate repo log guarded/b | grep "(import)$"'
+
+test_expect_success 'a script that meets the temporary reference stops no more than it must' '
+  guard() { printf "#!/bin/sh\n! grep -q %s || { echo guarded; exit 1; }\n" "$1" >script && quorate hook set pre-receive script --scope "guarded/$2"; } &&
+  import_as() { QUORATE_TOKEN=$writer quorate repo import merged.git --as "guarded/$1" --server "$plain" >said; } &&
+  for name in kept barred; do quorate repo create guarded/$name && quorate repo config set guarded/$name receive.maxInputSize 100000 || return 1; done &&
+  guard "\" 0\{40\} refs/\"" kept && import_as kept && grep "left out: reference refs/import/step: it was temporary" said &&
+  same "$(remote_ref guarded/kept trunk)" "$(git -C merged.git rev-parse trunk)" &&
+  quorate hook remove pre-receive --scope guarded/kept && import_as kept && arrived merged.git guarded/kept &&
+  guard refs/import/ barred && test_must_fail import_as barred && grep "refs/heads/trunk: .* its step on refs/import/step: .*guarded" said'
 
 test_expect_success 'a writer gets no more by importing' '
   QUORATE_TOKEN=$writer test_must_fail quorate repo import guarded.git --as elsewhere --server "$plain" >said && grep "may not create" said &&

@@ -24,7 +24,7 @@ void PlanRef(const std::string& name, const std::string& id, const StoredReposit
 // The name of a reference that keeps the plan from being a mere addition; empty if there is none.
 std::string FirstDifference(const ImportPlan& plan) {
   for (const RefMove& move : plan.moves) {
-    if (!move.old_id.empty()) {
+    if (!move.old_id.empty() && move.name != kStepCarrier) {
       return move.name;
     }
   }

@@ -51,6 +51,12 @@ struct ImportPlan {
 
 // Brings the commit of a detached HEAD. The first plan after HEAD has moved deletes it.
 inline constexpr std::string_view kHeadCarrier = "refs/import/detached-head";
+// Brings commits at which their own reference must not stop. It is deleted when the reference has arrived.
+inline constexpr std::string_view kStepCarrier = "refs/import/step";
+
+inline bool IsCarrier(std::string_view name) {
+  return name == kHeadCarrier || name == kStepCarrier;
+}
 
 // What makes the server equal to the source, except for what was changed here.
 ImportPlan PlanImport(const RefListing& source, const StoredRepository& stored);

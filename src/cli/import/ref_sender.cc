@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
@@ -50,6 +49,13 @@ Result<Destination::Refusals> RefSender::Send(std::vector<RefMove> moves,
   if (!moves.empty()) {
     QUORATE_TRY(FindCommonObjects(stored));
   }
+  // What an earlier attempt has carried stays until the end, so that it is not sent again.
+  const auto leftover = std::ranges::find_if(
+      moves, [](const RefMove& move) { return move.name == kStepCarrier && move.new_id.empty(); });
+  carried_ = leftover == moves.end() ? "" : leftover->old_id;
+  if (leftover != moves.end()) {
+    moves.erase(leftover);
+  }
   // Deletions make room for new names. The default branch has most of the history, and the others then need little.
   const auto rank = [this](const RefMove& move) {
     return std::pair(!move.new_id.empty(),
@@ -64,6 +70,10 @@ Result<Destination::Refusals> RefSender::Send(std::vector<RefMove> moves,
         left.first(std::min(static_cast<std::size_t>(end - left.begin()), kMovesInOnePush));
     QUORATE_TRY(deletes ? SendAtOnce(part) : SendInSteps(part));
     left = left.subspan(part.size());
+  }
+  if (!carried_.empty()) {
+    const RefMove removal{.name = std::string(kStepCarrier), .old_id = carried_, .new_id = ""};
+    QUORATE_TRY(SendAtOnce({&removal, 1}));
   }
   return std::exchange(refusals_, {});
 }
@@ -106,16 +116,37 @@ Status RefSender::SendInSteps(std::span<const RefMove> moves) {
     QUORATE_TRY(SendInSteps(moves.first(first)));
     return SendInSteps(moves.subspan(first));
   }
-  const RefMove& move = moves.front();
-  const std::optional<std::string> halfway = QUORATE_TRY(FindHalfway(move));
-  if (!halfway) {
+  const std::optional<Step> step = QUORATE_TRY(FindStep(moves.front()));
+  if (!step) {
     return too_large ? Status(*too_large) : SendAtOnce(moves);
   }
-  const std::array<RefMove, 2> halves = {
-      RefMove{.name = move.name, .old_id = move.old_id, .new_id = *halfway},
-      RefMove{.name = move.name, .old_id = *halfway, .new_id = move.new_id}};
-  QUORATE_TRY(SendInSteps(std::span(halves).first(1)));
-  return refusals_.contains(move.name) ? Ok() : SendInSteps(std::span(halves).last(1));
+  return SendInTwo(moves.front(), *step);
+}
+
+Status RefSender::SendInTwo(const RefMove& move, const Step& step) {
+  RefMove first{.name = move.name, .old_id = move.old_id, .new_id = step.commit};
+  RefMove rest = move;
+  if (step.is_on_the_way) {
+    rest.old_id = step.commit;
+  } else {
+    first = {.name = std::string(kStepCarrier), .old_id = carried_, .new_id = step.commit};
+  }
+  QUORATE_TRY(SendInSteps({&first, 1}));
+  if (!step.is_on_the_way && refusals_.contains(first.name)) {
+    return SendWithoutCarrier(move, refusals_.extract(first.name).mapped());
+  }
+  return refusals_.contains(move.name) ? Ok() : SendInSteps({&rest, 1});
+}
+
+// A script may refuse only the name of the carrier, and take the reference itself.
+Status RefSender::SendWithoutCarrier(const RefMove& move, const std::string& reason) {
+  Status sent = SendAtOnce({&move, 1});
+  if (sent || sent.error().code() != Code::kResourceExhausted) {
+    return sent;
+  }
+  refusals_[move.name] =
+      fmt::format("it is too large for one push, and its step on {}: {}", kStepCarrier, reason);
+  return Ok();
 }
 
 Result<bool> RefSender::IsLargerThanStep(std::span<const RefMove> moves) {
@@ -132,31 +163,54 @@ Result<bool> RefSender::IsLargerThanStep(std::span<const RefMove> moves) {
   return bytes > step_bytes_;
 }
 
-// Clients that have fetched a tag keep it, so they must not see one halfway.
-Result<std::optional<std::string>> RefSender::FindHalfway(const RefMove& move) const {
-  if (!is_unfinished_ && move.name.starts_with("refs/tags/")) {
-    return std::optional<std::string>();
+// The middle of the first parents that the server lacks. If only a merge is left, one of its other parents.
+Result<std::optional<RefSender::Step>> RefSender::FindStep(const RefMove& move) const {
+  const std::string revisions = Revisions({&move, 1});
+  const std::string line =
+      QUORATE_TRY(source_.folder.Run({"rev-list", "--first-parent", "--stdin"}, revisions));
+  if (const std::vector<std::string_view> commits = Pieces(line); commits.size() > 1) {
+    const std::string middle(commits[commits.size() / 2]);
+    return std::optional(Step{.commit = middle, .is_on_the_way = MayStopAt(move, middle)});
   }
-  const std::string listed = QUORATE_TRY(
-      source_.folder.Run({"rev-list", "--first-parent", "--stdin"}, Revisions({&move, 1})));
-  const std::vector<std::string_view> commits = Pieces(listed);
+  const std::string newest = QUORATE_TRY(
+      source_.folder.Run({"rev-list", "--topo-order", "--max-count=2", "--stdin"}, revisions));
+  const std::vector<std::string_view> commits = Pieces(newest);
   return commits.size() < 2 ? std::nullopt
-                            : std::optional(std::string(commits[commits.size() / 2]));
+                            : std::optional(Step{.commit = std::string(commits[1]),
+                                                 .is_on_the_way = move.name == kStepCarrier});
+}
+
+// Each step of a fast-forward must be one. Clients must not see a tag halfway, because they keep the one that they fetch.
+bool RefSender::MayStopAt(const RefMove& move, const std::string& commit) const {
+  if (is_unfinished_ || move.name == kStepCarrier) {
+    return true;
+  }
+  const auto follows_old = [&](const std::string& id) {
+    return !move.old_id.empty() &&
+           source_.folder.Run({"merge-base", "--is-ancestor", move.old_id, id}).has_value();
+  };
+  return !move.name.starts_with("refs/tags/") && (follows_old(commit) || !follows_old(move.new_id));
 }
 
 Status RefSender::SendAtOnce(std::span<const RefMove> moves) {
   const bool deletes = moves.front().new_id.empty();
   Destination::Refusals refused = QUORATE_TRY(
       deletes ? destination_.Push(moves, source_.format, nullptr) : PushWithPack(moves));
-  steps_ += refused.size() < moves.size() ? 1U : 0U;
+  // The carrier may go to and fro between attempts, which is no progress.
+  const bool is_repeat =
+      moves.front().name == kStepCarrier && !ever_carried_.insert(moves.front().new_id).second;
+  steps_ += refused.size() < moves.size() && !is_repeat ? 1U : 0U;
   for (const RefMove& move : moves) {
     if (refused.contains(move.name)) {
       continue;
     }
     const auto goal = source_.listing.refs.find(move.name);
-    const bool has_arrived = goal == source_.listing.refs.end() ? move.name != kHeadCarrier
-                                                                : goal->second == move.new_id;
+    const bool has_arrived =
+        goal == source_.listing.refs.end() ? !IsCarrier(move.name) : goal->second == move.new_id;
     report_.refs_sent += has_arrived ? 1U : 0U;
+    if (move.name == kStepCarrier) {
+      carried_ = move.new_id;
+    }
     if (!deletes) {
       common_.insert(move.new_id);
     }

@@ -147,8 +147,8 @@ Result<std::vector<LfsFile>> RepositoryImport::ChooseLfsFiles(const ImportPlan& 
 }
 
 Status RepositoryImport::Rehearse(const ImportPlan& plan) {
-  report_.refs_sent = static_cast<std::uint64_t>(std::ranges::count_if(
-      plan.moves, [](const RefMove& move) { return move.name != kHeadCarrier; }));
+  report_.refs_sent = static_cast<std::uint64_t>(
+      std::ranges::count_if(plan.moves, [](const RefMove& move) { return !IsCarrier(move.name); }));
   report_.lfs_files_sent = 0;
   return files_.Count(QUORATE_TRY(ChooseLfsFiles(plan)), stored_.exists);
 }
@@ -170,9 +170,13 @@ Status RepositoryImport::Open() {
 // Returns whether the server has taken all.
 Result<bool> RepositoryImport::SendRefs(std::vector<RefMove> moves) {
   const bool sends = !moves.empty();
-  const Destination::Refusals refusals = QUORATE_TRY(refs_.Send(std::move(moves), stored_));
+  Destination::Refusals refusals = QUORATE_TRY(refs_.Send(std::move(moves), stored_));
   if (sends) {  // Until its pointer had arrived, nothing kept a file from being pruned.
     stored_files_ = QUORATE_TRY(files_.Send(stored_files_));
+  }
+  if (const auto kept = refusals.extract(std::string(kStepCarrier))) {
+    NoteRef(kept.key(), "it was temporary, but the server refuses to delete it: " + kept.mapped(),
+            /*is_missing=*/false);
   }
   for (const auto& [name, reason] : refusals) {
     NoteRef(name, "the server refuses it: " + reason, /*is_missing=*/true);
@@ -211,7 +215,7 @@ Status RepositoryImport::Compare() {
     rest.refused.emplace_back("HEAD");
   }
   for (const RefMove& move : rest.moves) {
-    if (move.name != kHeadCarrier) {
+    if (!IsCarrier(move.name)) {
       rest.refused.push_back(move.name);
     }
   }

@@ -37,11 +37,15 @@ SourceAddress SourceAddress::Parse(std::string_view given) {
   }
   const std::size_t begin = scheme + 3;
   const std::size_t at = FindEndOfCredential(given, begin);
-  if (at == std::string_view::npos || !address.is_http()) {
+  if (at == std::string_view::npos) {
     return address;
   }
   const std::string_view credential = given.substr(begin, at - begin);
   const std::size_t colon = credential.find(':');
+  // SSH needs its user in the URL. A password is a secret also after a mistyped scheme.
+  if (!address.is_http() && colon == std::string_view::npos) {
+    return address;
+  }
   address.user = PercentDecoded(credential.substr(0, colon));
   address.password =
       colon == std::string_view::npos ? "" : PercentDecoded(credential.substr(colon + 1));

@@ -10,7 +10,7 @@ struct SourceAddress {
   std::string
       text;  // A path, or a URL without the credential. May be shown, and given to a process.
   bool is_path = false;
-  std::string user{};  // Of an HTTP URL. Secret, because some services take a token there.
+  std::string user{};  // Not of an SSH URL. Secret, because some services take a token there.
   std::string password{};
 
   // Distinguishes paths from URLs as Git does. file:// gives a path.

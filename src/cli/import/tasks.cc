@@ -50,6 +50,28 @@ std::string LastNameOf(const SourceAddress& source) {
   return std::string(stem.substr(stem.find_last_of(source.is_path ? "/" : "/:") + 1));
 }
 
+// A spreadsheet puts quotes around a field, and doubles those in it.
+std::string FieldOfList(std::string_view text) {
+  text = WithoutAround(text, " \t");
+  if (text.size() < 2 || !text.starts_with('"') || !text.ends_with('"')) {
+    return std::string(text);
+  }
+  std::string field;
+  for (text = text.substr(1, text.size() - 2); !text.empty();) {
+    field += text.front();
+    text.remove_prefix(text.starts_with("\"\"") ? 2 : 1);
+  }
+  return field;
+}
+
+std::string FaultOfListLine(const std::string& source, const std::string& name) {
+  std::error_code unknown;
+  if (name.empty() && source.find(' ') != std::string::npos && !fs::exists(source, unknown)) {
+    return "a tab, not a space, must separate the source from the name";
+  }
+  return name.find(" # ") == std::string::npos ? "" : "a comment needs a line of its own";
+}
+
 bool IsAtOrBelow(const fs::path& path, const fs::path& folder) {
   return std::ranges::mismatch(folder, path).in1 == folder.end();
 }
@@ -146,27 +168,26 @@ std::vector<ImportTask> TasksOfSource(std::string_view source, std::string_view 
 
 Result<std::vector<ImportTask>> TasksOfList(std::string_view list, std::string_view prefix) {
   constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
-  constexpr std::string_view kBlanks = " \t\r";
   if (list.find('\0') != std::string_view::npos) {
     return Error(Code::kInvalidArgument,
                  "the list is not UTF-8 text; save it as UTF-8, not UTF-16");
   }
-  list.remove_prefix(list.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
+  std::string lines(list);
+  std::ranges::replace(lines, '\r', '\n');
   std::vector<ImportTask> tasks;
-  for (std::string_view line : Pieces(list)) {
-    line = WithoutAround(line, kBlanks);
-    if (line.empty() || line.starts_with('#')) {
+  for (std::string_view line : Pieces(lines)) {
+    // In every line, because lists are joined.
+    line.remove_prefix(line.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
+    line = WithoutAround(line, " \t");
+    const std::size_t tab = std::min(line.find('\t'), line.size());
+    const std::string source = FieldOfList(line.substr(0, tab));
+    const std::string name = FieldOfList(line.substr(tab));
+    if ((source.empty() && name.empty()) || source.starts_with('#')) {
       continue;
     }
-    const std::size_t tab = std::min(line.find('\t'), line.size());
-    const std::string_view source = WithoutAround(line.substr(0, tab), kBlanks);
-    const std::string name(WithoutAround(line.substr(tab), kBlanks));
+    const std::string fault = FaultOfListLine(source, name);
     for (ImportTask& task : TasksOfSource(source, AsPrefix(prefix) + name)) {
-      std::error_code unknown;
-      if (name.empty() && source.find(' ') != std::string_view::npos &&
-          !fs::exists(source, unknown)) {
-        task.error = "a tab, not a space, must separate the source from the name";
-      }
+      task.error = fault.empty() ? task.error : fault;
       tasks.push_back(std::move(task));
     }
   }

@@ -37,7 +37,30 @@ TEST(ImportTasksTest, SshKeepsItsUser) {
   }
 }
 
+TEST(ImportTasksTest, AListMayComeFromASpreadsheet) {
+  for (const char* list :
+       {"\"https://ann:pw@old/a\"\t\"a\"\r\n\"https://ann:pw@old/b\"\t\"b\"\"\"\r\n",
+        "\"# one, two\"\rhttps://ann:pw@old/a\ta\r\t\rhttps://ann:pw@old/b\tb\"\r",
+        "https://ann:pw@old/a\n\xef\xbb\xbfhttps://ann:pw@old/b\tb\"\n"}) {
+    std::string found;
+    const auto tasks = TasksOfList(list, "");
+    for (const ImportTask& task : *tasks) {
+      found += task.source.text + " " + task.source.password + " " + task.name + task.error + ";";
+    }
+    EXPECT_EQ(found, "https://old/a pw a;https://old/b pw b\";");
+  }
+}
+
+TEST(ImportTasksTest, AMistypedUrlLosesItsPassword) {
+  for (const char* url : {"'https://ann:pw@old/a'", "HTTPS://ann:pw@old/a", "htp://ann:pw@old/a"}) {
+    EXPECT_THAT(TasksOfSource(url, "").at(0).source.text,
+                ::testing::Not(::testing::HasSubstr("pw")));
+  }
+}
+
 TEST(ImportTasksTest, FaultsOfAListAreNamed) {
+  EXPECT_THAT(TasksOfList("https://old.example/a.git\tteam/a # the tool\n", "")->at(0).error,
+              ::testing::HasSubstr("a comment"));
   EXPECT_THAT(TasksOfList("https://old.example/a.git team/a\n", "")->at(0).error,
               ::testing::HasSubstr("a tab"));
   EXPECT_THAT(TasksOfList(std::string("\xff\xfeh\0", 4), "").error().message(),

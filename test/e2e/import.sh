@@ -115,6 +115,12 @@ test_expect_success 'a list from Windows, with URLs and a password' '
   arrived old/private/secret.git listed/secret && arrived old/tool.git listed/three && grep remote-http trace && ! grep s3cret trace said &&
   same "$(reported "r[\"result\"], r[\"refs_sent\"]")" "('"'imported'"', 5)" && same "$(ls "$TMPDIR")" ""'
 
+test_expect_success 'the settings of the caller add no reference, and hide no commit' '
+  git config --file settings remote.origin.fetch "+refs/pull/*/head:refs/remotes/origin/pr/*" && git config --file settings core.useReplaceRefs true &&
+  GIT_CONFIG_GLOBAL=$PWD/settings quorate repo import "$old/tool.git" --as pulls && arrived old/tool.git pulls &&
+  make_source grafted.git && advance grafted.git trunk && advance grafted.git trunk && git -C grafted.git replace --graft trunk &&
+  GIT_CONFIG_GLOBAL=$PWD/settings quorate repo import grafted.git && arrived grafted.git grafted'
+
 test_expect_success 'another repository of that name is not touched' '
   git -C making push --quiet "$url/taken.git" main && before=$(git ls-remote "$url/taken.git" && git ls-remote "$url/team/tool.git") &&
   test_must_fail quorate repo import srv/tool.git --as taken --update >said && grep "was not imported" said &&

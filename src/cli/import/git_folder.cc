@@ -50,10 +50,11 @@ Result<GitFolder> GitFolder::Find(const fs::path& path) {
 }
 
 // Git checks the owner only of a repository that it finds by itself. The configuration of another owner must run no
-// program here, and core.fsmonitor is the only one that these commands could run.
+// program here, and core.fsmonitor is the only one that these commands could run. In Git 2.39,
+// core.useReplaceRefs overrides the option.
 GitCall GitFolder::Call(const std::vector<std::string>& words, std::string input) const {
-  GitCall call = CallOutside(
-      {"--git-dir=" + git_dir.string(), "--no-replace-objects", "-c", "core.fsmonitor=false"});
+  GitCall call = CallOutside({"--git-dir=" + git_dir.string(), "--no-replace-objects", "-c",
+                              "core.useReplaceRefs=false", "-c", "core.fsmonitor=false"});
   call.words.insert(call.words.end(), words.begin(), words.end());
   call.environment.insert(call.environment.end(), {"GIT_GRAFT_FILE=", "GIT_NO_LAZY_FETCH=1"});
   call.input = std::move(input);

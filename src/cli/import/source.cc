@@ -24,10 +24,12 @@ namespace fs = std::filesystem;
 Status CloneSource(ImportSource& source) {
   source.clone = QUORATE_TRY(ScratchFolder::Make());
   const fs::path path = source.clone->path() / "clone.git";
-  // The server judges the objects.
+  // The server judges the objects. The caller's settings for a remote `origin` would add references.
   QUORATE_TRY(RunGit(WithCredential(
-      source.address, CallOutside({"-c", "fetch.fsckObjects=false", "clone", "--mirror", "--quiet",
-                                   "--template=", "--", source.address.text, path.string()}))));
+      source.address,
+      CallOutside({"-c", "fetch.fsckObjects=false", "-c", "clone.defaultRemoteName=quorate-import",
+                   "clone", "--mirror", "--quiet", "--template=", "--", source.address.text,
+                   path.string()}))));
   source.folder = QUORATE_TRY(GitFolder::Find(path));
   return Ok();
 }

@@ -199,6 +199,10 @@ test_expect_success 'a .lfsconfig is followed, and named' '
   git clone --quiet --bare led led.git && quorate repo import led.git >said && grep ".lfsconfig of refs/heads/main: .* $old/art.git" said &&
   same "$(lfs_get "$url/led.git" art/b.bin)" 200 && test ! -e led.git/lfs'
 
+test_expect_success 'the old server replaces a damaged copy in the folder' '
+  make_lfs_source rotten.git && git -C rotten.git config lfs.url "$old/art.git/info/lfs" &&
+  head -c 3000 /dev/zero >"$(stored_file rotten.git "$(lfs_id art/b.bin)")" && quorate repo import rotten.git && lfs_clones "$url/rotten.git" art'
+
 test_expect_success 'the commands of the manual' '
   make_source page/git/tool.git && make_harmful_source page/old/kernel.git && mkdir page/lfs-objects && printf "srv/tool.git\tpage/listed\n" >repositories.txt &&
   grep "^quorate " "$source_dir/docs/operating/moving_in.md" |

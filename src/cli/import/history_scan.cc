@@ -66,20 +66,17 @@ class SmallBlobReader {
       return false;
     }
     const std::string_view named = line.substr(line.find(' ') + 1);
-    OnBlob(named.substr(0, named.find(' ')), named.substr(named.find(' ') + 1),
-           rest.substr(end + 1, size));
+    OnBlob(named.substr(named.find(' ') + 1), rest.substr(end + 1, size));
     rest.remove_prefix(end + size + 2);
     return true;
   }
 
-  void OnBlob(std::string_view id, std::string_view path, std::string_view content) {
+  void OnBlob(std::string_view path, std::string_view content) {
     scan_.had_lfs_config = scan_.had_lfs_config || path == ".lfsconfig";
     const std::optional<git::LfsPointer> pointer = git::ParseLfsPointer(content);
     if (pointer && pointer->size > 0 && seen_.emplace(pointer->id, pointer->size).second) {
-      scan_.lfs_files.push_back({.id = pointer->id.ToHex(),
-                                 .size = pointer->size,
-                                 .blob = std::string(id),
-                                 .path = std::string(path)});
+      scan_.lfs_files.push_back(
+          {.id = pointer->id.ToHex(), .size = pointer->size, .path = std::string(path)});
     }
   }
 

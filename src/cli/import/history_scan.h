@@ -14,8 +14,7 @@ namespace quorate::cli {
 struct LfsFile {
   std::string id;  // Hexadecimal.
   std::uint64_t size = 0;
-  std::string blob;  // The id of a pointer to it.
-  std::string path;  // One that this blob has.
+  std::string path;  // Of one pointer to it.
 };
 
 struct HistoryScan {

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
-#include <fstream>
 #include <map>
 #include <string>
 #include <string_view>
@@ -82,7 +81,7 @@ fs::path LfsDownload::PathOf(const LfsFile& file) const {
          file.id;
 }
 
-// git-lfs writes to its repository, so it gets one that only borrows the objects of the source.
+// git-lfs writes to its repository, so it gets an empty one. From an alternate it would take damaged files unchecked.
 Status LfsDownload::MakeRepository() {
   if (!RunGit(CallOutside({"lfs", "version"}))) {
     return Error(Code::kInternal,
@@ -92,24 +91,22 @@ Status LfsDownload::MakeRepository() {
   const fs::path path = scratch_->path() / "lfs.git";
   QUORATE_TRY(RunGit(CallOutside({"init", "--quiet", "--bare", "--template=",
                                   "--object-format=" + source_.format, path.string()})));
-  std::ofstream(path / "objects" / "info" / "alternates")
-      << (source_.folder.common_dir / "objects").string() << "\n";
   repository_ = QUORATE_TRY(GitFolder::Find(path));
   return Ok();
 }
 
 // `git lfs fetch` takes commits, not files.
 Result<std::string> LfsDownload::CommitPointers(const std::vector<LfsFile>& files) const {
-  std::string entries;
+  std::string stream =
+      "commit refs/heads/files\nmark :1\ncommitter import <import> 0 +0000\ndata 0\n";
   for (const LfsFile& file : files) {
-    entries += fmt::format("100644 blob {0}\t{0}\n", file.blob);
+    const std::string pointer = fmt::format(
+        "version https://git-lfs.github.com/spec/v1\noid sha256:{}\nsize {}\n", file.id, file.size);
+    stream += fmt::format("M 100644 inline {}-{}\ndata {}\n{}", file.id, file.size, pointer.size(),
+                          pointer);
   }
-  const std::string tree = QUORATE_TRY(repository_.Run({"mktree"}, entries));
-  const std::string commit = QUORATE_TRY(repository_.Run(
-      {"hash-object", "-w", "-t", "commit", "--stdin"},
-      fmt::format(
-          "tree {}author import <import> 0 +0000\ncommitter import <import> 0 +0000\n\nfiles\n",
-          tree)));
+  const std::string commit = QUORATE_TRY(
+      repository_.Run({"fast-import", "--quiet", "--force"}, stream + "\nget-mark :1\n"));
   return commit.substr(0, commit.find('\n'));
 }
 

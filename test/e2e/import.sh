@@ -203,6 +203,11 @@ test_expect_success 'the old server replaces a damaged copy in the folder' '
   make_lfs_source rotten.git && git -C rotten.git config lfs.url "$old/art.git/info/lfs" &&
   head -c 3000 /dev/zero >"$(stored_file rotten.git "$(lfs_id art/b.bin)")" && quorate repo import rotten.git && lfs_clones "$url/rotten.git" art'
 
+test_expect_success 'a lost file has the answer of each LFS server' '
+  git clone --quiet --mirror led old/led.git && rm "$(stored_file old/art.git "$id")" &&
+  test_must_fail quorate repo import "$old/led.git" --as twice >said && grep "LFS file b.bin .*; the next server: .*no such file" said &&
+  cp art/b.bin "$(stored_file old/art.git "$id")"'
+
 test_expect_success 'the commands of the manual' '
   make_source page/git/tool.git && make_harmful_source page/old/kernel.git && mkdir page/lfs-objects && printf "srv/tool.git\tpage/listed\n" >repositories.txt &&
   grep "^quorate " "$source_dir/docs/operating/moving_in.md" |

@@ -1,6 +1,7 @@
 #include "cli/import/lfs_download.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -54,7 +55,7 @@ Result<std::map<std::string, std::string>> LfsDownload::Fetch(std::vector<LfsFil
   for (const SourceAddress& server : source_.lfs_servers) {
     servers.emplace_back(server, /*is_git_url=*/false);
   }
-  std::map<std::string, std::string> reasons;
+  std::map<std::string, std::vector<std::string>> reasons;  // One for each server.
   for (std::size_t i = 0; i < servers.size() && !files.empty(); ++i) {
     const std::string errors = QUORATE_TRY(FetchFrom(servers[i].first, servers[i].second, files));
     std::erase_if(files, [this](const LfsFile& file) {
@@ -62,13 +63,15 @@ Result<std::map<std::string, std::string>> LfsDownload::Fetch(std::vector<LfsFil
       return fs::exists(PathOf(file), unknown);
     });
     for (const LfsFile& file : files) {
-      reasons.try_emplace(file.id, ComplaintAbout(file, errors));
+      reasons[file.id].push_back(ComplaintAbout(file, errors));
     }
   }
   std::map<std::string, std::string> lost;
   for (const LfsFile& file : files) {
-    const std::string& reason = lost[file.id] = reasons[file.id];
-    if (source_.address.is_http() && !DeniesHavingIt(reason)) {
+    const std::string& reason = lost[file.id] =
+        fmt::format("{}", fmt::join(reasons[file.id], "; the next server: "));
+    // Only the source itself decides. A server that an old branch names may be gone for good.
+    if (source_.address.is_http() && !DeniesHavingIt(reasons[file.id].front())) {
       return Error(Code::kInternal, fmt::format("cannot get the LFS file {} from the source: {}",
                                                 file.path, reason));
     }

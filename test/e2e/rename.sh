@@ -26,6 +26,7 @@ has_all() { same "$(tip "$1" "$2")" "$(git -C w rev-parse main)"; }
 set_hook() { printf '#!/bin/sh\n%s\n' "$3" | quorate hook set "$1" - --scope "$2"; }
 has_lines() { (($(wc --lines <"$1") >= $2)); }
 scripts_are_through() { same "$(quorate webhook list team/tool --json | grep --only-matching '"waiting": *0' | wc --lines)" 2; }
+restores_whole() { quorate repo delete probe 2>/dev/null; quorate repo restore "$1" --as probe && has_all root probe; }
 is_archived() { quorate cluster status --json | grep '"behind_seconds": *0\b' >/dev/null; }
 
 test_expect_success 'the former name takes pushes, which print the new URL' '
@@ -120,6 +121,10 @@ test_expect_success 'a restore finds a repository by each name, also after its d
   quorate repo delete new && eventually is_archived &&
   quorate repo restore new --until "$before" --as earlier && same "$(tip root earlier)" "$saved" &&
   "$QUORATE" backup list "$work/archive" 2>&1 | grep "^old: .* renamed to new"'
+
+test_expect_success 'a restore right after a swap of names takes the repository that has the name now' '
+  push root left && push root right && eventually is_archived && eventually restores_whole right &&
+  quorate repo rename left aside && quorate repo rename right left --reuse-name && quorate repo restore left --as swapped && has_all root swapped'
 
 test_expect_success 'a restored server has the former names' '
   push root team/tool && stop_server && "$QUORATE" backup verify "$work/archive" && data=$work/restored &&

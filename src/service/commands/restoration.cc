@@ -30,11 +30,15 @@ Result<archive::ArchivedRepository> FindArchived(const cluster::Node& node,
                                                  const std::string& from,
                                                  const archive::Until& until) {
   const archive::Contents contents = QUORATE_TRY(archive::ReadContents(files, until));
-  const archive::ArchivedRepository* found =
+  const archive::ArchivedRepository* named =
       QUORATE_TRY(archive::FindByName(files, contents, from));
-  found = found != nullptr ? found : FindJustRenamed(node, contents, from);
-  if (found != nullptr) {
-    return *found;
+  // Without a time the name has its present meaning, also right after two repositories have swapped theirs.
+  const archive::ArchivedRepository* renamed =
+      named == nullptr || until.unix_micros == archive::kLatest
+          ? FindJustRenamed(node, contents, from)
+          : nullptr;
+  if (renamed != nullptr || named != nullptr) {
+    return renamed != nullptr ? *renamed : *named;
   }
   return Error(Code::kNotFound, "the archive has no repository " + from +
                                     " at that time; name a time after it was created, and before "

@@ -114,6 +114,9 @@ test_expect_success 'a fork follows the name of its origin' '
   quorate repo fork team/tool ann/tool && quorate repo rename platform/tool platform/kit && quorate repo rename ann/tool ann/kit &&
   quorate repo info ann/kit | grep "forked_from  *platform/kit" && has_all root ann/tool'
 
+test_expect_success 'the new URL can be pasted, whatever the name' '
+  push root plain && quorate repo rename plain "c#/my tool" && push root plain && grep "set-url origin $url/c%23/my%20tool.git" said'
+
 test_expect_success 'a restore finds a repository by each name, also after its deletion' '
   push root old && eventually is_archived && saved=$(git -C w rev-parse main) && sleep 1 && before=$(date --utc "+%F %T") && sleep 1 &&
   quorate repo rename old new && quorate repo restore new --as at-once && push root new && eventually is_archived &&

@@ -7,6 +7,7 @@
 
 #include "base/host_port.h"
 #include "http/common/server_url.h"
+#include "http_client/url.h"
 #include "service/authorize.h"
 #include "service/layer.h"
 
@@ -37,8 +38,8 @@ std::string DescribeNewUrl(const Frontend& frontend, const Exchange& exchange,
                                                      : options.url;
   return fmt::format(
       "{0} was renamed to {1}. The old URL still works. To use the new one:\n"
-      "  git remote set-url origin {2}/{1}.git\n",
-      name, present, server);
+      "  git remote set-url origin {2}/{3}.git\n",
+      name, present, server, http_client::PercentEncode(present, "/"));
 }
 
 }  // namespace quorate::http

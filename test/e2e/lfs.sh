@@ -99,6 +99,11 @@ test_expect_success 'nginx with TLS needs no setting' '
   "$QUORATE" cluster certificates "$work/tls" --node 127.0.0.1 && export GIT_SSL_CAINFO=$work/tls/ca.crt CURL_CA_BUNDLE=$work/tls/ca.crt &&
   start_nginx && lfs_commit w tls.bin 3000000 && lfs_push w "$(as ann "$proxy")" && lfs_clones "$(as bob "$proxy")" w'
 
+test_expect_success 'a password in http.extraHeader passes nginx, as CI jobs have it' '
+  own="http.extraHeader=AUTHORIZATION: basic $(printf "job:%s" "${token[ann]}" | base64 --wrap 0)" &&
+  rm -rf job && git clone --quiet --config "$own" "$proxy/team/art.git" job && cmp job/tls.bin w/tls.bin &&
+  lfs_commit w job.bin 200000 && git -C w -c "$own" push --quiet "$proxy/team/art.git" HEAD && lfs_clones "$(as bob)" w'
+
 test_expect_success 'below a path, the links of HTTP and SSH follow server.url' '
   kill "${pid[nginx]}" && start_nginx /git && restart "[server]\nurl = \"$proxy/\"" &&
   lfs_commit w path.bin 3000000 && lfs_push w "$(as ann "$proxy")" && lfs_clones "$(as bob "$proxy")" w &&

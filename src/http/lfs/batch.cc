@@ -26,8 +26,11 @@ constexpr std::size_t kBatchBytesMax = 1 << 20;
 // Answers one batch.
 class BatchAnswer {
  public:
-  BatchAnswer(const Request& request, BatchRequest batch)
-      : request_(request), batch_(std::move(batch)), uploads_(batch_.operation == "upload") {}
+  BatchAnswer(const Request& request, BatchRequest batch, LfsLinkForm form)
+      : request_(request),
+        batch_(std::move(batch)),
+        uploads_(batch_.operation == "upload"),
+        form_(form) {}
 
   // kResourceExhausted: the disk has no room for the files.
   Awaitable<Result<Json>> Make() {
@@ -128,7 +131,7 @@ class BatchAnswer {
         co_return admitted;
       }
     }
-    Result<Json> credential = co_await LfsLinkCredential(request_, batch_.operation);
+    Result<Json> credential = co_await LfsLinkCredential(request_, batch_.operation, form_);
     if (credential) {
       credential_ = *std::move(credential);
     } else if (!request_.lfs.operation.empty()) {  // Other clients have a password of their own.
@@ -143,7 +146,8 @@ class BatchAnswer {
     if (const std::optional<Refusal> refusal = RefusalOf(index)) {
       json["error"] = {{"code", refusal->code}, {"message", refusal->message}};
     } else if (NeedsLink(index)) {
-      if (!credential_.empty()) {
+      // With this member and without `Authorization`, git-lfs would repeat a refused request for ever.
+      if (!credential_.empty() && form_ == LfsLinkForm::kAuthorization) {
         json["authenticated"] = true;
       }
       Json& link = json["actions"][batch_.operation];
@@ -164,6 +168,7 @@ class BatchAnswer {
   const Request& request_;
   const BatchRequest batch_;
   const bool uploads_;
+  const LfsLinkForm form_;
   service::LfsSizes sizes_;  // For each object of the batch.
   Json credential_ = Json::object();
 };
@@ -185,7 +190,7 @@ Awaitable<void> ServeLfsBatch(Request& request, Exchange& exchange) {
     const unsigned status = batch.error().code() == Code::kConflict ? 409 : 422;
     co_return co_await SendLfsMessage(exchange, status, batch.error().message());
   }
-  BatchAnswer answer(request, *std::move(batch));
+  BatchAnswer answer(request, *std::move(batch), ChooseLfsLinkForm(request, exchange));
   const Result<Json> json = co_await answer.Make();
   if (json) {
     co_await SendLfsJson(exchange, 200, *json);

@@ -22,6 +22,7 @@
 namespace quorate::http {
 namespace {
 
+constexpr std::string_view kLfsLinkHeader = "Quorate-Lfs-Credential";
 constexpr std::string_view kLfsUrlHeader = "Quorate-Forwarded-Lfs-Url";
 constexpr std::string_view kLfsRecordHeader = "Quorate-Forwarded-Lfs-Record";
 constexpr std::string_view kLfsOperationHeader = "Quorate-Forwarded-Lfs-Operation";
@@ -76,7 +77,9 @@ Awaitable<Status> IdentifyLfsCaller(Request& request, Exchange& exchange) {
   const RequestHead& head = exchange.head();
   const bool forwarded = !head.Find(kForwardedHeader).empty();
   request.lfs.url = LfsUrlOf(request.frontend, exchange);
-  std::string token = TokenIn(head.Find("authorization")).value_or("");
+  const std::string_view authorization = head.Find("authorization");
+  std::string token = authorization.empty() ? std::string(head.Find(kLfsLinkHeader))
+                                            : TokenIn(authorization).value_or("");
   if (!forwarded && service::IsLfsCredential(token)) {
     co_return co_await IdentifyByLfsCredential(request, std::move(token));
   }
@@ -112,7 +115,15 @@ Status AuthorizeLfs(const Request& request, std::string_view operation) {
                             request.name);
 }
 
-Awaitable<Result<Json>> LfsLinkCredential(const Request& request, std::string operation) {
+// git-lfs may have its password in `http.extraHeader`, which it adds to the headers of a link.
+LfsLinkForm ChooseLfsLinkForm(const Request& request, const Exchange& exchange) {
+  return request.lfs.operation.empty() && exchange.head().Find("user-agent").starts_with("git-lfs/")
+             ? LfsLinkForm::kOwnHeader
+             : LfsLinkForm::kAuthorization;
+}
+
+Awaitable<Result<Json>> LfsLinkCredential(const Request& request, std::string operation,
+                                          LfsLinkForm form) {
   Json members = Json::object();
   if (request.lfs.record.empty()) {
     co_return members;
@@ -127,7 +138,11 @@ Awaitable<Result<Json>> LfsLinkCredential(const Request& request, std::string op
   if (!credential) {
     co_return credential.error();
   }
-  members["header"]["Authorization"] = "Bearer " + *credential;
+  if (form == LfsLinkForm::kOwnHeader) {
+    members["header"][std::string(kLfsLinkHeader)] = *credential;
+  } else {
+    members["header"]["Authorization"] = "Bearer " + *credential;
+  }
   members["expires_in"] = std::max<std::int64_t>(permit.expires_unix - now, 1);  // 0 means never.
   co_return members;
 }
@@ -140,7 +155,7 @@ Awaitable<void> ServeLfsAuthenticate(Request& request, Exchange& exchange) {
   if (const Status allowed = AuthorizeLfs(request, operation); !allowed) {
     co_return co_await SendLfsError(exchange, allowed.error());
   }
-  Result<Json> link = co_await LfsLinkCredential(request, operation);
+  Result<Json> link = co_await LfsLinkCredential(request, operation, LfsLinkForm::kAuthorization);
   if (!link) {
     co_return co_await SendLfsError(exchange, link.error());
   }

@@ -189,6 +189,22 @@ TEST_F(LfsFilesTest, OnlyAPasswordIsReplacedByACredential) {
   EXPECT_THAT(Batch(Bearer(bob_), BatchOf("upload", "x")), Not(HasSubstr("Authorization")));
 }
 
+TEST_F(LfsFilesTest, TheStockClientGetsItsCredentialInAHeaderOfItsOwn) {
+  const nlohmann::json object =
+      Objects(Batch(Basic("bob", bob_) + "User-Agent: git-lfs/3.3.0\r\n", BatchOf("upload", "x")))
+          .at(0);
+  EXPECT_FALSE(object.contains("authenticated"));
+  const nlohmann::json& header = object.at("actions").at("upload").at("header");
+  ASSERT_EQ(header.size(), 1U);
+  const std::string own =
+      "Quorate-Lfs-Credential: " + header.at("Quorate-Lfs-Credential").get<std::string>() + "\r\n";
+
+  EXPECT_EQ(Put(own, "x"), "200");
+  EXPECT_EQ(Put(own + Bearer("qrt_wrong"), "x"), "401");
+  EXPECT_EQ(Put("Quorate-Lfs-Credential: qlfs_expired\r\n" + Basic("bob", bob_), "x"), "200");
+  EXPECT_EQ(Put("Quorate-Lfs-Credential: " + bob_ + "\r\n", "x"), "401");
+}
+
 TEST_F(LfsFilesTest, ACredentialOpensOneOperationOfOneRepository) {
   const std::string upload = Credential(Basic("ann", ann_), "upload");
   const std::string download = Credential(Basic("ann", ann_), "download");

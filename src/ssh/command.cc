@@ -1,6 +1,26 @@
 #include "ssh/command.h"
 
+#include <algorithm>
+#include <cstddef>
+
 namespace quorate::ssh {
+namespace {
+
+std::string_view WithoutSpacesAround(std::string_view text) {
+  text.remove_prefix(std::min(text.find_first_not_of(' '), text.size()));
+  return text.substr(0, text.find_last_not_of(' ') + 1);
+}
+
+// No name has a backslash, so a shell's rules apply to a text with one.
+std::string UnquotedIfWhole(std::string_view text) {
+  const bool is_quoted = (text.starts_with('\'') && text.ends_with('\'')) ||
+                         (text.starts_with('"') && text.ends_with('"')) ||
+                         text.find('\\') != std::string_view::npos;
+  const Result<std::vector<std::string>> words = SplitCommand(text);
+  return is_quoted && words && words->size() == 1 ? words->front() : std::string(text);
+}
+
+}  // namespace
 
 Result<std::vector<std::string>> SplitCommand(std::string_view line) {
   std::vector<std::string> words;
@@ -30,6 +50,17 @@ Result<std::vector<std::string>> SplitCommand(std::string_view line) {
     return Error(Code::kInvalidArgument, "the command has a quote that is not closed");
   }
   return words;
+}
+
+Result<LfsCommand> ParseLfsArguments(std::string_view text) {
+  text = WithoutSpacesAround(text);
+  const std::size_t space = std::min(text.rfind(' '), text.size());
+  LfsCommand command{.path = UnquotedIfWhole(WithoutSpacesAround(text.substr(0, space))),
+                     .operation = UnquotedIfWhole(WithoutSpacesAround(text.substr(space)))};
+  if (command.operation != "download" && command.operation != "upload") {
+    return Error(Code::kInvalidArgument, "usage: git-lfs-authenticate REPOSITORY download|upload");
+  }
+  return command;
 }
 
 std::string RepositoryIn(std::string_view path) {

@@ -29,5 +29,18 @@ TEST(CommandTest, RepositoriesHaveManyUrls) {
   }
 }
 
+TEST(CommandTest, ThePathOfLfsIsTakenAsTheClientSendsIt) {
+  for (const std::string path : {"team/art.git", "rock'n'roll.git", "ann's", "a  b.git", "'a' b"}) {
+    const LfsCommand command = ParseLfsArguments(" " + path + " upload").value();
+    EXPECT_EQ(command.path, path);
+    EXPECT_EQ(command.operation, "upload");
+  }
+  EXPECT_EQ(ParseLfsArguments(R"( 'it'\''s mine' 'download' )").value().path, "it's mine");
+  EXPECT_EQ(ParseLfsArguments(R"( a\ b download)").value().path, "a b");
+  for (const char* wrong : {"", " upload", " a", " a delete"}) {
+    EXPECT_FALSE(ParseLfsArguments(wrong)) << wrong;
+  }
+}
+
 }  // namespace
 }  // namespace quorate::ssh

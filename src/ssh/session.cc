@@ -108,7 +108,7 @@ class Session {
   Status Archive(const std::string& repository);
   Status Push(const std::string& repository);
   Status SendPack(ServerConnection& server, std::size_t hash_bytes);
-  Status AuthenticateLfs(const std::vector<std::string>& words) const;
+  Status AuthenticateLfs(const LfsCommand& command) const;
   Status CreateToken(const std::vector<std::string>& words);
 
   Status Print(std::string_view bytes) const { return WriteAll(options_.output, bytes); }
@@ -139,6 +139,10 @@ std::string PathOf(const std::string& repository) {
 }
 
 Status Session::Run() {
+  constexpr std::string_view kLfs = "git-lfs-authenticate";
+  if (const std::string_view line = options_.command; line.substr(0, line.find(' ')) == kLfs) {
+    return AuthenticateLfs(QUORATE_TRY(ParseLfsArguments(line.substr(kLfs.size()))));
+  }
   std::vector<std::string> words = QUORATE_TRY(SplitCommand(options_.command));
   if (words.size() == 3 && words[0] == "git") {  // "git upload-pack"
     words = {"git-" + words[1], words[2]};
@@ -151,9 +155,6 @@ Status Session::Run() {
   }
   if (words.size() == 2 && words[0] == "git-upload-archive") {
     return Archive(RepositoryIn(words[1]));
-  }
-  if (!words.empty() && words[0] == "git-lfs-authenticate") {
-    return AuthenticateLfs(words);
   }
   if (words.size() >= 2 && words[0] == "token" && words[1] == "create") {
     return CreateToken(words);
@@ -355,17 +356,9 @@ Status Session::SendPack(ServerConnection& server, std::size_t hash_bytes) {
   return Ok();
 }
 
-// "git-lfs-authenticate team/art.git upload". The client does not quote a path with spaces.
-Status Session::AuthenticateLfs(const std::vector<std::string>& words) const {
-  if (words.size() < 3 || (words.back() != "download" && words.back() != "upload")) {
-    return Error(Code::kInvalidArgument, "usage: git-lfs-authenticate REPOSITORY download|upload");
-  }
-  std::string path = words[1];
-  for (std::size_t i = 2; i + 1 < words.size(); ++i) {
-    path += " " + words[i];
-  }
+Status Session::AuthenticateLfs(const LfsCommand& command) const {
   const std::string target =
-      PathOf(RepositoryIn(path)) + "info/lfs/authenticate?operation=" + words.back();
+      PathOf(RepositoryIn(command.path)) + "info/lfs/authenticate?operation=" + command.operation;
   return Print(QUORATE_TRY(Ask("POST", target)));
 }
 

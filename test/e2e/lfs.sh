@@ -85,6 +85,11 @@ test_expect_success 'push and clone over SSH' '
   admin key add laptop "$work/id.pub" --user ann && eventually listens &&
   lfs_commit w ssh.bin 300000 && lfs_push w "$remote/team/art.git" && lfs_clones "$remote/team/art" w'
 
+quoted="team/rock'n'roll  2"
+test_expect_success 'over SSH, the files of a name with quotes and spaces reach that repository' '
+  lfs_commit rock a.bin 2000 && lfs_push rock "$remote/$quoted.git" && lfs_clones "$remote/$quoted.git" rock &&
+  same "$(admin repo list | grep rock)" "$quoted"'
+
 test_expect_success 'git-lfs-authenticate names the cause of a refusal' '
   test_must_fail over_ssh git-lfs-authenticate other/art.git download 2>why && grep "there is no repository other/art" why &&
   test_must_fail over_ssh git-lfs-authenticate team/art.git delete 2>why && grep usage why'

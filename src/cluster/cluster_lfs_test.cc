@@ -1,8 +1,10 @@
 // LFS files in a group: they reach every replica, and only what nothing points to is pruned.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <future>
@@ -136,6 +138,29 @@ TEST_F(ClusterLfsTest, AFileThatCameBackCountsAsLostUntilAMajorityHasIt) {
   }));
   EXPECT_TRUE(Serves(1, bytes));
   EXPECT_FALSE(repository->objects().lfs().IsLost(id));
+}
+
+TEST_F(ClusterLfsTest, ErasingLeavesNoPartOfAnInterruptedCopy) {
+  ASSERT_TRUE(Start(0).Create("art"));
+  const std::shared_ptr<Repository> repository = Open(*nodes_[0], "art");
+  const git::NamedPack file{
+      .digest = Sha256("secret"), .entry = {}, .kind = git::PackKind::kLfsFile};
+  ASSERT_FALSE(repository->objects().lfs().Copy(file, [](std::uint64_t offset) {
+    return offset == 0 ? Result<std::string>("sec") : Error(Code::kUnavailable, "the node is lost");
+  }));
+  const auto has_part = [&] {
+    const std::filesystem::directory_iterator incoming(
+        std::filesystem::path(repository->objects().objects_directory()).parent_path() /
+        "incoming");
+    return std::any_of(begin(incoming), end(incoming), [](const auto& entry) {
+      return entry.path().filename().string().starts_with("lfs-");
+    });
+  };
+  ASSERT_TRUE(has_part());
+
+  ASSERT_TRUE(repository->EraseRemoved(repository->transactions().status().applied));
+
+  EXPECT_FALSE(has_part());
 }
 
 TEST_F(ClusterLfsTest, TheScrubberMendsDamagedAndLostFiles) {

@@ -115,6 +115,9 @@ class LfsStore {
   // An entry has removed the record.
   void Drop(Lsn lsn, const Sha256Digest& id);
 
+  // Removes the parts of all interrupted copies, which may have bytes of a purged file. Copy() then begins again.
+  void DiscardUnfinished();
+
   // Whether Sweep() may have work. Does not block.
   bool needs_sweep() const;
   // Whether the bytes of a dropped file are still here.

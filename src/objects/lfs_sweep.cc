@@ -1,6 +1,7 @@
 // How the bytes of an LFS file leave an LfsStore.
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -26,6 +27,12 @@ void LfsStore::Drop(Lsn lsn, const Sha256Digest& id) {
     watch.dropped = true;
     watch.awaited = false;
   }
+}
+
+void LfsStore::DiscardUnfinished() {
+  std::map<Sha256Digest, Unfinished> discarded;  // Removed without the mutex.
+  const MutexLock lock(mutex_);
+  discarded.swap(unfinished_);
 }
 
 bool LfsStore::needs_sweep() const {

@@ -273,6 +273,7 @@ Status Partition::EraseRemoved(Lsn entry) {
     QUORATE_TRY(wait());
   }
   QUORATE_TRY(objects_->DropRefusedPacks());
+  objects_->lfs().DiscardUnfinished();
   return stores_->store->EraseDeleted(kv::Family::kLog, wait);
 }
 

@@ -70,6 +70,7 @@ test_expect_success 'the client shows that a file is too large' '
 test_expect_success 'with a full disk the client shows why, and downloads go on' '
   restart "[limits]\nfree_disk_bytes = 1099511627776" &&
   test_must_fail lfs_push big "$art" >why 2>&1 && grep "disk of the server is too full" why &&
+  test_must_fail git -C big lfs lock big.bin >why 2>&1 && grep "disk is almost full" why &&
   same "$(lfs_put "$art" big/big.bin)" 507 && lfs_clones "$art" w'
 
 test_expect_success 'a writer uploads each file once, and a reader only downloads' '

@@ -151,6 +151,11 @@ Awaitable<void> ServeLocks(Request& request, Exchange& exchange, LockAccess acce
     request.body = *std::move(body);
   }
   const Result<LockAnswer> result = co_await RunLockAnswer(request, access, answer);
+  if (!result && access == LockAccess::kWrites &&
+      result.error().code() == Code::kResourceExhausted) {
+    // git-lfs hides the message of a 429.
+    co_return co_await SendLfsMessage(exchange, 507, result.error().message());
+  }
   if (!result) {
     co_return co_await SendLfsError(exchange, result.error());
   }

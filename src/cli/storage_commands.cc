@@ -117,10 +117,12 @@ Status RepoPurge(ApiClient& client, const std::string& name,
   const auto missed = result.value("missed_nodes", std::vector<std::uint64_t>());
   return missed.empty()
              ? Ok()
-             : Status(Error(Code::kUnavailable,
-                            fmt::format("these nodes may still have the bytes: {}. Repeat the "
-                                        "command when they are back",
-                                        fmt::join(missed, ", "))));
+             : Status(Error(
+                   Code::kUnavailable,
+                   fmt::format(
+                       "these nodes may still have the bytes: {}. Repeat the "
+                       "command when they are back. If they run, the server's log has the reason",
+                       fmt::join(missed, ", "))));
 }
 
 Status RepoGc(ApiClient& client, const std::string& name, const std::string& prune,

@@ -73,6 +73,12 @@ test_expect_success 'with a full disk the client shows why, and downloads go on'
   test_must_fail git -C big lfs lock big.bin >why 2>&1 && grep "disk is almost full" why &&
   same "$(lfs_put "$art" big/big.bin)" 507 && lfs_clones "$art" w'
 
+test_on_one_node 'with a full disk, purging and pruning free the space of files' '
+  restart && for name in a b c; do lfs_commit room $name.bin 200000 && lfs_push room "$url/room.git" || return 1; done &&
+  git -C room push --quiet --force origin HEAD~2:main && restart "[limits]\nfree_disk_bytes = 1099511627776" &&
+  admin repo purge room "$(lfs_id room/b.bin)" && same "$(find "$data" -name "$(lfs_id room/b.bin)")" "" &&
+  test_must_fail admin repo gc room --prune now 2>why && grep "pruned the LFS files that nothing needs (1)" why'
+
 test_expect_success 'a writer uploads each file once, and a reader only downloads' '
   restart && new_user root --admin && new_user ann && new_user bob && admin grant set ann write team/ && admin grant set bob read team/ &&
   before=$(uploads) && lfs_commit w ann.bin 200000 && lfs_push w "$(as ann)" && lfs_clones "$(as bob)" w && same "$(uploads)" $((before + 1)) &&

@@ -264,10 +264,13 @@ Status Partition::EraseRemoved(Lsn entry) {
     const Result<git::UpkeepReport> swept = KeepUpObjects({.unshares = true});
     QUORATE_TRY(SweepLfsFiles());
     const Lsn truncated = QUORATE_TRY(stores_->logs->FindTruncated(stored_as())).lsn;
-    if (swept && truncated >= entry && !objects_->has_dropped() && !objects_->lfs().has_dropped()) {
+    // LFS files go without a repack, so a full disk does not keep them.
+    const bool packs_are_clean =
+        !objects_->has_dropped() && (swept || swept.error().code() == Code::kResourceExhausted);
+    if (packs_are_clean && truncated >= entry && !objects_->lfs().has_dropped()) {
       break;
     }
-    if (!swept && swept.error().code() != Code::kUnavailable) {
+    if (!packs_are_clean && !swept && swept.error().code() != Code::kUnavailable) {
       return swept.error();
     }
     QUORATE_TRY(wait());

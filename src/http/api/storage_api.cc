@@ -1,5 +1,7 @@
 #include "http/api/storage_api.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <cctype>
@@ -184,8 +186,13 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository,
     job.on_step("nothing removed: " + removed.error().message());
   }
   QUORATE_TRY(repository.transactions().SyncObjects());
-  const git::UpkeepReport report = QUORATE_TRY(
-      repository.Repack({.everything = true, .cancelled = job.cancelled, .on_step = job.on_step}));
+  Result<git::UpkeepReport> joined =
+      repository.Repack({.everything = true, .cancelled = job.cancelled, .on_step = job.on_step});
+  if (!joined && removed && removed->lfs_files > 0) {  // Their space is free all the same.
+    return std::move(joined).error().Wrap(fmt::format(
+        "pruned the LFS files that nothing needs ({}), but joined no packs", removed->lfs_files));
+  }
+  const git::UpkeepReport report = QUORATE_TRY(std::move(joined));
   return Json{{"packs_joined", report.packs_joined},
               {"objects", report.objects},
               {"loose_objects_packed", report.loose_packed},

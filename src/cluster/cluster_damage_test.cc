@@ -54,6 +54,24 @@ TEST_F(ClusterDamageTest, DamageWithoutAnIntactReplicaIsReported) {
   EXPECT_TRUE(Write(*nodes_[0], "a", "k", "it still serves"));
 }
 
+TEST_F(ClusterDamageTest, ACheckEndsTheReportOfDamageThatIsMended) {
+  ScrubEvery(std::chrono::seconds(1));
+  const PartitionId partition = Start(0).Create("a").value()->partition();
+  ASSERT_TRUE(Push(*nodes_[0], "a", "text"));
+  ASSERT_TRUE(Eventually([&] { return HasIntactPacks(0) && Findings(0).checked; }));
+  const std::filesystem::path pack = ListPacks(Data(0)).at(0);
+  const std::string intact = folder_.path() + "/intact";
+  std::filesystem::copy_file(pack, intact);
+  Rot(pack);
+  ASSERT_TRUE(Eventually([&] { return Findings(0).damaged == std::vector{partition}; }));
+
+  std::filesystem::rename(intact, pack);
+  ASSERT_EQ(nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {}).value().replicas.front().found.found,
+            0U);
+
+  EXPECT_TRUE(Findings(0).damaged.empty());
+}
+
 TEST_F(ClusterDamageTest, AMissingPackIsReported) {
   ScrubEvery(std::chrono::seconds(1));
   const PartitionId partition = Start(0).Create("a").value()->partition();

@@ -385,13 +385,14 @@ Status Node::Impl::OpenRepositories() {
       .find_root = [this](PartitionId id) { return data_->partition(id); },
       .is_alive =
           [this](NodeId node) { return others_ != nullptr && others_->links()->IsAlive(node); }});
-  replica_checks_ = std::make_unique<ReplicaChecks>(
-      ReplicaChecks::Deps{.env = env_,
-                          .repositories = *repositories_,
-                          .self = id(),
-                          .views = data_->views(),
-                          .links = others_ == nullptr ? nullptr : others_->links(),
-                          .forget_answers = [this] { object_tasks_->ForgetCopies(); }});
+  replica_checks_ = std::make_unique<ReplicaChecks>(ReplicaChecks::Deps{
+      .env = env_,
+      .repositories = *repositories_,
+      .self = id(),
+      .views = data_->views(),
+      .links = others_ == nullptr ? nullptr : others_->links(),
+      .forget_answers = [this] { object_tasks_->ForgetCopies(); },
+      .on_intact = [this](PartitionId partition) { scrubber_->NoteIntact(partition); }});
   scrubber_ = std::make_unique<Scrubber>(Scrubber::Deps{
       .options = options_,
       .env = env_,

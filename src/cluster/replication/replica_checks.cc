@@ -280,6 +280,9 @@ Result<ReplicaChecks::Checked> ReplicaChecks::CheckHere(Repository& repository,
   static_cast<void>(deps_.env.files.RemoveAll(view));  // The next start removes what is left.
   checked.objects = QUORATE_TRY(std::move(found));
   QUORATE_TRY(CheckLfsFiles(repository, options, checked.objects));
+  if (checked.objects.found == 0) {
+    deps_.on_intact(repository.partition());
+  }
   return checked;
 }
 

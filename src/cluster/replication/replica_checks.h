@@ -45,6 +45,8 @@ class ReplicaChecks {
     peer::Links* links;  // Null: there are no other nodes.
     // Answers that were made of damaged objects.
     std::function<void()> forget_answers;
+    // A check has found no damage in the replica of this node.
+    std::function<void(PartitionId)> on_intact;
   };
   explicit ReplicaChecks(const Deps& deps) : deps_(deps) {}
 

@@ -73,6 +73,14 @@ void Scrubber::AddSuspect(PartitionId number, const Error& why) {
   }
 }
 
+void Scrubber::NoteIntact(PartitionId partition) {
+  const PartitionId number = deps_.records.StoredAs(partition);
+  const MutexLock lock(mutex_);
+  if (const auto found = suspects_.find(number); found != suspects_.end()) {
+    found->second = Suspect();
+  }
+}
+
 // If the file is lost, the next pass finds the damage again.
 void Scrubber::Save() {
   std::string text;

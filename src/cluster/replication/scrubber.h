@@ -51,6 +51,8 @@ class Scrubber {
   Status Scan();
   // Now and then. Checks the next suspect on all nodes. May take hours.
   Status Confirm();
+  // Another check has found the replica intact. Its damage is no longer reported, and Confirm() looks at it next.
+  void NoteIntact(PartitionId partition);
   // Ends that check soon, and begins no other.
   void Cancel() { cancel_.request_stop(); }
 

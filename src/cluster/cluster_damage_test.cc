@@ -91,7 +91,12 @@ TEST_F(ClusterDamageTest, ACopyTakesNoRottenPack) {
   ASSERT_TRUE(Push(*nodes_[0], "a", "text"));
   ASSERT_TRUE(
       Eventually([&] { return HasIntactPacks(0) && HasIntactPacks(1) && HasIntactPacks(2); }));
-  Rot(ListPacks(Data(0)).at(0));
+  // The leader is the source. The first node leads the directory, so the balancer would take this group from it.
+  ASSERT_TRUE(Eventually([&] {
+    return nodes_[2]->node->admin().TransferLeadership(partition, NodeId{3}) &&
+           Open(*nodes_[2], "a")->transactions().status().leading;
+  }));
+  Rot(ListPacks(Data(2)).at(0));
 
   Start(3);
   ASSERT_TRUE(Eventually([&] {
@@ -101,7 +106,7 @@ TEST_F(ClusterDamageTest, ACopyTakesNoRottenPack) {
     return nodes_[3]->logger.Count("partition copied") > 0 && !ListPacks(Data(3)).empty();
   }));
   EXPECT_FALSE(HasRottenPack(Data(3)));
-  EXPECT_TRUE(Eventually([&] { return HasIntactPacks(0); })) << "the source is told, and repaired";
+  EXPECT_TRUE(Eventually([&] { return HasIntactPacks(2); })) << "the source is told, and repaired";
 }
 
 }  // namespace

@@ -80,8 +80,8 @@ test_expect_success 'a credential helper serves Git and the command, and forgets
   git config --global credential.helper "store --file=$work/stored" &&
   printf "http://bob:%s@%s\n" "$bob" "${url#http://}" >"$work/stored" &&
   git ls-remote "$url/team/tool.git" | grep main &&
-  (unset QUORATE_TOKEN; quorate whoami | grep "^bob, with token first") &&
-  (unset QUORATE_TOKEN; quorate token create laptop --expires 90d >"$work/laptop") &&
+  (unset QUORATE_TOKEN && quorate whoami | grep "^bob, with token first") &&
+  (unset QUORATE_TOKEN && quorate token create laptop --expires 90d >"$work/laptop") &&
   quorate token list --user bob | grep "^laptop .*admin" &&
   quorate token revoke first --user bob && test_must_fail git ls-remote "$url/team/tool.git" 2>/dev/null &&
   same "$(cat "$work/stored")" "" &&

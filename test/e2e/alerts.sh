@@ -90,7 +90,7 @@ store_commit() { git ls-remote "${url_of[$1]}/project.git" && add_entries "$1" 1
 # Nodes x and z accept a push. Then z returns to an old copy, and goes on with y. When x is back, z has written so much that
 # x cannot notice the old copy. Fixed ports keep the directory of repositories unchanged.
 test_expect_success 'a cluster forgets a push that one node still has' '
-  for node in x y z; do free_port >"$work/$node.http"; done && git init --quiet w && test_commit w first &&
+  for node in x y z; do free_port >"$work/$node.http" || return 1; done && git init --quiet w && test_commit w first &&
   start_cluster x y z && push x project && soon is_calm agreed x y z &&
   end y z && cp -a "$work/data-z" old-z && start z && test_commit w lost && soon push x project && soon store_commit x &&
   end x z && rm -r "$work/data-z" && mv old-z "$work/data-z" && start y && start z &&
@@ -134,7 +134,7 @@ has_lost_majority() {
 }
 test_expect_success 'two nodes of three are killed, and three pushes fail' '
   end b && test_commit w refused && pushes=() && for _ in 1 2 3; do test_must_fail push a project & pushes+=($!); done &&
-  soon has_lost_majority && wait "${pushes[@]}" &&
+  soon has_lost_majority && wait_for_all "${pushes[@]}" &&
   soon shows refused "$unavailable" 3 a b c && end a &&
   check healthy alone --after 5 --fire QuorateMajorityLost QuorateNoLeader QuorateNotReady &&
   check healthy refused --after 1 --fire QuoratePushesFail &&

@@ -80,9 +80,9 @@ test_expect_success 'an archive that begins after objects were removed restores 
   start_node early "$work/early" --create-on-push true && other_pids+=("$node_pid") && git init --quiet e && (cd e && git checkout --quiet -b main) &&
   for i in 1 2 3; do git -C e checkout --quiet --orphan "try$i" && test_commit e "try $i" && git -C e push --quiet --force "$node_url/pruned.git" "HEAD:main" || return 1; done &&
   "$QUORATE" repo gc pruned --prune now --server "$node_url" && git -C e push --quiet "$node_url/pruned.git" try3:side &&
-  kill "$node_pid" && wait "$node_pid"; mkdir "$work/late" && printf "[backup]\ntarget = \"%s\"\n" "$work/late" >"$work/late_config" &&
+  kill "$node_pid" && wait "$node_pid" && mkdir "$work/late" && printf "[backup]\ntarget = \"%s\"\n" "$work/late" >"$work/late_config" &&
   start_node early "$work/early" --config "$work/late_config" && other_pids+=("$node_pid") && refs "$node_url/pruned.git" >pruned &&
-  is_there() { ls "$work"/late/repositories/*/*.changes; } && eventually is_there && kill "$node_pid" && wait "$node_pid"
+  is_there() { ls "$work"/late/repositories/*/*.changes; } && eventually is_there && kill "$node_pid" && wait "$node_pid" &&
   "$QUORATE" backup verify "$work/late" && "$QUORATE" restore "$work/late" --data "$work/late_data" &&
   start_node late "$work/late_data" && other_pids+=("$node_pid") && refs "$node_url/pruned.git" >after && same "$(cat after)" "$(cat pruned)" &&
   git clone --quiet "$node_url/pruned.git" pruned_clone && git -C pruned_clone fsck --strict'
@@ -98,7 +98,7 @@ test_expect_success 'a deletion is refused while the archive lacks a push, and a
 
 test_expect_success 'a fork of SHA-256 comes back without its origin' '
   git init --quiet --object-format=sha256 s && test_commit s one && repo create new --object-format sha256 && git -C s push --quiet "$node_url/new.git" main &&
-  repo fork new forked && repo delete new && kill "$node_pid" && wait "$node_pid"
+  repo fork new forked && repo delete new && kill "$node_pid" && wait "$node_pid" &&
   "$QUORATE" restore "$work/other_archive" --data "$work/forked" --repository forked | grep "^1 repositories with 1 changes"'
 
 test_expect_success 'a restore that was cut off is served by nobody, and goes on' '

@@ -104,11 +104,11 @@ test_expect_success 'git shows why a fetch was refused' '
 test_expect_success 'connections are bounded, and half-open clients are cut off' '
   opened=() &&
   for i in $(seq 1 60); do
-    exec {fd}<>"/dev/tcp/127.0.0.1/${url##*:}" && opened+=("$fd") && { printf "GET /rea" >&"$fd" || true; } 2>/dev/null
+    exec {fd}<>"/dev/tcp/127.0.0.1/${url##*:}" && opened+=("$fd") && { printf "GET /rea" >&"$fd" || true; } 2>/dev/null || return 1
   done &&
   eventually curl --silent --fail "$url/readyz" &&
   test "$(metric quorate_http_connections_refused_total)" -ge 20 &&
-  for fd in "${opened[@]}"; do exec {fd}>&-; done'
+  for fd in "${opened[@]}"; do exec {fd}>&- || return 1; done'
 
 test_expect_success 'the server still works' '
   git -C a push --quiet "$url/r.git" main && rm -rf b && git clone --quiet "$url/r.git" b && git -C b fsck --strict'

@@ -35,8 +35,8 @@ for round in 1 2 3; do
   test_expect_success "one reference created by all at once: exactly one wins ($round)" '
     race refs/heads/race-'$round' && same "$wins" 1 && value=$(remote_ref r refs/heads/race-'$round') &&
     for ((i = 1; i <= clients; i++)); do
-      if test "$(cat status.$i)" = 0; then same "$value" "$(git -C src rev-parse c$i)" || return 1
-      else grep -E "rejected|failed" push.$i || return 1; fi
+      if test "$(cat status.$i)" = 0; then same "$value" "$(git -C src rev-parse c$i)"
+      else grep -E "rejected|failed" push.$i; fi || return 1
     done'
 done
 

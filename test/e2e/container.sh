@@ -139,7 +139,7 @@ test_expect_success 'SIGTERM stops process 1 with exit code 0' '
   kill -TERM "$(first_of single)" && wait "${pid[single]}"'
 
 test_expect_success 'new pods are alive and not ready' '
-  for pod in "${pods[@]}"; do start_pod "$pod"; done &&
+  for pod in "${pods[@]}"; do start_pod "$pod" || return 1; done &&
   patiently all_answer startup 200 && all_answer liveness 200 && all_answer readiness 503'
 
 test_expect_success 'cluster init in one pod makes all three ready' '
@@ -160,8 +160,8 @@ test_expect_success 'pushes go on without it, and it catches up at another addre
   in_pod quorate-0 quorate cluster health --wait 60 && patiently answers quorate-2 readiness 200 && has_main quorate-2'
 
 test_expect_success 'after all pods were killed, the cluster comes back without another init' '
-  for pod in "${pods[@]}"; do kill -KILL "$(first_of "$pod")"; wait "${pid[$pod]}"; done;
-  for pod in "${pods[@]}"; do start_pod "$pod"; done &&
+  for pod in "${pods[@]}"; do kill -KILL "$(first_of "$pod")" && { wait "${pid[$pod]}" || true; } || return 1; done &&
+  for pod in "${pods[@]}"; do start_pod "$pod" || return 1; done &&
   patiently all_answer readiness 200 && in_pod quorate-0 quorate cluster health --wait 60 && has_main quorate-1'
 
 test_done

@@ -30,7 +30,7 @@ test_expect_success 'follow waits for what comes' '
   repo consumer create r waiter && { "$QUORATE" repo follow r --server "$url" --consumer mirror >live & } && follower=$! &&
   { curl --silent --fail "$url/api/v1/repositories/r/changes?consumer=waiter&wait=20" >waited & } && waiter=$! &&
   push four && wait $waiter && same "$(refs <waited)" refs/heads/four &&
-  for try in $(seq 200); do grep --quiet four live && break; sleep 0.05; done; kill $follower; wait $follower; grep four live &&
+  eventually grep four live && kill $follower && { wait $follower || true; } &&
   repo consumer remove r waiter'
 
 test_expect_success 'two that read have positions of their own' '

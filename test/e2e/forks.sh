@@ -39,7 +39,7 @@ test_expect_success 'each goes its own way, and may be deleted' '
 
 if ((${QUORATE_NODES:-1} == 1)); then
 test_expect_success 'a crash right after the answer loses no fork' '
-  repo fork ann/tool bob/tool && kill -9 "$server_pid" && { wait "$server_pid"; start_server --create-on-push true --config "$work/config"; } && rm -rf bob && git clone --quiet "$url/bob/tool.git" bob &&
+  repo fork ann/tool bob/tool && kill_server && start_server --create-on-push true --config "$work/config" && rm -rf bob && git clone --quiet "$url/bob/tool.git" bob &&
   git -C bob fsck --strict && test -s bob/large && repo fsck bob/tool'
 fi
 

@@ -166,7 +166,7 @@ test_expect_success 'a notice that waits survives the death of all nodes' '
   for node in 1 2 3 4; do [[ -z ${pid[$node]:-} ]] || kill_member $node || return 1; done &&
   rm "$rails/post_receive.status" && same "$(times_told)" 0 &&
   for node in 1 2 3 4; do
-    configure $node
+    configure $node || return 1
     "$QUORATE" serve --data "$work/data-$node" --http 127.0.0.1:0 --peer "127.0.0.1:$(<"$work/$node.peer")" \
       --config "$work/$node.toml" >/dev/null 2>>"$work/$node.log" &
     pid[$node]=$!

@@ -31,7 +31,7 @@ test_expect_success 'other repositories are not asked' '
   git -C w push --quiet "$url/private.git" main && same "$(remote_main private)" "$(git -C w rev-parse main)"'
 
 test_expect_success 'a push of many objects is judged, too' '
-  git -C w reset --quiet --hard HEAD~1 && for i in $(seq 300); do echo "$i" >"w/f$i"; done && git -C w add . &&
+  git -C w reset --quiet --hard HEAD~1 && for i in $(seq 300); do echo "$i" >"w/f$i" || return 1; done && git -C w add . &&
   git -C w commit --quiet --message "many files" && test_must_fail git -C w push "$url/team/tool.git" main 2>said && grep "many files" said &&
   git -C w commit --quiet --amend --message "TOOL-2: many files" && git -C w push --quiet "$url/team/tool.git" main &&
   same "$(remote_main team/tool)" "$(git -C w rev-parse main)"'
@@ -144,13 +144,19 @@ test_expect_success 'hooks that were set or removed stay so after a crash' '
   hook remove update --scope hands && kill_server && start_server --create-on-push true --config "$work/config" &&
   same "$(hook list | grep -c hands)" 0 && hook show update --scope team/tool | grep frozen'
 
+# If the second push waited for the first, the script of the first would time out.
+test_expect_success 'a script that waits holds up no other push' '
+  set_hook pre-receive held <<<"touch \"$work/held\"; until test -e \"$work/released\"; do sleep 0.05; done" &&
+  set_hook pre-receive fast <<<"echo checked" && { git -C w push "$url/held.git" main & } && held=$! && eventually test -e "$work/held" &&
+  git -C w push "$url/fast.git" main 2>said && grep "remote: checked" said && touch "$work/released" && wait "$held"'
+
 test_expect_success 'hooks are there after a restart' '
   stop_server && start_server --create-on-push true && hook show update --scope team/tool | grep frozen &&
   test_must_fail git -C w push "$url/team/tool.git" main:frozen'
 
-test_expect_success 'a script that takes too long is ended, and nobody else waits for it' '
-  set_hook pre-receive slow <<<"echo begun; sleep 600" && { git -C w push "$url/slow.git" main 2>slow_said && touch accepted || true; } & slow=$! &&
-  git -C w push --quiet "$url/fast.git" main && wait $slow && test ! -e accepted && grep "remote: begun" slow_said &&
+test_expect_success 'a script that takes too long is ended' '
+  set_hook pre-receive slow <<<"echo begun; sleep 600" && test_must_fail git -C w push "$url/slow.git" main 2>slow_said &&
+  grep "remote: begun" slow_said &&
   grep "hook pre-receive took longer than 10 s" slow_said'
 
 test_done

@@ -43,7 +43,7 @@ test_expect_success 'the commands trust the authority that the configuration of 
     git config "http.$url.sslCAInfo" "$work/tls/ca.crt" && "$QUORATE" repo list --server "$url" | grep group/project)'
 
 test_expect_success 'Git refuses a certificate that it does not trust, and a URL without TLS is answered in words' '
-  (unset GIT_SSL_CAINFO; test_must_fail git ls-remote "$url/group/project.git" 2>err && grep -i certificate err) &&
+  (unset GIT_SSL_CAINFO && test_must_fail git ls-remote "$url/group/project.git" 2>err && grep -i certificate err) &&
   curl --silent "http://${url#https://}/readyz" | grep "use a URL with https"'
 
 test_expect_success 'root creates the first user on the socket, and needs no token there' '
@@ -68,10 +68,10 @@ test_expect_success 'a node without a replica allows no more than the others' '
   status() { curl --silent --output /dev/null --write-out "%{http_code} " "$@"; } &&
   for node in 1 2 3 4; do
     api=${url_of[$node]}/api/v1
-    status "$api/webhooks?repository=group/project"
-    status --request DELETE "$api/webhooks/idle?repository=group/project"
-    status --oauth2-bearer "$reader" --json "{\"name\":\"fork$node\"}" "$api/repositories/group/project/fork"
-    echo
+    status "$api/webhooks?repository=group/project" &&
+    status --request DELETE "$api/webhooks/idle?repository=group/project" &&
+    status --oauth2-bearer "$reader" --json "{\"name\":\"fork$node\"}" "$api/repositories/group/project/fork" &&
+    echo || return 1
   done >answers && same "$(sort -u answers)" "401 401 403 "'
 
 test_expect_success 'a new token works at once, also through a node that applies late' '

@@ -100,7 +100,7 @@ test_expect_success 'a link that leads nowhere, and a repository without HEAD, a
 
 test_expect_success 'a dry run finds bad sources, and they stop no other' '
   make_source bad/good.git && git clone --quiet --bare --depth 1 "file://$PWD/bad/good.git" bad/shallow.git && mkdir bad/none.git &&
-  for name in "what?.git" twin.git twin; do cp --recursive bad/good.git "bad/$name"; done &&
+  for name in "what?.git" twin.git twin; do cp --recursive bad/good.git "bad/$name" || return 1; done &&
   for option in --dry-run --jobs=1; do
     test_must_fail quorate repo import bad --as bad/ $option >said 2>error && grep "is shallow" said && grep "has a .?." said &&
     grep "2 sources would get this name" said && grep "is no repository" said && same "$(wc -l <error)" 1 || return 1
@@ -155,13 +155,13 @@ test_expect_success 'a harmful history stays unfinished, until --fsck admits it 
   ! quorate repo config list harm | grep -i fsck'
 
 test_expect_success 'a history goes in steps that the server takes' '
-  make_source long.git && for _ in 1 2 3 4 5 6; do advance long.git trunk 40000; done && quorate repo create long &&
+  make_source long.git && for _ in 1 2 3 4 5 6; do advance long.git trunk 40000 || return 1; done && quorate repo create long &&
   quorate repo config set long receive.maxInputSize 100000 && quorate repo import long.git && arrived long.git long &&
   (($(quorate repo log long --ref refs/heads/trunk | wc -l) >= 3))'
 
 test_expect_success 'a large merged history goes in steps, too, and a branch in use only moves forward' '
   merge_into_trunk() { git -C merged.git update-ref refs/heads/trunk "$(git -C merged.git commit-tree -p "$1" -p "$2" -m merge "$1^{tree}")"; } &&
-  grow_side() { git -C merged.git branch side main && for _ in 1 2 3 4; do advance merged.git side 40000; done; } &&
+  grow_side() { git -C merged.git branch side main && for _ in 1 2 3 4; do advance merged.git side 40000 || return 1; done; } &&
   make_source merged.git && grow_side && merge_into_trunk trunk side && git -C merged.git branch --quiet -D side &&
   quorate repo create merged && quorate repo config set merged receive.maxInputSize 100000 &&
   quorate repo import merged.git && arrived merged.git merged &&

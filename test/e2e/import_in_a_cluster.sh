@@ -38,7 +38,7 @@ prepare() {
 
 test_expect_success 'an interrupted import cannot be cloned, and the next run sends the rest' '
   lfs_commit art a.bin 300000 && git -C art branch --move trunk && git clone --quiet --mirror art long.git && cp --recursive art/.git/lfs long.git &&
-  git -C long.git branch art && for _ in 1 2 3 4 5 6; do advance long.git trunk 40000; done && prepare first &&
+  git -C long.git branch art && for _ in 1 2 3 4 5 6; do advance long.git trunk 40000 || return 1; done && prepare first &&
   echo "kill -KILL \$PPID; exit" >trap && { NAME=first PATH=$work/bin:$PATH "$QUORATE" repo import long.git --as first; same $? 137; } &&
   for node in 1 2 3 4; do test_must_fail git clone "${url_of[$node]}/first.git" 2>said && grep "is not finished" said || return 1; done &&
   quorate repo config unset first receive.maxInputSize && quorate repo import long.git --as first --json >said && arrived long.git first &&

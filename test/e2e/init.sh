@@ -33,7 +33,7 @@ test_expect_success 'init names a node that does not answer' '
 
 test_expect_success 'commands on all nodes at once found one cluster' '
   launch c --join "$everyone" && inits=() &&
-  for name in a b c; do { at $name cluster init >$name.said 2>&1 & } && inits+=($!); done &&
+  for name in a b c; do { at $name cluster init >$name.said 2>&1 & } && inits+=($!) || return 1; done &&
   { wait "${inits[@]}" || :; } && eventually at a cluster init >again.said &&
   same "$(cat ./*.said | grep --count "^founded the cluster")" 1 &&
   at a cluster health --wait && formed a && same "$(id_of a)" "$(id_of b)" && same "$(id_of a)" "$(id_of c)"'

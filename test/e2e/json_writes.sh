@@ -155,7 +155,7 @@ test_on_one_node 'commits that lose a race are built again' '
   name=$raced gives 200 commits "$(commit rival "$(file rival)" start main)" && rival=$(answer commit) &&
   stop_server && printf "[unsafe]\nfault_points = \"txn.before_append=delay:1500@1\"\n" >faults && start_server --config faults && racers=() &&
   { name=$raced post refs "$(moves "$(move refs/heads/main "$base" "$rival")")" >moved & } && racers+=($!) && sleep 0.5 &&
-  for i in 1 2 3 4; do { name=$raced post commits "$(commit main "$(file "racer$i")")" >"status$i" & } && racers+=($!); done && wait "${racers[@]}" &&
+  for i in 1 2 3 4; do { name=$raced post commits "$(commit main "$(file "racer$i")")" >"status$i" & } && racers+=($!) || return 1; done && wait_for_all "${racers[@]}" &&
   same "$(cat status[1-4])" 200200200200 && git clone --quiet "$url/$raced.git" raced && git -C raced fsck &&
   same "$(git -C raced ls-files "racer*" | wc -l) $(test -e raced/rival && echo 200 || echo 409)" "4 $(<moved)"'
 

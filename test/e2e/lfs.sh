@@ -54,7 +54,7 @@ test_on_one_node 'a file that is lost in a crash leaves its repository open, and
 
 test_on_one_node 'so does one whose entry was not yet applied' '
   restart "[unsafe]\nfault_points = \"txn.after_install=crash\"" && lfs_commit crashed b.bin 400000 &&
-  { lfs_put "$url/crashed.git" crashed/b.bin; wait_for_server_death; } &&
+  { lfs_put "$url/crashed.git" crashed/b.bin || true; } && wait_for_server_death &&
   id=$(lfs_id crashed/b.bin) && rm "$data"/partitions/*/lfs/*/"$id" && restart &&
   test_must_fail admin repo fsck crashed >said 2>&1 && grep "$id is missing" said &&
   lfs_push crashed "$url/crashed.git" && admin repo fsck crashed && lfs_clones "$url/crashed.git" crashed'

@@ -46,7 +46,7 @@ test_expect_success 'a pruned file can be pushed again' '
 
 test_expect_success 'pruning beside pushes loses no file' '
   { while [[ ! -e enough ]]; do repo gc art --prune now >/dev/null 2>&1 || true; done & } && pruner=$! &&
-  for i in 1 2 3 4; do add "more$i.bin" 200000 && { git -C w push -q origin main || true; }; done &&
+  for i in 1 2 3 4; do add "more$i.bin" 200000 && { git -C w push -q origin main || true; } || return 1; done &&
   touch enough && wait $pruner && git -C w push -q origin main && clones art'
 
 test_expect_success 'a purge refuses a file that a reference needs' '
@@ -76,7 +76,7 @@ test_expect_success 'fsck lists pointers without a file' '
 
 test_expect_success 'fsck reports files that no node has intact, and a clone brings them back' '
   add tiny.bin 100 && git -C w push -q origin main && eventually has_copies tiny.bin 3 &&
-  stored dropped.bin -delete && for file in $(stored tiny.bin); do rm "$file" && echo rot >"$file"; done &&
+  stored dropped.bin -delete && for file in $(stored tiny.bin); do rm "$file" && echo rot >"$file" || return 1; done &&
   test_must_fail repo fsck art >said 2>&1 && cat said &&
   grep "$(id_of dropped.bin) is missing" said && grep "$(id_of tiny.bin) has other bytes" said &&
   git -C w lfs push --all origin && is_mended dropped.bin && is_mended tiny.bin && repo fsck art && clones art'
@@ -86,7 +86,7 @@ test_expect_success 'a push brings back lost files that no check has found yet' 
   git -C w lfs push --all origin && is_mended dropped.bin && is_mended tiny.bin && serves art dropped.bin && serves art tiny.bin'
 
 test_expect_success 'an upload replaces a small file whose damage the node has not noticed' '
-  repo fsck art && for file in $(stored tiny.bin); do damage "$file"; done &&
+  repo fsck art && for file in $(stored tiny.bin); do damage "$file" || return 1; done &&
   curl --silent --fail --upload-file tiny.bin "$url/art.git/info/lfs/objects/$(id_of tiny.bin)" && is_mended tiny.bin &&
   serves art tiny.bin'
 

@@ -1,6 +1,6 @@
 # Sourced by every end-to-end test: real git against a real server on a loopback port that the kernel picks.
 #
-#   test_expect_success 'what holds' 'commands'    commands run in the test's own directory, with set -e
+#   test_expect_success 'what holds' 'commands'    one chain of && (tools/check_chains.py), run in the test's own directory
 #   test_on_one_node 'what holds' 'commands'       the same for what does not hold in a cluster
 #   test_must_fail COMMAND...                       fails, but by exit code, not by a signal
 #   start_server [options of quorate serve]; stop_server; kill_server; $url, $server_pid, $data
@@ -189,7 +189,7 @@ test_expect_success() {
   local title=$1 commands=$2 log=$work/test.out status=0
   ((count++))
   mkdir -p "$work/trash"
-  # In this shell, so that variables and the server's pid survive; a subshell for errexit's sake would lose them.
+  # In this shell, so that variables and the server's pid survive.
   pushd "$work/trash" >/dev/null || exit 1
   exec 7>&1 8>&2
   if [[ -n ${VERBOSE:-} ]]; then
@@ -211,7 +211,7 @@ test_expect_success() {
 
 test_on_one_node() { ((${QUORATE_NODES:-1} > 1)) || test_expect_success "$@"; }
 
-# Joins the lines with &&, as in Git's own tests: the first failing command ends the body.
+# A function of its own, so that `return` ends only the body.
 run_body() {
   local body_failed=0
   eval "$1" || body_failed=$?
@@ -229,6 +229,13 @@ test_must_fail() {
     printf 'died of signal %d: %s\n' "$((status - 128))" "$*" >&2
     return 1
   fi
+}
+
+# wait_for_all PID...: fails if any of them does. `wait` reports only the last one.
+wait_for_all() {
+  local child status=0
+  for child; do wait "$child" || status=$?; done
+  return "$status"
 }
 
 # test_commit DIR FILE [TEXT]: one more commit in DIR.

@@ -42,7 +42,7 @@ quorate user create ann --admin >"$work/ann" && QUORATE_TOKEN=$(sed -n 's/^token
 test_expect_success 'a job pushes and clones without a stored secret, and the history names it' '
   token=$(job repository=acme/tool ref=refs/heads/main) &&
   git init --quiet a && test_commit a one && git -C a push --quiet "$(as "$token")/team/tool.git" main &&
-  (export QUORATE_TOKEN=$token; git -c credential.helper="$helper" clone --quiet "$url/team/tool.git" b) && quorate repo log team/tool | grep "build/repo:acme/tool"'
+  (export QUORATE_TOKEN=$token && git -c credential.helper="$helper" clone --quiet "$url/team/tool.git" b) && quorate repo log team/tool | grep "build/repo:acme/tool"'
 
 test_expect_success 'other tokens are refused as any wrong token is' '
   same "$(status_for "$(job repository=acme/tool)")" 200 &&

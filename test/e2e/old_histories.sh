@@ -48,7 +48,7 @@ test_expect_success 'commits that build on it are fetched, too' '
   git -C d pull --quiet && same "$(git -C d rev-parse main)" "$(git -C c rev-parse main)"'
 
 test_expect_success 'so it is in a large pack' '
-  for i in $(seq 200); do echo "$i" >"a/$i"; done && git -C a reset --quiet && git -C a add . && git -C a commit --quiet -m many &&
+  for i in $(seq 200); do echo "$i" >"a/$i" || return 1; done && git -C a reset --quiet && git -C a add . && git -C a commit --quiet -m many &&
   git -C a push --quiet --mirror "$url/large.git" && same_everywhere large'
 
 test_expect_success 'a repository can refuse it, or be warned' '

@@ -95,8 +95,7 @@ test_expect_success 'everything is there after a restart' '
   rm -rf b && git clone --quiet "$url/group/project.git" b && git -C b fsck --strict'
 
 test_expect_success 'everything is there after kill -9' '
-  test_commit c last && git -C c push --quiet origin main 2>/dev/null ||
-  git -C c push --quiet "$url/group/project.git" main && kill_server && start_server &&
+  test_commit c last && git -C c push --quiet "$url/group/project.git" main && kill_server && start_server &&
   same "$(remote_ref group/project refs/heads/main)" "$(git -C c rev-parse main)" &&
   rm -rf b && git clone --quiet "$url/group/project.git" b && git -C b fsck --strict'
 

@@ -33,7 +33,7 @@ test_expect_success 'no push fails while a node is drained and filled again' '
   start_member 3 && start_member 5 &&
   { while [[ ! -e enough ]]; do test_commit w "$((++number))" && git -C w push --quiet "${url_of[1]}/a.git" main || exit 1; done & } 2>pushes &&
   pusher=$! && cluster drain 1 && cluster status | grep "^ *1 .* drained" && cluster drain 1 --undo && cluster drain 1 && touch enough &&
-  { wait "$pusher" || { cat pushes; false; }; } && git clone --quiet "${url_of[4]}/a.git" c &&
+  { wait "$pusher" || { cat pushes && false; }; } && git clone --quiet "${url_of[4]}/a.git" c &&
   same "$(git -C c rev-parse HEAD)" "$(git -C w rev-parse HEAD)"'
 
 test_done

@@ -88,8 +88,7 @@ test_expect_success '200 fetches at once all get their answer' '
     { git init --quiet --bare "many/$i" && git -C "many/$i" fetch --quiet "$remote/team/small" main; } 2>"fetch$i.err" &
     fetches+=($!)
   done &&
-  failures=0 && for fetch in "${fetches[@]}"; do wait "$fetch" || ((++failures)); done &&
-  cat fetch*.err && same "$failures" 0'
+  { wait_for_all "${fetches[@]}" || { cat fetch*.err && false; }; }'
 
 test_expect_success 'a removed key ends at once' '
   "$QUORATE" key remove laptop --user ann --server "unix:$data/admin.sock" &&

@@ -19,6 +19,11 @@ node() {
 end() { kill -TERM "${pids[$1]}" && wait "${pids[$1]}"; }
 repo() { "$QUORATE" repo "$@" --server "${urls[1]}"; }
 version() { "$QUORATE" cluster status --json --server "${urls[1]}" | python3 -c 'import json, sys; print(json.load(sys.stdin)["version"])'; }
+keep_pushing() {
+  while [[ ! -e $work/enough ]]; do
+    test_commit w file "$(date +%s%N)" && git -C w push --quiet "${urls[1]}/tool.git" main || touch "$work/failed"
+  done
+}
 
 for n in 1 2 3; do node "$n" --config "$work/before" || exit 1; done
 url=${urls[1]}
@@ -26,7 +31,7 @@ eventually has_voters 3 || exit 1
 
 test_expect_success 'no push fails while each node is restarted with the new release' '
   git init --quiet w && test_commit w begin && git -C w push --quiet "${urls[1]}/tool.git" main &&
-  (while [[ ! -e $work/enough ]]; do date +%N >w/file && git -C w add file && git -C w commit --quiet --message again && git -C w push --quiet "${urls[1]}/tool.git" main || touch "$work/failed"; done) & pusher=$! &&
+  { keep_pushing & } && pusher=$! &&
   for n in 2 3; do end "$n" && node "$n" && sleep 1 || return 1; done && touch "$work/enough" && wait "$pusher" && test ! -e "$work/failed" &&
   same "$(git ls-remote "${urls[3]}/tool.git" refs/heads/main | cut -f1)" "$(git -C w rev-parse main)"'
 
@@ -41,6 +46,7 @@ test_expect_success 'what the old release does not know has to wait for the last
   end 1 && node 1 && eventually repo fork tool copy && same "$(version)" 2'
 
 test_expect_success 'from then on an old release is refused' '
-  end 3 && test_must_fail node 3 --config "$work/before" 2>said && grep "install a newer one" "$work/n3.log" "$work/n3.out" said; node 3 && git clone --quiet "${urls[3]}/copy.git" copy && git -C copy fsck --strict'
+  end 3 && test_must_fail node 3 --config "$work/before" 2>said && grep "install a newer one" "$work/n3.log" "$work/n3.out" said &&
+  node 3 && git clone --quiet "${urls[3]}/copy.git" copy && git -C copy fsck --strict'
 
 test_done

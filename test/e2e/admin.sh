@@ -26,12 +26,12 @@ test_expect_success 'create, list, info, delete' '
   same "$(cat out)" team/tool && "$QUORATE" repo info team/tool --server "$url" | grep sha1 &&
   test_must_fail "$QUORATE" repo create team/tool --server "$url" &&
   "$QUORATE" repo delete team/tool --server "$url" && test_must_fail git ls-remote "$url/team/tool.git" &&
-  same "$("$QUORATE" repo list --server "$url")" ""'
+  prints_nothing "$QUORATE" repo list --server "$url"'
 
 test_expect_success 'a name can be used again after its deletion' '
   git init --quiet a && test_commit a one && git -C a push --quiet "$url/again.git" main &&
   "$QUORATE" repo delete again --server "$url" && "$QUORATE" repo create again --server "$url" &&
-  same "$(git ls-remote "$url/again.git")" ""'
+  prints_nothing git ls-remote "$url/again.git"'
 
 test_on_one_node 'one node cannot promise three replicas' '
   test_must_fail "$QUORATE" repo create three --replicas 3 --server "$url" 2>said && grep "the cluster decides" said'

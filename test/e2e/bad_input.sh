@@ -42,7 +42,7 @@ test_expect_success 'truncated packs are refused at every length' '
   size=$(stat --format=%s good.pack) && for ((cut = 0; cut < size; cut += 7)); do
     head --bytes=$cut good.pack >cut.pack && push_raw r $zero "$good" refs/heads/x cut.pack >/dev/null &&
     grep --text "^....unpack \|ng refs/heads/x" answer >/dev/null && ! grep --text "unpack ok" answer || return 1
-  done && same "$(remote_ref r refs/heads/x)" "" && nothing_left'
+  done && prints_nothing remote_ref r refs/heads/x && nothing_left'
 
 test_expect_success 'flipped bits are refused' '
   size=$(stat --format=%s good.pack) && for ((at = 0; at < size; at += 11)); do
@@ -50,12 +50,12 @@ test_expect_success 'flipped bits are refused' '
 import sys
 data = bytearray(open(\"good.pack\", \"rb\").read()); data[$at] ^= 16; open(\"bad.pack\", \"wb\").write(data)" &&
     push_raw r $zero "$good" refs/heads/x bad.pack >/dev/null && ! grep --text "unpack ok" answer || return 1
-  done && same "$(remote_ref r refs/heads/x)" "" && nothing_left'
+  done && prints_nothing remote_ref r refs/heads/x && nothing_left'
 
 test_expect_success 'a pack that lacks an object is refused' '
   blob=$(git -C a rev-parse HEAD:two) && git -C a rev-list --objects HEAD^..HEAD | cut -d" " -f1 | grep -v "$blob" |
   git -C a pack-objects --stdout --quiet >holes.pack && push_raw r $zero "$good" refs/heads/x holes.pack &&
-  ! grep --text "unpack ok" answer && same "$(remote_ref r refs/heads/x)" ""'
+  ! grep --text "unpack ok" answer && prints_nothing remote_ref r refs/heads/x'
 
 test_expect_success 'a new value that does not exist is refused' '
   push_raw r $zero 1234567890123456789012345678901234567890 refs/heads/x &&

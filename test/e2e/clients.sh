@@ -15,7 +15,7 @@ for library in dulwich pygit2; do
     /usr/bin/python3 "$source_dir/test/e2e/clients.py" "$library" "$url/a.git" "$token" "$library" >refs &&
     same "$(git ls-remote "$with_token/a.git" | tr "\t" " " | sort)" "$(sort refs)" &&
     git -C a pull --quiet "$with_token/a.git" main && same "$(git -C a log -1 --format=%s)" "pushed by a library" &&
-    ! git ls-remote "$with_token/a.git" | grep gone'
+    prints_nothing git ls-remote "$with_token/a.git" "*gone*"'
 
   test_expect_success "$library is refused without a valid token" '
     test_must_fail /usr/bin/python3 "$source_dir/test/e2e/clients.py" "$library" "$url/a.git" qt_wrong "$library-refused" 2>err &&

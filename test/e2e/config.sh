@@ -11,7 +11,7 @@ test_expect_success 'a variable is set, read, listed and unset' '
   git init --quiet a && test_commit a one && "$QUORATE" repo create r --server "$url" &&
   git -C a push --quiet "$url/r.git" main && test_must_fail config get my.number 2>err && grep "not set" err &&
   config set MY.Number 0 && same "$(config get my.number)" 0 && same "$(config list)" "my.number=0" &&
-  config unset my.number && same "$(config list)" ""'
+  config unset my.number && prints_nothing config list'
 
 test_expect_success 'several values keep their order' '
   config set my.x.list b a && same "$(config get my.x.list | tr "\n" " ")" "b a " && config unset my.x.list'

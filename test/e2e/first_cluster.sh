@@ -185,7 +185,7 @@ test_expect_success 'the service cannot change its files, other accounts cannot 
   as_service git1 test -r /etc/quorate/git.example.org.key && as_service git1 test ! -w /etc/quorate/quorate.toml &&
   test_must_fail as_service git1 touch /var/new 2>said && grep "Read-only file system" said &&
   on git1 setpriv --reuid 1 --regid 1 --clear-groups test ! -r /etc/quorate/git.example.org.key &&
-  same "$(on git1 find /etc /root -name ca.key)" ""'
+  prints_nothing on git1 find /etc /root -name ca.key'
 
 test_expect_success 'a node that has the package already follows the variant of the page' '
   on git3 "kill \$(cat /run/main.pid) && flock /run/main.pid rm -r /run/main.pid /var/lib/quorate /etc/quorate" &&

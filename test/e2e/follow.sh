@@ -18,13 +18,13 @@ test_expect_success 'a consumer reads what is committed after it was made, once 
   git init --quiet a && push before && repo consumer create r mirror && push one && push two &&
   follow mirror >out && refs <out >names && printf "refs/heads/one\nrefs/heads/two\n" | cmp - names &&
   python3 -c "import json; c = json.loads(open(\"out\").readline()); assert c[\"refs\"][0][\"old\"] is None and c[\"actor\"] == \"127.0.0.1\", c" &&
-  follow mirror >out && same "$(cat out)" ""'
+  follow mirror >out && prints_nothing cat out'
 
 test_expect_success 'what was not acknowledged is read again after kill -9' '
   push three && curl --silent --fail "$url/api/v1/repositories/r/changes?consumer=mirror" | refs >names &&
   same "$(cat names)" refs/heads/three && kill_server && start_server --config "$work/config.toml" &&
   same "$(follow mirror | refs)" refs/heads/three && kill_server && start_server --config "$work/config.toml" &&
-  same "$(follow mirror)" ""'
+  prints_nothing follow mirror'
 
 test_expect_success 'follow waits for what comes' '
   repo consumer create r waiter && { "$QUORATE" repo follow r --server "$url" --consumer mirror >live & } && follower=$! &&

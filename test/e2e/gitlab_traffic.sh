@@ -103,7 +103,7 @@ test_expect_success 'a notice that Rails fails is repeated once, and the push su
   same "$(grep --count "$(tip)" "$rails/post_receive.failed")" 2'
 
 test_expect_success 'a deletion asks Rails too, and the references of GitLab cannot be pushed' '
-  push git "$fourth" main:topic && push git "$fourth" :topic && same "$(stored topic)" "" &&
+  push git "$fourth" main:topic && push git "$fourth" :topic && prints_nothing stored topic &&
   same "$(last allowed changes)" "$(tip) $(printf %040d 0) refs/heads/topic" && same "$(last post_receive changes)" "$(last allowed changes)" &&
   for ref in keep-around/x merge-requests/1/head; do
     test_must_fail push http "$fourth" main:refs/$ref 2>why && grep "remote rejected" why || return 1

@@ -83,7 +83,7 @@ test_expect_success 'a fork lacks the commit' 'upkeep "$outsider" fork_without "
 
 test_expect_success 'it survives a restore, and stays held there' '
   patiently admin 1 repo archive $name && admin 1 repo restore $name --as gitlab/default/copy && prune 1 1h gitlab/default/copy &&
-  fetches "$held" copy.git && ! git ls-remote "$(via http 1 copy.git)" | grep refs/quorate &&
+  fetches "$held" copy.git && prints_nothing git ls-remote "$(via http 1 copy.git)" "refs/quorate*" &&
   prune 1 now gitlab/default/copy && is_refused "$held" copy.git'
 
 test_expect_success 'a purge removes one held commit, and leaves the other' '

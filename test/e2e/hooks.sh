@@ -42,8 +42,8 @@ test "$1" != refs/heads/frozen || { echo "$1 is frozen"; exit 1; }
 test "$(git cat-file -t "$3")" = commit
 EOF
   test_must_fail git -C w push "$url/team/tool.git" main:frozen main:open 2>said && grep "remote: refs/heads/frozen is frozen" said &&
-  grep "frozen (hook declined)" said && same "$(remote_main team/tool frozen)" "" && same "$(remote_main team/tool open)" "$(git -C w rev-parse main)" &&
-  test_must_fail git -C w push --atomic "$url/team/tool.git" main:frozen main:other && same "$(remote_main team/tool other)" ""'
+  grep "frozen (hook declined)" said && prints_nothing remote_main team/tool frozen && same "$(remote_main team/tool open)" "$(git -C w rev-parse main)" &&
+  test_must_fail git -C w push --atomic "$url/team/tool.git" main:frozen main:other && prints_nothing remote_main team/tool other'
 
 test_expect_success 'a first push whose branch is refused leaves no default branch behind' '
   set_hook update team/new <<<"test \$1 != refs/heads/main" && test_must_fail git -C w push "$url/team/new.git" main main:dev &&
@@ -94,7 +94,7 @@ test_expect_success 'patterns count characters, and a child process takes those 
   test_must_fail config pushRule.message "((a{1,500}){1,500}){1,500}" 2>said && grep "cannot be set: pattern" said'
 
 test_expect_success 'a refused commit does not come in beside a deletion' '
-  test_must_fail git -C w push "$url/rules.git" bad:feature/bad :feature/x && same "$(remote_main rules feature/x)" "" &&
+  test_must_fail git -C w push "$url/rules.git" bad:feature/bad :feature/x && prints_nothing remote_main rules feature/x &&
   test_must_fail git -C w push "$url/rules.git" bad:feature/bad'
 
 # push_with_stray BRANCH REVISION...: creates the branch at main, with a pack of these revisions.
@@ -138,11 +138,11 @@ test_expect_success 'only who has an account on the machine sets hooks' '
 
 test_expect_success 'a script cannot change references while a push is judged' '
   set_hook update hands <<<"git update-ref refs/heads/mine \$3 || exit 0; exit 1" && git -C w push "$url/hands.git" main 2>said &&
-  grep "ref updates forbidden" said && same "$(remote_main hands mine)" ""'
+  grep "ref updates forbidden" said && prints_nothing remote_main hands mine'
 
 test_expect_success 'hooks that were set or removed stay so after a crash' '
   hook remove update --scope hands && kill_server && start_server --create-on-push true --config "$work/config" &&
-  same "$(hook list | grep -c hands)" 0 && hook show update --scope team/tool | grep frozen'
+  hook list >said && ! grep hands said && hook show update --scope team/tool | grep frozen'
 
 # If the second push waited for the first, the script of the first would time out.
 test_expect_success 'a script that waits holds up no other push' '

@@ -48,7 +48,7 @@ test_expect_success 'a dry run changes nothing, and the import brings every kind
   git clone --quiet --bare --shared srv/tool.git srv/borrower.git && git init --quiet "srv/work tree" && test_commit "srv/work tree" one &&
   git -C "srv/work tree" branch "$(printf "caf\xe9%%41")" && make_source srv/detached.git && advance srv/detached.git trunk &&
   git -C srv/detached.git update-ref --no-deref HEAD trunk && git -C srv/detached.git branch --force trunk main && before=$(fingerprint srv) &&
-  quorate repo import srv --as team/ --dry-run >said && grep "^team/web/wide  *would be imported  *5 of 5" said && ! quorate repo list | grep team/ &&
+  quorate repo import srv --as team/ --dry-run >said && grep "^team/web/wide  *would be imported  *5 of 5" said && quorate repo list >names && ! grep team/ names &&
   GIT_TEST_ASSUME_DIFFERENT_OWNER=1 quorate repo import srv/ --as team >said && grep "^\[6/6\]" said && same "$(fingerprint srv)" "$before" &&
   for name in tool web/wide borrower detached; do arrived "srv/$name.git" "team/$name" || return 1; done &&
   arrived "srv/work tree" "team/work%20tree" && quorate repo info team/empty | grep "ref: refs/heads/first" &&
@@ -113,7 +113,7 @@ test_expect_success 'a list from Windows, with URLs and a password' '
   printf "\xef\xbb\xbf# all\r\n%s\tone.git\r\n\r\n%s\r\ntool.bundle\tthree\r\n" "$old/tool.git/" "${old/\/\//\/\/ann:s3cret%2F!@}/private/secret.git" >list &&
   GIT_TRACE=$PWD/trace quorate repo import --list list --as listed --json >said && arrived "$old/tool.git" listed/one &&
   arrived old/private/secret.git listed/secret && arrived old/tool.git listed/three && grep remote-http trace && ! grep s3cret trace said &&
-  same "$(reported "r[\"result\"], r[\"refs_sent\"]")" "('"'imported'"', 5)" && same "$(ls "$TMPDIR")" ""'
+  same "$(reported "r[\"result\"], r[\"refs_sent\"]")" "('"'imported'"', 5)" && prints_nothing ls "$TMPDIR"'
 
 test_expect_success 'the settings of the caller add no reference, and hide no commit' '
   git config --file settings remote.origin.fetch "+refs/pull/*/head:refs/remotes/origin/pr/*" && git config --file settings core.useReplaceRefs true &&
@@ -137,7 +137,7 @@ test_expect_success '--update refuses what was changed here' '
   git clone --quiet "$url/listed/one.git" here && test_commit here mine && git -C here push --quiet origin next next:own :refs/tags/v1 &&
   advance old/tool.git next && advance old/tool.git main/old &&
   test_must_fail quorate repo import old/tool.git --as listed/one --update >said && grep "refs/heads/next: refused" said &&
-  grep "refs/tags/v1: refused" said && grep "refs/heads/own: .* stays" said && same "$(remote_ref listed/one v1)" "" &&
+  grep "refs/tags/v1: refused" said && grep "refs/heads/own: .* stays" said && prints_nothing remote_ref listed/one v1 &&
   same "$(remote_ref listed/one next) $(remote_ref listed/one own)" "$(git -C here rev-parse next next | xargs)" &&
   same "$(remote_ref listed/one main/old)" "$(git -C old/tool.git rev-parse main/old)" &&
   git -C here push --quiet --force origin next^:next v1 :own && quorate repo import old/tool.git --as listed/one --update && arrived old/tool.git listed/one'
@@ -152,7 +152,7 @@ test_expect_success 'a harmful history stays unfinished, until --fsck admits it 
   make_harmful_source harm.git && test_must_fail quorate repo import harm.git >said && grep -e "--fsck hasDotgit=warn" said &&
   for version in 0 2; do test_must_fail git -c protocol.version=$version clone "$url/harm.git" 2>said && grep "import .* is not finished" said || return 1; done &&
   test_must_fail quorate repo fork harm forked && quorate repo import --fsck hasDotgit=warn harm.git && arrived harm.git harm &&
-  ! quorate repo config list harm | grep -i fsck'
+  quorate repo config list harm >said && ! grep -i fsck said'
 
 test_expect_success 'a history goes in steps that the server takes' '
   make_source long.git && for _ in 1 2 3 4 5 6; do advance long.git trunk 40000 || return 1; done && quorate repo create long &&

@@ -85,7 +85,7 @@ test_expect_success 'references move all or none' '
   gives 400 refs "$(moves "$(move refs/heads/blob null "$blob")")" && gives 400 refs "$(moves "$(move v2 null "$first")")" &&
   gives 400 refs "$(moves "$(move refs/tags/v2 null "$first")" "$(move refs/tags/v2 null "$first")")" &&
   gives 400 refs "$(moves "$(object ref refs/tags/v2 new "$first")")" && gives 403 refs "$(moves "$(move refs/quorate/x null "$first")")" &&
-  same "$(remote_ref "$name" v2)" ""'
+  prints_nothing remote_ref "$name" v2'
 
 # twice NUMBER ROUTE JSON: with another commit between the two.
 twice() {

@@ -33,7 +33,7 @@ test_expect_success 'each file reaches the archive once, also of a fork, and not
 test_expect_success 'an earlier moment has the file that was pruned since, and not the later lock' '
   git -C w reset -q --hard HEAD~ && git -C w push -q --force origin main && repo gc art --prune now && ! serves "$url/art" dropped.bin &&
   repo restore art --lsn "$earlier" --as earlier && clones "$url/earlier" && cmp copy/dropped.bin dropped.bin &&
-  same "$(in_probe "$url/earlier" lfs locks)" "" && archived && same "$(copies | wc -l)" 3'
+  prints_nothing in_probe "$url/earlier" lfs locks && archived && same "$(copies | wc -l)" 3'
 
 test_expect_success 'a repository that has only a file is archived' '
   git -C w remote add loose "$url/loose.git" && git -C w lfs push --object-id loose "$(id_of small.bin)" && archived &&
@@ -61,7 +61,7 @@ test_expect_success 'the whole server comes back with its files and locks' '
   stop_server && "$QUORATE" restore "${place[@]}" --data "$work/restored" &&
   start_node restored "$work/restored" && other_pids+=("$node_pid") &&
   clones "$node_url/art" && diff -r -x .git copy w && git -C copy lfs locks | grep large.bin && ! serves "$node_url/art" dropped.bin &&
-  clones "$node_url/twin" && same "$(git -C copy lfs locks)" "" && serves "$node_url/loose" small.bin'
+  clones "$node_url/twin" && prints_nothing git -C copy lfs locks && serves "$node_url/loose" small.bin'
 
 test_expect_success 'verify misses a file' '
   copies -size +1M -delete && test_must_fail "$QUORATE" backup verify "${place[@]}" >said && grep "it is missing" said'

@@ -32,7 +32,7 @@ test_expect_success 'a name that a push would create has no locks' '
 
 test_expect_success 'locks work without users' '
   git -C ann lfs lock a.bin && refused "already locked by anonymous" git -C ann lfs lock a.bin &&
-  test_commit ann a.bin two && git -C ann push && git -C ann lfs unlock a.bin && same "$(git -C ann lfs locks)" ""'
+  test_commit ann a.bin two && git -C ann push && git -C ann lfs unlock a.bin && prints_nothing git -C ann lfs locks'
 
 test_expect_success 'a path has one owner, and its lock stops the client of another' '
   new_user root --admin && new_user ann && new_user bob && new_user reader && as root grant set reader read team/ &&

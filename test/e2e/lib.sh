@@ -251,6 +251,12 @@ same() {
   }
 }
 
+# prints_nothing COMMAND...: it succeeds, with empty output. A comparison with "" would also pass if the command failed.
+prints_nothing() {
+  local printed
+  printed=$("$@") && same "$printed" ""
+}
+
 # remote_ref NAME REF: what the server says REF is.
 remote_ref() { git ls-remote "$url/$1.git" "$2" | cut -f1 | head -n 1; }
 

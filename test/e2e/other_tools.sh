@@ -20,7 +20,8 @@ test_expect_success 'also behind a proxy with a path' '
     "example.org/git/flat git https://example.org/git/flat.git"'
 
 test_expect_success 'markup in the request does not reach the page' '
-  same "$(go_import "a%22%3E")" "" && same "$(go_import flat -H "X-Forwarded-Prefix: /\"><script>")" ""'
+  curl --silent "$url/a%22%3E?go-get=1" >pages && curl --silent -H "X-Forwarded-Prefix: /\"><script>" "$url/flat?go-get=1" >>pages &&
+  ! grep go-import pages'
 
 test_expect_success 'the answer to a stranger reveals no private name' '
   token=$(q user create ann --admin | sed -n "s/^token: //p") &&
@@ -54,7 +55,7 @@ test_expect_success 'but nothing of a hidden reference, and no file of the serve
 test_expect_success 'the command takes a token with its line end, and says when it has none' '
   same "$(QUORATE_TOKEN=$(printf " %s\r\n" "$token") "$QUORATE" repo list --server "$url" | xargs)" "flat team/deep/tool" &&
   QUORATE_TOKEN=$(printf "a\nb") test_must_fail "$QUORATE" repo list --server "$url" 2>said && grep QUORATE_TOKEN said &&
-  same "$("$QUORATE" repo list --server "$url" 2>said)" "" && grep "not logged in" said'
+  prints_nothing "$QUORATE" repo list --server "$url" 2>said && grep "not logged in" said'
 
 test_expect_success 'a mistyped command gets a suggestion, and delete and remove stand for each other' '
   { "$QUORATE" repo creat x 2>said; same $? 2; } && grep "unknown command .creat.; did you mean .create.?" said &&

@@ -52,7 +52,7 @@ test_expect_success 'an installation has what a Debian package has, and serves' 
 
 test_expect_success 'every link in the installed pages leads to an installed file' '
   pages=$work/unpacked/usr/share/doc/quorate/operating && dpkg --extract "$package" "$work/unpacked" &&
-  test -s "$pages/install.md" && same "$(dead_links "$pages")" ""'
+  test -s "$pages/install.md" && prints_nothing dead_links "$pages"'
 
 test_expect_success 'the unit lets the server write to the backup folder of the manual' '
   folder=$(sed -n "s/^target = \"\(\/[^\"]*\)\".*/\1/p" "$pages/backup.md" | head -n 1) &&
@@ -70,7 +70,7 @@ test_expect_success 'quorate-ssh leaves sshd alone after a removal, and works ag
   settings=$root/etc/ssh/sshd_config.d/quorate.conf && in_root --install "$PACKAGES"/quorate-ssh_*.deb && echo "# changed" >>"$settings" &&
   in_root --remove quorate-ssh && test ! -e "$settings" && in_root --install "$PACKAGES"/quorate-ssh_*.deb && grep "# changed" "$settings" &&
   test_must_fail grep --quiet "\.debug_info" <(readelf --sections "$root/usr/bin/quorate-ssh") &&
-  in_root --purge quorate-ssh && same "$(find "$root/etc" -name "quorate.conf*")" ""'
+  in_root --purge quorate-ssh && prints_nothing find "$root" -path "$root/etc/*" -name "quorate.conf*"'
 
 test_expect_success 'quorate-ssh does not take over the account of another Git server' '
   echo "git:x:999:999::/home/git:/bin/sh" >"$root/etc/passwd" && mkdir -p "$root/home/git/.ssh" && echo key >"$root/home/git/.ssh/authorized_keys" &&
@@ -82,7 +82,7 @@ test_expect_success 'a removal, also with the configuration, keeps the data' '
 
 test_expect_success 'cmake --install stays below its prefix, and keeps a changed configuration' '
   DESTDIR=$work/stage cmake --install "$clone/build/release" --prefix "$work/local" && mv "$work/stage$work/local" "$work/local" &&
-  same "$(find "$work/stage" -type f)" "" &&
+  prints_nothing find "$work/stage" -type f &&
   grep "^ExecStart=$work/local/bin/quorate .* $work/local/etc/quorate/quorate.toml" "$work/local/lib/systemd/system/quorate.service" &&
   echo "# changed" >>"$work/local/etc/quorate/quorate.toml" && cmake --install "$clone/build/release" --prefix "$work/local" &&
   grep "# changed" "$work/local/etc/quorate/quorate.toml"'

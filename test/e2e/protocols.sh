@@ -55,12 +55,12 @@ test_expect_success 'a client with the other object format is refused' '
 test_expect_success 'atomic: one refused reference refuses all' '
   old=$(remote_ref p refs/heads/side) && test_commit src atomic &&
   test_must_fail git -C src push --atomic "$url/p.git" HEAD:refs/heads/new HEAD:refs/heads/side/below >out 2>&1 &&
-  same "$(remote_ref p refs/heads/new)" "" && same "$(remote_ref p refs/heads/side)" "$old"'
+  prints_nothing remote_ref p refs/heads/new && same "$(remote_ref p refs/heads/side)" "$old"'
 
 test_expect_success 'without atomic the others go through' '
   test_must_fail git -C src push "$url/p.git" HEAD:refs/heads/new HEAD:refs/heads/side/below >out 2>&1 &&
   same "$(remote_ref p refs/heads/new)" "$(git -C src rev-parse HEAD)" &&
-  same "$(remote_ref p refs/heads/side/below)" ""'
+  prints_nothing remote_ref p refs/heads/side/below'
 
 test_expect_success 'push options are accepted and recorded' '
   test_commit src optioned && git -C src push --quiet --push-option=ci.skip --push-option=x=y "$url/p.git" HEAD:opt &&
@@ -73,7 +73,7 @@ test_expect_success 'force-with-lease loses against a newer value' '
 
 test_expect_success 'a branch is deleted' '
   git -C src push --quiet "$url/p.git" HEAD:refs/heads/gone && git -C src push --quiet "$url/p.git" :refs/heads/gone &&
-  same "$(remote_ref p refs/heads/gone)" ""'
+  prints_nothing remote_ref p refs/heads/gone'
 
 test_expect_success 'large pushes are chunked, with and without a probe' '
   head -c 2000000 /dev/urandom >src/random && git -C src add random && git -C src commit --quiet --message random &&

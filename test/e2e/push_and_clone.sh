@@ -38,12 +38,12 @@ test_expect_success 'many references in one push, then their deletion' '
   git -C a push --quiet "$url/group/project.git" "refs/heads/topic/*" &&
   same "$(git ls-remote "$url/group/project.git" "refs/heads/topic/*" | wc -l)" 50 &&
   git -C a push --quiet "$url/group/project.git" --delete $(seq -f refs/heads/topic/%g 1 50) &&
-  same "$(git ls-remote "$url/group/project.git" "refs/heads/topic/*" | wc -l)" 0'
+  prints_nothing git ls-remote "$url/group/project.git" "refs/heads/topic/*"'
 
 test_expect_success 'a name below another name is refused and says why' '
   test_must_fail git -C a push "$url/group/project.git" main:refs/heads/main/x >out 2>&1 &&
   grep "refs/heads/main" out &&
-  same "$(remote_ref group/project refs/heads/main/x)" ""'
+  prints_nothing remote_ref group/project refs/heads/main/x'
 
 test_expect_success 'an empty repository can be cloned and tells its branch' '
   "$QUORATE" repo create empty --server "$url" --default-branch trunk &&
@@ -58,7 +58,7 @@ test_expect_success 'a first push of master is what clones check out' '
 test_expect_success 'a mirror follows the renaming of its default branch' '
   git clone --quiet --bare a m && git -C m push --quiet --mirror "$url/mirror.git" &&
   git -C m branch --move main trunk && git -C m push --quiet --mirror "$url/mirror.git" &&
-  same "$(remote_ref mirror refs/heads/main)" "" && git clone --quiet "$url/mirror.git" m2 &&
+  prints_nothing remote_ref mirror refs/heads/main && git clone --quiet "$url/mirror.git" m2 &&
   same "$(git -C m2 symbolic-ref HEAD)" refs/heads/trunk'
 
 test_expect_success 'the default branch can be changed, and the old one deleted' '

@@ -58,7 +58,7 @@ test_expect_success 'two survivors of three share what they have' '
   for i in 1 2 3; do git -C w push --quiet "${url_of[d]}/more$i.git" main && eventually sees d "more$i" && eventually sees e "more$i" || return 1; done && push_through e one &&
   lose b && lose d && lose e &&
   for node in d e; do "$QUORATE" recover summary "$work/data-$node" >"$node.summary" || return 1; done &&
-  "$QUORATE" recover plan d.summary e.summary >plan && test_must_fail grep perhaps plan &&
+  "$QUORATE" recover plan d.summary e.summary >plan && grep -E "^ +[0-9]+ +[0-9]+  " plan >rows && ! grep --invert-match "  none  " rows &&
   for node in d e; do "$QUORATE" recover apply --yes "$work/data-$node" e.summary d.summary || return 1; done &&
   start_both d e && same "$(nodes d)" "4 5" && eventually sees d one && eventually sees e one && push_through e one && push_through d one &&
   start f e && eventually has_voters 3 && sees f one && git clone --quiet "${url_of[f]}/more2.git" more'

@@ -52,7 +52,7 @@ test_expect_success 'mistakes are named, and change nothing' '
   done && same "$(quorate repo list | xargs)" "first other"'
 
 test_expect_success '--reuse-name takes a former name, and a deletion frees the rest' '
-  quorate repo create second --reuse-name && same "$(tip root second)" "" && has_all root third &&
+  quorate repo create second --reuse-name && prints_nothing tip root second && has_all root third &&
   quorate repo delete first && test_must_fail git ls-remote "$(url_for root third)" &&
   quorate repo create first && test_must_fail git ls-remote "$(url_for root third)" && quorate repo create third'
 
@@ -75,7 +75,7 @@ test_expect_success 'what has exactly that name moves along, and the command pri
 bob loses access: write -> none
 hook post-receive of platform/ now applies to it
 hook post-receive of team/ no longer applies to it" &&
-  quorate grant list | grep "ann .*platform/tool" && ! quorate grant list | grep team/tool &&
+  quorate grant list | grep "ann .*platform/tool" && quorate grant list >said && ! grep team/tool said &&
   quorate webhook list | grep "exact .*platform/tool" &&
   test_must_fail git -C w push "$(url_for ci team/tool)" main:frozen 2>said && grep "hook declined" said'
 

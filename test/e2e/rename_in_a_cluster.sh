@@ -40,7 +40,7 @@ test_expect_success 'no push fails during renames, whichever name sorts first' '
   touch "$work/pushing" acknowledged-{1,2,3,4} && for node in 1 2 3 4; do keep_pushing $node & pusher[$node]=$!; done &&
   name=team/tool && node=0 && for next in a/tool z/tool team/tool m/tool; do
     more_pushes 1 2 3 4 && at $((++node)) repo rename $name $next && name=$next || return 1
-  done && more_pushes 1 2 3 4 && same "$(cat refused-*)" ""'
+  done && more_pushes 1 2 3 4 && prints_nothing cat refused-*'
 
 test_expect_success 'a node that was killed finds two renames, and keeps its replica' '
   lost=${members##* } && other=${members%% *} && end "$lost" &&
@@ -59,7 +59,7 @@ test_expect_success 'a node that has missed a swap of names does not mix up the 
   git -C w1 push --quiet "${url_of[$other]}/second.git" main && end "$lost" &&
   eventually at "$other" repo rename y/tool spare && at "$other" repo rename second y/tool --reuse-name &&
   at "$other" repo rename spare second --reuse-name && start "$lost" &&
-  same "$(tip "$lost" y/tool main)" "$(git -C w1 rev-parse main)" && same "$(tip "$lost" second main)" "" &&
+  same "$(tip "$lost" y/tool main)" "$(git -C w1 rev-parse main)" && prints_nothing tip "$lost" second main &&
   same "$(tip "$lost" team/tool from-2)" "$(git -C w2 rev-parse main)"'
 
 test_expect_success 'a name that is reused leads to the new repository on every node at once' '

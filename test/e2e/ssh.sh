@@ -43,7 +43,7 @@ test_expect_success 'shallow clones are deepened, large packs arrive, branches a
   done &&
   head -c 20000000 /dev/urandom >w/large && git -C w add large && git -C w commit --quiet --message large &&
   git -C w push --quiet "$remote/team/tool" main main:side && git clone --quiet "$remote/team/tool.git" big && cmp w/large big/large &&
-  git -C w push --quiet "$remote/team/tool" :side && test_must_fail git ls-remote --exit-code "$remote/team/tool" side'
+  git -C w push --quiet "$remote/team/tool" :side && prints_nothing git ls-remote "$remote/team/tool" side'
 
 test_expect_success 'a line that ends like a flush packet does not end the request' '
   git -C w push --quiet "$remote/team/deep" main~1:refs/heads/main && for version in 0 2; do

@@ -38,8 +38,6 @@ add_entries() {
   done
   curl --silent --show-error --fail-early "${requests[@]:1}"
 }
-# soon COMMAND...: nodes renew some metrics only every few seconds.
-soon() { for _ in {1..9}; do eventually "$@" 2>/dev/null && return; done; "$@"; }
 
 # scrape SNAPSHOT NODE...: the file of a node that has ended is empty. One node has an expired certificate.
 scrape() {
@@ -91,10 +89,10 @@ store_commit() { git ls-remote "${url_of[$1]}/project.git" && add_entries "$1" 1
 # x cannot notice the old copy. Fixed ports keep the directory of repositories unchanged.
 test_expect_success 'a cluster forgets a push that one node still has' '
   for node in x y z; do free_port >"$work/$node.http" || return 1; done && git init --quiet w && test_commit w first &&
-  start_cluster x y z && push x project && soon is_calm agreed x y z &&
-  end y z && cp -a "$work/data-z" old-z && start z && test_commit w lost && soon push x project && soon store_commit x &&
+  start_cluster x y z && push x project && eventually is_calm agreed x y z &&
+  end y z && cp -a "$work/data-z" old-z && start z && test_commit w lost && eventually push x project && eventually store_commit x &&
   end x z && rm -r "$work/data-z" && mv old-z "$work/data-z" && start y && start z &&
-  git -C w reset --quiet --hard HEAD^ && test_commit w instead && soon push y project && add_entries y 40 && end z && start z && start x'
+  git -C w reset --quiet --hard HEAD^ && test_commit w instead && eventually push y project && add_entries y 40 && end z && start z && start x'
 
 # The push may get a pack of its own at any moment, so the former one is looked for first.
 push_and_spoil_pack() {
@@ -108,20 +106,20 @@ test_expect_success 'packs are damaged, and an archive is taken away' '
   for name in r1 r2 r3; do push packs $name && on packs repo gc $name || return 1; done && scrape whole packs &&
   test_commit w second && for name in r1 r2 r3; do push_and_spoil_pack $name || return 1; done &&
   mkdir archive && printf "[backup]\ntarget = \"$PWD/archive\"\n" >archive.toml && start backup --config archive.toml && push backup project &&
-  soon shows archived quorate_archive_segments_total 1 backup &&
+  eventually shows archived quorate_archive_segments_total 1 backup &&
   mv archive unmounted && touch archive && test_commit w third && push backup project'
 
 has_all_gauges() { is_calm "$@" && [[ -z $(grep --files-without-match ^quorate_scrub_age_seconds "$1"/*) ]]; }
 test_expect_success 'no alert fires on a healthy cluster' '
-  start_cluster a b c && push a project && soon is_calm healthy a b c &&
-  push b other && git clone --quiet "${url_of[c]}/project.git" clone && soon has_all_gauges used a b c &&
+  start_cluster a b c && push a project && eventually is_calm healthy a b c &&
+  push b other && git clone --quiet "${url_of[c]}/project.git" clone && eventually has_all_gauges used a b c &&
   check healthy used --after 1500 --silent ".+"'
 
 is_degraded() {
   shows degraded quorate_replicas_behind 1 a b c && (($(value degraded quorate_nodes_unreachable) == 2 && $(value degraded quorate_ready) == 2))
 }
 test_expect_success 'one node of three is killed, and misses more than 100 entries' '
-  end c && add_entries a 110 && soon is_degraded &&
+  end c && add_entries a 110 && eventually is_degraded &&
   check healthy degraded --after 30 --fire QuorateDown QuorateNodeUnreachable QuorateShortOfReplicas QuorateReplicasBehind \
     --silent QuorateMajorityLost QuorateNotReady QuorateReleasesDiffer'
 
@@ -134,26 +132,26 @@ has_lost_majority() {
 }
 test_expect_success 'two nodes of three are killed, and three pushes fail' '
   end b && test_commit w refused && pushes=() && for _ in 1 2 3; do test_must_fail push a project & pushes+=($!); done &&
-  soon has_lost_majority && wait_for_all "${pushes[@]}" &&
-  soon shows refused "$unavailable" 3 a b c && end a &&
+  eventually has_lost_majority && wait_for_all "${pushes[@]}" &&
+  eventually shows refused "$unavailable" 3 a b c && end a &&
   check healthy alone --after 5 --fire QuorateMajorityLost QuorateNoLeader QuorateNotReady &&
   check healthy refused --after 1 --fire QuoratePushesFail &&
   check refused --after 1 --fire QuoratePushesFail &&
   check healthy refused --after 20 --silent QuoratePushesFail'
 
 test_expect_success 'damaged packs on a single node' '
-  soon shows damaged quorate_upkeep_failures_total 3 packs && soon shows damaged quorate_replicas_damaged 1 packs && end packs &&
+  eventually shows damaged quorate_upkeep_failures_total 3 packs && eventually shows damaged quorate_replicas_damaged 1 packs && end packs &&
   check whole damaged --after 64 --fire QuorateReplicaDamaged QuorateUpkeepFails'
 
 test_expect_success 'an archive that cannot be written' '
-  soon shows unarchived quorate_archive_failing 1 backup && soon shows unarchived quorate_archive_behind_seconds 1 backup && end backup &&
+  eventually shows unarchived quorate_archive_failing 1 backup && eventually shows unarchived quorate_archive_behind_seconds 1 backup && end backup &&
   check archived unarchived --after 5 --fire QuorateNotArchived'
 
 test_expect_success 'derived: the same archive, with an age of 301 seconds' '
   derive unarchived late backup "s/^(quorate_archive_behind_seconds) .*/\1 301/" && check archived late --after 5 --fire QuorateArchiveBehind'
 
 test_expect_success 'replicas with different histories' '
-  soon shows diverged quorate_replicas_kept 1 x y z && end x y z && check agreed diverged --after 1 --fire QuorateReplicaKept'
+  eventually shows diverged quorate_replicas_kept 1 x y z && end x y z && check agreed diverged --after 1 --fire QuorateReplicaKept'
 
 test_expect_success 'the comparison of histories has fenced one of them' '
   check agreed diverged --after 1 --fire QuorateReplicaFenced && check diverged --after 1 --fire QuorateReplicaFenced'
@@ -162,10 +160,10 @@ failed_requests='quorate_webhooks_total{outcome="failed"}'
 test_expect_success 'a webhook refuses events' '
   port=$(free_port) && { python3 -m http.server --bind 127.0.0.1 "$port" >/dev/null 2>&1 & } && pid[receiver]=$! &&
   printf "[webhooks]\nallow = \"127.0.0.1\"\n" >hooks.toml && start single --config hooks.toml && scrape calm single &&
-  soon curl --silent --output /dev/null "http://127.0.0.1:$port" && on single webhook add ci "http://127.0.0.1:$port/hook" --scope "*" &&
-  push single r0 && soon shows once "$failed_requests" 1 single &&
+  eventually curl --silent --output /dev/null "http://127.0.0.1:$port" && on single webhook add ci "http://127.0.0.1:$port/hook" --scope "*" &&
+  push single r0 && eventually shows once "$failed_requests" 1 single &&
   for name in r1 r2 r3 r4; do push single $name || return 1; done &&
-  soon shows often "$failed_requests" $(($(value once "$failed_requests") + 4)) single && end receiver &&
+  eventually shows often "$failed_requests" $(($(value once "$failed_requests") + 4)) single && end receiver &&
   check calm once often --after 36 --fire QuorateWebhooksFail && check calm once often --after 45 --silent QuorateWebhooksFail'
 
 is_short_of_files() {
@@ -174,12 +172,12 @@ is_short_of_files() {
     ((10 * $(value crowded process_open_fds) > 8 * $(value crowded process_max_fds)))
 }
 test_expect_success 'a low limit of open files' '
-  soon is_short_of_files && end single && check calm crowded --after 5 --fire QuorateOpenFilesNearLimit'
+  eventually is_short_of_files && end single && check calm crowded --after 5 --fire QuorateOpenFilesNearLimit'
 
 # renew DAYS SNAPSHOT: replaces the certificate, and scrapes once the node uses it.
 renew() {
   openssl x509 -in tls/127.0.0.1.crt -signkey tls/127.0.0.1.key -days "$1" -out next.crt && mv next.crt https.crt && kill -HUP "${pid[https]}" &&
-    soon expires_at "$(date --date "$(openssl x509 -in https.crt -noout -enddate | cut -d= -f2)" +%s)" "$2"
+    eventually expires_at "$(date --date "$(openssl x509 -in https.crt -noout -enddate | cut -d= -f2)" +%s)" "$2"
 }
 expires_at() { scrape "$2" https && same "$(value "$2" quorate_certificate_expiry_timestamp_seconds)" "$1"; }
 test_expect_success 'a certificate expires in a week, has expired, which ends the scrapes, and is renewed' '
@@ -194,7 +192,7 @@ small_disk=(unshare --map-root-user --mount sh -c 'mount -t tmpfs -o size=1g,nr_
 if mkdir "$work/data-small" && "${small_disk[@]}" true 2>/dev/null; then
   test_expect_success 'a disk with little space and few inodes' '
     { echo "#!/bin/bash" && echo "exec ${small_disk[*]@Q} ${QUORATE@Q} \"\$@\""; } >confined && chmod +x confined &&
-    QUORATE=$PWD/confined start small && soon shows full quorate_disk_free_files 1 small && end small &&
+    QUORATE=$PWD/confined start small && eventually shows full quorate_disk_free_files 1 small && end small &&
     check full --after 10 --fire QuorateDiskAlmostFull QuorateInodesLow'
 else
   test_expect_success 'derived, for lack of mount namespaces: a disk with 1 GB and 20,000 inodes free' '

@@ -117,7 +117,7 @@ test_expect_success 'an archive whose disk is not mounted is not begun anew' '
   told() { grep "is its disk mounted" "$work/server.log"; } && eventually told && same "$(ls "$archive" | wc -l)" 0 &&
   curl --silent --user "ann:$secret" "$url/metrics" | grep "^quorate_archive_failing 1" &&
   git -C w push --quiet "${url/:\/\//://ann:$secret@}/other.git" main:while-away && rmdir "$archive" && mv "$archive.away" "$archive" && quorate() { "$QUORATE" "$@" --server "unix:$data/admin.sock"; } &&
-  { eventually archived other || eventually archived other || eventually archived other || eventually archived other; }'
+  eventually archived other'
 fi
 
 test_done

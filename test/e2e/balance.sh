@@ -35,14 +35,14 @@ test_expect_success 'one large repository and some small ones are on the other t
   git init --quiet l && head -c 12000000 /dev/urandom >l/noise && git -C l add noise && git -C l commit --quiet --message noise &&
   git -C l push --quiet "${url_of[2]}/large.git" main &&
   for name in small1 small2; do "$QUORATE" repo create $name --server "${url_of[2]}" || return 1; done &&
-  same "$(voters large)" "2 3 4" && { eventually has_data 3 || eventually has_data 3; }'
+  same "$(voters large)" "2 3 4" && eventually has_data 3'
 
 test_expect_success 'the drained node is still a member, and can be filled again' '
   "$QUORATE" cluster status --server "${url_of[1]}" && "$QUORATE" cluster drain 1 --undo --server "${url_of[1]}" &&
   test_must_fail "$QUORATE" cluster drain 1 --undo --server "${url_of[1]}" 2>error && grep "node 1 is not drained" error'
 
 test_expect_success 'small repositories move to it, and the large one is not copied for nothing' '
-  { eventually has_load 2 1 replicas 3 || eventually has_load 2 1 replicas 3 || eventually has_load 2 1 replicas 3; } &&
+  eventually has_load 2 1 replicas 3 &&
   same "$(voters large)" "2 3 4" && has_load 2 1 bytes 0'
 
 test_expect_success 'a person moves it, and it stays there' '
@@ -61,7 +61,7 @@ test_expect_success 'only a node that is away is replaced, and its replicas move
 test_expect_success 'a node that was replaced and is removed decides nothing any more' '
   "$QUORATE" cluster remove-node 3 --server "${url_of[2]}" &&
   forgotten() { "$QUORATE" cluster status --json --server "${url_of[2]}" | python3 -c "import json, sys; sys.exit(any(3 in p[\"voters\"] for p in json.load(sys.stdin)[\"partitions\"]))"; } &&
-  { eventually forgotten || eventually forgotten; }'
+  eventually forgotten'
 
 test_expect_success 'a change that could cost a group its majority is refused' '
   kill -KILL "${pid[4]}" && eventually away 4 &&

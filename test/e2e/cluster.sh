@@ -68,20 +68,19 @@ test_expect_success 'the leader stands still, and the others go on without it' '
 # readiness NODE: the status of GET /readyz.
 readiness() { curl --silent --output /dev/null --write-out '%{http_code}' "${url_of[$1]}/readyz"; }
 has_readiness() { same "$(readiness "$1")" "$2"; }
-soon_has_readiness() { eventually has_readiness "$@" || eventually has_readiness "$@"; }
 cut_off() { local node; for node in "$@"; do kill -USR1 "$(<"$work/$node.proxy.pid")"; done; }
 connect() { local node; for node in "$@"; do kill -USR2 "$(<"$work/$node.proxy.pid")"; done; }
 
 test_expect_success 'a leader that nobody reaches answers nothing old' '
   gone=$(leader group/project a) && other=$(other "$gone") && kill -USR1 "$(<"$work/$gone.proxy.pid")" &&
   push_through "$other" && test_must_fail git ls-remote "${url_of[$gone]}/group/project.git" &&
-  test_must_fail "$QUORATE" repo list --server "${url_of[$gone]}" && soon_has_readiness "$gone" 503 && has_readiness "$other" 200 &&
+  test_must_fail "$QUORATE" repo list --server "${url_of[$gone]}" && eventually has_readiness "$gone" 503 && has_readiness "$other" 200 &&
   kill -USR2 "$(<"$work/$gone.proxy.pid")" && eventually sees "$gone" && eventually has_readiness "$gone" 200'
 
 test_expect_success 'nodes that are all without a majority are not ready, and recover by themselves' '
-  cut_off a b c && for node in a b c; do soon_has_readiness $node 503 || return 1; done &&
+  cut_off a b c && for node in a b c; do eventually has_readiness $node 503 || return 1; done &&
   curl --silent "${url_of[a]}/readyz" | grep "cut off" && curl --silent --fail "${url_of[a]}/livez" &&
-  connect a b c && for node in a b c; do soon_has_readiness $node 200 || return 1; done && push_through a'
+  connect a b c && for node in a b c; do eventually has_readiness $node 200 || return 1; done && push_through a'
 
 test_expect_success 'leadership is handed over, and no push fails' '
   from=$(leader group/project a) && to=$(other "$from") && id=$(printf "abc" | grep --only-matching . | grep --line-number "$to" | cut -d: -f1) &&

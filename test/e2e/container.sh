@@ -123,7 +123,7 @@ test_expect_success 'the manifest fits the image and the times of a stop' '
   (($(field terminationGracePeriodSeconds) > 5 + 30 && $(field minReadySeconds) > 15))'
 
 test_expect_success 'the default command of the image serves as process 1 on a fresh volume' '
-  mapfile -t default < <(instruction CMD) && start_container single "${default[@]}" && patiently answers single readiness 200 &&
+  mapfile -t default < <(instruction CMD) && start_container single "${default[@]}" && eventually answers single readiness 200 &&
   grep "^NSpid:.*[[:space:]]1$" "/proc/$(first_of single)/status" && create_user single &&
   git init --quiet w && test_commit w one && git_through single -C w push --quiet "$remote" main && has_main single'
 
@@ -132,18 +132,18 @@ test_expect_success 'the server raises its limit of open files' '
 
 # A process that has ended keeps its entry in /proc until its parent reaps it.
 test_expect_success 'process 1 adopts an orphan and reaps it' '
-  in_pod single sh -c "sleep 600 &" && patiently orphan_of single >orphan &&
-  kill "$(<orphan)" && patiently test ! -e "/proc/$(<orphan)" && answers single liveness 200'
+  in_pod single sh -c "sleep 600 &" && eventually orphan_of single >orphan &&
+  kill "$(<orphan)" && eventually test ! -e "/proc/$(<orphan)" && answers single liveness 200'
 
 test_expect_success 'SIGTERM stops process 1 with exit code 0' '
   kill -TERM "$(first_of single)" && wait "${pid[single]}"'
 
 test_expect_success 'new pods are alive and not ready' '
   for pod in "${pods[@]}"; do start_pod "$pod" || return 1; done &&
-  patiently all_answer startup 200 && all_answer liveness 200 && all_answer readiness 503'
+  eventually all_answer startup 200 && all_answer liveness 200 && all_answer readiness 503'
 
 test_expect_success 'cluster init in one pod makes all three ready' '
-  in_pod quorate-0 quorate cluster init && patiently all_answer readiness 200 && in_pod quorate-1 quorate cluster health --wait 60'
+  in_pod quorate-0 quorate cluster init && eventually all_answer readiness 200 && in_pod quorate-1 quorate cluster health --wait 60'
 
 test_expect_success 'a push through one pod is visible through the others' '
   create_user quorate-0 && git_through quorate-1 -C w push --quiet "$remote" main && has_main quorate-0 && has_main quorate-2'
@@ -157,11 +157,11 @@ test_expect_success 'pushes go on without it, and it catches up at another addre
   ip -n quorate-2 address flush dev eth0 && ip -n quorate-2 address add 10.7.0.13/24 dev eth0 &&
   hosts=$(sed "s/^${address[quorate-2]} /10.7.0.13 /" "$work/etc/hosts") && address[quorate-2]=10.7.0.13 &&
   echo "$hosts" >"$work/etc/hosts" && start_pod quorate-2 &&
-  in_pod quorate-0 quorate cluster health --wait 60 && patiently answers quorate-2 readiness 200 && has_main quorate-2'
+  in_pod quorate-0 quorate cluster health --wait 60 && eventually answers quorate-2 readiness 200 && has_main quorate-2'
 
 test_expect_success 'after all pods were killed, the cluster comes back without another init' '
   for pod in "${pods[@]}"; do kill -KILL "$(first_of "$pod")" && { wait "${pid[$pod]}" || true; } || return 1; done &&
   for pod in "${pods[@]}"; do start_pod "$pod" || return 1; done &&
-  patiently all_answer readiness 200 && in_pod quorate-0 quorate cluster health --wait 60 && has_main quorate-1'
+  eventually all_answer readiness 200 && in_pod quorate-0 quorate cluster health --wait 60 && has_main quorate-1'
 
 test_done

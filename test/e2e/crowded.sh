@@ -25,7 +25,6 @@ for node in $(seq "$nodes"); do start_member "$node" --config "$work/config" || 
 eventually has_voters "$nodes" || exit 1
 
 quorate() { "$QUORATE" "$@" --server "$url"; }
-patiently() { eventually "$@" || eventually "$@" || eventually "$@"; }
 # each COMMAND: for the number of each repository. A node whose open repositories are all in use asks to try again.
 each() { for i in $(seq "$repositories"); do url=${url_of[$((i % nodes + 1))]} eventually "$1" "$i" || return; done; }
 push() { git -C w push --quiet "$url/r$1.git" "main:$branch"; }
@@ -39,7 +38,7 @@ rests() { entries >before && sleep "$1" && entries | cmp before -; }
 
 test_expect_success 'every push is delivered and archived' '
   quorate webhook add ci "http://127.0.0.1:$port/" --scope "*" && git init --quiet w && test_commit w first &&
-  each push && patiently delivered && patiently archived'
+  each push && eventually delivered && eventually archived'
 
 test_expect_success 'then no repository is opened any more' '
   rests 3 || rests 5 || rests 5 || rests 5'
@@ -47,6 +46,6 @@ test_expect_success 'then no repository is opened any more' '
 test_expect_success 'the status names closed repositories that cannot be archived' '
   mv "$work/archive/repositories" away && touch "$work/archive/repositories" && branch=two && each push &&
   fail() { test "$(quorate cluster status --json | grep --only-matching "\"r[0-9]*\"" | sort | uniq -d | wc -l)" = "$repositories"; } &&
-  patiently fail'
+  eventually fail'
 
 test_done

@@ -157,7 +157,7 @@ make_machines() {
     connect "$machine" "${address[$machine]}" || return
     nsenter --net="/run/netns/$machine" unshare --mount --pid --kill-child bash -c 'become_machine "$1"' bash "$machine" &
     pid[$machine]=$!
-    echo $! >"$work/$machine.pid" && disown && patiently is_up "$machine" || return
+    echo $! >"$work/$machine.pid" && disown && eventually is_up "$machine" || return
   done
 }
 
@@ -205,6 +205,6 @@ test_expect_success 'a push over HTTPS through one node needs the token, and is 
   same "$(git -C copy rev-parse HEAD)" "$(git -C "$work/clone" rev-parse main)"'
 
 test_expect_success 'the archive is up to date, and has the repository' '
-  patiently is_archived && patiently on git1 "quorate backup list /mnt/backup/quorate 2>&1 | grep team/tool"'
+  eventually is_archived && eventually on git1 "quorate backup list /mnt/backup/quorate 2>&1 | grep team/tool"'
 
 test_done

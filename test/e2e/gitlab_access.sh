@@ -35,8 +35,8 @@ test_expect_success 'an RPC that is not built answers UNIMPLEMENTED' 'transport 
 test_expect_success 'each RPC refuses a repository that is not named or does not exist' 'transport targets'
 test_expect_success 'an unreadable or oversized message fails its call only' 'transport bad_messages'
 test_expect_success 'garbage ends its connection only' 'transport garbage'
-test_expect_success 'the node ends a call at its deadline' 'transport deadline && patiently has_ended deadline'
-test_expect_success 'it ends a call that the client has cancelled' 'patiently has_ended cancel | transport cancel && has_ended cancel'
+test_expect_success 'the node ends a call at its deadline' 'transport deadline && eventually has_ended deadline'
+test_expect_success 'it ends a call that the client has cancelled' 'eventually has_ended cancel | transport cancel && has_ended cancel'
 
 test_expect_success 'a server without users shows the repository to no client of HTTP' '
   test_must_fail git ls-remote "$url/$name.git" && test_must_fail git -C w push "$url/$name.git" main:other &&
@@ -79,7 +79,7 @@ test_expect_success 'nor write to it through the JSON API' '
 test_expect_success 'it is restored from the archive into its storage' '
   stop_member 1 && mkdir "$work/archive" && start_gitaly 1 "$(printf "[backup]\ntarget = \"%s\"" "$work/archive")" &&
   git -C w push --quiet "$(via http 1 project.git)" main:other &&
-  patiently by_socket repo restore $name --as gitlab/default/copy && gitaly 1 RepositoryService/HasLocalBranches copy.git | grep true'
+  eventually by_socket repo restore $name --as gitlab/default/copy && gitaly 1 RepositoryService/HasLocalBranches copy.git | grep true'
 
 test_expect_success 'a socket that is in use, or has no folder, is refused before the node joins' '
   for socket in "$work/data-1/admin.sock:in use" "$work/none/socket:folder is missing"; do

@@ -30,12 +30,12 @@ test_expect_success 'a repository has replicas on three of four nodes' '
 
 for round in 1 2 3; do
   test_expect_success "writes through the other nodes go on after the leader is killed ($round)" '
-    patiently find_group 1 $name && ports=() && for node in 1 2 3 4; do [[ $node == "$leader" ]] || ports+=("${port_of[$node]}"); done &&
+    eventually find_group 1 $name && ports=() && for node in 1 2 3 4; do [[ $node == "$leader" ]] || ports+=("${port_of[$node]}"); done &&
     failover storm $round "${pid[$leader]}" "${ports[@]}" && wait_for_end "$leader" && start "$leader"'
 done
 
 test_expect_success 'without a majority, writes with and without a replica are UNAVAILABLE' '
-  patiently find_group 1 $name && dead=("$leader") && for node in $voters; do [[ $node == "$leader" ]] || dead+=("$node"); done &&
+  eventually find_group 1 $name && dead=("$leader") && for node in $voters; do [[ $node == "$leader" ]] || dead+=("$node"); done &&
   last=${dead[2]} && kill_member "${dead[0]}" && kill_member "${dead[1]}" &&
   failover each_once minority "${port_of[$last]}" "${port_of[$outsider]}" && start "${dead[0]}" && start "${dead[1]}" &&
   grep ^minority outcomes && same "$(grep --count "^minority-[0-9]* Unavailable" outcomes)" 2'
@@ -43,20 +43,20 @@ test_expect_success 'without a majority, writes with and without a replica are U
 test_expect_success 'an acknowledged write has landed once, and a refused one not at all' '
   git clone --quiet --mirror "$(via http "$outsider" project.git)" all && git -C all fsck && failover judge all >landed && test -s landed'
 
-test_expect_success 'Rails is told of each write that has landed' 'patiently all_were_told'
+test_expect_success 'Rails is told of each write that has landed' 'eventually all_were_told'
 
 test_expect_success 'a notice that is owed survives the sleep of its group' '
-  echo 503 >"$rails/post_receive.status" && owed=$(write project.git before-sleep) && patiently find_group 1 $name && crowd_out &&
-  ! was_told "$owed" && rm "$rails/post_receive.status" && patiently was_told "$owed"'
+  echo 503 >"$rails/post_receive.status" && owed=$(write project.git before-sleep) && eventually find_group 1 $name && crowd_out &&
+  ! was_told "$owed" && rm "$rails/post_receive.status" && eventually was_told "$owed"'
 
 # A repository delivers its owed notices in order, so those of the copies come after any that they had inherited.
 test_expect_success 'neither a fork nor a restored repository inherits it' '
   echo 503 >"$rails/post_receive.status" && owed=$(write project.git before-copies) &&
   gitaly 1 RepositoryService/CreateFork fork.git "{\"source_repository\":{\"storage_name\":\"default\",\"relative_path\":\"project.git\"}}" &&
-  patiently admin 1 repo archive $name && admin 1 repo restore $name --as gitlab/default/restored &&
+  eventually admin 1 repo archive $name && admin 1 repo restore $name --as gitlab/default/restored &&
   gitaly 1 RepositoryService/RemoveRepository project.git &&
   for path in fork.git restored.git; do same "$(git ls-remote "$(via http 1 $path)" main | cut -f1)" "$owed" || return 1; done &&
   in_fork=$(write fork.git in-fork) && in_restored=$(write restored.git in-restored) && rm "$rails/post_receive.status" &&
-  patiently was_told "$in_fork" && patiently was_told "$in_restored" && ! was_told "$owed"'
+  eventually was_told "$in_fork" && eventually was_told "$in_restored" && ! was_told "$owed"'
 
 test_done

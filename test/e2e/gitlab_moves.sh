@@ -18,7 +18,7 @@ export SSL_CERT_FILE=$work/tls/ca.crt
 
 test_expect_success 'the clusters start' '
   for node in 1 2 3 4; do start_big $node || return 1; done && start_small &&
-  copies make_histories && copies origins "$(big 1)" && patiently find_group 1 gitlab/big/sha1'
+  copies make_histories && copies origins "$(big 1)" && eventually find_group 1 gitlab/big/sha1'
 
 test_expect_success 'all references and objects arrive, also from a node without a replica' '
   copies moves "" "$(big "$outsider"),$(big "$leader")" "$(small)"'

@@ -33,7 +33,7 @@ is_refused() { fails_with InvalidArgument set_hooks "$outsider" && grep -- "$1" 
 
 test_expect_success 'the check passes on nodes with the same settings' '
   mkdir "$work/archive" && start_rails && start_front && for node in 1 2 3 4; do start_gitaly $node "$on" || return 1; done &&
-  gitaly 1 RepositoryService/CreateRepository $project && patiently find_follower && patiently check &&
+  gitaly 1 RepositoryService/CreateRepository $project && eventually find_follower && eventually check &&
   same "$(grep --count "GitLab 18.9.0 accepts the secret$" report)" 4 && grep "have the same settings" report'
 
 test_expect_success 'hooks come back as they were set, from each format of tar and through every node' '
@@ -82,12 +82,12 @@ test_expect_success 'a tar that is damaged, unsafe or too large is refused, and 
 
 test_expect_success 'post-receive waits until GitLab has been told' '
   echo 503 >"$rails/post_receive.status" && test_commit w late && push http "$leader" main && ! grep "$(tip)" "$work/posted" &&
-  rm "$rails/post_receive.status" && patiently grep "$(tip) refs/heads/main" "$work/posted"'
+  rm "$rails/post_receive.status" && eventually grep "$(tip) refs/heads/main" "$work/posted"'
 
 test_expect_success 'the leader runs post-receive for a node that has died' '
   restart "$follower" "$(printf "%s\n[unsafe]\nfault_points = \"gitlab.before_post_receive=crash\"" "$on")" &&
   test_commit w b && test_must_fail push http "$follower" main && wait_for_end "$follower" &&
-  patiently grep "$(tip) refs/heads/main $(tip) user-1,.*,http," "$work/posted"'
+  eventually grep "$(tip) refs/heads/main $(tip) user-1,.*,http," "$work/posted"'
 
 test_expect_success 'the check fails while a node is down' '
   test_must_fail check && grep "problem: node $follower: not checked" report && ! grep -e "node $follower: GitLab" -e "same settings" report &&
@@ -103,7 +103,7 @@ test_expect_success 'a node without the setting neither skips hooks nor takes ne
 test_expect_success 'a fork and a new repository of the same name have no hooks, and a restored one has them' '
   gitaly "$leader" RepositoryService/CreateFork fork.git "{\"source_repository\":{\"storage_name\":\"default\",\"relative_path\":\"$project\"}}" &&
   has_no_hooks "$outsider" fork.git && restart "$follower" "$on" && push http "$follower" main &&
-  patiently sh -c "\"$QUORATE\" cluster status --server unix:$work/data-1/admin.sock | grep \"archive is up to date\"" &&
+  eventually sh -c "\"$QUORATE\" cluster status --server unix:$work/data-1/admin.sock | grep \"archive is up to date\"" &&
   admin 1 repo restore $name --as $name-restored && project=group/project-restored.git has_these_hooks "$outsider" GetCustomHooks &&
   admin 1 repo config unset $name-restored gitlab.customhooks && has_no_hooks "$leader" group/project-restored.git &&
   gitaly 1 RepositoryService/RemoveRepository $project && fails_with NotFound ask "$outsider" get GetCustomHooks $project &&
@@ -113,7 +113,7 @@ test_expect_success 'the check names each setting that differs, and shows no sec
   (umask 077 && echo another-token >token && echo another-secret >secret) && ssh-keygen -q -t ed25519 -N "" -f key &&
   stop_member 4 && configure 4 "$(printf "storages = [\"default\", \"more\"]\nsigning_key_file = \"$PWD/key\"\ncommitter_name = \"GitLab\"")" &&
   sed -i "s|$work/token|$PWD/token|; s|$rails/secret|$PWD/secret|" "$work/4.toml" && start_member 4 --config "$work/4.toml" &&
-  patiently sh -c "\"$QUORATE\" gitlab check --server unix:$work/data-1/admin.sock | grep differs" && test_must_fail check &&
+  eventually sh -c "\"$QUORATE\" gitlab check --server unix:$work/data-1/admin.sock | grep differs" && test_must_fail check &&
   same "$(grep --only-matching -P "^problem: gitlab.\K\w+(?= differs)" report | xargs)" "committer_name custom_hooks secret_file signing_key_file storages token_file" &&
   grep "false on node 4; true on nodes 1, 2, 3" report && grep "problem: node 4: GitLab refuses the secret; gitlab.secret_file" report &&
   test_must_fail admin 1 gitlab check --json >>report && ! grep -e another- -e "$GITALY_TOKEN" -e "$(<"$rails/secret")" report'

@@ -40,7 +40,7 @@ hold_at() {
   rm -f "$rails/held" && touch "$rails/$1.hold" && test_commit w "held-at-$1-$count" || return
   push http "$2" main 2>said &
   pusher=$!
-  patiently test -e "$rails/held" && serving=$(last allowed env | grep --only-matching -P 'quarantine-\K\d+')
+  eventually test -e "$rails/held" && serving=$(last allowed env | grep --only-matching -P 'quarantine-\K\d+')
 }
 release() { rm "$rails"/*.hold && wait "$pusher"; }
 is_stopping() { fails_with Unavailable gitaly "$1" RefService/DeleteRefs $project "{\"refs\":[\"$(printf refs/tmp/x | base64)\"]}"; }
@@ -55,7 +55,7 @@ crash_at() {
 
 test_expect_success 'a repository has replicas on three of four nodes' '
   start_rails && start_front && for node in 1 2 3 4; do start_gitaly $node || return 1; done &&
-  gitaly 1 RepositoryService/CreateRepository $project && patiently has_voters 3 && find_replicas'
+  gitaly 1 RepositoryService/CreateRepository $project && eventually has_voters 3 && find_replicas'
 
 test_expect_success 'Rails is asked about a push and told of it, and the user sees its message' '
   git init --quiet w && test_commit w a && push http "${replicas[0]}" --push-option ci.skip main 2>said &&
@@ -95,8 +95,8 @@ test_expect_success 'a push is refused if Rails fails or is down' '
 
 test_expect_success 'Rails learns of a push when it is back, and the status warns until then' '
   touch "$rails/leave" && start_rails && push http "$fourth" --push-option late main && wait_for_end rails && rm "$rails/leave" &&
-  same "$(stored)" "$(tip)" && patiently warns && same "$(times_told)" 0 &&
-  start_rails && patiently was_told && last post_receive push_options | grep late && patiently is_calm'
+  same "$(stored)" "$(tip)" && eventually warns && same "$(times_told)" 0 &&
+  start_rails && eventually was_told && last post_receive push_options | grep late && eventually is_calm'
 
 test_expect_success 'a notice that Rails fails is repeated once, and the push succeeds' '
   echo 500 >"$rails/post_receive.status" && test_commit w e && push http "$fourth" main && rm "$rails/post_receive.status" &&
@@ -139,7 +139,7 @@ test_expect_success 'a handle opens no other repository' '
 
 test_expect_success 'a node that stops lets Rails read the quarantine, and finishes the push' '
   echo "${port_of[@]}" >"$rails/callbacks" && hold_at allowed "${replicas[2]}" &&
-  kill -TERM "${pid[$serving]}" && patiently is_stopping "$serving" && release && was_told &&
+  kill -TERM "${pid[$serving]}" && eventually is_stopping "$serving" && release && was_told &&
   same "$(grep --count "^pushed: false true" "$rails/seen")" 4 && wait_for_end "$serving" && start_gitaly "$serving"'
 rm -f "$rails/callbacks"
 
@@ -155,11 +155,11 @@ test_expect_success 'a node that dies after /allowed has written nothing' '
   push http "$fourth" main && was_told'
 
 test_expect_success 'if a node dies before /post_receive, another one tells Rails' '
-  crash_at gitlab.before_post_receive && same "$(stored)" "$(tip)" && patiently was_told &&
+  crash_at gitlab.before_post_receive && same "$(stored)" "$(tip)" && eventually was_told &&
   same "$(last post_receive identifier)" user-1 && same "$(last post_receive gl_repository)" project-1'
 
 test_expect_success 'if it dies just after /post_receive, Rails is told again' '
-  crash_at gitlab.after_post_receive && same "$(stored)" "$(tip)" && patiently was_told 2'
+  crash_at gitlab.after_post_receive && same "$(stored)" "$(tip)" && eventually was_told 2'
 
 test_expect_success 'a notice that waits survives the death of all nodes' '
   echo 503 >"$rails/post_receive.status" && test_commit w last && push http "$fourth" main &&
@@ -170,6 +170,6 @@ test_expect_success 'a notice that waits survives the death of all nodes' '
     "$QUORATE" serve --data "$work/data-$node" --http 127.0.0.1:0 --peer "127.0.0.1:$(<"$work/$node.peer")" \
       --config "$work/$node.toml" >/dev/null 2>>"$work/$node.log" &
     pid[$node]=$!
-  done && patiently was_told'
+  done && eventually was_told'
 
 test_done

@@ -18,7 +18,7 @@ checksum() { gitaly "$outsider" RepositoryService/CalculateChecksum project.git;
 fetches() { rm -rf f && git init --quiet f && git -C f fetch --quiet "$(via http "$outsider" "${2:-project.git}")" "$1" && git -C f fsck --no-dangling; }
 is_refused() { test_must_fail fetches "$@" && upkeep "$outsider" lacks "$1" "${2:-project.git}"; }
 prune_once() { admin "$1" repo gc "${3:-$name}" --prune "$2" >pruned 2>&1 && ! grep -e "nothing removed" -e "archive lacks" pruned; }
-prune() { patiently prune_once "$@"; }
+prune() { eventually prune_once "$@"; }
 follower() { for node in $voters; do [[ $node == "$leader" ]] || break; done && echo "$node"; }
 # shellcheck disable=SC2086  # One word for each node.
 has_replicas() { find_group "$1" $name && upkeep "$1" replicas "$leader" $voters; }
@@ -36,7 +36,7 @@ http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Receiver).serve_forever(
 
 test_expect_success 'a repository with a webhook, a script and a consumer has replicas on three of four nodes' '
   start_rails && start_front && start_receiver && for node in 1 2 3 4; do start $node || return 1; done &&
-  gitaly 1 RepositoryService/CreateRepository project.git && patiently find_group 1 $name &&
+  gitaly 1 RepositoryService/CreateRepository project.git && eventually find_group 1 $name &&
   admin 1 webhook add events "http://127.0.0.1:$hook_port/" --scope gitlab/default/ &&
   printf "#!/bin/sh\n{ git for-each-ref; cat; } >>%s/script\n" "$work" | admin 1 hook set post-receive - --scope gitlab/default/ &&
   admin 1 repo consumer create $name reader &&
@@ -54,9 +54,9 @@ test_expect_success 'neither Rails, administrators, webhooks, scripts nor consum
   for route in "$name?refs=100" "$name.git/refs"; do
     curl --silent --fail --unix-socket "$work/data-$leader/admin.sock" "http://localhost/api/v1/repositories/$route" >"route-${#route}" || return 1
   done &&
-  patiently grep --quiet " $tip refs/heads/main" "$work/script" &&
+  eventually grep --quiet " $tip refs/heads/main" "$work/script" &&
   for file in "$rails/post_receive" log changes route-* "$work/webhook" "$work/script"; do
-    patiently grep --quiet "$tip" "$file" && ! grep -e refs/quorate -e "$held" "$file" || return 1
+    eventually grep --quiet "$tip" "$file" && ! grep -e refs/quorate -e "$held" "$file" || return 1
   done && admin 1 webhook remove events && admin 1 hook remove post-receive --scope gitlab/default/ && admin 1 repo consumer remove $name reader'
 
 for way in with without; do
@@ -66,7 +66,7 @@ for way in with without; do
 done
 
 test_expect_success 'every node reports the leader, and the checksum of each replica' '
-  patiently has_replicas "$outsider" && patiently has_replicas "$(follower)"'
+  eventually has_replicas "$outsider" && eventually has_replicas "$(follower)"'
 
 test_expect_success 'one node has answered each RPC of housekeeping' '
   url=${url_of[$outsider]} && has_called_all_of upkeep'
@@ -82,15 +82,15 @@ test_expect_success 'the held commit survives the loss of the leader, and prunin
 test_expect_success 'a fork lacks the commit' 'upkeep "$outsider" fork_without "$held"'
 
 test_expect_success 'it survives a restore, and stays held there' '
-  patiently admin 1 repo archive $name && admin 1 repo restore $name --as gitlab/default/copy && prune 1 1h gitlab/default/copy &&
+  eventually admin 1 repo archive $name && admin 1 repo restore $name --as gitlab/default/copy && prune 1 1h gitlab/default/copy &&
   fetches "$held" copy.git && prints_nothing git ls-remote "$(via http 1 copy.git)" "refs/quorate*" &&
   prune 1 now gitlab/default/copy && is_refused "$held" copy.git'
 
 test_expect_success 'a purge removes one held commit, and leaves the other' '
-  second=$(upkeep "$outsider" squash second) && patiently admin 1 repo purge $name "$second" && is_refused "$second" && fetches "$held" &&
-  patiently admin 1 repo fsck $name'
+  second=$(upkeep "$outsider" squash second) && eventually admin 1 repo purge $name "$second" && is_refused "$second" && fetches "$held" &&
+  eventually admin 1 repo fsck $name'
 
 test_expect_success 'one pruning after the grace removes the commit' '
-  patiently admin 1 repo archive $name && prune 1 now && is_refused "$held"'
+  eventually admin 1 repo archive $name && prune 1 now && is_refused "$held"'
 
 test_done

@@ -49,7 +49,7 @@ test_expect_success 'a node that has lost its disk founds no second cluster' '
   git init --quiet w && test_commit w one && git -C w push --quiet "${url_of[a]}/tool.git" main &&
   cluster=$(id_of a) && end a && end b && end c && rm -r "$work/data-c" && launch c --join "$everyone" &&
   test_must_fail at c cluster init &&
-  launch a --join "$everyone" && launch b --join "$everyone" && { eventually id_of c || eventually id_of c; } && same "$(id_of c)" "$cluster"'
+  launch a --join "$everyone" && launch b --join "$everyone" && eventually id_of c && same "$(id_of c)" "$cluster"'
 
 test_expect_success 'a wildcard is not advertised' '
   test_must_fail timeout 60 "$QUORATE" serve --data wild --http 127.0.0.1:0 --peer 0.0.0.0:0 --insecure --join "$everyone" 2>said &&
@@ -89,10 +89,10 @@ found_again() {
 in_cluster() { same "$(id_of d)" "$cluster"; }
 
 test_expect_success 'a wiped node without --join joins the cluster that calls it' '
-  found_again true && { eventually in_cluster || eventually in_cluster; }'
+  found_again true && eventually in_cluster'
 
 test_expect_success 'so does one whose list names only itself' '
-  end d KILL && rm -r "$work/data-d" && launch d --join "$(peer_of d)" && { eventually in_cluster || eventually in_cluster; }'
+  end d KILL && rm -r "$work/data-d" && launch d --join "$(peer_of d)" && eventually in_cluster'
 
 test_expect_success 'if it has taken a push by then, it keeps that and stops serving' '
   found_again git -C w push --quiet "${url_of[d]}/stray.git" main && eventually status_of d readyz 503 &&

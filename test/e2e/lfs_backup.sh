@@ -15,7 +15,7 @@ id_of() { sha256sum <"$1" | cut -c1-64; }
 add() { head -c "$2" < <(yes "bytes of $1") >"$1" && cp "$1" w/ && git -C w add -A && git -C w commit -qm "$1"; }
 copies() { find "$archive" -path '*/lfs/*' -type f "$@"; }
 is_up_to_date() { "$QUORATE" cluster status --json --server "$url" | grep -E '"behind_seconds": ?0[,}]'; }
-archived() { eventually is_up_to_date || eventually is_up_to_date || eventually is_up_to_date; }
+archived() { eventually is_up_to_date; }
 in_probe() { rm -rf probe && git init -q probe && git -C probe remote add origin "$1.git" && git -C probe "${@:2}"; }
 # serves URL FILE: by its id, whatever the history has.
 serves() { git lfs pointer --file "$2" 2>/dev/null | in_probe "$1" lfs smudge 2>/dev/null | cmp -s - "$2"; }

@@ -66,7 +66,7 @@ test_expect_success 'a replica that lacks the entry of a lost file is no reason 
   test_must_fail "$QUORATE" repo fsck team/art --server "unix:$work/data-${voters[0]}/admin.sock" >said 2>&1 &&
   grep "$(lfs_id w/late.bin) is missing" said && test_must_fail grep "replica fenced" "$work"/[1-4].log &&
   for node in "${voters[0]}" "${voters[2]}"; do same "$(lfs_put "$(at $node)" w/late.bin)" 200 || return 1; done &&
-  { eventually stored "${voters[1]}" w/late.bin || eventually stored "${voters[1]}" w/late.bin; }'
+  eventually stored "${voters[1]}" w/late.bin'
 
 test_expect_success 'a batch refuses uploads while the disks of most replicas are full' '
   printf "[limits]\nfree_disk_bytes = 1099511627776\n" >full.toml && head -c 100 /dev/urandom >unsent &&

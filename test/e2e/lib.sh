@@ -260,14 +260,16 @@ prints_nothing() {
 # remote_ref NAME REF: what the server says REF is.
 remote_ref() { git ls-remote "$url/$1.git" "$2" | cut -f1 | head -n 1; }
 
-# eventually COMMAND...: again and again until it succeeds, for about ten seconds.
+# eventually COMMAND...: repeats the command until it succeeds, for 60 seconds. The last attempt begins after that time.
 eventually() {
-  local attempt
-  for attempt in $(seq 100); do
+  local eventually_deadline=$((SECONDS + 60))
+  while ((SECONDS < eventually_deadline)); do
     "$@" && return 0
     sleep 0.1
   done
-  echo "still failing after $attempt attempts: $*" >&2
+  "$@" && return 0
+  echo "still failing after 60 s: $*" >&2
+  tail --verbose --lines 5 "$work"/*.log >&2
   return 1
 }
 

@@ -26,13 +26,3 @@ connect() {
   ip netns add "$1" && ip link add "$1" type veth peer name eth0 netns "$1" && ip link set "$1" master switch up &&
     ip -n "$1" address add "$2/24" dev eth0 && ip -n "$1" link set eth0 up && ip -n "$1" link set lo up
 }
-
-# patiently COMMAND...: repeats the command until it succeeds, for about two minutes.
-# shellcheck disable=SC2154  # lib.sh sets $work.
-patiently() {
-  local end=$((SECONDS + 120))
-  until "$@"; do
-    ((SECONDS < end)) || { echo "still failing: $*" && tail -n 5 "$work"/*.log && return 1; }
-    sleep 0.1
-  done
-}

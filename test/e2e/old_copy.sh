@@ -11,8 +11,6 @@ is_known_as() {
   same "$("$QUORATE" cluster status --json --server "${url_of[a]}" |
     python3 -c 'import json, sys; print(*(node["id"] for node in json.load(sys.stdin)["nodes"]))')" "1 2 $1"
 }
-# What waits for one of the rounds in which nodes keep house.
-soon() { eventually "$@" || eventually "$@" || eventually "$@"; }
 status_says() { "$QUORATE" cluster status --server "${url_of[a]}" | grep "$1"; }
 commits=0
 
@@ -32,19 +30,19 @@ test_expect_success 'a restart of all nodes is no reason to refuse one' '
 
 test_expect_success 'with an older copy it becomes another node, and nothing is lost' '
   rm -r "$work/data-c" && cp -a "$work/old" "$work/data-c" && free_port >"$work/c.http" && start_member c &&
-  soon is_known_as 4 && soon status_says "Node 4 joined anew in place of node 3" && grep "started from an old copy" "$work/a.log" "$work/b.log" &&
-  soon has_voters 3 && soon sees c && push_through c && sees a'
+  eventually is_known_as 4 && eventually status_says "Node 4 joined anew in place of node 3" && grep "started from an old copy" "$work/a.log" "$work/b.log" &&
+  eventually has_voters 3 && eventually sees c && push_through c && sees a'
 
 test_expect_success 'the old data is deleted then, and the node starts as usual' '
-  soon grep "damaged replica deleted.*partition=1" "$work/c.log" && stop c && start_member c && sees c && push_through c && sees b'
+  eventually grep "damaged replica deleted.*partition=1" "$work/c.log" && stop c && start_member c && sees c && push_through c && sees b'
 
 test_expect_success 'so does a node whose log is damaged' '
   stop c && damage "$(newest_log "$work/data-c")" && push_through a && start_member c && grep "store: damaged.*joins them anew" "$work/c.log" &&
-  soon is_known_as 5 && soon status_says "Node 5 found its log damaged" && test ! -e "$work/data-c/lost-writes" && soon has_voters 3 && soon sees c && push_through c && sees a &&
-  soon test ! -e "$work/data-c/damaged-store"'
+  eventually is_known_as 5 && eventually status_says "Node 5 found its log damaged" && test ! -e "$work/data-c/lost-writes" && eventually has_voters 3 && eventually sees c && push_through c && sees a &&
+  eventually test ! -e "$work/data-c/damaged-store"'
 
 test_expect_success 'the torn end of a log is no reason to join anew' '
-  stop c && printf "\1\2\3" >>"$(newest_log "$work/data-c")" && start_member c && soon sees c &&
-  soon status_says "Node 5 dropped the torn end of its log"'
+  stop c && printf "\1\2\3" >>"$(newest_log "$work/data-c")" && start_member c && eventually sees c &&
+  eventually status_says "Node 5 dropped the torn end of its log"'
 
 test_done

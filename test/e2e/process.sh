@@ -32,6 +32,6 @@ test_expect_success 'without a load balancer, and at SIGINT, the node stops at o
 test_expect_success 'a node that restarts without a majority does not stay ready' '
   start_member a && start_member b && start_member c && eventually has_voters 3 &&
   kill -KILL "${pid[@]}" && { wait "${pid[@]}" || :; } && start_member c &&
-  { eventually readyz 503 || eventually readyz 503; }'
+  eventually readyz 503'
 
 test_done

@@ -18,7 +18,6 @@ at() { "$present" "${@:2}" --server "${url_of[$1]}"; }
 # status N EXPRESSION: prints a Python expression of the status `s`.
 status() { at "$1" cluster status --json | python3 -c "import json, sys; s = json.load(sys.stdin); print($2)"; }
 says() { [[ $(status "$1" "$2") == "$3" ]]; }
-patiently() { eventually "$@" || eventually "$@" || eventually "$@"; }
 is_whole() { says "$1" 'all(n["alive"] for n in s["nodes"]) and not any(p["fenced"] or p["replicas_missing"] for p in s["partitions"])' True; }
 
 # Pushes through the node in $work/via until that file is gone. Every eighth pack is too large for a log entry.
@@ -38,14 +37,14 @@ between_pushes() { (flock 9 && "$@") 9>"$work/pushing"; }
 has_pushed() { (($(wc --lines <"$work/pushed") >= $1)); }
 # Returns when no push through another node is under way, and some have gone through this one.
 push_through() {
-  echo "${url_of[$1]}" >"$work/via.new" && mv "$work/via.new" "$work/via" && patiently has_pushed $(($(wc --lines <"$work/pushed") + 4))
+  echo "${url_of[$1]}" >"$work/via.new" && mv "$work/via.new" "$work/via" && eventually has_pushed $(($(wc --lines <"$work/pushed") + 4))
 }
 no_push_failed() { ! grep . "$work/failed"; }
 
 # replace N PROGRAM: afterwards pushes go through the node, and it leads the repository and the directory.
 replace() {
   local partition
-  push_through $(($1 % 3 + 1)) && end "$1" && push_through $(($1 % 3 + 1)) && run "$1" "$2" && patiently is_whole "$1" && push_through "$1" || return
+  push_through $(($1 % 3 + 1)) && end "$1" && push_through $(($1 % 3 + 1)) && run "$1" "$2" && eventually is_whole "$1" && push_through "$1" || return
   for partition in 1 "$(status "$1" 's["partitions"][1]["id"]')"; do
     eventually at "$1" cluster transfer-leader "$partition" "$1" || return
   done
@@ -65,7 +64,7 @@ assert options == [[f"number={last - at // 2}"] for at in range(len(options))], 
 for n in 1 2 3; do run "$n" "$former" || exit 1; done
 
 test_expect_success 'the former release takes pushes' '
-  git init --quiet w && test_commit w begin && git -C w push --quiet "${url_of[1]}/tool.git" main && patiently has_voters 3 &&
+  git init --quiet w && test_commit w begin && git -C w push --quiet "${url_of[1]}/tool.git" main && eventually has_voters 3 &&
   touch "$work/pushed" "$work/failed" && echo "${url_of[1]}" >"$work/via" && { keep_pushing & } && pid[pusher]=$! && push_through 1'
 
 test_expect_success 'the first node is upgraded, and names the others' '
@@ -84,7 +83,7 @@ test_expect_success 'what the former release can do raises the version no furthe
 
 test_expect_success 'a node that is down, or went back, holds the version back' '
   push_through 1 && end 3 && test_must_fail at 1 cluster finalize 2>said && grep "node 3 does not answer" said &&
-  run 3 "$former" && patiently is_whole 1 && test_must_fail at 1 cluster finalize 2>said && grep "node 3 runs an earlier release" said'
+  run 3 "$former" && eventually is_whole 1 && test_must_fail at 1 cluster finalize 2>said && grep "node 3 runs an earlier release" said'
 
 test_expect_success 'no push fails while all nodes go back' '
   replace_all "$former" && for n in 1 2 3; do has_every_push "$n" || return; done && at 1 webhook list | grep ci'
@@ -95,7 +94,7 @@ test_expect_success 'no push fails while they are upgraded again and finalized' 
 
 test_expect_success 'the former release refuses the data, and the cluster refuses the former release' '
   push_through 1 && end 3 && test_must_fail run 3 "$former" && grep "was written by another release" "$work/3.log" &&
-  test_must_fail run 4 "$former" && grep "upgrade the node with the earlier release" "$work/4.log" && run 3 "$present" && patiently is_whole 3'
+  test_must_fail run 4 "$former" && grep "upgrade the node with the earlier release" "$work/4.log" && run 3 "$present" && eventually is_whole 3'
 
 test_expect_success 'every node has every push' '
   rm "$work/via" && wait "${pid[pusher]}" && unset "pid[pusher]" && no_push_failed &&

@@ -31,26 +31,20 @@ start_gitaly() { configure "$1" "${2:-}" && start_member "$1" --config "$work/$1
 
 stop_member() { kill -TERM "${pid[$1]}" && wait "${pid[$1]}" && unset "pid[$1]"; }
 is_gone() { ! kill -0 "${pid[$1]}" 2>/dev/null; }
-wait_for_end() { patiently is_gone "$1" && { wait "${pid[$1]}"; unset "pid[$1]"; }; }
+wait_for_end() { eventually is_gone "$1" && { wait "${pid[$1]}"; unset "pid[$1]"; }; }
 kill_member() { kill -KILL "${pid[$1]}" && wait_for_end "$1"; }
-
-# For what needs an election on a busy machine.
-patiently() {
-  for _ in 1 2 3 4 5; do eventually "$@" 2>/dev/null && return; done
-  eventually "$@"
-}
 
 start_rails() {
   rm -f "$rails/ready"
   ruby "$helpers/rails.rb" "$rails" >>"$work/rails.log" 2>&1 &
   pid[rails]=$!
-  patiently test -e "$rails/ready"
+  eventually test -e "$rails/ready"
 }
 
 start_front() {
   /usr/bin/python3 -B "$helpers/front.py" >"$work/front.port" 2>>"$work/front.log" &
   pid[front]=$!
-  patiently test -s "$work/front.port"
+  eventually test -s "$work/front.port"
 }
 
 via() { echo "$1://127.0.0.1:$(<"$work/front.port")/${port_of[$2]}/$3"; }

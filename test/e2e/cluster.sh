@@ -88,11 +88,21 @@ test_expect_success 'leadership is handed over, and no push fails' '
   "$QUORATE" cluster transfer-leader "$partition" "$id" --server "${url_of[b]}" && push_through "$from" &&
   eventually eval "[[ \$(leader group/project a) == $to ]]"'
 
+object_syncs() { url=${url_of[$1]} metric quorate_object_syncs_total; }
+has_synced_since() { (($(object_syncs "$1") > $2)); }
+# truncate_log NODE: a node truncates its logs after each sync of objects. The first sync may have begun before the last push.
+truncate_log() {
+  local syncs
+  for _ in 1 2; do
+    syncs=$(object_syncs "$1") && push_through "$1" && eventually has_synced_since "$1" "$syncs" || return
+  done
+}
+
 test_expect_success 'a node that was away for long copies the state' '
   gone=$(other "$(leader group/project a)") && kill -TERM "${pid[$gone]}" && wait "${pid[$gone]}" &&
   via=$(leader group/project "$(other "$gone")") &&
   for i in $(seq 90); do head -c 120000 /dev/urandom >w/noise && git -C w add noise && push_through "$via" || return 1; done &&
-  sleep 6 && copies=$(grep --count "copying a partition" "$work/$gone.log" || true) && start "$gone" &&
+  truncate_log "$via" && copies=$(grep --count "copying a partition" "$work/$gone.log" || true) && start "$gone" &&
   for i in $(seq 30); do push_through "$via" || return 1; done && eventually sees "$gone" &&
   now=$(grep --count "copying a partition" "$work/$gone.log") && ((now > copies && now <= copies + 2)) && git clone --quiet "${url_of[$gone]}/group/project.git" late &&
   git -C late fsck --strict'

@@ -25,8 +25,10 @@ test_expect_success 'a node is copied, and goes on' '
   start_member c && eventually has_voters 3 &&
   stop c && cp -a "$work/data-c" "$work/old" && start_member c && eventually sees c && push_through a && push_through c && stop c'
 
+# Node b stores what it has heard of c with the next entry of its log.
 test_expect_success 'a restart of all nodes is no reason to refuse one' '
-  start_member c && eventually sees c && push_through b && sleep 6 && stop b && start_member b && eventually sees b && push_through c && stop c'
+  start_member c && eventually sees c && push_through c && push_through b && eventually sees b &&
+  stop b && start_member b && eventually sees b && push_through c && stop c'
 
 test_expect_success 'with an older copy it becomes another node, and nothing is lost' '
   rm -r "$work/data-c" && cp -a "$work/old" "$work/data-c" && free_port >"$work/c.http" && start_member c &&

@@ -22,8 +22,8 @@ import time
 from collections.abc import Iterable
 from pathlib import Path
 
-# Files that are as this commit has them are left to `tools/lint --tidy`.
-BASE = "e5ee0629c57e2e82e1f2ca6fdb83988f40ff1c3d"
+# The last release. Files that are as this commit has them are left to `tools/lint --tidy`.
+BASE = "7161ae2c69320fe9256da8ecf100a9d5abc70fa6"
 CPP_FILES = ["*.h", "*.cc", ":!engine"]
 STAMP_DAYS = 30
 

@@ -6,6 +6,7 @@ test/schedule.txt lists the long tests and which of them wait.
 """
 
 import argparse
+import collections
 import dataclasses
 import json
 import os
@@ -14,6 +15,7 @@ import subprocess
 import sys
 from pathlib import Path
 from typing import Any
+from xml.etree import ElementTree
 
 SLOTS_PER_CORE = 2
 WAITING_SHARE_MAX = 0.4  # Of one core.
@@ -108,6 +110,20 @@ def print_slowest(times: list[Time]) -> None:
         print(f"{time.wall:8.1f} {time.processor:8.1f}  {time.name}")
 
 
+def outcome_of(case: ElementTree.Element) -> str:
+    """ctest also files a test that it could not start under "skipped", with another message."""
+    if case.get("status") == "disabled" or any(reason.get("message", "").startswith("SKIP_") for reason in case.iter("skipped")):
+        return "skipped"
+    return "passed" if case.get("status") == "run" else "failed"
+
+
+def print_outcomes(report: Path) -> None:
+    outcomes = [(outcome_of(case), case.get("name")) for case in ElementTree.parse(report).iter("testcase")]
+    counts = collections.Counter(outcome for outcome, _ in outcomes)
+    print("", *(f"{outcome}: {name}" for outcome, name in outcomes if outcome != "passed"), sep="\n")
+    print(f"tests: {counts['passed']} passed, {counts['failed']} failed, {counts['skipped']} skipped")
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(
         description=__doc__, epilog="Other options go to ctest.", formatter_class=argparse.RawDescriptionHelpFormatter, allow_abbrev=False
@@ -115,18 +131,24 @@ def main() -> int:
     parser.add_argument("--build", type=Path, default=Path("build/dev"), metavar="FOLDER", help="default: %(default)s")
     parser.add_argument("--schedule", type=Path, default=Path("test/schedule.txt"), metavar="FILE", help="default: %(default)s")
     parser.add_argument("--save", action="store_true", help="run nothing, and enter the times of the last run into the schedule")
+    parser.add_argument("--output-junit", type=Path, metavar="FILE", help="ctest's report (default: FOLDER/scheduled/report.xml)")
     options, ctest_options = parser.parse_known_args()
     folder = options.build.resolve() / "scheduled"
+    report = folder / (options.output_junit or "report.xml")
     status = 0
     if not options.save:
         write_tests(options.build, folder, read_schedule(options.schedule))
         slots = SLOTS_PER_CORE * len(os.sched_getaffinity(0))
-        status = subprocess.run(["ctest", "--test-dir", str(folder), "--parallel", str(slots), *ctest_options], check=False).returncode
+        report.unlink(missing_ok=True)
+        command = ["ctest", "--test-dir", str(folder), "--parallel", str(slots), "--no-tests=error", "--output-junit", str(report)]
+        status = subprocess.run([*command, *ctest_options], check=False).returncode
     names = json.loads((folder / "names.json").read_text())
     if times := read_times(folder, names):
         print_slowest(times)
     if options.save:
         save_schedule(options.schedule, names, times)
+    elif report.exists() and (times or status):  # Otherwise ctest only listed the tests.
+        print_outcomes(report)
     return status
 
 

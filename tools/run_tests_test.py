@@ -16,6 +16,11 @@ add_test([[odd "name" 100%]] bash -c [[test "$1 $WORD $PWD" = 'a;"\$ yes /']] - 
 set_tests_properties([[odd "name" 100%]] PROPERTIES ENVIRONMENT "WORD=yes;OTHER=no" WORKING_DIRECTORY / LABELS good)
 add_test(skips bash -c "exit 77")
 set_tests_properties(skips PROPERTIES SKIP_RETURN_CODE 77 PROCESSORS 2 LABELS good)
+add_test(gtest echo "[  SKIPPED ]")
+set_tests_properties(gtest PROPERTIES SKIP_REGULAR_EXPRESSION [=[\[  SKIPPED \]]=])
+add_test(unprepared true)
+set_tests_properties(unprepared PROPERTIES REQUIRED_FILES absent)
+add_test(binary printf [[\377\1<]])
 add_test(sleeps sleep 2)
 add_test(crashes bash -c "echo last words >&2; kill -KILL $$")
 add_test(missing no-such-program)
@@ -53,6 +58,14 @@ class RunTestsTest(FolderTest):
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("last words\nended by signal 9", done.stdout)
         self.assertIn("2 tests failed out of 2", done.stdout)
+
+    def test_counts_and_names_skipped_tests(self) -> None:
+        lines = self.run_tool("-E", "sleeps").stdout.splitlines()
+        self.assertEqual(lines[-1], "tests: 2 passed, 3 failed, 2 skipped")
+        self.assertCountEqual([line for line in lines if line.startswith("skipped: ")], ["skipped: skips", "skipped: gtest"])
+
+    def test_fails_if_no_test_matches(self) -> None:
+        self.assertNotEqual(self.run_tool("-R", "renamed").returncode, 0)
 
     def test_gives_slots_by_the_schedule(self) -> None:
         tests = json.loads(self.run_tool("--show-only=json-v1").stdout)["tests"]

@@ -80,10 +80,26 @@ def scheduled(properties: dict[str, Any], plan: Plan) -> dict[str, Any]:
     return properties | {"PROCESSORS": 1 if plan.waits else SLOTS_PER_CORE, "COST": plan.seconds}
 
 
-def write_tests(build: Path, folder: Path, schedule: dict[str, Plan]) -> None:
+def list_tests(build: Path, *ctest_options: str) -> list[dict[str, Any]]:
+    listed = subprocess.run(["ctest", "--test-dir", str(build), *ctest_options, "--show-only=json-v1"], stdout=subprocess.PIPE, check=True)
+    return list(json.loads(listed.stdout)["tests"])
+
+
+def parse_shard(text: str) -> slice:
+    match = re.fullmatch(r"(\d+)/(\d+)", text)
+    if not match or not 1 <= int(match[1]) <= int(match[2]):
+        raise argparse.ArgumentTypeError("expected I/N, with I from 1 to N")
+    return slice(int(match[1]) - 1, None, int(match[2]))
+
+
+def names_in_shard(shard: slice, tests: list[dict[str, Any]], schedule: dict[str, Plan]) -> set[str]:
+    """Deals the tests out like cards, longest first."""
+    return set(sorted((test["name"] for test in tests), key=lambda name: (-schedule.get(name, Plan()).seconds, name))[shard])
+
+
+def write_tests(build: Path, folder: Path, schedule: dict[str, Plan], only: set[str] | None) -> None:
     """Copies the tests of `build` to `folder`, each with its slots and within the launcher."""
-    listed = subprocess.run(["ctest", "--test-dir", str(build), "--show-only=json-v1"], stdout=subprocess.PIPE, check=True)
-    tests = json.loads(listed.stdout)["tests"]
+    tests = list_tests(build)
     folder.mkdir(exist_ok=True)
     (folder / "launch").write_text(LAUNCHER)
     (folder / "times").write_text("")
@@ -91,6 +107,8 @@ def write_tests(build: Path, folder: Path, schedule: dict[str, Plan]) -> None:
     with (folder / "CTestTestfile.cmake").open("w") as file:
         for number, test in enumerate(tests):
             name = test["name"]
+            if only is not None and name not in only:
+                continue
             command = ["bash", folder / "launch", folder / "times", number, *test.get("command", ["the-program-is-not-built"])]
             properties = scheduled({item["name"]: item["value"] for item in test.get("properties", [])}, schedule.get(name, Plan()))
             print(f"add_test({quoted(name)}", *map(quoted, command), ")", file=file)
@@ -130,6 +148,7 @@ def main() -> int:
     )
     parser.add_argument("--build", type=Path, default=Path("build/dev"), metavar="FOLDER", help="default: %(default)s")
     parser.add_argument("--schedule", type=Path, default=Path("test/schedule.txt"), metavar="FILE", help="default: %(default)s")
+    parser.add_argument("--shard", type=parse_shard, metavar="I/N", help="run only the I-th of N shares of the selected tests")
     parser.add_argument("--save", action="store_true", help="run nothing, and enter the times of the last run into the schedule")
     parser.add_argument("--output-junit", type=Path, metavar="FILE", help="ctest's report (default: FOLDER/scheduled/report.xml)")
     options, ctest_options = parser.parse_known_args()
@@ -137,7 +156,9 @@ def main() -> int:
     report = folder / (options.output_junit or "report.xml")
     status = 0
     if not options.save:
-        write_tests(options.build, folder, read_schedule(options.schedule))
+        schedule = read_schedule(options.schedule)
+        only = names_in_shard(options.shard, list_tests(options.build, *ctest_options), schedule) if options.shard else None
+        write_tests(options.build, folder, schedule, only)
         slots = SLOTS_PER_CORE * len(os.sched_getaffinity(0))
         report.unlink(missing_ok=True)
         command = ["ctest", "--test-dir", str(folder), "--parallel", str(slots), "--no-tests=error", "--output-junit", str(report)]

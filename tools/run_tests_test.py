@@ -67,6 +67,11 @@ class RunTestsTest(FolderTest):
     def test_fails_if_no_test_matches(self) -> None:
         self.assertNotEqual(self.run_tool("-R", "renamed").returncode, 0)
 
+    def test_each_selected_test_is_in_one_shard(self) -> None:
+        listed = [self.run_tool("--shard", shard, "-R", "crashes|missing|skips", "--show-only=json-v1").stdout for shard in ("1/2", "2/2")]
+        self.assertEqual([{test["name"] for test in json.loads(text)["tests"]} for text in listed], [{"crashes", "skips"}, {"missing"}])
+        self.assertEqual(self.run_tool("--shard", "0/2").returncode, 2)
+
     def test_gives_slots_by_the_schedule(self) -> None:
         tests = json.loads(self.run_tool("--show-only=json-v1").stdout)["tests"]
         properties = {test["name"]: {item["name"]: item["value"] for item in test["properties"]} for test in tests}

@@ -74,8 +74,10 @@ set_tests_properties(e2e.earlier_cluster PROPERTIES LABELS slow TIMEOUT 1200 SKI
 add_test(NAME e2e.soak COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/soak/soak.py $<TARGET_FILE:quorate> --minutes 1)
 set_tests_properties(e2e.soak PROPERTIES LABELS e2e TIMEOUT 900)
 # Builds the former release the first time.
-quorate_e2e(upgrade_from_release SCRIPT upgrade_from_release.sh LABEL slow TIMEOUT 3600)
-set_tests_properties(e2e.upgrade_from_release PROPERTIES SKIP_RETURN_CODE 77)
+foreach(release e5ee062 7161ae2c)
+  quorate_e2e(upgrade_from_${release} SCRIPT upgrade_from_release.sh ARGUMENTS ${release} LABEL slow TIMEOUT 3600)
+  set_tests_properties(e2e.upgrade_from_${release} PROPERTIES SKIP_RETURN_CODE 77)
+endforeach()
 quorate_e2e(crash SCRIPT crash.sh ARGUMENTS 3 LABEL e2e TIMEOUT 1200)
 quorate_e2e(crash_long SCRIPT crash.sh ARGUMENTS 50 LABEL slow TIMEOUT 3600)
 # Builds the release, which takes as long as `tools/run` the first time.

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Three nodes of the real former release are upgraded, go back, and are upgraded for good, while a client pushes.
+# usage: upgrade_from_release.sh [COMMIT]      the former release; default: the last one
 # QUORATE_FORMER names the program of that release. Without it the test builds one (test/compat/build_release.sh).
-former=${QUORATE_FORMER:-$("$(dirname "$0")/../compat/build_release.sh" e5ee062)} || exit
+former=${QUORATE_FORMER:-$("$(dirname "$0")/../compat/build_release.sh" "${1:-7161ae2c}")} || exit
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 
@@ -11,7 +12,7 @@ present=$(realpath "$QUORATE")
 # run N PROGRAM: clients find the node where it was.
 run() {
   [[ -s $work/$1.http ]] || free_port >"$work/$1.http"
-  QUORATE=$2 start_member "$1" --create-on-push true
+  QUORATE=$2 start_member "$1" --create-on-push true --config "$work/config"
 }
 end() { kill -TERM "${pid[$1]}" && wait "${pid[$1]}" && unset "pid[$1]"; }
 at() { "$present" "${@:2}" --server "${url_of[$1]}"; }
@@ -61,40 +62,70 @@ assert last >= int(sys.argv[1]) and len(options) >= min(998, 2 * last), (last, l
 assert options == [[f"number={last - at // 2}"] for at in range(len(options))], options' "$(wc --lines <"$work/pushed")"
 }
 
+# restores N RESTORING_PROGRAM SERVING_PROGRAM
+restores() {
+  "$2" restore "$work/archive" --data "$work/data-$1" && founder=$1 QUORATE=$3 start_member "$1" &&
+    same "$(remote_ref tool refs/heads/main)" "$(git -C w rev-parse HEAD)" && at "$1" repo fsck tool && end "$1"
+}
+
+# A release whose new clusters have the newest version leaves nothing to finalize, and can always come back.
+newest_version=3
+founder=probe QUORATE=$former start_member probe && former_version=$(status probe 's["version"]') && end probe || exit 1
+version_rises=$((former_version < newest_version))
+mkdir "$work/archive" && touch "$work/config"
+((version_rises)) || printf '[backup]\ntarget = "%s"\n' "$work/archive" >"$work/config"
+founder=1
 for n in 1 2 3; do run "$n" "$former" || exit 1; done
 
 test_expect_success 'the former release takes pushes' '
   git init --quiet w && test_commit w begin && git -C w push --quiet "${url_of[1]}/tool.git" main && eventually has_voters 3 &&
   touch "$work/pushed" "$work/failed" && echo "${url_of[1]}" >"$work/via" && { keep_pushing & } && pid[pusher]=$! && push_through 1'
 
-test_expect_success 'the first node is upgraded, and names the others' '
-  replace 1 "$present" &&
-  test_must_fail at 1 cluster finalize 2>said && grep "node 2 runs an earlier release.*node 3 runs an earlier release" said &&
-  at 1 cluster status >said && grep "Node 3 runs an earlier release" said && grep "push options are stored once per push" said &&
-  test_must_fail at 2 cluster finalize 2>said && grep "earlier release" said'
+if ((version_rises)); then
+  test_expect_success 'the first node is upgraded, and names the others' '
+    replace 1 "$present" &&
+    test_must_fail at 1 cluster finalize 2>said && grep "node 2 runs an earlier release.*node 3 runs an earlier release" said &&
+    at 1 cluster status >said && grep "Node 3 runs an earlier release" said && grep "push options are stored once per push" said &&
+    test_must_fail at 2 cluster finalize 2>said && grep "earlier release" said'
 
-test_expect_success 'no push fails while the others are upgraded, and the version stays' '
-  replace 2 "$present" && replace 3 "$present" && says 2 "s[\"version\"]" 1 &&
-  says 2 "round(s[\"version_rise\"][\"time_unix_micros\"] / 86400e6 - $(date +%s) / 86400)" 3'
+  test_expect_success 'no push fails while the others are upgraded, and the version stays' '
+    replace 2 "$present" && replace 3 "$present" && says 2 "s[\"version\"]" 1 &&
+    says 2 "round(s[\"version_rise\"][\"time_unix_micros\"] / 86400e6 - $(date +%s) / 86400)" 3'
 
-test_expect_success 'what the former release can do raises the version no further than it does there' '
-  at 1 webhook add ci "http://localhost:$(free_port)/" --scope tool && between_pushes at 2 repo protect tool main &&
-  at 3 repo fork tool copy && says 3 "s[\"version\"]" 2'
+  test_expect_success 'what the former release can do raises the version no further than it does there' '
+    at 1 webhook add ci "http://localhost:$(free_port)/" --scope tool && between_pushes at 2 repo protect tool main &&
+    at 3 repo fork tool copy && says 3 "s[\"version\"]" 2'
 
-test_expect_success 'a node that is down, or went back, holds the version back' '
-  push_through 1 && end 3 && test_must_fail at 1 cluster finalize 2>said && grep "node 3 does not answer" said &&
-  run 3 "$former" && eventually is_whole 1 && test_must_fail at 1 cluster finalize 2>said && grep "node 3 runs an earlier release" said'
+  test_expect_success 'a node that is down, or went back, holds the version back' '
+    push_through 1 && end 3 && test_must_fail at 1 cluster finalize 2>said && grep "node 3 does not answer" said &&
+    run 3 "$former" && eventually is_whole 1 && test_must_fail at 1 cluster finalize 2>said && grep "node 3 runs an earlier release" said'
 
-test_expect_success 'no push fails while all nodes go back' '
-  replace_all "$former" && for n in 1 2 3; do has_every_push "$n" || return; done && at 1 webhook list | grep ci'
+  test_expect_success 'no push fails while all nodes go back' '
+    replace_all "$former" && for n in 1 2 3; do has_every_push "$n" || return; done && at 1 webhook list | grep ci'
 
-test_expect_success 'no push fails while they are upgraded again and finalized' '
-  replace_all "$present" && at 2 cluster finalize && at 3 cluster finalize | grep already &&
-  for n in 1 2 3; do says "$n" "s[\"version\"], s[\"version_rise\"]" "3 None" && push_through "$n" || return; done && no_push_failed'
+  test_expect_success 'no push fails while they are upgraded again and finalized' '
+    replace_all "$present" && at 2 cluster finalize && at 3 cluster finalize | grep already &&
+    for n in 1 2 3; do says "$n" "s[\"version\"], s[\"version_rise\"]" "3 None" && push_through "$n" || return; done && no_push_failed'
 
-test_expect_success 'the former release refuses the data, and the cluster refuses the former release' '
-  push_through 1 && end 3 && test_must_fail run 3 "$former" && grep "was written by another release" "$work/3.log" &&
-  test_must_fail run 4 "$former" && grep "upgrade the node with the earlier release" "$work/4.log" && run 3 "$present" && eventually is_whole 3'
+  test_expect_success 'the former release refuses the data, and the cluster refuses the former release' '
+    push_through 1 && end 3 && test_must_fail run 3 "$former" && grep "was written by another release" "$work/3.log" &&
+    test_must_fail run 4 "$former" && grep "upgrade the node with the earlier release" "$work/4.log" && run 3 "$present" && eventually is_whole 3'
+else
+  test_expect_success 'no push fails while all nodes are upgraded' '
+    replace_all "$present"'
+
+  test_expect_success 'what the former release can do leaves the version as it is' '
+    at 1 webhook add ci "http://localhost:$(free_port)/" --scope tool && between_pushes at 2 repo protect tool main &&
+    at 3 repo fork tool copy && between_pushes at 1 repo gc tool --prune now && at 1 repo archive tool &&
+    says 3 "s[\"version\"], s[\"version_rise\"]" "$newest_version None"'
+
+  test_expect_success 'no push fails while all nodes go back, and the former release repacks and archives' '
+    replace_all "$former" && for n in 1 2 3; do has_every_push "$n" || return; done && at 1 webhook list | grep ci &&
+    at 1 repo gc tool && at 1 repo archive tool && at 1 repo fsck copy'
+
+  test_expect_success 'no push fails while they are upgraded again' '
+    replace_all "$present"'
+fi
 
 test_expect_success 'every node has every push' '
   rm "$work/via" && wait "${pid[pusher]}" && unset "pid[pusher]" && no_push_failed &&
@@ -103,13 +134,19 @@ test_expect_success 'every node has every push' '
     same "$(git -C "clone$n" rev-parse HEAD)" "$(git -C w rev-parse HEAD)" || return
   done && at 1 repo fsck tool && ! grep "replica fenced" "$work"/[123].log'
 
-test_expect_success 'a single node goes back, too, and then has three days anew' '
-  for n in 1 2 3; do end "$n" || return; done && rises() { status 5 "s[\"version_rise\"][\"time_unix_micros\"]"; } &&
-  announced() { [[ $(rises) == "$(rises)" ]]; } && founder=5 &&
-  run 5 "$former" && end 5 && run 5 "$present" && git -C w push --quiet --push-option one "$url/tool.git" main && eventually announced && first=$(rises) &&
-  end 5 && run 5 "$present" && same "$(rises)" "$first" &&
-  end 5 && run 5 "$former" && same "$(remote_ref tool refs/heads/main)" "$(git -C w rev-parse HEAD)" &&
-  end 5 && run 5 "$present" && later() { (($(rises) > first)); } && eventually later &&
-  at 5 cluster finalize && end 5 && test_must_fail run 5 "$former" && grep "was written by another release" "$work/5.log"'
+if ((version_rises)); then
+  test_expect_success 'a single node goes back, too, and then has three days anew' '
+    for n in 1 2 3; do end "$n" || return; done && rises() { status 5 "s[\"version_rise\"][\"time_unix_micros\"]"; } &&
+    announced() { [[ $(rises) == "$(rises)" ]]; } && founder=5 &&
+    run 5 "$former" && end 5 && run 5 "$present" && git -C w push --quiet --push-option one "$url/tool.git" main && eventually announced && first=$(rises) &&
+    end 5 && run 5 "$present" && same "$(rises)" "$first" &&
+    end 5 && run 5 "$former" && same "$(remote_ref tool refs/heads/main)" "$(git -C w rev-parse HEAD)" &&
+    end 5 && run 5 "$present" && later() { (($(rises) > first)); } && eventually later &&
+    at 5 cluster finalize && end 5 && test_must_fail run 5 "$former" && grep "was written by another release" "$work/5.log"'
+else
+  test_expect_success 'each release serves what the other restores from their common archive' '
+    at 1 repo archive tool && for n in 1 2 3; do end "$n" || return; done &&
+    restores 5 "$former" "$present" && restores 6 "$present" "$former"'
+fi
 
 test_done

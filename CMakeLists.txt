@@ -41,8 +41,9 @@ add_test(NAME tidy.tool COMMAND ${Python3_EXECUTABLE} tools/tidy_test.py WORKING
 set_tests_properties(tidy.tool PROPERTIES LABELS tidy SKIP_RETURN_CODE 77)
 add_test(NAME tidy.run_tests COMMAND ${Python3_EXECUTABLE} tools/run_tests_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy.check_chains COMMAND ${Python3_EXECUTABLE} tools/check_chains_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME tidy.release_check COMMAND ${Python3_EXECUTABLE} tools/release_check_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 # What tools/run and the package configure: no target may need what only tests have.
 add_test(NAME tidy.without_tests
   COMMAND ${CMAKE_COMMAND} -S ${PROJECT_SOURCE_DIR} -B ${PROJECT_BINARY_DIR}/without_tests -G Ninja
           -DCMAKE_CXX_COMPILER=${CMAKE_CXX_COMPILER} -DBUILD_TESTING=OFF)
-set_tests_properties(tidy.layers tidy.scenarios tidy.check_scenarios tidy.run_tests tidy.check_chains tidy.without_tests PROPERTIES LABELS tidy)
+set_tests_properties(tidy.layers tidy.scenarios tidy.check_scenarios tidy.run_tests tidy.check_chains tidy.release_check tidy.without_tests PROPERTIES LABELS tidy)

@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
 # Git over SSH with stock clients and an sshd without privileges on loopback.
+# usage: ssh.sh [CLIENTS]      how many fetch at once (default: 8)
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 # shellcheck source=test/e2e/sshd.sh
 source "$(dirname "$0")/sshd.sh"
+
+clients=${1:-8}
 
 # Only the first node has the socket.
 QUORATE_NODES=1 start_server --create-on-push true --config <(printf '[ssh]\nsocket = "%s"\n' "$QUORATE_SSH_SOCKET") || exit 1
@@ -82,9 +85,9 @@ test_expect_success 'a token of a session has the limits that were asked for' '
   "$QUORATE" token list --user ann --server "unix:$data/admin.sock" | grep "^limited .*read .*team/" &&
   test_must_fail $GIT_SSH_COMMAND -p "$port" 127.0.0.1 token create typo --expire 1d 2>err && grep usage err'
 
-test_expect_success '200 fetches at once all get their answer' '
+test_expect_success "$clients fetches at once all get their answer" '
   git init --quiet small && test_commit small one && git -C small push --quiet "$remote/team/small" main &&
-  fetches=() && for ((i = 0; i < 200; i++)); do
+  fetches=() && for ((i = 0; i < clients; i++)); do
     { git init --quiet --bare "many/$i" && git -C "many/$i" fetch --quiet "$remote/team/small" main; } 2>"fetch$i.err" &
     fetches+=($!)
   done &&

@@ -87,6 +87,7 @@ test_expect_success 'an archive that begins after objects were removed restores 
   start_node late "$work/late_data" && other_pids+=("$node_pid") && refs "$node_url/pruned.git" >after && same "$(cat after)" "$(cat pruned)" &&
   git clone --quiet "$node_url/pruned.git" pruned_clone && git -C pruned_clone fsck --strict'
 
+# A write that is under way may leave files in the place of the archive. They are removed, as a mount would hide them.
 test_expect_success 'a deletion is refused while the archive lacks a push, and a purge says what becomes of its copy' '
   mkdir "$work/other_archive" && printf "[backup]\ntarget = \"%s\"\nkeep = \"30d\"\n" "$work/other_archive" >"$work/other_config" &&
   start_node waits "$work/waits" --create-on-push true --config "$work/other_config" && other_pids+=("$node_pid") &&
@@ -94,7 +95,7 @@ test_expect_success 'a deletion is refused while the archive lacks a push, and a
   repo archive a && repo purge a "$(git -C e rev-parse try1)" | tee said && grep "expires" said &&
   mv "$work/other_archive" "$work/away" && git -C e push --quiet --force "$node_url/a.git" try3:main &&
   test_must_fail repo delete a 2>said && grep -- "the archive may lack its last pushes.*--without-archive" said && repo delete a --without-archive &&
-  mv "$work/away" "$work/other_archive"'
+  rm -rf "$work/other_archive" && mv --no-target-directory "$work/away" "$work/other_archive"'
 
 test_expect_success 'a fork of SHA-256 comes back without its origin' '
   git init --quiet --object-format=sha256 s && test_commit s one && repo create new --object-format sha256 && git -C s push --quiet "$node_url/new.git" main &&

@@ -1,7 +1,7 @@
 #include "objects/internal/ancestry.h"
 
 #include <algorithm>
-#include <charconv>
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
@@ -9,35 +9,17 @@
 #include <utility>
 #include <vector>
 
+#include "git/parsed_object.h"
+
 namespace quorate::git::internal {
 namespace {
 
 struct Commit {
   std::vector<ObjectId> parents;
-  std::int64_t date = 0;
+  std::uint64_t date = 0;
   bool below_ancestor = false;    // It is the ancestor in question, or reachable from it.
   bool below_descendant = false;  // The same for the descendant.
 };
-
-// Reads only what the walk needs, because old commits may have headers that a full parser refuses.
-Commit ReadCommit(ObjectFormat format, std::string_view content) {
-  constexpr std::string_view kParent = "parent ";
-  constexpr std::string_view kCommitter = "committer ";
-  Commit commit;
-  while (!content.empty() && content.front() != '\n') {
-    const std::string_view line = content.substr(0, content.find('\n'));
-    content.remove_prefix(std::min(content.size(), line.size() + 1));
-    if (line.starts_with(kParent)) {
-      if (const auto id = ObjectId::FromHex(format, line.substr(kParent.size()))) {
-        commit.parents.push_back(*id);
-      }
-    } else if (line.starts_with(kCommitter) && line.find("> ") != std::string_view::npos) {
-      const std::string_view date = line.substr(line.rfind("> ") + 2);
-      std::from_chars(date.data(), date.data() + date.size(), commit.date);
-    }
-  }
-  return commit;
-}
 
 // Walks the history. Dates only decide the order in which it reads commits, so wrong dates do not
 // change the result.
@@ -91,7 +73,10 @@ class Walk {
       return Error(Code::kNotFound, "commit " + id.ToHex() + " does not exist");
     }
     bytes_read_ += object->content.size();
-    return &commits_.emplace(id, ReadCommit(id.format(), object->content)).first->second;
+    ParsedCommit parsed = QUORATE_TRY(ParseCommit(id.format(), object->content));
+    const std::uint64_t date = parsed.Date();
+    return &commits_.emplace(id, Commit{.parents = std::move(parsed.parents), .date = date})
+                .first->second;
   }
 
   const ObjectId ancestor_;
@@ -99,7 +84,7 @@ class Walk {
   std::uint32_t commits_left_;
   std::size_t bytes_read_ = 0;
   std::map<ObjectId, Commit> commits_;
-  std::set<std::pair<std::int64_t, ObjectId>> queue_;  // By date.
+  std::set<std::pair<std::uint64_t, ObjectId>> queue_;  // By date.
 };
 
 // `git merge-base` exits with 1 if the commit is not an ancestor.
@@ -123,7 +108,7 @@ Result<bool> IsAncestorNearby(const ObjectId& ancestor, const ObjectId& descenda
   return Walk(ancestor, find, commits_max).Run(descendant);
 }
 
-std::vector<ObjectId> LeaveNewCommits(
+Result<std::vector<ObjectId>> LeaveNewCommits(
     const ObjectId& id, const std::function<const std::string*(const ObjectId&)>& find_new) {
   std::vector<ObjectId> left;
   std::vector<ObjectId> open = {id};
@@ -136,7 +121,8 @@ std::vector<ObjectId> LeaveNewCommits(
       left.push_back(next);
       continue;
     }
-    for (const ObjectId& parent : ReadCommit(next.format(), *content).parents) {
+    const ParsedCommit commit = QUORATE_TRY(ParseCommit(next.format(), *content));
+    for (const ObjectId& parent : commit.parents) {
       if (seen.insert(parent).second) {
         open.push_back(parent);
       }

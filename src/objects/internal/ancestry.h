@@ -35,7 +35,7 @@ Result<bool> AskGitIsAncestor(const ObjectId& ancestor, const std::vector<Object
 
 // Follows parents from `id` through the commits that `find_new` finds, and returns the first ones
 // that it does not find. New commits are only in memory, and git can read only the others.
-std::vector<ObjectId> LeaveNewCommits(
+Result<std::vector<ObjectId>> LeaveNewCommits(
     const ObjectId& id, const std::function<const std::string*(const ObjectId&)>& find_new);
 
 }  // namespace quorate::git::internal

@@ -76,6 +76,21 @@ TEST(AncestryTest, TheNextCommitIsFoundWithoutReadingTheHistory) {
   EXPECT_EQ(history.IsAncestor(ObjectId::Zero(kSha1), line[99]).error().code(), Code::kNotFound);
 }
 
+TEST(AncestryTest, AParentHeaderAfterTheCommitterNamesNoParent) {
+  const std::string root = CommitContent({.tree = ObjectId::Zero(kSha1), .parents = {}});
+  const ObjectId root_id = IdOf(kSha1, ObjectType::kCommit, root);
+  std::string other = root;
+  other.insert(other.find("\n\n"), "\nparent " + root_id.ToHex());
+  const ObjectId other_id = IdOf(kSha1, ObjectType::kCommit, other);
+  const internal::FindCommit find = [&](const ObjectId& id) -> Result<std::optional<Object>> {
+    return std::optional(Object{ObjectType::kCommit, id == root_id ? root : other});
+  };
+  const auto find_new = [&](const ObjectId& id) { return id == other_id ? &other : nullptr; };
+
+  EXPECT_FALSE(internal::IsAncestorNearby(root_id, other_id, find, 10).value());
+  EXPECT_TRUE(internal::LeaveNewCommits(other_id, find_new).value().empty());
+}
+
 TEST(AncestryTest, CommitsWithVeryManyParentsEndAShortWalk) {
   History history;
   const ObjectId root = history.Commit({}, 1);

@@ -178,8 +178,8 @@ Result<bool> Receiver::IsAncestor(const ObjectId& ancestor, const ObjectId& desc
     return object == nullptr ? nullptr : &object->content;
   };
   const GitPlace place = QUORATE_TRY(Place());
-  return AskGitIsAncestor(ancestor, LeaveNewCommits(descendant, find_new), place,
-                          context_.children);
+  const std::vector<ObjectId> stored = QUORATE_TRY(LeaveNewCommits(descendant, find_new));
+  return AskGitIsAncestor(ancestor, stored, place, context_.children);
 }
 
 // Returns the directories in which git finds the store, and the pack unless that is in memory.

@@ -85,6 +85,7 @@ quorate_module(query
     last_commits_test.cc
     mailmap_test.cc
     merge_test.cc
+    object_text_test.cc
     patch_test.cc
     ref_list_test.cc
     revision_test.cc

@@ -47,6 +47,11 @@ Person ParsePerson(std::string_view line, const Mailmap* mailmap) {
   return person;
 }
 
+std::string_view TakeHeaderValue(std::string_view& headers) {
+  const std::string_view line = TakeLine(headers);
+  return line.substr(line.find(' ') + 1);
+}
+
 bool IsSignatureHeader(std::string_view key) {
   return key == "gpgsig" || key == "gpgsig-sha256";
 }
@@ -66,19 +71,22 @@ SignatureKind KindOfSignature(std::string_view signature) {
 
 Result<CommitText> ReadCommit(Repo& repo, const ObjectId& id, const Mailmap* mailmap) {
   CommitText commit{.id = id, .object = QUORATE_TRY(repo.Read(id, ObjectType::kCommit))};
-  commit.message = commit.object.content;
+  const std::string_view content = commit.object.content;
+  const git::ParsedCommit parsed = QUORATE_TRY(git::ParseCommit(repo.format(), content));
+  // Later headers may also be named "tree" or "parent", and mean nothing to Git.
+  std::string_view links = content.substr(0, content.size() - parsed.rest.size());
+  commit.tree = TakeHeaderValue(links);
+  while (!links.empty()) {
+    commit.parents.push_back(TakeHeaderValue(links));
+  }
+  commit.encoding = parsed.Encoding();
+  commit.message = parsed.rest;
   bool is_signed = false;
   for (std::string_view value = TakeLine(commit.message); !value.empty();
        value = TakeLine(commit.message)) {
     const std::string_view key = TakeLine(value, ' ');
-    if (key == "tree") {
-      commit.tree = value;
-    } else if (key == "parent") {
-      commit.parents.push_back(value);
-    } else if (key == "author" || key == "committer") {
+    if (key == "author" || key == "committer") {
       (key == "author" ? commit.author : commit.committer) = ParsePerson(value, mailmap);
-    } else if (key == "encoding") {
-      commit.encoding = value;
     } else if (IsSignatureHeader(key) && !std::exchange(is_signed, true)) {
       commit.signature = KindOfSignature(value);
     }
@@ -90,7 +98,7 @@ Result<TagText> ReadTag(Repo& repo, const ObjectId& id, const Mailmap* mailmap) 
   TagText tag{.object = QUORATE_TRY(repo.Read(id, ObjectType::kTag))};
   tag.message = tag.object.content;
   for (std::string_view line = TakeLine(tag.message); !line.empty(); line = TakeLine(tag.message)) {
-    if (git::TakePrefix(line, "tagger ")) {
+    if (!tag.tagger && git::TakePrefix(line, "tagger ")) {
       tag.tagger = ParsePerson(line, mailmap);
     }
   }

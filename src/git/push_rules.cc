@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "base/utf8.h"
@@ -34,6 +35,16 @@ std::string ShortId(const ObjectId& id) {
 
 bool IsTooLarge(const Result<std::optional<Object>>& found) {
   return !found && found.error().code() == Code::kResourceExhausted;
+}
+
+// The object check allows further author headers after the committer, and `git log` shows the last one.
+std::set<std::string_view> AuthorAddresses(const ParsedCommit& commit) {
+  const std::size_t last = commit.rest.substr(0, commit.rest.find("\n\n")).rfind("\nauthor ");
+  const ParsedCommit tail{
+      .tree = {},
+      .parents = {},
+      .rest = commit.rest.substr(last == std::string_view::npos ? 0 : last + 1)};
+  return {commit.Author().email, tail.Author().email};
 }
 
 bool HasSignature(const ParsedCommit& commit) {
@@ -179,10 +190,11 @@ void PushRuleJudge::JudgeHeaders(const ParsedCommit& commit, const std::string& 
   if (Finds(message_, MessageOf(commit), name) == false) {
     Say(name, "the message does not match " + message_.Describe());
   }
-  const std::string_view email = commit.Author().email;
-  if (Finds(email_, email, name) == false) {
-    Say(name, fmt::format("the author's address {} does not match {}", VisibleText(email),
-                          email_.Describe()));
+  for (const std::string_view email : AuthorAddresses(commit)) {
+    if (Finds(email_, email, name) == false) {
+      Say(name, fmt::format("the author's address {} does not match {}", VisibleText(email),
+                            email_.Describe()));
+    }
   }
   if (rules_.signed_only && !HasSignature(commit)) {
     Say(name, "the commit is not signed");

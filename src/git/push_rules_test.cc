@@ -121,6 +121,17 @@ TEST_F(PushRulesTest, APathIsChangedByWhatDiffersFromAllParents) {
   EXPECT_FALSE(allows(Commit("removed in a merge", {base, owners}, "other")));
 }
 
+TEST_F(PushRulesTest, TheAuthorThatGitLogShowsIsJudgedToo) {
+  Set("pushrule.email", "@example[.]org$");
+  const ObjectId commit =
+      objects_.Commit({.tree = objects_.Tree({}),
+                       .parents = {},
+                       .message = "two authors\n",
+                       .identity = "A <a@example.org> 1 +0000\nauthor B <b@example.com> 1 +0000"});
+
+  EXPECT_THAT(Refusal(commit), HasSubstr("b@example.com does not match"));
+}
+
 TEST_F(PushRulesTest, ALongHistoryNeedsNoStack) {
   Set("pushrule.email", "@example[.]org$");
   ObjectId tip = Commit("0", {});

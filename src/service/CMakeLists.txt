@@ -169,6 +169,7 @@ quorate_module(service
     write/push_draft.cc
   TESTS
     commands/move_refs_test.cc
+    commands/rename_test.cc
     fetch/ref_answers_test.cc
     fetch/ref_cache_test.cc
     fetch/view_cache_test.cc

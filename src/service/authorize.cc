@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string>
 
 #include "base/check.h"
@@ -85,6 +86,14 @@ Status Decide(const AccessTable& table, const RequestContext& context, Action ac
     case Action::kMaintain:
     case Action::kDelete:
       return NeedLevel(table, context, scope, Level::kAdmin);
+    case Action::kReuseName:
+      return Unless(
+          std::max(table.LevelOnScope(caller, scope), table.LevelOf(caller, scope)) ==
+              Level::kAdmin,
+          context,
+          fmt::format(
+              "may not reuse {}; this needs admin on that name, or on the repository that had it",
+              scope));
     case Action::kShowSettings:
       return NeedAdminOfScope(table, context, scope);
     case Action::kManageWebhooks:

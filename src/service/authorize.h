@@ -26,6 +26,9 @@ enum class Action : std::uint8_t {
   kMaintain,  // Repack, check, purge.
   kDelete,
 
+  // The scope is a name that a repository takes. In addition to kCreate.
+  kReuseName,  // Level admin on this former name, or on the repository to which it leads.
+
   // The scope is a repository, a prefix or "*". Level admin.
   kShowSettings,    // Grants and webhooks.
   kManageWebhooks,  // Not for jobs: what a job sets up must end with its token.

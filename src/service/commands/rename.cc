@@ -32,7 +32,11 @@ Status AuthorizeRenaming(const access::AccessTable& table, const RequestContext&
                     "in GitLab",
                     renaming.from));
   }
-  return Authorize(table, context, Action::kCreate, renaming.to);
+  QUORATE_TRY(Authorize(table, context, Action::kCreate, renaming.to));
+  if (renaming.reuses_name && table.PresentName(renaming.to) != renaming.to) {
+    QUORATE_TRY(Authorize(table, context, Action::kReuseName, renaming.to));
+  }
+  return Ok();
 }
 
 void CompareHooks(const access::AccessTable& table, const access::Renaming& renaming,

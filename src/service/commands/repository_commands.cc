@@ -42,6 +42,11 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
   const bool reuses_name = options.reuses_name;
   if (reuses_name) {  // Another node may have freed it a moment ago.
     QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+    // If it becomes a former name only after this check, the creation must not take it.
+    options.reuses_name = node.access().PresentName(options.name) != options.name;
+  }
+  if (options.reuses_name) {
+    QUORATE_TRY(Authorize(node.access(), context, Action::kReuseName, options.name));
   }
   RepositoryHandle made = QUORATE_TRY(Await<Result<RepositoryHandle>>(
       [&](cluster::FindDone done) { node.CreateRepository(std::move(options), std::move(done)); }));

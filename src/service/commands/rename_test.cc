@@ -1,0 +1,56 @@
+// The rights that taking a name needs, and commands during which a name changes its repository.
+#include "service/commands/rename.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "service/commands/repository_commands.h"
+#include "service/testing/service_world.h"
+
+namespace quorate::service {
+namespace {
+
+using ::testing::HasSubstr;
+
+// Bob administers bob/, where he has the repository bob/x, and writes in team/.
+class RenameTest : public ServiceTest {
+ protected:
+  void SetUp() override {
+    ASSERT_TRUE(changes_.Grant("bob", "bob/", access::Level::kAdmin));
+    ASSERT_TRUE(changes_.Grant("bob", "team/", access::Level::kWrite));
+    ASSERT_TRUE(world_.Create("bob/x"));
+  }
+
+  template <class T>
+  static std::string Said(const Result<T>& result) {
+    return result ? "ok" : result.error().message();
+  }
+  std::string Rename(const RequestContext& context, const std::string& from,
+                     const std::string& to) {
+    return Said(RenameRepository(services(), context, *world_.Find(from).value(),
+                                 {.from = from, .to = to, .reuses_name = true}));
+  }
+  std::string CreateAsBob(const std::string& name) {
+    return Said(CreateRepository(services(), bob_, {.name = name, .reuses_name = true}));
+  }
+
+  access::AccessChanges changes_ = world_.node->ChangeAccess("test");
+};
+
+TEST_F(RenameTest, ReuseNeedsAdminOnTheNameOrOnItsRepository) {
+  ASSERT_EQ(Rename(ann_, "team/tool", "team/kit"), "ok");
+  ASSERT_EQ(Rename(ann_, "team/kit", "secure/kit"), "ok");
+  EXPECT_THAT(CreateAsBob("team/tool"), HasSubstr("may not reuse"));
+  EXPECT_THAT(Rename(bob_, "bob/x", "team/tool"), HasSubstr("may not reuse"));
+  EXPECT_EQ(CreateAsBob("team/unused"), "ok");
+
+  ASSERT_TRUE(changes_.Grant("bob", "team/tool", access::Level::kAdmin));
+  EXPECT_EQ(CreateAsBob("team/tool"), "ok");
+  ASSERT_TRUE(changes_.Grant("bob", "secure/", access::Level::kAdmin));
+  EXPECT_EQ(Rename(bob_, "bob/x", "team/kit"), "ok");
+}
+
+}  // namespace
+}  // namespace quorate::service

@@ -94,6 +94,11 @@ Status Decide(const AccessTable& table, const RequestContext& context, Action ac
           fmt::format(
               "may not reuse {}; this needs admin on that name, or on the repository that had it",
               scope));
+    case Action::kRenameWithSettings:
+      return Unless(table.LevelOnScope(caller, scope) == Level::kAdmin, context,
+                    fmt::format("needs admin on {}, because one of the two names has grants, "
+                                "webhooks or scripts of its own, or other scripts would apply",
+                                scope));
     case Action::kShowSettings:
       return NeedAdminOfScope(table, context, scope);
     case Action::kManageWebhooks:

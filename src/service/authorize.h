@@ -27,7 +27,8 @@ enum class Action : std::uint8_t {
   kDelete,
 
   // The scope is a name that a repository takes. In addition to kCreate.
-  kReuseName,  // Level admin on this former name, or on the repository to which it leads.
+  kReuseName,           // Level admin on this former name, or on the repository to which it leads.
+  kRenameWithSettings,  // Level admin on the name.
 
   // The scope is a repository, a prefix or "*". Level admin.
   kShowSettings,    // Grants and webhooks.

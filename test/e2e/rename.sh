@@ -70,6 +70,8 @@ test_expect_success 'what has exactly that name moves along, and the command pri
   for scope in team/tool team/ platform/; do set_hook post-receive $scope "cut -d\" \" -f2 >>$work/told-${scope//\//-}" || return 1; done &&
   push ci team/tool && eventually has_lines "$work/told-team-tool" 1 && git -C w rev-parse main >expected &&
   eventually scripts_are_through &&
+  test_must_fail as ann repo rename team/tool platform/tool 2>why && grep "needs admin on platform/tool" why &&
+  quorate grant set ann admin platform/tool &&
   as ann repo rename team/tool platform/tool >report &&
   same "$(tail -n +2 report)" "eve gains access: none -> read
 bob loses access: write -> none

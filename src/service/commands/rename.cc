@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <string>
@@ -21,6 +22,21 @@
 namespace quorate::service {
 namespace {
 
+// Whether the rename does more to its new name than a creation and a push could do.
+bool TouchesSettings(const access::AccessTable& table, const access::Renaming& renaming) {
+  const auto is_of_a_name = [&renaming](const auto& setting) {
+    return setting.scope == renaming.from || setting.scope == renaming.to;
+  };
+  const auto covers_only_one = [&renaming](const access::AccessTable::ScriptEntry& script) {
+    return access::Covers(script.scope, renaming.from) != access::Covers(script.scope, renaming.to);
+  };
+  return std::ranges::any_of(table.Scripts(), covers_only_one) ||
+         std::ranges::any_of(table.Webhooks(),
+                             [&](const auto& named) { return is_of_a_name(named.second); }) ||
+         std::ranges::any_of(table.Grants(), is_of_a_name);
+}
+
+// StageRenaming() reads all of these settings, so a change after this check is a conflict.
 Status AuthorizeRenaming(const access::AccessTable& table, const RequestContext& context,
                          const access::Renaming& renaming) {
   QUORATE_TRY(Authorize(table, context, Action::kDelete, renaming.from));
@@ -36,7 +52,8 @@ Status AuthorizeRenaming(const access::AccessTable& table, const RequestContext&
   if (renaming.reuses_name && table.PresentName(renaming.to) != renaming.to) {
     QUORATE_TRY(Authorize(table, context, Action::kReuseName, renaming.to));
   }
-  return Ok();
+  const Status administers = Authorize(table, context, Action::kRenameWithSettings, renaming.to);
+  return administers || !TouchesSettings(table, renaming) ? Ok() : administers;
 }
 
 void CompareHooks(const access::AccessTable& table, const access::Renaming& renaming,

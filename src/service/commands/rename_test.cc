@@ -52,5 +52,30 @@ TEST_F(RenameTest, ReuseNeedsAdminOnTheNameOrOnItsRepository) {
   EXPECT_EQ(Rename(bob_, "bob/x", "team/kit"), "ok");
 }
 
+TEST_F(RenameTest, AWriterNeitherBringsNorMeetsSettings) {
+  const auto refused = HasSubstr("needs admin on team/x");
+  for (const char* name : {"bob/x", "team/x"}) {
+    ASSERT_TRUE(changes_.Grant("ann", name, access::Level::kRead));
+    EXPECT_THAT(Rename(bob_, "bob/x", "team/x"), refused);
+    ASSERT_TRUE(changes_.Grant("ann", name, access::Level::kNone));
+
+    ASSERT_TRUE(changes_.AddWebhook("ci", {.url = "http://127.0.0.1:1/", .scope = name}));
+    EXPECT_THAT(Rename(bob_, "bob/x", "team/x"), refused);
+    ASSERT_TRUE(changes_.RemoveWebhook("ci"));
+  }
+  ASSERT_TRUE(changes_.SetScript("update", "*", "#!/bin/sh\n"));
+  EXPECT_EQ(Rename(bob_, "bob/x", "team/x"), "ok");
+}
+
+TEST_F(RenameTest, OtherScriptsNeedAdminOnTheNewName) {
+  ASSERT_TRUE(changes_.SetScript("pre-receive", "team/strict/", "#!/bin/sh\nexit 1\n"));
+  EXPECT_THAT(Rename(bob_, "bob/x", "team/strict/x"), HasSubstr("needs admin on"));
+  ASSERT_TRUE(changes_.SetScript("pre-receive", "bob/", "#!/bin/sh\nexit 1\n"));
+  EXPECT_THAT(Rename(bob_, "bob/x", "team/x"), HasSubstr("needs admin on"));
+
+  ASSERT_TRUE(changes_.Grant("bob", "team/", access::Level::kAdmin));
+  EXPECT_EQ(Rename(bob_, "bob/x", "team/strict/x"), "ok");
+}
+
 }  // namespace
 }  // namespace quorate::service

@@ -77,5 +77,12 @@ TEST_F(RenameTest, OtherScriptsNeedAdminOnTheNewName) {
   EXPECT_EQ(Rename(bob_, "bob/x", "team/strict/x"), "ok");
 }
 
+TEST_F(RenameTest, AFirstPushDoesNotFollowANameThatHasBecomeAFormerOne) {
+  ASSERT_EQ(Rename(ann_, "team/tool", "secure/tool"), "ok");
+  repository_ = nullptr;  // The push has looked for the name before it existed.
+
+  EXPECT_THAT(Verdict(Push(bob_, "refs/heads/main", Commit("x"))), HasSubstr("push again"));
+}
+
 }  // namespace
 }  // namespace quorate::service

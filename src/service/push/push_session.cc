@@ -198,6 +198,10 @@ Awaitable<Status> PushSession::Prepare(PushTarget target, git::PushRequest& requ
   if (!repository) {
     co_return std::move(repository).error();
   }
+  // CreateForPush() also finds a repository that has had the name meanwhile.
+  if (action == Action::kCreate && (*repository)->name() != target.name) {
+    co_return Error(Code::kUnavailable, target.name + " has just been renamed; push again");
+  }
   repository_ = *std::move(repository);
   co_return Ok();
 }

@@ -225,16 +225,29 @@ void Node::Impl::FindKnown(const std::string& name, const Status& current, FindD
 }
 
 void Node::Impl::DeleteRepository(std::string name, WithoutMajority without_majority,
-                                  Callback<Status> done) {
+                                  std::optional<PartitionId> meant, Callback<Status> done) {
   const std::string sought = name;
-  LookFor(sought, [this, name = std::move(name), without_majority,
+  LookFor(sought, [this, name = std::move(name), without_majority, meant,
                    done = std::move(done)](Status current) mutable {
     if (!current) {
       std::move(done)(std::move(current));
       return;
     }
+    const std::optional<CatalogRecord> record = catalog_->Find(name);
+    if (meant && (!record || record->partition != *meant)) {
+      std::move(done)(catalog_->FindName(*meant) ? internal::RenamedMeanwhile(name)
+                                                 : internal::NoSuch(name));
+      return;
+    }
+    const auto delete_here = [&](Callback<Status> then) {
+      if (record) {
+        repositories_->Delete(record->partition, std::move(then));
+      } else {  // Waits for a creation that is under way.
+        repositories_->Delete(name, std::move(then));
+      }
+    };
     if (others_ == nullptr) {
-      repositories_->Delete(name, std::move(done));
+      delete_here(std::move(done));
       return;
     }
     auto announce = [this, name, done = std::move(done)](Status deleted) mutable {
@@ -245,13 +258,12 @@ void Node::Impl::DeleteRepository(std::string name, WithoutMajority without_majo
       others_->services().notices().DeletedElsewhere(
           name, [done = std::move(done)]() mutable { std::move(done)(Ok()); });
     };
-    const std::optional<CatalogRecord> record = catalog_->Find(name);
     if (record && meta_->has_others() && version_.in_use() >= kVersionOfGroupRecords &&
         !QUORATE_PLANTED(mistakes, delete_without_entry)) {
       others_->services().deletion().Delete(name, record->partition, without_majority,
                                             std::move(announce));
     } else {
-      repositories_->Delete(name, std::move(announce));
+      delete_here(std::move(announce));
     }
   });
 }
@@ -334,8 +346,8 @@ void Node::ReleaseUnchanged(std::shared_ptr<Repository> repository, Callback<Sta
 }
 
 void Node::DeleteRepository(std::string name, Callback<Status> done,
-                            WithoutMajority without_majority) {
-  impl_->DeleteRepository(std::move(name), without_majority, std::move(done));
+                            WithoutMajority without_majority, std::optional<PartitionId> meant) {
+  impl_->DeleteRepository(std::move(name), without_majority, meant, std::move(done));
 }
 
 void Node::Announce(std::string http_address) {

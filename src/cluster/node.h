@@ -79,9 +79,10 @@ class Node {
   void ReleaseUnchanged(std::shared_ptr<Repository> repository, Callback<Status> done);
   // Its name is free and its data gone when `done` runs. kNotFound. After another error it may be
   // half gone: then nobody finds it any more, and deleting it again, or a restart, finishes that.
-  // kUnavailable: its group has no majority.
+  // kUnavailable: its group has no majority. kConflict: `meant` is given, and no longer has this name.
   void DeleteRepository(std::string name, Callback<Status> done,
-                        WithoutMajority without_majority = WithoutMajority::kRefuse);
+                        WithoutMajority without_majority = WithoutMajority::kRefuse,
+                        std::optional<PartitionId> meant = std::nullopt);
 
   // Makes a repository with the objects and references of another one. Costs no space, whatever its size. Fails like
   // CreateRepository() and FindRepository(). Blocks.

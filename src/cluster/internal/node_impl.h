@@ -71,7 +71,8 @@ class Node::Impl {
   std::string cluster_id() const { return records_->identity()->cluster; }
   OtherNodes* others() { return others_.get(); }
   void FindRepository(const std::string& name, FindDone done);
-  void DeleteRepository(std::string name, WithoutMajority without_majority, Callback<Status> done);
+  void DeleteRepository(std::string name, WithoutMajority without_majority,
+                        std::optional<PartitionId> meant, Callback<Status> done);
   Status TransferLeadership(PartitionId id, NodeId to);
   Status TransferElsewhere(PartitionId id, NodeId to);
   const DiskGuard& guard() const { return guard_; }

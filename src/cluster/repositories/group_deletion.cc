@@ -90,6 +90,9 @@ Status GroupDeletion::DeleteNow(const std::string& name, PartitionId meant,
   if (!current) {
     return internal::NoSuch(name);
   }
+  if (deps_.catalog.FindName(meant).value_or(name) != name) {
+    return internal::RenamedMeanwhile(name);
+  }
   const Status committed =
       current->state == CatalogRecord::State::kDeleting ? Ok() : Commit(current->partition);
   if (!committed && without_majority == WithoutMajority::kRefuse) {

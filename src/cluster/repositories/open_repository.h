@@ -29,6 +29,10 @@ inline Error NoSuch(const std::string& name) {
   return Error(Code::kNotFound, fmt::format("there is no repository {}", name));
 }
 
+inline Error RenamedMeanwhile(const std::string& name) {
+  return Error(Code::kConflict, fmt::format("{} was renamed meanwhile; nothing was done", name));
+}
+
 inline Error WasDeleted() {
   return Error(Code::kNotFound, "the repository was deleted");
 }

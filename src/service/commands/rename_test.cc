@@ -35,6 +35,10 @@ class RenameTest : public ServiceTest {
   std::string CreateAsBob(const std::string& name) {
     return Said(CreateRepository(services(), bob_, {.name = name, .reuses_name = true}));
   }
+  void GiveTheNameOfToolToX() {
+    EXPECT_EQ(Rename(ann_, "team/tool", "team/old"), "ok");
+    EXPECT_EQ(Rename(ann_, "bob/x", "team/tool"), "ok");
+  }
 
   access::AccessChanges changes_ = world_.node->ChangeAccess("test");
 };
@@ -82,6 +86,21 @@ TEST_F(RenameTest, AFirstPushDoesNotFollowANameThatHasBecomeAFormerOne) {
   repository_ = nullptr;  // The push has looked for the name before it existed.
 
   EXPECT_THAT(Verdict(Push(bob_, "refs/heads/main", Commit("x"))), HasSubstr("push again"));
+}
+
+TEST_F(RenameTest, ADeletionSparesBothIfTheNameMovesWhileItWaits) {
+  const auto catch_up = [this](const std::string&) {
+    GiveTheNameOfToolToX();
+    return Ok();
+  };
+  world_.node->SetArchive({.describe = [] { return cluster::ArchiveDescription(); },
+                           .archived = [](PartitionId) { return Lsn{}; },
+                           .catch_up = catch_up});
+
+  EXPECT_THAT(Said(DeleteRepository(services(), ann_, "team/tool", {})),
+              HasSubstr("renamed meanwhile"));
+  EXPECT_TRUE(world_.Find("team/tool"));
+  EXPECT_TRUE(world_.Find("team/old"));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "cluster/meta/catalog.h"
 #include "service/authorize.h"
 #include "service/commands/await.h"
 #include "service/commands/rename.h"
@@ -30,6 +31,19 @@ Status StageDefaultBranch(txn::Transaction& transaction, const cluster::Reposito
   head.symref = branch;
   return transaction.StageHead(repository.id(), std::move(head), std::nullopt,
                                has_branches ? txn::HeadTarget::kExisting : txn::HeadTarget::kAny);
+}
+
+// Does not open the repository, which may be damaged or on other nodes.
+Result<PartitionId> FindForDeletion(cluster::Node& node, const RequestContext& context,
+                                    const std::string& name) {
+  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+  QUORATE_TRY(Authorize(node.access(), context, Action::kDelete, name));
+  QUORATE_TRY(CheckIsNotFormer(node.access(), name));
+  const std::optional<cluster::CatalogRecord> record = QUORATE_TRY(cluster::ReadRecord(meta, name));
+  if (!record) {
+    return Error(Code::kNotFound, fmt::format("there is no repository {}", name));
+  }
+  return record->partition;
 }
 
 }  // namespace
@@ -60,8 +74,8 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
 Status DeleteRepository(const Services& services, const RequestContext& context,
                         const std::string& name, const DeletionOptions& options) {
   cluster::Node& node = services.deps.node;
-  QUORATE_TRY(Authorize(node.access(), context, Action::kDelete, name));
-  QUORATE_TRY(CheckIsNotFormer(node.access(), name));
+  // The name may go to another repository during the wait for the archive.
+  const PartitionId meant = QUORATE_TRY(FindForDeletion(node, context, name));
   if (options.without_majority == cluster::WithoutMajority::kDelete || options.without_archive) {
     QUORATE_TRY(Authorize(node.access(), context, Action::kManageCluster));
     if (!services.options.archive.target.empty()) {
@@ -74,7 +88,7 @@ Status DeleteRepository(const Services& services, const RequestContext& context,
                      "). Try again later. An administrator can add --without-archive");
   }
   return Await<Status>([&](Callback<Status> done) {
-    node.DeleteRepository(name, std::move(done), options.without_majority);
+    node.DeleteRepository(name, std::move(done), options.without_majority, meant);
   });
 }
 

@@ -14,6 +14,7 @@
 #include "cluster/common/unsafe_options.h"
 #include "cluster/housekeeping/fork_lfs_files.h"
 #include "cluster/internal/node_impl.h"
+#include "cluster/repositories/open_repository.h"
 #include "git/lfs_pointer.h"
 #include "txn/blocking.h"
 
@@ -90,6 +91,9 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
   QUORATE_TRY(version_.Require(kVersionOfRemovals));
   const std::shared_ptr<Repository> origin = QUORATE_TRY(
       Await<Found>([&](FindDone done) { FindRepository(options.from, std::move(done)); }));
+  if (options.meant && origin->partition() != *options.meant) {
+    return internal::RenamedMeanwhile(options.from);
+  }
   const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(origin->transactions()));
   const auto info = QUORATE_TRY(snapshot.FindRepository(origin->id()));
   if (!info) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -71,6 +72,7 @@ struct CreateRepositoryOptions {
 // What a fork takes over, and who makes it.
 struct ForkOptions {
   std::string from;
+  std::optional<PartitionId> meant{};  // kConflict if `from` leads to another repository by now.
   std::string to;
   std::string actor;
   // Stages the references of the fork, which has the objects of `origin` by then. An error ends

@@ -63,6 +63,7 @@ Status Fork(const Services& services, const RequestContext& context,
         PusherOf(services, context, !context.is_gitlab && RunsScripts(services, name)));
   };
   return node.Fork({.from = origin.name(),
+                    .meant = origin.partition(),
                     .to = name,
                     .actor = context.actor,
                     .stage_refs = stage,

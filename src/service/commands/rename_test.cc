@@ -103,5 +103,17 @@ TEST_F(RenameTest, ADeletionSparesBothIfTheNameMovesWhileItWaits) {
   EXPECT_TRUE(world_.Find("team/old"));
 }
 
+TEST_F(RenameTest, AForkTakesNoOtherRepositoryForItsOrigin) {
+  GiveTheNameOfToolToX();
+  const Status forked =
+      world_.node->Fork({.from = "team/tool",
+                         .meant = repository_->partition(),
+                         .to = "fork",
+                         .actor = "ann",
+                         .stage_refs = [](const auto&, const auto&, auto&) { return Ok(); }});
+
+  EXPECT_THAT(Said(forked), HasSubstr("renamed meanwhile"));
+}
+
 }  // namespace
 }  // namespace quorate::service

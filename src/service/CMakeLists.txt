@@ -36,6 +36,7 @@ quorate_module(service
     fetch/upload_archive.h
     fetch/upload_pack_process.h
     fetch/view_cache.h
+    fork_guard.h
     import/copy_refs.h
     import/create_filled.h
     import/import_pack.h
@@ -120,6 +121,7 @@ quorate_module(service
     fetch/upload_archive.cc
     fetch/upload_pack_process.cc
     fetch/view_cache.cc
+    fork_guard.cc
     import/copy_refs.cc
     import/create_filled.cc
     import/import_pack.cc
@@ -173,6 +175,7 @@ quorate_module(service
     fetch/ref_answers_test.cc
     fetch/ref_cache_test.cc
     fetch/view_cache_test.cc
+    fork_guard_test.cc
     layer_test.cc
     lfs/locks_test.cc
     process_limiter_test.cc

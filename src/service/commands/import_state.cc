@@ -17,6 +17,7 @@
 #include "service/authorize.h"
 #include "service/commands/repository_commands.h"
 #include "service/commands/transact.h"
+#include "service/fork_guard.h"
 
 namespace quorate::service {
 namespace {
@@ -159,6 +160,9 @@ Status BeginImport(const Services& services, const RequestContext& context,
 
 Status FinishImport(const Services& services, const RequestContext& context,
                     cluster::Repository& repository, const std::optional<std::string>& head) {
+  if (head && !head->starts_with(kSymbolicHead)) {
+    QUORATE_TRY(CheckForkIsWritable(services, context, repository));
+  }
   const auto stage = [&](txn::Transaction& transaction) -> Status {
     if (head) {
       txn::RefValue value = QUORATE_TRY(ParseImportedHead(transaction, repository, *head));

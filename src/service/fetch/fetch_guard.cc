@@ -1,20 +1,14 @@
 #include "service/fetch/fetch_guard.h"
 
 #include <algorithm>
-#include <chrono>
 #include <set>
 
 #include "git/fetch_request.h"
 #include "net/asio.h"
+#include "service/fork_guard.h"
 #include "service/read_repository.h"
 
 namespace quorate::service {
-namespace {
-
-constexpr std::chrono::milliseconds kPause(100);
-constexpr int kPausesMax = 600;
-
-}  // namespace
 
 bool NeedsGuard(const cluster::Repository& repository) {
   auto& objects = const_cast<cluster::Repository&>(repository).objects();
@@ -41,13 +35,11 @@ Awaitable<Result<std::optional<git::ObjectId>>> FindRefusedWant(const Services& 
   if (!read) {
     co_return read.error();
   }
-  asio::steady_timer pause(co_await asio::this_coro::executor);
-  for (int i = 0; !wants.empty() && repository.objects().has_strangers(); ++i) {
-    if (i == kPausesMax) {
-      co_return Error(Code::kUnavailable, "the fork is not ready yet; try again");
+  if (!wants.empty()) {
+    const Status ready = co_await AwaitNoStrangers(services, repository);
+    if (!ready) {
+      co_return ready.error();
     }
-    pause.expires_after(kPause);
-    co_await pause.async_wait(asio::use_awaitable);
   }
   const auto refused = std::ranges::find_if(wants, is_dropped);
   co_return refused == wants.end() ? std::nullopt : std::optional(*refused);

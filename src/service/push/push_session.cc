@@ -10,6 +10,7 @@
 #include "net/hop.h"
 #include "service/authenticate.h"
 #include "service/authorize.h"
+#include "service/fork_guard.h"
 #include "service/push/first_push.h"
 #include "service/push/held_commit.h"
 #include "service/push/import_push.h"
@@ -201,6 +202,10 @@ Awaitable<Status> PushSession::Prepare(PushTarget target, git::PushRequest& requ
   // CreateForPush() also finds a repository that has had the name meanwhile.
   if (action == Action::kCreate && (*repository)->name() != target.name) {
     co_return Error(Code::kUnavailable, target.name + " has just been renamed; push again");
+  }
+  Status ready = co_await AwaitForkIsWritable(services_, context_, **repository);
+  if (!ready) {
+    co_return ready;
   }
   repository_ = *std::move(repository);
   co_return Ok();

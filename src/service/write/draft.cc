@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "git/repository_settings.h"
+#include "service/fork_guard.h"
 #include "service/process_limiter.h"
 
 namespace quorate::service {
@@ -37,6 +38,11 @@ Result<std::unique_ptr<Draft>> Draft::Open(Worker& worker, const RequestContext&
                                            RepositoryHandle repository) {
   auto draft = std::make_unique<Draft>(worker, context, std::move(repository));
   QUORATE_TRY(draft->Refresh());
+  if (draft->repository_->objects().has_strangers()) {  // Other drafts need no change of threads.
+    QUORATE_TRY(worker.pauser().Await<Status>(
+        [&] { return AwaitForkIsWritable(worker.services(), context, *draft->repository_); }));
+    QUORATE_TRY(draft->Refresh());
+  }
   return draft;
 }
 

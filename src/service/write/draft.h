@@ -24,7 +24,7 @@ namespace quorate::service {
 // Belongs to its worker. It holds no thread, permit, lock or transaction between calls.
 class Draft {
  public:
-  // `worker` and `context` outlive it. Fails like RepositoryReader::Open().
+  // `worker` and `context` outlive it. Fails like RepositoryReader::Open() and AwaitForkIsWritable().
   static Result<std::unique_ptr<Draft>> Open(Worker& worker, const RequestContext& context,
                                              RepositoryHandle repository);
   Draft(Worker& worker, const RequestContext& context, RepositoryHandle repository);

@@ -77,6 +77,16 @@ Status CommitAsLeader(Repository& repository, const std::string& actor, const Ta
   }
 }
 
+Result<bool> LacksReferences(Repository& repository) {
+  const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
+  bool lacks = true;
+  QUORATE_TRY(snapshot.ForEachRef(repository.id(), "refs/", [&lacks](const txn::Ref&) {
+    lacks = false;
+    return false;
+  }));
+  return lacks;
+}
+
 }  // namespace
 
 Status Node::Impl::Fork(const ForkOptions& options) {
@@ -129,9 +139,11 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
     QUORATE_TRY(CommitAsLeader(
         *fork, options.actor, [&] { return TakeLead(*fork); }, stage));
     QUORATE_TRY(ForkLfsFiles(*object_tasks_, *origin, snapshot, *fork, options, env_.clock));
-    if (options.removes_strangers) {
+    if (options.removes_strangers || (options.is_complete && QUORATE_TRY(LacksReferences(*fork)))) {
       QUORATE_FAULT("cluster.fork_before_prune");
-      QUORATE_TRY(Prune(*fork, {.cancelled = options.cancelled, .without_archive = true}));
+      QUORATE_TRY(Prune(*fork, {.cancelled = options.cancelled,
+                                .without_archive = true,
+                                .fork_is_complete = options.is_complete}));
     }
     return Ok();
   };

@@ -41,5 +41,12 @@ TEST_F(ForkGuardTest, AReaderOfTheOriginDoesNotWait) {
   EXPECT_TRUE(CheckForkIsWritable(services(), bob_, *repository_));
 }
 
+TEST_F(ForkGuardTest, AForkWithoutReferencesHasNoObjects) {
+  ForkWithLevelOnOrigin(access::Level::kNone);
+
+  EXPECT_NE(Verdict(Push(bob_, "refs/heads/x", Commit("x", {secret_.commit}))), "ok");
+  EXPECT_EQ(Verdict(Push(bob_, "refs/heads/x", secret_)), "ok");
+}
+
 }  // namespace
 }  // namespace quorate::service

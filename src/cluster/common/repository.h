@@ -83,6 +83,8 @@ struct ForkOptions {
   // Removes the objects that these references do not need, before any client finds the fork. kResourceExhausted: they
   // are too many for one entry.
   bool removes_strangers = false;
+  // No later step adds references that need objects of the origin. So a fork without references loses them all at once.
+  bool is_complete = false;
   std::stop_token cancelled{};
 };
 

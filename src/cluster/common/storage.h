@@ -45,6 +45,8 @@ struct PruneOptions {
   bool without_archive = false;
   // For a purge, like `named`: only these LFS files, unless a reference reaches a pointer to one.
   std::vector<Sha256Digest> named_lfs_files{};
+  // ForkOptions::is_complete. Otherwise a fork without references keeps all objects.
+  bool fork_is_complete = false;
 };
 
 struct PruneReport {

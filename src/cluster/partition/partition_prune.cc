@@ -174,7 +174,7 @@ Result<PruneReport> Partition::DropObjects(const PruneOptions& options,
     Tips tips = QUORATE_TRY(FindTips(snapshot, since, options.archived));
     // A fork gets its objects before its references, which may need all of them.
     if (objects_->has_strangers() && options.named.empty() && tips.references.empty() &&
-        tips.recent.empty()) {
+        tips.recent.empty() && !options.fork_is_complete) {
       return PruneReport{};
     }
     const std::unique_ptr<git::DropPlan> plan =

@@ -68,6 +68,7 @@ Status Fork(const Services& services, const RequestContext& context,
                     .actor = context.actor,
                     .stage_refs = stage,
                     .removes_strangers = choices.removes_strangers,
+                    .is_complete = !context.is_gitlab,
                     .cancelled = choices.cancelled});
 }
 

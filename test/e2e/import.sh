@@ -154,6 +154,15 @@ test_expect_success 'a harmful history stays unfinished, until --fsck admits it 
   test_must_fail quorate repo fork harm forked && quorate repo import --fsck hasDotgit=warn harm.git && arrived harm.git harm &&
   quorate repo config list harm >said && ! grep -i fsck said'
 
+test_expect_success 'the API neither shows an unfinished import nor builds on it' '
+  ask_half() { curl --silent --output said --write-out "%{http_code}" "$url/api/v1/repositories/half.git/$1" "${@:2}"; } &&
+  write="{\"branch\":\"main\",\"message\":\"m\",\"files\":[{\"path\":\"new\",\"content\":\"x\"}]}" &&
+  curl --silent --fail --json "{\"name\":\"half\"}" "$url/api/v1/imports" &&
+  git init --quiet half && test_commit half one && git -C half push --quiet -o quorate.import "$url/half.git" main &&
+  for route in archive tree commits; do same "$(ask_half "$route?rev=main")" 409 && grep "is not finished" said || return 1; done &&
+  same "$(ask_half commits --json "$write")" 409 && grep "is not finished" said &&
+  quorate repo config set half quorate.import finished && same "$(ask_half "archive?rev=main")" 200 && quorate repo delete half'
+
 test_expect_success 'a history goes in steps that the server takes' '
   make_source long.git && for _ in 1 2 3 4 5 6; do advance long.git trunk 40000 || return 1; done && quorate repo create long &&
   quorate repo config set long receive.maxInputSize 100000 && quorate repo import long.git && arrived long.git long &&

@@ -50,6 +50,10 @@ Result<std::unique_ptr<RepositoryReader>> RepositoryReader::Open(Worker& worker,
   } else if (!options.may_skip_barrier || !node.CheckContact()) {
     QUORATE_TRY(reader->CatchUp());
   }
+  if (!context.is_gitlab) {  // Its repositories are not imported in this way.
+    QUORATE_TRY(reader->CatchUp());
+    QUORATE_TRY(CheckNotImporting(*QUORATE_TRY(ReadSettings(*reader->view_))));
+  }
   return reader;
 }
 

@@ -34,7 +34,7 @@ struct ReadOptions {
 class RepositoryReader final : private query::Host {
  public:
   // Needs the rights of a fetch. Hides the references that a fetch would hide, unless the caller may see them. Also fails
-  // like ReadRepository().
+  // like ReadRepository() and CheckNotImporting().
   static Result<std::unique_ptr<RepositoryReader>> Open(Worker& worker,
                                                         const RequestContext& context,
                                                         RepositoryHandle repository,

@@ -327,8 +327,9 @@ void BranchWriter::BackOff() {
 
 // A commit on a hidden branch would show its files.
 Result<std::optional<git::ObjectId>> BranchWriter::TipIn(const txn::Snapshot& snapshot) const {
-  if (QUORATE_TRY(ReadSettings(snapshot, repository_->id()))
-          ->hidden_from_fetches.Hides(write_.branch) &&
+  const git::SharedSettings settings = QUORATE_TRY(ReadSettings(snapshot, repository_->id()));
+  QUORATE_TRY(CheckNotImporting(*settings));  // A pipelined attempt opens no draft.
+  if (settings->hidden_from_fetches.Hides(write_.branch) &&
       !Authorize(services_.deps.node.access(), context_, Action::kSeeHiddenRefs,
                  repository_->name())) {
     return Error(Code::kPermissionDenied,

@@ -9,11 +9,14 @@
 #include "service/commands/change_access.h"
 #include "service/commands/configure.h"
 #include "service/commands/fork.h"
+#include "service/commands/import_state.h"
 #include "service/commands/repository_commands.h"
 #include "service/commands/restoration.h"
 #include "service/commands/webhook_commands.h"
 #include "service/fetch/fetch_session.h"
+#include "service/repository_settings.h"
 #include "service/testing/service_world.h"
+#include "txn/blocking.h"
 
 namespace quorate::service {
 namespace {
@@ -129,6 +132,23 @@ TEST_F(LayerTest, TheScriptsForItsNameJudgeAFork) {
   EXPECT_THAT(refused.error().message(), HasSubstr("no " + first_.commit.ToHex()));
   EXPECT_EQ(CodeOf(world_.Find("strict/tool")), "not_found");
   EXPECT_EQ(CodeOf(Fork(services(), ann_, *repository_, "easy/tool")), "ok");
+}
+
+TEST_F(LayerTest, TheNextPageOfAnImportBeginsAtAVisibleReference) {
+  for (const char* ref : {"refs/heads/a", "refs/heads/hidden", "refs/heads/z"}) {
+    ASSERT_EQ(Verdict(Push(ann_, ref, first_)), "ok");
+  }
+  ASSERT_TRUE(
+      Configure(services(), ann_, *repository_,
+                {{.name = "transfer.hiderefs", .values = {"refs/heads/hidden"}, .expected = {}}}));
+  const RepositoryView view =
+      ViewOf(*repository_, txn::AwaitSnapshot(repository_->transactions()).value()).value();
+
+  const ImportedRefs page =
+      ReadImportedRefs(view, ReadSettings(view).value()->hidden_from_fetches, "", 1).value();
+
+  EXPECT_THAT(page.refs, testing::ElementsAre(testing::Key("refs/heads/a")));
+  EXPECT_EQ(page.next, "refs/heads/z");
 }
 
 TEST_F(LayerTest, AConfigurationIsBounded) {

@@ -47,16 +47,14 @@ std::string_view ImportStateName(service::ImportState state) {
 Result<Json> ImportJson(const Request& request, const service::RepositoryView& view,
                         std::string_view first) {
   const service::ImportStatus status = QUORATE_TRY(service::ReadImportStatus(view));
-  const service::ImportedRefs page =
-      QUORATE_TRY(service::ReadImportedRefs(view, first, kImportedRefsAtOnce));
   const git::HiddenRefs hidden = QUORATE_TRY(request.HiddenRefsIn(view));
+  const service::ImportedRefs page =
+      QUORATE_TRY(service::ReadImportedRefs(view, hidden, first, kImportedRefsAtOnce));
   Json refs = Json::array();
   for (const auto& [name, ref] : page.refs) {
-    if (!hidden.Hides(name)) {
-      refs.push_back({{"ref", EncodeRefName(name)},
-                      {"id", ref.id ? Json(ref.id->ToHex()) : Json()},
-                      {"changed_here", ref.changed_here()}});
-    }
+    refs.push_back({{"ref", EncodeRefName(name)},
+                    {"id", ref.id ? Json(ref.id->ToHex()) : Json()},
+                    {"changed_here", ref.changed_here()}});
   }
   return Json{{"state", ImportStateName(status.state)},
               {"object_format", git::FormatName(view.info.format)},

@@ -80,12 +80,13 @@ Result<bool> HasAnyRef(txn::Transaction& transaction, const cluster::Repository&
 }
 
 // Finds the value that the newest import gave to each name of the page.
-Status AddImportedValues(const RepositoryView& view, std::string_view first, ImportedRefs& page) {
+Status AddImportedValues(const RepositoryView& view, const git::HiddenRefs& hidden,
+                         std::string_view first, ImportedRefs& page) {
   std::set<std::string> seen;
   Lsn entry;
   Result<std::vector<std::string>> options = std::vector<std::string>();
   const auto visit = [&](const txn::RefEvent& event) {
-    if (event.name == "HEAD" || event.name < first ||
+    if (event.name == "HEAD" || event.name < first || hidden.Hides(event.name) ||
         (!page.next.empty() && event.name >= page.next)) {
       return true;
     }
@@ -111,10 +112,13 @@ Result<ImportStatus> ReadImportStatus(const RepositoryView& view) {
       .head_changed_here = !head.empty() && head.back() != HeadText(view.info.head)};
 }
 
-Result<ImportedRefs> ReadImportedRefs(const RepositoryView& view, std::string_view first,
-                                      std::size_t count_max) {
+Result<ImportedRefs> ReadImportedRefs(const RepositoryView& view, const git::HiddenRefs& hidden,
+                                      std::string_view first, std::size_t count_max) {
   ImportedRefs page;
-  const auto add = [&page, count_max](const txn::Ref& ref) {
+  const auto add = [&page, &hidden, count_max](const txn::Ref& ref) {
+    if (hidden.Hides(ref.name)) {
+      return true;
+    }
     if (page.refs.size() == count_max) {
       page.next = ref.name;
       return false;
@@ -123,7 +127,7 @@ Result<ImportedRefs> ReadImportedRefs(const RepositoryView& view, std::string_vi
     return true;
   };
   QUORATE_TRY(view.snapshot.ForEachRefIn(view.info.id, {.prefix = "refs/", .first = first}, add));
-  QUORATE_TRY(AddImportedValues(view, first, page));
+  QUORATE_TRY(AddImportedValues(view, hidden, first, page));
   return page;
 }
 

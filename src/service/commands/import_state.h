@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "base/result.h"
+#include "git/hidden_refs.h"
 #include "git/object_id.h"
 #include "service/read_repository.h"
 #include "service/request_context.h"
@@ -39,9 +40,9 @@ struct ImportedRefs {
   std::string next;  // The `first` of the next page; empty: this is the last one.
 };
 // Returns about `count_max` references from the name `first` on, with those that an import made and
-// others deleted. Walks the whole history.
-Result<ImportedRefs> ReadImportedRefs(const RepositoryView& view, std::string_view first,
-                                      std::size_t count_max);
+// others deleted. Neither they nor `next` are hidden. Walks the whole history.
+Result<ImportedRefs> ReadImportedRefs(const RepositoryView& view, const git::HiddenRefs& hidden,
+                                      std::string_view first, std::size_t count_max);
 
 // Creates a repository, and begins its import.
 Result<RepositoryHandle> CreateForImport(const Services& services, const RequestContext& context,

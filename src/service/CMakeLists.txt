@@ -49,6 +49,7 @@ quorate_module(service
     lfs/list_files.h
     lfs/locks.h
     lfs/transfers.h
+    lfs/upload_room.h
     lfs/version.h
     process_limiter.h
     push/default_branch.h
@@ -133,6 +134,7 @@ quorate_module(service
     lfs/list_files.cc
     lfs/locks.cc
     lfs/transfers.cc
+    lfs/upload_room.cc
     lfs/version.cc
     process_limiter.cc
     push/default_branch.cc
@@ -178,6 +180,7 @@ quorate_module(service
     fork_guard_test.cc
     layer_test.cc
     lfs/locks_test.cc
+    lfs/upload_room_test.cc
     process_limiter_test.cc
     push/default_branch_test.cc
     push/lfs_rules_test.cc

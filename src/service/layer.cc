@@ -11,6 +11,7 @@
 #include "service/fetch/pack_cache.h"
 #include "service/fetch/ref_cache.h"
 #include "service/fetch/view_cache.h"
+#include "service/lfs/upload_room.h"
 #include "service/process_limiter.h"
 #include "service/service_metrics.h"
 #include "service/services.h"
@@ -77,6 +78,7 @@ struct ServiceLayer::Parts {
   ProcessLimiter remotes{Limits("mirrors and imports"), deps.clock, QueryProcesses("remotes")};
   ProcessLimiter lfs_uploads{LfsLimits("LFS uploads"), deps.clock, LfsTransfers("upload")};
   ProcessLimiter lfs_downloads{LfsLimits("LFS downloads"), deps.clock, LfsTransfers("download")};
+  UploadRoom lfs_room{[this] { return deps.node.SpareBytes(); }};
   query::Caches query_caches;
   CommitQueues commit_queues{deps.clock, deps.metrics};
   std::unique_ptr<ViewCache> views;
@@ -134,6 +136,7 @@ Result<std::unique_ptr<ServiceLayer>> ServiceLayer::Open(ServiceOptions options,
                                    .remotes = parts->remotes,
                                    .lfs_uploads = parts->lfs_uploads,
                                    .lfs_downloads = parts->lfs_downloads,
+                                   .lfs_room = parts->lfs_room,
                                    .query_caches = parts->query_caches,
                                    .commit_queues = parts->commit_queues,
                                    .stopping = parts->stopping,

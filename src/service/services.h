@@ -20,6 +20,7 @@ class CommitQueues;
 class ProcessLimiter;
 class PackCache;
 class RefCache;
+class UploadRoom;
 class ViewCache;
 
 extern const std::string_view kAgent;  // What this server calls itself.
@@ -41,6 +42,7 @@ struct Services {
   ProcessLimiter& remotes;    // For work with other Git servers, and for rewriting history.
   ProcessLimiter& lfs_uploads;
   ProcessLimiter& lfs_downloads;
+  UploadRoom& lfs_room;
   query::Caches& query_caches;
   CommitQueues& commit_queues;
   const std::atomic<bool>& stopping;

@@ -20,6 +20,7 @@
 #include "objects/lfs_store.h"
 #include "objects/object_store.h"
 #include "service/authorize.h"
+#include "service/lfs/upload_room.h"
 #include "service/lfs/version.h"
 #include "service/read_repository.h"
 #include "txn/commit_lfs_files.h"
@@ -29,23 +30,12 @@ namespace quorate::service {
 namespace {
 
 constexpr std::size_t kLfsPieceBytes = 1 << 20;
-constexpr std::uint64_t kLfsPiecesPerDiskCheck = 16;
 
 void CountLfsBytes(const Services& services, const std::string& operation, std::size_t bytes) {
   services.deps.metrics
       .GetCounter("quorate_lfs_bytes_total", "Bytes of LFS files that clients sent or got.",
                   {{"operation", operation}})
       .Add(static_cast<double>(bytes));
-}
-
-// Blocks.
-Status CheckRoomForLfs(const Services& services, std::uint64_t bytes) {
-  const std::uint64_t spare = services.deps.node.SpareBytes();
-  if (spare == 0 || bytes > spare) {
-    return Error(Code::kResourceExhausted,
-                 "the disk of the server is too full for these LFS files");
-  }
-  return Ok();
 }
 
 // Blocks.
@@ -63,7 +53,11 @@ class LfsIntake {
       : services_(services), repository_(repository), upload_(upload) {}
 
   Awaitable<Status> Run(const std::string& actor) {
-    Status status = co_await ReceiveAll();
+    Status status = co_await net::OnPool(
+        services_.deps.lfs_bytes, [this] { return room_->Ensure(upload_.size.value_or(0)); });
+    if (status) {
+      status = co_await ReceiveAll();
+    }
     if (status) {
       status =
           co_await net::OnPool(services_.deps.lfs_waits, [this, &actor] { return Commit(actor); });
@@ -71,6 +65,7 @@ class LfsIntake {
     // On the pool, because it may delete a file.
     co_await net::OnPool(services_.deps.lfs_bytes, [this] {
       receiver_.reset();
+      room_.reset();
       return true;
     });
     co_return status;
@@ -115,16 +110,16 @@ class LfsIntake {
     co_return Ok();
   }
 
-  // Blocks. Other uploads use the same disk, so the check before the first byte is not enough.
+  // Blocks. An upload that has announced no size reserves each piece.
   Status WritePiece() {
     if (receiver_ == nullptr) {
       receiver_ = repository_.objects().lfs().NewReceiver(upload_.id, upload_.size);
     }
-    if (++pieces_ % kLfsPiecesPerDiskCheck == 0) {
-      QUORATE_TRY(CheckRoomForLfs(services_, piece_.size()));
-    }
+    QUORATE_TRY(room_->Ensure(piece_.size()));
     CountLfsBytes(services_, "upload", piece_.size());
-    return receiver_->Write(piece_);
+    QUORATE_TRY(receiver_->Write(piece_));
+    room_->Release(piece_.size());
+    return Ok();
   }
 
   // Blocks. A file that has a record gets no entry, so only the mark of its loss makes the bytes reach the replicas.
@@ -163,7 +158,8 @@ class LfsIntake {
 
   // The pool uses these, one task at a time.
   std::string piece_;
-  std::uint64_t pieces_ = 0;
+  std::unique_ptr<UploadRoom::Reservation> room_ =
+      std::make_unique<UploadRoom::Reservation>(services_.lfs_room);
   std::unique_ptr<git::LfsReceiver> receiver_;
 };
 
@@ -204,7 +200,7 @@ Awaitable<Status> AdmitLfsUploads(const Services& services, cluster::Repository*
   return net::OnPool(
       raises ? services.deps.lfs_waits : services.deps.lfs_bytes,
       [&services, repository, bytes, raises]() -> Status {
-        QUORATE_TRY(CheckRoomForLfs(services, bytes));
+        QUORATE_TRY(services.lfs_room.CheckFits(bytes));
         QUORATE_TRY(repository == nullptr ? Ok() : services.deps.node.CheckWritable(*repository));
         return raises ? RequireLfsVersion(services.deps.node) : Ok();
       });

@@ -6,8 +6,10 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 #include "base/bytes.h"
+#include "git/parsed_object.h"
 
 namespace quorate::git {
 namespace {
@@ -22,15 +24,46 @@ std::string_view WithoutOuterSpace(std::string_view text) {
   return text.substr(0, text.find_last_not_of(kSpace) + 1);
 }
 
-// Takes the next line that is neither empty nor an extension, and returns its value if it has this key.
-std::optional<std::string_view> TakePointerValue(std::string_view& rest, std::string_view key) {
-  std::string_view line;
-  while (!rest.empty() && (line.empty() || line.starts_with("ext-"))) {
-    line = rest.substr(0, rest.find('\n'));
+struct PointerValues {
+  std::optional<std::string_view> version;
+  std::optional<std::string_view> oid;
+  std::optional<std::string_view> size;
+
+  // False: no pointer has this line after the earlier ones.
+  bool Add(std::string_view line) {
+    if (line.empty() || line.starts_with("ext-")) {
+      return true;
+    }
+    const std::size_t end = line.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-");
+    if (end == 0 || end == std::string_view::npos || line[end] != ' ') {
+      return false;
+    }
+    const std::string_view key = line.substr(0, end);
+    const std::string_view value = line.substr(end + 1);
+    if (key == "version") {
+      return !std::exchange(version, value);
+    }
+    if (key == "oid") {
+      return version && !std::exchange(oid, value);
+    }
+    if (key == "size") {
+      return oid && !std::exchange(size, value);
+    }
+    return version.has_value();  // The specification allows further keys.
+  }
+};
+
+std::optional<PointerValues> ReadPointerValues(std::string_view rest) {
+  PointerValues values;
+  while (!rest.empty()) {
+    std::string_view line = rest.substr(0, rest.find('\n'));
     rest.remove_prefix(std::min(line.size() + 1, rest.size()));
     line.remove_suffix(line.ends_with('\r') ? 1 : 0);
+    if (!values.Add(line)) {
+      return std::nullopt;
+    }
   }
-  return line.starts_with(key) ? std::optional(line.substr(key.size())) : std::nullopt;
+  return values;
 }
 
 std::optional<std::uint64_t> ParsePointerSize(std::string_view text) {
@@ -57,15 +90,15 @@ std::optional<LfsPointer> ParseLfsPointer(std::string_view blob) {
   if (blob.size() >= kLfsPointerBytesEnd) {
     return std::nullopt;
   }
-  std::string_view rest = WithoutOuterSpace(blob);
-  const auto version = TakePointerValue(rest, "version ");
-  if (!version || std::ranges::count(kLfsVersions, *version) == 0) {
+  const PointerValues values = ReadPointerValues(WithoutOuterSpace(blob)).value_or(PointerValues());
+  std::string_view oid = values.oid.value_or("");
+  if (std::ranges::count(kLfsVersions, values.version.value_or("")) == 0 ||
+      !TakePrefix(oid, "sha256:")) {
     return std::nullopt;
   }
-  const auto id = ParseLfsId(TakePointerValue(rest, "oid sha256:").value_or(""));
-  const auto size = ParsePointerSize(TakePointerValue(rest, "size ").value_or(""));
-  return id && size && rest.empty() ? std::optional(LfsPointer{.id = *id, .size = *size})
-                                    : std::nullopt;
+  const auto id = ParseLfsId(oid);
+  const auto size = ParsePointerSize(values.size.value_or(""));
+  return id && size ? std::optional(LfsPointer{.id = *id, .size = *size}) : std::nullopt;
 }
 
 }  // namespace quorate::git

@@ -28,6 +28,17 @@ TEST(LfsPointerTest, ReadsWhatTheClientReads) {
   }
 }
 
+TEST(LfsPointerTest, FurtherKeysMayFollowTheVersion) {
+  const std::string text = fmt::format(
+      "version https://git-lfs.github.com/spec/v1\nname a b\noid sha256:{}\nowner.id 7\nsize "
+      "12\ntype image\n",
+      kLfsTestId);
+
+  EXPECT_EQ(ParseLfsPointer(text), (LfsPointer{.id = Sha256("x"), .size = 12}));
+  EXPECT_EQ(ParseLfsPointer("name a\n" + text), std::nullopt);
+  EXPECT_EQ(ParseLfsPointer(text + "size 13\n"), std::nullopt);
+}
+
 TEST(LfsPointerTest, OtherBlobsAreNoPointers) {
   const std::string whole = PointerText("https://git-lfs.github.com/spec/v1");
   for (const std::string& text :

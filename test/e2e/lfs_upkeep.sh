@@ -40,6 +40,16 @@ test_expect_success 'pruning waits for the grace, and then removes what nothing 
   repo gc art --prune now >said && cat said && grep "^removed 1 LFS file that" said &&
   ! serves art dropped.bin && eventually has_copies dropped.bin 0 && clones art'
 
+test_expect_success 'a pointer with a further key or with conflict markers keeps its files' '
+  for file in keyed ours theirs unnamed; do
+    echo $file >$file && curl --silent --fail --upload-file $file "$url/odd.git/info/lfs/objects/$(id_of $file)" || return 1
+  done &&
+  git init -q odd && git lfs pointer --file keyed >odd/keyed && echo "type image" >>odd/keyed &&
+  printf "<<<<<<<\n%s\n=======\n%s\n>>>>>>>\n" "$(git lfs pointer --file ours)" "$(git lfs pointer --file theirs)" >odd/merged &&
+  git -C odd add -A && git -C odd commit -qm odd && git -C odd push -q --no-verify "$url/odd.git" main &&
+  repo gc odd --prune now >said && grep "^removed 1 LFS file that" said &&
+  serves odd keyed && serves odd ours && serves odd theirs && repo delete odd'
+
 test_expect_success 'a pruned file can be pushed again' '
   cp dropped.bin w/ && git -C w add -A && git -C w commit -qm again && git -C w push -q origin main &&
   clones art && cmp copy/dropped.bin dropped.bin'

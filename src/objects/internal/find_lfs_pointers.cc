@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -25,10 +26,11 @@ namespace quorate::git {
 namespace internal {
 namespace {
 
-Result<std::optional<LfsPointer>> ReadLfsPointer(StoreContext& context, const ObjectId& id) {
+// Empty if the object is no blob, or too large for a pointer.
+Result<std::string> ReadPossiblePointer(StoreContext& context, const ObjectId& id) {
   const std::optional<ObjectHead> head = QUORATE_TRY(context.reader.FindHead(id));
   if (head && (head->type != ObjectType::kBlob || head->size >= kLfsPointerBytesEnd)) {
-    return std::optional<LfsPointer>();
+    return std::string();
   }
   // A small blob may be a delta of a large one, so there is no limit.
   const std::optional<Object> blob =
@@ -36,7 +38,21 @@ Result<std::optional<LfsPointer>> ReadLfsPointer(StoreContext& context, const Ob
   if (!blob) {
     return Error(Code::kCorruption, "object " + id.ToHex() + " cannot be read");
   }
-  return ParseLfsPointer(blob->content);
+  return blob->content;
+}
+
+// A removal cannot be undone, so this is wider than ParseLfsPointer(). It also covers a pointer with conflict markers,
+// a byte order mark or an unknown version.
+void EraseMentionedFiles(std::string blob, std::set<Sha256Digest>& ids) {
+  constexpr std::string_view kMark = "oid sha256:";
+  constexpr std::size_t kIdDigits = 64;
+  std::ranges::transform(blob, blob.begin(),
+                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  for (std::size_t at = blob.find(kMark); at != std::string::npos; at = blob.find(kMark, at + 1)) {
+    if (const auto id = ParseLfsId(std::string_view(blob).substr(at + kMark.size(), kIdDigits))) {
+      ids.erase(*id);
+    }
+  }
 }
 
 class LfsPointerScan final : public UnusedLfsFiles {
@@ -77,8 +93,8 @@ class LfsPointerScan final : public UnusedLfsFiles {
       const ObjectId id = ObjectId::FromRaw(context_.format, names.substr(0, size)).value();
       if (context_.dropped.Contains(id)) {
         dropped_.append(id.raw());
-      } else if (const auto pointer = QUORATE_TRY(ReadLfsPointer(context_, id))) {
-        ids.erase(pointer->id);
+      } else {
+        EraseMentionedFiles(QUORATE_TRY(ReadPossiblePointer(context_, id)), ids);
       }
     }
     return Ok();
@@ -120,7 +136,8 @@ Status ForEachLfsPointer(StoreContext& context, const std::vector<ObjectId>& tip
     if (!id) {
       return Error(Code::kInternal, "git rev-list printed a line without an id");
     }
-    const std::optional<LfsPointer> pointer = QUORATE_TRY(ReadLfsPointer(context, *id));
+    const std::optional<LfsPointer> pointer =
+        ParseLfsPointer(QUORATE_TRY(ReadPossiblePointer(context, *id)));
     return pointer ? visit(*pointer, *id, line.substr(std::min(hex.size() + 1, line.size())))
                    : Ok();
   };

@@ -46,6 +46,7 @@ test_expect_success 'lists have filters and pages, and a reader sees them' '
   same "$(git -C bob lfs locks --json --path "b +ö.bin" | pick "[l[\"path\"] for l in j] == [\"b +\u00f6.bin\"]")" True &&
   id=$(git -C bob lfs locks --json --path a.bin | pick "j[0][\"id\"]") &&
   same "$(git -C bob lfs locks --json --id "$id" | pick "len(j), j[0][\"path\"]")" "(1, '\''a.bin'\'')" &&
+  same "$(ask reader "locks?path=&id=&cursor=&limit=&refspec=")" 200 && same "$(pick "len(j[\"locks\"])" <body)" 2 &&
   same "$(ask reader "locks?limit=1")" 200 && cursor=$(pick "j[\"next_cursor\"]" <body) &&
   same "$(ask reader locks --get --data-urlencode "cursor=$cursor")" 200 && same "$(pick "list(j), len(j[\"locks\"])" <body)" "(['\''locks'\''], 1)" &&
   same "$(ask reader locks --data "{\"path\":\"c\"}")" 403 && same "$(ask bob locks --data "{\"path\":\"../c\"}")" 400 &&

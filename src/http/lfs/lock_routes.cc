@@ -55,8 +55,11 @@ LockAnswer WithCursor(Json json, const service::LockPage& page) {
 }
 
 Result<LockAnswer> AnswerLockList(const Request& request) {
-  const std::uint64_t limit =
-      QUORATE_TRY(request.QueryNumber("limit", 0, 0, std::numeric_limits<std::int64_t>::max()));
+  // The example of the specification has every parameter with an empty value.
+  const std::uint64_t limit = LockQueryValue(request, "limit").empty()
+                                  ? 0
+                                  : QUORATE_TRY(request.QueryNumber(
+                                        "limit", 0, 0, std::numeric_limits<std::int64_t>::max()));
   const service::LockQuery query{.path = LockQueryValue(request, "path"),
                                  .id = LockQueryValue(request, "id"),
                                  .cursor = LockQueryValue(request, "cursor")};

@@ -49,6 +49,7 @@ quorate_module(cluster
     meta/cluster_version.h
     meta/descriptors.h
     meta/node_table.h
+    meta/retry_on_conflict.h
     meta/version_rise.h
     meta_copier.h
     node.h

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "cluster/meta/node_table.h"
+#include "cluster/meta/retry_on_conflict.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "txn/blocking.h"
@@ -16,7 +17,6 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::string_view kKey = "cluster/version";
-constexpr int kAttempts = 20;
 constexpr std::chrono::seconds kAnswerTimeout(2);
 
 constexpr std::string_view kRunsEarlierRelease = "runs an earlier release: upgrade it";
@@ -167,15 +167,7 @@ Status ClusterVersion::Require(std::uint32_t version) {
     const std::vector<NodeBehind> behind = QUORATE_TRY(FindNodesBehind(version));
     QUORATE_TRY(CheckNoneBehind(behind, version));
   }
-  for (int attempt = 0;; ++attempt) {
-    if (in_use_ >= version) {
-      return Ok();
-    }
-    Status required = TryRequire(version);
-    if (required || required.error().code() != Code::kConflict || attempt == kAttempts) {
-      return required;
-    }
-  }
+  return RetryOnConflict([&] { return in_use_ >= version ? Ok() : TryRequire(version); });
 }
 
 // Reads all nodes: one that joins meanwhile is a conflict.

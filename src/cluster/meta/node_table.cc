@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "cluster/meta/retry_on_conflict.h"
 #include "txn/blocking.h"
 
 namespace quorate::cluster {
@@ -14,10 +15,29 @@ namespace {
 constexpr char kWithoutZone = 1;  // The versions of the format.
 constexpr char kWithZone = 2;
 constexpr std::size_t kFixedBytes = 1 + 1 + 8 + 1;  // Up to the size of the first address.
-constexpr int kAttempts = 20;
 
 std::string KeyOf(NodeId id) {
   return fmt::format("{}{}", kNodeKeys, id.value);
+}
+
+std::optional<NodeRecord> RecordIn(const NodeTable::Nodes& nodes, NodeId id) {
+  const auto found = nodes.find(id);
+  return found == nodes.end() ? std::nullopt : std::optional(found->second);
+}
+
+Result<std::optional<NodeRecord>> ReadCurrentRecord(txn::TransactionManager& meta, NodeId id) {
+  const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(meta));
+  return RecordIn(QUORATE_TRY(ReadNodes(snapshot)), id);
+}
+
+NodeRecord Announced(const std::optional<NodeRecord>& before, NodeRecord record) {
+  if (before) {
+    record.state = before->state;
+    if (record.http_address.empty()) {
+      record.http_address = before->http_address;  // Its server starts a moment later.
+    }
+  }
+  return record;
 }
 
 }  // namespace
@@ -122,12 +142,7 @@ NodeTable::Nodes NodeTable::List() const {
 }
 
 Result<NodeId> NodeTable::Join(const NodeRecord& node) {
-  for (int attempt = 0;; ++attempt) {
-    Result<NodeId> id = TryJoin(node);
-    if (id || id.error().code() != Code::kConflict || attempt == kAttempts) {
-      return id;
-    }
-  }
+  return RetryOnConflict([&] { return TryJoin(node); });
 }
 
 Result<NodeId> NodeTable::TryJoin(const NodeRecord& node) {
@@ -146,30 +161,35 @@ Result<NodeId> NodeTable::TryJoin(const NodeRecord& node) {
   return id;
 }
 
-Status NodeTable::Announce(NodeId node, NodeRecord record) {
-  const Nodes known = List();
-  const auto found = known.find(node);
-  if (found != known.end()) {
-    record.state = found->second.state;
-    if (record.http_address.empty()) {
-      record.http_address = found->second.http_address;  // Its server starts a moment later.
-    }
-  }
-  if (found != known.end() && found->second == record) {
+Status NodeTable::Announce(NodeId node, const NodeRecord& record) {
+  // Nearly always nothing has changed, which needs no majority.
+  if (const std::optional<NodeRecord> known = RecordIn(List(), node);
+      known == Announced(known, record)) {
     return Ok();
   }
-  return Store(node, found == known.end() ? std::nullopt : std::optional(found->second), record);
+  return RetryOnConflict([&]() -> Status {
+    const std::optional<NodeRecord> stored = QUORATE_TRY(ReadCurrentRecord(*meta_, node));
+    return Store(node, stored, Announced(stored, record));
+  });
 }
 
 Status NodeTable::SetState(NodeId node, NodeRecord::State state) {
-  const Nodes known = List();
-  const auto found = known.find(node);
-  if (found == known.end() || found->second.state == NodeRecord::State::kRemoved) {
+  const std::optional<NodeRecord> known = RecordIn(List(), node);
+  if (!known || known->state == NodeRecord::State::kRemoved) {
     return Error(Code::kNotFound, fmt::format("there is no node {}", node.value));
   }
-  NodeRecord record = found->second;
-  record.state = state;
-  return Store(node, found->second, record);
+  return RetryOnConflict([&]() -> Status {
+    const std::optional<NodeRecord> stored = QUORATE_TRY(ReadCurrentRecord(*meta_, node));
+    // New addresses leave the caller's decision valid. Another state does not.
+    if (!stored || (stored->state != known->state && stored->state != state)) {
+      return Error(
+          Code::kConflict,
+          fmt::format("another command has just changed the state of node {}", node.value));
+    }
+    NodeRecord record = *stored;
+    record.state = state;
+    return Store(node, stored, record);
+  });
 }
 
 Status NodeTable::Store(NodeId id, const std::optional<NodeRecord>& before,

@@ -70,8 +70,8 @@ class NodeTable {
   // Takes a node in and returns its id. A second call with the same incarnation returns the same id.
   Result<NodeId> Join(const NodeRecord& node);
   // `node` has these addresses from now on. An empty one for clients leaves that as it is.
-  Status Announce(NodeId node, NodeRecord record);
-  // kNotFound: there is no such node, or it was removed.
+  Status Announce(NodeId node, const NodeRecord& record);
+  // kNotFound: there is no such node, or it was removed. kConflict: it got a third state meanwhile.
   Status SetState(NodeId node, NodeRecord::State state);
   // This node is removed, and does not follow the meta partition any more.
   void SetRemovedHere(NodeId self);

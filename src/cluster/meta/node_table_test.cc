@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
+#include "cluster/testing/world.h"
+#include "env/testing/temporary_folder.h"
 
 namespace quorate::cluster {
 namespace {
@@ -23,6 +25,28 @@ TEST(NodeRecordTest, DamageIsFound) {
   for (std::size_t size = 0; size < bytes.size(); ++size) {
     EXPECT_FALSE(NodeRecord::Decode(bytes.substr(0, size))) << size;
   }
+}
+
+// The table gets no keys here, so its copy lags as that of a follower can.
+TEST(NodeTableTest, AChangeOfStateOutlastsNewAddressesButNotAnotherState) {
+  const env::TemporaryFolder folder;
+  World world(folder.path(), LogMode::kRaft);
+  ASSERT_TRUE(world.Open());
+  txn::TransactionManager& meta = world.node->meta();
+  NodeTable table([](NodeId, const NodeRecord&) {});
+  ASSERT_TRUE(table.Load(meta));
+  const NodeId node = table.Join({.peer_address = "b:1", .http_address = ""}).value();
+  ASSERT_TRUE(table.Load(meta));
+  ASSERT_TRUE(table.Announce(node, {.peer_address = "b:1", .http_address = "b:2"}));
+
+  EXPECT_TRUE(table.SetState(node, NodeRecord::State::kLeaving));
+  EXPECT_TRUE(table.Announce(node, {.peer_address = "b:3", .http_address = ""}));
+  EXPECT_FALSE(table.SetState(node, NodeRecord::State::kDrained));
+
+  EXPECT_EQ(
+      ReadNodes(meta.LocalSnapshot().value())->at(node),
+      (NodeRecord{
+          .state = NodeRecord::State::kLeaving, .peer_address = "b:3", .http_address = "b:2"}));
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/meta/retry_on_conflict.h"
 #include "txn/blocking.h"
 
 namespace quorate::cluster {
@@ -65,11 +66,14 @@ bool ManualMoves::IsOld(const Record& record) const {
 Status ManualMoves::Order(PartitionId partition, const MemberMove& move) {
   txn::TransactionOptions options;
   options.actor = "quorate";
-  txn::Transaction transaction = QUORATE_TRY(meta_.Begin(std::move(options)));
   const auto now = std::chrono::duration_cast<std::chrono::seconds>(clock_.WallUnix());
-  QUORATE_TRY(transaction.StageKey(KeyOf(partition), std::nullopt, ValueOf(move, now)));
-  QUORATE_TRY(txn::AwaitCommit(meta_, std::move(transaction)));
-  return Ok();
+  return RetryOnConflict([&]() -> Status {
+    QUORATE_TRY(txn::AwaitSnapshot(meta_));
+    txn::Transaction transaction = QUORATE_TRY(meta_.Begin(options));
+    QUORATE_TRY(transaction.StageKey(KeyOf(partition), std::nullopt, ValueOf(move, now)));
+    QUORATE_TRY(txn::AwaitCommit(meta_, std::move(transaction)));
+    return Ok();
+  });
 }
 
 // If they cannot be read now, the next round does it.

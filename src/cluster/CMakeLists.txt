@@ -9,6 +9,7 @@ quorate_module(cluster
     common/descriptions.h
     common/init_request.h
     common/limited_pool.h
+    common/may_have_replica.h
     common/no_local_replica.h
     common/node_env.h
     common/node_events.h

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "cluster/common/may_have_replica.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/calls.h"
@@ -110,10 +111,9 @@ std::size_t Departures::CountReplicas(bool with_meta) const {
   std::size_t count = 0;
   for (const auto& [name, record] : deps_.catalog.List()) {
     const auto partition = deps_.registry.Find(record.partition);
-    count +=
-        partition != nullptr
-            ? IsMember(*partition)
-            : deps_.stores.logs->FindMember(deps_.records.StoredAs(record.partition)).has_value();
+    count += partition != nullptr
+                 ? IsMember(*partition)
+                 : MayHaveReplica(*deps_.stores.logs, deps_.records.StoredAs(record.partition));
   }
   const auto meta = deps_.registry.Find(kMetaPartition);
   return count + (with_meta && meta != nullptr && IsMember(*meta) ? 1 : 0);

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "cluster/common/may_have_replica.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/disk/local_records.h"
@@ -226,13 +227,12 @@ void AddUnlisted(const std::vector<NodeSummary>& survivors, RecoveryPlan& plan) 
 PartitionId NumberOf(PartitionId partition, const LocalRecords& records,
                      const log::LogStore& logs) {
   const PartitionId in_use = records.StoredAs(partition);
-  const Result<log::Member> member = logs.FindMember(in_use);
-  if (member || member.error().code() != Code::kNotFound) {
+  if (MayHaveReplica(logs, in_use)) {
     return in_use;
   }
   PartitionId newest{};
   for (const PartitionId number : records.SetAside()) {
-    if (LocalRecords::PartitionOf(number) == partition && logs.FindMember(number)) {
+    if (LocalRecords::PartitionOf(number) == partition && MayHaveReplica(logs, number)) {
       newest = std::max(newest, number);
     }
   }
@@ -330,7 +330,7 @@ Status Recover(const RecoveryPlan& plan, const std::string& cluster, kv::Store& 
       }
     } else if (group.from != NodeId{}) {
       // The old data may be needed if the chosen replica turns out to be damaged.
-      if (group.partition != kMetaPartition && logs.FindMember(number)) {
+      if (group.partition != kMetaPartition && MayHaveReplica(logs, number)) {
         LocalRecords::PutSetAside(number, batch);
       }
       LocalRecords::PutNumber(group.partition, records.NumberOfNextCopy(group.partition), batch);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "cluster/common/may_have_replica.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
@@ -234,7 +235,7 @@ Status ReplicaProvisioner::CarryPacks(PartitionId before, PartitionId number,
 PartitionId ReplicaProvisioner::NumberForCopy(PartitionId partition) const {
   const PartitionId number = deps_.records.StoredAs(partition);
   const auto removed = deps_.stores->logs->FindTombstone(number);
-  const bool used = deps_.stores->logs->FindMember(number).has_value() || !removed || *removed;
+  const bool used = MayHaveReplica(*deps_.stores->logs, number) || !removed || *removed;
   return used ? deps_.records.NumberOfNextCopy(partition) : number;
 }
 

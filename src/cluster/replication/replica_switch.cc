@@ -72,7 +72,7 @@ Status SwitchReplica(const ReplicaSwitch& change, log::LogStore& logs, LocalReco
   consensus::HardState hard{.term = copied.term, .vote = {}, .commit = copied.lsn};
   const Result<log::StoredReplica> old = logs.FindReplica(before);
   const bool damaged = change.old != OldReplica::kSound;
-  if (!old && damaged) {
+  if (!old && (damaged || old.error().code() != Code::kNotFound)) {
     return old.error();  // It may have voted, and must not vote again.
   }
   Lsn last = copied.lsn;

@@ -125,12 +125,20 @@ bool SetAsideReplicas::MayDelete(PartitionId number) {
          (discarded || HasNothingMore(number, voters.front()));
 }
 
-// Also false if `voter` cannot tell now. Data whose history is damaged is of no use to a person.
+// Also false if `voter` cannot tell now.
 bool SetAsideReplicas::HasNothingMore(PartitionId number, NodeId voter) {
   const Result<txn::Snapshot> snapshot = txn::Snapshot::Take(number, *deps_.stores.store);
   const auto events = snapshot ? ListChangesToCompare(*snapshot) : snapshot.error();
+  if (!events && events.error().code() == Code::kCorruption) {
+    deps_.env.logger.Fail("former replica kept: its history cannot be compared",
+                          {{"partition", LocalRecords::PartitionOf(number).value},
+                           {"reason", events.error().message()},
+                           {"objects", deps_.data.partition(number) + "/objects"}});
+    const MutexLock lock(mutex_);
+    kept_.insert(number);
+  }
   if (!events) {
-    return events.error().code() == Code::kCorruption || events.error().code() == Code::kNotFound;
+    return false;
   }
   if (events->empty()) {
     return true;

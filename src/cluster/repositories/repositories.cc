@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "cluster/common/may_have_replica.h"
 #include "cluster/repositories/open_repository.h"
 
 namespace quorate::cluster {
@@ -501,7 +502,7 @@ Result<StoredRepository> Repositories::ReadStored(PartitionId id) const {
 }
 
 bool Repositories::HasReplica(PartitionId partition) const {
-  return stores_->logs->FindMember(records_.StoredAs(partition)).has_value();
+  return MayHaveReplica(*stores_->logs, records_.StoredAs(partition));
 }
 
 bool Repositories::IsServing(PartitionId id) const {

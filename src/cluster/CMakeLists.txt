@@ -24,12 +24,16 @@ quorate_module(cluster
     common/unsafe_options.h
     common/versions.h
     disk/data_directory.h
+    disk/disk_fault.h
     disk/disk_guard.h
     disk/disk_stall_detector.h
     disk/leftover_sweep.h
     disk/local_records.h
+    disk/node_mark.h
     disk/pack_scanner.h
+    disk/store_damage.h
     disk/unsynced_partitions.h
+    disk/volume_marks.h
     disk/volumes.h
     housekeeping/archive_wait.h
     housekeeping/fork_lfs_files.h
@@ -86,6 +90,7 @@ quorate_module(cluster
     process_probe.h
     raft_router.h
     recovery/damaged_log.h
+    recovery/disk_repair.h
     recovery/live_recovery.h
     recovery/recovery.h
     recovery/recovery_file.h
@@ -124,12 +129,15 @@ quorate_module(cluster
     common/limited_pool.cc
     common/periodic_tasks.cc
     disk/data_directory.cc
+    disk/disk_fault.cc
     disk/disk_guard.cc
     disk/disk_stall_detector.cc
     disk/leftover_sweep.cc
     disk/local_records.cc
+    disk/node_mark.cc
     disk/pack_scanner.cc
     disk/unsynced_partitions.cc
+    disk/volume_marks.cc
     disk/volumes.cc
     housekeeping/archive_wait.cc
     housekeeping/fork_lfs_files.cc
@@ -151,6 +159,7 @@ quorate_module(cluster
     meta/version_rise.cc
     meta_copier.cc
     node.cc
+    node_disks.cc
     node_objects.cc
     node_opening.cc
     node_status.cc
@@ -189,6 +198,7 @@ quorate_module(cluster
     process_probe.cc
     raft_router.cc
     recovery/damaged_log.cc
+    recovery/disk_repair.cc
     recovery/live_recovery.cc
     recovery/recovery.cc
     recovery/recovery_file.cc

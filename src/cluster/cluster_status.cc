@@ -156,12 +156,19 @@ void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,
                     "if they are needed, and then run `quorate cluster discard {}`.",
                     node.value, Name("partition", "partitions", findings.kept), node.value));
   }
-  if (!findings.damaged.empty()) {
+  std::vector<PartitionId> damaged = findings.damaged;
+  if (std::erase(damaged, kMetaPartition) > 0) {
+    advice.push_back(
+        fmt::format("Node {} cannot read a part of its store. Stop it, check its disk, run "
+                    "`quorate repair DATA` there, and start it again.",
+                    node.value));
+  }
+  if (!damaged.empty()) {
     advice.push_back(
         fmt::format("Node {} has damaged objects in {}, and cannot copy them from an intact "
                     "replica now. Start any node that is away. If that does not help, `quorate "
                     "repo fsck NAME` shows the damage: restore the repository from a backup.",
-                    node.value, Name("partition", "partitions", findings.damaged)));
+                    node.value, Name("partition", "partitions", damaged)));
   }
 }
 

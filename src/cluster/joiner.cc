@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/fault_point.h"
 #include "base/host_port.h"
+#include "cluster/common/may_have_replica.h"
 #include "cluster/rpc/calls.h"
 
 namespace quorate::cluster {
@@ -224,15 +225,17 @@ Status Joiner::NoteJoined(const NodeIdentity& identity) {
     newest.insert_or_assign(LocalRecords::PartitionOf(number), number);
   }
   std::map<PartitionId, PartitionId> replaced;
-  for (const auto& [partition, number] : newest) {
+  for (const PartitionId number : numbers) {
+    const PartitionId partition = LocalRecords::PartitionOf(number);
     const PartitionId in_use = deps_.records.StoredAs(partition);
-    if (numbers.contains(in_use)) {
-      replaced.emplace(in_use, LocalRecords::NextNumber(number));
+    // A later folder without records may be the replica that a lost or older store has forgotten.
+    if (number == in_use || (number > in_use && !MayHaveReplica(*deps_.stores.logs, number))) {
+      replaced.emplace(number, LocalRecords::NextNumber(newest.at(partition)));
     }
   }
   deps_.events.Add(
       fmt::format("joined anew in place of node {}, whose data directory was an old copy or had "
-                  "lost a part of its log",
+                  "lost data",
                   self().value));
   return deps_.records.SaveJoinedAnew(identity, replaced);
 }
@@ -316,6 +319,7 @@ Status Joiner::RemoveFormerNodes(const std::function<Status(NodeId)>& remove) {
   // The damaged store was kept for `quorate recover`. Deleting it is safe: a majority has taken this node in
   // and removed the former one, so the groups no longer count on that data.
   QUORATE_TRY(deps_.env.files.RemoveAll(deps_.data.damaged_store()));
+  QUORATE_TRY(deps_.env.files.RemoveAll(deps_.data.replaced_stores()));
   return deps_.records.ForgetJoiningAnew();
 }
 

@@ -71,6 +71,12 @@ void Node::Impl::StartTasks() {
     ConfirmAccess();
     return MarkUsers();
   });
+  local_tasks_.Add("mark_volumes", round, [this] { MarkVolumes(); });
+  local_tasks_.Add("mark_other_nodes", {std::chrono::seconds(1)}, [this] {
+    if (NoteOthersInMarks()) {
+      MarkVolumes();
+    }
+  });
   local_tasks_.Start();
 
   meta_tasks_.Add("raise_version", {.period = round.period, .first = {}},
@@ -140,6 +146,8 @@ void Node::Impl::Stop() {
     local_tasks_.Stop();
     scanning_.Stop();
     housekeeping_->Stop();
+    NoteOthersInMarks();
+    MarkVolumes();
   }
   meta_tasks_.Cancel();
   if (meta_ != nullptr) {

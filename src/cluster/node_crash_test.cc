@@ -82,8 +82,8 @@ TEST_P(DeleteCrashTest, NextOpenFinishesTheDeletion) {
   ASSERT_FALSE(gone);
   EXPECT_EQ(gone.error().code(), Code::kNotFound);
   EXPECT_EQ(World::Read(*world.Find("kept").value(), "k").value(), "v");
-  EXPECT_EQ(world.files.List(data_ + "/partitions").value().size(),
-            0U);  // Those that are left have no objects.
+  EXPECT_EQ(world.files.List(data_ + "/partitions").value(),
+            std::vector<std::string>{"NODE"});  // Those that are left have no objects.
   EXPECT_TRUE(world.Create("old"));
 }
 

@@ -9,7 +9,6 @@
 #include "cluster/common/unsafe_options.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/recovery/damaged_log.h"
-#include "kv/rocksdb_store.h"
 
 namespace quorate::cluster {
 namespace {
@@ -32,11 +31,7 @@ Result<std::shared_ptr<Partition>> OpenPartition(PartitionOptions options, const
 
 Status Node::Impl::Open() {
   const std::chrono::nanoseconds begun = env_.clock.Monotonic();
-  data_ = QUORATE_TRY(DataDirectory::Open(options_.data_directory, env_.files));
-  for (const std::string& place : QUORATE_TRY(data_->Places())) {
-    QUORATE_TRY(volumes_.Use(place));
-  }
-  QUORATE_TRY(OpenStore());
+  QUORATE_TRY(OpenDisks());
   catalog_strand_ = env_.storage.NewStrand();
   catalog_ = std::make_unique<Catalog>(
       *catalog_strand_,
@@ -45,6 +40,8 @@ Status Node::Impl::Open() {
   QUORATE_TRY(OpenIdentity());
   QUORATE_TRY(OpenMeta());
   QUORATE_TRY(OpenVersion());
+  NoteOthersInMarks();
+  MarkVolumes();
   QUORATE_TRY(OpenRepositories());
   QUORATE_TRY(catalog_->Load(meta_->transactions()));
   QUORATE_TRY(access_.Load(meta_->transactions()));
@@ -84,6 +81,9 @@ Status Node::Impl::Open() {
 
 // The directory's replica runs while the rest opens, so any step may be the first to find it fenced.
 Error Node::Impl::ExplainFailedOpening(Error error) const {
+  if (stores_ != nullptr && store_damage_->found() && error.code() != Code::kCancelled) {
+    return ExplainDamagedStore(error);
+  }
   if (error.code() != Code::kCorruption || others_ == nullptr || others_->links() == nullptr ||
       !records_->identity() || (meta_ != nullptr && !meta_->transactions().status().fenced)) {
     return error;
@@ -98,51 +98,6 @@ Error Node::Impl::ExplainFailedOpening(Error error) const {
                            "one, and let it join with an empty data directory. If it is the only "
                            "node, restore it from the archive",
                            error.message(), id().value));
-}
-
-Result<OpenedStore> Node::Impl::OpenRocksDb() {
-  auto store = kv::RocksDbStore::Open(data_->database(), {}, env_.logger);
-  if (!store && store.error().code() == Code::kCorruption) {
-    const Error damage = store.error();
-    std::vector<std::string> others;
-    if (options_.links != nullptr) {
-      others = OthersWithEverything(*data_, env_);
-    }
-    if (others.empty() && !options_.accept_damaged_wal) {
-      return damage;
-    }
-    env_.logger.Warn(
-        "store: damaged",
-        {{"reason", damage.message()},
-         {"then", others.empty() ? "an operator accepts it"
-                                 : "other nodes have everything: this one joins them anew"}});
-    if (const Status kept = KeepDamagedStore(*data_, env_.files); !kept) {
-      return Error(damage.code(), fmt::format("{}; the store cannot be copied: {}",
-                                              damage.message(), kept.error().message()));
-    }
-    events_.Add("found its log damaged");
-    QUORATE_TRY(MarkLostWrites(*data_, others, env_.files));
-    store = kv::RocksDbStore::Open(data_->database(), {.accept_damaged_wal = true}, env_.logger);
-  }
-  std::unique_ptr<kv::RocksDbStore> opened = QUORATE_TRY(std::move(store));
-
-  if (opened->was_torn()) {
-    events_.Add("dropped the torn end of its log, as a power cut leaves it");
-  }
-  const kv::WriteNumbers* const writes = opened.get();
-  return OpenedStore{.store = std::move(opened), .writes = writes};
-}
-
-Status Node::Impl::OpenStore() {
-  OpenedStore opened = QUORATE_TRY(options_.open_store ? options_.open_store() : OpenRocksDb());
-  writes_ = opened.writes;
-  auto stores = std::make_shared<NodeStores>();
-  stores->store = std::move(opened.store);
-  stores->states = std::make_unique<kv::GroupWriter>(*stores->store, env_.storage.NewStrand());
-  stores->logs = std::make_unique<log::LogStore>(*stores->store, env_.log.NewStrand(),
-                                                 log::LogStoreOptions{}, env_.logger, env_.metrics);
-  stores_ = std::move(stores);
-  return Ok();
 }
 
 // Before the node hears of others: it may have promised to take no messages.
@@ -169,8 +124,6 @@ Status Node::Impl::OpenRecovery() {
 // A data directory of an earlier release, and a new one that joins nobody, is the first node of a
 // cluster of its own.
 Status Node::Impl::OpenIdentity() {
-  records_ = std::make_unique<LocalRecords>(*stores_->store);
-  QUORATE_TRY(records_->Load());
   const bool joins = !records_->identity() && !options_.join.empty();
   if (joins && data_->founded()) {
     return Error(
@@ -201,6 +154,12 @@ Status Node::Impl::OpenIdentity() {
     if (others_->links() == nullptr) {
       others_.reset();
     }
+  }
+  // Without the rejoin, the start would remove the folders that the store has forgotten.
+  if (others_ == nullptr && (records_->joining_anew() ||
+                             !QUORATE_TRY(FindLostWrites(*data_, env_.files)).others.empty())) {
+    return Error(Code::kUnavailable,
+                 "this node must rejoin its cluster, and needs its peer address for that");
   }
   return Ok();
 }
@@ -340,6 +299,7 @@ Status Node::Impl::OpenRepositories() {
                 return version_.in_use() >= kVersionOfManifests ? access_.NewestHookTime() : 0;
               },
           .on_opening = [this](PartitionId id) { sweep_->LeaveAlone(id); },
+          .on_replaced = [this] { MarkVolumes(); },
           .links = others_ == nullptr ? nullptr : others_->links(),
           .durable = [this] { return others_->durable(); },
           .registry = &registry_,
@@ -402,6 +362,7 @@ Status Node::Impl::OpenRepositories() {
       .catalog = *catalog_,
       .repositories = *repositories_,
       .checks = *replica_checks_,
+      .store_damage = *store_damage_,
       .is_arriving = [this](PartitionId number) {
         return others_ != nullptr && others_->services().provisioner().IsCopyingTo(number);
       }});

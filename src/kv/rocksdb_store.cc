@@ -49,11 +49,21 @@ rocksdb::Status WriteTo(rocksdb::DB& db, const rocksdb::WriteOptions& options,
   return written;
 }
 
+using OnDamage = std::function<void(const Error&)>;
+
+Status ReportFailedRead(Status read, const OnDamage& on_damage) {
+  if (!read) {
+    on_damage(read.error());
+  }
+  return read;
+}
+
 class RocksDbIterator final : public Iterator {
  public:
   RocksDbIterator(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family,
-                  const rocksdb::Snapshot* snapshot, std::string_view lower, std::string_view upper)
-      : upper_(upper), upper_slice_(upper_) {
+                  const rocksdb::Snapshot* snapshot, std::string_view lower, std::string_view upper,
+                  const OnDamage& on_damage)
+      : on_damage_(on_damage), upper_(upper), upper_slice_(upper_) {
     rocksdb::ReadOptions read;
     read.snapshot = snapshot;
     read.iterate_upper_bound = &upper_slice_;
@@ -81,9 +91,12 @@ class RocksDbIterator final : public Iterator {
     QUORATE_CHECK(it_->Valid());
     return FromSlice(it_->value());
   }
-  Status status() const override { return FromRocksDb(it_->status(), "walk the store"); }
+  Status status() const override {
+    return ReportFailedRead(FromRocksDb(it_->status(), "walk the store"), on_damage_);
+  }
 
  private:
+  const OnDamage& on_damage_;
   const std::string upper_;
   const rocksdb::Slice upper_slice_;  // The iterator points at it.
   std::unique_ptr<rocksdb::Iterator> it_;
@@ -157,9 +170,15 @@ Result<bool> MakeLogWhole(const std::string& path, env::Logger& logger) {
 
 }  // namespace
 
+bool IsAboutWal(std::string_view message) {
+  return message.starts_with("log file ") || message.find(" WAL ") != std::string_view::npos;
+}
+
 struct RocksDbStore::Impl {
   Impl(const RocksDbOptions& options, env::Logger& logger)
-      : read_only(options.read_only), failure(options.on_fatal, logger) {}
+      : read_only(options.read_only),
+        on_damage(options.on_damage),
+        failure(options.on_fatal, logger) {}
   ~Impl() {
     for (rocksdb::ColumnFamilyHandle* handle : handles) {
       db->DestroyColumnFamilyHandle(handle);
@@ -205,7 +224,7 @@ struct RocksDbStore::Impl {
     if (status.IsNotFound()) {
       return std::optional<std::string>();
     }
-    QUORATE_TRY(FromRocksDb(status, "read the store"));
+    QUORATE_TRY(ReportFailedRead(FromRocksDb(status, "read the store"), on_damage));
     return std::optional(std::move(value));
   }
 
@@ -237,6 +256,7 @@ struct RocksDbStore::Impl {
   }
 
   const bool read_only;
+  const OnDamage on_damage;
   bool was_torn = false;
   internal::FirstFailure failure;
   std::optional<internal::ReplayEnd> replay_end;  // Of a torn log that is only read.
@@ -259,7 +279,7 @@ class RocksDbStore::RocksDbSnapshot final : public Snapshot {
   std::unique_ptr<Iterator> NewIterator(Family family, std::string_view lower,
                                         std::string_view upper) const override {
     return std::make_unique<RocksDbIterator>(*impl_.db, impl_.handle(family), snapshot_, lower,
-                                             upper);
+                                             upper, impl_.on_damage);
   }
 
  private:
@@ -310,8 +330,8 @@ Result<std::optional<std::string>> RocksDbStore::Get(Family family, std::string_
 
 std::unique_ptr<Iterator> RocksDbStore::NewIterator(Family family, std::string_view lower,
                                                     std::string_view upper) const {
-  return std::make_unique<RocksDbIterator>(*impl_->db, impl_->handle(family), nullptr, lower,
-                                           upper);
+  return std::make_unique<RocksDbIterator>(*impl_->db, impl_->handle(family), nullptr, lower, upper,
+                                           impl_->on_damage);
 }
 
 Status RocksDbStore::Write(WriteBatch batch, WriteOptions options) {
@@ -331,6 +351,10 @@ std::shared_ptr<const Snapshot> RocksDbStore::TakeSnapshot() const {
 
 Status RocksDbStore::EraseDeleted(Family family, const std::function<Status()>& wait) {
   return internal::EraseDeleted(*impl_->db, impl_->handles, *impl_->handle(family), wait);
+}
+
+Status RocksDbStore::VerifyTables() const {
+  return FromRocksDb(impl_->db->VerifyChecksum(), "verify the store");
 }
 
 bool RocksDbStore::was_torn() const {

@@ -20,6 +20,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "env/logger.h"
 #include "kv/store.h"
@@ -47,7 +48,12 @@ struct RocksDbOptions {
   // Called once, on the thread that met the first failed write or sync; every later Write() fails.
   // Unset: one line in the log, one on stderr, and exit status 1 without destructors. Tests set it.
   std::function<void(const Error&)> on_fatal{};
+  // Called for each read that fails, and when a compaction meets damage. Any thread; must not use the store.
+  std::function<void(const Error&)> on_damage = [](const Error&) {};
 };
+
+// Whether RocksDbStore::Open() has failed with this message for a reason that `accept_damaged_wal` overrides.
+bool IsAboutWal(std::string_view message);
 
 class RocksDbStore final : public Store, public WriteNumbers {
  public:
@@ -71,6 +77,8 @@ class RocksDbStore final : public Store, public WriteNumbers {
   Status Write(WriteBatch batch, WriteOptions options) override;
   std::shared_ptr<const Snapshot> TakeSnapshot() const override;
   Status EraseDeleted(Family family, const std::function<Status()>& wait) override;
+  // Reads all tables against their checksums. Blocks. kCorruption, kInternal.
+  Status VerifyTables() const;
   // Whether Open() cut off the end of the log, which no sync had covered.
   bool was_torn() const;
   // RocksDB's sequence numbers.

@@ -31,6 +31,7 @@ quorate_module(server
     part_options.h
     private_directory.h
     recover.h
+    repair.h
     restart.h
     restore_commands.h restore_mark.h archive_arguments.h backup_commands.h
     scrape_metrics.h
@@ -59,6 +60,7 @@ quorate_module(server
     part_options.cc
     private_directory.cc
     recover.cc
+    repair.cc
     restart.cc
     restore_commands.cc restore_mark.cc archive_arguments.cc backup_commands.cc
     scrape_metrics.cc

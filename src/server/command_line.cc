@@ -27,6 +27,7 @@ int Main(int argc, const char* const* argv) {
   AddClusterCertificates(line, cli::AddClusterCommands(line));
   cli::AddGitLabCommands(line);
   AddInspect(line);
+  AddRepair(line);
   AddRecover(line);
   cli::AddHelpCommands(line, kVersion);
   return line.Run(argc, argv);

@@ -7,6 +7,7 @@
 #include "server/cluster_certificates.h"
 #include "server/inspect.h"
 #include "server/recover.h"
+#include "server/repair.h"
 #include "server/restore_commands.h"
 
 namespace quorate::server {
@@ -113,6 +114,25 @@ void AddInspect(cli::CommandLine& line) {
   inspect->add_option("--partition", arguments.partition, "Show only this partition.");
   inspect->add_option("--limit", arguments.limit, "At most this many lines per partition.")
       ->capture_default_str();
+}
+
+void AddRepair(cli::CommandLine& line) {
+  auto& arguments = line.NewArguments<RepairArguments>();
+  CLI::App* repair = line.AddCommand(
+      line.app(), "repair", "Let a stopped node start again after a disk was replaced or damaged.",
+      [&arguments] { return Repair(arguments); });
+  repair->add_option("DATA", arguments.data, "Data directory.")->required();
+  CLI::Option* join = repair
+                          ->add_option("--join", arguments.join,
+                                       "Peer addresses of other nodes, with commas between them. "
+                                       "Default: those that the node knew.")
+                          ->delimiter(',')
+                          ->allow_extra_args(false);
+  repair
+      ->add_flag("--accept-loss", arguments.accept_loss,
+                 "Go on with older or missing data. The last resort without other nodes and "
+                 "without an archive.")
+      ->excludes(join);
 }
 
 void AddRecover(cli::CommandLine& line) {

@@ -8,6 +8,7 @@ namespace quorate::server {
 
 void AddRestore(cli::CommandLine& line);  // And `backup`.
 void AddInspect(cli::CommandLine& line);
+void AddRepair(cli::CommandLine& line);
 void AddRecover(cli::CommandLine& line);
 void AddClusterCertificates(cli::CommandLine& line, CLI::App& cluster);
 

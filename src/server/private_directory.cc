@@ -1,6 +1,9 @@
 #include "server/private_directory.h"
 
+#include <fmt/format.h>
+#include <grp.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <filesystem>
@@ -37,6 +40,20 @@ Status CreatePrivateDirectory(const std::string& path) {
 bool IsOpenToOthers(const std::string& path) {
   struct stat status {};
   return ::stat(path.c_str(), &status) == 0 && (status.st_mode & S_IXOTH) != 0;
+}
+
+Status BecomeOwnerOf(const std::string& data) {
+  struct stat folder {};
+  if (::geteuid() != 0 || ::stat(data.c_str(), &folder) != 0 || folder.st_uid == 0) {
+    return Ok();
+  }
+  if (::setgroups(0, nullptr) != 0 || ::setgid(folder.st_gid) != 0 ||
+      ::setuid(folder.st_uid) != 0) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("{} belongs to account {}: run this command as that account", data,
+                             folder.st_uid));
+  }
+  return Ok();
 }
 
 }  // namespace quorate::server

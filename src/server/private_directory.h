@@ -16,4 +16,8 @@ Status CreatePrivateDirectory(const std::string& path);
 // Whether accounts other than its owner and its group may enter it.
 bool IsOpenToOthers(const std::string& path);
 
+// A process of root continues as the owner of the directory. Opening the store writes files, and the server could not read
+// those of root.
+Status BecomeOwnerOf(const std::string& data);
+
 }  // namespace quorate::server

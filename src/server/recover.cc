@@ -1,8 +1,6 @@
 #include "server/recover.h"
 
 #include <fmt/format.h>
-#include <grp.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -22,6 +20,7 @@
 #include "env/posix/spdlog_logger.h"
 #include "kv/rocksdb_store.h"
 #include "log/log_store.h"
+#include "server/private_directory.h"
 #include "server/stopped_node.h"
 
 namespace quorate::server {
@@ -31,21 +30,6 @@ using cluster::ListedNode;
 using cluster::NodeSummary;
 using cluster::RecoveryPlan;
 using cluster::Survivors;
-
-// Opening the store writes files. If they belonged to root, the server could not read them.
-Status BecomeOwnerOf(const std::string& data) {
-  struct stat folder {};
-  if (::geteuid() != 0 || ::stat(data.c_str(), &folder) != 0 || folder.st_uid == 0) {
-    return Ok();
-  }
-  if (::setgroups(0, nullptr) != 0 || ::setgid(folder.st_gid) != 0 ||
-      ::setuid(folder.st_uid) != 0) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("{} belongs to account {}: run this command as that account", data,
-                             folder.st_uid));
-  }
-  return Ok();
-}
 
 Result<Survivors> ReadSummaries(const std::vector<std::string>& paths) {
   env::PosixFileSystem files;

@@ -7,6 +7,7 @@
 
 #include "base/result.h"
 #include "cluster/disk/data_directory.h"
+#include "cluster/disk/volume_marks.h"
 #include "env/posix/clock.h"
 #include "env/posix/file_system.h"
 #include "env/posix/prometheus_metrics.h"
@@ -25,6 +26,10 @@ class StoppedNode {
   Status Open(std::unique_ptr<cluster::DataDirectory> directory,
               const kv::RocksDbOptions& options) {
     directory_ = std::move(directory);
+    const cluster::VolumeMarks marks(*directory_, files_);
+    if (const auto fault = marks.CheckStoreFiles()) {
+      return fault->Explain(directory_->path(), !marks.others().empty());
+    }
     store_ = QUORATE_TRY(kv::RocksDbStore::Open(directory_->database(), options, logger_));
     logs_ = std::make_unique<log::LogStore>(*store_, pool_.NewStrand(), log::LogStoreOptions{},
                                             logger_, metrics_);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 #include <string_view>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/fault_point.h"
 #include "cluster/disk/local_records.h"
+#include "cluster/disk/node_mark.h"
 #include "cluster/meta/node_table.h"
 #include "cluster/recovery/recovery.h"
 #include "server/stopped_node.h"
@@ -40,7 +42,9 @@ Result<bool> HoldsNothing(StoppedNode& node) {
 
 bool HasNoPartitions(const std::string& data, env::FileSystem& files) {
   const Result<std::vector<std::string>> names = files.List(data + "/partitions");
-  return names && (names->empty() || *names == std::vector<std::string>{"lost+found"});
+  return names && std::ranges::all_of(*names, [](const std::string& name) {
+           return name == "lost+found" || cluster::IsNodeMarkName(name);
+         });
 }
 
 // A node that has only waited for others has a store, but no identity in it.
@@ -72,6 +76,8 @@ Status RemoveContents(const std::string& data, env::FileSystem& files) {
   }
   QUORATE_TRY(files.Sync(data));  // No VERSION may stand beside a part of a store.
   QUORATE_FAULT("server.half_emptied");
+  QUORATE_TRY(cluster::RemoveNodeMark(data, files));
+  QUORATE_TRY(cluster::RemoveNodeMark(data + "/partitions", files));
   for (const std::string& name : QUORATE_TRY(files.List(data + "/db"))) {
     QUORATE_TRY(name == "lost+found" ? Ok() : files.RemoveAll(fmt::format("{}/db/{}", data, name)));
   }
@@ -85,7 +91,7 @@ Status RemoveContents(const std::string& data, env::FileSystem& files) {
 Status CheckOnlyOurFiles(const std::string& data, env::FileSystem& files) {
   for (const std::string& name : QUORATE_TRY(files.List(data))) {
     if (!cluster::MayLieInANewDirectory(name) && name != "VERSION" && name != "scrub" &&
-        name != "suspects" && name != kEmptying) {
+        name != "suspects" && name != kEmptying && !cluster::IsNodeMarkName(name)) {
       return Error(
           Code::kInvalidArgument,
           fmt::format("data directory {} is unused, but cannot be emptied: move '{}' out of it",

@@ -138,8 +138,7 @@ Status StoryNode::Start(const std::vector<std::string>& join) {
   if (store_ != nullptr) {
     SetStore(store_->CopyAsAfterCrash(store_->unsynced()));
     store_->SetSyncHook([] { std::this_thread::sleep_for(kSyncTime); });
-    options.open_store = [store = store_, database = data() + "/db"] {
-      std::filesystem::create_directory(database);  // A data directory without it is refused.
+    options.open_store = [store = store_] {
       return cluster::OpenedStore{.store = std::make_unique<LentStore>(store),
                                   .writes = store.get()};
     };

@@ -30,7 +30,7 @@ nothing_left() {
 }
 
 # But for packs with objects of accepted pushes, which the server writes when it likes.
-other_files() { find "$data/partitions" -type f ! -path '*/objects/pack/pack-0*' ! -path '*/git/*' | sort; }
+other_files() { find "$data/partitions" -type f ! -name 'NODE*' ! -path '*/objects/pack/pack-0*' ! -path '*/git/*' | sort; }
 
 test_expect_success 'a repository and a good pack' '
   git init --quiet a && test_commit a one && git -C a push --quiet "$url/r.git" main && test_commit a two &&

@@ -11,6 +11,8 @@
 
 #include "base/bytes.h"
 #include "cluster/common/versions.h"
+#include "cluster/disk/disk_fault.h"
+#include "cluster/disk/node_mark.h"
 
 namespace quorate::cluster {
 namespace {
@@ -74,6 +76,19 @@ Result<std::unique_ptr<env::FileLock>> TakeLock(const std::string& path, env::Fi
                            owner ? TrimmedLine(*owner) : "unknown"));
 }
 
+// A node writes its marks only after VERSION.
+bool WasFounded(const std::string& path, env::FileSystem& files) {
+  return HasNodeMark(path, files) || HasNodeMark(path + "/partitions", files) ||
+         (files.Exists(path + "/scrub") && files.Exists(path + "/db/CURRENT"));
+}
+
+Error LostVersion(const std::string& path, const Error& why) {
+  const DiskFault fault{
+      .kind = DiskFault::Kind::kLabel,
+      .what = fmt::format("data directory {} has no readable VERSION: {}", path, why.message())};
+  return fault.Explain(path, /*can_rejoin=*/false);
+}
+
 }  // namespace
 
 bool MayLieInANewDirectory(const std::string& name) {
@@ -99,13 +114,29 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(std::string path,
 
 Result<std::unique_ptr<DataDirectory>> DataDirectory::OpenStopped(std::string path,
                                                                   env::FileSystem& files) {
-  if (!files.Exists(path + "/VERSION")) {
+  if (!files.Exists(path + "/VERSION") && !WasFounded(path, files)) {
     return Error(Code::kNotFound, fmt::format("{} is not a data directory", path));
   }
   auto lock = QUORATE_TRY(TakeLock(path, files));
   std::unique_ptr<DataDirectory> directory(
       new DataDirectory(std::move(path), files, std::move(lock)));
   QUORATE_TRY(directory->Check());
+  return directory;
+}
+
+Result<std::unique_ptr<DataDirectory>> DataDirectory::OpenForRepair(std::string path,
+                                                                    env::FileSystem& files) {
+  const Result<std::string> text = files.ReadFile(path + "/VERSION");
+  const int version = text ? ParseVersion(*text) : 0;
+  if (version == 0 && !WasFounded(path, files) &&
+      !(files.Exists(path + "/VERSION") && files.Exists(path + "/db/CURRENT"))) {
+    return Error(Code::kNotFound, fmt::format("{} is not a data directory", path));
+  }
+  auto lock = QUORATE_TRY(TakeLock(path, files));
+  std::unique_ptr<DataDirectory> directory(
+      new DataDirectory(std::move(path), files, std::move(lock)));
+  directory->version_ = version;
+  directory->founded_ = version != 0;
   return directory;
 }
 
@@ -124,32 +155,33 @@ std::string DataDirectory::partition(PartitionId id) const {
 
 Status DataDirectory::Check() {
   const Result<std::string> version = files_.ReadFile(path_ + "/VERSION");
-  if (!version && version.error().code() != Code::kNotFound) {
-    return version.error();
+  if (!version) {
+    return version.error().code() == Code::kNotFound && !WasFounded(path_, files_)
+               ? CheckIsNew()
+               : LostVersion(path_, version.error());
   }
-  founded_ = version.has_value();
-  if (!founded_) {
-    for (const std::string& name : QUORATE_TRY(files_.List(path_))) {
-      if (!MayLieInANewDirectory(name)) {
-        return Error(Code::kInvalidArgument,
-                     fmt::format("data directory {} is not empty and not a Quorate data directory: "
-                                 "it has '{}' but no VERSION",
-                                 path_, Printable(name)));
-      }
-    }
-    return Ok();
-  }
+  founded_ = true;
   version_ = ParseVersion(*version);
   if (version_ == 0) {
     const bool ours = version->starts_with(kVersionPrefix);
-    return Error(Code::kInvalidArgument,
-                 fmt::format("data directory {} {} '{}'; this binary knows '{}'", path_,
-                             ours ? "was written by another release:" : "has a strange VERSION:",
-                             TrimmedLine(*version), TrimmedLine(VersionText(kWithServiceLayer))));
+    return Error(
+        Code::kInvalidArgument,
+        fmt::format("data directory {0} {1} '{2}'; this binary knows '{3}'. If the file is "
+                    "damaged, run `quorate repair {0}` and start the node again",
+                    path_, ours ? "was written by another release:" : "has a strange VERSION:",
+                    TrimmedLine(*version), TrimmedLine(VersionText(kWithServiceLayer))));
   }
-  if (!files_.Exists(database())) {
-    return Error(Code::kCorruption,
-                 fmt::format("data directory {} has lost its store: there is no db/", path_));
+  return Ok();
+}
+
+Status DataDirectory::CheckIsNew() const {
+  for (const std::string& name : QUORATE_TRY(files_.List(path_))) {
+    if (!MayLieInANewDirectory(name)) {
+      return Error(Code::kInvalidArgument,
+                   fmt::format("data directory {} is not empty and not a Quorate data directory: "
+                               "it has '{}' but no VERSION",
+                               path_, Printable(name)));
+    }
   }
   return Ok();
 }
@@ -157,8 +189,8 @@ Status DataDirectory::Check() {
 Status DataDirectory::Prepare() {
   QUORATE_TRY(files_.RemoveAll(views()));
   QUORATE_TRY(files_.CreateDirectories(views()));
-  QUORATE_TRY(files_.CreateDirectories(path_ + "/partitions"));
-  return Ok();
+  return founded_ ? Ok()
+                  : files_.CreateDirectories(partitions());  // Otherwise its disk may be missing.
 }
 
 Status DataDirectory::MarkFounded() {
@@ -197,7 +229,7 @@ Status DataDirectory::RaiseVersion(int version) {
 
 Result<std::vector<PartitionId>> DataDirectory::PartitionDirectories() const {
   std::vector<PartitionId> ids;
-  for (const std::string& name : QUORATE_TRY(files_.List(path_ + "/partitions"))) {
+  for (const std::string& name : QUORATE_TRY(files_.List(partitions()))) {
     if (const std::optional<PartitionId> id = ParsePartitionId(name)) {
       ids.push_back(*id);
     }
@@ -207,7 +239,7 @@ Result<std::vector<PartitionId>> DataDirectory::PartitionDirectories() const {
 }
 
 Result<std::vector<std::string>> DataDirectory::Places() const {
-  std::vector<std::string> places = {path_, path_ + "/partitions"};
+  std::vector<std::string> places = {path_, partitions()};
   if (files_.Exists(database())) {
     places.push_back(database());
   }

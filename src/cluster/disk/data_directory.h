@@ -2,6 +2,7 @@
 //
 //   LOCK                 flock()ed while a node runs; holds its process id
 //   VERSION              "quorate data N"; written last when a directory is founded
+//   NODE                 the mark of the node (volume_marks.h)
 //   db/                  the ordered store
 //   partitions/<id>/     objects of a partition (git::ObjectStore)
 //   views/               rendered views for child processes; every start empties it
@@ -34,7 +35,7 @@ class DataDirectory {
   // Locks `path`, which is made if it does not exist, and checks its VERSION. Blocks.
   //   kAlreadyExists    another process has it open; the message says which;
   //   kInvalidArgument  another program's files, or a VERSION that this binary does not know;
-  //   kCorruption       a VERSION without db/: the store was taken away.
+  //   kCorruption       VERSION is lost or cannot be read.
   static Result<std::unique_ptr<DataDirectory>> Open(std::string path, env::FileSystem& files);
 
   // The same for a directory whose node is stopped, to look at it: makes nothing, changes nothing
@@ -42,11 +43,19 @@ class DataDirectory {
   static Result<std::unique_ptr<DataDirectory>> OpenStopped(std::string path,
                                                             env::FileSystem& files);
 
+  // Like OpenStopped(), but a lost or damaged VERSION only leaves founded() false.
+  static Result<std::unique_ptr<DataDirectory>> OpenForRepair(std::string path,
+                                                              env::FileSystem& files);
+
   DataDirectory(const DataDirectory&) = delete;
   DataDirectory& operator=(const DataDirectory&) = delete;
 
   const std::string& path() const { return path_; }
   std::string database() const { return path_ + "/db"; }
+  std::string replaced_stores() const {
+    return database() + "/set-aside";
+  }  // recovery/disk_repair.h
+  std::string partitions() const { return path_ + "/partitions"; }
   std::string views() const { return path_ + "/views"; }
   // Both: cluster/recovery/damaged_log.h.
   std::string lost_writes() const { return path_ + "/lost-writes"; }
@@ -83,6 +92,7 @@ class DataDirectory {
       : path_(std::move(path)), files_(files), lock_(std::move(lock)) {}
 
   Status Check();
+  Status CheckIsNew() const;
   Status Prepare();
   Status RaiseVersion(int version);
 

@@ -128,14 +128,6 @@ TEST_F(DataDirectoryTest, RefusesADirectoryWithSomethingElseInIt) {
   EXPECT_TRUE(files_.Exists(path_ + "/thesis.tex"));
 }
 
-// Founding anew would give out partition ids whose objects lie there already.
-TEST_F(DataDirectoryTest, AFoundedOneWithoutItsStoreIsDamaged) {
-  Found();
-  ASSERT_TRUE(files_.RemoveAll(path_ + "/db"));
-
-  EXPECT_EQ(OpenError().code(), Code::kCorruption);
-}
-
 TEST_F(DataDirectoryTest, OpeningEmptiesViewsAndKeepsPartitions) {
   {
     const auto data = Open().value();

@@ -27,7 +27,8 @@ enum class Kind : char {
   kJoiningAnew = 'J',
   kNumber = 'N',
   kRecovery = 'R',
-  kSize = 'S'
+  kSize = 'S',
+  kMarks = 'V'
 };
 
 // Partition 0 does not exist, so its part of the store is free.
@@ -250,6 +251,36 @@ Status LocalRecords::SaveFence(PartitionId number, std::optional<Lsn> applied) {
 
 Result<bool> LocalRecords::IsFenced(PartitionId number, Lsn applied) const {
   return QUORATE_TRY(store_.Get(Family::kState, Key(Kind::kFence, number))) == EncodeFence(applied);
+}
+
+Result<MarkRecord> LocalRecords::ReadMarks() const {
+  constexpr std::size_t kMountsAt = 1 + 8 + 8;
+  const auto value = QUORATE_TRY(store_.Get(Family::kState, Key(Kind::kMarks)));
+  if (!value) {
+    return MarkRecord();
+  }
+  const std::string_view bytes = *value;
+  if (bytes.size() < kMountsAt || bytes.size() % 8 != 1 || bytes[0] != kFormatVersion) {
+    return Damaged("the record of its volumes cannot be read");
+  }
+  MarkRecord marks{.incarnation = ReadBigEndian64(bytes.substr(1)),
+                   .generation = ReadBigEndian64(bytes.substr(1 + 8))};
+  for (std::size_t at = kMountsAt; at < bytes.size(); at += 8) {
+    marks.mounts.insert(PartitionId{ReadBigEndian64(bytes.substr(at))});
+  }
+  return marks;
+}
+
+Status LocalRecords::SaveMarks(const MarkRecord& marks, kv::WriteOptions options) {
+  std::string value(1, kFormatVersion);
+  AppendBigEndian64(value, marks.incarnation);
+  AppendBigEndian64(value, marks.generation);
+  for (const PartitionId number : marks.mounts) {
+    AppendBigEndian64(value, number.value);
+  }
+  kv::WriteBatch batch;
+  batch.Put(Family::kState, Key(Kind::kMarks), std::move(value));
+  return store_.Write(std::move(batch), options);
 }
 
 Status LocalRecords::LoadWrites() {

@@ -57,6 +57,13 @@ struct HeardOfNode {
   friend bool operator==(const HeardOfNode&, const HeardOfNode&) = default;
 };
 
+// Which marks were durable on the node's other volumes (VolumeMarks).
+struct MarkRecord {
+  std::uint64_t incarnation = 0;
+  std::uint64_t generation = 0;    // 0: none were.
+  std::set<PartitionId> mounts{};  // The numbers of replicas whose folders have a mark.
+};
+
 // Addresses of nodes as they are stored: each has a line feed after it.
 void AppendAddresses(std::string& value, const std::vector<std::string>& addresses);
 std::vector<std::string> ReadAddresses(std::string_view bytes);
@@ -123,6 +130,9 @@ class LocalRecords {
   // Unsynced. Without `applied` it is removed.
   Status SaveFence(PartitionId number, std::optional<Lsn> applied);
   Result<bool> IsFenced(PartitionId number, Lsn applied) const;
+
+  Result<MarkRecord> ReadMarks() const;
+  Status SaveMarks(const MarkRecord& marks, kv::WriteOptions options);
 
   // For RollbackDetector. As Load() found them.
   const Heard& heard() const { return heard_; }

@@ -1,4 +1,4 @@
-// What a Node consists of. node_opening.cc opens it, node.cc keeps and closes it, and node_status.cc says how
+// What a Node consists of. node_disks.cc and node_opening.cc open it, node.cc keeps and closes it, and node_status.cc says how
 // it is.
 #pragma once
 
@@ -20,7 +20,9 @@
 #include "cluster/disk/disk_guard.h"
 #include "cluster/disk/leftover_sweep.h"
 #include "cluster/disk/local_records.h"
+#include "cluster/disk/store_damage.h"
 #include "cluster/disk/unsynced_partitions.h"
+#include "cluster/disk/volume_marks.h"
 #include "cluster/disk/volumes.h"
 #include "cluster/housekeeping/archive_wait.h"
 #include "cluster/housekeeping/housekeeping.h"
@@ -114,8 +116,16 @@ class Node::Impl {
   Status TakeLead(Repository& repository);
   void LookFor(const std::string& name, Callback<Status> then);
   void FindKnown(const std::string& name, const Status& current, FindDone done);
-  Result<OpenedStore> OpenRocksDb();
+  Status OpenDisks();
   Status OpenStore();
+  Result<OpenedStore> OpenRocksDb();
+  Result<bool> AcceptDamagedLog(const Error& damage);
+  Status NoteLostWrites(const std::string& reason, const std::vector<std::string>& others);
+  Error ExplainDamagedStore(const Error& error) const;
+  Status CheckVolumes();
+  MarkedStore marked_store();
+  bool NoteOthersInMarks();
+  void MarkVolumes();
   Status OpenIdentity();
   Status OpenRecovery();
   Status OpenMeta();
@@ -157,6 +167,9 @@ class Node::Impl {
   PeriodicTasks confirming_{env_.TasksOn(env_.remote)};  // May take hours.
 
   std::unique_ptr<DataDirectory> data_;
+  std::unique_ptr<VolumeMarks> marks_;
+  std::atomic<bool> marking_fails_{false};
+  const std::shared_ptr<StoreDamage> store_damage_ = std::make_shared<StoreDamage>(env_.clock);
   std::shared_ptr<const NodeStores> stores_;
   const kv::WriteNumbers* writes_ = nullptr;  // Of the store in stores_.
   std::unique_ptr<LocalRecords> records_;

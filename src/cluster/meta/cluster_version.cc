@@ -99,6 +99,10 @@ Status CheckNoneBehind(const std::vector<NodeBehind>& behind, std::uint32_t vers
 
 }  // namespace
 
+Result<std::uint32_t> ReadClusterVersion(const txn::Snapshot& meta) {
+  return NumberIn(QUORATE_TRY(meta.FindKey(kKey)));
+}
+
 void ClusterVersion::OnKey(const std::string& key, const std::optional<std::string>& value) {
   if (key == kKey && NumberIn(value) > in_use_) {
     in_use_ = NumberIn(value);

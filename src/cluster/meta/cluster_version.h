@@ -31,6 +31,9 @@
 
 namespace quorate::cluster {
 
+// The version in use, from a snapshot of the meta partition. Blocks.
+Result<std::uint32_t> ReadClusterVersion(const txn::Snapshot& meta);
+
 class ClusterVersion {
  public:
   // `own` is the newest version that this node understands. `on_rise` gets the version in use when it is known and

@@ -18,14 +18,6 @@ namespace {
 constexpr std::size_t kCopiedAtOnce = 1 << 20;
 constexpr std::size_t kVotersMin = 3;
 
-Result<NodeSummary> SummarizeDamaged(const std::string& database, const NodeEnv& env) {
-  const std::unique_ptr<kv::RocksDbStore> store = QUORATE_TRY(kv::RocksDbStore::Open(
-      database, {.read_only = true, .accept_damaged_wal = true}, env.logger));
-  const log::LogStore logs(*store, env.log.NewStrand(), log::LogStoreOptions{}, env.logger,
-                           env.metrics);
-  return Summarize(*store, logs);
-}
-
 // Two other voters have each entry that this one acknowledged, or this one does not vote.
 bool IsSafeWithoutThisNode(const ReplicaSummary& replica) {
   const bool votes = std::ranges::find(replica.voters, replica.replica) != replica.voters.end();
@@ -59,13 +51,34 @@ std::vector<std::string> OthersWithEverything(const NodeSummary& summary) {
 }
 
 std::vector<std::string> OthersWithEverything(const DataDirectory& data, const NodeEnv& env) {
+  const auto store = kv::RocksDbStore::Open(
+      data.database(), {.read_only = true, .accept_damaged_wal = true}, env.logger);
+  if (!store) {
+    return {};
+  }
+  const log::LogStore logs(**store, env.log.NewStrand(), log::LogStoreOptions{}, env.logger,
+                           env.metrics);
+  return OthersWithEverything(data, **store, logs, env.files);
+}
+
+std::vector<std::string> OthersWithEverything(const DataDirectory& data, kv::Store& store,
+                                              const log::LogStore& logs, env::FileSystem& files) {
   // A recovery may count on what this node had.
-  const auto recovery = LoadRecovery(data.path(), env.files);
+  const auto recovery = LoadRecovery(data.path(), files);
   if (!recovery || *recovery) {
     return {};
   }
-  const Result<NodeSummary> summary = SummarizeDamaged(data.database(), env);
+  const Result<NodeSummary> summary = Summarize(store, logs);
   return summary ? OthersWithEverything(*summary) : std::vector<std::string>{};
+}
+
+Result<std::vector<std::string>> ListStoreFiles(const DataDirectory& data, env::FileSystem& files) {
+  std::vector<std::string> names = QUORATE_TRY(files.List(data.database()));
+  std::erase_if(names, [&data](const std::string& name) {
+    return name == "LOCK" || name == "lost+found" ||
+           data.database() + "/" + name == data.replaced_stores();
+  });
+  return names;
 }
 
 Status KeepDamagedStore(const DataDirectory& data, env::FileSystem& files) {
@@ -76,10 +89,10 @@ Status KeepDamagedStore(const DataDirectory& data, env::FileSystem& files) {
   QUORATE_TRY(files.RemoveAll(data.damaged_store()));
   QUORATE_TRY(files.RemoveAll(unfinished));
   QUORATE_TRY(files.CreateDirectories(unfinished));
-  for (const std::string& name : QUORATE_TRY(files.List(data.database()))) {
+  for (const std::string& name : QUORATE_TRY(ListStoreFiles(data, files))) {
     const std::string from = data.database() + "/" + name;
     const std::string to = unfinished + "/" + name;
-    if (name != "LOCK" && !(name.ends_with(".sst") && env::MakeHardLink(from, to))) {
+    if (!(name.ends_with(".sst") && env::MakeHardLink(from, to))) {
       QUORATE_TRY(Copy(from, to, files));
     }
   }

@@ -24,6 +24,12 @@ namespace quorate::cluster {
 std::vector<std::string> OthersWithEverything(const NodeSummary& summary);
 // The same for a store whose log is damaged, as far as it can be read. Changes nothing.
 std::vector<std::string> OthersWithEverything(const DataDirectory& data, const NodeEnv& env);
+// The same for an open store.
+std::vector<std::string> OthersWithEverything(const DataDirectory& data, kv::Store& store,
+                                              const log::LogStore& logs, env::FileSystem& files);
+
+// The names of RocksDB's files, without its lock.
+Result<std::vector<std::string>> ListStoreFiles(const DataDirectory& data, env::FileSystem& files);
 
 // Keeps the store as it is, durably. Its tables get second names, which costs no room.
 Status KeepDamagedStore(const DataDirectory& data, env::FileSystem& files);

@@ -140,6 +140,9 @@ void Scrubber::Describe(ReplicaFindings& findings) const {
   if (const auto since = scanner_.checked_since()) {
     findings.checked = since->count();
   }
+  if (deps_.store_damage.found()) {
+    findings.damaged.push_back(kMetaPartition);
+  }
   const MutexLock lock(mutex_);
   for (const auto& [number, suspect] : suspects_) {
     if (suspect.confirmed) {

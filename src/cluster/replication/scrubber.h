@@ -20,6 +20,7 @@
 #include "cluster/common/node_options.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/disk/pack_scanner.h"
+#include "cluster/disk/store_damage.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/replication/replica_checks.h"
 #include "cluster/repositories/repositories.h"
@@ -39,6 +40,8 @@ class Scrubber {
     const Catalog& catalog;
     Repositories& repositories;
     ReplicaChecks& checks;
+    const StoreDamage&
+        store_damage;  // Reported as damage of the meta partition, which has no objects.
     // Whether a copy is still writing the data under this number, so that files may be missing.
     std::function<bool(PartitionId)> is_arriving;
   };

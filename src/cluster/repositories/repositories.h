@@ -55,6 +55,8 @@ struct RepositoriesOptions {
   std::function<std::int64_t()> newest_hook{};  // The value for kAfterHooksKey; 0: none is written.
   // Called before anything of a partition is touched.
   std::function<void(PartitionId)> on_opening{};
+  // Called before data is removed that another number has replaced. May block.
+  std::function<void()> on_replaced = [] {};
 
   // The cluster. Without links the node stands alone.
   peer::Links* links = nullptr;

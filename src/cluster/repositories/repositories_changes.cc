@@ -460,6 +460,9 @@ Status Repositories::DestroyData(PartitionId number) {
   unsynced_.Take(number);
   if (const PartitionId id = LocalRecords::PartitionOf(number); records_.StoredAs(id) == number) {
     QUORATE_TRY(records_.SaveSize(id, 0));
+  } else {
+    options_
+        .on_replaced();  // A store from before the switch would take the only folder for a leftover.
   }
   QUORATE_TRY(records_.SaveFence(number, std::nullopt));
   Status destroyed = stores_->logs->Destroy(number);

@@ -7,9 +7,11 @@
 #include <rocksdb/table.h>
 #include <rocksdb/write_buffer_manager.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdarg>
 #include <cstdio>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -22,14 +24,19 @@ constexpr int kCacheShardBits = 3;
 
 class BackgroundErrors final : public rocksdb::EventListener {
  public:
-  explicit BackgroundErrors(env::Logger& logger) : logger_(logger) {}
+  BackgroundErrors(const RocksDbOptions& options, env::Logger& logger)
+      : on_damage_(options.on_damage), logger_(logger) {}
 
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override {
     logger_.Fail("store: background work failed",
                  {{"reason", static_cast<std::uint64_t>(reason)}, {"error", error->ToString()}});
+    if (error->IsCorruption()) {
+      on_damage_(FromRocksDb(*error, "compact the store").error());
+    }
   }
 
  private:
+  const std::function<void(const Error&)> on_damage_;
   env::Logger& logger_;
 };
 
@@ -82,7 +89,7 @@ rocksdb::DBOptions MakeDbOptions(const RocksDbOptions& options, env::Logger& log
   db.stats_persist_period_sec = 0;
   db.info_log = std::make_shared<Messages>(logger);
   db.max_manifest_file_size = std::uint64_t{64} << 20;  // Each start reads it.
-  db.listeners.push_back(std::make_shared<BackgroundErrors>(logger));
+  db.listeners.push_back(std::make_shared<BackgroundErrors>(options, logger));
   return db;
 }
 
@@ -184,7 +191,9 @@ Status FromRocksDb(const rocksdb::Status& status, std::string_view doing) {
   } else if (status.IsCorruption()) {
     code = Code::kCorruption;
   }
-  return Error(code, fmt::format("{}: {}", doing, status.ToString()));
+  std::string text = status.ToString();
+  std::ranges::replace(text, '\n', ' ');  // RocksDB lists missing tables on lines of their own.
+  return Error(code, fmt::format("{}: {}", doing, text));
 }
 
 }  // namespace quorate::kv::internal

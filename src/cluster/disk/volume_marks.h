@@ -1,0 +1,88 @@
+// VolumeMarks ties the volumes of a data directory to each other, so that a start notices one that is missing, older than
+// the others, or another node's.
+//
+//   DATA/partitions/NODE        the node, and how far its store was durable
+//   DATA/NODE                   the same, for the case that both other volumes are lost
+//   DATA/partitions/<id>/NODE   one for each further file system
+//   a record in the store       which marks were durable
+//
+// Each side records only what was durable on the other one before. So after a crash at any point, neither looks older
+// than it should be. docs/decisions/0038-volumes-vouch-for-each-other.md.
+//
+// Safe from any thread; calls block on the disks.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/mutex.h"
+#include "base/result.h"
+#include "cluster/disk/data_directory.h"
+#include "cluster/disk/disk_fault.h"
+#include "cluster/disk/local_records.h"
+#include "cluster/disk/node_mark.h"
+#include "kv/write_numbers.h"
+#include "log/log_store.h"
+
+namespace quorate::cluster {
+
+// An open store whose records are loaded.
+struct MarkedStore {
+  const kv::Store& store;
+  const kv::WriteNumbers& writes;
+  const log::LogStore& logs;
+  LocalRecords& records;
+};
+
+class VolumeMarks {
+ public:
+  using Finding = Result<std::optional<DiskFault>>;
+
+  // Reads the marks. Both outlive it.
+  VolumeMarks(const DataDirectory& data, env::FileSystem& files);
+
+  // Call it before RocksDB may write: it deletes the tables that its manifest does not name.
+  std::optional<DiskFault> CheckStoreFiles() const;
+  // Before the first Write(). Changes nothing. Returns the gravest fault.
+  Finding Compare(const MarkedStore& store) const;
+  // The node whose store is lost. Nothing: there are no marks, or they disagree.
+  std::optional<NodeIdentity> owner() const;
+  // From now on the store does not count as older.
+  void ForgetWrites();
+
+  // NodeMark::others. The setter returns whether they have changed.
+  std::vector<std::string> others() const;
+  bool SetOthers(std::vector<std::string> others);
+  // `path` is the first one that the node has used on a file system.
+  void NoteVolume(const std::string& path);
+  // Brings the marks up to date. REQUIRES: Compare() has found no fault, or the fault was dealt with.
+  Status Write(const MarkedStore& store);
+
+ private:
+  std::optional<DiskFault> FindForeign(const NodeIdentity& identity,
+                                       const MarkRecord& record) const;
+  Finding CompareObjects(const MarkedStore& store, const MarkRecord& record) const;
+  Finding CheckStoreIsNew(const MarkedStore& store) const;
+  bool HadStore() const;
+  Status WriteMounts(const NodeMark& mark, const MarkRecord& before, const MarkRecord& after)
+      QUORATE_REQUIRES(writing_);
+  Result<NodeMark> NextMark(const MarkedStore& store) const;
+  NodeMark Known() const;
+
+  const DataDirectory& data_;
+  env::FileSystem& files_;
+  // As the constructor found them.
+  const Result<NodeMark> of_root_;
+  const Result<NodeMark> of_partitions_;
+
+  Mutex writing_;  // Held during Write(), and locked before mutex_.
+  std::optional<NodeMark> written_ QUORATE_GUARDED_BY(writing_);  // By this process.
+  std::set<PartitionId> mounts_ QUORATE_GUARDED_BY(writing_);
+
+  mutable Mutex mutex_;
+  NodeMark known_ QUORATE_GUARDED_BY(mutex_);  // The basis of the next mark.
+};
+
+}  // namespace quorate::cluster

@@ -101,6 +101,8 @@ quorate_module(cluster
     replication/history_comparison.h
     replication/lfs_checks.h
     replication/lfs_copy.h
+    replication/lfs_handover.h
+    replication/lfs_inventory.h
     replication/rate_limiter.h
     replication/replica_checks.h
     replication/replica_gc.h
@@ -209,6 +211,8 @@ quorate_module(cluster
     replication/history_comparison.cc
     replication/lfs_checks.cc
     replication/lfs_copy.cc
+    replication/lfs_handover.cc
+    replication/lfs_inventory.cc
     replication/replica_checks.cc
     replication/replica_gc.cc
     replication/replica_provisioner.cc

@@ -47,6 +47,10 @@ class ClusterLfsTest : public ClusterTest {
     return snapshot && txn::FindLfsFile(*snapshot, Sha256(bytes)).value() &&
            repository->objects().lfs().Check(Sha256(bytes), [](std::size_t) { return Ok(); });
   }
+  bool ReportsDamage(std::size_t node) {
+    const ClusterDescription cluster = nodes_[node]->node->admin().DescribeCluster().value();
+    return !cluster.nodes.at(node).findings.value_or(ReplicaFindings()).damaged.empty();
+  }
 };
 
 TEST_F(ClusterLfsTest, AFileFromAnyNodeReachesAllAndLeavesTheRefVersionAlone) {
@@ -138,6 +142,49 @@ TEST_F(ClusterLfsTest, AFileThatCameBackCountsAsLostUntilAMajorityHasIt) {
   }));
   EXPECT_TRUE(Serves(1, bytes));
   EXPECT_FALSE(repository->objects().lfs().IsLost(id));
+}
+
+TEST_F(ClusterLfsTest, ACopyGoesOnWithoutALostFileAndReportsIt) {
+  ASSERT_TRUE(Start(0).Create("art"));
+  ASSERT_TRUE(Upload(0, Content(0)));
+  ASSERT_TRUE(Upload(0, Content(1)));
+  std::fstream(PathOf(0, Content(0)), std::ios::in | std::ios::out) << "rot";
+
+  Start(1);
+
+  ASSERT_TRUE(Eventually([&] { return ReportsDamage(1); }));
+  EXPECT_TRUE(Serves(1, Content(1)));
+  EXPECT_TRUE(Open(*nodes_[1], "art")->objects().lfs().IsLost(Sha256(Content(0))));
+}
+
+TEST_F(ClusterLfsTest, ANodeThatLeavesHandsOverTheLastIntactCopy) {
+  Replicate("art");
+  const std::string bytes = Content(0);
+  ASSERT_TRUE(Upload(0, bytes));
+  ASSERT_TRUE(Serves(1, bytes) && Serves(2, bytes));
+  const std::string last = PathOf(2, bytes);
+  std::fstream(PathOf(0, bytes), std::ios::in | std::ios::out) << "rot";
+  std::fstream(PathOf(1, bytes), std::ios::in | std::ios::out) << "rot";
+
+  ASSERT_TRUE(nodes_[0]->node->admin().RemoveNode(NodeId{3}));
+
+  ASSERT_TRUE(Eventually([&] { return nodes_[0]->node->DescribeNodes().size() == 2; }));
+  EXPECT_FALSE(std::filesystem::exists(last));
+  EXPECT_TRUE(Serves(0, bytes) || Serves(1, bytes));
+}
+
+TEST_F(ClusterLfsTest, AReplicaThatOpensMendsALostFolderOfFiles) {
+  configure_ = [](NodeOptions& options) { options.scrub_interval = {}; };
+  Replicate("art");
+  ASSERT_TRUE(Upload(0, Content(0)));
+  ASSERT_TRUE(Serves(2, Content(0)));
+  const std::filesystem::path file = PathOf(2, Content(0));
+  Stop(2);
+  std::filesystem::remove_all(file.parent_path().parent_path());
+
+  Start(2);
+
+  EXPECT_TRUE(Eventually([&] { return Serves(2, Content(0)); }));
 }
 
 TEST_F(ClusterLfsTest, ErasingLeavesNoPartOfAnInterruptedCopy) {

@@ -254,7 +254,7 @@ void ClusterServices::AddTasks() {
     }
   });
   repairing_.Add("repair_replicas", soon, [this] { return repair_.Poll(); });
-  repairing_.Add("drop_set_aside", round, [this] {
+  discarding_.Add("drop_set_aside", round, [this] {
     set_aside_.Poll();
     base_.env.metrics
         .GetGauge("quorate_replicas_kept",

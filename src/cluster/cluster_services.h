@@ -162,9 +162,11 @@ class ClusterServices {
   PeriodicTasks making_room_{base_.env.TasksOn(base_.env.remote)};
   PeriodicTasks announcing_{base_.env.TasksOn(base_.env.remote)};
   PeriodicTasks repairing_{base_.env.TasksOn(base_.env.remote)};
+  PeriodicTasks discarding_{base_.env.TasksOn(base_.env.remote)};  // May take hours.
   PeriodicTasks tending_{base_.env.TasksOn(base_.env.remote)};
-  const std::array<PeriodicTasks*, 7> all_tasks_ = {
-      &watching_, &polling_, &placing_, &making_room_, &announcing_, &repairing_, &tending_};
+  const std::array<PeriodicTasks*, 8> all_tasks_ = {&watching_,    &polling_,    &placing_,
+                                                    &making_room_, &announcing_, &repairing_,
+                                                    &discarding_,  &tending_};
 };
 
 }  // namespace quorate::cluster

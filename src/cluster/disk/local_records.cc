@@ -466,6 +466,15 @@ std::vector<PartitionId> LocalRecords::SetAside() const {
   return {set_aside_.begin(), set_aside_.end()};
 }
 
+Status LocalRecords::SaveSetAside(PartitionId number) {
+  kv::WriteBatch batch;
+  PutSetAside(number, batch);
+  QUORATE_TRY(store_.Write(std::move(batch), {.sync = true}));
+  const MutexLock lock(mutex_);
+  set_aside_.insert(number);
+  return Ok();
+}
+
 Status LocalRecords::DropSetAside(PartitionId number) {
   kv::WriteBatch batch;
   batch.Delete(Family::kState, Key(Kind::kSetAside, number));

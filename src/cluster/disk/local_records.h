@@ -102,6 +102,8 @@ class LocalRecords {
 
   // Numbers of damaged data that is kept.
   std::vector<PartitionId> SetAside() const;
+  // Durable when it returns.
+  Status SaveSetAside(PartitionId number);
   // It is gone. The next start removes what is left.
   Status DropSetAside(PartitionId number);
 

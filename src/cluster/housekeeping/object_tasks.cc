@@ -140,23 +140,27 @@ Status ObjectTasks::LinkLfsFilesHere(const internal::ShareLfsFilesRequest& call)
 }
 
 // The log of a replica that was removed is deleted, but its bytes stay in the store's files for a while.
-Status ObjectTasks::EraseWithoutReplica() {
+Status ObjectTasks::EraseWithoutReplica(PartitionId partition) {
   constexpr std::chrono::milliseconds kPause(100);
   ForgetCopies();
   const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
-  return deps_.store.EraseDeleted(kv::Family::kLog, [&]() -> Status {
+  const auto wait = [&]() -> Status {
     if (deps_.env.clock.Monotonic() - begun > std::chrono::minutes(1)) {
       return Error(Code::kDeadlineExceeded,
                    "a clone, a check or a backup still reads an older state");
     }
     std::this_thread::sleep_for(kPause);
     return Ok();
-  });
+  };
+  while (deps_.repositories.IsHandingOver(partition)) {
+    QUORATE_TRY(wait());
+  }
+  return deps_.store.EraseDeleted(kv::Family::kLog, wait);
 }
 
 Status ObjectTasks::EraseHere(PartitionId partition, Lsn entry) {
   if (!deps_.repositories.HasReplica(partition)) {
-    return EraseWithoutReplica();
+    return EraseWithoutReplica(partition);
   }
   const std::shared_ptr<Repository> repository =
       QUORATE_TRY(internal::OpenNow(deps_.repositories, partition));

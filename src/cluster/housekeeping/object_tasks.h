@@ -57,7 +57,7 @@ class ObjectTasks {
   Status ShareHere(PartitionId origin, Lsn lsn, PartitionId fork);
   Status LinkLfsFilesHere(const internal::ShareLfsFilesRequest& call);
   Status EraseHere(PartitionId partition, Lsn entry);
-  Status EraseWithoutReplica();
+  Status EraseWithoutReplica(PartitionId partition);
   // Does `here`, and has `others` do the same. Returns those that failed.
   std::vector<NodeId> OnAll(const Repository& repository, const std::vector<NodeId>& others,
                             std::string_view method, const std::string& request,

@@ -38,6 +38,7 @@
 #include "cluster/partition/partition_registry.h"
 #include "cluster/process_probe.h"
 #include "cluster/recovery/live_recovery.h"
+#include "cluster/replication/lfs_inventory.h"
 #include "cluster/replication/replica_checks.h"
 #include "cluster/replication/scrubber.h"
 #include "cluster/repositories/repositories.h"
@@ -193,6 +194,9 @@ class Node::Impl {
   std::unique_ptr<ArchiveWait> archive_wait_;
   std::unique_ptr<ReplicaChecks> replica_checks_;
   std::unique_ptr<Scrubber> scrubber_;
+  LfsInventory lfs_inventory_{env_.files, [this](PartitionId partition, const Error& why) {
+                                scrubber_->AddSuspect(records_->StoredAs(partition), why);
+                              }};
 };
 
 }  // namespace quorate::cluster

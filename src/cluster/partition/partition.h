@@ -37,6 +37,7 @@
 #include "consensus/conf_state.h"
 #include "consensus/raw_node.h"
 #include "log/log_manager.h"
+#include "objects/lfs_store.h"
 #include "objects/object_store.h"
 #include "peer/links.h"
 #include "raft/replica.h"
@@ -197,6 +198,8 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   Status TakeArrivingLfsFile(NodeId node, const Sha256Digest& id);
   // Repository::MendLfsFile()
   Status MendLfsFile(const Sha256Digest& id);
+  // Mends it with the bytes that `read` gets from `node`. Blocks. kCorruption: they have another id.
+  Status ReplaceLfsFile(const Sha256Digest& id, NodeId node, const git::ReadLfsPiece& read);
   // Hashes the file, and mends it unless it is intact. Blocks.
   Status EnsureLfsFile(const Sha256Digest& id, const std::stop_token& cancelled = {});
   // Repository::SpreadLfsFile()

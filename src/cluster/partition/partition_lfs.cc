@@ -19,6 +19,15 @@
 #include "txn/lfs_records.h"
 
 namespace quorate::cluster {
+namespace {
+
+// With an entry, a copy may use the disk's reserve, and Sweep() does not wait for another entry.
+git::NamedPack RecordedLfsFile(const Sha256Digest& id,
+                               const txn::TransactionManager& transactions) {
+  return {.digest = id, .entry = transactions.status().applied, .kind = git::PackKind::kLfsFile};
+}
+
+}  // namespace
 
 Status Partition::TakeArrivingLfsFile(NodeId node, const Sha256Digest& id) {
   // Then the thread serves other files. The next call continues.
@@ -41,21 +50,27 @@ Status Partition::TakeArrivingLfsFile(NodeId node, const Sha256Digest& id) {
   return copied;
 }
 
+Status Partition::ReplaceLfsFile(const Sha256Digest& id, NodeId node,
+                                 const git::ReadLfsPiece& read) {
+  BeginFetch(id, /*waits=*/true);
+  Status copied = objects_->lfs().Copy(RecordedLfsFile(id, *transactions_), read);
+  EndFetch(id);
+  if (copied) {
+    env_.logger.Warn(
+        "LFS file mended",
+        {{"partition", options_.id.value}, {"file", id.ToHex()}, {"from", node.value}});
+  }
+  return copied;
+}
+
 Status Partition::MendLfsFile(const Sha256Digest& id) {
   const txn::TransactionManager::Members members = transactions_->members();
-  // With an entry, the copy may use the disk's reserve, and Sweep() does not wait for another entry.
-  const git::NamedPack file{
-      .digest = id, .entry = transactions_->status().applied, .kind = git::PackKind::kLfsFile};
+  const git::NamedPack file = RecordedLfsFile(id, *transactions_);
   for (const NodeId node : NodesBut(NodeOf(replica_), members.voters, members.learners)) {
-    BeginFetch(id, /*waits=*/true);
-    const Status copied = objects_->lfs().Copy(file, [&](std::uint64_t offset) {
+    const auto read = [&](std::uint64_t offset) {
       return ReadPiece(node, file, git::PackPart::kLfsFile, offset);
-    });
-    EndFetch(id);
-    if (copied) {
-      env_.logger.Warn(
-          "LFS file mended",
-          {{"partition", options_.id.value}, {"file", id.ToHex()}, {"from", node.value}});
+    };
+    if (ReplaceLfsFile(id, node, read)) {
       return Ok();
     }
   }

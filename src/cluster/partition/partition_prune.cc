@@ -108,7 +108,7 @@ Result<txn::Snapshot> BeginPrune(txn::TransactionManager& transactions, const Pr
   return transactions.LocalSnapshot();
 }
 
-// A file that no replica has intact serves no reference, and its record stops the archive, forks and new replicas. So
+// A file that no replica has intact serves no reference, and its record stops the archive and forks. So
 // its pointers do not keep it from a purge.
 Status OverlookLostLfsFiles(Partition& partition, const std::stop_token& cancelled,
                             PruneReport& report) {

@@ -24,6 +24,12 @@ bool IsMember(const Partition& partition) {
          0;
 }
 
+bool MayHaveLfsFiles(const Partition& partition) {
+  const Result<txn::Snapshot> state = partition.transactions().LocalSnapshot();
+  const Result<bool> has_had = state ? state->HasHadLfsFiles() : state.error();
+  return !has_had || *has_had;
+}
+
 }  // namespace
 
 void Departures::Poll() {
@@ -112,8 +118,12 @@ std::size_t Departures::CountReplicas(bool with_meta) const {
   for (const auto& [name, record] : deps_.catalog.List()) {
     const auto partition = deps_.registry.Find(record.partition);
     count += partition != nullptr
-                 ? IsMember(*partition)
+                 ? IsMember(*partition) || MayHaveLfsFiles(*partition)
                  : MayHaveReplica(*deps_.stores.logs, deps_.records.StoredAs(record.partition));
+  }
+  // A replica that has moved counts until it has handed its LFS files over.
+  for (const PartitionId number : deps_.records.SetAside()) {
+    count += deps_.records.StoredAs(LocalRecords::PartitionOf(number)) == number ? 1 : 0;
   }
   const auto meta = deps_.registry.Find(kMetaPartition);
   return count + (with_meta && meta != nullptr && IsMember(*meta) ? 1 : 0);

@@ -46,7 +46,7 @@ Status CopyRecords(CheckpointClient& source, PartitionId number, kv::Store& stor
 
 // Returns the bytes of LFS files that were sent. The records name these files, so they come last.
 Result<std::uint64_t> CopyAll(const CopyRequest& request, CheckpointClient& source,
-                              git::StoreCopy& objects, git::LfsStore& lfs, kv::Store& store) {
+                              git::StoreCopy& objects, const LfsCopyDeps& lfs, kv::Store& store) {
   QUORATE_TRY(objects.Run(source));
   QUORATE_FAULT("cluster.copy_after_files");
   QUORATE_TRY(CopyRecords(source, request.number, store));
@@ -72,7 +72,8 @@ Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env, kv
     QUORATE_TRY(
         source.Open(request.partition, request.complete,
                     checkpoint == 1 ? std::chrono::seconds(0) : CheckpointClient::kLostMax));
-    const Result<std::uint64_t> copied = CopyAll(request, source, objects, lfs, store);
+    const Result<std::uint64_t> copied = CopyAll(
+        request, source, objects, {.env = env, .data = data, .links = links, .to = lfs}, store);
     if (copied) {
       source.Close();
       return CopiedState{.position = {.lsn = source.opened().lsn, .term = source.opened().term},

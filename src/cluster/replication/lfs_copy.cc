@@ -1,43 +1,140 @@
 #include "cluster/replication/lfs_copy.h"
 
+#include <chrono>
 #include <cstdint>
 #include <string>
+#include <utility>
 
+#include "cluster/common/replica_ids.h"
+#include "cluster/disk/local_records.h"
+#include "cluster/partition/partition_calls.h"
+#include "cluster/rpc/wait_for_call.h"
+#include "consensus/conf_state.h"
 #include "txn/lfs_records.h"
 
 namespace quorate::cluster {
+namespace {
 
-Result<std::uint64_t> CopyLfsFiles(const CopyRequest& request, const txn::Snapshot& copied,
-                                   CheckpointClient& source, git::LfsStore& to) {
-  const bool has_old = request.old != nullptr && request.old->has_objects();
-  std::uint64_t all = 0;
-  // Links come first, so that one sync of the journal covers many.
-  QUORATE_TRY(txn::ForEachLfsFile(copied, [&](const txn::LfsFile& file) {
-    all += file.size;
-    if (has_old) {
-      static_cast<void>(to.Link(request.old->objects().lfs(), file.id));  // Otherwise it is sent.
-    }
-    return Ok();
-  }));
-  std::uint64_t done = 0;
-  std::uint64_t sent = 0;
-  QUORATE_TRY(txn::ForEachLfsFile(copied, [&](const txn::LfsFile& file) -> Status {
-    const auto read = [&](std::uint64_t offset) -> Result<std::string> {
-      if (request.on_progress) {
-        request.on_progress(done + offset, all);
+// For LfsStore::Copy(), whose other errors are those of this node.
+Result<std::string> PieceOrCorruption(Result<std::string> piece) {
+  return piece ? std::move(piece) : Error(Code::kCorruption, piece.error().message());
+}
+
+class LfsCopier {
+ public:
+  LfsCopier(const CopyRequest& request, CheckpointClient& source, const LfsCopyDeps& deps)
+      : request_(request), source_(source), deps_(deps) {}
+
+  Result<std::uint64_t> Run(const txn::Snapshot& copied) {
+    const bool has_old = request_.old != nullptr && request_.old->has_objects();
+    // Links come first, so that one sync of the journal covers many.
+    QUORATE_TRY(txn::ForEachLfsFile(copied, [&](const txn::LfsFile& file) {
+      all_ += file.size;
+      if (has_old) {
+        static_cast<void>(
+            deps_.to.Link(request_.old->objects().lfs(), file.id));  // Otherwise it is sent.
       }
-      std::string piece =
-          offset < file.size ? QUORATE_TRY(source.Read(git::NameOfLfsFile(file.id), offset)) : "";
-      sent += piece.size();
+      return Ok();
+    }));
+    QUORATE_TRY(txn::ForEachLfsFile(copied, [this](const txn::LfsFile& file) -> Status {
+      if (!deps_.to.Adopt(file.id, file.size) && !QUORATE_TRY(CopyFromAnywhere(file))) {
+        deps_.to.NoteLost(file.id);
+        deps_.env.logger.Fail("LFS file not copied: no replica that answers has it intact",
+                              {{"partition", request_.partition.value}, {"file", file.id.ToHex()}});
+      }
+      done_ += file.size;
+      return Ok();
+    }));
+    return sent_;
+  }
+
+ private:
+  static constexpr std::size_t kLocalPieceBytes = 1 << 20;
+  static constexpr std::chrono::seconds kMemberTimeout{30};
+
+  // These return whether they have found the file intact.
+  Result<bool> CopyFromAnywhere(const txn::LfsFile& file) {
+    const auto read = [&](std::uint64_t offset) {
+      return source_.Read(git::NameOfLfsFile(file.id), offset);
+    };
+    if (QUORATE_TRY(CopyWith(file, read))) {
+      return true;
+    }
+    ReportDamage(deps_.links, request_.from, request_.partition);
+    return QUORATE_TRY(CopyFromFormerReplicas(file)) || QUORATE_TRY(CopyFromMembers(file));
+  }
+
+  // The switch to the copy may delete them.
+  Result<bool> CopyFromFormerReplicas(const txn::LfsFile& file) {
+    for (PartitionId number = request_.partition; number < request_.number;
+         number = LocalRecords::NextNumber(number)) {
+      const std::string path = deps_.data.partition(number) + "/" + git::NameOfLfsFile(file.id);
+      const auto read = [&](std::uint64_t offset) {
+        return PieceOrCorruption(deps_.env.files.ReadRange(path, offset, kLocalPieceBytes));
+      };
+      if (QUORATE_TRY(CopyWith(file, read))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  Result<bool> CopyFromMembers(const txn::LfsFile& file) {
+    const auto members = QUORATE_TRY(consensus::ConfState::Decode(source_.opened().conf_state));
+    for (const NodeId node : NodesBut(request_.from, members.voters, members.learners)) {
+      const auto read = [&](std::uint64_t offset) { return ReadFromMember(node, file.id, offset); };
+      if (deps_.links.IsAlive(node) && QUORATE_TRY(CopyWith(file, read))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  Result<bool> CopyWith(const txn::LfsFile& file, const git::ReadLfsPiece& read) {
+    const auto counted = [&](std::uint64_t offset) -> Result<std::string> {
+      if (request_.cancelled && request_.cancelled()) {
+        return Error(Code::kCancelled, "the copy of a partition was cancelled");
+      }
+      if (request_.on_progress) {
+        request_.on_progress(done_ + offset, all_);
+      }
+      std::string piece = offset < file.size ? QUORATE_TRY(read(offset)) : "";
+      sent_ += piece.size();
       return piece;
     };
-    if (!to.Adopt(file.id, file.size)) {
-      QUORATE_TRY(to.Copy({.digest = file.id, .entry = {}, .kind = git::PackKind::kLfsFile}, read));
+    const Status copied =
+        deps_.to.Copy({.digest = file.id, .entry = {}, .kind = git::PackKind::kLfsFile}, counted);
+    if (!copied && copied.error().code() != Code::kCorruption) {
+      return copied.error();
     }
-    done += file.size;
-    return Ok();
-  }));
-  return sent;
+    return copied.has_value();
+  }
+
+  Result<std::string> ReadFromMember(NodeId node, const Sha256Digest& id, std::uint64_t offset) {
+    const internal::ReadPackRequest call{.partition = request_.partition,
+                                         .digest = std::string(id.view()),
+                                         .part = static_cast<std::uint8_t>(git::PackPart::kLfsFile),
+                                         .offset = offset};
+    std::string piece = QUORATE_TRY(PieceOrCorruption(
+        internal::WaitForCall(deps_.links, node, peer::Channel::kBulk, internal::kReadPack,
+                              EncodeFields(call), kMemberTimeout)));
+    QUORATE_TRY(request_.on_piece ? request_.on_piece(piece.size()) : Ok());
+    return piece;
+  }
+
+  const CopyRequest& request_;
+  CheckpointClient& source_;
+  const LfsCopyDeps& deps_;
+  std::uint64_t all_ = 0;  // These three count bytes.
+  std::uint64_t done_ = 0;
+  std::uint64_t sent_ = 0;
+};
+
+}  // namespace
+
+Result<std::uint64_t> CopyLfsFiles(const CopyRequest& request, const txn::Snapshot& copied,
+                                   CheckpointClient& source, const LfsCopyDeps& deps) {
+  return LfsCopier(request, source, deps).Run(copied);
 }
 
 }  // namespace quorate::cluster

@@ -11,10 +11,20 @@
 
 namespace quorate::cluster {
 
+struct LfsCopyDeps {
+  const NodeEnv& env;
+  const DataDirectory& data;
+  peer::Links& links;
+  git::LfsStore& to;
+};
+
 // `copied` is the state of the copy. Links the files that the old replica has, and asks `source` for the others. All are
 // durable afterwards. After an error, another call goes on with the files that are missing. Returns
-// the bytes that were sent. Blocks. kCorruption: the source's file is missing or damaged.
+// the bytes that were sent. Blocks.
+//
+// A file that is damaged there comes from a former replica on this node, or from another member. If none has it, it is
+// marked as lost, because the group may need this replica for a majority. LfsInventory then reports it.
 Result<std::uint64_t> CopyLfsFiles(const CopyRequest& request, const txn::Snapshot& copied,
-                                   CheckpointClient& source, git::LfsStore& to);
+                                   CheckpointClient& source, const LfsCopyDeps& deps);
 
 }  // namespace quorate::cluster

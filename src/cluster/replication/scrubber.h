@@ -54,6 +54,8 @@ class Scrubber {
   Status Scan();
   // Now and then. Checks the next suspect on all nodes. May take hours.
   Status Confirm();
+  // Has Confirm() check the data under `number`.
+  void AddSuspect(PartitionId number, const Error& why);
   // Another check has found the replica intact. Its damage is no longer reported, and Confirm() looks at it next.
   void NoteIntact(PartitionId partition);
   // Ends that check soon, and begins no other.
@@ -71,7 +73,6 @@ class Scrubber {
   };
 
   std::optional<git::ObjectFormat> FindFormat(PartitionId number) const;
-  void AddSuspect(PartitionId number, const Error& why);
   Result<bool> IsStillDamaged(PartitionId number);
   void Save() QUORATE_REQUIRES(mutex_);
 

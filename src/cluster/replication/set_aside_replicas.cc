@@ -73,6 +73,7 @@ Result<proto::FindChangesResponse> FindChanges(Repositories& repositories,
 }  // namespace
 
 void SetAsideReplicas::Register(RpcServer& rpc) {
+  handover_.Register(rpc);
   rpc.HandleProto<proto::FindChangesRequest>(
       internal::kFindChanges, Pool::kRemote,
       [this](const auto& request, NodeId) -> Result<std::string> {
@@ -93,7 +94,8 @@ void SetAsideReplicas::Poll() {
   for (const PartitionId number : deps_.records.SetAside()) {
     if (MayDelete(number) && deps_.repositories.DestroyData(number) &&
         deps_.records.DropSetAside(number)) {
-      deps_.env.logger.Info("damaged replica deleted",
+      const bool has_moved = deps_.records.StoredAs(LocalRecords::PartitionOf(number)) == number;
+      deps_.env.logger.Info(has_moved ? "LFS files handed over" : "damaged replica deleted",
                             {{"partition", LocalRecords::PartitionOf(number).value}});
       const MutexLock lock(mutex_);
       kept_.erase(number);
@@ -103,26 +105,45 @@ void SetAsideReplicas::Poll() {
 }
 
 // Deleting is safe if the repository is gone, or if the group has as many voters as it had, all of them serve,
-// and they have every change of this data.
+// and they have every change and every LFS file of this data.
 bool SetAsideReplicas::MayDelete(PartitionId number) {
   const PartitionId partition = LocalRecords::PartitionOf(number);
   const Result<log::Member> member = deps_.stores.logs->FindMember(number);
-  if (!deps_.catalog.FindName(partition) || (!member && member.error().code() == Code::kNotFound)) {
+  const bool has_moved = deps_.records.StoredAs(partition) == number;
+  if (member ? has_moved : member.error().code() != Code::kNotFound) {
+    return false;  // Repositories::Drop() has yet to remove its records, or they cannot be read.
+  }
+  if (!deps_.catalog.FindName(partition)) {
     return true;
   }
   MutexLock lock(mutex_);
-  if (!member || kept_.contains(number)) {
+  if (kept_.contains(number)) {
     return false;
   }
   const bool discarded = discarded_.contains(number);
   lock.Unlock();
-  const auto before = consensus::ConfState::Decode(member->conf_state);
   const std::vector<NodeId> voters = FindVoters(partition);
-  const auto serves = [&](NodeId node) { return Serves(node, partition); };
-  return !voters.empty() &&
-         voters.size() >= (before ? std::min(before->voters.size(), kVotersMeant) : 1) &&
-         std::ranges::all_of(voters, serves) &&
-         (discarded || HasNothingMore(number, voters.front()));
+  const auto serving =
+      std::ranges::count_if(voters, [&](NodeId node) { return Serves(node, partition); });
+  if (serving == 0 || (!has_moved && serving < std::ssize(voters))) {
+    return false;
+  }
+  if (!member) {  // Only its folder is left, after a move or the loss of the store.
+    return HasHandedOver(number, voters);
+  }
+  const auto before = consensus::ConfState::Decode(member->conf_state);
+  return voters.size() >= (before ? std::min(before->voters.size(), kVotersMeant) : 1) &&
+         (discarded || HasNothingMore(number, voters.front())) && HasHandedOver(number, voters);
+}
+
+bool SetAsideReplicas::HasHandedOver(PartitionId number, const std::vector<NodeId>& voters) {
+  const Status handed = handover_.HandOver(number, voters);
+  if (!handed) {
+    deps_.env.logger.Warn("LFS files not handed over yet",
+                          {{"partition", LocalRecords::PartitionOf(number).value},
+                           {"reason", handed.error().message()}});
+  }
+  return handed.has_value();
 }
 
 // Also false if `voter` cannot tell now.

@@ -1,5 +1,6 @@
 // SetAsideReplicas deletes the data that this node has set aside: of a damaged replica, of an old copy of its disk, or of
 // a replica that a recovery did not choose. It does so when all replicas of the group serve again.
+// A replica that has moved away is set aside only for its LFS files. In each case a voter is offered those first.
 //
 // Data with changes of references that the group lacks may be the only copy of acknowledged pushes. It is kept and
 // reported, until an administrator discards it.
@@ -17,6 +18,7 @@
 #include "cluster/meta/catalog.h"
 #include "cluster/partition/group_survey.h"
 #include "cluster/partition/partition_registry.h"
+#include "cluster/replication/lfs_handover.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/rpc_server.h"
 #include "peer/links.h"
@@ -50,6 +52,7 @@ class SetAsideReplicas {
 
  private:
   bool MayDelete(PartitionId number);
+  bool HasHandedOver(PartitionId number, const std::vector<NodeId>& voters);
   bool HasNothingMore(PartitionId number, NodeId voter);
   std::size_t DiscardHere();
   std::vector<NodeId> FindVoters(PartitionId partition);
@@ -57,6 +60,11 @@ class SetAsideReplicas {
   NodeId self() const { return deps_.records.identity()->node; }
 
   const Deps deps_;
+  LfsHandover handover_{{.env = deps_.env,
+                         .data = deps_.data,
+                         .records = deps_.records,
+                         .registry = deps_.registry,
+                         .links = deps_.links}};
   std::optional<Groups> groups_;  // Asked for once in each Poll(), if at all.
 
   mutable Mutex mutex_;  // Guards these numbers of data.

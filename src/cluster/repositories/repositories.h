@@ -133,6 +133,8 @@ class Repositories {
   Result<StoredRepository> ReadStored(PartitionId id) const;
   // Open or not. Blocks on the store.
   bool HasReplica(PartitionId partition) const;
+  // Its replica has moved away, and its folder is still here for the LFS files.
+  bool IsHandingOver(PartitionId partition) const;
   bool IsServing(PartitionId id) const;
   // Whether it could not be opened because of damage.
   bool IsFenced(PartitionId id) const;
@@ -244,6 +246,8 @@ class Repositories {
   void StartDeleting(PartitionId id, std::shared_ptr<Partition> partition, Callback<Status> done);
   void FinishDeleting(PartitionId id, std::shared_ptr<Partition> partition, Callback<Status> done);
   void OpenPartition(const CatalogRecord& record, Partition::OpenDone done);
+  Status DestroyRecords(PartitionId number);
+  Status DestroyRemovedReplica(PartitionId number);
   Status UseVolumeOf(const std::string& root);
   bool HasWholeLog(PartitionId partition) const;
 

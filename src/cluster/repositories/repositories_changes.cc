@@ -457,6 +457,26 @@ void Repositories::FinishDeleting(PartitionId id, std::shared_ptr<Partition> par
 
 // Blocks. Idempotent.
 Status Repositories::DestroyData(PartitionId number) {
+  QUORATE_TRY(DestroyRecords(number));
+  QUORATE_FAULT("cluster.delete_after_destroy");
+  return data_.RemovePartition(number);
+}
+
+// Its successor may lack an LFS file that only this one has. SetAsideReplicas finds that out, and removes the folder.
+Status Repositories::DestroyRemovedReplica(PartitionId number) {
+  const Result<std::vector<std::string>> lfs = env_.files.List(data_.partition(number) + "/lfs");
+  if (!lfs && lfs.error().code() == Code::kNotFound) {
+    return DestroyData(number);
+  }
+  QUORATE_TRY(records_.SaveSetAside(number));
+  return DestroyRecords(number);
+}
+
+bool Repositories::IsHandingOver(PartitionId partition) const {
+  return std::ranges::count(records_.SetAside(), records_.StoredAs(partition)) > 0;
+}
+
+Status Repositories::DestroyRecords(PartitionId number) {
   unsynced_.Take(number);
   if (const PartitionId id = LocalRecords::PartitionOf(number); records_.StoredAs(id) == number) {
     QUORATE_TRY(records_.SaveSize(id, 0));
@@ -471,9 +491,7 @@ Status Repositories::DestroyData(PartitionId number) {
   }
   kv::WriteBatch state;
   txn::EraseState(number, state);
-  QUORATE_TRY(stores_->store->Write(std::move(state), {}));
-  QUORATE_FAULT("cluster.delete_after_destroy");
-  return data_.RemovePartition(number);
+  return stores_->store->Write(std::move(state), {});
 }
 
 void Repositories::Drop(PartitionId partition, std::optional<ReplicaId> only) {
@@ -487,7 +505,8 @@ void Repositories::Drop(PartitionId partition, std::optional<ReplicaId> only) {
     if (only && (!stored || stored->identity.replica != *only)) {
       return;  // Another replica has taken its place meanwhile.
     }
-    if (const Status destroyed = DestroyData(number); !destroyed) {
+    if (const Status destroyed = only ? DestroyRemovedReplica(number) : DestroyData(number);
+        !destroyed) {
       env_.logger.Warn("data of a deleted repository left behind",
                        {{"partition", partition.value}, {"reason", destroyed.error().ToString()}});
     }

@@ -1,0 +1,154 @@
+#include "cluster/replication/lfs_handover.h"
+
+#include <chrono>
+#include <memory>
+
+#include "cluster/partition/partition.h"
+#include "cluster/rpc/proto_calls.h"
+#include "cluster/rpc/wait_for_call.h"
+#include "cluster/rpc/wait_until_current.h"
+#include "git/lfs_pointer.h"
+#include "objects/lfs_store.h"
+#include "proto/cluster.pb.h"
+#include "txn/lfs_records.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::size_t kOfferedAtOnce = 64;
+constexpr std::size_t kOfferedPieceBytes = 1 << 20;
+constexpr std::chrono::hours kLfsOfferTimeout(6);
+constexpr std::chrono::seconds kHandoverStepTimeout(30);
+
+// With a new snapshot each time, because purged bytes stay on the disk while one is held.
+Result<bool> RecordsLfsFile(Partition& partition, const Sha256Digest& id) {
+  const txn::Snapshot snapshot = QUORATE_TRY(partition.transactions().LocalSnapshot());
+  return QUORATE_TRY(txn::FindLfsFile(snapshot, id)).has_value();
+}
+
+}  // namespace
+
+void LfsHandover::Register(RpcServer& rpc) {
+  rpc.HandleProto<proto::OfferLfsFilesRequest>(
+      internal::kOfferLfsFiles, Pool::kRemote, [this](const auto& request, NodeId from) {
+        return Take(from, PartitionId{request.number()},
+                    Ids(request.ids().begin(), request.ids().end()));
+      });
+  rpc.HandleProto<proto::ReadOfferedLfsFileRequest>(
+      internal::kReadOfferedLfsFile, Pool::kStorage,
+      [this](const auto& request, NodeId) -> Result<std::string> {
+        const auto id = git::ParseLfsId(request.id());
+        if (!id) {
+          return MalformedCall(internal::kReadOfferedLfsFile);
+        }
+        return ReadOffered(self(), PartitionId{request.number()}, *id, request.offset());
+      });
+}
+
+// It lists the folder, because the records of the former replica may be gone.
+Status LfsHandover::HandOver(PartitionId number, const std::vector<NodeId>& voters) {
+  const std::string top = deps_.data.partition(number) + "/lfs/";
+  const Result<std::vector<std::string>> folders = deps_.env.files.List(top);
+  if (!folders) {
+    return folders.error().code() == Code::kNotFound ? Ok() : Status(folders.error());
+  }
+  Ids ids;
+  for (const std::string& folder : *folders) {
+    if (folder.size() != 2) {
+      continue;
+    }
+    for (const std::string& name : QUORATE_TRY(deps_.env.files.List(top + folder))) {
+      if (git::ParseLfsId(name)) {
+        ids.push_back(name);
+      }
+      if (ids.size() == kOfferedAtOnce) {
+        QUORATE_TRY(OfferToAny(voters, number, ids));
+        ids.clear();
+      }
+    }
+  }
+  return ids.empty() ? Ok() : OfferToAny(voters, number, ids);
+}
+
+Status LfsHandover::OfferToAny(const std::vector<NodeId>& voters, PartitionId number,
+                               const Ids& ids) {
+  Status result = voters.empty() ? Status(Error(Code::kUnavailable, "no voter is known")) : Ok();
+  for (const NodeId voter : voters) {
+    const Result<std::string> answer = Offer(voter, number, ids);
+    if (answer) {
+      return Ok();
+    }
+    if (!internal::IsUnknownCall(answer)) {
+      result = answer.error();
+    }
+  }
+  return result;
+}
+
+Result<std::string> LfsHandover::Offer(NodeId voter, PartitionId number, const Ids& ids) {
+  if (voter == self()) {
+    return Take(voter, number, ids);
+  }
+  proto::OfferLfsFilesRequest request;
+  request.set_number(number.value);
+  request.mutable_ids()->Add(ids.begin(), ids.end());
+  return internal::WaitForCall(deps_.links, voter, peer::Channel::kCalls, internal::kOfferLfsFiles,
+                               request.SerializeAsString(), kLfsOfferTimeout);
+}
+
+// No error here is kInvalidArgument, which the caller takes for an earlier release.
+Result<std::string> LfsHandover::Take(NodeId from, PartitionId number, const Ids& ids) {
+  const std::shared_ptr<Partition> partition =
+      deps_.registry.Find(LocalRecords::PartitionOf(number));
+  // A missing record is evidence only on a member that has everything which was committed.
+  if (partition == nullptr || !partition->has_objects() ||
+      !internal::WaitUntilCurrent(partition->transactions(), kHandoverStepTimeout)) {
+    return Error(Code::kUnavailable, "the replica is not open here, or is not current");
+  }
+  for (const std::string& hex : ids) {
+    const auto id = git::ParseLfsId(hex);
+    const Status taken = id ? TakeOne(*partition, from, number, *id)
+                            : Status(MalformedCall(internal::kOfferLfsFiles));
+    if (!taken) {
+      return Error(Code::kUnavailable, taken.error().message());
+    }
+  }
+  return std::string();
+}
+
+Status LfsHandover::TakeOne(Partition& partition, NodeId from, PartitionId number,
+                            const Sha256Digest& id) {
+  if (!QUORATE_TRY(RecordsLfsFile(partition, id))) {
+    return Ok();
+  }
+  if (Status intact = partition.EnsureLfsFile(id);
+      intact || intact.error().code() != Code::kCorruption) {
+    return intact;
+  }
+  Status taken =
+      partition.ReplaceLfsFile(id, from, [&](std::uint64_t offset) -> Result<std::string> {
+        if (partition.stopping().stop_requested()) {
+          return Error(Code::kCancelled, "the partition is being closed");
+        }
+        return ReadOffered(from, number, id, offset);
+      });
+  // kCorruption: the offered file was read to its end, and has other bytes, too.
+  return !taken && taken.error().code() == Code::kCorruption ? Ok() : taken;
+}
+
+Result<std::string> LfsHandover::ReadOffered(NodeId from, PartitionId number,
+                                             const Sha256Digest& id, std::uint64_t offset) {
+  if (from == self()) {
+    return deps_.env.files.ReadRange(deps_.data.partition(number) + "/" + git::NameOfLfsFile(id),
+                                     offset, kOfferedPieceBytes);
+  }
+  proto::ReadOfferedLfsFileRequest request;
+  request.set_number(number.value);
+  request.set_id(id.ToHex());
+  request.set_offset(offset);
+  return internal::WaitForCall(deps_.links, from, peer::Channel::kBulk,
+                               internal::kReadOfferedLfsFile, request.SerializeAsString(),
+                               kHandoverStepTimeout);
+}
+
+}  // namespace quorate::cluster

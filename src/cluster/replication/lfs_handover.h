@@ -1,0 +1,57 @@
+// LfsHandover keeps the deletion of a former replica from taking the last intact copy of an LFS file.
+//
+// A copy of a replica may lack files (lfs_copy.h), and others may have rotted unnoticed. So the node offers each file of the
+// former replica to a voter of the group. The voter hashes its own copy, and takes the offered one if it needs it.
+//
+// Safe from any thread; calls block on disks and other nodes.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/digest.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/disk/data_directory.h"
+#include "cluster/disk/local_records.h"
+#include "cluster/partition/partition_registry.h"
+#include "cluster/rpc/rpc_server.h"
+#include "peer/links.h"
+
+namespace quorate::cluster {
+
+class LfsHandover {
+ public:
+  // All outlive it.
+  struct Deps {
+    const NodeEnv& env;
+    const DataDirectory& data;
+    const LocalRecords& records;
+    const PartitionRegistry& registry;
+    peer::Links& links;
+  };
+
+  explicit LfsHandover(const Deps& deps) : deps_(deps) {}
+
+  void Register(RpcServer& rpc);
+
+  // Ok: each file in the folder of `number` is intact on one of `voters`, has no record any more, or is damaged here.
+  // Also Ok if all of them run an earlier release, whose copies never lack a file. Their replicas must be open.
+  Status HandOver(PartitionId number, const std::vector<NodeId>& voters);
+
+ private:
+  using Ids = std::vector<std::string>;  // In hexadecimal.
+
+  Status OfferToAny(const std::vector<NodeId>& voters, PartitionId number, const Ids& ids);
+  Result<std::string> Offer(NodeId voter, PartitionId number, const Ids& ids);
+  Result<std::string> Take(NodeId from, PartitionId number, const Ids& ids);
+  Status TakeOne(Partition& partition, NodeId from, PartitionId number, const Sha256Digest& id);
+  Result<std::string> ReadOffered(NodeId from, PartitionId number, const Sha256Digest& id,
+                                  std::uint64_t offset);
+  NodeId self() const { return deps_.records.identity()->node; }
+
+  const Deps deps_;
+};
+
+}  // namespace quorate::cluster

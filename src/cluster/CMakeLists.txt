@@ -248,6 +248,7 @@ quorate_module(cluster
     disk/leftover_sweep_test.cc
     disk/local_records_test.cc
     disk/unsynced_partitions_test.cc
+    disk/volume_marks_test.cc
     disk/volumes_test.cc
     housekeeping/prune_test.cc
     join_round_test.cc

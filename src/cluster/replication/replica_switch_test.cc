@@ -56,6 +56,16 @@ TEST_F(ReplicaSwitchTest, ASoundReplicaRefusesAnOlderCopy) {
   EXPECT_EQ(records_.StoredAs(kPartition), kPartition);
 }
 
+TEST_F(ReplicaSwitchTest, AVoteThatCannotBeReadIsNotForgotten) {
+  for (auto it = world_.disk().NewIterator(kv::Family::kRaft, "", "\xff"); it->Valid();
+       it->Next()) {
+    world_.disk().Damage(kv::Family::kRaft, it->key(), "rot");
+  }
+
+  EXPECT_FALSE(Switch(OldReplica::kSound, Lsn{30}));
+  EXPECT_EQ(records_.StoredAs(kPartition), kPartition);
+}
+
 TEST_F(ReplicaSwitchTest, ADamagedReplicaKeepsWhatItHasAcknowledged) {
   ASSERT_TRUE(Switch(OldReplica::kDamaged, Lsn{15}));
 

@@ -59,7 +59,8 @@ test_expect_success 'the directory of an earlier release gets no marks while a d
   mv "$(dirname "$(find earlier -name VERSION)")" "$data" &&
   for part in partitions db; do
     mv "$data/$part" away && mkdir "$data/$part" && refused "/$part lacks .* not mounted" && rmdir "$data/$part" && mv away "$data/$part" || return
-  done && start_server && stop_server && test -s "$data/partitions/NODE"'
+  done && printf "[unsafe]\nfault_points = \"cluster.half_marked=crash\"\n" >crash.toml && test_must_fail start_server --config crash.toml &&
+  test ! -e "$data/NODE" && start_server && stop_server && test -s "$data/NODE" && test -s "$data/partitions/NODE"'
 
 stop() { kill -TERM "${pid[$1]}" && wait "${pid[$1]}" && unset "pid[$1]"; }
 has_nodes() {

@@ -27,6 +27,7 @@ quorate_module(txn
     internal/formats/state_codec.cc
     internal/formats/state_keys.cc
     internal/formats/transaction_codec.cc
+    internal/older_ids.cc
     internal/proposals.cc
     internal/sequencer.cc
     internal/verification/conflict_window.cc

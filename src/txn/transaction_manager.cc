@@ -15,6 +15,7 @@
 #include "txn/internal/apply/recovery.h"
 #include "txn/internal/apply/shared_status.h"
 #include "txn/internal/commit_router.h"
+#include "txn/internal/older_ids.h"
 #include "txn/internal/sequencer.h"
 #include "txn/internal/verification/commit_interest.h"
 
@@ -42,7 +43,8 @@ TransactionManager::TransactionManager(TransactionManagerDeps deps,
                                                 {}, env::LatencyBounds())),
       consumers_(std::make_unique<internal::ConsumerGauges>(deps_.partition, deps_.metrics)),
       log_tail_(std::make_unique<internal::LogTail>(deps_.partition, deps_.log_store,
-                                                    options_.log_bytes_kept)) {
+                                                    options_.log_bytes_kept)),
+      older_ids_(std::make_unique<internal::OlderIds>()) {
 }
 
 TransactionManager::~TransactionManager() = default;

@@ -119,6 +119,7 @@ class ApplyQueue;
 class CommitRouter;
 class ConsumerGauges;
 class LogTail;
+class OlderIds;
 class Sequencer;
 class SharedStatus;
 struct ApplyBatch;
@@ -212,6 +213,10 @@ class TransactionManager final : private log::StateMachine,
   // everything that the group committed before this call. `done` runs on the storage strand or the
   // partition's. Fails as ReadSnapshot() does, and with kInvalidArgument for an id of another size.
   void FindOutcome(std::string id, Callback<Result<TransactionOutcome>> done);
+  // Any thread; blocks. Snapshot::FindTransaction() for an id that a client may have used long ago. It also finds the
+  // last kTransactionIdsKept transactions that moved references, however many other entries have followed.
+  Result<std::optional<CommittedTransaction>> FindNamed(const Snapshot& snapshot,
+                                                        std::string_view id) const;
 
   // Any thread. Records for FindOutcome() why a transaction ended before Commit(). Only for ids
   // that clients chose: others would displace the ids that clients ask for.
@@ -369,6 +374,8 @@ class TransactionManager final : private log::StateMachine,
 
   mutable Mutex members_mutex_;  // Guards members_.
   Members members_ QUORATE_GUARDED_BY(members_mutex_);
+
+  const std::unique_ptr<internal::OlderIds> older_ids_;
 };
 
 }  // namespace quorate::txn

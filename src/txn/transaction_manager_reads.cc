@@ -10,6 +10,7 @@
 #include "txn/internal/apply/apply_queue.h"
 #include "txn/internal/apply/shared_status.h"
 #include "txn/internal/commit_router.h"
+#include "txn/internal/older_ids.h"
 #include "txn/internal/sequencer.h"
 #include "txn/transaction_manager.h"
 
@@ -23,10 +24,11 @@ constexpr std::chrono::seconds kMissingEntriesPatience(60);
 constexpr std::size_t kApplyBytesPerSecondMin = 256 << 10;
 
 // What the state says of an id; failing that, what is known besides.
-Result<TransactionOutcome> OutcomeIn(const Snapshot& snapshot, std::string_view id, bool in_flight,
+Result<TransactionOutcome> OutcomeIn(const TransactionManager& manager, const Snapshot& snapshot,
+                                     std::string_view id, bool in_flight,
                                      std::optional<AbortedTransaction> aborted) {
   TransactionOutcome outcome{.known_from = snapshot.TransactionsKnownFrom()};
-  outcome.committed = QUORATE_TRY(snapshot.FindTransaction(id));
+  outcome.committed = QUORATE_TRY(manager.FindNamed(snapshot, id));
   if (outcome.committed) {
     outcome.state = TransactionOutcome::State::kCommitted;
   } else if (in_flight) {
@@ -41,33 +43,40 @@ Result<TransactionOutcome> OutcomeIn(const Snapshot& snapshot, std::string_view 
 }
 }  // namespace
 
+Result<std::optional<CommittedTransaction>> TransactionManager::FindNamed(
+    const Snapshot& snapshot, std::string_view id) const {
+  Result<std::optional<CommittedTransaction>> recent = snapshot.FindTransaction(id);
+  return !recent || *recent ? recent : older_ids_->Find(snapshot, id);
+}
+
 // What is applied and whether some attempt at it may still be committed is found out in one task:
 // with one in between, it could be missed by both. The strand does not wait for the disk.
 void TransactionManager::FindOutcome(std::string id, Callback<Result<TransactionOutcome>> done) {
-  deps_.strand.Post([self = shared_from_this(), id = std::move(id),
-                     done = std::move(done)]() mutable {
-    if (id.size() != kTransactionIdBytes) {
-      std::move(done)(WrongIdSize());
-      return;
-    }
-    self->ReadSnapshot([self, id = std::move(id),
-                        done = std::move(done)](Result<Snapshot> snapshot) mutable {
-      if (!snapshot) {
-        std::move(done)(std::move(snapshot).error());
-        return;
-      }
-      const bool in_flight = self->sequencer_->MayStillCommit(id) ||
-                             (self->router_ != nullptr && self->router_->Has(id));
-      std::optional<AbortedTransaction> aborted;
-      if (const auto* found = self->sequencer_->FindAbort(id); found != nullptr && !in_flight) {
-        aborted = *found;
-      }
-      self->deps_.storage.Post([id = std::move(id), in_flight, snapshot = *std::move(snapshot),
-                                aborted = std::move(aborted), done = std::move(done)]() mutable {
-        std::move(done)(OutcomeIn(snapshot, id, in_flight, std::move(aborted)));
+  deps_.strand.Post(
+      [self = shared_from_this(), id = std::move(id), done = std::move(done)]() mutable {
+        if (id.size() != kTransactionIdBytes) {
+          std::move(done)(WrongIdSize());
+          return;
+        }
+        self->ReadSnapshot([self, id = std::move(id),
+                            done = std::move(done)](Result<Snapshot> snapshot) mutable {
+          if (!snapshot) {
+            std::move(done)(std::move(snapshot).error());
+            return;
+          }
+          const bool in_flight = self->sequencer_->MayStillCommit(id) ||
+                                 (self->router_ != nullptr && self->router_->Has(id));
+          std::optional<AbortedTransaction> aborted;
+          if (const auto* found = self->sequencer_->FindAbort(id); found != nullptr && !in_flight) {
+            aborted = *found;
+          }
+          self->deps_.storage.Post([self, id = std::move(id), in_flight,
+                                    snapshot = *std::move(snapshot), aborted = std::move(aborted),
+                                    done = std::move(done)]() mutable {
+            std::move(done)(OutcomeIn(*self, snapshot, id, in_flight, std::move(aborted)));
+          });
+        });
       });
-    });
-  });
 }
 
 void TransactionManager::ReadSnapshot(ReadDone done) {

@@ -106,6 +106,7 @@ class PushSession {
   std::shared_ptr<const hooks::CustomHooks> custom_hooks_;  // From the gate.
   RepositoryHandle repository_;
   std::optional<std::string> given_id_;  // The transaction id, if the client chose it.
+  bool may_be_old_ = false;     // It is not the id of a node that forwards the push just now.
   std::unique_ptr<Push> push_;  // Null until the repository is found, and after EndUnchanged().
   PushOutcome outcome_;
   bool gone_ = false;  // The client closed the connection.
@@ -187,6 +188,7 @@ Awaitable<Status> PushSession::Prepare(PushTarget target, git::PushRequest& requ
     co_return std::move(id).error();
   }
   given_id_ = *std::move(id);
+  may_be_old_ = given_id_.has_value();
   if (!given_id_) {
     given_id_ = context_.forwarded_transaction;
   }
@@ -253,7 +255,9 @@ Awaitable<Status> PushSession::LookForEarlierAttempt() {
     co_return std::move(snapshot).error();
   }
   auto look = [this, &snapshot]() -> Result<Lsn> {
-    const auto before = QUORATE_TRY(snapshot->FindTransaction(push_->transaction()));
+    const auto before = QUORATE_TRY(
+        may_be_old_ ? repository_->transactions().FindNamed(*snapshot, push_->transaction())
+                    : snapshot->FindTransaction(push_->transaction()));
     if (before) {
       QUORATE_TRY(push_->AnswerAsBefore(*snapshot, *before));
     }

@@ -164,6 +164,12 @@ Result<Written> BranchWriter::Run() {
 
 BranchWriter::Attempt BranchWriter::Pipeline(Turn& turn) {
   const txn::Snapshot snapshot = QUORATE_TRY(Settle());
+  // The commit itself recognizes only a recent attempt.
+  if (!context_.named_transaction.empty()) {
+    if (std::optional<Written> earlier = QUORATE_TRY(FindInHistory(snapshot))) {
+      return earlier;
+    }
+  }
   const Result<std::optional<git::ObjectId>> stored = TipIn(snapshot);
   if (!stored || !(*stored || queue_.tip())) {
     return WriteAlone();
@@ -359,7 +365,10 @@ Result<git::ObjectId> BranchWriter::Build(const BranchBase& base) const {
 }
 
 BranchWriter::Attempt BranchWriter::FindInHistory(const txn::Snapshot& snapshot) const {
-  const auto committed = QUORATE_TRY(snapshot.FindTransaction(*context_.forwarded_transaction));
+  const std::string& id = *context_.forwarded_transaction;
+  const auto committed =
+      QUORATE_TRY(context_.named_transaction.empty() ? snapshot.FindTransaction(id)
+                                                     : transactions_.FindNamed(snapshot, id));
   if (!committed) {
     return std::optional<Written>();
   }

@@ -9,6 +9,7 @@
 #include "objects/testing/fake_packs.h"
 #include "txn/internal/formats/entry_codec.h"
 #include "txn/internal/formats/state_codec.h"
+#include "txn/internal/older_ids.h"
 #include "txn/snapshot.h"
 #include "txn/testing/world.h"
 
@@ -266,6 +267,27 @@ TEST_F(ApplierTest, OldTransactionIdsAreForgotten) {
   EXPECT_EQ(Now().FindTransaction(IdAt(late)).value()->lsn, late);
   EXPECT_EQ(Now().TransactionsKnownFrom(), Lsn{kGenerationEntries});
   EXPECT_EQ(Now().CountTransactions().value(), 1u);
+}
+
+TEST_F(ApplierTest, TheIdsOfTheLastChangesOutlastOtherEntries) {
+  const auto apply_no_ops = [this] {
+    return ApplyNext(std::vector<std::vector<Change>>(kTransactionIdsKept + kGenerationEntries));
+  };
+  OlderIds older;
+  ASSERT_TRUE(ApplyNext({{Create()}, {Move({}, ValueOf('A')), Move(ValueOf('A'), ValueOf('B'))}}));
+  const Lsn first = last_;
+  const std::optional<CommittedTransaction> recorded = Now().FindTransaction(IdAt(first)).value();
+  ASSERT_TRUE(apply_no_ops());
+  ASSERT_FALSE(Now().FindTransaction(IdAt(first)).value());
+  EXPECT_EQ(older.Find(Now(), IdAt(first)).value(), recorded);
+  EXPECT_FALSE(older.Find(Now(), IdAt(first.Next())).value());
+
+  const Lsn second = last_.Next();
+  ASSERT_TRUE(ApplyNext(
+      std::vector<std::vector<Change>>(kTransactionIdsKept, {Move(ValueOf('B'), ValueOf('B'))})));
+  ASSERT_TRUE(apply_no_ops());
+  EXPECT_TRUE(older.Find(Now(), IdAt(second)).value());
+  EXPECT_FALSE(older.Find(Now(), IdAt(first)).value());
 }
 
 }  // namespace

@@ -108,6 +108,10 @@ std::uint32_t IndexOfHistoryKey(std::string_view key) {
   return ~ReadBigEndian32(key.substr(kRefNameAt + 8));
 }
 
+RepositoryId RepositoryOfHistoryKey(std::string_view key) {
+  return RepositoryId{ReadBigEndian64(key.substr(8 + 1))};
+}
+
 std::string PushOptionsKey(PartitionId partition, RepositoryId repository, Lsn lsn) {
   std::string key = PushOptionsPrefix(partition, repository);
   AppendBigEndian64(key, lsn.value);

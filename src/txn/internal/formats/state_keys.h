@@ -48,6 +48,7 @@ std::string HistoryOf(PartitionId partition, History history, RepositoryId repos
 std::optional<Lsn> LsnOfHistoryKey(std::string_view key);
 // REQUIRES: LsnOfHistoryKey() accepts the key.
 std::uint32_t IndexOfHistoryKey(std::string_view key);
+RepositoryId RepositoryOfHistoryKey(std::string_view key);
 // The push options of an entry that stores them once.
 std::string PushOptionsKey(PartitionId partition, RepositoryId repository, Lsn lsn);
 std::string PushOptionsPrefix(PartitionId partition, RepositoryId repository);

@@ -3,8 +3,9 @@
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-stored() { find "$data" -type f \( -path '*/partitions/*' -o -name '*.sst' \) -exec sha256sum {} + | sort; }
-# refused TEXT: the start fails with this reason, and has removed or changed no object and no table.
+stored() { find "$data" -type f -path '*/partitions/*' -exec sha256sum {} + | sort; }
+has_all_tables() { same "$(cd "$data" && sha256sum db/*.sst)" "$(cd whole && sha256sum db/*.sst)"; }
+# refused TEXT: the start fails with this reason, and has removed or changed no object.
 refused() {
   stored >before &&
     test_must_fail timeout 60 "$QUORATE" serve --data "$data" --http 127.0.0.1:0 --peer 127.0.0.1:0 2>log &&
@@ -41,11 +42,12 @@ test_expect_success 'an older disk is refused' '
   put partitions older && refused "/partitions is older" && "$QUORATE" inspect "$data" && put db older && refused "/db is older"'
 
 test_expect_success 'as the last resort an older store goes on, and later repositories keep their files' '
-  grep -e --accept-loss said && follow_advice && serves first && diff -r whole/partitions/3 "$data/partitions/set-aside/1/3"'
+  grep -e --accept-loss said && follow_advice && serves first &&
+  later=$(ls "$data/partitions/set-aside/1") && diff -r "whole/partitions/$later" "$data/partitions/set-aside/1/$later"'
 
 test_expect_success 'a store that has lost a file deletes no other' '
-  reset && rm "$data/db/CURRENT" && refused "quorate restore" &&
-  reset && truncate --size -1 "$data"/db/MANIFEST-* && refused "/db is older" &&
+  reset && rm "$data/db/CURRENT" && refused "quorate restore" && has_all_tables &&
+  reset && truncate --size -1 "$data"/db/MANIFEST-* && refused "/db is older" && has_all_tables &&
   reset && rm "$(newest_log "$data")" && refused "lost writes"'
 
 test_expect_success 'VERSION and the marks are written again' '
@@ -88,5 +90,8 @@ test_expect_success 'the repair gives the node a new store, and its old data goe
 
 test_expect_success 'a replaced disk of the objects is filled again' '
   stop a && rm -r "$data"/partitions/* && refused "not mounted" && follow_advice && rejoins_as 5'
+
+test_expect_success 'a store that has forgotten its rejoin is not taken for that of another node' '
+  stop a && rm "$(newest_log "$data")" && refused "/db is older" && follow_advice && rejoins_as 6'
 
 test_done

@@ -26,6 +26,8 @@ void ParseMarkLine(const std::string& line, NodeMark& mark) {
   if (word == "node") {
     words >> mark.identity.node.value >> mark.identity.incarnation >> word;
     mark.identity.cluster = HexDecode(word).value_or("");
+  } else if (word == "former") {
+    words >> mark.former;
   } else if (word == "generation") {
     words >> mark.generation;
   } else if (word == "store") {
@@ -41,6 +43,9 @@ std::string NodeMark::Encode() const {
   std::string lines = fmt::format(
       "node {} {} {}\ngeneration {}\nstore {} {} {}\n", identity.node.value, identity.incarnation,
       HexEncode(identity.cluster), generation, written, manifest.file, manifest.bytes);
+  if (former != 0) {
+    lines += fmt::format("former {}\n", former);
+  }
   for (const std::string& address : others) {
     lines += fmt::format("other {}\n", address);
   }

@@ -25,6 +25,7 @@ struct ManifestEnd {
 
 struct NodeMark {
   NodeIdentity identity{};
+  std::uint64_t former = 0;      // The incarnation before the last rejoin.
   std::uint64_t generation = 0;  // Rises with each mark.
   // The store was durable at least up to here.
   std::uint64_t written = 0;

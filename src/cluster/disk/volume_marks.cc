@@ -160,6 +160,10 @@ VolumeMarks::Finding VolumeMarks::Compare(const MarkedStore& store) const {
   if (!identity) {
     return CheckStoreIsNew(store);
   }
+  // The cluster has removed that node, so the store is of no use even for a rejoin.
+  if (identity->incarnation == Known().former) {
+    return OlderVolume(FaultKind::kStore, data_.database());
+  }
   const MarkRecord record = QUORATE_TRY(ReadMarkRecord(store, {}));
   if (std::optional<DiskFault> foreign = FindForeign(*identity, record)) {
     return foreign;
@@ -277,6 +281,7 @@ Result<NodeMark> VolumeMarks::NextMark(const MarkedStore& store) const {
   QUORATE_CHECK(identity.has_value());
   NodeMark mark = Known();
   const bool continues = mark.identity.incarnation == identity->incarnation;
+  mark.former = continues ? mark.former : mark.identity.incarnation;
   mark.identity = *identity;
   mark.written = std::max(continues ? mark.written : 0, store.writes.synced());
   // RocksDB may not have synced that end yet. While it changes to another manifest, the former end stays valid.

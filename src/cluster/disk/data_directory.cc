@@ -187,7 +187,10 @@ Status DataDirectory::CheckIsNew() const {
 }
 
 Status DataDirectory::Prepare() {
-  QUORATE_TRY(files_.RemoveAll(views()));
+  if (const Status removed = files_.RemoveAll(views()); !removed) {
+    const DiskFault fault{.kind = DiskFault::Kind::kLabel, .what = removed.error().message()};
+    return fault.Explain(path_, /*can_rejoin=*/false);
+  }
   QUORATE_TRY(files_.CreateDirectories(views()));
   return founded_ ? Ok()
                   : files_.CreateDirectories(partitions());  // Otherwise its disk may be missing.

@@ -56,6 +56,8 @@ class DiskRepair {
       : options_(options), data_(data), env_(env), marks_(data, env.files) {}
 
   Result<DiskRepairReport> Run() {
+    QUORATE_TRY(CheckCanList(data_.database()));
+    QUORATE_TRY(CheckCanList(data_.partitions()));
     const std::optional<DiskFault> fault = QUORATE_TRY(Examine());
     // A VERSION that only looks damaged must stop the repair before it changes the data of a later release.
     const std::uint32_t version = data_.founded() ? 0 : QUORATE_TRY(FindClusterVersion());
@@ -68,6 +70,7 @@ class DiskRepair {
       QUORATE_TRY(data_.MarkClusterVersion(version));
       report_.faults.push_back(data_.path() + "/VERSION was missing or damaged");
     }
+    QUORATE_TRY(RemoveViews());
     // The marks come last, because they let the node start.
     if (fault) {
       QUORATE_TRY(env_.files.CreateDirectories(data_.partitions()));
@@ -78,6 +81,28 @@ class DiskRepair {
 
  private:
   using Kind = DiskFault::Kind;
+
+  Status CheckCanList(const std::string& volume) const {
+    const Result<std::vector<std::string>> listed = env_.files.List(volume);
+    if (listed || listed.error().code() == Code::kNotFound) {
+      return Ok();
+    }
+    return Error(Code::kCorruption,
+                 listed.error().message() +
+                     ". Put an empty folder or disk in its place, and repeat the command");
+  }
+
+  // They are only a cache, but every start must be able to empty it.
+  Status RemoveViews() {
+    if (env_.files.RemoveAll(data_.views())) {
+      return Ok();
+    }
+    const std::string aside =
+        QUORATE_TRY(NewNumberedFolder(data_.path() + "/damaged-views", env_.files));
+    report_.faults.push_back(
+        fmt::format("{} could not be emptied, and is now {}: delete that", data_.views(), aside));
+    return env_.files.Rename(data_.views(), aside);
+  }
 
   // Leaves store_ null if the store is unreadable, or must not be opened.
   VolumeMarks::Finding Examine() {

@@ -49,27 +49,6 @@ class ArchiverTest : public ArchiveFixture {
     QUORATE_TRY(txn::AwaitCommit(repository.transactions(), std::move(transaction)));
     return Ok();
   }
-
-  // As after a start from a snapshot of the disk: `later` happens, is archived, and is then lost.
-  void RollBack(const std::function<void()>& later) {
-    const std::string data = world_.options.data_directory;
-    world_.Close();
-    std::filesystem::copy(data, data + ".copy", std::filesystem::copy_options::recursive);
-    ASSERT_TRUE(world_.Open());
-    later();
-    ArchiveAll();
-    world_.Close();
-    std::filesystem::remove_all(data);
-    std::filesystem::rename(data + ".copy", data);
-    ASSERT_TRUE(world_.Open());
-  }
-  bool Fails(const std::string& text) {
-    return Eventually([&] {
-      return std::ranges::any_of(archiver_->Describe().failing, [&](const auto& one) {
-        return one.second.find(text) != std::string::npos;
-      });
-    });
-  }
 };
 
 TEST_F(ArchiverTest, AnExceptionIsReportedForItsRepositoryAndSparesTheOthers) {

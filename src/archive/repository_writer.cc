@@ -11,6 +11,7 @@
 #include "archive/lfs_writer.h"
 #include "archive/pack_plan.h"
 #include "archive/positions.h"
+#include "archive/removals.h"
 #include "archive/segment_chain.h"
 #include "base/digest.h"
 #include "cluster/common/versions.h"
@@ -200,10 +201,11 @@ Result<RepositoryWriter::Draft> RepositoryWriter::ReadDraft(Segment segment,
 }
 
 Status RepositoryWriter::MarkRemoved(Draft& draft) const {
+  std::set<git::ObjectId> removed =
+      QUORATE_TRY(FindRemoved(deps_.repository, draft.segment.changes));
   if (has_manifests_) {
-    draft.segment.lacking =
-        QUORATE_TRY(FindLacking(deps_.repository.objects(), draft.segment.changes));
-  } else {
+    draft.segment.lacking = std::move(removed);
+  } else if (!removed.empty()) {
     QUORATE_TRY(LeaveOutRemoved(deps_.repository.objects(), draft.segment.changes));
   }
   return Ok();
@@ -273,7 +275,7 @@ Status RepositoryWriter::WriteBase(const Tip& tip) const {
   Segment segment = NewSegment(tip.name.timeline, &tip);
   segment.range = {.after = Lsn{}, .last = tip.lsn()};
   segment.changes = {*std::move(state)};
-  if (!QUORATE_TRY(FindLacking(deps_.repository.objects(), segment.changes)).empty()) {
+  if (!QUORATE_TRY(FindRemoved(deps_.repository, segment.changes)).empty()) {
     return Error(Code::kUnavailable, "objects are being removed");
   }
   // A fork goes on sharing what it has shared so far, so its base is small, too.

@@ -8,6 +8,7 @@
 #include "txn/internal/apply/applied_position.h"
 #include "txn/internal/formats/state_codec.h"
 #include "txn/internal/formats/state_keys.h"
+#include "txn/transaction_records.h"
 
 namespace quorate::txn {
 namespace {
@@ -396,6 +397,15 @@ Result<std::uint64_t> Snapshot::CountTransactions() const {
                      return true;
                    }));
   return count;
+}
+
+Status ForEachTransaction(const Snapshot& snapshot,
+                          const std::function<void(const CommittedTransaction&)>& visit) {
+  return Walk(snapshot.view(), internal::TransactionsPrefix(snapshot.partition()),
+              [&visit](std::string_view, std::string_view value) -> Result<bool> {
+                visit(QUORATE_TRY(internal::DecodeTransaction(value)));
+                return true;
+              });
 }
 
 void EraseState(PartitionId partition, kv::WriteBatch& batch) {

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <functional>
@@ -73,6 +74,27 @@ class ArchiveFixture : public ::testing::Test {
       std::this_thread::sleep_for(std::chrono::milliseconds(20));
     }
     return condition();
+  }
+
+  // As after a start from a snapshot of the disk: `later` happens, is archived, and is then lost.
+  void RollBack(const std::function<void()>& later) {
+    const std::string data = world_.options.data_directory;
+    world_.Close();
+    std::filesystem::copy(data, data + ".copy", std::filesystem::copy_options::recursive);
+    ASSERT_TRUE(world_.Open());
+    later();
+    ArchiveAll();
+    world_.Close();
+    std::filesystem::remove_all(data);
+    std::filesystem::rename(data + ".copy", data);
+    ASSERT_TRUE(world_.Open());
+  }
+  bool Fails(const std::string& text) {
+    return Eventually([&] {
+      return std::ranges::any_of(archiver_->Describe().failing, [&](const auto& one) {
+        return one.second.find(text) != std::string::npos;
+      });
+    });
   }
 
   // Moves a reference to a new commit, and returns that.

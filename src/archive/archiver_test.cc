@@ -81,6 +81,29 @@ TEST_F(ArchiverTest, AnotherHistoryGetsANewTimelineAndTheFormerOneStays) {
   EXPECT_THAT(FindDamage(), ::testing::IsEmpty());
 }
 
+TEST_F(ArchiverTest, ATransactionThatIsRepeatedAfterARollbackIsAnotherHistory) {
+  const git::ObjectId one = Push(*world_.Create("a").value(), "one", {}, "refs/heads/one");
+  const git::ObjectId other = Push(*world_.Find("a").value(), "other", {}, "refs/heads/other");
+  const auto write = [this](const git::ObjectId& value) {
+    const Handle repository = world_.Find("a").value();
+    txn::TransactionOptions options;
+    options.id = std::string(16, 'x');
+    txn::Transaction transaction = repository->transactions().Begin(std::move(options)).value();
+    EXPECT_TRUE(transaction.StageRef(Move(*repository, kMain, value)));
+    const Lsn entry = txn::AwaitCommit(repository->transactions(), std::move(transaction))->lsn;
+    EXPECT_TRUE(txn::AwaitSnapshot(repository->transactions()));
+    return entry;
+  };
+  ArchiveAll();
+  Lsn entry;
+  RollBack([&] { entry = write(one); });
+  ASSERT_EQ(write(other), entry);
+  ArchiveAll();
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), other);
+}
+
 // The second repository is empty, so no segment says that the folder has changed hands.
 TEST_F(ArchiverTest, APartitionNumberThatIsUsedAgainBringsNoOtherCommits) {
   ArchiveAll();

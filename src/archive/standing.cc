@@ -73,6 +73,11 @@ Result<std::optional<txn::CommittedChange>> FindStamp(const cluster::StoredRepos
   return stamp ? stamp : StampOf(QUORATE_TRY(stored.snapshot.LfsEventsOf(lsn)));
 }
 
+Result<bool> ChangeMark::IsIn(const cluster::StoredRepository& stored) const {
+  const std::optional<txn::CommittedChange> own = QUORATE_TRY(FindStamp(stored, lsn));
+  return own && Of(*own) == *this;
+}
+
 Tip Tip::Of(const SegmentName& name, StoredSegment stored) {
   Segment& segment = stored.segment;
   Tip tip{.name = name,
@@ -152,14 +157,12 @@ Result<bool> Standing::LookForLfsFiles(const ArchiveFiles& files, PartitionId pa
   return lacks;
 }
 
-// The id of a transaction is random, so one that both have at one entry stands for all before it.
 Result<bool> Standing::Fits(const cluster::StoredRepository& stored) const {
   if (!newest_ || QUORATE_PLANTED(cluster::mistakes, continue_any_archive)) {
     return !is_damaged_;
   }
-  const std::optional<txn::CommittedChange> own = QUORATE_TRY(FindStamp(stored, newest_->lsn()));
-  return !is_damaged_ && newest_->head.IsOf(stored.name, stored.identity) && own &&
-         own->transaction_id == newest_->transaction_id;
+  return !is_damaged_ && newest_->head.IsOf(stored.name, stored.identity) &&
+         QUORATE_TRY(newest_->mark().IsIn(stored));
 }
 
 void Standing::BeginTimeline() {

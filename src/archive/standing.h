@@ -19,6 +19,22 @@ namespace quorate::archive {
 Result<std::optional<txn::CommittedChange>> FindStamp(const cluster::StoredRepository& stored,
                                                       Lsn lsn);
 
+// Identifies a change, and with it all changes before it. The id alone does not: after a rollback, a client may repeat its
+// transaction at the same entry with another result.
+struct ChangeMark {
+  Lsn lsn{};
+  std::string transaction_id{};
+  std::int64_t unix_micros = 0;
+
+  static ChangeMark Of(const txn::CommittedChange& change) {
+    return {.lsn = change.lsn,
+            .transaction_id = change.transaction_id,
+            .unix_micros = change.time_unix_micros};
+  }
+  Result<bool> IsIn(const cluster::StoredRepository& stored) const;
+  friend bool operator==(const ChangeMark&, const ChangeMark&) = default;
+};
+
 // The end of a segment, on which the next one builds.
 struct Tip {
   SegmentName name{};
@@ -32,6 +48,9 @@ struct Tip {
 
   static Tip Of(const SegmentName& name, StoredSegment stored);
   Lsn lsn() const { return name.range.last; }
+  ChangeMark mark() const {
+    return {.lsn = lsn(), .transaction_id = transaction_id, .unix_micros = unix_micros};
+  }
 };
 
 class Standing {

@@ -153,6 +153,7 @@ Status Archiver::Round() {
   }
   MeasureLed();
   QUORATE_TRY(NoticeTimelines());
+  QUORATE_TRY(NoticeRenewals());
   MeasureClosed();
   // Positions count only for the archive that is there.
   const Status swept = identity_.id().empty() ? Ok() : ContinueSweep();
@@ -207,6 +208,20 @@ Status Archiver::NoticeTimelines() {
       entry.due = entry.compares = entry.unchecked = true;
     }
   }
+  return Ok();
+}
+
+// The comparison finds the new base, and whether a segment begins where it ends.
+Status Archiver::NoticeRenewals() {
+  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  Renewals renewals = QUORATE_TRY(ReadRenewals(meta));
+  for (const auto& [partition, text] : renewals) {
+    if (renewals_[partition] != text) {
+      MeasureOne(partition,
+                 [](Entry& entry) { entry.due = entry.compares = entry.unchecked = true; });
+    }
+  }
+  renewals_ = std::move(renewals);
   return Ok();
 }
 
@@ -276,7 +291,8 @@ Status Archiver::ContinueSweep() {
   for (std::size_t i = 0; i < kMeasuredAtOnce && !to_measure_.empty();
        ++i, to_measure_.pop_front()) {
     MeasureOne(to_measure_.front(), [](Entry& entry) {
-      entry.unchecked = entry.lag.oldest || !entry.lag.is_certain || entry.must_open;
+      entry.unchecked =
+          entry.unchecked || entry.lag.oldest || !entry.lag.is_certain || entry.must_open;
       entry.due = entry.due || entry.unchecked;
     });
   }
@@ -429,7 +445,7 @@ bool Archiver::HasFinished() const {
   const bool works = std::ranges::any_of(entries_, [now](const auto& one) {
     const Entry& entry = one.second;
     return (entry.due || entry.running) &&
-           (entry.led || (entry.lag.oldest && entry.wakes_at <= now));
+           (entry.led || ((entry.lag.oldest || entry.unchecked) && entry.wakes_at <= now));
   });
   const bool records = !to_record_.empty() && deps_.node.CheckContact().has_value();
   return measured_all_ && !works && !records && server_.HasSeenAll() && !server_.has_deferred() &&

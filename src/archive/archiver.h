@@ -28,6 +28,7 @@
 #include "archive/archive_files.h"
 #include "archive/identity.h"
 #include "archive/positions.h"
+#include "archive/renew.h"
 #include "archive/server_writer.h"
 #include "archive/standing.h"
 #include "base/mutex.h"
@@ -111,6 +112,7 @@ class Archiver {
   Status Round();
   void MeasureLed();
   Status NoticeTimelines();
+  Status NoticeRenewals();
   void MeasureClosed();
   void MeasureOne(PartitionId partition, const std::function<void(Entry&)>& mark);
   Status ContinueSweep();
@@ -185,6 +187,7 @@ class Archiver {
   std::deque<PartitionId> to_compare_;
   std::optional<std::int64_t> swept_at_;
   bool swept_with_manifests_ = false;
+  Renewals renewals_;
 
   // Of the control task.
   std::int64_t next_expiry_ = 0;

@@ -147,6 +147,26 @@ TEST_F(ArchiverTest, ALostPackIsMadeUpFor) {
   EXPECT_EQ(RestoredMain("a"), second);
 }
 
+TEST_F(ArchiverTest, TheLeaderContinuesFromTheBaseOfARenewal) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId first = Push(*repository, "first");
+  Start();
+  ASSERT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
+  const git::ObjectId second = Push(*repository, "second", {first});
+  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  ASSERT_TRUE(world_.files.WriteFile(
+      target_ + "/" + FilesOf(repository->partition(), ".pack").front(), "rotten"));
+  Push(*repository, "needs what the base lacks", {second});
+  const git::ObjectId based = Push(*repository, "forced");
+  ASSERT_TRUE(Renew(files_, *world_.node, *repository, world_.clock.WallUnix(), {}));
+  const git::ObjectId last = Push(*repository, "last", {based});
+  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  Finish();
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), last);
+}
+
 TEST_F(ArchiverTest, ADeletionWaitsUntilAManifestNamesTheRepository) {
   Start();
   const git::ObjectId only = Push(*world_.Create("a").value(), "only");

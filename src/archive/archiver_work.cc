@@ -134,7 +134,7 @@ void Archiver::FinishWork(PartitionId partition, const Entry& work, const Result
   entry.recheck_at = std::max(entry.recheck_at, work.recheck_at);
   entry.upkeep_at = work.upkeep_at;
   if (next && *next == Next::kNothing) {
-    entry.unchecked = false;
+    entry.unchecked = entry.unchecked && entry.compares;  // A round has asked again meanwhile.
     entry.due_since = Now();
   } else {
     entry.due = true;

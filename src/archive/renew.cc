@@ -6,6 +6,41 @@
 #include "txn/blocking.h"
 
 namespace quorate::archive {
+namespace {
+
+constexpr std::string_view kRenewalKeys = "archive/renewed/";
+
+// The leader may have written segments meanwhile that begin before the base. It must write those changes again.
+Status RecordRenewal(cluster::Node& node, PartitionId renewed, std::chrono::microseconds now,
+                     const std::stop_token& cancelled) {
+  const auto key_of = [](PartitionId partition) {
+    return std::string(kRenewalKeys) + std::to_string(partition.value);
+  };
+  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta(), cancelled));
+  KeyValues values = {{key_of(renewed), std::to_string(now.count())}};
+  for (const auto& [partition, text] : QUORATE_TRY(ReadRenewals(meta))) {
+    if (!node.FindName(partition)) {
+      values[key_of(partition)] = std::nullopt;
+    }
+  }
+  QUORATE_TRY(CommitKeys(node.meta(), values, cancelled));
+  QUORATE_TRY(txn::AwaitSnapshot(node.meta(), cancelled));  // For this node's archiver.
+  return Ok();
+}
+
+}  // namespace
+
+Result<Renewals> ReadRenewals(const txn::Snapshot& meta) {
+  Renewals renewals;
+  QUORATE_TRY(
+      meta.ForEachKey(kRenewalKeys, [&renewals](std::string_view key, std::string_view text) {
+        if (const auto number = ParseNumber<std::uint64_t>(key.substr(kRenewalKeys.size()))) {
+          renewals.emplace(PartitionId{*number}, text);
+        }
+        return true;
+      }));
+  return renewals;
+}
 
 Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository& repository,
                   std::chrono::microseconds now, const std::stop_token& cancelled) {
@@ -39,6 +74,7 @@ Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository&
         .consumers = QUORATE_TRY(FindConsumers(stored.snapshot, stored.id, tip->lsn()))};
     QUORATE_TRY(RecordPositions(node.meta(), {{stored.partition, position}}, cancelled));
     QUORATE_TRY(writer.WriteBase(*tip));
+    QUORATE_TRY(RecordRenewal(node, stored.partition, now, cancelled));
   }
   return standing.archived();
 }

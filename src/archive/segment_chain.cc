@@ -30,6 +30,8 @@ SegmentChain::SegmentChain(std::vector<SegmentName> segments) {
       chain_ = {base};
     }
   }
+  // A segment that begins before the base may build on objects that the base no longer has.
+  std::erase_if(segments, [this](const SegmentName& name) { return name.range.after < end(); });
   std::ranges::sort(segments, {}, AfterOf);
   for (std::size_t next = 0;;) {
     const SegmentName* best = nullptr;

@@ -47,6 +47,10 @@ TEST(SegmentChainTest, AChainBeginsWithTheNewestBase) {
   EXPECT_EQ(chain.end(), Lsn{14});
 }
 
+TEST(SegmentChainTest, NoSegmentThatBeginsBeforeTheBaseContinuesIt) {
+  EXPECT_EQ(SegmentChain({Range(0, 8), Base(12), Range(8, 14), Range(14, 15)}).end(), Lsn{12});
+}
+
 TEST(SegmentChainTest, SmallPushesDoNotWriteALargeOneAgain) {
   for (const std::uint64_t large : {0U, 3U}) {
     SegmentChain chain;

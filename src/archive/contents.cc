@@ -10,6 +10,7 @@
 
 #include "access/records.h"
 #include "archive/repository_files.h"
+#include "archive/timelines.h"
 #include "cluster/meta/catalog.h"
 #include "git/lfs_pointer.h"
 
@@ -17,26 +18,6 @@ namespace quorate::archive {
 namespace {
 
 using ByName = std::map<std::string, ArchivedRepository>;
-
-// One of the newest that can be read. Nothing: all that were tried are damaged.
-Result<std::optional<Segment>> ReadAnySegment(const ArchiveFiles& files, PartitionId partition,
-                                              std::vector<SegmentName> names) {
-  constexpr std::size_t kAttempts = 5;
-  std::ranges::sort(names, std::greater(), [](const SegmentName& name) {
-    return std::pair(name.range.last, name.range.after);
-  });
-  names.resize(std::min(names.size(), kAttempts));
-  for (const SegmentName& name : names) {
-    Result<StoredSegment> read = ReadSegment(files, partition, name);
-    if (read) {
-      return std::optional(std::move(read->segment));
-    }
-    if (read.error().code() != Code::kCorruption) {
-      return read.error();
-    }
-  }
-  return std::optional<Segment>();
-}
 
 // The first change that the archive has of a timeline.
 Result<txn::CommittedChange> ReadFirstChange(const ArchiveFiles& files, PartitionId partition,
@@ -281,33 +262,20 @@ Result<const ArchivedRepository*> FindByName(const ArchiveFiles& files, const Co
 Result<std::vector<SegmentName>> FindTimeline(const ArchiveFiles& files,
                                               const ArchivedRepository& archived,
                                               const Until& until) {
-  const Timelines timelines = QUORATE_TRY(ListTimelines(files, archived.partition));
-  std::vector<SegmentName> oldest;
-  for (auto timeline = timelines.rbegin(); timeline != timelines.rend(); ++timeline) {
-    const std::optional<Segment> any =
-        QUORATE_TRY(ReadAnySegment(files, archived.partition, timeline->second));
-    if (any && !any->IsOf(archived.name, archived.identity)) {
-      continue;
-    }
-    // The restore names the damage of one that cannot be read.
-    if (!any || any->since <= until.unix_micros) {
-      return timeline->second;
-    }
-    oldest = timeline->second;
-  }
-  return oldest;
+  return QUORATE_TRY(ChooseTimeline(files, archived, until)).segments;
 }
 
 Status CheckUntil(const ArchiveFiles& files, const ArchivedRepository& archived,
                   const Until& until) {
-  const std::vector<SegmentName> names = QUORATE_TRY(FindTimeline(files, archived, until));
+  const ChosenTimeline chosen = QUORATE_TRY(ChooseTimeline(files, archived, until));
+  const std::vector<SegmentName>& names = chosen.segments;
   if (names.empty()) {
     return Ok();
   }
   const Lsn last = std::ranges::max(names, {}, [](const SegmentName& name) {
                      return name.range.last;
                    }).range.last;
-  if (until.lsn != Until().lsn && until.lsn > last) {
+  if (until.lsn != Until().lsn && until.lsn > last && !chosen.ends_at_moment) {
     return Error(Code::kInvalidArgument,
                  fmt::format("the archive has {} up to entry {}", archived.name, last.value));
   }

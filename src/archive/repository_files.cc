@@ -71,6 +71,25 @@ Result<StoredSegment> ReadSegment(const ArchiveFiles& files, PartitionId partiti
                        .link = {.name = name.ToString(), .digest = digest}};
 }
 
+Result<std::optional<Segment>> ReadAnySegment(const ArchiveFiles& files, PartitionId partition,
+                                              std::vector<SegmentName> names) {
+  constexpr std::size_t kAttempts = 5;
+  std::ranges::sort(names, std::greater(), [](const SegmentName& name) {
+    return std::pair(name.range.last, name.range.after);
+  });
+  names.resize(std::min(names.size(), kAttempts));
+  for (const SegmentName& name : names) {
+    Result<StoredSegment> read = ReadSegment(files, partition, name);
+    if (read) {
+      return std::optional(std::move(read->segment));
+    }
+    if (read.error().code() != Code::kCorruption) {
+      return read.error();
+    }
+  }
+  return std::optional<Segment>();
+}
+
 Status ReadPack(const ArchiveFiles& files, const SharedPack& pack,
                 const ArchiveFiles::Append& sink) {
   if (!pack.path.starts_with("repositories/") || pack.path.find("..") != std::string::npos) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,9 @@ struct StoredSegment {
 // It has at least one change. kCorruption also if its contents do not fit its name.
 Result<StoredSegment> ReadSegment(const ArchiveFiles& files, PartitionId partition,
                                   const SegmentName& name);
+// One of the newest that can be read. Nothing: all that were tried are damaged.
+Result<std::optional<Segment>> ReadAnySegment(const ArchiveFiles& files, PartitionId partition,
+                                              std::vector<SegmentName> names);
 
 // Passes a pack on while it is read, and compares its digest at the end.
 Status ReadPack(const ArchiveFiles& files, const SharedPack& pack,

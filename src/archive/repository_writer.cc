@@ -13,6 +13,7 @@
 #include "archive/positions.h"
 #include "archive/removals.h"
 #include "archive/segment_chain.h"
+#include "archive/timelines.h"
 #include "base/digest.h"
 #include "cluster/common/versions.h"
 #include "txn/changes.h"
@@ -97,7 +98,8 @@ Result<bool> RepositoryWriter::Append(Standing& standing) const {
   const Tip* const before = standing.tip() ? &*standing.tip() : nullptr;
   Segment segment = NewSegment(standing.timeline(), before);
   if (before == nullptr && has_manifests_) {
-    segment.since = QUORATE_TRY(FindSince(standing));
+    segment.since = QUORATE_TRY(
+        FindSince(deps_.files, deps_.stored, standing.timeline(), deps_.now_unix_micros));
     QUORATE_TRY(ShareWithOrigin(segment));
   }
   Draft draft = QUORATE_TRY(ReadDraft(segment, kSegmentChangesMax));
@@ -110,20 +112,6 @@ Result<bool> RepositoryWriter::Append(Standing& standing) const {
   const bool all = draft.all;
   standing.Add(QUORATE_TRY(Write(std::move(draft), SegmentName::Kind::kChanges, before)));
   return all;
-}
-
-// A later timeline counts from its first change that the former one cannot have, or else from now.
-Result<std::int64_t> RepositoryWriter::FindSince(const Standing& standing) const {
-  if (standing.timeline() == 1) {
-    return std::int64_t{0};
-  }
-  std::int64_t since = deps_.now_unix_micros;
-  QUORATE_TRY(deps_.stored.snapshot.ForEachEvent(deps_.stored.id, [&](const txn::RefEvent& event) {
-    const bool is_later = event.time_unix_micros > standing.former_unix_micros();
-    since = is_later ? std::min(since, event.time_unix_micros) : since;
-    return is_later;
-  }));
-  return since;
 }
 
 // Ids of objects mean the same in every history, so this needs no comparison of the two. A fork must not keep a purged

@@ -60,7 +60,6 @@ class RepositoryWriter {
   Segment NewSegment(std::uint32_t timeline, const Tip* before) const;
   Result<Draft> ReadDraft(Segment segment, std::size_t changes_max) const;
   Status MarkRemoved(Draft& draft) const;
-  Result<std::int64_t> FindSince(const Standing& standing) const;
   Status ShareWithOrigin(Segment& segment) const;
   Result<std::vector<git::ObjectId>> FindArchived(const Draft& draft, const Tip* before) const;
   Result<Tip> Write(Draft draft, SegmentName::Kind kind, const Tip* before) const;

@@ -14,6 +14,7 @@
 #include "archive/replay.h"
 #include "archive/repository_files.h"
 #include "archive/segment_chain.h"
+#include "archive/timelines.h"
 #include "cluster/common/versions.h"
 #include "cluster/partition/partition.h"
 #include "txn/blocking.h"
@@ -102,8 +103,8 @@ class Restorer {
 
   Status ApplyAll() {
     QUORATE_TRY(replay_.Load());
-    const std::vector<SegmentName> names =
-        QUORATE_TRY(FindTimeline(files_, archived_, options_.until));
+    const ChosenTimeline chosen = QUORATE_TRY(ChooseTimeline(files_, archived_, options_.until));
+    const std::vector<SegmentName>& names = chosen.segments;
     const std::uint32_t timeline = names.empty() ? 0 : names.front().timeline;
     if (replay_.progress().timeline != 0 && replay_.progress().timeline != timeline) {
       return Error(
@@ -126,6 +127,12 @@ class Restorer {
           fmt::format("{} an earlier value than at entry {}: the objects were removed before they "
                       "were archived",
                       refs, at().value));
+    }
+    ended_ = ended_ || chosen.ends_at_moment;
+    if (chosen.unfinished != 0 && !ended_) {
+      return Damaged(FolderOf(archived_.partition),
+                     fmt::format("timeline {} is unfinished, so later changes may be missing",
+                                 chosen.unfinished));
     }
     // The manifest knows of files of which the folder has no trace.
     const std::optional<ArchivedPosition>& position = archived_.position;

@@ -168,7 +168,6 @@ Result<bool> Standing::Fits(const cluster::StoredRepository& stored) const {
 void Standing::BeginTimeline() {
   Standing next;
   next.timeline_ = timeline_ + 1;
-  next.former_unix_micros_ = newest_ ? newest_->unix_micros : 0;
   *this = std::move(next);
 }
 

@@ -73,8 +73,6 @@ class Standing {
   // The last segment that a restore can reach; nothing: there is none.
   const std::optional<Tip>& tip() const { return tip_; }
   Lsn archived() const { return tip_ ? tip_->lsn() : Lsn{}; }
-  // The time of the last change of the timeline before this one; 0 if that is not known.
-  std::int64_t former_unix_micros() const { return former_unix_micros_; }
 
   // The packs of other repositories on which a restore builds.
   const std::vector<SharedPack>& needs() const { return needs_; }
@@ -89,7 +87,6 @@ class Standing {
   std::optional<Tip> tip_;
   std::vector<SharedPack> needs_;
   bool is_damaged_ = false;
-  std::int64_t former_unix_micros_ = 0;
   std::size_t chain_length_ = 0;
   // Seconds since 1970 at which files were written: the newest base or else the oldest file, and the first one after it.
   std::int64_t based_ = 0;

@@ -3,61 +3,17 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
-#include <set>
-#include <tuple>
 #include <utility>
 
 #include "access/records.h"
 #include "archive/repository_files.h"
+#include "archive/roster.h"
 #include "archive/timelines.h"
 #include "cluster/meta/catalog.h"
 #include "git/lfs_pointer.h"
 
 namespace quorate::archive {
 namespace {
-
-using ByName = std::map<std::string, ArchivedRepository>;
-
-// The first change that the archive has of a timeline.
-Result<txn::CommittedChange> ReadFirstChange(const ArchiveFiles& files, PartitionId partition,
-                                             const std::vector<SegmentName>& names) {
-  const SegmentName first = std::ranges::min(names, {}, [](const SegmentName& name) {
-    return std::tuple(name.range.after, name.is_base(), name.range.last);
-  });
-  return std::move(QUORATE_TRY(ReadSegment(files, partition, first)).segment.changes.front());
-}
-
-// A manifest lists a repository a second after its creation, or much later if the archive was away. Its first push shows that it was there.
-Status AddFromNextFile(const ArchiveFiles& files, const ServerFileName& next, const Until& until,
-                       std::int64_t recorded_at, ByName& repositories) {
-  const Result<ServerFile> file = ReadServerFile(files, next);
-  if (!file) {
-    return file.error().code() == Code::kCorruption ? Ok() : Status(file.error());
-  }
-  std::set<PartitionId> partitions;
-  for (const auto& [name, repository] : repositories) {
-    partitions.insert(repository.partition);
-  }
-  for (const auto& [key, value] : file->changes) {
-    const std::optional<ArchivedRepository> later =
-        value ? QUORATE_TRY(ParseRepository(key, *value)) : std::nullopt;
-    if (!later || partitions.contains(later->partition)) {  // Perhaps under another name.
-      continue;
-    }
-    const std::vector<SegmentName> names = QUORATE_TRY(FindTimeline(files, *later, until));
-    if (names.empty()) {
-      continue;
-    }
-    // A repository that a restore has made has changes that are older than itself.
-    const Result<txn::CommittedChange> first = ReadFirstChange(files, later->partition, names);
-    if (first && first->time_unix_micros <= until.unix_micros &&
-        first->time_unix_micros >= recorded_at) {
-      repositories.insert_or_assign(later->name, *later);
-    }
-  }
-  return Ok();
-}
 
 // Before the very first file there was nothing. Before one that follows another there was.
 Status CheckIsKept(const ArchiveFiles& files, const ServerFileName& oldest, const Until& until) {
@@ -90,34 +46,6 @@ Status TakeRightsAfterGap(const ArchiveFiles& files, const ServerFileName& next,
   if (!changes.empty()) {
     ServerFile{.changes = std::move(changes)}.ApplyTo(contents.server.records);
     contents.rights_unix_micros = next.unix_micros;
-  }
-  return Ok();
-}
-
-// Those that have changed since the last whole state. Older ones that it does not list were deleted.
-Status AddFromSegments(const ArchiveFiles& files, const ServerState& server, ByName& repositories) {
-  std::set<PartitionId> known;
-  for (const auto& [name, repository] : repositories) {
-    known.insert(repository.partition);
-  }
-
-  std::vector<PartitionId> partitions = QUORATE_TRY(ListPartitions(files));
-  std::ranges::reverse(partitions);  // Of two with one name, the later one counts.
-  for (const PartitionId partition : partitions) {
-    const Timelines timelines =
-        known.contains(partition) ? Timelines() : QUORATE_TRY(ListTimelines(files, partition));
-    const std::optional<Segment> segment =
-        timelines.empty()
-            ? std::nullopt
-            : QUORATE_TRY(ReadAnySegment(files, partition, timelines.rbegin()->second));
-    if (segment && segment->changes.back().time_unix_micros >= server.whole_until) {
-      repositories.try_emplace(segment->repository,
-                               ArchivedRepository{.name = segment->repository,
-                                                  .partition = partition,
-                                                  .format = segment->format,
-                                                  .default_branch = "refs/heads/main",
-                                                  .identity = {.random = segment->id}});
-    }
   }
   return Ok();
 }
@@ -203,24 +131,11 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until) {
   if (server.next && server.next->all && server.next->unix_micros <= until.manifest_unix_micros) {
     QUORATE_TRY(TakeRightsAfterGap(files, *server.next, contents));
   }
-  ByName repositories;
-  for (const auto& [key, value] : server.records) {
-    if (std::optional<ArchivedRepository> archived = QUORATE_TRY(ParseRepository(key, value))) {
-      repositories.emplace(archived->name, *archived);
-    }
-  }
-  // Also the first one after a recovery.
-  const auto next = std::ranges::find(names, server.last.path(), &ServerFileName::path) + 1;
-  if (next != names.end() && next->unix_micros <= until.manifest_unix_micros) {
-    QUORATE_TRY(AddFromNextFile(files, *next, until, server.last.unix_micros, repositories));
-  }
-  if (!server.damage.empty()) {
-    QUORATE_TRY(AddFromSegments(files, server, repositories));
-  }
+  contents.repositories = QUORATE_TRY(ReadRoster(files, names, server, until));
   const bool is_newest = server.last.path() == names.back().path();
   const ServerRecords newest =
       is_newest ? ServerRecords() : QUORATE_TRY(LoadServerState(files, names, kLatest)).records;
-  for (auto& [name, archived] : repositories) {
+  for (ArchivedRepository& archived : contents.repositories) {
     const auto recorded = server.records.find(PositionKeyOf(archived.partition));
     archived.position = recorded == server.records.end()
                             ? std::nullopt
@@ -231,7 +146,6 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until) {
     std::ranges::copy(FindPurged(newest, archived), std::back_inserter(archived.purged));
     AddPurgedLfsFiles(server.records, archived);
     AddPurgedLfsFiles(newest, archived);
-    contents.repositories.push_back(std::move(archived));
   }
   return contents;
 }

@@ -37,6 +37,8 @@ struct ArchivedRepository {
   std::vector<git::ObjectId> purged{};         // Also later than the moment.
   std::map<Sha256Digest, std::int64_t>
       purged_lfs_files{};  // The same, with the time of the last purge.
+  std::string
+      displaced_from{};  // Not empty: another repository has this name, and `name` is a spare one.
 };
 
 struct Contents {

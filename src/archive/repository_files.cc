@@ -90,6 +90,14 @@ Result<std::optional<Segment>> ReadAnySegment(const ArchiveFiles& files, Partiti
   return std::optional<Segment>();
 }
 
+Result<txn::CommittedChange> ReadFirstChange(const ArchiveFiles& files, PartitionId partition,
+                                             const std::vector<SegmentName>& names) {
+  const SegmentName first = std::ranges::min(names, {}, [](const SegmentName& name) {
+    return std::tuple(name.range.after, name.is_base(), name.range.last);
+  });
+  return std::move(QUORATE_TRY(ReadSegment(files, partition, first)).segment.changes.front());
+}
+
 Status ReadPack(const ArchiveFiles& files, const SharedPack& pack,
                 const ArchiveFiles::Append& sink) {
   if (!pack.path.starts_with("repositories/") || pack.path.find("..") != std::string::npos) {

@@ -64,6 +64,12 @@ class Restorer {
       }
       return applied;
     };
+    if (!archived_.displaced_from.empty()) {
+      restored_.warnings.push_back(
+          fmt::format("it was named {} like another repository, and the archive does not say which "
+                      "one was renamed or deleted",
+                      archived_.displaced_from));
+    }
     restored_.end = run();
     if (!restored_.end && restored_.end.error().code() == Code::kNotFound && !has_expired_) {
       restored_.end = Error(Code::kInternal, restored_.end.error().message());

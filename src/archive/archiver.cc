@@ -20,6 +20,7 @@ namespace {
 // No repositories have such names.
 constexpr std::string_view kServer = "the list of repositories and users";
 constexpr std::string_view kArchive = "the archive";
+constexpr std::string_view kWriters = "the latest changes";
 constexpr std::string_view kNewChanges = "new changes";
 
 constexpr std::chrono::milliseconds kRound(1000);
@@ -31,6 +32,14 @@ constexpr std::int64_t kLeaderFirstSeconds = 15;
 constexpr std::size_t kMeasuredAtOnce = 2000;
 constexpr std::size_t kComparedAtOnce = 20;
 constexpr std::size_t kRecordedAtOnce = 1000;
+
+Result<std::deque<PartitionId>> ListPartitionsOf(cluster::Node& node) {
+  std::deque<PartitionId> partitions;
+  for (const cluster::RepositoryDescription& repository : QUORATE_TRY(node.ListRepositories())) {
+    partitions.push_back(repository.partition);
+  }
+  return partitions;
+}
 
 }  // namespace
 
@@ -53,19 +62,24 @@ Archiver::Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& de
                  .random = deps.random,
                  .logger = deps.logger,
                  .cancelled = cancelled_.get_token()}),
-      server_({.files = files_,
+      tenure_({.files = files_,
                .identity = identity_,
                .node = deps.node,
                .clock = deps.clock,
                .logger = deps.logger,
-               .keep = keep,
                .cancelled = cancelled_.get_token()}),
+      server_({.tenure = tenure_, .node = deps.node, .clock = deps.clock, .keep = keep}),
       strand_(deps.pool.NewStrand()),
       known_unix_micros_(begun_unix_micros_) {
 }
 
 bool Archiver::HasManifests() const {
   return deps_.node.version_in_use() >= cluster::kVersionOfManifests;
+}
+
+Result<Writers> Archiver::ReadWriters() const {
+  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  return archive::ReadWriters(meta, identity_.id());
 }
 
 void Archiver::Start() {
@@ -121,14 +135,15 @@ bool Archiver::Finish(std::chrono::nanoseconds patience) {
   while (!finished_ && deps_.clock.Monotonic() < deadline) {
     std::this_thread::sleep_for(kLastRound / 2);
   }
-  if (!finished_) {
+  const bool has_all = finished_ && !yielded_;
+  if (!has_all) {
     const cluster::ArchiveDescription left = Describe();
     deps_.logger.Warn(
         "stopped before all was archived",
         {{"behind_seconds", left.seconds},
          {"reason", left.failing.empty() ? left.unknown : left.failing.front().second}});
   }
-  return finished_;
+  return has_all;
 }
 
 // The node keeps its hooks until it has stopped, so that it prunes nothing meanwhile.
@@ -144,6 +159,8 @@ void Archiver::Stop() {
 
 Status Archiver::Round() {
   const bool last = finishing_;
+  const bool has_watched = watched_last_ || !deps_.node.meta().status().leading;
+  const bool is_identified = !identity_.id().empty();
   const Status observed = server_.Observe(last);
   if (!controls_.exchange(true)) {
     Post([this] {
@@ -156,7 +173,8 @@ Status Archiver::Round() {
   QUORATE_TRY(NoticeRenewals());
   MeasureClosed();
   // Positions count only for the archive that is there.
-  const Status swept = identity_.id().empty() ? Ok() : ContinueSweep();
+  QUORATE_TRY(is_identified ? NoticeWriters() : Ok());
+  const Status swept = is_identified ? ContinueSweep() : Ok();
   {
     const MutexLock lock(mutex_);
     Dispatch();
@@ -167,7 +185,7 @@ Status Archiver::Round() {
   const cluster::ArchiveDescription description = Describe();
   failing_.Set(static_cast<double>(description.failing.size()));
   behind_.Set(static_cast<double>(description.seconds));
-  finished_ = last && HasFinished();
+  finished_ = last && has_watched && (yielded_ || HasFinished());
   return observed ? swept : observed;
 }
 
@@ -222,6 +240,22 @@ Status Archiver::NoticeRenewals() {
     }
   }
   renewals_ = std::move(renewals);
+  return Ok();
+}
+
+// Another server may have written or deleted files of any repository, so no position can be trusted.
+Status Archiver::NoticeWriters() {
+  const Writers writers = QUORATE_TRY(ReadWriters());
+  yielded_ = writers.Has(Contest::State::kYielded);
+  const bool has_changed = writers.contest != writers_.contest ||
+                           writers.timeline.value_or(1) != writers_.timeline.value_or(1);
+  // At the start the sweep compares everything anyway.
+  if (has_changed && swept_at_) {
+    distrusts_ = true;
+    to_compare_ = QUORATE_TRY(ListPartitionsOf(deps_.node));
+  }
+  writers_ = writers;
+  Note(kWriters, writers.contest ? writers.contest->Describe() : Ok());
   return Ok();
 }
 
@@ -280,10 +314,7 @@ Status Archiver::ContinueSweep() {
   const bool manifests = HasManifests();
   if (!swept_at_ || (to_compare_.empty() && (Now() >= *swept_at_ + SweepInterval(keep_).count() ||
                                              manifests != swept_with_manifests_))) {
-    for (const cluster::RepositoryDescription& repository :
-         QUORATE_TRY(deps_.node.ListRepositories())) {
-      to_compare_.push_back(repository.partition);
-    }
+    to_compare_ = QUORATE_TRY(ListPartitionsOf(deps_.node));
     to_measure_ = swept_at_ ? to_measure_ : to_compare_;
     swept_at_ = Now();
     swept_with_manifests_ = manifests;
@@ -298,12 +329,18 @@ Status Archiver::ContinueSweep() {
   }
   MutexLock lock(mutex_);
   measured_all_ = to_measure_.empty();
-  const bool has_time = measured_all_ && ready_.size() < kComparedAtOnce && usable_ && !finishing_;
+  const bool has_time = measured_all_ && ready_.size() < kComparedAtOnce && usable_ && !yielded_ &&
+                        (!finishing_ || distrusts_);
   lock.Unlock();
-  for (std::size_t i = 0; has_time && i < kComparedAtOnce && !to_compare_.empty();
+  const std::size_t at_once = distrusts_ ? kMeasuredAtOnce : kComparedAtOnce;
+  for (std::size_t i = 0; has_time && i < at_once && !to_compare_.empty();
        ++i, to_compare_.pop_front()) {
-    MeasureOne(to_compare_.front(), [](Entry& entry) { entry.due = entry.compares = true; });
+    MeasureOne(to_compare_.front(), [this](Entry& entry) {
+      entry.due = entry.compares = true;
+      entry.unchecked = entry.unchecked || distrusts_;
+    });
   }
+  distrusts_ = distrusts_ && !to_compare_.empty();
   return Ok();
 }
 
@@ -323,7 +360,8 @@ void Archiver::Dispatch() {
       entry.due = true;
     }
     const bool hurries = (entry.urgent > 0 || finishing_) && entry.failure.empty();
-    if (!usable_ || !entry.due || entry.running || (entry.not_before > now && !hurries)) {
+    if (!usable_ || yielded_ || !entry.due || entry.running ||
+        (entry.not_before > now && !hurries)) {
       continue;
     }
     any_urgent = any_urgent || entry.urgent > 0;
@@ -345,6 +383,7 @@ void Archiver::Dispatch() {
 
 void Archiver::Control() {
   touched_at_ = Now();
+  const bool last = finishing_;
   if (Now() >= next_check_) {
     const bool was_usable = usable_;
     const Status checked = CatchExceptions([this] { return identity_.Check(); });
@@ -360,11 +399,13 @@ void Archiver::Control() {
     }
   }
   if (usable_) {
-    Note(kServer, CatchExceptions([this]() -> Status {
+    Note(kServer, CatchExceptions([this, last]() -> Status {
+           QUORATE_TRY(tenure_.Watch(last && !watched_last_));
            QUORATE_TRY(server_.Flush());
            return wants_listed_.exchange(false) ? ReadListed() : Ok();
          }));
   }
+  watched_last_ = last;
   touched_at_ = 0;
   // A failure is tried again with the next round. The archive has the changes all the same.
   static_cast<void>(CatchExceptions([this] { return RecordPositions(); }));
@@ -415,13 +456,13 @@ Status Archiver::RecordPositions() {
 
 void Archiver::BeginExpiry() {
   if (keep_.count() == 0 || Now() < next_expiry_ || !usable_ || finishing_ || !HasManifests() ||
-      !deps_.node.meta().status().leading || keeps_up_.exchange(true)) {
+      distrusts_ || keeps_up_ || !tenure_.SeemsAlone() || keeps_up_.exchange(true)) {
     return;
   }
   next_expiry_ = Now() + SweepInterval(keep_).count();
   Post([this] {
     const Status expired = CatchExceptions([this]() -> Status {
-      QUORATE_TRY(identity_.CheckMounted());
+      QUORATE_TRY(tenure_.ConfirmAlone());
       std::size_t deleted = 0;
       QUORATE_TRY(Expire(
           files_, WallSeconds() - keep_.count(), [this] { return WallSeconds(); },
@@ -448,12 +489,12 @@ bool Archiver::HasFinished() const {
            (entry.led || ((entry.lag.oldest || entry.unchecked) && entry.wakes_at <= now));
   });
   const bool records = !to_record_.empty() && deps_.node.CheckContact().has_value();
-  return measured_all_ && !works && !records && server_.HasSeenAll() && !server_.has_deferred() &&
-         !server_.oldest_unix_micros();
+  return measured_all_ && !distrusts_ && !works && !records && server_.HasSeenAll() &&
+         !server_.has_deferred() && !server_.oldest_unix_micros();
 }
 
 std::string Archiver::FindDoubt() const {
-  if (!measured_all_) {
+  if (!measured_all_ || distrusts_) {
     return "this node has yet to compare it with its repositories";
   }
   const auto unchecked = std::ranges::count_if(entries_, [this](const auto& one) {

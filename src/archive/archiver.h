@@ -2,7 +2,7 @@
 // the archive lacks of all replicas of this node.
 //
 //   a round, each second   reads only this node's store: finds what has changed, and sets the metrics
-//   the control task       checks the target, records positions (positions.h), and writes the files below server/
+//   the control task       checks the target and its writers (tenure.h), records positions (positions.h), and writes the files below server/
 //   workers                one repository each: compare it with the archive in every term, and write its next segment
 //   the upkeep task        one at a time, because it may take long: a joint segment, a base, or expiry
 //
@@ -31,6 +31,7 @@
 #include "archive/renew.h"
 #include "archive/server_writer.h"
 #include "archive/standing.h"
+#include "archive/tenure.h"
 #include "base/mutex.h"
 #include "cluster/node.h"
 #include "env/clock.h"
@@ -113,6 +114,7 @@ class Archiver {
   void MeasureLed();
   Status NoticeTimelines();
   Status NoticeRenewals();
+  Status NoticeWriters();
   void MeasureClosed();
   void MeasureOne(PartitionId partition, const std::function<void(Entry&)>& mark);
   Status ContinueSweep();
@@ -155,6 +157,7 @@ class Archiver {
   }
   std::int64_t WallSeconds() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }
   bool HasManifests() const;
+  Result<Writers> ReadWriters() const;
 
   ArchiveFiles files_;
   const std::chrono::seconds keep_;
@@ -166,12 +169,17 @@ class Archiver {
   env::Counter& segments_;
   std::stop_source cancelled_;
   ArchiveIdentity identity_;
+  Tenure tenure_;
   ServerWriter server_;
   const std::unique_ptr<env::Strand> strand_;
   std::atomic<int> tasks_{0};
   std::atomic<bool> finishing_{false};
   std::atomic<bool> finished_{false};
   std::atomic<bool> usable_{false};
+  std::atomic<bool> yielded_{false};
+  std::atomic<bool> watched_last_{false};  // Since Finish() was called.
+  std::atomic<bool> distrusts_{
+      false};  // The archive has had another history, and some replicas have yet to be compared.
   std::atomic<bool> controls_{false};
   std::atomic<bool> keeps_up_{false};
   std::atomic<bool> wants_listed_{false};
@@ -188,6 +196,7 @@ class Archiver {
   std::optional<std::int64_t> swept_at_;
   bool swept_with_manifests_ = false;
   Renewals renewals_;
+  Writers writers_;
 
   // Of the control task.
   std::int64_t next_expiry_ = 0;

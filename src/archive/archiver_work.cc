@@ -234,7 +234,9 @@ Status Archiver::Look(const cluster::StoredRepository& stored, Entry& work) {
   if (!keeps_up_) {
     QUORATE_TRY(files_.RemoveUnfinished(FolderOf(stored.partition)));
   }
-  work.standing = std::make_shared<Standing>(QUORATE_TRY(Standing::Look(files_, stored.partition)));
+  const std::optional<Contest> contest = QUORATE_TRY(ReadWriters()).contest;
+  work.standing =
+      std::make_shared<Standing>(QUORATE_TRY(Standing::Look(files_, stored.partition, contest)));
   work.term = term;
   // A missing LFS file must be found again if the new timeline cannot be written now.
   work.compares = work.compares && QUORATE_TRY(stored.snapshot.HasHadLfsFiles()) &&
@@ -264,6 +266,10 @@ Result<Archiver::Next> Archiver::Write(const Handle& repository, cluster::Stored
       return Error(Code::kInvalidArgument,
                    "the archive has another history, as after a recovery, or its newest file is "
                    "damaged. A new timeline needs `quorate cluster finalize`");
+    }
+    // If this server is a copy, the original learns of it by its manifest.
+    if (deps_.node.meta().status().leading && !tenure_.is_announced()) {
+      return Next::kLater;
     }
     standing.BeginTimeline();
     deps_.logger.Warn("timeline begun", {{"what", work.name}, {"timeline", standing.timeline()}});

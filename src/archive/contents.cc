@@ -50,6 +50,11 @@ Status TakeRightsAfterGap(const ArchiveFiles& files, const ServerFileName& next,
   return Ok();
 }
 
+std::optional<Contest> FindContest(const ServerRecords& records, const std::string& archive) {
+  const auto found = records.find(ContestKeyOf(archive));
+  return found == records.end() ? std::nullopt : Contest::Decode(found->second);
+}
+
 std::vector<git::ObjectId> FindPurged(const ServerRecords& records,
                                       const ArchivedRepository& archived) {
   std::vector<git::ObjectId> purged;
@@ -142,6 +147,7 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until) {
                             : ArchivedPosition::Decode(recorded->second);
     archived.position =
         archived.position && archived.position->archive == id ? archived.position : std::nullopt;
+    archived.contest = FindContest(is_newest ? server.records : newest, id);
     archived.purged = FindPurged(server.records, archived);
     std::ranges::copy(FindPurged(newest, archived), std::back_inserter(archived.purged));
     AddPurgedLfsFiles(server.records, archived);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "archive/archive_files.h"
+#include "archive/contest.h"
 #include "archive/positions.h"
 #include "archive/segment.h"
 #include "archive/server_records.h"
@@ -36,7 +37,8 @@ struct ArchivedRepository {
   std::optional<ArchivedPosition> position{};  // The archive must have at least this.
   std::vector<git::ObjectId> purged{};         // Also later than the moment.
   std::map<Sha256Digest, std::int64_t>
-      purged_lfs_files{};  // The same, with the time of the last purge.
+      purged_lfs_files{};            // The same, with the time of the last purge.
+  std::optional<Contest> contest{};  // The last one that the manifests know.
   std::string
       displaced_from{};  // Not empty: another repository has this name, and `name` is a spare one.
 };

@@ -209,7 +209,7 @@ TEST_F(LfsArchiveTest, AForkAndABaseAddNoCopy) {
 TEST_F(LfsArchiveTest, AJointSegmentCopiesNoFileAndKeepsThoseThatWerePruned) {
   ArchiveAll();
   const auto write = [this](const std::function<Status(const RepositoryWriter&, Standing&)>& step) {
-    Standing standing = Standing::Look(files_, repository_->partition()).value();
+    Standing standing = Standing::Look(files_, repository_->partition(), std::nullopt).value();
     const cluster::StoredRepository stored = world_.node->ReadStored("a").value();
     ASSERT_TRUE(step(RepositoryWriter({.files = files_,
                                        .node = *world_.node,

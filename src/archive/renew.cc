@@ -44,7 +44,11 @@ Result<Renewals> ReadRenewals(const txn::Snapshot& meta) {
 
 Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository& repository,
                   std::chrono::microseconds now, const std::stop_token& cancelled) {
-  Standing standing = QUORATE_TRY(Standing::Look(files, repository.partition()));
+  const std::string id = QUORATE_TRY(files.ReadId());
+  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta(), cancelled));
+  const std::optional<Contest> contest = QUORATE_TRY(ReadWriters(meta, id)).contest;
+  QUORATE_TRY(contest && contest->state == Contest::State::kYielded ? contest->Describe() : Ok());
+  Standing standing = QUORATE_TRY(Standing::Look(files, repository.partition(), contest));
   QUORATE_TRY(txn::AwaitSnapshot(repository.transactions(), cancelled));
   const cluster::StoredRepository stored = QUORATE_TRY(node.ReadStored(repository.partition()));
   if (!QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, Lsn{}))) {
@@ -68,7 +72,7 @@ Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository&
   if (const std::optional<Tip>& tip = standing.tip()) {
     // So the leader hears of a new timeline, and leaves the former one.
     const ArchivedPosition position{
-        .archive = QUORATE_TRY(files.ReadId()),
+        .archive = id,
         .segment = tip->name,
         .transaction_id = tip->transaction_id,
         .consumers = QUORATE_TRY(FindConsumers(stored.snapshot, stored.id, tip->lsn()))};

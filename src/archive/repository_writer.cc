@@ -98,8 +98,8 @@ Result<bool> RepositoryWriter::Append(Standing& standing) const {
   const Tip* const before = standing.tip() ? &*standing.tip() : nullptr;
   Segment segment = NewSegment(standing.timeline(), before);
   if (before == nullptr && has_manifests_) {
-    segment.since = QUORATE_TRY(
-        FindSince(deps_.files, deps_.stored, standing.timeline(), deps_.now_unix_micros));
+    segment.since =
+        QUORATE_TRY(FindSince(deps_.files, deps_.stored, standing, deps_.now_unix_micros));
     QUORATE_TRY(ShareWithOrigin(segment));
   }
   Draft draft = QUORATE_TRY(ReadDraft(segment, kSegmentChangesMax));

@@ -149,16 +149,20 @@ void ServerFile::ApplyTo(ServerRecords& records) const {
   }
 }
 
-Result<Names> ListServerFiles(const ArchiveFiles& files) {
+bool IsOrderedBefore(const ServerFileName& one, const ServerFileName& other) {
+  return std::tie(one.timeline, one.lsn, one.unix_micros) <
+         std::tie(other.timeline, other.lsn, other.unix_micros);
+}
+
+Result<Names> ListServerFiles(const ArchiveFiles& files, std::int64_t from_unix_micros) {
   Names names;
   for (const ListedFile& file : QUORATE_TRY(files.List("server"))) {
-    if (const auto name = ServerFileName::Parse(file.name)) {
+    if (const auto name = ServerFileName::Parse(file.name);
+        name && name->unix_micros >= from_unix_micros) {
       names.push_back(*name);
     }
   }
-  std::ranges::sort(names, {}, [](const ServerFileName& name) {
-    return std::tuple(name.timeline, name.lsn, name.unix_micros);
-  });
+  std::ranges::sort(names, IsOrderedBefore);
   return names;
 }
 

@@ -58,7 +58,10 @@ struct ServerFile {
 };
 
 // By timeline, and then in the order of their entries, because the clocks of leaders differ.
-Result<std::vector<ServerFileName>> ListServerFiles(const ArchiveFiles& files);
+bool IsOrderedBefore(const ServerFileName& one, const ServerFileName& other);
+// In that order, without the files before a time.
+Result<std::vector<ServerFileName>> ListServerFiles(const ArchiveFiles& files,
+                                                    std::int64_t from_unix_micros = 0);
 // kInvalidArgument: a newer release has written it.
 Result<ServerFile> ReadServerFile(const ArchiveFiles& files, const ServerFileName& name);
 // Returns the name with its digest.

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "base/bytes.h"
 #include "cluster/common/versions.h"
 #include "cluster/meta/catalog.h"
-#include "txn/blocking.h"
 
 namespace quorate::archive {
 namespace {
@@ -21,6 +21,10 @@ constexpr std::size_t kPendingFilesMax = 10'000;
 constexpr std::size_t kPendingKeysMax = 500'000;
 constexpr int kRestPerWork =
     20;  // Reading the keys of a very large server takes a tenth of a second.
+
+std::uint32_t TimelineOfPosition(const std::string& text) {
+  return ArchivedPosition::Decode(text).value_or(ArchivedPosition()).segment.timeline;
+}
 
 KeyValues FindOrphans(const ServerRecords& records) {
   std::set<std::string> wanted;
@@ -57,6 +61,9 @@ Status ServerWriter::Observe(bool last) {
     }
   }
   const txn::Snapshot snapshot = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  if (!deps_.node.meta().status().leading) {
+    return Ok();  // The snapshot may be of the next leader's term.
+  }
   ServerRecords records = QUORATE_TRY(ReadServerRecords(snapshot));
   RecordChanges changes = Difference(noted_, records);
   // In another term, another leader may have written what these changes would build on.
@@ -75,7 +82,10 @@ Status ServerWriter::Observe(bool last) {
 
 bool ServerWriter::IsUrgent(const RecordChanges& changes) const {
   return std::ranges::any_of(changes, [this](const auto& change) {
-    return !change.first.starts_with(kPositionKeys) || !noted_.contains(change.first);
+    const auto before = noted_.find(change.first);
+    return !change.first.starts_with(kPositionKeys) || before == noted_.end() ||
+           (change.second &&
+            TimelineOfPosition(*change.second) != TimelineOfPosition(before->second));
   });
 }
 
@@ -112,39 +122,8 @@ void ServerWriter::Add(const txn::Snapshot& snapshot, ServerRecords records, Rec
        .begins_term = begins_term});
 }
 
-// Finds the timeline of a term's first file. False: a later leader has written newer ones, which this one must not displace.
-Result<bool> ServerWriter::Compare(const Pending& first) {
-  const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(deps_.files));
-  written_ = names.empty() ? std::nullopt : std::optional(names.back());
-  timeline_ = written_ ? written_->timeline : 1;
-  if (!written_) {
-    return true;
-  }
-  const Result<ServerFile> newest = ReadServerFile(deps_.files, *written_);
-  if (!newest && newest.error().code() != Code::kCorruption) {
-    return newest.error();
-  }
-  const bool is_recovered = newest && newest->is_manifest && newest->cluster != first.file.cluster;
-  if (!is_recovered && written_->lsn <= first.name.lsn) {
-    return true;
-  }
-  // This read has all that was committed before the listing. If the term is still the same, no leader of this history wrote that file.
-  const txn::Snapshot current = QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), deps_.cancelled));
-  if (current.position().term != first.term) {
-    return false;
-  }
-  if (!first.file.is_manifest) {
-    return Error(Code::kInvalidArgument,
-                 "the archive has a later history, as after a start from a snapshot. A new "
-                 "timeline needs `quorate cluster finalize`");
-  }
-  ++timeline_;
-  deps_.logger.Warn("timeline begun", {{"what", "server"}, {"timeline", timeline_}});
-  return true;
-}
-
 Status ServerWriter::Flush() {
-  for (bool skips = false;;) {
+  for (;;) {
     MutexLock lock(mutex_);
     if (pending_.empty()) {
       return Ok();
@@ -153,20 +132,9 @@ Status ServerWriter::Flush() {
     // A term that was compared in the former format begins again when the version has risen.
     const bool is_replaced = !next.file.is_manifest && pending_.back().file.is_manifest;
     lock.Unlock();
-    QUORATE_TRY(deps_.identity.CheckMounted());
-    if (next.begins_term || is_replaced) {
-      skips = is_replaced || !QUORATE_TRY(Compare(next));
-      written_ = skips ? std::nullopt : written_;
-    }
-    // The rest of a skipped term has nothing to follow.
-    if (!skips && (next.begins_term || written_)) {
-      next.name.timeline = timeline_;
-      if (written_) {
-        next.file.follows = {.name = written_->ToString(), .digest = written_->digest};
-      }
-      const ServerFileName name = QUORATE_TRY(WriteServerFile(deps_.files, next.name, next.file));
-      QUORATE_TRY(deps_.identity.CheckMounted());
-      written_ = name;
+    if (!is_replaced) {
+      QUORATE_TRY(next.begins_term ? deps_.tenure.Begin(next.term, next.name, next.file)
+                                   : deps_.tenure.Continue(next.name, next.file));
     }
     lock.Lock();
     pending_keys_ -= next.file.changes.size();

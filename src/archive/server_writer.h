@@ -10,19 +10,15 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
-#include <stop_token>
 #include <string>
-#include <utility>
 
-#include "archive/archive_files.h"
-#include "archive/identity.h"
 #include "archive/positions.h"
 #include "archive/server_records.h"
+#include "archive/tenure.h"
 #include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/node.h"
 #include "env/clock.h"
-#include "env/logger.h"
 
 namespace quorate::archive {
 
@@ -30,15 +26,12 @@ class ServerWriter {
  public:
   // All references outlive it.
   struct Deps {
-    ArchiveFiles& files;
-    const ArchiveIdentity& identity;
+    Tenure& tenure;
     cluster::Node& node;
     const env::Clock& clock;
-    env::Logger& logger;
     std::chrono::seconds keep;
-    std::stop_token cancelled;
   };
-  explicit ServerWriter(Deps deps) : deps_(std::move(deps)) {}
+  explicit ServerWriter(const Deps& deps) : deps_(deps) {}
 
   // Each of the two is for one thread at a time, and blocks. New positions alone wait for a minute, unless it is the `last` time.
   Status Observe(bool last);
@@ -65,7 +58,6 @@ class ServerWriter {
   bool IsUrgent(const RecordChanges& changes) const;
   void Add(const txn::Snapshot& snapshot, ServerRecords records, RecordChanges changes,
            bool begins_term);
-  Result<bool> Compare(const Pending& first);
 
   const Deps deps_;
 
@@ -79,10 +71,6 @@ class ServerWriter {
   std::chrono::nanoseconds rests_until_{0};
   std::size_t files_since_all_ = 0;
   std::size_t keys_since_all_ = 0;
-
-  // Of Flush().
-  std::optional<ServerFileName> written_;
-  std::uint32_t timeline_ = 1;
 
   mutable Mutex mutex_;  // Guards what follows.
   std::deque<Pending> pending_ QUORATE_GUARDED_BY(mutex_);

@@ -50,6 +50,21 @@ Result<bool> LacksPack(const ArchiveFiles& files, PartitionId partition, const S
   return false;
 }
 
+// Two servers that continue one timeline may each have written a segment with the same range.
+Result<std::vector<ChangeMark>> ReadContested(const ArchiveFiles& files, PartitionId partition,
+                                              const std::vector<SegmentName>& segments,
+                                              const std::optional<Contest>& contest) {
+  std::vector<ChangeMark> marks;
+  for (const SegmentName& name : segments) {
+    if (const std::optional<Tip> tip = contest && contest->Covers(name)
+                                           ? QUORATE_TRY(ReadTip(files, partition, name))
+                                           : std::nullopt) {
+      marks.push_back(tip->mark());
+    }
+  }
+  return marks;
+}
+
 template <class Event>
 std::optional<txn::CommittedChange> StampOf(const std::vector<Event>& events) {
   if (events.empty()) {
@@ -95,7 +110,8 @@ Tip Tip::Of(const SegmentName& name, StoredSegment stored) {
   return tip;
 }
 
-Result<Standing> Standing::Look(const ArchiveFiles& files, PartitionId partition) {
+Result<Standing> Standing::Look(const ArchiveFiles& files, PartitionId partition,
+                                const std::optional<Contest>& contest) {
   const std::vector<ListedFile> folder = QUORATE_TRY(files.List(FolderOf(partition)));
   const Timelines timelines = TimelinesOf(folder);
   Standing standing;
@@ -117,6 +133,8 @@ Result<Standing> Standing::Look(const ArchiveFiles& files, PartitionId partition
   standing.is_damaged_ =
       standing.is_damaged_ || QUORATE_TRY(LacksPack(files, partition, chain, folder));
   standing.chain_length_ = chain.size();
+  standing.contest_ = contest;
+  standing.contested_ = QUORATE_TRY(ReadContested(files, partition, segments, contest));
   if (chain.size() > 0) {
     const std::optional<Tip> start =
         chain.size() == 1 ? standing.tip_
@@ -161,6 +179,11 @@ Result<bool> Standing::Fits(const cluster::StoredRepository& stored) const {
   if (!newest_ || QUORATE_PLANTED(cluster::mistakes, continue_any_archive)) {
     return !is_damaged_;
   }
+  for (const ChangeMark& mark : contested_) {
+    if (!QUORATE_TRY(mark.IsIn(stored))) {
+      return false;
+    }
+  }
   return !is_damaged_ && newest_->head.IsOf(stored.name, stored.identity) &&
          QUORATE_TRY(newest_->mark().IsIn(stored));
 }
@@ -168,6 +191,7 @@ Result<bool> Standing::Fits(const cluster::StoredRepository& stored) const {
 void Standing::BeginTimeline() {
   Standing next;
   next.timeline_ = timeline_ + 1;
+  next.contest_ = contest_;
   *this = std::move(next);
 }
 

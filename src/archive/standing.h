@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "archive/contest.h"
 #include "archive/repository_files.h"
 #include "archive/segment.h"
 #include "base/result.h"
@@ -55,8 +56,9 @@ struct Tip {
 
 class Standing {
  public:
-  // Lists the folder, and reads the newest segment.
-  static Result<Standing> Look(const ArchiveFiles& files, PartitionId partition);
+  // Lists the folder, and reads the newest segment and those of the time of `contest`.
+  static Result<Standing> Look(const ArchiveFiles& files, PartitionId partition,
+                               const std::optional<Contest>& contest);
 
   // Also looks for the LFS files of the chain, which takes a listing for each. Returns whether one is missing. Then the
   // timeline no longer fits.
@@ -70,6 +72,7 @@ class Standing {
   void Add(Tip tip);
 
   std::uint32_t timeline() const { return timeline_; }
+  const std::optional<Contest>& contest() const { return contest_; }
   // The last segment that a restore can reach; nothing: there is none.
   const std::optional<Tip>& tip() const { return tip_; }
   Lsn archived() const { return tip_ ? tip_->lsn() : Lsn{}; }
@@ -86,6 +89,9 @@ class Standing {
   std::optional<Tip> newest_;  // Differs from tip_ if a segment is missing.
   std::optional<Tip> tip_;
   std::vector<SharedPack> needs_;
+  std::optional<Contest> contest_;
+  std::vector<ChangeMark>
+      contested_;  // The ends of the segments that another server may have written.
   bool is_damaged_ = false;
   std::size_t chain_length_ = 0;
   // Seconds since 1970 at which files were written: the newest base or else the oldest file, and the first one after it.

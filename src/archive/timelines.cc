@@ -10,7 +10,6 @@
 
 #include "archive/repository_files.h"
 #include "archive/segment_chain.h"
-#include "archive/standing.h"
 
 namespace quorate::archive {
 namespace {
@@ -73,7 +72,8 @@ class TimelineChooser {
       if (former == timelines_.rend()) {
         break;
       }
-      if (newest ? newest->since > until_.unix_micros : BeganLater(timeline)) {
+      if ((newest ? newest->since > until_.unix_micros : BeganLater(timeline)) ||
+          QUORATE_TRY(IsOfSecondWriter(names))) {
         continue;
       }
       // The restore names the damage of a timeline that cannot be read.
@@ -100,6 +100,26 @@ class TimelineChooser {
         std::ranges::max(std::next(timeline)->second, {}, &SegmentName::written);
     return until_.unix_micros < FirstWrittenMicros(timeline->second) &&
            (timeline != timelines_.rbegin() || until_.unix_micros / 1'000'000 <= before.written);
+  }
+
+  // The timeline began during a contest, and lacks the change that the manifest has in a former one.
+  Result<bool> IsOfSecondWriter(SegmentNames names) const {
+    const std::optional<ArchivedPosition>& position = archived_.position;
+    const SegmentName first = std::ranges::min(names, {}, &SegmentName::written);
+    if (!archived_.contest || !archived_.contest->Covers(first) || !position ||
+        position->segment.timeline >= first.timeline ||
+        !timelines_.contains(position->segment.timeline)) {
+      return false;
+    }
+    const ArchivedPosition& known = *position;
+    std::erase_if(names, [&known](const SegmentName& name) {
+      return name.is_base() || name.range.after >= known.lsn() || name.range.last < known.lsn();
+    });
+    const auto segment = QUORATE_TRY(ReadAnySegment(files_, archived_.partition, names));
+    const auto is_known = [&known](const txn::CommittedChange& change) {
+      return change.lsn == known.lsn() && change.transaction_id == known.transaction_id;
+    };
+    return segment ? std::ranges::none_of(segment->changes, is_known) : names.empty();
   }
 
   // Only a writer that has no later change knows the digest of the references. A damaged segment may have had it.
@@ -209,14 +229,19 @@ Result<ChosenTimeline> ChooseTimeline(const ArchiveFiles& files, const ArchivedR
 }
 
 Result<std::int64_t> FindSince(const ArchiveFiles& files, const cluster::StoredRepository& stored,
-                               std::uint32_t timeline, std::int64_t now_unix_micros) {
-  if (timeline == 1) {
+                               const Standing& standing, std::int64_t now_unix_micros) {
+  if (standing.timeline() == 1) {
     return std::int64_t{0};
   }
   const Timelines timelines = QUORATE_TRY(ListTimelines(files, stored.partition));
   std::int64_t latest = now_unix_micros;
   for (auto former = timelines.rbegin(); former != timelines.rend(); ++former) {
     const SegmentNames& names = former->second;
+    // What a second writer has added was never this repository's history.
+    if (const std::optional<Contest>& contest = standing.contest();
+        contest && std::ranges::any_of(names, std::bind_front(&Contest::Covers, *contest))) {
+      latest = std::min(latest, contest->from);
+    }
     const std::optional<Segment> readable =
         QUORATE_TRY(ReadAnySegment(files, stored.partition, names));
     if (!readable) {

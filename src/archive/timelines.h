@@ -7,6 +7,7 @@
 #include "archive/archive_files.h"
 #include "archive/contents.h"
 #include "archive/segment.h"
+#include "archive/standing.h"
 #include "base/result.h"
 #include "cluster/common/repository.h"
 
@@ -24,6 +25,6 @@ Result<ChosenTimeline> ChooseTimeline(const ArchiveFiles& files, const ArchivedR
 
 // For the writer of the first segment of a timeline: from when on it is the repository's history, in microseconds.
 Result<std::int64_t> FindSince(const ArchiveFiles& files, const cluster::StoredRepository& stored,
-                               std::uint32_t timeline, std::int64_t now_unix_micros);
+                               const Standing& standing, std::int64_t now_unix_micros);
 
 }  // namespace quorate::archive

@@ -45,17 +45,19 @@ class ArchiveFixture : public ::testing::Test {
     world_.Close();
   }
 
+  static Archiver::Deps DepsOf(cluster::World& world, env::StrandPool& pool) {
+    return {.node = *world.node,
+            .pool = pool,
+            .timers = world.timers,
+            .clock = world.clock,
+            .random = world.random,
+            .logger = world.logger,
+            .metrics = world.metrics};
+  }
   void Start(std::chrono::seconds keep = {}, env::FileSystem* files = nullptr) {
     archiver_.emplace(
         ArchiveFiles(std::make_unique<Folder>(target_, files != nullptr ? *files : world_.files)),
-        keep,
-        Archiver::Deps{.node = *world_.node,
-                       .pool = pool_,
-                       .timers = world_.timers,
-                       .clock = world_.clock,
-                       .random = world_.random,
-                       .logger = world_.logger,
-                       .metrics = world_.metrics});
+        keep, DepsOf(world_, pool_));
     archiver_->Start();
   }
   // A planned stop of the archiver.

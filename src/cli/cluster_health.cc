@@ -159,6 +159,10 @@ std::vector<std::string> FindTroubles(const Json& status) {
       troubles.push_back(fmt::format("{}: {}", name, problem.get<std::string>()));
     }
   }
+  if (const Json& failing = MemberOf(MemberOf(status, "archive"), "failing"); !failing.empty()) {
+    troubles.push_back(fmt::format("not archived: {} ({})", Text(failing.front(), "what"),
+                                   Text(failing.front(), "reason")));
+  }
   std::map<std::string, std::vector<const Json*>> by_trouble;
   for (const Json& partition : MemberOf(status, "partitions")) {
     if (std::string trouble = TroubleOf(partition); !trouble.empty()) {

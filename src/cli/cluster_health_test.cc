@@ -48,6 +48,12 @@ TEST_F(ClusterHealthTest, AReplicaThatIsFarBehindDoesNotCount) {
   EXPECT_THAT(MayStop(), ElementsAre(2));
 }
 
+TEST_F(ClusterHealthTest, AnArchiveThatFailsIsATroubleButKeepsNoNodeFromStopping) {
+  status_["archive"]["failing"].push_back({{"what", "tool"}, {"reason", "no space"}});
+  EXPECT_THAT(FindTroubles(status_), ElementsAre("not archived: tool (no space)"));
+  EXPECT_THAT(MayStop(), ElementsAre(1, 2, 3));
+}
+
 TEST_F(ClusterHealthTest, ADamagedReplicaDoesNotCount) {
   status_["nodes"][0]["damaged_partitions"] = {2};
   EXPECT_THAT(FindTroubles(status_), ElementsAre("node 1 has 1 fenced or damaged replicas"));

@@ -23,6 +23,9 @@ Status MakeFolder(env::FileSystem& files, const std::string& folder, const std::
   if (files.Exists(folder)) {
     return Ok();
   }
+  if (!files.Exists(top)) {
+    return Error(Code::kUnavailable, fmt::format("{} is gone; is its disk mounted?", top));
+  }
   QUORATE_TRY(files.CreateDirectories(folder));
   QUORATE_TRY(files.Sync(ParentOf(folder)));
   return files.Sync(top);  // The folder between the two may be new, too.

@@ -67,6 +67,14 @@ TEST(FolderTest, AFileIsNeverReplaced) {
   EXPECT_EQ(files.List(place.path() + "/a").value().size(), 1U);
 }
 
+TEST(FolderTest, ATargetThatIsGoneIsNotCreated) {
+  const env::TemporaryFolder place;
+  env::PosixFileSystem files;
+  Folder folder(place.path() + "/gone", files);
+  EXPECT_FALSE(folder.Write("a/b", [](const Folder::Append& append) { return append("text"); }));
+  EXPECT_FALSE(files.Exists(place.path() + "/gone"));
+}
+
 // Opening a pipe waits for its other end, as a call on a dead NFS mount waits for its server.
 TEST(FolderTest, AStopLeavesACallBehindThatHangs) {
   static env::PosixFileSystem files;

@@ -67,6 +67,10 @@ class ArchiveFiles {
                                        Storage::Sizes sizes = Storage::Sizes::kOmitted) const {
     return storage_->List(subfolder, sizes);
   }
+  Result<std::vector<ListedFile>> ListAfter(const std::string& subfolder,
+                                            const std::string& after) const {
+    return storage_->ListAfter(subfolder, after);
+  }
 
  private:
   Result<std::string> CheckId(std::string_view text) const;

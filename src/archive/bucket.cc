@@ -162,6 +162,11 @@ class Bucket final : public Storage {
 
   Result<std::vector<ListedFile>> List(const std::string& subfolder,
                                        Sizes /*sizes*/) const override {
+    return ListAfter(subfolder, "");
+  }
+
+  Result<std::vector<ListedFile>> ListAfter(const std::string& subfolder,
+                                            const std::string& after) const override {
     std::string folder = prefix_ + subfolder;
     if (!subfolder.empty() && !folder.ends_with('/')) {
       folder += '/';
@@ -180,6 +185,9 @@ class Bucket final : public Storage {
         query.emplace_back("continuation-token", page);
       }
       query.insert(query.end(), {{"delimiter", "/"}, {"list-type", "2"}, {"prefix", folder}});
+      if (page.empty() && !after.empty()) {
+        query.emplace_back("start-after", folder + after);
+      }
       const BucketAnswer answer = QUORATE_TRY(requests_.Send({.method = "GET", .query = query}));
       pugi::xml_document document;
       const pugi::xml_node listing =

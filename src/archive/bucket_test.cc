@@ -88,6 +88,14 @@ TEST_F(BucketTest, AListingDecodesEntitiesAndFollowsPages) {
   EXPECT_THAT(requests().back(), HasSubstr("continuation-token=t%261"));
 }
 
+TEST_F(BucketTest, AListingMayBeginAfterAName) {
+  Answer({{.body =
+               "<ListBucketResult><Contents><Key>q/server/8</Key></Contents></ListBucketResult>"}});
+
+  EXPECT_EQ(Open()->ListAfter("server", "7")->at(0).name, "8");
+  EXPECT_THAT(requests().at(0), ::testing::HasSubstr("&start-after=q%2Fserver%2F7 "));
+}
+
 TEST_F(BucketTest, ThePageOfAProxyIsNoEmptyListing) {
   Answer({{.body = "<html>Please log in</html>"}});
   EXPECT_EQ(Open()->List("", Storage::Sizes::kOmitted).error().code(), Code::kUnavailable);

@@ -156,7 +156,8 @@ bool IsOrderedBefore(const ServerFileName& one, const ServerFileName& other) {
 
 Result<Names> ListServerFiles(const ArchiveFiles& files, std::int64_t from_unix_micros) {
   Names names;
-  for (const ListedFile& file : QUORATE_TRY(files.List("server"))) {
+  const std::string after = from_unix_micros > 0 ? fmt::format("{:020}", from_unix_micros) : "";
+  for (const ListedFile& file : QUORATE_TRY(files.ListAfter("server", after))) {
     if (const auto name = ServerFileName::Parse(file.name);
         name && name->unix_micros >= from_unix_micros) {
       names.push_back(*name);

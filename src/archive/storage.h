@@ -45,6 +45,11 @@ class Storage {
   enum class Sizes : std::uint8_t { kOmitted, kWanted };
   // A subfolder, sorted; nothing if it does not exist. The topmost one is "", and must exist.
   virtual Result<std::vector<ListedFile>> List(const std::string& subfolder, Sizes sizes) const = 0;
+  // The same without sizes. It may leave out the names up to `after`, if that saves requests.
+  virtual Result<std::vector<ListedFile>> ListAfter(const std::string& subfolder,
+                                                    const std::string& /*after*/) const {
+    return List(subfolder, Sizes::kOmitted);
+  }
 };
 
 }  // namespace quorate::archive

@@ -94,3 +94,8 @@ quorate_e2e(crash SCRIPT crash.sh ARGUMENTS 3 LABEL e2e TIMEOUT 1200)
 quorate_e2e(crash_long SCRIPT crash.sh ARGUMENTS 50 LABEL slow TIMEOUT 3600)
 # Builds the release, which takes as long as `tools/run` the first time.
 quorate_e2e(package SCRIPT package.sh LABEL slow TIMEOUT 3600)
+# Its nodes preload a library, which the runtime of a sanitizer does not allow.
+if(NOT QUORATE_SANITIZE)
+  add_test(NAME e2e.damage COMMAND ${PROJECT_SOURCE_DIR}/tools/damage --binary $<TARGET_FILE:quorate> --seed 1 --seconds 15 --jobs 3)
+  set_tests_properties(e2e.damage PROPERTIES LABELS e2e TIMEOUT 1200)
+endif()

@@ -17,6 +17,7 @@
 #include "archive/timelines.h"
 #include "cluster/common/versions.h"
 #include "cluster/partition/partition.h"
+#include "objects/accepted_pack.h"
 #include "txn/blocking.h"
 
 namespace quorate::archive {
@@ -225,18 +226,14 @@ class Restorer {
 
   Status AddShared(const std::vector<SharedPack>& needs) {
     for (const SharedPack& needed : needs) {
-      const std::unique_ptr<git::PackReceiver> receiver = NewReceiver();
+      const std::unique_ptr<git::PackReceiver> receiver =
+          git::NewReceiverOfAccepted(repository_.objects());
       Pack pack = QUORATE_TRY(Receive(needed, *receiver));
       QUORATE_TRY(pack->Persist());
       QUORATE_TRY(replay_.AddPack(std::move(pack)));
       QUORATE_TRY(replay_.Flush());
     }
     return Ok();
-  }
-
-  // What was accepted once is accepted again.
-  std::unique_ptr<git::PackReceiver> NewReceiver() {
-    return repository_.objects().NewReceiver({}, {.fsck_objects = false, .changes = {}});
   }
 
   Result<Pack> Receive(const SharedPack& file, git::PackReceiver& receiver) {
@@ -252,7 +249,7 @@ class Restorer {
   // Returns the pack, if any. Gives the values of `segment` what annotated tags name, which an archive does not repeat.
   Result<Pack> ReadObjects(const SegmentName& name, Segment& segment) {
     const std::unique_ptr<git::PackReceiver> receiver =
-        segment.pack_file.empty() ? nullptr : NewReceiver();
+        segment.pack_file.empty() ? nullptr : git::NewReceiverOfAccepted(repository_.objects());
     Pack pack = receiver == nullptr
                     ? nullptr
                     : QUORATE_TRY(Receive(PackOf(archived_.partition, segment), *receiver));

@@ -4,6 +4,7 @@ find_package(fmt REQUIRED)
 quorate_module(objects
   HEADERS draft_objects.h drop_plan.h fetch_answer.h fetch_source.h fsck.h internal/bounded_objects.h internal/commit_graphs.h internal/find_lfs_pointers.h internal/lfs_part.h internal/negotiation.h internal/new_objects.h internal/pack_stream.h internal/pack_view.h internal/packed_objects.h internal/store_fetch_source.h lfs_pointers.h lfs_store.h lost_pack.h lru_map.h object_cache.h object_names.h object_store.h pack_installer.h pack_owner.h pack_selection.h
     quarantine_reader.h query_source.h store_copy.h store_source.h stored_object.h upkeep.h
+    accepted_pack.h
     internal/ancestry.h
     internal/unsafe_options.h
     internal/commit_walk.h

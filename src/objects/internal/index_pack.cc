@@ -101,16 +101,15 @@ Result<std::unique_ptr<IndexPack>> IndexPack::Start(StoreContext& context, Check
   QUORATE_TRY(context.Prepare());
   QUORATE_TRY(context.files.CreateDirectories(self->objects() + "/pack"));
   std::vector<std::string> arguments = {"index-pack", "--stdin", "--fix-thin"};
-  if (checks == Checks::kStrict) {
-    arguments.insert(arguments.end(),
-                     {"-v", levels.IndexPackOption(),
-                      "--max-input-size=" + std::to_string(context.options.pack_bytes_max)});
-  }
   GitPlace place = self->Place();
-  if (checks == Checks::kStrict) {
+  if (checks != Checks::kNone) {
+    arguments.insert(arguments.end(), {"-v", levels.IndexPackOption()});
     GitPlace store = QUORATE_TRY(context.ForGit());
     self->hold_ = std::move(store.hold);
     place.alternates = {std::move(store.objects)};
+  }
+  if (checks == Checks::kStrict) {
+    arguments.push_back("--max-input-size=" + std::to_string(context.options.pack_bytes_max));
     self->allocation_max_ = AllocationMax(context.options.object_bytes_max, objects);
     place.allocation_max = self->allocation_max_;
   }

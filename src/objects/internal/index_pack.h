@@ -26,6 +26,8 @@ class IndexPack {
     // For the pack of a push. Its objects must be well-formed, and everything that they refer to
     // must exist.
     kStrict,
+    // The same without limits on the size of the pack and of its objects.
+    kAnySize,
     // For a pack that passed the checks when it was received. The process does not see the store,
     // because after a power cut the store may have torn copies of the same objects. So the pack
     // must be complete. A thin one fails with kInvalidArgument.
@@ -80,7 +82,7 @@ class IndexPack {
   std::optional<std::stop_callback<std::function<void()>>> kill_;  // Kills child_.
   std::unique_ptr<PackedObjects> packed_;
   std::unique_ptr<ObjectReader> reader_;
-  std::uint64_t allocation_max_ = 0;  // GIT_ALLOC_LIMIT of the process; 0 with Checks::kNone.
+  std::uint64_t allocation_max_ = 0;  // GIT_ALLOC_LIMIT of the process; 0: it has no limit.
   std::string head_;                  // The header of the pack as it was written.
   std::uint64_t written_ = 0;         // Bytes passed to Write().
   std::string base_;                  // Path of the finished pack without its suffix.

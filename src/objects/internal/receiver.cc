@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "git/pack_format.h"
 #include "git/parsed_object.h"
+#include "objects/accepted_pack.h"
 #include "objects/internal/ancestry.h"
 #include "objects/internal/links.h"
 #include "objects/internal/quarantined.h"
@@ -36,7 +37,7 @@ Status Receiver::Write(std::string_view bytes) {
 
 Status Receiver::TakeIn(std::string_view bytes) {
   received_ += bytes.size();
-  if (received_ > context_.options.pack_bytes_max) {
+  if (has_limits() && received_ > context_.options.pack_bytes_max) {
     return Error(
         Code::kInvalidArgument,
         "pack is larger than " + std::to_string(context_.options.pack_bytes_max) + " bytes");
@@ -67,7 +68,7 @@ Status Receiver::TakeIn(std::string_view bytes) {
 Status Receiver::CheckHeader() {
   header_checked_ = true;
   const PackHeader header = QUORATE_TRY(ParsePackHeader(buffer_));
-  if (header.objects > context_.options.pack_bytes_max / kEntryBytesMin) {
+  if (has_limits() && header.objects > context_.options.pack_bytes_max / kEntryBytesMin) {
     return Error(Code::kInvalidArgument, "pack declares " + std::to_string(header.objects) +
                                              " objects, which do not fit into the largest pack");
   }
@@ -83,8 +84,8 @@ Status Receiver::MayStartGit() const {
 // Moves the pack from memory to `git index-pack`, which also gets the following bytes.
 Status Receiver::Spill() {
   QUORATE_TRY(MayStartGit());
-  indexing_ = QUORATE_TRY(IndexPack::Start(context_, IndexPack::Checks::kStrict, objects_,
-                                           on_progress_, cancelled_, levels_));
+  indexing_ =
+      QUORATE_TRY(IndexPack::Start(context_, checks_, objects_, on_progress_, cancelled_, levels_));
   const std::string bytes = std::exchange(buffer_, {});
   return indexing_->Write(bytes);
 }
@@ -263,8 +264,8 @@ Result<std::string> Receiver::DirectoryForGit(const PackRecord& record) {
   }
   if (copy_ == nullptr) {
     QUORATE_TRY(MayStartGit());
-    auto copy = QUORATE_TRY(IndexPack::Start(context_, IndexPack::Checks::kStrict, record.objects,
-                                             nullptr, cancelled_, levels_));
+    auto copy = QUORATE_TRY(
+        IndexPack::Start(context_, checks_, record.objects, nullptr, cancelled_, levels_));
     QUORATE_TRY(copy->Write(record.inline_bytes));
     QUORATE_TRY(copy->Finish());
     copy_ = std::move(copy);
@@ -322,3 +323,14 @@ void Receiver::OnProgress(std::function<void(std::string_view)> sink) {
 }
 
 }  // namespace quorate::git::internal
+
+namespace quorate::git {
+
+std::unique_ptr<PackReceiver> NewReceiverOfAccepted(ObjectStore& store) {
+  std::unique_ptr<PackReceiver> receiver =
+      store.NewReceiver({}, {.fsck_objects = false, .changes = {}});
+  dynamic_cast<internal::Receiver&>(*receiver).LiftLimits();
+  return receiver;
+}
+
+}  // namespace quorate::git

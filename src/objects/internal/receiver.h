@@ -25,6 +25,9 @@ class Receiver final : public PackReceiver {
   Receiver(StoreContext& context, const FsckLevels& levels, std::stop_token cancelled)
       : context_(context), levels_(levels), cancelled_(std::move(cancelled)) {}
 
+  // Before the first Write(). See NewReceiverOfAccepted().
+  void LiftLimits() { checks_ = IndexPack::Checks::kAnySize; }
+
   void BuildOn(FindPending find) override { pending_ = std::move(find); }
   Status Write(std::string_view bytes) override;
   Result<std::unique_ptr<QuarantinedPack>> Finish() override;
@@ -40,6 +43,7 @@ class Receiver final : public PackReceiver {
 
  private:
   Status TakeIn(std::string_view bytes);
+  bool has_limits() const { return checks_ == IndexPack::Checks::kStrict; }
   Status CheckHeader();
   Status MayStartGit() const;
   Status Spill();
@@ -53,6 +57,7 @@ class Receiver final : public PackReceiver {
   StoreContext& context_;
   const FsckLevels levels_;
   const std::stop_token cancelled_;
+  IndexPack::Checks checks_ = IndexPack::Checks::kStrict;
   FindPending pending_;  // Empty without BuildOn().
   std::uint64_t received_ = 0;
   std::optional<Error> failed_;  // The first error; later calls return it again.

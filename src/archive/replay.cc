@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <future>
 #include <limits>
 #include <sstream>
@@ -14,6 +15,7 @@ namespace quorate::archive {
 namespace {
 
 constexpr const char* kProgressKey = "restore/progress";  // In the new repository's partition.
+constexpr std::string_view kLackingKeys = "restore/lacks/";
 constexpr const char* kHead = "HEAD";
 // Well within what may be in flight, and what the conflict window holds.
 constexpr std::size_t kBatchMax = 2000;
@@ -21,11 +23,82 @@ constexpr std::size_t kBatchMovesMax = 50'000;
 constexpr std::size_t kBatchBytesMax = 16 << 20;
 constexpr std::size_t kUnstagedKeysMax = 1000;
 
+// At least what a move takes in a log entry.
+constexpr std::size_t kBytesPerMove = 180;
+
+std::size_t EntryBytesOf(const txn::CommittedChange::Move& move) {
+  return kBytesPerMove + move.name.size() + (move.before ? move.before->symref.size() : 0) +
+         (move.after ? move.after->symref.size() : 0);
+}
+
+std::size_t EntryBytesOf(const txn::CommittedChange::ConfigMove& move) {
+  constexpr std::size_t kBytesPerValue = 4;
+  std::size_t bytes = kBytesPerMove + move.name.size();
+  for (const std::vector<std::string>* values : {&move.before, &move.after}) {
+    for (const std::string& value : *values) {
+      bytes += kBytesPerValue + value.size();
+    }
+  }
+  return bytes;
+}
+
+std::size_t EntryBytesOf(const txn::CommittedChange& change) {
+  std::size_t bytes = 0;
+  const auto add = [&bytes](const auto& move) { bytes += EntryBytesOf(move); };
+  std::ranges::for_each(change.moves, add);
+  std::ranges::for_each(change.configs, add);
+  return bytes;
+}
+
+// With the actor and the time of `change`, and no id.
+txn::CommittedChange EmptyPartOf(const txn::CommittedChange& change) {
+  return {.lsn = change.lsn,
+          .transaction_id = "",
+          .actor = change.actor,
+          .time_unix_micros = change.time_unix_micros,
+          .moves = {},
+          .configs = {}};
+}
+
+// Returns at least one part. The last one has the id.
+std::vector<txn::CommittedChange> SplitChange(txn::CommittedChange change, std::size_t bytes_max) {
+  if (EntryBytesOf(change) > bytes_max) {
+    // Deletions come first, because refs/heads/a and refs/heads/a/b cannot both exist.
+    std::stable_partition(change.moves.begin(), change.moves.end(),
+                          [](const auto& move) { return !move.after; });
+  }
+  std::vector<txn::CommittedChange> parts = {EmptyPartOf(change)};
+  std::size_t bytes = 0;
+  const auto make_room = [&](std::size_t more) {
+    if (bytes > 0 && bytes + more > bytes_max) {
+      parts.push_back(EmptyPartOf(change));
+      bytes = 0;
+    }
+    bytes += more;
+  };
+  for (txn::CommittedChange::Move& move : change.moves) {
+    make_room(EntryBytesOf(move));
+    parts.back().moves.push_back(std::move(move));
+  }
+  for (txn::CommittedChange::ConfigMove& move : change.configs) {
+    make_room(EntryBytesOf(move));
+    parts.back().configs.push_back(std::move(move));
+  }
+  parts.back().transaction_id = change.transaction_id;
+  return parts;
+}
+
 }  // namespace
 
 Status Replay::Load() {
   const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository_.transactions()));
   const RepositoryId id = repository_.id();
+  refs_.clear();
+  config_.clear();
+  keys_.clear();
+  unstaged_.clear();
+  batch_.clear();
+  added_ = {};
   stored_ = QUORATE_TRY(snapshot.FindKey(kProgressKey));
   std::istringstream(stored_.value_or("")) >> added_.changes >> added_.last.value >>
       added_.unix_micros >> added_.timeline;
@@ -40,7 +113,7 @@ Status Replay::Load() {
   for (const txn::Consumer& consumer : QUORATE_TRY(txn::ListConsumers(snapshot, id))) {
     options_.consumers.erase(consumer.name);
   }
-  for (const std::string_view prefix : {txn::kLfsKeyPrefix, kLostKeys}) {
+  for (const std::string_view prefix : {txn::kLfsKeyPrefix, kLostKeys, kLackingKeys}) {
     QUORATE_TRY(snapshot.ForEachKey(prefix, [this](std::string_view key, std::string_view value) {
       keys_.emplace(key, value);
       return true;
@@ -52,6 +125,24 @@ Status Replay::Load() {
   });
 }
 
+std::vector<std::string> Replay::lacking() const {
+  std::vector<std::string> names;
+  for (auto key = keys_.lower_bound(std::string(kLackingKeys));
+       key != keys_.end() && key->first.starts_with(kLackingKeys); ++key) {
+    names.push_back(key->first.substr(kLackingKeys.size()));
+  }
+  return names;
+}
+
+// As keys, so that a restore which is continued still reports them.
+Status Replay::NoteLacking(const Segment& segment, const txn::CommittedChange& change) {
+  for (const txn::CommittedChange::Move& move : change.moves) {
+    QUORATE_TRY(SetKey(change, std::string(kLackingKeys) + move.name,
+                       segment.Has(move.after) ? std::nullopt : std::optional<std::string>("1")));
+  }
+  return Ok();
+}
+
 // The old values are those of the new repository. The archived ones differ where a value was left out.
 txn::CommittedChange Replay::ChangeToApply(const Segment& segment, bool is_base,
                                            const txn::CommittedChange& change) {
@@ -60,21 +151,16 @@ txn::CommittedChange Replay::ChangeToApply(const Segment& segment, bool is_base,
   if (is_base) {
     gone_refs = {refs_.begin(), refs_.end()};
     gone_config = config_;
-    lacking_.clear();
   }
-  txn::CommittedChange applied = change;
-  applied.moves.clear();
+  txn::CommittedChange applied = EmptyPartOf(change);
+  applied.transaction_id = change.transaction_id;
+  applied.configs = change.configs;
   for (const txn::CommittedChange::Move& move : change.moves) {
     gone_refs.erase(move.name);
     const auto found = refs_.find(move.name);
     const std::optional<txn::RefValue> before =
         found == refs_.end() ? std::nullopt : std::optional(found->second);
-    if (!segment.Has(move.after)) {
-      lacking_.insert(move.name);
-      continue;
-    }
-    lacking_.erase(move.name);
-    if (before != move.after) {
+    if (segment.Has(move.after) && before != move.after) {
       applied.moves.push_back({.name = move.name, .before = before, .after = move.after});
     }
   }
@@ -96,48 +182,74 @@ Status Replay::Add(const Segment& segment, const SegmentName& name,
                    const txn::CommittedChange& change,
                    std::unique_ptr<git::QuarantinedPack>& pack) {
   QUORATE_TRY(AddConsumersBefore(change.lsn));
-  const txn::CommittedChange applied = ChangeToApply(segment, name.is_base(), change);
-  // A transaction drops its packs and files if none of its references turns out to change.
-  QUORATE_TRY(applied.moves.empty() || unstaged_.empty() ? Ok() : QueueKeys(change));
+  QUORATE_TRY(NoteLacking(segment, change));
+  std::vector<txn::CommittedChange> parts =
+      SplitChange(ChangeToApply(segment, name.is_base(), change), options_.part_bytes_max);
+  for (std::size_t i = 0; i + 1 < parts.size(); ++i) {
+    QUORATE_TRY(AddPart(std::exchange(parts[i], {}), {}, pack, added_));
+    QUORATE_TRY(Flush());
+  }
   const auto found = segment.push_options.find(change.lsn);
-  const std::vector<std::string> options =
-      found == segment.push_options.end() ? std::vector<std::string>() : found->second;
-  txn::Transaction transaction = QUORATE_TRY(Stage(applied, options));
+  return AddPart(parts.back(),
+                 found == segment.push_options.end() ? std::vector<std::string>() : found->second,
+                 pack,
+                 {.changes = added_.changes + 1,
+                  .last = change.lsn,
+                  .unix_micros = change.time_unix_micros,
+                  .timeline = name.timeline});
+}
+
+Status Replay::AddPart(const txn::CommittedChange& part,
+                       const std::vector<std::string>& push_options,
+                       std::unique_ptr<git::QuarantinedPack>& pack, Progress progress) {
+  // A transaction drops its packs and files if none of its references turns out to change.
+  QUORATE_TRY(part.moves.empty() || unstaged_.empty() ? Ok() : QueueKeys(part));
+  txn::Transaction transaction = QUORATE_TRY(Stage(part, push_options));
   // Its snapshot has references below a new name, which the batch deletes.
   if (transaction.has_counted_names() && !batch_.empty()) {
     QUORATE_TRY(Flush());
-    transaction = QUORATE_TRY(Stage(applied, options));
+    transaction = QUORATE_TRY(Stage(part, push_options));
   }
   QUORATE_TRY(StageKeys(transaction));
   if (pack != nullptr && pack->record().objects > 0) {
     QUORATE_TRY(transaction.StagePack(repository_.id(), std::move(pack)));
   }
-  for (const txn::CommittedChange::Move& move : applied.moves) {
+  for (const txn::CommittedChange::Move& move : part.moves) {
     if (move.after) {
       refs_[move.name] = *move.after;
     } else {
       refs_.erase(move.name);
     }
   }
-  for (const txn::CommittedChange::ConfigMove& move : applied.configs) {
+  for (const txn::CommittedChange::ConfigMove& move : part.configs) {
     config_[move.name] = move.after;
   }
-  batch_moves_ += applied.moves.size() + applied.configs.size();
-  return Queue(std::move(transaction), {.changes = added_.changes + 1,
-                                        .last = change.lsn,
-                                        .unix_micros = change.time_unix_micros,
-                                        .timeline = name.timeline});
+  batch_moves_ += part.moves.size() + part.configs.size();
+  batch_bytes_ += EntryBytesOf(part);
+  return Queue(std::move(transaction), progress);
+}
+
+// A server accepts an id again once it has forgotten it. The new log has fewer entries in between, so the repeat gets
+// a new id.
+Result<txn::Transaction> Replay::BeginAs(const txn::CommittedChange& change,
+                                         std::vector<std::string> push_options) {
+  txn::TransactionOptions options;
+  options.actor = change.actor;
+  options.id = batch_ids_.contains(change.transaction_id) ? "" : change.transaction_id;
+  options.push_options = std::move(push_options);
+  options.time_unix_micros = options_.keeps_times ? change.time_unix_micros : 0;
+  Result<txn::Transaction> begun = repository_.transactions().Begin(options);
+  if (begun || begun.error().code() != Code::kAlreadyExists) {
+    return begun;
+  }
+  options.id.clear();
+  return repository_.transactions().Begin(std::move(options));
 }
 
 // Each value is expected explicitly, because the snapshot is older than the changes before it in the batch.
 Result<txn::Transaction> Replay::Stage(const txn::CommittedChange& change,
                                        std::vector<std::string> push_options) {
-  txn::TransactionOptions options;
-  options.actor = change.actor;
-  options.id = change.transaction_id;
-  options.push_options = std::move(push_options);
-  options.time_unix_micros = options_.keeps_times ? change.time_unix_micros : 0;
-  txn::Transaction transaction = QUORATE_TRY(repository_.transactions().Begin(std::move(options)));
+  txn::Transaction transaction = QUORATE_TRY(BeginAs(change, std::move(push_options)));
   const RepositoryId id = repository_.id();
   for (const txn::CommittedChange::Move& move : change.moves) {
     if (move.name == kHead) {
@@ -206,13 +318,7 @@ Status Replay::StageKeys(txn::Transaction& transaction) {
 
 // The change itself follows, so a restore that is interrupted repeats it and finds these keys.
 Status Replay::QueueKeys(const txn::CommittedChange& change) {
-  txn::Transaction transaction = QUORATE_TRY(Stage({.lsn = change.lsn,
-                                                    .transaction_id = "",
-                                                    .actor = change.actor,
-                                                    .time_unix_micros = change.time_unix_micros,
-                                                    .moves = {},
-                                                    .configs = {}},
-                                                   {}));
+  txn::Transaction transaction = QUORATE_TRY(BeginAs(EmptyPartOf(change), {}));
   QUORATE_TRY(StageKeys(transaction));
   return Queue(std::move(transaction), added_);
 }
@@ -252,6 +358,7 @@ Status Replay::Queue(txn::Transaction transaction, const Progress& progress) {
       kProgressKey, std::optional<std::optional<std::string>>(std::in_place, stored_), value));
   stored_ = value;
   added_ = progress;
+  batch_ids_.insert(transaction.id().bytes);
   batch_.push_back({.transaction = std::move(transaction), .progress = progress});
   // Commits that go to another node may overtake each other.
   const bool is_full = batch_.size() >= kBatchMax || batch_moves_ >= kBatchMovesMax ||
@@ -262,6 +369,7 @@ Status Replay::Queue(txn::Transaction transaction, const Progress& progress) {
 
 Status Replay::Flush() {
   std::vector<Staged> batch = std::exchange(batch_, {});
+  batch_ids_.clear();
   batch_moves_ = batch_bytes_ = 0;
   ends_batch_ = false;
   std::vector<std::future<Status>> answers;

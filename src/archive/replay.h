@@ -2,6 +2,8 @@
 //
 // Changes are committed in batches, so that one sync serves many. Each also writes the key restore/progress, and expects the
 // value that the one before wrote. So no change overtakes another, and a later attempt goes on after the last one.
+// A change that is too large for one log entry, such as a base of a million references, is committed in parts. Only the
+// last part advances the progress, so a later attempt repeats the change and finds some of it done.
 // One thread at a time; calls block.
 #pragma once
 
@@ -38,12 +40,13 @@ class Replay {
   struct Options {
     bool keeps_times = true;
     std::map<std::string, Lsn> consumers{};  // Each is created where it stood.
+    std::size_t part_bytes_max = 32 << 20;   // Well below the largest log entry.
   };
   // `repository` outlives it.
   Replay(cluster::Repository& repository, Options options)
       : repository_(repository), options_(std::move(options)) {}
 
-  // First. Reads what an earlier attempt has left.
+  // First, and again after an error. Reads what is committed.
   Status Load();
 
   // `change` is of `segment`, and its values have what annotated tags name. A base replaces the whole state. Takes `pack`, if any.
@@ -64,8 +67,8 @@ class Replay {
   // Of what is committed.
   const Progress& progress() const { return committed_; }
   // References that have an earlier value, because the archive lacks the objects of their last one.
-  const std::set<std::string>& lacking() const { return lacking_; }
-  // The keys of LFS, and kLostKeys, after all that was set.
+  std::vector<std::string> lacking() const;
+  // The keys of LFS and of what the repository lacks, after all that was set. A base replaces them.
   const std::map<std::string, std::string>& keys() const { return keys_; }
 
  private:
@@ -78,8 +81,13 @@ class Replay {
     std::unique_ptr<git::QuarantinedPack> file;
   };
 
+  Status NoteLacking(const Segment& segment, const txn::CommittedChange& change);
   txn::CommittedChange ChangeToApply(const Segment& segment, bool is_base,
                                      const txn::CommittedChange& change);
+  Status AddPart(const txn::CommittedChange& part, const std::vector<std::string>& push_options,
+                 std::unique_ptr<git::QuarantinedPack>& pack, Progress progress);
+  Result<txn::Transaction> BeginAs(const txn::CommittedChange& change,
+                                   std::vector<std::string> push_options);
   Result<txn::Transaction> Stage(const txn::CommittedChange& change,
                                  std::vector<std::string> push_options);
   Result<txn::Transaction> BeginOwn();
@@ -95,14 +103,14 @@ class Replay {
   std::map<std::string, txn::RefValue> refs_;  // With HEAD.
   std::map<std::string, std::vector<std::string>> config_;
   std::map<std::string, std::string> keys_;
-  std::set<std::string> lacking_;
   Progress added_;
   std::optional<std::string> stored_;  // The value of the key.
 
   std::vector<KeyMove> unstaged_;
   std::vector<Staged> batch_;
+  std::set<std::string> batch_ids_;
   std::size_t batch_moves_ = 0;
-  std::size_t batch_bytes_ = 0;  // Of its LFS files, and of those in unstaged_.
+  std::size_t batch_bytes_ = 0;  // Of its moves and LFS files, and of the files in unstaged_.
   bool ends_batch_ = false;      // With the next transaction.
   Progress committed_;
 };

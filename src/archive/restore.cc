@@ -128,7 +128,7 @@ class Restorer {
     if (!replay_.lacking().empty() || left_out_) {
       const std::size_t count = replay_.lacking().size();
       const std::string refs = count == 0   ? "a reference has"
-                               : count == 1 ? *replay_.lacking().begin() + " has"
+                               : count == 1 ? replay_.lacking().front() + " has"
                                             : fmt::format("{} references have", count);
       restored_.warnings.push_back(
           fmt::format("{} an earlier value than at entry {}: the objects were removed before they "

@@ -236,18 +236,19 @@ Status RepoRestore(ApiClient& client, const RepoRestoreArguments& arguments) {
   }
   const Json result =
       QUORATE_TRY(RunJob(client, arguments.as, "restore", arguments.json, request.dump()));
+  Status end = result.contains("incomplete")
+                   ? Status(Error(Code::kCorruption, result.value("incomplete", "")))
+                   : Ok();
   if (arguments.json) {
     PrintJson(result);
-    return Ok();
+    return end;
   }
   Print("{} is {} after its entry {}, of {} UTC\n", arguments.as, arguments.repository,
         Text(result, "lsn"), TimeText(result.value("unix_micros", std::int64_t{0}) / 1'000'000));
   for (const std::string& warning : result.value("warnings", std::vector<std::string>())) {
     Print("warning: {}\n", warning);
   }
-  return result.contains("incomplete")
-             ? Status(Error(Code::kCorruption, result.value("incomplete", "")))
-             : Ok();
+  return end;
 }
 
 Status RepoArchive(ApiClient& client, const std::string& name, bool json) {

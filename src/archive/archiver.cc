@@ -7,6 +7,7 @@
 #include <thread>
 #include <utility>
 
+#include "archive/awaited.h"
 #include "archive/contents.h"
 #include "archive/expiry.h"
 #include "archive/lfs_copies.h"
@@ -161,7 +162,7 @@ Status Archiver::Round() {
   const bool last = finishing_;
   const bool has_watched = watched_last_ || !deps_.node.meta().status().leading;
   const bool is_identified = !identity_.id().empty();
-  const Status observed = server_.Observe(last);
+  const Status observed = server_.Observe(last, identity_.id());
   if (!controls_.exchange(true)) {
     Post([this] {
       Control();
@@ -409,6 +410,7 @@ void Archiver::Control() {
   touched_at_ = 0;
   // A failure is tried again with the next round. The archive has the changes all the same.
   static_cast<void>(CatchExceptions([this] { return RecordPositions(); }));
+  static_cast<void>(CatchExceptions([this] { return RecordOverdue(); }));
   BeginExpiry();
 }
 
@@ -452,6 +454,22 @@ Status Archiver::RecordPositions() {
   // Removing these is safe: a partition number is not used again, and earlier manifests keep their copies.
   const KeyValues orphans = server_.TakeOrphans();
   return orphans.empty() ? Ok() : CommitKeys(deps_.node.meta(), orphans, cancelled_.get_token());
+}
+
+Status Archiver::RecordOverdue() {
+  if (!usable_ || !HasManifests() || !deps_.node.CheckContact()) {
+    return Ok();
+  }
+  std::vector<PartitionId> lagging;
+  MutexLock lock(mutex_);
+  for (const auto& [partition, entry] : entries_) {
+    if (entry.lag.oldest) {
+      lagging.push_back(partition);
+    }
+  }
+  lock.Unlock();
+  return RecordAwaited(deps_.node, identity_.id(), deps_.clock.WallUnix().count(), lagging,
+                       cancelled_.get_token());
 }
 
 void Archiver::BeginExpiry() {

@@ -122,6 +122,7 @@ class Archiver {
   void Control();
   Status ReadListed();
   Status RecordPositions();
+  Status RecordOverdue();
   void BeginExpiry();
   bool HasFinished() const;
   std::string FindDoubt() const QUORATE_REQUIRES(mutex_);

@@ -148,6 +148,7 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until) {
     archived.position =
         archived.position && archived.position->archive == id ? archived.position : std::nullopt;
     archived.contest = FindContest(is_newest ? server.records : newest, id);
+    archived.awaited = FindAwaited(server.records, archived.partition);
     archived.purged = FindPurged(server.records, archived);
     std::ranges::copy(FindPurged(newest, archived), std::back_inserter(archived.purged));
     AddPurgedLfsFiles(server.records, archived);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "archive/archive_files.h"
+#include "archive/awaited.h"
 #include "archive/contest.h"
 #include "archive/positions.h"
 #include "archive/segment.h"
@@ -41,6 +42,7 @@ struct ArchivedRepository {
   std::optional<Contest> contest{};  // The last one that the manifests know.
   std::string
       displaced_from{};  // Not empty: another repository has this name, and `name` is a spare one.
+  std::optional<Awaited> awaited{};
 };
 
 struct Contents {

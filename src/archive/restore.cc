@@ -147,6 +147,26 @@ class Restorer {
         std::pair(timeline, at()) < std::pair(position->segment.timeline, position->lsn())) {
       return Damaged(PathOf(position->segment), "it is missing");
     }
+    return ended_ ? Ok() : CheckNothingFollows();
+  }
+
+  // After the last change that the archive has: whether it shows that the repository had more.
+  Status CheckNothingFollows() const {
+    const std::optional<Awaited>& awaited = archived_.awaited;
+    if (awaited && at() < std::min(awaited->lsn, options_.until.lsn) &&
+        awaited->first_unix_micros <= options_.until.unix_micros) {
+      return Damaged(
+          FolderOf(archived_.partition),
+          fmt::format(
+              "the changes after {} have not reached the archive; the repository was at entry {}",
+              at().value, awaited->lsn.value));
+    }
+    // Pruning and purges spare what a reference names. So its objects were lost, or its next move is missing.
+    if (const std::vector<std::string> lacking = replay_.lacking(); !lacking.empty()) {
+      return Damaged(
+          FolderOf(archived_.partition),
+          fmt::format("the objects of the last value of {} are missing", lacking.front()));
+    }
     return Ok();
   }
 

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "archive/awaited.h"
 #include "base/bytes.h"
 #include "cluster/common/versions.h"
 #include "cluster/meta/catalog.h"
@@ -46,7 +47,7 @@ KeyValues FindOrphans(const ServerRecords& records) {
 
 }  // namespace
 
-Status ServerWriter::Observe(bool last) {
+Status ServerWriter::Observe(bool last, const std::string& archive) {
   const auto status = deps_.node.meta().status();
   const std::chrono::nanoseconds now = deps_.clock.Monotonic();
   const bool manifests = deps_.node.version_in_use() >= cluster::kVersionOfManifests;
@@ -65,6 +66,9 @@ Status ServerWriter::Observe(bool last) {
     return Ok();  // The snapshot may be of the next leader's term.
   }
   ServerRecords records = QUORATE_TRY(ReadServerRecords(snapshot));
+  if (manifests) {
+    QUORATE_TRY(AddAwaited(deps_.node, archive, deps_.clock.WallUnix().count(), records));
+  }
   RecordChanges changes = Difference(noted_, records);
   // In another term, another leader may have written what these changes would build on.
   const bool begins_term =

@@ -34,7 +34,8 @@ class ServerWriter {
   explicit ServerWriter(const Deps& deps) : deps_(deps) {}
 
   // Each of the two is for one thread at a time, and blocks. New positions alone wait for a minute, unless it is the `last` time.
-  Status Observe(bool last);
+  // `archive` is the id of the archive, or empty while that is unknown.
+  Status Observe(bool last, const std::string& archive);
   Status Flush();
 
   // Any thread.

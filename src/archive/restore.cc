@@ -25,6 +25,29 @@ namespace {
 
 using Pack = std::unique_ptr<git::QuarantinedPack>;
 
+// Has the path of a segment after which the references were wrong. A restore that is continued must not pass it.
+constexpr std::string_view kMismatchKey = "restore/mismatch";
+
+Error MismatchIn(std::string_view segment) {
+  return Damaged(segment, "the references do not match the archived digest");
+}
+
+bool MayPass(Code code, const cluster::Node& node) {
+  switch (code) {
+    case Code::kUnavailable:
+    case Code::kResourceExhausted:
+    case Code::kCancelled:
+    case Code::kDeadlineExceeded:
+    case Code::kNotLeader:
+    case Code::kOutcomeUnknown:
+      return true;
+    case Code::kConflict:  // A change of leader ends a batch in this way, too.
+      return node.DescribeNodes().size() > 1;
+    default:
+      return false;
+  }
+}
+
 // A refusal of a pack's contents is damage of its file. A full disk is not.
 Error AsDamage(const std::string& file, const Error& error) {
   const bool is_refusal = error.code() == Code::kInvalidArgument || error.code() == Code::kNotFound;
@@ -52,26 +75,13 @@ class Restorer {
               .restored = restored_}) {}
 
   Restored Run() {
-    const auto run = [this]() -> Status {
-      QUORATE_TRY(Mark("1"));  // Meanwhile the repository has objects that no reference needs yet.
-      Status applied = ApplyAll();
-      if (applied || applied.error().code() == Code::kCorruption || has_expired_) {
-        QUORATE_TRY(replay_.AddLastConsumers());
-        QUORATE_TRY(replay_.Flush());
-        QUORATE_TRY(Mark(std::nullopt));
-        QUORATE_TRY(RemoveObjects());
-        const Status files = lfs_.Report();
-        return applied ? files : applied;
-      }
-      return applied;
-    };
     if (!archived_.displaced_from.empty()) {
       restored_.warnings.push_back(
           fmt::format("it was named {} like another repository, and the archive does not say which "
                       "one was renamed or deleted",
                       archived_.displaced_from));
     }
-    restored_.end = run();
+    restored_.end = ApplyAndFinish();
     if (!restored_.end && restored_.end.error().code() == Code::kNotFound && !has_expired_) {
       restored_.end = Error(Code::kInternal, restored_.end.error().message());
     }
@@ -96,20 +106,47 @@ class Restorer {
     return change.time_unix_micros > options_.until.unix_micros || change.lsn > options_.until.lsn;
   }
 
-  Status Mark(std::optional<std::string> value) {
+  Status ApplyAndFinish() {
+    // Meanwhile the repository has objects that no reference needs yet.
+    QUORATE_TRY(Mark(cluster::kRestoreKey, "1"));
+    Status applied = ApplyAll();
+    if (!applied && applied.error().code() != Code::kCorruption && !has_expired_) {
+      if (!IsLasting(applied.error(), files_, options_, node_)) {
+        return applied;
+      }
+      applied = Error(Code::kCorruption, applied.error().message());
+      static_cast<void>(replay_.Flush());  // Keeps the changes before the one that has failed.
+      QUORATE_TRY(replay_.Load());
+    }
+    // An incomplete repository is served too, so it must not have purged objects either.
+    QUORATE_TRY(replay_.AddLastConsumers());
+    QUORATE_TRY(replay_.Flush());
+    QUORATE_TRY(Mark(cluster::kRestoreKey, std::nullopt));
+    QUORATE_TRY(RemoveObjects());
+    const Status files = lfs_.Report();
+    return applied ? files : applied;
+  }
+
+  Status Mark(std::string_view key, std::optional<std::string> value) {
     QUORATE_TRY(txn::AwaitSnapshot(repository_.transactions()));
     txn::TransactionOptions options;
     options.actor = "quorate";
     txn::Transaction transaction =
         QUORATE_TRY(repository_.transactions().Begin(std::move(options)));
-    QUORATE_TRY(
-        transaction.StageKey(std::string(cluster::kRestoreKey), std::nullopt, std::move(value)));
+    QUORATE_TRY(transaction.StageKey(std::string(key), std::nullopt, std::move(value)));
     QUORATE_TRY(txn::AwaitCommit(repository_.transactions(), std::move(transaction)));
     return Ok();
   }
 
-  Status ApplyAll() {
+  Status Resume() {
     QUORATE_TRY(replay_.Load());
+    const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
+    const std::optional<std::string> mismatch = QUORATE_TRY(snapshot.FindKey(kMismatchKey));
+    return mismatch ? Status(MismatchIn(*mismatch)) : Ok();
+  }
+
+  Status ApplyAll() {
+    QUORATE_TRY(Resume());
     const ChosenTimeline chosen = QUORATE_TRY(ChooseTimeline(files_, archived_, options_.until));
     const std::vector<SegmentName>& names = chosen.segments;
     const std::uint32_t timeline = names.empty() ? 0 : names.front().timeline;
@@ -312,9 +349,11 @@ class Restorer {
     }
     left_out_ = false;
     const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
-    return QUORATE_TRY(DigestOfRefs(snapshot, repository_.id())) == prepared.segment.refs_digest
-               ? Ok()
-               : Status(Damaged(PathOf(name), "the references do not match the archived digest"));
+    if (QUORATE_TRY(DigestOfRefs(snapshot, repository_.id())) != prepared.segment.refs_digest) {
+      QUORATE_TRY(Mark(kMismatchKey, PathOf(name)));
+      return MismatchIn(PathOf(name));
+    }
+    return Ok();
   }
 
   Status RemoveObjects() {
@@ -369,6 +408,19 @@ class Restorer {
 };
 
 }  // namespace
+
+Status CheckCanRestore(const ArchiveFiles& files, const cluster::Node& node) {
+  if (QUORATE_TRY(files.ReadId()).empty()) {
+    return Error(Code::kUnavailable, fmt::format("{} has no archive any more", files.address()));
+  }
+  return node.CheckWritable();
+}
+
+bool IsLasting(const Error& error, const ArchiveFiles& files, const RestoreOptions& options,
+               const cluster::Node& node) {
+  // A bucket refuses one file and expired credentials with the same code.
+  return (options.gives_up || !MayPass(error.code(), node)) && CheckCanRestore(files, node);
+}
 
 Restored RestoreRepository(const ArchiveFiles& files, const ArchivedRepository& archived,
                            const RestoreOptions& options, cluster::Node& node,

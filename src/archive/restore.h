@@ -26,6 +26,8 @@ struct RestoreOptions {
   std::function<Status(Lsn upto)> skip = [](Lsn) { return Ok(); };
   std::function<void(std::string_view)> on_step = [](std::string_view) {
   };  // Gets lines for people.
+  // Also an error that may pass ends the repository, so that the others can be served.
+  bool gives_up = false;
 };
 
 struct Restored {
@@ -33,13 +35,19 @@ struct Restored {
   Lsn last{};  // In the repository that was archived.
   std::int64_t unix_micros = 0;
   // Why it ended before `until`. What precedes is restored.
-  //   kCorruption   the archive is damaged; the message names the file. A damaged LFS file ends nothing
+  //   kCorruption   the archive is damaged, or has something that cannot be restored. A damaged LFS file ends nothing
   //   kNotFound     that moment has expired
   // After another error the restore may be repeated, and goes on.
   Status end{};
   std::vector<std::string> warnings{};  // Sentences without the repository's name.
   std::set<std::string> packs_read{};   // With the copies of LFS files. Their digests were right.
 };
+
+// Fails if no repository could be restored now: the archive does not answer, or the disk is full.
+Status CheckCanRestore(const ArchiveFiles& files, const cluster::Node& node);
+// Whether an error is a fault of one repository, which another attempt would meet again.
+bool IsLasting(const Error& error, const ArchiveFiles& files, const RestoreOptions& options,
+               const cluster::Node& node);
 
 // Fills a new repository of `node` with what an archived one had, and repeats its purges. Every file that it reads is
 // verified, and so are the references at the end of a segment.

@@ -99,7 +99,7 @@ class ServerRestorer {
     std::atomic<std::size_t> next = 0;
     const auto work = [&] {
       for (std::size_t i = next++; i < generation.size(); i = next++) {
-        if (Status done = CatchExceptions([&] { return RunOne(*generation[i]); }); !done) {
+        if (Status done = RunOne(*generation[i]); !done) {
           next = generation.size();
           const MutexLock lock(mutex_);
           failure_ =
@@ -117,6 +117,27 @@ class ServerRestorer {
   }
 
   Status RunOne(const ArchivedRepository& archived) {
+    Result<Restored> begun = CatchExceptions([&] { return CreateAndFill(archived); });
+    const bool is_settled =
+        begun && (begun->end || begun->end.error().code() == Code::kCorruption ||
+                  begun->end.error().code() == Code::kNotFound);
+    Restored restored = begun ? *std::move(begun) : Restored{.end = begun.error()};
+    if (!is_settled) {
+      if (!IsLasting(restored.end.error(), files_, options_, node_)) {
+        return restored.end;
+      }
+      restored.end = Error(Code::kCorruption, restored.end.error().message());
+      if (node_.KnowsRepository(archived.name)) {
+        restored.warnings.emplace_back(
+            "it may still have objects that were purged, or that only its origin should have");
+      }
+    }
+    const MutexLock lock(mutex_);
+    on_restored_(archived, restored);
+    return Ok();
+  }
+
+  Result<Restored> CreateAndFill(const ArchivedRepository& archived) {
     const auto origin = done_.find(archived.identity.forked_from);
     // Without changes, a fork would keep objects that are not its own.
     const bool shares = origin != done_.end() && origin->second->format == archived.format &&
@@ -126,14 +147,7 @@ class ServerRestorer {
     const Found source = shares ? FindOpened(node_, origin->second->name) : Found(nullptr);
     RestoreOptions options = options_;
     options.origin = source ? source->get() : nullptr;
-    const Restored restored = RestoreRepository(files_, archived, options, node_, *repository);
-    if (!restored.end && restored.end.error().code() != Code::kCorruption &&
-        restored.end.error().code() != Code::kNotFound) {
-      return restored.end;
-    }
-    const MutexLock lock(mutex_);
-    on_restored_(archived, restored);
-    return Ok();
+    return RestoreRepository(files_, archived, options, node_, *repository);
   }
 
   const ArchiveFiles& files_;

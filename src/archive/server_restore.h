@@ -18,8 +18,8 @@ namespace quorate::archive {
 using OnRestored =
     std::function<void(const ArchivedRepository& archived, const Restored& restored)>;
 
-// Restores several at once. A fork shares the files of its origin. Goes on after a repository that is damaged or has expired,
-// and ends with any other error.
+// Restores several at once. A fork shares the files of its origin. A repository that cannot be restored fails alone,
+// and `on_restored` gets the reason. An error that may pass is returned, so that the caller can repeat the call.
 Status RestoreRepositories(const ArchiveFiles& files, const Contents& contents,
                            const RestoreOptions& options, cluster::Node& node,
                            const OnRestored& on_restored);

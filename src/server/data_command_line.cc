@@ -79,6 +79,9 @@ void AddRestore(cli::CommandLine& line) {
   restore->add_option("--lsn", arguments.lsn, "Restore up to and including this log entry.")
       ->check(CLI::PositiveNumber)
       ->needs(one);
+  restore->add_flag("--skip-failing", arguments.skip_failing,
+                    "Leave a repository incomplete even if its error may pass, such as a timeout, "
+                    "and finish the others.");
   CLI::App* backup = cli::AddGroup(line.app(), "backup", "Inspect, verify and expire an archive.");
   CLI::App* verify = backup->add_subcommand(
       "verify", "Restore everything into a scratch directory, compare, and remove it.");

@@ -74,9 +74,9 @@ void PrintServerDamage(const archive::ServerState& server) {
 
 // Prints a line for each repository that is not as it was.
 Result<Totals> RestoreInto(const std::string& data, const archive::ArchiveFiles& files,
-                           const archive::Contents& contents, const archive::Until& until) {
+                           const archive::Contents& contents, archive::RestoreOptions options) {
   const std::unique_ptr<LocalNode> local = QUORATE_TRY(LocalNode::Open(data));
-  archive::RestoreOptions options{.until = until, .with_consumers = true};
+  options.with_consumers = true;
   if (::isatty(STDERR_FILENO) == 1) {
     options.on_step = [](std::string_view step) { fmt::print(stderr, "\x1b[K{}", step); };
   }
@@ -203,10 +203,12 @@ Status Restore(const ArchiveArguments& arguments) {
     until.manifest_unix_micros = contents.newest_unix_micros;
     QUORATE_TRY(BeginRestore(arguments.data, what, until, files));
   }
-  const Result<Totals> totals = RestoreInto(arguments.data, archived, contents, until);
+  const Result<Totals> totals = RestoreInto(arguments.data, archived, contents,
+                                            {.until = until, .gives_up = arguments.skip_failing});
   if (!totals) {
-    return Error(totals.error().code(),
-                 totals.error().message() + ". Repeat the command to resume");
+    return Error(totals.error().code(), totals.error().message() +
+                                            ". Repeat the command to resume. If one repository "
+                                            "fails each time, add --skip-failing");
   }
   QUORATE_TRY(EndRestore(arguments.data, files));
   cli::Print("entries have new numbers, and webhooks that were not delivered are not sent{}\n",
@@ -230,7 +232,7 @@ Status BackupVerify(const ArchiveArguments& arguments) {
     return Error(Code::kInvalidArgument,
                  fmt::format("no directory can be made in {}", parent.string()));
   }
-  const Result<Totals> totals = RestoreInto(scratch, archived, contents, until);
+  const Result<Totals> totals = RestoreInto(scratch, archived, contents, {.until = until});
   QUORATE_TRY(files.RemoveAll(scratch));
   if (!totals) {
     return totals.error();

@@ -111,14 +111,14 @@ Result<LfsRestore::Bytes> LfsRestore::Fetch(const txn::LfsFile& file) {
 }
 
 Result<LfsRestore::Bytes> LfsRestore::LinkFromOrigin(const txn::LfsFile& file) const {
-  if (deps_.origin == nullptr ||
-      !QUORATE_TRY(
-          txn::FindLfsFile(QUORATE_TRY(deps_.origin->transactions().LocalSnapshot()), file.id))) {
+  if (deps_.options.origin == nullptr ||
+      !QUORATE_TRY(txn::FindLfsFile(
+          QUORATE_TRY(deps_.options.origin->transactions().LocalSnapshot()), file.id))) {
     return Error(Code::kNotFound, "no origin has the file");
   }
   git::LfsStore& store = deps_.repository.objects().lfs();
   const git::LfsStore::Hold hold = store.HoldOne(file.id);
-  QUORATE_TRY(store.Link(deps_.origin->objects().lfs(), file.id));
+  QUORATE_TRY(store.Link(deps_.options.origin->objects().lfs(), file.id));
   return store.Adopt(file.id, file.size);
 }
 
@@ -130,7 +130,8 @@ Result<LfsRestore::Bytes> LfsRestore::Receive(const txn::LfsFile& file, const Lf
   };
   const std::unique_ptr<git::LfsReceiver> receiver =
       deps_.repository.objects().lfs().NewReceiver(file.id, file.size);
-  QUORATE_TRY(deps_.files.Read(copy.path(), [&](std::string_view piece) {
+  QUORATE_TRY(deps_.files.Read(copy.path(), [&](std::string_view piece) -> Status {
+    QUORATE_TRY(deps_.options.pace(piece.size()));
     const Status written = receiver->Write(piece);
     return written ? written : Status(judged(written.error()));
   }));

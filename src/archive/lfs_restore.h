@@ -27,7 +27,7 @@ class LfsRestore {
     const ArchiveFiles& files;
     const ArchivedRepository& archived;
     cluster::Repository& repository;
-    cluster::Repository* origin;  // RestoreOptions::origin
+    const RestoreOptions& options;
     Replay& replay;
     Restored& restored;  // Gets the warnings, and the copies that were read.
   };

@@ -70,7 +70,7 @@ class Restorer {
         lfs_({.files = files,
               .archived = archived,
               .repository = repository,
-              .origin = options.origin,
+              .options = options,
               .replay = replay_,
               .restored = restored_}) {}
 
@@ -121,10 +121,26 @@ class Restorer {
     // An incomplete repository is served too, so it must not have purged objects either.
     QUORATE_TRY(replay_.AddLastConsumers());
     QUORATE_TRY(replay_.Flush());
+    if (options_.is_trial) {
+      const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
+      restored_.state = QUORATE_TRY(DigestOfRestored(snapshot, repository_.id()));
+    }
     QUORATE_TRY(Mark(cluster::kRestoreKey, std::nullopt));
     QUORATE_TRY(RemoveObjects());
     const Status files = lfs_.Report();
-    return applied ? files : applied;
+    QUORATE_TRY(applied ? files : applied);
+    return options_.is_trial ? CheckResult() : Ok();
+  }
+
+  // The closure rule has held for each pack. This is the second witness, and it also follows the purges.
+  Status CheckResult() {
+    const cluster::CheckReport report = QUORATE_TRY(node_.Check(repository_, {}));
+    const std::vector<git::Damage>& damages = report.replicas.front().found.damages;
+    return damages.empty()
+               ? Ok()
+               : Status(Error(Code::kCorruption,
+                              fmt::format("the restored repository is damaged: {}: {}",
+                                          damages.front().name, damages.front().reason)));
   }
 
   Status Mark(std::string_view key, std::optional<std::string> value) {
@@ -147,7 +163,9 @@ class Restorer {
 
   Status ApplyAll() {
     QUORATE_TRY(Resume());
-    const ChosenTimeline chosen = QUORATE_TRY(ChooseTimeline(files_, archived_, options_.until));
+    const ChosenTimeline chosen =
+        options_.segments.empty() ? QUORATE_TRY(ChooseTimeline(files_, archived_, options_.until))
+                                  : ChosenTimeline{.segments = options_.segments};
     const std::vector<SegmentName>& names = chosen.segments;
     const std::uint32_t timeline = names.empty() ? 0 : names.front().timeline;
     if (replay_.progress().timeline != 0 && replay_.progress().timeline != timeline) {
@@ -294,7 +312,8 @@ class Restorer {
   }
 
   Result<Pack> Receive(const SharedPack& file, git::PackReceiver& receiver) {
-    QUORATE_TRY(ReadPack(files_, file, [&](std::string_view piece) {
+    QUORATE_TRY(ReadPack(files_, file, [&](std::string_view piece) -> Status {
+      QUORATE_TRY(options_.pace(piece.size()));
       const Status written = receiver.Write(piece);
       return written ? written : Status(AsDamage(file.path, written.error()));
     }));
@@ -353,6 +372,7 @@ class Restorer {
       QUORATE_TRY(Mark(kMismatchKey, PathOf(name)));
       return MismatchIn(PathOf(name));
     }
+    restored_.compared = at();
     return Ok();
   }
 
@@ -409,17 +429,14 @@ class Restorer {
 
 }  // namespace
 
-Status CheckCanRestore(const ArchiveFiles& files, const cluster::Node& node) {
-  if (QUORATE_TRY(files.ReadId()).empty()) {
-    return Error(Code::kUnavailable, fmt::format("{} has no archive any more", files.address()));
-  }
-  return node.CheckWritable();
-}
-
 bool IsLasting(const Error& error, const ArchiveFiles& files, const RestoreOptions& options,
                const cluster::Node& node) {
-  // A bucket refuses one file and expired credentials with the same code.
-  return (options.gives_up || !MayPass(error.code(), node)) && CheckCanRestore(files, node);
+  if (MayPass(error.code(), node) && !options.gives_up) {
+    return false;
+  }
+  // Expired credentials, a lost mount and a full disk are faults of no repository.
+  const Result<std::string> id = files.ReadId();
+  return id && !id->empty() && node.CheckWritable();
 }
 
 Restored RestoreRepository(const ArchiveFiles& files, const ArchivedRepository& archived,

@@ -11,6 +11,7 @@
 
 #include "archive/archive_files.h"
 #include "archive/contents.h"
+#include "archive/state_digest.h"
 #include "base/result.h"
 #include "cluster/node.h"
 
@@ -28,6 +29,12 @@ struct RestoreOptions {
   };  // Gets lines for people.
   // Also an error that may pass ends the repository, so that the others can be served.
   bool gives_up = false;
+  // The result is thrown away (trial.h). Git then checks its packs and their connectivity, and its LFS files are hashed.
+  bool is_trial = false;
+  // Only these segments of one timeline are used. Empty: all that the archive has.
+  std::vector<SegmentName> segments{};
+  // Precedes the writing of each piece of a pack or LFS file. It may wait, and its error ends the restore.
+  std::function<Status(std::size_t bytes)> pace = [](std::size_t) { return Ok(); };
 };
 
 struct Restored {
@@ -41,10 +48,10 @@ struct Restored {
   Status end{};
   std::vector<std::string> warnings{};  // Sentences without the repository's name.
   std::set<std::string> packs_read{};   // With the copies of LFS files. Their digests were right.
+  Lsn compared{};       // The last entry after which the references had the archived digest.
+  StateDigest state{};  // Only of a trial.
 };
 
-// Fails if no repository could be restored now: the archive does not answer, or the disk is full.
-Status CheckCanRestore(const ArchiveFiles& files, const cluster::Node& node);
 // Whether an error is a fault of one repository, which another attempt would meet again.
 bool IsLasting(const Error& error, const ArchiveFiles& files, const RestoreOptions& options,
                const cluster::Node& node);

@@ -41,6 +41,7 @@ quorate_module(server
     stop_notice.h
     stop_signals.h
     stopped_node.h
+    trial_process.h
     unused_directory.h
   SOURCES
     certificate_expiry.cc
@@ -68,6 +69,7 @@ quorate_module(server
     serve_command_line.cc
     server.cc
     stop_signals.cc
+    trial_process.cc
     unused_directory.cc
   TESTS
     certificate_expiry_test.cc

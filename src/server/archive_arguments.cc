@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 
 #include "cli/answers.h"
@@ -38,6 +39,18 @@ Result<archive::ArchiveFiles> OpenArchive(const ArchiveArguments& arguments,
     return Error(Code::kNotFound, fmt::format("{} has no archive", place.target));
   }
   return archived;
+}
+
+Result<std::string> MakeScratch(const ArchiveArguments& arguments) {
+  using std::filesystem::path;
+  const path parent =
+      arguments.data.empty() ? std::filesystem::temp_directory_path() : path(arguments.data);
+  std::string scratch = parent / "quorate-verify.XXXXXX";
+  if (::mkdtemp(scratch.data()) == nullptr) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("no directory can be made in {}", parent.string()));
+  }
+  return scratch;
 }
 
 std::int64_t NowInMicroseconds() {

@@ -28,6 +28,9 @@ Result<archive::Until> UntilOf(const ArchiveArguments& arguments);
 Result<archive::ArchiveFiles> OpenArchive(const ArchiveArguments& arguments,
                                           env::FileSystem& files);
 
+// Makes a new private directory below --scratch, or below the temporary directory. The caller removes it.
+Result<std::string> MakeScratch(const ArchiveArguments& arguments);
+
 std::int64_t NowInMicroseconds();
 // "2026-12-31 23:59:59", in UTC.
 std::string MomentText(std::int64_t unix_micros);

@@ -2,6 +2,7 @@
 #include "gitlab/lfs_filter.h"
 #include "server/command_line.h"
 #include "server/notify.h"
+#include "server/trial_process.h"
 
 // Read by jemalloc, where it is linked in. Without this thread an idle server never gives freed memory back to the system.
 extern "C" {
@@ -14,6 +15,9 @@ int main(int argc, char** argv) {
   }
   if (argc == 2 && argv[1] == quorate::gitlab::kLfsFilterArgument) {
     return quorate::gitlab::RunLfsFilter();
+  }
+  if (argc == 2 && argv[1] == quorate::server::kTrialProcessArgument) {
+    return quorate::server::RunTrialProcess();
   }
   quorate::server::SurviveReloads();
   return quorate::server::Main(argc, argv);

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <filesystem>
 #include <memory>
 #include <optional>
 #include <set>
@@ -220,19 +219,13 @@ Status Restore(const ArchiveArguments& arguments) {
 }
 
 Status BackupVerify(const ArchiveArguments& arguments) {
-  using std::filesystem::path;
   env::PosixFileSystem files;
   const archive::Until until = QUORATE_TRY(UntilOf(arguments));
   const archive::ArchiveFiles archived = QUORATE_TRY(OpenArchive(arguments, files));
   const archive::Contents contents = QUORATE_TRY(Choose(archived, until, ""));
-  const path parent =
-      arguments.data.empty() ? std::filesystem::temp_directory_path() : path(arguments.data);
-  std::string scratch = parent / "quorate-verify.XXXXXX";
-  if (::mkdtemp(scratch.data()) == nullptr) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("no directory can be made in {}", parent.string()));
-  }
-  const Result<Totals> totals = RestoreInto(scratch, archived, contents, {.until = until});
+  const std::string scratch = QUORATE_TRY(MakeScratch(arguments));
+  const Result<Totals> totals =
+      RestoreInto(scratch, archived, contents, {.until = until, .is_trial = true});
   QUORATE_TRY(files.RemoveAll(scratch));
   if (!totals) {
     return totals.error();

@@ -11,6 +11,7 @@
 #include "archive/contents.h"
 #include "archive/expiry.h"
 #include "archive/lfs_copies.h"
+#include "archive/trial_records.h"
 #include "base/catch_exceptions.h"
 #include "cluster/common/versions.h"
 #include "txn/blocking.h"
@@ -474,27 +475,38 @@ Status Archiver::RecordOverdue() {
 
 void Archiver::BeginExpiry() {
   if (keep_.count() == 0 || Now() < next_expiry_ || !usable_ || finishing_ || !HasManifests() ||
-      distrusts_ || keeps_up_ || !tenure_.SeemsAlone() || keeps_up_.exchange(true)) {
+      distrusts_ || expires_ || !tenure_.SeemsAlone() || expires_.exchange(true)) {
     return;
   }
   next_expiry_ = Now() + SweepInterval(keep_).count();
   Post([this] {
-    const Status expired = CatchExceptions([this]() -> Status {
-      QUORATE_TRY(tenure_.ConfirmAlone());
-      std::size_t deleted = 0;
-      QUORATE_TRY(Expire(
-          files_, WallSeconds() - keep_.count(), [this] { return WallSeconds(); },
-          [&deleted](const ListedFile&) { ++deleted; }));
-      if (deleted > 0) {
-        deps_.logger.Info("archive expired", {{"files", deleted}});
-      }
-      return Ok();
-    });
+    const Status expired = CatchExceptions([this] { return RunExpiry(); });
     if (!expired && !cancelled_.stop_requested()) {
       deps_.logger.Warn("archive not expired", {{"reason", expired.error().message()}});
     }
-    keeps_up_ = false;
+    expires_ = false;
   });
+}
+
+Status Archiver::RunExpiry() {
+  const ExpiryWitnesses witnesses{
+      .trial = deps_.trial,
+      .is_live = [this](PartitionId id) { return deps_.node.FindName(id).has_value(); },
+      .confirm = [this] { return tenure_.ConfirmAlone(); }};
+  QUORATE_TRY(witnesses.confirm());
+  std::size_t deleted = 0;
+  Status expired = Expire(
+      files_, WallSeconds() - keep_.count(), witnesses, [this] { return WallSeconds(); },
+      [&deleted](const ListedFile&) { ++deleted; });
+  if (deleted > 0) {
+    deps_.logger.Info("archive expired", {{"files", deleted}});
+  }
+  // Any other error leaves the last verdict standing. Without its mount, every file looks missing.
+  if (expired || expired.error().code() == Code::kCorruption) {
+    QUORATE_TRY(identity_.CheckMounted());
+    QUORATE_TRY(RecordExpiry(deps_.node.meta(), expired, cancelled_.get_token()));
+  }
+  return expired;
 }
 
 // What a follower waits for is left to the nodes that stay.

@@ -4,7 +4,8 @@
 //   a round, each second   reads only this node's store: finds what has changed, and sets the metrics
 //   the control task       checks the target and its writers (tenure.h), records positions (positions.h), and writes the files below server/
 //   workers                one repository each: compare it with the archive in every term, and write its next segment
-//   the upkeep task        one at a time, because it may take long: a joint segment, a base, or expiry
+//   the upkeep task        one at a time, because it may take long: a joint segment or a base
+//   expiry                 on the leader of the meta partition
 //
 // A target that hangs stops all but the rounds, so the lag still grows. A repository is opened only if something must be
 // written. If its leader fails to do that before the group sleeps, another replica's node wakes it.
@@ -32,6 +33,7 @@
 #include "archive/server_writer.h"
 #include "archive/standing.h"
 #include "archive/tenure.h"
+#include "archive/trial.h"
 #include "base/mutex.h"
 #include "cluster/node.h"
 #include "env/clock.h"
@@ -45,8 +47,8 @@ namespace quorate::archive {
 class Archiver {
  public:
   static constexpr int kWorkers = 4;
-  // Also for the rounds, the control task, the upkeep task, and one more worker for CatchUp().
-  static constexpr int kThreads = kWorkers + 4;
+  // Also for the rounds, the control task, the upkeep task, expiry, and one more worker for CatchUp().
+  static constexpr int kThreads = kWorkers + 5;
 
   // All outlive it.
   struct Deps {
@@ -57,6 +59,7 @@ class Archiver {
     env::Random& random;
     env::Logger& logger;
     env::Metrics& metrics;
+    Trial trial{};  // For expiry. Required with a retention time.
   };
   // `keep` is the retention time; 0: nothing is ever deleted.
   Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& deps);
@@ -124,6 +127,7 @@ class Archiver {
   Status RecordPositions();
   Status RecordOverdue();
   void BeginExpiry();
+  Status RunExpiry();
   bool HasFinished() const;
   std::string FindDoubt() const QUORATE_REQUIRES(mutex_);
   void Note(const std::string& what, std::string& failure, const Status& done)
@@ -183,6 +187,7 @@ class Archiver {
       false};  // The archive has had another history, and some replicas have yet to be compared.
   std::atomic<bool> controls_{false};
   std::atomic<bool> keeps_up_{false};
+  std::atomic<bool> expires_{false};
   std::atomic<bool> wants_listed_{false};
   std::atomic<std::int64_t> next_check_{0};
   std::atomic<std::int64_t> touched_at_{

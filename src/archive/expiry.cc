@@ -1,5 +1,7 @@
 #include "archive/expiry.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -7,36 +9,58 @@
 #include <string>
 #include <utility>
 
+#include "archive/expiry_proof.h"
 #include "archive/lfs_expiry.h"
 #include "archive/repository_files.h"
 #include "archive/segment_chain.h"
 #include "archive/server_records.h"
+#include "base/check.h"
 #include "base/time_span.h"
 #include "cluster/meta/catalog.h"
 
 namespace quorate::archive {
 namespace {
 
+// The files of one timeline, with packs and claims. Older ones come first.
+using TimelineFiles = std::vector<SegmentName>;
+
+TimelineFiles SegmentsAmong(TimelineFiles names) {
+  std::erase_if(names, [](const SegmentName& name) { return !name.is_segment(); });
+  return names;
+}
+
 class ExpiryPlanner {
  public:
-  ExpiryPlanner(const ArchiveFiles& files, std::int64_t since) : files_(files), since_(since) {}
+  ExpiryPlanner(const ArchiveFiles& files, std::int64_t since, const ExpiryWitnesses& witnesses)
+      : files_(files), since_(since), witnesses_(witnesses) {}
 
-  Result<std::vector<ListedFile>> Run() {
+  Result<ExpiryPlan> Run() {
+    archive_ = QUORATE_TRY(files_.ReadId());
     // A folder that is newer than the server's files would look like that of a deleted repository.
     const std::vector<PartitionId> partitions = QUORATE_TRY(ListPartitions(files_));
     QUORATE_TRY(PlanServer());
     for (const PartitionId partition : partitions) {
       QUORATE_TRY(PlanPartition(partition));
     }
-    std::erase_if(plan_, [this](const ListedFile& file) { return needed_.contains(file.name); });
     // Packs and claims go after the segments that name them, which may be those of a fork in another folder.
-    std::stable_partition(plan_.begin(), plan_.end(), [](const ListedFile& file) {
-      return !file.name.ends_with(".pack") && !file.name.ends_with(".claim");
-    });
+    for (const auto& [partition, name] : companions_) {
+      if (!needed_.contains(FolderOf(partition) + name.ToString())) {
+        Add(partition, name);
+      }
+    }
+    for (const ListedFile& file : plan_.files) {
+      QUORATE_CHECK(!needed_.contains(file.name));
+    }
     return std::move(plan_);
   }
 
  private:
+  // What the manifests of the retention time have of a partition.
+  struct Listed {
+    std::string name{};
+    bool is_fork = false;
+  };
+
   // The state at `since_` and all later files stay. They name the repositories that some moment has.
   Status PlanServer() {
     const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files_));
@@ -48,123 +72,195 @@ class ExpiryPlanner {
     if (!state.damage.empty()) {
       return state.damage.front();
     }
+    manifest_written_ = names.back().unix_micros / 1'000'000;
     for (const auto& [key, value] : state.records) {
       QUORATE_TRY(NoteRecord(key, value));
+    }
+    const auto first = std::ranges::find(names, state.first.path(), &ServerFileName::path);
+    bool is_later = false;
+    for (auto name = first; name != names.end(); ++name) {
+      const ServerFile file = QUORATE_TRY(ReadServerFile(files_, *name));
+      needed_.insert(name->path());
+      if (!name->all) {
+        needed_.insert("server/" + file.follows.name);
+      }
+      for (const auto& [key, value] : file.changes) {
+        QUORATE_TRY(value && is_later ? NoteRecord(key, *value) : Ok());
+      }
+      is_later = is_later || name->path() == state.last.path();
+    }
+    return PlanManifests({names.begin(), first});
+  }
+
+  Status PlanManifests(const std::vector<ServerFileName>& older) {
+    for (const ServerFileName& name : older) {
+      // Two servers wrote at once, so the files that stay may not list all repositories.
+      if (name.unix_micros > since_ * 1'000'000) {
+        return Error(
+            Code::kUnavailable,
+            name.path() + " was written after the next timeline began, and is not old enough yet");
+      }
+    }
+    // A former leader's file lies within the chain of another one.
+    if (std::ranges::any_of(
+            older, [this](const ServerFileName& name) { return needed_.contains(name.path()); })) {
+      return Ok();
     }
     std::map<std::string, std::uint64_t> sizes;
     for (const ListedFile& file : QUORATE_TRY(files_.List("server", Storage::Sizes::kWanted))) {
       sizes[file.name] = file.bytes;
     }
-    bool stays = false;
-    for (const ServerFileName& name : names) {
-      stays = stays || name.path() == state.first.path();
-      if (!stays) {
-        plan_.push_back({.name = name.path(), .bytes = sizes[name.ToString()]});
-        continue;
-      }
-      for (const auto& [key, value] : QUORATE_TRY(ReadServerFile(files_, name)).changes) {
-        QUORATE_TRY(value && name.unix_micros > state.last.unix_micros ? NoteRecord(key, *value)
-                                                                       : Ok());
-      }
+    for (const ServerFileName& name : older) {
+      plan_.files.push_back({.name = name.path(), .bytes = sizes[name.ToString()]});
     }
     return Ok();
   }
 
   Status NoteRecord(const std::string& key, const std::string& value) {
     if (key.starts_with(kRepositoryKeys)) {
-      wanted_.insert(QUORATE_TRY(cluster::CatalogRecord::Decode(value)).partition);
+      const auto record = QUORATE_TRY(cluster::CatalogRecord::Decode(value));
+      Listed& listed = listed_[record.partition];
+      listed.name = key.substr(kRepositoryKeys.size());
+      listed.is_fork = listed.is_fork || record.identity.forked_from != PartitionId{};
+    } else if (const auto position =
+                   key.starts_with(kPositionKeys) ? ArchivedPosition::Decode(value) : std::nullopt;
+               position && position->archive == archive_) {
+      std::uint32_t& oldest =
+          oldest_timelines_.try_emplace(key, position->segment.timeline).first->second;
+      oldest = std::min(oldest, position->segment.timeline);
     }
     return Ok();
   }
 
   Status PlanPartition(PartitionId partition) {
-    std::map<std::uint32_t, std::vector<SegmentName>> timelines;  // With their packs and claims.
-    bool is_recent = false;
+    Timelines timelines;
+    std::int64_t written = 0;
     for (const ListedFile& file :
          QUORATE_TRY(files_.List(FolderOf(partition), Storage::Sizes::kWanted))) {
       if (std::optional<SegmentName> name = SegmentName::Parse(file.name)) {
         name->bytes = file.bytes;
-        is_recent = is_recent || name->written > since_;
+        written = std::max(written, name->written);
         timelines[name->timeline].push_back(*name);
       }
     }
-    // A timeline has ended once a later one has a beginning, and the repository once no moment has it.
-    bool has_ended = !wanted_.contains(partition) && !is_recent;
+    bool has_ended = !timelines.empty() && IsDeleted(partition, written);
     for (auto timeline = timelines.rbegin(); timeline != timelines.rend(); ++timeline) {
-      std::vector<SegmentName>& names = timeline->second;
-      // Older ones go first.
-      std::ranges::sort(names, {}, [](const SegmentName& name) {
+      std::ranges::sort(timeline->second, {}, [](const SegmentName& name) {
         return std::pair(name.range.last, name.written);
       });
-      QUORATE_TRY(PlanTimeline(partition, names, has_ended));
-      has_ended = has_ended || std::ranges::any_of(names, [this](const SegmentName& name) {
-                    return name.is_segment() && name.is_start() && name.written <= since_;
-                  });
-    }
-    return Ok();
-  }
-
-  Status PlanTimeline(PartitionId partition, const std::vector<SegmentName>& names,
-                      bool has_ended) {
-    const std::optional<SegmentName> base =
-        has_ended ? std::nullopt : QUORATE_TRY(FindBase(partition, names));
-    for (const SegmentName& name : names) {
-      const bool is_covered =
-          base && name.range.last <= base->range.last && name.ToString() != base->ToString() &&
-          !(name.is_start() && name.range.last == base->range.last && name.written > since_);
-      if (has_ended || is_covered) {
-        plan_.push_back({.name = FolderOf(partition) + name.ToString(), .bytes = name.bytes});
-      } else if (name.is_segment() && name.is_start()) {
-        QUORATE_TRY(NoteNeeds(partition, name));
+      if (has_ended) {
+        QUORATE_TRY(
+            PlanTimeline(partition, timeline->second, [](const SegmentName&) { return true; }));
+      } else {
+        has_ended = QUORATE_TRY(PlanKeptTimeline(partition, timelines, timeline->first));
       }
     }
     return Ok();
   }
 
-  // The newest base before `since_` from which all later segments can be reached, and whose packs are whole.
-  Result<std::optional<SegmentName>> FindBase(PartitionId partition,
-                                              const std::vector<SegmentName>& names) const {
-    std::vector<SegmentName> segments = names;
-    std::erase_if(segments, [](const SegmentName& name) { return !name.is_segment(); });
+  // `written` is the time of its newest file. An older manifest cannot know of a deletion.
+  bool IsDeleted(PartitionId partition, std::int64_t written) {
+    if (listed_.contains(partition) || written > std::min(since_, manifest_written_)) {
+      return false;
+    }
+    if (witnesses_.is_live(partition)) {
+      Refuse(partition, "the server has it, but no manifest lists it");
+      return false;
+    }
+    return true;
+  }
+
+  // Returns whether the timelines before this one may go.
+  Result<bool> PlanKeptTimeline(PartitionId partition, const Timelines& timelines,
+                                std::uint32_t number) {
+    const TimelineFiles& names = timelines.at(number);
+    const TimelineFiles segments = SegmentsAmong(names);
+    const std::optional<SegmentName> start = FindStart(segments);
+    const auto is_covered = [&](const SegmentName& name) {
+      return start && IsCovered(name, *start);
+    };
+    const bool ends_former = start && number <= oldest_timelines_[PositionKeyOf(partition)];
+    const bool has_former =
+        std::any_of(timelines.begin(), timelines.find(number), [](const auto& former) {
+          return std::ranges::any_of(former.second, &SegmentName::is_segment);
+        });
+    // Packs without a segment were left by a failed write or an earlier run, and need no proof.
+    const bool replaces = (ends_former && has_former) || std::ranges::any_of(segments, is_covered);
+    const bool may_delete =
+        start && (!replaces || QUORATE_TRY(Prove(partition, timelines, *start)));
+    QUORATE_TRY(PlanTimeline(
+        partition, names, [&](const SegmentName& name) { return may_delete && is_covered(name); }));
+    return may_delete && ends_former;
+  }
+
+  // The newest base before `since_` from which all later segments can be reached, or else such a first segment.
+  std::optional<SegmentName> FindStart(const TimelineFiles& segments) const {
     const Routes routes(segments);
-    for (auto base = segments.rbegin(); base != segments.rend(); ++base) {
-      if (!base->is_base() || base->written > since_ ||
-          routes.Reach(base->range.last) != routes.last()) {
-        continue;
-      }
-      // Packs are read only before the segments go that could make up for them.
-      const bool replaces = std::ranges::count_if(segments, [&base](const SegmentName& name) {
-                              return name.range.last <= base->range.last;
-                            }) > 1;
-      const Status whole = CheckBase(partition, *base, replaces);
-      if (whole) {
-        return std::optional(*base);
-      }
-      if (whole.error().code() != Code::kCorruption) {
-        return whole.error();
+    std::optional<SegmentName> start;
+    for (const SegmentName& name : segments) {
+      if (name.is_start() && name.written <= since_ &&
+          (name.is_base() ? routes.Reach(name.range.last) == routes.last() : !start)) {
+        start = name;
       }
     }
-    return std::optional<SegmentName>();
+    return start;
   }
 
-  Status CheckBase(PartitionId partition, const SegmentName& name, bool with_packs) const {
-    const Segment base = QUORATE_TRY(ReadSegment(files_, partition, name)).segment;
-    std::vector<SharedPack> packs = base.needs;
-    if (!base.pack_file.empty()) {
-      packs.push_back(PackOf(partition, base));
+  bool IsCovered(const SegmentName& name, const SegmentName& base) const {
+    return base.is_base() && name.range.last <= base.range.last &&
+           name.ToString() != base.ToString() &&
+           !(name.is_start() && name.range.last == base.range.last && name.written > since_);
+  }
+
+  Result<bool> Prove(PartitionId partition, const Timelines& timelines, const SegmentName& start) {
+    const auto prove = [&](const SegmentName& from) {
+      return ProveRestorable(files_, partition, from, timelines.at(from.timeline),
+                             witnesses_.trial);
+    };
+    Result<std::set<std::string>> used = prove(start);
+    if (used) {
+      needed_.merge(*used);
+      return true;
     }
-    for (const SharedPack& pack : packs) {
-      QUORATE_TRY(with_packs ? ReadPack(files_, pack, [](std::string_view) { return Ok(); })
-                             : Ok());
+    const Code code = used.error().code();
+    if (code == Code::kUnavailable || code == Code::kCancelled) {
+      return used.error();
+    }
+    // After `repo archive` no operator has anything left to do: the files go when the new base is old enough.
+    const SegmentChain newest(SegmentsAmong(timelines.rbegin()->second));
+    const bool is_cured = code == Code::kCorruption && newest.size() > 0 &&
+                          newest.segments().front().written > since_ &&
+                          prove(newest.segments().front());
+    if (!is_cured) {
+      Refuse(partition, used.error().message());
+    }
+    return false;
+  }
+
+  Status PlanTimeline(PartitionId partition, const TimelineFiles& names,
+                      const std::function<bool(const SegmentName&)>& expires) {
+    for (const SegmentName& name : names) {
+      if (expires(name) && name.is_segment()) {
+        Add(partition, name);
+      } else if (expires(name)) {
+        companions_.emplace_back(partition, name);
+      }
+    }
+    for (const SegmentName& name : names) {
+      QUORATE_TRY(name.is_segment() && name.is_start() && !expires(name)
+                      ? NoteNeeds(partition, name)
+                      : Ok());
     }
     return Ok();
   }
 
-  // Its own pack and claim, and the packs of its origin. A segment that cannot be read needs nothing, because nothing can be restored from it.
+  // Its own pack and claim, and the packs of its origin.
   Status NoteNeeds(PartitionId partition, const SegmentName& name) {
     const Result<StoredSegment> read = ReadSegment(files_, partition, name);
     if (!read) {
-      return read.error().code() == Code::kCorruption ? Ok() : Status(read.error());
+      QUORATE_TRY(read.error().code() == Code::kCorruption ? Ok() : Status(read.error()));
+      KeepWhatItMayNeed(partition, name, read.error());
+      return Ok();
     }
     needed_.insert(FolderOf(partition) + read->segment.pack_file);
     needed_.insert(FolderOf(partition) + read->segment.claim_file);
@@ -174,11 +270,45 @@ class ExpiryPlanner {
     return Ok();
   }
 
+  // A read error may pass. The origins of a fork have lower numbers, so their packs are planned already.
+  void KeepWhatItMayNeed(PartitionId partition, const SegmentName& unreadable, const Error& error) {
+    const auto listed = listed_.find(partition);
+    const bool may_be_fork = listed == listed_.end() || listed->second.is_fork;
+    bool keeps_others = false;
+    for (const auto& [owner, name] : companions_) {
+      const bool may_need = owner == partition
+                                ? name.is_start() && name.range.last == unreadable.range.last
+                                : may_be_fork && name.kind == SegmentName::Kind::kPack;
+      if (may_need && needed_.insert(FolderOf(owner) + name.ToString()).second) {
+        keeps_others = keeps_others || owner != partition;
+      }
+    }
+    if (keeps_others) {
+      Refuse(partition, error.message());
+    }
+  }
+
+  void Add(PartitionId partition, const SegmentName& name) {
+    plan_.files.push_back({.name = FolderOf(partition) + name.ToString(), .bytes = name.bytes});
+  }
+
+  void Refuse(PartitionId partition, std::string_view reason) {
+    const auto listed = listed_.find(partition);
+    plan_.refusals.push_back(fmt::format(
+        "{}: {}", listed == listed_.end() ? FolderOf(partition) : listed->second.name, reason));
+  }
+
   const ArchiveFiles& files_;
   const std::int64_t since_;
-  std::set<PartitionId> wanted_;
-  std::set<std::string> needed_;
-  std::vector<ListedFile> plan_;
+  const ExpiryWitnesses& witnesses_;
+  std::string archive_;                // Its id.
+  std::int64_t manifest_written_ = 0;  // Of the newest one, in seconds.
+  std::map<PartitionId, Listed> listed_;
+  std::map<std::string, std::uint32_t> oldest_timelines_;  // By the key of the position.
+  std::set<std::string> needed_;                           // By a proof, or by a file that stays.
+  std::vector<std::pair<PartitionId, SegmentName>>
+      companions_;  // Packs and claims that go unless they are needed.
+  ExpiryPlan plan_;
 };
 
 }  // namespace
@@ -204,26 +334,41 @@ std::chrono::seconds SweepInterval(std::chrono::seconds keep) {
   return keep.count() == 0 ? kDay : std::clamp(keep / 4, std::chrono::seconds(1), kDay);
 }
 
-Result<std::vector<ListedFile>> PlanExpiry(const ArchiveFiles& files,
-                                           std::int64_t since_unix_seconds) {
-  std::vector<ListedFile> plan = QUORATE_TRY(ExpiryPlanner(files, since_unix_seconds).Run());
+Status ExpiryPlan::CheckRefusals() const {
+  if (refusals.empty()) {
+    return Ok();
+  }
+  return Error(Code::kCorruption,
+               refusals.size() == 1
+                   ? refusals.front()
+                   : fmt::format("{}; and {} more", refusals.front(), refusals.size() - 1));
+}
+
+Result<ExpiryPlan> PlanExpiry(const ArchiveFiles& files, std::int64_t since_unix_seconds,
+                              const ExpiryWitnesses& witnesses) {
+  ExpiryPlan plan = QUORATE_TRY(ExpiryPlanner(files, since_unix_seconds, witnesses).Run());
   std::set<std::string> expiring;
-  for (const ListedFile& file : plan) {
+  for (const ListedFile& file : plan.files) {
     expiring.insert(file.name);
   }
   const std::vector<ListedFile> copies = QUORATE_TRY(LfsExpiry::Plan(files, expiring)).unneeded();
-  plan.insert(plan.end(), copies.begin(), copies.end());
+  plan.files.insert(plan.files.end(), copies.begin(), copies.end());
   return plan;
 }
 
 Status Expire(ArchiveFiles& files, std::int64_t since_unix_seconds,
+              const ExpiryWitnesses& witnesses,
               const std::function<std::int64_t()>& now_unix_seconds,
               const std::function<void(const ListedFile&)>& on_deleted) {
-  for (const ListedFile& file : QUORATE_TRY(ExpiryPlanner(files, since_unix_seconds).Run())) {
+  const ExpiryPlan plan = QUORATE_TRY(ExpiryPlanner(files, since_unix_seconds, witnesses).Run());
+  QUORATE_TRY(witnesses.confirm());
+  for (const ListedFile& file : plan.files) {
     QUORATE_TRY(files.Remove(file.name));
     on_deleted(file);
   }
-  return QUORATE_TRY(LfsExpiry::Plan(files, {})).Run(files, now_unix_seconds, on_deleted);
+  LfsExpiry copies = QUORATE_TRY(LfsExpiry::Plan(files, {}));
+  QUORATE_TRY(copies.Run(files, now_unix_seconds, on_deleted));
+  return plan.CheckRefusals();
 }
 
 }  // namespace quorate::archive

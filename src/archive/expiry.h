@@ -3,15 +3,26 @@
 // It is planned from the archive alone, so a server and `quorate backup expire` do the same. Writers may go on meanwhile:
 // they build only on the newest base of a repository that exists, which never expires, and they claim LFS files
 // before they count on them (lfs_copies.h).
+//
+//   what goes                  evidence
+//   the files before a base    a trial restore of that base and what follows it (expiry_proof.h)
+//   a former timeline          the same of a later one, and no manifest of the retention time has a position in it
+//   a deleted repository       no manifest of the retention time lists it, one of them is newer than all its files, and
+//                              the server does not have it
+//   a pack                     every segment that stays and could need it was read
+//   a manifest                 all that stay were read, and none builds on it
+//   an LFS file                neither the claims nor the segments name it (lfs_expiry.h)
 #pragma once
 
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "archive/archive_files.h"
+#include "archive/trial.h"
 #include "base/result.h"
 
 namespace quorate::archive {
@@ -22,12 +33,31 @@ Result<std::chrono::seconds> ParseKeep(std::string_view text);
 // A server compares all repositories with the archive so often, and lets files expire so often.
 std::chrono::seconds SweepInterval(std::chrono::seconds keep);
 
-// Paths and sizes, in the order in which they may be deleted: after each step the rest is whole. kCorruption: a file is
-// damaged without which the plan could be wrong. kInvalidArgument: the archive has no manifest yet.
-Result<std::vector<ListedFile>> PlanExpiry(const ArchiveFiles& files,
-                                           std::int64_t since_unix_seconds);
-// Deletes what PlanExpiry() returns, except the LFS files that a writer claims meanwhile. Fails in the same ways.
+struct ExpiryWitnesses {
+  Trial trial;
+  // Whether the server has this repository now. Without a server only the manifests know.
+  std::function<bool(PartitionId)> is_live = [](PartitionId) { return false; };
+  // Runs between the trials, which may take hours, and the first deletion.
+  std::function<Status()> confirm = [] { return Ok(); };
+};
+
+struct ExpiryPlan {
+  // Paths and sizes, in the order in which they may be deleted: after each step the rest is whole.
+  std::vector<ListedFile> files;
+  // Why other files stay although they are old enough. Each begins with a repository.
+  std::vector<std::string> refusals;
+
+  // kCorruption if it has any.
+  Status CheckRefusals() const;
+};
+
+// kCorruption: a file is damaged without which the plan could be wrong. kInvalidArgument: the archive has no manifest yet.
+Result<ExpiryPlan> PlanExpiry(const ArchiveFiles& files, std::int64_t since_unix_seconds,
+                              const ExpiryWitnesses& witnesses);
+// Deletes what PlanExpiry() returns, except the LFS files that a writer claims meanwhile. Fails in the same ways, and
+// at the end like CheckRefusals().
 Status Expire(ArchiveFiles& files, std::int64_t since_unix_seconds,
+              const ExpiryWitnesses& witnesses,
               const std::function<std::int64_t()>& now_unix_seconds,
               const std::function<void(const ListedFile&)>& on_deleted);
 

@@ -10,6 +10,9 @@ namespace quorate::archive {
 namespace {
 
 using std::chrono::days;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
 
 class ExpiryTest : public ArchiveFixture {
  protected:
@@ -25,14 +28,44 @@ class ExpiryTest : public ArchiveFixture {
   }
   // After each file the rest must be whole. Returns how many it has deleted.
   std::size_t Expire() {
-    const std::vector<ListedFile> plan =
-        PlanExpiry(files_, (world_.clock.WallUnix() - kKeep) / std::chrono::seconds(1)).value();
+    const auto [plan, refusals] = Plan();
+    EXPECT_THAT(refusals, IsEmpty());
     for (const ListedFile& file : plan) {
       EXPECT_TRUE(files_.Remove(file.name));
       EXPECT_THAT(FindDamage(), ::testing::IsEmpty()) << "without " << file.name;
     }
     return plan.size();
   }
+  ExpiryPlan Plan() const {
+    return PlanExpiry(files_, (world_.clock.WallUnix() - kKeep) / std::chrono::seconds(1),
+                      witnesses_)
+        .value();
+  }
+  void ExpectRefusal(PartitionId kept, const std::string& reason) const {
+    const ExpiryPlan plan = Plan();
+    EXPECT_THAT(plan.refusals, ElementsAre(HasSubstr(reason)));
+    EXPECT_EQ(CountPacks(plan, kept), 0);
+  }
+  static std::ptrdiff_t CountPacks(const ExpiryPlan& plan, PartitionId partition) {
+    return std::ranges::count_if(plan.files, [partition](const ListedFile& file) {
+      return file.name.starts_with(FolderOf(partition)) && file.name.ends_with(".pack");
+    });
+  }
+  // Leaves a repository with two segments and a base, on the day when that replaces them.
+  PartitionId ArchiveWithBase(const std::string& name) {
+    const Handle repository = world_.Create(name).value();
+    world_.clock.ahead = days(day_);
+    const git::ObjectId first = Push(*repository, "first");
+    ArchiveAll();
+    Push(*repository, "second", {first});
+    ArchiveAll();
+    ArchiveOn(day_ + 31, world_.logger.Count("base written") + 1);
+    world_.clock.ahead = days(day_ += 62);
+    return repository->partition();
+  }
+
+  ExpiryWitnesses witnesses_{.trial = NewTrial()};
+  int day_ = 0;
 };
 
 TEST_F(ExpiryTest, EveryMomentOfTheRetentionTimeStays) {
@@ -114,14 +147,56 @@ TEST_F(ExpiryTest, ADamagedBaseReplacesNothing) {
       ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + pack, "rotten"));
     }
   }
-  const auto plan =
-      PlanExpiry(files_, (world_.clock.WallUnix() + days(1)) / std::chrono::seconds(1)).value();
+  world_.clock.ahead = days(62);
+  const auto [plan, refusals] = Plan();
+  EXPECT_THAT(refusals, ElementsAre(HasSubstr("its bytes have changed")));
   for (const ListedFile& file : plan) {
     ASSERT_TRUE(files_.Remove(file.name));
   }
 
   EXPECT_TRUE(Restore()["a"].end);
   EXPECT_EQ(RestoredMain("a"), second);
+}
+
+TEST_F(ExpiryTest, ABaseWithoutItsObjectsReplacesNothingAndStopsNoOther) {
+  const PartitionId bad = ArchiveWithBase("bad");
+  const PartitionId good = ArchiveWithBase("good");
+  Rewrite(bad, FilesOf(bad, ".base").front(), [](Segment& base) { base.pack_file.clear(); });
+
+  ExpectRefusal(bad, "is missing");
+  EXPECT_EQ(CountPacks(Plan(), good), 2);
+}
+
+TEST_F(ExpiryTest, ABaseMustAgreeWithTheSegmentThatItReplaces) {
+  const PartitionId partition = ArchiveWithBase("a");
+  Rewrite(partition, FilesOf(partition, ".base").front(), [](Segment& base) {
+    base.changes.front().moves.pop_back();
+    base.refs_digest = Sha256("").ToHex();
+  });
+  ExpectRefusal(partition, "its references differ");
+}
+
+TEST_F(ExpiryTest, ABaseThatDoesNotFitReplacesNothing) {
+  const PartitionId partition = ArchiveWithBase("a");
+  witnesses_.trial = [](const TrialRequest&) { return Error(Code::kResourceExhausted, "no room"); };
+  ExpectRefusal(partition, "a: no room");
+}
+
+TEST_F(ExpiryTest, AFormerTimelineStaysUnlessTheNextOneIsRestored) {
+  const Handle repository = world_.Create("a").value();
+  const PartitionId partition = repository->partition();
+  const git::ObjectId first = Push(*repository, "first");
+  ArchiveAll();
+  ASSERT_TRUE(
+      world_.files.WriteFile(target_ + "/" + FilesOf(partition, ".changes").front(), "rotten"));
+  Push(*repository, "second", {first});
+  ArchiveAll();
+  world_.clock.ahead = days(31);
+  EXPECT_EQ(CountPacks(Plan(), partition), 1);
+
+  Rewrite(partition, FilesOf(partition, ".changes").back(),
+          [](Segment& start) { start.refs_digest.clear(); });
+  ExpectRefusal(partition, "unfinished");
 }
 
 TEST_F(ExpiryTest, ADeletedRepositoryExpiresExceptForWhatItsForkNeeds) {
@@ -139,6 +214,18 @@ TEST_F(ExpiryTest, ADeletedRepositoryExpiresExceptForWhatItsForkNeeds) {
   Expire();
   EXPECT_EQ(FilesOf(partition, "").size(), 2U);
   world_.clock.ahead = days(41);
+  witnesses_.is_live = [](PartitionId) { return true; };
+  ExpectRefusal(partition, "no manifest lists it");
+  witnesses_.is_live = ExpiryWitnesses().is_live;
+
+  // A read error that passes must not cost the fork its objects.
+  const std::string start =
+      target_ + "/" + FilesOf(world_.Find("fork").value()->partition(), ".changes").front();
+  const std::string bytes = world_.files.ReadFile(start).value();
+  ASSERT_TRUE(world_.files.WriteFile(start, ""));
+  ExpectRefusal(partition, "fork: ");
+  ASSERT_TRUE(world_.files.WriteFile(start, bytes));
+
   Expire();
   EXPECT_THAT(FilesOf(partition, ""), ::testing::ElementsAre(::testing::EndsWith(".pack")));
   EXPECT_TRUE(Restore()["fork"].end);
@@ -150,7 +237,8 @@ TEST_F(ExpiryTest, NothingExpiresWhileTheManifestIsDamaged) {
   ArchiveOn(0, 0);
   ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + ListServerFiles(files_)->back().path(), "x"));
 
-  EXPECT_EQ(PlanExpiry(files_, Now() / 1'000'000 + 10).error().code(), Code::kCorruption);
+  EXPECT_EQ(PlanExpiry(files_, Now() / 1'000'000 + 10, witnesses_).error().code(),
+            Code::kCorruption);
 }
 
 TEST(KeepTest, IsATimeSpanOrEmpty) {

@@ -156,11 +156,13 @@ class LfsArchiveTest : public OneRepositoryFixture {
   Status ExpireThrough(env::FileSystem& below) {
     ArchiveFiles files(std::make_unique<Folder>(target_, below));
     const auto now = [this] { return Now() / 1'000'000; };
-    return Expire(files, now() - std::chrono::seconds(kKeep).count(), now,
+    return Expire(files, now() - std::chrono::seconds(kKeep).count(), witnesses_, now,
                   [](const ListedFile&) {});
   }
   // Leaves a copy that no segment needs.
   void PlaceUnneeded(const std::string& bytes) { ASSERT_TRUE(files_.Write(CopyOf(bytes), bytes)); }
+
+  const ExpiryWitnesses witnesses_{.trial = NewTrial()};
 };
 
 TEST_F(LfsArchiveTest, EachMomentHasItsFilesAndLocks) {
@@ -334,14 +336,26 @@ TEST_F(LfsArchiveTest, ACopyExpiresWithTheLastSegmentThatNeedsIt) {
   world_.clock.ahead = days(32);
   ASSERT_TRUE(
       files_.Remove(FilesOf(other->partition(), ".claim").front()));  // Its segment stands in.
-  EXPECT_EQ(
-      PlanExpiry(files_, Now() / 1'000'000 - std::chrono::seconds(kKeep).count())->back().name,
-      CopyOf("secret"));
+  EXPECT_EQ(PlanExpiry(files_, Now() / 1'000'000 - std::chrono::seconds(kKeep).count(), witnesses_)
+                ->files.back()
+                .name,
+            CopyOf("secret"));
   ASSERT_TRUE(ExpireThrough(world_.files));
   EXPECT_FALSE(Has(CopyOf("secret")));
   EXPECT_EQ(CountCopies(), 2U);
   EXPECT_EQ(FilesOf(repository_->partition(), "").size(), 2U) << "the base and its claim";
   ExpectRestorable(KeysOf(*repository_));
+}
+
+TEST_F(LfsArchiveTest, NoCopyExpiresWhileAClaimAndItsSegmentAreUnreadable) {
+  Upload(*repository_, {"wanted"});
+  ArchiveAll();
+  for (const std::string& file : FilesOf(repository_->partition(), "")) {
+    ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + file, "rotten"));
+  }
+
+  EXPECT_EQ(ExpireThrough(world_.files).error().code(), Code::kCorruption);
+  EXPECT_TRUE(Has(CopyOf("wanted")));
 }
 
 // The writer wants the copy that expiry is about to delete. One of the two runs at each step of the other.

@@ -6,10 +6,12 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "archive/repository_files.h"
 #include "archive/segment.h"
+#include "base/check.h"
 #include "base/fault_point.h"
 #include "base/ids.h"
 
@@ -46,6 +48,9 @@ Result<LfsExpiry> LfsExpiry::Plan(const ArchiveFiles& files,
   // Claims are few. The segments are read only before a deletion, in case a claim is lost.
   QUORATE_TRY(expiry.unneeded_.empty() ? Ok() : expiry.SpareClaimed(files, expiring, true));
   QUORATE_TRY(expiry.unneeded_.empty() ? Ok() : expiry.SpareNamed(files, expiring));
+  if (!expiry.unneeded_.empty() && !expiry.damaged_claims_.empty()) {
+    return expiry.damaged_claims_.begin()->second;
+  }
   return expiry;
 }
 
@@ -68,19 +73,22 @@ Status LfsExpiry::Run(ArchiveFiles& files, const std::function<std::int64_t()>& 
   const std::string mark = QUORATE_TRY(WriteMark(files, unneeded(), begun));
   QUORATE_FAULT("archive.after_mark");
   QUORATE_TRY(SpareClaimed(files, {}, false));
-  for (const ListedFile& file : unneeded()) {
+  for (const auto& [stem, copy] : unneeded_) {
     if (now_unix_seconds() > begun + kDeletesFor.count()) {
       break;
     }
-    QUORATE_TRY(files.Remove(file.name));
-    on_deleted(file);
+    QUORATE_CHECK(damaged_claims_.empty() && !spared_.contains(stem));
+    QUORATE_TRY(files.Remove(copy.path()));
+    on_deleted({.name = copy.path(), .bytes = copy.bytes});
   }
   return files.Remove(mark);
 }
 
 void LfsExpiry::Spare(const ArchiveFiles& files, const std::set<Sha256Digest>& ids) {
   for (const Sha256Digest& id : ids) {
-    unneeded_.erase(files.StemOf(id));
+    if (std::string stem = files.StemOf(id); unneeded_.erase(stem) > 0) {
+      spared_.insert(std::move(stem));
+    }
   }
 }
 
@@ -95,6 +103,7 @@ Status LfsExpiry::SpareClaimed(const ArchiveFiles& files, const std::set<std::st
     }
     const Result<std::set<Sha256Digest>> ids = ReadClaim(files, path);
     if (!ids) {
+      damaged_claims_.emplace(path, ids.error());
       return trusts_segments && ids.error().code() == Code::kCorruption ? Ok()
                                                                         : Status(ids.error());
     }
@@ -113,6 +122,7 @@ Status LfsExpiry::SpareNamed(const ArchiveFiles& files, const std::set<std::stri
     if (!read) {
       return read.error().code() == Code::kCorruption ? Ok() : Status(read.error());
     }
+    damaged_claims_.erase(FolderOf(partition) + read->segment.claim_file);
     Spare(files, LfsFilesOf(read->segment));
     return Ok();
   });

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -18,6 +19,7 @@ namespace quorate::archive {
 class LfsExpiry {
  public:
   // `expiring` has the paths of the segments and claims that go in the same run.
+  // kCorruption: neither a claim nor its segment can be read, so any copy may be needed.
   static Result<LfsExpiry> Plan(const ArchiveFiles& files, const std::set<std::string>& expiring);
 
   // Paths and sizes.
@@ -34,7 +36,9 @@ class LfsExpiry {
   Status SpareNamed(const ArchiveFiles& files, const std::set<std::string>& expiring);
 
   std::multimap<std::string, LfsCopy> unneeded_;  // By their stem.
+  std::set<std::string> spared_;                  // Stems.
   std::set<std::string> claims_read_;
+  std::map<std::string, Error> damaged_claims_;  // By their path, until a segment stands in.
 };
 
 }  // namespace quorate::archive

@@ -7,6 +7,7 @@
 
 #include "access/records.h"
 #include "archive/renew.h"
+#include "archive/replay.h"
 #include "archive/testing/archive_fixture.h"
 #include "env/testing/file_system_wrapper.h"
 #include "txn/consumer.h"
@@ -120,6 +121,132 @@ TEST_F(RestoreTest, ABatchMayReplaceAFolderOfReferencesByOne) {
 
   EXPECT_TRUE(Restore()["a"].end);
   EXPECT_EQ(ChangesOf(*Restoration().Find("a").value()), ChangesOf(*repository_));
+}
+
+TEST_F(RestoreTest, AnIdMayComeAgainInTheSameBatchOrALaterOne) {
+  Push(*repository_, "in the first segment, too");
+  const Ids commits = PushAndArchive(2);
+  for (const std::string& file : FilesOf(repository_->partition(), ".changes")) {
+    Rewrite(repository_->partition(), file, [](Segment& segment) {
+      for (txn::CommittedChange& change : segment.changes) {
+        change.transaction_id = std::string(16, 'i');
+      }
+    });
+  }
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(ChangesOf(*Restoration().Find("a").value()).size(), 3U);
+  EXPECT_EQ(RestoredMain("a"), commits.back());
+}
+
+TEST_F(RestoreTest, ALargeBaseIsCommittedInPartsAndMayBeInterruptedBetweenThem) {
+  const txn::RefValue value{.id = Push(*repository_, "in the way", {}, "refs/heads/x"),
+                            .peeled = std::nullopt,
+                            .symref = {}};
+  txn::CommittedChange base;
+  base.lsn = Lsn{77};
+  for (int i = 0; i < 20; ++i) {
+    base.moves.push_back(
+        {.name = "refs/heads/x/" + std::to_string(i), .before = std::nullopt, .after = value});
+  }
+  for (const bool is_interrupted : {true, false}) {
+    Replay replay(*repository_, {.part_bytes_max = 1000});
+    ASSERT_TRUE(replay.Load());
+    EXPECT_EQ(replay.progress().last, Lsn{});
+    std::unique_ptr<git::QuarantinedPack> none;
+    ASSERT_TRUE(replay.Add({}, {.kind = SegmentName::Kind::kBase}, base, none));
+    ASSERT_TRUE(is_interrupted ? Ok() : replay.Flush());
+    EXPECT_EQ(replay.progress().last, is_interrupted ? Lsn{} : base.lsn);
+  }
+
+  std::vector<std::size_t> moves;
+  for (const txn::CommittedChange& change : ChangesOf(*repository_)) {
+    moves.push_back(change.moves.size());
+  }
+  EXPECT_THAT(moves, ElementsAre(1, 5, 5, 5, 5, 1));
+}
+
+TEST_F(RestoreTest, TheLimitsOfAPushDoNotApply) {
+  const Ids commits = PushAndArchive(1);
+  cluster::World& strict =
+      restored_.emplace(folder_.path() + "/strict", cluster::LogMode::kRaft, 4);
+  strict.launcher = &launcher_;
+  strict.options.objects.pack_bytes_max = strict.options.objects.object_bytes_max = 20;
+  ASSERT_TRUE(strict.Open());
+
+  EXPECT_TRUE(RestoreAgain(files_).value()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), commits.back());
+}
+
+TEST_F(RestoreTest, ARepositoryFailsAloneAndAlsoWhenTheRestoreIsRepeated) {
+  const std::map<std::string, std::function<void(Segment&)>> faults = {
+      {"valid", [](Segment& segment) { segment.changes.back().moves.back().name = "refs/.."; }},
+      {"digest", [](Segment& segment) { segment.refs_digest = Sha256("").ToHex(); }},
+      {"objects", [](Segment& segment) {
+         segment.lacking = {segment.changes.back().moves.back().after.value_or(txn::RefValue()).id};
+         segment.refs_digest.clear();
+       }}};
+  for (const auto& [word, fault] : faults) {
+    Push(*world_.Create(word).value(), word);
+  }
+  const Ids commits = PushAndArchive(1);
+  for (const auto& [word, fault] : faults) {
+    const PartitionId partition = world_.Find(word).value()->partition();
+    Rewrite(partition, FilesOf(partition, ".changes").back(), fault);
+  }
+
+  for (const auto& results : {Restore(), RestoreAgain(files_).value()}) {
+    EXPECT_TRUE(results.at("a").end);
+    for (const auto& [word, fault] : faults) {
+      ASSERT_FALSE(results.at(word).end) << word;
+      EXPECT_THAT(results.at(word).end.error().message(), HasSubstr(word));
+    }
+  }
+  EXPECT_EQ(RestoredMain("a"), commits.back());
+}
+
+TEST_F(RestoreTest, AnErrorThatMayPassEndsARepositoryOnlyOnRequest) {
+  PushAndArchive(1);
+  Restore({.lsn = Lsn{1}});
+  for (const bool gives_up : {false, true}) {
+    int failed = 0;
+    const Status all = RestoreRepositories(
+        files_, ReadContents(files_, {}).value(),
+        {.gives_up = gives_up,
+         .pace = [](std::size_t) { return Error(Code::kUnavailable, "timeout"); }},
+        *Restoration().node,
+        [&failed](const ArchivedRepository&, const Restored& one) { failed += one.end ? 0 : 1; });
+    EXPECT_EQ(all.has_value(), gives_up);
+    EXPECT_EQ(failed, gives_up ? 1 : 0);
+  }
+}
+
+TEST_F(RestoreTest, ARepositoryThatNeverArrivedIsNoEmptyOne) {
+  ASSERT_TRUE(world_.Create("empty"));
+  ArchiveAll();
+  Push(*repository_, "first");
+  world_.clock.ahead = std::chrono::minutes(1);
+  ASSERT_TRUE(world_.files.WriteFile(target_ + "/repositories", "in the way"));
+  Start();
+  const std::string key = "awaited/" + std::to_string(repository_->partition().value);
+  const auto is_recorded = [&] {
+    return world_.node->meta().LocalSnapshot()->FindKey(key).value().has_value();
+  };
+  ASSERT_TRUE(Eventually(
+      [&] { return is_recorded() && ReadContents(files_, {})->server.records.contains(key); }));
+  archiver_->Stop();
+  world_.node->SetArchive({});
+  ASSERT_TRUE(files_.Remove("repositories"));
+
+  auto results = Restore();
+  EXPECT_TRUE(results.at("empty").end);
+  ASSERT_FALSE(results.at("a").end);
+  EXPECT_THAT(results.at("a").end.error().message(), HasSubstr("have not reached the archive"));
+
+  Start();
+  EXPECT_TRUE(Eventually([&] { return !is_recorded(); }));
+  Finish();
+  EXPECT_TRUE(Restore()["a"].end);
 }
 
 TEST_F(RestoreTest, ItGoesOnWhereverItWasInterrupted) {

@@ -112,6 +112,20 @@ Status Judge(const Json& status, std::uint64_t stop) {
                fmt::format("the cluster is not healthy: {}", fmt::join(troubles, "; ")));
 }
 
+void AddFailedTrials(const Json& archive, std::vector<std::string>& troubles) {
+  if (const Json& failing = MemberOf(MemberOf(archive, "rehearsals"), "failing");
+      !failing.empty()) {
+    troubles.push_back(
+        fmt::format("{}{} cannot be restored from the archive ({})", Text(failing.front(), "what"),
+                    failing.size() > 1 ? fmt::format(" and {} more", failing.size() - 1) : "",
+                    Text(failing.front(), "reason")));
+  }
+  if (MemberOf(archive, "not_expired").is_string()) {
+    troubles.push_back(
+        fmt::format("old files of the archive do not expire ({})", Text(archive, "not_expired")));
+  }
+}
+
 // A node that starts, or waits for `cluster init`, may answer later. A wrong token or node stays wrong.
 bool MayPass(const Error& error) {
   return error.code() == Code::kUnavailable || error.code() == Code::kInternal;
@@ -163,6 +177,7 @@ std::vector<std::string> FindTroubles(const Json& status) {
     troubles.push_back(fmt::format("not archived: {} ({})", Text(failing.front(), "what"),
                                    Text(failing.front(), "reason")));
   }
+  AddFailedTrials(MemberOf(status, "archive"), troubles);
   std::map<std::string, std::vector<const Json*>> by_trouble;
   for (const Json& partition : MemberOf(status, "partitions")) {
     if (std::string trouble = TroubleOf(partition); !trouble.empty()) {

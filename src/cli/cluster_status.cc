@@ -107,6 +107,46 @@ void PrintEvents(const Json& nodes) {
   }
 }
 
+void PrintReasons(std::string_view title, const Json& reasons) {
+  constexpr std::size_t kNamed = 5;
+  for (std::size_t i = 0; i < std::min(reasons.size(), kNamed); ++i) {
+    Print("{}: {} ({}).\n", title, Text(reasons[i], "what"), Text(reasons[i], "reason"));
+  }
+  if (reasons.size() > kNamed) {
+    Print("{}: {} more.\n", title, reasons.size() - kNamed);
+  }
+}
+
+void PrintTrials(const Json& archive) {
+  if (!archive.contains("rehearsals")) {
+    return;
+  }
+  const Json& rehearsals = archive.at("rehearsals");
+  const Json failing = rehearsals.value("failing", Json::array());
+  const Json without_room = rehearsals.value("without_room", Json::array());
+  const std::size_t unproven =
+      rehearsals.value("pending", std::size_t{0}) + failing.size() + without_room.size();
+  const auto days = std::chrono::ceil<std::chrono::days>(
+                        std::chrono::seconds(rehearsals.value("oldest_seconds", std::int64_t{0})))
+                        .count();
+  const std::string age = days > 1 ? fmt::format("{} days", days) : "day";
+  if (rehearsals.value("interval_seconds", std::int64_t{0}) == 0) {
+    Print("Restores are not rehearsed.\n");
+  } else if (unproven == 0) {
+    Print("The restore of every repository was rehearsed within the last {}.\n", age);
+  } else {
+    Print(
+        "{} repositories have yet to pass a rehearsal of their restore. Any others passed within "
+        "the last {}.\n",
+        unproven, age);
+  }
+  PrintReasons("Cannot be restored", failing);
+  PrintReasons("No room to rehearse", without_room);
+  if (archive.value("not_expired", Json()).is_string()) {
+    Print("Old files do not expire: {}.\n", Text(archive, "not_expired"));
+  }
+}
+
 }  // namespace
 
 std::string DescribeVersion(const Json& status) {
@@ -177,6 +217,7 @@ Status ClusterStatus(ApiClient& client, bool json, bool all) {
   fmt::print("{}", DescribeScrubbing(document, std::chrono::system_clock::now()));
   if (const auto archive = document.find("archive"); archive != document.end()) {
     Print("\n{}\n", DescribeArchive(*archive));
+    PrintTrials(*archive);
   }
   Print("\nCluster id {}.\n", Text(document, "id"));
   fmt::print("{}", DescribeVersion(document));
@@ -191,6 +232,9 @@ std::string DescribeArchive(const Json& archive) {
   const auto behind = archive.value("behind_seconds", std::uint64_t{0});
   if (!archive.value("failing", Json::array()).empty()) {
     return "The archive is not complete.";
+  }
+  if (!archive.value("rehearsals", Json::object()).value("failing", Json::array()).empty()) {
+    return "The archive has failed a rehearsal.";
   }
   if (const Json unknown = archive.value("unknown", Json()); unknown.is_string()) {
     return fmt::format("The state of the archive is unknown: {}.", unknown.get<std::string>());

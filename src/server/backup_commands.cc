@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <limits>
@@ -12,6 +13,8 @@
 #include "archive/inventory.h"
 #include "cli/terminal.h"
 #include "env/posix/file_system.h"
+#include "server/config.h"
+#include "server/trial_process.h"
 
 namespace quorate::server {
 namespace {
@@ -62,6 +65,20 @@ void PrintInventory(const archive::Inventory& inventory, bool in_full) {
   }
 }
 
+// The disk may be that of a server, so it keeps the default reserve.
+Result<archive::TrialReport> TryInScratch(const ArchiveArguments& arguments,
+                                          const archive::TrialRequest& request) {
+  const Config defaults;
+  const std::string scratch = QUORATE_TRY(MakeScratch(arguments));
+  Result<archive::TrialReport> report = TrialInChild(
+      {.archive = arguments.archive,
+       .directory = scratch + "/data",
+       .reserve = {.bytes = static_cast<std::uint64_t>(defaults.free_disk_bytes),
+                   .files = static_cast<std::uint64_t>(defaults.free_disk_files)}})(request);
+  QUORATE_TRY(env::PosixFileSystem().RemoveAll(scratch));
+  return report;
+}
+
 }  // namespace
 
 Status BackupList(const ArchiveArguments& arguments) {
@@ -105,12 +122,19 @@ Status BackupExpire(const ArchiveArguments& arguments) {
     ++count;
     bytes += file.bytes;
   };
+  const archive::ExpiryWitnesses witnesses{
+      .trial = [&arguments](const archive::TrialRequest& request) {
+        return TryInScratch(arguments, request);
+      }};
   if (arguments.dry_run) {
-    for (const archive::ListedFile& file : QUORATE_TRY(archive::PlanExpiry(archived, since))) {
-      print(file);
+    const archive::ExpiryPlan plan = QUORATE_TRY(archive::PlanExpiry(archived, since, witnesses));
+    std::ranges::for_each(plan.files, print);
+    for (const std::string& refusal : plan.refusals) {
+      cli::Print("would keep the old files of {}\n", refusal);
     }
-  } else {
-    QUORATE_TRY(archive::Expire(archived, since, now, print));
+    QUORATE_TRY(plan.CheckRefusals());
+  } else if (Status expired = archive::Expire(archived, since, witnesses, now, print); !expired) {
+    return std::move(expired).error().Wrap("not all old files were deleted");
   }
   cli::Print("{} {} files with {:.1f} MB; every moment since {} UTC stays\n",
              arguments.dry_run ? "would delete" : "deleted", count,

@@ -84,6 +84,9 @@ struct Config {
   std::string backup_s3_addressing;
   std::string backup_s3_ca_file;
   std::string backup_keep;  // A time span; empty: nothing expires.
+  std::int64_t backup_rehearsal_interval_ms = 30 * 86'400'000LL;
+  std::int64_t backup_trial_bytes_per_second = 16 << 20;
+  std::string backup_scratch;  // Empty: in the data directory.
 
   // [[oidc]]
   std::vector<oidc::IssuerOptions> issuers;

@@ -102,6 +102,9 @@ void AddRestore(cli::CommandLine& line) {
   expire->add_option("--keep", arguments.keep,
                      "The retention period, such as 30d. Default: [backup] keep of the server that "
                      "wrote the archive.");
+  expire->add_option("--scratch", arguments.data,
+                     "Where a base is restored before the files that it replaces are deleted. It "
+                     "needs as much space as the largest repository.");
   expire->add_flag("--dry-run", arguments.dry_run, "List the files, and delete none.");
 }
 

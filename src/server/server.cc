@@ -28,6 +28,7 @@
 #include "server/recover.h"
 #include "server/restart.h"
 #include "server/restore_mark.h"
+#include "server/trial_process.h"
 #include "server/unused_directory.h"
 #include "server/version.h"
 
@@ -465,6 +466,22 @@ void Server::StartWebhooks() {
   });
 }
 
+archive::Trial Server::NewTrial(std::string_view purpose) {
+  // Several nodes may share the folder.
+  const std::string directory = fmt::format(
+      "{}/{}-{}-{}",
+      config_.backup_scratch.empty() ? node_->views_directory() : config_.backup_scratch, purpose,
+      HexEncode(node_->cluster_id()), node_->id().value);
+  static_cast<void>(files_.RemoveAll(directory));  // After a crash. Each trial tries again.
+  return TrialInChild(
+      {.archive = service_options_.archive,
+       .directory = directory,
+       .reserve = {.bytes = static_cast<std::uint64_t>(config_.free_disk_bytes),
+                   .files = static_cast<std::uint64_t>(config_.free_disk_files)},
+       .bytes_per_second = static_cast<std::uint64_t>(config_.backup_trial_bytes_per_second)},
+      archive_cancelled_.get_token());
+}
+
 // Before the parts that take pushes, so that it stops after them and archives their last one.
 Status Server::StartArchiver() {
   static constexpr std::chrono::seconds kLastRound(10);
@@ -472,11 +489,15 @@ Status Server::StartArchiver() {
   if (service_options_.archive.target.empty()) {
     return Ok();
   }
-  archive::ArchiveFiles archived = QUORATE_TRY(archive::ArchiveFiles::Open(
-      service_options_.archive, files, std::to_string(node_->id().value),
-      archive_cancelled_.get_token()));
-  env::ThreadPool& pool = archive_pool_.emplace(
-      env::ThreadPoolOptions{.name = "archive", .threads = archive::Archiver::kThreads});
+  const auto open = [this] {
+    return archive::ArchiveFiles::Open(service_options_.archive, files,
+                                       std::to_string(node_->id().value),
+                                       archive_cancelled_.get_token());
+  };
+  archive::ArchiveFiles archived = QUORATE_TRY(open());
+  archive::ArchiveFiles rehearsed = QUORATE_TRY(open());
+  env::ThreadPool& pool = archive_pool_.emplace(env::ThreadPoolOptions{
+      .name = "archive", .threads = archive::Archiver::kThreads + archive::Rehearser::kThreads});
   archiver_.emplace(std::move(archived), service_options_.archive_keep,
                     archive::Archiver::Deps{.node = *node_,
                                             .pool = pool,
@@ -484,8 +505,19 @@ Status Server::StartArchiver() {
                                             .clock = deps_.clock,
                                             .random = random_,
                                             .logger = deps_.logger,
-                                            .metrics = metrics_});
+                                            .metrics = metrics_,
+                                            .trial = NewTrial("expiry")});
   archiver_->Start();
+  const milliseconds interval(config_.backup_rehearsal_interval_ms);
+  rehearser_.emplace(
+      std::move(rehearsed),
+      archive::Rehearser::Options{.interval = std::chrono::ceil<std::chrono::seconds>(interval),
+                                  .has_expiry = service_options_.archive_keep.count() > 0},
+      archive::Rehearser::Deps{.node = *node_,
+                               .trial = NewTrial("rehearsal"),
+                               .tasks = {pool, timers_, deps_.clock, deps_.logger, metrics_},
+                               .cancelled = archive_cancelled_.get_token()});
+  rehearser_->Start();
   OnStop("archive", [this] {
     // Without a URL the start has failed, and there was no push. A removed node has no replica.
     if (!url_.empty() && !WasRemoved(*node_)) {
@@ -493,6 +525,7 @@ Status Server::StartArchiver() {
     }
     archive_cancelled_.request_stop();
     archiver_->Stop();
+    rehearser_->Stop();
     archive_pool_->Stop();
   });
   return Ok();

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "archive/archiver.h"
+#include "archive/rehearser.h"
 #include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/node.h"
@@ -110,6 +111,7 @@ class Server {
   Status CheckReady() const;
   void StartWebhooks();
   Status StartArchiver();
+  archive::Trial NewTrial(std::string_view purpose);
   void OnStop(std::string_view name, std::function<void()> stop);
 
   Config& config_;
@@ -161,6 +163,7 @@ class Server {
   http::HttpOptions http_options_;
   std::stop_source archive_cancelled_;
   std::optional<archive::Archiver> archiver_;
+  std::optional<archive::Rehearser> rehearser_;
   std::optional<hooks::Scripts> scripts_;
   std::optional<oidc::Issuers> issuers_;
   std::unique_ptr<service::ServiceLayer> layer_;

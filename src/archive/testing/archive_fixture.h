@@ -55,9 +55,11 @@ class ArchiveFixture : public ::testing::Test {
             .metrics = world.metrics};
   }
   void Start(std::chrono::seconds keep = {}, env::FileSystem* files = nullptr) {
+    Archiver::Deps deps = DepsOf(world_, pool_);
+    deps.trial = NewTrial();
     archiver_.emplace(
         ArchiveFiles(std::make_unique<Folder>(target_, files != nullptr ? *files : world_.files)),
-        keep, DepsOf(world_, pool_));
+        keep, deps);
     archiver_->Start();
   }
   // A planned stop of the archiver.
@@ -165,6 +167,33 @@ class ArchiveFixture : public ::testing::Test {
   }
   bool RestoredHas(const std::string& name, const git::ObjectId& id) {
     return Restoration().Find(name).value()->objects().Contains(id).value();
+  }
+
+  // In this process. Opening a node takes longer than a trial, so the calls of one share it.
+  Trial NewTrial() {
+    const std::string data = folder_.path() + "/scratch-" + std::to_string(++restores_);
+    return [this, data, scratch = std::shared_ptr<cluster::World>()](
+               const TrialRequest& request) mutable -> Result<TrialReport> {
+      if (scratch == nullptr) {
+        scratch = std::make_shared<cluster::World>(data, cluster::LogMode::kRaft, 4);
+        scratch->launcher = &launcher_;
+        QUORATE_TRY(scratch->Open());
+      }
+      Result<TrialReport> report = RunTrial(files_, TrialRequest::Decode(request.Encode()).value(),
+                                            *scratch->node, [](std::size_t) { return Ok(); });
+      EXPECT_TRUE(scratch->Delete(request.repository.name));
+      return report;
+    };
+  }
+  // Replaces a segment by one that a faulty writer could have written: all its checksums are right.
+  void Rewrite(PartitionId partition, const std::string& path,
+               const std::function<void(Segment&)>& change) {
+    SegmentName name = SegmentName::Parse(path.substr(FolderOf(partition).size())).value();
+    Segment segment = ReadSegment(files_, partition, name).value().segment;
+    change(segment);
+    name.tag = DigestOfFile(segment.Encode());
+    ASSERT_TRUE(files_.Remove(path));
+    ASSERT_TRUE(files_.Write(FolderOf(partition) + name.ToString(), segment.Encode()));
   }
 
   // What CheckFiles() finds: "needed: ..." or "spare: ...".

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "archive/trial_records.h"
 #include "base/bytes.h"
 #include "base/host_port.h"
 #include "cluster/cluster_admin.h"
@@ -94,6 +95,30 @@ Json DescribeRise(const cluster::RiseDescription& rise) {
           {"waiting", rise.waiting}};
 }
 
+Json ReasonsJson(const archive::TrialSummary::Reasons& reasons) {
+  Json list = Json::array();
+  for (const auto& [what, reason] : reasons) {
+    list.push_back({{"what", what}, {"reason", reason}});
+  }
+  return list;
+}
+
+// The status must also answer while this node cannot read the meta partition.
+void AddTrials(const Frontend& frontend, Json& json) {
+  const auto trials = archive::SummarizeTrials(frontend.services.deps.node,
+                                               frontend.services.deps.clock.WallUnix());
+  if (!trials) {
+    json["unknown"] = trials.error().message();
+    return;
+  }
+  json["not_expired"] = trials->not_expired.empty() ? Json() : Json(trials->not_expired);
+  json["rehearsals"] = {{"interval_seconds", trials->interval.count()},
+                        {"oldest_seconds", trials->oldest.count()},
+                        {"pending", trials->pending},
+                        {"failing", ReasonsJson(trials->failing)},
+                        {"without_room", ReasonsJson(trials->without_room)}};
+}
+
 Result<Json> DescribeCluster(const Frontend& frontend) {
   const cluster::ClusterDescription cluster =
       QUORATE_TRY(frontend.services.deps.node.admin().DescribeCluster());
@@ -117,19 +142,16 @@ Result<Json> DescribeCluster(const Frontend& frontend) {
                {"advice", cluster.advice},          {"id", HexEncode(cluster.id)}};
   json["version_rise"] = cluster.rise ? DescribeRise(*cluster.rise) : Json();
   if (cluster.archive) {
-    Json failing = Json::array();
-    for (const auto& [what, reason] : cluster.archive->failing) {
-      failing.push_back({{"what", what}, {"reason", reason}});
-    }
     Json without = Json::array();
     for (const NodeId node : cluster.without_archive) {
       without.push_back(node.value);
     }
     json["archive"] = {
         {"behind_seconds", cluster.archive->seconds},
-        {"failing", std::move(failing)},
+        {"failing", ReasonsJson(cluster.archive->failing)},
         {"unknown", cluster.archive->unknown.empty() ? Json() : Json(cluster.archive->unknown)},
         {"nodes_without", std::move(without)}};
+    AddTrials(frontend, json["archive"]);
   }
   return json;
 }

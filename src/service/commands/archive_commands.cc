@@ -4,6 +4,7 @@
 #include "archive/identity.h"
 #include "archive/positions.h"
 #include "archive/renew.h"
+#include "archive/trial_records.h"
 #include "cluster/common/versions.h"
 
 namespace quorate::service {
@@ -41,7 +42,11 @@ Result<Lsn> RenewInArchive(const Services& services, cluster::Repository& reposi
   archive::ArchiveFiles files = QUORATE_TRY(
       archive::ArchiveFiles::Open(services.options.archive, services.deps.files, "renew"));
   QUORATE_TRY(archive::ArchiveIdentity::CheckIsOwn(files, node));
-  return archive::Renew(files, node, repository, services.deps.clock.WallUnix(), cancelled);
+  const Lsn based = QUORATE_TRY(
+      archive::Renew(files, node, repository, services.deps.clock.WallUnix(), cancelled));
+  // If this fails, the rehearsal follows within a day.
+  static_cast<void>(archive::RehearseAgain(node.meta(), repository.partition(), cancelled));
+  return based;
 }
 
 }  // namespace quorate::service

@@ -1790,4 +1790,13 @@ components:
         behind_seconds: {type: integer}
         unknown: {type: string, nullable: true}
         nodes_without: {type: array, items: {type: integer}}
+        not_expired: {type: string, nullable: true}
+        rehearsals:
+          type: object
+          properties:
+            interval_seconds: {type: integer}
+            oldest_seconds: {type: integer}
+            pending: {type: integer}
+            failing: {type: array, items: {type: object, properties: {what: {type: string}, reason: {type: string}}}}
+            without_room: {type: array, items: {type: object, properties: {what: {type: string}, reason: {type: string}}}}
         failing: {type: array, items: {type: object, properties: {what: {type: string}, reason: {type: string}}}}

@@ -146,6 +146,34 @@ groups:
         annotations:
           summary: "The archive may lack the changes of the last {{ $value | humanizeDuration }} on {{ $labels.instance }}."
           runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratearchivebehind
+      - alert: QuorateRehearsalFails
+        expr: max without (instance) (quorate_archive_rehearsals_failing) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} repositories cannot be restored from the archive."
+          runbook: /usr/share/doc/quorate/operating/monitoring.md#quoraterehearsalfails
+      - alert: QuorateRehearsalLacksRoom
+        expr: max without (instance) (quorate_archive_rehearsals_without_room) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} repositories are too large for a rehearsal of their restore."
+          runbook: /usr/share/doc/quorate/operating/monitoring.md#quoraterehearsallacksroom
+      - alert: QuorateRehearsalsBehind
+        expr: max without (instance) (quorate_archive_oldest_rehearsal_seconds > 1.5 * quorate_archive_rehearsal_interval_seconds)
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "A repository has not passed a rehearsal of its restore for {{ $value | humanizeDuration }}."
+          runbook: /usr/share/doc/quorate/operating/monitoring.md#quoraterehearsalsbehind
+      - alert: QuorateExpiryRefused
+        expr: max without (instance) (quorate_archive_expiry_refused) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Old files of the archive stay, because what replaces them is unproven."
+          runbook: /usr/share/doc/quorate/operating/monitoring.md#quorateexpiryrefused
       # Retries are up to 36 minutes apart, and the alert must last from one to the next. They also make up for the first
       # failure, which increase() misses.
       - alert: QuorateWebhooksFail

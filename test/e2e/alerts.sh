@@ -150,6 +150,12 @@ test_expect_success 'an archive that cannot be written' '
 test_expect_success 'derived: the same archive, with an age of 301 seconds' '
   derive unarchived late backup "s/^(quorate_archive_behind_seconds) .*/\1 301/" && check archived late --after 5 --fire QuorateArchiveBehind'
 
+test_expect_success 'derived: trial restores fail or lack room, and the oldest rehearsal is 46 days old' '
+  derive archived unproven backup "s/^(quorate_archive_(rehearsals_failing|rehearsals_without_room|expiry_refused)) .*/\1 1/
+    s/^(quorate_archive_oldest_rehearsal_seconds) .*/\1 $((46 * 86400))/" &&
+  check archived --after 65 --silent "QuorateRehearsal.+" QuorateExpiryRefused &&
+  check archived unproven --after 65 --fire QuorateRehearsalFails QuorateRehearsalLacksRoom QuorateRehearsalsBehind QuorateExpiryRefused'
+
 test_expect_success 'replicas with different histories' '
   eventually shows diverged quorate_replicas_kept 1 x y z && end x y z && check agreed diverged --after 1 --fire QuorateReplicaKept'
 

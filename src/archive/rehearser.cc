@@ -179,7 +179,8 @@ Status Rehearser::FindDue() {
 bool Rehearser::IsDue(const Rehearsal& record) const {
   const std::int64_t now = Now();
   if (record.not_before > now) {
-    return record.not_before > now + 2 * kRehearsalPauseMax.count();  // A wrong clock wrote it.
+    // No pause is so long, unless a clock was wrong or the interval was longer.
+    return record.not_before > now + 2 * std::min(kRehearsalPauseMax, options_.interval).count();
   }
   return record.state != Rehearsal::State::kPassed ||
          record.since + options_.interval.count() <= now;

@@ -30,13 +30,13 @@ class RehearserTest : public OneRepositoryFixture {
     });
   }
   // With a new Rehearser, as after a restart, until nothing is due.
-  TrialSummary RunOn(int day) {
+  TrialSummary RunOn(int day, const Rehearser::Options& options = {}) {
     world_.clock.ahead = days(day);
     const auto counted = [this](const TrialRequest& request) {
       ++trials_;
       return trial_(request);
     };
-    Rehearser rehearser(ArchiveFiles(std::make_unique<Folder>(target_, world_.files)), {},
+    Rehearser rehearser(ArchiveFiles(std::make_unique<Folder>(target_, world_.files)), options,
                         {.node = *world_.node,
                          .trial = counted,
                          .tasks = world_.env().TasksOn(pool_),
@@ -73,6 +73,10 @@ TEST_F(RehearserTest, EachRepositoryPassesOnceInAnIntervalAndSleepsOn) {
   EXPECT_LT(RunOn(32).oldest, days(1));
   EXPECT_EQ(world_.logger.Count("restore rehearsed"), 6);
   EXPECT_EQ(world_.node->FindOpenRepository("a"), nullptr);
+}
+
+TEST_F(RehearserTest, AShorterIntervalAppliesAtOnce) {
+  EXPECT_EQ(RunOn(0, {.interval = std::chrono::minutes(10)}).pending, 0U);
 }
 
 TEST_F(RehearserTest, ChangesAfterTheArchivedEntryAreNoDifference) {

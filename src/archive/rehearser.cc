@@ -267,11 +267,8 @@ Result<ArchivedRepository> Rehearser::FindInManifest(
   if (const auto found = find(); found != manifest_.end()) {
     return *found;
   }
-  // A manifest has each position within a minute.
-  const bool is_overdue =
-      position && position->segment.written + kRehearsalPauseMin.count() < Now();
-  return Error(is_overdue ? Code::kCorruption : Code::kUnavailable,
-               "the manifest lacks the repository or its present timeline");
+  // The manifest follows the position. If it never does, the archiver and the age of the rehearsal report that.
+  return Error(Code::kUnavailable, "the manifest lacks the repository or its present timeline");
 }
 
 Status Rehearser::Record(PartitionId partition, Rehearsal record, const Status& outcome,

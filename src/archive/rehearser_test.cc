@@ -130,6 +130,17 @@ TEST_F(RehearserTest, ALostMountIsNoVerdict) {
   EXPECT_EQ(trials_, 1);
 }
 
+TEST_F(RehearserTest, AManifestThatLagsIsNoVerdict) {
+  const PartitionId partition = repository_->partition();
+  ArchivedPosition position =
+      ReadContents(files_, {})->repositories.front().position.value_or(ArchivedPosition());
+  ++position.segment.timeline;
+  ASSERT_TRUE(RecordPositions(world_.node->meta(), {{partition, position}}, {}));
+  ASSERT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
+  EXPECT_EQ(RunOn(1).pending, 1U);
+  EXPECT_EQ(world_.logger.Count("rehearsal postponed"), 1);
+}
+
 TEST_F(RehearserTest, ARecordGoesWithItsRepository) {
   const std::string key = RehearsalKeyOf(repository_->partition());
   ASSERT_TRUE(world_.node->meta().LocalSnapshot()->FindKey(key).value());

@@ -43,6 +43,7 @@ struct ArchivedRepository {
   std::string
       displaced_from{};  // Not empty: another repository has this name, and `name` is a spare one.
   std::optional<Awaited> awaited{};
+  bool is_unlisted = false;  // It is newer than all manifests.
 };
 
 struct Contents {

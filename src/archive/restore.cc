@@ -81,6 +81,11 @@ class Restorer {
                       "one was renamed or deleted",
                       archived_.displaced_from));
     }
+    if (archived_.is_unlisted) {
+      restored_.warnings.emplace_back(
+          "it is newer than the newest manifest, so its default branch may be wrong, and later "
+          "changes of names and rights are missing");
+    }
     restored_.end = ApplyAndFinish();
     if (!restored_.end && restored_.end.error().code() == Code::kNotFound && !has_expired_) {
       restored_.end = Error(Code::kInternal, restored_.end.error().message());

@@ -249,6 +249,25 @@ TEST_F(RestoreTest, ARepositoryThatNeverArrivedIsNoEmptyOne) {
   EXPECT_TRUE(Restore()["a"].end);
 }
 
+TEST_F(RestoreTest, ARepositoryThatIsNewerThanAllManifestsComesBack) {
+  Push(*world_.Create("deleted").value(), "first");
+  ArchiveAll();
+  ASSERT_TRUE(world_.Delete("deleted"));
+  ArchiveAll();
+  const std::int64_t lost_from = Now();
+  const git::ObjectId main = Push(*world_.Create("new").value(), "first");
+  ArchiveAll();
+  const std::vector<ServerFileName> lost = ListServerFiles(files_, lost_from).value();
+  for (const ServerFileName& name : lost) {
+    ASSERT_TRUE(files_.Remove(name.path()));
+  }
+
+  const auto results = Restore();
+  EXPECT_FALSE(results.contains("deleted"));
+  EXPECT_THAT(results.at("new").warnings, ElementsAre(HasSubstr("newest manifest")));
+  EXPECT_EQ(RestoredMain("new"), main);
+}
+
 TEST_F(RestoreTest, ItGoesOnWhereverItWasInterrupted) {
   PushAndArchive(3);
   Restore({.lsn = Lsn{1}});

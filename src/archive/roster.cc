@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "archive/repository_files.h"
+#include "cluster/meta/catalog.h"
 
 namespace quorate::archive {
 namespace {
@@ -53,6 +54,7 @@ class RosterReader {
       AddOverwritten(before_damage, whole);
       AddAll(QUORATE_TRY(FindBySegments(server_.whole_until)));
     }
+    QUORATE_TRY(next == manifests.end() ? AddNewerThanManifests() : Ok());
     std::vector<ArchivedRepository> repositories;
     repositories.reserve(by_name_.size());
     for (auto& [name, repository] : by_name_) {
@@ -115,6 +117,25 @@ class RosterReader {
     return Ok();
   }
 
+  // The server ended before their manifest, or the newest manifests are lost. Partition numbers only rise.
+  Status AddNewerThanManifests() {
+    PartitionId highest{};
+    for (const auto& [key, value] : server_.records) {
+      if (key.starts_with(kRepositoryKeys)) {
+        const auto record = QUORATE_TRY(cluster::CatalogRecord::Decode(value));
+        highest = std::max(highest, record.partition);
+      }
+    }
+    ByPartition newer = QUORATE_TRY(FindBySegments(server_.last.unix_micros, highest));
+    for (auto& [partition, repository] : newer) {
+      if (QUORATE_TRY(HadFirstPush(repository))) {
+        repository.is_unlisted = true;
+        Add(std::move(repository));
+      }
+    }
+    return Ok();
+  }
+
   Result<ByPartition> ReadLater(const ServerFileName& next) const {
     const Result<ServerFile> file = ReadServerFile(files_, next);
     if (!file) {
@@ -153,10 +174,10 @@ class RosterReader {
   }
 
   // The unlisted repositories that have a position, or have changed since a time. The others were deleted.
-  Result<ByPartition> FindBySegments(std::int64_t since) const {
+  Result<ByPartition> FindBySegments(std::int64_t since, PartitionId above = {}) const {
     ByPartition found;
     for (const PartitionId partition : QUORATE_TRY(ListPartitions(files_))) {
-      const Timelines timelines = partitions_.contains(partition)
+      const Timelines timelines = partition <= above || partitions_.contains(partition)
                                       ? Timelines()
                                       : QUORATE_TRY(ListTimelines(files_, partition));
       const std::optional<Segment> segment =

@@ -99,5 +99,5 @@ class Template:
     def _stop(self, archives: bool = True) -> None:
         if archives:
             eventually(self._require_archived)
-        for node in self.cluster.nodes.values():
+        for node in reversed(self.cluster.nodes.values()):  # The leader stops last, so that it leads and archives after the next start.
             node.stop()

@@ -71,10 +71,12 @@ class ArchiveJudge:
             status = self.cluster.status()
             failing = set(status.archive_failures())
             names = {name for partition in status.json["partitions"] for name in partition["repositories"]}
+            failing |= {subject.name for subject in self.subjects if subject.failures}  # These must not fail the other cases.
             self._behind = names if failing - names else failing
             for subject in self.subjects:
                 require(subject.name in self._behind or self._has_last_push(subject), f"{subject.name} is not archived: {status.json['archive']}")
-            if not failing:
+            # A node that reports a damaged replica cannot compare it with the archive.
+            if not failing and all(subject.outcome != "reported" for subject in self.subjects):
                 status.require_archived()
 
         eventually(require_settled)

@@ -412,6 +412,18 @@ TEST_F(TransactionManagerTest, SyncedObjectsLetTheLogGo) {
   EXPECT_EQ(log().compacted(), applied);
 }
 
+TEST_F(TransactionManagerTest, ASyncCallsNoPartOfAPackDurable) {
+  Start({.log_bytes_kept = 0});
+  Create("refs/heads/main");
+  CommitLog();
+  const auto before = manager().status();
+  world_->packs.SetFlushed(before.applied.Next());  // That entry is being applied.
+
+  ASSERT_TRUE(manager().SyncObjects());
+
+  EXPECT_EQ(manager().status().objects_durable, before.objects_durable);
+}
+
 TEST_F(TransactionManagerTest, NothingIsDurableThatIsNotApplied) {
   Start();
 

@@ -23,9 +23,9 @@ void RecordObjectsDurable(PartitionId partition, Lsn lsn, kv::WriteBatch& batch)
 
 Status TransactionManager::SyncObjects() {
   QUORATE_TRY(status_->Serving());
-  const Lsn applied = applied_->lsn();
+  Lsn flushed = applied_->lsn();
   if (deps_.packs != nullptr) {
-    QUORATE_TRY(deps_.packs->Flush());
+    flushed = std::max(flushed, QUORATE_TRY(deps_.packs->Flush()));
   }
   if (deps_.files != nullptr && !QUORATE_PLANTED(options_.testing, skip_object_sync)) {
     Status synced = deps_.files->SyncFileSystem(deps_.root);
@@ -33,7 +33,9 @@ Status TransactionManager::SyncObjects() {
       return synced;
     }
   }
-  return ObjectsDurable(applied);
+  // A start drops a pack that goes beyond the record, with the objects of earlier entries in it. So the record covers the
+  // whole pack, or waits for the next sync.
+  return applied_->lsn() < flushed ? Ok() : ObjectsDurable(flushed);
 }
 
 Result<Lsn> TransactionManager::SyncObjectsDurable() {
@@ -79,6 +81,8 @@ void TransactionManager::ForgetLog() {
 }
 
 void TransactionManager::CompactTo(Lsn lsn) {
+  QUORATE_CHECK(lsn <=
+                status_->objects_durable());  // The log has the only durable copy of later objects.
   deps_.strand.Post([self = shared_from_this(), lsn] {
     self->deps_.strand.AssertCurrent();
     if (self->log_started_ && !self->log_stopping_ && !self->status_->fenced()) {

@@ -34,7 +34,9 @@ class FakePacks final : public PackInstaller {
                  std::unique_ptr<QuarantinedPack> local) override;
   // Installed packs are in files at once, and never torn.
   Status BeginRedo(Lsn /*durable*/) override { return Ok(); }
-  Result<Lsn> Flush() override { return Lsn{}; }
+  Result<Lsn> Flush() override { return flushed_; }
+  // Flush() claims to have written objects of this entry.
+  void SetFlushed(Lsn lsn) { flushed_ = lsn; }
   // It has packs, and knows no objects.
   Status CheckOrigin(PartitionId /*partition*/, Lsn /*lsn*/) override { return Ok(); }
   Status Drop(Lsn /*lsn*/, std::string_view /*names*/) override { return Ok(); }
@@ -92,6 +94,7 @@ class FakePacks final : public PackInstaller {
   void Release(const Sha256Digest& digest);
   void Tell(std::string_view what, const Sha256Digest& digest);
 
+  Lsn flushed_;
   std::vector<NamedPack> kept_;
   std::map<Sha256Digest, std::string> labels_;  // The names of packs in the event list.
   std::set<Sha256Digest> installed_;

@@ -2,12 +2,13 @@ find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 
 quorate_module(objects
-  HEADERS draft_objects.h drop_plan.h fetch_answer.h fetch_source.h fsck.h internal/bounded_objects.h internal/commit_graphs.h internal/find_lfs_pointers.h internal/lfs_part.h internal/negotiation.h internal/new_objects.h internal/pack_stream.h internal/pack_view.h internal/packed_objects.h internal/store_fetch_source.h lfs_pointers.h lfs_store.h lost_pack.h lru_map.h object_cache.h object_names.h object_store.h pack_installer.h pack_owner.h pack_selection.h
+  HEADERS connectivity.h derived_indexes.h draft_objects.h drop_plan.h fetch_answer.h fetch_source.h fsck.h internal/bounded_objects.h internal/commit_graphs.h internal/find_lfs_pointers.h internal/lfs_part.h internal/negotiation.h internal/new_objects.h internal/pack_stream.h internal/pack_view.h internal/packed_objects.h internal/store_fetch_source.h inventory.h lfs_pointers.h lfs_store.h lost_pack.h lru_map.h object_cache.h object_names.h object_store.h pack_installer.h pack_owner.h pack_selection.h
     quarantine_reader.h query_source.h store_copy.h store_source.h stored_object.h upkeep.h
     accepted_pack.h
     internal/ancestry.h
     internal/unsafe_options.h
     internal/commit_walk.h
+    internal/connectivity_check.h
     internal/drop_planner.h
     internal/drop_watch.h
     internal/dropped_objects.h
@@ -17,8 +18,10 @@ quorate_module(objects
     internal/git_child.h
     internal/git_readers.h
     internal/git_step.h
+    internal/index_guard.h
     internal/index_pack.h
     internal/install.h
+    internal/inventory_keeper.h
     internal/links.h
     internal/loose_objects.h
     internal/merge_plan.h
@@ -42,12 +45,14 @@ quorate_module(objects
     internal/upkeep.h
     internal/warning_lines.h
   SOURCES
+    derived_indexes.cc
     draft_objects.cc
     fetch_answer.cc
     internal/ancestry.cc
     internal/bounded_objects.cc
     internal/commit_graphs.cc
     internal/commit_walk.cc
+    internal/connectivity_check.cc
     internal/drop_planner.cc
     internal/drop_watch.cc
     internal/dropped_objects.cc
@@ -58,8 +63,10 @@ quorate_module(objects
     internal/git_child.cc
     internal/git_readers.cc
     internal/git_step.cc
+    internal/index_guard.cc
     internal/index_pack.cc
     internal/install.cc
+    internal/inventory_keeper.cc
     internal/links.cc
     internal/loose_objects.cc
     internal/merge_plan.cc
@@ -86,6 +93,7 @@ quorate_module(objects
     internal/unsynced_packs.cc
     internal/upkeep.cc
     internal/upkeep_dropped.cc
+    inventory.cc
     lfs_receiver.cc
     lfs_store.cc
     lfs_sweep.cc
@@ -117,6 +125,7 @@ quorate_module(objects
     object_store_test.cc
     side_packs_test.cc
     store_copy_test.cc
+    store_damage_test.cc
     testing/fake_packs_test.cc
     upkeep_test.cc
   TEST_DEPS env_testing objects_testing

@@ -100,13 +100,14 @@ TEST_P(FsckTest, TheObjectsOfAMissingPackAreNamed) {
   EXPECT_THAT(Found(), ElementsAre(pack + ": missing", first_.commit.ToHex() + ": missing commit"));
 }
 
-TEST_P(FsckTest, APackWithoutIndexIsNamedIfItsObjectsAreNeeded) {
-  const std::string pack = Pack(1);
+TEST_P(FsckTest, APackWithoutIndexIsNamedUntilItsLossIsAccepted) {
+  const std::string lost = Pack(1) + ": its index is missing";
   ASSERT_TRUE(files_.RemoveAll(packs() + Pack(1, ".idx")));
-  EXPECT_THAT(Found(), ElementsAre("refs/heads/main: points at " + second_.commit.ToHex() +
-                                       ", which is missing",
-                                   pack + ": its index is missing"));
+  EXPECT_THAT(Found(), ElementsAre(lost, "refs/heads/main: points at " + second_.commit.ToHex() +
+                                             ", which is missing"));
   refs_ = {{"refs/heads/main", first_.commit}};
+  EXPECT_THAT(Found(), ElementsAre(lost));
+  ASSERT_TRUE(store_->AcceptLoss({.references = {first_.commit}}));
   EXPECT_THAT(Found(), IsEmpty());
 }
 

@@ -10,6 +10,7 @@
 #include "git/pack_stream_check.h"
 #include "git/parsed_object.h"
 #include "objects/internal/ancestry.h"
+#include "objects/internal/connectivity_check.h"
 #include "objects/internal/drop_planner.h"
 #include "objects/internal/find_lfs_pointers.h"
 #include "objects/internal/find_references.h"
@@ -35,12 +36,11 @@ ObjectStore::ObjectStore(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {
 }
 ObjectStore::~ObjectStore() = default;
 
-Result<std::unique_ptr<ObjectStore>> ObjectStore::Open(std::string root, ObjectFormat format,
-                                                       env::FileSystem& files,
-                                                       env::ChildLauncher& children,
-                                                       env::Random& random,
-                                                       const ObjectStoreOptions& options) {
-  auto impl = std::make_unique<Impl>(std::move(root), format, files, children, random, options);
+Result<std::unique_ptr<ObjectStore>> ObjectStore::Open(
+    std::string root, ObjectFormat format, env::FileSystem& files, env::ChildLauncher& children,
+    env::Random& random, const ObjectStoreOptions& options, StoreOwner owner) {
+  auto impl = std::make_unique<Impl>(std::move(root), format, files, children, random, options,
+                                     std::move(owner));
   // Pushes and flushes of an earlier process.
   Status emptied = impl->files.RemoveAll(impl->incoming());
   if (!emptied) {
@@ -48,6 +48,7 @@ Result<std::unique_ptr<ObjectStore>> ObjectStore::Open(std::string root, ObjectF
   }
   QUORATE_TRY(impl->dropped.Load());
   QUORATE_TRY(impl->origin.Load());
+  QUORATE_TRY(impl->owner.inventory ? Ok() : impl->inventory.AdoptInfoFiles());
   return std::unique_ptr<ObjectStore>(new ObjectStore(std::move(impl)));
 }
 
@@ -64,6 +65,7 @@ std::string ObjectStore::objects_directory() const {
 }
 
 Result<ObjectStore::GitHold> ObjectStore::PrepareForGit() {
+  QUORATE_TRY(impl_->indexes.VerifyOnce());
   return QUORATE_TRY(impl_->ForGit()).hold;
 }
 
@@ -116,6 +118,7 @@ std::optional<bool> ObjectStore::IsAncestorNearby(const ObjectId& ancestor,
 }
 
 Status ObjectStore::BeginRedo(Lsn durable) {
+  impl_->inventory.ForgetAfter(durable);
   Status hidden = impl_->unsynced.SetAside(durable);
   impl_->packed.OnAllChanged();
   return hidden;
@@ -128,6 +131,7 @@ Result<Lsn> ObjectStore::Flush() {
   }
   QUORATE_TRY(impl_->dropped.Save());
   QUORATE_TRY(impl_->origin.Save());
+  QUORATE_TRY(impl_->inventory.Save(/*sync=*/false));
   return flushed;
 }
 
@@ -259,12 +263,14 @@ Result<StoreFigures> ObjectStore::Measure() {
 Status ObjectStore::WritePack(const std::vector<ObjectId>& tips, const std::vector<ObjectId>& known,
                               const std::function<Status(std::string_view)>& sink,
                               const std::stop_token& cancelled) {
+  QUORATE_TRY(CompareInventory());
   const internal::GitPlace place = QUORATE_TRY(impl_->ForGit());
-  const auto step =
-      QUORATE_TRY(internal::GitStep::Start(impl_->children, place, cancelled,
-                                           {"-c", "pack.threads=1", "pack-objects", "--revs",
-                                            "--thin", "--stdout", "--delta-base-offset", "--quiet"},
-                                           /*background=*/true));
+  const auto step = QUORATE_TRY(internal::GitStep::Start(
+      impl_->children, place, cancelled,
+      internal::WithoutDerivedIndexes({"-c", "pack.threads=1", "pack-objects", "--revs", "--thin",
+                                       "--stdout", "--no-use-bitmap-index", "--delta-base-offset",
+                                       "--quiet"}),
+      /*background=*/true));
   std::string input;
   for (const ObjectId& tip : tips) {
     input += tip.ToHex() + "\n";
@@ -294,9 +300,49 @@ Result<FsckReport> ObjectStore::Fsck(const FsckRequest& request) {
   return CatchExceptions([&] { return internal::Fsck(*impl_, request).Run(); });
 }
 
+Status ObjectStore::CompareInventory() {
+  return impl_->inventory.Compare();
+}
+
+bool ObjectStore::is_verified() const {
+  return impl_->inventory.is_verified();
+}
+
+Status ObjectStore::AdoptPacks() {
+  QUORATE_TRY(impl_->upkeep.AdoptPacks());
+  return impl_->inventory.Save(/*sync=*/false);
+}
+
+Status ObjectStore::MarkVerified() {
+  impl_->inventory.SetVerified(true);
+  return impl_->inventory.Save(/*sync=*/false);
+}
+
+Status ObjectStore::AcceptLoss(const ConnectivityRequest& request) {
+  impl_->packed.OnAllChanged();  // Open packs stay readable without their files.
+  QUORATE_TRY(internal::CheckConnectivity(*impl_, request));
+  impl_->inventory.ForgetMissingPacks();
+  QUORATE_TRY(impl_->inventory.AdoptInfoFiles());
+  return MarkVerified();
+}
+
+Status ObjectStore::CheckConnectivity(const ConnectivityRequest& request) {
+  QUORATE_TRY(CompareInventory());
+  return CatchExceptions([&] { return internal::CheckConnectivity(*impl_, request); });
+}
+
+Status ObjectStore::VerifyIndexes() {
+  return impl_->indexes.Verify();
+}
+
+Status ObjectStore::DiscardIndexes(const Error& why) {
+  return impl_->indexes.Discard(why);
+}
+
 Status ObjectStore::DropStagedExcept(const std::vector<NamedPack>& named) {
   QUORATE_TRY(impl_->unsynced.Remove());
   QUORATE_TRY(impl_->upkeep.RemoveLeftovers());
+  QUORATE_TRY(impl_->owner.inventory ? Ok() : impl_->upkeep.AdoptPacks());
   std::set<std::string> keep;
   for (const NamedPack& pack : named) {
     if (pack.kind == PackKind::kLfsFile) {

@@ -15,6 +15,7 @@
 // Safe from any thread; calls may block on the disk. docs/formats/objects.md.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -31,9 +32,11 @@
 #include "git/fsck_levels.h"
 #include "git/object.h"
 #include "git/object_id.h"
+#include "objects/connectivity.h"
 #include "objects/drop_plan.h"
 #include "objects/fsck.h"
 #include "objects/internal/unsafe_options.h"
+#include "objects/inventory.h"
 #include "objects/lfs_pointers.h"
 #include "objects/pack_installer.h"
 #include "objects/upkeep.h"
@@ -131,6 +134,7 @@ struct StoredFile {
 inline constexpr std::string_view kDroppedFile = "info/dropped";
 // The one that says with which objects a fork began.
 inline constexpr std::string_view kOriginFile = "info/origin";
+inline constexpr std::array kInfoFiles = {kDroppedFile, kOriginFile};
 // The name under which another node's store keeps a copy of the file `name`. Nothing: no store has a
 // file of that name.
 std::optional<std::string> NameOfCopy(std::string_view name);
@@ -138,11 +142,9 @@ std::optional<std::string> NameOfCopy(std::string_view name);
 class ObjectStore final : public PackInstaller {
  public:
   // Opens the store. Empties incoming/. A store has no files before it has objects.
-  static Result<std::unique_ptr<ObjectStore>> Open(std::string root, ObjectFormat format,
-                                                   env::FileSystem& files,
-                                                   env::ChildLauncher& children,
-                                                   env::Random& random,
-                                                   const ObjectStoreOptions& options);
+  static Result<std::unique_ptr<ObjectStore>> Open(
+      std::string root, ObjectFormat format, env::FileSystem& files, env::ChildLauncher& children,
+      env::Random& random, const ObjectStoreOptions& options, StoreOwner owner = {});
   ~ObjectStore() override;
 
   ObjectStore(const ObjectStore&) = delete;
@@ -248,6 +250,24 @@ class ObjectStore final : public PackInstaller {
   // Looks for missing and damaged objects (objects/internal/fsck.h). Blocks, for minutes with a large
   // store. Its errors mean that the check could not be made.
   Result<FsckReport> Fsck(const FsckRequest& request);
+
+  // kCorruption: a file of the inventory (inventory.h) is lost or has another size. Reads no pack.
+  Status CompareInventory();
+  bool is_verified() const;  // Inventory::verified
+  // Adds the packs in the folder to the inventory, with their present sizes.
+  Status AdoptPacks();
+  // After a check of connectivity.
+  Status MarkVerified();
+  // Stops expecting the files that are lost, if the check succeeds without them. Fails like CheckConnectivity().
+  Status AcceptLoss(const ConnectivityRequest& request);
+  // Follows the references to every object that they need (connectivity.h). Blocks, for minutes with a large store.
+  //   kCorruption    the store lacks one, or is damaged
+  //   kConflict      they need something of `request.removal`
+  //   kUnavailable   a later entry has removed objects; try again
+  Status CheckConnectivity(const ConnectivityRequest& request);
+  // Removes the derived indexes (derived_indexes.h) if one is damaged, or in any case. KeepUp() rebuilds them.
+  Status VerifyIndexes();
+  Status DiscardIndexes(const Error& why);
 
   // The first references of a view (git/view.h) that reach an object. Blocks, for minutes with a long history.
   Result<std::vector<std::string>> FindReferencesTo(const ObjectId& id, const std::string& view,

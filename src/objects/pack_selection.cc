@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "objects/internal/git_step.h"
+#include "objects/internal/index_guard.h"
 
 namespace quorate::git {
 
@@ -20,7 +21,8 @@ Result<std::string> PackSelected(const PackSelection& selection, env::FileSystem
   }
   std::string written = QUORATE_TRY(internal::GitStep::Run(
       children, place, selection.cancelled,
-      {"-c", "pack.threads=1", "pack-objects", "-q", "--delta-base-offset", packs + "/pack"},
+      internal::WithoutDerivedIndexes(
+          {"-c", "pack.threads=1", "pack-objects", "-q", "--delta-base-offset", packs + "/pack"}),
       names));
   if (written.ends_with('\n')) {
     written.pop_back();

@@ -65,6 +65,7 @@ Status StoreCopy::Run(ObjectSource& source) {
     return std::move(complete).error();
   }
   if (!complete || !*complete) {
+    extends_old_ = false;
     QUORATE_TRY(RemoveExcept(source.files()));
     QUORATE_TRY(CopyFiles(source, source.files()));
   }
@@ -74,7 +75,7 @@ Status StoreCopy::Run(ObjectSource& source) {
 
 // What says which objects of the packs this replica must not give away.
 Status StoreCopy::CopyRecords(ObjectSource& source) {
-  for (const std::string_view record : {kDroppedFile, kOriginFile}) {
+  for (const std::string_view record : kInfoFiles) {
     const std::string name(record);
     QUORATE_TRY(files_.RemoveAll(options_.to + "/" + name));
     have_.erase(name);
@@ -87,6 +88,7 @@ Status StoreCopy::CopyRecords(ObjectSource& source) {
 }
 
 Status StoreCopy::LinkOldPacks() {
+  QUORATE_TRY(options_.old->CompareInventory());
   const ObjectStore::GitHold hold = QUORATE_TRY(options_.old->PrepareForGit());
   const std::string from = options_.old->objects_directory();
   for (const StoredFile& file : QUORATE_TRY(options_.old->ListFiles())) {
@@ -99,6 +101,7 @@ Status StoreCopy::LinkOldPacks() {
     QUORATE_TRY(files_.Sync(options_.to + "/" + *name));
     have_.emplace(*name, file.size);
   }
+  extends_old_ = true;
   return Ok();
 }
 

@@ -49,6 +49,8 @@ class StoreCopy {
   Status Run(ObjectSource& source);
 
   std::uint64_t bytes_copied() const { return copied_; }
+  // Whether the new store has all packs of the older one.
+  bool extends_old() const { return extends_old_; }
 
  private:
   Status LinkOldPacks();
@@ -69,6 +71,7 @@ class StoreCopy {
   env::FileSystem& files_;
   env::Random& random_;
   bool linked_ = false;
+  bool extends_old_ = false;
   std::map<std::string, std::uint64_t> have_;  // Files that are complete and durable, with sizes.
   std::uint64_t copied_ = 0;
   std::uint64_t done_ = 0;  // Of the files that are being copied.

@@ -5,7 +5,6 @@
 #include <optional>
 #include <utility>
 
-#include "objects/lost_pack.h"
 #include "objects/pack_selection.h"
 
 namespace quorate::git {
@@ -34,10 +33,10 @@ Result<std::unique_ptr<StoreSource>> StoreSource::Open(ObjectStore& store, Deps 
                                                        std::stop_token cancelled) {
   ObjectStore::GitHold hold = QUORATE_TRY(store.PrepareForGit());
   QUORATE_TRY(store.Flush());  // Writes kDroppedFile.
-  QUORATE_TRY(CheckNoPackIsLost(deps.files, store.objects_directory() + "/pack"));
+  QUORATE_TRY(store.CompareInventory());
   std::vector<StoredFile> files = QUORATE_TRY(store.ListFiles());
   Records records;
-  for (const std::string_view record : {kDroppedFile, kOriginFile}) {
+  for (const std::string_view record : kInfoFiles) {
     const std::string name(record);
     const auto listed = std::ranges::find(files, name, &StoredFile::name);
     if (listed == files.end()) {

@@ -100,10 +100,15 @@ Status Plan::CheckReadable(const std::vector<PackFile>& packs) {
       return Error(Code::kCorruption, stem + " cannot be read");
     }
   }
+  for (const std::string& index : IndexesOf(context_, packs)) {
+    QUORATE_TRY(context_.ReportIfDamaged(VerifyChecksum(context_.files, context_.format, index)));
+  }
   return Ok();
 }
 
 Status Plan::Make(const DropRequest& request) {
+  QUORATE_TRY(context_.inventory.Compare());
+  QUORATE_TRY(context_.indexes.Verify());
   const GitPlace place = QUORATE_TRY(context_.ForGit());
   const std::vector<PackFile> before = QUORATE_TRY(ListPacks(context_.files, context_.packs()));
   QUORATE_TRY(CheckReadable(before));

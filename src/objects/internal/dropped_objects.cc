@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "objects/internal/write_synced.h"
+#include "objects/object_store.h"
 
 namespace quorate::git::internal {
 namespace {
@@ -119,8 +119,8 @@ Status DroppedObjects::Save() {
     AppendBigEndian64(text, newest_.value);
   }
   text += Names();
-  Status saved = text.size() == kFirstBytes.size() + 8 ? files_.RemoveAll(path_)
-                                                       : WriteSynced(files_, path_, text);
+  const bool is_empty = text.size() == kFirstBytes.size() + 8;
+  Status saved = inventory_.WriteInfoFile(kDroppedFile, is_empty ? std::string_view() : text);
   if (!saved) {
     const std::unique_lock lock(mutex_);
     changed_ = true;

@@ -19,6 +19,7 @@
 #include "base/result.h"
 #include "env/file_system.h"
 #include "git/object_id.h"
+#include "objects/internal/inventory_keeper.h"
 #include "objects/internal/name_set.h"
 
 namespace quorate::git::internal {
@@ -26,8 +27,13 @@ namespace quorate::git::internal {
 class DroppedObjects {
  public:
   // `path` is that of the file, whose directory exists when Save() is called.
-  DroppedObjects(std::string path, ObjectFormat format, env::FileSystem& files)
-      : path_(std::move(path)), format_(format), files_(files), names_(format) {}
+  DroppedObjects(std::string path, ObjectFormat format, env::FileSystem& files,
+                 InventoryKeeper& inventory)
+      : path_(std::move(path)),
+        format_(format),
+        files_(files),
+        inventory_(inventory),
+        names_(format) {}
 
   // kCorruption: the file cannot be read.
   Status Load();
@@ -46,13 +52,14 @@ class DroppedObjects {
   // No file has any of those that entries up to `newest` have removed.
   void Forget(Lsn newest);
 
-  // Writes what has changed. The file is durable, its name is with the next sync of the file system.
+  // Writes what has changed, durably.
   Status Save();
 
  private:
   const std::string path_;
   const ObjectFormat format_;
   env::FileSystem& files_;
+  InventoryKeeper& inventory_;
 
   Mutex saving_;  // Held while the file is written, so that the newest state is the last one.
   std::atomic<bool> any_{false};

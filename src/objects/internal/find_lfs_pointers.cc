@@ -108,6 +108,10 @@ class LfsPointerScan final : public UnusedLfsFiles {
 
 }  // namespace
 
+Result<std::optional<LfsPointer>> ReadLfsPointer(StoreContext& context, const ObjectId& id) {
+  return ParseLfsPointer(QUORATE_TRY(ReadPossiblePointer(context, id)));
+}
+
 std::unique_ptr<UnusedLfsFiles> NewUnusedLfsFiles(StoreContext& context,
                                                   std::stop_token cancelled) {
   return std::make_unique<LfsPointerScan>(context, std::move(cancelled));
@@ -121,9 +125,10 @@ Status ForEachLfsPointer(StoreContext& context, const std::vector<ObjectId>& tip
   const GitPlace place = QUORATE_TRY(context.ForGit());
   const auto walk = QUORATE_TRY(GitStep::Start(
       context.children, place, cancelled,
-      {"rev-list", "--objects",
-       fmt::format("--filter=combine:object:type=blob+blob:limit={}", kLfsPointerBytesEnd),
-       "--stdin"},
+      WithoutDerivedIndexes(
+          {"rev-list", "--objects",
+           fmt::format("--filter=combine:object:type=blob+blob:limit={}", kLfsPointerBytesEnd),
+           "--stdin"}),
       /*background=*/true));
   std::string input;
   for (const ObjectId& tip : tips) {
@@ -136,8 +141,7 @@ Status ForEachLfsPointer(StoreContext& context, const std::vector<ObjectId>& tip
     if (!id) {
       return Error(Code::kInternal, "git rev-list printed a line without an id");
     }
-    const std::optional<LfsPointer> pointer =
-        ParseLfsPointer(QUORATE_TRY(ReadPossiblePointer(context, *id)));
+    const std::optional<LfsPointer> pointer = QUORATE_TRY(ReadLfsPointer(context, *id));
     return pointer ? visit(*pointer, *id, line.substr(std::min(hex.size() + 1, line.size())))
                    : Ok();
   };

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <stop_token>
 #include <vector>
 
@@ -14,6 +15,9 @@ namespace quorate::git {
 namespace internal {
 
 struct StoreContext;
+
+// Nothing: the object is not a pointer. kCorruption: it cannot be read.
+Result<std::optional<LfsPointer>> ReadLfsPointer(StoreContext& context, const ObjectId& id);
 
 std::unique_ptr<UnusedLfsFiles> NewUnusedLfsFiles(StoreContext& context, std::stop_token cancelled);
 Status ForEachLfsPointer(StoreContext& context, const std::vector<ObjectId>& tips,

@@ -71,8 +71,13 @@ std::string_view TakeWord(std::string_view& text) {
 }  // namespace
 
 Result<FsckReport> Fsck::Run() {
+  QUORATE_TRY(context_.PrepareAgain());
+  QUORATE_TRY(context_.indexes.Verify());
   GitPlace place = QUORATE_TRY(context_.ForGit());  // Keeps the packs that are here now.
   place.git_dir = request_.view;
+  for (const Damage& lost : context_.inventory.ListLost()) {
+    Add(lost.kind, lost.name, lost.reason);
+  }
   QUORATE_TRY(CheckPacks());
   QUORATE_TRY(CheckLooseObjects());
   QUORATE_TRY(CheckReferences(place));
@@ -186,8 +191,8 @@ Status Fsck::CheckReferences(const GitPlace& place) {
   const std::uint64_t found_before = report_.found;
   const int status = QUORATE_TRY(RunGit(
       place,
-      {"-c", "core.commitGraph=false", "-c", "core.multiPackIndex=false", "fsck",
-       "--connectivity-only", "--no-dangling", "--no-reflogs", "--progress"},
+      WithoutDerivedIndexes(
+          {"fsck", "--connectivity-only", "--no-dangling", "--no-reflogs", "--progress"}),
       [this](std::string_view line) {
         if (TakePrefix(line, "missing ")) {  // "missing blob <id>"
           const std::string type(TakeWord(line));
@@ -235,12 +240,13 @@ void Fsck::ReadFsckError(std::string_view line) {
 }
 
 // Git does not see such a pack. After a crash one may be left over, so it matters only if objects are
-// missing.
+// missing. Those of the inventory are named already.
 Status Fsck::NamePacksWithoutIndex() {
   for (const std::string& name : QUORATE_TRY(context_.files.List(context_.packs()))) {
     if (name.ends_with(kPackSuffix)) {
       const std::string stem = name.substr(0, name.size() - kPackSuffix.size());
-      if (!context_.files.Exists(context_.packs() + "/" + stem + std::string(kIndexSuffix))) {
+      if (!context_.inventory.HasPack(stem) &&
+          !context_.files.Exists(context_.packs() + "/" + stem + std::string(kIndexSuffix))) {
         Add(Damage::Kind::kPack, name, "its index is missing");
       }
     }

@@ -1,5 +1,7 @@
 // Fsck: looks for damage in a store, with stock Git.
 //
+//   indexes      damaged derived indexes are removed, and do not count as damage
+//   inventory    the store has each file that it should have
 //   packs        `git index-pack --verify` reads every byte of every pack, and hashes its objects
 //   loose        each object is read, and hashed
 //   references   `git fsck --connectivity-only` follows them to every object that they need

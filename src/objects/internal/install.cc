@@ -41,9 +41,10 @@ Status AddRecent(StoreContext& context, Lsn lsn, const PackRecord& record,
 }
 
 // A pack has its place. It may have brought dropped objects again.
-Status NotePack(StoreContext& context, const PackRecord& record) {
+Status NotePack(StoreContext& context, Lsn lsn, const PackRecord& record) {
   context.packed.OnChanged(InstalledName(record.digest));
   context.drop_watch.OnPack(InstalledName(record.digest));
+  QUORATE_TRY(context.inventory.AddPack(InstalledName(record.digest), lsn));
   if (!context.dropped.any()) {
     return Ok();
   }
@@ -73,7 +74,7 @@ Status MoveIntoPlace(StoreContext& context, Lsn lsn, const PackRecord& record,
   QUORATE_FAULT("git.install_between_files");
   QUORATE_TRY(context.files.Rename(index, installed_index));
 
-  return NotePack(context, record);
+  return NotePack(context, lsn, record);
 }
 
 // The pack stays a pack. kInvalidArgument: it is thin.
@@ -157,7 +158,7 @@ Status InstallStaged(StoreContext& context, Lsn lsn, const PackRecord& record,
     return Error(Code::kCorruption, "it has " + std::to_string(size) + " bytes instead of " +
                                         std::to_string(record.size));
   }
-  return NotePack(context, record);
+  return NotePack(context, lsn, record);
 }
 
 }  // namespace

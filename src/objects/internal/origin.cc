@@ -2,10 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <filesystem>
 #include <sstream>
 
-#include "objects/internal/write_synced.h"
+#include "objects/object_store.h"
 
 namespace quorate::git::internal {
 namespace {
@@ -38,9 +37,7 @@ Status Origin::Set(PartitionId partition, Lsn lsn) {
   partition_ = partition;
   lsn_ = lsn;
   strangers_ = true;
-  QUORATE_TRY(Write());
-  QUORATE_TRY(files_.Sync(path_));
-  return files_.Sync(std::filesystem::path(path_).parent_path().string());
+  return Write();
 }
 
 bool Origin::Is(PartitionId partition, Lsn lsn) const {
@@ -65,9 +62,9 @@ Status Origin::Save() {
 }
 
 Status Origin::Write() {
-  return WriteSynced(files_, path_,
-                     fmt::format("{}{} {} {}\n", kFirstLine, partition_.value, lsn_.value,
-                                 strangers_ ? kStrangers : kClean));
+  return inventory_.WriteInfoFile(
+      kOriginFile, fmt::format("{}{} {} {}\n", kFirstLine, partition_.value, lsn_.value,
+                               strangers_ ? kStrangers : kClean));
 }
 
 }  // namespace quorate::git::internal

@@ -14,13 +14,15 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "env/file_system.h"
+#include "objects/internal/inventory_keeper.h"
 
 namespace quorate::git::internal {
 
 class Origin {
  public:
   // `path` is that of the file, whose directory exists when anything is written.
-  Origin(std::string path, env::FileSystem& files) : path_(std::move(path)), files_(files) {}
+  Origin(std::string path, env::FileSystem& files, InventoryKeeper& inventory)
+      : path_(std::move(path)), files_(files), inventory_(inventory) {}
 
   // kCorruption: the file cannot be read.
   Status Load();
@@ -32,7 +34,7 @@ class Origin {
 
   bool has_strangers() const { return strangers_; }
   void SetClean();
-  // Writes what SetClean() has changed. Not durable.
+  // Writes what SetClean() has changed, durably.
   Status Save();
 
  private:
@@ -40,6 +42,7 @@ class Origin {
 
   const std::string path_;
   env::FileSystem& files_;
+  InventoryKeeper& inventory_;
 
   std::atomic<bool> strangers_{false};
   mutable Mutex mutex_;  // Guards what follows.

@@ -1,12 +1,14 @@
 #include "objects/internal/pack_files.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <optional>
 #include <string_view>
 #include <utility>
 
 #include "base/bytes.h"
 #include "git/chunk_table.h"
+#include "git/pack_format.h"
 #include "objects/internal/name_set.h"
 
 namespace quorate::git::internal {
@@ -167,6 +169,34 @@ Status CheckKeepsAll(env::FileSystem& files, ObjectFormat format, const std::str
       return Error(Code::kCorruption, "object " + HexEncode(source.next) + " is not in " + kept);
     }
     QUORATE_TRY(advance(std::move(source)));
+  }
+  return Ok();
+}
+
+Status VerifyChecksum(env::FileSystem& files, ObjectFormat format, const std::string& path,
+                      const std::function<bool()>& cancelled) {
+  constexpr std::size_t kReadBytes = 256 << 10;
+  TrailerCheck check(format);
+  for (std::uint64_t at = 0; !cancelled || !cancelled(); at += kReadBytes) {
+    const Result<std::string> piece = files.ReadRange(path, at, kReadBytes);
+    if (!piece) {
+      return Error(Code::kCorruption, piece.error().message());
+    }
+    check.Update(*piece);
+    if (piece->size() < kReadBytes) {
+      return check.Finish()
+                 ? Ok()
+                 : Status(Error(Code::kCorruption, path + " does not match its checksum"));
+    }
+  }
+  return Error(Code::kCancelled, "the check was cancelled");
+}
+
+Status SyncStoreFolders(env::FileSystem& files, const std::string& folder) {
+  constexpr int kLevels = 4;  // partitions/ID/objects/FOLDER
+  std::filesystem::path path = folder;
+  for (int level = 0; level < kLevels; ++level, path = path.parent_path()) {
+    QUORATE_TRY(files.Sync(path.string()));
   }
   return Ok();
 }

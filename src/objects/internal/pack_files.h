@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,13 @@ Result<std::vector<PackFile>> ListPacks(env::FileSystem& files, const std::strin
 // indexes. `dropped` are raw names, in order. Reads them in pieces: memory does not grow with the number of objects.
 Status CheckKeepsAll(env::FileSystem& files, ObjectFormat format, const std::string& kept,
                      const std::vector<std::string>& old, const std::string& dropped = {});
+
+// For a file that ends with the checksum of its other bytes. kCorruption: it is damaged, or cannot be read.
+Status VerifyChecksum(env::FileSystem& files, ObjectFormat format, const std::string& path,
+                      const std::function<bool()>& cancelled = {});
+
+// Syncs a folder of an object directory. The store may be new, so this includes the folders that lead to it.
+Status SyncStoreFolders(env::FileSystem& files, const std::string& folder);
 
 // What a multi-pack-index covers.
 struct MultiPackIndex {

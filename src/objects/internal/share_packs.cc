@@ -57,6 +57,7 @@ void ShareIndexes(StoreContext& from, StoreContext& to) {
 Status SharePacks(StoreContext& from, StoreContext& to) {
   const GitPlace hold =
       QUORATE_TRY(from.ForGit());  // Everything is in a file, and none is removed.
+  QUORATE_TRY(from.inventory.Compare());
   QUORATE_TRY(to.Prepare());
   for (const StoredFile& file : QUORATE_TRY(ListObjectFiles(from))) {
     if (file.name == kDroppedFile || file.name == kOriginFile) {
@@ -74,7 +75,8 @@ Status SharePacks(StoreContext& from, StoreContext& to) {
                                     std::filesystem::path(to.root).parent_path().string()}) {
     QUORATE_TRY(to.files.Sync(folder));
   }
-  return Ok();
+  to.inventory.SetVerified(from.inventory.is_verified());
+  return to.upkeep.AdoptPacks();
 }
 
 }  // namespace quorate::git::internal

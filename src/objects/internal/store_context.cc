@@ -99,7 +99,8 @@ void ApprovedFiles::Add(const std::vector<SpecialFile>& files, const FsckLevels&
 
 StoreContext::StoreContext(std::string root_directory, ObjectFormat object_format,
                            env::FileSystem& file_system, env::ChildLauncher& launcher,
-                           env::Random& randomness, const ObjectStoreOptions& limits)
+                           env::Random& randomness, const ObjectStoreOptions& limits,
+                           StoreOwner its_owner)
     : root(std::move(root_directory)),
       format(object_format),
       files(file_system),
@@ -107,12 +108,13 @@ StoreContext::StoreContext(std::string root_directory, ObjectFormat object_forma
       random(randomness),
       options(limits),
       cache(limits.cache != nullptr ? limits.cache : std::make_shared<ObjectCache>(kOwnCacheBytes)),
+      owner(std::move(its_owner)),
       recent(limits.recent_packs_max),
       loose(objects(), object_format, file_system),
       packed(packs(), object_format, file_system, *cache),
       graphs(objects() + "/info/commit-graphs", object_format, file_system),
-      dropped(objects() + "/" + std::string(kDroppedFile), object_format, file_system),
-      origin(objects() + "/" + std::string(kOriginFile), file_system),
+      dropped(objects() + "/" + std::string(kDroppedFile), object_format, file_system, inventory),
+      origin(objects() + "/" + std::string(kOriginFile), file_system, inventory),
       reader(&recent, &loose, packed, &dropped),
       flush(*this),
       unsynced(packs(), file_system),
@@ -131,6 +133,21 @@ Status StoreContext::Prepare() {
   QUORATE_TRY(WriteGitDirectory());
   prepared_ = true;
   return Ok();
+}
+
+Status StoreContext::PrepareAgain() {
+  {
+    const MutexLock lock(prepare_mutex_);
+    prepared_ = false;
+  }
+  return Prepare();
+}
+
+Status StoreContext::ReportIfDamaged(Status status) const {
+  if (!status && status.error().code() == Code::kCorruption) {
+    owner.on_damage(status.error());
+  }
+  return status;
 }
 
 // A repository for our own children: they insist on one. It has no references and no objects.

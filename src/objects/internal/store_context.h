@@ -24,6 +24,8 @@
 #include "objects/internal/flush.h"
 #include "objects/internal/git_child.h"
 #include "objects/internal/git_readers.h"
+#include "objects/internal/index_guard.h"
+#include "objects/internal/inventory_keeper.h"
 #include "objects/internal/loose_objects.h"
 #include "objects/internal/object_reader.h"
 #include "objects/internal/origin.h"
@@ -86,7 +88,7 @@ class ApprovedFiles {
 struct StoreContext {
   StoreContext(std::string root_directory, ObjectFormat object_format, env::FileSystem& file_system,
                env::ChildLauncher& launcher, env::Random& randomness,
-               const ObjectStoreOptions& limits);
+               const ObjectStoreOptions& limits, StoreOwner its_owner = {});
 
   std::string objects() const { return root + "/objects"; }
   std::string packs() const { return root + "/objects/pack"; }
@@ -95,11 +97,15 @@ struct StoreContext {
   std::string git_dir() const { return root + "/git"; }
   // Makes the directories of the store, unless they are there. A store without objects has none.
   Status Prepare();
+  // The same, for directories that were lost since.
+  Status PrepareAgain();
   // Where a git process finds all objects of the store, those that were installed before the call.
   // The result is kept until the process has ended. Blocks.
   Result<GitPlace> ForGit();
   // Makes a file of objects/pack/. Not durable.
   Status PlaceFile(const std::string& name, std::string_view bytes);
+  // Returns `status`. The owner hears of it if it is kCorruption.
+  Status ReportIfDamaged(Status status) const;
 
   std::string StagedPath(const Sha256Digest& digest, std::string_view suffix) const;
   std::string InstalledPath(const Sha256Digest& digest, std::string_view suffix) const;
@@ -111,6 +117,9 @@ struct StoreContext {
   env::Random& random;
   const ObjectStoreOptions options;
   const std::shared_ptr<ObjectCache> cache;
+  const StoreOwner owner;
+  InventoryKeeper inventory{objects(), files, owner};
+  IndexGuard indexes{*this};
   GitReaders git_readers;
   RecentObjects recent;
   LooseObjects loose;

@@ -56,7 +56,10 @@ class StoreFetchSource final : public QuerySource {
     });
   }
 
-  Result<GitPlace> FindPlace() override { return context_.ForGit(); }
+  Result<GitPlace> FindPlace() override {
+    QUORATE_TRY(context_.indexes.VerifyOnce());
+    return context_.ForGit();
+  }
 
  private:
   StoreContext& context_;

@@ -1,12 +1,12 @@
 #include "objects/internal/upkeep.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <limits>
 #include <set>
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "base/fault_point.h"
 #include "base/planted.h"
 #include "env/posix/hard_link.h"
@@ -130,6 +130,26 @@ bool Upkeep::KeepFor(const std::string& pack, Lsn entry) {
   return !retired_.contains(pack);
 }
 
+Status Upkeep::AddToInventory(const std::string& pack, Lsn entry) {
+  const MutexLock lock(mutex_);
+  return retired_.contains(pack) ? Ok() : context_.inventory.AddPack(pack, entry);
+}
+
+Status Upkeep::AdoptPacks() {
+  const MutexLock lock(mutex_);  // No pack is retired or removed meanwhile.
+  Result<std::vector<std::string>> names = context_.files.List(context_.packs());
+  if (!names && names.error().code() == Code::kNotFound) {
+    return Ok();
+  }
+  for (const std::string& name : QUORATE_TRY(names)) {
+    const std::string pack = name.substr(0, name.rfind('.'));
+    if (name.starts_with("pack-") && name.ends_with(".idx") && !retired_.contains(pack)) {
+      context_.inventory.AdoptPack(pack);
+    }
+  }
+  return Ok();
+}
+
 // The packs in use. Those that only wait for the last reader to end have been replaced.
 Result<std::vector<PackFile>> Upkeep::List() {
   std::vector<PackFile> packs = QUORATE_TRY(ListPacks(context_.files, context_.packs()));
@@ -180,7 +200,7 @@ Result<UpkeepReport> Upkeep::RunSteps(const UpkeepRequest& request) {
     packs.clear();
   }
   QUORATE_TRY(WriteIndexes(packs, request, without_dropped));
-  Retire(packs);
+  QUORATE_TRY(Retire(packs));
   QUORATE_TRY(RemoveRetired());
   QUORATE_TRY(ForgetDropped(newest_drop, request));
   return report;
@@ -290,6 +310,9 @@ Result<std::string> Upkeep::Join(const std::vector<PackFile>& packs, const Upkee
   for (const PackFile& pack : packs) {
     names.push_back(pack.name + ".pack");
     old.push_back(context_.packs() + "/" + pack.name + ".idx");
+    // Git takes the names of the objects from the index, and verifies their bytes by it.
+    QUORATE_TRY(
+        context_.ReportIfDamaged(VerifyChecksum(context_.files, context_.format, old.back())));
   }
   const std::string scratch = ScratchPath("");
   // To learn the paths of objects, Git walks from their commits as far as it can. So it sees only these packs.
@@ -309,7 +332,8 @@ Result<std::string> Upkeep::Join(const std::vector<PackFile>& packs, const Upkee
   const std::string input =
       without_dropped ? QUORATE_TRY(NamesWithoutDropped(packs)) : JoinLines(names);
   std::string written = QUORATE_TRY(GitStep::Run(context_.children, place, request.cancelled,
-                                                 std::move(arguments), input, /*background=*/true));
+                                                 WithoutDerivedIndexes(std::move(arguments)), input,
+                                                 /*background=*/true));
   QUORATE_TRY(context_.files.RemoveAll(alone));
   if (written.ends_with('\n')) {
     written.pop_back();
@@ -349,15 +373,8 @@ Status Upkeep::Publish(const std::string& scratch, const std::string& name) {
   QUORATE_TRY(context_.files.Rename(scratch + ".idx", path + ".idx"));
   context_.packed.OnChanged(name);
   QUORATE_TRY(context_.files.RemoveAll(arriving));
-  return SyncFolders();
-}
-
-// The names of all packs are durable then. The store may be new, so this includes the folders that lead to them.
-Status Upkeep::SyncFolders() {
-  QUORATE_TRY(context_.files.Sync(context_.packs()));
-  QUORATE_TRY(context_.files.Sync(context_.objects()));
-  QUORATE_TRY(context_.files.Sync(context_.root));
-  return context_.files.Sync(std::filesystem::path(context_.root).parent_path().string());
+  QUORATE_TRY(SyncStoreFolders(context_.files, context_.packs()));
+  return context_.inventory.AddPack(name, Lsn{});
 }
 
 // A process that starts from now on must not find a `replaced` pack in an index.
@@ -377,12 +394,15 @@ Status Upkeep::WriteIndexes(const std::vector<PackFile>& replaced, const UpkeepR
   });
   const bool is_due = IsIndexDue(packs, ReadMultiPackIndex(context_.files, context_.packs()),
                                  context_.options.indexed_objects_min);
-  if (packs.empty() || (!is_due && !lacks_bitmap_)) {
+  const bool incomplete = !request.tips.empty() && QUORATE_TRY(context_.indexes.AreIncomplete());
+  if (packs.empty() || (!is_due && !incomplete)) {
     return Ok();
   }
   Tell(request, "indexing " + std::to_string(CountObjects(packs)) + " objects");
-  QUORATE_TRY(SyncFolders());  // The index is durable below, and so are the names of its packs.
-  return WriteMultiPackIndex(packs, request, without_dropped);
+  // The index is durable below, and so are the names of its packs.
+  QUORATE_TRY(SyncStoreFolders(context_.files, context_.packs()));
+  return context_.indexes.Renew(
+      [&] { return WriteMultiPackIndex(packs, request, without_dropped); });
 }
 
 Status Upkeep::WriteMultiPackIndex(const std::vector<PackFile>& packs, const UpkeepRequest& request,
@@ -417,11 +437,11 @@ Status Upkeep::WriteMultiPackIndex(const std::vector<PackFile>& packs, const Upk
   std::vector<std::string> with_bitmap = arguments;
   with_bitmap.insert(with_bitmap.end(), {"--bitmap", "--refs-snapshot=" + snapshot});
   // Git refuses a bitmap if a commit builds on one from a small push that is not in `packs`. The next run tries again.
-  lacks_bitmap_ = !tips.empty() && !write(with_bitmap);
+  const bool has_bitmap = !tips.empty() && write(with_bitmap);
   if (request.cancelled.stop_requested()) {
     return Error(Code::kCancelled, "upkeep was stopped");
   }
-  if (tips.empty() || lacks_bitmap_) {
+  if (!has_bitmap) {
     QUORATE_TRY(write(arguments));
   }
   if (!tips.empty()) {
@@ -460,18 +480,23 @@ Result<StoreFigures> Upkeep::Measure() {
   return figures;
 }
 
-void Upkeep::Retire(const std::vector<PackFile>& packs) {
+Status Upkeep::Retire(const std::vector<PackFile>& packs) {
   std::vector<std::string> names;
-  const MutexLock lock(mutex_);
+  MutexLock lock(mutex_);
   for (const PackFile& pack : packs) {
     if (!installed_.contains(pack.name)) {  // The log has brought the pack again meanwhile.
       names.push_back(pack.name);
       retired_.insert(pack.name);
+      context_.inventory.ForgetPack(pack.name);
     }
   }
+  lock.Unlock();
   if (!names.empty()) {
+    // Otherwise a start after a power cut could take the removed packs for lost ones.
+    QUORATE_TRY(context_.inventory.Save(/*sync=*/true));
     context_.git_readers.Retire(std::move(names));
   }
+  return Ok();
 }
 
 // A crash leaves them where they are, and the next run joins them again.
@@ -481,6 +506,7 @@ Status Upkeep::RemoveRetired() {
     if (retired_.erase(name) == 0) {
       continue;  // The log has brought the pack again.
     }
+    QUORATE_CHECK(!context_.inventory.HasPack(name));
     // A pack without an index may be all that is left of somebody's work after a fault of the disk, so
     // nothing that finds one may remove it. This one is known by its name if the process ends here.
     const std::string path = context_.packs() + "/" + name;

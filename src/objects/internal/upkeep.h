@@ -49,6 +49,10 @@ class Upkeep {
   // before, and waits for its removal.
   bool KeepFor(const std::string& pack, Lsn entry);
 
+  // Both leave out packs that were replaced. The first adds a new pack, and the second all that are in the folder.
+  Status AddToInventory(const std::string& pack, Lsn entry);
+  Status AdoptPacks();
+
  private:
   Result<UpkeepReport> RunSteps(const UpkeepRequest& request);
   Result<bool> HasLooseObjects();
@@ -66,16 +70,14 @@ class Upkeep {
   Status Publish(const std::string& scratch, const std::string& name);
   Status WriteIndexes(const std::vector<PackFile>& replaced, const UpkeepRequest& request,
                       bool without_dropped);
-  Status SyncFolders();
   Status WriteMultiPackIndex(const std::vector<PackFile>& packs, const UpkeepRequest& request,
                              bool without_dropped);
   Result<std::vector<PackFile>> List();
-  void Retire(const std::vector<PackFile>& packs);
+  Status Retire(const std::vector<PackFile>& packs);
   Status RemoveRetired();
   Status RemoveReplaced(const std::string& path);  // REQUIRES: mutex_ is held.
 
   StoreContext& context_;
-  bool lacks_bitmap_ = false;                                        // Used by Run() alone.
   Mutex mutex_;                                                      // Guards what follows.
   std::map<std::string, Lsn> installed_ QUORATE_GUARDED_BY(mutex_);  // Packs that the log may name.
   std::set<std::string> retired_ QUORATE_GUARDED_BY(mutex_);  // Packs that wait for their removal.

@@ -28,6 +28,8 @@ Result<std::vector<PackFile>> Upkeep::FindDropped(const std::vector<PackFile>& p
   if (!context_.dropped.any() || !IsDropDurable(request)) {
     return found;
   }
+  QUORATE_TRY(
+      context_.inventory.Compare());  // An older list may name objects that were pushed again.
   const std::string dropped = context_.dropped.Names();
   for (const PackFile& pack : packs) {
     const std::string path = context_.packs() + "/" + pack.name;

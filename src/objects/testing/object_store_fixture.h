@@ -49,7 +49,8 @@ class ObjectStoreFixture : public ::testing::TestWithParam<ObjectFormat> {
       EXPECT_TRUE(store_->Flush());
     }
     store_.reset();
-    store_ = ObjectStore::Open(root(), GetParam(), files_, children_, random_, options_).value();
+    store_ =
+        ObjectStore::Open(root(), GetParam(), files_, children_, random_, options_, owner_).value();
   }
 
   // Feeds a pack in pieces of `piece` bytes, and finishes it.
@@ -149,6 +150,7 @@ class ObjectStoreFixture : public ::testing::TestWithParam<ObjectFormat> {
   env::PosixChildLauncher children_;
   SharedRandom random_;
   ObjectStoreOptions options_;
+  StoreOwner owner_;
   std::unique_ptr<ObjectStore> store_;
   Lsn newest_;  // Entry that was installed.
   std::unique_ptr<PackReceiver> receiver_;

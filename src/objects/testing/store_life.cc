@@ -39,8 +39,14 @@ bool StoreLife::Open() {
   packs_.clear();
   readers_.clear();
   store_.reset();
+  const auto save = [this](const Inventory& inventory, bool sync) {
+    saved_ = inventory;
+    synced_ = sync ? inventory : synced_;
+    return Ok();
+  };
   Result<std::unique_ptr<ObjectStore>> store =
-      ObjectStore::Open(root_, ObjectFormat::kSha1, files_, children_, random_, options_);
+      ObjectStore::Open(root_, ObjectFormat::kSha1, files_, children_, random_, options_,
+                        {.inventory = saved_, .save = save});
   if (!store) {
     return false;
   }
@@ -105,6 +111,7 @@ bool StoreLife::Sync() {
     return false;
   }
   durable_ = applied;
+  synced_ = saved_;
   return true;
 }
 
@@ -168,10 +175,13 @@ void StoreLife::CutPower(std::size_t names_kept, env::PowerCutFiles::Bytes unsyn
   readers_.clear();
   store_.reset();
   files_.CutPower(names_kept, unsynced_bytes);
+  saved_ = synced_ = names_kept % 2 == 0 ? saved_ : synced_;
 }
 
 void StoreLife::CheckWhole(const std::vector<SentPack>& all) {
   ASSERT_TRUE(Open()) << error_;
+  const Status complete = store_->CompareInventory();
+  EXPECT_TRUE(complete) << "a crash looks like a loss: " << complete.error().message();
   ASSERT_TRUE(ApplyAll()) << error_;
   for (const SentPack& sent : all) {
     EXPECT_EQ(store_->Contains(sent.tip).value(), IsLogged(sent));

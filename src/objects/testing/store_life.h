@@ -105,6 +105,8 @@ class StoreLife {
   std::vector<Entry> log_;
   std::size_t applied_ = 0;  // Entries.
   std::size_t durable_ = 0;  // Entries that the store need not be told again.
+  Inventory saved_;
+  Inventory synced_;  // The oldest one that a power cut may leave.
   std::string error_;
 };
 

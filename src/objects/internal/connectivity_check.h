@@ -1,0 +1,13 @@
+// ObjectStore::CheckConnectivity(). Needs about 70 bytes of memory for each object that it reaches.
+#pragma once
+
+#include "base/result.h"
+#include "objects/connectivity.h"
+
+namespace quorate::git::internal {
+
+struct StoreContext;
+
+Status CheckConnectivity(StoreContext& context, const ConnectivityRequest& request);
+
+}  // namespace quorate::git::internal

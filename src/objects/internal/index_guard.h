@@ -1,0 +1,48 @@
+// IndexGuard keeps damaged derived indexes (objects/derived_indexes.h) from Git: it verifies them, and removes all of
+// them if one is damaged. The next upkeep rebuilds them.
+//
+// A crash during a removal leaves some of the files, which the next opening verifies again. Safe from any thread; calls
+// block.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/mutex.h"
+#include "base/result.h"
+
+namespace quorate::git::internal {
+
+struct StoreContext;
+
+// Adds the options with which a git command reads only the packs. A bitmap is found through the multi-pack index.
+std::vector<std::string> WithoutDerivedIndexes(std::vector<std::string> arguments);
+
+class IndexGuard {
+ public:
+  explicit IndexGuard(StoreContext& context) : context_(context) {}
+
+  // Ok: the indexes are intact, or gone.
+  Status Verify();
+  // Does nothing if they were verified since the store was opened.
+  Status VerifyOnce();
+  Status Discard(const Error& why);
+  // Runs `write` after Verify(), because Git copies from the old files into the new ones.
+  Status Renew(const std::function<Status()>& write);
+  // Whether a multi-pack index lacks its bitmap or the commit-graph.
+  Result<bool> AreIncomplete() const;
+
+ private:
+  Status FindDamage() const;
+  Status VerifyLocked() QUORATE_REQUIRES(mutex_);
+  Status DiscardLocked(const Error& why) QUORATE_REQUIRES(mutex_);
+
+  StoreContext& context_;
+  Mutex first_mutex_;  // Held during VerifyOnce(), and locked first.
+  Mutex mutex_;        // Held while the files are verified, written or removed.
+  std::atomic<bool> verified_{false};
+};
+
+}  // namespace quorate::git::internal

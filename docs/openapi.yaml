@@ -1752,6 +1752,7 @@ components:
         fenced_partitions: {type: array, items: {type: integer}}
         damaged_partitions: {type: array, items: {type: integer}, nullable: true}
         kept_partitions: {type: array, items: {type: integer}, nullable: true}
+        disputed_partitions: {type: array, items: {type: integer}, nullable: true}
         scrubbed_since_unix_micros: {type: integer, nullable: true}
         unreachable: {type: array, items: {type: integer}, nullable: true}
         events: {type: array, items: {type: object, properties: {time_unix_micros: {type: integer}, what: {type: string}}}}

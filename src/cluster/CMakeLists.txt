@@ -7,6 +7,7 @@ quorate_module(cluster
     cluster_status.h
     common/archive_link.h
     common/descriptions.h
+    common/finding.h
     common/init_request.h
     common/limited_pool.h
     common/may_have_replica.h
@@ -27,6 +28,7 @@ quorate_module(cluster
     disk/disk_fault.h
     disk/disk_guard.h
     disk/disk_stall_detector.h
+    disk/inventory_record.h
     disk/leftover_sweep.h
     disk/local_records.h
     disk/node_mark.h
@@ -63,6 +65,7 @@ quorate_module(cluster
     partition/group_link.h
     partition/group_survey.h
     partition/held_objects.h
+    partition/kept_tips.h
     partition/lagging_replicas.h
     partition/lfs_prune.h
     partition/object_syncer.h
@@ -99,6 +102,7 @@ quorate_module(cluster
     replication/checkpoint_copy.h
     replication/checkpoint_source.h
     replication/history_comparison.h
+    replication/inventory_audit.h
     replication/lfs_checks.h
     replication/lfs_copy.h
     replication/lfs_handover.h
@@ -134,6 +138,7 @@ quorate_module(cluster
     disk/disk_fault.cc
     disk/disk_guard.cc
     disk/disk_stall_detector.cc
+    disk/inventory_record.cc
     disk/leftover_sweep.cc
     disk/local_records.cc
     disk/node_mark.cc
@@ -170,6 +175,7 @@ quorate_module(cluster
     partition/group_link.cc
     partition/group_survey.cc
     partition/held_objects.cc
+    partition/kept_tips.cc
     partition/lagging_replicas.cc
     partition/lfs_prune.cc
     partition/object_syncer.cc
@@ -209,6 +215,7 @@ quorate_module(cluster
     replication/checkpoint_copy.cc
     replication/checkpoint_source.cc
     replication/history_comparison.cc
+    replication/inventory_audit.cc
     replication/lfs_checks.cc
     replication/lfs_copy.cc
     replication/lfs_handover.cc

@@ -101,7 +101,7 @@ class ClusterServices {
   CatalogNotices& notices() { return notices_; }
   GroupDeletion& deletion() { return deletion_; }
   SetAsideReplicas& set_aside() { return set_aside_; }
-  const LaggingReplicas& lagging() const { return lagging_; }
+  LaggingReplicas& lagging() { return lagging_; }
   const ManualMoves& orders() const { return orders_; }
 
   std::vector<NodeDescription> ListNodes() const;

@@ -144,6 +144,9 @@ std::optional<ReplicaFindings> DecodeFindings(const Result<std::string>& answer)
   for (const std::uint64_t partition : message->kept()) {
     findings.kept.push_back(PartitionId{partition});
   }
+  for (const std::uint64_t partition : message->disputed()) {
+    findings.disputed.push_back(PartitionId{partition});
+  }
   return findings;
 }
 
@@ -155,6 +158,12 @@ void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,
                     "Its log names them: push them again "
                     "if they are needed, and then run `quorate cluster discard {}`.",
                     node.value, Name("partition", "partitions", findings.kept), node.value));
+  }
+  if (!findings.disputed.empty()) {
+    advice.push_back(fmt::format(
+        "Node {0} planned to prune data of {1} that a second check found in use, so nothing was "
+        "removed. Run `quorate repo fsck NAME`, and then `quorate repo gc NAME` on node {0}.",
+        node.value, Name("partition", "partitions", findings.disputed)));
   }
   std::vector<PartitionId> damaged = findings.damaged;
   if (std::erase(damaged, kMetaPartition) > 0) {
@@ -330,6 +339,9 @@ std::string EncodeFindings(const ReplicaFindings& findings) {
   }
   for (const PartitionId partition : findings.kept) {
     message.add_kept(partition.value);
+  }
+  for (const PartitionId partition : findings.disputed) {
+    message.add_disputed(partition.value);
   }
   return message.SerializeAsString();
 }

@@ -98,6 +98,8 @@ void Node::Impl::StartTasks() {
   scanning_.Start();
   confirming_.Add("confirm_damage", {std::chrono::seconds(1)},
                   [this] { return scrubber_->Confirm(); });
+  confirming_.Add("examine_replicas", {std::chrono::seconds(1)},
+                  [this] { return scrubber_->Examine(); });
   confirming_.Start();
 }
 

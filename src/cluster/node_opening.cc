@@ -312,7 +312,10 @@ Status Node::Impl::OpenRepositories() {
               [this](const std::string& name, const CatalogRecord& record, Callback<> done) {
                 others_->services().notices().BootstrapOnPeers(name, record, std::move(done));
               },
-          .on_behind = [this](PartitionId id, ReplicaId leader) { others_->Behind(id, leader); }},
+          .on_behind = [this](PartitionId id, ReplicaId leader) { others_->Behind(id, leader); },
+          .on_finding = [this](
+                            PartitionId number, Finding finding,
+                            std::string_view reason) { scrubber_->Note(number, finding, reason); }},
       env_, stores_, *data_, *records_, *catalog_, *unsynced_, volumes_);
   unfinished_ = std::make_unique<UnfinishedNames>(
       UnfinishedNames::Deps{.catalog = *catalog_,
@@ -353,19 +356,27 @@ Status Node::Impl::OpenRepositories() {
       .links = others_ == nullptr ? nullptr : others_->links(),
       .forget_answers = [this] { object_tasks_->ForgetCopies(); },
       .on_intact = [this](PartitionId partition) { scrubber_->NoteIntact(partition); }});
-  scrubber_ = std::make_unique<Scrubber>(Scrubber::Deps{
-      .options = options_,
-      .env = env_,
-      .data = *data_,
-      .store = *stores_->store,
-      .records = *records_,
-      .catalog = *catalog_,
-      .repositories = *repositories_,
-      .checks = *replica_checks_,
-      .store_damage = *store_damage_,
-      .is_arriving = [this](PartitionId number) {
-        return others_ != nullptr && others_->services().provisioner().IsCopyingTo(number);
-      }});
+  scrubber_ = std::make_unique<Scrubber>(
+      Scrubber::Deps{.options = options_,
+                     .env = env_,
+                     .data = *data_,
+                     .store = *stores_->store,
+                     .records = *records_,
+                     .catalog = *catalog_,
+                     .repositories = *repositories_,
+                     .checks = *replica_checks_,
+                     .store_damage = *store_damage_,
+                     .divert =
+                         [this](PartitionId partition, bool diverts) {
+                           if (others_ != nullptr) {
+                             others_->services().lagging().NoteDamaged(partition, diverts);
+                           }
+                         },
+                     .on_indexes_discarded =
+                         [this] {
+                           object_tasks_->ForgetCopies();
+                           housekeeping_->ReconsiderAll();
+                         }});
   return Ok();
 }
 

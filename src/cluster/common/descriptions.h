@@ -60,8 +60,9 @@ struct NodeEvent {
 struct ReplicaFindings {
   // Every pack was checked since then, in microseconds since 1970. Nothing: not all were checked yet.
   std::optional<std::int64_t> checked{};
-  std::vector<PartitionId> damaged{};  // Their objects are damaged, and no copy has replaced them.
-  std::vector<PartitionId> kept{};     // A former replica has changes that its group lacks.
+  std::vector<PartitionId> damaged{};   // Their objects are damaged, and no copy has replaced them.
+  std::vector<PartitionId> kept{};      // A former replica has changes that its group lacks.
+  std::vector<PartitionId> disputed{};  // The second witness has refused their last pruning.
 };
 
 // What the program around a node reports of itself.

@@ -149,8 +149,8 @@ bool DataDirectory::was_restored() const {
   return files_.Exists(path_ + "/restored");
 }
 
-std::string DataDirectory::partition(PartitionId id) const {
-  return fmt::format("{}/partitions/{}", path_, id.value);
+std::string DataDirectory::PartitionIn(const std::string& path, PartitionId id) {
+  return fmt::format("{}/partitions/{}", path, id.value);
 }
 
 Status DataDirectory::Check() {

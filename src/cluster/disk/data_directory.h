@@ -65,7 +65,8 @@ class DataDirectory {
   static Status MarkRestored(const std::string& path, env::FileSystem& files);
   bool was_restored() const;
   std::string suspects() const { return path_ + "/suspects"; }  // replication/scrubber.h
-  std::string partition(PartitionId id) const;
+  std::string partition(PartitionId id) const { return PartitionIn(path_, id); }
+  static std::string PartitionIn(const std::string& path, PartitionId id);
 
   // The data directory, and the folders in it that may lie on other file systems, as far as they
   // exist. A partition's folder may, too: it is looked at when the partition is opened. Blocks.

@@ -26,6 +26,7 @@ enum class Kind : char {
   kIdentity = 'I',
   kJoiningAnew = 'J',
   kNumber = 'N',
+  kInventory = 'P',
   kRecovery = 'R',
   kSize = 'S',
   kMarks = 'V'
@@ -187,6 +188,10 @@ Status LocalRecords::Load() {
                      PartitionId{ReadBigEndian64(it->value().substr(1))});
   }
   return it->status();
+}
+
+std::string LocalRecords::InventoryKey(PartitionId number) {
+  return Key(Kind::kInventory, number);
 }
 
 Status LocalRecords::LoadSizes() {

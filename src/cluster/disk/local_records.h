@@ -156,6 +156,9 @@ class LocalRecords {
   // The data under `number` stays until the group has all its replicas again.
   static void PutSetAside(PartitionId number, kv::WriteBatch& batch);
 
+  // Of the InventoryRecord of the data under `number`.
+  static std::string InventoryKey(PartitionId number);
+
   // Which partition a number belongs to.
   static PartitionId PartitionOf(PartitionId number);
 

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "objects/derived_indexes.h"
 #include "objects/lfs_store.h"
-#include "objects/lost_pack.h"
 #include "txn/lfs_records.h"
 #include "txn/snapshot.h"
 
@@ -21,6 +21,10 @@ constexpr std::size_t kPieceBytes = 1 << 20;
 constexpr std::uint64_t kStepBytesMin = 32
                                         << 10;  // A small file or a folder costs the disk as much.
 constexpr std::chrono::minutes kSaveEvery(1);
+
+bool IsPartOfPack(std::string_view name) {
+  return name.ends_with(".pack") || name.ends_with(".idx");
+}
 
 }  // namespace
 
@@ -60,7 +64,7 @@ Status PackScanner::Continue(std::uint64_t bytes_max) {
     return Ok();
   }
   if (!listed_) {
-    QUORATE_TRY(BeginPass());
+    BeginPass();
   }
   for (std::uint64_t bytes = 0; bytes < bytes_max;) {
     if (!files_.empty()) {
@@ -84,14 +88,13 @@ Status PackScanner::Continue(std::uint64_t bytes_max) {
 }
 
 // A replica that is copied here later is checked while it arrives.
-Status PackScanner::BeginPass() {
-  const std::vector<PartitionId> numbers = QUORATE_TRY(deps_.data.PartitionDirectories());
+void PackScanner::BeginPass() {
+  const std::vector<PartitionId> numbers = deps_.list_replicas();
   numbers_.assign(std::ranges::lower_bound(numbers, number_), numbers.end());
   listed_ = true;
   if (this_pass_.load().count() == 0) {
     this_pass_ = deps_.env.clock.WallUnix();
   }
-  return Ok();
 }
 
 Status PackScanner::ListNextReplica() {
@@ -104,7 +107,8 @@ Status PackScanner::ListNextReplica() {
   format_ = *format;
   const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(number_, deps_.store));
   lfs_ranges_left_ = QUORATE_TRY(snapshot.HasHadLfsFiles()) ? 256 : 0;
-  const std::string folder = deps_.data.partition(number_) + "/objects/pack";
+  const std::string objects = deps_.data.partition(number_) + "/objects";
+  const std::string folder = objects + "/pack";
   const Result<std::vector<std::string>> names = deps_.env.files.List(folder);
   if (!names && names.error().code() == Code::kNotFound) {
     return Ok();
@@ -114,12 +118,14 @@ Status PackScanner::ListNextReplica() {
     return names.error();
   }
   for (const std::string& name : *names) {
-    if (name.starts_with("pack-") && (name.ends_with(".pack") || name.ends_with(".idx"))) {
+    if (name.starts_with("pack-") && IsPartOfPack(name)) {
       files_.push_back(fmt::format("{}/{}", folder, name));
     }
   }
-  if (const Status complete = git::CheckNoPackIsLost(deps_.env.files, folder); !complete) {
-    deps_.on_damage(number_, complete.error());
+  if (const auto indexes = git::ListDerivedIndexes(deps_.env.files, objects)) {
+    files_.insert(files_.end(), indexes->begin(), indexes->end());
+  } else {
+    deps_.on_damaged_index(number_);
   }
   return Ok();
 }
@@ -139,11 +145,14 @@ std::uint64_t PackScanner::ReadPiece() {
   if (size == kPieceBytes) {
     return size;
   }
-  if (piece && !check_->Finish()) {
+  const bool intact = piece && check_->Finish();
+  if (!intact && !IsPartOfPack(files_.front())) {
+    deps_.on_damaged_index(number_);
+  } else if (piece && !intact) {
     deps_.on_damage(number_,
                     Error(Code::kCorruption, files_.front() + " does not match its checksum"));
   } else if (!piece &&
-             piece.error().code() != Code::kNotFound) {  // Otherwise a repack has replaced it.
+             piece.error().code() != Code::kNotFound) {  // Otherwise its inventory decides.
     deps_.on_damage(number_, piece.error());
   }
   check_.reset();

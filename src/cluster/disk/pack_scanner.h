@@ -11,6 +11,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/digest.h"
 #include "base/ids.h"
@@ -30,9 +31,13 @@ class PackScanner {
     const DataDirectory& data;
     const kv::Store& store;
     std::chrono::microseconds interval;  // From the beginning of one pass to that of the next.
-    // Nothing: the data under this number (LocalRecords) is no replica in use.
+    // The numbers (LocalRecords) of the replicas in use, ascending. Some may have no folder.
+    std::function<std::vector<PartitionId>()> list_replicas;
+    // Nothing: the data under this number is no replica in use.
     std::function<std::optional<git::ObjectFormat>(PartitionId number)> find_format;
     std::function<void(PartitionId number, const Error& why)> on_damage;
+    // Instead, for a derived index (objects/derived_indexes.h).
+    std::function<void(PartitionId number)> on_damaged_index;
   };
 
   explicit PackScanner(Deps deps);
@@ -50,7 +55,7 @@ class PackScanner {
 
  private:
   bool IsDue() const;
-  Status BeginPass();
+  void BeginPass();
   Status ListNextReplica();
   std::uint64_t ReadPiece();
   Status ListNextLfsFiles();

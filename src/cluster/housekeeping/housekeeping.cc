@@ -51,6 +51,11 @@ void Housekeeping::Poll(const std::vector<std::shared_ptr<Partition>>& open) {
     seen_[last_].not_before = now + kIdleFor;
   }
   ForgetClosed(open);
+  if (reconsiders_.exchange(false)) {
+    for (auto& [partition, seen] : seen_) {
+      seen.done = false;
+    }
+  }
   // Begins after the one that had the last job, so that each gets its turn.
   std::vector<std::shared_ptr<Partition>> order = open;
   std::ranges::sort(order, {}, [this](const std::shared_ptr<Partition>& partition) {

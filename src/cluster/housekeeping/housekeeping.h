@@ -38,6 +38,8 @@ class Housekeeping {
   // After the partitions have stopped, which ends a job early: waits until it has. Poll() must not
   // be called any more. Blocks; not on a thread of the pools.
   void Stop();
+  // Any thread. A repository may need upkeep although it has applied no entry.
+  void ReconsiderAll() { reconsiders_ = true; }
 
  private:
   struct Seen {
@@ -70,6 +72,7 @@ class Housekeeping {
   // Written by a job when it ends, read by Poll().
   std::atomic<bool> running_{false};
   std::atomic<std::chrono::nanoseconds::rep> pause_until_{0};
+  std::atomic<bool> reconsiders_{false};
   std::atomic<bool> failed_{false};
   std::atomic<bool> idle_{false};  // It found nothing that can be done now.
 };

@@ -59,6 +59,9 @@ bool LaggingReplicas::Lags(PartitionId partition) const {
   }
   const Lag lag = Find(partition);
   const std::chrono::nanoseconds now = deps_.clock.Monotonic();
+  if (lag.damaged && CountOthersWithRoom(open->transactions().members().voters) > 0) {
+    return true;
+  }
   const bool was_told = lag.offers.IsLong(now) || lag.leaves_until > now;
   return (was_told && !open->transactions().status().leading) || Rests(*open);
 }
@@ -119,6 +122,12 @@ void LaggingReplicas::NoteCopied(PartitionId partition) {
   lag.offers = {};
   lag.leaves_until = {};
   lag.too_large = 0;
+  lag.damaged = false;
+}
+
+void LaggingReplicas::NoteDamaged(PartitionId partition, bool damaged) {
+  const MutexLock lock(mutex_);
+  Use(partition).damaged = damaged;
 }
 
 std::chrono::nanoseconds LaggingReplicas::NoteLeaving(PartitionId partition) {
@@ -132,7 +141,9 @@ std::chrono::nanoseconds LaggingReplicas::NoteLeaving(PartitionId partition) {
 
 void LaggingReplicas::NoteAsleep(PartitionId partition) {
   const MutexLock lock(mutex_);
-  lags_.erase(partition);
+  if (const auto lag = lags_.extract(partition); lag && lag.mapped().damaged) {
+    Use(partition).damaged = true;
+  }
 }
 
 void LaggingReplicas::NoteTooLarge(PartitionId partition, std::uint64_t bytes) {
@@ -190,8 +201,8 @@ void LaggingReplicas::Expire() {
   std::erase_if(lags_, [this, now](const auto& one) {
     const Lag& lag = one.second;
     const bool needed = lag.needed_until > now && deps_.health.FullHere();
-    return lag.too_large == 0 && !needed && lag.leaves_until <= now && !lag.offers.GoesOn(now) &&
-           !lag.elections.GoesOn(now);
+    return !lag.damaged && lag.too_large == 0 && !needed && lag.leaves_until <= now &&
+           !lag.offers.GoesOn(now) && !lag.elections.GoesOn(now);
   });
   any_ = !lags_.empty();
 }

@@ -1,11 +1,12 @@
 // LaggingReplicas knows which replicas of this node do not keep up with their groups. Requests for their repositories go
-// to other nodes (ReplicaLocator) instead of waiting here. A replica lags for one of three reasons:
+// to other nodes (ReplicaLocator) instead of waiting here. A replica lags for one of four reasons:
 //
 //   it waits for a copy   the leader has dropped entries that it lacks
 //   it rests              the disk has no room for it, and the other voters can go on without it
 //   it leaves             its group is about to remove it, and running requests should end before that
+//   it is damaged         it lacks objects, and another voter runs
 //
-// A leader never lags, whatever a former one has told it. No other node would do its work, such as archiving.
+// An intact leader never lags, whatever a former one has told it. No other node would do its work, such as archiving.
 //
 // A resting replica drops what its leader sends, as a network may, so the log does not fill the rest of the disk. It
 // still votes. The leader sees a member that is away, and keeps no log for it.
@@ -53,6 +54,7 @@ class LaggingReplicas {
   // The leader has offered a copy. It repeats that until the replica has one.
   void NoteOffer(PartitionId partition);
   void NoteCopied(PartitionId partition);
+  void NoteDamaged(PartitionId partition, bool damaged);
   // The leader is about to remove the replica, and repeats that until it has. Returns since how long.
   std::chrono::nanoseconds NoteLeaving(PartitionId partition);
   // The election that wakes the group again is no sign of trouble.
@@ -85,6 +87,7 @@ class LaggingReplicas {
     std::chrono::nanoseconds needed_until{0};
     std::chrono::nanoseconds leaves_since{0};
     std::chrono::nanoseconds leaves_until{0};
+    bool damaged = false;
     std::uint64_t too_large = 0;
     std::chrono::nanoseconds too_large_at{0};
   };

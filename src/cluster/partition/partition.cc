@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "cluster/disk/inventory_record.h"
 #include "consensus/conf_state.h"
 #include "log/local_log.h"
 #include "objects/lfs_store.h"
@@ -102,14 +103,7 @@ Status Partition::OpenParts() {
   const auto members = QUORATE_TRY(consensus::ConfState::Decode(member.conf_state));
   replica_ = member.identity.replica;
   alone_at_start_ = members.voters == std::vector{replica_} && !members.joint();
-  if (!options_.root.empty()) {
-    objects_ = QUORATE_TRY(git::ObjectStore::Open(options_.root, options_.format, env_.files,
-                                                  env_.children, env_.random, options_.objects));
-  }
-  if (objects_ != nullptr) {
-    const txn::Snapshot stored = QUORATE_TRY(txn::Snapshot::Take(stored_as(), *stores_->store));
-    deleted_ = QUORATE_TRY(stored.FindKey(kRemovedKey)).has_value();
-  }
+  QUORATE_TRY(options_.root.empty() ? Ok() : OpenObjects());
   log_ = MakeLog();
   txn::TransactionManagerOptions options = options_.transactions;
   if (link_ != nullptr && objects_ != nullptr) {
@@ -140,6 +134,10 @@ Status Partition::OpenParts() {
                                   .on_appended = options_.on_appended},
       options);
   QUORATE_TRY(transactions_->Open());
+  // A replica that has lost files reports that, and opens: its group may need its log, or have no better replica.
+  if (objects_ != nullptr && objects_->CompareInventory() && !objects_->is_verified()) {
+    Report(Finding::kUnverified);
+  }
   if (options_.registry != nullptr) {
     options_.registry->Add(options_.id, weak_from_this());
   }
@@ -147,6 +145,32 @@ Status Partition::OpenParts() {
   give_up_.emplace(options_.give_up, [this] { transactions_->Stop([] {}); });
   WaitUntilOpen();
   return Ok();
+}
+
+Status Partition::OpenObjects() {
+  const txn::Snapshot stored = QUORATE_TRY(txn::Snapshot::Take(stored_as(), *stores_->store));
+  deleted_ = QUORATE_TRY(stored.FindKey(kRemovedKey)).has_value();
+  git::StoreOwner owner;
+  owner.inventory = QUORATE_TRY(InventoryRecord::Load(stored, env_.files, options_.root));
+  owner.save = [this, record = InventoryRecord(*stores_->store, stored_as())](
+                   const git::Inventory& inventory, bool sync) mutable {
+    return record.Save(inventory, transactions_->status().applied, sync);
+  };
+  owner.on_damage = [this](const Error& why) { Report(Finding::kDamage, why.message()); };
+  owner.on_indexes_discarded = [this](const Error& why) {
+    Report(Finding::kIndexesDiscarded, why.message());
+  };
+  objects_ =
+      QUORATE_TRY(git::ObjectStore::Open(options_.root, options_.format, env_.files, env_.children,
+                                         env_.random, options_.objects, std::move(owner)));
+  return Ok();
+}
+
+// The files of a stopped partition may be deleted or replaced.
+void Partition::Report(Finding finding, std::string_view reason) const {
+  if (options_.on_finding && !end_upkeep_.stop_requested()) {
+    options_.on_finding(stored_as(), finding, reason);
+  }
 }
 
 void Partition::OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates) {

@@ -30,6 +30,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "base/thread_annotations.h"
+#include "cluster/common/finding.h"
 #include "cluster/common/node_env.h"
 #include "cluster/common/storage.h"
 #include "cluster/partition/group_link.h"
@@ -52,6 +53,8 @@ inline constexpr std::string_view kRestoreKey = "restore/active";
 // A key of a partition whose repository was deleted. None is created there again.
 inline constexpr std::string_view kRemovedKey = "removed";
 
+struct Retention;
+
 struct PartitionOptions {
   PartitionId id;
   PartitionId stored_as{};  // The number of its data (LocalRecords); 0: its id.
@@ -73,6 +76,7 @@ struct PartitionOptions {
   // This replica lacks entries that `leader` has dropped: it must copy the state from there. Any
   // thread; must not block.
   std::function<void(PartitionId id, ReplicaId leader)> on_behind{};
+  OnFinding on_finding{};                 // May be null.
   PartitionRegistry* registry = nullptr;  // Has it while it runs. May be null.
   txn::KeyObserver on_keys{};             // txn::TransactionManagerDeps::on_keys
   // Once requested, callers that wait for the partition to open, lead or apply get kUnavailable,
@@ -131,6 +135,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   // above.
   //   kNotLeader     another node has to do it
   //   kUnavailable   try again later
+  //   kCorruption    this replica is damaged, or the second witness (removal_witness.h) has refused
   Result<PruneReport> PruneObjects(const PruneOptions& options);
   // When that was last done here, since 1970. Nothing: never, or a crash lost the record.
   std::optional<std::chrono::microseconds> LastPruned() const;
@@ -223,6 +228,12 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   static void Destroy(Partition* partition);
 
   Status OpenParts();
+  Status OpenObjects();
+  void Report(Finding finding, std::string_view reason = {}) const;
+  Status AcceptLossOfUnneeded(const std::stop_token& cancelled);
+  Result<bool> AskWitness(const Retention& retention, git::Removal removal,
+                          const std::function<Result<bool>()>& still_holds,
+                          const std::stop_token& cancelled);
   Result<std::optional<Lsn>> CommitDrop(git::DropPlan& plan, Lsn planned_at);
   Result<std::vector<git::ObjectId>> ListTips() const;  // What references point at, in order.
   std::unique_ptr<log::LogManager> MakeLog();
@@ -249,6 +260,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   void EndFetch(const Sha256Digest& digest);
   Result<std::string> ReadPiece(NodeId node, const git::NamedPack& pack, git::PackPart part,
                                 std::uint64_t offset);
+  Result<PruneReport> PlanLfsPurge(const PruneOptions& options, const std::stop_token& cancelled);
   Result<PruneReport> DropObjects(const PruneOptions& options, const std::stop_token& cancelled);
   void Opened(Status status);
   void RecordJoined();
@@ -307,9 +319,10 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   std::set<Sha256Digest> fetching_
       QUORATE_GUARDED_BY(fetching_mutex_);  // Packs that a thread is copying from another node.
 
-  std::stop_source end_upkeep_;  // Ends copies of packs, too.
-  Mutex upkeep_mutex_;           // Held while packs are joined.
-  Mutex sweep_mutex_;            // Held during SweepLfsFiles().
+  std::stop_source end_upkeep_;         // Ends copies of packs, too.
+  Mutex upkeep_mutex_;                  // Held while packs are joined.
+  std::atomic<int> purges_waiting_{0};  // For that mutex.
+  Mutex sweep_mutex_;                   // Held during SweepLfsFiles().
 
   Mutex mutex_;  // Guards the members below.
   std::optional<Opening> opening_ QUORATE_GUARDED_BY(mutex_);

@@ -47,6 +47,11 @@ bool ReplicaRelease::MayChange(PartitionId partition, const consensus::ConfChang
         !deps_.links.IsAlive(node)) {
       return false;
     }
+    // That replica may be the only source for files that the leader has lost.
+    const std::shared_ptr<Partition> own = deps_.registry.Find(partition);
+    if (own == nullptr || !own->objects().CompareInventory()) {
+      return true;
+    }
     const auto response = internal::ParseResponse<proto::ReleaseResponse>(
         internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kReleaseReplica,
                               request.SerializeAsString(), kReleaseTimeout));

@@ -5,6 +5,8 @@
 #include "base/bytes.h"
 #include "base/fault_point.h"
 #include "cluster/common/unsafe_options.h"
+#include "cluster/disk/inventory_record.h"
+#include "cluster/partition/kept_tips.h"
 #include "cluster/replication/checkpoint_client.h"
 #include "cluster/replication/lfs_copy.h"
 #include "objects/lfs_store.h"
@@ -54,6 +56,32 @@ Result<std::uint64_t> CopyAll(const CopyRequest& request, CheckpointClient& sour
   return CopyLfsFiles(request, copied, source, lfs);
 }
 
+// The source may have lost objects without knowing it. Afterwards the copy has a verified inventory.
+Status CheckCopy(const CopyRequest& request, bool extends_old, const NodeEnv& env, kv::Store& store,
+                 const std::string& root) {
+  git::ConnectivityRequest check =
+      QUORATE_TRY(ConnectivityOf(txn::Snapshot::Take(request.number, store)));
+  check.cancelled = request.cancelled;
+  // A replica that walked the whole history each time might never catch up with a busy repository.
+  if (extends_old && request.old->objects().is_verified()) {
+    check.is_complete = [&old = request.old->objects()](const git::ObjectId& id) {
+      const Result<bool> found = old.Contains(id);
+      return found && *found;
+    };
+  }
+  InventoryRecord record(store, request.number);
+  git::StoreOwner owner;
+  owner.save = [&](const git::Inventory& inventory, bool sync) {
+    return record.Save(inventory, check.as_of, sync);
+  };
+  const std::unique_ptr<git::ObjectStore> objects = QUORATE_TRY(git::ObjectStore::Open(
+      root, request.format, env.files, env.children, env.random, {}, std::move(owner)));
+  QUORATE_TRY(objects->AdoptPacks());
+  QUORATE_TRY(QUORATE_PLANTED(mistakes, install_unchecked) ? Ok()
+                                                           : objects->CheckConnectivity(check));
+  return objects->MarkVerified();
+}
+
 }  // namespace
 
 Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env, kv::Store& store,
@@ -76,6 +104,18 @@ Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env, kv
         request, source, objects, {.env = env, .data = data, .links = links, .to = lfs}, store);
     if (copied) {
       source.Close();
+      const std::string root = data.partition(request.number);
+      const Status checked = request.partition == kMetaPartition
+                                 ? Ok()
+                                 : CheckCopy(request, objects.extends_old(), env, store, root);
+      if (!checked && checked.error().code() == Code::kCorruption && has_old) {
+        // The damage may be in the packs of this node.
+        CopyRequest without_old = request;
+        without_old.old = nullptr;
+        QUORATE_TRY(env.files.RemoveAll(root + "/objects"));
+        return CopyState(without_old, env, store, data, links);
+      }
+      QUORATE_TRY(checked);
       return CopiedState{.position = {.lsn = source.opened().lsn, .term = source.opened().term},
                          .conf_state = source.opened().conf_state,
                          .object_bytes = objects.bytes_copied() + *copied};

@@ -9,6 +9,7 @@
 
 #include "base/digest.h"
 #include "cluster/common/replica_ids.h"
+#include "cluster/replication/inventory_audit.h"
 #include "cluster/replication/lfs_checks.h"
 #include "cluster/repositories/open_now.h"
 #include "cluster/rpc/calls.h"
@@ -29,12 +30,25 @@ constexpr std::size_t kRunningMax = 2;  // For other nodes. Pushes need threads 
 using Answer = std::future<Result<std::string>>;
 
 Result<std::string> Await(Answer& answer, const std::stop_token& cancelled) {
-  while (answer.wait_for(kPollPause) != std::future_status::ready) {
-    if (cancelled.stop_requested()) {
-      return Error(Code::kCancelled, "the check was stopped");
-    }
+  return internal::AwaitAnswer(answer, [&cancelled] { return cancelled.stop_requested(); });
+}
+
+// After Git has found no damage. It also finds objects that are dropped.
+Status CompleteCheck(Repository& repository, const std::stop_token& cancelled,
+                     git::FsckReport& report) {
+  git::ObjectStore& objects = repository.objects();
+  QUORATE_TRY(objects.AdoptPacks());  // An operator may have put files back.
+  Status verified = objects.is_verified() && !objects.has_dropped()
+                        ? Ok()
+                        : VerifyInventory(repository, cancelled);
+  if (verified || verified.error().code() != Code::kCorruption) {
+    return verified;
   }
-  return answer.get();
+  report.found += 1;
+  report.damages.push_back({.kind = git::Damage::Kind::kReference,
+                            .name = "refs",
+                            .reason = verified.error().message()});
+  return Ok();
 }
 
 Result<std::string> DigestOfReferences(const txn::Snapshot& snapshot) {
@@ -279,6 +293,9 @@ Result<ReplicaChecks::Checked> ReplicaChecks::CheckHere(Repository& repository,
       {.view = view, .cancelled = options.cancelled, .on_step = options.on_step});
   static_cast<void>(deps_.env.files.RemoveAll(view));  // The next start removes what is left.
   checked.objects = QUORATE_TRY(std::move(found));
+  if (checked.objects.found == 0) {
+    QUORATE_TRY(CompleteCheck(repository, options.cancelled, checked.objects));
+  }
   QUORATE_TRY(CheckLfsFiles(repository, options, checked.objects));
   if (checked.objects.found == 0) {
     deps_.on_intact(repository.partition());

@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/check.h"
 #include "base/planted.h"
 #include "cluster/common/may_have_replica.h"
 #include "cluster/common/replica_ids.h"
@@ -200,13 +201,6 @@ bool ReplicaProvisioner::IsBusy(PartitionId partition) const {
   const auto pause = paused_until_.find(partition);
   return busy_.contains(partition) ||
          (pause != paused_until_.end() && pause->second > deps_.env.clock.Monotonic());
-}
-
-bool ReplicaProvisioner::IsCopyingTo(PartitionId number) const {
-  const PartitionId partition = LocalRecords::PartitionOf(number);
-  const bool unused = NumberForCopy(partition) == number;
-  const MutexLock lock(mutex_);
-  return unused && transfers_.contains(partition);
 }
 
 // Both stores are closed. The packs are checked on the way.
@@ -445,6 +439,7 @@ Status ReplicaProvisioner::Replace(const ReplicaSwitch& change) {
   if (before != change.number && change.old == Old::kSound) {
     // Deleting is safe: the copy was checked, and has every entry that the old replica had committed or acknowledged.
     // The next start removes what is left over.
+    QUORATE_CHECK(deps_.records.StoredAs(change.partition) == change.number);
     static_cast<void>(deps_.repositories.DestroyData(before));
   }
   return Ok();

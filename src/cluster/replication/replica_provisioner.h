@@ -73,8 +73,6 @@ class ReplicaProvisioner {
   void Damaged(PartitionId partition, ReplicaId source, OldReplica if_log_is_intact);
   // Whether a replica is being opened or copied, or waits for another attempt.
   bool IsBusy(PartitionId partition) const;
-  // Whether the data under this number is that of a copy which is not in use yet. Blocks.
-  bool IsCopyingTo(PartitionId number) const;
   // This node is one of the first members of a new group, which its directory has.
   // Blocks for a synced write; `done` runs when the replica is open.
   void Bootstrap(const CatalogRecord& record, Callback<Status> done);

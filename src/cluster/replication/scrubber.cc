@@ -25,13 +25,17 @@ Scrubber::Scrubber(const Deps& deps)
                 .data = deps.data,
                 .store = deps.store,
                 .interval = deps.options.scrub_interval,
+                .list_replicas = std::bind_front(&Scrubber::ListReplicas, this),
                 .find_format = [this](PartitionId number) { return FindFormat(number); },
-                .on_damage =
-                    [this](PartitionId number, const Error& why) {
-                      if (!deps_.is_arriving(number)) {
-                        AddSuspect(number, why);
-                      }
-                    }}) {
+                .on_damage = std::bind_front(&Scrubber::AddSuspect, this),
+                .on_damaged_index = [this](PartitionId number) { audit_.Enqueue(number); }}),
+      audit_({.env = deps.env,
+              .data = deps.data,
+              .store = deps.store,
+              .repositories = deps.repositories,
+              .scrub_interval = deps.options.scrub_interval,
+              .list_replicas = std::bind_front(&Scrubber::ListReplicas, this),
+              .is_in_use = [this](PartitionId number) { return FindFormat(number).has_value(); }}) {
   const Result<std::string> text = deps_.env.files.ReadFile(deps_.data.suspects());
   std::istringstream words(text ? *text : "");
   const MutexLock lock(mutex_);
@@ -53,14 +57,72 @@ void Scrubber::Register(RpcServer& rpc) {
 std::optional<git::ObjectFormat> Scrubber::FindFormat(PartitionId number) const {
   const PartitionId partition = LocalRecords::PartitionOf(number);
   const std::optional<CatalogRecord> record = deps_.catalog.Find(partition);
-  const bool in_use = record && deps_.records.StoredAs(partition) == number;
+  // A copy that is still arriving has no log yet.
+  const bool in_use = record && deps_.records.StoredAs(partition) == number &&
+                      deps_.repositories.HasReplica(partition);
   return in_use ? std::optional(record->format) : std::nullopt;
 }
 
+std::vector<PartitionId> Scrubber::ListReplicas() const {
+  std::vector<PartitionId> numbers;
+  for (const auto& [name, record] : deps_.catalog.List()) {
+    if (deps_.repositories.HasReplica(record.partition)) {
+      numbers.push_back(deps_.records.StoredAs(record.partition));
+    }
+  }
+  std::ranges::sort(numbers);
+  return numbers;
+}
+
 Status Scrubber::Scan() {
-  return deps_.options.scrub_interval.count() == 0
-             ? Ok()
-             : scanner_.Continue(deps_.options.scrub_bytes_per_second);
+  if (deps_.options.scrub_interval.count() == 0) {
+    return Ok();
+  }
+  audit_.Continue();
+  return scanner_.Continue(deps_.options.scrub_bytes_per_second);
+}
+
+void Scrubber::Note(PartitionId number, Finding finding, std::string_view reason) {
+  const std::uint64_t partition = LocalRecords::PartitionOf(number).value;
+  switch (finding) {
+    case Finding::kUnverified:
+      audit_.Enqueue(number);
+      break;
+    case Finding::kDamage:
+      NoteDamage(number, reason);
+      break;
+    case Finding::kIndexesDiscarded:
+      deps_.env.logger.Warn("damaged indexes removed",
+                            {{"partition", partition}, {"reason", reason}});
+      deps_.on_indexes_discarded();
+      break;
+    case Finding::kDispute:
+      deps_.env.logger.Fail("removal refused", {{"partition", partition}, {"reason", reason}});
+      SetDisputed(number, true);
+      AddSuspect(number, Error(Code::kCorruption, std::string(reason)));
+      break;
+    case Finding::kPruned:
+      SetDisputed(number, false);
+      break;
+  }
+}
+
+void Scrubber::NoteDamage(PartitionId number, std::string_view reason) {
+  AddSuspect(number, Error(Code::kCorruption, std::string(reason)));
+  const MutexLock lock(mutex_);
+  if (Suspect& suspect = suspects_[number]; !std::exchange(suspect.certain, true)) {
+    suspect.due = {};  // The check ends the diversion if no other replica is better.
+    deps_.divert(LocalRecords::PartitionOf(number), true);
+  }
+}
+
+void Scrubber::SetDisputed(PartitionId number, bool disputed) {
+  const MutexLock lock(mutex_);
+  if (disputed) {
+    disputed_.insert(number);
+  } else {
+    disputed_.erase(number);
+  }
 }
 
 void Scrubber::AddSuspect(PartitionId number, const Error& why) {
@@ -106,14 +168,18 @@ Status Scrubber::Confirm() {
   lock.Lock();
   if (damaged && !*damaged) {
     suspects_.erase(number);
+    deps_.divert(LocalRecords::PartitionOf(number), false);
     Save();
     return Ok();
   }
   Suspect& suspect = suspects_[number];
-  if (damaged && !std::exchange(suspect.confirmed, true)) {
-    deps_.env.logger.Fail("damaged replica not replaced",
-                          {{"partition", LocalRecords::PartitionOf(number).value},
-                           {"reason", "no other replica is intact, or one does not answer"}});
+  const bool unreadable = !damaged && damaged.error().code() == Code::kInternal;
+  if ((damaged || unreadable) && !std::exchange(suspect.confirmed, true)) {
+    deps_.env.logger.Fail(
+        "damaged replica not replaced",
+        {{"partition", LocalRecords::PartitionOf(number).value},
+         {"reason", unreadable ? damaged.error().message()
+                               : "no other replica is intact, or one does not answer"}});
   }
   suspect.pause = std::clamp(2 * suspect.pause, kPauseMin, kPauseMax);
   suspect.due = deps_.env.clock.Monotonic() + suspect.pause;
@@ -122,7 +188,7 @@ Status Scrubber::Confirm() {
 
 // Opening comes first: it installs the packs again that a power cut has torn.
 Result<bool> Scrubber::IsStillDamaged(PartitionId number) {
-  if (!FindFormat(number) || !deps_.env.files.Exists(deps_.data.partition(number))) {
+  if (!FindFormat(number)) {
     return false;  // It was deleted, or replaced by a copy.
   }
   const std::shared_ptr<Repository> repository =
@@ -132,6 +198,12 @@ Result<bool> Scrubber::IsStillDamaged(PartitionId number) {
   if (report.replace_here) {
     deps_.checks.GiveUp(*repository);
     return Error(Code::kUnavailable, "the replica is being replaced");
+  }
+  const auto is_intact = [](const CheckedReplica& one) {
+    return one.not_checked.empty() && one.found.found == 0;
+  };
+  if (std::ranges::none_of(report.replicas, is_intact)) {
+    deps_.divert(repository->partition(), false);
   }
   return report.replicas.front().found.found > 0;
 }
@@ -145,8 +217,13 @@ void Scrubber::Describe(ReplicaFindings& findings) const {
   }
   const MutexLock lock(mutex_);
   for (const auto& [number, suspect] : suspects_) {
-    if (suspect.confirmed) {
+    if (suspect.confirmed || suspect.certain) {
       findings.damaged.push_back(LocalRecords::PartitionOf(number));
+    }
+  }
+  for (const PartitionId number : disputed_) {
+    if (FindFormat(number)) {
+      findings.disputed.push_back(LocalRecords::PartitionOf(number));
     }
   }
 }
@@ -163,6 +240,14 @@ void Scrubber::UpdateMetrics() const {
       .GetGauge("quorate_replicas_damaged",
                 "Replicas here with damaged objects that no copy has replaced.", {})
       .Set(static_cast<double>(findings.damaged.size()));
+  metrics
+      .GetGauge("quorate_removals_disputed",
+                "Replicas here whose last pruning the second witness has refused.", {})
+      .Set(static_cast<double>(findings.disputed.size()));
+  metrics
+      .GetGauge("quorate_replicas_unverified",
+                "Replicas here whose inventory or indexes wait for a check.", {})
+      .Set(static_cast<double>(audit_.waiting()));
 }
 
 }  // namespace quorate::cluster

@@ -4,24 +4,31 @@
 //                                                                       ├──► another replica is intact: replaced by a copy
 //                                                                       └──► none is: reported, and checked again later
 //
+// An open replica may report damage itself, as when InventoryAudit has it compare its files. Then other nodes serve its
+// clients at once.
+//
 // A damaged replica that cannot be replaced goes on serving what it can. The file DATA/suspects outlasts a restart.
 //
-// Scan() and Confirm() are each for one thread at a time, and block. The rest is safe from any thread.
+// Scan(), Confirm() and Examine() are each for one thread at a time, and block. The rest is safe from any thread.
 #pragma once
 
 #include <chrono>
 #include <functional>
 #include <map>
+#include <set>
 #include <stop_token>
+#include <string_view>
 #include <vector>
 
 #include "base/mutex.h"
 #include "cluster/common/descriptions.h"
+#include "cluster/common/finding.h"
 #include "cluster/common/node_options.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/disk/pack_scanner.h"
 #include "cluster/disk/store_damage.h"
 #include "cluster/meta/catalog.h"
+#include "cluster/replication/inventory_audit.h"
 #include "cluster/replication/replica_checks.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/rpc_server.h"
@@ -40,10 +47,12 @@ class Scrubber {
     const Catalog& catalog;
     Repositories& repositories;
     ReplicaChecks& checks;
-    const StoreDamage&
-        store_damage;  // Reported as damage of the meta partition, which has no objects.
-    // Whether a copy is still writing the data under this number, so that files may be missing.
-    std::function<bool(PartitionId)> is_arriving;
+    // Reported as damage of the meta partition, which has no objects.
+    const StoreDamage& store_damage;
+    // Whether other nodes should serve the clients of a partition.
+    std::function<void(PartitionId partition, bool diverts)> divert;
+    // Drops cached answers, and has upkeep rebuild the indexes.
+    std::function<void()> on_indexes_discarded;
   };
 
   explicit Scrubber(const Deps& deps);
@@ -56,33 +65,41 @@ class Scrubber {
   Status Confirm();
   // Has Confirm() check the data under `number`.
   void AddSuspect(PartitionId number, const Error& why);
+  Status Examine() { return audit_.ExamineNext(cancel_.get_token()); }
+  void Note(PartitionId number, Finding finding, std::string_view reason);
   // Another check has found the replica intact. Its damage is no longer reported, and Confirm() looks at it next.
   void NoteIntact(PartitionId partition);
   // Ends that check soon, and begins no other.
   void Cancel() { cancel_.request_stop(); }
 
-  // Sets `checked` and `damaged`.
+  // Sets `checked`, `damaged` and `disputed`.
   void Describe(ReplicaFindings& findings) const;
   void UpdateMetrics() const;
 
  private:
   struct Suspect {
     bool confirmed = false;
+    bool certain = false;  // The replica has reported the damage itself.
     std::chrono::nanoseconds due{0};
     std::chrono::nanoseconds pause{0};
   };
 
   std::optional<git::ObjectFormat> FindFormat(PartitionId number) const;
+  std::vector<PartitionId> ListReplicas() const;
+  void NoteDamage(PartitionId number, std::string_view reason);
+  void SetDisputed(PartitionId number, bool disputed);
   Result<bool> IsStillDamaged(PartitionId number);
   void Save() QUORATE_REQUIRES(mutex_);
 
   const Deps deps_;
   PackScanner scanner_;
+  InventoryAudit audit_;
   std::stop_source cancel_;
 
   mutable Mutex mutex_;
   std::map<PartitionId, Suspect> suspects_
-      QUORATE_GUARDED_BY(mutex_);  // By the number of their data.
+      QUORATE_GUARDED_BY(mutex_);                              // By the number of their data.
+  std::set<PartitionId> disputed_ QUORATE_GUARDED_BY(mutex_);  // The same.
 };
 
 }  // namespace quorate::cluster

@@ -364,6 +364,7 @@ void Repositories::OpenPartition(const CatalogRecord& record, Partition::OpenDon
                    .links = options_.links,
                    .durable = options_.durable,
                    .on_behind = options_.on_behind,
+                   .on_finding = options_.on_finding,
                    .registry = options_.registry,
                    .give_up = give_up_.get_token()},
                   env_, stores_, std::move(done));

@@ -69,6 +69,7 @@ struct RepositoriesOptions {
   std::function<void(const std::string& name, const CatalogRecord& record, Callback<> done)>
       bootstrap_on_peers{};
   std::function<void(PartitionId id, ReplicaId leader)> on_behind{};
+  OnFinding on_finding{};
 };
 
 // Safe from any thread.

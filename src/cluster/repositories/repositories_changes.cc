@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "cluster/common/replica_ids.h"
+#include "cluster/disk/inventory_record.h"
 #include "cluster/repositories/open_repository.h"
 #include "cluster/repositories/repositories.h"
 
@@ -491,6 +492,7 @@ Status Repositories::DestroyRecords(PartitionId number) {
   }
   kv::WriteBatch state;
   txn::EraseState(number, state);
+  InventoryRecord::Erase(number, state);
   return stores_->store->Write(std::move(state), {});
 }
 

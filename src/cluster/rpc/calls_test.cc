@@ -52,6 +52,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"compare-histories/1", kCompareHistories},
       {"compare-logs/1", kCompareLogs},
       {"compare-objects/1", kCompareObjects},
+      {"confirm-removal/1", kConfirmRemoval},
       {"count-replicas/1", kCountReplicas},
       {"delete-in-group/1", kDeleteInGroup},
       {"describe-archive-doubt/1", kDescribeArchiveDoubt},

@@ -29,6 +29,9 @@ inline constexpr std::string_view kWaitApplied = "wait-applied/1";
 // To a node that has sent a damaged file: a PartitionRequest. Answered with nothing.
 inline constexpr std::string_view kSuspectReplica = "suspect-replica/1";
 
+// From a leader to a member of its group: a ConfirmRemovalRequest. Answer: ConfirmRemovalResponse.
+inline constexpr std::string_view kConfirmRemoval = "confirm-removal/1";
+
 // To any node, which answers with ReplicaFindings.
 inline constexpr std::string_view kDescribeFindings = "describe-findings/1";
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <future>
 #include <map>
 #include <memory>
@@ -38,6 +39,17 @@ inline Answers CallAll(peer::Links& links, const std::vector<NodeId>& nodes,
                [answer](Result<std::string> result) { answer->set_value(std::move(result)); });
   }
   return answers;
+}
+
+// Blocks. kCancelled: `cancelled` has returned true.
+inline Result<std::string> AwaitAnswer(Answers::mapped_type& answer,
+                                       const std::function<bool()>& cancelled) {
+  while (answer.wait_for(std::chrono::milliseconds(200)) != std::future_status::ready) {
+    if (cancelled()) {
+      return Error(Code::kCancelled, "the check was stopped");
+    }
+  }
+  return answer.get();
 }
 
 }  // namespace quorate::cluster::internal

@@ -46,6 +46,7 @@ Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node
           {"fenced_partitions", IdsJson(node.fenced)},
           {"damaged_partitions", node.findings ? Json(IdsJson(findings.damaged)) : Json()},
           {"kept_partitions", node.findings ? Json(IdsJson(findings.kept)) : Json()},
+          {"disputed_partitions", node.findings ? Json(IdsJson(findings.disputed)) : Json()},
           {"scrubbed_since_unix_micros", OrNull(findings.checked)},
           {"unreachable", node.unreachable ? Json(IdsJson(*node.unreachable)) : Json()},
           {"events", std::move(events)}};

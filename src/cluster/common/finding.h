@@ -1,0 +1,23 @@
+// What an open replica reports to its node about its own data.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string_view>
+
+#include "base/ids.h"
+
+namespace quorate::cluster {
+
+enum class Finding : std::uint8_t {
+  kUnverified,        // Its inventory awaits a check of connectivity.
+  kDamage,            // Objects are missing or damaged.
+  kIndexesDiscarded,  // git::StoreOwner::on_indexes_discarded
+  kDispute,           // The second witness has refused a removal.
+  kPruned,            // Pruning has ended without a dispute.
+};
+
+// `number` is that of the replica's data (LocalRecords). Any thread. It must not call the replica.
+using OnFinding = std::function<void(PartitionId number, Finding finding, std::string_view reason)>;
+
+}  // namespace quorate::cluster

@@ -1,0 +1,41 @@
+// The objects from which everything that a repository keeps can be reached.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/common/archive_link.h"
+#include "git/object_id.h"
+#include "objects/connectivity.h"
+#include "txn/snapshot.h"
+
+namespace quorate::cluster {
+
+// Which former values of references are kept. The default keeps those that consumers have yet to read.
+struct Retention {
+  // For `since`. A purge spares no former value and no held object.
+  static constexpr std::int64_t kPurge = std::numeric_limits<std::int64_t>::max();
+
+  bool purges() const { return since == kPurge; }
+
+  std::int64_t since = kPurge - 1;          // Those since this time, in microseconds,
+  Lsn archived = ArchiveLink::kEverything;  // and those after this entry.
+};
+
+struct KeptTips {
+  std::vector<git::ObjectId> references;  // What references and HEAD point at.
+  // What they pointed at lately: a clone may be reading it, and a user may want it back.
+  std::vector<git::ObjectId> recent;
+  bool for_archive = false;  // Some of those are older, and stay until they are archived.
+};
+
+// Both block.
+Result<KeptTips> FindKeptTips(const txn::Snapshot& snapshot, const Retention& retention);
+// Returns a request to check what those tips reach. The check is long, so callers pass a temporary snapshot.
+Result<git::ConnectivityRequest> ConnectivityOf(const Result<txn::Snapshot>& snapshot,
+                                                const Retention& retention = {});
+
+}  // namespace quorate::cluster

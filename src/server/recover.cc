@@ -131,6 +131,13 @@ Status WaitUntilRecovered(cli::ApiClient& client, const std::string& cluster) {
                "the recovery was begun, but the node does not serve again. Its log has the reason");
 }
 
+Result<NodeSummary> SummarizeStopped(StoppedNode& node, const std::string& data) {
+  env::PosixFileSystem files;
+  NodeSummary summary = QUORATE_TRY(cluster::Summarize(node.store(), node.logs()));
+  QUORATE_TRY(cluster::NoteLostFiles(node.store(), node.logs(), files, data, summary));
+  return summary;
+}
+
 }  // namespace
 
 Status RecoverCluster(cli::ApiClient& client, bool yes) {
@@ -186,8 +193,7 @@ Status RecoverSummary(const RecoverArguments& arguments) {
   QUORATE_TRY(BecomeOwnerOf(arguments.data));
   StoppedNode node;
   QUORATE_TRY(node.Open(arguments.data, {.read_only = true}));
-  fmt::print("{}\n",
-             cluster::EncodeSummary(QUORATE_TRY(cluster::Summarize(node.store(), node.logs()))));
+  fmt::print("{}\n", cluster::EncodeSummary(QUORATE_TRY(SummarizeStopped(node, arguments.data))));
   return Ok();
 }
 
@@ -203,7 +209,7 @@ Status RecoverApply(const RecoverArguments& arguments) {
   QUORATE_TRY(BecomeOwnerOf(arguments.data));  // Only now: the summaries may be root's.
   StoppedNode node;
   QUORATE_TRY(node.Open(arguments.data, {}));
-  const NodeSummary now = QUORATE_TRY(cluster::Summarize(node.store(), node.logs()));
+  const NodeSummary now = QUORATE_TRY(SummarizeStopped(node, arguments.data));
   if (now.cluster == survivors.cluster()) {
     cli::Print("node {} is recovered already\n", now.node.value);
     return Ok();

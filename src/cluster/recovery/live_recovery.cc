@@ -60,7 +60,9 @@ Result<std::string> LiveRecovery::Summary() {
   kv::FrozenStore store(*deps_.stores.store);
   const log::LogStore logs(store, deps_.env.log.NewStrand(), {}, deps_.env.logger,
                            deps_.env.metrics);
-  return EncodeSummary(QUORATE_TRY(Summarize(store, logs)));
+  NodeSummary summary = QUORATE_TRY(Summarize(store, logs));
+  QUORATE_TRY(NoteLostFiles(*deps_.stores.store, logs, deps_.env.files, deps_.data, summary));
+  return EncodeSummary(summary);
 }
 
 std::vector<NodeId> LiveRecovery::FindOthers() const {

@@ -11,6 +11,8 @@
 #include "cluster/common/may_have_replica.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
+#include "cluster/disk/data_directory.h"
+#include "cluster/disk/inventory_record.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/node_table.h"
@@ -272,6 +274,25 @@ Result<NodeSummary> Summarize(kv::Store& store, const log::LogStore& logs) {
     }
   }
   return summary;
+}
+
+Status NoteLostFiles(kv::Store& store, const log::LogStore& logs, env::FileSystem& files,
+                     const std::string& data, NodeSummary& summary) {
+  LocalRecords records(store);
+  QUORATE_TRY(records.Load());
+  for (ReplicaSummary& replica : summary.replicas) {
+    const PartitionId number = NumberOf(replica.partition, records, logs);
+    const auto differs = [&] {
+      const Result<txn::Snapshot> state = txn::Snapshot::Take(number, store);
+      return state &&
+             !InventoryRecord::Compare(*state, files, DataDirectory::PartitionIn(data, number));
+    };
+    // On a node that runs, a repack may end during the first comparison.
+    if (!replica.fenced && differs()) {
+      replica.fenced = differs();
+    }
+  }
+  return Ok();
 }
 
 Result<RecoveryPlan> PlanRecovery(const std::vector<NodeSummary>& given) {

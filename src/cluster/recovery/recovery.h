@@ -17,6 +17,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "env/file_system.h"
 #include "kv/store.h"
 #include "log/log_store.h"
 
@@ -92,6 +93,9 @@ struct RecoveryPlan {
 // kCorruption: not even the node's own records can be read. kInvalidArgument: it never was part of a
 // cluster.
 Result<NodeSummary> Summarize(kv::Store& store, const log::LogStore& logs);
+// Marks the replicas as fenced that have lost files in the data directory `data`, so that a plan prefers others.
+Status NoteLostFiles(kv::Store& store, const log::LogStore& logs, env::FileSystem& files,
+                     const std::string& data, NodeSummary& summary);
 
 // The same for the same summaries, in whatever order. kInvalidArgument: they do not fit together, or
 // one is missing without which nothing can be done; the message says what to do.

@@ -92,6 +92,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has damaged objects that no copy has replaced. `quorate cluster status` shows where."
           runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratereplicadamaged
+      - alert: QuorateRemovalDisputed
+        expr: quorate_removals_disputed > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} planned to prune data that is in use. Nothing was removed."
+          runbook: /usr/share/doc/quorate/operating/monitoring.md#quorateremovaldisputed
       - alert: QuorateReplicaKept
         expr: quorate_replicas_kept > 0
         labels: {severity: critical}

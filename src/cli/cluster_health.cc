@@ -169,6 +169,11 @@ std::vector<std::string> FindTroubles(const Json& status) {
     } else if (!MemberOf(node, "unreachable").empty()) {
       troubles.push_back(fmt::format("{} does not reach node {}", name, List(node, "unreachable")));
     }
+    if (!MemberOf(node, "disputed_partitions").empty()) {
+      troubles.push_back(
+          fmt::format("{} cannot prune partition {}: a second check contradicts its plan", name,
+                      List(node, "disputed_partitions")));
+    }
     for (const Json& problem : MemberOf(node, "problems")) {
       troubles.push_back(fmt::format("{}: {}", name, problem.get<std::string>()));
     }

@@ -74,6 +74,7 @@ quorate_module(cluster
     partition/partition_registry.h
     partition/partition_times.h
     partition/reached_lfs_files.h
+    partition/removal_witness.h
     placement/balance_plan.h
     placement/balancer.h
     placement/catch_up.h
@@ -187,6 +188,7 @@ quorate_module(cluster
     partition/partition_quiet.cc
     partition/partition_storage.cc
     partition/reached_lfs_files.cc
+    partition/removal_witness.cc
     placement/balance_plan.cc
     placement/balancer.cc
     placement/catch_up.cc
@@ -246,6 +248,7 @@ quorate_module(cluster
     cluster_sleep_test.cc
     cluster_status_test.cc
     cluster_test.cc
+    cluster_witness_test.cc
     common/limited_pool_test.cc
     common/periodic_tasks_test.cc
     common/tickets_test.cc

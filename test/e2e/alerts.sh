@@ -209,6 +209,9 @@ fi
 test_expect_success 'derived: the oldest check of a pack is 22 days old' '
   derive used unchecked a "s/^(quorate_scrub_age_seconds) .*/\1 $((22 * 86400))/" && check healthy unchecked --after 1 --fire QuorateScrubbingBehind'
 
+test_expect_success 'derived: the second witness has refused a removal' '
+  derive used disputed a "s/^(quorate_removals_disputed) .*/\1 1/" && check healthy disputed --after 1 --fire QuorateRemovalDisputed'
+
 test_expect_success 'derived: one node names another release, or none' '
   derive healthy newer a "s/^(quorate_build_info.version=\")/\1new-/" && derive healthy older a "/^quorate_build_info/d" &&
   check healthy newer --after 60 --silent ".+" &&

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "base/planted.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
@@ -92,11 +93,27 @@ Status SpareUnarchived(const txn::Snapshot& snapshot, Lsn archived, std::set<Sha
   return Ok();
 }
 
+// Each refusal takes a file from `ids`, or is an error.
+Status NarrowUntilConfirmed(git::UnusedLfsFiles& unused, const ConfirmLfsRemoval& confirm,
+                            std::set<Sha256Digest>& ids) {
+  for (;;) {
+    const std::size_t asked = ids.size();
+    const auto still_holds = [&]() -> Result<bool> {
+      QUORATE_TRY(unused.Narrow(ids));
+      return ids.size() == asked;
+    };
+    if (QUORATE_TRY(confirm(ids, still_holds))) {
+      return Ok();
+    }
+    QUORATE_CHECK(ids.size() < asked);
+  }
+}
+
 }  // namespace
 
 Status PruneLfsFiles(txn::TransactionManager& transactions, git::ObjectStore& objects,
-                     std::int64_t since, Lsn archived, const std::stop_token& cancelled,
-                     PruneReport& report) {
+                     std::int64_t since, Lsn archived, const ConfirmLfsRemoval& confirm,
+                     const std::stop_token& cancelled, PruneReport& report) {
   std::set<Sha256Digest> ids;
   {
     const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(transactions));
@@ -117,6 +134,9 @@ Status PruneLfsFiles(txn::TransactionManager& transactions, git::ObjectStore& ob
   const std::size_t before = ids.size();
   QUORATE_TRY(SpareUnarchived(QUORATE_TRY(transactions.LocalSnapshot()), archived, ids));
   report.waits_for_archive = report.waits_for_archive || ids.size() < before;
+  if (!QUORATE_PLANTED(mistakes, prune_needed_lfs_files)) {
+    QUORATE_TRY(NarrowUntilConfirmed(*unused, confirm, ids));
+  }
   const auto prepare = [&](txn::Transaction& transaction) -> Status {
     if (QUORATE_TRY(transaction.FindKey(kRestoreKey))) {
       return Error(Code::kUnavailable, "the repository is being restored");

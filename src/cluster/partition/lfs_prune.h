@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <set>
 #include <stop_token>
 #include <vector>
 
@@ -12,14 +14,18 @@
 
 namespace quorate::cluster {
 
+// Asks the second witness. If that refuses, it calls `still_holds`, and returns false if a later push was the reason.
+using ConfirmLfsRemoval = std::function<Result<bool>(
+    const std::set<Sha256Digest>& ids, const std::function<Result<bool>()>& still_holds)>;
+
 // These block, add their results to `report`, and work on every replica.
 
 // Removes the files that no blob of `objects` points to, and that were added before `since`, a time in microseconds.
 // Files of entries after `archived` stay. REQUIRES: the packs of `objects` are not joined meanwhile.
 //   kUnavailable   try again later
 Status PruneLfsFiles(txn::TransactionManager& transactions, git::ObjectStore& objects,
-                     std::int64_t since, Lsn archived, const std::stop_token& cancelled,
-                     PruneReport& report);
+                     std::int64_t since, Lsn archived, const ConfirmLfsRemoval& confirm,
+                     const std::stop_token& cancelled, PruneReport& report);
 
 // Notes in `report` the pointers to these files that a reference reaches.
 Status FindReachedLfsFiles(txn::TransactionManager& transactions, git::ObjectStore& objects,

@@ -1,24 +1,25 @@
-// How objects are removed that nobody needs: the leader finds them, and an entry of the log removes them on every
-// replica.
+// How objects are removed that nobody needs: the leader finds them, a second witness confirms that, and an entry of the log
+// removes them on every replica.
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
-#include <limits>
 #include <set>
 #include <string>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "base/planted.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/held_objects.h"
+#include "cluster/partition/kept_tips.h"
 #include "cluster/partition/lfs_prune.h"
 #include "cluster/partition/partition.h"
-#include "git/held_refs.h"
+#include "cluster/partition/removal_witness.h"
 #include "objects/lfs_store.h"
 #include "txn/blocking.h"
-#include "txn/consumer.h"
+#include "txn/lfs_records.h"
 
 namespace quorate::cluster {
 namespace {
@@ -29,53 +30,6 @@ constexpr std::size_t kNamesMax = 100 << 20;  // Of one entry.
 // While leadership is handed over, commits are refused. That ends within an election timeout.
 constexpr int kHandOverPauses = 30;
 constexpr std::chrono::milliseconds kHandOverPause(100);
-
-struct Tips {
-  std::vector<git::ObjectId> references;  // What references and HEAD point at.
-  // What they pointed at lately: a clone may be reading it, and somebody may want it back.
-  std::vector<git::ObjectId> recent;
-  bool for_archive = false;  // Some of those are older, and stay until they are archived.
-};
-
-// `since` is a time. The latest one stands for a purge, which spares no held object.
-Result<Tips> FindTips(const txn::Snapshot& snapshot, std::int64_t since, Lsn archived) {
-  const bool purges = since == std::numeric_limits<std::int64_t>::max();
-  bool for_archive = false;
-  std::set<git::ObjectId> references;
-  std::set<git::ObjectId> recent;
-  const auto add = [](const std::optional<txn::RefValue>& value, std::set<git::ObjectId>& to) {
-    if (value && value->symref.empty()) {
-      to.insert(value->id);
-    }
-  };
-  const auto info = QUORATE_TRY(snapshot.FindRepository(kFirstRepository));
-  add(info ? std::optional(info->head) : std::nullopt, references);
-  QUORATE_TRY(snapshot.ForEachRef(kFirstRepository, "", [&](const txn::Ref& ref) {
-    add(purges && git::IsHeldRef(ref.name) ? std::nullopt : std::optional(ref.value), references);
-    return true;
-  }));
-  if (!purges) {
-    // Consumers read older changes, too.
-    Lsn unread = snapshot.lsn();
-    for (const txn::Consumer& consumer :
-         QUORATE_TRY(txn::ListConsumers(snapshot, kFirstRepository))) {
-      unread = consumer.cut_off() ? unread : std::min(unread, consumer.acknowledged);
-    }
-    QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&](const txn::RefEvent& event) {
-      const bool needed = event.time_unix_micros >= since || event.lsn > unread;
-      const bool counts = needed || event.lsn > archived;
-      if (counts && (event.after || !git::IsHeldRef(event.name))) {  // The end of a hold is no use.
-        for_archive = for_archive || !needed;
-        add(event.before, recent);
-        add(event.after, recent);
-      }
-      return counts;
-    }));
-  }
-  return Tips{.references = {references.begin(), references.end()},
-              .recent = {recent.begin(), recent.end()},
-              .for_archive = for_archive};
-}
 
 // Whether a reference was moved after an entry to an object of the plan.
 Result<bool> IsWanted(const txn::Snapshot& snapshot, Lsn after, const git::DropPlan& plan) {
@@ -88,6 +42,27 @@ Result<bool> IsWanted(const txn::Snapshot& snapshot, Lsn after, const git::DropP
     return !wanted;
   }));
   return wanted;
+}
+
+// Whether no push after the entry `planned_at` needs an object of the plan.
+Result<bool> IsUnused(git::DropPlan& plan, Lsn planned_at, const txn::Snapshot& now) {
+  return QUORATE_TRY(plan.StillHolds()) && !QUORATE_TRY(IsWanted(now, planned_at, plan));
+}
+
+// Those of the named LFS files that exist, and that no pointer was found for.
+Result<git::Removal> FindUnreachedLfsFiles(txn::TransactionManager& transactions,
+                                           const PruneOptions& options, const PruneReport& report) {
+  git::Removal removal;
+  const txn::Snapshot snapshot = QUORATE_TRY(transactions.LocalSnapshot());
+  for (const Sha256Digest& id : options.named_lfs_files) {
+    if (QUORATE_TRY(txn::FindLfsFile(snapshot, id))) {
+      removal.lfs_files.insert(id);
+    }
+  }
+  for (const auto& [blob, file] : report.reached_pointers) {
+    removal.lfs_files.erase(file);
+  }
+  return removal;
 }
 
 Error BeingRestored() {
@@ -130,7 +105,10 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
   if (objects_ != nullptr && QUORATE_TRY(objects_->HasLooseObjects())) {
     QUORATE_TRY(KeepUpObjects({.cancelled = options.cancelled}));
   }
+  const bool purges = !options.named.empty() || !options.named_lfs_files.empty();
+  purges_waiting_ += purges ? 1 : 0;
   const MutexLock lock(upkeep_mutex_);  // Packs must stay as they are.
+  purges_waiting_ -= purges ? 1 : 0;
   if (objects_ == nullptr || end_upkeep_.stop_requested()) {
     return Error(Code::kUnavailable, "the repository is being closed");
   }
@@ -139,19 +117,25 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
   const std::stop_callback by_caller(options.cancelled, cancel);
   const std::stop_callback by_stop(end_upkeep_.get_token(), cancel);
   const std::int64_t since = (env_.clock.WallUnix() - options.grace).count();
-  const bool purges = !options.named.empty() || !options.named_lfs_files.empty();
+  if (!purges && options.grace.count() == 0 && !has_others() && !objects_->CompareInventory()) {
+    QUORATE_TRY(AcceptLossOfUnneeded(cancelled.get_token()));
+  }
   PruneReport report;
   if (!options.named_lfs_files.empty()) {
-    QUORATE_TRY(FindReachedLfsFiles(*transactions_, *objects_, options.named_lfs_files,
-                                    cancelled.get_token(), report));
-    QUORATE_TRY(OverlookLostLfsFiles(*this, cancelled.get_token(), report));
+    report = QUORATE_TRY(PlanLfsPurge(options, cancelled.get_token()));
   }
   if (report.still_reached.empty() && (!purges || !options.named.empty())) {
     report = QUORATE_TRY(DropObjects(options, cancelled.get_token()));
   }
   if (!purges) {
-    QUORATE_TRY(PruneLfsFiles(*transactions_, *objects_, since, options.archived,
+    const auto confirm = [&](const std::set<Sha256Digest>& ids,
+                             const std::function<Result<bool>()>& still_holds) {
+      return AskWitness({.since = since, .archived = options.archived}, {.lfs_files = ids},
+                        still_holds, cancelled.get_token());
+    };
+    QUORATE_TRY(PruneLfsFiles(*transactions_, *objects_, since, options.archived, confirm,
                               cancelled.get_token(), report));
+    Report(Finding::kPruned);
   } else if (report.still_reached.empty()) {
     QUORATE_TRY(PurgeLfsFiles(*transactions_, options.named_lfs_files, report));
   }
@@ -163,22 +147,81 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
   return report;
 }
 
+// The only replica has no source for lost packs. If its references do without them, pruning removes whatever does not.
+Status Partition::AcceptLossOfUnneeded(const std::stop_token& cancelled) {
+  git::ConnectivityRequest request = QUORATE_TRY(ConnectivityOf(transactions_->LocalSnapshot()));
+  request.cancelled = [&cancelled] { return cancelled.stop_requested(); };
+  QUORATE_TRY(objects_->AcceptLoss(request));
+  env_.logger.Warn("loss of unneeded objects accepted", {{"partition", id().value}});
+  return Ok();
+}
+
+// False: a push has come to need something of `removal`, so the caller must plan again.
+Result<bool> Partition::AskWitness(const Retention& retention, git::Removal removal,
+                                   const std::function<Result<bool>()>& still_holds,
+                                   const std::stop_token& cancelled) {
+  if (removal.objects.empty() && removal.lfs_files.empty()) {
+    return true;
+  }
+  // A purge waits for no other node, not even through the pruning before it.
+  const Status confirmed =
+      ConfirmRemoval(*this, retention, std::move(removal),
+                     {.links = retention.purges() ? nullptr : options_.links,
+                      .stops_waiting = [this] { return purges_waiting_ > 0; },
+                      .cancelled = [&cancelled] { return cancelled.stop_requested(); }});
+  if (confirmed || confirmed.error().code() != Code::kConflict) {
+    QUORATE_TRY(confirmed);
+    return true;
+  }
+  QUORATE_TRY(
+      txn::AwaitSnapshot(*transactions_));  // This replica has all that the witness has seen.
+  if (!QUORATE_TRY(still_holds())) {
+    return false;
+  }
+  const Error dispute(Code::kCorruption,
+                      "a second check contradicts the plan: " + confirmed.error().message());
+  Report(Finding::kDispute, dispute.message());
+  // An index that was built from a damaged one has a valid checksum.
+  QUORATE_TRY(objects_->DiscardIndexes(dispute));
+  return dispute;
+}
+
+// The named LFS files may go if the report has nothing that is still reached.
+Result<PruneReport> Partition::PlanLfsPurge(const PruneOptions& options,
+                                            const std::stop_token& cancelled) {
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    const Lsn planned_at = QUORATE_TRY(txn::AwaitSnapshot(*transactions_)).lsn();
+    PruneReport report;
+    QUORATE_TRY(
+        FindReachedLfsFiles(*transactions_, *objects_, options.named_lfs_files, cancelled, report));
+    QUORATE_TRY(OverlookLostLfsFiles(*this, cancelled, report));
+    git::Removal removal = QUORATE_TRY(FindUnreachedLfsFiles(*transactions_, options, report));
+    const auto still_holds = [&] { return transactions_->status().applied == planned_at; };
+    if (!report.still_reached.empty() ||
+        QUORATE_TRY(
+            AskWitness({.since = Retention::kPurge}, std::move(removal), still_holds, cancelled))) {
+      return report;
+    }
+  }
+  return Error(Code::kUnavailable, "purge aborted: concurrent pushes use the files; try again");
+}
+
 Result<PruneReport> Partition::DropObjects(const PruneOptions& options,
                                            const std::stop_token& cancelled) {
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
     // Named ones go at once, even if a reference pointed at them a moment ago.
-    const std::int64_t since = options.named.empty()
-                                   ? (env_.clock.WallUnix() - options.grace).count()
-                                   : std::numeric_limits<std::int64_t>::max();
+    const std::int64_t since =
+        options.named.empty() ? (env_.clock.WallUnix() - options.grace).count() : Retention::kPurge;
+    const Retention retention{.since = since, .archived = options.archived};
     const txn::Snapshot snapshot = QUORATE_TRY(BeginPrune(*transactions_, options, since));
-    Tips tips = QUORATE_TRY(FindTips(snapshot, since, options.archived));
+    KeptTips tips = QUORATE_TRY(FindKeptTips(snapshot, retention));
     // A fork gets its objects before its references, which may need all of them.
     if (objects_->has_strangers() && options.named.empty() && tips.references.empty() &&
         tips.recent.empty() && !options.fork_is_complete) {
       return PruneReport{};
     }
     const std::unique_ptr<git::DropPlan> plan =
-        QUORATE_TRY(objects_->PlanDrop({.references = std::move(tips.references),
+        QUORATE_TRY(objects_->PlanDrop({.references = tips.references,
                                         .tips = std::move(tips.recent),
                                         .named = options.named,
                                         .cancelled = cancelled,
@@ -193,6 +236,15 @@ Result<PruneReport> Partition::DropObjects(const PruneOptions& options,
     }
     if (plan->names().size() > kNamesMax) {
       return Error(Code::kResourceExhausted, "more objects than fit into one entry of the log");
+    }
+    QUORATE_CHECK(std::ranges::none_of(tips.references,
+                                       std::bind_front(&git::DropPlan::Contains, plan.get())));
+    const auto still_holds = [&]() -> Result<bool> {
+      return IsUnused(*plan, snapshot.lsn(), QUORATE_TRY(transactions_->LocalSnapshot()));
+    };
+    if (!QUORATE_PLANTED(mistakes, drop_wanted_objects) &&
+        !QUORATE_TRY(AskWitness(retention, {.objects = plan->names()}, still_holds, cancelled))) {
+      continue;
     }
     if (const std::optional<Lsn> entry = QUORATE_TRY(CommitDrop(*plan, snapshot.lsn()))) {
       report.entry = *entry;
@@ -213,9 +265,8 @@ Result<std::optional<Lsn>> Partition::CommitDrop(git::DropPlan& plan, Lsn planne
     options.actor = "quorate";
     options.isolation = txn::Isolation::kSerializable;
     txn::Transaction transaction = QUORATE_TRY(transactions_->Begin(std::move(options)));
-    const bool holds = QUORATE_TRY(plan.StillHolds());
-    const bool wanted = QUORATE_TRY(IsWanted(transaction.snapshot(), planned_at, plan));
-    if ((!holds || wanted) && !QUORATE_PLANTED(mistakes, drop_wanted_objects)) {
+    if (!QUORATE_TRY(IsUnused(plan, planned_at, transaction.snapshot())) &&
+        !QUORATE_PLANTED(mistakes, drop_wanted_objects)) {
       return std::optional<Lsn>();
     }
     // Every push moves a reference, so one that comes in between is a conflict.

@@ -1,0 +1,147 @@
+#include "cluster/partition/removal_witness.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "cluster/common/limited_pool.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/partition/partition.h"
+#include "cluster/rpc/proto_calls.h"
+#include "cluster/rpc/wait_for_call.h"
+#include "cluster/rpc/wait_until_current.h"
+#include "git/lfs_pointer.h"
+#include "proto/cluster.pb.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kWitnessCatchUp(5);
+constexpr int kWitnessesMax = 2;  // At once on a node. Pushes need the other threads of the pool.
+
+Status CheckWhatStays(Partition& partition, const Retention& retention, git::Removal removal,
+                      std::function<bool()> cancelled) {
+  git::ConnectivityRequest request =
+      QUORATE_TRY(ConnectivityOf(partition.transactions().LocalSnapshot(), retention));
+  request.removal = std::move(removal);
+  request.cancelled = std::move(cancelled);
+  return partition.objects().CheckConnectivity(request);
+}
+
+// Enough for a slow disk and a busy processor. A member that needs more only costs the leader a check of its own.
+std::chrono::milliseconds TimeForWitness(const git::StoreFigures& store) {
+  constexpr std::uint64_t kObjectsPerSecond = 5'000;
+  constexpr std::uint64_t kBytesPerSecond = 20 << 20;
+  return 2 * kWitnessCatchUp +
+         std::chrono::seconds(store.objects / kObjectsPerSecond + store.bytes / kBytesPerSecond);
+}
+
+std::string EncodeRemoval(PartitionId partition, const Retention& retention,
+                          const git::Removal& removal) {
+  proto::ConfirmRemovalRequest request;
+  request.set_partition(partition.value);
+  request.set_since_unix_micros(retention.since);
+  request.set_archived(retention.archived.value);
+  request.set_objects(removal.objects);
+  for (const Sha256Digest& id : removal.lfs_files) {
+    request.add_lfs_files(id.ToHex());
+  }
+  return request.SerializeAsString();
+}
+
+Result<git::Removal> RemovalOf(const proto::ConfirmRemovalRequest& request) {
+  git::Removal removal{.objects = request.objects()};
+  for (const std::string& hex : request.lfs_files()) {
+    const std::optional<Sha256Digest> id = git::ParseLfsId(hex);
+    if (!id) {
+      return MalformedCall(internal::kConfirmRemoval);
+    }
+    removal.lfs_files.insert(*id);
+  }
+  return removal;
+}
+
+// False: no other member can testify now. An earlier release does not know the call.
+Result<bool> AskOtherMembers(Partition& partition, const std::string& request,
+                             const WitnessOptions& options) {
+  const std::chrono::milliseconds timeout =
+      TimeForWitness(QUORATE_TRY(partition.objects().Measure()));
+  const txn::TransactionManager::Members members = partition.transactions().members();
+  for (const NodeId node :
+       NodesBut(NodeOf(partition.replica()), members.voters, members.learners)) {
+    const auto gives_up = [&] {
+      return options.stops_waiting() || options.cancelled() || !options.links->IsAlive(node);
+    };
+    if (gives_up()) {
+      continue;
+    }
+    internal::Answers answers =
+        internal::CallAll(*options.links, {node}, internal::kConfirmRemoval, request, timeout);
+    const auto response = internal::ParseResponse<proto::ConfirmRemovalResponse>(
+        internal::AwaitAnswer(answers.at(node), gives_up));
+    if (response && response->confirmed()) {
+      return true;
+    }
+    if (response) {
+      return Error(Code::kConflict,
+                   fmt::format("node {} finds that {}", node.value, response->objection()));
+    }
+  }
+  return false;
+}
+
+Result<std::string> Testify(const PartitionRegistry& registry, const RpcServer& rpc,
+                            const std::string& call) {
+  proto::ConfirmRemovalRequest request;
+  if (!request.ParseFromString(call)) {
+    return MalformedCall(internal::kConfirmRemoval);
+  }
+  const std::shared_ptr<Partition> partition = registry.Find(PartitionId{request.partition()});
+  if (partition == nullptr || !partition->has_objects()) {
+    return Error(Code::kUnavailable, "the replica is not open here");
+  }
+  // An earlier state lacks references that the plan had to respect.
+  QUORATE_TRY(internal::WaitUntilCurrent(partition->transactions(), kWitnessCatchUp));
+  git::Removal removal = QUORATE_TRY(RemovalOf(request));
+  const Status checked = CheckWhatStays(
+      *partition, {.since = request.since_unix_micros(), .archived = Lsn{request.archived()}},
+      std::move(removal), [&rpc, stopping = partition->stopping()] {
+        return !rpc.is_open() || stopping.stop_requested();
+      });
+  if (!checked && checked.error().code() != Code::kConflict) {
+    return checked.error();
+  }
+  proto::ConfirmRemovalResponse response;
+  response.set_confirmed(checked.has_value());
+  response.set_objection(checked ? "" : checked.error().message());
+  return response.SerializeAsString();
+}
+
+}  // namespace
+
+Status ConfirmRemoval(Partition& partition, const Retention& retention, git::Removal removal,
+                      const WitnessOptions& options) {
+  if (options.links != nullptr && partition.has_others() &&
+      QUORATE_TRY(
+          AskOtherMembers(partition, EncodeRemoval(partition.id(), retention, removal), options))) {
+    return Ok();
+  }
+  return CheckWhatStays(partition, retention, std::move(removal), options.cancelled);
+}
+
+void RegisterRemovalWitness(RpcServer& rpc, const NodeEnv& env, const PartitionRegistry& registry) {
+  rpc.HandleLater(
+      {internal::kConfirmRemoval}, Pool::kNone,
+      [&registry, &rpc, checks = std::make_shared<LimitedPool>(env.remote, kWitnessesMax)](
+          const Call& call, Respond respond) {
+        rpc.tasks().Post(*checks, [&registry, &rpc, request = call.request,
+                                   respond = std::move(respond)]() mutable {
+          std::move(respond)(Testify(registry, rpc, request));
+        });
+      });
+}
+
+}  // namespace quorate::cluster

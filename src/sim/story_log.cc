@@ -85,6 +85,14 @@ void NodeLogger::Log(env::Severity severity, std::string_view event,
       line.find("objects are missing or damaged") == std::string::npos) {
     log_.NoteSurprise(node_ + ": " + line);
   }
+  // No crash and no race may look like a lost file or like a wrong plan.
+  const bool misses =
+      event == "replica may be damaged" &&
+      (line.ends_with(" missing") || line.find(" instead of ") != std::string::npos ||
+       line.find("/info/") != std::string::npos);
+  if (event == "removal refused" || (misses && !log_.IsDamaged(node_))) {
+    log_.NoteSurprise(node_ + ": " + line);
+  }
   if (event == "partition copied") {
     log_.CountCopy();
   }

@@ -66,17 +66,17 @@ bool IsWhole(const CheckedReplica& replica) {
 
 // A replica that lags may be whole only because it lacks the entry of what is lost. This node's is the first; it had applied
 // `begun_at` before the checks, and has applied `applied` now.
-bool HasWholeSource(const std::vector<CheckedReplica>& replicas,
+bool HasWholeSource(const std::vector<CheckedReplica*>& replicas,
                     const std::vector<internal::CheckReplicaResponse>& answers, Lsn begun_at,
                     Lsn applied) {
   bool lags_here = answers.size() > 1;
   for (std::size_t i = 1; i < answers.size(); ++i) {
-    if (IsWhole(replicas[i]) && answers[i].lsn >= begun_at) {
+    if (IsWhole(*replicas[i]) && answers[i].lsn >= begun_at) {
       return true;
     }
     lags_here = lags_here && answers[i].lsn > applied;
   }
-  return IsWhole(replicas.front()) && !lags_here;
+  return IsWhole(*replicas.front()) && !lags_here;
 }
 
 }  // namespace
@@ -146,15 +146,18 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
   if (IsWhole(report.replicas.front())) {
     QUORATE_TRY(FindLostLfsFiles(repository, options, report));
   }
-  // Without the damaged one, the others must still be most. So all must answer.
-  const bool all = checked.size() == report.replicas.size();
+  // Without the damaged one, the others must still be most. So all voters must answer. A learner may be waiting for its
+  // copy from the damaged one.
+  const bool all = std::ranges::all_of(report.replicas, [&members](const CheckedReplica& one) {
+    return one.not_checked.empty() || std::ranges::count(members.voters, one.node, NodeOf) == 0;
+  });
   const Lsn applied = repository.transactions().status().applied;
-  if (!all || !HasWholeSource(report.replicas, answers, begun_at, applied)) {
+  if (!all || !HasWholeSource(checked, answers, begun_at, applied)) {
     return report;
   }
   // Of two that stop at the same entry none would be replaced: the entry might be the cause.
   for (CheckedReplica& replica : report.replicas) {
-    if (!IsWhole(replica) && replica.node != deps_.self) {
+    if (replica.found.found > 0 && replica.node != deps_.self) {
       Replace(repository.partition(), options, replica);
       if (!replica.replaced) {
         return report;

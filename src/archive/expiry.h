@@ -4,14 +4,7 @@
 // they build only on the newest base of a repository that exists, which never expires, and they claim LFS files
 // before they count on them (lfs_copies.h).
 //
-//   what goes                  evidence
-//   the files before a base    a trial restore of that base and what follows it (expiry_proof.h)
-//   a former timeline          the same of a later one, and no manifest of the retention time has a position in it
-//   a deleted repository       no manifest of the retention time lists it, one of them is newer than all its files, and
-//                              the server does not have it
-//   a pack                     every segment that stays and could need it was read
-//   a manifest                 all that stay were read, and none builds on it
-//   an LFS file                neither the claims nor the segments name it (lfs_expiry.h)
+// docs/fault-model.md lists the evidence for each kind of deletion.
 #pragma once
 
 #include <chrono>

@@ -174,8 +174,8 @@ void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,
   }
   if (!damaged.empty()) {
     advice.push_back(
-        fmt::format("Node {} has damaged objects in {}, and cannot copy them from an intact "
-                    "replica now. Start any node that is away. If that does not help, `quorate "
+        fmt::format("Node {} has damaged objects in {}, and has not copied them from an intact "
+                    "replica yet. Start any node that is away. If that does not help, `quorate "
                     "repo fsck NAME` shows the damage: restore the repository from a backup.",
                     node.value, Name("partition", "partitions", damaged)));
   }

@@ -6,6 +6,7 @@ quorate_module(env
   HEADERS
     child.h
     clock.h
+    device_error.h
     file_system.h
     logger.h
     metrics.h

@@ -3,7 +3,7 @@ find_package(fmt REQUIRED)
 
 quorate_module(objects
   HEADERS connectivity.h derived_indexes.h draft_objects.h drop_plan.h fetch_answer.h fetch_source.h fsck.h internal/bounded_objects.h internal/commit_graphs.h internal/find_lfs_pointers.h internal/lfs_part.h internal/negotiation.h internal/new_objects.h internal/pack_stream.h internal/pack_view.h internal/packed_objects.h internal/store_fetch_source.h inventory.h lfs_pointers.h lfs_store.h lru_map.h object_cache.h object_names.h object_store.h pack_installer.h pack_owner.h pack_selection.h
-    quarantine_reader.h query_source.h store_copy.h store_source.h stored_object.h upkeep.h
+    quarantine_reader.h query_source.h store_copy.h store_folders.h store_source.h stored_object.h upkeep.h
     accepted_pack.h
     internal/ancestry.h
     internal/unsafe_options.h
@@ -103,6 +103,7 @@ quorate_module(objects
     pack_selection.cc
     quarantine_reader.cc
     store_copy.cc
+    store_folders.cc
     store_source.cc
   TESTS
     both_checks_test.cc

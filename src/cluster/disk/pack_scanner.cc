@@ -9,6 +9,7 @@
 
 #include "objects/derived_indexes.h"
 #include "objects/lfs_store.h"
+#include "objects/store_folders.h"
 #include "txn/lfs_records.h"
 #include "txn/snapshot.h"
 
@@ -107,17 +108,17 @@ Status PackScanner::ListNextReplica() {
   format_ = *format;
   const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(number_, deps_.store));
   lfs_ranges_left_ = QUORATE_TRY(snapshot.HasHadLfsFiles()) ? 256 : 0;
+  if (Status listed = git::CheckFolders(deps_.env.files, deps_.data.partition(number_)); !listed) {
+    deps_.on_damage(number_, listed.error());
+    return listed;
+  }
   const std::string objects = deps_.data.partition(number_) + "/objects";
   const std::string folder = objects + "/pack";
-  const Result<std::vector<std::string>> names = deps_.env.files.List(folder);
+  Result<std::vector<std::string>> names = deps_.env.files.List(folder);
   if (!names && names.error().code() == Code::kNotFound) {
     return Ok();
   }
-  if (!names) {
-    deps_.on_damage(number_, names.error());
-    return names.error();
-  }
-  for (const std::string& name : *names) {
+  for (const std::string& name : QUORATE_TRY(names)) {
     if (name.starts_with("pack-") && IsPartOfPack(name)) {
       files_.push_back(fmt::format("{}/{}", folder, name));
     }

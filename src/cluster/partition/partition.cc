@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "cluster/disk/inventory_record.h"
 #include "consensus/conf_state.h"
+#include "env/device_error.h"
 #include "log/local_log.h"
 #include "objects/lfs_store.h"
 #include "raft/replica.h"
@@ -57,6 +58,11 @@ void Partition::Open(PartitionOptions options, const NodeEnv& env,
   }
   Status opened = partition->OpenParts();
   if (!opened) {
+    if (opened.error().code() == Code::kInternal) {
+      partition->Report(
+          env::IsDeviceError(opened.error()) ? Finding::kDamage : Finding::kUnreadable,
+          opened.error().message());
+    }
     partition->Opened(std::move(opened));
   }
 }

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_until_current.h"
+#include "env/device_error.h"
 #include "git/lfs_pointer.h"
 
 namespace quorate::cluster {
@@ -289,12 +290,18 @@ std::size_t CheckpointSource::open() const {
 }
 
 void CheckpointSource::Register(RpcServer& rpc) {
-  rpc.Handle({internal::kReadState, internal::kReadFile}, Pool::kStorage,
-             [this](const Call& call) { return Answer(call.from, call.method, call.request); });
+  const auto answer = [this](const Call& call) -> Result<std::string> {
+    Result<std::string> answered = Answer(call.from, call.method, call.request);
+    if (!answered && env::IsDeviceError(answered.error())) {
+      // The caller reports the damage, and tries another source.
+      return Error(Code::kCorruption, answered.error().message());
+    }
+    return answered;
+  };
+  rpc.Handle({internal::kReadState, internal::kReadFile}, Pool::kStorage, answer);
   rpc.Handle({internal::kOpenCheckpoint, internal::kCompareObjects, internal::kPackObjects,
               internal::kCloseCheckpoint},
-             Pool::kRemote,
-             [this](const Call& call) { return Answer(call.from, call.method, call.request); });
+             Pool::kRemote, answer);
 }
 
 }  // namespace quorate::cluster

@@ -11,6 +11,7 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/replication/inventory_audit.h"
 #include "cluster/replication/lfs_checks.h"
+#include "cluster/replication/replica_repair.h"
 #include "cluster/repositories/open_now.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
@@ -257,6 +258,28 @@ void ReplicaChecks::GiveUp(Repository& repository) {
   repository.transactions().GiveUp("objects are missing or damaged", [&done] { done.set_value(); });
   done.get_future().get();
   deps_.forget_answers();
+}
+
+// Shared storage may fail on all nodes for a moment. Fenced replicas would not come back by themselves.
+bool ReplicaChecks::GiveUpUnreadable(PartitionId partition, const Error& why,
+                                     const std::stop_token& cancelled) {
+  if (deps_.links == nullptr) {
+    return false;
+  }
+  const auto leads = [&](const peer::PeerState& peer) {
+    const auto state = peer.alive ? AskForState(*deps_.links, peer.node, partition) : std::nullopt;
+    return state && state->leading && !state->damaged;
+  };
+  // The first question wakes a sleeping group.
+  const std::chrono::nanoseconds end = deps_.env.clock.Monotonic() + kCatchUpTimeout;
+  while (std::ranges::none_of(deps_.links->Peers(), leads)) {
+    if (cancelled.stop_requested() || deps_.env.clock.Monotonic() > end) {
+      return false;
+    }
+    std::this_thread::sleep_for(kPollPause);
+  }
+  return deps_.repositories.KeepClosed(partition, Error(Code::kCorruption, why.message()))
+      .has_value();
 }
 
 Result<std::string> ReplicaChecks::CheckForOthers(Repository& repository) {

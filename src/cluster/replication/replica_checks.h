@@ -54,6 +54,8 @@ class ReplicaChecks {
 
   // The replica of this node is damaged.
   void GiveUp(Repository& repository);
+  // The same for a replica that does not open. False: its group does not serve without it, so it stays.
+  bool GiveUpUnreadable(PartitionId partition, const Error& why, const std::stop_token& cancelled);
 
   // Answers the calls of other nodes from now on.
   void Register(RpcServer& rpc);

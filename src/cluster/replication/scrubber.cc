@@ -8,6 +8,7 @@
 
 #include "cluster/repositories/open_now.h"
 #include "cluster/rpc/proto_calls.h"
+#include "env/device_error.h"
 #include "proto/cluster.pb.h"
 
 namespace quorate::cluster {
@@ -16,6 +17,10 @@ namespace {
 // Between two checks of a replica that stays damaged. Each reads everything on all its nodes.
 constexpr std::chrono::nanoseconds kPauseMin = std::chrono::seconds(10);
 constexpr std::chrono::nanoseconds kPauseMax = std::chrono::hours(6);
+
+Error BeingReplaced() {
+  return {Code::kUnavailable, "the replica is being replaced"};
+}
 
 }  // namespace
 
@@ -87,6 +92,9 @@ void Scrubber::Note(PartitionId number, Finding finding, std::string_view reason
   switch (finding) {
     case Finding::kUnverified:
       audit_.Enqueue(number);
+      break;
+    case Finding::kUnreadable:
+      AddSuspect(number, Error(Code::kInternal, std::string(reason)));
       break;
     case Finding::kDamage:
       NoteDamage(number, reason);
@@ -173,7 +181,8 @@ Status Scrubber::Confirm() {
     return Ok();
   }
   Suspect& suspect = suspects_[number];
-  const bool unreadable = !damaged && damaged.error().code() == Code::kInternal;
+  const bool unreadable = !damaged && (damaged.error().code() == Code::kInternal ||
+                                       damaged.error().code() == Code::kResourceExhausted);
   if ((damaged || unreadable) && !std::exchange(suspect.confirmed, true)) {
     deps_.env.logger.Fail(
         "damaged replica not replaced",
@@ -191,19 +200,24 @@ Result<bool> Scrubber::IsStillDamaged(PartitionId number) {
   if (!FindFormat(number)) {
     return false;  // It was deleted, or replaced by a copy.
   }
-  const std::shared_ptr<Repository> repository =
-      QUORATE_TRY(internal::OpenNow(deps_.repositories, LocalRecords::PartitionOf(number)));
+  const PartitionId partition = LocalRecords::PartitionOf(number);
+  Result<std::shared_ptr<Repository>> opened = internal::OpenNow(deps_.repositories, partition);
+  if (!opened && env::IsDeviceError(opened.error()) &&
+      deps_.checks.GiveUpUnreadable(partition, opened.error(), cancel_.get_token())) {
+    return BeingReplaced();
+  }
+  const std::shared_ptr<Repository> repository = QUORATE_TRY(std::move(opened));
   const CheckReport report =
       QUORATE_TRY(deps_.checks.Run(*repository, {.cancelled = cancel_.get_token()}));
   if (report.replace_here) {
     deps_.checks.GiveUp(*repository);
-    return Error(Code::kUnavailable, "the replica is being replaced");
+    return BeingReplaced();
   }
   const auto is_intact = [](const CheckedReplica& one) {
     return one.not_checked.empty() && one.found.found == 0;
   };
   if (std::ranges::none_of(report.replicas, is_intact)) {
-    deps_.divert(repository->partition(), false);
+    deps_.divert(partition, false);
   }
   return report.replicas.front().found.found > 0;
 }

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "env/device_error.h"
 #include "env/posix/system_error.h"
 #include "env/testing/temporary_folder.h"
 
@@ -140,6 +141,11 @@ TEST(SystemErrorTest, FullDiskAndQuotaAreLimits) {
   EXPECT_EQ(SystemError(ENOENT, "x").code(), Code::kNotFound);
   EXPECT_EQ(SystemError(EIO, "write a").code(), Code::kInternal);
   EXPECT_EQ(SystemError(EIO, "write a").message(), "write a: Input/output error");
+}
+
+TEST(SystemErrorTest, OnlyAFaultOfTheDiskIsADeviceError) {
+  EXPECT_TRUE(IsDeviceError(SystemError(EIO, "read a").Wrap("open")));
+  EXPECT_FALSE(IsDeviceError(SystemError(EMFILE, "open a")));
 }
 
 TEST_F(PosixFileSystemTest, ALockKeepsOthersOutUntilItGoes) {

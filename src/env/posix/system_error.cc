@@ -1,8 +1,12 @@
 #include "env/posix/system_error.h"
 
 #include <cerrno>
+#include <memory>
 #include <string>
 #include <system_error>
+#include <utility>
+
+#include "env/device_error.h"
 
 namespace quorate::env {
 namespace {
@@ -24,8 +28,13 @@ Code CodeOf(int error_number) {
 }  // namespace
 
 Error SystemError(int error_number, std::string_view doing) {
-  return {CodeOf(error_number),
-          std::string(doing) + ": " + std::generic_category().message(error_number)};
+  Error error(CodeOf(error_number),
+              std::string(doing) + ": " + std::generic_category().message(error_number));
+  // ext4 and XFS report a wrong checksum as EBADMSG, and a damaged structure as EUCLEAN.
+  if (error_number == EIO || error_number == EBADMSG || error_number == EUCLEAN) {
+    return std::move(error).WithDetail(std::make_shared<DeviceError>());
+  }
+  return error;
 }
 
 }  // namespace quorate::env

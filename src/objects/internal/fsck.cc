@@ -1,5 +1,6 @@
 #include "objects/internal/fsck.h"
 
+#include <csignal>
 #include <limits>
 #include <map>
 #include <memory>
@@ -8,8 +9,10 @@
 
 #include "base/bytes.h"
 #include "env/child.h"
+#include "env/device_error.h"
 #include "objects/internal/pack_files.h"
 #include "objects/internal/store_context.h"
+#include "objects/store_folders.h"
 
 namespace quorate::git::internal {
 namespace {
@@ -71,6 +74,18 @@ std::string_view TakeWord(std::string_view& text) {
 }  // namespace
 
 Result<FsckReport> Fsck::Run() {
+  if (const Status checked = CheckAll(); !checked) {
+    if (!env::IsDeviceError(checked.error())) {
+      return checked.error();
+    }
+    Add(Damage::Kind::kPack, "objects", checked.error().message());
+    report_.incomplete = "the disk reports an error";
+  }
+  return std::move(report_);
+}
+
+Status Fsck::CheckAll() {
+  QUORATE_TRY(CheckFolders(context_.files, context_.root));
   QUORATE_TRY(context_.PrepareAgain());
   QUORATE_TRY(context_.indexes.Verify());
   GitPlace place = QUORATE_TRY(context_.ForGit());  // Keeps the packs that are here now.
@@ -80,8 +95,7 @@ Result<FsckReport> Fsck::Run() {
   }
   QUORATE_TRY(CheckPacks());
   QUORATE_TRY(CheckLooseObjects());
-  QUORATE_TRY(CheckReferences(place));
-  return std::move(report_);
+  return CheckReferences(place);
 }
 
 Result<int> Fsck::RunGit(const GitPlace& place, std::vector<std::string> arguments,
@@ -107,6 +121,10 @@ Result<int> Fsck::RunGit(const GitPlace& place, std::vector<std::string> argumen
   errors.End();
   if (request_.cancelled.stop_requested()) {
     return Error(Code::kCancelled, "the check was stopped");
+  }
+  if (status == kSignals + SIGBUS) {  // Git maps packs and indexes into memory.
+    errors.Add("fatal: the disk cannot deliver a part of a file\n");
+    return kSignals;
   }
   if (status > kSignals) {
     return Error(Code::kResourceExhausted, "git was ended by signal " +

@@ -1,5 +1,6 @@
 // Fsck: looks for damage in a store, with stock Git.
 //
+//   folders      each can be listed. An error of the disk counts as damage in every step
 //   indexes      damaged derived indexes are removed, and do not count as damage
 //   inventory    the store has each file that it should have
 //   packs        `git index-pack --verify` reads every byte of every pack, and hashes its objects
@@ -35,6 +36,7 @@ class Fsck {
   Result<int> RunGit(const GitPlace& place, std::vector<std::string> arguments, OnLine on_output,
                      OnLine on_error);
 
+  Status CheckAll();
   Status CheckPacks();
   Status CheckPack(const std::string& name);
   Status CheckLooseObjects();

@@ -1,0 +1,14 @@
+// Finds a folder of a store that cannot be listed. Its files may still open, but pruning and copies fail.
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+#include "env/file_system.h"
+
+namespace quorate::git {
+
+// Lists the lasting folders of the store at `root`, and returns the first error. An absent folder is none. Blocks.
+Status CheckFolders(env::FileSystem& files, const std::string& root);
+
+}  // namespace quorate::git

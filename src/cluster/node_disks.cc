@@ -19,6 +19,13 @@ Status Node::Impl::OpenDisks() {
   QUORATE_TRY(records_->Load());
   QUORATE_TRY(CheckVolumes());
   QUORATE_TRY(env_.files.CreateDirectories(data_->partitions()));
+  if (const LostWrites lost = QUORATE_TRY(FindLostWrites(*data_, env_.files));
+      lost.any && lost.others.empty()) {
+    if (const auto aside =
+            QUORATE_TRY(MoveUnknownFoldersAside(*data_, *stores_->logs, env_.files))) {
+      env_.logger.Warn("unknown folders set aside", {{"path", *aside}});
+    }
+  }
   for (const std::string& place : QUORATE_TRY(data_->Places())) {
     QUORATE_TRY(volumes_.Use(place));
   }

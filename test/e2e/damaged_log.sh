@@ -8,7 +8,8 @@ start_server || exit 1
 test_expect_success 'pushes, and the end of the process' '
   git init --quiet a && for i in $(seq 12); do
     test_commit a "f$i" && git -C a push --quiet "$url/r.git" "HEAD:refs/heads/b$i" || return 1
-  done && kill_server'
+  done && git init --quiet late && head -c 300000 /dev/urandom >late/file && git -C late add file && git -C late commit --quiet -m late &&
+  git -C late push --quiet "$url/late.git" HEAD && git ls-remote "$url/late.git" && kill_server'
 
 test_expect_success 'with damage before good records it does not start, and says why' '
   cp -r "$data" "$data.whole" && damage "$(newest_log "$data")" && cp "$(newest_log "$data")" . &&
@@ -22,6 +23,10 @@ test_expect_success 'an operator opens it up to the damage' '
 test_expect_success 'what is there is whole, and it takes pushes again' '
   git clone --quiet --mirror "$url/r.git" c && git -C c fsck --strict &&
   test_commit a more && git -C a push --quiet "$url/r.git" HEAD:refs/heads/more'
+
+test_expect_success 'a lost repository keeps its objects, and no new one gets them' '
+  ls "$data"/partitions/set-aside/1/*/objects/pack/*.pack && git -C a push --quiet "$url/later.git" HEAD &&
+  test_must_fail git -C a fetch "$url/later.git" "$(git -C late rev-parse HEAD)"'
 
 test_expect_success 'it starts as usual afterwards' '
   stop_server && start_server && same "$(remote_ref r refs/heads/more)" "$(git -C a rev-parse HEAD)" && stop_server'

@@ -190,30 +190,14 @@ class DiskRepair {
       QUORATE_TRY(KeepDamagedStore(data_, env_.files));
       QUORATE_TRY(MarkLostWrites(data_, {}, env_.files));
       store_ = QUORATE_TRY(OpenExamined(data_, {}, env_));
-      QUORATE_TRY(MoveUnknownFoldersAside());
+      if (const auto aside =
+              QUORATE_TRY(MoveUnknownFoldersAside(data_, store_->logs, env_.files))) {
+        report_.faults.push_back(
+            "the folders of replicas that the store does not know are now in " + *aside);
+      }
       marks_.ForgetWrites();
     }
     return env_.files.RemoveAll(data_.scrub());  // A new pass reports what is lost.
-  }
-
-  // The older store would take them for leftovers, or give their numbers to new repositories.
-  Status MoveUnknownFoldersAside() {
-    std::vector<PartitionId> unknown = QUORATE_TRY(data_.PartitionDirectories());
-    std::erase_if(unknown,
-                  [this](PartitionId number) { return MayHaveReplica(store_->logs, number); });
-    if (unknown.empty()) {
-      return Ok();
-    }
-    const std::string aside =
-        QUORATE_TRY(NewNumberedFolder(data_.partitions() + "/set-aside", env_.files));
-    for (const PartitionId number : unknown) {
-      QUORATE_TRY(
-          env_.files.Rename(data_.partition(number), fmt::format("{}/{}", aside, number.value)));
-    }
-    report_.faults.push_back("the folders of replicas that the store does not know are now in " +
-                             aside);
-    QUORATE_TRY(env_.files.Sync(aside));
-    return env_.files.Sync(data_.partitions());
   }
 
   const DiskRepairOptions& options_;
@@ -230,6 +214,23 @@ Result<DiskRepairReport> RepairDisks(const DiskRepairOptions& options, const Dis
   const std::unique_ptr<DataDirectory> data =
       QUORATE_TRY(DataDirectory::OpenForRepair(options.data, env.files));
   return DiskRepair(options, *data, env).Run();
+}
+
+Result<std::optional<std::string>> MoveUnknownFoldersAside(const DataDirectory& data,
+                                                           const log::LogStore& logs,
+                                                           env::FileSystem& files) {
+  std::vector<PartitionId> unknown = QUORATE_TRY(data.PartitionDirectories());
+  std::erase_if(unknown, [&logs](PartitionId number) { return MayHaveReplica(logs, number); });
+  if (unknown.empty()) {
+    return std::optional<std::string>();
+  }
+  const std::string aside = QUORATE_TRY(NewNumberedFolder(data.partitions() + "/set-aside", files));
+  for (const PartitionId number : unknown) {
+    QUORATE_TRY(files.Rename(data.partition(number), fmt::format("{}/{}", aside, number.value)));
+  }
+  QUORATE_TRY(files.Sync(aside));
+  QUORATE_TRY(files.Sync(data.partitions()));
+  return std::optional(aside);
 }
 
 std::optional<DiskFault> ExamineStoreFiles(const DataDirectory& data, const VolumeMarks& marks,

@@ -41,6 +41,12 @@ struct DiskRepairReport {
 // kCorruption: the fault needs another remedy, which the message names.
 Result<DiskRepairReport> RepairDisks(const DiskRepairOptions& options, const DiskRepairEnv& env);
 
+// For a store that goes on after it has lost writes. It would take the folders that it does not know for leftovers, or give
+// their numbers to new repositories. Returns where they are now, if there were any.
+Result<std::optional<std::string>> MoveUnknownFoldersAside(const DataDirectory& data,
+                                                           const log::LogStore& logs,
+                                                           env::FileSystem& files);
+
 // VolumeMarks::CheckStoreFiles(), which also tells an older store from that of another node. Changes nothing.
 std::optional<DiskFault> ExamineStoreFiles(const DataDirectory& data, const VolumeMarks& marks,
                                            const DiskRepairEnv& env);

@@ -19,6 +19,8 @@ struct DiskFault {
   Kind kind;
   std::string what;
 
+  // The process lacks a right or a resource, so the data may be intact.
+  bool IsOfProcess() const;
   // kCorruption. `can_rejoin`: the other nodes have a majority without this one.
   Error Explain(const std::string& data, bool can_rejoin) const;
 };

@@ -2,11 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include <cerrno>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "env/posix/file_system.h"
+#include "env/posix/system_error.h"
 #include "env/testing/power_cut_files.h"
 #include "env/testing/temporary_folder.h"
 #include "log/testing/log_world.h"
@@ -58,6 +60,18 @@ TEST(VolumeMarksTest, AMarkNoticesEachFlippedBitAndEachCut) {
     EXPECT_FALSE(NodeMark::Decode(flipped)) << bit;
     EXPECT_FALSE(NodeMark::Decode(text.substr(0, bit / 8))) << bit;
   }
+}
+
+TEST(DiskFaultTest, AMissingRightIsNoReasonForARepair) {
+  const auto advises_repair = [](int error) {
+    const DiskFault fault{.kind = DiskFault::Kind::kStore,
+                          .what = env::SystemError(error, "open CURRENT").message()};
+    return fault.Explain("data", /*can_rejoin=*/true).message().find("quorate repair") !=
+           std::string::npos;
+  };
+  EXPECT_TRUE(advises_repair(EIO));
+  EXPECT_FALSE(advises_repair(EACCES));
+  EXPECT_FALSE(advises_repair(EMFILE));
 }
 
 TEST(VolumeMarksTest, NoPowerCutWhileMarkingLooksLikeAFault) {

@@ -62,8 +62,8 @@ class DiskRepair {
     // A VERSION that only looks damaged must stop the repair before it changes the data of a later release.
     const std::uint32_t version = data_.founded() ? 0 : QUORATE_TRY(FindClusterVersion());
     if (fault) {
-      QUORATE_TRY(Mend(*fault));
       report_.faults.push_back(fault->what);
+      QUORATE_TRY(Mend(*fault));
     }
     if (!data_.founded()) {
       QUORATE_TRY(data_.MarkFounded());
@@ -86,6 +86,10 @@ class DiskRepair {
     const Result<std::vector<std::string>> listed = env_.files.List(volume);
     if (listed || listed.error().code() == Code::kNotFound) {
       return Ok();
+    }
+    if (const DiskFault fault{.kind = Kind::kStore, .what = listed.error().message()};
+        fault.IsOfProcess()) {
+      return fault.Explain(data_.path(), /*can_rejoin=*/false);
     }
     return Error(Code::kCorruption,
                  listed.error().message() +
@@ -141,6 +145,9 @@ class DiskRepair {
   }
 
   Status Mend(const DiskFault& fault) {
+    if (fault.IsOfProcess()) {
+      return fault.Explain(data_.path(), /*can_rejoin=*/false);
+    }
     if (fault.kind == Kind::kLabel) {
       return Ok();
     }
@@ -179,6 +186,10 @@ class DiskRepair {
     }
     QUORATE_TRY(env_.files.Sync(aside));
     QUORATE_TRY(env_.files.Sync(data_.database()));
+    if (!names.empty()) {
+      report_.faults.push_back(
+          fmt::format("the former store is in {} until the node has rejoined", aside));
+    }
     store_ = QUORATE_TRY(OpenExamined(data_, {}, env_));
     marks_.ForgetWrites();
     return store_->records.SaveIdentity(identity);

@@ -12,6 +12,7 @@
 #include "cluster/disk/inventory_record.h"
 #include "cluster/recovery/recovery.h"
 #include "cluster/testing/cluster_fixture.h"
+#include "cluster/testing/rot.h"
 #include "env/posix/file_system.h"
 #include "kv/rocksdb_store.h"
 #include "txn/blocking.h"
@@ -124,6 +125,14 @@ TEST_F(ClusterWitnessTest, ScrubbingFindsAPackThatIsLostWithItsIndex) {
 
   EXPECT_TRUE(Eventually([&] { return Findings().damaged == std::vector{partition_}; }));
   EXPECT_EQ(Prune().error().code(), Code::kCorruption);
+}
+
+TEST_F(ClusterWitnessTest, TheStatusShowsWhatACheckHasFound) {
+  Begin(1);
+  Rot(ListPacks(Data(0)).at(0));
+
+  ASSERT_TRUE(nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {}));
+  EXPECT_EQ(Findings().damaged, std::vector{partition_});
 }
 
 TEST_F(ClusterWitnessTest, PruningAtOnceAcceptsTheLossOfWhatNoReferenceNeeds) {

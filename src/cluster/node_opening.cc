@@ -355,7 +355,8 @@ Status Node::Impl::OpenRepositories() {
       .views = data_->views(),
       .links = others_ == nullptr ? nullptr : others_->links(),
       .forget_answers = [this] { object_tasks_->ForgetCopies(); },
-      .on_intact = [this](PartitionId partition) { scrubber_->NoteIntact(partition); }});
+      .on_intact = [this](PartitionId partition) { scrubber_->NoteIntact(partition); },
+      .on_damaged = [this](PartitionId partition) { scrubber_->NoteDamaged(partition); }});
   scrubber_ = std::make_unique<Scrubber>(
       Scrubber::Deps{.options = options_,
                      .env = env_,

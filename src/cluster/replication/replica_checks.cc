@@ -325,6 +325,8 @@ Result<ReplicaChecks::Checked> ReplicaChecks::CheckHere(Repository& repository,
   QUORATE_TRY(CheckLfsFiles(repository, options, checked.objects));
   if (checked.objects.found == 0) {
     deps_.on_intact(repository.partition());
+  } else {
+    deps_.on_damaged(repository.partition());
   }
   return checked;
 }

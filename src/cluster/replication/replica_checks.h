@@ -47,6 +47,8 @@ class ReplicaChecks {
     std::function<void()> forget_answers;
     // A check has found no damage in the replica of this node.
     std::function<void(PartitionId)> on_intact;
+    // It has found some.
+    std::function<void(PartitionId)> on_damaged;
   };
   explicit ReplicaChecks(const Deps& deps) : deps_(deps) {}
 

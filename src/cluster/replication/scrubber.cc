@@ -17,6 +17,8 @@ namespace {
 // Between two checks of a replica that stays damaged. Each reads everything on all its nodes.
 constexpr std::chrono::nanoseconds kPauseMin = std::chrono::seconds(10);
 constexpr std::chrono::nanoseconds kPauseMax = std::chrono::hours(6);
+// The check that has found the damage usually replaces the replica, too.
+constexpr std::chrono::minutes kPauseForOtherCheck(1);
 
 Error BeingReplaced() {
   return {Code::kUnavailable, "the replica is being replaced"};
@@ -97,7 +99,7 @@ void Scrubber::Note(PartitionId number, Finding finding, std::string_view reason
       AddSuspect(number, Error(Code::kInternal, std::string(reason)));
       break;
     case Finding::kDamage:
-      NoteDamage(number, reason);
+      NoteCertain(number, reason);
       break;
     case Finding::kIndexesDiscarded:
       deps_.env.logger.Warn("damaged indexes removed",
@@ -115,7 +117,7 @@ void Scrubber::Note(PartitionId number, Finding finding, std::string_view reason
   }
 }
 
-void Scrubber::NoteDamage(PartitionId number, std::string_view reason) {
+void Scrubber::NoteCertain(PartitionId number, std::string_view reason) {
   AddSuspect(number, Error(Code::kCorruption, std::string(reason)));
   const MutexLock lock(mutex_);
   if (Suspect& suspect = suspects_[number]; !std::exchange(suspect.certain, true)) {
@@ -148,6 +150,17 @@ void Scrubber::NoteIntact(PartitionId partition) {
   const MutexLock lock(mutex_);
   if (const auto found = suspects_.find(number); found != suspects_.end()) {
     found->second = Suspect();
+  }
+}
+
+void Scrubber::NoteDamaged(PartitionId partition) {
+  const PartitionId number = deps_.records.StoredAs(partition);
+  const MutexLock lock(mutex_);
+  const auto [suspect, is_new] = suspects_.try_emplace(number);
+  suspect->second.found = true;
+  if (is_new) {
+    suspect->second.due = deps_.env.clock.Monotonic() + kPauseForOtherCheck;
+    Save();
   }
 }
 
@@ -231,7 +244,7 @@ void Scrubber::Describe(ReplicaFindings& findings) const {
   }
   const MutexLock lock(mutex_);
   for (const auto& [number, suspect] : suspects_) {
-    if (suspect.confirmed || suspect.certain) {
+    if ((suspect.found || suspect.confirmed || suspect.certain) && FindFormat(number)) {
       findings.damaged.push_back(LocalRecords::PartitionOf(number));
     }
   }

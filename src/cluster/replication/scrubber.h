@@ -69,6 +69,8 @@ class Scrubber {
   void Note(PartitionId number, Finding finding, std::string_view reason);
   // Another check has found the replica intact. Its damage is no longer reported, and Confirm() looks at it next.
   void NoteIntact(PartitionId partition);
+  // A check has found damage. It is reported from now on.
+  void NoteDamaged(PartitionId partition);
   // Ends that check soon, and begins no other.
   void Cancel() { cancel_.request_stop(); }
 
@@ -78,15 +80,16 @@ class Scrubber {
 
  private:
   struct Suspect {
-    bool confirmed = false;
-    bool certain = false;  // The replica has reported the damage itself.
+    bool found = false;      // By any check.
+    bool confirmed = false;  // By Confirm(), which could not replace it.
+    bool certain = false;    // The replica has reported the damage itself.
     std::chrono::nanoseconds due{0};
     std::chrono::nanoseconds pause{0};
   };
 
   std::optional<git::ObjectFormat> FindFormat(PartitionId number) const;
   std::vector<PartitionId> ListReplicas() const;
-  void NoteDamage(PartitionId number, std::string_view reason);
+  void NoteCertain(PartitionId number, std::string_view reason);
   void SetDisputed(PartitionId number, bool disputed);
   Result<bool> IsStillDamaged(PartitionId number);
   void Save() QUORATE_REQUIRES(mutex_);

@@ -155,8 +155,8 @@ bool Node::Impl::NoteOthersInMarks() {
 
 // A failure stops nothing: the former marks stay valid, and a node with a full disk must still serve.
 void Node::Impl::MarkVolumes() {
-  for (const Volumes::Left& volume : volumes_.RoomLeft()) {
-    marks_->NoteVolume(volume.path);
+  for (const std::string& path : volumes_.MountPoints()) {
+    marks_->NoteVolume(path);
   }
   const Status marked = marks_->Write(marked_store());
   if (const bool failed_before = marking_fails_.exchange(!marked); !marked && !failed_before) {

@@ -3,7 +3,7 @@
 //
 //   DATA/partitions/NODE        the node, and how far its store was durable
 //   DATA/NODE                   the same, for the case that both other volumes are lost
-//   DATA/partitions/<id>/NODE   one for each further file system
+//   DATA/partitions/<id>/NODE   in each replica that lies on another file system
 //   a record in the store       which marks were durable
 //
 // Each side records only what was durable on the other one before. So after a crash at any point, neither looks older
@@ -55,7 +55,7 @@ class VolumeMarks {
   // NodeMark::others. The setter returns whether they have changed.
   std::vector<std::string> others() const;
   bool SetOthers(std::vector<std::string> others);
-  // `path` is the first one that the node has used on a file system.
+  // `path` is one of Volumes::MountPoints().
   void NoteVolume(const std::string& path);
   // Brings the marks up to date. REQUIRES: Compare() has found no fault, or the fault was dealt with.
   Status Write(const MarkedStore& store);

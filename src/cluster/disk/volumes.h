@@ -7,6 +7,8 @@
 // Safe from any thread; calls may block on the disk.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -38,6 +40,8 @@ class Volumes {
   };
   // Volumes that the system cannot describe are left out.
   std::vector<Left> RoomLeft() const;
+  // The paths in use that lie on another file system than the nearest one above them.
+  std::vector<std::string> MountPoints() const;
 
  private:
   struct Used {
@@ -45,9 +49,12 @@ class Volumes {
     std::shared_ptr<env::Volume> volume;
   };
   std::vector<Used> List() const;
+  bool IsMountPoint(const std::string& path, std::uint64_t id) const QUORATE_REQUIRES(mutex_);
 
   env::Mounts& mounts_;
-  mutable Mutex mutex_;  // Guards used_.
+  mutable Mutex mutex_;
+  std::map<std::string, std::uint64_t> mount_points_
+      QUORATE_GUARDED_BY(mutex_);  // With the ids of their volumes.
   std::vector<Used> used_ QUORATE_GUARDED_BY(mutex_);
 };
 

@@ -26,6 +26,16 @@ TEST_F(VolumesTest, EachFileSystemIsSyncedOnce) {
   EXPECT_EQ(mounts_.Look("/data/far").syncs, 1);
 }
 
+TEST_F(VolumesTest, EachEntranceToAnotherFileSystemIsAMountPoint) {
+  for (const std::string path :
+       {"/data", "/data/near", "/data/near/2", "/data/far/3", "/data/far/4"}) {
+    ASSERT_TRUE(volumes_.Use(path));
+  }
+
+  EXPECT_EQ(volumes_.MountPoints(),
+            (std::vector<std::string>{"/data", "/data/far/3", "/data/far/4"}));
+}
+
 TEST_F(VolumesTest, RoomIsToldByTheFirstPathOnAVolume) {
   mounts_.SetRoom("", env::Room{.bytes = 7, .files = 8});
   mounts_.SetRoom("/data/far", Error(Code::kInternal, "statvfs"));

@@ -167,10 +167,10 @@ void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,
   }
   std::vector<PartitionId> damaged = findings.damaged;
   if (std::erase(damaged, kMetaPartition) > 0) {
-    advice.push_back(
-        fmt::format("Node {} cannot read a part of its store. Stop it, check its disk, run "
-                    "`quorate repair DATA` there, and start it again.",
-                    node.value));
+    advice.push_back(fmt::format(
+        "Node {} cannot read a part of its data directory. Stop it, check its disk, run "
+        "`quorate repair DATA` there, and start it again.",
+        node.value));
   }
   if (!damaged.empty()) {
     advice.push_back(

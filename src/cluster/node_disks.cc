@@ -159,6 +159,9 @@ void Node::Impl::MarkVolumes() {
     marks_->NoteVolume(path);
   }
   const Status marked = marks_->Write(marked_store());
+  if (!marked && marked.error().code() == Code::kCorruption) {
+    store_damage_->Note(marked.error());  // The next start would be refused.
+  }
   if (const bool failed_before = marking_fails_.exchange(!marked); !marked && !failed_before) {
     env_.logger.Warn("volumes not marked", {{"reason", marked.error().message()}});
   }

@@ -56,6 +56,10 @@ test_expect_success 'VERSION and the marks are written again' '
     damage "$data/$file" && refused "${file#*/}" && follow_advice && cmp whole/VERSION "$data/VERSION" && serves second || return
   done && damage "$data/NODE" && serves second'
 
+reports_disk() { test_must_fail "$QUORATE" cluster health --server "$url" >health && grep "quorate repair" health; }
+test_expect_success 'a mark that is lost while the node runs fails health' '
+  reset && start_server && rm "$data/partitions/NODE" && eventually reports_disk && stop_server'
+
 test_expect_success 'the directory of an earlier release gets no marks while a disk is missing' '
   rm -r "$data" && mkdir earlier && tar --extract --file "$source_dir/test/compat/e5ee062.tar.xz" --directory earlier &&
   mv "$(dirname "$(find earlier -name VERSION)")" "$data" &&

@@ -1,4 +1,4 @@
-// StoreDamage remembers that a read of the node's store has failed, for the status of the cluster.
+// StoreDamage remembers that a read of the node's store has failed, or that a volume has lost its mark, for the status of the cluster.
 //
 // A wrong checksum counts until the process ends. Any other error may pass, and counts for ten minutes.
 //

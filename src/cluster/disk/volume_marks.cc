@@ -299,12 +299,12 @@ Status VolumeMarks::Write(const MarkedStore& store) {
   NodeMark mark = QUORATE_TRY(NextMark(store));
   const MarkRecord before = QUORATE_TRY(store.records.ReadMarks());
   MarkRecord record = QUORATE_TRY(ReadMarkRecord(store, mounts_));
-  if (written_ == mark && record.mounts == before.mounts) {
-    return Ok();
-  }
   // The disk may have been unmounted since the start.
   if (written_ && !HasNodeMark(data_.partitions(), files_)) {
     return Error(Code::kCorruption, data_.partitions() + " has lost its mark");
+  }
+  if (written_ == mark && record.mounts == before.mounts) {
+    return Ok();
   }
   mark.generation = record.generation = std::max(mark.generation, record.generation) + 1;
   record.incarnation = mark.identity.incarnation;

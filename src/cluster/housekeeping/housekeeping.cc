@@ -61,6 +61,12 @@ void Housekeeping::Poll(const std::vector<std::shared_ptr<Partition>>& open) {
   std::ranges::sort(order, {}, [this](const std::shared_ptr<Partition>& partition) {
     return std::pair(partition->id() <= last_, partition->id());
   });
+  for (const std::shared_ptr<Partition>& partition : order) {
+    if (GoesFirst(*partition)) {
+      Start(partition, /*prunes=*/true);
+      return;
+    }
+  }
   int looks = 0;
   std::shared_ptr<Partition> due;
   bool prunes = false;
@@ -100,6 +106,17 @@ void Housekeeping::ForgetClosed(const std::vector<std::shared_ptr<Partition>>& o
     present.insert(partition->id());
   }
   std::erase_if(seen_, [&present](const auto& item) { return !present.contains(item.first); });
+}
+
+// Once for each entry: a fork without references keeps its strangers, and must not take every turn.
+bool Housekeeping::GoesFirst(Partition& partition) {
+  if (!partition.has_objects() || !partition.objects().has_strangers() || !prunes_()) {
+    return false;
+  }
+  const auto status = partition.transactions().status();
+  Seen& seen = seen_[partition.id()];
+  return status.leading && seen.failures == 0 &&
+         std::exchange(seen.hurried, status.applied) != status.applied;
 }
 
 bool Housekeeping::IsDue(Partition& partition, Seen& seen, nanoseconds now) {
@@ -157,7 +174,9 @@ void Housekeeping::Start(std::shared_ptr<Partition> partition, bool prunes) {
     if (prunes) {
       Prune(*partition);
     }
-    Run(*partition);
+    if (env_.clock.Monotonic().count() >= pause_until_) {
+      Run(*partition);
+    }
     partition.reset();
     running_ = false;
   });

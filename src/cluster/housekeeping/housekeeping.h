@@ -3,6 +3,7 @@
 //
 // One store at a time on each node, with low priority, and with a pause after each job that is some
 // times as long as the job was. So upkeep takes a small share of one processor, whatever the load.
+// Only the pruning of a new fork ignores the pause, because pushes wait for it.
 //
 // Poll() is called on one strand. Jobs run on a strand of the storage pool.
 #pragma once
@@ -47,11 +48,13 @@ class Housekeeping {
     std::chrono::nanoseconds since{};  // When it was first seen.
     std::chrono::nanoseconds not_before{};
     bool done = false;  // Nothing to gain until something else is applied.
+    Lsn hurried{};      // The applied entry at which it last went first as a new fork.
     int failures = 0;
     std::chrono::nanoseconds prune_look{};  // When to look again whether something may be removed.
   };
 
   void ForgetClosed(const std::vector<std::shared_ptr<Partition>>& open);
+  bool GoesFirst(Partition& partition);
   bool IsDue(Partition& partition, Seen& seen, std::chrono::nanoseconds now);
   void Start(std::shared_ptr<Partition> partition, bool prunes);
   void Run(Partition& partition);

@@ -36,7 +36,7 @@ class ClusterLfsTest : public ClusterTest {
     std::vector<std::unique_ptr<git::QuarantinedPack>> files;
     files.push_back(QUORATE_TRY(receiver->Finish()));
     return txn::CommitLfsFiles(repository->transactions(), repository->id(), std::move(files),
-                               "ann", 1);
+                               "ann", nodes_[node]->clock.WallUnix().count());
   }
   std::string PathOf(std::size_t node, const std::string& bytes) {
     return Open(*nodes_[node], "art")->objects().lfs().PathOf(Sha256(bytes));

@@ -43,7 +43,7 @@ class LfsRulesTest : public ServiceTest {
     std::vector<std::unique_ptr<git::QuarantinedPack>> files;
     files.push_back(receiver->Finish().value());
     ASSERT_TRUE(txn::CommitLfsFiles(repository_->transactions(), repository_->id(),
-                                    std::move(files), "ann", 1));
+                                    std::move(files), "ann", world_.clock.WallUnix().count()));
   }
   void Set(const std::string& name, const std::string& value) {
     ASSERT_TRUE(Configure(services(), ann_, *repository_,

@@ -118,6 +118,7 @@ Status Tenure::Begin(Term term, ServerFileName name, const ServerFile& file) {
            .floor = std::max(newest, ServerFileName{.lsn = name.lsn, .timeline = name.timeline},
                              IsOrderedBefore),
            .own = {name.unix_micros},
+           .former_until = names.empty() ? now : std::max(LatestTimeOf(names), now),
            .listed_at = now,
            .listed_all_at = now,
            .sighted_at = now};
@@ -125,7 +126,6 @@ Status Tenure::Begin(Term term, ServerFileName name, const ServerFile& file) {
   if (displaces) {
     held_.displaced = true;
     held_.awaits_answer = Contest::kSettlesIn;
-    held_.former_until = std::max(LatestTimeOf(names), now);
     deps_.logger.Warn("timeline begun", {{"what", "server"}, {"timeline", name.timeline}});
   }
   return Ok();
@@ -235,9 +235,9 @@ Status Tenure::React(const Manifests& names, const Manifests& foreign) {
   const std::uint32_t timeline = held_.written.timeline;
   const auto hiding = std::ranges::lower_bound(foreign, timeline, {}, &ServerFileName::timeline);
   // A server that goes on in a former timeline is about to yield, or is of a release that never does.
-  const bool keeps = hiding == foreign.end()
-                         ? held_.reclaimed || !HasPassed(Contest::kSettlesIn, held_.begun_at)
-                         : QUORATE_TRY(WasHereBefore(*hiding));
+  const bool keeps = hiding == foreign.end() ? held_.reclaimed || !held_.displaced ||
+                                                   !HasPassed(Contest::kSettlesIn, held_.begun_at)
+                                             : QUORATE_TRY(WasHereBefore(*hiding));
   if (!keeps) {
     QUORATE_TRY(RecordContest(Contest::State::kYielded, foreign, timeline));
     held_ = {};

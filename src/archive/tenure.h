@@ -74,8 +74,8 @@ class Tenure {
     // Each file that is ordered after `floor` is of this term if `own` has its time, and else of another writer.
     ServerFileName floor{};
     std::set<std::int64_t> own{};
-    std::int64_t former_until =
-        kLatest;  // A later file in a former timeline shows that its writer still runs.
+    // A later file in a former timeline shows that its writer still runs.
+    std::int64_t former_until = 0;
 
     std::int64_t listed_at = 0;
     std::int64_t listed_all_at = 0;

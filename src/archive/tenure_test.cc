@@ -134,5 +134,19 @@ TEST_F(SecondWriterTest, WhatACopyHasDeletedIsWrittenAgain) {
   ExpectRestored({}, {{"a", first_}, {"b", other}});
 }
 
+TEST_F(SecondWriterTest, ACopyThatNeverYieldsIsNoticedInALaterTerm) {
+  RollBack([&] { Push(*world_.Create("b").value(), "other"); });
+  ArchiveAll();
+  ASSERT_EQ(ListServerFiles(files_)->back().timeline, 2U);
+  Start();
+  ASSERT_TRUE(IsUpToDate());
+  world_.clock.ahead = 2 * Contest::kSettlesIn;
+  ASSERT_TRUE(
+      WriteServerFile(files_, {.unix_micros = Now(), .timeline = 1}, {.is_manifest = true}));
+  Finish();
+
+  EXPECT_EQ(world_.logger.Count("second writer in the archive"), 1);
+}
+
 }  // namespace
 }  // namespace quorate::archive

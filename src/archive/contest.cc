@@ -54,6 +54,13 @@ std::string ContestKeyOf(const std::string& archive) {
   return "contested/" + archive;
 }
 
+// Also if the clock was set back.
+bool Writers::IsSettled(std::chrono::microseconds now_unix) const {
+  return !contest || (contest->state == Contest::State::kOver &&
+                      std::chrono::abs(now_unix - std::chrono::microseconds(contest->until)) >=
+                          Contest::kSettlesIn);
+}
+
 Result<Writers> ReadWriters(const txn::Snapshot& meta, const std::string& archive) {
   const std::string timeline = QUORATE_TRY(meta.FindKey(TimelineKeyOf(archive))).value_or("");
   const std::string contest = QUORATE_TRY(meta.FindKey(ContestKeyOf(archive))).value_or("");

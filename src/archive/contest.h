@@ -50,6 +50,8 @@ struct Writers {
   std::optional<Contest> contest{};
 
   bool Has(Contest::State state) const { return contest && contest->state == state; }
+  // Whether no contest is known, or the repositories were compared once more after its end.
+  bool IsSettled(std::chrono::microseconds now_unix) const;
 };
 // Blocks on the store.
 Result<Writers> ReadWriters(const txn::Snapshot& meta, const std::string& archive);

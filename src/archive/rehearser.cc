@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "archive/contest.h"
 #include "archive/identity.h"
 #include "archive/positions.h"
 #include "archive/standing.h"
@@ -143,9 +144,10 @@ Status Rehearser::RehearseNext() {
     due_.pop_back();
     if (std::optional<Rehearsal> claimed = QUORATE_TRY(Claim(partition))) {
       const std::int64_t begun = Now();
-      const Status outcome = Rehearse(partition, claimed->archive);
-      // Without its mount, every file looks missing.
-      if (const Status there = ArchiveIdentity::CheckIsOwn(files_, deps_.node); !there) {
+      Status there = CheckTarget(claimed->archive);
+      const Status outcome = there ? Rehearse(partition, claimed->archive) : there;
+      there = there ? CheckTarget(claimed->archive) : there;
+      if (!there) {
         due_.clear();
         return Record(partition, *claimed, Error(Code::kUnavailable, there.error().message()),
                       begun);
@@ -203,6 +205,16 @@ Result<std::optional<Rehearsal>> Rehearser::Claim(PartitionId partition) {
     return claimed.error();
   }
   return claimed ? record : std::nullopt;
+}
+
+// Without its mount, every file looks missing. During a contest, the archiver still replaces the other server's files.
+Status Rehearser::CheckTarget(const std::string& archive) const {
+  QUORATE_TRY(ArchiveIdentity::CheckIsOwn(files_, deps_.node));
+  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  if (!QUORATE_TRY(ReadWriters(meta, archive)).IsSettled(deps_.tasks.clock.WallUnix())) {
+    return Error(Code::kUnavailable, "a second writer may be using the archive");
+  }
+  return Ok();
 }
 
 // Fails like a Trial. It holds no snapshot during the trial, because that would keep purged bytes on the disk.

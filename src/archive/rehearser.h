@@ -54,6 +54,7 @@ class Rehearser {
   Status FindDue();
   bool IsDue(const Rehearsal& record) const;
   Result<std::optional<Rehearsal>> Claim(PartitionId partition);
+  Status CheckTarget(const std::string& archive) const;
   Status Rehearse(PartitionId partition, const std::string& archive);
   Result<Lsn> FindArchivedEntry(PartitionId partition,
                                 const std::optional<ArchivedPosition>& position) const;

@@ -130,6 +130,25 @@ TEST_F(RehearserTest, ALostMountIsNoVerdict) {
   EXPECT_EQ(trials_, 1);
 }
 
+TEST_F(RehearserTest, AContestIsNoVerdict) {
+  const auto record = [this](Contest::State state) {
+    const Contest contest{.state = state, .from = Now(), .until = Now()};
+    EXPECT_TRUE(
+        CommitKeys(world_.node->meta(), {{ContestKeyOf(*files_.ReadId()), contest.Encode()}}, {}));
+  };
+  trial_ = [&](const TrialRequest&) {
+    record(Contest::State::kOpen);
+    return Damaged("a file", "it is missing");
+  };
+  EXPECT_EQ(RunOn(1).pending, 1U);
+  EXPECT_EQ(RunOn(2).pending, 1U);
+  EXPECT_EQ(trials_, 1);
+
+  record(Contest::State::kOver);
+  FailTrials(Code::kCorruption);
+  EXPECT_EQ(RunOn(3).failing.size(), 1U);
+}
+
 TEST_F(RehearserTest, AManifestThatLagsIsNoVerdict) {
   const PartitionId partition = repository_->partition();
   ArchivedPosition position =

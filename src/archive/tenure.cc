@@ -176,11 +176,8 @@ Status Tenure::Watch(bool at_once) {
 bool Tenure::SeemsAlone() {
   const MutexLock lock(mutex_);
   const Result<Writers> recorded = ReadRecorded();
-  const std::optional<Contest> contest = recorded ? recorded->contest : std::nullopt;
-  // At the end of a contest, the repositories are compared once more.
-  const bool is_settled = !contest || (contest->state == Contest::State::kOver &&
-                                       HasPassed(Contest::kSettlesIn, contest->until));
-  return recorded && is_settled && Leads() && HasPassed(held_.awaits_answer, held_.begun_at);
+  return recorded && recorded->IsSettled(deps_.clock.WallUnix()) && Leads() &&
+         HasPassed(held_.awaits_answer, held_.begun_at);
 }
 
 Status Tenure::ConfirmAlone() {

@@ -269,11 +269,7 @@ Result<ArchivedRepository> Rehearser::FindInManifest(
   };
   if (find() == manifest_.end() ||
       std::abs(Now() - manifest_read_at_) >= Scaled(kManifestServesFor)) {
-    Contents contents = QUORATE_TRY(ReadContents(files_, {}));
-    if (!contents.server.damage.empty()) {
-      return contents.server.damage.front();
-    }
-    manifest_ = std::move(contents.repositories);
+    manifest_ = QUORATE_TRY(ReadManifest(position.has_value()));
     manifest_read_at_ = Now();
   }
   if (const auto found = find(); found != manifest_.end()) {
@@ -281,6 +277,21 @@ Result<ArchivedRepository> Rehearser::FindInManifest(
   }
   // The manifest follows the position. If it never does, the archiver and the age of the rehearsal report that.
   return Error(Code::kUnavailable, "the manifest lacks the repository or its present timeline");
+}
+
+// Damage fails this rehearsal. The next one finds a new manifest.
+Result<std::vector<ArchivedRepository>> Rehearser::ReadManifest(bool must_exist) {
+  Result<Contents> contents = ReadContents(files_, {});
+  if (contents && contents->server.damage.empty()) {
+    return std::move(contents->repositories);
+  }
+  if (!contents && (contents.error().code() != Code::kNotFound || !must_exist)) {
+    return contents.error();
+  }
+  const std::string now = std::to_string(deps_.tasks.clock.WallUnix().count());
+  QUORATE_TRY(CommitKeys(deps_.node.meta(), {{kRewriteManifestKey, now}}, deps_.cancelled));
+  return contents ? contents->server.damage.front()
+                  : Damaged("server/", "all manifests are missing");
 }
 
 Status Rehearser::Record(PartitionId partition, Rehearsal record, const Status& outcome,

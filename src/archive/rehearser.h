@@ -60,6 +60,7 @@ class Rehearser {
                                 const std::optional<ArchivedPosition>& position) const;
   Result<ArchivedRepository> FindInManifest(PartitionId partition,
                                             const std::optional<ArchivedPosition>& position);
+  Result<std::vector<ArchivedRepository>> ReadManifest(bool must_exist);
   Status Record(PartitionId partition, Rehearsal record, const Status& outcome, std::int64_t begun);
 
   std::int64_t Now() const { return deps_.tasks.clock.WallUnix() / std::chrono::seconds(1); }

@@ -149,6 +149,21 @@ TEST_F(RehearserTest, AContestIsNoVerdict) {
   EXPECT_EQ(RunOn(3).failing.size(), 1U);
 }
 
+TEST_F(RehearserTest, LostManifestsAreAFailure) {
+  std::filesystem::remove_all(target_ + "/server");
+  EXPECT_THAT(RunOn(1).failing, ElementsAre(Pair("a", HasSubstr("manifests are missing"))));
+}
+
+TEST_F(RehearserTest, ADamagedManifestIsReplaced) {
+  world_.clock.ahead = days(1);
+  Start();
+  ASSERT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
+  ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + ListServerFiles(files_)->back().path(), "x"));
+  EXPECT_EQ(RunOn(1).failing.size(), 1U);
+  Finish();
+  EXPECT_THAT(RunOn(2).failing, IsEmpty());
+}
+
 TEST_F(RehearserTest, AManifestThatLagsIsNoVerdict) {
   const PartitionId partition = repository_->partition();
   ArchivedPosition position =

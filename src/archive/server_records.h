@@ -23,6 +23,8 @@ namespace quorate::archive {
 
 inline constexpr std::int64_t kLatest = std::numeric_limits<std::int64_t>::max();
 inline constexpr std::string_view kRepositoryKeys = "repository/";
+// When its value changes, the leader of the meta partition writes a file with all keys.
+inline constexpr const char* kRewriteManifestKey = "archive/rewrite-manifest";
 
 using ServerRecords = std::map<std::string, std::string>;
 // The new value of each key that has changed; nothing: it was removed.

@@ -69,14 +69,16 @@ Status ServerWriter::Observe(bool last, const std::string& archive) {
   if (manifests) {
     QUORATE_TRY(AddAwaited(deps_.node, archive, deps_.clock.WallUnix().count(), records));
   }
+  const std::optional<std::string> rewrite = QUORATE_TRY(snapshot.FindKey(kRewriteManifestKey));
   RecordChanges changes = Difference(noted_, records);
   // In another term, another leader may have written what these changes would build on.
   const bool begins_term =
       snapshot.position().term != noted_term_ || manifests != noted_as_manifest_;
   noted_as_manifest_ = manifests;
   deferred_ = !changes.empty();
-  if (begins_term || beats || IsUrgent(changes) || (deferred_ && positions_due)) {
-    Add(snapshot, std::move(records), std::move(changes), begins_term);
+  if (const bool rewrites = std::exchange(noted_rewrite_, rewrite) != rewrite;
+      begins_term || rewrites || beats || IsUrgent(changes) || (deferred_ && positions_due)) {
+    Add(snapshot, std::move(records), std::move(changes), begins_term, rewrites);
   }
   rests_until_ = now + kRestPerWork * (deps_.clock.Monotonic() - now);
   const MutexLock lock(mutex_);
@@ -94,11 +96,11 @@ bool ServerWriter::IsUrgent(const RecordChanges& changes) const {
 }
 
 void ServerWriter::Add(const txn::Snapshot& snapshot, ServerRecords records, RecordChanges changes,
-                       bool begins_term) {
+                       bool begins_term, bool rewrites) {
   noted_at_ = deps_.clock.Monotonic();
   ++files_since_all_;
   keys_since_all_ += changes.size();
-  const bool all = begins_term || files_since_all_ >= kFilesBetweenAllMax ||
+  const bool all = begins_term || rewrites || files_since_all_ >= kFilesBetweenAllMax ||
                    noted_at_ - all_at_ >= kAllEvery ||
                    keys_since_all_ >= std::max(2 * records.size(), kFilesBetweenAllMax);
   const bool removes =

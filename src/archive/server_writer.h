@@ -58,13 +58,14 @@ class ServerWriter {
 
   bool IsUrgent(const RecordChanges& changes) const;
   void Add(const txn::Snapshot& snapshot, ServerRecords records, RecordChanges changes,
-           bool begins_term);
+           bool begins_term, bool rewrites);
 
   const Deps deps_;
 
   // Of Observe().
   ServerRecords noted_;
   Term noted_term_;
+  std::optional<std::string> noted_rewrite_;  // The value of kRewriteManifestKey.
   bool noted_as_manifest_ = false;
   std::atomic<bool> deferred_{false};
   std::chrono::nanoseconds noted_at_{0};

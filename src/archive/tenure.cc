@@ -114,6 +114,7 @@ Status Tenure::Begin(Term term, ServerFileName name, const ServerFile& file) {
            .awaits_answer = names.empty() ? std::chrono::seconds(0) : kUsualAnswer,
            .written = name,
            .state = file,
+           .chain = {name},
            // Files of former leaders may still arrive, but they have earlier entries.
            .floor = std::max(newest, ServerFileName{.lsn = name.lsn, .timeline = name.timeline},
                              IsOrderedBefore),
@@ -142,7 +143,9 @@ Status Tenure::Continue(const ServerFileName& name, const ServerFile& file) {
   held_.written = QUORATE_TRY(Write(next, file, &held_.written));
   if (name.all) {
     held_.state.changes.clear();
+    held_.chain.clear();
   }
+  held_.chain.push_back(held_.written);
   for (const auto& [key, value] : file.changes) {
     if (value) {
       held_.state.changes[key] = value;
@@ -208,12 +211,13 @@ Tenure::Manifests Tenure::FindForeign(const Manifests& names) const {
 
 Status Tenure::Look(bool at_all) {
   const std::int64_t now = Now();
-  const Manifests names = QUORATE_TRY(
-      ListServerFiles(deps_.files, at_all ? 0 : held_.listed_at - MicrosOf(kRecentManifests)));
+  const std::int64_t from = at_all ? 0 : held_.listed_at - MicrosOf(kRecentManifests);
+  const Manifests names = QUORATE_TRY(ListServerFiles(deps_.files, from));
   QUORATE_TRY(deps_.identity.CheckMounted());
   if (const Manifests foreign = FindForeign(names); !foreign.empty()) {
     return at_all ? React(names, foreign) : Look(true);
   }
+  QUORATE_TRY(ReplaceLost(names, from));
   held_.listed_at = now;
   if (at_all && HasPassed(kRecentManifests, held_.listed_all_at)) {
     held_.listed_all_at = now;
@@ -222,6 +226,19 @@ Status Tenure::Look(bool at_all) {
                     held_.own.lower_bound(std::min(now, held_.written.unix_micros)));
   }
   return EndContest();
+}
+
+Status Tenure::ReplaceLost(const Manifests& names, std::int64_t listed_from) {
+  const auto lost = std::ranges::find_if(held_.chain, [&](const ServerFileName& name) {
+    return name.unix_micros >= listed_from &&
+           !std::ranges::binary_search(names, name, IsOrderedBefore);
+  });
+  if (lost != held_.chain.end()) {
+    QUORATE_TRY(Record({{kRewriteManifestKey, std::to_string(Now())}}));
+    deps_.logger.Warn("manifest missing", {{"file", lost->path()}});
+    held_.chain.clear();
+  }
+  return Ok();
 }
 
 Status Tenure::React(const Manifests& names, const Manifests& foreign) {
@@ -306,6 +323,7 @@ Status Tenure::Reclaim(const Manifests& names, const Manifests& foreign) {
     last = QUORATE_TRY(Write(name, held_.state, &last));
   }
   held_.written = last;
+  held_.chain = {last};
   held_.floor = {.timeline = timeline};
   held_.reclaimed = true;
   deps_.logger.Warn("timeline begun", {{"what", "server"}, {"timeline", timeline}});

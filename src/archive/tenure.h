@@ -48,6 +48,7 @@ class Tenure {
   // Writes the next file, unless the first one was left out or this cluster has yielded.
   Status Continue(const ServerFileName& name, const ServerFile& file);
   // Looks for another server's manifests every few seconds, or `at_once`, and reacts to them.
+  // Requests a file with all keys if one of this server is missing.
   Status Watch(bool at_once);
 
   // Whether this node leads, no contest is known, and a server that was there before has had the time to answer.
@@ -71,6 +72,8 @@ class Tenure {
 
     ServerFileName written{};
     ServerFile state{};  // All keys as of `written`.
+    Manifests
+        chain{};  // The files that a reader needs for `state`, unless one is known to be lost.
     // Each file that is ordered after `floor` is of this term if `own` has its time, and else of another writer.
     ServerFileName floor{};
     std::set<std::int64_t> own{};
@@ -96,6 +99,7 @@ class Tenure {
   bool IsForeign(const ServerFileName& name) const QUORATE_REQUIRES(mutex_);
   Manifests FindForeign(const Manifests& names) const QUORATE_REQUIRES(mutex_);
   Status Look(bool at_all) QUORATE_REQUIRES(mutex_);
+  Status ReplaceLost(const Manifests& names, std::int64_t listed_from) QUORATE_REQUIRES(mutex_);
   Status React(const Manifests& names, const Manifests& foreign) QUORATE_REQUIRES(mutex_);
   Result<bool> WasHereBefore(const ServerFileName& foreign) const QUORATE_REQUIRES(mutex_);
   Status RecordContest(Contest::State state, const Manifests& foreign, std::uint32_t timeline)

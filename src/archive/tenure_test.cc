@@ -148,5 +148,19 @@ TEST_F(SecondWriterTest, ACopyThatNeverYieldsIsNoticedInALaterTerm) {
   EXPECT_EQ(world_.logger.Count("second writer in the archive"), 1);
 }
 
+using TenureTest = OneRepositoryFixture;
+
+TEST_F(TenureTest, LostManifestsAreReplaced) {
+  Start();
+  ASSERT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
+  std::filesystem::rename(target_ + "/server", folder_.path() + "/lost");
+  Finish();
+
+  const Result<Contents> contents = ReadContents(files_, {});
+  ASSERT_TRUE(contents);
+  EXPECT_TRUE(contents->server.damage.empty());
+  EXPECT_EQ(contents->repositories.size(), 1U);
+}
+
 }  // namespace
 }  // namespace quorate::archive

@@ -202,8 +202,7 @@ Result<bool> Archiver::NeedsOpening(const cluster::StoredRepository& stored, Ent
   }
   if (!work.led) {
     work.lag = QUORATE_TRY(Measure(stored, std::nullopt));
-    const bool has_changes = QUORATE_TRY(HasChangeAfter(stored, Lsn{}));
-    if (!work.lag.oldest && !(work.compares && has_changes) && !work.must_open && !work.standing) {
+    if (!work.lag.oldest && !work.compares && !work.must_open && !work.standing) {
       return false;
     }
     if (work.lag.oldest && work.lag.is_certain && Now() < work.wakes_at) {
@@ -212,7 +211,8 @@ Result<bool> Archiver::NeedsOpening(const cluster::StoredRepository& stored, Ent
   }
   QUORATE_TRY(Look(stored, work));
   if (!QUORATE_TRY(work.standing->Fits(stored))) {
-    return work.must_open || QUORATE_TRY(HasChangeAfter(stored, Lsn{}));
+    return work.must_open || work.standing->IsAllContested(stored) ||
+           QUORATE_TRY(HasChangeAfter(stored, Lsn{}));
   }
   QUORATE_TRY(NoteArchived(stored, work));
   const bool needs_upkeep =
@@ -260,6 +260,11 @@ Result<Archiver::Next> Archiver::Write(const Handle& repository, cluster::Stored
   stored.snapshot = *std::move(snapshot);
   work.term = work.led ? work.term : stored.snapshot.position().term;
   work.must_open = false;
+  // An empty repository displaces only a second writer's history. After a recovery the archive may be its only copy.
+  if (standing.IsAllContested(stored) && !QUORATE_TRY(HasChangeAfter(stored, Lsn{}))) {
+    QUORATE_TRY(CommitNeutralChanges(*repository, cancelled_.get_token()));
+    return Next::kAtOnce;
+  }
   if (!QUORATE_TRY(standing.Fits(stored)) && QUORATE_TRY(HasChangeAfter(stored, Lsn{}))) {
     work.lag = QUORATE_TRY(Measure(stored, Lsn{}));
     if (!HasManifests()) {

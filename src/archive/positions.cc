@@ -83,9 +83,14 @@ Status CommitKeys(txn::TransactionManager& meta, const KeyValues& values,
     }
     QUORATE_TRY(transaction.StageKey(key, std::move(before), value));
   }
+  return CommitOrGiveUp(meta, std::move(transaction), cancelled);
+}
+
+Status CommitOrGiveUp(txn::TransactionManager& transactions, txn::Transaction transaction,
+                      const std::stop_token& cancelled) {
   std::promise<Status> promise;
   std::future<Status> done = promise.get_future();
-  auto pending = meta.Commit(
+  auto pending = transactions.Commit(
       std::move(transaction),
       [promise = std::move(promise)](const Result<txn::CommitOutcome>& outcome) mutable {
         promise.set_value(outcome ? Ok() : Status(outcome.error()));

@@ -58,6 +58,9 @@ Result<std::int64_t> FindLastPurge(const txn::Snapshot& meta, PartitionId partit
 using KeyValues = std::map<std::string, std::optional<std::string>>;
 Status CommitKeys(txn::TransactionManager& meta, const KeyValues& values,
                   const std::stop_token& cancelled, const KeyValues& expected = {});
+// kOutcomeUnknown if it is cancelled.
+Status CommitOrGiveUp(txn::TransactionManager& transactions, txn::Transaction transaction,
+                      const std::stop_token& cancelled);
 Status RecordPositions(txn::TransactionManager& meta,
                        const std::map<PartitionId, ArchivedPosition>& positions,
                        const std::stop_token& cancelled);

@@ -42,6 +42,21 @@ Result<Renewals> ReadRenewals(const txn::Snapshot& meta) {
   return renewals;
 }
 
+Status CommitNeutralChanges(cluster::Repository& repository, const std::stop_token& cancelled) {
+  txn::TransactionManager& transactions = repository.transactions();
+  using Values = std::vector<std::string>;
+  for (const Values& values : {Values{"true"}, Values()}) {
+    txn::TransactionOptions options;
+    options.actor = "quorate";
+    txn::Transaction transaction = QUORATE_TRY(transactions.Begin(std::move(options)));
+    QUORATE_TRY(
+        transaction.StageConfig(repository.id(), "archive.newtimeline", std::nullopt, values));
+    QUORATE_TRY(CommitOrGiveUp(transactions, std::move(transaction), cancelled));
+    QUORATE_TRY(txn::AwaitSnapshot(transactions, cancelled));
+  }
+  return Ok();
+}
+
 Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository& repository,
                   std::chrono::microseconds now, const std::stop_token& cancelled) {
   const std::string id = QUORATE_TRY(files.ReadId());
@@ -50,9 +65,13 @@ Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository&
   QUORATE_TRY(contest && contest->state == Contest::State::kYielded ? contest->Describe() : Ok());
   Standing standing = QUORATE_TRY(Standing::Look(files, repository.partition(), contest));
   QUORATE_TRY(txn::AwaitSnapshot(repository.transactions(), cancelled));
-  const cluster::StoredRepository stored = QUORATE_TRY(node.ReadStored(repository.partition()));
+  cluster::StoredRepository stored = QUORATE_TRY(node.ReadStored(repository.partition()));
   if (!QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, Lsn{}))) {
-    return Lsn{};
+    if (QUORATE_TRY(standing.Fits(stored))) {
+      return Lsn{};
+    }
+    QUORATE_TRY(CommitNeutralChanges(repository, cancelled));
+    stored = QUORATE_TRY(node.ReadStored(repository.partition()));
   }
   if (!QUORATE_TRY(standing.Fits(stored))) {
     standing.BeginTimeline();

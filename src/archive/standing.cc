@@ -135,6 +135,7 @@ Result<Standing> Standing::Look(const ArchiveFiles& files, PartitionId partition
   standing.chain_length_ = chain.size();
   standing.contest_ = contest;
   standing.contested_ = QUORATE_TRY(ReadContested(files, partition, segments, contest));
+  standing.is_all_contested_ = standing.contested_.size() == segments.size();
   if (chain.size() > 0) {
     const std::optional<Tip> start =
         chain.size() == 1 ? standing.tip_
@@ -186,6 +187,10 @@ Result<bool> Standing::Fits(const cluster::StoredRepository& stored) const {
   }
   return !is_damaged_ && newest_->head.IsOf(stored.name, stored.identity) &&
          QUORATE_TRY(newest_->mark().IsIn(stored));
+}
+
+bool Standing::IsAllContested(const cluster::StoredRepository& stored) const {
+  return is_all_contested_ && newest_ && newest_->head.IsOf(stored.name, stored.identity);
 }
 
 void Standing::BeginTimeline() {

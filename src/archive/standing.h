@@ -67,6 +67,8 @@ class Standing {
   // Whether the newest timeline is the beginning of this history. False also for a replica that is only behind, so the
   // answer counts if the snapshot has all that was committed when Look() returned.
   Result<bool> Fits(const cluster::StoredRepository& stored) const;
+  // Whether the newest timeline is of this repository, and a second writer may have written all of it.
+  bool IsAllContested(const cluster::StoredRepository& stored) const;
   // The next segment begins a new timeline, with the first change.
   void BeginTimeline();
   void Add(Tip tip);
@@ -93,6 +95,7 @@ class Standing {
   std::vector<ChangeMark>
       contested_;  // The ends of the segments that another server may have written.
   bool is_damaged_ = false;
+  bool is_all_contested_ = false;
   std::size_t chain_length_ = 0;
   // Seconds since 1970 at which files were written: the newest base or else the oldest file, and the first one after it.
   std::int64_t based_ = 0;

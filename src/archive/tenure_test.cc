@@ -148,6 +148,24 @@ TEST_F(SecondWriterTest, ACopyThatNeverYieldsIsNoticedInALaterTerm) {
   EXPECT_EQ(world_.logger.Count("second writer in the archive"), 1);
 }
 
+TEST_F(SecondWriterTest, AnEmptyRepositoryStaysEmpty) {
+  ASSERT_TRUE(world_.Create("empty"));
+  world_.Close();
+  copy_.Close();
+  std::filesystem::remove_all(copy_.options.data_directory);
+  std::filesystem::copy(world_.options.data_directory, copy_.options.data_directory,
+                        std::filesystem::copy_options::recursive);
+  ASSERT_TRUE(world_.Open() && copy_.Open());
+  Push(*copy_.Find("empty").value(), "trial");
+  Start();
+  ASSERT_TRUE(IsUpToDate());
+  TryCopy();
+  Finish();
+
+  EXPECT_TRUE(Restore().at("empty").end);
+  EXPECT_EQ(RestoredMain("empty"), std::nullopt);
+}
+
 using TenureTest = OneRepositoryFixture;
 
 TEST_F(TenureTest, LostManifestsAreReplaced) {

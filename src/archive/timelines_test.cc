@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "archive/renew.h"
 #include "archive/testing/archive_fixture.h"
 
 namespace quorate::archive {
@@ -84,6 +85,24 @@ TEST_F(TimelinesTest, DamageHidesNoPushThatARollbackHasLost) {
 
   ExpectRestored(moment, lost);
   ExpectRestored({}, next);
+}
+
+TEST_F(TimelinesTest, AnEmptyRepositoryGivesUpLostPushesOnlyOnRequest) {
+  const auto renew = [this] {
+    return Renew(files_, *world_.node, *world_.Find("a").value(), world_.clock.WallUnix(), {})
+        .value();
+  };
+  ArchiveAll();
+  EXPECT_EQ(renew(), Lsn{});
+  git::ObjectId lost;
+  RollBack([&] { lost = PushAndArchive("lost"); });
+  ASSERT_TRUE(world_.Find("a"));
+  ArchiveAll();
+  ExpectRestored({}, lost);
+  EXPECT_NE(renew(), Lsn{});
+
+  EXPECT_TRUE(Restore().at("a").end);
+  EXPECT_EQ(RestoredMain("a"), std::nullopt);
 }
 
 }  // namespace

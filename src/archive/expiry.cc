@@ -58,7 +58,7 @@ class ExpiryPlanner {
   // What the manifests of the retention time have of a partition.
   struct Listed {
     std::string name{};
-    bool is_fork = false;
+    std::set<PartitionId> origins{};  // Several, if the number was handed out twice.
   };
 
   // The state at `since_` and all later files stay. They name the repositories that some moment has.
@@ -121,7 +121,9 @@ class ExpiryPlanner {
       const auto record = QUORATE_TRY(cluster::CatalogRecord::Decode(value));
       Listed& listed = listed_[record.partition];
       listed.name = key.substr(kRepositoryKeys.size());
-      listed.is_fork = listed.is_fork || record.identity.forked_from != PartitionId{};
+      if (record.identity.forked_from != PartitionId{}) {
+        listed.origins.insert(record.identity.forked_from);
+      }
     } else if (const auto position =
                    key.starts_with(kPositionKeys) ? ArchivedPosition::Decode(value) : std::nullopt;
                position && position->archive == archive_) {
@@ -272,13 +274,12 @@ class ExpiryPlanner {
 
   // A read error may pass. The origins of a fork have lower numbers, so their packs are planned already.
   void KeepWhatItMayNeed(PartitionId partition, const SegmentName& unreadable, const Error& error) {
-    const auto listed = listed_.find(partition);
-    const bool may_be_fork = listed == listed_.end() || listed->second.is_fork;
     bool keeps_others = false;
     for (const auto& [owner, name] : companions_) {
-      const bool may_need = owner == partition
-                                ? name.is_start() && name.range.last == unreadable.range.last
-                                : may_be_fork && name.kind == SegmentName::Kind::kPack;
+      const bool may_need =
+          owner == partition
+              ? name.is_start() && name.range.last == unreadable.range.last
+              : name.kind == SegmentName::Kind::kPack && MayDescend(partition, owner);
       if (may_need && needed_.insert(FolderOf(owner) + name.ToString()).second) {
         keeps_others = keeps_others || owner != partition;
       }
@@ -286,6 +287,17 @@ class ExpiryPlanner {
     if (keeps_others) {
       Refuse(partition, error.message());
     }
+  }
+
+  // A repository that no manifest lists may be a fork of any earlier one.
+  bool MayDescend(PartitionId fork, PartitionId ancestor) const {
+    const auto listed = listed_.find(fork);
+    if (listed == listed_.end()) {
+      return ancestor < fork;
+    }
+    return std::ranges::any_of(listed->second.origins, [&](PartitionId origin) {
+      return origin == ancestor || (origin < fork && MayDescend(origin, ancestor));
+    });
   }
 
   void Add(PartitionId partition, const SegmentName& name) {

@@ -232,6 +232,19 @@ TEST_F(ExpiryTest, ADeletedRepositoryExpiresExceptForWhatItsForkNeeds) {
   EXPECT_EQ(RestoredMain("fork"), main);
 }
 
+TEST_F(ExpiryTest, ADamagedForkKeepsOnlyThePacksOfItsOrigins) {
+  const PartitionId other = ArchiveWithBase("other");
+  const PartitionId origin = ArchiveWithBase("a");
+  const git::ObjectId main = Push(*world_.Find("a").value(), "third");
+  Fork("a", "b", main);
+  const Handle fork = Fork("b", "c", main);
+  ArchiveAll();
+  ASSERT_TRUE(
+      world_.files.WriteFile(target_ + "/" + FilesOf(fork->partition(), ".changes").front(), ""));
+  ExpectRefusal(origin, "c: ");
+  EXPECT_EQ(CountPacks(Plan(), other), 2);
+}
+
 TEST_F(ExpiryTest, NothingExpiresWhileTheManifestIsDamaged) {
   Push(*world_.Create("a").value(), "first");
   ArchiveOn(0, 0);

@@ -78,16 +78,25 @@ class ExpiryPlanner {
     }
     const auto first = std::ranges::find(names, state.first.path(), &ServerFileName::path);
     bool is_later = false;
+    ServerRecords newest;
     for (auto name = first; name != names.end(); ++name) {
       const ServerFile file = QUORATE_TRY(ReadServerFile(files_, *name));
       needed_.insert(name->path());
-      if (!name->all) {
+      if (name->all) {
+        newest.clear();
+      } else {
         needed_.insert("server/" + file.follows.name);
       }
+      file.ApplyTo(newest);
       for (const auto& [key, value] : file.changes) {
         QUORATE_TRY(value && is_later ? NoteRecord(key, *value) : Ok());
       }
       is_later = is_later || name->path() == state.last.path();
+    }
+    for (const auto& [key, value] : newest) {
+      if (const auto repository = QUORATE_TRY(ParseRepository(key, value))) {
+        existing_.insert(repository->partition);
+      }
     }
     return PlanManifests({names.begin(), first});
   }
@@ -215,28 +224,41 @@ class ExpiryPlanner {
   }
 
   Result<bool> Prove(PartitionId partition, const Timelines& timelines, const SegmentName& start) {
-    const auto prove = [&](const SegmentName& from) {
-      return ProveRestorable(files_, partition, from, timelines.at(from.timeline),
-                             witnesses_.trial);
-    };
-    Result<std::set<std::string>> used = prove(start);
+    Result<std::set<std::string>> used =
+        ProveRestorable(files_, partition, start, timelines.at(start.timeline), witnesses_.trial);
     if (used) {
       needed_.merge(*used);
       return true;
     }
-    const Code code = used.error().code();
-    if (code == Code::kUnavailable || code == Code::kCancelled) {
-      return used.error();
-    }
-    // After `repo archive` no operator has anything left to do: the files go when the new base is old enough.
-    const SegmentChain newest(SegmentsAmong(timelines.rbegin()->second));
-    const bool is_cured = code == Code::kCorruption && newest.size() > 0 &&
-                          newest.segments().front().written > since_ &&
-                          prove(newest.segments().front());
-    if (!is_cured) {
-      Refuse(partition, used.error().message());
-    }
+    QUORATE_TRY(used.error().code() == Code::kCorruption
+                    ? NoteDamage(partition, used.error(), since_ + 1)
+                    : NoteUnproven(partition, used.error()));
     return false;
+  }
+
+  // After a deletion or `repo archive` no operator has anything left to do: the files go when that is old enough.
+  // `cured_from` is the earliest time of a base that makes up for the damage.
+  Status NoteDamage(PartitionId partition, const Error& damage, std::int64_t cured_from) {
+    if (!existing_.contains(partition) && !witnesses_.is_live(partition)) {
+      return Ok();
+    }
+    const Timelines timelines = QUORATE_TRY(ListTimelines(files_, partition));
+    const TimelineFiles names = timelines.empty() ? TimelineFiles() : timelines.rbegin()->second;
+    const SegmentChain newest(names);
+    if (newest.size() == 0 || newest.segments().front().written < cured_from) {
+      return NoteUnproven(partition, damage);
+    }
+    const auto cured =
+        ProveRestorable(files_, partition, newest.segments().front(), names, witnesses_.trial);
+    return cured ? Ok() : NoteUnproven(partition, cured.error());
+  }
+
+  Status NoteUnproven(PartitionId partition, const Error& error) {
+    if (error.code() == Code::kUnavailable || error.code() == Code::kCancelled) {
+      return error;
+    }
+    Refuse(partition, error.message());
+    return Ok();
   }
 
   Status PlanTimeline(PartitionId partition, const TimelineFiles& names,
@@ -261,8 +283,7 @@ class ExpiryPlanner {
     const Result<StoredSegment> read = ReadSegment(files_, partition, name);
     if (!read) {
       QUORATE_TRY(read.error().code() == Code::kCorruption ? Ok() : Status(read.error()));
-      KeepWhatItMayNeed(partition, name, read.error());
-      return Ok();
+      return KeepWhatItMayNeed(partition, name, read.error());
     }
     needed_.insert(FolderOf(partition) + read->segment.pack_file);
     needed_.insert(FolderOf(partition) + read->segment.claim_file);
@@ -273,7 +294,8 @@ class ExpiryPlanner {
   }
 
   // A read error may pass. The origins of a fork have lower numbers, so their packs are planned already.
-  void KeepWhatItMayNeed(PartitionId partition, const SegmentName& unreadable, const Error& error) {
+  Status KeepWhatItMayNeed(PartitionId partition, const SegmentName& unreadable,
+                           const Error& error) {
     bool keeps_others = false;
     for (const auto& [owner, name] : companions_) {
       const bool may_need =
@@ -284,9 +306,7 @@ class ExpiryPlanner {
         keeps_others = keeps_others || owner != partition;
       }
     }
-    if (keeps_others) {
-      Refuse(partition, error.message());
-    }
+    return keeps_others ? NoteDamage(partition, error, unreadable.written) : Ok();
   }
 
   // A repository that no manifest lists may be a fork of any earlier one.
@@ -316,6 +336,7 @@ class ExpiryPlanner {
   std::string archive_;                // Its id.
   std::int64_t manifest_written_ = 0;  // Of the newest one, in seconds.
   std::map<PartitionId, Listed> listed_;
+  std::set<PartitionId> existing_;                         // In the newest manifest.
   std::map<std::string, std::uint32_t> oldest_timelines_;  // By the key of the position.
   std::set<std::string> needed_;                           // By a proof, or by a file that stays.
   std::vector<std::pair<PartitionId, SegmentName>>

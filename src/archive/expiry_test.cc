@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "archive/inventory.h"
+#include "archive/renew.h"
 #include "archive/testing/archive_fixture.h"
 
 namespace quorate::archive {
@@ -243,6 +244,23 @@ TEST_F(ExpiryTest, ADamagedForkKeepsOnlyThePacksOfItsOrigins) {
       world_.files.WriteFile(target_ + "/" + FilesOf(fork->partition(), ".changes").front(), ""));
   ExpectRefusal(origin, "c: ");
   EXPECT_EQ(CountPacks(Plan(), other), 2);
+
+  ASSERT_TRUE(Renew(files_, *world_.node, *fork, world_.clock.WallUnix(), {}));
+  const ExpiryPlan cured = Plan();
+  EXPECT_THAT(cured.refusals, IsEmpty());
+  EXPECT_EQ(CountPacks(cured, origin), 0);
+}
+
+TEST_F(ExpiryTest, ADamagedBaseOfADeletedRepositoryIsNoRefusal) {
+  const PartitionId partition = ArchiveWithBase("a");
+  Rewrite(partition, FilesOf(partition, ".base").front(),
+          [](Segment& base) { base.pack_file.clear(); });
+  ASSERT_TRUE(world_.Delete("a"));
+  ArchiveAll();
+
+  const ExpiryPlan plan = Plan();
+  EXPECT_THAT(plan.refusals, IsEmpty());
+  EXPECT_EQ(CountPacks(plan, partition), 0);
 }
 
 TEST_F(ExpiryTest, NothingExpiresWhileTheManifestIsDamaged) {

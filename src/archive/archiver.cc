@@ -31,6 +31,7 @@ constexpr std::int64_t kCheckSeconds = 30;
 constexpr std::int64_t kRecheckSeconds = 4;  // While the archive cannot be used.
 constexpr std::int64_t kHangsAfterSeconds = 20;
 constexpr std::int64_t kLeaderFirstSeconds = 15;
+constexpr std::int64_t kFirstExpirySeconds = 600;
 constexpr std::size_t kMeasuredAtOnce = 2000;
 constexpr std::size_t kComparedAtOnce = 20;
 constexpr std::size_t kRecordedAtOnce = 1000;
@@ -85,7 +86,6 @@ Result<Writers> Archiver::ReadWriters() const {
 }
 
 void Archiver::Start() {
-  constexpr std::int64_t kFirstExpirySeconds = 600;
   next_expiry_ = Now() + std::min(kFirstExpirySeconds, SweepInterval(keep_).count());
   deps_.node.SetArchive(
       {.describe = [this] { return Describe(); },
@@ -474,8 +474,8 @@ Status Archiver::RecordOverdue() {
 }
 
 void Archiver::BeginExpiry() {
-  if (keep_.count() == 0 || Now() < next_expiry_ || !usable_ || finishing_ || !HasManifests() ||
-      distrusts_ || expires_ || !tenure_.SeemsAlone() || expires_.exchange(true)) {
+  if (keep_.count() == 0 || expires_ || Now() < next_expiry_ || !usable_ || finishing_ ||
+      !HasManifests() || distrusts_ || !tenure_.SeemsAlone() || expires_.exchange(true)) {
     return;
   }
   next_expiry_ = Now() + SweepInterval(keep_).count();
@@ -483,6 +483,14 @@ void Archiver::BeginExpiry() {
     const Status expired = CatchExceptions([this] { return RunExpiry(); });
     if (!expired && !cancelled_.stop_requested()) {
       deps_.logger.Warn("archive not expired", {{"reason", expired.error().message()}});
+    }
+    // The pause doubles, because each run may download much.
+    if (!expired && expired.error().code() == Code::kUnavailable) {
+      expiry_pause_ =
+          std::min(std::max(2 * expiry_pause_, kFirstExpirySeconds), SweepInterval(keep_).count());
+      next_expiry_ = std::min(next_expiry_, Now() + expiry_pause_);
+    } else {
+      expiry_pause_ = 0;
     }
     expires_ = false;
   });

@@ -204,8 +204,11 @@ class Archiver {
   Renewals renewals_;
   Writers writers_;
 
-  // Of the control task.
+  // Of the expiry task while `expires_` is set, and otherwise of the control task.
   std::int64_t next_expiry_ = 0;
+  std::int64_t expiry_pause_ = 0;  // In seconds, after a run that was interrupted.
+
+  // Of the control task.
   bool has_tidied_ = false;
   std::string listed_by_;  // A file below server/.
 

@@ -21,6 +21,9 @@
 namespace quorate::archive {
 namespace {
 
+// Not after each trial, because a confirmation lists all manifests.
+constexpr std::int64_t kDeletesEverySeconds = 300;
+
 // The files of one timeline, with packs and claims. Older ones come first.
 using TimelineFiles = std::vector<SegmentName>;
 
@@ -34,13 +37,15 @@ class ExpiryPlanner {
   ExpiryPlanner(const ArchiveFiles& files, std::int64_t since, const ExpiryWitnesses& witnesses)
       : files_(files), since_(since), witnesses_(witnesses) {}
 
-  Result<ExpiryPlan> Run() {
+  // `after_partition` may delete TakeFiles(). The result has the files that it has not taken.
+  Result<ExpiryPlan> Run(const std::function<Status()>& after_partition) {
     archive_ = QUORATE_TRY(files_.ReadId());
     // A folder that is newer than the server's files would look like that of a deleted repository.
     const std::vector<PartitionId> partitions = QUORATE_TRY(ListPartitions(files_));
     QUORATE_TRY(PlanServer());
     for (const PartitionId partition : partitions) {
       QUORATE_TRY(PlanPartition(partition));
+      QUORATE_TRY(after_partition());
     }
     // Packs and claims go after the segments that name them, which may be those of a fork in another folder.
     for (const auto& [partition, name] : companions_) {
@@ -48,11 +53,19 @@ class ExpiryPlanner {
         Add(partition, name);
       }
     }
+    return ExpiryPlan{.files = TakeFiles(), .refusals = std::move(plan_.refusals)};
+  }
+
+  // Until the last partition is planned these are manifests and segments, which no other partition can need.
+  std::vector<ListedFile> TakeFiles() {
     for (const ListedFile& file : plan_.files) {
       QUORATE_CHECK(!needed_.contains(file.name));
     }
-    return std::move(plan_);
+    return std::exchange(plan_.files, {});
   }
+
+  // kUnavailable if a trial has ended without a verdict.
+  const Status& postponed() const { return postponed_; }
 
  private:
   // What the manifests of the retention time have of a partition.
@@ -254,10 +267,14 @@ class ExpiryPlanner {
   }
 
   Status NoteUnproven(PartitionId partition, const Error& error) {
-    if (error.code() == Code::kUnavailable || error.code() == Code::kCancelled) {
+    if (error.code() == Code::kCancelled) {
       return error;
     }
-    Refuse(partition, error.message());
+    if (error.code() == Code::kUnavailable) {
+      postponed_ = error;
+    } else {
+      Refuse(partition, error.message());
+    }
     return Ok();
   }
 
@@ -342,6 +359,7 @@ class ExpiryPlanner {
   std::vector<std::pair<PartitionId, SegmentName>>
       companions_;  // Packs and claims that go unless they are needed.
   ExpiryPlan plan_;
+  Status postponed_;
 };
 
 }  // namespace
@@ -379,7 +397,8 @@ Status ExpiryPlan::CheckRefusals() const {
 
 Result<ExpiryPlan> PlanExpiry(const ArchiveFiles& files, std::int64_t since_unix_seconds,
                               const ExpiryWitnesses& witnesses) {
-  ExpiryPlan plan = QUORATE_TRY(ExpiryPlanner(files, since_unix_seconds, witnesses).Run());
+  ExpiryPlanner planner(files, since_unix_seconds, witnesses);
+  ExpiryPlan plan = QUORATE_TRY(planner.Run([&planner] { return planner.postponed(); }));
   std::set<std::string> expiring;
   for (const ListedFile& file : plan.files) {
     expiring.insert(file.name);
@@ -393,15 +412,27 @@ Status Expire(ArchiveFiles& files, std::int64_t since_unix_seconds,
               const ExpiryWitnesses& witnesses,
               const std::function<std::int64_t()>& now_unix_seconds,
               const std::function<void(const ListedFile&)>& on_deleted) {
-  const ExpiryPlan plan = QUORATE_TRY(ExpiryPlanner(files, since_unix_seconds, witnesses).Run());
-  QUORATE_TRY(witnesses.confirm());
-  for (const ListedFile& file : plan.files) {
-    QUORATE_TRY(files.Remove(file.name));
-    on_deleted(file);
-  }
+  std::int64_t deleted_at = now_unix_seconds();
+  const auto remove = [&](const std::vector<ListedFile>& expired) -> Status {
+    QUORATE_TRY(witnesses.confirm());
+    for (const ListedFile& file : expired) {
+      QUORATE_TRY(files.Remove(file.name));
+      on_deleted(file);
+    }
+    deleted_at = now_unix_seconds();
+    return Ok();
+  };
+  // Once the replaced segments are gone, no later run repeats their trial.
+  ExpiryPlanner planner(files, since_unix_seconds, witnesses);
+  const ExpiryPlan plan = QUORATE_TRY(planner.Run([&] {
+    return now_unix_seconds() - deleted_at < kDeletesEverySeconds ? Ok()
+                                                                  : remove(planner.TakeFiles());
+  }));
+  QUORATE_TRY(remove(plan.files));
   LfsExpiry copies = QUORATE_TRY(LfsExpiry::Plan(files, {}));
   QUORATE_TRY(copies.Run(files, now_unix_seconds, on_deleted));
-  return plan.CheckRefusals();
+  QUORATE_TRY(plan.CheckRefusals());
+  return planner.postponed();
 }
 
 }  // namespace quorate::archive

@@ -30,7 +30,7 @@ struct ExpiryWitnesses {
   Trial trial;
   // Whether the server has this repository now. Without a server only the manifests know.
   std::function<bool(PartitionId)> is_live = [](PartitionId) { return false; };
-  // Runs between the trials, which may take hours, and the first deletion.
+  // Runs before each batch of deletions, because the trials may take hours.
   std::function<Status()> confirm = [] { return Ok(); };
 };
 
@@ -49,6 +49,8 @@ Result<ExpiryPlan> PlanExpiry(const ArchiveFiles& files, std::int64_t since_unix
                               const ExpiryWitnesses& witnesses);
 // Deletes what PlanExpiry() returns, except the LFS files that a writer claims meanwhile. Fails in the same ways, and
 // at the end like CheckRefusals().
+// It deletes replaced segments every few minutes, so an interrupted run keeps its progress. A trial that fails with
+// kUnavailable holds up only its repository, and that error is returned at the end.
 Status Expire(ArchiveFiles& files, std::int64_t since_unix_seconds,
               const ExpiryWitnesses& witnesses,
               const std::function<std::int64_t()>& now_unix_seconds,

@@ -263,6 +263,34 @@ TEST_F(ExpiryTest, ADamagedBaseOfADeletedRepositoryIsNoRefusal) {
   EXPECT_EQ(CountPacks(plan, partition), 0);
 }
 
+TEST_F(ExpiryTest, AnInterruptedRunKeepsItsProofsAndNoRepositoryHoldsUpAnother) {
+  const PartitionId away = ArchiveWithBase("away");
+  const PartitionId proven = ArchiveWithBase("proven");
+  const PartitionId last = ArchiveWithBase("last");
+  std::int64_t now = Now() / 1'000'000;
+  const std::int64_t since = now - std::chrono::seconds(kKeep).count();
+  std::map<std::string, Code> failing = {{"away", Code::kUnavailable}, {"last", Code::kCancelled}};
+  std::vector<std::string> tried;
+  const ExpiryWitnesses slow{.trial = [&](const TrialRequest& request) -> Result<TrialReport> {
+    now += 3600;
+    const std::string& name = tried.emplace_back(request.repository.name);
+    return failing.contains(name) ? Error(failing.at(name), "as told") : witnesses_.trial(request);
+  }};
+  const auto run = [&] {
+    return archive::Expire(
+        files_, since, slow, [&now] { return now; }, [](const ListedFile&) {});
+  };
+  EXPECT_EQ(run().error().code(), Code::kCancelled);
+  EXPECT_THAT(FindDamage(), IsEmpty());
+  failing.erase("last");
+  EXPECT_EQ(run().error().code(), Code::kUnavailable);
+
+  EXPECT_THAT(tried, ElementsAre("away", "proven", "last", "away", "last"));
+  EXPECT_EQ(FilesOf(away, ".pack").size(), 3U);
+  EXPECT_EQ(FilesOf(proven, ".pack").size(), 1U);
+  EXPECT_EQ(FilesOf(last, ".pack").size(), 1U);
+}
+
 TEST_F(ExpiryTest, NothingExpiresWhileTheManifestIsDamaged) {
   Push(*world_.Create("a").value(), "first");
   ArchiveOn(0, 0);

@@ -87,5 +87,38 @@ TEST_F(ReusedNameTest, ASecondRenameMakesUpForTheDamagedOne) {
               ::testing::ElementsAre(::testing::Field(&ArchivedRepository::name, "yard")));
 }
 
+using NewestManifestTest = ArchiveFixture;
+
+TEST_F(NewestManifestTest, ALaterRepositoryIsFoundWithOldOrUnreadableChanges) {
+  ArchiveAll();
+  const std::size_t kept = ListServerFiles(files_)->size();
+  const Handle repository = world_.Create("a").value();
+  const PartitionId partition = repository->partition();
+  const git::ObjectId main = Push(*repository, "first");
+  ArchiveAll();
+  while (ListServerFiles(files_)->size() > kept) {
+    ASSERT_TRUE(files_.Remove(ListServerFiles(files_)->back().path()));
+  }
+  // As after `repo restore`.
+  Rewrite(partition, FilesOf(partition, ".changes").front(),
+          [](Segment& segment) { segment.changes.front().time_unix_micros = 1; });
+  ASSERT_EQ(Restore().size(), 1U);
+  EXPECT_EQ(RestoredMain("a"), main);
+
+  ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + FilesOf(partition, ".changes").front(), ""));
+  EXPECT_FALSE(Restore().at("unnamed-" + std::to_string(partition.value)).end);
+}
+
+TEST_F(NewestManifestTest, ADeletedRepositoryWithLaterFilesStaysDeleted) {
+  Push(*world_.Create("a").value(), "first");
+  world_.clock.ahead = std::chrono::seconds(30);
+  ArchiveAll();
+  world_.clock.ahead = std::chrono::seconds(0);
+  ASSERT_TRUE(world_.Delete("a"));
+  ArchiveAll();
+
+  EXPECT_THAT(ReadContents(files_, {})->repositories, ::testing::IsEmpty());
+}
+
 }  // namespace
 }  // namespace quorate::archive

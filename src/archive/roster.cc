@@ -33,6 +33,14 @@ Result<ByPartition> ParseRepositories(const ServerRecords& records,
   return repositories;
 }
 
+ArchivedRepository RepositoryOf(PartitionId partition, const Segment& segment) {
+  return {.name = segment.repository,
+          .partition = partition,
+          .format = segment.format,
+          .default_branch = "refs/heads/main",
+          .identity = {.random = segment.id}};
+}
+
 class RosterReader {
  public:
   RosterReader(const ArchiveFiles& files, const ServerState& server, const Until& until)
@@ -54,7 +62,7 @@ class RosterReader {
       AddOverwritten(before_damage, whole);
       AddAll(QUORATE_TRY(FindBySegments(server_.whole_until)));
     }
-    QUORATE_TRY(next == manifests.end() ? AddNewerThanManifests() : Ok());
+    QUORATE_TRY(next == manifests.end() ? AddNewerThanManifests(manifests) : Ok());
     std::vector<ArchivedRepository> repositories;
     repositories.reserve(by_name_.size());
     for (auto& [name, repository] : by_name_) {
@@ -118,7 +126,7 @@ class RosterReader {
   }
 
   // The server ended before their manifest, or the newest manifests are lost. Partition numbers only rise.
-  Status AddNewerThanManifests() {
+  Status AddNewerThanManifests(const std::vector<ServerFileName>& manifests) {
     PartitionId highest{};
     for (const auto& [key, value] : server_.records) {
       if (key.starts_with(kRepositoryKeys)) {
@@ -133,7 +141,55 @@ class RosterReader {
         Add(std::move(repository));
       }
     }
+    for (const PartitionId partition : QUORATE_TRY(ListPartitions(files_))) {
+      if (partition > highest && !partitions_.contains(partition)) {
+        QUORATE_TRY(AddIfWrittenLater(partition, manifests));
+      }
+    }
     return Ok();
+  }
+
+  // Judges by the names of its files, because its changes may be unreadable, or restored with their former times.
+  Status AddIfWrittenLater(PartitionId partition, const std::vector<ServerFileName>& manifests) {
+    const Timelines timelines = QUORATE_TRY(ListTimelines(files_, partition));
+    if (timelines.empty()) {
+      return Ok();
+    }
+    const std::vector<SegmentName>& names = timelines.rbegin()->second;
+    const std::int64_t begun = std::ranges::min(names, {}, &SegmentName::written).written;
+    if (begun < server_.last.unix_micros / 1'000'000 || begun > until_.unix_micros / 1'000'000 ||
+        QUORATE_TRY(WasListedLately(partition, manifests))) {
+      return Ok();
+    }
+    const Segment segment =
+        QUORATE_TRY(ReadAnySegment(files_, partition, names))
+            .value_or(Segment{.repository = fmt::format("unnamed-{}", partition.value)});
+    ArchivedRepository repository = RepositoryOf(partition, segment);
+    repository.is_unlisted = true;
+    Add(std::move(repository));
+    return Ok();
+  }
+
+  // Then it was deleted, or is of another history. Names have whole seconds, and the clocks of nodes differ.
+  Result<bool> WasListedLately(PartitionId partition,
+                               const std::vector<ServerFileName>& manifests) const {
+    constexpr std::int64_t kLatelyMicros = 60'000'000;
+    const std::int64_t from = server_.last.unix_micros - kLatelyMicros;
+    const ServerState before = QUORATE_TRY(LoadServerState(files_, manifests, from));
+    bool listed = QUORATE_TRY(ParseRepositories(before.records)).contains(partition);
+    for (auto name = manifests.rbegin(); !listed && name != manifests.rend(); ++name) {
+      const Result<ServerFile> file =
+          name->unix_micros > from ? ReadServerFile(files_, *name) : ServerFile();
+      ServerRecords records;
+      if (file) {
+        file->ApplyTo(records);
+      } else if (file.error().code() != Code::kCorruption) {
+        return file.error();
+      }
+      listed = records.contains(PositionKeyOf(partition)) ||
+               QUORATE_TRY(ParseRepositories(records)).contains(partition);
+    }
+    return listed;
   }
 
   Result<ByPartition> ReadLater(const ServerFileName& next) const {
@@ -186,11 +242,7 @@ class RosterReader {
               : QUORATE_TRY(ReadAnySegment(files_, partition, timelines.rbegin()->second));
       if (segment && (segment->changes.back().time_unix_micros >= since ||
                       server_.records.contains(PositionKeyOf(partition)))) {
-        found[partition] = {.name = segment->repository,
-                            .partition = partition,
-                            .format = segment->format,
-                            .default_branch = "refs/heads/main",
-                            .identity = {.random = segment->id}};
+        found[partition] = RepositoryOf(partition, *segment);
       }
     }
     return found;

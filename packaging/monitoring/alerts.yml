@@ -164,7 +164,7 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} repositories are too large for a rehearsal of their restore."
+          summary: "{{ $value }} repositories lack scratch space for a rehearsal of their restore."
           runbook: /usr/share/doc/quorate/operating/monitoring.md#quoraterehearsallacksroom
       - alert: QuorateRehearsalsBehind
         expr: max without (instance) (quorate_archive_oldest_rehearsal_seconds > 1.5 * quorate_archive_rehearsal_interval_seconds)

@@ -40,7 +40,7 @@ struct TrialReport {
 
 // Provides the scratch node, and calls RunTrial().
 //   kCorruption          the repository cannot be restored
-//   kResourceExhausted   it does not fit on the disk, or in memory
+//   kResourceExhausted   it does not fit on the disk or in memory, or the scratch folder cannot be used
 // Any other error proves nothing about the archive.
 using Trial = std::function<Result<TrialReport>(const TrialRequest&)>;
 

@@ -88,7 +88,6 @@ TrialResult RestoreOnTrial(const TrialOptions& options, const archive::TrialRequ
 
 // The restore may hang in the target, and Git and the store write without asking. So this thread ends the process.
 TrialResult WatchTrial(const TrialOptions& options, const archive::TrialRequest& request) {
-  QUORATE_TRY(CreatePrivateDirectory(options.directory));
   const std::unique_ptr<env::Volume> volume =
       QUORATE_TRY(env::PosixMounts().OpenVolume(options.directory));
   std::future<TrialResult> result =
@@ -159,14 +158,22 @@ TrialResult AskTrialProcess(const TrialOptions& options, const std::string& requ
                       : TrialResult(std::move(answer.report));
 }
 
+// What an earlier trial has left could stand in for files that the archive lacks.
+Status MakeEmptyDirectory(env::FileSystem& disk, const std::string& directory) {
+  QUORATE_TRY(disk.RemoveAll(directory));
+  return CreatePrivateDirectory(directory);
+}
+
 }  // namespace
 
 archive::Trial TrialInChild(TrialOptions options, std::stop_token cancelled) {
   return [options = std::move(options),
           cancelled = std::move(cancelled)](const archive::TrialRequest& request) -> TrialResult {
     env::PosixFileSystem disk;
-    // What an earlier trial has left could stand in for files that the archive lacks.
-    QUORATE_TRY(disk.RemoveAll(options.directory));
+    if (const Status made = MakeEmptyDirectory(disk, options.directory); !made) {
+      return Error(Code::kResourceExhausted,
+                   "the scratch folder cannot be used: " + made.error().message());
+    }
     TrialResult result = AskTrialProcess(options, request.Encode(), cancelled);
     static_cast<void>(disk.RemoveAll(options.directory));
     return result;

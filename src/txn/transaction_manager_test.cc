@@ -28,7 +28,7 @@ RefUpdate Move(std::string name, std::optional<RefValue> before, std::optional<R
 // Over a log that the test drives. The repository exists.
 class TransactionManagerTest : public ::testing::Test {
  protected:
-  void Start(TransactionManagerOptions options = WithoutTail()) {
+  void Start(const TransactionManagerOptions& options = WithoutTail()) {
     world_ = std::make_unique<World>(mode_, std::nullopt, options);
     ASSERT_TRUE(world_->Open());
     world_->Run();
@@ -46,7 +46,7 @@ class TransactionManagerTest : public ::testing::Test {
   Transaction Begin() { return manager().Begin({}).value(); }
 
   void Commit(Transaction transaction) {
-    manager().Commit(std::move(transaction), [this](Result<CommitOutcome> outcome) {
+    manager().Commit(std::move(transaction), [this](const Result<CommitOutcome>& outcome) {
       answers_.emplace_back(outcome ? "committed" : CodeName(outcome.error().code()));
       if (!outcome) {
         last_error_ = outcome.error();
@@ -304,7 +304,7 @@ TEST_F(TransactionManagerTest, ACommitThatWaitsForTheTermFenceCanBeCancelled) {
     auto pack = world_->packs.NewSideStored(name);
     EXPECT_TRUE(pack->Persist());
     EXPECT_TRUE(create.StagePack(kRepository, std::move(pack)));
-    return manager().Commit(std::move(create), [&told, name](Result<CommitOutcome> outcome) {
+    return manager().Commit(std::move(create), [&told, name](const Result<CommitOutcome>& outcome) {
       told.push_back(name + (outcome ? " committed" : ": " + outcome.error().message()));
     });
   };
@@ -437,7 +437,7 @@ TEST_F(TransactionManagerTest, WaitersLearnWhenThisReplicaAcceptsTransactions) {
   world_->RunOnStrand([this] { log().Depose(); });
   std::vector<std::string> told;
   const auto wait = [this, &told] {
-    manager().WaitWritable([&told](Status status) {
+    manager().WaitWritable([&told](const Status& status) {
       told.emplace_back(status ? "writable" : CodeName(status.error().code()));
     });
     world_->Run();
@@ -456,7 +456,7 @@ TEST_F(TransactionManagerTest, AReadWaitsForWhatIsCommittedAndEndsWithTheManager
   Start();
   std::vector<std::string> told;
   const auto read = [this, &told] {
-    manager().ReadSnapshot([&told](Result<Snapshot> snapshot) {
+    manager().ReadSnapshot([&told](const Result<Snapshot>& snapshot) {
       told.emplace_back(snapshot ? "read" : CodeName(snapshot.error().code()));
     });
   };
@@ -480,7 +480,7 @@ TEST_F(TransactionManagerTest, AReadBehindAFullDiskIsRefusedAfterAWhile) {
   world_->packs.SetDiskFull(true);
   std::vector<std::string> told;
   const auto read = [this, &told] {
-    manager().ReadSnapshot([&told](Result<Snapshot> snapshot) {
+    manager().ReadSnapshot([&told](const Result<Snapshot>& snapshot) {
       told.emplace_back(snapshot ? "read" : snapshot.error().message());
     });
     world_->Run();
@@ -510,7 +510,7 @@ TEST_F(TransactionManagerTest, AReadOfEntriesThatNeverArriveIsRefused) {
   Start();
   log().Lag();
   std::string told = "nothing";
-  manager().ReadSnapshot([&told](Result<Snapshot> snapshot) {
+  manager().ReadSnapshot([&told](const Result<Snapshot>& snapshot) {
     told = snapshot ? "read" : snapshot.error().message();
   });
   world_->Run();
@@ -530,7 +530,7 @@ TEST_F(TransactionManagerTest, AReadWaitsLongerForALargeEntryThanForADeadDisk) {
   world_->front().process().storage().Shut();
   CommitLog();
   std::string told = "nothing";
-  manager().ReadSnapshot([&told](Result<Snapshot> snapshot) {
+  manager().ReadSnapshot([&told](const Result<Snapshot>& snapshot) {
     told = snapshot ? "read" : snapshot.error().message();
   });
   const auto after = [this](std::chrono::seconds time) {
@@ -703,7 +703,7 @@ TEST_F(TransactionManagerTest, TheTailOfTheWindowIsReadFromTheLogAtOpen) {
     Transaction staged = world.manager().Begin({}).value();
     ASSERT_TRUE(staged.StageKey("key" + std::to_string(i), std::nullopt, "value"));
     world.manager().Commit(std::move(staged),
-                           [](Result<CommitOutcome> outcome) { EXPECT_TRUE(outcome); });
+                           [](const Result<CommitOutcome>& outcome) { EXPECT_TRUE(outcome); });
     world.Run();
   }
   const TransactionManager::ManagerStatus before = world.manager().status();
@@ -713,7 +713,7 @@ TEST_F(TransactionManagerTest, TheTailOfTheWindowIsReadFromTheLogAtOpen) {
   ASSERT_TRUE(world.Open());
   world.Run();
   Transaction next = world.manager().Begin({}).value();  // The window is told of with a commit.
-  world.manager().Commit(std::move(next), [](Result<CommitOutcome>) {});
+  world.manager().Commit(std::move(next), [](const Result<CommitOutcome>&) {});
   world.Run();
 
   // The no-op of this start is one of the last five entries now.
@@ -736,7 +736,7 @@ TEST_F(TransactionManagerTest, PacksBesideTheLogAreNamedAtOpen) {
     ASSERT_TRUE(pack->Persist());
     ASSERT_TRUE(staged.StagePack(kRepository, std::move(pack)));
     world.manager().Commit(std::move(staged),
-                           [](Result<CommitOutcome> outcome) { EXPECT_TRUE(outcome); });
+                           [](const Result<CommitOutcome>& outcome) { EXPECT_TRUE(outcome); });
     world.Run();
   };
   push("synced", true);

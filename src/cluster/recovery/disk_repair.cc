@@ -180,7 +180,8 @@ class DiskRepair {
     // The files stay on their disk, which may be unable to read them. CURRENT moves first, so no part of a store opens.
     const std::string aside = QUORATE_TRY(NewNumberedFolder(data_.replaced_stores(), env_.files));
     std::vector<std::string> names = QUORATE_TRY(ListStoreFiles(data_, env_.files));
-    std::ranges::partition(names, [](const std::string& name) { return name == "CURRENT"; });
+    std::partition(names.begin(), names.end(),
+                   [](const std::string& name) { return name == "CURRENT"; });
     for (const std::string& name : names) {
       QUORATE_TRY(env_.files.Rename(data_.database() + "/" + name, aside + "/" + name));
     }

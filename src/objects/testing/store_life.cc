@@ -117,10 +117,11 @@ bool StoreLife::Sync() {
 
 bool StoreLife::BeginRead() {
   Result<ObjectStore::GitHold> hold = store_->PrepareForGit();
-  if (hold) {
-    readers_.push_back({.hold = *std::move(hold), .files = Names("objects/pack")});
+  if (!hold) {
+    return false;
   }
-  return hold.has_value();
+  readers_.push_back({.hold = *std::move(hold), .files = Names("objects/pack")});
+  return true;
 }
 
 void StoreLife::EndRead() {

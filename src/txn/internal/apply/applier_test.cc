@@ -52,7 +52,7 @@ class ApplierTest : public ::testing::Test {
   // Nobody else writes, so the answer is there at once. `items` stays what came back.
   Status ApplyAll(std::vector<ApplyItem>& items) {
     Status result = Error(Code::kInternal, "no answer");
-    applier_->Apply(std::move(items), [&](Status status, std::vector<ApplyItem> back) {
+    applier_->Apply(std::exchange(items, {}), [&](Status status, std::vector<ApplyItem> back) {
       result = std::move(status);
       items = std::move(back);
     });
@@ -69,6 +69,7 @@ class ApplierTest : public ::testing::Test {
   // Entries with these changes, as one batch.
   Status ApplyNext(std::vector<std::vector<Change>> entries) {
     std::vector<ApplyItem> items;
+    items.reserve(entries.size());
     for (std::vector<Change>& changes : entries) {
       items.push_back(Next(std::move(changes)));
     }
@@ -249,6 +250,7 @@ TEST_F(ApplierTest, OldTransactionIdsAreForgotten) {
   const Lsn early = last_;
   while (last_.value + 500 < kTransactionIdsKept + 1000) {
     std::vector<ApplyItem> items;
+    items.reserve(500);
     for (int i = 0; i < 500; ++i) {
       items.push_back(Next({}));
     }

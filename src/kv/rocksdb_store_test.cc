@@ -376,6 +376,25 @@ TEST_F(RocksDbStoreTest, ErasingDoesNotWaitForLaterWrites) {
   EXPECT_TRUE(erased) << erased.error().message();
 }
 
+TEST_F(RocksDbStoreTest, ErasingRemovesATableThatAGetHasReleasedLast) {
+  const auto store = Open();
+  const std::jthread reader([&store](const std::stop_token& stop) {
+    while (!stop.stop_requested()) {
+      EXPECT_TRUE(store->Get(Family::kLog, "a"));
+    }
+  });
+  for (int round = 0; round < 20; ++round) {
+    WriteBatch batch;
+    batch.Put(Family::kLog, "a", std::string(1 << 20, 'v'));
+    ASSERT_TRUE(store->Write(std::move(batch), {}));
+    int waits = 0;
+    ASSERT_TRUE(store->EraseDeleted(Family::kLog, [&waits]() -> Status {
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+      return ++waits < 1000 ? Ok() : Status(Error(Code::kUnavailable, "a file stays for ever"));
+    })) << round;
+  }
+}
+
 TEST_F(RocksDbStoreTest, PathThatCannotBeMadeIsAnErrorThatNamesIt) {
   const auto store = RocksDbStore::Open(folder_.path() + "/no/such/db", {}, logger_);
   ASSERT_FALSE(store);

@@ -72,6 +72,13 @@ bool HasLeftover(rocksdb::DB& db, const std::vector<fs::path>& files, std::uint6
   });
 }
 
+// If a Get() was the last user of a replaced table, RocksDB leaves the file until its next flush. It has no call that only
+// deletes obsolete files, but does so when deletions are enabled again.
+Status DeleteObsoleteFiles(rocksdb::DB& db) {
+  QUORATE_TRY(FromRocksDb(db.DisableFileDeletions(), "delete obsolete files"));
+  return FromRocksDb(db.EnableFileDeletions(/*force=*/false), "delete obsolete files");
+}
+
 }  // namespace
 
 Status EraseDeleted(rocksdb::DB& db, const std::vector<rocksdb::ColumnFamilyHandle*>& families,
@@ -93,6 +100,7 @@ Status EraseDeleted(rocksdb::DB& db, const std::vector<rocksdb::ColumnFamilyHand
   const std::vector<fs::path> files = QUORATE_TRY(ListFiles(db.GetName()));
   while (HasLeftover(db, files, *last_log)) {
     QUORATE_TRY(wait());
+    QUORATE_TRY(DeleteObsoleteFiles(db));
   }
   return Ok();
 }

@@ -51,6 +51,22 @@ TEST_P(PackCheckTest, LargeThinPackIsCompleted) {
   ExpectSound({commit});
 }
 
+TEST_P(PackCheckTest, ADroppedObjectIsNoBaseOfADelta) {
+  const std::string secret(200, 's');
+  const SmallPush first = Small(secret);
+  Install(first.pack);
+  newest_ = newest_.Next();
+  ASSERT_TRUE(store_->Drop(newest_, first.blob.raw()));
+  for (const bool repeats : {false, true}) {
+    PackBuilder builder(GetParam());
+    builder.ReferenceDelta(ObjectType::kBlob, secret, secret + "more");
+    for (int i = 0; i < 200; ++i) {  // Too many for the check in memory.
+      builder.Blob(std::to_string(repeats ? i / 2 : i));
+    }
+    EXPECT_THAT(Refusal(builder.Finish()), testing::HasSubstr(first.blob.ToHex())) << repeats;
+  }
+}
+
 TEST_P(PackCheckTest, EmptyPackIsLegal) {
   const PackRecord record = Install(SealPack(GetParam(), 0, ""));
   EXPECT_EQ(record.objects, 0U);

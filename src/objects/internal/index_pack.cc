@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "env/posix/mapped_file.h"
 #include "git/pack_format.h"
+#include "git/pack_index.h"
 #include "objects/internal/object_sizes.h"
 
 namespace quorate::git::internal {
@@ -175,6 +177,7 @@ Status IndexPack::Finish() {
   base_ = objects() + "/pack/pack-" + answer.substr(tab + 1, HexSize(context_.format));
   QUORATE_TRY(CheckEnd(std::string_view(answer).substr(end + 1)));
   QUORATE_TRY(CheckSizes());
+  QUORATE_TRY(CheckAddedBases());
   packed_ = std::make_unique<PackedObjects>(objects() + "/pack", context_.format, context_.files,
                                             *context_.cache);
   reader_ = std::make_unique<ObjectReader>(nullptr, nullptr, *packed_, nullptr);
@@ -221,6 +224,24 @@ Status IndexPack::CheckSizes() const {
   const std::uint64_t largest = QUORATE_TRY(LargestObject(
       context_.files, context_.format, files, deltas ? Entries::kWholeAndDeltas : Entries::kWhole));
   return largest <= object_max ? Ok() : Status(TooLarge(object_max));
+}
+
+Status IndexPack::CheckAddedBases() const {
+  if (!context_.dropped.any()) {
+    return Ok();
+  }
+  const auto file = QUORATE_TRY(env::MappedFile::Open(index_path()));
+  const std::optional<PackIndex> index = PackIndex::Parse(context_.format, file->bytes());
+  const std::uint64_t added_from = written_ - RawSize(context_.format);
+  for (std::uint32_t position = 0; index && position < index->names().count(); ++position) {
+    const ObjectId id = index->names().At(position);
+    if (index->OffsetAt(position) >= added_from && context_.dropped.Contains(id)) {
+      return Error(Code::kInvalidArgument, "did not receive expected object " + id.ToHex());
+    }
+  }
+  return index && !file->failed()
+             ? Ok()
+             : Status(Error(Code::kInternal, "the index of the pack cannot be read"));
 }
 
 void IndexPack::TakeIn(std::string_view said) {

@@ -59,6 +59,8 @@ class IndexPack {
   // Finish() failed only because the pack has an object twice. The complete pack is at pack_path().
   // It has no index.
   bool holds_repeats() const { return holds_repeats_; }
+  // kInvalidArgument if Git has completed the pack with a dropped object, which it still finds. Needs the index.
+  Status CheckAddedBases() const;
   // After Finish(), also if it failed: the warnings of git.
   const WarningLines& warnings() const { return warnings_; }
 

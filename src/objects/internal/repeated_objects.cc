@@ -17,6 +17,7 @@ Result<std::unique_ptr<IndexPack>> IndexWithoutRepeats(
   const auto index =
       QUORATE_TRY(start({"index-pack", "-o", refused.index_path(), refused.pack_path()}));
   QUORATE_TRY(index->Finish([](std::string_view) { return Ok(); }));
+  QUORATE_TRY(refused.CheckAddedBases());
   const auto list =
       QUORATE_TRY(start({"cat-file", "--batch-all-objects", "--batch-check=%(objectname)"}));
   // Copies the deltas of the pack and searches for no new ones.

@@ -1,10 +1,16 @@
 """Compares two builds of the server in one run: what is faster or slower than in the earlier one."""
+import contextlib
 import pathlib
+import statistics
 import time
 
 from history import make_history
 from measure import Bench
+from nodes import Cluster
+from replicas import wait_asleep
 from servers import Quorate, git
+
+WOKEN = 100  # Repositories.
 
 
 def row(bench: Bench, work: str, new: float, old: float, unit: str, more_is_better: bool) -> None:
@@ -56,6 +62,30 @@ def fetches(bench: Bench, new: Quorate, old: Quorate, folder: pathlib.Path, mega
     row(bench, "fetch of one new commit: p50", a, b, "us", False)
     a, b, _ = bench.compare(new, old, "fetch", "p50_us", prefix="history", want=tip)
     row(bench, "full clone: p50", a, b, "us", False)
+
+
+def first_pushes(bench: Bench, new: pathlib.Path, old: pathlib.Path, folder: pathlib.Path) -> None:
+    """Repositories sleep after five minutes. The two clusters take turns for each push."""
+    def push(cluster: Cluster, number: int) -> float:
+        return float(bench.run(cluster, "push", prefix=f"asleep{number}-", connections=1, repositories=1, operations=1, prebuilt=1, seconds=60,
+                               tag=bench.new_tag())["p50_us"])
+
+    clusters = [Cluster(new, folder / "new"), Cluster(old, folder / "old")]
+    times: dict[Cluster, list[float]] = {cluster: [] for cluster in clusters}
+    with contextlib.ExitStack() as running:
+        for cluster in clusters:
+            running.callback(cluster.stop)
+            cluster.start()
+            for number in range(WOKEN):
+                cluster.create(f"asleep{number}-0")
+                push(cluster, number)
+        for cluster in clusters:
+            wait_asleep(cluster)
+        for number in range(WOKEN):
+            for cluster in clusters if number % 2 == 0 else reversed(clusters):
+                times[cluster].append(push(cluster, number))
+    a, b = (statistics.median(times[cluster]) for cluster in clusters)
+    row(bench, "first push to a sleeping repository, 3 nodes: p50", a, b, "us", False)
 
 
 def compare_builds(bench: Bench, new: Quorate, old: Quorate, only: set[str], folder: pathlib.Path, megabytes: int) -> None:

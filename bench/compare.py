@@ -16,7 +16,7 @@ import sys
 import tempfile
 import time
 
-from against import compare_builds
+from against import compare_builds, first_pushes
 from branch_writers import shared_branch_row
 from day import day_rows
 from fleet import fleet_rows
@@ -37,7 +37,7 @@ from cluster import Sizes, compare_cluster
 
 PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "memory", "engine", "upkeep", "cluster",
          "replicas", "backup", "forks", "pruning", "access", "own", "day", "fleet", "queries", "lfs")
-PARTS_AGAINST = ("push", "lsrefs", "fetch")
+PARTS_AGAINST = ("push", "lsrefs", "fetch", "wake")
 QUICK = {"rounds": 1, "seconds": 0.5, "refs": 1000, "clone_megabytes": 2, "push_megabytes": 10, "replica_megabytes": 20, "pushes": 200,
          "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200, "lfs_megabytes": 20, "lfs_files": 20}
 
@@ -320,6 +320,8 @@ def main() -> None:
             old = Quorate(arguments.against.resolve(), folder / "old")
             servers.append(old)
             compare_builds(bench, new, old, arguments.only, folder, arguments.clone_megabytes)
+            if "wake" in arguments.only:
+                first_pushes(bench, binary, arguments.against.resolve(), folder / "wake")
         else:
             compare_with_git(bench, binary, arguments, folder, servers)
     finally:

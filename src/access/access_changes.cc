@@ -11,7 +11,7 @@
 #include "access/tokens.h"
 #include "base/bytes.h"
 #include "base/digest.h"
-#include "git/ref_protection.h"
+#include "git/rules/ref_protection.h"
 #include "txn/blocking.h"
 
 namespace quorate::access {

@@ -27,7 +27,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "env/clock.h"
-#include "git/ref_protection.h"
+#include "git/rules/ref_protection.h"
 #include "txn/transaction_manager.h"
 
 namespace quorate::access {

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "git/zlib.h"
+#include "git/pack/zlib.h"
 
 namespace quorate::access {
 namespace {

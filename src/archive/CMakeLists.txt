@@ -22,5 +22,5 @@ quorate_module(archive
   PRIVATE_EXTERNAL fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto pugixml::pugixml)
 
 quorate_fuzzer(archive archive_files_fuzz.cc CORPUS archive_files
-  ONLY archive_files.cc cipher.cc segment.cc segment_chain.cc server_records.cc words.cc ../git/object_id.cc
+  ONLY archive_files.cc cipher.cc segment.cc segment_chain.cc server_records.cc words.cc ../git/object/object_id.cc
   LINK OpenSSL::Crypto)

@@ -17,7 +17,7 @@
 
 #include "archive/testing/archive_fixture.h"
 #include "env/testing/file_system_wrapper.h"
-#include "git/repository_config.h"
+#include "git/config/repository_config.h"
 #include "txn/changes.h"
 
 namespace quorate::archive {

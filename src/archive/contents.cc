@@ -10,7 +10,7 @@
 #include "archive/roster.h"
 #include "archive/timelines.h"
 #include "cluster/meta/catalog.h"
-#include "git/lfs_pointer.h"
+#include "git/object/lfs_pointer.h"
 
 namespace quorate::archive {
 namespace {

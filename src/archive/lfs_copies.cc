@@ -16,7 +16,7 @@
 
 #include "archive/words.h"
 #include "base/bytes.h"
-#include "git/lfs_pointer.h"
+#include "git/object/lfs_pointer.h"
 #include "txn/changes.h"
 #include "txn/lfs_records.h"
 

@@ -8,7 +8,7 @@
 #include "archive/segment.h"
 #include "base/ids.h"
 #include "base/result.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "objects/object_store.h"
 #include "txn/changes.h"
 #include "txn/snapshot.h"

@@ -17,7 +17,7 @@
 #include "archive/segment.h"
 #include "base/ids.h"
 #include "base/result.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "txn/transaction_manager.h"
 
 namespace quorate::archive {

@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 #include "cluster/common/repository.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "txn/changes.h"
 
 namespace quorate::archive {

@@ -14,7 +14,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/common/repository_identity.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "txn/changes.h"
 
 namespace quorate::archive {

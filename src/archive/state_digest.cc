@@ -10,7 +10,7 @@
 #include "archive/words.h"
 #include "base/check.h"
 #include "base/digest.h"
-#include "git/lfs_pointer.h"
+#include "git/object/lfs_pointer.h"
 #include "txn/changes.h"
 #include "txn/lfs_records.h"
 

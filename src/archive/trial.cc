@@ -7,7 +7,7 @@
 #include "archive/segment_chain.h"
 #include "archive/server_restore.h"
 #include "base/fields.h"
-#include "git/lfs_pointer.h"
+#include "git/object/lfs_pointer.h"
 
 namespace quorate::archive {
 namespace {

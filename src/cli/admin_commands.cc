@@ -8,7 +8,7 @@
 
 #include "cli/answers.h"
 #include "cli/terminal.h"
-#include "git/import_marks.h"
+#include "git/config/import_marks.h"
 
 namespace quorate::cli {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "cli/answers.h"
 #include "cli/terminal.h"
-#include "git/repository_config.h"
+#include "git/config/repository_config.h"
 
 namespace quorate::cli {
 namespace {

@@ -1,5 +1,5 @@
 // The commands `quorate repo protect` and `unprotect`: rules for references, which are variables of the
-// repository's configuration (git/ref_protection.h).
+// repository's configuration (git/rules/ref_protection.h).
 //
 // Each prints its result on standard output, or returns the error.
 #pragma once

@@ -12,7 +12,7 @@
 #include "cli/protect_commands.h"
 #include "cli/rename_command.h"
 #include "cli/storage_commands.h"
-#include "git/repository_config.h"
+#include "git/config/repository_config.h"
 #include "git/repository_name.h"
 
 namespace quorate::cli {

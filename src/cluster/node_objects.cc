@@ -15,7 +15,7 @@
 #include "cluster/housekeeping/fork_lfs_files.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/repositories/open_repository.h"
-#include "git/lfs_pointer.h"
+#include "git/object/lfs_pointer.h"
 #include "txn/blocking.h"
 
 namespace quorate::cluster {

@@ -15,9 +15,9 @@
 
 #include "base/result.h"
 #include "env/file_system.h"
-#include "git/object_id.h"
-#include "git/protocol.h"
-#include "git/repository_config.h"
+#include "git/config/repository_config.h"
+#include "git/object/object_id.h"
+#include "git/protocol/protocol.h"
 
 namespace quorate::git {
 

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "env/posix/file_system.h"
-#include "git/fetch_request.h"
-#include "git/pkt_line.h"
+#include "git/protocol/fetch_request.h"
+#include "git/protocol/pkt_line.h"
 
 namespace quorate::git {
 namespace {

@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "git/pkt_line.h"
+#include "git/protocol/pkt_line.h"
 #include "grpc/call.h"
 
 namespace quorate::gitlab {

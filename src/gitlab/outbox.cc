@@ -18,7 +18,7 @@
 #include "base/bytes.h"
 #include "base/fault_point.h"
 #include "cluster/cluster_admin.h"
-#include "git/held_refs.h"
+#include "git/rules/held_refs.h"
 #include "gitlab/hooks/hook_runs.h"
 #include "gitlab/internal/gitaly.h"
 #include "hooks/scripts.h"

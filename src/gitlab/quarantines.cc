@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 
 namespace quorate::gitlab {
 namespace {

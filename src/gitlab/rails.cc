@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 #include "query/repo.h"
 
 namespace quorate::gitlab {

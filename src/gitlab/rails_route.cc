@@ -11,7 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/hmac.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 #include "http_client/url.h"
 #include "query/repo.h"
 

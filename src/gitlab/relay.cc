@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "cluster/cluster_admin.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 #include "gitlab/errors.h"
 #include "net/hop.h"
 #include "net/side_tasks.h"

@@ -15,7 +15,7 @@
 
 #include "base/bytes.h"
 #include "base/hmac.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 #include "query/repo.h"
 
 namespace quorate::gitlab {

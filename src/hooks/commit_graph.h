@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "base/result.h"
-#include "git/object.h"
-#include "git/object_id.h"
+#include "git/object/object.h"
+#include "git/object/object_id.h"
 
 namespace quorate::hooks {
 

@@ -6,7 +6,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "txn/changes.h"
 #include "txn/snapshot.h"
 

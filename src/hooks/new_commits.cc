@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/to_utf8.h"
-#include "git/parsed_object.h"
-#include "git/tree_diff.h"
+#include "git/object/parsed_object.h"
+#include "git/object/tree_diff.h"
 
 namespace quorate::hooks {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "hooks/commit_graph.h"
 
 namespace quorate::hooks {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/ids.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "hooks/commit_graph.h"
 #include "hooks/new_commits.h"
 

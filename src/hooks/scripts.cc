@@ -19,8 +19,8 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
-#include "git/pack_format.h"
-#include "git/push_report.h"
+#include "git/pack/pack_format.h"
+#include "git/protocol/push_report.h"
 #include "hooks/hook_files.h"
 #include "hooks/refusal.h"
 #include "txn/git_view.h"

@@ -27,7 +27,7 @@
 #include "env/child.h"
 #include "env/file_system.h"
 #include "env/strand.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "hooks/background_work.h"
 #include "txn/snapshot.h"
 

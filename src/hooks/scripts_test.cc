@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "git/push_report.h"
+#include "git/protocol/push_report.h"
 #include "hooks/testing/repository_fixture.h"
 
 namespace quorate::hooks {

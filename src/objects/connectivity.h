@@ -11,7 +11,7 @@
 
 #include "base/digest.h"
 #include "base/ids.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 
 namespace quorate::git {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "git/zlib.h"
+#include "git/pack/zlib.h"
 
 namespace quorate::git {
 

@@ -13,7 +13,7 @@
 
 #include "base/result.h"
 #include "env/file_system.h"
-#include "git/object.h"
+#include "git/object/object.h"
 #include "objects/internal/loose_objects.h"
 #include "objects/query_source.h"
 

@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "git/parsed_object.h"
-#include "git/pkt_line.h"
+#include "git/object/parsed_object.h"
+#include "git/protocol/pkt_line.h"
 #include "objects/internal/bounded_objects.h"
 #include "objects/internal/commit_walk.h"
 #include "objects/internal/negotiation.h"

@@ -18,8 +18,8 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "git/fetch_arguments.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
+#include "git/protocol/fetch_arguments.h"
 #include "objects/fetch_source.h"
 
 namespace quorate::git {

@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "base/result.h"
-#include "git/commit_graph.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
+#include "git/pack/commit_graph.h"
 #include "objects/internal/object_head.h"
 #include "objects/stored_object.h"
 

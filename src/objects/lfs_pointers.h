@@ -7,8 +7,8 @@
 
 #include "base/digest.h"
 #include "base/result.h"
-#include "git/lfs_pointer.h"
-#include "git/object_id.h"
+#include "git/object/lfs_pointer.h"
+#include "git/object/object_id.h"
 
 namespace quorate::git {
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "git/lfs_pointer.h"
+#include "git/object/lfs_pointer.h"
 #include "objects/internal/lfs_part.h"
 #include "objects/lfs_store.h"
 

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "objects/lru_map.h"
 #include "objects/stored_object.h"
 

@@ -14,7 +14,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "env/file_system.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 
 namespace quorate::git {
 

@@ -7,8 +7,8 @@
 
 #include "base/bytes.h"
 #include "base/catch_exceptions.h"
-#include "git/pack_stream_check.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
+#include "git/pack/pack_stream_check.h"
 #include "objects/internal/ancestry.h"
 #include "objects/internal/connectivity_check.h"
 #include "objects/internal/drop_planner.h"

@@ -10,8 +10,8 @@
 #include <thread>
 #include <vector>
 
-#include "git/pack_writer.h"
-#include "git/zlib.h"
+#include "git/pack/pack_writer.h"
+#include "git/pack/zlib.h"
 #include "objects/testing/object_store_fixture.h"
 
 namespace quorate::git {

@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "env/child.h"
 #include "env/file_system.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 
 namespace quorate::git {
 

@@ -10,7 +10,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "env/file_system.h"
-#include "git/pack_reader.h"
+#include "git/pack/pack_reader.h"
 #include "objects/object_store.h"
 #include "objects/query_source.h"
 

@@ -10,7 +10,7 @@
 
 #include "base/result.h"
 #include "env/child.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "objects/fetch_source.h"
 #include "objects/internal/git_child.h"
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "git/commit_graph.h"
+#include "git/pack/commit_graph.h"
 #include "objects/internal/pack_view.h"
 
 namespace quorate::git::internal {

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <utility>
 
-#include "git/object.h"
-#include "git/object_id.h"
+#include "git/object/object.h"
+#include "git/object/object_id.h"
 
 namespace quorate::git {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 
 namespace quorate::git {
 

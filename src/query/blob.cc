@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 
 namespace quorate::query {
 

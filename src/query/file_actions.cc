@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 #include "query/tree_editor.h"
 
 namespace quorate::query {

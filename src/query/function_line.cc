@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "base/utf8.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 #include "query/repo.h"
 
 namespace quorate::query {

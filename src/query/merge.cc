@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 #include "query/ancestry.h"
 #include "query/attributes.h"
 #include "query/object_text.h"

@@ -16,8 +16,8 @@
 #include <utility>
 #include <vector>
 
-#include "git/pack_writer.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
+#include "git/pack/pack_writer.h"
 #include "git/ref_name.h"
 #include "query/mailmap.h"
 #include "query/object_text.h"

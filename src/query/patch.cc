@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "git/libgit2.h"
+#include "git/object/libgit2.h"
 #include "query/blob.h"
 #include "query/function_line.h"
 #include "query/tree.h"

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 
 namespace quorate::query {
 namespace {

@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "base/result.h"
-#include "git/commit_graph.h"
-#include "git/object.h"
-#include "git/object_id.h"
+#include "git/object/object.h"
+#include "git/object/object_id.h"
+#include "git/pack/commit_graph.h"
 #include "objects/lru_map.h"
 #include "objects/query_source.h"
 

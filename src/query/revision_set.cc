@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 #include "query/ancestry.h"
 #include "query/glob.h"
 #include "query/revision.h"

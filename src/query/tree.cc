@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "git/tree_diff.h"
+#include "git/object/tree_diff.h"
 
 namespace quorate::query {
 

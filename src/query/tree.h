@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 #include "query/repo.h"
 
 namespace quorate::query {

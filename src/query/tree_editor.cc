@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 
 namespace quorate::query {
 namespace {

@@ -13,7 +13,7 @@
 #include "base/host_port.h"
 #include "base/network_range.h"
 #include "base/result.h"
-#include "git/fsck_levels.h"
+#include "git/object/fsck_levels.h"
 #include "oidc/issuer.h"
 
 namespace quorate::server {

@@ -1,4 +1,4 @@
-#include "git/pattern_process.h"
+#include "git/rules/pattern_process.h"
 #include "gitlab/lfs_filter.h"
 #include "server/command_line.h"
 #include "server/notify.h"

@@ -13,7 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
-#include "git/config_variables.h"
+#include "git/config/config_variables.h"
 
 namespace quorate::service {
 namespace {

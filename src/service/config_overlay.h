@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "git/repository_config.h"
+#include "git/config/repository_config.h"
 #include "service/services.h"
 
 namespace quorate::service {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "git/pkt_line.h"
+#include "git/protocol/pkt_line.h"
 #include "service/commands/change_access.h"
 #include "service/commands/configure.h"
 #include "service/commands/fork.h"

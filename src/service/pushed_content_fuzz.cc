@@ -20,9 +20,9 @@
 
 #include "archive/segment.h"
 #include "base/check.h"
-#include "git/object_check.h"
-#include "git/parsed_object.h"
-#include "git/push_rules.h"
+#include "git/object/object_check.h"
+#include "git/object/parsed_object.h"
+#include "git/rules/push_rules.h"
 #include "git/testing/no_children.h"
 #include "hooks/push_event.h"
 #include "objects/fetch_answer.h"

@@ -3,7 +3,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "git/repository_settings.h"
+#include "git/config/repository_settings.h"
 #include "service/read_repository.h"
 #include "txn/snapshot.h"
 

@@ -15,7 +15,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "txn/snapshot.h"
 #include "txn/transaction.h"
 

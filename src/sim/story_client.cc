@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "cluster/common/no_local_replica.h"
-#include "git/object_check.h"
+#include "git/object/object_check.h"
 #include "git/testing/pack_builder.h"
 #include "txn/blocking.h"
 

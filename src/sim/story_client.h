@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/prng.h"
-#include "git/lfs_pointer.h"
-#include "git/object_id.h"
+#include "git/object/lfs_pointer.h"
+#include "git/object/object_id.h"
 #include "git/testing/pack_builder.h"
 #include "sim/story_place.h"
 #include "txn/lfs_locks.h"

@@ -14,7 +14,7 @@
 #include <string_view>
 
 #include "env/testing/temporary_folder.h"
-#include "git/libgit2.h"
+#include "git/object/libgit2.h"
 #include "sim/baton.h"
 #include "sim/cluster_story.h"
 #include "sim/read_arguments.h"

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "base/prng.h"
-#include "git/lfs_pointer.h"
-#include "git/object_id.h"
+#include "git/object/lfs_pointer.h"
+#include "git/object/object_id.h"
 #include "sim/lock_check.h"
 #include "sim/register_check.h"
 #include "sim/story_node.h"

@@ -18,5 +18,5 @@ target_link_options(quorate-ssh PRIVATE -Wl,--as-needed,--gc-sections)
 quorate_split_symbols(quorate-ssh)
 
 quorate_fuzzer(ssh session_fuzz.cc CORPUS ssh_session
-  ONLY command.cc session.cc ../git/fetch_conversation.cc ../git/object_id.cc ../git/pack_end.cc ../git/pkt_line.cc ../git/protocol.cc ../git/push_request.cc
+  ONLY command.cc session.cc ../git/protocol/fetch_conversation.cc ../git/object/object_id.cc ../git/pack/pack_end.cc ../git/protocol/pkt_line.cc ../git/protocol/protocol.cc ../git/protocol/push_request.cc
   LINK nlohmann_json::nlohmann_json ZLIB::ZLIB)

@@ -14,11 +14,11 @@
 
 #include "base/digest.h"
 #include "base/time_span.h"
-#include "git/fetch_conversation.h"
-#include "git/object_id.h"
-#include "git/pack_end.h"
-#include "git/pkt_line.h"
-#include "git/push_request.h"
+#include "git/object/object_id.h"
+#include "git/pack/pack_end.h"
+#include "git/protocol/fetch_conversation.h"
+#include "git/protocol/pkt_line.h"
+#include "git/protocol/push_request.h"
 #include "ssh/command.h"
 #include "ssh/server_connection.h"
 

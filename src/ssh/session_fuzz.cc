@@ -17,8 +17,8 @@
 
 #include "base/check.h"
 #include "base/testing/pieces.h"
-#include "git/pack_end.h"
-#include "git/pkt_line.h"
+#include "git/pack/pack_end.h"
+#include "git/protocol/pkt_line.h"
 #include "ssh/command.h"
 #include "ssh/server_connection.h"
 #include "ssh/session.h"

@@ -16,8 +16,8 @@
 
 #include "base/check.h"
 #include "env/testing/scripted_http_server.h"
-#include "git/object_id.h"
-#include "git/pkt_line.h"
+#include "git/object/object_id.h"
+#include "git/protocol/pkt_line.h"
 #include "git/testing/pack_builder.h"
 #include "ssh/server_connection.h"
 

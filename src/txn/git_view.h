@@ -11,8 +11,8 @@
 
 #include "base/result.h"
 #include "env/file_system.h"
-#include "git/hidden_refs.h"
-#include "git/protocol.h"
+#include "git/protocol/protocol.h"
+#include "git/rules/hidden_refs.h"
 #include "txn/snapshot.h"
 
 namespace quorate::txn {

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "git/lfs_pointer.h"
+#include "git/object/lfs_pointer.h"
 
 namespace quorate::txn {
 namespace {

@@ -16,8 +16,8 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "git/object_id.h"
-#include "git/repository_config.h"
+#include "git/config/repository_config.h"
+#include "git/object/object_id.h"
 #include "kv/store.h"
 
 namespace quorate::txn {

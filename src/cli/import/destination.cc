@@ -17,7 +17,7 @@
 #include "cli/import/address.h"
 #include "cli/import/push_messages.h"
 #include "cli/lfs_commands.h"
-#include "git/import_marks.h"
+#include "git/config/import_marks.h"
 
 namespace quorate::cli {
 namespace {

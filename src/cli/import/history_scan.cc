@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "cli/git_process.h"
-#include "git/lfs_pointer.h"
+#include "git/object/lfs_pointer.h"
 
 namespace quorate::cli {
 namespace {

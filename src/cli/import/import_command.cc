@@ -21,7 +21,7 @@
 #include "cli/import/scratch_folder.h"
 #include "cli/import/tasks.h"
 #include "cli/terminal.h"
-#include "git/fsck_levels.h"
+#include "git/object/fsck_levels.h"
 #include "git/repository_name.h"
 
 namespace quorate::cli {

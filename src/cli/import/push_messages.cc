@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "cli/git_process.h"
-#include "git/fsck_levels.h"
-#include "git/import_marks.h"
-#include "git/object_id.h"
-#include "git/pkt_line.h"
+#include "git/config/import_marks.h"
+#include "git/object/fsck_levels.h"
+#include "git/object/object_id.h"
+#include "git/protocol/pkt_line.h"
 
 namespace quorate::cli {
 namespace {

@@ -12,7 +12,7 @@
 #include "base/digest.h"
 #include "base/ids.h"
 #include "cluster/common/archive_link.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "objects/upkeep.h"
 
 namespace quorate::cluster {

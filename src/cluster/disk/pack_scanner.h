@@ -18,7 +18,7 @@
 #include "base/result.h"
 #include "cluster/common/node_env.h"
 #include "cluster/disk/data_directory.h"
-#include "git/pack_format.h"
+#include "git/pack/pack_format.h"
 #include "kv/store.h"
 
 namespace quorate::cluster {

@@ -11,7 +11,7 @@
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "cluster/rpc/wait_until_current.h"
-#include "git/lfs_pointer.h"
+#include "git/object/lfs_pointer.h"
 #include "objects/lfs_store.h"
 
 namespace quorate::cluster {

@@ -8,7 +8,7 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition_times.h"
 #include "consensus/conf_state.h"
-#include "git/held_refs.h"
+#include "git/rules/held_refs.h"
 #include "txn/lfs_records.h"
 
 namespace quorate::cluster {

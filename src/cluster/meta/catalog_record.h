@@ -9,7 +9,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/common/repository_identity.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 
 namespace quorate::cluster {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "cluster/partition/partition.h"
-#include "git/held_refs.h"
+#include "git/rules/held_refs.h"
 #include "txn/blocking.h"
 
 namespace quorate::cluster {

@@ -1,4 +1,4 @@
-// How pruning ends the references of held objects (git/held_refs.h). All functions block.
+// How pruning ends the references of held objects (git/rules/held_refs.h). All functions block.
 #pragma once
 
 #include <cstdint>

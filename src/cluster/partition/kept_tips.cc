@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "cluster/partition/partition.h"
-#include "git/held_refs.h"
+#include "git/rules/held_refs.h"
 #include "txn/consumer.h"
 
 namespace quorate::cluster {

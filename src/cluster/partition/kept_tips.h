@@ -8,7 +8,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/common/archive_link.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "objects/connectivity.h"
 #include "txn/snapshot.h"
 

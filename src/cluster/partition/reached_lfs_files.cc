@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cluster/partition/partition.h"
-#include "git/held_refs.h"
+#include "git/rules/held_refs.h"
 
 namespace quorate::cluster {
 namespace {

@@ -13,7 +13,7 @@
 #include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "cluster/rpc/wait_until_current.h"
-#include "git/lfs_pointer.h"
+#include "git/object/lfs_pointer.h"
 #include "proto/cluster.pb.h"
 
 namespace quorate::cluster {

@@ -12,7 +12,7 @@
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_until_current.h"
 #include "env/device_error.h"
-#include "git/lfs_pointer.h"
+#include "git/object/lfs_pointer.h"
 
 namespace quorate::cluster {
 namespace {

@@ -7,7 +7,7 @@
 #include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "cluster/rpc/wait_until_current.h"
-#include "git/lfs_pointer.h"
+#include "git/object/lfs_pointer.h"
 #include "objects/lfs_store.h"
 #include "proto/cluster.pb.h"
 #include "txn/lfs_records.h"

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "git/pack_format.h"
+#include "git/pack/pack_format.h"
 
 namespace quorate::cluster {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "git/fsck_levels.h"
+#include "git/object/fsck_levels.h"
 
 namespace quorate::git::internal {
 

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "git/internal/flaws.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 
 namespace quorate::git::internal {
 

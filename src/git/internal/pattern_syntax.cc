@@ -5,7 +5,7 @@
 #include <cstddef>
 
 #include "base/utf8.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 
 namespace quorate::git::internal {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 #include "git/internal/flaws.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 
 namespace quorate::git::internal {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "env/posix/child.h"
-#include "git/object.h"
-#include "git/object_id.h"
+#include "git/object/object.h"
+#include "git/object/object_id.h"
 
 namespace quorate::git {
 

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 
 namespace quorate::git {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "git/pack_format.h"
-#include "git/zlib.h"
+#include "git/pack/pack_format.h"
+#include "git/pack/zlib.h"
 
 namespace quorate::git {
 namespace {

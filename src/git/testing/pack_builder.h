@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "git/object.h"
-#include "git/object_id.h"
-#include "git/pack_writer.h"
+#include "git/object/object.h"
+#include "git/object/object_id.h"
+#include "git/pack/pack_writer.h"
 
 namespace quorate::git {
 

@@ -14,8 +14,8 @@
 
 #include "base/bytes.h"
 #include "base/host_port.h"
-#include "git/parsed_object.h"
-#include "git/pkt_line.h"
+#include "git/object/parsed_object.h"
+#include "git/protocol/pkt_line.h"
 #include "gitlab/token.h"
 
 namespace quorate::gitlab {

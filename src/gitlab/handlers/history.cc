@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 #include "gitlab/handlers/messages.h"
 #include "query/decorations.h"
 #include "query/last_commits.h"

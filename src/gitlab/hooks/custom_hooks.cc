@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "git/repository_config.h"
-#include "git/zlib.h"
+#include "git/config/repository_config.h"
+#include "git/pack/zlib.h"
 #include "gitlab/errors.h"
 #include "gitlab/hooks/hook_tar.h"
 #include "service/commands/transact.h"

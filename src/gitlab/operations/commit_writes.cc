@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 #include "gitlab/operations/file_stream.h"
 #include "gitlab/operations/operation.h"
 #include "query/revision.h"

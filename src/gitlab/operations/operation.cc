@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "git/push_report.h"
+#include "git/protocol/push_report.h"
 #include "gitlab/copies/sources.h"
 #include "gitlab/signer.h"
 #include "gitlab/traffic/rails_gate.h"

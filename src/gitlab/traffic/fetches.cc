@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "git/archive_request.h"
-#include "git/fetch_conversation.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
+#include "git/protocol/archive_request.h"
+#include "git/protocol/fetch_conversation.h"
 #include "gitlab/traffic/git_traffic.h"
 #include "service/fetch/fetch_session.h"
 #include "service/fetch/upload_archive.h"

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "git/pkt_line.h"
+#include "git/protocol/pkt_line.h"
 #include "service/cancel_watch.h"
 #include "service/config_overlay.h"
 #include "service/fetch/fetch_session.h"

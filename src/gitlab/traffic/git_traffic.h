@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "git/protocol.h"
+#include "git/protocol/protocol.h"
 #include "gitlab/internal/rpc.h"
 #include "service/channel.h"
 

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "git/pack_end.h"
-#include "git/pkt_line.h"
+#include "git/pack/pack_end.h"
+#include "git/protocol/pkt_line.h"
 #include "gitlab/traffic/git_traffic.h"
 #include "gitlab/traffic/rails_gate.h"
 #include "net/hop.h"

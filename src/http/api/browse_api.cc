@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 #include "query/attributes.h"
 #include "query/blob.h"
 #include "query/changes.h"

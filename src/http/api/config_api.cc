@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "git/ref_protection.h"
-#include "git/repository_config.h"
+#include "git/config/repository_config.h"
+#include "git/rules/ref_protection.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
 #include "service/commands/configure.h"

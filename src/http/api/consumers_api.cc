@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "git/ref_protection.h"
+#include "git/rules/ref_protection.h"
 #include "http/api/lfs_api.h"
 #include "http/common/json_request.h"
 #include "http/common/text_answers.h"

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "git/import_marks.h"
+#include "git/config/import_marks.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
 #include "service/commands/import_state.h"

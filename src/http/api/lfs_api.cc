@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "git/lfs_pointer.h"
+#include "git/object/lfs_pointer.h"
 #include "http/lfs/lock_routes.h"
 #include "http/transport/uri.h"
 #include "service/lfs/list_files.h"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "git/hidden_refs.h"
+#include "git/rules/hidden_refs.h"
 #include "http/common/frontend.h"
 #include "http/common/json_answers.h"
 #include "service/authorize.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "git/protocol.h"
+#include "git/protocol/protocol.h"
 #include "http/transport/exchange.h"
 #include "service/channel.h"
 

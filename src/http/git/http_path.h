@@ -7,7 +7,7 @@
 #include <string_view>
 #include <variant>
 
-#include "git/protocol.h"
+#include "git/protocol/protocol.h"
 
 namespace quorate::http {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "git/pkt_line.h"
+#include "git/protocol/pkt_line.h"
 #include "http/common/forward.h"
 #include "http/common/text_answers.h"
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "git/push_request.h"
+#include "git/protocol/push_request.h"
 #include "http/common/forward.h"
 #include "http/git/git_channel.h"
 #include "http/git/new_url.h"

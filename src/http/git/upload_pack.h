@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "git/protocol.h"
+#include "git/protocol/protocol.h"
 #include "http/common/frontend.h"
 #include "http/transport/exchange.h"
 #include "service/request_context.h"

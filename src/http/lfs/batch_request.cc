@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "git/lfs_pointer.h"
+#include "git/object/lfs_pointer.h"
 
 namespace quorate::http {
 namespace {

@@ -11,7 +11,7 @@
 
 #include "base/digest.h"
 #include "base/result.h"
-#include "git/lfs_pointer.h"
+#include "git/object/lfs_pointer.h"
 #include "http/common/text_answers.h"
 #include "http/lfs/byte_range.h"
 #include "http/lfs/lfs_caller.h"

@@ -16,7 +16,7 @@
 #include "env/testing/full_disk.h"
 #include "env/testing/scripted_children.h"
 #include "env/testing/temporary_folder.h"
-#include "git/pkt_line.h"
+#include "git/protocol/pkt_line.h"
 #include "http/server.h"
 #include "http/testing/raw_client.h"
 

@@ -10,8 +10,8 @@
 
 #include "base/result.h"
 #include "env/child.h"
-#include "git/object.h"
-#include "git/object_id.h"
+#include "git/object/object.h"
+#include "git/object/object_id.h"
 #include "objects/internal/git_child.h"
 
 namespace quorate::git::internal {

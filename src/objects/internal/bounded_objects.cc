@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 
 namespace quorate::git::internal {
 

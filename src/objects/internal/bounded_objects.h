@@ -6,8 +6,8 @@
 #include <optional>
 
 #include "base/result.h"
-#include "git/object.h"
-#include "git/object_id.h"
+#include "git/object/object.h"
+#include "git/object/object_id.h"
 #include "objects/fetch_source.h"
 
 namespace quorate::git::internal {

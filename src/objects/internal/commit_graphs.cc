@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
-#include "git/pack_format.h"
+#include "git/pack/pack_format.h"
 
 namespace quorate::git::internal {
 

@@ -12,7 +12,7 @@
 #include "base/mutex.h"
 #include "env/file_system.h"
 #include "env/posix/mapped_file.h"
-#include "git/commit_graph.h"
+#include "git/pack/commit_graph.h"
 
 namespace quorate::git::internal {
 

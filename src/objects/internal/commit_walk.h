@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "objects/internal/bounded_objects.h"
 
 namespace quorate::git::internal {

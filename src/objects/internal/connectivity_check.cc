@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "git/pack_format.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
+#include "git/pack/pack_format.h"
 #include "objects/internal/find_lfs_pointers.h"
 #include "objects/internal/git_step.h"
 #include "objects/internal/links.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/mutex.h"
-#include "git/pack_reader.h"
+#include "git/pack/pack_reader.h"
 #include "objects/internal/name_set.h"
 
 namespace quorate::git::internal {

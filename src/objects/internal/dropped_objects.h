@@ -18,7 +18,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "env/file_system.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "objects/internal/inventory_keeper.h"
 #include "objects/internal/name_set.h"
 

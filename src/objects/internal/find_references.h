@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 
 namespace quorate::git::internal {
 

@@ -6,8 +6,8 @@
 #include <unordered_map>
 
 #include "base/fault_point.h"
-#include "git/pack_writer.h"
-#include "git/zlib.h"
+#include "git/pack/pack_writer.h"
+#include "git/pack/zlib.h"
 #include "objects/internal/pack_assembler.h"
 #include "objects/internal/pack_names.h"
 #include "objects/internal/recent_objects.h"

@@ -6,8 +6,8 @@
 
 #include "base/bytes.h"
 #include "env/posix/mapped_file.h"
-#include "git/pack_format.h"
-#include "git/pack_index.h"
+#include "git/pack/pack_format.h"
+#include "git/pack/pack_index.h"
 #include "objects/internal/object_sizes.h"
 
 namespace quorate::git::internal {

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 #include "objects/internal/git_step.h"
 
 namespace quorate::git::internal {

@@ -3,7 +3,7 @@
 #include <charconv>
 #include <utility>
 
-#include "git/zlib.h"
+#include "git/pack/zlib.h"
 
 namespace quorate::git::internal {
 namespace {

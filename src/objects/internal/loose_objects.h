@@ -14,8 +14,8 @@
 
 #include "base/result.h"
 #include "env/file_system.h"
-#include "git/object.h"
-#include "git/object_id.h"
+#include "git/object/object.h"
+#include "git/object/object_id.h"
 #include "objects/internal/object_head.h"
 
 namespace quorate::git::internal {

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <utility>
 
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 
 namespace quorate::git::internal {
 

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "git/pkt_line.h"
+#include "git/protocol/pkt_line.h"
 
 namespace quorate::git::internal {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "git/fetch_arguments.h"
+#include "git/protocol/fetch_arguments.h"
 #include "objects/internal/commit_walk.h"
 
 namespace quorate::git::internal {

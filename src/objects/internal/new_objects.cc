@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <string_view>
 
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 
 namespace quorate::git::internal {
 namespace {

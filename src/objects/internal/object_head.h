@@ -5,8 +5,8 @@
 #include <string>
 
 #include "base/result.h"
-#include "git/object.h"
-#include "git/object_id.h"
+#include "git/object/object.h"
+#include "git/object/object_id.h"
 
 namespace quorate::git::internal {
 

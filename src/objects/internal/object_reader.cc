@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "git/pack_format.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
+#include "git/pack/pack_format.h"
 
 namespace quorate::git::internal {
 namespace {

@@ -11,8 +11,8 @@
 #include <optional>
 
 #include "base/result.h"
-#include "git/object.h"
-#include "git/object_id.h"
+#include "git/object/object.h"
+#include "git/object/object_id.h"
 #include "objects/internal/dropped_objects.h"
 #include "objects/internal/loose_objects.h"
 #include "objects/internal/packed_objects.h"

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "git/pack_format.h"
-#include "git/zlib.h"
+#include "git/pack/pack_format.h"
+#include "git/pack/zlib.h"
 
 namespace quorate::git::internal {
 namespace {

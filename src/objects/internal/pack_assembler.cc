@@ -4,9 +4,9 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "git/pack_format.h"
-#include "git/pack_writer.h"
-#include "git/zlib.h"
+#include "git/pack/pack_format.h"
+#include "git/pack/pack_writer.h"
+#include "git/pack/zlib.h"
 
 namespace quorate::git::internal {
 namespace {

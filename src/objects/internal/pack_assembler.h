@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include "git/object.h"
-#include "git/object_id.h"
+#include "git/object/object.h"
+#include "git/object/object_id.h"
 
 namespace quorate::git::internal {
 

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "git/chunk_table.h"
-#include "git/pack_format.h"
+#include "git/pack/chunk_table.h"
+#include "git/pack/pack_format.h"
 #include "objects/internal/name_set.h"
 
 namespace quorate::git::internal {

@@ -9,7 +9,7 @@
 
 #include "base/result.h"
 #include "env/file_system.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 
 namespace quorate::git::internal {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <memory>
 
-#include "git/delta.h"
-#include "git/pack_writer.h"
-#include "git/zlib.h"
+#include "git/pack/delta.h"
+#include "git/pack/pack_writer.h"
+#include "git/pack/zlib.h"
 #include "objects/object_cache.h"
 
 namespace quorate::git::internal {

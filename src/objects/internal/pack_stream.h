@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "git/pack_format.h"
+#include "git/pack/pack_format.h"
 #include "objects/fetch_source.h"
 #include "objects/internal/new_objects.h"
 

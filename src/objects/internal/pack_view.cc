@@ -4,9 +4,9 @@
 #include <atomic>
 #include <utility>
 
-#include "git/delta.h"
-#include "git/pack_reader.h"
-#include "git/zlib.h"
+#include "git/pack/delta.h"
+#include "git/pack/pack_reader.h"
+#include "git/pack/zlib.h"
 
 namespace quorate::git::internal {
 namespace {

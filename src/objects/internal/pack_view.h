@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "base/result.h"
-#include "git/pack_format.h"
-#include "git/pack_index.h"
+#include "git/pack/pack_format.h"
+#include "git/pack/pack_index.h"
 #include "objects/internal/object_head.h"
 #include "objects/object_cache.h"
 #include "objects/stored_object.h"

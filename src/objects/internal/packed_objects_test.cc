@@ -10,8 +10,8 @@
 
 #include "base/prng.h"
 #include "env/posix/file_system.h"
-#include "git/delta.h"
-#include "git/zlib.h"
+#include "git/pack/delta.h"
+#include "git/pack/zlib.h"
 #include "objects/object_cache.h"
 #include "objects/testing/object_store_fixture.h"
 

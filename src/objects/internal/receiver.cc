@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/check.h"
-#include "git/pack_format.h"
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
+#include "git/pack/pack_format.h"
 #include "objects/accepted_pack.h"
 #include "objects/internal/ancestry.h"
 #include "objects/internal/links.h"

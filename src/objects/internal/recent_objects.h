@@ -18,9 +18,9 @@
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"
-#include "git/object.h"
-#include "git/object_id.h"
-#include "git/pack_reader.h"
+#include "git/object/object.h"
+#include "git/object/object_id.h"
+#include "git/pack/pack_reader.h"
 #include "objects/internal/object_head.h"
 #include "objects/stored_object.h"
 

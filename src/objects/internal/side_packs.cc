@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/fault_point.h"
-#include "git/pack_format.h"
+#include "git/pack/pack_format.h"
 #include "objects/internal/pack_names.h"
 #include "objects/internal/store_context.h"
 

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "git/object_check.h"
-#include "git/parsed_object.h"
+#include "git/object/object_check.h"
+#include "git/object/parsed_object.h"
 
 namespace quorate::git::internal {
 namespace {

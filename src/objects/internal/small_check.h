@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/result.h"
-#include "git/object_check.h"
-#include "git/pack_reader.h"
+#include "git/object/object_check.h"
+#include "git/pack/pack_reader.h"
 #include "objects/internal/store_context.h"
 #include "objects/object_store.h"
 

@@ -21,7 +21,7 @@
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "objects/internal/pack_files.h"
 #include "objects/upkeep.h"
 

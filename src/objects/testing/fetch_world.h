@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include "git/object_check.h"
-#include "git/pack_reader.h"
-#include "git/pkt_line.h"
+#include "git/object/object_check.h"
+#include "git/pack/pack_reader.h"
+#include "git/protocol/pkt_line.h"
 #include "git/testing/pack_builder.h"
 #include "objects/fetch_answer.h"
 #include "objects/testing/memory_source.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "service/services.h"
 
 namespace quorate::service {

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "git/config_variables.h"
-#include "git/push_rules.h"
-#include "git/ref_protection.h"
+#include "git/config/config_variables.h"
+#include "git/rules/push_rules.h"
+#include "git/rules/ref_protection.h"
 #include "service/commands/transact.h"
 #include "txn/blocking.h"
 

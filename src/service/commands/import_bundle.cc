@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "git/bundle_header.h"
+#include "git/pack/bundle_header.h"
 #include "service/commands/move_refs.h"
 #include "service/import/import_pack.h"
 

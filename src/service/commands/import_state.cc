@@ -13,7 +13,7 @@
 
 #include "base/bytes.h"
 #include "cluster/common/versions.h"
-#include "git/import_marks.h"
+#include "git/config/import_marks.h"
 #include "service/authorize.h"
 #include "service/commands/repository_commands.h"
 #include "service/commands/transact.h"

@@ -1,6 +1,6 @@
 // The server's side of `quorate repo import`: whether an import is under way, and what it has brought.
 //
-// The state is in the repository's configuration and history (git/import_marks.h), so it moves with the
+// The state is in the repository's configuration and history (git/config/import_marks.h), so it moves with the
 // replicas and is archived. All functions block. Those that change something authorize their caller.
 #pragma once
 
@@ -12,8 +12,8 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "git/hidden_refs.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
+#include "git/rules/hidden_refs.h"
 #include "service/read_repository.h"
 #include "service/request_context.h"
 #include "service/services.h"

@@ -12,8 +12,8 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "git/held_refs.h"
 #include "git/ref_name.h"
+#include "git/rules/held_refs.h"
 #include "objects/pack_owner.h"
 #include "service/authorize.h"
 #include "service/push/push_validator.h"

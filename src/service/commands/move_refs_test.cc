@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "cluster/housekeeping/prune_due.h"
-#include "git/held_refs.h"
+#include "git/rules/held_refs.h"
 #include "service/testing/service_world.h"
 #include "txn/blocking.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "cluster/meta/cluster_version.h"
-#include "git/held_refs.h"
+#include "git/rules/held_refs.h"
 #include "hooks/allowed_hosts.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"

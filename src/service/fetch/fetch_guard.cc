@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "git/fetch_request.h"
+#include "git/protocol/fetch_request.h"
 #include "net/asio.h"
 #include "service/fork_guard.h"
 #include "service/read_repository.h"

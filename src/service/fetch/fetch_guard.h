@@ -7,7 +7,7 @@
 #include <optional>
 #include <string_view>
 
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "net/asio.h"
 #include "service/services.h"
 

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "git/fetch_request.h"
-#include "git/pkt_line.h"
+#include "git/protocol/fetch_request.h"
+#include "git/protocol/pkt_line.h"
 #include "net/side_tasks.h"
 #include "service/authorize.h"
 #include "service/fetch/fetch_guard.h"

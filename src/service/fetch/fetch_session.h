@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "git/protocol.h"
+#include "git/protocol/protocol.h"
 #include "service/channel.h"
 #include "service/fetch/ref_listing.h"
 #include "service/request_context.h"

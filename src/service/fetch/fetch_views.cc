@@ -3,8 +3,8 @@
 #include <set>
 #include <string>
 
-#include "git/fetch_request.h"
-#include "git/pkt_line.h"
+#include "git/protocol/fetch_request.h"
+#include "git/protocol/pkt_line.h"
 #include "service/fetch/ref_answers.h"
 #include "service/repository_settings.h"
 #include "txn/git_view.h"

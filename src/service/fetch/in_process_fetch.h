@@ -6,7 +6,7 @@
 
 #include <optional>
 
-#include "git/fetch_arguments.h"
+#include "git/protocol/fetch_arguments.h"
 #include "net/asio.h"
 #include "service/channel.h"
 #include "service/services.h"

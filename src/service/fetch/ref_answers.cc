@@ -6,7 +6,7 @@
 #include <optional>
 #include <utility>
 
-#include "git/advertisement.h"
+#include "git/protocol/advertisement.h"
 #include "service/repository_settings.h"
 #include "txn/git_view.h"
 

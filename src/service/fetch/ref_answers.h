@@ -11,8 +11,8 @@
 #include <string>
 
 #include "base/result.h"
-#include "git/fetch_request.h"
-#include "git/protocol.h"
+#include "git/protocol/fetch_request.h"
+#include "git/protocol/protocol.h"
 #include "objects/fetch_answer.h"
 #include "service/fetch/ref_cache.h"
 #include "service/read_repository.h"

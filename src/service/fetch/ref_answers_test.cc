@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/prng.h"
-#include "git/pkt_line.h"
+#include "git/protocol/pkt_line.h"
 #include "service/commands/configure.h"
 #include "service/fetch/fetch_views.h"
 #include "service/testing/service_world.h"

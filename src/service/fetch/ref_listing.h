@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "base/ids.h"
-#include "git/gzip_parts.h"
+#include "git/pack/gzip_parts.h"
 #include "service/fetch/ref_sections.h"
 
 namespace quorate::service {

@@ -17,9 +17,9 @@
 
 #include "base/digest.h"
 #include "base/result.h"
-#include "git/gzip_parts.h"
-#include "git/hidden_refs.h"
-#include "git/protocol.h"
+#include "git/pack/gzip_parts.h"
+#include "git/protocol/protocol.h"
+#include "git/rules/hidden_refs.h"
 #include "service/read_repository.h"
 
 namespace quorate::service {

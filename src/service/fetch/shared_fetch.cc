@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/digest.h"
-#include "git/pkt_line.h"
+#include "git/protocol/pkt_line.h"
 #include "net/context_life.h"
 #include "net/side_tasks.h"
 #include "service/fetch/pack_cache.h"

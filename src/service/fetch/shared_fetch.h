@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "git/protocol.h"
+#include "git/protocol/protocol.h"
 #include "service/fetch/pack_spool.h"
 #include "service/fetch/upload_pack_process.h"
 #include "service/services.h"

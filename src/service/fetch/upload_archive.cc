@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "git/archive_request.h"
+#include "git/protocol/archive_request.h"
 #include "git/view.h"
 #include "net/side_tasks.h"
 #include "service/authorize.h"

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "git/protocol.h"
+#include "git/protocol/protocol.h"
 #include "service/fetch/view_cache.h"
 #include "service/service_child.h"
 #include "service/services.h"

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "git/repository_settings.h"
+#include "git/config/repository_settings.h"
 #include "service/authorize.h"
 #include "service/process_limiter.h"
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 
 namespace quorate::service {
 namespace {

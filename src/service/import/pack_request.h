@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "base/result.h"
-#include "git/object_id.h"
-#include "git/pkt_line.h"
+#include "git/object/object_id.h"
+#include "git/protocol/pkt_line.h"
 #include "query/repo.h"
 
 namespace quorate::service {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "query/repo.h"
 #include "service/read/worker.h"
 

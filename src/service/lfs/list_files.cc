@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "git/lfs_pointer.h"
+#include "git/object/lfs_pointer.h"
 #include "txn/lfs_records.h"
 
 namespace quorate::service {

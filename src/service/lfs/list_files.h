@@ -10,7 +10,7 @@
 
 #include "base/digest.h"
 #include "base/result.h"
-#include "git/hidden_refs.h"
+#include "git/rules/hidden_refs.h"
 #include "objects/object_store.h"
 #include "service/read_repository.h"
 

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/bytes.h"
-#include "git/import_marks.h"
+#include "git/config/import_marks.h"
 #include "service/authorize.h"
 
 namespace quorate::service {

@@ -5,14 +5,14 @@
 
 #include "access/access_table.h"
 #include "base/result.h"
-#include "git/fsck_levels.h"
-#include "git/push_request.h"
-#include "git/repository_settings.h"
+#include "git/config/repository_settings.h"
+#include "git/object/fsck_levels.h"
+#include "git/protocol/push_request.h"
 #include "service/request_context.h"
 
 namespace quorate::service {
 
-// Reads the push options of git/import_marks.h, and grants what the caller may have. An administrator's
+// Reads the push options of git/config/import_marks.h, and grants what the caller may have. An administrator's
 // import gets the option that shows in the history that nothing checked it. Reads memory only.
 //   kInvalidArgument   a malformed option
 //   kPermissionDenied  only an administrator of the repository may admit flaws

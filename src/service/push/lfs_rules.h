@@ -10,10 +10,10 @@
 #include <utility>
 
 #include "base/result.h"
-#include "git/lfs_pointer.h"
-#include "git/object_id.h"
-#include "git/push_request.h"
-#include "git/push_rules.h"
+#include "git/object/lfs_pointer.h"
+#include "git/object/object_id.h"
+#include "git/protocol/push_request.h"
+#include "git/rules/push_rules.h"
 #include "objects/object_store.h"
 #include "txn/lfs_locks.h"
 #include "txn/snapshot.h"

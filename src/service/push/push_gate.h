@@ -10,7 +10,7 @@
 
 #include "base/callback.h"
 #include "base/result.h"
-#include "git/push_request.h"
+#include "git/protocol/push_request.h"
 #include "objects/quarantine_reader.h"
 #include "txn/transaction.h"
 

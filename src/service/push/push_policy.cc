@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "git/push_report.h"
+#include "git/protocol/push_report.h"
 
 namespace quorate::service {
 namespace {

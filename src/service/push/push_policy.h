@@ -8,9 +8,9 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "git/object_id.h"
-#include "git/push_request.h"
-#include "git/repository_settings.h"
+#include "git/config/repository_settings.h"
+#include "git/object/object_id.h"
+#include "git/protocol/push_request.h"
 
 namespace quorate::service {
 

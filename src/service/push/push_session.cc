@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/fault_point.h"
-#include "git/import_marks.h"
+#include "git/config/import_marks.h"
 #include "net/hop.h"
 #include "service/authenticate.h"
 #include "service/authorize.h"

@@ -16,8 +16,8 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "git/push_report.h"
-#include "git/push_request.h"
+#include "git/protocol/push_report.h"
+#include "git/protocol/push_request.h"
 #include "service/channel.h"
 #include "service/push/push_gate.h"
 #include "service/request_context.h"

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "git/push_report.h"
+#include "git/protocol/push_report.h"
 #include "git/ref_name.h"
 #include "service/push/default_branch.h"
 #include "service/push/import_push.h"

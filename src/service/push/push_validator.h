@@ -13,8 +13,8 @@
 
 #include "base/result.h"
 #include "cluster/node.h"
-#include "git/push_request.h"
-#include "git/repository_settings.h"
+#include "git/config/repository_settings.h"
+#include "git/protocol/push_request.h"
 #include "objects/object_store.h"
 #include "service/push/lfs_rules.h"
 #include "txn/snapshot.h"

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "git/hidden_refs.h"
+#include "git/rules/hidden_refs.h"
 #include "objects/quarantine_reader.h"
 #include "query/repo.h"
 #include "service/process_limiter.h"

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "git/bundle_header.h"
+#include "git/pack/bundle_header.h"
 #include "service/authorize.h"
 #include "service/import/create_filled.h"
 #include "service/import/import_pack.h"

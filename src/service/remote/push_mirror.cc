@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 #include "git/ref_name.h"
 #include "query/ancestry.h"
 #include "query/glob.h"

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "git/parsed_object.h"
+#include "git/object/parsed_object.h"
 #include "query/git_tools.h"
 #include "query/revision.h"
 #include "query/tree.h"

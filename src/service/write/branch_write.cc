@@ -15,7 +15,7 @@
 #include "base/bytes.h"
 #include "base/fault_point.h"
 #include "cluster/common/no_local_replica.h"
-#include "git/push_report.h"
+#include "git/protocol/push_report.h"
 #include "git/ref_name.h"
 #include "net/asio.h"
 #include "objects/draft_objects.h"

@@ -17,8 +17,8 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "git/object_id.h"
-#include "git/push_request.h"
+#include "git/object/object_id.h"
+#include "git/protocol/push_request.h"
 #include "query/repo.h"
 #include "service/read/worker.h"
 #include "service/request_context.h"

@@ -23,8 +23,8 @@
 #include "cluster/common/repository.h"
 #include "env/clock.h"
 #include "env/metrics.h"
-#include "git/object.h"
-#include "git/object_id.h"
+#include "git/object/object.h"
+#include "git/object/object_id.h"
 #include "service/process_limiter.h"
 #include "txn/transaction.h"
 

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-#include "git/repository_settings.h"
+#include "git/config/repository_settings.h"
 #include "service/fork_guard.h"
 #include "service/process_limiter.h"
 

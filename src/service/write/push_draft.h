@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "git/push_request.h"
+#include "git/protocol/push_request.h"
 #include "service/commands/move_refs.h"
 #include "service/push/push_gate.h"
 #include "service/push/push_session.h"

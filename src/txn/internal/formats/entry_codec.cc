@@ -9,8 +9,8 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "git/config/repository_config.h"
 #include "git/ref_name.h"
-#include "git/repository_config.h"
 #include "proto/log_entry.pb.h"
 #include "txn/conflict.h"
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "git/object_id.h"
+#include "git/object/object_id.h"
 #include "objects/pack_installer.h"
 #include "txn/consumer.h"
 #include "txn/snapshot.h"

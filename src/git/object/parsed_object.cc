@@ -1,0 +1,224 @@
+#include "git/object/parsed_object.h"
+
+#include <limits>
+#include <string>
+
+namespace quorate::git {
+namespace {
+
+// "<hex>\n".
+std::optional<ObjectId> TakeIdLine(ObjectFormat format, std::string_view& rest) {
+  const std::size_t size = HexSize(format);
+  if (rest.size() <= size || rest[size] != '\n') {
+    return std::nullopt;
+  }
+  const std::optional<ObjectId> id = ObjectId::FromHex(format, rest.substr(0, size));
+  rest.remove_prefix(size + 1);
+  return id;
+}
+
+std::optional<std::string_view> TakeLine(std::string_view& rest) {
+  const std::size_t end = rest.find('\n');
+  if (end == std::string_view::npos) {
+    return std::nullopt;
+  }
+  const std::string_view line = rest.substr(0, end);
+  rest.remove_prefix(end + 1);
+  return line;
+}
+
+bool IsSpace(char c) {
+  return c == ' ' || (c >= '\t' && c <= '\r');
+}
+
+// Octal digits up to a space. Any number of them: Git lets the number wrap.
+bool TakeMode(std::string_view& rest, std::uint32_t& mode) {
+  const std::size_t space = rest.find(' ');
+  if (space == 0 || space == std::string_view::npos) {
+    return false;
+  }
+  for (const char c : rest.substr(0, space)) {
+    if (c < '0' || c > '7') {
+      return false;
+    }
+    mode = (mode << 3) + static_cast<std::uint32_t>(c - '0');
+  }
+  rest.remove_prefix(space + 1);
+  return true;
+}
+
+// The text after `key` is "Name <email> seconds zone".
+ParsedCommit::Person PersonIn(std::string_view rest, std::string_view key) {
+  std::string_view line;
+  do {
+    line = TakeLine(rest).value_or("");
+  } while (!line.empty() && !TakePrefix(line, key));
+  const std::size_t open = line.find('<');
+  const std::size_t close = line.find('>');
+  if (close == std::string_view::npos || open > close) {
+    return {};
+  }
+  return {.name = line.substr(0, open == 0 ? 0 : open - 1),
+          .email = line.substr(open + 1, close - open - 1)};
+}
+
+}  // namespace
+
+Error Malformed(std::string_view id, std::string_view what) {
+  return {Code::kInvalidArgument, std::string(id) + ": " + std::string(what)};
+}
+
+bool TakePrefix(std::string_view& rest, std::string_view prefix) {
+  if (!rest.starts_with(prefix)) {
+    return false;
+  }
+  rest.remove_prefix(prefix.size());
+  return true;
+}
+
+Timestamp ParseTimestamp(std::string_view text) {
+  std::size_t at = 0;
+  while (at < text.size() && IsSpace(text[at])) {
+    ++at;
+  }
+  const bool negative = at < text.size() && text[at] == '-';
+  if (negative || (at < text.size() && text[at] == '+')) {
+    ++at;
+  }
+  constexpr std::uint64_t kMost = std::numeric_limits<std::uint64_t>::max();
+  const std::size_t first = at;
+  std::uint64_t value = 0;
+  bool overflows = false;
+  for (; at < text.size() && text[at] >= '0' && text[at] <= '9'; ++at) {
+    const auto digit = static_cast<std::uint64_t>(text[at] - '0');
+    overflows = overflows || value > (kMost - digit) / 10;
+    value = value * 10 + digit;
+  }
+  if (at == first) {
+    return {};
+  }
+  return {overflows ? kMost : (negative ? 0 - value : value), at};
+}
+
+ParsedCommit::Person ParsedCommit::Author() const {
+  return PersonIn(rest, "author ");
+}
+
+ParsedCommit::Person ParsedCommit::Committer() const {
+  return PersonIn(rest, "committer ");
+}
+
+std::string_view ParsedCommit::Message() const {
+  const std::size_t end = rest.find("\n\n");
+  return end == std::string_view::npos ? "" : rest.substr(end + 2);
+}
+
+std::string_view ParsedCommit::Encoding() const {
+  std::string_view headers = rest;
+  std::string_view line;
+  do {
+    line = TakeLine(headers).value_or("");
+  } while (!line.empty() && !TakePrefix(line, "encoding "));
+  return line;
+}
+
+std::uint64_t ParsedCommit::Date() const {
+  constexpr std::string_view kAuthor = "author";
+  constexpr std::string_view kCommitter = "committer";
+  std::string_view lines = rest;
+  if (lines.size() <= kAuthor.size() || !lines.starts_with(kAuthor) || !TakeLine(lines) ||
+      lines.size() <= kCommitter.size() || !lines.starts_with(kCommitter)) {
+    return 0;
+  }
+  const std::size_t close = lines.find('>');
+  if (close == std::string_view::npos) {
+    return 0;
+  }
+  lines.remove_prefix(close + 1);
+  // Git requires a byte after the end of the line.
+  const std::size_t end = lines.find('\n');
+  return end == std::string_view::npos || end + 1 == lines.size() ? 0
+                                                                  : ParseTimestamp(lines).seconds;
+}
+
+Result<ParsedCommit> ParseCommit(ObjectFormat format, std::string_view content) {
+  ParsedCommit commit{.tree = {}, .parents = {}, .rest = content};
+  if (!TakePrefix(commit.rest, "tree ")) {
+    return Malformed("missingTree", "invalid format - expected 'tree' line");
+  }
+  const std::optional<ObjectId> tree = TakeIdLine(format, commit.rest);
+  if (!tree || commit.rest.empty()) {
+    return Malformed("badTreeSha1", "invalid 'tree' line format - bad sha1");
+  }
+  commit.tree = *tree;
+  while (TakePrefix(commit.rest, "parent ")) {
+    const std::optional<ObjectId> parent = TakeIdLine(format, commit.rest);
+    if (!parent || commit.rest.empty()) {
+      return Malformed("badParentSha1", "invalid 'parent' line format - bad sha1");
+    }
+    commit.parents.push_back(*parent);
+  }
+  return commit;
+}
+
+Result<ParsedTag> ParseTag(ObjectFormat format, std::string_view content) {
+  std::string_view rest = content;
+  if (!TakePrefix(rest, "object ")) {
+    return Malformed("missingObject", "invalid format - expected 'object' line");
+  }
+  const std::optional<ObjectId> target = TakeIdLine(format, rest);
+  if (!target) {
+    return Malformed("badObjectSha1", "invalid 'object' line format - bad sha1");
+  }
+  if (!TakePrefix(rest, "type ")) {
+    return Malformed("missingTypeEntry", "invalid format - expected 'type' line");
+  }
+  const std::optional<ObjectType> type = ParseTypeName(TakeLine(rest).value_or(""));
+  if (!type) {
+    return Malformed("badType", "invalid 'type' value");
+  }
+  if (!TakePrefix(rest, "tag ")) {
+    return Malformed("missingTagEntry", "invalid format - expected 'tag' line");
+  }
+  const std::optional<std::string_view> name = TakeLine(rest);
+  // Git refuses a tag that is too short for a name and a line after it.
+  constexpr std::size_t kTagBytesMin = 24;
+  if (!name || content.size() < HexSize(format) + kTagBytesMin) {
+    return Malformed("missingTag", "invalid format - unexpected end after 'type' line");
+  }
+  return ParsedTag{.target = *target, .type = *type, .name = *name, .rest = rest};
+}
+
+// Every unknown kind of mode counts as a submodule, as in Git.
+std::optional<ObjectType> TreeEntry::type() const {
+  switch (mode & kTypeMask) {
+    case kDirectoryMode:
+      return ObjectType::kTree;
+    case kRegularMode:
+    case kLinkMode:
+      return ObjectType::kBlob;
+    default:
+      return std::nullopt;
+  }
+}
+
+Result<TreeEntry> TakeTreeEntry(ObjectFormat format, std::string_view& rest) {
+  TreeEntry entry;
+  entry.zero_padded = rest.starts_with('0');
+  if (!TakeMode(rest, entry.mode)) {
+    return Malformed("badTree", "malformed mode in tree entry");
+  }
+  const std::size_t end = rest.find('\0');
+  if (end == std::string_view::npos || rest.size() - end - 1 < RawSize(format)) {
+    return Malformed("badTree", "too-short tree object");
+  }
+  if (end == 0) {
+    return Malformed("badTree", "empty filename in tree entry");
+  }
+  entry.name = rest.substr(0, end);
+  entry.id = *ObjectId::FromRaw(format, rest.substr(end + 1, RawSize(format)));
+  rest.remove_prefix(end + 1 + RawSize(format));
+  return entry;
+}
+
+}  // namespace quorate::git

@@ -1,0 +1,82 @@
+// Parses commits, tags and trees, and accepts whatever Git's own parsers accept. CheckObject()
+// checks whether an object is well-formed.
+//
+// Pure. Results may point into the object's content.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "git/object/object.h"
+#include "git/object/object_id.h"
+
+namespace quorate::git {
+
+// The server reads no larger commit, tag or tree into its own memory to judge a push.
+inline constexpr std::uint64_t kParsedObjectBytesMax = 16 << 20;
+
+// The errors of this file: "<message id of git fsck>: <what>".
+Error Malformed(std::string_view id, std::string_view what);
+
+struct ParsedCommit {
+  ObjectId tree;
+  std::vector<ObjectId> parents;
+  std::string_view rest;  // The headers after the parents, and the message.
+
+  // When the commit was made, in seconds since 1970; 0 if Git finds no date. As in Git, a date
+  // before 1970 is a very large number.
+  std::uint64_t Date() const;
+  // Empty views for what the commit lacks.
+  struct Person {
+    std::string_view name{};
+    std::string_view email{};
+  };
+  Person Author() const;
+  Person Committer() const;
+  std::string_view Message() const;
+  std::string_view Encoding() const;  // Of the names and the message. Empty: UTF-8.
+};
+Result<ParsedCommit> ParseCommit(ObjectFormat format, std::string_view content);
+
+struct ParsedTag {
+  ObjectId target;
+  ObjectType type;  // Of the target.
+  std::string_view name;
+  std::string_view rest;  // The headers after the name, and the message.
+};
+Result<ParsedTag> ParseTag(ObjectFormat format, std::string_view content);
+
+// The kinds of modes.
+inline constexpr std::uint32_t kTypeMask = 0170000;
+inline constexpr std::uint32_t kDirectoryMode = 0040000;
+inline constexpr std::uint32_t kRegularMode = 0100000;
+inline constexpr std::uint32_t kLinkMode = 0120000;
+inline constexpr std::uint32_t kSubmoduleMode = 0160000;
+
+struct TreeEntry {
+  std::uint32_t mode = 0;
+  bool zero_padded = false;  // The mode, as it is written.
+  std::string_view name;
+  ObjectId id;
+
+  // The type that the entry refers to; nullopt for a submodule.
+  std::optional<ObjectType> type() const;
+};
+// Removes the first entry from `rest` and returns it.
+Result<TreeEntry> TakeTreeEntry(ObjectFormat format, std::string_view& rest);
+
+// A decimal number as strtoumax() reads it, which skips leading space and accepts a sign.
+struct Timestamp {
+  std::uint64_t seconds = 0;
+  std::size_t size = 0;  // Bytes read; 0 if there is no number.
+};
+Timestamp ParseTimestamp(std::string_view text);
+
+// Removes `prefix` from the front of `rest`. Returns false if it is not there.
+bool TakePrefix(std::string_view& rest, std::string_view prefix);
+
+}  // namespace quorate::git

@@ -2,97 +2,130 @@ find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 
 quorate_module(objects
-  HEADERS connectivity.h derived_indexes.h draft_objects.h drop_plan.h fetch_answer.h fetch_source.h fsck.h internal/bounded_objects.h internal/commit_graphs.h internal/find_lfs_pointers.h internal/lfs_part.h internal/negotiation.h internal/new_objects.h internal/pack_stream.h internal/pack_view.h internal/packed_objects.h internal/store_fetch_source.h inventory.h lfs_pointers.h lfs_store.h lru_map.h object_cache.h object_names.h object_store.h pack_installer.h pack_owner.h pack_selection.h
-    quarantine_reader.h query_source.h store_copy.h store_folders.h store_source.h stored_object.h upkeep.h
+  HEADERS
     accepted_pack.h
-    internal/ancestry.h
-    internal/unsafe_options.h
-    internal/commit_walk.h
-    internal/connectivity_check.h
-    internal/drop_planner.h
-    internal/drop_watch.h
-    internal/dropped_objects.h
-    internal/find_references.h
-    internal/flush.h
+    connectivity.h
+    derived_indexes.h
+    draft_objects.h
+    drop_plan.h
+    fetch_answer.h
+    fetch_source.h
+    fsck.h
+    internal/fetch/bounded_objects.h
+    internal/fetch/commit_walk.h
+    internal/fetch/negotiation.h
+    internal/fetch/new_objects.h
+    internal/fetch/pack_assembler.h
+    internal/fetch/pack_stream.h
+    internal/fetch/store_fetch_source.h
     internal/fsck.h
     internal/git_child.h
-    internal/git_readers.h
     internal/git_step.h
-    internal/index_guard.h
-    internal/index_pack.h
-    internal/install.h
     internal/inventory_keeper.h
-    internal/links.h
-    internal/loose_objects.h
-    internal/merge_plan.h
-    internal/name_set.h
-    internal/object_head.h
-    internal/object_reader.h
-    internal/object_sizes.h
-    internal/pack_assembler.h
-    internal/pack_files.h
+    internal/lfs_part.h
     internal/pack_names.h
-    internal/origin.h
-    internal/quarantined.h
-    internal/recent_objects.h
-    internal/receiver.h
-    internal/repeated_objects.h
-    internal/share_packs.h
-    internal/side_packs.h
-    internal/small_check.h
+    internal/prune/connectivity_check.h
+    internal/prune/drop_planner.h
+    internal/prune/drop_watch.h
+    internal/prune/dropped_objects.h
+    internal/prune/find_lfs_pointers.h
+    internal/prune/find_references.h
+    internal/prune/links.h
+    internal/prune/name_set.h
+    internal/prune/origin.h
+    internal/read/ancestry.h
+    internal/read/commit_graphs.h
+    internal/read/git_readers.h
+    internal/read/index_guard.h
+    internal/read/loose_objects.h
+    internal/read/object_head.h
+    internal/read/object_reader.h
+    internal/read/object_sizes.h
+    internal/read/pack_files.h
+    internal/read/pack_view.h
+    internal/read/packed_objects.h
+    internal/read/recent_objects.h
+    internal/receive/flush.h
+    internal/receive/index_pack.h
+    internal/receive/install.h
+    internal/receive/quarantined.h
+    internal/receive/receiver.h
+    internal/receive/repeated_objects.h
+    internal/receive/side_packs.h
+    internal/receive/small_check.h
+    internal/receive/unsynced_packs.h
+    internal/receive/warning_lines.h
+    internal/repack/merge_plan.h
+    internal/repack/share_packs.h
+    internal/repack/upkeep.h
     internal/store_context.h
-    internal/unsynced_packs.h
-    internal/upkeep.h
-    internal/warning_lines.h
+    internal/unsafe_options.h
+    inventory.h
+    lfs_pointers.h
+    lfs_store.h
+    lru_map.h
+    object_cache.h
+    object_names.h
+    object_store.h
+    pack_installer.h
+    pack_owner.h
+    pack_selection.h
+    quarantine_reader.h
+    query_source.h
+    store_copy.h
+    store_folders.h
+    store_source.h
+    stored_object.h
+    upkeep.h
   SOURCES
     derived_indexes.cc
     draft_objects.cc
     fetch_answer.cc
-    internal/ancestry.cc
-    internal/bounded_objects.cc
-    internal/commit_graphs.cc
-    internal/commit_walk.cc
-    internal/connectivity_check.cc
-    internal/drop_planner.cc
-    internal/drop_watch.cc
-    internal/dropped_objects.cc
-    internal/find_lfs_pointers.cc
-    internal/find_references.cc
-    internal/flush.cc
+    internal/fetch/bounded_objects.cc
+    internal/fetch/commit_walk.cc
+    internal/fetch/negotiation.cc
+    internal/fetch/new_objects.cc
+    internal/fetch/pack_assembler.cc
+    internal/fetch/pack_stream.cc
+    internal/fetch/store_fetch_source.cc
     internal/fsck.cc
     internal/git_child.cc
-    internal/git_readers.cc
     internal/git_step.cc
-    internal/index_guard.cc
-    internal/index_pack.cc
-    internal/install.cc
     internal/inventory_keeper.cc
-    internal/links.cc
-    internal/loose_objects.cc
-    internal/merge_plan.cc
-    internal/negotiation.cc
-    internal/new_objects.cc
-    internal/object_reader.cc
-    internal/object_sizes.cc
-    internal/origin.cc
-    internal/pack_assembler.cc
-    internal/pack_files.cc
     internal/pack_names.cc
-    internal/pack_stream.cc
-    internal/pack_view.cc
-    internal/packed_objects.cc
-    internal/quarantined.cc
-    internal/recent_objects.cc
-    internal/receiver.cc
-    internal/share_packs.cc
-    internal/side_packs.cc
-    internal/repeated_objects.cc
-    internal/small_check.cc
+    internal/prune/connectivity_check.cc
+    internal/prune/drop_planner.cc
+    internal/prune/drop_watch.cc
+    internal/prune/dropped_objects.cc
+    internal/prune/find_lfs_pointers.cc
+    internal/prune/find_references.cc
+    internal/prune/links.cc
+    internal/prune/origin.cc
+    internal/read/ancestry.cc
+    internal/read/commit_graphs.cc
+    internal/read/git_readers.cc
+    internal/read/index_guard.cc
+    internal/read/loose_objects.cc
+    internal/read/object_reader.cc
+    internal/read/object_sizes.cc
+    internal/read/pack_files.cc
+    internal/read/pack_view.cc
+    internal/read/packed_objects.cc
+    internal/read/recent_objects.cc
+    internal/receive/flush.cc
+    internal/receive/index_pack.cc
+    internal/receive/install.cc
+    internal/receive/quarantined.cc
+    internal/receive/receiver.cc
+    internal/receive/repeated_objects.cc
+    internal/receive/side_packs.cc
+    internal/receive/small_check.cc
+    internal/receive/unsynced_packs.cc
+    internal/repack/merge_plan.cc
+    internal/repack/share_packs.cc
+    internal/repack/upkeep.cc
+    internal/repack/upkeep_dropped.cc
     internal/store_context.cc
-    internal/store_fetch_source.cc
-    internal/unsynced_packs.cc
-    internal/upkeep.cc
-    internal/upkeep_dropped.cc
     inventory.cc
     lfs_receiver.cc
     lfs_store.cc
@@ -111,11 +144,11 @@ quorate_module(objects
     fetch_answer_test.cc
     fetch_like_git_test.cc
     fsck_test.cc
-    internal/ancestry_test.cc
-    internal/links_test.cc
-    internal/merge_plan_test.cc
-    internal/object_reader_test.cc
-    internal/packed_objects_test.cc
+    internal/prune/links_test.cc
+    internal/read/ancestry_test.cc
+    internal/read/object_reader_test.cc
+    internal/read/packed_objects_test.cc
+    internal/repack/merge_plan_test.cc
     internal/store_context_test.cc
     lfs_store_test.cc
     lru_map_test.cc

@@ -14,7 +14,7 @@
 #include "base/result.h"
 #include "env/file_system.h"
 #include "git/object/object.h"
-#include "objects/internal/loose_objects.h"
+#include "objects/internal/read/loose_objects.h"
 #include "objects/query_source.h"
 
 namespace quorate::git {

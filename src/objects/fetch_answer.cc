@@ -6,11 +6,11 @@
 
 #include "git/object/parsed_object.h"
 #include "git/protocol/pkt_line.h"
-#include "objects/internal/bounded_objects.h"
-#include "objects/internal/commit_walk.h"
-#include "objects/internal/negotiation.h"
-#include "objects/internal/new_objects.h"
-#include "objects/internal/pack_stream.h"
+#include "objects/internal/fetch/bounded_objects.h"
+#include "objects/internal/fetch/commit_walk.h"
+#include "objects/internal/fetch/negotiation.h"
+#include "objects/internal/fetch/new_objects.h"
+#include "objects/internal/fetch/pack_stream.h"
 
 namespace quorate::git {
 namespace {

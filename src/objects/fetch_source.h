@@ -7,7 +7,7 @@
 #include "base/result.h"
 #include "git/object/object_id.h"
 #include "git/pack/commit_graph.h"
-#include "objects/internal/object_head.h"
+#include "objects/internal/read/object_head.h"
 #include "objects/stored_object.h"
 
 namespace quorate::git {

@@ -237,7 +237,7 @@ class ObjectStore final : public PackInstaller {
   // All files with objects. They stay while a hold of PrepareForGit() exists that was taken before.
   Result<std::vector<StoredFile>> ListFiles() const;
 
-  // Joins packs and renews Git's indexes over them (objects/internal/upkeep.h). One call at a time;
+  // Joins packs and renews Git's indexes over them (objects/internal/repack/upkeep.h). One call at a time;
   // blocks, for minutes with a large store. The files that it replaces are removed now or by a later
   // call, when no process reads them any more.
   Result<UpkeepReport> KeepUp(const UpkeepRequest& request);

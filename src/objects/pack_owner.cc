@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "objects/internal/quarantined.h"
+#include "objects/internal/receive/quarantined.h"
 
 namespace quorate::git {
 

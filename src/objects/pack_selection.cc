@@ -2,7 +2,7 @@
 
 #include "base/bytes.h"
 #include "objects/internal/git_step.h"
-#include "objects/internal/index_guard.h"
+#include "objects/internal/read/index_guard.h"
 
 namespace quorate::git {
 

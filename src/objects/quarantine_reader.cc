@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "objects/internal/packed_objects.h"
+#include "objects/internal/read/packed_objects.h"
 #include "objects/object_cache.h"
 
 namespace quorate::git {

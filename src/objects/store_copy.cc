@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "env/posix/hard_link.h"
 #include "git/pack/pack_format.h"
-#include "objects/internal/loose_objects.h"
+#include "objects/internal/read/loose_objects.h"
 #include "objects/object_names.h"
 
 namespace quorate::git {

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "git/pack/commit_graph.h"
-#include "objects/internal/pack_view.h"
+#include "objects/internal/read/pack_view.h"
 
 namespace quorate::git::internal {
 namespace {

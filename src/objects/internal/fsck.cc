@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "env/child.h"
 #include "env/device_error.h"
-#include "objects/internal/pack_files.h"
+#include "objects/internal/read/pack_files.h"
 #include "objects/internal/store_context.h"
 #include "objects/store_folders.h"
 

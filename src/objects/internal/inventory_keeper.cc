@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "base/crc32c.h"
-#include "objects/internal/pack_files.h"
 #include "objects/internal/pack_names.h"
+#include "objects/internal/read/pack_files.h"
 #include "objects/internal/write_synced.h"
 #include "objects/object_store.h"
 

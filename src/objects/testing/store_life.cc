@@ -8,7 +8,7 @@
 #include <set>
 #include <utility>
 
-#include "objects/internal/pack_files.h"
+#include "objects/internal/read/pack_files.h"
 
 namespace quorate::git {
 namespace {

@@ -1,0 +1,105 @@
+// CommitWalk: finds the commits that a client wants and does not have.
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <queue>
+#include <vector>
+
+#include "base/result.h"
+#include "git/object/object_id.h"
+#include "objects/internal/fetch/bounded_objects.h"
+
+namespace quorate::git::internal {
+
+struct WalkedCommit : CommitLinks {
+  ObjectId id;
+
+  bool client_has = false;  // The client has this commit, and its ancestors up to the shallow ones.
+  bool client_shallow = false;  // The client lacks its parents.
+  bool is_cut = false;          // The walk does not follow its parents.
+  bool seen = false;            // It has been in the queue.
+  bool queued = false;          // It is in the queue now.
+  bool ordered = false;
+  std::uint32_t depth = 0;  // 1 for a want. 0: it lies beyond the depth of the fetch.
+  // If it deepens the history of the client: a descendant that the client has.
+  const WalkedCommit* deepens = nullptr;
+};
+
+// Used by one thread. All functions fail like BoundedObjects.
+class CommitWalk {
+ public:
+  // `objects` outlives the walk.
+  explicit CommitWalk(BoundedObjects& objects) : objects_(objects) {}
+
+  CommitWalk(const CommitWalk&) = delete;
+  CommitWalk& operator=(const CommitWalk&) = delete;
+
+  Status AddWant(const ObjectId& id);
+  // Adds a commit that the client has. Returns whether it exists here; if not, it is ignored.
+  Result<bool> AddHave(const ObjectId& id);
+  // Adds a commit whose parents the client lacks. One that does not exist here is ignored.
+  Status AddShallow(const ObjectId& id);
+
+  // Returns whether the client can stop listing what it has. It can if each want has an ancestor
+  // among the haves and their parents. Like Git, this does not follow commits that are older than
+  // all haves.
+  Result<bool> EachWantHasCommonCommit();
+
+  // How the list of the client's shallow commits changes.
+  struct Boundary {
+    std::vector<ObjectId> shallow;
+    std::vector<ObjectId> unshallow;
+  };
+  // Ends the history at the client's shallow commits and, unless `depth` is 0, that many commits from the
+  // wants. Call it once, after all wants and shallow commits are added.
+  Result<Boundary> Cut(std::uint32_t depth);
+
+  // Returns the commits to send, each after its parents. If commits are older than their parents, the
+  // result may contain commits that the client has. Call it once. kInvalidArgument: there are more than `count_max`.
+  Result<std::vector<const WalkedCommit*>> FindNew(std::size_t count_max);
+  // For a commit of FindNew(): the trees of the parents that the client has or gets.
+  std::vector<ObjectId> ParentTrees(const WalkedCommit& commit) const;
+  // The trees of commits that the client has, first those next to the `found` ones.
+  std::vector<ObjectId> ClientTrees(const std::vector<const WalkedCommit*>& found) const;
+
+  bool has_wants() const { return !wants_.empty(); }
+  const std::vector<WalkedCommit*>& haves() const { return haves_; }
+  bool has_shallows() const { return !shallows_.empty(); }
+
+ private:
+  struct Queued {
+    std::uint64_t date;
+    std::size_t order;  // Commits with the same date leave the queue in this order.
+    WalkedCommit* commit;
+
+    bool operator<(const Queued& other) const {
+      return date != other.date ? date < other.date : order > other.order;
+    }
+  };
+
+  Result<WalkedCommit*> Find(const ObjectId& id);
+  Result<WalkedCommit*> Load(const ObjectId& id);
+  Status CutAtDepth(std::uint32_t depth, Boundary& boundary);
+  void Enqueue(WalkedCommit& commit);
+  void MarkClientHas(WalkedCommit& commit);
+  Status EnqueueParents(const WalkedCommit& commit);
+  std::vector<const WalkedCommit*> ParentsFirst(const std::vector<WalkedCommit*>& found);
+
+  BoundedObjects& objects_;
+  std::deque<WalkedCommit> commits_;
+  absl::flat_hash_map<ObjectId, WalkedCommit*> by_id_;
+  std::vector<WalkedCommit*> wants_;
+  std::vector<WalkedCommit*> haves_;
+  std::vector<WalkedCommit*> shallows_;
+  std::vector<WalkedCommit*> unshallowed_;
+
+  std::priority_queue<Queued> queue_;
+  std::size_t enqueued_ = 0;
+  std::size_t new_queued_ = 0;  // Queued commits without `client_has`.
+};
+
+}  // namespace quorate::git::internal

@@ -1,0 +1,148 @@
+#include "objects/internal/fetch/negotiation.h"
+
+#include <optional>
+
+#include "git/protocol/pkt_line.h"
+
+namespace quorate::git::internal {
+namespace {
+
+using Acks = V0Choices::Acks;
+
+Status AppendBoundary(std::uint32_t depth, CommitWalk& commits, std::string& out) {
+  const CommitWalk::Boundary boundary = QUORATE_TRY(commits.Cut(depth));
+  for (const ObjectId& id : boundary.shallow) {
+    AppendPacket(out, "shallow " + id.ToHex());
+  }
+  for (const ObjectId& id : boundary.unshallow) {
+    AppendPacket(out, "unshallow " + id.ToHex());
+  }
+  return Ok();
+}
+
+Result<bool> NegotiateV2(const FetchArguments& arguments, CommitWalk& commits, std::string& out) {
+  std::string acknowledgements;
+  for (const ObjectId& have : arguments.haves) {
+    if (QUORATE_TRY(commits.AddHave(have))) {
+      AppendPacket(acknowledgements, "ACK " + have.ToHex() + "\n");
+    }
+  }
+  if (!arguments.done && !arguments.haves.empty()) {
+    AppendPacket(out, "acknowledgments\n");
+    if (acknowledgements.empty()) {
+      AppendPacket(out, "NAK\n");
+    }
+    out += acknowledgements;
+    if (acknowledgements.empty() || !QUORATE_TRY(commits.EachWantHasCommonCommit())) {
+      AppendFlush(out);
+      return false;
+    }
+    AppendPacket(out, "ready\n");
+    AppendDelimiter(out);
+  }
+  if (arguments.depth > 0 || commits.has_shallows()) {
+    AppendPacket(out, "shallow-info\n");
+    QUORATE_TRY(AppendBoundary(arguments.depth, commits, out));
+    AppendDelimiter(out);
+  }
+  AppendPacket(out, "packfile\n");
+  return true;
+}
+
+// The acknowledgements of protocol v0 and v1.
+class V0Acknowledger {
+ public:
+  V0Acknowledger(const V0Choices& choices, CommitWalk& commits, std::string& out)
+      : choices_(choices), commits_(commits), out_(out) {}
+
+  Status OnHave(const ObjectId& id) {
+    if (!QUORATE_TRY(commits_.AddHave(id))) {
+      has_unknown_ = true;
+      if (choices_.acks != Acks::kSingle && QUORATE_TRY(IsReady())) {
+        said_ready_ = choices_.acks == Acks::kDetailed;
+        Acknowledge(id, said_ready_ ? " ready" : " continue");
+      }
+      return Ok();
+    }
+    if (choices_.acks != Acks::kSingle) {
+      Acknowledge(id, choices_.acks == Acks::kDetailed ? " common" : " continue");
+    } else if (!last_common_) {
+      Acknowledge(id, "");
+    }
+    last_common_ = id;
+    is_ready_.reset();
+    return Ok();
+  }
+
+  void OnDone() {
+    if (!last_common_) {
+      AppendPacket(out_, "NAK\n");
+    } else if (choices_.acks != Acks::kSingle) {
+      Acknowledge(*last_common_, "");
+    }
+  }
+
+  // Returns whether the pack follows.
+  Result<bool> OnFlush() {
+    if (choices_.acks == Acks::kDetailed && !has_unknown_ && QUORATE_TRY(IsReady())) {
+      said_ready_ = true;
+      Acknowledge(*last_common_, " ready");
+    }
+    if (!last_common_ || choices_.acks != Acks::kSingle) {
+      AppendPacket(out_, "NAK\n");
+    }
+    if (choices_.no_done && said_ready_) {
+      Acknowledge(*last_common_, "");
+    }
+    return choices_.no_done && said_ready_;
+  }
+
+ private:
+  Result<bool> IsReady() {
+    if (!is_ready_) {
+      is_ready_ = last_common_ && QUORATE_TRY(commits_.EachWantHasCommonCommit());
+    }
+    return *is_ready_;
+  }
+  void Acknowledge(const ObjectId& id, const std::string& status) {
+    AppendPacket(out_, "ACK " + id.ToHex() + status + "\n");
+  }
+
+  const V0Choices choices_;
+  CommitWalk& commits_;
+  std::string& out_;
+  std::optional<ObjectId> last_common_;
+  std::optional<bool> is_ready_;  // With the haves so far.
+  bool has_unknown_ = false;
+  bool said_ready_ = false;
+};
+
+Result<bool> NegotiateV0(const FetchArguments& arguments, CommitWalk& commits, std::string& out) {
+  QUORATE_TRY(AppendBoundary(arguments.depth, commits, out));
+  if (arguments.depth > 0) {
+    AppendFlush(out);
+  }
+  if (!arguments.v0->negotiates) {
+    return false;
+  }
+  V0Acknowledger acknowledger(*arguments.v0, commits, out);
+  for (const ObjectId& have : arguments.haves) {
+    QUORATE_TRY(acknowledger.OnHave(have));
+  }
+  if (!arguments.done) {
+    return acknowledger.OnFlush();
+  }
+  acknowledger.OnDone();
+  return true;
+}
+
+}  // namespace
+
+Result<bool> Negotiate(const FetchArguments& arguments, CommitWalk& commits, std::string& out) {
+  for (const ObjectId& id : arguments.shallows) {
+    QUORATE_TRY(commits.AddShallow(id));
+  }
+  return arguments.v0 ? NegotiateV0(arguments, commits, out) : NegotiateV2(arguments, commits, out);
+}
+
+}  // namespace quorate::git::internal

@@ -1,0 +1,202 @@
+#include "objects/internal/fetch/new_objects.h"
+
+#include <absl/container/flat_hash_set.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <string_view>
+
+#include "git/object/parsed_object.h"
+
+namespace quorate::git::internal {
+namespace {
+
+// A commit may name thousands of parents, also the same one. Without a base the answer is only larger.
+constexpr std::size_t kBaseTreesMax = 8;
+
+// Compares the names of two entries as Git sorts them: a folder counts as if it ended with a slash.
+int CompareEntries(const TreeEntry& a, const TreeEntry& b) {
+  const std::size_t common = std::min(a.name.size(), b.name.size());
+  if (const int order = a.name.substr(0, common).compare(b.name.substr(0, common)); order != 0) {
+    return order;
+  }
+  const auto next = [common](const TreeEntry& entry) -> int {
+    if (common < entry.name.size()) {
+      return static_cast<unsigned char>(entry.name[common]);
+    }
+    return entry.type() == ObjectType::kTree ? '/' : 0;
+  };
+  return next(a) - next(b);
+}
+
+// Walks along a base tree while the entries of a new tree are read. If a tree is not sorted, it only misses matches.
+class BaseCursor {
+ public:
+  explicit BaseCursor(SharedObject tree) : tree_(std::move(tree)), rest_(tree_.content) {}
+
+  // Passes the next entry if it has exactly these bytes.
+  bool SkipSame(std::string_view entry) { return TakePrefix(rest_, entry); }
+
+  // Passes all entries up to the name of `entry`. Returns the object of that name, if it has the same type.
+  Result<std::optional<ObjectId>> SeekTo(const TreeEntry& entry) {
+    while (!rest_.empty()) {
+      std::string_view after = rest_;
+      const TreeEntry next = QUORATE_TRY(TakeTreeEntry(entry.id.format(), after));
+      const int order = CompareEntries(next, entry);
+      if (order > 0) {
+        break;
+      }
+      rest_ = after;
+      if (order == 0 && next.type() == entry.type()) {
+        return std::optional(next.id);
+      }
+    }
+    return std::optional<ObjectId>();
+  }
+
+ private:
+  SharedObject tree_;
+  std::string_view rest_;
+};
+
+}  // namespace
+
+bool NewObjects::IsSent(const ObjectId& id) const {
+  const std::optional<Index> index = items_.Find(id);
+  return index && items_.list[*index].is_sent;
+}
+
+// An object that is not yet an item becomes one that the client has.
+Result<NewObjects::Index> NewObjects::Note(const ObjectId& id, ObjectType type) {
+  const auto [at, is_new] = items_.by_id.try_emplace(id, static_cast<Index>(items_.list.size()));
+  if (is_new) {
+    items_.list.push_back({.id = id, .type = type});
+    // The walk has counted commits.
+    QUORATE_TRY(type == ObjectType::kCommit ? Ok() : objects_.CountObject());
+  }
+  return at->second;
+}
+
+Status NewObjects::Add(const ObjectId& id, ObjectType type) {
+  const Index index = QUORATE_TRY(Note(id, type));
+  count_ += std::exchange(items_.list[index].is_sent, true) ? 0U : 1U;
+  return Ok();
+}
+
+Status NewObjects::AddTree(const ObjectId& id, const std::vector<ObjectId>& bases) {
+  std::vector<ObjectId> some;
+  for (const ObjectId& base : bases) {
+    if (some.size() < kBaseTreesMax && std::ranges::find(some, base) == some.end()) {
+      some.push_back(base);
+    }
+  }
+  QUORATE_TRY(AddVersion(id, ObjectType::kTree, some));
+  while (!open_.empty()) {
+    const Step step = std::move(open_.back());
+    open_.pop_back();
+    QUORATE_TRY(AddLevel(step));
+  }
+  return Ok();
+}
+
+// `former` is what the bases have at the path of the object. Each of these is sent already, or the client has it.
+Status NewObjects::AddVersion(const ObjectId& id, ObjectType type,
+                              const std::vector<ObjectId>& former) {
+  if (items_.by_id.contains(id) || std::ranges::find(former, id) != former.end()) {
+    return Ok();
+  }
+  std::optional<Index> similar;
+  for (auto at = former.rbegin(); at != former.rend(); ++at) {
+    similar = QUORATE_TRY(Note(*at, type));
+  }
+  QUORATE_TRY(Add(id, type));
+  if (similar) {
+    items_.list.back().former = similar;
+    items_.list.back().first = items_.list[*similar].first.value_or(*similar);
+  }
+  if (type == ObjectType::kTree) {
+    open_.push_back({id, former});
+  }
+  return Ok();
+}
+
+Status NewObjects::AddLevel(const Step& step) {
+  const SharedObject tree = QUORATE_TRY(objects_.Read(step.tree, ObjectType::kTree));
+  std::vector<BaseCursor> bases;
+  for (const ObjectId& base : step.bases) {
+    bases.emplace_back(QUORATE_TRY(objects_.Read(base, ObjectType::kTree)));
+  }
+  std::vector<ObjectId> former;
+  for (std::string_view rest = tree.content; !rest.empty();) {
+    // Most entries are unchanged, and need not be parsed. The other bases catch up at the next change.
+    const std::size_t name_end = rest.find('\0');
+    const std::string_view bytes = rest.substr(0, name_end + 1 + RawSize(format_));
+    bool is_same = false;
+    for (BaseCursor& base : bases) {
+      is_same = (name_end != std::string_view::npos && base.SkipSame(bytes)) || is_same;
+    }
+    if (is_same) {
+      rest.remove_prefix(bytes.size());
+      continue;
+    }
+    const TreeEntry entry = QUORATE_TRY(TakeTreeEntry(format_, rest));
+    former.clear();
+    for (BaseCursor& base : bases) {
+      const std::optional<ObjectId> id = QUORATE_TRY(base.SeekTo(entry));
+      if (id && std::ranges::find(former, *id) == former.end()) {
+        former.push_back(*id);
+      }
+    }
+    if (entry.type() == ObjectType::kTree || (entry.type() && !no_blobs_)) {
+      QUORATE_TRY(AddVersion(entry.id, *entry.type(), former));
+    }
+  }
+  return Ok();
+}
+
+// Looks at the objects with a new path.
+Result<bool> NewObjects::MayHaveMoved() {
+  constexpr std::uint64_t kBytesMin = 64 << 10;
+  constexpr std::uint64_t kBytesPerObject = 2 << 10;  // Bounds the look-ups.
+  std::uint64_t bytes = 0;
+  for (const FetchItems::Item& item : items_.list) {
+    if (item.is_sent && !item.former && item.type != ObjectType::kCommit) {
+      const std::optional<ObjectHead> head = QUORATE_TRY(objects_.source().FindHead(item.id));
+      bytes += std::max(head ? head->size : 0, kBytesPerObject);
+      if (bytes >= kBytesMin) {
+        return true;
+      }
+    }
+  }
+  return false;
+}
+
+Status NewObjects::RemoveKnown(const std::vector<ObjectId>& client_trees) {
+  absl::flat_hash_set<ObjectId> visited;
+  std::vector<ObjectId> open;
+  const auto client_has = [&](const ObjectId& id, ObjectType type) {
+    if (const std::optional<Index> index = items_.Find(id)) {
+      count_ -= std::exchange(items_.list[*index].is_sent, false) ? 1U : 0U;
+    }
+    if (type == ObjectType::kTree && visited.insert(id).second) {
+      open.push_back(id);
+    }
+  };
+  for (const ObjectId& id : client_trees) {
+    client_has(id, ObjectType::kTree);
+  }
+  while (!open.empty()) {
+    QUORATE_TRY(objects_.CountObject());
+    const SharedObject tree = QUORATE_TRY(objects_.Read(open.back(), ObjectType::kTree));
+    open.pop_back();
+    for (std::string_view rest = tree.content; !rest.empty();) {
+      const TreeEntry entry = QUORATE_TRY(TakeTreeEntry(format_, rest));
+      if (entry.type()) {
+        client_has(entry.id, *entry.type());
+      }
+    }
+  }
+  return Ok();
+}
+
+}  // namespace quorate::git::internal

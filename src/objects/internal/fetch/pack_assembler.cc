@@ -1,0 +1,84 @@
+#include "objects/internal/fetch/pack_assembler.h"
+
+#include <array>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "git/pack/pack_format.h"
+#include "git/pack/pack_writer.h"
+#include "git/pack/zlib.h"
+
+namespace quorate::git::internal {
+namespace {
+
+constexpr std::string_view kIndexSignature = "\377tOc";
+constexpr std::uint32_t kIndexVersion = 2;
+constexpr std::size_t kCountAt = 8;  // In the header of a pack.
+
+}  // namespace
+
+PackAssembler::PackAssembler(ObjectFormat format) : format_(format), pack_(kPackSignature) {
+  AppendBigEndian32(pack_, 2);
+  AppendBigEndian32(pack_, 0);  // The number of objects, known at the end.
+}
+
+void PackAssembler::AddWhole(const ObjectId& id, ObjectType type, std::uint64_t size,
+                             std::string_view stream) {
+  Add(id, EntryHead(static_cast<int>(type), size), stream);
+}
+
+void PackAssembler::AddDelta(const ObjectId& id, const ObjectId& base, std::uint64_t size,
+                             std::string_view stream) {
+  QUORATE_CHECK(Contains(base));
+  Add(id, EntryHead(kReferenceDelta, size) + std::string(base.raw()), stream);
+}
+
+void PackAssembler::Add(const ObjectId& id, std::string_view head, std::string_view stream) {
+  const std::size_t offset = pack_.size();
+  QUORATE_CHECK(offset < 1ULL << 31);  // Larger offsets need a table that we do not write.
+  pack_ += head;
+  pack_ += stream;
+  const Entry entry{.offset = static_cast<std::uint32_t>(offset),
+                    .crc = Crc32(std::string_view(pack_).substr(offset))};
+  QUORATE_CHECK(entries_.emplace(id, entry).second);
+}
+
+PackAssembler::Files PackAssembler::Finish() {
+  std::string count;
+  AppendBigEndian32(count, static_cast<std::uint32_t>(entries_.size()));
+  pack_.replace(kCountAt, count.size(), count);
+  Files files;
+  files.checksum = PackChecksum(format_, pack_);
+  pack_ += files.checksum;
+  files.pack = std::move(pack_);
+  files.index = Index(files.checksum);
+  return files;
+}
+
+// gitformat-pack: fan-out by the first byte, names, CRCs, offsets, both checksums.
+std::string PackAssembler::Index(std::string_view checksum) const {
+  std::string index(kIndexSignature);
+  AppendBigEndian32(index, kIndexVersion);
+  std::array<std::uint32_t, 256> by_first_byte{};
+  for (const auto& item : entries_) {
+    ++by_first_byte.at(static_cast<std::uint8_t>(item.first.raw().front()));
+  }
+  std::uint32_t up_to = 0;
+  for (const std::uint32_t count : by_first_byte) {
+    up_to += count;
+    AppendBigEndian32(index, up_to);
+  }
+  for (const auto& item : entries_) {
+    index += item.first.raw();
+  }
+  for (const auto& item : entries_) {
+    AppendBigEndian32(index, item.second.crc);
+  }
+  for (const auto& item : entries_) {
+    AppendBigEndian32(index, item.second.offset);
+  }
+  index += checksum;
+  return index + PackChecksum(format_, index);
+}
+
+}  // namespace quorate::git::internal

@@ -1,0 +1,158 @@
+#include "objects/internal/prune/connectivity_check.h"
+
+#include <absl/container/flat_hash_set.h>
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "git/object/parsed_object.h"
+#include "git/pack/pack_format.h"
+#include "objects/internal/git_step.h"
+#include "objects/internal/prune/find_lfs_pointers.h"
+#include "objects/internal/prune/links.h"
+#include "objects/internal/prune/name_set.h"
+#include "objects/internal/store_context.h"
+
+namespace quorate::git::internal {
+namespace {
+
+class ConnectivityCheck {
+ public:
+  ConnectivityCheck(StoreContext& context, const ConnectivityRequest& request)
+      : context_(context), request_(request), removed_(context.format, request.removal.objects) {}
+
+  Status Run();
+
+ private:
+  static Error Missing(const ObjectId& id) {
+    return {Code::kCorruption, "object " + id.ToHex() + " is needed and missing"};
+  }
+  void Reach(const ObjectId& id) {
+    if (seen_.insert(id).second) {
+      next_.push_back(id);
+    }
+  }
+  Status Visit(const ObjectId& id);
+  Status CheckBlob(const ObjectId& id);
+  Status Follow(const ObjectId& id, const ObjectHead& head);
+  Status FollowLarge(const ObjectId& id, const ObjectHead& head);
+
+  StoreContext& context_;
+  const ConnectivityRequest& request_;
+  const NameSet removed_;
+  const OnLink reach_ = [this](const ObjectId& id) { Reach(id); };
+  absl::flat_hash_set<ObjectId> seen_;
+  std::vector<ObjectId> next_;
+};
+
+Status ConnectivityCheck::Run() {
+  for (const ObjectId& tip : request_.tips) {
+    if (QUORATE_TRY(context_.reader.FindHead(tip))) {
+      Reach(tip);
+    }
+  }
+  std::ranges::for_each(request_.references, reach_);
+  while (!next_.empty()) {
+    if (request_.cancelled && request_.cancelled()) {
+      return Error(Code::kCancelled, "the check of connectivity was cancelled");
+    }
+    const ObjectId id = next_.back();
+    next_.pop_back();
+    const auto waiting = std::ssize(next_);
+    QUORATE_TRY(Visit(id));
+    // A commit's tree comes before its parents, as in a pack, so the bases of deltas are still cached.
+    std::reverse(next_.begin() + waiting, next_.end());
+  }
+  return Ok();
+}
+
+Status ConnectivityCheck::Visit(const ObjectId& id) {
+  if (removed_.Contains(id)) {
+    return Error(Code::kConflict, "object " + id.ToHex() + " is still needed");
+  }
+  const std::optional<ObjectHead> head = QUORATE_TRY(context_.reader.FindHead(id));
+  if (!head) {
+    return Missing(id);
+  }
+  if (request_.is_complete && request_.is_complete(id)) {
+    return Ok();
+  }
+  return head->type == ObjectType::kBlob ? CheckBlob(id) : Follow(id, *head);
+}
+
+Status ConnectivityCheck::CheckBlob(const ObjectId& id) {
+  if (request_.removal.lfs_files.empty()) {
+    return Ok();
+  }
+  const std::optional<LfsPointer> pointer = QUORATE_TRY(ReadLfsPointer(context_, id));
+  if (pointer && request_.removal.lfs_files.contains(pointer->id)) {
+    return Error(Code::kConflict, "LFS file " + pointer->id.ToHex() + " is still needed");
+  }
+  return Ok();
+}
+
+Status ConnectivityCheck::Follow(const ObjectId& id, const ObjectHead& head) {
+  Result<std::optional<Object>> found = context_.reader.Find(id, kParsedObjectBytesMax);
+  if (!found && found.error().code() == Code::kResourceExhausted) {
+    return FollowLarge(id, head);
+  }
+  const std::optional<Object> object = QUORATE_TRY(std::move(found));
+  if (!object) {
+    return Missing(id);
+  }
+  ForEachLink(context_.format, object->type, object->content, reach_);
+  return Ok();
+}
+
+// A process unpacks the object, so that it needs none of the server's memory.
+Status ConnectivityCheck::FollowLarge(const ObjectId& id, const ObjectHead& head) {
+  const GitPlace place = QUORATE_TRY(context_.ForGit());
+  const auto step = QUORATE_TRY(GitStep::Start(
+      context_.children, place, {},
+      WithoutDerivedIndexes({"cat-file", std::string(TypeName(head.type)), id.ToHex()}),
+      /*background=*/true));
+  LinkScanner links(context_.format, head.type);
+  PackHasher hasher(context_.format);
+  hasher.Update(ObjectHeader(head.type, head.size));
+  QUORATE_TRY(step->Finish([&](std::string_view bytes) {
+    hasher.Update(bytes);
+    links.Add(bytes, reach_);
+    return Ok();
+  }));
+  if (hasher.Finish() != id.raw()) {
+    return Error(Code::kCorruption, "object " + id.ToHex() + " does not hash to its name");
+  }
+  return Ok();
+}
+
+// Blobs are not hashed, so one flipped bit could let a tree pass for a blob, and hide what it reaches.
+Status VerifyAllPacks(StoreContext& context, const ConnectivityRequest& request) {
+  for (const PackFile& pack : QUORATE_TRY(ListPacks(context.files, context.packs()))) {
+    for (const char* const suffix : {".idx", ".pack"}) {
+      Status intact = VerifyChecksum(context.files, context.format,
+                                     context.packs() + "/" + pack.name + suffix, request.cancelled);
+      if (!intact && context.inventory.HasPack(pack.name)) {  // Otherwise upkeep has replaced it.
+        return intact;
+      }
+    }
+  }
+  return Ok();
+}
+
+}  // namespace
+
+Status CheckConnectivity(StoreContext& context, const ConnectivityRequest& request) {
+  if (!request.removal.objects.empty() || !request.removal.lfs_files.empty()) {
+    QUORATE_TRY(context.ReportIfDamaged(VerifyAllPacks(context, request)));
+  }
+  Status connected = ConnectivityCheck(context, request).Run();
+  if (!connected && connected.error().code() == Code::kCorruption &&
+      context.dropped.newest() > request.as_of) {
+    return Error(Code::kUnavailable, "objects were removed during the check of connectivity");
+  }
+  return context.ReportIfDamaged(std::move(connected));
+}
+
+}  // namespace quorate::git::internal

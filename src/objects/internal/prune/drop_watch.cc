@@ -1,0 +1,42 @@
+#include "objects/internal/prune/drop_watch.h"
+
+#include "objects/internal/prune/links.h"
+
+namespace quorate::git::internal {
+
+void DropWatch::Begin(Names names) {
+  const MutexLock lock(mutex_);
+  watches_ = names != nullptr;
+  names_ = std::move(names);
+  packs_.clear();
+  needed_ = false;
+}
+
+void DropWatch::OnObjects(ObjectFormat format, const std::vector<UnpackedObject>& objects) {
+  if (!watches_ || needed_) {
+    return;
+  }
+  Names names;
+  {
+    const MutexLock lock(mutex_);
+    names = names_;
+  }
+  const auto look = [&](const ObjectId& id) {
+    if (names != nullptr && names->Contains(id)) {
+      needed_ = true;
+    }
+  };
+  for (const UnpackedObject& object : objects) {
+    look(object.id);
+    ForEachLink(format, object.type, object.content, look);
+  }
+}
+
+void DropWatch::OnPack(const std::string& name) {
+  if (watches_) {
+    const MutexLock lock(mutex_);
+    packs_.push_back(name);
+  }
+}
+
+}  // namespace quorate::git::internal

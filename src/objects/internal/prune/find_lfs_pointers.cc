@@ -1,0 +1,163 @@
+#include "objects/internal/prune/find_lfs_pointers.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <set>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "objects/internal/git_step.h"
+#include "objects/internal/read/pack_files.h"
+#include "objects/internal/store_context.h"
+#include "objects/object_names.h"
+
+namespace quorate::git {
+
+namespace internal {
+namespace {
+
+// Empty if the object is no blob, or too large for a pointer.
+Result<std::string> ReadPossiblePointer(StoreContext& context, const ObjectId& id) {
+  const std::optional<ObjectHead> head = QUORATE_TRY(context.reader.FindHead(id));
+  if (head && (head->type != ObjectType::kBlob || head->size >= kLfsPointerBytesEnd)) {
+    return std::string();
+  }
+  // A small blob may be a delta of a large one, so there is no limit.
+  const std::optional<Object> blob =
+      QUORATE_TRY(context.reader.Find(id, std::numeric_limits<std::uint64_t>::max()));
+  if (!blob) {
+    return Error(Code::kCorruption, "object " + id.ToHex() + " cannot be read");
+  }
+  return blob->content;
+}
+
+// A removal cannot be undone, so this is wider than ParseLfsPointer(). It also covers a pointer with conflict markers,
+// a byte order mark or an unknown version.
+void EraseMentionedFiles(std::string blob, std::set<Sha256Digest>& ids) {
+  constexpr std::string_view kMark = "oid sha256:";
+  constexpr std::size_t kIdDigits = 64;
+  std::ranges::transform(blob, blob.begin(),
+                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  for (std::size_t at = blob.find(kMark); at != std::string::npos; at = blob.find(kMark, at + 1)) {
+    if (const auto id = ParseLfsId(std::string_view(blob).substr(at + kMark.size(), kIdDigits))) {
+      ids.erase(*id);
+    }
+  }
+}
+
+class LfsPointerScan final : public UnusedLfsFiles {
+ public:
+  LfsPointerScan(StoreContext& context, std::stop_token cancelled)
+      : context_(context), cancelled_(std::move(cancelled)) {}
+
+  Status Narrow(std::set<Sha256Digest>& ids) override {
+    const GitPlace flushed = QUORATE_TRY(context_.ForGit());
+    // A push may bring a dropped object again in a pack of the same name.
+    QUORATE_TRY(Read(std::exchange(dropped_, {}), ids));
+    for (const PackFile& pack : QUORATE_TRY(ListPacks(context_.files, context_.packs()))) {
+      if (ids.empty() || !read_.insert(pack.name).second) {
+        continue;
+      }
+      const ObjectNames names(context_.files, context_.format,
+                              {context_.packs() + "/" + pack.name + ".idx"});
+      if (QUORATE_TRY(names.Count()) < kReadAtOnceMax) {
+        QUORATE_TRY(Read(QUORATE_TRY(names.ReadAll()), ids));
+        continue;
+      }
+      for (int first = 0; first < 256; ++first) {
+        QUORATE_TRY(Read(QUORATE_TRY(names.Read(static_cast<std::uint8_t>(first))), ids));
+      }
+    }
+    return Ok();
+  }
+
+ private:
+  static constexpr std::uint64_t kReadAtOnceMax = 100'000;
+
+  Status Read(std::string_view names, std::set<Sha256Digest>& ids) {
+    const std::size_t size = RawSize(context_.format);
+    for (; !names.empty() && !ids.empty(); names.remove_prefix(size)) {
+      if (cancelled_.stop_requested()) {
+        return Error(Code::kCancelled, "the search for LFS pointers was stopped");
+      }
+      const ObjectId id = ObjectId::FromRaw(context_.format, names.substr(0, size)).value();
+      if (context_.dropped.Contains(id)) {
+        dropped_.append(id.raw());
+      } else {
+        EraseMentionedFiles(QUORATE_TRY(ReadPossiblePointer(context_, id)), ids);
+      }
+    }
+    return Ok();
+  }
+
+  StoreContext& context_;
+  const std::stop_token cancelled_;
+  std::set<std::string> read_;  // Packs.
+  std::string dropped_;         // Raw names.
+};
+
+}  // namespace
+
+Result<std::optional<LfsPointer>> ReadLfsPointer(StoreContext& context, const ObjectId& id) {
+  return ParseLfsPointer(QUORATE_TRY(ReadPossiblePointer(context, id)));
+}
+
+std::unique_ptr<UnusedLfsFiles> NewUnusedLfsFiles(StoreContext& context,
+                                                  std::stop_token cancelled) {
+  return std::make_unique<LfsPointerScan>(context, std::move(cancelled));
+}
+
+Status ForEachLfsPointer(StoreContext& context, const std::vector<ObjectId>& tips,
+                         const OnLfsPointer& visit, const std::stop_token& cancelled) {
+  if (tips.empty()) {
+    return Ok();
+  }
+  const GitPlace place = QUORATE_TRY(context.ForGit());
+  const auto walk = QUORATE_TRY(GitStep::Start(
+      context.children, place, cancelled,
+      WithoutDerivedIndexes(
+          {"rev-list", "--objects",
+           fmt::format("--filter=combine:object:type=blob+blob:limit={}", kLfsPointerBytesEnd),
+           "--stdin"}),
+      /*background=*/true));
+  std::string input;
+  for (const ObjectId& tip : tips) {
+    input += tip.ToHex() + "\n";
+  }
+  QUORATE_TRY(walk->Write(input));
+  const auto take_line = [&](std::string_view line) -> Status {
+    const std::string_view hex = line.substr(0, line.find(' '));
+    const std::optional<ObjectId> id = ObjectId::FromHex(context.format, hex);
+    if (!id) {
+      return Error(Code::kInternal, "git rev-list printed a line without an id");
+    }
+    const std::optional<LfsPointer> pointer = QUORATE_TRY(ReadLfsPointer(context, *id));
+    return pointer ? visit(*pointer, *id, line.substr(std::min(hex.size() + 1, line.size())))
+                   : Ok();
+  };
+  std::string rest;
+  return walk->Finish([&](std::string_view bytes) -> Status {
+    rest.append(bytes);
+    std::size_t begin = 0;
+    for (std::size_t end = 0; (end = rest.find('\n', begin)) != std::string::npos;
+         begin = end + 1) {
+      QUORATE_TRY(take_line(std::string_view(rest).substr(begin, end - begin)));
+    }
+    rest.erase(0, begin);
+    return Ok();
+  });
+}
+
+}  // namespace internal
+
+}  // namespace quorate::git

@@ -1,0 +1,70 @@
+#include "objects/internal/prune/origin.h"
+
+#include <fmt/format.h>
+
+#include <sstream>
+
+#include "objects/object_store.h"
+
+namespace quorate::git::internal {
+namespace {
+
+constexpr std::string_view kFirstLine = "quorate origin 1\n";
+constexpr std::string_view kStrangers = "strangers";
+constexpr std::string_view kClean = "clean";
+
+}  // namespace
+
+Status Origin::Load() {
+  const Result<std::string> text = files_.ReadFile(path_);
+  if (!text && text.error().code() == Code::kNotFound) {
+    return Ok();
+  }
+  QUORATE_TRY(text);
+  std::istringstream words(text->substr(std::min(kFirstLine.size(), text->size())));
+  std::string state;
+  const MutexLock lock(mutex_);
+  if (!text->starts_with(kFirstLine) || !(words >> partition_.value >> lsn_.value >> state) ||
+      (state != kStrangers && state != kClean)) {
+    return Error(Code::kCorruption, path_ + " cannot be read");
+  }
+  strangers_ = state == kStrangers;
+  return Ok();
+}
+
+Status Origin::Set(PartitionId partition, Lsn lsn) {
+  const MutexLock lock(mutex_);
+  partition_ = partition;
+  lsn_ = lsn;
+  strangers_ = true;
+  return Write();
+}
+
+bool Origin::Is(PartitionId partition, Lsn lsn) const {
+  const MutexLock lock(mutex_);
+  return partition_ == partition && lsn_ == lsn;
+}
+
+void Origin::SetClean() {
+  if (strangers_.exchange(false)) {
+    const MutexLock lock(mutex_);
+    changed_ = true;
+  }
+}
+
+Status Origin::Save() {
+  const MutexLock lock(mutex_);
+  if (changed_) {
+    QUORATE_TRY(Write());
+    changed_ = false;
+  }
+  return Ok();
+}
+
+Status Origin::Write() {
+  return inventory_.WriteInfoFile(
+      kOriginFile, fmt::format("{}{} {} {}\n", kFirstLine, partition_.value, lsn_.value,
+                               strangers_ ? kStrangers : kClean));
+}
+
+}  // namespace quorate::git::internal

@@ -1,0 +1,58 @@
+#include "objects/internal/read/commit_graphs.h"
+
+#include <algorithm>
+#include <sstream>
+
+#include "git/pack/pack_format.h"
+
+namespace quorate::git::internal {
+
+struct CommitGraphs::Chain {
+  explicit Chain(ObjectFormat format) : graph(format) {}
+
+  std::map<std::string, std::shared_ptr<const env::MappedFile>> files;  // By their checksums.
+  CommitGraph graph;
+};
+
+namespace {
+
+std::shared_ptr<const env::MappedFile> OpenVerified(const std::string& path, ObjectFormat format) {
+  Result<std::unique_ptr<env::MappedFile>> file = env::MappedFile::Open(path);
+  if (!file) {
+    return nullptr;
+  }
+  TrailerCheck check(format);
+  check.Update((*file)->bytes());
+  return check.Finish() ? *std::move(file) : nullptr;
+}
+
+}  // namespace
+
+std::shared_ptr<const CommitGraph> CommitGraphs::Current() {
+  const MutexLock lock(mutex_);
+  if (std::exchange(changed_, false) ||
+      std::ranges::any_of(chain_->files, [](const auto& file) { return file.second->failed(); })) {
+    const auto chain = std::make_shared<Chain>(format_);
+    const Result<std::string> listed = files_.ReadFile(directory_ + "/commit-graph-chain");
+    std::istringstream hashes(listed ? *listed : "");
+    for (std::string hash; hashes >> hash;) {
+      const bool is_open =
+          chain_ != nullptr && chain_->files.contains(hash) && !chain_->files.at(hash)->failed();
+      const auto file = is_open ? chain_->files.at(hash)
+                                : OpenVerified(directory_ + "/graph-" + hash + ".graph", format_);
+      if (file == nullptr || chain->files.contains(hash) || !chain->graph.Add(file->bytes())) {
+        break;
+      }
+      chain->files.emplace(hash, file);
+    }
+    chain_ = chain;
+  }
+  return {chain_, &chain_->graph};
+}
+
+void CommitGraphs::OnChanged() {
+  const MutexLock lock(mutex_);
+  changed_ = true;
+}
+
+}  // namespace quorate::git::internal

@@ -1,0 +1,85 @@
+#include "objects/internal/read/index_guard.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "objects/derived_indexes.h"
+#include "objects/internal/read/pack_files.h"
+#include "objects/internal/store_context.h"
+
+namespace quorate::git::internal {
+
+std::vector<std::string> WithoutDerivedIndexes(std::vector<std::string> arguments) {
+  arguments.insert(arguments.begin(),
+                   {"-c", "core.commitGraph=false", "-c", "core.multiPackIndex=false"});
+  return arguments;
+}
+
+Status IndexGuard::Verify() {
+  const MutexLock lock(mutex_);
+  return VerifyLocked();
+}
+
+// Clones call it, so it takes no lock that upkeep holds for minutes.
+Status IndexGuard::VerifyOnce() {
+  const MutexLock lock(first_mutex_);
+  return verified_ ? Ok() : Verify();
+}
+
+Status IndexGuard::Discard(const Error& why) {
+  const MutexLock lock(mutex_);
+  return DiscardLocked(why);
+}
+
+Status IndexGuard::Renew(const std::function<Status()>& write) {
+  QUORATE_TRY(VerifyOnce());  // From now on, no clone waits for mutex_.
+  const MutexLock lock(mutex_);
+  QUORATE_TRY(VerifyLocked());
+  return write();
+}
+
+Result<bool> IndexGuard::AreIncomplete() const {
+  const std::vector<std::string> paths =
+      QUORATE_TRY(ListDerivedIndexes(context_.files, context_.objects()));
+  const auto has = [&paths](std::string_view suffix) {
+    return std::ranges::any_of(
+        paths, [suffix](const std::string& path) { return path.ends_with(suffix); });
+  };
+  return has("/multi-pack-index") && !(has(".bitmap") && has(".graph"));
+}
+
+Status IndexGuard::FindDamage() const {
+  for (const std::string& path :
+       QUORATE_TRY(ListDerivedIndexes(context_.files, context_.objects()))) {
+    QUORATE_TRY(VerifyChecksum(context_.files, context_.format, path));
+  }
+  // An older version of the file has a valid checksum.
+  for (const std::string& pack : ReadMultiPackIndex(context_.files, context_.packs()).packs) {
+    if (!context_.files.Exists(context_.packs() + "/" + pack + ".pack")) {
+      return Error(Code::kCorruption, "the multi-pack index names " + pack + ", which is not here");
+    }
+  }
+  return Ok();
+}
+
+Status IndexGuard::VerifyLocked() {
+  if (const Status intact = FindDamage(); !intact) {
+    QUORATE_TRY(DiscardLocked(intact.error()));
+  }
+  verified_ = true;
+  return Ok();
+}
+
+// A running process keeps the files that it has opened, and does without the others.
+Status IndexGuard::DiscardLocked(const Error& why) {
+  QUORATE_TRY(context_.files.RemoveAll(context_.objects() + "/info/commit-graphs"));
+  context_.graphs.OnChanged();
+  for (const std::string& path :
+       QUORATE_TRY(ListDerivedIndexes(context_.files, context_.objects()))) {
+    QUORATE_TRY(context_.files.RemoveAll(path));
+  }
+  context_.owner.on_indexes_discarded(why);
+  return Ok();
+}
+
+}  // namespace quorate::git::internal

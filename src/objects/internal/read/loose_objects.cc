@@ -1,0 +1,110 @@
+#include "objects/internal/read/loose_objects.h"
+
+#include <charconv>
+#include <utility>
+
+#include "git/pack/zlib.h"
+
+namespace quorate::git::internal {
+namespace {
+
+constexpr std::size_t kHeadBytesMax = 32;     // "commit 18446744073709551615\0".
+constexpr std::size_t kHeadInputBytes = 128;  // Enough compressed bytes to inflate these.
+
+Error Damaged(const std::string& hex, std::string_view what) {
+  return {Code::kCorruption, "loose object " + hex + ": " + std::string(what)};
+}
+
+struct ParsedHead {
+  ObjectHead head;
+  std::size_t length = 0;  // With the NUL.
+};
+
+std::optional<ParsedHead> ParseHead(std::string_view bytes) {
+  const std::size_t space = bytes.find(' ');
+  const std::size_t end = bytes.find('\0');
+  if (end == std::string_view::npos || space > end) {
+    return std::nullopt;
+  }
+  const std::optional<ObjectType> type = ParseTypeName(bytes.substr(0, space));
+  std::uint64_t size = 0;
+  const char* const digits = bytes.data() + space + 1;
+  const auto parsed = std::from_chars(digits, bytes.data() + end, size);
+  if (!type || parsed.ec != std::errc() || parsed.ptr != bytes.data() + end) {
+    return std::nullopt;
+  }
+  return ParsedHead{{*type, size}, end + 1};
+}
+
+Result<ParsedHead> ReadHead(const std::string& hex, std::string_view input) {
+  const Result<std::string> bytes = InflateHead(input, kHeadBytesMax);
+  const std::optional<ParsedHead> head = bytes ? ParseHead(*bytes) : std::nullopt;
+  if (!head) {
+    return Damaged(hex, "its header is not readable");
+  }
+  return *head;
+}
+
+}  // namespace
+
+Result<std::optional<ObjectHead>> LooseObjects::FindHead(const ObjectId& id) {
+  const std::string hex = id.ToHex();
+  const Result<std::string> input = files_.ReadRange(Path(id), 0, kHeadInputBytes);
+  if (!input && input.error().code() == Code::kNotFound) {
+    return std::optional<ObjectHead>();
+  }
+  if (!input) {
+    return input.error();
+  }
+  const ParsedHead parsed = QUORATE_TRY(ReadHead(hex, *input));
+  return std::optional<ObjectHead>(parsed.head);
+}
+
+Result<std::optional<Object>> LooseObjects::Find(const ObjectId& id, std::uint64_t size_max) {
+  const std::optional<ObjectHead> head = QUORATE_TRY(FindHead(id));
+  if (!head) {
+    return std::optional<Object>();
+  }
+  const std::string hex = id.ToHex();
+  if (head->size > size_max) {
+    return ObjectTooLarge(id, size_max);
+  }
+  const std::string input = QUORATE_TRY(files_.ReadFile(Path(id)));
+  const ParsedHead parsed = QUORATE_TRY(ReadHead(hex, input));
+  Result<Inflated> inflated = InflateExactly(input, parsed.length + head->size);
+  if (!inflated) {
+    return Damaged(hex, inflated.error().message());
+  }
+  return std::optional<Object>(Object{head->type, inflated->bytes.substr(parsed.length)});
+}
+
+Result<std::vector<ObjectId>> LooseObjects::List(std::size_t count_max) {
+  constexpr std::size_t kDirectoryNameSize = 2;
+  std::vector<ObjectId> ids;
+  Result<std::vector<std::string>> directories = files_.List(objects_);
+  if (!directories && directories.error().code() == Code::kNotFound) {
+    return ids;
+  }
+  QUORATE_TRY(directories);
+  for (const std::string& directory : *directories) {
+    if (directory.size() != kDirectoryNameSize) {
+      continue;
+    }
+    for (const std::string& name : QUORATE_TRY(files_.List(objects_ + "/" + directory))) {
+      if (ids.size() == count_max) {
+        return ids;
+      }
+      if (const auto id = ObjectId::FromHex(format_, directory + name)) {
+        ids.push_back(*id);
+      }
+    }
+  }
+  return ids;
+}
+
+std::string LooseObjects::Path(const ObjectId& id) const {
+  const std::string hex = id.ToHex();
+  return objects_ + "/" + hex.substr(0, 2) + "/" + hex.substr(2);
+}
+
+}  // namespace quorate::git::internal

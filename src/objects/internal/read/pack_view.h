@@ -1,0 +1,62 @@
+// PackView: reads the objects of one stored pack through its index.
+//
+// It borrows the bytes of both files and never reads beyond them, whatever they contain. zlib's
+// checksum covers each content, but nothing here checks that an object hashes to its name.
+//
+// Safe from any thread. Damage is reported as kCorruption.
+#pragma once
+
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "git/pack/pack_format.h"
+#include "git/pack/pack_index.h"
+#include "objects/internal/read/object_head.h"
+#include "objects/object_cache.h"
+#include "objects/stored_object.h"
+
+namespace quorate::git::internal {
+
+class PackView {
+ public:
+  PackView(ObjectFormat format, const PackIndex& index, std::string_view pack, ObjectCache& cache);
+
+  const NameTable& names() const { return index_.names(); }
+
+  // `position` is one of names().
+  Result<ObjectHead> HeadAt(std::uint32_t position) const;
+  // Also kResourceExhausted: the object is larger than `size_max`, or a base of it is larger than that and 512 MiB.
+  Result<SharedObject> ObjectAt(std::uint32_t position, std::uint64_t size_max) const;
+  // The result has no owner. The first call sorts all offsets, and keeps 4 bytes for each object.
+  Result<PackedForm> FormAt(std::uint32_t position) const;
+
+ private:
+  struct Link {
+    std::uint64_t offset;
+    PackEntry entry;
+  };
+
+  Result<Link> LinkAt(std::uint64_t offset) const;
+  Result<std::uint64_t> BaseOffset(const PackEntry& delta, std::size_t depth) const;
+  Result<std::uint64_t> ObjectSize(const PackEntry& entry) const;
+  Result<SharedObject> Resolve(Link link, std::uint64_t bytes_max) const;
+  Result<std::string> Inflate(const PackEntry& entry, std::uint64_t bytes_max) const;
+  void Remember(std::uint64_t offset, const SharedObject& object, bool is_base) const;
+  Result<std::size_t> RankOf(std::uint64_t offset) const;
+
+  const ObjectFormat format_;
+  const PackIndex index_;
+  const std::string_view
+      body_;  // Without the checksum. Empty if the pack is not that of the index.
+  ObjectCache& cache_;
+  const std::uint64_t serial_;
+  mutable std::once_flag sorted_;
+  mutable std::vector<std::uint32_t> by_offset_;  // Positions.
+};
+
+}  // namespace quorate::git::internal

@@ -1,0 +1,77 @@
+// PackedObjects: the objects in the packs of one directory, for SHA-1 and SHA-256.
+//
+// It lists the directory at the first look-up, and again only after OnChanged(). So code that adds a
+// pack must call OnChanged() before the objects leave their former place. Open packs stay readable
+// when their files are removed.
+//
+// Safe from any thread; calls may block on the disk. A look-up fails with kCorruption if the object
+// is there only in damaged form.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/mutex.h"
+#include "base/result.h"
+#include "env/file_system.h"
+#include "git/object/object_id.h"
+#include "objects/internal/read/object_head.h"
+#include "objects/stored_object.h"
+
+namespace quorate::git {
+struct ObjectCache;
+}
+
+namespace quorate::git::internal {
+
+class PackedObjects {
+ public:
+  // `files` and `cache` outlive it.
+  PackedObjects(std::string directory, ObjectFormat format, env::FileSystem& files,
+                ObjectCache& cache)
+      : directory_(std::move(directory)), format_(format), files_(files), cache_(cache) {}
+
+  // Reads only indexes.
+  Result<bool> Contains(const ObjectId& id);
+  Result<std::optional<ObjectHead>> FindHead(const ObjectId& id);
+  // Also kResourceExhausted: the content is larger than `size_max`. Does not check the hash.
+  Result<std::optional<SharedObject>> Find(const ObjectId& id, std::uint64_t size_max);
+  Result<std::optional<PackedForm>> FindForm(const ObjectId& id);
+  // As QuerySource::ForEachId(), for the objects of the packs and `others` together.
+  Status ForEachId(const ObjectId& first, std::size_t bytes, const std::set<ObjectId>& others,
+                   const std::function<Status(const ObjectId&)>& visit);
+
+  // The pack with this name (without a suffix) was added, replaced or removed.
+  void OnChanged(const std::string& name);
+  // Any pack may have been.
+  void OnAllChanged();
+
+ private:
+  struct Pack;
+  class PackList;
+
+  template <class Found, class Read>
+  Result<std::optional<Found>> Search(const ObjectId& id, const Read& read);
+  Result<std::shared_ptr<const PackList>> CurrentList();
+  Result<std::shared_ptr<const Pack>> OpenPack(const std::string& name) const;
+  bool CloseIfOutdated(const Pack& pack);
+
+  const std::string directory_;
+  const ObjectFormat format_;
+  env::FileSystem& files_;
+  ObjectCache& cache_;
+
+  // Also held while the directory is listed. So a listing cannot miss both a new pack and those that it replaces.
+  Mutex mutex_;
+  std::map<std::string, std::shared_ptr<const Pack>> open_ QUORATE_GUARDED_BY(mutex_);
+  std::shared_ptr<const PackList> list_ QUORATE_GUARDED_BY(mutex_);  // Null after a change.
+};
+
+}  // namespace quorate::git::internal

@@ -1,0 +1,71 @@
+// RecentObjects: the objects of the newest small packs, held in memory until they are written as
+// one pack.
+//
+// A thousand small pushes thus leave a few packs, not thousands of files. Nothing is lost with the
+// memory: the log keeps an entry until the pack that has its objects is durable.
+//
+// Safe from any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "git/object/object.h"
+#include "git/object/object_id.h"
+#include "git/pack/pack_reader.h"
+#include "objects/internal/read/object_head.h"
+#include "objects/stored_object.h"
+
+namespace quorate::git::internal {
+
+class RecentObjects {
+ public:
+  explicit RecentObjects(std::size_t packs_max) : packs_max_(packs_max) {}
+
+  struct Pack {
+    Lsn lsn;            // The entry that brought it.
+    std::string bytes;  // As the log has it.
+    std::shared_ptr<const std::vector<UnpackedObject>> objects;
+  };
+  using Packs = std::vector<std::shared_ptr<const Pack>>;
+
+  void Add(std::shared_ptr<const Pack> pack);
+
+  std::optional<ObjectHead> FindHead(const ObjectId& id) const;
+  // kResourceExhausted: its content is larger than `size_max`.
+  Result<std::optional<SharedObject>> Find(const ObjectId& id, std::uint64_t size_max) const;
+  // As it was pushed. The base of a delta may be any object of the store.
+  std::optional<PackedForm> FindForm(const ObjectId& id) const;
+
+  // In the order in which they were added.
+  Packs List() const;
+  // The oldest `packs`, as List() returned them, can be found on the disk.
+  void Forget(const Packs& packs);
+  // They should be written before another pack is added.
+  bool IsFull() const;
+
+ private:
+  struct Place {
+    std::shared_ptr<const Pack> pack;
+    const UnpackedObject* object = nullptr;
+  };
+  struct Hash {
+    std::size_t operator()(const ObjectId& id) const;
+  };
+
+  const std::size_t packs_max_;
+  mutable Mutex mutex_;  // Guards what follows.
+  Packs packs_ QUORATE_GUARDED_BY(mutex_);
+  std::size_t bytes_ QUORATE_GUARDED_BY(mutex_) = 0;  // Of all contents and packs.
+  std::unordered_map<ObjectId, Place, Hash> places_ QUORATE_GUARDED_BY(mutex_);
+};
+
+}  // namespace quorate::git::internal

@@ -1,0 +1,97 @@
+// IndexPack: streams a pack through `git index-pack` into a quarantine directory below incoming/.
+//
+// Used by one thread at a time; calls block. Destroying the object kills the process and removes
+// the directory.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "env/child.h"
+#include "objects/internal/read/object_reader.h"
+#include "objects/internal/receive/warning_lines.h"
+#include "objects/internal/store_context.h"
+
+namespace quorate::git::internal {
+
+class IndexPack {
+ public:
+  enum class Checks {
+    // For the pack of a push. Its objects must be well-formed, and everything that they refer to
+    // must exist.
+    kStrict,
+    // The same without limits on the size of the pack and of its objects.
+    kAnySize,
+    // For a pack that passed the checks when it was received. The process does not see the store,
+    // because after a power cut the store may have torn copies of the same objects. So the pack
+    // must be complete. A thin one fails with kInvalidArgument.
+    kNone,
+  };
+  // `objects` is the number in the header of the pack. `on_progress` gets git's progress lines
+  // during Write() and Finish(); it may be null. A request on `cancelled` kills the process.
+  // `levels` are the fsck levels of kStrict.
+  using OnProgress = std::function<void(std::string_view line)>;
+  static Result<std::unique_ptr<IndexPack>> Start(StoreContext& context, Checks checks,
+                                                  std::uint32_t objects, OnProgress on_progress,
+                                                  std::stop_token cancelled,
+                                                  const FsckLevels& levels = FsckLevels());
+  ~IndexPack();
+  IndexPack(const IndexPack&) = delete;
+  IndexPack& operator=(const IndexPack&) = delete;
+
+  // Both fail like PackReceiver::Write() and Finish(). After an error the object can only be
+  // destroyed.
+  Status Write(std::string_view bytes);
+  Status Finish();
+
+  // After Finish(): the complete pack, its index, and a reader that sees only this pack.
+  std::string pack_path() const { return base_ + ".pack"; }
+  std::string index_path() const { return base_ + ".idx"; }
+  ObjectReader& reader() { return *reader_; }
+  // The directories in which git finds this pack, without those of the store.
+  GitPlace Place() const;
+  // Finish() failed only because the pack has an object twice. The complete pack is at pack_path().
+  // It has no index.
+  bool holds_repeats() const { return holds_repeats_; }
+  // kInvalidArgument if Git has completed the pack with a dropped object, which it still finds. Needs the index.
+  Status CheckAddedBases() const;
+  // After Finish(), also if it failed: the warnings of git.
+  const WarningLines& warnings() const { return warnings_; }
+
+ private:
+  IndexPack(StoreContext& context, std::string directory, OnProgress on_progress);
+
+  void EndChild();
+  std::string objects() const { return directory_ + "/objects"; }
+  Status CheckEnd(std::string_view beyond) const;
+  Status CheckSizes() const;
+  void TakeIn(std::string_view said);
+  Status KeepRepeats();
+  Error Failure(int status) const;
+
+  StoreContext& context_;
+  const std::string directory_;
+  const OnProgress on_progress_;
+  std::shared_ptr<const void> hold_;  // On the store, while the child reads it.
+  std::unique_ptr<env::Child> child_;
+  std::stop_token cancelled_;
+  std::optional<std::stop_callback<std::function<void()>>> kill_;  // Kills child_.
+  std::unique_ptr<PackedObjects> packed_;
+  std::unique_ptr<ObjectReader> reader_;
+  std::uint64_t allocation_max_ = 0;  // GIT_ALLOC_LIMIT of the process; 0: it has no limit.
+  std::string head_;                  // The header of the pack as it was written.
+  std::uint64_t written_ = 0;         // Bytes passed to Write().
+  std::string base_;                  // Path of the finished pack without its suffix.
+  std::string line_;                  // An incomplete line of stderr.
+  std::string errors_;                // Lines that are neither progress nor warnings; bounded.
+  WarningLines warnings_;
+  bool holds_repeats_ = false;
+};
+
+}  // namespace quorate::git::internal

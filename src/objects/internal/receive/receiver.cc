@@ -1,0 +1,336 @@
+#include "objects/internal/receive/receiver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "git/object/parsed_object.h"
+#include "git/pack/pack_format.h"
+#include "objects/accepted_pack.h"
+#include "objects/internal/prune/links.h"
+#include "objects/internal/read/ancestry.h"
+#include "objects/internal/receive/quarantined.h"
+#include "objects/internal/receive/repeated_objects.h"
+
+namespace quorate::git::internal {
+namespace {
+
+// The smallest entry of a pack: its head and an empty zlib stream.
+constexpr std::uint64_t kEntryBytesMin = 9;
+// Reading more commits than this one by one costs more than a process.
+constexpr std::uint32_t kShortWalkCommits = 256;
+
+}  // namespace
+
+Status Receiver::Write(std::string_view bytes) {
+  if (failed_) {
+    return *failed_;
+  }
+  Status status = TakeIn(bytes);
+  if (!status) {
+    failed_ = status.error();
+    indexing_.reset();
+    buffer_ = {};
+  }
+  return status;
+}
+
+Status Receiver::TakeIn(std::string_view bytes) {
+  received_ += bytes.size();
+  if (has_limits() && received_ > context_.options.pack_bytes_max) {
+    return Error(
+        Code::kInvalidArgument,
+        "pack is larger than " + std::to_string(context_.options.pack_bytes_max) + " bytes");
+  }
+  if (indexing_ != nullptr) {
+    return indexing_->Write(bytes);
+  }
+  // The header decides whether the pack may stay in memory. It may arrive in several pieces.
+  if (!header_checked_) {
+    const std::size_t missing = kPackHeaderSize - buffer_.size();
+    buffer_ += bytes.substr(0, missing);
+    bytes.remove_prefix(std::min(missing, bytes.size()));
+    if (buffer_.size() < kPackHeaderSize) {
+      return Ok();
+    }
+    QUORATE_TRY(CheckHeader());
+  }
+  if (indexing_ == nullptr && buffer_.size() + bytes.size() > context_.options.inline_bytes_max) {
+    QUORATE_TRY(Spill());
+  }
+  if (indexing_ != nullptr) {
+    return indexing_->Write(bytes);
+  }
+  buffer_ += bytes;
+  return Ok();
+}
+
+Status Receiver::CheckHeader() {
+  header_checked_ = true;
+  const PackHeader header = QUORATE_TRY(ParsePackHeader(buffer_));
+  if (has_limits() && header.objects > context_.options.pack_bytes_max / kEntryBytesMin) {
+    return Error(Code::kInvalidArgument, "pack declares " + std::to_string(header.objects) +
+                                             " objects, which do not fit into the largest pack");
+  }
+  objects_ = header.objects;
+  return header.objects <= context_.options.unpack_objects_max ? Ok() : Spill();
+}
+
+// A process would not find the pending objects.
+Status Receiver::MayStartGit() const {
+  return pending_ ? Error(Code::kResourceExhausted, "the pack cannot be checked in memory") : Ok();
+}
+
+// Moves the pack from memory to `git index-pack`, which also gets the following bytes.
+Status Receiver::Spill() {
+  QUORATE_TRY(MayStartGit());
+  indexing_ =
+      QUORATE_TRY(IndexPack::Start(context_, checks_, objects_, on_progress_, cancelled_, levels_));
+  const std::string bytes = std::exchange(buffer_, {});
+  return indexing_->Write(bytes);
+}
+
+Result<std::unique_ptr<QuarantinedPack>> Receiver::Finish() {
+  if (failed_) {
+    return *failed_;
+  }
+  Result<std::unique_ptr<QuarantinedPack>> pack =
+      indexing_ != nullptr ? FinishIndexed() : FinishInMemory();
+  if (!pack) {
+    failed_ = pack.error();
+    indexing_.reset();
+    buffer_ = {};
+  }
+  return pack;
+}
+
+Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishInMemory() {
+  Result<SmallPackObjects> checked = CheckSmallPack(context_, levels_, buffer_, pending_);
+  if (!checked && checked.error().code() == Code::kResourceExhausted) {
+    QUORATE_TRY(Spill());  // The pack is too large when unpacked.
+    return FinishIndexed();
+  }
+  if (!checked) {
+    return checked.error();
+  }
+  if (!context_.approved.Contains(checked->special_files, levels_)) {
+    // The pack has files that Git clients interpret, such as .gitmodules. Only `git index-pack`
+    // checks their content.
+    const std::vector<SpecialFile> special = std::move(checked->special_files);
+    QUORATE_TRY(Spill());
+    Result<std::unique_ptr<QuarantinedPack>> pack = FinishIndexed();
+    if (pack && warnings_.empty()) {
+      context_.approved.Add(special, levels_);
+    }
+    return pack;
+  }
+  for (const std::string& warning : checked->warnings) {
+    warnings_.Add("warning: " + warning);
+  }
+  PackRecord record;
+  record.digest = Sha256(buffer_);
+  record.size = buffer_.size();
+  record.objects = QUORATE_TRY(ParsePackHeader(buffer_)).objects;
+  record.inline_bytes = std::exchange(buffer_, {});
+  small_ = std::make_shared<const SmallPackObjects>(*std::move(checked));
+  const std::string count = std::to_string(record.objects);
+  if (on_progress_) {
+    on_progress_("Unpacking objects: 100% (" + count + "/" + count + "), done.\n");
+  }
+  return std::unique_ptr<QuarantinedPack>(std::make_unique<SmallPack>(std::move(record), small_));
+}
+
+Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishIndexed() {
+  Status indexed = indexing_->Finish();
+  if (indexing_->holds_repeats()) {
+    indexing_ = QUORATE_TRY(
+        IndexWithoutRepeats(context_, *indexing_, objects_, on_progress_, cancelled_, levels_));
+    indexed = Ok();
+  }
+  warnings_ = indexing_->warnings();
+  QUORATE_TRY(indexed);
+  if (context_.dropped.any()) {  // Git still finds them.
+    QUORATE_TRY(CheckAgain());
+  }
+  PackRecord record = QUORATE_TRY(RecordOf(context_, indexing_->pack_path()));
+  return std::unique_ptr<QuarantinedPack>(
+      std::make_unique<IndexedPack>(context_, std::move(record), indexing_));
+}
+
+Result<PackReceiver::Target> Receiver::Resolve(const ObjectId& id) {
+  const ResolvedTarget target = QUORATE_TRY(ResolveTarget(id, Source(), peeled_));
+  return Target{target.type, target.peeled};
+}
+
+Result<bool> Receiver::IsAncestor(const ObjectId& ancestor, const ObjectId& descendant) {
+  const ObjectSource source = Source();
+  Result<bool> nearby = IsAncestorNearby(ancestor, descendant, source.find, kShortWalkCommits);
+  if (nearby || nearby.error().code() != Code::kResourceExhausted) {
+    return nearby;
+  }
+  for (const ObjectId& id : {ancestor, descendant}) {
+    const std::optional<ObjectHead> head = QUORATE_TRY(source.find_head(id));
+    if (!head || head->type != ObjectType::kCommit) {
+      return Error(Code::kNotFound, "commit " + id.ToHex() + " does not exist");
+    }
+  }
+  const auto find_new = [this](const ObjectId& id) {
+    const UnpackedObject* const object = FindSmall(id);
+    return object == nullptr ? nullptr : &object->content;
+  };
+  const GitPlace place = QUORATE_TRY(Place());
+  const std::vector<ObjectId> stored = QUORATE_TRY(LeaveNewCommits(descendant, find_new));
+  return AskGitIsAncestor(ancestor, stored, place, context_.children);
+}
+
+// Returns the directories in which git finds the store, and the pack unless that is in memory.
+Result<GitPlace> Receiver::Place() {
+  QUORATE_TRY(MayStartGit());
+  GitPlace store = QUORATE_TRY(context_.ForGit());
+  if (indexing_ == nullptr) {
+    return store;
+  }
+  GitPlace place = indexing_->Place();
+  place.alternates = {std::move(store.objects)};
+  place.hold = std::move(store.hold);
+  return place;
+}
+
+Result<std::optional<std::uint64_t>> Receiver::SizeIfNew(const ObjectId& id) {
+  if (cancelled_.stop_requested()) {
+    return Error(Code::kCancelled, "the client went away");
+  }
+  if (Pending(id) != nullptr || QUORATE_TRY(context_.reader.FindHead(id)).has_value()) {
+    return std::optional<std::uint64_t>();
+  }
+  const std::optional<ObjectHead> head = QUORATE_TRY(Source().find_head(id));
+  return head ? std::optional(head->size) : std::nullopt;
+}
+
+Status Receiver::ForEachObject(const OnObject& visit) {
+  if (indexing_ != nullptr) {
+    return ForEachObjectIn(indexing_->Place(), context_.format, context_.children, cancelled_,
+                           visit);
+  }
+  for (const UnpackedObject& object : small_->objects) {
+    QUORATE_TRY(visit(object.id, object.type, object.content.size()));
+  }
+  return Ok();
+}
+
+// Everything was there when the pack was checked first, so it lacks only what was dropped.
+Status Receiver::CheckAgain() {
+  if (indexing_ != nullptr && !context_.files.Exists(indexing_->pack_path())) {
+    return Error(Code::kInternal, "the pack that is checked again is not there any more");
+  }
+  std::optional<ObjectId> missing;
+  Status read = Ok();
+  const auto has = [this](const ObjectId& id) {
+    if (indexing_ == nullptr) {
+      return FindSmall(id) != nullptr || Pending(id) != nullptr;
+    }
+    const Result<std::optional<ObjectHead>> head = indexing_->reader().FindHead(id);
+    return head && head->has_value();
+  };
+  const auto look = [&](const ObjectId& to) {
+    if (missing || !read || has(to)) {
+      return;
+    }
+    // The list of what was dropped may be forgotten already, with the bytes.
+    const Result<std::optional<ObjectHead>> head = context_.reader.FindHead(to);
+    if (!head) {
+      read = head.error();
+    } else if (!head->has_value()) {
+      missing = to;
+    }
+  };
+  if (indexing_ != nullptr) {
+    QUORATE_TRY(ForEachLinkIn(indexing_->Place(), context_.format, context_.children, cancelled_,
+                              [&look](const ObjectId&, const ObjectId& to) { look(to); }));
+  } else if (small_ != nullptr) {
+    for (const UnpackedObject& object : small_->objects) {
+      ForEachLink(context_.format, object.type, object.content, look);
+    }
+  }
+  QUORATE_TRY(read);
+  return missing ? Status(Error(Code::kInvalidArgument,
+                                "did not receive expected object " + missing->ToHex()))
+                 : Ok();
+}
+
+Result<std::string> Receiver::DirectoryForGit(const PackRecord& record) {
+  if (indexing_ != nullptr) {
+    return indexing_->Place().objects;
+  }
+  if (copy_ == nullptr) {
+    QUORATE_TRY(MayStartGit());
+    auto copy = QUORATE_TRY(
+        IndexPack::Start(context_, checks_, record.objects, nullptr, cancelled_, levels_));
+    QUORATE_TRY(copy->Write(record.inline_bytes));
+    QUORATE_TRY(copy->Finish());
+    copy_ = std::move(copy);
+  }
+  return copy_->Place().objects;
+}
+
+// Looks for objects in the pack first, then among the pending ones and in the store.
+ObjectSource Receiver::Source() const {
+  return {.find_head = [this](const ObjectId& id) -> Result<std::optional<ObjectHead>> {
+            if (const UnpackedObject* object = FindSmall(id)) {
+              return std::optional<ObjectHead>(ObjectHead{object->type, object->content.size()});
+            }
+            if (const Object* object = Pending(id)) {
+              return std::optional<ObjectHead>(ObjectHead{object->type, object->content.size()});
+            }
+            if (indexing_ != nullptr) {
+              std::optional<ObjectHead> head = QUORATE_TRY(indexing_->reader().FindHead(id));
+              if (head) {
+                return head;
+              }
+            }
+            return context_.reader.FindHead(id);
+          },
+          .find = [this](const ObjectId& id) -> Result<std::optional<Object>> {
+            if (const UnpackedObject* object = FindSmall(id)) {
+              return std::optional<Object>(Object{object->type, object->content});
+            }
+            if (const Object* object = Pending(id)) {
+              return std::optional<Object>(*object);
+            }
+            if (indexing_ != nullptr) {
+              std::optional<Object> found =
+                  QUORATE_TRY(indexing_->reader().Find(id, kParsedObjectBytesMax));
+              if (found) {
+                return found;
+              }
+            }
+            return context_.reader.Find(id, kParsedObjectBytesMax);
+          }};
+}
+
+const UnpackedObject* Receiver::FindSmall(const ObjectId& id) const {
+  if (small_ == nullptr) {
+    return nullptr;
+  }
+  const auto found =
+      std::ranges::find_if(small_->objects, [&id](const UnpackedObject& o) { return o.id == id; });
+  return found == small_->objects.end() ? nullptr : &*found;
+}
+
+void Receiver::OnProgress(std::function<void(std::string_view)> sink) {
+  QUORATE_CHECK(received_ == 0);
+  on_progress_ = std::move(sink);
+}
+
+}  // namespace quorate::git::internal
+
+namespace quorate::git {
+
+std::unique_ptr<PackReceiver> NewReceiverOfAccepted(ObjectStore& store) {
+  std::unique_ptr<PackReceiver> receiver =
+      store.NewReceiver({}, {.fsck_objects = false, .changes = {}});
+  dynamic_cast<internal::Receiver&>(*receiver).LiftLimits();
+  return receiver;
+}
+
+}  // namespace quorate::git

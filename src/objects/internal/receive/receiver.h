@@ -1,0 +1,75 @@
+// Receiver: receives and checks the pack of one push. A small pack stays in memory. Any other pack
+// is streamed to `git index-pack`, which writes it to a quarantine directory.
+//
+// Used by one thread at a time; calls block. After a crash the next start empties the quarantines.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "objects/internal/receive/index_pack.h"
+#include "objects/internal/receive/small_check.h"
+#include "objects/internal/receive/warning_lines.h"
+#include "objects/internal/store_context.h"
+#include "objects/object_store.h"
+
+namespace quorate::git::internal {
+
+// `context` outlives the receiver.
+class Receiver final : public PackReceiver {
+ public:
+  Receiver(StoreContext& context, const FsckLevels& levels, std::stop_token cancelled)
+      : context_(context), levels_(levels), cancelled_(std::move(cancelled)) {}
+
+  // Before the first Write(). See NewReceiverOfAccepted().
+  void LiftLimits() { checks_ = IndexPack::Checks::kAnySize; }
+
+  void BuildOn(FindPending find) override { pending_ = std::move(find); }
+  Status Write(std::string_view bytes) override;
+  Result<std::unique_ptr<QuarantinedPack>> Finish() override;
+  Result<Target> Resolve(const ObjectId& id) override;
+  Result<bool> IsAncestor(const ObjectId& ancestor, const ObjectId& descendant) override;
+  Result<std::optional<Object>> Find(const ObjectId& id) override { return Source().find(id); }
+  Result<std::optional<std::uint64_t>> SizeIfNew(const ObjectId& id) override;
+  Status ForEachObject(const OnObject& visit) override;
+  Status CheckAgain() override;
+  Result<std::string> DirectoryForGit(const PackRecord& record) override;
+  void OnProgress(std::function<void(std::string_view)> sink) override;
+  std::string warnings() const override { return warnings_.Text(); }
+
+ private:
+  Status TakeIn(std::string_view bytes);
+  bool has_limits() const { return checks_ == IndexPack::Checks::kStrict; }
+  Status CheckHeader();
+  Status MayStartGit() const;
+  Status Spill();
+  Result<std::unique_ptr<QuarantinedPack>> FinishInMemory();
+  Result<std::unique_ptr<QuarantinedPack>> FinishIndexed();
+  ObjectSource Source() const;
+  Result<GitPlace> Place();
+  const UnpackedObject* FindSmall(const ObjectId& id) const;
+  const Object* Pending(const ObjectId& id) const { return pending_ ? pending_(id) : nullptr; }
+
+  StoreContext& context_;
+  const FsckLevels levels_;
+  const std::stop_token cancelled_;
+  IndexPack::Checks checks_ = IndexPack::Checks::kStrict;
+  FindPending pending_;  // Empty without BuildOn().
+  std::uint64_t received_ = 0;
+  std::optional<Error> failed_;  // The first error; later calls return it again.
+  bool header_checked_ = false;
+  std::uint32_t objects_ = 0;                      // The number in the header of the pack.
+  std::string buffer_;                             // The pack, until a process receives it.
+  std::shared_ptr<IndexPack> indexing_;            // Null while the pack is in memory.
+  std::shared_ptr<const SmallPackObjects> small_;  // Set by FinishInMemory().
+  std::unique_ptr<IndexPack> copy_;                // Of a pack in memory; for DirectoryForGit().
+  std::function<void(std::string_view)> on_progress_;
+  WarningLines warnings_;
+  PeeledTags peeled_;
+};
+
+}  // namespace quorate::git::internal

@@ -1,0 +1,134 @@
+#include "objects/internal/receive/small_check.h"
+
+#include <absl/container/flat_hash_map.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "git/object/object_check.h"
+#include "git/object/parsed_object.h"
+
+namespace quorate::git::internal {
+namespace {
+
+constexpr std::size_t kMemoryBytesMax = 16 << 20;
+
+class SmallCheck {
+ public:
+  SmallCheck(StoreContext& context, const FsckLevels& levels, std::string_view pack,
+             const PackReceiver::FindPending& pending)
+      : context_(context), levels_(levels), pack_(pack), pending_(pending) {}
+
+  Result<SmallPackObjects> Run();
+
+ private:
+  Result<Object> FindBase(const ObjectId& id, std::size_t size_max);
+  void TrustEntries(const Object& tree);
+  Status CheckReference(const Reference& reference);
+
+  StoreContext& context_;
+  const FsckLevels& levels_;
+  const std::string_view pack_;
+  const PackReceiver::FindPending& pending_;
+  // Objects in the pack, and objects known to be in the store.
+  absl::flat_hash_map<ObjectId, ObjectType> known_;
+};
+
+Result<SmallPackObjects> SmallCheck::Run() {
+  SmallPackObjects small;
+  small.objects = QUORATE_TRY(ReadPack(
+      context_.format, pack_, SmallPackLimits(context_.options),
+      [this](const ObjectId& id, std::size_t size_max) { return FindBase(id, size_max); }));
+  for (const UnpackedObject& object : small.objects) {
+    known_.insert_or_assign(object.id, object.type);
+  }
+  for (const UnpackedObject& object : small.objects) {
+    const CheckedObject checked =
+        QUORATE_TRY(CheckObject(object.id, object.type, object.content, levels_));
+    for (const Reference& reference : checked.references) {
+      QUORATE_TRY(CheckReference(reference));
+    }
+    small.special_files.insert(small.special_files.end(), checked.special_files.begin(),
+                               checked.special_files.end());
+    small.warnings.insert(small.warnings.end(), checked.warnings.begin(), checked.warnings.end());
+  }
+  return small;
+}
+
+Result<Object> SmallCheck::FindBase(const ObjectId& id, std::size_t size_max) {
+  Result<Object> base = StoreBases(context_.reader)(id, size_max);
+  if (base && base->type == ObjectType::kTree) {
+    TrustEntries(*base);
+  }
+  return base;
+}
+
+// By the closure rule, the store has everything that one of its trees refers to. A new version of a
+// large directory arrives as a delta on the old version. So its unchanged files need no look-up.
+void SmallCheck::TrustEntries(const Object& tree) {
+  std::string_view rest = tree.content;
+  while (!rest.empty()) {
+    const Result<TreeEntry> entry = TakeTreeEntry(context_.format, rest);
+    if (!entry) {
+      return;
+    }
+    if (const std::optional<ObjectType> type = entry->type()) {
+      known_.insert_or_assign(entry->id, *type);
+    }
+  }
+}
+
+Status SmallCheck::CheckReference(const Reference& reference) {
+  auto known = known_.find(reference.id);
+  if (known == known_.end()) {
+    const Object* const pending = pending_ ? pending_(reference.id) : nullptr;
+    const std::optional<ObjectHead> head =
+        pending != nullptr ? ObjectHead{pending->type, pending->content.size()}
+                           : QUORATE_TRY(context_.reader.FindHead(reference.id));
+    if (!head) {
+      return Error(Code::kInvalidArgument,
+                   "did not receive expected object " + reference.id.ToHex());
+    }
+    known = known_.emplace(reference.id, head->type).first;
+  }
+  if (known->second != reference.type) {
+    return Error(Code::kInvalidArgument, "object " + reference.id.ToHex() + ": expected type " +
+                                             std::string(TypeName(reference.type)) + ", found " +
+                                             std::string(TypeName(known->second)));
+  }
+  return Ok();
+}
+
+Result<Object> Existing(const ObjectId& id, Result<std::optional<Object>> found) {
+  std::optional<Object> object = QUORATE_TRY(std::move(found));
+  return object ? Result<Object>(*std::move(object))
+                : Error(Code::kNotFound, "object " + id.ToHex() + " does not exist");
+}
+
+}  // namespace
+
+PackReadLimits SmallPackLimits(const ObjectStoreOptions& options) {
+  return {.objects_max = options.unpack_objects_max,
+          .memory_bytes_max = static_cast<std::size_t>(
+              std::min<std::uint64_t>(kMemoryBytesMax, options.object_bytes_max))};
+}
+
+FindBase StoreBases(ObjectReader& reader) {
+  return [&reader](const ObjectId& id, std::size_t size_max) {
+    return Existing(id, reader.Find(id, size_max));
+  };
+}
+
+FindBase BasesForRedo(ObjectReader& reader) {
+  return [&reader](const ObjectId& id, std::size_t size_max) {
+    return Existing(id, reader.FindForRedo(id, size_max));
+  };
+}
+
+Result<SmallPackObjects> CheckSmallPack(StoreContext& context, const FsckLevels& levels,
+                                        std::string_view pack,
+                                        const PackReceiver::FindPending& pending) {
+  return SmallCheck(context, levels, pack, pending).Run();
+}
+
+}  // namespace quorate::git::internal

@@ -1,0 +1,68 @@
+#include "objects/internal/repack/merge_plan.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/digest.h"
+#include "objects/internal/pack_names.h"
+
+namespace quorate::git::internal {
+namespace {
+
+PackFile Kept(std::uint64_t objects) {
+  return {.name = "pack-" + std::string(40, 'a'), .objects = objects, .bytes = 0};
+}
+PackFile FromSmallPushes(std::uint64_t objects) {
+  return {.name = UnsyncedPackName(Lsn{objects}, "0123456789"), .objects = objects, .bytes = 0};
+}
+
+std::vector<std::uint64_t> Chosen(std::vector<PackFile> packs) {
+  std::vector<std::uint64_t> sizes;
+  for (const PackFile& pack : ChooseMerge(std::move(packs))) {
+    sizes.push_back(pack.objects);
+  }
+  std::ranges::sort(sizes);
+  return sizes;
+}
+
+using Sizes = std::vector<std::uint64_t>;
+
+TEST(MergePlanTest, ASeriesStays) {
+  EXPECT_EQ(Chosen({}), Sizes());
+  EXPECT_EQ(Chosen({Kept(5)}), Sizes());
+  EXPECT_EQ(Chosen({Kept(400), Kept(10), Kept(100)}), Sizes());
+}
+
+TEST(MergePlanTest, WhatBreaksTheSeriesIsJoinedWithAllThatIsSmaller) {
+  EXPECT_EQ(Chosen({Kept(1000), Kept(10), Kept(15)}), Sizes({10, 15}));
+  EXPECT_EQ(Chosen({Kept(1000), Kept(10), Kept(15), Kept(40)}), Sizes({10, 15, 40}));
+  EXPECT_EQ(Chosen({Kept(1000), Kept(900), Kept(10)}), Sizes({10, 900, 1000}));
+}
+
+TEST(MergePlanTest, AFewLargeFilesAreNotRewrittenForSmallPushes) {
+  PackFile large = Kept(22);
+  large.bytes = 20 << 20;
+  EXPECT_EQ(Chosen({large, FromSmallPushes(15)}), Sizes({15}));
+}
+
+TEST(MergePlanTest, PacksFromSmallPushesAreAlwaysJoined) {
+  EXPECT_EQ(Chosen({Kept(1000), FromSmallPushes(9)}), Sizes({9}));
+  EXPECT_EQ(Chosen({Kept(1000), FromSmallPushes(300), FromSmallPushes(300)}),
+            Sizes({300, 300, 1000}));
+}
+
+TEST(PackNamesTest, TheNewestEntryIsInTheName) {
+  const std::string name = UnsyncedPackName(Lsn{1234}, std::string(20, '\x7f'));
+  EXPECT_EQ(name, "pack-00000000000004d2-7f7f7f7f7f7f7f7f7f7f7f7f7f7f7f7f7f7f7f7f");
+  EXPECT_EQ(NewestEntryOf(name + ".idx"), Lsn{1234});
+  EXPECT_EQ(NewestEntryOf("pack-" + std::string(40, 'a') + ".idx"), std::nullopt);
+  EXPECT_EQ(NewestEntryOf(InstalledName(Sha256("x")) + ".pack"), std::nullopt);
+  EXPECT_EQ(NewestEntryOf("multi-pack-index"), std::nullopt);
+}
+
+}  // namespace
+}  // namespace quorate::git::internal

@@ -4,23 +4,113 @@ find_package(OpenSSL REQUIRED)
 find_package(pugixml REQUIRED)
 
 quorate_module(archive
-  HEADERS archive_files.h archiver.h awaited.h bucket.h bucket_credentials.h bucket_requests.h check_files.h cipher.h contents.h
-          contest.h expiry.h expiry_proof.h folder.h identity.h inventory.h lfs_copies.h lfs_expiry.h lfs_restore.h lfs_writer.h
-          pack_plan.h positions.h rehearser.h removals.h renew.h replay.h repository_files.h repository_writer.h restore.h roster.h
-          segment.h segment_chain.h server_records.h server_restore.h server_writer.h standing.h state_digest.h storage.h tenure.h
-          timelines.h trial.h trial_records.h words.h
-  SOURCES archive_files.cc archiver.cc archiver_work.cc awaited.cc bucket.cc bucket_credentials.cc bucket_requests.cc check_files.cc
-          cipher.cc contents.cc contest.cc expiry.cc expiry_proof.cc folder.cc identity.cc inventory.cc lfs_copies.cc lfs_expiry.cc
-          lfs_restore.cc lfs_writer.cc pack_plan.cc positions.cc rehearser.cc removals.cc renew.cc replay.cc repository_files.cc
-          repository_writer.cc restore.cc roster.cc segment.cc segment_chain.cc server_records.cc server_restore.cc server_writer.cc
-          standing.cc state_digest.cc tenure.cc timelines.cc trial.cc trial_records.cc words.cc
-  TESTS archive_files_test.cc archiver_test.cc bucket_test.cc cipher_test.cc contents_test.cc expiry_test.cc folder_test.cc
-        lfs_copies_test.cc rehearser_test.cc removals_test.cc restore_test.cc segment_chain_test.cc segment_test.cc
-        server_records_test.cc tenure_test.cc timelines_test.cc
+  HEADERS
+    format/archive_files.h
+    format/awaited.h
+    format/contents.h
+    format/inventory.h
+    format/lfs_copies.h
+    format/removals.h
+    format/repository_files.h
+    format/roster.h
+    format/segment.h
+    format/segment_chain.h
+    format/server_records.h
+    format/state_digest.h
+    format/timelines.h
+    format/trial_records.h
+    format/words.h
+    restore/check_files.h
+    restore/lfs_restore.h
+    restore/rehearser.h
+    restore/replay.h
+    restore/restore.h
+    restore/server_restore.h
+    restore/trial.h
+    storage/bucket.h
+    storage/bucket_credentials.h
+    storage/bucket_requests.h
+    storage/cipher.h
+    storage/folder.h
+    storage/storage.h
+    write/archiver.h
+    write/contest.h
+    write/expiry.h
+    write/expiry_proof.h
+    write/identity.h
+    write/lfs_expiry.h
+    write/lfs_writer.h
+    write/pack_plan.h
+    write/positions.h
+    write/renew.h
+    write/repository_writer.h
+    write/server_writer.h
+    write/standing.h
+    write/tenure.h
+  SOURCES
+    format/archive_files.cc
+    format/awaited.cc
+    format/contents.cc
+    format/inventory.cc
+    format/lfs_copies.cc
+    format/removals.cc
+    format/repository_files.cc
+    format/roster.cc
+    format/segment.cc
+    format/segment_chain.cc
+    format/server_records.cc
+    format/state_digest.cc
+    format/timelines.cc
+    format/trial_records.cc
+    format/words.cc
+    restore/check_files.cc
+    restore/lfs_restore.cc
+    restore/rehearser.cc
+    restore/replay.cc
+    restore/restore.cc
+    restore/server_restore.cc
+    restore/trial.cc
+    storage/bucket.cc
+    storage/bucket_credentials.cc
+    storage/bucket_requests.cc
+    storage/cipher.cc
+    storage/folder.cc
+    write/archiver.cc
+    write/archiver_work.cc
+    write/contest.cc
+    write/expiry.cc
+    write/expiry_proof.cc
+    write/identity.cc
+    write/lfs_expiry.cc
+    write/lfs_writer.cc
+    write/pack_plan.cc
+    write/positions.cc
+    write/renew.cc
+    write/repository_writer.cc
+    write/server_writer.cc
+    write/standing.cc
+    write/tenure.cc
+  TESTS
+    format/archive_files_test.cc
+    format/contents_test.cc
+    format/lfs_copies_test.cc
+    format/removals_test.cc
+    format/segment_chain_test.cc
+    format/segment_test.cc
+    format/server_records_test.cc
+    format/timelines_test.cc
+    restore/rehearser_test.cc
+    restore/restore_test.cc
+    storage/bucket_test.cc
+    storage/cipher_test.cc
+    storage/folder_test.cc
+    write/archiver_test.cc
+    write/expiry_test.cc
+    write/tenure_test.cc
   TEST_DEPS env_testing git_testing
   DEPS base env http_client git objects txn access cluster
   PRIVATE_EXTERNAL fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto pugixml::pugixml)
 
-quorate_fuzzer(archive archive_files_fuzz.cc CORPUS archive_files
-  ONLY archive_files.cc cipher.cc segment.cc segment_chain.cc server_records.cc words.cc ../git/object/object_id.cc
+quorate_fuzzer(archive format/archive_files_fuzz.cc CORPUS archive_files
+  ONLY format/archive_files.cc storage/cipher.cc format/segment.cc format/segment_chain.cc format/server_records.cc format/words.cc ../git/object/object_id.cc
   LINK OpenSSL::Crypto)

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "archive/expiry.h"
-#include "archive/inventory.h"
+#include "archive/format/inventory.h"
+#include "archive/write/expiry.h"
 #include "cli/terminal.h"
 #include "env/posix/file_system.h"
 #include "server/config.h"

@@ -9,7 +9,7 @@
 #include <limits>
 #include <variant>
 
-#include "archive/expiry.h"
+#include "archive/write/expiry.h"
 #include "base/edit_distance.h"
 #include "http_client/url.h"
 #include "server/config_error.h"

@@ -10,7 +10,7 @@
 #include <optional>
 #include <utility>
 
-#include "archive/expiry.h"
+#include "archive/write/expiry.h"
 #include "server/local_node.h"
 
 namespace quorate::server {

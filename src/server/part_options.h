@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "archive/archive_files.h"
+#include "archive/format/archive_files.h"
 #include "base/host_port.h"
 #include "base/result.h"
 #include "cluster/node.h"

@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "archive/check_files.h"
-#include "archive/server_restore.h"
+#include "archive/restore/check_files.h"
+#include "archive/restore/server_restore.h"
 #include "cli/terminal.h"
 #include "server/local_node.h"
 #include "server/restore_mark.h"

@@ -18,8 +18,8 @@
 #include <string_view>
 #include <vector>
 
-#include "archive/archiver.h"
-#include "archive/rehearser.h"
+#include "archive/restore/rehearser.h"
+#include "archive/write/archiver.h"
 #include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/node.h"

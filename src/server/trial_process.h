@@ -1,4 +1,4 @@
-// Runs each trial restore (archive/trial.h) in a child process of this program, at low priority.
+// Runs each trial restore (archive/restore/trial.h) in a child process of this program, at low priority.
 //
 // A node ends its process after a failed write, and a large base takes much memory. In a child, neither can end the
 // server. The child reads its order from standard input, writes its result to standard output, and ends when its
@@ -10,8 +10,8 @@
 #include <string>
 #include <string_view>
 
-#include "archive/archive_files.h"
-#include "archive/trial.h"
+#include "archive/format/archive_files.h"
+#include "archive/restore/trial.h"
 #include "env/volume.h"
 
 namespace quorate::server {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "archive/archive_files.h"
+#include "archive/format/archive_files.h"
 #include "base/result.h"
 #include "cluster/node.h"
 #include "env/child.h"

@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include "archive/segment.h"
+#include "archive/format/segment.h"
 #include "base/check.h"
 #include "git/object/object_check.h"
 #include "git/object/parsed_object.h"

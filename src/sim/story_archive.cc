@@ -9,9 +9,9 @@
 #include <thread>
 #include <utility>
 
-#include "archive/check_files.h"
-#include "archive/folder.h"
-#include "archive/server_restore.h"
+#include "archive/restore/check_files.h"
+#include "archive/restore/server_restore.h"
+#include "archive/storage/folder.h"
 #include "sim/story_client.h"
 #include "sim/story_followers.h"
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "archive/archive_files.h"
-#include "archive/contents.h"
+#include "archive/format/archive_files.h"
+#include "archive/format/contents.h"
 #include "env/posix/file_system.h"
 #include "sim/story_place.h"
 

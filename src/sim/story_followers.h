@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "archive/archiver.h"
+#include "archive/write/archiver.h"
 #include "env/posix/thread_pool.h"
 #include "hooks/webhooks.h"
 #include "sim/story_archive.h"

@@ -15,10 +15,10 @@
 #include <utility>
 #include <vector>
 
-#include "archive/archiver.h"
-#include "archive/check_files.h"
-#include "archive/folder.h"
-#include "archive/server_restore.h"
+#include "archive/restore/check_files.h"
+#include "archive/restore/server_restore.h"
+#include "archive/storage/folder.h"
+#include "archive/write/archiver.h"
 #include "cluster/testing/world.h"
 #include "env/posix/child.h"
 #include "env/testing/temporary_folder.h"

@@ -1,4 +1,4 @@
-// ArchiveLink is what a node asks of its archiver, which starts later and stops earlier (archive/archiver.h).
+// ArchiveLink is what a node asks of its archiver, which starts later and stops earlier (archive/write/archiver.h).
 //
 // Safe from any thread.
 #pragma once

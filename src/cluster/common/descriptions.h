@@ -106,7 +106,7 @@ struct NodeLoad {
   bool replicas_can_move = false;
 };
 
-// How far the archive is behind (archive/archiver.h).
+// How far the archive is behind (archive/write/archiver.h).
 struct ArchiveDescription {
   std::uint64_t seconds = 0;  // Since the oldest change that is not in it; 0 if all are.
   // What could not be archived at the last attempt, and why.

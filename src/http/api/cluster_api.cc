@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "archive/trial_records.h"
+#include "archive/format/trial_records.h"
 #include "base/bytes.h"
 #include "base/host_port.h"
 #include "cluster/cluster_admin.h"

@@ -1,10 +1,10 @@
 #include "service/commands/archive_commands.h"
 
-#include "archive/expiry.h"
-#include "archive/identity.h"
-#include "archive/positions.h"
-#include "archive/renew.h"
-#include "archive/trial_records.h"
+#include "archive/format/trial_records.h"
+#include "archive/write/expiry.h"
+#include "archive/write/identity.h"
+#include "archive/write/positions.h"
+#include "archive/write/renew.h"
 #include "cluster/common/versions.h"
 
 namespace quorate::service {

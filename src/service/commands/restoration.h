@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "archive/restore.h"
+#include "archive/restore/restore.h"
 #include "base/result.h"
 #include "service/request_context.h"
 #include "service/services.h"

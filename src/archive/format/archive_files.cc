@@ -1,0 +1,155 @@
+#include "archive/format/archive_files.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "archive/format/words.h"
+#include "archive/storage/folder.h"
+
+namespace quorate::archive {
+namespace {
+
+constexpr std::string_view kMarker = "quorate-archive";
+// The formats. An encrypted archive has the fingerprint of its key.
+constexpr int kFormerPlain = 1;
+constexpr int kFormerEncrypted = 2;
+constexpr int kPlain = 3;
+constexpr int kEncrypted = 4;
+
+// Another attempt, or other credentials, may still read the file.
+bool IsAboutStorage(Code code) {
+  return code == Code::kUnavailable || code == Code::kInvalidArgument || code == Code::kCancelled;
+}
+
+}  // namespace
+
+Result<ArchiveFiles> ArchiveFiles::Open(const ArchivePlace& place, env::FileSystem& files,
+                                        std::string writer, std::stop_token cancelled) {
+  std::optional<Cipher> cipher;
+  if (!place.key_file.empty()) {
+    const std::string text = QUORATE_TRY(files.ReadFile(place.key_file));
+    Result<Cipher> read = Cipher::FromText(text);
+    if (!read) {
+      return std::move(read).error().Wrap(place.key_file);
+    }
+    cipher = *std::move(read);
+  }
+  if (IsBucket(place.target)) {
+    std::unique_ptr<Storage> bucket =
+        QUORATE_TRY(OpenBucket(place.target, place.bucket, files, std::move(cancelled)));
+    return ArchiveFiles(std::move(bucket), std::move(cipher));
+  }
+  if (place.target.find("://") != std::string::npos) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("{}: an archive is in a folder, or in a bucket (s3://BUCKET/PREFIX)",
+                             place.target));
+  }
+  return ArchiveFiles(
+      std::make_unique<Folder>(place.target, files, std::move(writer), std::move(cancelled)),
+      std::move(cipher));
+}
+
+Result<std::string> ArchiveFiles::ReadId() const {
+  const std::vector<ListedFile> names = QUORATE_TRY(List(""));
+  if (std::ranges::count(names, kMarker, &ListedFile::name) == 0) {
+    const bool empty = std::ranges::all_of(
+        names, [](const ListedFile& file) { return file.name == "lost+found"; });
+    return empty ? Result<std::string>("")
+                 : Error(Code::kInvalidArgument,
+                         fmt::format("{} has other files; a new archive needs an empty location",
+                                     address()));
+  }
+  std::string text;
+  QUORATE_TRY(storage_->Read(std::string(kMarker), [&text](std::string_view bytes) {
+    text += bytes;
+    return Ok();
+  }));
+  return CheckId(text);
+}
+
+Result<std::string> ArchiveFiles::CheckId(std::string_view text) const {
+  const auto fail = [this](std::string_view why) {
+    return Error(Code::kInvalidArgument, fmt::format("the archive in {} {}", address(), why));
+  };
+  const bool whole = text.ends_with('\n');
+  const std::vector<std::string_view> words = WordsOf(text.substr(0, text.size() - 1));
+  const int format = words.size() >= 4 ? ParseNumber<int>(words[2]).value_or(0) : 0;
+  const bool plain = words.size() == 4 && (format == kPlain || format == kFormerPlain);
+  const bool encrypted = words.size() == 5 && (format == kEncrypted || format == kFormerEncrypted);
+  if (!whole || !text.starts_with("quorate archive ") || (!plain && !encrypted)) {
+    return fail(
+        format > kEncrypted
+            ? "was written by a newer release"
+            : "has a damaged file quorate-archive; docs/formats/archive.md describes its one line");
+  }
+  if (encrypted && !cipher_) {
+    return fail("is encrypted: name the file with its key");
+  }
+  if (plain && cipher_) {
+    return fail("is not encrypted, and has no key; to encrypt, start a new archive");
+  }
+  std::string id(words[3]);
+  if (encrypted && words[4] != cipher_->Fingerprint(id)) {
+    return fail("has another key");
+  }
+  return id;
+}
+
+// Without encryption, so that somebody who lacks the key is told.
+Status ArchiveFiles::WriteId(const std::string& id, Format format) {
+  const bool former = format == Format::kFormer;
+  const std::string text =
+      cipher_ ? fmt::format("quorate archive {} {} {}\n", former ? kFormerEncrypted : kEncrypted,
+                            id, cipher_->Fingerprint(id))
+              : fmt::format("quorate archive {} {}\n", former ? kFormerPlain : kPlain, id);
+  return storage_->Write(std::string(kMarker),
+                         [&text](const Append& append) { return append(text); });
+}
+
+Status ArchiveFiles::Write(const std::string& name,
+                           const std::function<Status(const Append&)>& write) {
+  if (!cipher_) {
+    return storage_->Write(name, write);
+  }
+  return storage_->Write(name, [&](const Append& append) -> Status {
+    Cipher::Encryption encryption(*cipher_, name, append);
+    QUORATE_TRY(write([&encryption](std::string_view bytes) { return encryption.Write(bytes); }));
+    return encryption.Finish();
+  });
+}
+
+Status ArchiveFiles::Read(const std::string& name, const Append& sink) const {
+  Status taken;
+  const Append take = [&](std::string_view bytes) { return taken = sink(bytes); };
+  const auto read = [&]() -> Status {
+    if (!cipher_) {
+      return storage_->Read(name, take);
+    }
+    Cipher::Decryption decryption(*cipher_, name, take);
+    QUORATE_TRY(storage_->Read(
+        name, [&decryption](std::string_view bytes) { return decryption.Write(bytes); }));
+    return decryption.Finish();
+  };
+  Status done = read();
+  if (done || !taken || IsAboutStorage(done.error().code())) {
+    return done;
+  }
+  return Damaged(name,
+                 done.error().code() == Code::kNotFound ? "it is missing" : done.error().message());
+}
+
+Result<std::string> ArchiveFiles::Read(const std::string& name) const {
+  std::string text;
+  QUORATE_TRY(Read(name, [&text](std::string_view bytes) {
+    text += bytes;
+    return Ok();
+  }));
+  return text;
+}
+
+Error Damaged(std::string_view file, std::string_view what) {
+  return Error(Code::kCorruption, fmt::format("{}: {}", file, what));
+}
+
+}  // namespace quorate::archive

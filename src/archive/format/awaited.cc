@@ -1,0 +1,121 @@
+#include "archive/format/awaited.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "archive/write/positions.h"
+#include "archive/write/standing.h"
+#include "base/bytes.h"
+#include "cluster/node.h"
+
+namespace quorate::archive {
+namespace {
+
+constexpr std::string_view kAwaitedKeys = "awaited/";
+// The first segment of a new repository normally arrives earlier, and then costs no key.
+constexpr std::int64_t kOverdueMicros = 3'000'000;
+constexpr std::size_t kAwaitedAtOnce = 5000;
+
+std::string AwaitedKeyOf(PartitionId partition) {
+  return fmt::format("{}{}", kAwaitedKeys, partition.value);
+}
+
+// Of a repository without a position. Nothing: this node has no overdue change of it. A replica that cannot be read is
+// fenced, and must not hold up the manifest.
+std::optional<Awaited> FindOverdue(const cluster::Node& node, PartitionId partition,
+                                   std::int64_t now_unix_micros) {
+  const auto find = [&]() -> Result<std::optional<Awaited>> {
+    const cluster::StoredRepository stored = QUORATE_TRY(node.ReadStored(partition));
+    const std::optional<Lsn> first = QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, Lsn{}));
+    const auto stamp = first ? QUORATE_TRY(FindStamp(stored, *first)) : std::nullopt;
+    const auto info = QUORATE_TRY(stored.snapshot.FindRepository(stored.id));
+    if (!stamp || !info || stamp->time_unix_micros + kOverdueMicros > now_unix_micros) {
+      return std::optional<Awaited>();
+    }
+    const Lsn lfs_version = QUORATE_TRY(stored.snapshot.LfsVersion());
+    const Lsn last = std::max(info->ref_version, lfs_version);
+    const bool is_change = QUORATE_TRY(FindStamp(stored, last)).has_value();
+    return std::optional(Awaited{.cluster = HexEncode(node.cluster_id()),
+                                 .lsn = is_change ? last : stamp->lsn,
+                                 .first_unix_micros = stamp->time_unix_micros});
+  };
+  const Result<std::optional<Awaited>> found = find();
+  return found ? *found : std::nullopt;
+}
+
+Result<KeyValues> FindObsoleteAwaited(const cluster::Node& node, const txn::Snapshot& meta,
+                                      std::string_view archive) {
+  const std::string cluster = HexEncode(node.cluster_id());
+  KeyValues obsolete;
+  QUORATE_TRY(meta.ForEachKey(kAwaitedKeys, [&](std::string_view key, std::string_view value) {
+    const PartitionId partition{
+        ParseNumber<std::uint64_t>(key.substr(kAwaitedKeys.size())).value_or(0)};
+    const Awaited awaited = Awaited::Decode(value).value_or(Awaited());
+    const auto position = FindPosition(meta, partition, archive);
+    const bool has_arrived =
+        position && position->value_or(ArchivedPosition()).lsn() >= awaited.lsn;
+    if (has_arrived || awaited.cluster != cluster || !node.FindName(partition)) {
+      obsolete.emplace(key, std::nullopt);
+    }
+    return obsolete.size() < kAwaitedAtOnce;
+  }));
+  return obsolete;
+}
+
+}  // namespace
+
+std::string Awaited::Encode() const {
+  return fmt::format("{} {} {}", cluster, lsn.value, first_unix_micros);
+}
+
+std::optional<Awaited> Awaited::Decode(std::string_view text) {
+  const std::vector<std::string_view> words = WordsOf(text);
+  const auto entry = words.size() >= 3 ? ParseNumber<std::uint64_t>(words[1]) : std::nullopt;
+  const auto first = entry ? ParseNumber<std::int64_t>(words[2]) : std::nullopt;
+  if (!entry || !first) {
+    return std::nullopt;
+  }
+  return Awaited{.cluster = std::string(words[0]), .lsn = Lsn{*entry}, .first_unix_micros = *first};
+}
+
+std::optional<Awaited> FindAwaited(const ServerRecords& records, PartitionId partition) {
+  const auto found = records.find(AwaitedKeyOf(partition));
+  return found == records.end() ? std::nullopt : Awaited::Decode(found->second);
+}
+
+Status AddAwaited(const cluster::Node& node, std::string_view archive, std::int64_t now_unix_micros,
+                  ServerRecords& records) {
+  for (const cluster::RepositoryDescription& repository : QUORATE_TRY(node.ListRepositories())) {
+    const auto position = records.find(PositionKeyOf(repository.partition));
+    if ((position != records.end() && position->second.starts_with(archive)) ||
+        records.contains(AwaitedKeyOf(repository.partition))) {
+      continue;
+    }
+    if (const auto overdue = FindOverdue(node, repository.partition, now_unix_micros)) {
+      records[AwaitedKeyOf(repository.partition)] = overdue->Encode();
+    }
+  }
+  return Ok();
+}
+
+Status RecordAwaited(cluster::Node& node, std::string_view archive, std::int64_t now_unix_micros,
+                     const std::vector<PartitionId>& lagging, const std::stop_token& cancelled) {
+  const txn::Snapshot meta = QUORATE_TRY(node.meta().LocalSnapshot());
+  KeyValues values = node.meta().status().leading
+                         ? QUORATE_TRY(FindObsoleteAwaited(node, meta, archive))
+                         : KeyValues();
+  for (std::size_t i = 0; i < lagging.size() && values.size() < kAwaitedAtOnce; ++i) {
+    const std::string key = AwaitedKeyOf(lagging[i]);
+    if (QUORATE_TRY(FindPosition(meta, lagging[i], archive)) || QUORATE_TRY(meta.FindKey(key))) {
+      continue;
+    }
+    if (const auto overdue = FindOverdue(node, lagging[i], now_unix_micros)) {
+      values[key] = overdue->Encode();
+    }
+  }
+  return values.empty() ? Ok() : CommitKeys(node.meta(), values, cancelled);
+}
+
+}  // namespace quorate::archive

@@ -1,0 +1,46 @@
+// A repository without segments may be empty, or its segments may never have arrived. The key awaited/PARTITION of the
+// meta partition tells the two apart. It exists while the first changes of a repository are overdue, and the manifest
+// copies it. A restore that ends before that entry fails.
+//
+// Calls block.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "archive/format/server_records.h"
+#include "base/ids.h"
+#include "base/result.h"
+
+namespace quorate::cluster {
+class Node;
+}
+
+namespace quorate::archive {
+
+struct Awaited {
+  std::string
+      cluster{};  // Its id, in hexadecimal. A recovery makes a new one, and may lose the changes.
+  Lsn lsn{};      // The repository had a change at this entry.
+  std::int64_t first_unix_micros = 0;  // The time of its first change.
+
+  std::string Encode() const;
+  static std::optional<Awaited> Decode(std::string_view text);
+};
+
+std::optional<Awaited> FindAwaited(const ServerRecords& records, PartitionId partition);
+
+// Adds the keys of this node's replicas to a manifest. The first manifest of an archive precedes RecordAwaited().
+// `archive` is the archive's id; empty: it is not known yet.
+Status AddAwaited(const cluster::Node& node, std::string_view archive, std::int64_t now_unix_micros,
+                  ServerRecords& records);
+
+// Commits the keys of those among `lagging` that are overdue, and removes the keys that are obsolete.
+Status RecordAwaited(cluster::Node& node, std::string_view archive, std::int64_t now_unix_micros,
+                     const std::vector<PartitionId>& lagging, const std::stop_token& cancelled);
+
+}  // namespace quorate::archive

@@ -1,0 +1,76 @@
+// What an archive has at one moment, according to its manifest. Calls block, and fail like ArchiveFiles.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "archive/format/archive_files.h"
+#include "archive/format/awaited.h"
+#include "archive/format/segment.h"
+#include "archive/format/server_records.h"
+#include "archive/write/contest.h"
+#include "archive/write/positions.h"
+#include "base/digest.h"
+#include "base/result.h"
+#include "cluster/common/repository_identity.h"
+#include "git/object/object_id.h"
+
+namespace quorate::archive {
+
+// What is later is left out.
+struct Until {
+  std::int64_t unix_micros = kLatest;
+  Lsn lsn{std::numeric_limits<std::uint64_t>::max()};  // Of one repository.
+  // Of the manifest. A restore that is continued keeps the repositories with which it began.
+  std::int64_t manifest_unix_micros = kLatest;
+};
+
+struct ArchivedRepository {
+  std::string name{};
+  PartitionId partition{};
+  git::ObjectFormat format = git::ObjectFormat::kSha1;
+  std::string default_branch{};
+  cluster::RepositoryIdentity identity{};
+  std::optional<ArchivedPosition> position{};  // The archive must have at least this.
+  std::vector<git::ObjectId> purged{};         // Also later than the moment.
+  std::map<Sha256Digest, std::int64_t>
+      purged_lfs_files{};            // The same, with the time of the last purge.
+  std::optional<Contest> contest{};  // The last one that the manifests know.
+  std::string
+      displaced_from{};  // Not empty: another repository has this name, and `name` is a spare one.
+  std::optional<Awaited> awaited{};
+  bool is_unlisted = false;  // It is newer than all manifests.
+};
+
+struct Contents {
+  ServerState server;
+  std::vector<ArchivedRepository> repositories;  // In the order of names.
+  std::int64_t newest_unix_micros = 0;           // Of all files below server/.
+  std::int64_t rights_unix_micros = 0;  // Not 0: users and rights are those of this later time.
+};
+// With damage below server/, repositories are also found by the names in their segments. kNotFound: there is no archive, or the moment has expired.
+Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until);
+
+// Finds a repository by the name that it had at that moment, by a former name, or else by a name that it got later.
+// Null: there is none.
+Result<const ArchivedRepository*> FindByName(const ArchiveFiles& files, const Contents& contents,
+                                             const std::string& name);
+
+// Nothing: the key is none of a repository that clients can find.
+Result<std::optional<ArchivedRepository>> ParseRepository(const std::string& key,
+                                                          const std::string& value);
+
+// The segments of the timeline that was the repository's history at that time. None if it has none.
+Result<std::vector<SegmentName>> FindTimeline(const ArchiveFiles& files,
+                                              const ArchivedRepository& archived,
+                                              const Until& until);
+
+// kInvalidArgument: `until` is before the first change that the archive has of the repository, or names an entry that is not archived.
+Status CheckUntil(const ArchiveFiles& files, const ArchivedRepository& archived,
+                  const Until& until);
+
+}  // namespace quorate::archive

@@ -1,0 +1,124 @@
+#include "archive/format/contents.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "archive/testing/archive_fixture.h"
+
+namespace quorate::archive {
+namespace {
+
+// The repository "tool" is archived, and another one takes its name.
+class ReusedNameTest : public ArchiveFixture {
+ protected:
+  void SetUp() override {
+    ArchiveFixture::SetUp();
+    former_ = world_.Create("tool").value()->partition();
+    former_main_ = Push(*world_.Find("tool").value(), "former");
+    ArchiveAll();
+  }
+  void Reuse() {
+    ASSERT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
+    auto [done, created] = cluster::World::Promise<cluster::World::Found>();
+    cluster::CreateRepositoryOptions options;
+    options.name = "tool";
+    options.reuses_name = true;
+    world_.node->CreateRepository(std::move(options), std::move(done));
+    ASSERT_TRUE(created.get());
+    ASSERT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
+    later_main_ = Push(*world_.Find("tool").value(), "later");
+  }
+  // Renames the former repository while the archiver runs, and damages the manifest that says so.
+  void RenameAndDamageManifest() {
+    Start();
+    ASSERT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
+    ASSERT_TRUE(world_.Rename(former_, "legacy"));
+    ASSERT_TRUE(Eventually(
+        [&] { return ReadContents(files_, {})->repositories.front().name == "legacy"; }));
+    Damage(ListServerFiles(files_)->back());
+  }
+  void Damage(const ServerFileName& name) {
+    ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + name.path(), "rotten"));
+  }
+  static std::string Spare(PartitionId partition) {
+    return "tool.displaced-" + std::to_string(partition.value);
+  }
+
+  PartitionId former_;
+  git::ObjectId former_main_;
+  git::ObjectId later_main_;
+};
+
+TEST_F(ReusedNameTest, AMomentBetweenTwoManifestsHasBoth) {
+  ASSERT_TRUE(world_.Rename(former_, "legacy"));
+  Reuse();
+  const Until moment{.unix_micros = Now()};
+  const std::size_t next = ListServerFiles(files_)->size();
+  ArchiveAll();
+
+  ASSERT_EQ(Restore(moment).size(), 2U);
+  EXPECT_EQ(RestoredMain("legacy"), former_main_);
+  EXPECT_EQ(RestoredMain("tool"), later_main_);
+
+  Damage(ListServerFiles(files_)->at(next));
+  ASSERT_EQ(Restore(moment).size(), 2U);
+  EXPECT_EQ(RestoredMain(Spare(former_)), former_main_);
+  EXPECT_EQ(RestoredMain("tool"), later_main_);
+}
+
+TEST_F(ReusedNameTest, ADamagedManifestOfTheRenameLeavesASpareName) {
+  RenameAndDamageManifest();
+  Reuse();
+  Finish();
+
+  EXPECT_THAT(Restore().at(Spare(former_)).warnings,
+              ::testing::ElementsAre(::testing::HasSubstr("was named tool")));
+  EXPECT_EQ(RestoredMain(Spare(former_)), former_main_);
+  EXPECT_EQ(RestoredMain("tool"), later_main_);
+}
+
+TEST_F(ReusedNameTest, ASecondRenameMakesUpForTheDamagedOne) {
+  RenameAndDamageManifest();
+  ASSERT_TRUE(world_.Rename(former_, "yard"));
+  ASSERT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
+  Finish();
+
+  EXPECT_THAT(ReadContents(files_, {})->repositories,
+              ::testing::ElementsAre(::testing::Field(&ArchivedRepository::name, "yard")));
+}
+
+using NewestManifestTest = ArchiveFixture;
+
+TEST_F(NewestManifestTest, ALaterRepositoryIsFoundWithOldOrUnreadableChanges) {
+  ArchiveAll();
+  const std::size_t kept = ListServerFiles(files_)->size();
+  const Handle repository = world_.Create("a").value();
+  const PartitionId partition = repository->partition();
+  const git::ObjectId main = Push(*repository, "first");
+  ArchiveAll();
+  while (ListServerFiles(files_)->size() > kept) {
+    ASSERT_TRUE(files_.Remove(ListServerFiles(files_)->back().path()));
+  }
+  // As after `repo restore`.
+  Rewrite(partition, FilesOf(partition, ".changes").front(),
+          [](Segment& segment) { segment.changes.front().time_unix_micros = 1; });
+  ASSERT_EQ(Restore().size(), 1U);
+  EXPECT_EQ(RestoredMain("a"), main);
+
+  ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + FilesOf(partition, ".changes").front(), ""));
+  EXPECT_FALSE(Restore().at("unnamed-" + std::to_string(partition.value)).end);
+}
+
+TEST_F(NewestManifestTest, ADeletedRepositoryWithLaterFilesStaysDeleted) {
+  Push(*world_.Create("a").value(), "first");
+  world_.clock.ahead = std::chrono::seconds(30);
+  ArchiveAll();
+  world_.clock.ahead = std::chrono::seconds(0);
+  ASSERT_TRUE(world_.Delete("a"));
+  ArchiveAll();
+
+  EXPECT_THAT(ReadContents(files_, {})->repositories, ::testing::IsEmpty());
+}
+
+}  // namespace
+}  // namespace quorate::archive

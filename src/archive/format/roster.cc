@@ -1,0 +1,266 @@
+#include "archive/format/roster.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "archive/format/repository_files.h"
+#include "cluster/meta/catalog.h"
+
+namespace quorate::archive {
+namespace {
+
+using ByPartition = std::map<PartitionId, ArchivedRepository>;
+
+// After a damaged rename, `records` may also have the name of `before`. The other one is newer.
+Result<ByPartition> ParseRepositories(const ServerRecords& records,
+                                      const ByPartition& before = {}) {
+  ByPartition repositories;
+  for (const auto& [key, value] : records) {
+    if (const std::optional<ArchivedRepository> one = QUORATE_TRY(ParseRepository(key, value))) {
+      const auto former = before.find(one->partition);
+      if (!repositories.contains(one->partition) || former == before.end() ||
+          former->second.name != one->name) {
+        repositories.insert_or_assign(one->partition, *one);
+      }
+    }
+  }
+  return repositories;
+}
+
+ArchivedRepository RepositoryOf(PartitionId partition, const Segment& segment) {
+  return {.name = segment.repository,
+          .partition = partition,
+          .format = segment.format,
+          .default_branch = "refs/heads/main",
+          .identity = {.random = segment.id}};
+}
+
+class RosterReader {
+ public:
+  RosterReader(const ArchiveFiles& files, const ServerState& server, const Until& until)
+      : files_(files), server_(server), until_(until) {}
+
+  Result<std::vector<ArchivedRepository>> Run(const std::vector<ServerFileName>& manifests) {
+    const ServerRecords whole =
+        server_.whole_until == 0
+            ? ServerRecords()
+            : QUORATE_TRY(LoadServerState(files_, manifests, server_.whole_until)).records;
+    const ByPartition before_damage = QUORATE_TRY(ParseRepositories(whole));
+    AddAll(QUORATE_TRY(ParseRepositories(server_.records, before_damage)));
+    // Also the first one after a recovery.
+    const auto next = std::ranges::find(manifests, server_.last.path(), &ServerFileName::path) + 1;
+    if (next != manifests.end() && next->unix_micros <= until_.manifest_unix_micros) {
+      QUORATE_TRY(AddFromNextFile(*next));
+    }
+    if (!server_.damage.empty()) {
+      AddOverwritten(before_damage, whole);
+      AddAll(QUORATE_TRY(FindBySegments(server_.whole_until)));
+    }
+    QUORATE_TRY(next == manifests.end() ? AddNewerThanManifests(manifests) : Ok());
+    std::vector<ArchivedRepository> repositories;
+    repositories.reserve(by_name_.size());
+    for (auto& [name, repository] : by_name_) {
+      repositories.push_back(std::move(repository));
+    }
+    return repositories;
+  }
+
+ private:
+  // Of two with one name, the later one gets it.
+  void AddAll(const ByPartition& repositories) {
+    for (auto one = repositories.rbegin(); one != repositories.rend(); ++one) {
+      Add(one->second);
+    }
+  }
+
+  void Add(ArchivedRepository repository) {
+    if (by_name_.contains(repository.name)) {
+      repository.identity.first_name =
+          std::string(repository.identity.NameInSegments(repository.name));
+      repository.displaced_from = repository.name;
+      repository.name = SpareNameOf(repository);
+    }
+    partitions_.insert(repository.partition);
+    const std::string name = repository.name;
+    by_name_.emplace(name, std::move(repository));
+  }
+
+  // It stays in its folder, where the same grants apply, unless the name would get too long.
+  std::string SpareNameOf(const ArchivedRepository& repository) const {
+    constexpr std::size_t kStemBytesMax = 960;
+    const std::string stem = repository.name.size() <= kStemBytesMax ? repository.name + "." : "";
+    std::string name = fmt::format("{}displaced-{}", stem, repository.partition.value);
+    while (by_name_.contains(name)) {
+      name += "_";
+    }
+    return name;
+  }
+
+  // A manifest lists a repository a second after its creation, or much later if the archive was away.
+  Status AddFromNextFile(const ServerFileName& next) {
+    const ByPartition later = QUORATE_TRY(ReadLater(next));
+    std::vector<ArchivedRepository> displaced;
+    for (const auto& [partition, repository] : later) {
+      if (partitions_.contains(partition) || !QUORATE_TRY(HadFirstPush(repository))) {
+        continue;
+      }
+      if (auto holder = by_name_.extract(repository.name)) {
+        displaced.push_back(std::move(holder.mapped()));
+      }
+      Add(repository);
+    }
+    // One that the next file does not name was deleted, but perhaps only after the moment.
+    for (const ArchivedRepository& repository : displaced) {
+      const auto renamed = later.find(repository.partition);
+      const bool is_renamed =
+          renamed != later.end() && renamed->second.identity.random == repository.identity.random;
+      Add(is_renamed ? renamed->second : repository);
+    }
+    return Ok();
+  }
+
+  // The server ended before their manifest, or the newest manifests are lost. Partition numbers only rise.
+  Status AddNewerThanManifests(const std::vector<ServerFileName>& manifests) {
+    PartitionId highest{};
+    for (const auto& [key, value] : server_.records) {
+      if (key.starts_with(kRepositoryKeys)) {
+        const auto record = QUORATE_TRY(cluster::CatalogRecord::Decode(value));
+        highest = std::max(highest, record.partition);
+      }
+    }
+    ByPartition newer = QUORATE_TRY(FindBySegments(server_.last.unix_micros, highest));
+    for (auto& [partition, repository] : newer) {
+      if (QUORATE_TRY(HadFirstPush(repository))) {
+        repository.is_unlisted = true;
+        Add(std::move(repository));
+      }
+    }
+    for (const PartitionId partition : QUORATE_TRY(ListPartitions(files_))) {
+      if (partition > highest && !partitions_.contains(partition)) {
+        QUORATE_TRY(AddIfWrittenLater(partition, manifests));
+      }
+    }
+    return Ok();
+  }
+
+  // Judges by the names of its files, because its changes may be unreadable, or restored with their former times.
+  Status AddIfWrittenLater(PartitionId partition, const std::vector<ServerFileName>& manifests) {
+    const Timelines timelines = QUORATE_TRY(ListTimelines(files_, partition));
+    if (timelines.empty()) {
+      return Ok();
+    }
+    const std::vector<SegmentName>& names = timelines.rbegin()->second;
+    const std::int64_t begun = std::ranges::min(names, {}, &SegmentName::written).written;
+    if (begun < server_.last.unix_micros / 1'000'000 || begun > until_.unix_micros / 1'000'000 ||
+        QUORATE_TRY(WasListedLately(partition, manifests))) {
+      return Ok();
+    }
+    const Segment segment =
+        QUORATE_TRY(ReadAnySegment(files_, partition, names))
+            .value_or(Segment{.repository = fmt::format("unnamed-{}", partition.value)});
+    ArchivedRepository repository = RepositoryOf(partition, segment);
+    repository.is_unlisted = true;
+    Add(std::move(repository));
+    return Ok();
+  }
+
+  // Then it was deleted, or is of another history. Names have whole seconds, and the clocks of nodes differ.
+  Result<bool> WasListedLately(PartitionId partition,
+                               const std::vector<ServerFileName>& manifests) const {
+    constexpr std::int64_t kLatelyMicros = 60'000'000;
+    const std::int64_t from = server_.last.unix_micros - kLatelyMicros;
+    const ServerState before = QUORATE_TRY(LoadServerState(files_, manifests, from));
+    bool listed = QUORATE_TRY(ParseRepositories(before.records)).contains(partition);
+    for (auto name = manifests.rbegin(); !listed && name != manifests.rend(); ++name) {
+      const Result<ServerFile> file =
+          name->unix_micros > from ? ReadServerFile(files_, *name) : ServerFile();
+      ServerRecords records;
+      if (file) {
+        file->ApplyTo(records);
+      } else if (file.error().code() != Code::kCorruption) {
+        return file.error();
+      }
+      listed = records.contains(PositionKeyOf(partition)) ||
+               QUORATE_TRY(ParseRepositories(records)).contains(partition);
+    }
+    return listed;
+  }
+
+  Result<ByPartition> ReadLater(const ServerFileName& next) const {
+    const Result<ServerFile> file = ReadServerFile(files_, next);
+    if (!file) {
+      return file.error().code() == Code::kCorruption ? FindBySegments(server_.last.unix_micros)
+                                                      : file.error();
+    }
+    ServerRecords records;
+    file->ApplyTo(records);
+    return ParseRepositories(records);
+  }
+
+  // Between the manifest and the moment. A repository that a restore has made has changes that are older than itself.
+  Result<bool> HadFirstPush(const ArchivedRepository& repository) const {
+    const std::vector<SegmentName> names = QUORATE_TRY(FindTimeline(files_, repository, until_));
+    if (names.empty()) {
+      return false;
+    }
+    const Result<txn::CommittedChange> first = ReadFirstChange(files_, repository.partition, names);
+    if (!first) {
+      return first.error().code() == Code::kCorruption ? Result<bool>(false) : first.error();
+    }
+    return first->time_unix_micros <= until_.unix_micros &&
+           first->time_unix_micros >= server_.last.unix_micros;
+  }
+
+  // The damaged file may have renamed a repository whose name then went to another one. A deletion also removes the position.
+  void AddOverwritten(const ByPartition& before_damage, const ServerRecords& whole) {
+    for (const auto& [partition, repository] : before_damage) {
+      const std::string position = PositionKeyOf(partition);
+      const bool may_exist = server_.records.contains(position) ||
+                             (!whole.contains(position) && by_name_.contains(repository.name));
+      if (may_exist && !partitions_.contains(partition)) {
+        Add(repository);
+      }
+    }
+  }
+
+  // The unlisted repositories that have a position, or have changed since a time. The others were deleted.
+  Result<ByPartition> FindBySegments(std::int64_t since, PartitionId above = {}) const {
+    ByPartition found;
+    for (const PartitionId partition : QUORATE_TRY(ListPartitions(files_))) {
+      const Timelines timelines = partition <= above || partitions_.contains(partition)
+                                      ? Timelines()
+                                      : QUORATE_TRY(ListTimelines(files_, partition));
+      const std::optional<Segment> segment =
+          timelines.empty()
+              ? std::nullopt
+              : QUORATE_TRY(ReadAnySegment(files_, partition, timelines.rbegin()->second));
+      if (segment && (segment->changes.back().time_unix_micros >= since ||
+                      server_.records.contains(PositionKeyOf(partition)))) {
+        found[partition] = RepositoryOf(partition, *segment);
+      }
+    }
+    return found;
+  }
+
+  const ArchiveFiles& files_;
+  const ServerState& server_;
+  const Until& until_;
+  std::map<std::string, ArchivedRepository> by_name_;
+  std::set<PartitionId> partitions_;
+};
+
+}  // namespace
+
+Result<std::vector<ArchivedRepository>> ReadRoster(const ArchiveFiles& files,
+                                                   const std::vector<ServerFileName>& manifests,
+                                                   const ServerState& server, const Until& until) {
+  return RosterReader(files, server, until).Run(manifests);
+}
+
+}  // namespace quorate::archive

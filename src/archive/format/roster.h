@@ -1,0 +1,21 @@
+// Which repositories existed at one moment, and under which names. Calls block, and fail like ArchiveFiles.
+//
+// A repository is known by its partition. Where manifests are damaged or far apart, two may claim one name. One of them then
+// gets a spare name.
+#pragma once
+
+#include <vector>
+
+#include "archive/format/archive_files.h"
+#include "archive/format/contents.h"
+#include "archive/format/server_records.h"
+#include "base/result.h"
+
+namespace quorate::archive {
+
+// In the order of names, without positions and purges. `server` is the state that `manifests` have at `until`.
+Result<std::vector<ArchivedRepository>> ReadRoster(const ArchiveFiles& files,
+                                                   const std::vector<ServerFileName>& manifests,
+                                                   const ServerState& server, const Until& until);
+
+}  // namespace quorate::archive

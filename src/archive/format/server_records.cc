@@ -1,0 +1,228 @@
+#include "archive/format/server_records.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace quorate::archive {
+namespace {
+
+constexpr std::string_view kFormerServerLine = "quorate server 1";
+constexpr std::string_view kServerLine = "quorate server 2";
+
+using Names = std::vector<ServerFileName>;
+
+bool BelongsToNodes(std::string_view key) {
+  return key.starts_with("node/") || key == "next-partition" || key.starts_with("archive/") ||
+         key.starts_with("cluster/") || key.starts_with("members/") || key.starts_with("secret/");
+}
+
+bool ReadServerLine(const std::vector<std::string_view>& words, ServerFile& file) {
+  const auto first = words.size() >= 2 ? TextOfWord(words[1]) : std::nullopt;
+  const auto second = words.size() == 3 ? TextOfWord(words[2]) : std::nullopt;
+  if (!first || words.size() > 3 || (words.size() == 3 && !second)) {
+    return false;
+  }
+  if (words[0] == (second ? "set" : "remove")) {
+    file.changes[*first] = second;
+  } else if (words[0] == "follows" && second) {
+    file.follows = {.name = *first, .digest = *second};
+  } else if (words[0] == "cluster" && !second) {
+    file.cluster = *first;
+  } else if (const auto seconds = ParseNumber<std::int64_t>(*first);
+             words[0] == "keep" && seconds) {
+    file.keep_seconds = *seconds;
+  } else if (const auto term = ParseNumber<std::uint64_t>(*first); words[0] == "term" && term) {
+    file.begins_term = *term;
+  } else {
+    return false;
+  }
+  return true;
+}
+
+// The files of the timeline that was being written at a time.
+Names TimelineAt(const Names& names, std::int64_t unix_micros) {
+  std::uint32_t timeline = names.front().timeline;
+  for (std::size_t i = 1; i < names.size(); ++i) {
+    if (names[i].timeline != names[i - 1].timeline && names[i].unix_micros <= unix_micros) {
+      timeline = names[i].timeline;
+    }
+  }
+  Names own = names;
+  std::erase_if(own, [timeline](const ServerFileName& name) { return name.timeline != timeline; });
+  return own;
+}
+
+// Walks back from the file `at` to one with all keys. Goes round damage, because most keys do not depend on one file.
+Result<std::vector<ServerFile>> ReadBack(const ArchiveFiles& files, const Names& names,
+                                         std::size_t at, ServerState& state) {
+  std::vector<ServerFile> parts;
+  const auto note = [&](Error damage) {
+    state.damage.push_back(std::move(damage));
+    state.whole_until = at == 0 ? 0 : names[at - 1].unix_micros;
+  };
+  for (;; --at) {
+    state.first = names[at];
+    Result<ServerFile> file = ReadServerFile(files, names[at]);
+    if (!file && file.error().code() != Code::kCorruption) {
+      return std::move(file).error();
+    }
+    if (!file) {
+      note(std::move(file).error());
+    } else if (const ServerFile& part = parts.emplace_back(*std::move(file)); names[at].all) {
+      return parts;
+    } else if (part.is_manifest) {
+      // A former leader may have written a file in between.
+      std::size_t after = at;
+      while (after > 0 && names[after - 1].ToString() != part.follows.name) {
+        --after;
+      }
+      if (after == 0) {
+        note(Damaged("server/" + part.follows.name, "it is missing"));
+      }
+      at = after == 0 ? at : after;
+    } else if (at == 0) {
+      note(Damaged(names[at].path(), "the files before it are missing"));
+    }
+    if (at == 0) {
+      return parts;
+    }
+  }
+}
+
+}  // namespace
+
+Result<ServerRecords> ReadServerRecords(const txn::Snapshot& meta) {
+  ServerRecords records;
+  QUORATE_TRY(meta.ForEachKey("", [&records](std::string_view key, std::string_view value) {
+    if (!BelongsToNodes(key)) {
+      records.emplace_hint(records.end(), key, value);
+    }
+    return true;
+  }));
+  return records;
+}
+
+RecordChanges Difference(const ServerRecords& before, const ServerRecords& after) {
+  RecordChanges changes;
+  for (const auto& [key, value] : after) {
+    if (const auto old = before.find(key); old == before.end() || old->second != value) {
+      changes[key] = value;
+    }
+  }
+  for (const auto& [key, value] : before) {
+    if (!after.contains(key)) {
+      changes[key] = std::nullopt;
+    }
+  }
+  return changes;
+}
+
+std::string ServerFileName::ToString() const {
+  return fmt::format("{:020}-{:020}{}.{}", unix_micros, lsn.value,
+                     digest.empty() ? "" : fmt::format(".{}.{}", timeline, digest),
+                     all ? "all" : "changes");
+}
+
+std::optional<ServerFileName> ServerFileName::Parse(std::string_view text) {
+  const std::vector<std::string_view> parts = WordsOf(text, '.');
+  const std::vector<std::string_view> numbers = WordsOf(parts.front(), '-');
+  ServerFileName name{.unix_micros = ParseNumber<std::int64_t>(numbers.front()).value_or(0),
+                      .lsn = Lsn{ParseNumber<std::uint64_t>(numbers.back()).value_or(0)},
+                      .all = parts.back() == "all"};
+  if (parts.size() == 4) {
+    name.timeline = ParseNumber<std::uint32_t>(parts[1]).value_or(0);
+    name.digest = parts[2];
+  }
+  return name.ToString() == text ? std::optional(name) : std::nullopt;
+}
+
+void ServerFile::ApplyTo(ServerRecords& records) const {
+  for (const auto& [key, value] : changes) {
+    if (value) {
+      records[key] = *value;
+    } else {
+      records.erase(key);
+    }
+  }
+}
+
+bool IsOrderedBefore(const ServerFileName& one, const ServerFileName& other) {
+  return std::tie(one.timeline, one.lsn, one.unix_micros) <
+         std::tie(other.timeline, other.lsn, other.unix_micros);
+}
+
+Result<Names> ListServerFiles(const ArchiveFiles& files, std::int64_t from_unix_micros) {
+  Names names;
+  const std::string after = from_unix_micros > 0 ? fmt::format("{:020}", from_unix_micros) : "";
+  for (const ListedFile& file : QUORATE_TRY(files.ListAfter("server", after))) {
+    if (const auto name = ServerFileName::Parse(file.name);
+        name && name->unix_micros >= from_unix_micros) {
+      names.push_back(*name);
+    }
+  }
+  std::ranges::sort(names, IsOrderedBefore);
+  return names;
+}
+
+Result<ServerFile> ReadServerFile(const ArchiveFiles& files, const ServerFileName& name) {
+  const std::string bytes = QUORATE_TRY(files.Read(name.path()));
+  const Result<std::string_view> unsealed = Unseal(bytes);
+  if (!unsealed || (!name.digest.empty() && name.digest != DigestOfFile(bytes))) {
+    return Damaged(name.path(), "its bytes have changed");
+  }
+  std::string_view text = *unsealed;
+  const std::string_view first = TakeLine(text);
+  if (first != kServerLine && first != kFormerServerLine) {
+    return Error(Code::kInvalidArgument, name.path() + " was written by a newer release");
+  }
+  ServerFile file{.is_manifest = first == kServerLine};
+  while (!text.empty()) {
+    if (!ReadServerLine(WordsOf(TakeLine(text)), file)) {
+      return Damaged(name.path(), "a line cannot be read");
+    }
+  }
+  return file;
+}
+
+Result<ServerFileName> WriteServerFile(ArchiveFiles& files, ServerFileName name,
+                                       const ServerFile& file) {
+  std::string text = fmt::format("{}\n", file.is_manifest ? kServerLine : kFormerServerLine);
+  if (file.is_manifest) {
+    text += fmt::format("cluster {}\nfollows {} {}\nkeep {}\n", Word(file.cluster),
+                        Word(file.follows.name), Word(file.follows.digest), file.keep_seconds);
+    text += file.begins_term == 0 ? "" : fmt::format("term {}\n", file.begins_term);
+  }
+  for (const auto& [key, value] : file.changes) {
+    text += value ? fmt::format("set {} {}\n", Word(key), Word(*value))
+                  : fmt::format("remove {}\n", Word(key));
+  }
+  text = Seal(std::move(text));
+  name.digest = file.is_manifest ? DigestOfFile(text) : "";
+  QUORATE_TRY(files.Write(name.path(), text));
+  return name;
+}
+
+Result<ServerState> LoadServerState(const ArchiveFiles& files, const Names& names,
+                                    std::int64_t until_unix_micros) {
+  if (names.empty()) {
+    return Error(Code::kNotFound, fmt::format("{} has no archive yet", files.address()));
+  }
+  const Names own = TimelineAt(names, until_unix_micros);
+  std::size_t at = 0;
+  while (at + 1 < own.size() && own[at + 1].unix_micros <= until_unix_micros) {
+    ++at;
+  }
+  ServerState state{.last = own[at],
+                    .next = at + 1 < own.size() ? std::optional(own[at + 1]) : std::nullopt};
+  const std::vector<ServerFile> parts = QUORATE_TRY(ReadBack(files, own, at, state));
+  for (auto part = parts.rbegin(); part != parts.rend(); ++part) {
+    part->ApplyTo(state.records);
+    state.keep_seconds = part->keep_seconds;
+  }
+  return state;
+}
+
+}  // namespace quorate::archive

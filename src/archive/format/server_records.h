@@ -1,0 +1,90 @@
+// The keys of the meta partition in an archive: which repositories there are, who may use them, and how far each is
+// archived (positions.h). These files are the archive's manifest.
+//
+// Some files have all keys, the others what has changed since the file that they follow. docs/formats/archive.md.
+// Calls with `files` block, and fail like ArchiveFiles.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "archive/format/archive_files.h"
+#include "archive/format/words.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "txn/snapshot.h"
+
+namespace quorate::archive {
+
+inline constexpr std::int64_t kLatest = std::numeric_limits<std::int64_t>::max();
+inline constexpr std::string_view kRepositoryKeys = "repository/";
+// When its value changes, the leader of the meta partition writes a file with all keys.
+inline constexpr const char* kRewriteManifestKey = "archive/rewrite-manifest";
+
+using ServerRecords = std::map<std::string, std::string>;
+// The new value of each key that has changed; nothing: it was removed.
+using RecordChanges = std::map<std::string, std::optional<std::string>>;
+
+// Without those of nodes, which belong to one cluster.
+Result<ServerRecords> ReadServerRecords(const txn::Snapshot& meta);
+RecordChanges Difference(const ServerRecords& before, const ServerRecords& after);
+
+struct ServerFileName {
+  std::int64_t unix_micros = 0;  // When the keys had these values.
+  Lsn lsn{};
+  bool all = false;
+  std::uint32_t timeline = 1;
+  std::string digest{};  // Empty: the file has the former format.
+
+  std::string ToString() const;
+  std::string path() const { return "server/" + ToString(); }
+  static std::optional<ServerFileName> Parse(std::string_view text);
+};
+
+struct ServerFile {
+  RecordChanges changes{};
+  // The former format has none of the following.
+  bool is_manifest = false;
+  std::string cluster{};  // Its id. A recovery makes a new one.
+  Predecessor follows{};
+  std::int64_t keep_seconds = 0;  // The writer's retention time; 0: for ever.
+  std::uint64_t begins_term =
+      0;  // Not 0: the first file of a leader. The last ones of the leader before may be lacking.
+
+  void ApplyTo(ServerRecords& records) const;
+};
+
+// By timeline, and then in the order of their entries, because the clocks of leaders differ.
+bool IsOrderedBefore(const ServerFileName& one, const ServerFileName& other);
+// In that order, without the files before a time.
+Result<std::vector<ServerFileName>> ListServerFiles(const ArchiveFiles& files,
+                                                    std::int64_t from_unix_micros = 0);
+// kInvalidArgument: a newer release has written it.
+Result<ServerFile> ReadServerFile(const ArchiveFiles& files, const ServerFileName& name);
+// Returns the name with its digest.
+Result<ServerFileName> WriteServerFile(ArchiveFiles& files, ServerFileName name,
+                                       const ServerFile& file);
+
+// The keys at one moment.
+struct ServerState {
+  ServerRecords records{};
+  ServerFileName first{};  // The oldest and the newest file that it needs.
+  ServerFileName last{};
+  std::optional<ServerFileName> next{};  // Of the same timeline.
+  std::int64_t keep_seconds = 0;
+  // Files that are missing or damaged. Their changes are not in `records`.
+  std::vector<Error> damage{};
+  std::int64_t whole_until =
+      0;  // With damage: the time of the last file before it; 0 if there is none.
+};
+// Of the timeline that was being written at that time; before the archive began, its first state. kNotFound: there is none.
+Result<ServerState> LoadServerState(const ArchiveFiles& files,
+                                    const std::vector<ServerFileName>& names,
+                                    std::int64_t until_unix_micros);
+
+}  // namespace quorate::archive

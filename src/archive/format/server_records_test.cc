@@ -1,0 +1,96 @@
+#include "archive/format/server_records.h"
+
+#include <gtest/gtest.h>
+
+#include "archive/storage/folder.h"
+#include "env/posix/file_system.h"
+#include "env/testing/temporary_folder.h"
+
+namespace quorate::archive {
+namespace {
+
+class ServerRecordsTest : public ::testing::Test {
+ protected:
+  ServerFileName Write(std::uint64_t lsn, std::int64_t time, const ServerRecords* before,
+                       const ServerRecords& records) {
+    const ServerFile file{
+        .changes = Difference(before == nullptr ? ServerRecords() : *before, records),
+        .is_manifest = manifests_,
+        .follows = {.name = last_.ToString(), .digest = last_.digest}};
+    last_ =
+        WriteServerFile(
+            archive_,
+            {.unix_micros = time, .lsn = Lsn{lsn}, .all = before == nullptr, .timeline = timeline_},
+            file)
+            .value();
+    return last_;
+  }
+  Result<ServerState> LoadState(std::int64_t until) {
+    return LoadServerState(archive_, ListServerFiles(archive_).value(), until);
+  }
+  ServerRecords Load(std::int64_t until) { return LoadState(until).value().records; }
+
+  bool manifests_ = false;
+  std::uint32_t timeline_ = 1;
+  ServerFileName last_;
+  env::TemporaryFolder place_;
+  env::PosixFileSystem files_;
+  ArchiveFiles archive_{std::make_unique<Folder>(place_.path(), files_, "1")};
+};
+
+TEST_F(ServerRecordsTest, EachMomentHasWhatWasThereThen) {
+  const ServerRecords first = {{"user/ann", "1"}, {"user/bob", ""}};
+  const ServerRecords second = {{"user/ann", "2"}, {"user/c d%", std::string("\0\n", 2)}};
+  EXPECT_EQ(LoadState(1000).error().code(), Code::kNotFound);
+  Write(5, 100, nullptr, first);
+  Write(7, 200, &first, second);
+
+  EXPECT_EQ(Load(199), first);
+  EXPECT_EQ(Load(200), second);
+  EXPECT_EQ(Load(1), first) << "the archive began later";
+}
+
+// The clock of the first leader was ahead.
+TEST_F(ServerRecordsTest, TheEntriesDecideWhatIsNewer) {
+  const ServerRecords old = {{"user/gone", ""}};
+  Write(5, 100, nullptr, {});
+  Write(7, 500, nullptr, old);
+  Write(9, 300, nullptr, {{"user/new", ""}});
+
+  EXPECT_EQ(Load(1000), (ServerRecords{{"user/new", ""}}));
+  EXPECT_EQ(Load(400), ServerRecords());
+}
+
+TEST_F(ServerRecordsTest, AMomentHasTheTimelineOfItsTime) {
+  manifests_ = true;
+  Write(9, 100, nullptr, {{"user/lost", ""}});
+  timeline_ = 2;
+  Write(5, 200, nullptr, {{"user/new", ""}});
+
+  EXPECT_EQ(Load(kLatest), (ServerRecords{{"user/new", ""}}));
+  EXPECT_EQ(Load(199), (ServerRecords{{"user/lost", ""}}));
+}
+
+TEST_F(ServerRecordsTest, AFileThatIsMissingOrChangedIsNamed) {
+  manifests_ = true;
+  const ServerRecords first = {{"token/stolen", ""}};
+  const ServerRecords second;
+  Write(5, 100, nullptr, first);
+  const ServerFileName revocation = Write(6, 200, &first, second);
+  Write(7, 300, &second, {{"group/late", ""}});
+  EXPECT_TRUE(LoadState(kLatest)->damage.empty());
+
+  const std::string path = place_.path() + "/" + revocation.path();
+  ASSERT_TRUE(files_.WriteFile(path, Seal("quorate server 2\n")));
+  for (const char* const what : {": its bytes have changed", ": it is missing"}) {
+    const ServerState state = LoadState(kLatest).value();
+    ASSERT_EQ(state.damage.size(), 1U);
+    EXPECT_EQ(state.damage[0].message(), revocation.path() + what);
+    EXPECT_EQ(state.whole_until, 100);
+    EXPECT_TRUE(state.records.contains("group/late"));
+    ASSERT_TRUE(files_.RemoveAll(path));
+  }
+}
+
+}  // namespace
+}  // namespace quorate::archive

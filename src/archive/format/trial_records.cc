@@ -1,0 +1,109 @@
+#include "archive/format/trial_records.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "archive/format/words.h"
+#include "archive/write/positions.h"
+
+namespace quorate::archive {
+namespace {
+
+constexpr const char* kNotExpiredKey = "archive/not-expired";
+// In the order of Rehearsal::State.
+constexpr std::array<std::string_view, 4> kRehearsalStates = {"pending", "passed", "failed",
+                                                              "no-room"};
+
+}  // namespace
+
+std::string Rehearsal::Encode() const {
+  return fmt::format("{} {} {} {} {}", Word(archive),
+                     kRehearsalStates.at(static_cast<std::size_t>(state)), since, not_before,
+                     Word(reason));
+}
+
+std::optional<Rehearsal> Rehearsal::Decode(std::string_view text, std::string_view archive_id) {
+  const std::vector<std::string_view> words = WordsOf(text);
+  if (words.size() < 5 || words[0] != Word(archive_id)) {
+    return std::nullopt;
+  }
+  const auto* const found = std::ranges::find(kRehearsalStates, words[1]);
+  if (found == kRehearsalStates.end()) {
+    return std::nullopt;
+  }
+  return Rehearsal{.archive = std::string(archive_id),
+                   .state = static_cast<State>(found - kRehearsalStates.begin()),
+                   .since = ParseNumber<std::int64_t>(words[2]).value_or(0),
+                   .not_before = ParseNumber<std::int64_t>(words[3]).value_or(0),
+                   .reason = TextOfWord(words[4]).value_or("")};
+}
+
+std::string RehearsalKeyOf(PartitionId partition) {
+  return fmt::format("{}{}", kRehearsalKeys, partition.value);
+}
+
+Result<std::string> FindArchiveId(const txn::Snapshot& meta) {
+  const std::string text = QUORATE_TRY(meta.FindKey(cluster::kArchiveIdKey)).value_or("");
+  const std::vector<std::string_view> words = WordsOf(text);
+  return std::string(words.size() > 1 ? words[1] : "");
+}
+
+Result<std::optional<Rehearsal>> FindRehearsal(const txn::Snapshot& meta, PartitionId partition,
+                                               std::string_view archive) {
+  const std::optional<std::string> text = QUORATE_TRY(meta.FindKey(RehearsalKeyOf(partition)));
+  return Rehearsal::Decode(text.value_or(""), archive);
+}
+
+Status RehearseAgain(txn::TransactionManager& meta, PartitionId partition,
+                     const std::stop_token& cancelled) {
+  const txn::Snapshot snapshot = QUORATE_TRY(meta.LocalSnapshot());
+  const std::string archive = QUORATE_TRY(FindArchiveId(snapshot));
+  std::optional<Rehearsal> record = QUORATE_TRY(FindRehearsal(snapshot, partition, archive));
+  if (!record || record->state != Rehearsal::State::kFailed) {
+    return Ok();
+  }
+  record->not_before = 0;
+  return CommitKeys(meta, {{RehearsalKeyOf(partition), record->Encode()}}, cancelled);
+}
+
+Status RecordExpiry(txn::TransactionManager& meta, const Status& expired,
+                    const std::stop_token& cancelled) {
+  const std::optional<std::string> reason =
+      expired ? std::nullopt : std::optional(expired.error().message());
+  const txn::Snapshot snapshot = QUORATE_TRY(meta.LocalSnapshot());
+  return QUORATE_TRY(snapshot.FindKey(kNotExpiredKey)) == reason
+             ? Ok()
+             : CommitKeys(meta, {{kNotExpiredKey, reason}}, cancelled);
+}
+
+Result<TrialSummary> SummarizeTrials(cluster::Node& node, std::chrono::microseconds now_unix) {
+  using std::chrono::seconds;
+  const txn::Snapshot meta = QUORATE_TRY(node.meta().LocalSnapshot());
+  const std::string archive = QUORATE_TRY(FindArchiveId(meta));
+  const std::string interval = QUORATE_TRY(meta.FindKey(kRehearsalIntervalKey)).value_or("");
+  TrialSummary summary;
+  summary.interval =
+      seconds(ParseNumber<std::int64_t>(interval).value_or(kDefaultRehearsalInterval.count()));
+  summary.not_expired = QUORATE_TRY(meta.FindKey(kNotExpiredKey)).value_or("");
+  if (summary.interval.count() == 0) {
+    return summary;
+  }
+  const std::int64_t now = now_unix / seconds(1);
+  for (const cluster::RepositoryDescription& repository : QUORATE_TRY(node.ListRepositories())) {
+    const Rehearsal record = QUORATE_TRY(FindRehearsal(meta, repository.partition, archive))
+                                 .value_or(Rehearsal{.since = now});
+    summary.oldest = std::max(summary.oldest, seconds(now - record.since));
+    if (record.state == Rehearsal::State::kPending) {
+      ++summary.pending;
+    } else if (record.state == Rehearsal::State::kFailed) {
+      summary.failing.emplace_back(repository.name, record.reason);
+    } else if (record.state == Rehearsal::State::kNoRoom) {
+      summary.without_room.emplace_back(repository.name, record.reason);
+    }
+  }
+  return summary;
+}
+
+}  // namespace quorate::archive

@@ -1,0 +1,166 @@
+#include "archive/restore/lfs_restore.h"
+
+#include <fmt/format.h>
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/digest.h"
+#include "objects/lfs_store.h"
+#include "txn/snapshot.h"
+
+namespace quorate::archive {
+namespace {
+
+// The value of a lost key is the damage, or one of these reasons.
+constexpr std::string_view kNeverArchived = "removed before they were archived";
+constexpr std::string_view kWerePurged = "purged";
+
+std::string LostKeyOf(const Sha256Digest& id) {
+  return std::string(kLostKeys) + id.ToHex();
+}
+
+std::string WithOthers(const std::vector<std::string>& some) {
+  return some.size() == 1 ? some.front()
+                          : fmt::format("{}, and {} more", some.front(), some.size() - 1);
+}
+
+}  // namespace
+
+Status LfsRestore::Add(const Segment& segment, bool is_base, const txn::CommittedChange& change) {
+  QUORATE_TRY(is_base ? RemoveOthers(change) : Ok());
+  for (const txn::CommittedChange::LfsMove& move : change.lfs) {
+    QUORATE_TRY(Move(segment, change, move));
+  }
+  return Ok();
+}
+
+Status LfsRestore::RemoveOthers(const txn::CommittedChange& base) {
+  std::map<std::string, std::string> gone = deps_.replay.keys();
+  for (const txn::CommittedChange::LfsMove& move : base.lfs) {
+    gone.erase(move.key);
+  }
+  for (const auto& [key, value] : gone) {
+    QUORATE_TRY(deps_.replay.SetKey(base, key, std::nullopt));
+  }
+  return Ok();
+}
+
+Status LfsRestore::Move(const Segment& segment, const txn::CommittedChange& change,
+                        const txn::CommittedChange::LfsMove& move) {
+  Replay& replay = deps_.replay;
+  const std::optional<Sha256Digest> id = txn::IdOfLfsFileKey(move.key);
+  if (!id) {
+    return replay.SetKey(change, move.key, move.after);
+  }
+  QUORATE_TRY(replay.SetKey(change, LostKeyOf(*id), std::nullopt));
+  const std::optional<txn::LfsFile> file =
+      move.after ? std::optional(QUORATE_TRY(txn::ParseLfsFile(move.key, *move.after)))
+                 : std::nullopt;
+  if (!file || IsPurged(*file)) {
+    QUORATE_TRY(replay.SetKey(change, move.key, std::nullopt));
+    return file ? replay.SetKey(change, LostKeyOf(*id), std::string(kWerePurged)) : Ok();
+  }
+  if (replay.keys().contains(move.key)) {
+    return replay.SetKey(change, move.key, move.after);
+  }
+  // Another segment may have brought a file to the archive that this one lacks.
+  Result<Bytes> bytes = Fetch(*file);
+  if (bytes) {
+    return replay.SetKey(change, move.key, move.after, *std::move(bytes));
+  }
+  if (bytes.error().code() != Code::kCorruption) {
+    return bytes.error();
+  }
+  return replay.SetKey(change, LostKeyOf(*id),
+                       segment.lacking_lfs.contains(move.key) ? std::string(kNeverArchived)
+                                                              : bytes.error().message());
+}
+
+// A file that was uploaded again after its purge is wanted.
+bool LfsRestore::IsPurged(const txn::LfsFile& file) const {
+  const auto purge = deps_.archived.purged_lfs_files.find(file.id);
+  return purge != deps_.archived.purged_lfs_files.end() && file.added_unix_micros <= purge->second;
+}
+
+// Nearly every file has its first copy, so the folder is listed only if that fails.
+Result<LfsRestore::Bytes> LfsRestore::Fetch(const txn::LfsFile& file) {
+  if (Result<Bytes> linked = LinkFromOrigin(file)) {
+    return linked;
+  }
+  const LfsCopy first{.stem = deps_.files.StemOf(file.id)};
+  Result<Bytes> bytes = Receive(file, first);
+  if (bytes || bytes.error().code() != Code::kCorruption) {
+    return bytes;
+  }
+  for (const LfsCopy& copy : QUORATE_TRY(ListLfsCopies(deps_.files, LfsFolderOf(first.stem)))) {
+    if (copy.stem != first.stem || copy.number == first.number) {
+      continue;
+    }
+    if (Result<Bytes> other = Receive(file, copy);
+        other || other.error().code() != Code::kCorruption) {
+      return other;
+    }
+  }
+  return bytes;
+}
+
+Result<LfsRestore::Bytes> LfsRestore::LinkFromOrigin(const txn::LfsFile& file) const {
+  if (deps_.options.origin == nullptr ||
+      !QUORATE_TRY(txn::FindLfsFile(
+          QUORATE_TRY(deps_.options.origin->transactions().LocalSnapshot()), file.id))) {
+    return Error(Code::kNotFound, "no origin has the file");
+  }
+  git::LfsStore& store = deps_.repository.objects().lfs();
+  const git::LfsStore::Hold hold = store.HoldOne(file.id);
+  QUORATE_TRY(store.Link(deps_.options.origin->objects().lfs(), file.id));
+  return store.Adopt(file.id, file.size);
+}
+
+Result<LfsRestore::Bytes> LfsRestore::Receive(const txn::LfsFile& file, const LfsCopy& copy) {
+  // A refusal of the bytes is damage of the copy. A full disk is not.
+  const auto judged = [&copy](const Error& error) {
+    return error.code() == Code::kInvalidArgument ? Damaged(copy.path(), "its bytes have changed")
+                                                  : error;
+  };
+  const std::unique_ptr<git::LfsReceiver> receiver =
+      deps_.repository.objects().lfs().NewReceiver(file.id, file.size);
+  QUORATE_TRY(deps_.files.Read(copy.path(), [&](std::string_view piece) -> Status {
+    QUORATE_TRY(deps_.options.pace(piece.size()));
+    const Status written = receiver->Write(piece);
+    return written ? written : Status(judged(written.error()));
+  }));
+  Result<Bytes> bytes = receiver->Finish();
+  if (!bytes) {
+    return judged(bytes.error());
+  }
+  deps_.restored.packs_read.insert(copy.path());
+  return bytes;
+}
+
+Status LfsRestore::Report() const {
+  std::map<std::string, std::vector<std::string>> left_out;  // By the reason.
+  std::vector<std::string> damaged;
+  const std::map<std::string, std::string>& keys = deps_.replay.keys();
+  for (auto key = keys.lower_bound(std::string(kLostKeys));
+       key != keys.end() && key->first.starts_with(kLostKeys); ++key) {
+    const std::string id = key->first.substr(kLostKeys.size());
+    if (key->second == kNeverArchived || key->second == kWerePurged) {
+      left_out[key->second].push_back(id);
+    } else {
+      damaged.push_back(fmt::format("{}; only LFS files are lost: {}", key->second, id));
+    }
+  }
+  for (const auto& [reason, ids] : left_out) {
+    deps_.restored.warnings.push_back(
+        fmt::format("it lacks LFS files that were {}: {}", reason, WithOthers(ids)));
+  }
+  return damaged.empty() ? Ok() : Status(Error(Code::kCorruption, WithOthers(damaged)));
+}
+
+}  // namespace quorate::archive

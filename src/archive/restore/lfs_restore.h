@@ -1,0 +1,55 @@
+// LfsRestore passes the LFS files and locks of archived changes to a Replay, with the bytes of the files.
+//
+// A file that was purged, or whose bytes the archive lacks, does not end the restore. The key restore/lost/ID stands in
+// for it, so that a restore which is continued still reports it. One thread at a time; calls block.
+#pragma once
+
+#include <memory>
+
+#include "archive/format/archive_files.h"
+#include "archive/format/contents.h"
+#include "archive/format/lfs_copies.h"
+#include "archive/format/segment.h"
+#include "archive/restore/replay.h"
+#include "archive/restore/restore.h"
+#include "base/result.h"
+#include "cluster/common/repository.h"
+#include "objects/pack_installer.h"
+#include "txn/changes.h"
+#include "txn/lfs_records.h"
+
+namespace quorate::archive {
+
+class LfsRestore {
+ public:
+  // All outlive it.
+  struct Deps {
+    const ArchiveFiles& files;
+    const ArchivedRepository& archived;
+    cluster::Repository& repository;
+    const RestoreOptions& options;
+    Replay& replay;
+    Restored& restored;  // Gets the warnings, and the copies that were read.
+  };
+  explicit LfsRestore(const Deps& deps) : deps_(deps) {}
+
+  // Before Replay::Add() of the same change. A base replaces all files and locks.
+  Status Add(const Segment& segment, bool is_base, const txn::CommittedChange& change);
+  // After the last change. kCorruption: the state has a file whose copies are missing or damaged.
+  Status Report() const;
+
+ private:
+  using Bytes = std::unique_ptr<git::QuarantinedPack>;
+
+  Status RemoveOthers(const txn::CommittedChange& base);
+  Status Move(const Segment& segment, const txn::CommittedChange& change,
+              const txn::CommittedChange::LfsMove& move);
+  bool IsPurged(const txn::LfsFile& file) const;
+  Result<Bytes> Fetch(const txn::LfsFile& file);
+  Result<Bytes> LinkFromOrigin(const txn::LfsFile& file) const;
+  Result<Bytes> Receive(const txn::LfsFile& file, const LfsCopy& copy);
+
+  const Deps deps_;
+};
+
+}  // namespace quorate::archive

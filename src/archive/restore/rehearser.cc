@@ -1,0 +1,329 @@
+#include "archive/restore/rehearser.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <string>
+#include <utility>
+
+#include "archive/write/contest.h"
+#include "archive/write/identity.h"
+#include "archive/write/positions.h"
+#include "archive/write/standing.h"
+#include "txn/blocking.h"
+
+namespace quorate::archive {
+namespace {
+
+constexpr std::chrono::seconds kBetweenRehearsals(1);
+constexpr std::chrono::minutes kRecordsReadEvery(1);
+constexpr std::chrono::hours kFirstRehearsalAfter(1);  // An import has ended by then.
+constexpr std::chrono::hours kManifestServesFor(1);
+constexpr std::chrono::seconds kClaimLasts = std::chrono::hours(6);
+// After an attempt that did not pass. A large repository must not be downloaded again and again.
+constexpr std::chrono::seconds kRehearsalPauseMin = std::chrono::minutes(10);
+constexpr std::chrono::seconds kRehearsalPauseMax = std::chrono::days(1);
+constexpr int kPausePerRehearsal = 100;
+constexpr std::size_t kRehearsalRecordsAtOnce = 5000;
+
+bool HasReplicaOf(const cluster::Node& node, PartitionId partition) {
+  const Result<cluster::StoredRepository> stored = node.ReadStored(partition);
+  if (!stored) {
+    return false;
+  }
+  const auto info = stored->snapshot.FindRepository(stored->id);
+  return info && info->has_value();
+}
+
+std::uint32_t TimelineOfPosition(const std::optional<ArchivedPosition>& position) {
+  return position ? position->segment.timeline : 0;
+}
+
+}  // namespace
+
+Rehearser::Rehearser(ArchiveFiles files, Options options, Deps deps)
+    : files_(std::move(files)),
+      options_(options),
+      deps_(std::move(deps)),
+      keeping_(deps_.tasks),
+      rehearsing_(deps_.tasks) {
+}
+
+void Rehearser::Start() {
+  const bool is_on = options_.interval.count() > 0;
+  keeping_.Add(
+      "rehearsal_records",
+      {.period = is_on ? std::chrono::seconds(Scaled(kRecordsReadEvery)) : kRecordsReadEvery,
+       .first = {}},
+      [this] { return KeepRecords(); });
+  if (is_on) {
+    rehearsing_.Add("rehearsals", {.period = kBetweenRehearsals},
+                    [this] { return RehearseNext(); });
+  }
+  keeping_.Start();
+  rehearsing_.Start();
+}
+
+void Rehearser::Stop() {
+  rehearsing_.Stop();
+  keeping_.Stop();
+}
+
+std::int64_t Rehearser::Scaled(std::chrono::seconds pause) const {
+  return std::clamp(options_.interval / 4, std::chrono::seconds(1), pause).count();
+}
+
+Status Rehearser::KeepRecords() {
+  QUORATE_TRY(SetMetrics());  // First, because a commit may wait for a majority.
+  if (!deps_.node.meta().status().leading) {
+    return Ok();
+  }
+  QUORATE_TRY(options_.has_expiry ? Ok() : RecordExpiry(deps_.node.meta(), Ok(), deps_.cancelled));
+  return UpdateRecords();
+}
+
+Status Rehearser::UpdateRecords() {
+  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  const std::string archive = QUORATE_TRY(FindArchiveId(meta));
+  KeyValues values;
+  const std::optional<std::string> interval =
+      options_.interval == kDefaultRehearsalInterval
+          ? std::nullopt
+          : std::optional(std::to_string(options_.interval.count()));
+  if (QUORATE_TRY(meta.FindKey(kRehearsalIntervalKey)) != interval) {
+    values[kRehearsalIntervalKey] = interval;
+  }
+  QUORATE_TRY(meta.ForEachKey(kRehearsalKeys, [&](std::string_view key, std::string_view) {
+    const auto partition = ParseNumber<std::uint64_t>(key.substr(kRehearsalKeys.size()));
+    if (!deps_.node.FindName(PartitionId{partition.value_or(0)})) {
+      values.emplace(key, std::nullopt);
+    }
+    return values.size() < kRehearsalRecordsAtOnce;
+  }));
+  if (!archive.empty() && options_.interval.count() > 0) {
+    const Rehearsal first{
+        .archive = archive, .since = Now(), .not_before = Now() + Scaled(kFirstRehearsalAfter)};
+    for (const auto& repository : QUORATE_TRY(deps_.node.ListRepositories())) {
+      if (values.size() < kRehearsalRecordsAtOnce &&
+          !QUORATE_TRY(FindRehearsal(meta, repository.partition, archive))) {
+        values[RehearsalKeyOf(repository.partition)] = first.Encode();
+      }
+    }
+  }
+  return values.empty() ? Ok() : CommitKeys(deps_.node.meta(), values, deps_.cancelled);
+}
+
+Status Rehearser::SetMetrics() {
+  const TrialSummary summary =
+      QUORATE_TRY(SummarizeTrials(deps_.node, deps_.tasks.clock.WallUnix()));
+  const auto set = [this](const char* name, const char* help, auto value) {
+    deps_.tasks.metrics.GetGauge(name, help, {}).Set(static_cast<double>(value));
+  };
+  set("quorate_archive_rehearsal_interval_seconds",
+      "How often each repository is restored on trial; 0: never", summary.interval.count());
+  set("quorate_archive_oldest_rehearsal_seconds",
+      "The longest time for which a repository has not passed a rehearsal", summary.oldest.count());
+  set("quorate_archive_rehearsals_failing", "Repositories that have failed their last rehearsal",
+      summary.failing.size());
+  set("quorate_archive_rehearsals_without_room",
+      "Repositories that did not fit at their last rehearsal", summary.without_room.size());
+  set("quorate_archive_expiry_refused",
+      "1 if expiry keeps old files because it could not prove that the rest is whole",
+      summary.not_expired.empty() ? 0 : 1);
+  return Ok();
+}
+
+Status Rehearser::RehearseNext() {
+  if (std::abs(Now() - searched_at_) >= Scaled(kRecordsReadEvery)) {
+    searched_at_ = Now();
+    QUORATE_TRY(FindDue());
+  }
+  while (!due_.empty()) {
+    const PartitionId partition = due_.back();
+    due_.pop_back();
+    if (std::optional<Rehearsal> claimed = QUORATE_TRY(Claim(partition))) {
+      const std::int64_t begun = Now();
+      Status there = CheckTarget(claimed->archive);
+      const Status outcome = there ? Rehearse(partition, claimed->archive) : there;
+      there = there ? CheckTarget(claimed->archive) : there;
+      if (!there) {
+        due_.clear();
+        return Record(partition, *claimed, Error(Code::kUnavailable, there.error().message()),
+                      begun);
+      }
+      return Record(partition, *claimed, outcome, begun);
+    }
+  }
+  manifest_.clear();
+  return Ok();
+}
+
+Status Rehearser::FindDue() {
+  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  const std::string archive = QUORATE_TRY(FindArchiveId(meta));
+  // By the last attempt, so that repositories which keep failing starve no others.
+  std::vector<std::pair<std::int64_t, PartitionId>> due;
+  for (const auto& repository : QUORATE_TRY(deps_.node.ListRepositories())) {
+    const auto record = QUORATE_TRY(FindRehearsal(meta, repository.partition, archive));
+    if (record && IsDue(*record)) {
+      due.emplace_back(record->not_before, repository.partition);
+    }
+  }
+  std::ranges::sort(due, std::greater());
+  due_.clear();
+  for (const auto& [time, partition] : due) {
+    due_.push_back(partition);
+  }
+  return Ok();
+}
+
+bool Rehearser::IsDue(const Rehearsal& record) const {
+  const std::int64_t now = Now();
+  if (record.not_before > now) {
+    // No pause is so long, unless a clock was wrong or the interval was longer.
+    return record.not_before > now + 2 * std::min(kRehearsalPauseMax, options_.interval).count();
+  }
+  return record.state != Rehearsal::State::kPassed ||
+         record.since + options_.interval.count() <= now;
+}
+
+// Nothing: it is left to another node.
+Result<std::optional<Rehearsal>> Rehearser::Claim(PartitionId partition) {
+  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  const std::string archive = QUORATE_TRY(FindArchiveId(meta));
+  const std::string key = RehearsalKeyOf(partition);
+  const std::optional<std::string> before = QUORATE_TRY(meta.FindKey(key));
+  std::optional<Rehearsal> record = Rehearsal::Decode(before.value_or(""), archive);
+  if (!record || !IsDue(*record) || !HasReplicaOf(deps_.node, partition)) {
+    return std::optional<Rehearsal>();
+  }
+  record->not_before = Now() + std::min(kClaimLasts, options_.interval).count();
+  const Status claimed =
+      CommitKeys(deps_.node.meta(), {{key, record->Encode()}}, deps_.cancelled, {{key, before}});
+  if (!claimed && claimed.error().code() != Code::kConflict) {
+    return claimed.error();
+  }
+  return claimed ? record : std::nullopt;
+}
+
+// Without its mount, every file looks missing. During a contest, the archiver still replaces the other server's files.
+Status Rehearser::CheckTarget(const std::string& archive) const {
+  QUORATE_TRY(ArchiveIdentity::CheckIsOwn(files_, deps_.node));
+  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  if (!QUORATE_TRY(ReadWriters(meta, archive)).IsSettled(deps_.tasks.clock.WallUnix())) {
+    return Error(Code::kUnavailable, "a second writer may be using the archive");
+  }
+  return Ok();
+}
+
+// Fails like a Trial. It holds no snapshot during the trial, because that would keep purged bytes on the disk.
+Status Rehearser::Rehearse(PartitionId partition, const std::string& archive) {
+  std::optional<ArchivedPosition> position;
+  {
+    const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+    position = QUORATE_TRY(FindPosition(meta, partition, archive));
+  }
+  const Lsn archived = QUORATE_TRY(FindArchivedEntry(partition, position));
+  TrialRequest request;
+  request.repository = QUORATE_TRY(FindInManifest(partition, position));
+  const TrialReport report = QUORATE_TRY(deps_.trial(request));
+  if (report.last < archived) {
+    return Error(Code::kCorruption,
+                 fmt::format("the restore ends at entry {}, but entry {} was archived",
+                             report.last.value, archived.value));
+  }
+  const cluster::StoredRepository live = QUORATE_TRY(deps_.node.ReadStored(partition));
+  if (live.snapshot.lsn() < report.last) {
+    return Error(Code::kUnavailable, "the replica of this node is behind the archive");
+  }
+  return CompareStates(
+      report.state, QUORATE_TRY(DigestOfState(live.snapshot, live.id, report.last)), report.last);
+}
+
+// The entry that the restore must reach. Fails while the archiver has yet to write this replica's history.
+Result<Lsn> Rehearser::FindArchivedEntry(PartitionId partition,
+                                         const std::optional<ArchivedPosition>& position) const {
+  const cluster::StoredRepository live = QUORATE_TRY(deps_.node.ReadStored(partition));
+  if (position) {
+    const auto own = QUORATE_TRY(FindStamp(live, position->lsn()));
+    if (own && own->transaction_id == position->transaction_id) {
+      return position->lsn();
+    }
+  } else if (!QUORATE_TRY(live.snapshot.FindChangeAfter(live.id, Lsn{}))) {
+    return Lsn{};
+  }
+  return Error(Code::kUnavailable,
+               "the archive has no position in the history of this replica yet");
+}
+
+// A real restore has only the manifest, so the rehearsal takes nothing from the directory.
+Result<ArchivedRepository> Rehearser::FindInManifest(
+    PartitionId partition, const std::optional<ArchivedPosition>& position) {
+  const auto find = [&] {
+    return std::ranges::find_if(manifest_, [&](const ArchivedRepository& one) {
+      return one.partition == partition &&
+             TimelineOfPosition(one.position) == TimelineOfPosition(position) &&
+             (!one.awaited || (position && position->lsn() >= one.awaited->lsn));
+    });
+  };
+  if (find() == manifest_.end() ||
+      std::abs(Now() - manifest_read_at_) >= Scaled(kManifestServesFor)) {
+    manifest_ = QUORATE_TRY(ReadManifest(position.has_value()));
+    manifest_read_at_ = Now();
+  }
+  if (const auto found = find(); found != manifest_.end()) {
+    return *found;
+  }
+  // The manifest follows the position. If it never does, the archiver and the age of the rehearsal report that.
+  return Error(Code::kUnavailable, "the manifest lacks the repository or its present timeline");
+}
+
+// Damage fails this rehearsal. The next one finds a new manifest.
+Result<std::vector<ArchivedRepository>> Rehearser::ReadManifest(bool must_exist) {
+  Result<Contents> contents = ReadContents(files_, {});
+  if (contents && contents->server.damage.empty()) {
+    return std::move(contents->repositories);
+  }
+  if (!contents && (contents.error().code() != Code::kNotFound || !must_exist)) {
+    return contents.error();
+  }
+  const std::string now = std::to_string(deps_.tasks.clock.WallUnix().count());
+  QUORATE_TRY(CommitKeys(deps_.node.meta(), {{kRewriteManifestKey, now}}, deps_.cancelled));
+  return contents ? contents->server.damage.front()
+                  : Damaged("server/", "all manifests are missing");
+}
+
+Status Rehearser::Record(PartitionId partition, Rehearsal record, const Status& outcome,
+                         std::int64_t begun) {
+  const std::optional<std::string> name = deps_.node.FindName(partition);
+  if (!name || deps_.cancelled.stop_requested()) {
+    return Ok();
+  }
+  env::Logger& logger = deps_.tasks.logger;
+  const std::chrono::seconds pause(kPausePerRehearsal * (Now() - begun));
+  record.not_before = Now() + Scaled(std::clamp(pause, kRehearsalPauseMin, kRehearsalPauseMax));
+  if (outcome) {
+    logger.Info("restore rehearsed", {{"repository", *name}});
+    record = {.archive = record.archive,
+              .state = Rehearsal::State::kPassed,
+              .since = begun,
+              .not_before = begun};
+  } else if (const Error& error = outcome.error(); error.code() == Code::kCorruption) {
+    logger.Fail("rehearsal failed", {{"repository", *name}, {"reason", error.message()}});
+    record.state = Rehearsal::State::kFailed;
+    record.reason = error.message();
+  } else {
+    logger.Warn("rehearsal postponed", {{"repository", *name}, {"reason", error.message()}});
+    // Only a rehearsal that passes ends a failure.
+    if (error.code() == Code::kResourceExhausted && record.state != Rehearsal::State::kFailed) {
+      record.state = Rehearsal::State::kNoRoom;
+      record.reason = error.message();
+    }
+  }
+  QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), deps_.cancelled));  // It has the claim.
+  return CommitKeys(deps_.node.meta(), {{RehearsalKeyOf(partition), record.Encode()}},
+                    deps_.cancelled);
+}
+
+}  // namespace quorate::archive

@@ -1,0 +1,83 @@
+// Rehearser restores every repository from the archive on trial, once in an interval, and compares the result with the
+// state that the server had at that entry.
+//
+// The leader of the meta partition gives each repository a record (trial_records.h). Any node with a replica may claim
+// one that is due, and rehearses one at a time. It reads only its store, so a sleeping repository sleeps on. If the node
+// dies, its claim lapses. Two rehearsals of one repository cost time, and do no harm.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <stop_token>
+#include <vector>
+
+#include "archive/format/archive_files.h"
+#include "archive/format/contents.h"
+#include "archive/format/trial_records.h"
+#include "archive/restore/trial.h"
+#include "cluster/common/periodic_tasks.h"
+#include "cluster/node.h"
+
+namespace quorate::archive {
+
+class Rehearser {
+ public:
+  static constexpr int kThreads = 2;
+
+  struct Options {
+    std::chrono::seconds interval = kDefaultRehearsalInterval;  // 0: there are no rehearsals.
+    bool has_expiry = false;  // Otherwise the last verdict of expiry is obsolete.
+  };
+  // All references outlive it.
+  struct Deps {
+    cluster::Node& node;
+    Trial trial;
+    cluster::PeriodicTasks::Deps tasks;  // Its pool may block.
+    std::stop_token cancelled;
+  };
+  Rehearser(ArchiveFiles files, Options options, Deps deps);
+
+  void Start();
+  // Blocks. The caller requests `cancelled` first.
+  void Stop();
+
+  // The two tasks that Start() schedules. Each blocks, and runs on one thread at a time.
+  // Sets the metrics. On the leader of the meta partition it also adds and removes records.
+  Status KeepRecords();
+  // Rehearses one repository, if any is due.
+  Status RehearseNext();
+
+ private:
+  Status UpdateRecords();
+  Status SetMetrics();
+  Status FindDue();
+  bool IsDue(const Rehearsal& record) const;
+  Result<std::optional<Rehearsal>> Claim(PartitionId partition);
+  Status CheckTarget(const std::string& archive) const;
+  Status Rehearse(PartitionId partition, const std::string& archive);
+  Result<Lsn> FindArchivedEntry(PartitionId partition,
+                                const std::optional<ArchivedPosition>& position) const;
+  Result<ArchivedRepository> FindInManifest(PartitionId partition,
+                                            const std::optional<ArchivedPosition>& position);
+  Result<std::vector<ArchivedRepository>> ReadManifest(bool must_exist);
+  Status Record(PartitionId partition, Rehearsal record, const Status& outcome, std::int64_t begun);
+
+  std::int64_t Now() const { return deps_.tasks.clock.WallUnix() / std::chrono::seconds(1); }
+  // A pause in seconds, shortened for a short interval.
+  std::int64_t Scaled(std::chrono::seconds pause) const;
+
+  const ArchiveFiles files_;
+  const Options options_;
+  const Deps deps_;
+  cluster::PeriodicTasks keeping_;
+  cluster::PeriodicTasks rehearsing_;
+
+  // Of RehearseNext().
+  std::vector<PartitionId> due_;  // The most urgent one last.
+  std::int64_t searched_at_ = 0;
+  std::vector<ArchivedRepository> manifest_;  // Reading it may take a thousand requests.
+  std::int64_t manifest_read_at_ = 0;
+};
+
+}  // namespace quorate::archive

@@ -1,0 +1,189 @@
+#include "archive/restore/rehearser.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "archive/testing/archive_fixture.h"
+
+namespace quorate::archive {
+namespace {
+
+using std::chrono::days;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::Pair;
+
+class RehearserTest : public OneRepositoryFixture {
+ protected:
+  void SetUp() override {
+    OneRepositoryFixture::SetUp();
+    main_ = Push(*repository_, "first");
+    Configure("true");
+    ArchiveAll();
+    RunOn(0);
+  }
+  void Configure(const std::string& value) {
+    Commit(*repository_, [&](txn::Transaction& transaction) {
+      return transaction.StageConfig(repository_->id(), "receive.denyDeletes", std::nullopt,
+                                     {value});
+    });
+  }
+  // With a new Rehearser, as after a restart, until nothing is due.
+  TrialSummary RunOn(int day, const Rehearser::Options& options = {}) {
+    world_.clock.ahead = days(day);
+    const auto counted = [this](const TrialRequest& request) {
+      ++trials_;
+      return trial_(request);
+    };
+    Rehearser rehearser(ArchiveFiles(std::make_unique<Folder>(target_, world_.files)), options,
+                        {.node = *world_.node,
+                         .trial = counted,
+                         .tasks = world_.env().TasksOn(pool_),
+                         .cancelled = {}});
+    EXPECT_TRUE(rehearser.KeepRecords());
+    for (int before = -1; before != trials_;) {
+      before = trials_;
+      EXPECT_TRUE(rehearser.RehearseNext());
+    }
+    EXPECT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
+    return SummarizeTrials(*world_.node, world_.clock.WallUnix()).value();
+  }
+  void FailTrials(Code code) {
+    trial_ = [code](const TrialRequest&) { return Error(code, "as told"); };
+  }
+
+  git::ObjectId main_;
+  Trial trial_ = NewTrial();
+  int trials_ = 0;
+};
+
+TEST_F(RehearserTest, EachRepositoryPassesOnceInAnIntervalAndSleepsOn) {
+  Fork("a", "fork", main_);
+  ASSERT_TRUE(world_.Create("empty"));
+  ArchiveAll();
+  repository_.reset();
+  world_.Close();
+  ASSERT_TRUE(world_.Open());
+  EXPECT_EQ(RunOn(0).pending, 3U);
+
+  EXPECT_EQ(RunOn(1).pending, 0U);
+  EXPECT_EQ(std::chrono::floor<days>(RunOn(30).oldest), days(29));
+  EXPECT_EQ(trials_, 3);
+  EXPECT_LT(RunOn(32).oldest, days(1));
+  EXPECT_EQ(world_.logger.Count("restore rehearsed"), 6);
+  EXPECT_EQ(world_.node->FindOpenRepository("a"), nullptr);
+}
+
+TEST_F(RehearserTest, AShorterIntervalAppliesAtOnce) {
+  EXPECT_EQ(RunOn(0, {.interval = std::chrono::minutes(10)}).pending, 0U);
+}
+
+TEST_F(RehearserTest, ChangesAfterTheArchivedEntryAreNoDifference) {
+  Push(*repository_, "third", {Push(*repository_, "second", {main_})});
+  Push(*repository_, "new", {}, "refs/heads/new");
+  Configure("false");
+  RunOn(1);
+  EXPECT_EQ(world_.logger.Count("restore rehearsed"), 1);
+}
+
+TEST_F(RehearserTest, AnArchiveThatAgreesOnlyWithItselfFails) {
+  const PartitionId partition = repository_->partition();
+  Rewrite(partition, FilesOf(partition, ".changes").back(),
+          [](Segment& segment) { segment.changes.back().configs.back().after = {"false"}; });
+  EXPECT_THAT(RunOn(1).failing, ElementsAre(Pair("a", HasSubstr("settings differ"))));
+
+  Rewrite(partition, FilesOf(partition, ".changes").back(), [](Segment& segment) {
+    segment.changes.front().moves.clear();
+    segment.refs_digest = Sha256("").ToHex();
+  });
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_THAT(RunOn(2).failing, ElementsAre(Pair("a", HasSubstr("references differ"))));
+}
+
+TEST_F(RehearserTest, OnlyAPassEndsAFailure) {
+  FailTrials(Code::kUnavailable);
+  EXPECT_EQ(RunOn(1).pending, 1U);
+  FailTrials(Code::kResourceExhausted);
+  EXPECT_THAT(RunOn(2).without_room, ElementsAre(Pair("a", "as told")));
+  int day = 2;
+  for (const Code code : {Code::kCorruption, Code::kUnavailable, Code::kResourceExhausted}) {
+    FailTrials(code);
+    const TrialSummary summary = RunOn(++day);
+    EXPECT_EQ(summary.failing.size(), 1U);
+    EXPECT_GE(summary.oldest, days(day));
+  }
+
+  trial_ = NewTrial();
+  EXPECT_EQ(RunOn(day).failing.size(), 1U) << "it pauses";
+  ASSERT_TRUE(RehearseAgain(world_.node->meta(), repository_->partition(), {}));
+  ASSERT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
+  EXPECT_THAT(RunOn(day).failing, IsEmpty());
+}
+
+TEST_F(RehearserTest, ALostMountIsNoVerdict) {
+  trial_ = [this](const TrialRequest&) {
+    std::filesystem::rename(target_, target_ + ".away");
+    return Damaged("a file", "it is missing");
+  };
+  EXPECT_EQ(RunOn(1).pending, 1U);
+  EXPECT_EQ(trials_, 1);
+}
+
+TEST_F(RehearserTest, AContestIsNoVerdict) {
+  const auto record = [this](Contest::State state) {
+    const Contest contest{.state = state, .from = Now(), .until = Now()};
+    EXPECT_TRUE(
+        CommitKeys(world_.node->meta(), {{ContestKeyOf(*files_.ReadId()), contest.Encode()}}, {}));
+  };
+  trial_ = [&](const TrialRequest&) {
+    record(Contest::State::kOpen);
+    return Damaged("a file", "it is missing");
+  };
+  EXPECT_EQ(RunOn(1).pending, 1U);
+  EXPECT_EQ(RunOn(2).pending, 1U);
+  EXPECT_EQ(trials_, 1);
+
+  record(Contest::State::kOver);
+  FailTrials(Code::kCorruption);
+  EXPECT_EQ(RunOn(3).failing.size(), 1U);
+}
+
+TEST_F(RehearserTest, LostManifestsAreAFailure) {
+  std::filesystem::remove_all(target_ + "/server");
+  EXPECT_THAT(RunOn(1).failing, ElementsAre(Pair("a", HasSubstr("manifests are missing"))));
+}
+
+TEST_F(RehearserTest, ADamagedManifestIsReplaced) {
+  world_.clock.ahead = days(1);
+  Start();
+  ASSERT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
+  ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + ListServerFiles(files_)->back().path(), "x"));
+  EXPECT_EQ(RunOn(1).failing.size(), 1U);
+  Finish();
+  EXPECT_THAT(RunOn(2).failing, IsEmpty());
+}
+
+TEST_F(RehearserTest, AManifestThatLagsIsNoVerdict) {
+  const PartitionId partition = repository_->partition();
+  ArchivedPosition position =
+      ReadContents(files_, {})->repositories.front().position.value_or(ArchivedPosition());
+  ++position.segment.timeline;
+  ASSERT_TRUE(RecordPositions(world_.node->meta(), {{partition, position}}, {}));
+  ASSERT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
+  EXPECT_EQ(RunOn(1).pending, 1U);
+  EXPECT_EQ(world_.logger.Count("rehearsal postponed"), 1);
+}
+
+TEST_F(RehearserTest, ARecordGoesWithItsRepository) {
+  const std::string key = RehearsalKeyOf(repository_->partition());
+  ASSERT_TRUE(world_.node->meta().LocalSnapshot()->FindKey(key).value());
+  repository_.reset();
+  ASSERT_TRUE(world_.Delete("a"));
+  RunOn(1);
+  EXPECT_FALSE(world_.node->meta().LocalSnapshot()->FindKey(key).value());
+}
+
+}  // namespace
+
+}  // namespace quorate::archive

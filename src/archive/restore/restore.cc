@@ -1,0 +1,464 @@
+#include "archive/restore/restore.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <limits>
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "archive/format/repository_files.h"
+#include "archive/format/segment_chain.h"
+#include "archive/format/timelines.h"
+#include "archive/restore/lfs_restore.h"
+#include "archive/restore/replay.h"
+#include "cluster/common/versions.h"
+#include "cluster/partition/partition.h"
+#include "objects/accepted_pack.h"
+#include "txn/blocking.h"
+
+namespace quorate::archive {
+namespace {
+
+using Pack = std::unique_ptr<git::QuarantinedPack>;
+
+// Has the path of a segment after which the references were wrong. A restore that is continued must not pass it.
+constexpr std::string_view kMismatchKey = "restore/mismatch";
+
+Error MismatchIn(std::string_view segment) {
+  return Damaged(segment, "the references do not match the archived digest");
+}
+
+bool MayPass(Code code, const cluster::Node& node) {
+  switch (code) {
+    case Code::kUnavailable:
+    case Code::kResourceExhausted:
+    case Code::kCancelled:
+    case Code::kDeadlineExceeded:
+    case Code::kNotLeader:
+    case Code::kOutcomeUnknown:
+      return true;
+    case Code::kConflict:  // A change of leader ends a batch in this way, too.
+      return node.DescribeNodes().size() > 1;
+    default:
+      return false;
+  }
+}
+
+// A refusal of a pack's contents is damage of its file. A full disk is not.
+Error AsDamage(const std::string& file, const Error& error) {
+  const bool is_refusal = error.code() == Code::kInvalidArgument || error.code() == Code::kNotFound;
+  return is_refusal ? Damaged(file, error.message()) : error;
+}
+
+class Restorer {
+ public:
+  Restorer(const ArchiveFiles& files, const ArchivedRepository& archived,
+           const RestoreOptions& options, cluster::Node& node, cluster::Repository& repository)
+      : files_(files),
+        archived_(archived),
+        options_(options),
+        node_(node),
+        repository_(repository),
+        replay_(repository, {.keeps_times = node.version_in_use() >= cluster::kVersionOfManifests,
+                             .consumers = options.with_consumers && archived.position
+                                              ? archived.position->consumers
+                                              : std::map<std::string, Lsn>()}),
+        lfs_({.files = files,
+              .archived = archived,
+              .repository = repository,
+              .options = options,
+              .replay = replay_,
+              .restored = restored_}) {}
+
+  Restored Run() {
+    if (!archived_.displaced_from.empty()) {
+      restored_.warnings.push_back(
+          fmt::format("it was named {} like another repository, and the archive does not say which "
+                      "one was renamed or deleted",
+                      archived_.displaced_from));
+    }
+    if (archived_.is_unlisted) {
+      restored_.warnings.emplace_back(
+          "it is newer than the newest manifest, so its default branch may be wrong, and later "
+          "changes of names and rights are missing");
+    }
+    restored_.end = ApplyAndFinish();
+    if (!restored_.end && restored_.end.error().code() == Code::kNotFound && !has_expired_) {
+      restored_.end = Error(Code::kInternal, restored_.end.error().message());
+    }
+    restored_.changes = replay_.progress().changes;
+    restored_.last = replay_.progress().last;
+    restored_.unix_micros = replay_.progress().unix_micros;
+    return std::move(restored_);
+  }
+
+ private:
+  // A segment whose files were read, and that can be committed.
+  struct Prepared {
+    Segment segment;
+    Pack pack;
+  };
+
+  Lsn at() const { return replay_.progress().last; }
+  std::string PathOf(const SegmentName& name) const {
+    return FolderOf(archived_.partition) + name.ToString();
+  }
+  bool IsLater(const txn::CommittedChange& change) const {
+    return change.time_unix_micros > options_.until.unix_micros || change.lsn > options_.until.lsn;
+  }
+
+  Status ApplyAndFinish() {
+    // Meanwhile the repository has objects that no reference needs yet.
+    QUORATE_TRY(Mark(cluster::kRestoreKey, "1"));
+    Status applied = ApplyAll();
+    if (!applied && applied.error().code() != Code::kCorruption && !has_expired_) {
+      if (!IsLasting(applied.error(), files_, options_, node_)) {
+        return applied;
+      }
+      applied = Error(Code::kCorruption, applied.error().message());
+      static_cast<void>(replay_.Flush());  // Keeps the changes before the one that has failed.
+      QUORATE_TRY(replay_.Load());
+    }
+    // An incomplete repository is served too, so it must not have purged objects either.
+    QUORATE_TRY(replay_.AddLastConsumers());
+    QUORATE_TRY(replay_.Flush());
+    if (options_.is_trial) {
+      const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
+      restored_.state = QUORATE_TRY(DigestOfRestored(snapshot, repository_.id()));
+    }
+    QUORATE_TRY(Mark(cluster::kRestoreKey, std::nullopt));
+    QUORATE_TRY(RemoveObjects());
+    const Status files = lfs_.Report();
+    QUORATE_TRY(applied ? files : applied);
+    return options_.is_trial ? CheckResult() : Ok();
+  }
+
+  // The closure rule has held for each pack. This is the second witness, and it also follows the purges.
+  Status CheckResult() {
+    const cluster::CheckReport report = QUORATE_TRY(node_.Check(repository_, {}));
+    const std::vector<git::Damage>& damages = report.replicas.front().found.damages;
+    return damages.empty()
+               ? Ok()
+               : Status(Error(Code::kCorruption,
+                              fmt::format("the restored repository is damaged: {}: {}",
+                                          damages.front().name, damages.front().reason)));
+  }
+
+  Status Mark(std::string_view key, std::optional<std::string> value) {
+    QUORATE_TRY(txn::AwaitSnapshot(repository_.transactions()));
+    txn::TransactionOptions options;
+    options.actor = "quorate";
+    txn::Transaction transaction =
+        QUORATE_TRY(repository_.transactions().Begin(std::move(options)));
+    QUORATE_TRY(transaction.StageKey(std::string(key), std::nullopt, std::move(value)));
+    QUORATE_TRY(txn::AwaitCommit(repository_.transactions(), std::move(transaction)));
+    return Ok();
+  }
+
+  Status Resume() {
+    QUORATE_TRY(replay_.Load());
+    const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
+    const std::optional<std::string> mismatch = QUORATE_TRY(snapshot.FindKey(kMismatchKey));
+    return mismatch ? Status(MismatchIn(*mismatch)) : Ok();
+  }
+
+  Status ApplyAll() {
+    QUORATE_TRY(Resume());
+    const ChosenTimeline chosen =
+        options_.segments.empty() ? QUORATE_TRY(ChooseTimeline(files_, archived_, options_.until))
+                                  : ChosenTimeline{.segments = options_.segments};
+    const std::vector<SegmentName>& names = chosen.segments;
+    const std::uint32_t timeline = names.empty() ? 0 : names.front().timeline;
+    if (replay_.progress().timeline != 0 && replay_.progress().timeline != timeline) {
+      return Error(
+          Code::kInvalidArgument,
+          fmt::format(
+              "{} has begun a new timeline since this restore began; start the restore again",
+              archived_.name));
+    }
+    const Routes routes(names);
+    while (!ended_ && at() < routes.last()) {
+      QUORATE_TRY(ApplyNext(routes.From(at())));
+      options_.on_step(fmt::format("{}: {} pushes\r", archived_.name, replay_.progress().changes));
+    }
+    if (!replay_.lacking().empty() || left_out_) {
+      const std::size_t count = replay_.lacking().size();
+      const std::string refs = count == 0   ? "a reference has"
+                               : count == 1 ? replay_.lacking().front() + " has"
+                                            : fmt::format("{} references have", count);
+      restored_.warnings.push_back(
+          fmt::format("{} an earlier value than at entry {}: the objects were removed before they "
+                      "were archived",
+                      refs, at().value));
+    }
+    ended_ = ended_ || chosen.ends_at_moment;
+    if (chosen.unfinished != 0 && !ended_) {
+      return Damaged(FolderOf(archived_.partition),
+                     fmt::format("timeline {} is unfinished, so later changes may be missing",
+                                 chosen.unfinished));
+    }
+    // The manifest knows of files of which the folder has no trace.
+    const std::optional<ArchivedPosition>& position = archived_.position;
+    if (position && !ended_ &&
+        std::pair(timeline, at()) < std::pair(position->segment.timeline, position->lsn())) {
+      return Damaged(PathOf(position->segment), "it is missing");
+    }
+    return ended_ ? Ok() : CheckNothingFollows();
+  }
+
+  // After the last change that the archive has: whether it shows that the repository had more.
+  Status CheckNothingFollows() const {
+    const std::optional<Awaited>& awaited = archived_.awaited;
+    if (awaited && at() < std::min(awaited->lsn, options_.until.lsn) &&
+        awaited->first_unix_micros <= options_.until.unix_micros) {
+      return Damaged(
+          FolderOf(archived_.partition),
+          fmt::format(
+              "the changes after {} have not reached the archive; the repository was at entry {}",
+              at().value, awaited->lsn.value));
+    }
+    // Pruning and purges spare what a reference names. So its objects were lost, or its next move is missing.
+    if (const std::vector<std::string> lacking = replay_.lacking(); !lacking.empty()) {
+      return Damaged(
+          FolderOf(archived_.partition),
+          fmt::format("the objects of the last value of {} are missing", lacking.front()));
+    }
+    return Ok();
+  }
+
+  // Applies the best segment that goes on from here, or another one if that is damaged.
+  Status ApplyNext(const std::vector<SegmentName>& next) {
+    std::optional<Error> damage;
+    const auto is_segment = [](const SegmentName& name) { return !name.is_base(); };
+    if (std::ranges::none_of(next, is_segment) && (at() != Lsn{} || next.empty())) {
+      damage = Damaged(FolderOf(archived_.partition),
+                       fmt::format("the changes after {} are missing", at().value));
+    }
+    std::vector<SegmentName> too_long;
+    for (std::size_t i = 0; i < next.size() + too_long.size(); ++i) {
+      const bool is_second_try = i >= next.size();
+      const SegmentName name = is_second_try ? too_long[i - next.size()] : next[i];
+      Result<Segment> segment = ReadOwn(name);
+      // A shorter one does not have the objects of so many later pushes.
+      const auto is_shorter = [&name](const SegmentName& other) {
+        return !other.is_base() && other.range.last < name.range.last;
+      };
+      if (segment && !is_second_try && IsLater(segment->changes.back()) &&
+          (name.is_base() ||
+           std::any_of(next.begin() + static_cast<std::ptrdiff_t>(i), next.end(), is_shorter))) {
+        if (!name.is_base()) {
+          too_long.push_back(name);
+        }
+        continue;
+      }
+      Result<Prepared> prepared = segment ? Prepare(name, *std::move(segment)) : segment.error();
+      if (prepared) {
+        if (damage) {
+          restored_.warnings.push_back(fmt::format(
+              "other files made up for {}{}", damage->message(),
+              name.is_base() ? "; the changes before the next base are not in its log" : ""));
+        }
+        return Commit(name, *prepared);
+      }
+      if (prepared.error().code() != Code::kCorruption) {
+        return prepared.error();
+      }
+      damage = damage.value_or(prepared.error());
+    }
+    has_expired_ = !damage;
+    return damage.value_or(Error(Code::kNotFound, "that moment has expired"));
+  }
+
+  Result<Segment> ReadOwn(const SegmentName& name) const {
+    Segment segment = QUORATE_TRY(ReadSegment(files_, archived_.partition, name)).segment;
+    if (!segment.IsOf(archived_.name, archived_.identity) || segment.format != archived_.format) {
+      return Damaged(PathOf(name), "it belongs to another repository");
+    }
+    return segment;
+  }
+
+  // A fork that was made from its restored origin has the shared objects already.
+  Result<Prepared> Prepare(const SegmentName& name, Segment segment) {
+    const auto is_applied = [this](const txn::CommittedChange& change) {
+      return change.lsn <= at();
+    };
+    std::erase_if(segment.changes, is_applied);
+    if (IsLater(segment.changes.front())) {
+      return Prepared{.segment = std::move(segment), .pack = nullptr};
+    }
+    if (!segment.shared.empty()) {  // Git reads the objects of SHA-256, and needs its directory.
+      QUORATE_TRY(repository_.objects().PrepareForGit());
+    }
+    for (const git::ObjectId& id : segment.shared) {
+      if (!QUORATE_TRY(repository_.objects().Contains(id))) {
+        QUORATE_TRY(AddShared(segment.needs));
+        break;
+      }
+    }
+    Prepared prepared{.segment = std::move(segment), .pack = nullptr};
+    prepared.pack = QUORATE_TRY(ReadObjects(name, prepared.segment));
+    return prepared;
+  }
+
+  Status AddShared(const std::vector<SharedPack>& needs) {
+    for (const SharedPack& needed : needs) {
+      const std::unique_ptr<git::PackReceiver> receiver =
+          git::NewReceiverOfAccepted(repository_.objects());
+      Pack pack = QUORATE_TRY(Receive(needed, *receiver));
+      QUORATE_TRY(pack->Persist());
+      QUORATE_TRY(replay_.AddPack(std::move(pack)));
+      QUORATE_TRY(replay_.Flush());
+    }
+    return Ok();
+  }
+
+  Result<Pack> Receive(const SharedPack& file, git::PackReceiver& receiver) {
+    QUORATE_TRY(ReadPack(files_, file, [&](std::string_view piece) -> Status {
+      QUORATE_TRY(options_.pace(piece.size()));
+      const Status written = receiver.Write(piece);
+      return written ? written : Status(AsDamage(file.path, written.error()));
+    }));
+    restored_.packs_read.insert(file.path);
+    Result<Pack> pack = receiver.Finish();
+    return pack ? std::move(pack) : Result<Pack>(AsDamage(file.path, pack.error()));
+  }
+
+  // Returns the pack, if any. Gives the values of `segment` what annotated tags name, which an archive does not repeat.
+  Result<Pack> ReadObjects(const SegmentName& name, Segment& segment) {
+    const std::unique_ptr<git::PackReceiver> receiver =
+        segment.pack_file.empty() ? nullptr : git::NewReceiverOfAccepted(repository_.objects());
+    Pack pack = receiver == nullptr
+                    ? nullptr
+                    : QUORATE_TRY(Receive(PackOf(archived_.partition, segment), *receiver));
+    for (txn::CommittedChange& change : segment.changes) {
+      for (txn::CommittedChange::Move& move : change.moves) {
+        if (!move.after || !move.after->symref.empty() || !segment.Has(move.after)) {
+          continue;
+        }
+        const git::ObjectId& id = move.after->id;
+        const Result<git::PackReceiver::Target> target =
+            receiver == nullptr ? repository_.objects().Resolve(id) : receiver->Resolve(id);
+        if (!target) {
+          return target.error().code() == Code::kNotFound
+                     ? Damaged(PathOf(name), fmt::format("object {} is missing", id.ToHex()))
+                     : target.error();
+        }
+        move.after->peeled = target->peeled;
+      }
+    }
+    // Last, because the pack moves to a place where the receiver does not find it.
+    QUORATE_TRY(pack == nullptr ? Ok() : pack->Persist());
+    return pack;
+  }
+
+  Status Commit(const SegmentName& name, Prepared& prepared) {
+    for (const txn::CommittedChange& change : prepared.segment.changes) {
+      if (IsLater(change)) {
+        ended_ = true;
+        return replay_.Flush();
+      }
+      // As the former format does.
+      left_out_ = change.moves.empty() && change.configs.empty() && change.lfs.empty();
+      QUORATE_TRY(change.lfs.empty() ? Ok() : node_.RequireVersion(cluster::kVersionOfMovingIn));
+      QUORATE_TRY(lfs_.Add(prepared.segment, name.is_base(), change));
+      QUORATE_TRY(replay_.Add(prepared.segment, name, change, prepared.pack));
+    }
+    QUORATE_TRY(replay_.Flush());
+    if (prepared.segment.refs_digest.empty()) {
+      return Ok();
+    }
+    left_out_ = false;
+    const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
+    if (QUORATE_TRY(DigestOfRefs(snapshot, repository_.id())) != prepared.segment.refs_digest) {
+      QUORATE_TRY(Mark(kMismatchKey, PathOf(name)));
+      return MismatchIn(PathOf(name));
+    }
+    restored_.compared = at();
+    return Ok();
+  }
+
+  Status RemoveObjects() {
+    // The packs of its origin have objects that no reader of the fork may fetch. All that its own history names stays.
+    if (HasOthersPacks()) {
+      QUORATE_TRY(
+          node_.Prune(repository_, {.grace = std::chrono::years(50), .without_archive = true}));
+    }
+    for (std::vector<git::ObjectId> purged = archived_.purged; !purged.empty();) {
+      const cluster::PurgeReport report =
+          QUORATE_TRY(node_.Purge(repository_, purged, {}, [](std::string_view) {}));
+      if (report.removed.still_reached.empty()) {
+        break;
+      }
+      for (const git::ObjectId& id : report.removed.still_reached) {
+        // It keeps an LFS file, which is here only if it was uploaded again.
+        if (const auto pointer = report.removed.reached_pointers.find(id);
+            pointer != report.removed.reached_pointers.end()) {
+          std::erase_if(purged, [&pointer](const git::ObjectId& one) {
+            return one.ToHex() == pointer->second.ToHex();
+          });
+          continue;
+        }
+        restored_.warnings.push_back(fmt::format(
+            "object {} was purged, but a reference needs it at this moment", id.ToHex()));
+        std::erase(purged, id);
+      }
+    }
+    return Ok();
+  }
+
+  // Also if the manifest is damaged, and does not say that this is a fork.
+  bool HasOthersPacks() const {
+    const auto is_others = [this](const std::string& path) {
+      return path.ends_with(".pack") && !path.starts_with(FolderOf(archived_.partition));
+    };
+    return archived_.identity.forked_from != PartitionId{} ||
+           std::ranges::any_of(restored_.packs_read, is_others);
+  }
+
+  const ArchiveFiles& files_;
+  const ArchivedRepository& archived_;
+  const RestoreOptions& options_;
+  cluster::Node& node_;
+  cluster::Repository& repository_;
+  Replay replay_;
+  Restored restored_;
+  LfsRestore lfs_;
+  bool has_expired_ = false;
+  bool ended_ = false;
+  bool left_out_ = false;  // The last change had values that its writer left out.
+};
+
+}  // namespace
+
+bool IsLasting(const Error& error, const ArchiveFiles& files, const RestoreOptions& options,
+               const cluster::Node& node) {
+  if (MayPass(error.code(), node) && !options.gives_up) {
+    return false;
+  }
+  // Expired credentials, a lost mount and a full disk are faults of no repository.
+  const Result<std::string> id = files.ReadId();
+  return id && !id->empty() && node.CheckWritable();
+}
+
+Restored RestoreRepository(const ArchiveFiles& files, const ArchivedRepository& archived,
+                           const RestoreOptions& options, cluster::Node& node,
+                           cluster::Repository& repository) {
+  Restored restored;
+  restored.end = options.skip(Lsn{std::numeric_limits<std::uint64_t>::max()});
+  if (!restored.end) {
+    return restored;
+  }
+  restored = Restorer(files, archived, options, node, repository).Run();
+  const Result<txn::Snapshot> now = txn::AwaitSnapshot(repository.transactions());
+  const Status told = now ? options.skip(now->lsn()) : Status(now.error());
+  if (!told && restored.end) {
+    restored.end = told;
+  }
+  return restored;
+}
+
+}  // namespace quorate::archive

@@ -1,0 +1,65 @@
+// Brings one repository back from an archive, as it was after some push. Calls block.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "archive/format/archive_files.h"
+#include "archive/format/contents.h"
+#include "archive/format/state_digest.h"
+#include "base/result.h"
+#include "cluster/node.h"
+
+namespace quorate::archive {
+
+struct RestoreOptions {
+  Until until{};
+  bool with_consumers =
+      false;  // A copy beside the original gets none, because nothing would read from it.
+  // Of a fork: its restored origin, whose LFS files it shares on the disk. It outlives the restore.
+  cluster::Repository* origin = nullptr;
+  // Tells the followers of the repository, such as webhooks, that the entries up to `upto` are no news.
+  std::function<Status(Lsn upto)> skip = [](Lsn) { return Ok(); };
+  std::function<void(std::string_view)> on_step = [](std::string_view) {
+  };  // Gets lines for people.
+  // Also an error that may pass ends the repository, so that the others can be served.
+  bool gives_up = false;
+  // The result is thrown away (trial.h). Git then checks its packs and their connectivity, and its LFS files are hashed.
+  bool is_trial = false;
+  // Only these segments of one timeline are used. Empty: all that the archive has.
+  std::vector<SegmentName> segments{};
+  // Precedes the writing of each piece of a pack or LFS file. It may wait, and its error ends the restore.
+  std::function<Status(std::size_t bytes)> pace = [](std::size_t) { return Ok(); };
+};
+
+struct Restored {
+  std::size_t changes = 0;
+  Lsn last{};  // In the repository that was archived.
+  std::int64_t unix_micros = 0;
+  // Why it ended before `until`. What precedes is restored.
+  //   kCorruption   the archive is damaged, or has something that cannot be restored. A damaged LFS file ends nothing
+  //   kNotFound     that moment has expired
+  // After another error the restore may be repeated, and goes on.
+  Status end{};
+  std::vector<std::string> warnings{};  // Sentences without the repository's name.
+  std::set<std::string> packs_read{};   // With the copies of LFS files. Their digests were right.
+  Lsn compared{};       // The last entry after which the references had the archived digest.
+  StateDigest state{};  // Only of a trial.
+};
+
+// Whether an error is a fault of one repository, which another attempt would meet again.
+bool IsLasting(const Error& error, const ArchiveFiles& files, const RestoreOptions& options,
+               const cluster::Node& node);
+
+// Fills a new repository of `node` with what an archived one had, and repeats its purges. Every file that it reads is
+// verified, and so are the references at the end of a segment.
+Restored RestoreRepository(const ArchiveFiles& files, const ArchivedRepository& archived,
+                           const RestoreOptions& options, cluster::Node& node,
+                           cluster::Repository& repository);
+
+}  // namespace quorate::archive

@@ -1,0 +1,459 @@
+#include "archive/restore/restore.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+
+#include "access/records.h"
+#include "archive/restore/replay.h"
+#include "archive/testing/archive_fixture.h"
+#include "archive/write/renew.h"
+#include "env/testing/file_system_wrapper.h"
+#include "txn/consumer.h"
+
+namespace quorate::archive {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+// Cannot be reached after some reads.
+class FadingFiles final : public env::FileSystemWrapper {
+ public:
+  FadingFiles(env::FileSystem& below, int reads) : FileSystemWrapper(below), left_(reads) {}
+
+  Result<std::string> ReadRange(const std::string& path, std::uint64_t offset,
+                                std::size_t size_max) override {
+    return left_-- > 0 ? below().ReadRange(path, offset, size_max)
+                       : Error(Code::kUnavailable, "away");
+  }
+
+ private:
+  std::atomic<int> left_;
+};
+
+class RestoreTest : public OneRepositoryFixture {
+ protected:
+  // Each in a segment of its own.
+  Ids PushAndArchive(int count) {
+    Ids commits;
+    for (int i = 0; i < count; ++i) {
+      commits.push_back(
+          Push(*repository_, std::to_string(i), commits.empty() ? Ids() : Ids{commits.back()}));
+      ArchiveAll();
+    }
+    return commits;
+  }
+  static std::vector<txn::CommittedChange> ChangesOf(cluster::Repository& repository,
+                                                     Lsn after = {}) {
+    const txn::Snapshot snapshot = txn::AwaitSnapshot(repository.transactions()).value();
+    std::vector<txn::CommittedChange> changes =
+        txn::ReadChanges(snapshot,
+                         {.repository = repository.id(), .name = "", .acknowledged = after}, 10'000)
+            .value();
+    for (txn::CommittedChange& change : changes) {
+      change.lsn = {};
+    }
+    return changes;
+  }
+};
+
+TEST_F(RestoreTest, ARenameContinuesTheTimelineAndEveryNameFindsIt) {
+  const git::ObjectId first = PushAndArchive(1).front();
+  const Until before{.unix_micros = Now()};
+  ASSERT_TRUE(world_.Rename(repository_->partition(), "b"));
+  ASSERT_TRUE(world_.Rename(repository_->partition(), "c"));
+  const git::ObjectId second = Push(*repository_, "second", {first});
+  ArchiveAll();
+
+  for (const Until& until : {before, Until()}) {
+    const Contents contents = ReadContents(files_, until).value();
+    ASSERT_EQ(contents.repositories.size(), 1);
+    for (const char* name : {"a", "b", "c"}) {
+      EXPECT_EQ(FindByName(files_, contents, name).value(), &contents.repositories.front()) << name;
+    }
+    EXPECT_EQ(FindByName(files_, contents, "d").value(), nullptr);
+  }
+  EXPECT_EQ(ListTimelines(files_, repository_->partition()).value().size(), 1);
+  EXPECT_TRUE(Restore().at("c").end);
+  ASSERT_TRUE(RestoreAccess(ReadContents(files_, {}).value().server, *Restoration().node, Now()));
+  ASSERT_TRUE(txn::AwaitSnapshot(Restoration().node->meta()));
+  EXPECT_EQ(RestoredMain("a"), second);
+}
+
+TEST_F(RestoreTest, ChangesKeepTheirTimesAndConsumersTheirPlaces) {
+  const git::ObjectId first = Push(*repository_, "first");
+  Commit(*repository_, [&](txn::Transaction& transaction) {
+    return transaction.StageConsumerCreate(repository_->id(), "mirror");
+  });
+  Push(*repository_, "second", {first});
+  ArchiveAll();
+
+  EXPECT_TRUE(Restore()["a"].end);
+  const Handle restored = Restoration().Find("a").value();
+  EXPECT_EQ(ChangesOf(*restored), ChangesOf(*repository_));
+  const txn::Consumer mirror =
+      txn::FindConsumer(restored->transactions().LocalSnapshot().value(), restored->id(), "mirror")
+          .value();
+  EXPECT_THAT(ChangesOf(*restored, mirror.acknowledged),
+              ElementsAre(ChangesOf(*repository_).back()));
+}
+
+// All are staged against one snapshot, which has none of the others.
+TEST_F(RestoreTest, ABatchMayReplaceAFolderOfReferencesByOne) {
+  const git::ObjectId commit = Push(*repository_, "first");
+  for (const bool creates : {true, false}) {
+    Commit(*repository_, [&](txn::Transaction& transaction) -> Status {
+      for (int i = 0; i < 100; ++i) {
+        txn::RefUpdate update = Move(*repository_, "refs/heads/x/" + std::to_string(i), commit);
+        update.value = creates ? update.value : std::nullopt;
+        QUORATE_TRY(transaction.StageRef(update));
+      }
+      return Ok();
+    });
+    if (creates) {
+      ArchiveAll();
+    }
+  }
+  Push(*repository_, "in its place", {commit}, "refs/heads/x");
+  ArchiveAll();
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(ChangesOf(*Restoration().Find("a").value()), ChangesOf(*repository_));
+}
+
+TEST_F(RestoreTest, AnIdMayComeAgainInTheSameBatchOrALaterOne) {
+  Push(*repository_, "in the first segment, too");
+  const Ids commits = PushAndArchive(2);
+  for (const std::string& file : FilesOf(repository_->partition(), ".changes")) {
+    Rewrite(repository_->partition(), file, [](Segment& segment) {
+      for (txn::CommittedChange& change : segment.changes) {
+        change.transaction_id = std::string(16, 'i');
+      }
+    });
+  }
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(ChangesOf(*Restoration().Find("a").value()).size(), 3U);
+  EXPECT_EQ(RestoredMain("a"), commits.back());
+}
+
+TEST_F(RestoreTest, ALargeBaseIsCommittedInPartsAndMayBeInterruptedBetweenThem) {
+  const txn::RefValue value{.id = Push(*repository_, "in the way", {}, "refs/heads/x"),
+                            .peeled = std::nullopt,
+                            .symref = {}};
+  txn::CommittedChange base;
+  base.lsn = Lsn{77};
+  for (int i = 0; i < 20; ++i) {
+    base.moves.push_back(
+        {.name = "refs/heads/x/" + std::to_string(i), .before = std::nullopt, .after = value});
+  }
+  for (const bool is_interrupted : {true, false}) {
+    Replay replay(*repository_, {.part_bytes_max = 1000});
+    ASSERT_TRUE(replay.Load());
+    EXPECT_EQ(replay.progress().last, Lsn{});
+    std::unique_ptr<git::QuarantinedPack> none;
+    ASSERT_TRUE(replay.Add({}, {.kind = SegmentName::Kind::kBase}, base, none));
+    ASSERT_TRUE(is_interrupted ? Ok() : replay.Flush());
+    EXPECT_EQ(replay.progress().last, is_interrupted ? Lsn{} : base.lsn);
+  }
+
+  std::vector<std::size_t> moves;
+  for (const txn::CommittedChange& change : ChangesOf(*repository_)) {
+    moves.push_back(change.moves.size());
+  }
+  EXPECT_THAT(moves, ElementsAre(1, 5, 5, 5, 5, 1));
+}
+
+TEST_F(RestoreTest, TheLimitsOfAPushDoNotApply) {
+  const Ids commits = PushAndArchive(1);
+  cluster::World& strict =
+      restored_.emplace(folder_.path() + "/strict", cluster::LogMode::kRaft, 4);
+  strict.launcher = &launcher_;
+  strict.options.objects.pack_bytes_max = strict.options.objects.object_bytes_max = 20;
+  ASSERT_TRUE(strict.Open());
+
+  EXPECT_TRUE(RestoreAgain(files_).value()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), commits.back());
+}
+
+TEST_F(RestoreTest, ARepositoryFailsAloneAndAlsoWhenTheRestoreIsRepeated) {
+  const std::map<std::string, std::function<void(Segment&)>> faults = {
+      {"valid", [](Segment& segment) { segment.changes.back().moves.back().name = "refs/.."; }},
+      {"digest", [](Segment& segment) { segment.refs_digest = Sha256("").ToHex(); }},
+      {"objects", [](Segment& segment) {
+         segment.lacking = {segment.changes.back().moves.back().after.value_or(txn::RefValue()).id};
+         segment.refs_digest.clear();
+       }}};
+  for (const auto& [word, fault] : faults) {
+    Push(*world_.Create(word).value(), word);
+  }
+  const Ids commits = PushAndArchive(1);
+  for (const auto& [word, fault] : faults) {
+    const PartitionId partition = world_.Find(word).value()->partition();
+    Rewrite(partition, FilesOf(partition, ".changes").back(), fault);
+  }
+
+  for (const auto& results : {Restore(), RestoreAgain(files_).value()}) {
+    EXPECT_TRUE(results.at("a").end);
+    for (const auto& [word, fault] : faults) {
+      ASSERT_FALSE(results.at(word).end) << word;
+      EXPECT_THAT(results.at(word).end.error().message(), HasSubstr(word));
+    }
+  }
+  EXPECT_EQ(RestoredMain("a"), commits.back());
+}
+
+TEST_F(RestoreTest, AnErrorThatMayPassEndsARepositoryOnlyOnRequest) {
+  PushAndArchive(1);
+  Restore({.lsn = Lsn{1}});
+  for (const bool gives_up : {false, true}) {
+    int failed = 0;
+    const Status all = RestoreRepositories(
+        files_, ReadContents(files_, {}).value(),
+        {.gives_up = gives_up,
+         .pace = [](std::size_t) { return Error(Code::kUnavailable, "timeout"); }},
+        *Restoration().node,
+        [&failed](const ArchivedRepository&, const Restored& one) { failed += one.end ? 0 : 1; });
+    EXPECT_EQ(all.has_value(), gives_up);
+    EXPECT_EQ(failed, gives_up ? 1 : 0);
+  }
+}
+
+TEST_F(RestoreTest, ARepositoryThatNeverArrivedIsNoEmptyOne) {
+  ASSERT_TRUE(world_.Create("empty"));
+  ArchiveAll();
+  Push(*repository_, "first");
+  world_.clock.ahead = std::chrono::minutes(1);
+  ASSERT_TRUE(world_.files.WriteFile(target_ + "/repositories", "in the way"));
+  Start();
+  const std::string key = "awaited/" + std::to_string(repository_->partition().value);
+  const auto is_recorded = [&] {
+    return world_.node->meta().LocalSnapshot()->FindKey(key).value().has_value();
+  };
+  ASSERT_TRUE(Eventually(
+      [&] { return is_recorded() && ReadContents(files_, {})->server.records.contains(key); }));
+  archiver_->Stop();
+  world_.node->SetArchive({});
+  ASSERT_TRUE(files_.Remove("repositories"));
+
+  auto results = Restore();
+  EXPECT_TRUE(results.at("empty").end);
+  ASSERT_FALSE(results.at("a").end);
+  EXPECT_THAT(results.at("a").end.error().message(), HasSubstr("have not reached the archive"));
+
+  Start();
+  EXPECT_TRUE(Eventually([&] { return !is_recorded(); }));
+  Finish();
+  EXPECT_TRUE(Restore()["a"].end);
+}
+
+TEST_F(RestoreTest, ARepositoryThatIsNewerThanAllManifestsComesBack) {
+  Push(*world_.Create("deleted").value(), "first");
+  ArchiveAll();
+  ASSERT_TRUE(world_.Delete("deleted"));
+  ArchiveAll();
+  const std::int64_t lost_from = Now();
+  const git::ObjectId main = Push(*world_.Create("new").value(), "first");
+  ArchiveAll();
+  const std::vector<ServerFileName> lost = ListServerFiles(files_, lost_from).value();
+  for (const ServerFileName& name : lost) {
+    ASSERT_TRUE(files_.Remove(name.path()));
+  }
+
+  const auto results = Restore();
+  EXPECT_FALSE(results.contains("deleted"));
+  EXPECT_THAT(results.at("new").warnings, ElementsAre(HasSubstr("newest manifest")));
+  EXPECT_EQ(RestoredMain("new"), main);
+}
+
+TEST_F(RestoreTest, ItGoesOnWhereverItWasInterrupted) {
+  PushAndArchive(3);
+  Restore({.lsn = Lsn{1}});
+  int reads = 0;
+  for (;; ++reads) {
+    FadingFiles fading(world_.files, reads);
+    const auto results = RestoreAgain(ArchiveFiles(std::make_unique<Folder>(target_, fading)));
+    if (results) {
+      break;
+    }
+    ASSERT_EQ(results.error().code(), Code::kUnavailable) << "it is no damage";
+  }
+  EXPECT_GT(reads, 3);
+  EXPECT_EQ(ChangesOf(*Restoration().Find("a").value()), ChangesOf(*repository_));
+}
+
+TEST_F(RestoreTest, EachFileThatIsMissingOrChangedIsNamed) {
+  PushAndArchive(2);
+  for (const std::string& file : FilesOf(repository_->partition(), "")) {
+    const std::string path = target_ + "/" + file;
+    const std::string bytes = world_.files.ReadFile(path).value();
+    for (const bool is_missing : {true, false}) {
+      ASSERT_TRUE(is_missing ? world_.files.RemoveAll(path)
+                             : world_.files.WriteFile(path, bytes + "x"));
+      const Status end = Restore()["a"].end;
+      ASSERT_FALSE(end) << file;
+      std::vector<std::string> said = FindDamage();
+      said.push_back(end.error().message());
+      EXPECT_THAT(said, ::testing::Contains(HasSubstr(file)));
+    }
+    ASSERT_TRUE(world_.files.WriteFile(path, bytes));
+  }
+}
+
+TEST_F(RestoreTest, ANewBaseMakesUpForDamageBeforeIt) {
+  const Ids commits = PushAndArchive(3);
+  const std::string pack = FilesOf(repository_->partition(), ".pack")[1];
+  ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + pack, "rotten"));
+  EXPECT_THAT(FindDamage(), ElementsAre("needed: " + pack + ": its bytes have changed"));
+  ASSERT_TRUE(Renew(files_, *world_.node, *repository_, world_.clock.WallUnix(), {}));
+
+  const Restored restored = Restore()["a"];
+  EXPECT_TRUE(restored.end);
+  EXPECT_THAT(restored.warnings, ElementsAre(HasSubstr(pack)));
+  EXPECT_EQ(RestoredMain("a"), commits.back());
+  EXPECT_THAT(FindDamage(), ElementsAre("spare: " + pack + ": its bytes have changed"));
+}
+
+TEST_F(RestoreTest, TheLeaderGoesOnInATimelineThatARenewalHasBegun) {
+  const git::ObjectId first = Push(*repository_, "first");
+  Start();
+  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  ASSERT_TRUE(world_.files.WriteFile(
+      target_ + "/" + FilesOf(repository_->partition(), ".changes").back(), "rotten"));
+  ASSERT_TRUE(Renew(files_, *world_.node, *repository_, world_.clock.WallUnix(), {}));
+  const git::ObjectId later = Push(*repository_, "later", {first});
+  Finish();
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), later);
+}
+
+TEST_F(RestoreTest, OneThatIsContinuedKeepsItsRepositories) {
+  const Ids commits = PushAndArchive(1);
+  const Until begun{.manifest_unix_micros = ReadContents(files_, {})->newest_unix_micros};
+  repository_.reset();
+  ASSERT_TRUE(world_.Delete("a"));
+  Push(*world_.Create("a").value(), "of another repository");
+  ArchiveAll();
+
+  EXPECT_TRUE(Restore(begun)["a"].end);
+  EXPECT_EQ(RestoredMain("a"), commits.back());
+}
+
+TEST_F(RestoreTest, ARightIsGoneForAllOfAGapInWhichItWasTakenAway) {
+  const std::string bob = access::Key{.kind = access::Key::Kind::kUser, .first = "bob"}.Encode();
+  ASSERT_TRUE(CommitKeys(world_.node->meta(), {{bob, access::Encode(access::User())}}, {}));
+  ArchiveAll();
+  ASSERT_TRUE(ReadContents(files_, {})->server.records.contains(bob));
+  ASSERT_TRUE(CommitKeys(world_.node->meta(), {{bob, std::nullopt}}, {}));
+  ASSERT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
+  const std::int64_t in_the_gap = Now();
+  ArchiveAll();
+
+  const Contents contents = ReadContents(files_, {.unix_micros = in_the_gap}).value();
+  EXPECT_FALSE(contents.server.records.contains(bob));
+  EXPECT_GT(contents.rights_unix_micros, in_the_gap);
+}
+
+TEST_F(RestoreTest, AMomentWhoseObjectsWereRemovedGetsAWarning) {
+  const git::ObjectId first = Push(*repository_, "first");
+  Push(*repository_, "forced away", {first});
+  const Lsn entry = repository_->transactions().status().applied;
+  Push(*repository_, "last", {first});
+  ASSERT_GT(world_.node->Prune(*repository_, {})->objects, 0U);
+  ArchiveAll();
+
+  EXPECT_THAT(Restore({.lsn = entry})["a"].warnings,
+              ElementsAre(HasSubstr("refs/heads/main has an earlier value")));
+  EXPECT_EQ(RestoredMain("a"), first);
+  EXPECT_THAT(Restore()["a"].warnings, ::testing::IsEmpty());
+}
+
+TEST_F(RestoreTest, APurgeIsRepeatedAlsoForAnEarlierMoment) {
+  const git::ObjectId secret = Push(*repository_, "password");
+  const std::int64_t while_needed = Now();
+  Push(*repository_, "clean");
+  ArchiveAll();
+  const std::int64_t before_purge = Now();
+  ASSERT_TRUE(RecordPurge(world_.node->meta(), repository_->partition(), {secret},
+                          world_.clock.WallUnix(), {}));
+  ArchiveAll();
+
+  for (const std::int64_t moment : {kLatest, before_purge}) {
+    EXPECT_TRUE(Restore({.unix_micros = moment})["a"].end);
+    EXPECT_FALSE(RestoredHas("a", secret));
+  }
+  EXPECT_THAT(Restore({.unix_micros = while_needed})["a"].warnings,
+              ElementsAre(HasSubstr("was purged")));
+}
+
+TEST_F(RestoreTest, AForkSharesPacksAndGetsNoOtherObjectsOfItsOrigin) {
+  const git::ObjectId main = Push(*repository_, "public");
+  const git::ObjectId hidden = Push(*repository_, "private", {main}, "refs/hidden/x");
+  const PartitionId fork = Fork("a", "fork", main)->partition();
+  ArchiveAll();
+  EXPECT_THAT(FilesOf(fork, ".pack"), ::testing::IsEmpty());
+
+  for (const bool has_origin : {true, false}) {
+    EXPECT_TRUE(Restore()["fork"].end);
+    EXPECT_EQ(RestoredMain("fork"), main);
+    EXPECT_FALSE(RestoredHas("fork", hidden));
+    EXPECT_EQ(Restoration().node->FindOrigin("fork").has_value(), has_origin);
+    static_cast<void>(world_.Delete("a"));
+    ArchiveAll();
+  }
+}
+
+// Releases without manifests: a leader that came back wrote entries 9 to 11 again, without the purged value of entry 9.
+TEST_F(RestoreTest, SegmentsOfAnEarlierReleaseThatDisagreeAreRestored) {
+  const git::ObjectId first = Push(*repository_, "first");
+  ArchiveAll();
+  Push(*repository_, "password", {first}, "refs/heads/side");
+  ArchiveAll();
+  const PartitionId partition = repository_->partition();
+  const std::vector<SegmentName> names = ListTimelines(files_, partition)->at(1);
+  Segment again = ReadSegment(files_, partition, names[1])->segment;
+  again.timeline = 0;
+  again.pack_file.clear();
+  again.refs_digest = ReadSegment(files_, partition, names[0])->segment.refs_digest;
+  again.changes[0].moves.clear();
+  again.changes.push_back({.lsn = again.range.last.Next(),
+                           .transaction_id = std::string(16, 'd'),
+                           .actor = "",
+                           .moves = {},
+                           .configs = {}});
+  again.range.last = again.changes.back().lsn;
+  ASSERT_TRUE(files_.Write(FolderOf(partition) + SegmentName{.range = again.range}.ToString(),
+                           again.Encode()));
+
+  const Restored restored = Restore()["a"];
+  EXPECT_TRUE(restored.end);
+  EXPECT_EQ(restored.last, again.range.last);
+}
+
+TEST_F(RestoreTest, DamageBelowServerGivesNoRights) {
+  using access::Key;
+  const std::string ann = Key{.kind = Key::Kind::kUser, .first = "ann"}.Encode();
+  const std::string token = access::KeyOfToken("stolen").Encode();
+  ServerState server{
+      .records = {{ann, access::Encode(access::User{.administrator = true})},
+                  {token, access::Encode(access::Token{.user = "ann", .name = "stolen"})}},
+      .damage = {Damaged("server/a", "it is missing")}};
+  const auto find = [this](const std::string& key) {
+    return txn::AwaitSnapshot(world_.node->meta())->FindKey(key).value();
+  };
+
+  ASSERT_TRUE(RestoreAccess(server, *world_.node, Now()));
+  EXPECT_FALSE(find(token));
+  EXPECT_FALSE(access::DecodeUser(find(ann).value_or(""))->administrator);
+
+  server.records.clear();
+  ASSERT_TRUE(RestoreAccess(server, *world_.node, Now()));
+  EXPECT_TRUE(find(Key{.kind = Key::Kind::kUser, .first = "restored"}.Encode()))
+      << "without users everybody is admitted";
+}
+
+}  // namespace
+}  // namespace quorate::archive

@@ -1,0 +1,251 @@
+#include "archive/restore/server_restore.h"
+
+#include <algorithm>
+#include <atomic>
+#include <future>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "access/records.h"
+#include "archive/write/positions.h"
+#include "base/catch_exceptions.h"
+#include "base/mutex.h"
+#include "cluster/meta/catalog.h"
+#include "txn/blocking.h"
+
+namespace quorate::archive {
+namespace {
+
+using Found = Result<std::shared_ptr<cluster::Repository>>;
+
+constexpr std::size_t kRestoredAtOnce = 6;  // They mostly wait for syncs and for the bucket.
+constexpr std::size_t kKeysAtOnce = 1000;
+
+Found FindOpened(cluster::Node& node, const std::string& name) {
+  std::promise<Found> found;
+  node.FindRepository(name, [&found](Found result) { found.set_value(std::move(result)); });
+  return found.get_future().get();
+}
+
+// It begins with the objects of `origin`, and with no references.
+Status MakeEmptyFork(cluster::Node& node, const ArchivedRepository& origin,
+                     const ArchivedRepository& fork) {
+  const auto stage_head = [&fork](const txn::Snapshot&,
+                                  const std::shared_ptr<cluster::Repository>& made,
+                                  txn::Transaction& transaction) -> Status {
+    const std::optional<txn::RefValue> head = QUORATE_TRY(transaction.FindHead(made->id()));
+    return head && head->symref == fork.default_branch
+               ? Ok()
+               : transaction.StageHead(
+                     made->id(), {.id = {}, .peeled = std::nullopt, .symref = fork.default_branch});
+  };
+  return node.Fork(
+      {.from = origin.name, .to = fork.name, .actor = "quorate", .stage_refs = stage_head});
+}
+
+// Finds what an interrupted restore has made.
+Found FindOrCreate(cluster::Node& node, const ArchivedRepository& archived,
+                   const ArchivedRepository* origin) {
+  Found found = FindOpened(node, archived.name);
+  if (found || found.error().code() != Code::kNotFound) {
+    return found;
+  }
+  if (origin != nullptr && MakeEmptyFork(node, *origin, archived)) {
+    return FindOpened(node, archived.name);
+  }
+  std::promise<Found> made;
+  node.CreateRepository(
+      {.name = archived.name, .format = archived.format, .default_branch = archived.default_branch},
+      [&made](Found result) { made.set_value(std::move(result)); });
+  return made.get_future().get();
+}
+
+class ServerRestorer {
+ public:
+  ServerRestorer(const ArchiveFiles& files, const RestoreOptions& options, cluster::Node& node,
+                 const OnRestored& on_restored)
+      : files_(files), options_(options), node_(node), on_restored_(on_restored) {}
+
+  // Each generation of forks after its origins.
+  Status Run(const std::vector<ArchivedRepository>& repositories) {
+    std::map<PartitionId, const ArchivedRepository*> left;
+    for (const ArchivedRepository& archived : repositories) {
+      left.emplace(archived.partition, &archived);
+    }
+    while (!left.empty()) {
+      std::vector<const ArchivedRepository*> generation;
+      for (const auto& [partition, archived] : left) {
+        if (!left.contains(archived->identity.forked_from) ||
+            (generation.empty() && partition == left.rbegin()->first)) {
+          generation.push_back(archived);
+        }
+      }
+      QUORATE_TRY(RunTogether(generation));
+      for (const ArchivedRepository* archived : generation) {
+        done_.insert(left.extract(archived->partition));
+      }
+    }
+    return Ok();
+  }
+
+ private:
+  Status RunTogether(const std::vector<const ArchivedRepository*>& generation) {
+    std::atomic<std::size_t> next = 0;
+    const auto work = [&] {
+      for (std::size_t i = next++; i < generation.size(); i = next++) {
+        if (Status done = RunOne(*generation[i]); !done) {
+          next = generation.size();
+          const MutexLock lock(mutex_);
+          failure_ =
+              failure_ ? Status(std::move(done).error().Wrap(generation[i]->name)) : failure_;
+        }
+      }
+    };
+    std::vector<std::jthread> threads;
+    while (threads.size() < std::min(kRestoredAtOnce, generation.size())) {
+      threads.emplace_back(work);
+    }
+    threads.clear();
+    const MutexLock lock(mutex_);
+    return failure_;
+  }
+
+  Status RunOne(const ArchivedRepository& archived) {
+    Result<Restored> begun = CatchExceptions([&] { return CreateAndFill(archived); });
+    const bool is_settled =
+        begun && (begun->end || begun->end.error().code() == Code::kCorruption ||
+                  begun->end.error().code() == Code::kNotFound);
+    Restored restored = begun ? *std::move(begun) : Restored{.end = begun.error()};
+    if (!is_settled) {
+      if (!IsLasting(restored.end.error(), files_, options_, node_)) {
+        return restored.end;
+      }
+      restored.end = Error(Code::kCorruption, restored.end.error().message());
+      if (node_.KnowsRepository(archived.name)) {
+        restored.warnings.emplace_back(
+            "it may still have objects that were purged, or that only its origin should have");
+      }
+    }
+    const MutexLock lock(mutex_);
+    on_restored_(archived, restored);
+    return Ok();
+  }
+
+  Result<Restored> CreateAndFill(const ArchivedRepository& archived) {
+    const auto origin = done_.find(archived.identity.forked_from);
+    // Without changes, a fork would keep objects that are not its own.
+    const bool shares = origin != done_.end() && origin->second->format == archived.format &&
+                        !QUORATE_TRY(FindTimeline(files_, archived, options_.until)).empty();
+    const auto repository =
+        QUORATE_TRY(FindOrCreate(node_, archived, shares ? origin->second : nullptr));
+    const Found source = shares ? FindOpened(node_, origin->second->name) : Found(nullptr);
+    RestoreOptions options = options_;
+    options.origin = source ? source->get() : nullptr;
+    return RestoreRepository(files_, archived, options, node_, *repository);
+  }
+
+  const ArchiveFiles& files_;
+  const RestoreOptions& options_;
+  cluster::Node& node_;
+  const OnRestored& on_restored_;
+  std::map<PartitionId, const ArchivedRepository*> done_;  // Changes only between generations.
+  Mutex mutex_;
+  Status failure_ QUORATE_GUARDED_BY(mutex_);
+};
+
+// Webhooks and scripts hear of what follows their creation. That must not be what was restored.
+Status BeginNow(const access::Key& key, std::int64_t now_unix_micros, std::string& value) {
+  if (key.kind == access::Key::Kind::kWebhook) {
+    access::Webhook webhook = QUORATE_TRY(access::DecodeWebhook(value));
+    webhook.created_unix_micros = now_unix_micros;
+    value = access::Encode(webhook);
+  } else if (key.kind == access::Key::Kind::kScript) {
+    access::Script script = QUORATE_TRY(access::DecodeScript(value));
+    script.created_unix_micros = now_unix_micros;
+    value = access::Encode(script);
+  }
+  return Ok();
+}
+
+// Its repository was left out, or a restored one has this name.
+bool IsVoidFormerName(const access::Key& key, const std::string& present,
+                      const std::set<std::string>& restored) {
+  return key.kind == access::Key::Kind::kFormerName &&
+         (!restored.contains(present) || restored.contains(key.first));
+}
+
+// A user may have credentials outside the archive, at a proxy or as a robot, so none stays an administrator. A server
+// without users would admit everybody, so it gets one.
+Result<ServerRecords> WithoutRights(const ServerRecords& records, std::int64_t now_unix_micros) {
+  ServerRecords closed;
+  bool has_user = false;
+  for (const auto& [key, value] : records) {
+    const std::optional<access::Key> parsed = access::ParseKey(key);
+    if (parsed && parsed->kind == access::Key::Kind::kUser) {
+      access::User user = QUORATE_TRY(access::DecodeUser(value));
+      user.administrator = false;
+      closed[key] = access::Encode(user);
+      has_user = true;
+    } else if (parsed && (parsed->kind == access::Key::Kind::kGroup ||
+                          parsed->kind == access::Key::Kind::kMember ||
+                          parsed->kind == access::Key::Kind::kFormerName ||
+                          parsed->kind == access::Key::Kind::kStorage)) {
+      closed[key] = value;
+    }
+  }
+  if (!has_user) {
+    closed[access::Key{.kind = access::Key::Kind::kUser, .first = "restored"}.Encode()] =
+        access::Encode(access::User{.created_unix_micros = now_unix_micros});
+  }
+  return closed;
+}
+
+}  // namespace
+
+Status RestoreRepositories(const ArchiveFiles& files, const Contents& contents,
+                           const RestoreOptions& options, cluster::Node& node,
+                           const OnRestored& on_restored) {
+  return ServerRestorer(files, options, node, on_restored).Run(contents.repositories);
+}
+
+Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_t now_unix_micros) {
+  KeyValues values;
+  // An interrupted attempt may have written keys that the archive has lost since.
+  const txn::Snapshot before = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+  QUORATE_TRY(before.ForEachKey("", [&values](std::string_view key, std::string_view) {
+    if (access::ParseKey(key)) {
+      values[std::string(key)] = std::nullopt;
+    }
+    return true;
+  }));
+  std::set<std::string> names;
+  for (const auto& [name, record] : QUORATE_TRY(cluster::ReadDirectory(before))) {
+    names.insert(name);
+  }
+  ServerRecords records = server.damage.empty()
+                              ? server.records
+                              : QUORATE_TRY(WithoutRights(server.records, now_unix_micros));
+  for (auto& [key, value] : records) {
+    if (const std::optional<access::Key> parsed = access::ParseKey(key);
+        parsed && !IsVoidFormerName(*parsed, value, names)) {
+      QUORATE_TRY(BeginNow(*parsed, now_unix_micros, value));
+      values[key] = std::move(value);
+    }
+  }
+  while (!values.empty()) {
+    KeyValues some;
+    while (some.size() < kKeysAtOnce && !values.empty()) {
+      some.insert(values.extract(values.begin()));
+    }
+    QUORATE_TRY(CommitKeys(node.meta(), some, {}));
+  }
+  return Ok();
+}
+
+}  // namespace quorate::archive

@@ -1,0 +1,31 @@
+// Brings a whole server back from an archive, into a node that no client can reach. Calls block, and may be repeated after
+// an interruption.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string_view>
+
+#include "archive/format/archive_files.h"
+#include "archive/format/contents.h"
+#include "archive/restore/restore.h"
+#include "base/result.h"
+#include "cluster/node.h"
+
+namespace quorate::archive {
+
+// One call at a time, on any thread.
+using OnRestored =
+    std::function<void(const ArchivedRepository& archived, const Restored& restored)>;
+
+// Restores several at once. A fork shares the files of its origin. A repository that cannot be restored fails alone,
+// and `on_restored` gets the reason. An error that may pass is returned, so that the caller can repeat the call.
+Status RestoreRepositories(const ArchiveFiles& files, const Contents& contents,
+                           const RestoreOptions& options, cluster::Node& node,
+                           const OnRestored& on_restored);
+
+// Gives the node the users of the archive, with their tokens, grants, webhooks and hooks. A damaged file may have taken any
+// right away, so with damage the node gets only users and groups, and admits nobody.
+Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_t now_unix_micros);
+
+}  // namespace quorate::archive

@@ -1,0 +1,282 @@
+#include "archive/storage/bucket.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <pugixml.hpp>
+#include <sstream>
+#include <utility>
+
+#include "archive/storage/bucket_requests.h"
+
+namespace quorate::archive {
+namespace {
+
+constexpr std::string_view kScheme = "s3://";
+constexpr std::size_t kPartBytes = 16 << 20;  // At least 5 MiB, says the protocol.
+constexpr std::size_t kSameSize = 2500;  // Later parts are larger, because there may be 10,000.
+
+// kUnavailable unless `body` is XML with this root. A proxy may answer with a page of its own.
+Result<pugi::xml_node> ParseAnswer(const std::string& body, std::string_view root,
+                                   pugi::xml_document& document) {
+  const bool is_xml = document.load_buffer(body.data(), body.size());
+  const std::string name = document.document_element().name();
+  // `rclone serve s3` names one of its answers without "Result".
+  if (!is_xml || (name != root && name + "Result" != root)) {
+    return Error(Code::kUnavailable,
+                 fmt::format("the response of the bucket is not XML with the root {}", root));
+  }
+  return document.document_element();
+}
+
+// Sends a file in parts, if it is larger than one.
+class Upload {
+ public:
+  Upload(BucketRequests& requests, std::string key) : requests_(requests), key_(std::move(key)) {}
+
+  Status Append(std::string_view bytes) {
+    part_ += bytes;
+    return part_.size() >= kPartBytes << (etags_.size() / kSameSize) ? SendPart() : Ok();
+  }
+
+  Status Finish() {
+    if (id_.empty()) {
+      QUORATE_TRY(
+          requests_.Send({.method = "PUT", .key = key_, .body = part_, .unless_exists = true}));
+      return Ok();
+    }
+    if (!part_.empty()) {
+      QUORATE_TRY(SendPart());
+    }
+    const std::string list = ListOfParts();
+    const Result<BucketAnswer> completed =
+        requests_.Send({.method = "POST",
+                        .key = key_,
+                        .query = {{"uploadId", id_}},
+                        .body = list,
+                        .of_upload = true,
+                        .late_answer = "CompleteMultipartUpload"});
+    // The upload is gone, too, if an earlier attempt has completed it and its answer was lost.
+    const bool done =
+        completed || (completed.error().code() == Code::kNotFound && QUORATE_TRY(Exists()));
+    return done ? Ok() : Status(completed.error());
+  }
+
+  void Abandon() {
+    if (!id_.empty()) {
+      const auto ignored =
+          requests_.Send({.method = "DELETE", .key = key_, .query = {{"uploadId", id_}}});
+      static_cast<void>(ignored);
+    }
+  }
+
+ private:
+  std::string ListOfParts() const {
+    pugi::xml_document document;
+    pugi::xml_node list = document.append_child("CompleteMultipartUpload");
+    for (std::size_t i = 0; i < etags_.size(); ++i) {
+      pugi::xml_node part = list.append_child("Part");
+      part.append_child("PartNumber").text() = std::to_string(i + 1).c_str();
+      part.append_child("ETag").text() = fmt::format("\"{}\"", etags_[i]).c_str();
+    }
+    std::ostringstream text;
+    document.save(text, "", pugi::format_raw | pugi::format_no_declaration);
+    return text.str();
+  }
+
+  Result<bool> Exists() {
+    const BucketAnswer answer = QUORATE_TRY(
+        requests_.Send({.method = "GET", .query = {{"list-type", "2"}, {"prefix", key_}}}));
+    pugi::xml_document document;
+    return QUORATE_TRY(ParseAnswer(answer.body, "ListBucketResult", document))
+               .child("Contents")
+               .child_value("Key") == key_;
+  }
+
+  Status SendPart() {
+    if (id_.empty()) {
+      const BucketAnswer begun =
+          QUORATE_TRY(requests_.Send({.method = "POST", .key = key_, .query = {{"uploads", ""}}}));
+      pugi::xml_document document;
+      id_ = QUORATE_TRY(ParseAnswer(begun.body, "InitiateMultipartUploadResult", document))
+                .child_value("UploadId");
+      if (id_.empty()) {
+        return Error(Code::kUnavailable, "the bucket begins a multipart upload without an id");
+      }
+    }
+    const BucketAnswer sent = QUORATE_TRY(requests_.Send(
+        {.method = "PUT",
+         .key = key_,
+         .query = {{"partNumber", std::to_string(etags_.size() + 1)}, {"uploadId", id_}},
+         .body = part_,
+         .of_upload = true}));
+    etags_.push_back(sent.etag);
+    part_.clear();
+    return Ok();
+  }
+
+  BucketRequests& requests_;
+  const std::string key_;
+  std::string part_;
+  std::string id_;  // Empty: the file fits into one part so far.
+  std::vector<std::string> etags_;
+};
+
+class Bucket final : public Storage {
+ public:
+  Bucket(std::string address, std::string prefix, std::string url, BucketOptions options,
+         env::FileSystem& files, std::stop_token cancelled)
+      : address_(std::move(address)),
+        prefix_(std::move(prefix)),
+        requests_(std::move(url), std::move(options), files, std::move(cancelled)) {}
+
+  const std::string& address() const override { return address_; }
+
+  Status Write(const std::string& name,
+               const std::function<Status(const Append&)>& write) override {
+    Upload upload(requests_, prefix_ + name);
+    const auto fill = [&]() -> Status {
+      QUORATE_TRY(write([&upload](std::string_view bytes) { return upload.Append(bytes); }));
+      return upload.Finish();
+    };
+    Status filled = fill();
+    if (!filled) {
+      upload.Abandon();
+    }
+    return filled;
+  }
+
+  Status Read(const std::string& name, const Append& sink) const override {
+    QUORATE_TRY(requests_.Send({.method = "GET", .key = prefix_ + name, .sink = sink}));
+    return Ok();
+  }
+
+  Status Remove(const std::string& name) override {
+    const Result<BucketAnswer> removed =
+        requests_.Send({.method = "DELETE", .key = prefix_ + name});
+    return removed || removed.error().code() == Code::kNotFound ? Ok() : Status(removed.error());
+  }
+
+  // The bucket's own rules remove the parts of an upload that nobody finished.
+  Status RemoveUnfinished(const std::string& /*subfolder*/) override { return Ok(); }
+
+  Result<std::vector<ListedFile>> List(const std::string& subfolder,
+                                       Sizes /*sizes*/) const override {
+    return ListAfter(subfolder, "");
+  }
+
+  Result<std::vector<ListedFile>> ListAfter(const std::string& subfolder,
+                                            const std::string& after) const override {
+    std::string folder = prefix_ + subfolder;
+    if (!subfolder.empty() && !folder.ends_with('/')) {
+      folder += '/';
+    }
+    std::vector<ListedFile> names;
+    const auto add = [&](std::string_view key, std::uint64_t bytes) {
+      key.remove_prefix(std::min(folder.size(), key.size()));
+      if (key = key.substr(0, key.find('/')); !key.empty()) {
+        names.push_back({.name = std::string(key), .bytes = bytes});
+      }
+    };
+    std::string page;
+    do {
+      std::vector<std::pair<std::string, std::string>> query;
+      if (!page.empty()) {
+        query.emplace_back("continuation-token", page);
+      }
+      query.insert(query.end(), {{"delimiter", "/"}, {"list-type", "2"}, {"prefix", folder}});
+      if (page.empty() && !after.empty()) {
+        query.emplace_back("start-after", folder + after);
+      }
+      const BucketAnswer answer = QUORATE_TRY(requests_.Send({.method = "GET", .query = query}));
+      pugi::xml_document document;
+      const pugi::xml_node listing =
+          QUORATE_TRY(ParseAnswer(answer.body, "ListBucketResult", document));
+      for (const pugi::xml_node& file : listing.children("Contents")) {
+        add(file.child_value("Key"), file.child("Size").text().as_ullong());
+      }
+      for (const pugi::xml_node& common : listing.children("CommonPrefixes")) {
+        add(common.child_value("Prefix"), 0);
+      }
+      page = listing.child_value("NextContinuationToken");
+      if (page.empty() && listing.child("IsTruncated").text().as_bool()) {
+        return Error(Code::kInvalidArgument,
+                     "the service cannot continue a listing (ListObjectsV2)");
+      }
+    } while (!page.empty());
+    std::ranges::sort(names, {}, &ListedFile::name);
+    return names;
+  }
+
+ private:
+  const std::string address_;
+  const std::string prefix_;         // Empty, or with a final slash.
+  mutable BucketRequests requests_;  // Safe from any thread.
+};
+
+std::string OrVariable(const std::string& given, const char* name, const char* otherwise = "") {
+  const std::string value = given.empty() ? EnvironmentVariable(name) : given;
+  return value.empty() ? otherwise : value;
+}
+
+}  // namespace
+
+bool IsBucket(std::string_view target) {
+  return target.starts_with(kScheme);
+}
+
+Result<std::unique_ptr<Storage>> OpenBucket(const std::string& target, const BucketOptions& options,
+                                            env::FileSystem& files, std::stop_token cancelled) {
+  const std::string path = target.substr(kScheme.size());
+  const std::string bucket = path.substr(0, path.find('/'));
+  std::string prefix = path.substr(std::min(bucket.size() + 1, path.size()));
+  const auto allowed = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '.';
+  };
+  if (bucket.empty() || !std::ranges::all_of(bucket, allowed)) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("{}: a bucket is named like s3://backups/quorate", target));
+  }
+  if (!prefix.empty() && !prefix.ends_with('/')) {
+    prefix += '/';
+  }
+  BucketOptions complete = options;
+  complete.region = OrVariable(options.region, "AWS_REGION", "us-east-1");
+  complete.ca_file = OrVariable(options.ca_file, "AWS_CA_BUNDLE");
+  if (!complete.ca_file.empty() && !files.Exists(complete.ca_file)) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("the CA file {} does not exist", complete.ca_file));
+  }
+  std::string url =
+      QUORATE_TRY(UrlOfBucket(bucket, OrVariable(options.endpoint, "AWS_ENDPOINT_URL"),
+                              complete.region, options.addressing));
+  return std::unique_ptr<Storage>(std::make_unique<Bucket>(
+      target, std::move(prefix), std::move(url), std::move(complete), files, std::move(cancelled)));
+}
+
+Result<std::string> UrlOfBucket(const std::string& bucket, std::string endpoint,
+                                const std::string& region, const std::string& addressing) {
+  if (!addressing.empty() && addressing != "path" && addressing != "virtual") {
+    return Error(
+        Code::kInvalidArgument,
+        fmt::format("the addressing of a bucket is \"path\" or \"virtual\", not '{}'", addressing));
+  }
+  // The certificate of AWS does not cover a name with dots.
+  const bool in_host = addressing.empty()
+                           ? endpoint.empty() && bucket.find('.') == std::string::npos
+                           : addressing == "virtual";
+  if (endpoint.empty()) {
+    endpoint = fmt::format("https://s3.{}.amazonaws.com", region);
+  }
+  if (!endpoint.starts_with("http://") && !endpoint.starts_with("https://")) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("'{}' is not an http:// or https:// URL of a service", endpoint));
+  }
+  const std::size_t host = endpoint.find("//") + 2;
+  while (endpoint.size() > host && endpoint.ends_with('/')) {
+    endpoint.pop_back();
+  }
+  return in_host ? endpoint.insert(host, bucket + ".") : endpoint + "/" + bucket;
+}
+
+}  // namespace quorate::archive

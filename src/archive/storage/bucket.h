@@ -1,0 +1,43 @@
+// An archive in an S3-compatible bucket. Works with object lock: no file is written twice.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <stop_token>
+#include <string>
+#include <string_view>
+
+#include "archive/storage/storage.h"
+#include "base/result.h"
+#include "env/file_system.h"
+
+namespace quorate::archive {
+
+struct BucketOptions {
+  std::string endpoint{};     // Such as https://minio.example.com; empty: that of AWS.
+  std::string region{};       // Empty: $AWS_REGION, else us-east-1.
+  std::string credentials{};  // A file with aws_access_key_id = ...; empty: see BucketCredentials.
+  std::string
+      addressing{};  // "path" or "virtual"; empty: "virtual" for AWS, and "path" for other services.
+  std::string ca_file{};  // Empty: $AWS_CA_BUNDLE, else the certificate authorities of the machine.
+  // For so long a request is repeated without progress, once the service has answered any.
+  std::chrono::seconds patience{2};
+  std::function<void(const Error&)> on_retry{};  // Any thread.
+};
+
+// For a restore, which a person would have to begin again.
+inline constexpr std::chrono::minutes kLongPatience(10);
+
+// Whether `target` names a bucket: s3://BUCKET or s3://BUCKET/PREFIX.
+bool IsBucket(std::string_view target);
+
+// The URL of a bucket at a service, without a final slash. kInvalidArgument: `addressing` or `endpoint` is wrong.
+Result<std::string> UrlOfBucket(const std::string& bucket, std::string endpoint,
+                                const std::string& region, const std::string& addressing);
+
+// `files` outlives it. Requests end early once `cancelled` is. kInvalidArgument: the name or an option is wrong.
+Result<std::unique_ptr<Storage>> OpenBucket(const std::string& target, const BucketOptions& options,
+                                            env::FileSystem& files, std::stop_token cancelled);
+
+}  // namespace quorate::archive

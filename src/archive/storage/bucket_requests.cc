@@ -1,0 +1,203 @@
+#include "archive/storage/bucket_requests.h"
+
+#include <fmt/format.h>
+#include <openssl/evp.h>
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <pugixml.hpp>
+#include <thread>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/digest.h"
+#include "http_client/url.h"
+
+namespace quorate::archive {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr milliseconds kFirstPause(200);  // Then twice as long each time.
+constexpr milliseconds kPauseMax(10'000);
+constexpr int kNotThere = 404;
+constexpr int kTimedOut = 408;
+constexpr int kExists = 412;
+constexpr int kTooMany = 429;
+constexpr int kBroken = 500;
+constexpr int kNotImplemented = 501;
+// Of an answer that is kept in memory. A page of a listing has 1,000 names of at most 1 KiB.
+constexpr std::size_t kAnswerBytesMax = 16 << 20;
+// Errors with a status of 400 or 409 that pass.
+constexpr std::array<std::string_view, 6> kPassing = {
+    "RequestTimeout",       "IncompleteBody",   "ExpiredToken",
+    "TokenRefreshRequired", "OperationAborted", "ConditionalRequestConflict"};
+
+// Buckets with object lock want it.
+std::string Md5(std::string_view bytes) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  unsigned int size = 0;
+  QUORATE_CHECK(EVP_Digest(bytes.data(), bytes.size(), digest.data(), &size, EVP_md5(), nullptr) ==
+                1);
+  std::array<unsigned char, std::size_t{2} * EVP_MAX_MD_SIZE> text{};
+  const int length = EVP_EncodeBlock(text.data(), digest.data(), static_cast<int>(size));
+  return {reinterpret_cast<const char*>(text.data()), static_cast<std::size_t>(length)};
+}
+
+std::vector<std::string> HeadersOf(const BucketRequest& request, const std::string& token) {
+  std::vector<std::string> headers = {"x-amz-content-sha256: " + Sha256(request.body).ToHex()};
+  if (!token.empty()) {
+    headers.push_back("x-amz-security-token: " + token);
+  }
+  if (request.method != "GET") {
+    headers.emplace_back("Content-Type: application/octet-stream");
+    headers.push_back("Content-MD5: " + Md5(request.body));
+  }
+  return headers;
+}
+
+http_client::ClientOptions ClientOptionsOf(const BucketOptions& options, std::chrono::seconds idle,
+                                           milliseconds all) {
+  return {.timeout = all,
+          .connect_timeout = std::chrono::seconds(10),
+          .idle_timeout = idle,
+          .body_bytes_max = kAnswerBytesMax,
+          .ca_file = options.ca_file,
+          .use_proxy = true};
+}
+
+}  // namespace
+
+BucketRequests::BucketRequests(std::string url, BucketOptions options, env::FileSystem& files,
+                               std::stop_token cancelled)
+    : url_(std::move(url)),
+      options_(std::move(options)),
+      cancelled_(std::move(cancelled)),
+      credentials_({.file = options_.credentials,
+                    .region = options_.region,
+                    .ca_file = options_.ca_file,
+                    .cancelled = cancelled_},
+                   files),
+      client_(ClientOptionsOf(options_, /*idle=*/std::chrono::seconds(30), /*all=*/{})),
+      slow_client_(ClientOptionsOf(options_, /*idle=*/{}, /*all=*/std::chrono::minutes(30))) {
+}
+
+std::string BucketRequests::UrlOf(const BucketRequest& request) const {
+  std::string url = url_;
+  // With virtual addressing, the URL of the bucket has no path.
+  if (!request.key.empty() || std::ranges::count(url_, '/') == 2) {
+    url += "/" + http_client::PercentEncode(request.key, "/");
+  }
+  char separator = '?';
+  for (const auto& [name, value] : request.query) {
+    url += fmt::format("{}{}={}", separator, name, http_client::PercentEncode(value));
+    separator = '&';
+  }
+  return url;
+}
+
+// `received` are the bytes that earlier attempts passed to the sink.
+Result<BucketAnswer> BucketRequests::SendOnce(const BucketRequest& request,
+                                              std::uint64_t& received) {
+  const Credentials credentials = QUORATE_TRY(credentials_.Find());
+  http_client::Request sent{
+      .method = request.method,
+      .url = UrlOf(request),
+      .headers = HeadersOf(request, credentials.token),
+      .body = request.method == "GET" ? std::nullopt : std::optional(request.body),
+      .from_byte = received,
+      .aws = http_client::AwsSigning{.region = options_.region,
+                                     .service = "s3",
+                                     .key_id = credentials.id,
+                                     .secret = credentials.secret},
+      .cancelled = [this] { return cancelled_.stop_requested(); }};
+  if (request.unless_exists && knows_conditions_) {
+    sent.headers.emplace_back("If-None-Match: *");
+  }
+  if (request.sink) {
+    sent.sink = [&](std::string_view bytes) {
+      received += bytes.size();
+      return request.sink(bytes);
+    };
+  }
+  Result<http_client::Response> response =
+      (request.late_answer.empty() ? client_ : slow_client_).Send(sent);
+  if (!response) {
+    return response.error().code() == Code::kUnavailable ? std::move(response).error().Wrap(url_)
+                                                         : std::move(response).error();
+  }
+  has_answered_ = true;
+  return Judge(request, *std::move(response));
+}
+
+Result<BucketAnswer> BucketRequests::Judge(const BucketRequest& request,
+                                           http_client::Response response) {
+  const int status = response.status;
+  pugi::xml_document document;
+  if (!response.ok() || !request.late_answer.empty()) {
+    const std::size_t spaces = std::min(response.body.find('<'), response.body.size());
+    document.load_buffer(response.body.data() + spaces, response.body.size() - spaces);
+  }
+  const pugi::xml_node root = document.document_element();
+  if ((response.ok() && (request.late_answer.empty() ||
+                         std::string_view(root.name()).starts_with(request.late_answer))) ||
+      (request.unless_exists && status == kExists)) {
+    std::erase(response.etag, '"');
+    return BucketAnswer{.body = std::move(response.body), .etag = std::move(response.etag)};
+  }
+  const std::string_view code = root.child_value("Code");
+  if (request.unless_exists && status == kNotImplemented) {
+    knows_conditions_ = false;
+  }
+  if (code == "ExpiredToken" || code == "TokenRefreshRequired") {
+    credentials_.Forget();
+  }
+  const bool passes = response.ok() || status == kTimedOut || status == kTooMany ||
+                      status >= kBroken || std::ranges::count(kPassing, code) > 0;
+  const std::string_view message = root.child_value("Message");
+  return Error(status == kNotThere ? Code::kNotFound
+               : passes            ? Code::kUnavailable
+                                   : Code::kInvalidArgument,
+               fmt::format("{}: HTTP {}{}{}{}{}", url_, status, code.empty() ? "" : " ",
+                           Printable(code), message.empty() ? "" : ": ", Printable(message)));
+}
+
+void BucketRequests::Pause(milliseconds time) const {
+  constexpr milliseconds kStep(100);
+  for (; time.count() > 0 && !cancelled_.stop_requested(); time -= kStep) {
+    std::this_thread::sleep_for(kStep);
+  }
+}
+
+Result<BucketAnswer> BucketRequests::Send(const BucketRequest& request) {
+  std::uint64_t received = 0;
+  milliseconds pause = kFirstPause;
+  auto progressed = std::chrono::steady_clock::now();
+  for (int failures = 1;; ++failures) {
+    const std::uint64_t before = received;
+    Result<BucketAnswer> answer = SendOnce(request, received);
+    if (answer || answer.error().code() != Code::kUnavailable || cancelled_.stop_requested()) {
+      return answer;
+    }
+    const auto now = std::chrono::steady_clock::now();
+    if (received > before) {
+      progressed = now;
+      pause = kFirstPause;
+      continue;
+    }
+    const std::chrono::seconds patience = request.of_upload ? kLongPatience
+                                          : has_answered_   ? options_.patience
+                                                            : BucketOptions().patience;
+    if (failures > 1 && now - progressed > patience) {
+      return answer;
+    }
+    if (options_.on_retry) {
+      options_.on_retry(answer.error());
+    }
+    Pause(pause);
+    pause = std::min(2 * pause, kPauseMax);
+  }
+}
+
+}  // namespace quorate::archive

@@ -1,0 +1,160 @@
+#include "archive/storage/folder.h"
+
+#include <fmt/format.h>
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <future>
+#include <memory>
+#include <thread>
+
+namespace quorate::archive {
+namespace {
+
+constexpr std::string_view kUnfinished = ".part";
+constexpr std::size_t kPieceBytes = 1 << 20;
+
+std::string ParentOf(const std::string& path) {
+  return path.substr(0, path.rfind('/'));
+}
+
+Status MakeFolder(env::FileSystem& files, const std::string& folder, const std::string& top) {
+  if (files.Exists(folder)) {
+    return Ok();
+  }
+  if (!files.Exists(top)) {
+    return Error(Code::kUnavailable, fmt::format("{} is gone; is its disk mounted?", top));
+  }
+  QUORATE_TRY(files.CreateDirectories(folder));
+  QUORATE_TRY(files.Sync(ParentOf(folder)));
+  return files.Sync(top);  // The folder between the two may be new, too.
+}
+
+Status Publish(env::FileSystem& files, const std::string& part, const std::string& path) {
+  QUORATE_TRY(files.Sync(part));
+  QUORATE_TRY(files.Exists(path) ? files.RemoveAll(part) : files.Rename(part, path));
+  return files.Sync(ParentOf(path));
+}
+
+// The manual's example is a folder that the packaged service may not write.
+Error Explained(Error error) {
+  if (error.message().find("Read-only file system") == std::string::npos) {
+    return error;
+  }
+  return Error(error.code(),
+               error.message() + "; a systemd service needs the folder in ReadWritePaths=");
+}
+
+}  // namespace
+
+template <class Call>
+auto Folder::Run(Call call) const -> decltype(call(std::declval<env::FileSystem&>())) {
+  if (!cancelled_.stop_possible()) {
+    return call(files_);
+  }
+  const Error given_up(Code::kUnavailable, fmt::format("{} was given up", path_));
+  if (cancelled_.stop_requested()) {
+    return given_up;
+  }
+  std::packaged_task<decltype(call(files_))(env::FileSystem&)> task(std::move(call));
+  auto answer = task.get_future();
+  std::thread(std::move(task), std::ref(files_)).detach();
+  while (answer.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready) {
+    if (cancelled_.stop_requested()) {
+      return given_up;
+    }
+  }
+  return answer.get();
+}
+
+Status Folder::Write(const std::string& name, const std::function<Status(const Append&)>& write) {
+  const std::string path = PathOf(name);
+  // Another node or thread may write the same file at the same time.
+  static std::atomic<std::uint64_t> writes = 0;
+  const std::string part = fmt::format("{}.{}.{}{}", path, ++writes, writer_, kUnfinished);
+  const auto write_all = [&]() -> Status {
+    QUORATE_TRY(Run([path, top = path_](env::FileSystem& files) {
+      return MakeFolder(files, ParentOf(path), top);
+    }));
+    QUORATE_TRY(Fill(part, write));
+    return Run([part, path](env::FileSystem& files) { return Publish(files, part, path); });
+  };
+  Status written = write_all();
+  if (written) {
+    return written;
+  }
+  static_cast<void>(Run([part](env::FileSystem& files) { return files.RemoveAll(part); }));
+  return Explained(std::move(written).error());
+}
+
+Status Folder::Fill(const std::string& part, const std::function<Status(const Append&)>& write) {
+  const std::shared_ptr<env::WritableFile> file =
+      QUORATE_TRY(Run([part](env::FileSystem& files) { return files.NewFile(part); }));
+  std::string gathered;
+  const auto flush = [&] {
+    return Run([file, bytes = std::exchange(gathered, {})](env::FileSystem&) {
+      return file->Append(bytes);
+    });
+  };
+  QUORATE_TRY(write([&](std::string_view bytes) {
+    gathered += bytes;
+    return gathered.size() < kPieceBytes ? Ok() : flush();
+  }));
+  QUORATE_TRY(flush());
+  return Run([file](env::FileSystem&) { return file->Close(); });
+}
+
+Status Folder::Remove(const std::string& name) {
+  return Run([path = PathOf(name)](env::FileSystem& files) { return files.RemoveAll(path); });
+}
+
+Status Folder::RemoveUnfinished(const std::string& subfolder) {
+  const std::string ending = fmt::format(".{}{}", writer_, kUnfinished);
+  return Run([folder = PathOf(subfolder), ending](env::FileSystem& files) -> Status {
+    const Result<std::vector<std::string>> names = files.List(folder);
+    for (const std::string& name : names ? *names : std::vector<std::string>()) {
+      if (name.ends_with(ending)) {
+        QUORATE_TRY(files.RemoveAll(folder + "/" + name));
+      }
+    }
+    return Ok();
+  });
+}
+
+Status Folder::Read(const std::string& name, const Append& sink) const {
+  for (std::uint64_t at = 0;; at += kPieceBytes) {
+    const std::string piece = QUORATE_TRY(Run([path = PathOf(name), at](env::FileSystem& files) {
+      return files.ReadRange(path, at, kPieceBytes);
+    }));
+    QUORATE_TRY(piece.empty() ? Ok() : sink(piece));
+    if (piece.size() < kPieceBytes) {
+      return Ok();
+    }
+  }
+}
+
+Result<std::vector<ListedFile>> Folder::List(const std::string& subfolder, Sizes sizes) const {
+  using Listed = Result<std::vector<ListedFile>>;
+  return Run([folder = PathOf(subfolder), is_top = subfolder.empty(),
+              sizes](env::FileSystem& files) -> Listed {
+    const Result<std::vector<std::string>> names = files.List(folder);
+    std::vector<ListedFile> listed;
+    if (!names) {
+      return names.error().code() == Code::kNotFound && !is_top ? Listed(listed)
+                                                                : Listed(names.error());
+    }
+    for (const std::string& name : *names) {
+      if (!name.ends_with(kUnfinished)) {
+        const Result<std::uint64_t> bytes = sizes == Sizes::kWanted
+                                                ? files.FileSize(folder + "/" + name)
+                                                : Result<std::uint64_t>(std::uint64_t{0});
+        listed.push_back(
+            {.name = name, .bytes = bytes ? *bytes : 0});  // It may have expired meanwhile.
+      }
+    }
+    return listed;
+  });
+}
+
+}  // namespace quorate::archive

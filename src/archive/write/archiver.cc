@@ -1,0 +1,618 @@
+#include "archive/write/archiver.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <thread>
+#include <utility>
+
+#include "archive/format/awaited.h"
+#include "archive/format/contents.h"
+#include "archive/format/lfs_copies.h"
+#include "archive/format/trial_records.h"
+#include "archive/write/expiry.h"
+#include "base/catch_exceptions.h"
+#include "cluster/common/versions.h"
+#include "txn/blocking.h"
+
+namespace quorate::archive {
+namespace {
+
+// No repositories have such names.
+constexpr std::string_view kServer = "the list of repositories and users";
+constexpr std::string_view kArchive = "the archive";
+constexpr std::string_view kWriters = "the latest changes";
+constexpr std::string_view kNewChanges = "new changes";
+
+constexpr std::chrono::milliseconds kRound(1000);
+constexpr std::chrono::milliseconds kLastRound(20);
+constexpr std::int64_t kCheckSeconds = 30;
+constexpr std::int64_t kRecheckSeconds = 4;  // While the archive cannot be used.
+constexpr std::int64_t kHangsAfterSeconds = 20;
+constexpr std::int64_t kLeaderFirstSeconds = 15;
+constexpr std::int64_t kFirstExpirySeconds = 600;
+constexpr std::size_t kMeasuredAtOnce = 2000;
+constexpr std::size_t kComparedAtOnce = 20;
+constexpr std::size_t kRecordedAtOnce = 1000;
+
+Result<std::deque<PartitionId>> ListPartitionsOf(cluster::Node& node) {
+  std::deque<PartitionId> partitions;
+  for (const cluster::RepositoryDescription& repository : QUORATE_TRY(node.ListRepositories())) {
+    partitions.push_back(repository.partition);
+  }
+  return partitions;
+}
+
+}  // namespace
+
+Archiver::Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& deps)
+    : files_(std::move(files)),
+      keep_(keep),
+      deps_(deps),
+      begun_(deps.clock.Monotonic()),
+      begun_unix_micros_(deps.clock.WallUnix().count()),
+      failing_(deps.metrics.GetGauge(
+          "quorate_archive_failing",
+          "Repositories, and the server's records, that could not be archived at the last attempt",
+          {})),
+      behind_(deps.metrics.GetGauge("quorate_archive_behind_seconds",
+                                    "For how long a change has been waiting to be archived", {})),
+      segments_(deps.metrics.GetCounter("quorate_archive_segments_total",
+                                        "Segments written to the archive", {})),
+      identity_({.files = files_,
+                 .node = deps.node,
+                 .random = deps.random,
+                 .logger = deps.logger,
+                 .cancelled = cancelled_.get_token()}),
+      tenure_({.files = files_,
+               .identity = identity_,
+               .node = deps.node,
+               .clock = deps.clock,
+               .logger = deps.logger,
+               .cancelled = cancelled_.get_token()}),
+      server_({.tenure = tenure_, .node = deps.node, .clock = deps.clock, .keep = keep}),
+      strand_(deps.pool.NewStrand()),
+      known_unix_micros_(begun_unix_micros_) {
+}
+
+bool Archiver::HasManifests() const {
+  return deps_.node.version_in_use() >= cluster::kVersionOfManifests;
+}
+
+Result<Writers> Archiver::ReadWriters() const {
+  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  return archive::ReadWriters(meta, identity_.id());
+}
+
+void Archiver::Start() {
+  next_expiry_ = Now() + std::min(kFirstExpirySeconds, SweepInterval(keep_).count());
+  deps_.node.SetArchive(
+      {.describe = [this] { return Describe(); },
+       .archived =
+           [this](PartitionId partition) {
+             const MutexLock lock(mutex_);
+             const auto found = entries_.find(partition);
+             return found == entries_.end() ? Lsn{} : found->second.lag.archived;
+           },
+       .catch_up =
+           [this](const std::string& name) {
+             ++tasks_;  // It posts work, and other nodes may call while this one stops.
+             Status done = cancelled_.stop_requested()
+                               ? Error(Code::kUnavailable, "the server is stopping")
+                               : CatchExceptions([&] { return CatchUp(name); });
+             --tasks_;
+             return done;
+           }});
+  RunRounds();
+}
+
+// Runs a round at once, and the next ones by the timer.
+void Archiver::RunRounds() {
+  ++tasks_;
+  strand_->Post([this] {
+    timer_.reset();
+    if (!cancelled_.stop_requested()) {
+      Note(kNewChanges, CatchExceptions([this] { return Round(); }));
+      timer_ =
+          deps_.timers.After(finishing_ ? kLastRound : kRound, *strand_, [this] { RunRounds(); });
+    }
+    --tasks_;
+  });
+}
+
+void Archiver::Post(std::function<void()> work) {
+  ++tasks_;
+  deps_.pool.Post([this, work = std::move(work)]() mutable {
+    std::exchange(work, nullptr)();  // What it holds must be gone before Stop() returns.
+    --tasks_;
+  });
+}
+
+bool Archiver::Finish(std::chrono::nanoseconds patience) {
+  const std::chrono::nanoseconds deadline = deps_.clock.Monotonic() + patience;
+  next_check_ = 0;
+  finishing_ = true;
+  RunRounds();
+  while (!finished_ && deps_.clock.Monotonic() < deadline) {
+    std::this_thread::sleep_for(kLastRound / 2);
+  }
+  const bool has_all = finished_ && !yielded_;
+  if (!has_all) {
+    const cluster::ArchiveDescription left = Describe();
+    deps_.logger.Warn(
+        "stopped before all was archived",
+        {{"behind_seconds", left.seconds},
+         {"reason", left.failing.empty() ? left.unknown : left.failing.front().second}});
+  }
+  return has_all;
+}
+
+// The node keeps its hooks until it has stopped, so that it prunes nothing meanwhile.
+void Archiver::Stop() {
+  if (!cancelled_.request_stop()) {
+    return;
+  }
+  RunRounds();  // Ends the timer.
+  while (tasks_ > 0) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  }
+}
+
+Status Archiver::Round() {
+  const bool last = finishing_;
+  const bool has_watched = watched_last_ || !deps_.node.meta().status().leading;
+  const bool is_identified = !identity_.id().empty();
+  const Status observed = server_.Observe(last, identity_.id());
+  if (!controls_.exchange(true)) {
+    Post([this] {
+      Control();
+      controls_ = false;
+    });
+  }
+  MeasureLed();
+  QUORATE_TRY(NoticeTimelines());
+  QUORATE_TRY(NoticeRenewals());
+  MeasureClosed();
+  // Positions count only for the archive that is there.
+  QUORATE_TRY(is_identified ? NoticeWriters() : Ok());
+  const Status swept = is_identified ? ContinueSweep() : Ok();
+  {
+    const MutexLock lock(mutex_);
+    Dispatch();
+    if (FindDoubt().empty()) {
+      known_unix_micros_ = deps_.clock.WallUnix().count();
+    }
+  }
+  const cluster::ArchiveDescription description = Describe();
+  failing_.Set(static_cast<double>(description.failing.size()));
+  behind_.Set(static_cast<double>(description.seconds));
+  finished_ = last && has_watched && (yielded_ || HasFinished());
+  return observed ? swept : observed;
+}
+
+void Archiver::MeasureLed() {
+  std::set<PartitionId> led;
+  for (const cluster::LedRepository& repository : deps_.node.LedRepositories()) {
+    led.insert(repository.partition);
+    MutexLock lock(mutex_);
+    const auto found = entries_.find(repository.partition);
+    const bool is_known =
+        found != entries_.end() && found->second.led && found->second.seen >= repository.applied;
+    lock.Unlock();
+    if (!is_known) {
+      MeasureOne(repository.partition, [](Entry& entry) { entry.led = entry.due = true; });
+    }
+  }
+  const MutexLock lock(mutex_);
+  for (auto& [partition, entry] : entries_) {
+    if (entry.led && !led.contains(partition)) {
+      entry.led = false;
+      entry.due = true;
+    }
+  }
+}
+
+// `repo archive` may have begun a timeline through any node. No restore reads what is added to the former one.
+Status Archiver::NoticeTimelines() {
+  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  const std::string archive = identity_.id();
+  const MutexLock lock(mutex_);
+  for (auto& [partition, entry] : entries_) {
+    const auto position = entry.timeline == 0 || entry.running
+                              ? std::nullopt
+                              : QUORATE_TRY(FindPosition(meta, partition, archive));
+    if (position && position->segment.timeline > entry.timeline &&
+        position->segment.timeline != entry.timeline_noticed) {
+      entry.timeline_noticed = position->segment.timeline;
+      entry.due = entry.compares = entry.unchecked = true;
+    }
+  }
+  return Ok();
+}
+
+// The comparison finds the new base, and whether a segment begins where it ends.
+Status Archiver::NoticeRenewals() {
+  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  Renewals renewals = QUORATE_TRY(ReadRenewals(meta));
+  for (const auto& [partition, text] : renewals) {
+    if (renewals_[partition] != text) {
+      MeasureOne(partition,
+                 [](Entry& entry) { entry.due = entry.compares = entry.unchecked = true; });
+    }
+  }
+  renewals_ = std::move(renewals);
+  return Ok();
+}
+
+// Another server may have written or deleted files of any repository, so no position can be trusted.
+Status Archiver::NoticeWriters() {
+  const Writers writers = QUORATE_TRY(ReadWriters());
+  yielded_ = writers.Has(Contest::State::kYielded);
+  const bool has_changed = writers.contest != writers_.contest ||
+                           writers.timeline.value_or(1) != writers_.timeline.value_or(1);
+  // At the start the sweep compares everything anyway.
+  if (has_changed && swept_at_) {
+    distrusts_ = true;
+    to_compare_ = QUORATE_TRY(ListPartitionsOf(deps_.node));
+  }
+  writers_ = writers;
+  Note(kWriters, writers.contest ? writers.contest->Describe() : Ok());
+  return Ok();
+}
+
+void Archiver::MeasureClosed() {
+  const std::vector<PartitionId> closed =
+      deps_.node.ClosedSince(closed_cursor_, cluster::Closings::kAll);
+  const std::vector<PartitionId> led =
+      deps_.node.ClosedSince(led_cursor_, cluster::Closings::kLedHere);
+  for (const PartitionId partition : closed) {
+    MeasureOne(partition, [this](Entry& entry) {
+      entry.due = true;
+      entry.wakes_at = Now() + kLeaderFirstSeconds;
+    });
+  }
+  for (const PartitionId partition : led) {
+    MeasureOne(partition, [](Entry& entry) {
+      entry.due = true;
+      entry.wakes_at = 0;
+    });
+  }
+}
+
+// Gives a replica an entry with its present lag.
+void Archiver::MeasureOne(PartitionId partition, const std::function<void(Entry&)>& mark) {
+  const Result<cluster::StoredRepository> stored = deps_.node.ReadStored(partition);
+  if (!stored) {
+    return;  // It was deleted. A replica whose store cannot be read is fenced, and reported as that.
+  }
+  MutexLock lock(mutex_);
+  Entry& before = entries_.try_emplace(partition, Entry{.name = stored->name, .due_since = Now()})
+                      .first->second;
+  const Lsn archived = before.lag.archived;
+  const bool is_listed = before.standing != nullptr && before.led;
+  lock.Unlock();
+  const Result<Lag> lag = Measure(*stored, is_listed ? std::optional(archived) : std::nullopt);
+  lock.Lock();
+  Entry& entry = entries_.try_emplace(partition, Entry{.name = stored->name, .due_since = Now()})
+                     .first->second;
+  // Otherwise a worker knows better, and the next round measures again.
+  if (lag && entry.lag.archived == archived) {
+    entry.lag =
+        lag->archived >= archived || !entry.lag.is_certain
+            ? *lag
+            : Lag{.archived = archived, .oldest = lag->oldest, .is_certain = lag->is_certain};
+    entry.seen = stored->snapshot.lsn();
+  }
+  entry.lag.is_certain = entry.lag.is_certain && lag.has_value();
+  entry.must_open = entry.must_open || (!measured_all_ && stored->has_unapplied);
+  entry.name = stored->name;
+  mark(entry);
+}
+
+// After the start every replica is measured. Then, and each day, each is compared with the archive, which notices lost
+// files and a history that was rolled back.
+Status Archiver::ContinueSweep() {
+  const bool manifests = HasManifests();
+  if (!swept_at_ || (to_compare_.empty() && (Now() >= *swept_at_ + SweepInterval(keep_).count() ||
+                                             manifests != swept_with_manifests_))) {
+    to_compare_ = QUORATE_TRY(ListPartitionsOf(deps_.node));
+    to_measure_ = swept_at_ ? to_measure_ : to_compare_;
+    swept_at_ = Now();
+    swept_with_manifests_ = manifests;
+  }
+  for (std::size_t i = 0; i < kMeasuredAtOnce && !to_measure_.empty();
+       ++i, to_measure_.pop_front()) {
+    MeasureOne(to_measure_.front(), [](Entry& entry) {
+      entry.unchecked =
+          entry.unchecked || entry.lag.oldest || !entry.lag.is_certain || entry.must_open;
+      entry.due = entry.due || entry.unchecked;
+    });
+  }
+  MutexLock lock(mutex_);
+  measured_all_ = to_measure_.empty();
+  const bool has_time = measured_all_ && ready_.size() < kComparedAtOnce && usable_ && !yielded_ &&
+                        (!finishing_ || distrusts_);
+  lock.Unlock();
+  const std::size_t at_once = distrusts_ ? kMeasuredAtOnce : kComparedAtOnce;
+  for (std::size_t i = 0; has_time && i < at_once && !to_compare_.empty();
+       ++i, to_compare_.pop_front()) {
+    MeasureOne(to_compare_.front(), [this](Entry& entry) {
+      entry.due = entry.compares = true;
+      entry.unchecked = entry.unchecked || distrusts_;
+    });
+  }
+  distrusts_ = distrusts_ && !to_compare_.empty();
+  return Ok();
+}
+
+// Repositories that this node leads come first, and origins before their forks.
+void Archiver::Dispatch() {
+  const std::int64_t now = Now();
+  std::erase_if(entries_, [](const auto& one) {
+    const Entry& entry = one.second;
+    return !entry.led && !entry.due && !entry.running && entry.urgent == 0 && entry.recheck_at == 0;
+  });
+  ready_.clear();
+  std::vector<PartitionId> others;
+  bool any_urgent = false;
+  for (auto& [partition, entry] : entries_) {
+    if (entry.recheck_at != 0 && entry.recheck_at <= now) {
+      entry.recheck_at = 0;
+      entry.due = true;
+    }
+    const bool hurries = (entry.urgent > 0 || finishing_) && entry.failure.empty();
+    if (!usable_ || yielded_ || !entry.due || entry.running ||
+        (entry.not_before > now && !hurries)) {
+      continue;
+    }
+    any_urgent = any_urgent || entry.urgent > 0;
+    if (entry.urgent > 0) {
+      ready_.push_front(partition);
+    } else if (entry.led) {
+      ready_.push_back(partition);
+    } else {
+      others.push_back(partition);
+    }
+  }
+  ready_.insert(ready_.end(), others.begin(), others.end());
+  for (std::size_t begun = 0; begun < ready_.size() && workers_ < kWorkers + (any_urgent ? 1 : 0);
+       ++begun) {
+    ++workers_;
+    Post([this] { RunWorker(); });
+  }
+}
+
+void Archiver::Control() {
+  touched_at_ = Now();
+  const bool last = finishing_;
+  if (Now() >= next_check_) {
+    const bool was_usable = usable_;
+    const Status checked = CatchExceptions([this] { return identity_.Check(); });
+    const bool lost_race = !checked && checked.error().code() == Code::kConflict;
+    if (checked && !std::exchange(has_tidied_, true)) {      // No worker has run yet.
+      static_cast<void>(RemoveUnfinishedLfsCopies(files_));  // What stays only takes space.
+    }
+    usable_ = checked.has_value();
+    next_check_ = Now() + (checked ? kCheckSeconds : lost_race ? 0 : kRecheckSeconds);
+    Note(kArchive, lost_race ? Ok() : checked);
+    if (checked && !was_usable && !cancelled_.stop_requested()) {
+      RunRounds();
+    }
+  }
+  if (usable_) {
+    Note(kServer, CatchExceptions([this, last]() -> Status {
+           QUORATE_TRY(tenure_.Watch(last && !watched_last_));
+           QUORATE_TRY(server_.Flush());
+           return wants_listed_.exchange(false) ? ReadListed() : Ok();
+         }));
+  }
+  watched_last_ = last;
+  touched_at_ = 0;
+  // A failure is tried again with the next round. The archive has the changes all the same.
+  static_cast<void>(CatchExceptions([this] { return RecordPositions(); }));
+  static_cast<void>(CatchExceptions([this] { return RecordOverdue(); }));
+  BeginExpiry();
+}
+
+Status Archiver::ReadListed() {
+  const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files_));
+  if (names.empty() || names.back().path() == listed_by_) {
+    return Ok();
+  }
+  std::set<PartitionId> listed;
+  const ServerState state = QUORATE_TRY(LoadServerState(files_, names, kLatest));
+  for (const auto& [key, value] : state.records) {
+    if (const std::optional<ArchivedRepository> repository =
+            QUORATE_TRY(ParseRepository(key, value))) {
+      listed.insert(repository->partition);
+    }
+  }
+  listed_by_ = names.back().path();
+  const MutexLock lock(mutex_);
+  listed_ = std::move(listed);
+  return Ok();
+}
+
+Status Archiver::RecordPositions() {
+  MutexLock lock(mutex_);
+  auto end = to_record_.begin();
+  std::advance(end, std::min(to_record_.size(), kRecordedAtOnce));
+  const std::map<PartitionId, ArchivedPosition> positions(to_record_.begin(), end);
+  lock.Unlock();
+  if (!positions.empty()) {
+    QUORATE_TRY(archive::RecordPositions(deps_.node.meta(), positions, cancelled_.get_token()));
+    QUORATE_TRY(
+        txn::AwaitSnapshot(deps_.node.meta(), cancelled_.get_token()));  // For the last manifest.
+  }
+  lock.Lock();
+  for (const auto& [partition, position] : positions) {
+    if (to_record_.at(partition).Encode() == position.Encode()) {
+      to_record_.erase(partition);
+    }
+  }
+  lock.Unlock();
+  // Removing these is safe: a partition number is not used again, and earlier manifests keep their copies.
+  const KeyValues orphans = server_.TakeOrphans();
+  return orphans.empty() ? Ok() : CommitKeys(deps_.node.meta(), orphans, cancelled_.get_token());
+}
+
+Status Archiver::RecordOverdue() {
+  if (!usable_ || !HasManifests() || !deps_.node.CheckContact()) {
+    return Ok();
+  }
+  std::vector<PartitionId> lagging;
+  MutexLock lock(mutex_);
+  for (const auto& [partition, entry] : entries_) {
+    if (entry.lag.oldest) {
+      lagging.push_back(partition);
+    }
+  }
+  lock.Unlock();
+  return RecordAwaited(deps_.node, identity_.id(), deps_.clock.WallUnix().count(), lagging,
+                       cancelled_.get_token());
+}
+
+void Archiver::BeginExpiry() {
+  if (keep_.count() == 0 || expires_ || Now() < next_expiry_ || !usable_ || finishing_ ||
+      !HasManifests() || distrusts_ || !tenure_.SeemsAlone() || expires_.exchange(true)) {
+    return;
+  }
+  next_expiry_ = Now() + SweepInterval(keep_).count();
+  Post([this] {
+    const Status expired = CatchExceptions([this] { return RunExpiry(); });
+    if (!expired && !cancelled_.stop_requested()) {
+      deps_.logger.Warn("archive not expired", {{"reason", expired.error().message()}});
+    }
+    // The pause doubles, because each run may download much.
+    if (!expired && expired.error().code() == Code::kUnavailable) {
+      expiry_pause_ =
+          std::min(std::max(2 * expiry_pause_, kFirstExpirySeconds), SweepInterval(keep_).count());
+      next_expiry_ = std::min(next_expiry_, Now() + expiry_pause_);
+    } else {
+      expiry_pause_ = 0;
+    }
+    expires_ = false;
+  });
+}
+
+Status Archiver::RunExpiry() {
+  const ExpiryWitnesses witnesses{
+      .trial = deps_.trial,
+      .is_live = [this](PartitionId id) { return deps_.node.FindName(id).has_value(); },
+      .confirm = [this] { return tenure_.ConfirmAlone(); }};
+  QUORATE_TRY(witnesses.confirm());
+  std::size_t deleted = 0;
+  Status expired = Expire(
+      files_, WallSeconds() - keep_.count(), witnesses, [this] { return WallSeconds(); },
+      [&deleted](const ListedFile&) { ++deleted; });
+  if (deleted > 0) {
+    deps_.logger.Info("archive expired", {{"files", deleted}});
+  }
+  // Any other error leaves the last verdict standing. Without its mount, every file looks missing.
+  if (expired || expired.error().code() == Code::kCorruption) {
+    QUORATE_TRY(identity_.CheckMounted());
+    QUORATE_TRY(RecordExpiry(deps_.node.meta(), expired, cancelled_.get_token()));
+  }
+  return expired;
+}
+
+// What a follower waits for is left to the nodes that stay.
+bool Archiver::HasFinished() const {
+  const std::int64_t now = Now();
+  const MutexLock lock(mutex_);
+  const bool works = std::ranges::any_of(entries_, [now](const auto& one) {
+    const Entry& entry = one.second;
+    return (entry.due || entry.running) &&
+           (entry.led || ((entry.lag.oldest || entry.unchecked) && entry.wakes_at <= now));
+  });
+  const bool records = !to_record_.empty() && deps_.node.CheckContact().has_value();
+  return measured_all_ && !distrusts_ && !works && !records && server_.HasSeenAll() &&
+         !server_.has_deferred() && !server_.oldest_unix_micros();
+}
+
+std::string Archiver::FindDoubt() const {
+  if (!measured_all_ || distrusts_) {
+    return "this node has yet to compare it with its repositories";
+  }
+  const auto unchecked = std::ranges::count_if(entries_, [this](const auto& one) {
+    const Entry& entry = one.second;
+    // The first change of a new repository cannot be older than its commit, whatever the archive has.
+    return entry.unchecked ||
+           (!entry.lag.is_certain && entry.lag.oldest.value_or(0) < begun_unix_micros_ &&
+            entry.due_since + kLeaderFirstSeconds < Now());
+  });
+  if (unchecked > 0) {
+    return fmt::format("{} repositories have yet to be compared or written", unchecked);
+  }
+  const Status contact = deps_.node.CheckContact();
+  return contact ? "" : contact.error().message();
+}
+
+cluster::ArchiveDescription Archiver::Describe() const {
+  const std::vector<cluster::LedRepository> led = deps_.node.LedRepositories();
+  const std::int64_t now = deps_.clock.WallUnix().count();
+  const MutexLock lock(mutex_);
+  cluster::ArchiveDescription description{.unknown = FindDoubt()};
+  std::optional<std::int64_t> oldest = server_.oldest_unix_micros();
+  const auto waits_since = [&oldest](std::int64_t time) {
+    oldest = std::min(oldest.value_or(time), time);
+  };
+  if (!description.unknown.empty()) {
+    waits_since(known_unix_micros_);
+  }
+  bool is_unseen = false;
+  for (const cluster::LedRepository& repository : led) {
+    const auto found = entries_.find(repository.partition);
+    is_unseen = is_unseen || found == entries_.end() || found->second.seen < repository.applied;
+  }
+  if (is_unseen || !server_.HasSeenAll()) {
+    waits_since(now);
+  }
+  for (const auto& [what, reason] : failures_) {
+    if (!reason.empty()) {
+      description.failing.emplace_back(what, reason);
+    }
+  }
+  if (const std::int64_t since = touched_at_; since != 0 && Now() - since > kHangsAfterSeconds) {
+    description.failing.emplace_back(kArchive,
+                                     fmt::format("no answer for {} seconds", Now() - since));
+  }
+  for (const auto& [partition, entry] : entries_) {
+    if (entry.lag.oldest) {
+      waits_since(entry.lag.is_certain ? *entry.lag.oldest
+                                       : std::max(*entry.lag.oldest, entry.due_since * 1'000'000));
+    }
+    if (!entry.failure.empty()) {
+      description.failing.emplace_back(entry.name, entry.failure);
+    }
+  }
+  // 0 means that nothing is missing.
+  description.seconds =
+      oldest ? static_cast<std::uint64_t>(std::max<std::int64_t>((now - *oldest) / 1'000'000, 1))
+             : 0;
+  return description;
+}
+
+// Each failure is logged when it begins, and when it changes.
+void Archiver::Note(const std::string& what, std::string& failure, const Status& done) {
+  const std::string reason = done ? "" : done.error().message();
+  if (reason == failure || cancelled_.stop_requested()) {
+    return;
+  }
+  failing_.Add((done ? 0 : 1) -
+               (failure.empty() ? 0 : 1));  // Whoever reads the log finds it there.
+  failure = reason;
+  if (done) {
+    deps_.logger.Info("archived again", {{"what", what}});
+  } else {
+    deps_.logger.Fail("not archived", {{"what", what}, {"reason", reason}});
+  }
+}
+
+void Archiver::Note(std::string_view what, const Status& done) {
+  const MutexLock lock(mutex_);
+  Note(std::string(what), failures_[std::string(what)], done);
+}
+
+}  // namespace quorate::archive

@@ -1,0 +1,302 @@
+#include "archive/write/archiver.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "archive/testing/archive_fixture.h"
+#include "env/testing/file_system_wrapper.h"
+#include "git/config/repository_config.h"
+#include "txn/changes.h"
+
+namespace quorate::archive {
+namespace {
+
+// Throws instead of writing a file into one folder.
+class ThrowingFiles final : public env::FileSystemWrapper {
+ public:
+  ThrowingFiles(env::FileSystem& below, std::string folder)
+      : FileSystemWrapper(below), folder_(std::move(folder)) {}
+
+  Result<std::unique_ptr<env::WritableFile>> NewFile(const std::string& path) override {
+    if (path.find(folder_) != std::string::npos) {
+      throw std::length_error("odd content");
+    }
+    return below().NewFile(path);
+  }
+
+ private:
+  const std::string folder_;
+};
+
+class ArchiverTest : public ArchiveFixture {
+ protected:
+  static Status Configure(cluster::Repository& repository, std::vector<std::string> values) {
+    QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
+    txn::Transaction transaction = QUORATE_TRY(repository.transactions().Begin({}));
+    QUORATE_TRY(transaction.StageConfig(repository.id(), "a.b", std::nullopt, std::move(values)));
+    QUORATE_TRY(txn::AwaitCommit(repository.transactions(), std::move(transaction)));
+    return Ok();
+  }
+};
+
+TEST_F(ArchiverTest, AnExceptionIsReportedForItsRepositoryAndSparesTheOthers) {
+  const Handle bad = world_.Create("bad").value();
+  const Handle good = world_.Create("good").value();
+  ASSERT_TRUE(Configure(*bad, {"1"}) && Configure(*good, {"1"}));
+  ThrowingFiles files(world_.files, FolderOf(bad->partition()));
+  Start({}, &files);
+
+  EXPECT_TRUE(Fails("odd content") &&
+              Eventually([&] { return !FilesOf(good->partition(), ".changes").empty(); }));
+  EXPECT_THAT(archiver_->Describe().failing,
+              ::testing::ElementsAre(::testing::Pair("bad", "unexpected exception: odd content")));
+  archiver_->Stop();
+}
+
+TEST_F(ArchiverTest, AnotherHistoryGetsANewTimelineAndTheFormerOneStays) {
+  const git::ObjectId first = Push(*world_.Create("a").value(), "first");
+  ArchiveAll();
+  git::ObjectId lost;
+  RollBack([&] { lost = Push(*world_.Find("a").value(), "lost", {first}); });
+  const std::int64_t before = Now();
+  const git::ObjectId next = Push(*world_.Find("a").value(), "next", {first});
+  ArchiveAll();
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), next);
+  EXPECT_TRUE(Restore({.unix_micros = before})["a"].end);
+  EXPECT_EQ(RestoredMain("a"), lost);
+  EXPECT_THAT(FindDamage(), ::testing::IsEmpty());
+}
+
+TEST_F(ArchiverTest, ATransactionThatIsRepeatedAfterARollbackIsAnotherHistory) {
+  const git::ObjectId one = Push(*world_.Create("a").value(), "one", {}, "refs/heads/one");
+  const git::ObjectId other = Push(*world_.Find("a").value(), "other", {}, "refs/heads/other");
+  const auto write = [this](const git::ObjectId& value) {
+    const Handle repository = world_.Find("a").value();
+    txn::TransactionOptions options;
+    options.id = std::string(16, 'x');
+    txn::Transaction transaction = repository->transactions().Begin(std::move(options)).value();
+    EXPECT_TRUE(transaction.StageRef(Move(*repository, kMain, value)));
+    const Lsn entry = txn::AwaitCommit(repository->transactions(), std::move(transaction))->lsn;
+    EXPECT_TRUE(txn::AwaitSnapshot(repository->transactions()));
+    return entry;
+  };
+  ArchiveAll();
+  Lsn entry;
+  RollBack([&] { entry = write(one); });
+  ASSERT_EQ(write(other), entry);
+  ArchiveAll();
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), other);
+}
+
+// The second repository is empty, so no segment says that the folder has changed hands.
+TEST_F(ArchiverTest, APartitionNumberThatIsUsedAgainBringsNoOtherCommits) {
+  ArchiveAll();
+  PartitionId number;
+  RollBack([&] {
+    const Handle secret = world_.Create("a").value();
+    number = secret->partition();
+    Push(*secret, "salaries");
+  });
+  ASSERT_EQ(world_.Create("a").value()->partition(), number);
+  ArchiveAll();
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), std::nullopt);
+}
+
+TEST_F(ArchiverTest, LostFilesAreWrittenAgain) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId first = Push(*repository, "first");
+  ArchiveAll();
+  const git::ObjectId second = Push(*repository, "second", {first});
+  ArchiveAll();
+  ASSERT_TRUE(files_.Remove(FilesOf(repository->partition(), ".changes").front()));
+  EXPECT_EQ(Restore()["a"].end.error().code(), Code::kCorruption);
+
+  ArchiveAll();
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), second);
+}
+
+TEST_F(ArchiverTest, ALostPackIsMadeUpFor) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId first = Push(*repository, "first");
+  ArchiveAll();
+  const git::ObjectId second = Push(*repository, "second", {first});
+  ArchiveAll();
+  ASSERT_TRUE(files_.Remove(FilesOf(repository->partition(), ".pack").front()));
+
+  ArchiveAll();
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), second);
+}
+
+TEST_F(ArchiverTest, TheLeaderContinuesFromTheBaseOfARenewal) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId first = Push(*repository, "first");
+  Start();
+  ASSERT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
+  const git::ObjectId second = Push(*repository, "second", {first});
+  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  ASSERT_TRUE(world_.files.WriteFile(
+      target_ + "/" + FilesOf(repository->partition(), ".pack").front(), "rotten"));
+  Push(*repository, "needs what the base lacks", {second});
+  const git::ObjectId based = Push(*repository, "forced");
+  ASSERT_TRUE(Renew(files_, *world_.node, *repository, world_.clock.WallUnix(), {}));
+  const git::ObjectId last = Push(*repository, "last", {based});
+  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  Finish();
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), last);
+}
+
+TEST_F(ArchiverTest, ADeletionWaitsUntilAManifestNamesTheRepository) {
+  Start();
+  const git::ObjectId only = Push(*world_.Create("a").value(), "only");
+  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  const std::int64_t before = Now();
+  ASSERT_TRUE(world_.Delete("a"));
+  Finish();
+
+  ASSERT_TRUE(Restore({.unix_micros = before}).contains("a"));
+  EXPECT_EQ(RestoredMain("a"), only);
+}
+
+TEST_F(ArchiverTest, TheStateIsUnknownUntilClosedRepositoriesAreArchived) {
+  Push(*world_.Create("a").value(), "first");
+  world_.Close();
+  ASSERT_TRUE(world_.Open());
+  ThrowingFiles files(world_.files, "repositories/");
+  Start({}, &files);
+
+  EXPECT_TRUE(Fails("odd content"));
+  EXPECT_NE(archiver_->Describe().unknown, "");
+  EXPECT_GT(archiver_->Describe().seconds, 0U);
+  archiver_->Stop();
+}
+
+TEST_F(ArchiverTest, ARepositoryThatIsArchivedIsNotOpened) {
+  Push(*world_.Create("a").value(), "first");
+  ArchiveAll();
+  world_.Close();
+  ASSERT_TRUE(world_.Open());
+  Start();
+
+  EXPECT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
+  Finish();
+  EXPECT_THAT(world_.node->LedRepositories(), ::testing::IsEmpty());
+}
+
+TEST_F(ArchiverTest, TheLagIsTheAgeOfTheOldestChangeThatIsMissing) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId first = Push(*repository, "first");
+  Start();
+  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  std::filesystem::rename(target_, target_ + ".away");
+  world_.clock.ahead = std::chrono::hours(1);
+  Push(*repository, "second", {first});
+  world_.clock.ahead = std::chrono::hours(3);
+
+  const auto hours = [this] { return (archiver_->Describe().seconds + 1800) / 3600; };
+  EXPECT_TRUE(Eventually([&] { return hours() == 2; })) << hours();
+  std::filesystem::rename(target_ + ".away", target_);
+
+  EXPECT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
+}
+
+TEST_F(ArchiverTest, PruningKeepsWhatTheArchiveLacks) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId forced_away = Push(*repository, "first");
+  Push(*repository, "second");
+  ThrowingFiles files(world_.files, "repositories/");
+  Start({}, &files);
+  ASSERT_TRUE(Fails("odd content"));
+  archiver_->Stop();  // So it waits no ten seconds.
+
+  EXPECT_FALSE(world_.node->AwaitArchived("a"));
+  EXPECT_TRUE(world_.node->Prune(*repository, {})->waits_for_archive);
+  EXPECT_TRUE(repository->objects().Contains(forced_away).value());
+
+  Start();
+  EXPECT_GT(world_.node->Prune(*repository, {})->objects, 0U);
+  Finish();
+  Restore();
+  EXPECT_TRUE(RestoredHas("a", forced_away));
+}
+
+TEST_F(ArchiverTest, AnArchiveIsKnownByItsIdWhereverItIs) {
+  ArchiveAll();
+  const std::string own = target_;
+  target_ = folder_.path() + "/mistyped";
+  std::filesystem::create_directory(target_);
+  ArchiveAll();
+  target_ = folder_.path() + "/moved";
+  std::filesystem::rename(own, target_);
+  ArchiveAll();
+
+  std::filesystem::rename(target_, own);
+  std::filesystem::create_directory(target_);
+  target_ += "/";
+  Start();
+  EXPECT_TRUE(Fails("is its disk mounted?"));
+  EXPECT_TRUE(std::filesystem::is_empty(target_));
+}
+
+TEST_F(ArchiverTest, BeforeVersionThreeItWritesTheFormerFormatAndGoesOnAfterwards) {
+  world_.Close();
+  std::filesystem::remove_all(world_.options.data_directory);
+  world_.options.version = 2;
+  ASSERT_TRUE(world_.Open());
+  const git::ObjectId first = Push(*world_.Create("a").value(), "first");
+  world_.Close();
+  world_.options.version = 3;
+  ASSERT_TRUE(world_.Open());
+  const Handle repository = world_.Find("a").value();
+  ArchiveAll();
+  EXPECT_THAT(world_.files.ReadFile(target_ + "/quorate-archive").value(),
+              ::testing::StartsWith("quorate archive 1 "));
+  EXPECT_THAT(files_.Read(FilesOf(repository->partition(), ".changes").front()).value(),
+              ::testing::StartsWith("quorate changes 1\n"));
+  EXPECT_EQ(ListServerFiles(files_)->back().digest, "");
+
+  ASSERT_TRUE(world_.node->RequireVersion(3));
+  const git::ObjectId second = Push(*repository, "second", {first});
+  ArchiveAll();
+  EXPECT_TRUE(ReadContents(files_, {})->repositories.front().position);
+  EXPECT_EQ(FilesOf(repository->partition(), ".changes").size(), 2U);
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), second);
+  EXPECT_THAT(FindDamage(), ::testing::IsEmpty());
+}
+
+// A segment has what one call returns.
+TEST_F(ArchiverTest, LargeChangesAreReadInSeveralSteps) {
+  const std::shared_ptr<cluster::Repository> repository = world_.Create("a").value();
+  for (int i = 0; i < 36; ++i) {
+    const std::string value(git::kConfigValueBytesMax, i % 2 == 0 ? 'a' : 'b');
+    ASSERT_TRUE(Configure(*repository, std::vector(git::kConfigValuesMax, value)));
+  }
+  const txn::Snapshot snapshot = txn::AwaitSnapshot(repository->transactions()).value();
+  const txn::Consumer reader = {.repository = repository->id(), .name = "", .acknowledged = {}};
+  EXPECT_LT(txn::ReadChanges(snapshot, reader, 10'000).value().size(), 36);
+}
+
+}  // namespace
+}  // namespace quorate::archive

@@ -1,0 +1,438 @@
+#include "archive/write/expiry.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "archive/format/repository_files.h"
+#include "archive/format/segment_chain.h"
+#include "archive/format/server_records.h"
+#include "archive/write/expiry_proof.h"
+#include "archive/write/lfs_expiry.h"
+#include "base/check.h"
+#include "base/time_span.h"
+#include "cluster/meta/catalog.h"
+
+namespace quorate::archive {
+namespace {
+
+// Not after each trial, because a confirmation lists all manifests.
+constexpr std::int64_t kDeletesEverySeconds = 300;
+
+// The files of one timeline, with packs and claims. Older ones come first.
+using TimelineFiles = std::vector<SegmentName>;
+
+TimelineFiles SegmentsAmong(TimelineFiles names) {
+  std::erase_if(names, [](const SegmentName& name) { return !name.is_segment(); });
+  return names;
+}
+
+class ExpiryPlanner {
+ public:
+  ExpiryPlanner(const ArchiveFiles& files, std::int64_t since, const ExpiryWitnesses& witnesses)
+      : files_(files), since_(since), witnesses_(witnesses) {}
+
+  // `after_partition` may delete TakeFiles(). The result has the files that it has not taken.
+  Result<ExpiryPlan> Run(const std::function<Status()>& after_partition) {
+    archive_ = QUORATE_TRY(files_.ReadId());
+    // A folder that is newer than the server's files would look like that of a deleted repository.
+    const std::vector<PartitionId> partitions = QUORATE_TRY(ListPartitions(files_));
+    QUORATE_TRY(PlanServer());
+    for (const PartitionId partition : partitions) {
+      QUORATE_TRY(PlanPartition(partition));
+      QUORATE_TRY(after_partition());
+    }
+    // Packs and claims go after the segments that name them, which may be those of a fork in another folder.
+    for (const auto& [partition, name] : companions_) {
+      if (!needed_.contains(FolderOf(partition) + name.ToString())) {
+        Add(partition, name);
+      }
+    }
+    return ExpiryPlan{.files = TakeFiles(), .refusals = std::move(plan_.refusals)};
+  }
+
+  // Until the last partition is planned these are manifests and segments, which no other partition can need.
+  std::vector<ListedFile> TakeFiles() {
+    for (const ListedFile& file : plan_.files) {
+      QUORATE_CHECK(!needed_.contains(file.name));
+    }
+    return std::exchange(plan_.files, {});
+  }
+
+  // kUnavailable if a trial has ended without a verdict.
+  const Status& postponed() const { return postponed_; }
+
+ private:
+  // What the manifests of the retention time have of a partition.
+  struct Listed {
+    std::string name{};
+    std::set<PartitionId> origins{};  // Several, if the number was handed out twice.
+  };
+
+  // The state at `since_` and all later files stay. They name the repositories that some moment has.
+  Status PlanServer() {
+    const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files_));
+    const ServerState state = QUORATE_TRY(LoadServerState(files_, names, since_ * 1'000'000));
+    if (names.back().digest.empty()) {
+      return Error(Code::kInvalidArgument,
+                   "the archive has no manifest yet; it gets one with cluster version 3");
+    }
+    if (!state.damage.empty()) {
+      return state.damage.front();
+    }
+    manifest_written_ = names.back().unix_micros / 1'000'000;
+    for (const auto& [key, value] : state.records) {
+      QUORATE_TRY(NoteRecord(key, value));
+    }
+    const auto first = std::ranges::find(names, state.first.path(), &ServerFileName::path);
+    bool is_later = false;
+    ServerRecords newest;
+    for (auto name = first; name != names.end(); ++name) {
+      const ServerFile file = QUORATE_TRY(ReadServerFile(files_, *name));
+      needed_.insert(name->path());
+      if (name->all) {
+        newest.clear();
+      } else {
+        needed_.insert("server/" + file.follows.name);
+      }
+      file.ApplyTo(newest);
+      for (const auto& [key, value] : file.changes) {
+        QUORATE_TRY(value && is_later ? NoteRecord(key, *value) : Ok());
+      }
+      is_later = is_later || name->path() == state.last.path();
+    }
+    for (const auto& [key, value] : newest) {
+      if (const auto repository = QUORATE_TRY(ParseRepository(key, value))) {
+        existing_.insert(repository->partition);
+      }
+    }
+    return PlanManifests({names.begin(), first});
+  }
+
+  Status PlanManifests(const std::vector<ServerFileName>& older) {
+    for (const ServerFileName& name : older) {
+      // Two servers wrote at once, so the files that stay may not list all repositories.
+      if (name.unix_micros > since_ * 1'000'000) {
+        return Error(
+            Code::kUnavailable,
+            name.path() + " was written after the next timeline began, and is not old enough yet");
+      }
+    }
+    // A former leader's file lies within the chain of another one.
+    if (std::ranges::any_of(
+            older, [this](const ServerFileName& name) { return needed_.contains(name.path()); })) {
+      return Ok();
+    }
+    std::map<std::string, std::uint64_t> sizes;
+    for (const ListedFile& file : QUORATE_TRY(files_.List("server", Storage::Sizes::kWanted))) {
+      sizes[file.name] = file.bytes;
+    }
+    for (const ServerFileName& name : older) {
+      plan_.files.push_back({.name = name.path(), .bytes = sizes[name.ToString()]});
+    }
+    return Ok();
+  }
+
+  Status NoteRecord(const std::string& key, const std::string& value) {
+    if (key.starts_with(kRepositoryKeys)) {
+      const auto record = QUORATE_TRY(cluster::CatalogRecord::Decode(value));
+      Listed& listed = listed_[record.partition];
+      listed.name = key.substr(kRepositoryKeys.size());
+      if (record.identity.forked_from != PartitionId{}) {
+        listed.origins.insert(record.identity.forked_from);
+      }
+    } else if (const auto position =
+                   key.starts_with(kPositionKeys) ? ArchivedPosition::Decode(value) : std::nullopt;
+               position && position->archive == archive_) {
+      std::uint32_t& oldest =
+          oldest_timelines_.try_emplace(key, position->segment.timeline).first->second;
+      oldest = std::min(oldest, position->segment.timeline);
+    }
+    return Ok();
+  }
+
+  Status PlanPartition(PartitionId partition) {
+    Timelines timelines;
+    std::int64_t written = 0;
+    for (const ListedFile& file :
+         QUORATE_TRY(files_.List(FolderOf(partition), Storage::Sizes::kWanted))) {
+      if (std::optional<SegmentName> name = SegmentName::Parse(file.name)) {
+        name->bytes = file.bytes;
+        written = std::max(written, name->written);
+        timelines[name->timeline].push_back(*name);
+      }
+    }
+    bool has_ended = !timelines.empty() && IsDeleted(partition, written);
+    for (auto timeline = timelines.rbegin(); timeline != timelines.rend(); ++timeline) {
+      std::ranges::sort(timeline->second, {}, [](const SegmentName& name) {
+        return std::pair(name.range.last, name.written);
+      });
+      if (has_ended) {
+        QUORATE_TRY(
+            PlanTimeline(partition, timeline->second, [](const SegmentName&) { return true; }));
+      } else {
+        has_ended = QUORATE_TRY(PlanKeptTimeline(partition, timelines, timeline->first));
+      }
+    }
+    return Ok();
+  }
+
+  // `written` is the time of its newest file. An older manifest cannot know of a deletion.
+  bool IsDeleted(PartitionId partition, std::int64_t written) {
+    if (listed_.contains(partition) || written > std::min(since_, manifest_written_)) {
+      return false;
+    }
+    if (witnesses_.is_live(partition)) {
+      Refuse(partition, "the server has it, but no manifest lists it");
+      return false;
+    }
+    return true;
+  }
+
+  // Returns whether the timelines before this one may go.
+  Result<bool> PlanKeptTimeline(PartitionId partition, const Timelines& timelines,
+                                std::uint32_t number) {
+    const TimelineFiles& names = timelines.at(number);
+    const TimelineFiles segments = SegmentsAmong(names);
+    const std::optional<SegmentName> start = FindStart(segments);
+    const auto is_covered = [&](const SegmentName& name) {
+      return start && IsCovered(name, *start);
+    };
+    const bool ends_former = start && number <= oldest_timelines_[PositionKeyOf(partition)];
+    const bool has_former =
+        std::any_of(timelines.begin(), timelines.find(number), [](const auto& former) {
+          return std::ranges::any_of(former.second, &SegmentName::is_segment);
+        });
+    // Packs without a segment were left by a failed write or an earlier run, and need no proof.
+    const bool replaces = (ends_former && has_former) || std::ranges::any_of(segments, is_covered);
+    const bool may_delete =
+        start && (!replaces || QUORATE_TRY(Prove(partition, timelines, *start)));
+    QUORATE_TRY(PlanTimeline(
+        partition, names, [&](const SegmentName& name) { return may_delete && is_covered(name); }));
+    return may_delete && ends_former;
+  }
+
+  // The newest base before `since_` from which all later segments can be reached, or else such a first segment.
+  std::optional<SegmentName> FindStart(const TimelineFiles& segments) const {
+    const Routes routes(segments);
+    std::optional<SegmentName> start;
+    for (const SegmentName& name : segments) {
+      if (name.is_start() && name.written <= since_ &&
+          (name.is_base() ? routes.Reach(name.range.last) == routes.last() : !start)) {
+        start = name;
+      }
+    }
+    return start;
+  }
+
+  bool IsCovered(const SegmentName& name, const SegmentName& base) const {
+    return base.is_base() && name.range.last <= base.range.last &&
+           name.ToString() != base.ToString() &&
+           !(name.is_start() && name.range.last == base.range.last && name.written > since_);
+  }
+
+  Result<bool> Prove(PartitionId partition, const Timelines& timelines, const SegmentName& start) {
+    Result<std::set<std::string>> used =
+        ProveRestorable(files_, partition, start, timelines.at(start.timeline), witnesses_.trial);
+    if (used) {
+      needed_.merge(*used);
+      return true;
+    }
+    QUORATE_TRY(used.error().code() == Code::kCorruption
+                    ? NoteDamage(partition, used.error(), since_ + 1)
+                    : NoteUnproven(partition, used.error()));
+    return false;
+  }
+
+  // After a deletion or `repo archive` no operator has anything left to do: the files go when that is old enough.
+  // `cured_from` is the earliest time of a base that makes up for the damage.
+  Status NoteDamage(PartitionId partition, const Error& damage, std::int64_t cured_from) {
+    if (!existing_.contains(partition) && !witnesses_.is_live(partition)) {
+      return Ok();
+    }
+    const Timelines timelines = QUORATE_TRY(ListTimelines(files_, partition));
+    const TimelineFiles names = timelines.empty() ? TimelineFiles() : timelines.rbegin()->second;
+    const SegmentChain newest(names);
+    if (newest.size() == 0 || newest.segments().front().written < cured_from) {
+      return NoteUnproven(partition, damage);
+    }
+    const auto cured =
+        ProveRestorable(files_, partition, newest.segments().front(), names, witnesses_.trial);
+    return cured ? Ok() : NoteUnproven(partition, cured.error());
+  }
+
+  Status NoteUnproven(PartitionId partition, const Error& error) {
+    if (error.code() == Code::kCancelled) {
+      return error;
+    }
+    if (error.code() == Code::kUnavailable) {
+      postponed_ = error;
+    } else {
+      Refuse(partition, error.message());
+    }
+    return Ok();
+  }
+
+  Status PlanTimeline(PartitionId partition, const TimelineFiles& names,
+                      const std::function<bool(const SegmentName&)>& expires) {
+    for (const SegmentName& name : names) {
+      if (expires(name) && name.is_segment()) {
+        Add(partition, name);
+      } else if (expires(name)) {
+        companions_.emplace_back(partition, name);
+      }
+    }
+    for (const SegmentName& name : names) {
+      QUORATE_TRY(name.is_segment() && name.is_start() && !expires(name)
+                      ? NoteNeeds(partition, name)
+                      : Ok());
+    }
+    return Ok();
+  }
+
+  // Its own pack and claim, and the packs of its origin.
+  Status NoteNeeds(PartitionId partition, const SegmentName& name) {
+    const Result<StoredSegment> read = ReadSegment(files_, partition, name);
+    if (!read) {
+      QUORATE_TRY(read.error().code() == Code::kCorruption ? Ok() : Status(read.error()));
+      return KeepWhatItMayNeed(partition, name, read.error());
+    }
+    needed_.insert(FolderOf(partition) + read->segment.pack_file);
+    needed_.insert(FolderOf(partition) + read->segment.claim_file);
+    for (const SharedPack& pack : read->segment.needs) {
+      needed_.insert(pack.path);
+    }
+    return Ok();
+  }
+
+  // A read error may pass. The origins of a fork have lower numbers, so their packs are planned already.
+  Status KeepWhatItMayNeed(PartitionId partition, const SegmentName& unreadable,
+                           const Error& error) {
+    bool keeps_others = false;
+    for (const auto& [owner, name] : companions_) {
+      const bool may_need =
+          owner == partition
+              ? name.is_start() && name.range.last == unreadable.range.last
+              : name.kind == SegmentName::Kind::kPack && MayDescend(partition, owner);
+      if (may_need && needed_.insert(FolderOf(owner) + name.ToString()).second) {
+        keeps_others = keeps_others || owner != partition;
+      }
+    }
+    return keeps_others ? NoteDamage(partition, error, unreadable.written) : Ok();
+  }
+
+  // A repository that no manifest lists may be a fork of any earlier one.
+  bool MayDescend(PartitionId fork, PartitionId ancestor) const {
+    const auto listed = listed_.find(fork);
+    if (listed == listed_.end()) {
+      return ancestor < fork;
+    }
+    return std::ranges::any_of(listed->second.origins, [&](PartitionId origin) {
+      return origin == ancestor || (origin < fork && MayDescend(origin, ancestor));
+    });
+  }
+
+  void Add(PartitionId partition, const SegmentName& name) {
+    plan_.files.push_back({.name = FolderOf(partition) + name.ToString(), .bytes = name.bytes});
+  }
+
+  void Refuse(PartitionId partition, std::string_view reason) {
+    const auto listed = listed_.find(partition);
+    plan_.refusals.push_back(fmt::format(
+        "{}: {}", listed == listed_.end() ? FolderOf(partition) : listed->second.name, reason));
+  }
+
+  const ArchiveFiles& files_;
+  const std::int64_t since_;
+  const ExpiryWitnesses& witnesses_;
+  std::string archive_;                // Its id.
+  std::int64_t manifest_written_ = 0;  // Of the newest one, in seconds.
+  std::map<PartitionId, Listed> listed_;
+  std::set<PartitionId> existing_;                         // In the newest manifest.
+  std::map<std::string, std::uint32_t> oldest_timelines_;  // By the key of the position.
+  std::set<std::string> needed_;                           // By a proof, or by a file that stays.
+  std::vector<std::pair<PartitionId, SegmentName>>
+      companions_;  // Packs and claims that go unless they are needed.
+  ExpiryPlan plan_;
+  Status postponed_;
+};
+
+}  // namespace
+
+Result<std::chrono::seconds> ParseKeep(std::string_view text) {
+  if (text.empty()) {
+    return std::chrono::seconds(0);
+  }
+  const auto seconds = text.ends_with('s')
+                           ? ParseNumber<std::uint32_t>(text.substr(0, text.size() - 1))
+                           : std::nullopt;
+  const std::chrono::seconds keep =
+      seconds ? std::chrono::seconds(*seconds) : QUORATE_TRY(ParseTimeSpan(text));
+  if (keep.count() == 0) {
+    return Error(Code::kInvalidArgument,
+                 "the retention time must be longer than 0; omit it to keep everything");
+  }
+  return keep;
+}
+
+std::chrono::seconds SweepInterval(std::chrono::seconds keep) {
+  constexpr std::chrono::seconds kDay = std::chrono::days(1);
+  return keep.count() == 0 ? kDay : std::clamp(keep / 4, std::chrono::seconds(1), kDay);
+}
+
+Status ExpiryPlan::CheckRefusals() const {
+  if (refusals.empty()) {
+    return Ok();
+  }
+  return Error(Code::kCorruption,
+               refusals.size() == 1
+                   ? refusals.front()
+                   : fmt::format("{}; and {} more", refusals.front(), refusals.size() - 1));
+}
+
+Result<ExpiryPlan> PlanExpiry(const ArchiveFiles& files, std::int64_t since_unix_seconds,
+                              const ExpiryWitnesses& witnesses) {
+  ExpiryPlanner planner(files, since_unix_seconds, witnesses);
+  ExpiryPlan plan = QUORATE_TRY(planner.Run([&planner] { return planner.postponed(); }));
+  std::set<std::string> expiring;
+  for (const ListedFile& file : plan.files) {
+    expiring.insert(file.name);
+  }
+  const std::vector<ListedFile> copies = QUORATE_TRY(LfsExpiry::Plan(files, expiring)).unneeded();
+  plan.files.insert(plan.files.end(), copies.begin(), copies.end());
+  return plan;
+}
+
+Status Expire(ArchiveFiles& files, std::int64_t since_unix_seconds,
+              const ExpiryWitnesses& witnesses,
+              const std::function<std::int64_t()>& now_unix_seconds,
+              const std::function<void(const ListedFile&)>& on_deleted) {
+  std::int64_t deleted_at = now_unix_seconds();
+  const auto remove = [&](const std::vector<ListedFile>& expired) -> Status {
+    QUORATE_TRY(witnesses.confirm());
+    for (const ListedFile& file : expired) {
+      QUORATE_TRY(files.Remove(file.name));
+      on_deleted(file);
+    }
+    deleted_at = now_unix_seconds();
+    return Ok();
+  };
+  // Once the replaced segments are gone, no later run repeats their trial.
+  ExpiryPlanner planner(files, since_unix_seconds, witnesses);
+  const ExpiryPlan plan = QUORATE_TRY(planner.Run([&] {
+    return now_unix_seconds() - deleted_at < kDeletesEverySeconds ? Ok()
+                                                                  : remove(planner.TakeFiles());
+  }));
+  QUORATE_TRY(remove(plan.files));
+  LfsExpiry copies = QUORATE_TRY(LfsExpiry::Plan(files, {}));
+  QUORATE_TRY(copies.Run(files, now_unix_seconds, on_deleted));
+  QUORATE_TRY(plan.CheckRefusals());
+  return planner.postponed();
+}
+
+}  // namespace quorate::archive

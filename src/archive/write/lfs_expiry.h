@@ -1,0 +1,44 @@
+// LfsExpiry finds and deletes the copies of LFS files that no remaining segment needs, while writers may go on
+// (lfs_copies.h). One thread at a time; calls block, and fail like ArchiveFiles.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "archive/format/archive_files.h"
+#include "archive/format/lfs_copies.h"
+#include "base/digest.h"
+#include "base/result.h"
+
+namespace quorate::archive {
+
+class LfsExpiry {
+ public:
+  // `expiring` has the paths of the segments and claims that go in the same run.
+  // kCorruption: neither a claim nor its segment can be read, so any copy may be needed.
+  static Result<LfsExpiry> Plan(const ArchiveFiles& files, const std::set<std::string>& expiring);
+
+  // Paths and sizes.
+  std::vector<ListedFile> unneeded() const;
+
+  // Spares the copies that a writer has claimed since Plan(). REQUIRES: the expiring files are deleted.
+  Status Run(ArchiveFiles& files, const std::function<std::int64_t()>& now_unix_seconds,
+             const std::function<void(const ListedFile&)>& on_deleted);
+
+ private:
+  void Spare(const ArchiveFiles& files, const std::set<Sha256Digest>& ids);
+  Status SpareClaimed(const ArchiveFiles& files, const std::set<std::string>& expiring,
+                      bool trusts_segments);
+  Status SpareNamed(const ArchiveFiles& files, const std::set<std::string>& expiring);
+
+  std::multimap<std::string, LfsCopy> unneeded_;  // By their stem.
+  std::set<std::string> spared_;                  // Stems.
+  std::set<std::string> claims_read_;
+  std::map<std::string, Error> damaged_claims_;  // By their path, until a segment stands in.
+};
+
+}  // namespace quorate::archive

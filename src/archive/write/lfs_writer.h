@@ -1,0 +1,48 @@
+// LfsWriter gives the archive the LFS files that a segment adds, before that segment is written (lfs_copies.h).
+//
+// It writes only the files that the archive lacks, so a second attempt goes on where the first one ended. One thread at a
+// time; calls block.
+#pragma once
+
+#include <set>
+#include <stop_token>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "archive/format/archive_files.h"
+#include "archive/format/lfs_copies.h"
+#include "archive/format/segment.h"
+#include "base/digest.h"
+#include "base/result.h"
+#include "cluster/common/repository.h"
+
+namespace quorate::archive {
+
+class LfsWriter {
+ public:
+  // All references outlive it.
+  struct Deps {
+    ArchiveFiles& files;
+    cluster::Repository& repository;
+    std::stop_token cancelled;
+    bool hashes_copies = false;  // Otherwise a copy that exists counts as intact.
+  };
+  explicit LfsWriter(Deps deps) : deps_(std::move(deps)) {}
+
+  // Writes the claim under `claim_name`, and the files. Records in `segment` the claim, and the files that were removed
+  // before they were archived. kCorruption: the repository has a file of which no replica has the bytes.
+  Status Write(Segment& segment, const SegmentName& claim_name) const;
+
+ private:
+  Status WriteMissing(const std::set<Sha256Digest>& ids, Segment& segment) const;
+  Result<bool> HasUsable(const std::vector<LfsCopy>& copies,
+                         const std::set<std::string>& marked) const;
+  Result<bool> Store(const Sha256Digest& id, const LfsCopy& copy) const;
+  Status Send(const Sha256Digest& id, const LfsCopy& copy) const;
+  Result<bool> IsRecorded(const Sha256Digest& id) const;
+
+  const Deps deps_;
+};
+
+}  // namespace quorate::archive

@@ -1,0 +1,133 @@
+#include "archive/write/pack_plan.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+namespace quorate::archive {
+namespace {
+
+constexpr std::size_t kKnownRefsMax = 10'000;  // More references are not named as known.
+
+// Remembers the answers: references often name the same object.
+class Presence {
+ public:
+  explicit Presence(git::ObjectStore& objects) : objects_(objects) {}
+
+  Result<bool> Has(const std::optional<txn::RefValue>& value) {
+    if (!value || !value->symref.empty()) {
+      return true;
+    }
+    if (const auto known = known_.find(value->id); known != known_.end()) {
+      return known->second;
+    }
+    const bool has = QUORATE_TRY(objects_.Contains(value->id));
+    known_.emplace(value->id, has);
+    return has;
+  }
+
+ private:
+  git::ObjectStore& objects_;
+  std::map<git::ObjectId, bool> known_;
+};
+
+}  // namespace
+
+Result<bool> LeaveOutRemoved(git::ObjectStore& objects,
+                             std::vector<txn::CommittedChange>& changes) {
+  Presence presence(objects);
+  // What the references are while their next value is left out.
+  std::map<std::string, std::optional<txn::RefValue>, std::less<>> stay;
+  bool any = false;
+  for (txn::CommittedChange& change : changes) {
+    std::vector<txn::CommittedChange::Move> moves;
+    for (txn::CommittedChange::Move& move : change.moves) {
+      if (auto stays = stay.extract(move.name)) {
+        move.before = std::move(stays.mapped());
+      }
+      if (!QUORATE_TRY(presence.Has(move.after))) {
+        stay.emplace(std::move(move.name), std::move(move.before));
+        any = true;
+      } else if (move.before != move.after) {
+        moves.push_back(std::move(move));
+      }
+    }
+    change.moves = std::move(moves);
+  }
+  if (!stay.empty()) {
+    return Error(Code::kUnavailable,
+                 "the objects of " + stay.begin()->first + " are being removed");
+  }
+  return any;
+}
+
+Result<std::set<git::ObjectId>> FindLacking(git::ObjectStore& objects,
+                                            const std::vector<txn::CommittedChange>& changes) {
+  Presence presence(objects);
+  std::set<git::ObjectId> lacking;
+  for (const txn::CommittedChange& change : changes) {
+    for (const txn::CommittedChange::Move& move : change.moves) {
+      if (move.after && !QUORATE_TRY(presence.Has(move.after))) {
+        lacking.insert(move.after->id);
+      }
+    }
+  }
+  return lacking;
+}
+
+std::vector<git::ObjectId> ValuesOf(const Segment& segment) {
+  std::set<git::ObjectId> values;
+  for (const txn::CommittedChange& change : segment.changes) {
+    for (const txn::CommittedChange::Move& move : change.moves) {
+      if (move.after && move.after->symref.empty() && segment.Has(move.after)) {
+        values.insert(move.after->id);
+      }
+    }
+  }
+  return {values.begin(), values.end()};
+}
+
+Result<std::vector<git::ObjectId>> ValuesBefore(const std::vector<txn::CommittedChange>& changes,
+                                                const txn::Snapshot* snapshot,
+                                                RepositoryId repository) {
+  std::vector<git::ObjectId> values;
+  std::set<std::string, std::less<>> moved;
+  for (const txn::CommittedChange& change : changes) {
+    for (const txn::CommittedChange::Move& move : change.moves) {
+      if (moved.insert(move.name).second && move.before && move.before->symref.empty()) {
+        values.push_back(move.before->id);
+      }
+    }
+  }
+  // Without these the pack is only larger.
+  if (snapshot != nullptr) {
+    QUORATE_TRY(snapshot->ForEachRef(repository, "", [&](const txn::Ref& ref) {
+      if (ref.value.symref.empty() && !moved.contains(ref.name)) {
+        values.push_back(ref.value.id);
+      }
+      return values.size() < kKnownRefsMax;
+    }));
+  }
+  return values;
+}
+
+Result<PackPlan> PlanPack(git::ObjectStore& objects, const Segment& segment,
+                          const std::vector<git::ObjectId>& archived) {
+  PackPlan plan{.tips = ValuesOf(segment), .known = {}};
+  if (plan.tips.empty()) {
+    return plan;
+  }
+  const std::set<git::ObjectId> known(archived.begin(), archived.end());
+  for (const git::ObjectId& id : known) {
+    if (QUORATE_TRY(objects.Contains(id))) {
+      plan.known.push_back(id);
+    }
+  }
+  std::erase_if(plan.tips, [&known](const git::ObjectId& id) { return known.contains(id); });
+  return plan;
+}
+
+}  // namespace quorate::archive

@@ -1,0 +1,44 @@
+// What the pack of a segment has to have, now that some objects may have been removed from the repository:
+// by pruning, or by `quorate repo purge`.
+#pragma once
+
+#include <set>
+#include <vector>
+
+#include "archive/format/segment.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "git/object/object_id.h"
+#include "objects/object_store.h"
+#include "txn/changes.h"
+#include "txn/snapshot.h"
+
+namespace quorate::archive {
+
+// For the former format, which cannot mark them. Leaves out what references named for a while, if those objects are gone. The references end where they ended.
+// Returns whether there was any.
+//   kUnavailable: what a reference names at the end is gone; a newer snapshot knows more.
+Result<bool> LeaveOutRemoved(git::ObjectStore& objects, std::vector<txn::CommittedChange>& changes);
+
+// The values that references get in `changes`, and whose objects are gone.
+Result<std::set<git::ObjectId>> FindLacking(git::ObjectStore& objects,
+                                            const std::vector<txn::CommittedChange>& changes);
+
+// All objects that references get as their values in a segment, unless it lacks them.
+std::vector<git::ObjectId> ValuesOf(const Segment& segment);
+
+// Values that references had before `changes`. With `snapshot`, which has no later changes, also those that did not move.
+Result<std::vector<git::ObjectId>> ValuesBefore(const std::vector<txn::CommittedChange>& changes,
+                                                const txn::Snapshot* snapshot,
+                                                RepositoryId repository);
+
+// The ids that git needs to write the objects of a segment.
+struct PackPlan {
+  std::vector<git::ObjectId> tips;
+  std::vector<git::ObjectId> known;  // The archive has them already.
+};
+// `archived` may name objects that the store does not have.
+Result<PackPlan> PlanPack(git::ObjectStore& objects, const Segment& segment,
+                          const std::vector<git::ObjectId>& archived);
+
+}  // namespace quorate::archive

@@ -1,0 +1,71 @@
+// What the meta partition records about the archive of each repository. The files below server/ copy these keys, and so
+// become the archive's manifest. A record of a sleeping repository does not wake it.
+//
+//   archived/PARTITION        how far it is archived, and where its consumers stand
+//   purged/PARTITION/OBJECT   when an object or LFS file was purged, in microseconds since 1970
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "archive/format/segment.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "git/object/object_id.h"
+#include "txn/transaction_manager.h"
+
+namespace quorate::archive {
+
+inline constexpr std::string_view kPositionKeys = "archived/";
+inline constexpr std::string_view kPurgeKeys = "purged/";
+
+struct ArchivedPosition {
+  std::string archive{};  // Its id.
+  SegmentName segment{};  // The last one.
+  std::string
+      transaction_id{};  // Of the last change. After a recovery, its entry alone may be of another history.
+  std::map<std::string, Lsn> consumers{};
+
+  Lsn lsn() const { return segment.range.last; }
+
+  std::string Encode() const;
+  static std::optional<ArchivedPosition> Decode(std::string_view text);
+};
+
+std::string PositionKeyOf(PartitionId partition);
+// With a final slash.
+std::string PurgeKeysOf(PartitionId partition);
+
+// Nothing, too, if it is that of another archive. Blocks on the store.
+Result<std::optional<ArchivedPosition>> FindPosition(const txn::Snapshot& meta,
+                                                     PartitionId partition,
+                                                     std::string_view archive);
+// For the position at `archived`.
+Result<std::map<std::string, Lsn>> FindConsumers(const txn::Snapshot& snapshot,
+                                                 RepositoryId repository, Lsn archived);
+// When an object or LFS file of the partition was last purged, in seconds since 1970; 0: never.
+Result<std::int64_t> FindLastPurge(const txn::Snapshot& meta, PartitionId partition);
+
+// The following commit to the meta partition, and block. After `cancelled` the outcome is unknown.
+
+// `expected` is compared for each key that it has.
+using KeyValues = std::map<std::string, std::optional<std::string>>;
+Status CommitKeys(txn::TransactionManager& meta, const KeyValues& values,
+                  const std::stop_token& cancelled, const KeyValues& expected = {});
+// kOutcomeUnknown if it is cancelled.
+Status CommitOrGiveUp(txn::TransactionManager& transactions, txn::Transaction transaction,
+                      const std::stop_token& cancelled);
+Status RecordPositions(txn::TransactionManager& meta,
+                       const std::map<PartitionId, ArchivedPosition>& positions,
+                       const std::stop_token& cancelled);
+Status RecordPurge(txn::TransactionManager& meta, PartitionId partition,
+                   const std::vector<git::ObjectId>& objects, std::chrono::microseconds now,
+                   const std::stop_token& cancelled);
+
+}  // namespace quorate::archive

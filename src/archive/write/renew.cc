@@ -1,0 +1,105 @@
+#include "archive/write/renew.h"
+
+#include "archive/write/positions.h"
+#include "archive/write/repository_writer.h"
+#include "archive/write/standing.h"
+#include "txn/blocking.h"
+
+namespace quorate::archive {
+namespace {
+
+constexpr std::string_view kRenewalKeys = "archive/renewed/";
+
+// The leader may have written segments meanwhile that begin before the base. It must write those changes again.
+Status RecordRenewal(cluster::Node& node, PartitionId renewed, std::chrono::microseconds now,
+                     const std::stop_token& cancelled) {
+  const auto key_of = [](PartitionId partition) {
+    return std::string(kRenewalKeys) + std::to_string(partition.value);
+  };
+  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta(), cancelled));
+  KeyValues values = {{key_of(renewed), std::to_string(now.count())}};
+  for (const auto& [partition, text] : QUORATE_TRY(ReadRenewals(meta))) {
+    if (!node.FindName(partition)) {
+      values[key_of(partition)] = std::nullopt;
+    }
+  }
+  QUORATE_TRY(CommitKeys(node.meta(), values, cancelled));
+  QUORATE_TRY(txn::AwaitSnapshot(node.meta(), cancelled));  // For this node's archiver.
+  return Ok();
+}
+
+}  // namespace
+
+Result<Renewals> ReadRenewals(const txn::Snapshot& meta) {
+  Renewals renewals;
+  QUORATE_TRY(
+      meta.ForEachKey(kRenewalKeys, [&renewals](std::string_view key, std::string_view text) {
+        if (const auto number = ParseNumber<std::uint64_t>(key.substr(kRenewalKeys.size()))) {
+          renewals.emplace(PartitionId{*number}, text);
+        }
+        return true;
+      }));
+  return renewals;
+}
+
+Status CommitNeutralChanges(cluster::Repository& repository, const std::stop_token& cancelled) {
+  txn::TransactionManager& transactions = repository.transactions();
+  using Values = std::vector<std::string>;
+  for (const Values& values : {Values{"true"}, Values()}) {
+    txn::TransactionOptions options;
+    options.actor = "quorate";
+    txn::Transaction transaction = QUORATE_TRY(transactions.Begin(std::move(options)));
+    QUORATE_TRY(
+        transaction.StageConfig(repository.id(), "archive.newtimeline", std::nullopt, values));
+    QUORATE_TRY(CommitOrGiveUp(transactions, std::move(transaction), cancelled));
+    QUORATE_TRY(txn::AwaitSnapshot(transactions, cancelled));
+  }
+  return Ok();
+}
+
+Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository& repository,
+                  std::chrono::microseconds now, const std::stop_token& cancelled) {
+  const std::string id = QUORATE_TRY(files.ReadId());
+  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta(), cancelled));
+  const std::optional<Contest> contest = QUORATE_TRY(ReadWriters(meta, id)).contest;
+  QUORATE_TRY(contest && contest->state == Contest::State::kYielded ? contest->Describe() : Ok());
+  Standing standing = QUORATE_TRY(Standing::Look(files, repository.partition(), contest));
+  QUORATE_TRY(txn::AwaitSnapshot(repository.transactions(), cancelled));
+  cluster::StoredRepository stored = QUORATE_TRY(node.ReadStored(repository.partition()));
+  if (!QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, Lsn{}))) {
+    if (QUORATE_TRY(standing.Fits(stored))) {
+      return Lsn{};
+    }
+    QUORATE_TRY(CommitNeutralChanges(repository, cancelled));
+    stored = QUORATE_TRY(node.ReadStored(repository.partition()));
+  }
+  if (!QUORATE_TRY(standing.Fits(stored))) {
+    standing.BeginTimeline();
+  }
+  const RepositoryWriter writer({.files = files,
+                                 .node = node,
+                                 .repository = repository,
+                                 .stored = stored,
+                                 .now_unix_micros = now.count(),
+                                 .cancelled = cancelled,
+                                 .shares = false,
+                                 .hashes_lfs_copies = true});
+  // A base lies where a segment ends.
+  while (QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, standing.archived()))) {
+    QUORATE_TRY(writer.Append(standing));
+  }
+  if (const std::optional<Tip>& tip = standing.tip()) {
+    // So the leader hears of a new timeline, and leaves the former one.
+    const ArchivedPosition position{
+        .archive = id,
+        .segment = tip->name,
+        .transaction_id = tip->transaction_id,
+        .consumers = QUORATE_TRY(FindConsumers(stored.snapshot, stored.id, tip->lsn()))};
+    QUORATE_TRY(RecordPositions(node.meta(), {{stored.partition, position}}, cancelled));
+    QUORATE_TRY(writer.WriteBase(*tip));
+    QUORATE_TRY(RecordRenewal(node, stored.partition, now, cancelled));
+  }
+  return standing.archived();
+}
+
+}  // namespace quorate::archive

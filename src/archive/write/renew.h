@@ -1,0 +1,30 @@
+// Archives a repository anew on request, for example after `backup verify` has found damage.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <stop_token>
+#include <string>
+
+#include "archive/format/archive_files.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/node.h"
+
+namespace quorate::archive {
+
+// Writes a base that needs no other segment or pack, and the LFS files without an intact copy. Returns the entry of the
+// base; 0: the repository has no changes, here or in the archive.
+// Works beside the archiver, which then continues from the base.
+// REQUIRES: cluster version 3, and `files` is the cluster's archive. Blocks.
+Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository& repository,
+                  std::chrono::microseconds now, const std::stop_token& cancelled);
+
+// A timeline begins with a change. For a repository that has none, this adds a setting and removes it again. Blocks.
+Status CommitNeutralChanges(cluster::Repository& repository, const std::stop_token& cancelled);
+
+// By partition, a text that changes with each Renew(). The meta partition has it as archive/renewed/PARTITION.
+using Renewals = std::map<PartitionId, std::string>;
+Result<Renewals> ReadRenewals(const txn::Snapshot& meta);
+
+}  // namespace quorate::archive

@@ -1,0 +1,360 @@
+#include "archive/write/repository_writer.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <map>
+#include <set>
+#include <string>
+
+#include "archive/format/removals.h"
+#include "archive/format/segment_chain.h"
+#include "archive/format/timelines.h"
+#include "archive/write/lfs_writer.h"
+#include "archive/write/pack_plan.h"
+#include "archive/write/positions.h"
+#include "base/digest.h"
+#include "cluster/common/versions.h"
+#include "txn/changes.h"
+#include "txn/lfs_records.h"
+
+namespace quorate::archive {
+namespace {
+
+constexpr std::size_t kSegmentChangesMax = 10'000;  // Of one segment.
+constexpr std::size_t kJointChangesMax = 100'000;
+constexpr std::size_t kAllChanges = std::numeric_limits<std::size_t>::max();
+
+// Whether a reference ends with a value whose objects are gone.
+bool EndsLacking(const Segment& segment) {
+  std::map<std::string_view, bool> has;
+  for (const txn::CommittedChange& change : segment.changes) {
+    for (const txn::CommittedChange::Move& move : change.moves) {
+      has[move.name] = segment.Has(move.after);
+    }
+  }
+  return std::ranges::any_of(has, [](const auto& one) { return !one.second; });
+}
+
+Result<SegmentChain> ListChain(const ArchiveFiles& files, PartitionId partition,
+                               Storage::Sizes sizes = Storage::Sizes::kOmitted) {
+  const Timelines timelines = QUORATE_TRY(ListTimelines(files, partition, sizes));
+  return timelines.empty() ? SegmentChain() : SegmentChain(timelines.rbegin()->second);
+}
+
+}  // namespace
+
+Result<std::int64_t> FindLastPurgeAround(cluster::Node& node,
+                                         const cluster::StoredRepository& stored,
+                                         const std::vector<SharedPack>& needs) {
+  std::set<PartitionId> partitions = {stored.partition, stored.identity.forked_from};
+  for (const SharedPack& pack : needs) {
+    const std::vector<std::string_view> parts = WordsOf(pack.path, '/');
+    partitions.insert(
+        PartitionId{parts.size() > 1 ? ParseNumber<std::uint64_t>(parts[1]).value_or(0) : 0});
+  }
+  const txn::Snapshot meta = QUORATE_TRY(node.meta().LocalSnapshot());
+  std::int64_t last = 0;
+  for (const PartitionId partition : partitions) {
+    const std::int64_t purged = QUORATE_TRY(FindLastPurge(meta, partition));
+    last = std::max(last, purged);
+  }
+  return last;
+}
+
+RepositoryWriter::RepositoryWriter(Deps deps)
+    : deps_(std::move(deps)),
+      partition_(deps_.stored.partition),
+      has_manifests_(deps_.node.version_in_use() >= cluster::kVersionOfManifests) {
+}
+
+Segment RepositoryWriter::NewSegment(std::uint32_t timeline, const Tip* before) const {
+  Segment segment{
+      .repository = std::string(deps_.stored.identity.NameInSegments(deps_.stored.name)),
+      .format = deps_.repository.format()};
+  segment.range.after = before == nullptr ? Lsn{} : before->lsn();
+  if (has_manifests_) {
+    segment.timeline = timeline;
+    segment.since = before == nullptr ? 0 : before->head.since;
+    segment.id = deps_.stored.identity.random;
+    segment.follows = before == nullptr ? Predecessor() : before->link;
+  }
+  return segment;
+}
+
+Result<bool> RepositoryWriter::WaitsForOrigin(const Standing& standing) const {
+  const cluster::RepositoryIdentity& fork = deps_.stored.identity;
+  if (standing.tip() || !deps_.node.FindName(fork.forked_from)) {
+    return false;
+  }
+  // The origin may have been empty, or have no replica here.
+  const Result<cluster::StoredRepository> origin = deps_.node.ReadStored(fork.forked_from);
+  return origin && QUORATE_TRY(FindStamp(*origin, fork.forked_at)) &&
+         QUORATE_TRY(ListChain(deps_.files, fork.forked_from)).end() < fork.forked_at;
+}
+
+Result<bool> RepositoryWriter::Append(Standing& standing) const {
+  const Tip* const before = standing.tip() ? &*standing.tip() : nullptr;
+  Segment segment = NewSegment(standing.timeline(), before);
+  if (before == nullptr && has_manifests_) {
+    segment.since =
+        QUORATE_TRY(FindSince(deps_.files, deps_.stored, standing, deps_.now_unix_micros));
+    QUORATE_TRY(ShareWithOrigin(segment));
+  }
+  Draft draft = QUORATE_TRY(ReadDraft(segment, kSegmentChangesMax));
+  // In the former format, a later segment could not know what this one has left out.
+  if (!has_manifests_ && !draft.all &&
+      !QUORATE_TRY(FindLacking(deps_.repository.objects(), draft.segment.changes)).empty()) {
+    draft = QUORATE_TRY(ReadDraft(segment, kAllChanges));
+  }
+  QUORATE_TRY(MarkRemoved(draft));
+  const bool all = draft.all;
+  standing.Add(QUORATE_TRY(Write(std::move(draft), SegmentName::Kind::kChanges, before)));
+  return all;
+}
+
+// Ids of objects mean the same in every history, so this needs no comparison of the two. A fork must not keep a purged
+// object from expiring, and damage of the origin is a reason for a copy.
+Status RepositoryWriter::ShareWithOrigin(Segment& segment) const {
+  const cluster::RepositoryIdentity& fork = deps_.stored.identity;
+  if (!deps_.node.FindName(fork.forked_from)) {
+    return Ok();
+  }
+  const SegmentChain chain = QUORATE_TRY(ListChain(deps_.files, fork.forked_from));
+  std::vector<SharedPack> needs;
+  std::map<std::string, git::ObjectId> refs;
+  for (const SegmentName& name : chain.segments()) {
+    if (name.range.after >= fork.forked_at) {
+      break;
+    }
+    const Result<StoredSegment> read = ReadSegment(deps_.files, fork.forked_from, name);
+    if (!read || read->segment.format != segment.format) {
+      return read || read.error().code() == Code::kCorruption ? Ok() : Status(read.error());
+    }
+    const Segment& origin = read->segment;
+    needs.insert(needs.end(), origin.needs.begin(), origin.needs.end());
+    if (!origin.pack_file.empty()) {
+      needs.push_back(PackOf(fork.forked_from, origin));
+    }
+    for (const txn::CommittedChange& change : origin.changes) {
+      for (const txn::CommittedChange::Move& move : change.moves) {
+        if ((change.lsn <= fork.forked_at || name.is_base()) && move.after &&
+            move.after->symref.empty() && origin.Has(move.after)) {
+          refs.insert_or_assign(move.name, move.after->id);
+        }
+      }
+    }
+  }
+  if (QUORATE_TRY(FindLastPurgeAround(deps_.node, deps_.stored, needs)) != 0) {
+    return Ok();
+  }
+  segment.needs = std::move(needs);
+  for (const auto& [name, id] : refs) {
+    segment.shared.push_back(id);
+  }
+  return Ok();
+}
+
+// The changes after the beginning of `segment`.
+Result<RepositoryWriter::Draft> RepositoryWriter::ReadDraft(Segment segment,
+                                                            std::size_t changes_max) const {
+  const txn::Snapshot& snapshot = deps_.stored.snapshot;
+  const RepositoryId id = deps_.stored.id;
+  segment.range.last = segment.range.after;
+  bool more = true;
+  do {
+    std::vector<txn::CommittedChange> changes = QUORATE_TRY(txn::ReadChanges(
+        snapshot, {.repository = id, .name = "", .acknowledged = segment.range.last}, changes_max));
+    if (changes.empty()) {
+      return Error(Code::kInternal, "the repository has no change to archive");
+    }
+    segment.range.last = changes.back().lsn;
+    std::ranges::move(changes, std::back_inserter(segment.changes));
+    more = QUORATE_TRY(snapshot.FindChangeAfter(id, segment.range.last)).has_value();
+  } while (more && changes_max == kAllChanges);
+  for (const txn::CommittedChange& change : segment.changes) {
+    if (!has_manifests_ && !change.lfs.empty()) {
+      return Error(Code::kUnavailable,
+                   "this node has yet to learn the cluster version that LFS files and locks need");
+    }
+    std::vector<std::string> options = has_manifests_
+                                           ? QUORATE_TRY(snapshot.PushOptionsOf(id, change.lsn))
+                                           : std::vector<std::string>();
+    if (!options.empty()) {
+      segment.push_options[change.lsn] = std::move(options);
+    }
+  }
+  return Draft{.segment = std::move(segment), .all = !more};
+}
+
+Status RepositoryWriter::MarkRemoved(Draft& draft) const {
+  std::set<git::ObjectId> removed =
+      QUORATE_TRY(FindRemoved(deps_.repository, draft.segment.changes));
+  if (has_manifests_) {
+    draft.segment.lacking = std::move(removed);
+  } else if (!removed.empty()) {
+    QUORATE_TRY(LeaveOutRemoved(deps_.repository.objects(), draft.segment.changes));
+  }
+  return Ok();
+}
+
+Status RepositoryWriter::Join(const Tip& tip) const {
+  const SegmentChain chain =
+      QUORATE_TRY(ListChain(deps_.files, partition_, Storage::Sizes::kWanted));
+  const std::optional<std::size_t> begin = chain.BeginOfJoint();
+  if (!begin || chain.segments()[*begin].timeline != tip.name.timeline ||
+      chain.segments()[*begin].range.last >= tip.lsn()) {
+    return Ok();
+  }
+  // The first segment says what a fork shares. Any other one follows a segment.
+  const SegmentName& other = chain.segments()[*begin == 0 ? 0 : *begin - 1];
+  StoredSegment stored = QUORATE_TRY(ReadSegment(deps_.files, partition_, other));
+  Segment segment = NewSegment(tip.name.timeline, nullptr);
+  std::optional<Tip> before;
+  if (*begin > 0) {
+    before = Tip::Of(other, std::move(stored));
+    segment = NewSegment(tip.name.timeline, &*before);
+  } else {
+    segment.since = stored.segment.since;
+    segment.needs = std::move(stored.segment.needs);
+    segment.shared = std::move(stored.segment.shared);
+  }
+  Draft draft = QUORATE_TRY(ReadDraft(std::move(segment), kJointChangesMax));
+  // A reader goes on only where a segment begins.
+  std::vector<txn::CommittedChange>& changes = draft.segment.changes;
+  const auto ends_at = [](const SegmentName& name) { return name.range.last; };
+  while (!draft.all && !changes.empty() &&
+         std::ranges::count(chain.segments(), changes.back().lsn, ends_at) == 0) {
+    changes.pop_back();
+  }
+  if (changes.empty() || changes.back().lsn <= chain.segments()[*begin].range.last) {
+    return Ok();
+  }
+  draft.segment.range.last = changes.back().lsn;
+  QUORATE_TRY(MarkRemoved(draft));
+  QUORATE_TRY(Write(std::move(draft), SegmentName::Kind::kChanges, before ? &*before : nullptr));
+  return Ok();
+}
+
+Status RepositoryWriter::WriteBase(const Tip& tip) const {
+  const txn::Snapshot& snapshot = deps_.stored.snapshot;
+  std::optional<txn::CommittedChange> state = QUORATE_TRY(FindStamp(deps_.stored, tip.lsn()));
+  const std::optional<txn::RepositoryInfo> info =
+      QUORATE_TRY(snapshot.FindRepository(deps_.stored.id));
+  if (!state || !info) {
+    return Error(Code::kNotFound, "the repository was deleted");
+  }
+  state->moves.push_back({.name = "HEAD", .before = std::nullopt, .after = info->head});
+  QUORATE_TRY(snapshot.ForEachRef(deps_.stored.id, "", [&state](const txn::Ref& ref) {
+    state->moves.push_back({.name = ref.name, .before = std::nullopt, .after = ref.value});
+    return true;
+  }));
+  QUORATE_TRY(snapshot.ForEachConfig(deps_.stored.id, "", [&state](const git::ConfigEntry& entry) {
+    state->configs.push_back({.name = entry.name, .before = {}, .after = entry.values});
+    return true;
+  }));
+  QUORATE_TRY(snapshot.ForEachKey(
+      txn::kLfsKeyPrefix, [&state](std::string_view key, std::string_view value) {
+        state->lfs.push_back(
+            {.key = std::string(key), .before = std::nullopt, .after = std::string(value)});
+        return true;
+      }));
+  Segment segment = NewSegment(tip.name.timeline, &tip);
+  segment.range = {.after = Lsn{}, .last = tip.lsn()};
+  segment.changes = {*std::move(state)};
+  if (!QUORATE_TRY(FindRemoved(deps_.repository, segment.changes)).empty()) {
+    return Error(Code::kUnavailable, "objects are being removed");
+  }
+  // A fork goes on sharing what it has shared so far, so its base is small, too.
+  if (deps_.shares && deps_.stored.identity.forked_from != PartitionId{}) {
+    const SegmentChain chain = QUORATE_TRY(ListChain(deps_.files, partition_));
+    if (chain.size() > 0) {
+      if (Result<StoredSegment> start =
+              ReadSegment(deps_.files, partition_, chain.segments().front());
+          start &&
+          QUORATE_TRY(FindLastPurgeAround(deps_.node, deps_.stored, start->segment.needs)) == 0) {
+        segment.needs = std::move(start->segment.needs);
+        segment.shared = std::move(start->segment.shared);
+      }
+    }
+  }
+  QUORATE_TRY(
+      Write({.segment = std::move(segment), .all = true}, SegmentName::Kind::kBase, nullptr));
+  return Ok();
+}
+
+// The objects on which a segment may build.
+Result<std::vector<git::ObjectId>> RepositoryWriter::FindArchived(const Draft& draft,
+                                                                  const Tip* before) const {
+  if (before == nullptr) {
+    return draft.segment.shared;
+  }
+  if (!before->is_complete) {
+    return before->values;
+  }
+  return ValuesBefore(draft.segment.changes, draft.all ? &deps_.stored.snapshot : nullptr,
+                      deps_.stored.id);
+}
+
+Result<Tip> RepositoryWriter::Write(Draft draft, SegmentName::Kind kind, const Tip* before) const {
+  Segment& segment = draft.segment;
+  SegmentName name{.range = segment.range, .kind = kind};
+  if (has_manifests_) {
+    name.timeline = segment.timeline;
+    name.written = std::max<std::int64_t>(deps_.now_unix_micros / 1'000'000, 1);
+  }
+  const LfsWriter lfs({.files = deps_.files,
+                       .repository = deps_.repository,
+                       .cancelled = deps_.cancelled,
+                       .hashes_copies = deps_.hashes_lfs_copies});
+  QUORATE_TRY(lfs.Write(segment, NameBeside(name, SegmentName::Kind::kClaim)));
+  QUORATE_TRY(WritePack(segment, name, QUORATE_TRY(FindArchived(draft, before))));
+  // Otherwise the references are those of a later change, or cannot be restored.
+  if (draft.all && !EndsLacking(segment)) {
+    segment.refs_digest = QUORATE_TRY(DigestOfRefs(deps_.stored.snapshot, deps_.stored.id));
+  }
+  const std::string bytes = segment.Encode();
+  const std::string digest = DigestOfFile(bytes);
+  name.tag = has_manifests_ ? digest : "";
+  QUORATE_TRY(deps_.files.Write(FolderOf(partition_) + name.ToString(), bytes));
+  return Tip::Of(
+      name, {.segment = std::move(segment), .link = {.name = name.ToString(), .digest = digest}});
+}
+
+// Another attempt writes other bytes, so it must not use this name.
+SegmentName RepositoryWriter::NameBeside(SegmentName name, SegmentName::Kind kind) const {
+  constexpr std::size_t kTagDigits = 16;
+  name.kind = kind;
+  name.tag = Sha256(deps_.node.meta().NewTransactionId().bytes).ToHex().substr(0, kTagDigits);
+  return name;
+}
+
+Status RepositoryWriter::WritePack(Segment& segment, SegmentName name,
+                                   const std::vector<git::ObjectId>& archived) const {
+  git::ObjectStore& objects = deps_.repository.objects();
+  const PackPlan plan = QUORATE_TRY(PlanPack(objects, segment, archived));
+  if (!segment.shared.empty()) {
+    segment.shared = plan.known;
+  }
+  if (segment.shared.empty()) {
+    segment.needs.clear();
+  }
+  if (plan.tips.empty()) {
+    return Ok();
+  }
+  segment.pack_file = NameBeside(std::move(name), SegmentName::Kind::kPack).ToString();
+  Sha256Hasher hasher;
+  QUORATE_TRY(deps_.files.Write(
+      FolderOf(partition_) + segment.pack_file, [&](const ArchiveFiles::Append& append) {
+        const auto sink = [&](std::string_view bytes) {
+          hasher.Update(bytes);
+          return append(bytes);
+        };
+        return objects.WritePack(plan.tips, plan.known, sink, deps_.cancelled);
+      }));
+  segment.pack_digest = hasher.Finish().ToHex();
+  return Ok();
+}
+
+}  // namespace quorate::archive

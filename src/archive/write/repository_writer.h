@@ -1,0 +1,75 @@
+// RepositoryWriter writes the segments of one repository, as of one snapshot.
+//
+// Packs and LFS files are written before their segment, so a writer that dies leaves at most files that nothing reads. Two
+// writers at once may write the same changes twice, which readers do not mind. One thread at a time; calls block.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <stop_token>
+#include <utility>
+#include <vector>
+
+#include "archive/format/archive_files.h"
+#include "archive/format/segment.h"
+#include "archive/write/standing.h"
+#include "base/result.h"
+#include "cluster/node.h"
+
+namespace quorate::archive {
+
+// When an object was last purged from the repository or from its origin, in seconds since 1970; 0: never.
+Result<std::int64_t> FindLastPurgeAround(cluster::Node& node,
+                                         const cluster::StoredRepository& stored,
+                                         const std::vector<SharedPack>& needs);
+
+class RepositoryWriter {
+ public:
+  // All references outlive it.
+  struct Deps {
+    ArchiveFiles& files;
+    cluster::Node& node;
+    cluster::Repository& repository;
+    const cluster::StoredRepository& stored;  // Of `repository`.
+    std::int64_t now_unix_micros;             // Not later than the snapshot.
+    std::stop_token cancelled;
+    bool shares = true;              // Otherwise the base of a fork needs no file of its origin.
+    bool hashes_lfs_copies = false;  // And writes the damaged ones anew.
+  };
+  explicit RepositoryWriter(Deps deps);
+
+  // Whether this is a fork whose first segment would be small if its origin were archived first.
+  Result<bool> WaitsForOrigin(const Standing& standing) const;
+  // Writes the next changes. Returns whether the snapshot has no later ones. REQUIRES: `standing` fits, and it has some.
+  Result<bool> Append(Standing& standing) const;
+
+  // REQUIRES for both: `tip` ends with the last change of the snapshot.
+
+  // Writes the last segments once more as one, if there are many.
+  Status Join(const Tip& tip) const;
+  // Writes the present state, which needs no earlier file of this repository. REQUIRES: cluster version 3.
+  Status WriteBase(const Tip& tip) const;
+
+ private:
+  struct Draft {
+    Segment segment{};  // Without its pack.
+    bool all = false;   // The snapshot has no later change.
+  };
+
+  Segment NewSegment(std::uint32_t timeline, const Tip* before) const;
+  Result<Draft> ReadDraft(Segment segment, std::size_t changes_max) const;
+  Status MarkRemoved(Draft& draft) const;
+  Status ShareWithOrigin(Segment& segment) const;
+  Result<std::vector<git::ObjectId>> FindArchived(const Draft& draft, const Tip* before) const;
+  Result<Tip> Write(Draft draft, SegmentName::Kind kind, const Tip* before) const;
+  SegmentName NameBeside(SegmentName name, SegmentName::Kind kind) const;
+  Status WritePack(Segment& segment, SegmentName name,
+                   const std::vector<git::ObjectId>& archived) const;
+
+  const Deps deps_;
+  const PartitionId partition_;
+  const bool has_manifests_;
+};
+
+}  // namespace quorate::archive

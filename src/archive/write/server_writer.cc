@@ -1,0 +1,167 @@
+#include "archive/write/server_writer.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "archive/format/awaited.h"
+#include "base/bytes.h"
+#include "cluster/common/versions.h"
+#include "cluster/meta/catalog.h"
+
+namespace quorate::archive {
+namespace {
+
+constexpr std::chrono::minutes kPositionsEvery(1);
+constexpr std::chrono::hours kHeartbeat(
+    1);  // So the age of the newest file shows whether later ones are lost.
+constexpr std::chrono::hours kAllEvery(24);
+constexpr std::size_t kFilesBetweenAllMax = 1000;
+// Beyond these, changes are gathered into one file.
+constexpr std::size_t kPendingFilesMax = 10'000;
+constexpr std::size_t kPendingKeysMax = 500'000;
+constexpr int kRestPerWork =
+    20;  // Reading the keys of a very large server takes a tenth of a second.
+
+std::uint32_t TimelineOfPosition(const std::string& text) {
+  return ArchivedPosition::Decode(text).value_or(ArchivedPosition()).segment.timeline;
+}
+
+KeyValues FindOrphans(const ServerRecords& records) {
+  std::set<std::string> wanted;
+  for (const auto& [key, value] : records) {
+    if (key.starts_with(kRepositoryKeys)) {
+      if (const Result<cluster::CatalogRecord> record = cluster::CatalogRecord::Decode(value)) {
+        wanted.insert(PositionKeyOf(record->partition));
+      }
+    }
+  }
+  KeyValues orphans;
+  for (const auto& [key, value] : records) {
+    if (key.starts_with(kPositionKeys) && !wanted.contains(key)) {
+      orphans[key] = std::nullopt;
+    }
+  }
+  return orphans;
+}
+
+}  // namespace
+
+Status ServerWriter::Observe(bool last, const std::string& archive) {
+  const auto status = deps_.node.meta().status();
+  const std::chrono::nanoseconds now = deps_.clock.Monotonic();
+  const bool manifests = deps_.node.version_in_use() >= cluster::kVersionOfManifests;
+  const bool beats = manifests && now - noted_at_ >= kHeartbeat;
+  const bool positions_due = last || now - noted_at_ >= kPositionsEvery;
+  {
+    const MutexLock lock(mutex_);
+    const bool is_full = pending_.size() >= kPendingFilesMax || pending_keys_ >= kPendingKeysMax;
+    const bool has_news = status.applied != seen_ || (deferred_ && positions_due) || beats;
+    if (!status.leading || !has_news || is_full || (now < rests_until_ && !last)) {
+      return Ok();
+    }
+  }
+  const txn::Snapshot snapshot = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  if (!deps_.node.meta().status().leading) {
+    return Ok();  // The snapshot may be of the next leader's term.
+  }
+  ServerRecords records = QUORATE_TRY(ReadServerRecords(snapshot));
+  if (manifests) {
+    QUORATE_TRY(AddAwaited(deps_.node, archive, deps_.clock.WallUnix().count(), records));
+  }
+  const std::optional<std::string> rewrite = QUORATE_TRY(snapshot.FindKey(kRewriteManifestKey));
+  RecordChanges changes = Difference(noted_, records);
+  // In another term, another leader may have written what these changes would build on.
+  const bool begins_term =
+      snapshot.position().term != noted_term_ || manifests != noted_as_manifest_;
+  noted_as_manifest_ = manifests;
+  deferred_ = !changes.empty();
+  if (const bool rewrites = std::exchange(noted_rewrite_, rewrite) != rewrite;
+      begins_term || rewrites || beats || IsUrgent(changes) || (deferred_ && positions_due)) {
+    Add(snapshot, std::move(records), std::move(changes), begins_term, rewrites);
+  }
+  rests_until_ = now + kRestPerWork * (deps_.clock.Monotonic() - now);
+  const MutexLock lock(mutex_);
+  seen_ = snapshot.lsn();
+  return Ok();
+}
+
+bool ServerWriter::IsUrgent(const RecordChanges& changes) const {
+  return std::ranges::any_of(changes, [this](const auto& change) {
+    const auto before = noted_.find(change.first);
+    return !change.first.starts_with(kPositionKeys) || before == noted_.end() ||
+           (change.second &&
+            TimelineOfPosition(*change.second) != TimelineOfPosition(before->second));
+  });
+}
+
+void ServerWriter::Add(const txn::Snapshot& snapshot, ServerRecords records, RecordChanges changes,
+                       bool begins_term, bool rewrites) {
+  noted_at_ = deps_.clock.Monotonic();
+  ++files_since_all_;
+  keys_since_all_ += changes.size();
+  const bool all = begins_term || rewrites || files_since_all_ >= kFilesBetweenAllMax ||
+                   noted_at_ - all_at_ >= kAllEvery ||
+                   keys_since_all_ >= std::max(2 * records.size(), kFilesBetweenAllMax);
+  const bool removes =
+      std::ranges::any_of(changes, [](const auto& change) { return !change.second; });
+  if (all) {
+    changes = {records.begin(), records.end()};
+    all_at_ = noted_at_;
+    files_since_all_ = keys_since_all_ = 0;
+  }
+  KeyValues orphans = all || removes ? FindOrphans(records) : KeyValues();
+  noted_ = std::move(records);
+  noted_term_ = snapshot.position().term;
+  deferred_ = false;
+  const MutexLock lock(mutex_);
+  orphans_.merge(orphans);
+  pending_keys_ += changes.size();
+  pending_.push_back(
+      {.name = {.unix_micros = deps_.clock.WallUnix().count(), .lsn = snapshot.lsn(), .all = all},
+       .file = {.changes = std::move(changes),
+                .is_manifest = noted_as_manifest_,
+                .cluster = HexEncode(deps_.node.cluster_id()),
+                .keep_seconds = deps_.keep.count(),
+                .begins_term = begins_term ? noted_term_.value : 0},
+       .term = noted_term_,
+       .begins_term = begins_term});
+}
+
+Status ServerWriter::Flush() {
+  for (;;) {
+    MutexLock lock(mutex_);
+    if (pending_.empty()) {
+      return Ok();
+    }
+    Pending& next = pending_.front();  // Only this function removes it.
+    // A term that was compared in the former format begins again when the version has risen.
+    const bool is_replaced = !next.file.is_manifest && pending_.back().file.is_manifest;
+    lock.Unlock();
+    if (!is_replaced) {
+      QUORATE_TRY(next.begins_term ? deps_.tenure.Begin(next.term, next.name, next.file)
+                                   : deps_.tenure.Continue(next.name, next.file));
+    }
+    lock.Lock();
+    pending_keys_ -= next.file.changes.size();
+    pending_.pop_front();
+  }
+}
+
+std::optional<std::int64_t> ServerWriter::oldest_unix_micros() const {
+  const MutexLock lock(mutex_);
+  return pending_.empty() ? std::nullopt : std::optional(pending_.front().name.unix_micros);
+}
+
+bool ServerWriter::HasSeenAll() const {
+  const auto status = deps_.node.meta().status();
+  const MutexLock lock(mutex_);
+  return !status.leading || status.applied <= seen_;
+}
+
+KeyValues ServerWriter::TakeOrphans() {
+  const MutexLock lock(mutex_);
+  return std::exchange(orphans_, {});
+}
+
+}  // namespace quorate::archive

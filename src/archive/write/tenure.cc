@@ -1,0 +1,371 @@
+#include "archive/write/tenure.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <string>
+
+#include "base/check.h"
+#include "txn/blocking.h"
+
+namespace quorate::archive {
+namespace {
+
+constexpr std::chrono::nanoseconds kLookPauseMin = std::chrono::seconds(5);
+constexpr std::chrono::nanoseconds kLookPauseMax = std::chrono::seconds(30);
+constexpr int kPausePerLook = 20;
+// A look lists the manifests of this last span. All are listed as often, in case the other server's clock is far behind.
+constexpr std::chrono::hours kRecentManifests(1);
+// A server that continues a timeline knows all of its repositories, so its expiry waits less than after a new timeline.
+constexpr std::chrono::seconds kUsualAnswer(15);
+// A server may write segments a little before its first manifest.
+constexpr std::chrono::seconds kSegmentsAhead(10);
+
+std::int64_t MicrosOf(std::chrono::microseconds span) {
+  return span.count();
+}
+
+std::int64_t EarliestTimeOf(const std::vector<ServerFileName>& names) {
+  return std::ranges::min(names, {}, &ServerFileName::unix_micros).unix_micros;
+}
+
+std::int64_t LatestTimeOf(const std::vector<ServerFileName>& names) {
+  return std::ranges::max(names, {}, &ServerFileName::unix_micros).unix_micros;
+}
+
+}  // namespace
+
+// Also if the clock was set back.
+bool Tenure::HasPassed(std::chrono::seconds span, std::int64_t since) const {
+  return std::abs(Now() - since) >= MicrosOf(span);
+}
+
+Result<Writers> Tenure::ReadRecorded() const {
+  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  return ReadWriters(meta, deps_.identity.id());
+}
+
+Status Tenure::Record(const KeyValues& values) const {
+  QUORATE_TRY(CommitKeys(deps_.node.meta(), values, deps_.cancelled));
+  QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), deps_.cancelled));
+  return Ok();
+}
+
+// This read has all that was committed before a listing. If the term is still the same, no later leader wrote what it shows.
+Result<bool> Tenure::IsCurrent(Term term) const {
+  return QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), deps_.cancelled)).position().term ==
+         term;
+}
+
+// Or else of a later leader. `name` and `file` are those of a term's first file.
+Result<bool> Tenure::IsOfAnotherHistory(const ServerFileName& newest, const ServerFileName& name,
+                                        const ServerFile& file, const Writers& recorded) const {
+  const Result<ServerFile> read = ReadServerFile(deps_.files, newest);
+  if (!read && read.error().code() != Code::kCorruption) {
+    return read.error();
+  }
+  const bool is_recovered = read && read->is_manifest && read->cluster != file.cluster;
+  return is_recovered || newest.lsn > name.lsn ||
+         recorded.timeline.value_or(newest.timeline) != newest.timeline ||
+         recorded.Has(Contest::State::kYielded);
+}
+
+Result<ServerFileName> Tenure::Write(const ServerFileName& name, ServerFile file,
+                                     const ServerFileName* before) const {
+  file.follows = before == nullptr
+                     ? Predecessor()
+                     : Predecessor{.name = before->ToString(), .digest = before->digest};
+  QUORATE_TRY(deps_.identity.CheckMounted());
+  ServerFileName written = QUORATE_TRY(WriteServerFile(deps_.files, name, file));
+  QUORATE_TRY(deps_.identity.CheckMounted());
+  return written;
+}
+
+Status Tenure::Begin(Term term, ServerFileName name, const ServerFile& file) {
+  const MutexLock lock(mutex_);
+  held_ = {};
+  QUORATE_TRY(deps_.identity.CheckMounted());
+  const Manifests names = QUORATE_TRY(ListServerFiles(deps_.files));
+  QUORATE_TRY(deps_.identity.CheckMounted());
+  const ServerFileName newest = names.empty() ? ServerFileName() : names.back();
+  const Writers recorded = QUORATE_TRY(ReadRecorded());
+  const bool displaces =
+      !names.empty() && QUORATE_TRY(IsOfAnotherHistory(newest, name, file, recorded));
+  if (displaces && !QUORATE_TRY(IsCurrent(term))) {
+    return Ok();
+  }
+  if (displaces && !file.is_manifest) {
+    return Error(Code::kInvalidArgument,
+                 "the archive has a later history, as after a start from a snapshot. A new "
+                 "timeline needs `quorate cluster finalize`");
+  }
+  name.timeline = newest.timeline + (displaces ? 1 : 0);
+  KeyValues values = {{TimelineKeyOf(deps_.identity.id()), std::to_string(name.timeline)}};
+  if (recorded.Has(Contest::State::kYielded)) {
+    values[ContestKeyOf(deps_.identity.id())] = std::nullopt;
+  }
+  QUORATE_TRY(file.is_manifest && (recorded.timeline != name.timeline || values.size() > 1)
+                  ? Record(values)
+                  : Ok());
+  name = QUORATE_TRY(Write(name, file, names.empty() ? nullptr : &newest));
+  announced_ = true;
+  const std::int64_t now = Now();
+  held_ = {.term = term,
+           .begun_at = now,
+           .awaits_answer = names.empty() ? std::chrono::seconds(0) : kUsualAnswer,
+           .written = name,
+           .state = file,
+           .chain = {name},
+           // Files of former leaders may still arrive, but they have earlier entries.
+           .floor = std::max(newest, ServerFileName{.lsn = name.lsn, .timeline = name.timeline},
+                             IsOrderedBefore),
+           .own = {name.unix_micros},
+           .former_until = names.empty() ? now : std::max(LatestTimeOf(names), now),
+           .listed_at = now,
+           .listed_all_at = now,
+           .sighted_at = now};
+  held_.state.begins_term = 0;
+  if (displaces) {
+    held_.displaced = true;
+    held_.awaits_answer = Contest::kSettlesIn;
+    deps_.logger.Warn("timeline begun", {{"what", "server"}, {"timeline", name.timeline}});
+  }
+  return Ok();
+}
+
+Status Tenure::Continue(const ServerFileName& name, const ServerFile& file) {
+  const MutexLock lock(mutex_);
+  if (held_.term == Term{}) {
+    return Ok();
+  }
+  ServerFileName next = name;
+  next.timeline = held_.written.timeline;
+  held_.own.insert(next.unix_micros);  // A write that fails may have happened.
+  held_.written = QUORATE_TRY(Write(next, file, &held_.written));
+  if (name.all) {
+    held_.state.changes.clear();
+    held_.chain.clear();
+  }
+  held_.chain.push_back(held_.written);
+  for (const auto& [key, value] : file.changes) {
+    if (value) {
+      held_.state.changes[key] = value;
+    } else {
+      held_.state.changes.erase(key);
+    }
+  }
+  return Ok();
+}
+
+// The former format has no timelines, and so no way to take an archive back.
+bool Tenure::Leads() const {
+  const Result<txn::Snapshot> meta = deps_.node.meta().LocalSnapshot();
+  return held_.state.is_manifest && deps_.node.meta().status().leading && meta &&
+         meta->position().term == held_.term;
+}
+
+Status Tenure::Watch(bool at_once) {
+  const MutexLock lock(mutex_);
+  const std::chrono::nanoseconds begun = deps_.clock.Monotonic();
+  if ((begun < next_look_ && !at_once) || !Leads()) {
+    return Ok();
+  }
+  next_look_ = begun;  // After a failure, no file is written before the next look.
+  QUORATE_TRY(Look(HasPassed(kRecentManifests, held_.listed_all_at)));
+  next_look_ = begun + std::clamp(kPausePerLook * (deps_.clock.Monotonic() - begun), kLookPauseMin,
+                                  kLookPauseMax);
+  return Ok();
+}
+
+bool Tenure::SeemsAlone() {
+  const MutexLock lock(mutex_);
+  const Result<Writers> recorded = ReadRecorded();
+  return recorded && recorded->IsSettled(deps_.clock.WallUnix()) && Leads() &&
+         HasPassed(held_.awaits_answer, held_.begun_at);
+}
+
+Status Tenure::ConfirmAlone() {
+  {
+    const MutexLock lock(mutex_);
+    QUORATE_TRY(Leads() ? Look(true) : Ok());
+  }
+  return SeemsAlone() ? Ok()
+                      : Status(Error(Code::kUnavailable,
+                                     "another node or a second writer may be using the archive"));
+}
+
+bool Tenure::IsForeign(const ServerFileName& name) const {
+  return name.timeline < held_.written.timeline
+             ? name.unix_micros > held_.former_until
+             : IsOrderedBefore(held_.floor, name) && !held_.own.contains(name.unix_micros);
+}
+
+Tenure::Manifests Tenure::FindForeign(const Manifests& names) const {
+  Manifests foreign;
+  for (const ServerFileName& name : names) {
+    if (IsForeign(name)) {
+      foreign.push_back(name);
+    }
+  }
+  return foreign;
+}
+
+Status Tenure::Look(bool at_all) {
+  const std::int64_t now = Now();
+  const std::int64_t from = at_all ? 0 : held_.listed_at - MicrosOf(kRecentManifests);
+  const Manifests names = QUORATE_TRY(ListServerFiles(deps_.files, from));
+  QUORATE_TRY(deps_.identity.CheckMounted());
+  if (const Manifests foreign = FindForeign(names); !foreign.empty()) {
+    return at_all ? React(names, foreign) : Look(true);
+  }
+  QUORATE_TRY(ReplaceLost(names, from));
+  held_.listed_at = now;
+  if (at_all && HasPassed(kRecentManifests, held_.listed_all_at)) {
+    held_.listed_all_at = now;
+    held_.floor = std::max(held_.floor, held_.written, IsOrderedBefore);
+    held_.own.erase(held_.own.begin(),
+                    held_.own.lower_bound(std::min(now, held_.written.unix_micros)));
+  }
+  return EndContest();
+}
+
+Status Tenure::ReplaceLost(const Manifests& names, std::int64_t listed_from) {
+  const auto lost = std::ranges::find_if(held_.chain, [&](const ServerFileName& name) {
+    return name.unix_micros >= listed_from &&
+           !std::ranges::binary_search(names, name, IsOrderedBefore);
+  });
+  if (lost != held_.chain.end()) {
+    QUORATE_TRY(Record({{kRewriteManifestKey, std::to_string(Now())}}));
+    deps_.logger.Warn("manifest missing", {{"file", lost->path()}});
+    held_.chain.clear();
+  }
+  return Ok();
+}
+
+Status Tenure::React(const Manifests& names, const Manifests& foreign) {
+  if (!QUORATE_TRY(IsCurrent(held_.term))) {
+    held_ = {};
+    return Ok();
+  }
+  const std::uint32_t timeline = held_.written.timeline;
+  const auto hiding = std::ranges::lower_bound(foreign, timeline, {}, &ServerFileName::timeline);
+  // A server that goes on in a former timeline is about to yield, or is of a release that never does.
+  const bool keeps = hiding == foreign.end() ? held_.reclaimed || !held_.displaced ||
+                                                   !HasPassed(Contest::kSettlesIn, held_.begun_at)
+                                             : QUORATE_TRY(WasHereBefore(*hiding));
+  if (!keeps) {
+    QUORATE_TRY(RecordContest(Contest::State::kYielded, foreign, timeline));
+    held_ = {};
+    return Ok();
+  }
+  QUORATE_TRY(hiding == foreign.end() ? RecordContest(Contest::State::kOpen, foreign, timeline)
+                                      : Reclaim(names, foreign));
+  held_.former_until = std::max(LatestTimeOf(names), held_.written.unix_micros);
+  return Ok();
+}
+
+// A server that starts begins a term. One that was running continues its term, also when it takes the archive back.
+Result<bool> Tenure::WasHereBefore(const ServerFileName& foreign) const {
+  if (held_.displaced && !HasPassed(Contest::kSettlesIn, held_.begun_at)) {
+    return false;  // The displaced cluster may have changed its leader before it noticed.
+  }
+  const Result<ServerFile> file = ReadServerFile(deps_.files, foreign);
+  if (!file) {
+    return file.error().code() == Code::kCorruption ? Result<bool>(true) : file.error();
+  }
+  return file->begins_term != 0 || !file->is_manifest;
+}
+
+Status Tenure::RecordContest(Contest::State state, const Manifests& foreign,
+                             std::uint32_t timeline) {
+  held_.sighted_at = Now();
+  Contest contest{
+      .state = state,
+      .from = std::min(EarliestTimeOf(foreign), held_.sighted_at) - MicrosOf(kSegmentsAhead),
+      .until = std::max(LatestTimeOf(foreign), held_.sighted_at) + MicrosOf(Contest::kSettlesIn)};
+  const std::optional<Contest> before = QUORATE_TRY(ReadRecorded()).contest;
+  if (before && before->state == Contest::State::kOpen) {
+    contest.from = std::min(contest.from, before->from);
+  }
+  const std::string id = deps_.identity.id();
+  QUORATE_TRY(Record(
+      {{ContestKeyOf(id), contest.Encode()}, {TimelineKeyOf(id), std::to_string(timeline)}}));
+  deps_.logger.Fail(
+      "second writer in the archive",
+      {{"file", foreign.front().path()},
+       {"kept_by", state == Contest::State::kOpen ? "this server" : "the other server"}});
+  return Ok();
+}
+
+// The new timeline begins before the other server's first file, so that no moment selects that server's state.
+Status Tenure::Reclaim(const Manifests& names, const Manifests& foreign) {
+  const std::uint32_t timeline = foreign.back().timeline + 1;
+  QUORATE_CHECK(timeline > held_.written.timeline);
+  QUORATE_TRY(RecordContest(Contest::State::kOpen, foreign, timeline));
+  Manifests own;
+  for (const ServerFileName& name : names) {
+    if (name.timeline == held_.written.timeline && !IsForeign(name) &&
+        !IsOrderedBefore(held_.written, name)) {
+      own.push_back(name);
+    }
+  }
+  ServerFileName last = foreign.back();
+  const Status copied =
+      own.empty()
+          ? Ok()
+          : CopyOwn(own, std::max(EarliestTimeOf(foreign), *held_.own.begin()), timeline, last);
+  QUORATE_TRY(copied || copied.error().code() == Code::kCorruption ? Ok() : copied);
+  // The other server may have deleted files of this one.
+  if (last.timeline != timeline || last.unix_micros != held_.written.unix_micros) {
+    const ServerFileName name{.unix_micros = held_.written.unix_micros,
+                              .lsn = held_.written.lsn,
+                              .all = true,
+                              .timeline = timeline};
+    last = QUORATE_TRY(Write(name, held_.state, &last));
+  }
+  held_.written = last;
+  held_.chain = {last};
+  held_.floor = {.timeline = timeline};
+  held_.reclaimed = true;
+  deps_.logger.Warn("timeline begun", {{"what", "server"}, {"timeline", timeline}});
+  return Ok();
+}
+
+// Writes the state at `from` and the later files into `timeline`, each after `last`. Ends where one is missing.
+Status Tenure::CopyOwn(const Manifests& own, std::int64_t from, std::uint32_t timeline,
+                       ServerFileName& last) {
+  const ServerState state = QUORATE_TRY(LoadServerState(deps_.files, own, from));
+  if (!state.damage.empty()) {
+    return state.damage.front();
+  }
+  ServerFile file = held_.state;
+  file.changes = {state.records.begin(), state.records.end()};
+  held_.own.insert(state.last.unix_micros);
+  last = QUORATE_TRY(Write({.unix_micros = state.last.unix_micros,
+                            .lsn = state.last.lsn,
+                            .all = true,
+                            .timeline = timeline},
+                           file, &last));
+  std::string copied = state.last.ToString();
+  for (ServerFileName name : own) {
+    file = IsOrderedBefore(state.last, name) ? QUORATE_TRY(ReadServerFile(deps_.files, name))
+                                             : ServerFile();
+    if (file.follows.name == copied) {
+      copied = name.ToString();
+      name.timeline = timeline;
+      last = QUORATE_TRY(Write(name, file, &last));
+    }
+  }
+  return Ok();
+}
+
+Status Tenure::EndContest() {
+  std::optional<Contest> contest = QUORATE_TRY(ReadRecorded()).contest;
+  if (!contest || contest->state != Contest::State::kOpen ||
+      !HasPassed(Contest::kSettlesIn, held_.sighted_at)) {
+    return Ok();
+  }
+  contest->state = Contest::State::kOver;
+  return Record({{ContestKeyOf(deps_.identity.id()), contest->Encode()}});
+}
+
+}  // namespace quorate::archive

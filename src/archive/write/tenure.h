@@ -1,0 +1,119 @@
+// Tenure places the manifests of one term of this node in the archive, and watches for those of another server.
+//
+// A copy of a server has the same ids, and at its start it looks like a server that came back from a snapshot. Only the
+// server that still runs can tell the two apart. It takes the archive back in a new timeline, and the copy then yields
+// (docs/decisions/0037-the-running-server-keeps-its-archive.md).
+//
+// Each decision is committed to the meta partition (contest.h) before its files are written, so the next leader knows it
+// after a crash. A call that fails may be repeated. Safe from any thread; calls block.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <stop_token>
+#include <utility>
+#include <vector>
+
+#include "archive/format/archive_files.h"
+#include "archive/format/server_records.h"
+#include "archive/write/contest.h"
+#include "archive/write/identity.h"
+#include "archive/write/positions.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "cluster/node.h"
+#include "env/clock.h"
+#include "env/logger.h"
+
+namespace quorate::archive {
+
+class Tenure {
+ public:
+  // All references outlive it.
+  struct Deps {
+    ArchiveFiles& files;
+    const ArchiveIdentity& identity;
+    cluster::Node& node;
+    const env::Clock& clock;
+    env::Logger& logger;
+    std::stop_token cancelled;
+  };
+  explicit Tenure(Deps deps) : deps_(std::move(deps)) {}
+
+  // Writes the first file of a term, unless a later leader has written newer ones.
+  Status Begin(Term term, ServerFileName name, const ServerFile& file);
+  // Writes the next file, unless the first one was left out or this cluster has yielded.
+  Status Continue(const ServerFileName& name, const ServerFile& file);
+  // Looks for another server's manifests every few seconds, or `at_once`, and reacts to them.
+  // Requests a file with all keys if one of this server is missing.
+  Status Watch(bool at_once);
+
+  // Whether this node leads, no contest is known, and a server that was there before has had the time to answer.
+  bool SeemsAlone();
+  // Before files are deleted: the same after a listing of all manifests. Otherwise kUnavailable.
+  Status ConfirmAlone();
+
+  // Whether a server that was there before can see a manifest of this process. Does not block.
+  bool is_announced() const { return announced_; }
+
+ private:
+  using Manifests = std::vector<ServerFileName>;
+
+  // Times are in microseconds since 1970.
+  struct Held {
+    Term term{};  // 0: this node writes no manifests.
+    std::int64_t begun_at = 0;
+    std::chrono::seconds awaits_answer{0};
+    bool displaced = false;  // It began a timeline after files of another history.
+    bool reclaimed = false;
+
+    ServerFileName written{};
+    ServerFile state{};  // All keys as of `written`.
+    Manifests
+        chain{};  // The files that a reader needs for `state`, unless one is known to be lost.
+    // Each file that is ordered after `floor` is of this term if `own` has its time, and else of another writer.
+    ServerFileName floor{};
+    std::set<std::int64_t> own{};
+    // A later file in a former timeline shows that its writer still runs.
+    std::int64_t former_until = 0;
+
+    std::int64_t listed_at = 0;
+    std::int64_t listed_all_at = 0;
+    std::int64_t sighted_at = 0;
+  };
+
+  std::int64_t Now() const { return deps_.clock.WallUnix().count(); }
+  bool HasPassed(std::chrono::seconds span, std::int64_t since) const;
+  Result<Writers> ReadRecorded() const;
+  Status Record(const KeyValues& values) const;
+  Result<bool> IsCurrent(Term term) const;
+  Result<bool> IsOfAnotherHistory(const ServerFileName& newest, const ServerFileName& name,
+                                  const ServerFile& file, const Writers& recorded) const;
+  Result<ServerFileName> Write(const ServerFileName& name, ServerFile file,
+                               const ServerFileName* before) const;
+
+  bool Leads() const QUORATE_REQUIRES(mutex_);
+  bool IsForeign(const ServerFileName& name) const QUORATE_REQUIRES(mutex_);
+  Manifests FindForeign(const Manifests& names) const QUORATE_REQUIRES(mutex_);
+  Status Look(bool at_all) QUORATE_REQUIRES(mutex_);
+  Status ReplaceLost(const Manifests& names, std::int64_t listed_from) QUORATE_REQUIRES(mutex_);
+  Status React(const Manifests& names, const Manifests& foreign) QUORATE_REQUIRES(mutex_);
+  Result<bool> WasHereBefore(const ServerFileName& foreign) const QUORATE_REQUIRES(mutex_);
+  Status RecordContest(Contest::State state, const Manifests& foreign, std::uint32_t timeline)
+      QUORATE_REQUIRES(mutex_);
+  Status Reclaim(const Manifests& names, const Manifests& foreign) QUORATE_REQUIRES(mutex_);
+  Status CopyOwn(const Manifests& own, std::int64_t from, std::uint32_t timeline,
+                 ServerFileName& last) QUORATE_REQUIRES(mutex_);
+  Status EndContest() QUORATE_REQUIRES(mutex_);
+
+  const Deps deps_;
+  std::atomic<bool> announced_{false};
+  Mutex mutex_;  // Held while the target is used.
+  Held held_ QUORATE_GUARDED_BY(mutex_);
+  std::chrono::nanoseconds next_look_ QUORATE_GUARDED_BY(mutex_){0};
+};
+
+}  // namespace quorate::archive

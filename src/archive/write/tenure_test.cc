@@ -1,0 +1,184 @@
+#include "archive/write/tenure.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "archive/testing/archive_fixture.h"
+
+namespace quorate::archive {
+namespace {
+
+// A copy of the server is started with the same target.
+class SecondWriterTest : public ArchiveFixture {
+ protected:
+  void SetUp() override {
+    ArchiveFixture::SetUp();
+    first_ = Push(*world_.Create("a").value(), "first");
+    ArchiveAll();
+    world_.Close();
+    std::filesystem::copy(world_.options.data_directory, copy_.options.data_directory,
+                          std::filesystem::copy_options::recursive);
+    copy_.launcher = &launcher_;
+    ASSERT_TRUE(world_.Open() && copy_.Open());
+  }
+  void TearDown() override {
+    if (second_) {
+      second_->Stop();
+    }
+    copy_.Close();
+    ArchiveFixture::TearDown();
+  }
+
+  void StartCopy(std::chrono::seconds keep = {}) {
+    second_ = std::make_unique<Archiver>(
+        ArchiveFiles(std::make_unique<Folder>(target_, copy_.files, "copy")), keep,
+        DepsOf(copy_, copy_pool_));
+    second_->Start();
+  }
+  void TryCopy() {
+    StartCopy();
+    EXPECT_TRUE(Eventually([&] {
+      const cluster::ArchiveDescription now = second_->Describe();
+      return now.seconds == 0 || !now.failing.empty();
+    }));
+    second_->Stop();
+  }
+  bool IsUpToDate() {
+    return Eventually([&] {
+      const cluster::ArchiveDescription now = archiver_->Describe();
+      return now.seconds == 0 && now.failing.empty();
+    });
+  }
+  void ExpectRestored(const Until& until, const std::map<std::string, git::ObjectId>& mains) {
+    const std::map<std::string, Restored> restored = Restore(until);
+    ASSERT_EQ(restored.size(), mains.size());
+    for (const auto& [name, main] : mains) {
+      EXPECT_TRUE(restored.at(name).end) << name;
+      EXPECT_EQ(RestoredMain(name), main) << name;
+    }
+  }
+
+  git::ObjectId first_;
+  cluster::World copy_{folder_.path() + "/copy", cluster::LogMode::kRaft};
+  env::ThreadPool copy_pool_{{.name = "copy", .threads = Archiver::kThreads}};
+  std::unique_ptr<Archiver> second_;
+};
+
+TEST_F(SecondWriterTest, AnOldCopyHidesNoMoment) {
+  const git::ObjectId second = Push(*world_.Find("a").value(), "second", {first_});
+  const git::ObjectId other = Push(*world_.Create("b").value(), "other");
+  Start();
+  ASSERT_TRUE(IsUpToDate());
+  Push(*copy_.Find("a").value(), "trial", {first_});
+  TryCopy();
+  const Until during{.unix_micros = Now()};
+  const git::ObjectId third = Push(*world_.Find("a").value(), "third", {second});
+  const git::ObjectId added = Push(*world_.Create("c").value(), "added");
+  Finish();
+
+  ExpectRestored(during, {{"a", second}, {"b", other}});
+  ExpectRestored({}, {{"a", third}, {"b", other}, {"c", added}});
+  EXPECT_THAT(FindDamage(), ::testing::IsEmpty());
+}
+
+// It lacks nothing, so it begins no timeline. Both servers then use the same entries and partitions for other things.
+TEST_F(SecondWriterTest, AFreshCopyMixesNothingIn) {
+  const Handle repository = world_.Find("a").value();
+  Start();
+  ASSERT_TRUE(IsUpToDate());
+  Push(*copy_.Find("a").value(), "trial", {first_});
+  Push(*copy_.Create("trial").value(), "trial");
+  TryCopy();
+  const Until during{.unix_micros = Now()};
+  const git::ObjectId second = Push(*repository, "second", {first_});
+  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  const git::ObjectId third = Push(*repository, "third", {second});
+  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  Finish();
+
+  ExpectRestored(during, {{"a", first_}});
+  ExpectRestored({}, {{"a", third}});
+}
+
+TEST_F(SecondWriterTest, ACopyThatRunsOnYieldsAndDeletesNothing) {
+  const git::ObjectId other = Push(*world_.Create("b").value(), "other");
+  Start();
+  ASSERT_TRUE(IsUpToDate());
+  StartCopy(std::chrono::seconds(1));
+
+  EXPECT_TRUE(Fails("a second writer uses the target"));
+  EXPECT_TRUE(Eventually([&] { return !second_->Describe().failing.empty(); }));
+  copy_.clock.ahead = world_.clock.ahead = 2 * Contest::kSettlesIn;
+  Push(*copy_.Find("a").value(), "trial", {first_});
+  Finish();
+  EXPECT_THAT(archiver_->Describe().failing, ::testing::IsEmpty());
+  EXPECT_THAT(second_->Describe().failing,
+              ::testing::ElementsAre(
+                  ::testing::Pair(::testing::_, ::testing::HasSubstr("was there first"))));
+  EXPECT_EQ(copy_.logger.Count("archive expired"), 0);
+  ExpectRestored({}, {{"a", first_}, {"b", other}});
+}
+
+// As the expiry of an earlier release does.
+TEST_F(SecondWriterTest, WhatACopyHasDeletedIsWrittenAgain) {
+  const Handle repository = world_.Create("b").value();
+  const git::ObjectId other = Push(*repository, "other");
+  Start();
+  ASSERT_TRUE(IsUpToDate());
+  const ServerFileName foreign{.unix_micros = Now(), .all = true, .timeline = 2};
+  std::filesystem::rename(target_ + "/server", folder_.path() + "/expired");
+  std::filesystem::remove_all(target_ + "/" + FolderOf(repository->partition()));
+  ASSERT_TRUE(WriteServerFile(files_, foreign, {.is_manifest = true, .begins_term = 2}));
+  Finish();
+
+  ExpectRestored({}, {{"a", first_}, {"b", other}});
+}
+
+TEST_F(SecondWriterTest, ACopyThatNeverYieldsIsNoticedInALaterTerm) {
+  RollBack([&] { Push(*world_.Create("b").value(), "other"); });
+  ArchiveAll();
+  ASSERT_EQ(ListServerFiles(files_)->back().timeline, 2U);
+  Start();
+  ASSERT_TRUE(IsUpToDate());
+  world_.clock.ahead = 2 * Contest::kSettlesIn;
+  ASSERT_TRUE(
+      WriteServerFile(files_, {.unix_micros = Now(), .timeline = 1}, {.is_manifest = true}));
+  Finish();
+
+  EXPECT_EQ(world_.logger.Count("second writer in the archive"), 1);
+}
+
+TEST_F(SecondWriterTest, AnEmptyRepositoryStaysEmpty) {
+  ASSERT_TRUE(world_.Create("empty"));
+  world_.Close();
+  copy_.Close();
+  std::filesystem::remove_all(copy_.options.data_directory);
+  std::filesystem::copy(world_.options.data_directory, copy_.options.data_directory,
+                        std::filesystem::copy_options::recursive);
+  ASSERT_TRUE(world_.Open() && copy_.Open());
+  Push(*copy_.Find("empty").value(), "trial");
+  Start();
+  ASSERT_TRUE(IsUpToDate());
+  TryCopy();
+  Finish();
+
+  EXPECT_TRUE(Restore().at("empty").end);
+  EXPECT_EQ(RestoredMain("empty"), std::nullopt);
+}
+
+using TenureTest = OneRepositoryFixture;
+
+TEST_F(TenureTest, LostManifestsAreReplaced) {
+  Start();
+  ASSERT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
+  std::filesystem::rename(target_ + "/server", folder_.path() + "/lost");
+  Finish();
+
+  const Result<Contents> contents = ReadContents(files_, {});
+  ASSERT_TRUE(contents);
+  EXPECT_TRUE(contents->server.damage.empty());
+  EXPECT_EQ(contents->repositories.size(), 1U);
+}
+
+}  // namespace
+}  // namespace quorate::archive

@@ -5,19 +5,64 @@ endif()
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 quorate_module(sim
-  HEADERS client.h follower.h group.h group_stage.h judge.h model.h nemesis.h observed_log.h
-          oracle.h pack_transfer.h planted_bugs.h read_arguments.h refusals.h register_check.h replica_check.h replica_mode.h seed_runner.h
-          serial_graph.h simulation.h spec.h trace.h
-  SOURCES client.cc follower.cc group.cc group_stage.cc judge.cc model.cc nemesis.cc
-          observed_log.cc oracle.cc oracle_log.cc pack_transfer.cc planted_bugs.cc refusals.cc register_check.cc replica_check.cc
-          replica_mode.cc seed_runner.cc serial_graph.cc simulation.cc spec.cc spec_maker.cc
-          spec_stage.cc trace.cc
-  TESTS group_stage_test.cc group_test.cc pack_transfer_test.cc planted_bugs_test.cc register_check_test.cc simulation_test.cc
+  HEADERS
+    register_check.h
+    runtime/read_arguments.h
+    runtime/seed_runner.h
+    txn/client.h
+    txn/follower.h
+    txn/group.h
+    txn/group_stage.h
+    txn/judge.h
+    txn/model.h
+    txn/nemesis.h
+    txn/observed_log.h
+    txn/oracle.h
+    txn/pack_transfer.h
+    txn/planted_bugs.h
+    txn/refusals.h
+    txn/replica_check.h
+    txn/replica_mode.h
+    txn/serial_graph.h
+    txn/simulation.h
+    txn/spec.h
+    txn/trace.h
+  SOURCES
+    register_check.cc
+    runtime/seed_runner.cc
+    txn/client.cc
+    txn/follower.cc
+    txn/group.cc
+    txn/group_stage.cc
+    txn/judge.cc
+    txn/model.cc
+    txn/nemesis.cc
+    txn/observed_log.cc
+    txn/oracle.cc
+    txn/oracle_log.cc
+    txn/pack_transfer.cc
+    txn/planted_bugs.cc
+    txn/refusals.cc
+    txn/replica_check.cc
+    txn/replica_mode.cc
+    txn/serial_graph.cc
+    txn/simulation.cc
+    txn/spec.cc
+    txn/spec_maker.cc
+    txn/spec_stage.cc
+    txn/trace.cc
+  TESTS
+    register_check_test.cc
+    txn/group_stage_test.cc
+    txn/group_test.cc
+    txn/pack_transfer_test.cc
+    txn/planted_bugs_test.cc
+    txn/simulation_test.cc
   DEPS base env git objects kv consensus log txn raft consensus_testing env_testing objects_testing kv_testing
        log_testing raft_testing txn_testing
   EXTERNAL fmt::fmt)
 
-add_executable(sim_seeds sim_main.cc)  # tools/sim
+add_executable(sim_seeds txn/sim_main.cc)  # tools/sim
 target_link_libraries(sim_seeds PRIVATE quorate::sim)
 if(QUORATE_SANITIZE)
   set(seeds 400)
@@ -27,23 +72,23 @@ endif()
 add_test(NAME sim.seeds COMMAND sim_seeds --seeds ${seeds})
 set_tests_properties(sim.seeds PROPERTIES LABELS sim PROCESSORS 2 TIMEOUT 1200)
 
-# Whole clusters, on real files. synced_files.cc and turns_libc.cc replace functions of the whole program.
+# Whole clusters, on real files. runtime/synced_files.cc and runtime/turns_libc.cc replace functions of the whole program.
 if(QUORATE_SANITIZE)
-  set(threads free_threads.cc)
+  set(threads runtime/free_threads.cc)
   set(stories 24)  # Their time is real.
 else()
-  set(threads turns_libc.cc)
+  set(threads runtime/turns_libc.cc)
   set(stories 300)
 endif()
-add_executable(story_seeds story_main.cc baton.cc cluster_story.cc lock_check.cc register_check.cc seed_runner.cc story_bugs.cc story_checks.cc story_client.cc story_client_lfs.cc story_disk.cc
-                           story_events.cc story_log.cc story_losses.cc story_machines.cc story_members.cc story_node.cc story_overlaps.cc story_place.cc
-                           story_rare_faults.cc story_archive.cc story_followers.cc story_receiver.cc story_restore.cc synced_files.cc turns.cc ${threads})
+add_executable(story_seeds cluster/main.cc runtime/baton.cc cluster/simulate.cc cluster/lock_check.cc register_check.cc runtime/seed_runner.cc cluster/bugs.cc cluster/checks.cc cluster/client.cc cluster/client_lfs.cc cluster/disk.cc
+                           cluster/events.cc cluster/log.cc cluster/losses.cc cluster/machines.cc cluster/members.cc cluster/node.cc cluster/overlaps.cc cluster/place.cc
+                           cluster/rare_faults.cc cluster/archive.cc cluster/followers.cc cluster/receiver.cc cluster/restore.cc runtime/synced_files.cc runtime/turns.cc ${threads})
 set_target_properties(story_seeds PROPERTIES ENABLE_EXPORTS ON)  # Shared libraries call its functions, too.
 target_link_libraries(story_seeds PRIVATE quorate::archive quorate::cluster quorate::hooks nlohmann_json::nlohmann_json quorate::env_testing quorate::git_testing quorate::kv_testing quorate::peer_testing)
 quorate_precompile(story_seeds)
 quorate_unity(story_seeds)
 if(QUORATE_CHECK_ONLY)  # tools/lint reads the file for sanitizers, too.
-  add_library(story_free_threads OBJECT free_threads.cc)
+  add_library(story_free_threads OBJECT runtime/free_threads.cc)
   target_link_libraries(story_free_threads PRIVATE quorate::cluster)
 endif()
 add_test(NAME story.quick COMMAND story_seeds --seeds 1..${stories} --jobs 2)

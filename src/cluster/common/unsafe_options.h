@@ -1,5 +1,5 @@
 // Mistakes that the nodes of this process can be told to make, for the tests that show that each is
-// noticed (base/planted.h, sim/story_bugs.h).
+// noticed (base/planted.h, sim/cluster/bugs.h).
 #pragma once
 
 #include "base/planted.h"

@@ -1,5 +1,5 @@
 // Mistakes that a TransactionManager can be told to make, for the tests that show that each is
-// noticed (base/planted.h, sim/planted_bugs.h).
+// noticed (base/planted.h, sim/txn/planted_bugs.h).
 #pragma once
 
 namespace quorate::txn::internal {

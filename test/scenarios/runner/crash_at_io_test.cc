@@ -25,7 +25,7 @@
 
 #include "base/testing/seeds.h"
 #include "log_modes.h"
-#include "sim/group_stage.h"
+#include "sim/txn/group_stage.h"
 #include "txn/testing/scenario.h"
 
 namespace quorate::txn {

@@ -2,8 +2,8 @@
 
 #include <optional>
 
-#include "sim/group_stage.h"
-#include "sim/replica_mode.h"
+#include "sim/txn/group_stage.h"
+#include "sim/txn/replica_mode.h"
 #include "txn/testing/log_mode.h"
 #include "txn/testing/world.h"
 

@@ -1,0 +1,214 @@
+#include "sim/cluster/archive.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <chrono>
+#include <filesystem>
+#include <map>
+#include <thread>
+#include <utility>
+
+#include "archive/restore/check_files.h"
+#include "archive/restore/server_restore.h"
+#include "archive/storage/folder.h"
+#include "sim/cluster/client.h"
+#include "sim/cluster/followers.h"
+
+namespace quorate::sim {
+namespace {
+
+using RepositoryState = StoryRepository::State;
+
+constexpr std::uint64_t kAnswerLostOneIn = 23;
+
+class UnsteadyFolder final : public archive::Storage {
+ public:
+  UnsteadyFolder(std::unique_ptr<Storage> folder, std::function<Status()> check,
+                 std::atomic<std::uint64_t>& writes)
+      : folder_(std::move(folder)), check_(std::move(check)), writes_(writes) {}
+
+  const std::string& address() const override { return folder_->address(); }
+  Status Write(const std::string& name,
+               const std::function<Status(const Append&)>& write) override {
+    QUORATE_TRY(check_());
+    QUORATE_TRY(folder_->Write(name, [&](const Append& append) {
+      const Status written = write(append);
+      std::this_thread::sleep_for(std::chrono::milliseconds(3));  // Another node may be quicker.
+      return written ? check_() : written;
+    }));
+    return ++writes_ % kAnswerLostOneIn == 0 ? Error(Code::kUnavailable, "the answer is lost")
+                                             : Ok();
+  }
+  Status Read(const std::string& name, const Append& sink) const override {
+    QUORATE_TRY(check_());
+    return folder_->Read(name, sink);
+  }
+  Status Remove(const std::string& name) override {
+    QUORATE_TRY(check_());
+    return folder_->Remove(name);
+  }
+  Status RemoveUnfinished(const std::string& subfolder) override {
+    QUORATE_TRY(check_());
+    return folder_->RemoveUnfinished(subfolder);
+  }
+  Result<std::vector<archive::ListedFile>> List(const std::string& subfolder,
+                                                Sizes sizes) const override {
+    QUORATE_TRY(check_());
+    return folder_->List(subfolder, sizes);
+  }
+
+ private:
+  const std::unique_ptr<Storage> folder_;
+  const std::function<Status()> check_;
+  std::atomic<std::uint64_t>& writes_;
+};
+
+// `tip` is that of the restored branch.
+std::string FindWrongTip(const StoryArchive::Moment::Repository& known, bool is_end,
+                         const std::optional<git::ObjectId>& tip) {
+  StoryRepository& repository = *known.repository;
+  if (tip ? !known.sent.contains(*tip) : is_end && !known.sent.empty()) {
+    return fmt::format("its branch is at {}, where it was not", tip ? tip->ToHex() : "nothing");
+  }
+  if (repository.forgiven) {
+    return {};
+  }
+  const std::lock_guard lock(repository.mutex);
+  return repository.branch
+      .OnRead(known.floor, tip ? std::optional(repository.commits.at(*tip)) : std::nullopt)
+      .value_or("");
+}
+
+}  // namespace
+
+StoryArchive::StoryArchive(std::string folder) : folder_(std::move(folder)) {
+  std::filesystem::create_directory(folder_);
+}
+
+archive::ArchiveFiles StoryArchive::OpenFor(NodeLife& life) {
+  return archive::ArchiveFiles(std::make_unique<UnsteadyFolder>(
+      std::make_unique<archive::Folder>(folder_, files_, std::to_string(life.node().id().value)),
+      [this, &life]() -> Status {
+        return away || life.dead() ? Error(Code::kUnavailable, "the archive is away") : Ok();
+      },
+      writes_));
+}
+
+// What was known before the moment must be restored, and nothing that was sent after it.
+StoryArchive::Moment StoryArchive::Now(const StoryPlace& place) {
+  constexpr std::chrono::microseconds kInstant(2);
+  Moment moment;
+  for (const auto& repository : place.repositories()) {
+    moment.repositories.push_back({.repository = repository,
+                                   .state = repository->state.load(),
+                                   .floor = repository->branch.floor()});
+  }
+  std::this_thread::sleep_for(kInstant);
+  moment.until.unix_micros = env::PosixClock().WallUnix().count();
+  std::this_thread::sleep_for(kInstant);
+  for (Moment::Repository& known : moment.repositories) {
+    if (known.state != known.repository->state.load()) {
+      known.state.reset();
+    }
+    const std::lock_guard lock(known.repository->mutex);
+    for (const auto& [commit, value] : known.repository->commits) {
+      known.sent.insert(commit);
+    }
+  }
+  return moment;
+}
+
+Result<StoryArchive::Moment> StoryArchive::End(StoryPlace& place) {
+  Moment moment = Now(place);
+  moment.until = {};
+  moment.is_end = true;
+  for (Moment::Repository& known : moment.repositories) {
+    if (known.state != RepositoryState::kThere) {
+      continue;
+    }
+    const std::optional<git::ObjectId> tip = QUORATE_TRY(
+        StoryClient(place, 0).ReadTip(place.nodes().front()->life(), *known.repository));
+    known.sent = tip ? std::set{*tip} : std::set<git::ObjectId>();
+    known.lfs = QUORATE_TRY(
+        StoryClient(place, 0).ReadLfs(place.nodes().front()->life(), *known.repository));
+  }
+  return moment;
+}
+
+std::string StoryArchive::FindWrongRestore(const Moment& moment, NodeLife& empty) {
+  const archive::ArchiveFiles files(std::make_unique<archive::Folder>(folder_, files_));
+  const Result<archive::Contents> contents = archive::ReadContents(files, moment.until);
+  if (!contents) {
+    return contents.error().ToString();
+  }
+  std::map<PartitionId, Status> ends;
+  std::map<PartitionId, std::string> names;  // At that moment.
+  std::map<PartitionId, std::string> accounts;
+  const Status restored = archive::RestoreRepositories(
+      files, *contents, {.until = moment.until}, empty.node(),
+      [&](const archive::ArchivedRepository& archived, const archive::Restored& one) {
+        ends[archived.partition] = one.end;
+        names[archived.partition] = archived.name;
+        accounts[archived.partition] = fmt::format("restored up to entry {}, with warnings [{}]",
+                                                   one.last.value, fmt::join(one.warnings, "; "));
+      });
+  if (!restored) {
+    return restored.error().ToString();
+  }
+  for (const Moment::Repository& known : moment.repositories) {
+    const std::string& name = known.repository->name;
+    const auto end = ends.find(known.repository->partition);
+    if (moment.is_end && known.state == RepositoryState::kGone && end != ends.end()) {
+      return name + " was deleted, and is restored";
+    }
+    // A creation or deletion counts from the next manifest on, and a push at once.
+    const bool is_promised = moment.is_end || (!known.repository->forgiven && known.floor > 0);
+    if (!is_promised || known.state != RepositoryState::kThere) {
+      continue;
+    }
+    if (end == ends.end() || !end->second) {
+      return name + ": " + (end == ends.end() ? "it is missing" : end->second.error().ToString());
+    }
+    const auto tip = StoryClient::ReadRestoredTip(empty, names.at(end->first));
+    const std::string wrong =
+        tip ? FindWrongTip(known, moment.is_end, *tip) : tip.error().ToString();
+    if (!wrong.empty()) {
+      return fmt::format("{}: {}; {}", name, wrong, accounts.at(end->first));
+    }
+    const Result<std::string> lfs = StoryClient::ReadRestoredLfs(empty, names.at(end->first));
+    if (!lfs || (moment.is_end && *lfs != known.lfs)) {
+      return fmt::format("{} had\n{}and is restored with\n{}", name, known.lfs,
+                         lfs ? *lfs : lfs.error().ToString());
+    }
+  }
+  return {};
+}
+
+std::string StoryArchive::FindDamage() {
+  const archive::ArchiveFiles files(std::make_unique<archive::Folder>(folder_, files_));
+  const Result<archive::Contents> contents = archive::ReadContents(files, {});
+  std::string found;
+  const Status checked =
+      contents ? archive::CheckFiles(
+                     files, *contents, {}, {},
+                     [&found](const archive::FileDamage& damage) { found = damage.message; })
+               : Status(contents.error());
+  return checked ? found : checked.error().ToString();
+}
+
+std::string FindLag(const StoryPlace& place) {
+  for (const auto& node : place.nodes()) {
+    const cluster::ArchiveDescription archive = node->life()->followers().DescribeArchive();
+    if (!archive.failing.empty()) {
+      return fmt::format("{} does not archive {}: {}", node->name(), archive.failing.front().first,
+                         archive.failing.front().second);
+    }
+    if (archive.seconds > 0) {
+      return fmt::format("the archive of {} is behind {}", node->name(), archive.unknown);
+    }
+  }
+  return {};
+}
+
+}  // namespace quorate::sim

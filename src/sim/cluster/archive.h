@@ -1,0 +1,59 @@
+// StoryArchive: the folder into which the nodes of a story archive, and what a restore from it must bring back.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "archive/format/archive_files.h"
+#include "archive/format/contents.h"
+#include "env/posix/file_system.h"
+#include "sim/cluster/place.h"
+
+namespace quorate::sim {
+
+class StoryArchive {
+ public:
+  // What the clients knew at one time.
+  struct Moment {
+    struct Repository {
+      std::shared_ptr<StoryRepository> repository;
+      std::optional<StoryRepository::State> state;  // Nothing: it changed just then.
+      std::uint64_t floor = 0;                      // Of its branch.
+      std::string lfs{};                            // At the end: StoryClient::ReadLfs().
+      std::set<git::ObjectId> sent{};               // No other commit can have been pushed.
+    };
+    archive::Until until{};
+    std::vector<Repository> repositories{};
+    bool is_end = false;  // `sent` has only the tip of the cluster, whatever was forgiven.
+  };
+
+  explicit StoryArchive(std::string folder);
+
+  // For one process. Some answers are lost, and nothing is written after its death.
+  archive::ArchiveFiles OpenFor(NodeLife& life);
+  std::atomic<bool> away{false};
+
+  static Moment Now(const StoryPlace& place);
+  // REQUIRES: the clients have stopped.
+  static Result<Moment> End(StoryPlace& place);
+
+  // These return what is amiss, or nothing. `empty` is a new node without others.
+  std::string FindWrongRestore(const Moment& moment, NodeLife& empty);
+  std::string FindDamage();
+
+ private:
+  const std::string folder_;
+  env::PosixFileSystem files_;
+  std::atomic<std::uint64_t> writes_{0};
+};
+
+// A node does not say that the archive has everything.
+std::string FindLag(const StoryPlace& place);
+
+}  // namespace quorate::sim

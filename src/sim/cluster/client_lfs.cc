@@ -1,0 +1,219 @@
+// What the clients of a story do with LFS files and locks.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "env/posix/clock.h"
+#include "objects/lfs_store.h"
+#include "sim/cluster/client.h"
+#include "txn/blocking.h"
+#include "txn/changes.h"
+#include "txn/commit_lfs_files.h"
+#include "txn/lfs_locks.h"
+#include "txn/lfs_records.h"
+
+namespace quorate::sim {
+namespace {
+
+constexpr const char* kLockedPath = "large";
+
+std::string PointerText(const git::LfsPointer& file) {
+  return fmt::format("version https://git-lfs.github.com/spec/v1\noid sha256:{}\nsize {}\n",
+                     file.id.ToHex(), file.size);
+}
+
+Status CheckLfsBytes(cluster::Repository& open, const Sha256Digest& id) {
+  return open.objects().lfs().Check(id, [](std::size_t /*bytes*/) { return Ok(); });
+}
+
+Result<std::string> DescribeLfs(const txn::Snapshot& snapshot) {
+  std::string text;
+  QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&text](const txn::LfsFile& file) {
+    text += fmt::format("file {} {}\n", file.id.ToHex(), file.size);
+    return Ok();
+  }));
+  QUORATE_TRY(txn::ForEachLfsLock(snapshot, [&text](const txn::LfsLock& lock) {
+    text += fmt::format("lock {} {:x}\n", lock.path, lock.id);
+    return true;
+  }));
+  return text;
+}
+
+// The keys that the history has changed. Pruning may have removed a file again.
+Result<std::set<std::string>> ListChangedLfsKeys(const txn::Snapshot& snapshot, RepositoryId id) {
+  std::set<std::string> keys;
+  const txn::Consumer from_begin{.repository = id, .name = "story"};
+  for (const txn::CommittedChange& change :
+       QUORATE_TRY(txn::ReadChanges(snapshot, from_begin, std::size_t{1} << 20))) {
+    for (const txn::CommittedChange::LfsMove& move : change.lfs) {
+      keys.insert(move.key);
+    }
+  }
+  return keys;
+}
+
+}  // namespace
+
+Result<git::LfsPointer> StoryClient::Upload(NodeLife& life, cluster::Repository& open,
+                                            StoryRepository& repository) {
+  constexpr std::size_t kBesideLogBytes = 129 << 10;
+  QUORATE_TRY(life.node().CheckWritable(open));
+  std::string bytes = std::to_string(prng_.Next());
+  bytes.resize(prng_.OneIn(8) ? kBesideLogBytes : 20 + prng_.Below(200), '.');
+  const git::LfsPointer file{.id = Sha256(bytes), .size = bytes.size()};
+  const auto receiver = open.objects().lfs().NewReceiver(file.id, file.size);
+  QUORATE_TRY(receiver->Write(bytes));
+  std::vector<std::unique_ptr<git::QuarantinedPack>> files;
+  files.push_back(QUORATE_TRY(receiver->Finish()));
+  QUORATE_TRY(txn::CommitLfsFiles(open.transactions(), open.id(), std::move(files), "story",
+                                  env::PosixClock().WallUnix().count()));
+  if (life.dead()) {
+    return Error(Code::kOutcomeUnknown, "the node is dead");
+  }
+  ++place_.acknowledged;
+  const std::lock_guard lock(repository.mutex);
+  repository.uploaded.push_back(file);
+  return file;
+}
+
+// For a push: no file, a new one, or a recent one that is perhaps being pruned.
+Result<std::optional<git::LfsPointer>> StoryClient::ChooseLfsFile(NodeLife& life,
+                                                                  cluster::Repository& open,
+                                                                  StoryRepository& repository) {
+  constexpr std::size_t kRecent = 3;
+  if (prng_.OneIn(6)) {
+    return std::optional(QUORATE_TRY(Upload(life, open, repository)));
+  }
+  const std::lock_guard lock(repository.mutex);
+  const std::vector<git::LfsPointer>& files = repository.uploaded;
+  if (files.empty() || !prng_.OneIn(4)) {
+    return std::optional<git::LfsPointer>();
+  }
+  return std::optional(files[files.size() - 1 - prng_.Below(std::min(kRecent, files.size()))]);
+}
+
+git::SmallPush StoryClient::MakeLfsPush(git::ObjectFormat format, const std::string& value,
+                                        const std::vector<git::ObjectId>& parents,
+                                        const std::optional<git::LfsPointer>& file) {
+  if (!file) {
+    return git::MakeSmallPush(format, value, parents);
+  }
+  git::PackBuilder builder(format);
+  git::SmallPush push;
+  push.blob = builder.Blob(value);
+  push.tree = builder.Tree(
+      {{"100644", "file", push.blob}, {"100644", kLockedPath, builder.Blob(PointerText(*file))}});
+  push.commit = builder.Commit({.tree = push.tree, .parents = parents});
+  push.pack = builder.Finish();
+  return push;
+}
+
+// As the server does. A pointer that the repository has keeps its file from being pruned.
+Status StoryClient::RequireLfsFile(txn::Transaction& transaction, git::PackReceiver& receiver,
+                                   git::ObjectFormat format, const git::LfsPointer& file) {
+  const git::ObjectId blob = git::PackBuilder(format).Blob(PointerText(file));
+  const bool is_new = QUORATE_TRY(receiver.SizeIfNew(blob)).has_value();
+  if (is_new && !QUORATE_TRY(transaction.FindKey(txn::LfsFileKey(file.id)))) {
+    return Error(Code::kNotFound, "the LFS file was pruned");
+  }
+  return Ok();
+}
+
+Result<bool> StoryClient::LacksLfsFile(cluster::Repository& open, const git::Object& object) {
+  const std::optional<git::LfsPointer> pointer =
+      object.type == git::ObjectType::kBlob ? git::ParseLfsPointer(object.content) : std::nullopt;
+  if (!pointer) {
+    return false;
+  }
+  const txn::Snapshot snapshot = QUORATE_TRY(open.transactions().LocalSnapshot());
+  return !QUORATE_TRY(txn::FindLfsFile(snapshot, pointer->id)).has_value();
+}
+
+Result<std::optional<txn::LfsLock>> StoryClient::ReadLock(NodeLife& life, cluster::Repository& open,
+                                                          StoryRepository& repository) {
+  const std::optional<std::uint64_t> before = repository.lock.held();
+  const txn::Snapshot current = QUORATE_TRY(ReadCurrent(life, open));
+  std::optional<txn::LfsLock> found = QUORATE_TRY(txn::FindLfsLock(current, kLockedPath));
+  if (life.dead()) {
+    return Error(Code::kUnavailable, "the node is dead");
+  }
+  JudgeRegister(life, repository.name,
+                repository.lock.OnRead(before, found ? std::optional(found->id) : std::nullopt));
+  return found;
+}
+
+Status StoryClient::ToggleLock(NodeLife& life, cluster::Repository& open,
+                               StoryRepository& repository) {
+  const std::optional<txn::LfsLock> found = QUORATE_TRY(ReadLock(life, open, repository));
+  if (found && prng_.OneIn(3)) {
+    return Ok();
+  }
+  txn::Transaction transaction = QUORATE_TRY(open.transactions().Begin({}));
+  const txn::LfsLock wanted{.path = kLockedPath, .id = prng_.Next()};
+  if (found) {
+    repository.lock.OnRemoving(found->id);
+    QUORATE_TRY(txn::StageLfsUnlock(transaction, *found));
+  } else {
+    QUORATE_TRY(txn::StageLfsLock(transaction, wanted));
+    // Another client may be quicker.
+    std::this_thread::sleep_for(std::chrono::milliseconds(prng_.Below(50)));
+  }
+  QUORATE_TRY(txn::AwaitCommit(open.transactions(), std::move(transaction)));
+  if (!life.dead()) {
+    ++place_.acknowledged;
+    JudgeRegister(life, repository.name,
+                  found ? std::nullopt : repository.lock.OnAcknowledged(wanted.id));
+  }
+  return Ok();
+}
+
+// Each acknowledged file was committed, and this replica has the bytes of those that are not pruned.
+Result<std::string> StoryClient::CheckLfs(NodeLife& life, cluster::Repository& open,
+                                          StoryRepository& repository) {
+  QUORATE_TRY(ReadLock(life, open, repository));
+  std::unique_lock lock(repository.mutex);
+  const std::vector<git::LfsPointer> uploaded = repository.uploaded;
+  lock.unlock();
+  const git::LfsStore::Hold hold = open.objects().lfs().HoldAll();
+  const txn::Snapshot current = QUORATE_TRY(ReadCurrent(life, open));
+  const std::set<std::string> changed = QUORATE_TRY(ListChangedLfsKeys(current, open.id()));
+  for (const git::LfsPointer& file : uploaded) {
+    if (!changed.contains(txn::LfsFileKey(file.id))) {
+      JudgeRegister(life, repository.name, fmt::format("LFS file {} is lost", file.id.ToHex()));
+    }
+  }
+  QUORATE_TRY(txn::ForEachLfsFile(current, [&](const txn::LfsFile& file) {
+    if (const Status whole = CheckLfsBytes(open, file.id); !whole) {
+      Judge(life, repository.name, whole.error().ToString());
+    }
+    return Ok();
+  }));
+  return DescribeLfs(current);
+}
+
+Result<std::string> StoryClient::ReadLfs(std::shared_ptr<NodeLife> life,
+                                         StoryRepository& repository) {
+  const Handle open = QUORATE_TRY(Reach(life, repository));
+  return DescribeLfs(QUORATE_TRY(ReadCurrent(*life, *open)));
+}
+
+Result<std::string> StoryClient::ReadRestoredLfs(NodeLife& life, const std::string& name) {
+  const Handle open = QUORATE_TRY(life.world().Find(name));
+  const txn::Snapshot current = QUORATE_TRY(txn::AwaitSnapshot(open->transactions()));
+  QUORATE_TRY(txn::ForEachLfsFile(
+      current, [&open](const txn::LfsFile& file) { return CheckLfsBytes(*open, file.id); }));
+  return DescribeLfs(current);
+}
+
+}  // namespace quorate::sim

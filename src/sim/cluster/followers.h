@@ -1,0 +1,40 @@
+// StoryFollowers: the archiver and the webhooks of one process, as a server has them beside its node.
+#pragma once
+
+#include <optional>
+
+#include "archive/write/archiver.h"
+#include "env/posix/thread_pool.h"
+#include "hooks/webhooks.h"
+#include "sim/cluster/archive.h"
+#include "sim/cluster/receiver.h"
+
+namespace quorate::sim {
+
+// What outlives all nodes.
+struct StoryTargets {
+  explicit StoryTargets(std::string folder) : archive(std::move(folder)) {}
+
+  StoryArchive archive;
+  StoryReceiver receiver;
+};
+
+class StoryFollowers {
+ public:
+  // Both outlive it, and the node is open.
+  StoryFollowers(NodeLife& life, StoryTargets& targets);
+
+  cluster::ArchiveDescription DescribeArchive() const { return archiver_.Describe(); }
+  // Before the node stops. It must live until then.
+  void Stop();
+
+ private:
+  NodeLife& life_;
+  env::ThreadPool archive_pool_{{.name = "archive", .threads = archive::Archiver::kThreads}};
+  env::ThreadPool hooks_pool_{{.name = "hooks", .threads = 3}};
+  archive::Archiver archiver_;
+  hooks::Scripts scripts_;
+  std::optional<hooks::Webhooks> webhooks_;
+};
+
+}  // namespace quorate::sim

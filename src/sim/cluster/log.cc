@@ -1,0 +1,116 @@
+#include "sim/cluster/log.h"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+
+#include "base/check.h"
+#include "cluster/disk/local_records.h"
+
+namespace quorate::sim {
+
+StoryLog::StoryLog(const std::string& path) : file_(std::fopen(path.c_str(), "we")) {
+  QUORATE_CHECK(file_ != nullptr);
+}
+
+StoryLog::~StoryLog() {
+  std::fclose(file_);
+}
+
+void StoryLog::Write(std::string_view who, std::string_view what) {
+  const std::chrono::duration<double> since = std::chrono::steady_clock::now() - begun_;
+  const std::string line = fmt::format("{:7.3f} {:8} {}\n", since.count(), who, what);
+  const std::lock_guard lock(mutex_);
+  std::fputs(line.c_str(), file_);
+  std::fflush(file_);
+}
+
+bool StoryLog::IsChanging(const std::string& node, std::uint64_t partition) const {
+  const std::lock_guard lock(mutex_);
+  return changing_.contains({node, partition});
+}
+
+void StoryLog::SetChanging(const std::string& node, std::uint64_t partition, bool changing) {
+  const std::lock_guard lock(mutex_);
+  if (changing) {
+    changing_.emplace(node, partition);
+  } else {
+    changing_.erase({node, partition});
+  }
+}
+
+std::optional<std::string> StoryLog::surprise() const {
+  const std::lock_guard lock(mutex_);
+  return surprise_;
+}
+
+void StoryLog::NoteSurprise(std::string what) {
+  const std::lock_guard lock(mutex_);
+  if (!surprise_) {
+    surprise_ = std::move(what);
+  }
+}
+
+void StoryLog::ExpectDamage(const std::string& node) {
+  const std::lock_guard lock(mutex_);
+  damaged_.insert(node);
+}
+
+bool StoryLog::IsDamaged(const std::string& node) const {
+  const std::lock_guard lock(mutex_);
+  return damaged_.contains(node);
+}
+
+void StoryLog::Forget(const std::string& node) {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(changing_, [&node](const auto& one) { return one.first == node; });
+}
+
+void NodeLogger::Log(env::Severity severity, std::string_view event,
+                     std::initializer_list<env::LogField> fields) {
+  if (muted_) {
+    return;
+  }
+  std::string line;
+  if (severity >= env::Severity::kWarning) {
+    line = severity == env::Severity::kError ? "ERROR " : "warning ";
+  }
+  line += event;
+  for (const env::LogField& field : fields) {
+    line += fmt::format(" {}={}", field.key, field.value);
+  }
+  log_.Write(node_, line);
+  // The exception is the reason of Node::ReplaceReplica(), which the story calls.
+  if (event == "replica fenced" && !log_.IsDamaged(node_) &&
+      line.find("objects are missing or damaged") == std::string::npos) {
+    log_.NoteSurprise(node_ + ": " + line);
+  }
+  // No crash and no race may look like a lost file or like a wrong plan.
+  const bool misses =
+      event == "replica may be damaged" &&
+      (line.ends_with(" missing") || line.find(" instead of ") != std::string::npos ||
+       line.find("/info/") != std::string::npos);
+  if (event == "removal refused" || (misses && !log_.IsDamaged(node_))) {
+    log_.NoteSurprise(node_ + ": " + line);
+  }
+  if (event == "partition copied") {
+    log_.CountCopy();
+  }
+  if (event == "directory copied") {
+    log_.SetChanging(node_, kMetaPartition.value, false);
+  }
+  // A recovery gives a group other members without such an entry. The engine reports them when it starts.
+  if (event == "consensus engine" && line.find("switched to configuration") != std::string::npos &&
+      line.find("outgoing: Configuration { voters: {} }") != std::string::npos) {
+    const PartitionId number{std::strtoull(fields.begin()->value.c_str(), nullptr, 10)};
+    log_.SetChanging(node_, cluster::LocalRecords::PartitionOf(number).value, false);
+  }
+  if (event == "configuration changed" || event == "partition copied") {
+    // The first field has the number of the replica's data.
+    const PartitionId number{std::strtoull(fields.begin()->value.c_str(), nullptr, 10)};
+    log_.SetChanging(node_, cluster::LocalRecords::PartitionOf(number).value,
+                     line.find(" outgoing=") != std::string::npos);
+  }
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,208 @@
+// Faults after which the fault model allows a loss. The story forgives what the cluster has announced, and no more.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "cluster/cluster_admin.h"
+#include "cluster/recovery/recovery_file.h"
+#include "sim/cluster/checks.h"
+#include "sim/cluster/simulation_run.h"
+
+namespace quorate::sim {
+
+// Nodes are lost for good, while one of the others may be behind or damaged.
+void Story::LoseMajority() {
+  if (AnyNodeAtRest(2) == nullptr) {
+    return;
+  }
+  std::vector<std::pair<PartitionId, std::vector<NodeId>>> groups;
+  for (const auto& repository : place_.repositories()) {
+    groups.emplace_back(repository->partition,
+                        ListVoters(*AnyNode().life(), repository->partition));
+  }
+  const bool undisturbed = prng_.OneIn(2);
+  if (!undisturbed) {
+    Isolate(AnyNode());
+    Work(milliseconds(prng_.Below(2000)));
+  }
+  may_harm_ = false;
+  place_.disks_meant = 0;
+  for (std::size_t lose = 1 + prng_.Below(size() - 1); lose > 0; --lose) {
+    StoryNode& node = AnyNode();
+    Tell(fmt::format("{}, node {}, is lost for good", node.name(), node.id().value));
+    lost_.push_back(node.id());
+    node.CutPower(prng_);
+    place_.Remove(node);
+  }
+  network_.Heal();
+  std::vector<PartitionId> intact;
+  for (const auto& [partition, voters] : groups) {
+    const auto survives = [nodes = place_.nodes()](NodeId id) {
+      return std::ranges::count(nodes, id, &StoryNode::id) > 0;
+    };
+    if (undisturbed && std::ranges::count_if(voters, survives) >= 2) {
+      intact.push_back(partition);
+    }
+  }
+  Recover(intact);
+  Calm();
+}
+
+// False: the cluster needs no recovery.
+bool Story::Recover(const std::vector<PartitionId>& intact) {
+  StoryPlace::Nodes running = place_.nodes();
+  std::erase_if(running, [](const auto& node) { return node->life() == nullptr; });
+  std::stable_partition(running.begin(), running.end(), [](const auto& node) {
+    return !node->life()->node().meta().status().fenced;
+  });
+  const StoryNode& asked = *running.front();
+  const auto cluster_of = [](const StoryNode& node) {
+    const std::shared_ptr<NodeLife> life = node.life();
+    const auto cluster =
+        life ? life->node().admin().DescribeCluster() : Error(Code::kUnavailable, "");
+    return cluster ? cluster->id : std::string();
+  };
+  const std::string before = cluster_of(asked);
+  bool needed = true;
+  Eventually([&]() -> std::string {
+    const std::shared_ptr<NodeLife> life = asked.life();
+    const auto summaries = life->node().admin().AskForRecovery();
+    if (!summaries) {
+      needed = summaries.error().code() != Code::kConflict;
+      return needed ? summaries.error().ToString() : "";
+    }
+    cluster::Survivors survivors;
+    for (const std::string& summary : *summaries) {
+      QUORATE_CHECK(survivors.Add(summary).has_value());
+    }
+    if (survivors.nodes().size() < running.size()) {
+      return "not all survivors answer";
+    }
+    const cluster::RecoveryPlan plan = cluster::PlanRecovery(survivors.nodes()).value();
+    Forgive(plan);
+    for (const cluster::RecoveryPlan::Group& group : plan.groups) {
+      if (!group.untouched && std::ranges::count(intact, group.partition) > 0) {
+        place_.Fail(fmt::format("partition {} has a majority, and the recovery leaves it one voter",
+                                group.partition.value));
+      }
+    }
+    std::vector<NodeId> ids;
+    for (const auto& node : running) {
+      ids.push_back(node->id());
+    }
+    const Result<std::string> begun = life->node().admin().BeginRecovery(ids);
+    return begun ? "" : begun.error().ToString();
+  });
+  Tell(needed ? "the survivors recover" : "every group has a majority");
+  if (!needed || place_.failure()) {
+    return false;
+  }
+  if (running.size() == size() && prng_.OneIn(3)) {
+    CutPower();
+    Mend();
+  }
+  Eventually([&]() -> std::string {
+    for (const auto& node : running) {
+      if (node->life() == nullptr) {
+        return node->name() + " does not run";
+      }
+      if (cluster_of(*node) == before) {
+        return node->name() + " is in the old cluster";
+      }
+    }
+    return {};
+  });
+  return true;
+}
+
+// Nothing is promised any more of a repository that is gone with all its replicas.
+void Story::Forgive(const cluster::RecoveryPlan& plan) {
+  for (const auto& repository : place_.repositories()) {
+    const auto group = std::ranges::find(plan.groups, repository->partition.load(),
+                                         &cluster::RecoveryPlan::Group::partition);
+    if (group == plan.groups.end() || !group->complete) {
+      repository->forgiven = true;
+    }
+    // The creation itself is a change that only the lost nodes may have had.
+    const bool unnamed = group == plan.groups.end() || group->repository.empty();
+    const bool unknown =
+        unnamed && !plan.groups.front().complete && repository->state == State::kThere;
+    if (unknown || (group != plan.groups.end() && group->from == NodeId{})) {
+      Tell(repository->name + " is lost");
+      repository->state = State::kDeleting;
+    }
+  }
+}
+
+// A node comes back with an old disk, and meets only one that has not heard more. The third has writes that these
+// two lack, perhaps in a term that they use again.
+void Story::SplitHistory() {
+  StoryNode* const old = AnyNodeAtRest();
+  if (old == nullptr || size() != 3) {
+    return;
+  }
+  StoryNode& unaware = AnyOther(*old);
+  const StoryPlace::Nodes nodes = place_.nodes();
+  StoryNode& witness = **std::ranges::find_if(
+      nodes, [&](const auto& node) { return node.get() != old && node.get() != &unaware; });
+  const auto serve = [this] {
+    ExpectReaders();
+    Work(milliseconds(200));
+    Work(milliseconds(200));
+  };
+  Tell(fmt::format("all are stopped, the disk of {} is copied, and {} stays away", old->name(),
+                   unaware.name()));
+  for (const auto& node : nodes) {
+    node->Stop();
+    log_.ExpectDamage(node->name());
+  }
+  old->CopyDisk();
+  Start(witness);
+  Start(*old);
+  serve();
+  if (place_.failure()) {
+    return;
+  }
+  Tell(fmt::format("{} stays away, the disk of {} is restored, and {} starts", witness.name(),
+                   old->name(), unaware.name()));
+  witness.CutPower(prng_);
+  old->CutPower(prng_);
+  old->RestoreDisk();
+  may_harm_ = false;
+  place_.disks_meant = 0;
+  for (const auto& repository : place_.repositories()) {
+    repository->forgiven = true;
+  }
+  Start(unaware);
+  Start(*old);
+  serve();
+  place_.quiet = true;
+  histories_meet_ = true;
+  Mend();
+  Pause(milliseconds(2500));
+  Tend();
+  histories_meet_ = false;
+  Pause(milliseconds(5000));
+  // What the nodes cannot mend needs an administrator.
+  StoryNode* fenced = nullptr;
+  for (const auto& node : nodes) {
+    const std::shared_ptr<NodeLife> life = node->life();
+    if (life == nullptr) {
+      Wipe(*node);
+    } else if (life->node().meta().status().fenced) {
+      fenced = node.get();
+    }
+  }
+  if (!Recover({}) && fenced != nullptr) {
+    Wipe(*fenced);
+    Recover({});
+  }
+  Calm();
+  CheckEnd();
+  Eventually([this] { return FindKept(place_); });
+  place_.quiet = false;
+}
+
+}  // namespace quorate::sim

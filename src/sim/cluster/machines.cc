@@ -1,0 +1,157 @@
+// Faults of disks, clocks and addresses, amid whatever else is going on.
+//
+// A group of three survives the loss of one disk at any moment. So from one rest of the cluster to the next, one
+// node may be harmed: it loses its disk, or its data is damaged.
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <memory>
+
+#include "cluster/disk/local_records.h"
+#include "cluster/testing/rot.h"
+#include "sim/cluster/simulation_run.h"
+
+namespace quorate::sim {
+namespace {
+
+void SetFreeBytes(NodeLife& life, std::uint64_t bytes) {
+  life.world().mounts.SetRoom("", env::Room{.bytes = bytes, .files = 1 << 30});
+}
+
+}  // namespace
+
+void Story::Stall(StoryNode& node) {
+  if (const std::shared_ptr<NodeLife> life = node.life()) {
+    const milliseconds time(2000 + prng_.Below(4000));
+    Tell(fmt::format("the disk of {} stands still for {} ms", node.name(), time.count()));
+    life->world().log.Post([time] { Pause(time); });
+  }
+}
+
+void Story::StallOne() {
+  Stall(AnyNode());
+}
+
+void Story::Fill(StoryNode& node) {
+  if (const std::shared_ptr<NodeLife> life = node.life()) {
+    Tell("the disk of " + node.name() + " is full");
+    SetFreeBytes(*life, cluster::NodeOptions().free_bytes_min - 1);
+  }
+}
+
+void Story::FillOne() {
+  Fill(AnyNode());
+}
+
+void Story::SetClockOf(StoryNode& node) {
+  if (const std::shared_ptr<NodeLife> life = node.life()) {
+    const auto ahead = std::chrono::seconds(2 << prng_.Below(20)) * (prng_.OneIn(2) ? 1 : -1);
+    Tell(fmt::format("the clock of {} jumps by {} s", node.name(), ahead.count()));
+    life->world().clock.ahead = ahead;
+    clock_was_wrong_ = true;
+  }
+}
+
+void Story::SetOneClock() {
+  SetClockOf(AnyNode());
+}
+
+void Story::MendMachines() {
+  for (const auto& node : place_.nodes()) {
+    if (const std::shared_ptr<NodeLife> life = node->life()) {
+      SetFreeBytes(*life, std::uint64_t{1} << 40);
+      life->world().clock.ahead = std::chrono::seconds(0);
+    }
+  }
+}
+
+void Story::MoveNodes() {
+  for (const auto& node : place_.nodes()) {
+    if (node->life() != nullptr && prng_.OneIn(2)) {
+      Tell(node->name() + " moves to another address");
+      node->CutPower(prng_);
+      node->Move();
+    }
+  }
+  Mend();
+}
+
+// Null: another node is harmed already, or the groups need every disk.
+StoryNode* Story::Harm() {
+  if (std::exchange(may_harm_, false)) {
+    harmed_ = &AnyNode();
+    place_.disks_meant = 1;
+  }
+  return harmed_;
+}
+
+void Story::LoseDisk() {
+  if (StoryNode* const node = Harm(); node != nullptr && node->id() != NodeId{}) {
+    Wipe(*node);
+  }
+}
+
+// It joins as a new node when the cluster is mended.
+void Story::Wipe(StoryNode& node) {
+  Tell(fmt::format("{}, node {}, loses its disk", node.name(), node.id().value));
+  lost_.push_back(node.id());
+  if (node.life() != nullptr) {
+    node.CutPower(prng_);
+  } else {
+    half_joined_.insert(node.address());
+  }
+  node.LoseDisk();
+}
+
+void Story::DamageReplica() {
+  const StoryNode* const node = Harm();
+  const std::shared_ptr<NodeLife> life = node == nullptr ? nullptr : node->life();
+  const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
+  if (life == nullptr || repository->state != State::kThere) {
+    return;
+  }
+  if (const auto open = life->world().Find(repository->name)) {
+    Tell(fmt::format("{} finds damage in {}", node->name(), repository->name));
+    life->node().ReplaceReplica(**open);
+  }
+}
+
+// False: it has no pack.
+bool Story::Rot(StoryNode& node) {
+  std::vector<std::filesystem::path> packs = cluster::ListPacks(node.data());
+  // No other node has what a former replica is kept for, so nothing could repair it.
+  std::erase_if(packs, [](const std::filesystem::path& pack) {
+    const std::filesystem::path replica = pack.parent_path().parent_path().parent_path();
+    const PartitionId number{std::strtoull(replica.filename().c_str(), nullptr, 10)};
+    return std::ranges::any_of(
+        std::filesystem::directory_iterator(replica.parent_path()), [number](const auto& one) {
+          const PartitionId other{std::strtoull(one.path().filename().c_str(), nullptr, 10)};
+          return other > number && cluster::LocalRecords::PartitionOf(other) ==
+                                       cluster::LocalRecords::PartitionOf(number);
+        });
+  });
+  if (packs.empty()) {
+    return false;
+  }
+  Tell("a bit flips in a pack of " + node.name());
+  log_.ExpectDamage(node.name());
+  rotten_ = &node;
+  cluster::Rot(packs[prng_.Below(packs.size())]);
+  return true;
+}
+
+void Story::RotOne() {
+  if (StoryNode* const node = Harm()) {
+    Rot(*node);
+  }
+}
+
+void Story::CheckRotStays() {
+  for (const auto& node : rotten_ == nullptr ? StoryPlace::Nodes() : place_.nodes()) {
+    if (node.get() != rotten_ && cluster::HasRottenPack(node->data())) {
+      place_.Fail(fmt::format("the damage of {} has spread to {}", rotten_->name(), node->name()));
+    }
+  }
+}
+
+}  // namespace quorate::sim

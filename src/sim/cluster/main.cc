@@ -1,0 +1,186 @@
+// story_seeds: plays cluster stories, each in a process of its own.
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <iostream>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "env/testing/temporary_folder.h"
+#include "git/object/libgit2.h"
+#include "sim/cluster/bugs.h"
+#include "sim/cluster/simulate.h"
+#include "sim/cluster/simulation_run.h"
+#include "sim/runtime/baton.h"
+#include "sim/runtime/read_arguments.h"
+#include "sim/runtime/seed_runner.h"
+
+namespace quorate::sim {
+namespace {
+
+constexpr std::string_view kUsage =
+    "usage: story_seeds --seeds A..B [--jobs J] [--events N] [--often EVENT] [--bug NAME]\n"
+    "                   [--log] [--twice] [--kernel-threads]\n"
+    "       story_seeds --bugs [--jobs J]      shows that each planted bug is noticed\n"
+    "       --events: so many befall the cluster. --log: prints the log of a good story, too\n"
+    "       --twice: plays all again, and fails if anything goes differently\n"
+    "       --kernel-threads: slower, but a debugger finds each thread\n"
+    "       --often: every other event is this one:";
+constexpr unsigned kSecondsMax = 1200;  // A story that takes as long hangs.
+
+struct Arguments {
+  std::uint64_t first = 1;
+  std::uint64_t last = 1;
+  unsigned jobs = 1;
+  int events = StoryOptions().events;
+  std::string often;
+  const StoryBug* bug = nullptr;
+  bool all_bugs = false;
+  bool log = false;
+  bool twice = false;
+  bool kernel_threads = false;
+};
+
+bool ParseOption(std::string_view name, std::string_view value, Arguments& arguments) {
+  if (name == "--seeds") {
+    const std::size_t dots = value.find("..");
+    return ParseNumber(value.substr(0, dots), arguments.first) &&
+           ParseNumber(dots == std::string_view::npos ? value : value.substr(dots + 2),
+                       arguments.last) &&
+           arguments.first <= arguments.last;
+  }
+  if (name == "--jobs") {
+    return ParseNumber(value, arguments.jobs) && arguments.jobs > 0;
+  }
+  if (name == "--often") {
+    arguments.often = value;
+    return std::ranges::count(Story::Events(), value, &Story::Event::name) > 0;
+  }
+  if (name == "--bug") {
+    arguments.bug = FindStoryBug(value);
+    return arguments.bug != nullptr;
+  }
+  return name == "--events" && ParseNumber(value, arguments.events);
+}
+
+std::optional<Arguments> ParseArguments(int argc, char** argv) {
+  Arguments arguments;
+  const bool good = ReadArguments(argc, argv,
+                                  {{"--log", &arguments.log},
+                                   {"--bugs", &arguments.all_bugs},
+                                   {"--twice", &arguments.twice},
+                                   {"--kernel-threads", &arguments.kernel_threads}},
+                                  [&arguments](std::string_view name, std::string_view value) {
+                                    return ParseOption(name, value, arguments);
+                                  });
+  return good ? std::optional(arguments) : std::nullopt;
+}
+
+std::string LogOf(const env::TemporaryFolder& folder, std::uint64_t seed) {
+  return fmt::format("{}/{}.log", folder.path(), seed);
+}
+
+void PrintLog(const env::TemporaryFolder& folder, std::uint64_t seed) {
+  std::cout << std::ifstream(LogOf(folder, seed)).rdbuf() << std::flush;
+}
+
+SeedsDone Play(const Arguments& arguments, const env::TemporaryFolder& folder) {
+  return RunSeeds(arguments.first, arguments.last - arguments.first + 1, arguments.jobs,
+                  [&](std::uint64_t seed) -> SeedReport {
+                    ::alarm(kSecondsMax);
+                    if (arguments.kernel_threads) {
+                      Baton::UseKernelThreads();
+                    }
+                    StoryOptions options{.seed = seed,
+                                         .folder = fmt::format("{}/{}", folder.path(), seed),
+                                         .log = LogOf(folder, seed),
+                                         .events = arguments.events,
+                                         .often = arguments.often};
+                    std::filesystem::create_directory(options.folder);
+                    if (arguments.bug != nullptr) {
+                      arguments.bug->plant(options);
+                    }
+                    const StoryResult result = PlayStory(options);
+                    std::filesystem::remove_all(options.folder);
+                    if (!result.failure && !arguments.log) {
+                      std::filesystem::remove(options.log);
+                    }
+                    return {.failure = result.failure,
+                            .note = arguments.twice ? result.digest : result.acknowledged};
+                  });
+}
+
+int Run(const Arguments& arguments) {
+  const env::TemporaryFolder folder;
+  const SeedsDone done = Play(arguments, folder);
+  if (done.failed) {
+    PrintLog(folder, done.failed->seed);
+    fmt::print("seed {} FAILED ({})\n", done.failed->seed, done.failed->what);
+    return 1;
+  }
+  for (std::uint64_t seed = arguments.first; arguments.log && seed <= arguments.last; ++seed) {
+    PrintLog(folder, seed);
+  }
+  if (arguments.twice && done.note == 0) {
+    fmt::print(stderr,
+               "threads run as they like in this build, so no story goes the same way twice\n");
+    return 1;
+  }
+  if (arguments.twice) {
+    Arguments again = arguments;
+    again.kernel_threads = true;
+    const bool same = Play(again, env::TemporaryFolder()).note == done.note;
+    fmt::print("{} stories went {} the second time\n", done.count,
+               same ? "the same way" : "DIFFERENTLY");
+    return same ? 0 : 1;
+  }
+  fmt::print("{} stories, {} writes acknowledged: all well\n", done.count, done.note);
+  return 0;
+}
+
+int HuntAll(Arguments arguments) {
+  int status = 0;
+  for (const StoryBug& bug : StoryBugs()) {
+    const env::TemporaryFolder folder;
+    arguments.bug = &bug;
+    arguments.first = 1;
+    arguments.last = bug.seeds;
+    const SeedsDone done = Play(arguments, folder);
+    if (done.failed) {
+      fmt::print("{}: seed {} notices it ({})\n", bug.name, done.failed->seed, done.failed->what);
+    } else {
+      fmt::print("{} ({}) is NOT NOTICED in {} seeds\n", bug.name, bug.what, bug.seeds);
+      status = 1;
+    }
+    std::fflush(stdout);
+  }
+  return status;
+}
+
+}  // namespace
+}  // namespace quorate::sim
+
+int main(int argc, char** argv) {
+  if (::access("/dev/shm", W_OK) == 0) {  // Files in memory are cheaper, unless TMPDIR is set.
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): there is one thread.
+    ::setenv("TMPDIR", "/dev/shm", /*replace=*/0);
+  }
+  quorate::git::StartLibgit2();  // Once for all stories.
+  const auto arguments = quorate::sim::ParseArguments(argc, argv);
+  if (!arguments) {
+    fmt::print(stderr, "{}", quorate::sim::kUsage);
+    for (const auto& event : quorate::sim::Story::Events()) {
+      fmt::print(stderr, " {}", event.name);
+    }
+    fmt::print(stderr, "\n");
+    return 2;
+  }
+  return arguments->all_bugs ? quorate::sim::HuntAll(*arguments) : quorate::sim::Run(*arguments);
+}

@@ -1,0 +1,142 @@
+// Nodes join and leave, amid whatever else is going on. Calm() does what an administrator has left to do.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "cluster/cluster_admin.h"
+#include "sim/cluster/simulation_run.h"
+
+namespace quorate::sim {
+namespace {
+
+constexpr std::size_t kNodesMax = 5;
+constexpr const char* kWrongAddress = "nowhere";
+
+}  // namespace
+
+void Story::Join() {
+  if (size() < kNodesMax) {
+    StoryNode& node = AddNode();
+    Tell(node.name() + " joins");
+    Mend();
+  }
+}
+
+// The others list it, and cannot reach it.
+void Story::FailToJoin() {
+  StoryNode stranger(
+      kWrongAddress, fmt::format("{}/stranger-{}", options_.folder, ++last_node_),
+      StoryNode::Store::kMemory, network_, log_,
+      [](cluster::NodeOptions& options) { options.cancelled = [] { return true; }; },
+      targets_.get());
+  const StoryNode& asked = AnyNode();
+  Tell("a node with a wrong address asks " + asked.name() + " to take it in");
+  for (const auto& node : place_.nodes()) {
+    if (node.get() != &asked) {
+      network_.Cut(node->address(), kWrongAddress);
+    }
+  }
+  static_cast<void>(stranger.Start({asked.address()}));
+}
+
+void Story::Leave() {
+  if (leaving_ != nullptr || harmed_ != nullptr || !lost_.empty()) {
+    return;
+  }
+  StoryNode& node = AnyNode();
+  std::shared_ptr<NodeLife> life = AnyNode().life();
+  if (life == nullptr || node.id() == NodeId{}) {
+    return;
+  }
+  leaving_ = &node;
+  may_harm_ = false;
+  place_.disks_meant = std::min<int>(place_.disks_meant, size() > 3 ? 2 : 1);
+  errands_.emplace_back(
+      [this, life = std::move(life), name = node.name(), id = node.id()]() mutable {
+        const Status removed = life->node().admin().RemoveNode(id);
+        Tell(fmt::format("{}, node {}, is removed through {}: {}", name, id.value, life->name(),
+                         removed ? "ok" : removed.error().ToString()));
+        life.reset();
+      });
+}
+
+// The command is given again, whatever has become of it, and must end.
+void Story::FinishLeaving() {
+  if (leaving_ == nullptr) {
+    return;
+  }
+  ExpectRemoval(leaving_->id(), AnyOther(*leaving_));
+  Tell(leaving_->name() + " has left");
+  if (leaving_->life() != nullptr) {
+    leaving_->Stop();
+  }
+  place_.Remove(*std::exchange(leaving_, nullptr));
+}
+
+void Story::RemoveLost() {
+  const StoryNode& through = leaving_ == nullptr ? AnyNode() : AnyOther(*leaving_);
+  Eventually([&]() -> std::string {
+    const std::shared_ptr<NodeLife> life = through.life();
+    auto [done, answer] = cluster::World::Promise<Result<txn::Snapshot>>();
+    life->node().meta().ReadSnapshot(std::move(done));
+    if (!answer.get()) {
+      return through.name() + " cannot read the directory";
+    }
+    for (const cluster::NodeDescription& one : life->node().DescribeNodes()) {
+      const bool is_there = std::ranges::count(place_.nodes(), one.id, &StoryNode::id) > 0;
+      if (one.peer_address == kWrongAddress ||
+          (!is_there && half_joined_.contains(one.peer_address))) {
+        lost_.push_back(one.id);
+      }
+    }
+    return {};
+  });
+  half_joined_.clear();
+  for (const NodeId id : std::exchange(lost_, {})) {
+    ExpectRemoval(id, through);
+  }
+}
+
+void Story::ExpectRemoval(NodeId id, const StoryNode& through) {
+  Eventually([&]() -> std::string {
+    const Status removed = through.life()->node().admin().RemoveNode(id);
+    if (!removed && removed.error().code() == Code::kNotFound) {
+      return {};
+    }
+    return fmt::format("node {} has not left: {}", id.value,
+                       removed ? "it leaves" : removed.error().ToString());
+  });
+}
+
+// The removal comes first, so the cluster is smaller for a while.
+void Story::ReplaceNode() {
+  StoryNode* const node = AnyNodeAtRest(2);
+  if (node == nullptr) {
+    return;
+  }
+  if (prng_.OneIn(2)) {
+    Tell("the clients rest");
+    place_.quiet = true;
+    Pause(milliseconds(2500));
+  }
+  const NodeId id = node->id();
+  const bool lost = size() >= 3 && prng_.OneIn(2);
+  Tell(fmt::format("{}, node {}, {}", node->name(), id.value, lost ? "loses its disk" : "leaves"));
+  may_harm_ = false;
+  place_.disks_meant = 1;
+  if (lost) {
+    node->CutPower(prng_);
+  }
+  ExpectRemoval(id, AnyOther(*node));
+  place_.quiet = false;
+  if (!lost) {
+    node->Stop();
+  }
+  node->LoseDisk();
+  Tell(node->name() + " joins as a new node");
+  Start(*node);
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,273 @@
+#include "sim/cluster/node.h"
+
+#include <chrono>
+#include <filesystem>
+#include <utility>
+
+#include "base/check.h"
+#include "cluster/recovery/recovery_file.h"
+#include "env/testing/manual_env.h"
+#include "kv/rocksdb_store.h"
+#include "sim/cluster/followers.h"
+
+namespace quorate::sim {
+namespace {
+
+constexpr int kStorageThreads = 4;  // As few as a server has.
+constexpr std::chrono::milliseconds kRequestsPatience(500);
+constexpr std::chrono::seconds kStartPatience(10);
+
+constexpr std::chrono::microseconds kSyncTime(300);
+
+// The story keeps the store when the node lets go of it.
+class LentStore final : public kv::Store {
+ public:
+  explicit LentStore(std::shared_ptr<kv::Store> store) : store_(std::move(store)) {}
+
+  Result<std::optional<std::string>> Get(kv::Family family, std::string_view key) const override {
+    return store_->Get(family, key);
+  }
+  std::unique_ptr<kv::Iterator> NewIterator(kv::Family family, std::string_view lower,
+                                            std::string_view upper) const override {
+    return store_->NewIterator(family, lower, upper);
+  }
+  Status Write(kv::WriteBatch batch, kv::WriteOptions options) override {
+    return store_->Write(std::move(batch), options);
+  }
+  std::shared_ptr<const kv::Snapshot> TakeSnapshot() const override {
+    return store_->TakeSnapshot();
+  }
+
+ private:
+  const std::shared_ptr<kv::Store> store_;
+};
+
+// As a server ends: requests under way may finish, and are refused in the end. Clients hold a life
+// only during a request.
+void End(const std::shared_ptr<NodeLife>& life, std::chrono::milliseconds patience) {
+  for (; life.use_count() > 1; patience -= std::chrono::milliseconds(1)) {
+    if (patience == std::chrono::milliseconds(0)) {
+      life->node().GiveUp();
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
+  life->Close();
+}
+
+}  // namespace
+
+NodeLife::NodeLife(std::string data, std::string name, StoryLog& log)
+    : name_(std::move(name)),
+      logger_(log, name_),
+      world_(std::move(data), cluster::LogMode::kRaft, kStorageThreads) {
+  world_.mounts.on_sync = [this] { static_cast<void>(disk_.SyncFileSystem("")); };
+}
+
+NodeLife::~NodeLife() = default;
+
+Status NodeLife::Open(StoryTargets* targets) {
+  world_.node =
+      QUORATE_TRY(cluster::Node::Open(world_.options, world_.EnvWith(disk_, children_, logger_)));
+  if (targets != nullptr) {
+    followers_ = std::make_unique<StoryFollowers>(*this, *targets);
+  }
+  return Ok();
+}
+
+void NodeLife::Close() {
+  if (followers_ != nullptr) {
+    followers_->Stop();
+  }
+  world_.Close();
+}
+
+StoryNode::StoryNode(std::string name, std::string folder, Store store,
+                     peer::MemoryNetwork& network, StoryLog& log, Configure configure,
+                     StoryTargets* targets)
+    : name_(std::move(name)),
+      folder_(std::move(folder)),
+      network_(network),
+      log_(log),
+      configure_(std::move(configure)),
+      targets_(targets),
+      store_(store == Store::kMemory ? std::make_shared<kv::MemoryStore>() : nullptr) {
+}
+
+StoryNode::~StoryNode() {
+  if (life() != nullptr) {
+    Stop();
+  }
+}
+
+std::shared_ptr<NodeLife> StoryNode::life() const {
+  const std::lock_guard lock(mutex_);
+  return life_;
+}
+
+std::shared_ptr<NodeLife> StoryNode::TakeLife() {
+  const std::lock_guard lock(mutex_);
+  QUORATE_CHECK(life_ != nullptr);
+  wants_restart_ = false;
+  return std::exchange(life_, nullptr);
+}
+
+Status StoryNode::Start(const std::vector<std::string>& join) {
+  auto life = std::make_shared<NodeLife>(data(), name_, log_);
+  cluster::NodeOptions& options = life->world().options;
+  wants_restart_ = false;
+  options.peer_address = address_;
+  options.on_old_directory = [this, &process = *life] {
+    if (!process.dead()) {
+      wants_restart_ = true;
+    }
+  };
+  options.on_old_copy = [this, &process = *life] { OnOldCopy(process); };
+  options.cancelled = [this, end = std::chrono::steady_clock::now() + kStartPatience] {
+    const bool late = std::chrono::steady_clock::now() > end;
+    if (late) {
+      wants_restart_ = true;
+    }
+    return late;
+  };
+  options.join = join;
+  options.links = [this](peer::Identity& self,
+                         peer::Handlers handlers) -> Result<std::unique_ptr<peer::Links>> {
+    return network_.NewLinks(self, std::move(handlers));
+  };
+  options.on_recovery = options.on_old_directory;
+  if (store_ != nullptr) {
+    SetStore(store_->CopyAsAfterCrash(store_->unsynced()));
+    store_->SetSyncHook([] { std::this_thread::sleep_for(kSyncTime); });
+    options.open_store = [store = store_] {
+      return cluster::OpenedStore{.store = std::make_unique<LentStore>(store),
+                                  .writes = store.get()};
+    };
+  }
+  configure_(options);
+  QUORATE_TRY(FinishRecovery(*life));
+  QUORATE_TRY(life->Open(targets_));
+  life->node().Announce(name_);
+  id_ = life->node().id();
+  const std::lock_guard lock(mutex_);
+  life_ = std::move(life);
+  return Ok();
+}
+
+// As a server does before it opens the node.
+Status StoryNode::FinishRecovery(NodeLife& life) {
+  cluster::World& world = life.world();
+  const auto recovery = QUORATE_TRY(cluster::LoadRecovery(data(), world.files));
+  if (!recovery || !recovery->decided) {
+    return Ok();
+  }
+  std::shared_ptr<kv::Store> store = store_;
+  if (store == nullptr) {
+    store = QUORATE_TRY(kv::RocksDbStore::Open(data() + "/db", {}, life.logger()));
+  }
+  const log::LogStore logs(*store, world.log.NewStrand(), {}, life.logger(), world.metrics);
+  QUORATE_TRY(cluster::FinishRecovery(recovery->survivors, *store, logs, life.logger()));
+  return cluster::RemoveRecovery(data(), life.disk());
+}
+
+void StoryNode::SetStore(std::shared_ptr<kv::MemoryStore> store) {
+  const std::lock_guard lock(mutex_);
+  store_ = std::move(store);
+}
+
+bool StoryNode::HasSynced(PartitionId partition, Lsn lsn) const {
+  std::unique_lock lock(mutex_);
+  if (store_ == nullptr) {
+    return true;
+  }
+  const std::unique_ptr<kv::Store> synced = store_->CopyAsAfterCrash(0);
+  lock.unlock();
+  cluster::LocalRecords records(*synced);
+  QUORATE_CHECK(records.Load().has_value());
+  env::RecordingLogger logger;
+  env::FakeMetrics metrics;
+  env::ManualEnv pool;
+  const Result<log::StoredReplica> replica =
+      log::LogStore(*synced, pool.NewStrand(), {}, logger, metrics)
+          .FindReplica(records.StoredAs(partition));
+  return replica && replica->last >= lsn;
+}
+
+void StoryNode::OnOldCopy(NodeLife& life) {
+  if (life.dead()) {
+    return;
+  }
+  if (!restored_.exchange(false)) {
+    log_.NoteSurprise(name_ + " is taken for an old copy");
+  }
+  life.Die();
+  network_.Kill(address_);
+  wants_restart_ = true;
+}
+
+void StoryNode::EndForRestart(Prng& prng) {
+  if (life() == nullptr) {
+    return;
+  }
+  if (life()->dead()) {
+    CutPower(prng);
+  } else {
+    Stop();
+  }
+}
+
+void StoryNode::Stop() {
+  End(TakeLife(), kRequestsPatience);
+  wants_restart_ = false;
+}
+
+// What the process does after its end is heard by nobody, and its disk is a copy made at that moment.
+void StoryNode::CutPower(Prng& prng) {
+  std::shared_ptr<NodeLife> life = TakeLife();
+  life->Die();
+  network_.Kill(address_);
+  wants_restart_ = false;
+  const std::string before = data();
+  {
+    const auto still = life->disk().Hold();
+    ++generation_;
+    life->disk().CopyAsAfterPowerCut(before, data(), prng);
+    if (store_ != nullptr) {
+      SetStore(store_->CopyAsAfterCrash(prng.Below(store_->unsynced() + 1)));
+    }
+  }
+  ending_.emplace_back([life = std::move(life), before]() mutable {
+    End(life, std::chrono::milliseconds(0));
+    life.reset();
+    std::filesystem::remove_all(before);
+  });
+}
+
+void StoryNode::CopyDisk() {
+  QUORATE_CHECK(life() == nullptr);
+  std::filesystem::copy(data(), folder_ + "/copy", std::filesystem::copy_options::recursive);
+  copied_store_ = store_;
+}
+
+void StoryNode::RestoreDisk() {
+  const NodeId id = id_;
+  LoseDisk();
+  id_ = id;
+  std::filesystem::rename(folder_ + "/copy", data());
+  SetStore(std::move(copied_store_));
+  restored_ = true;
+}
+
+void StoryNode::LoseDisk() {
+  QUORATE_CHECK(life() == nullptr);
+  std::filesystem::remove_all(data());
+  ++generation_;
+  log_.Forget(name_);
+  id_ = {};
+  wants_restart_ = false;
+  restored_ = false;
+  if (store_ != nullptr) {
+    SetStore(std::make_shared<kv::MemoryStore>());
+  }
+}
+
+}  // namespace quorate::sim

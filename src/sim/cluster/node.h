@@ -1,0 +1,129 @@
+// StoryNode: one node of a cluster in a story, with real files. It can be stopped, lose its
+// power and lose its disk, while clients use it.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "base/prng.h"
+#include "cluster/testing/world.h"
+#include "env/posix/child.h"
+#include "kv/testing/memory_store.h"
+#include "peer/testing/memory_links.h"
+#include "sim/cluster/disk.h"
+#include "sim/cluster/log.h"
+
+namespace quorate::sim {
+
+class StoryFollowers;
+struct StoryTargets;
+
+// One process of a node, from its start to its end.
+class NodeLife {
+ public:
+  NodeLife(std::string data, std::string name, StoryLog& log);
+  ~NodeLife();
+
+  NodeLife(const NodeLife&) = delete;
+  NodeLife& operator=(const NodeLife&) = delete;
+
+  Status Open(StoryTargets* targets);
+  void Close();
+
+  const std::string& name() const { return name_; }
+  cluster::World& world() { return world_; }
+  cluster::Node& node() { return *world_.node; }
+  StoryDisk& disk() { return disk_; }
+  env::Logger& logger() { return logger_; }
+  // REQUIRES: the story has them.
+  StoryFollowers& followers() { return *followers_; }
+  // From then on nothing that it answers has been heard by anybody.
+  void Die() {
+    dead_ = true;
+    logger_.Mute();
+  }
+  bool dead() const { return dead_; }
+
+ private:
+  const std::string name_;
+  NodeLogger logger_;
+  cluster::World world_;
+  StoryDisk disk_{world_.disk};
+  env::PosixChildLauncher children_;
+  std::atomic<bool> dead_{false};
+  std::unique_ptr<StoryFollowers> followers_;
+};
+
+class StoryNode {
+ public:
+  using Configure = std::function<void(cluster::NodeOptions&)>;
+
+  enum class Store : std::uint8_t { kMemory, kRocksDb };
+
+  // Its data is below `folder`. `network`, `log` and `targets`, which may be null, outlive it.
+  StoryNode(std::string name, std::string folder, Store store, peer::MemoryNetwork& network,
+            StoryLog& log, Configure configure, StoryTargets* targets);
+  ~StoryNode();
+
+  StoryNode(const StoryNode&) = delete;
+  StoryNode& operator=(const StoryNode&) = delete;
+
+  const std::string& name() const { return name_; }
+  const std::string& address() const { return address_; }
+  // Of its last process. 0: its disk is empty.
+  NodeId id() const { return id_; }
+  // The process that runs; null if none does. Any thread. Whoever has it lets go of it soon.
+  std::shared_ptr<NodeLife> life() const;
+
+  // These block.
+  Status Start(const std::vector<std::string>& join);
+  void Stop();
+  // Ends the process, and cuts the power: of what no sync covers, a part is lost.
+  void CutPower(Prng& prng);
+  // REQUIRES: it does not run.
+  void LoseDisk();
+  // These three, too.
+  void CopyDisk();
+  void RestoreDisk();  // From the copy.
+  void Move() { address_ += "'"; }
+
+  // It has asked for that, or gave up a start for which it needs other nodes. A stop or a power cut ends the wish.
+  bool WantsRestart() const { return wants_restart_; }
+  void EndForRestart(Prng& prng);
+
+  std::string data() const { return folder_ + "/" + std::to_string(generation_); }
+  // Whether the partition's log would reach so far after a power cut. Always true with RocksDB. Any thread.
+  bool HasSynced(PartitionId partition, Lsn lsn) const;
+
+ private:
+  std::shared_ptr<NodeLife> TakeLife();
+  void OnOldCopy(NodeLife& life);
+  void SetStore(std::shared_ptr<kv::MemoryStore> store);
+  Status FinishRecovery(NodeLife& life);
+
+  const std::string name_;
+  const std::string folder_;
+  peer::MemoryNetwork& network_;
+  StoryLog& log_;
+  const Configure configure_;
+  StoryTargets* const targets_;
+  std::string address_ = name_;
+  NodeId id_{};
+  std::atomic<bool> wants_restart_{false};
+  std::atomic<bool> restored_{false};  // From an old copy, which it has not noticed yet.
+  int generation_ = 0;                 // Of its data.
+  std::vector<std::jthread> ending_;
+  std::shared_ptr<kv::MemoryStore> copied_store_;
+
+  mutable std::mutex mutex_;  // Guards what follows.
+  std::shared_ptr<NodeLife> life_;
+  std::shared_ptr<kv::MemoryStore> store_;  // Null: RocksDB.
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,65 @@
+#include "sim/cluster/place.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::sim {
+
+StoryPlace::Nodes StoryPlace::nodes() const {
+  const std::lock_guard lock(mutex_);
+  return nodes_;
+}
+
+void StoryPlace::Add(std::shared_ptr<StoryNode> node) {
+  const std::lock_guard lock(mutex_);
+  nodes_.push_back(std::move(node));
+}
+
+void StoryPlace::Remove(const StoryNode& node) {
+  const std::lock_guard lock(mutex_);
+  const auto found = std::ranges::find(nodes_, &node, &std::shared_ptr<StoryNode>::get);
+  removed_.push_back(*found);
+  nodes_.erase(found);
+}
+
+std::vector<std::shared_ptr<StoryRepository>> StoryPlace::repositories() const {
+  const std::lock_guard lock(mutex_);
+  return repositories_;
+}
+
+void StoryPlace::Add(std::shared_ptr<StoryRepository> repository) {
+  const std::lock_guard lock(mutex_);
+  repositories_.push_back(std::move(repository));
+}
+
+std::shared_ptr<StoryRepository> StoryPlace::Choose(Prng& prng) const {
+  const auto all = repositories();
+  return all.empty() ? nullptr : all[prng.Below(all.size())];
+}
+
+void StoryPlace::Rouse(int requests) {
+  const std::lock_guard lock(mutex_);
+  requests_ = requests;
+  roused_.notify_all();
+}
+
+void StoryPlace::Rest(std::chrono::milliseconds time) {
+  std::unique_lock lock(mutex_);
+  if (roused_.wait_for(lock, time, [this] { return requests_ > 0; })) {
+    --requests_;
+  }
+}
+
+void StoryPlace::Fail(const std::string& what) {
+  const std::lock_guard lock(mutex_);
+  if (!failure_) {
+    failure_ = what;
+  }
+}
+
+std::optional<std::string> StoryPlace::failure() const {
+  const std::lock_guard lock(mutex_);
+  return failure_;
+}
+
+}  // namespace quorate::sim

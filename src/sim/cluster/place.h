@@ -1,0 +1,88 @@
+// StoryPlace: the nodes and repositories of a story, and what its threads tell each other.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/prng.h"
+#include "git/object/lfs_pointer.h"
+#include "git/object/object_id.h"
+#include "sim/cluster/lock_check.h"
+#include "sim/cluster/node.h"
+#include "sim/register_check.h"
+
+namespace quorate::sim {
+
+inline constexpr const char* kForkedKey = "forked";
+
+// A repository of a story, as its clients know it.
+struct StoryRepository {
+  enum class State : std::uint8_t { kCreating, kThere, kDeleting, kGone };
+
+  explicit StoryRepository(std::string its_name) : name(std::move(its_name)) {}
+
+  const std::string name;  // The first one. It leads to the repository after renames, too.
+  std::atomic<State> state{State::kCreating};
+  // Its group, once its creation has ended. Until then a reused name may lead to an earlier repository.
+  std::atomic<PartitionId> partition{};
+  bool reuses_name = false;
+  bool is_fork = false;                 // It has the key kForkedKey from its beginning.
+  std::atomic<bool> left_alone{false};  // Clients do not use it.
+  std::atomic<bool> forgiven{false};    // It may have lost writes, as the fault model allows.
+  std::array<RegisterCheck, 2> keys{};
+  RegisterCheck branch{};
+  LockCheck lock{};
+  std::mutex mutex{};                            // Guards what follows.
+  std::vector<std::string> later_names;          // Those whose rename was acknowledged.
+  std::map<git::ObjectId, std::string> commits;  // With their values.
+  std::vector<git::LfsPointer> uploaded;         // The acknowledged LFS files, oldest first.
+  std::optional<git::ObjectId>
+      given_up{};  // What the branch pointed at when it last left its history behind.
+};
+
+// Safe from any thread.
+class StoryPlace {
+ public:
+  using Nodes = std::vector<std::shared_ptr<StoryNode>>;
+
+  Nodes nodes() const;
+  void Add(std::shared_ptr<StoryNode> node);
+  void Remove(const StoryNode& node);
+
+  std::vector<std::shared_ptr<StoryRepository>> repositories() const;
+  void Add(std::shared_ptr<StoryRepository> repository);
+  std::shared_ptr<StoryRepository> Choose(Prng& prng) const;
+
+  // Clients are slow, unless they are roused for so many requests.
+  void Rouse(int requests);
+  void Rest(std::chrono::milliseconds time);
+
+  // A promise was broken. The first one counts.
+  void Fail(const std::string& what);
+  std::optional<std::string> failure() const;
+
+  std::atomic<std::uint64_t> acknowledged{0};
+  std::atomic<int> disks_meant{0};                 // An acknowledged write is on so many at least.
+  std::atomic<bool> quiet{false};                  // Clients send nothing.
+  std::atomic<const StoryNode*> avoided{nullptr};  // Or nothing to this node.
+
+ private:
+  mutable std::mutex mutex_;  // Guards what follows.
+  std::condition_variable roused_;
+  int requests_ = 0;
+  Nodes nodes_;
+  Nodes removed_;  // Their processes may still be ending.
+  std::vector<std::shared_ptr<StoryRepository>> repositories_;
+  std::optional<std::string> failure_;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,72 @@
+// The archive and the webhooks of a story, and the restores with which it ends.
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <memory>
+
+#include "sim/cluster/followers.h"
+#include "sim/cluster/simulation_run.h"
+
+namespace quorate::sim {
+
+void Story::AddWebhook() {
+  const Status added = AnyNode().life()->node().ChangeAccess("story").AddWebhook(
+      "receiver", {.url = "http://receiver.invalid/"});
+  if (!added) {
+    place_.Fail("the webhook is not added: " + added.error().ToString());
+  }
+}
+
+void Story::LoseArchive() {
+  if (targets_ != nullptr) {
+    Tell("the archive is away");
+    targets_->archive.away = true;
+  }
+}
+
+// The restores begin as soon as all nodes say that the archive has everything.
+void Story::CheckTargets() {
+  for (const auto& repository : place_.repositories()) {
+    if (repository->state == State::kThere && !repository->forgiven) {
+      Eventually([&] { return targets_->receiver.FindUndelivered(*repository); });
+    }
+  }
+  Result<StoryArchive::Moment> end = StoryArchive::Moment();
+  Eventually([&] {
+    end = StoryArchive::End(place_);
+    return end ? "" : end.error().ToString();
+  });
+  Eventually([this] { return FindLag(place_); });
+  if (place_.failure()) {
+    return;
+  }
+  Tell("all nodes are lost");
+  for (const auto& node : place_.nodes()) {
+    node->CutPower(prng_);
+  }
+  Restore(*end, "the end");
+  if (const std::string damage = targets_->archive.FindDamage(); !damage.empty()) {
+    place_.Fail("the archive is damaged: " + damage);
+  }
+  if (!moments_.empty() && !clock_was_wrong_) {
+    const std::size_t event = prng_.Below(moments_.size());
+    Restore(moments_[event], fmt::format("moment {}", event + 1));
+  }
+}
+
+void Story::Restore(const StoryArchive::Moment& moment, const std::string& when) {
+  const std::string name = fmt::format("node-{}", ++last_node_);
+  Tell(fmt::format("{} is restored to {}", name, when));
+  std::filesystem::create_directories(options_.folder + "/" + name);
+  StoryNode node(
+      name, options_.folder + "/" + name, StoryNode::Store::kMemory, network_, log_,
+      [](cluster::NodeOptions&) {}, nullptr);
+  const Status started = node.Start({});
+  const std::string wrong = started ? targets_->archive.FindWrongRestore(moment, *node.life())
+                                    : started.error().ToString();
+  if (!wrong.empty()) {
+    place_.Fail(fmt::format("the restore to {}: {}", when, wrong));
+  }
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,333 @@
+#include "sim/cluster/simulate.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <future>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "base/check.h"
+#include "cluster/testing/rot.h"
+#include "sim/cluster/checks.h"
+#include "sim/cluster/simulation_run.h"
+#include "sim/runtime/turns.h"
+
+namespace quorate::sim {
+namespace {
+
+constexpr int kClients = 4;
+constexpr int kRoused = 5;  // Requests.
+constexpr std::uint64_t kBusyOneIn = 25;
+constexpr std::uint64_t kArchivesOneIn = 3;
+// For a cluster that comes to rest within seconds, unless a copy waits a minute for its source.
+constexpr std::chrono::seconds kPatience(90);
+// While slowed copies advance. A busy story's take six minutes a node, and new nodes take turns at one source.
+constexpr std::chrono::minutes kPatienceMax(30);
+constexpr std::chrono::seconds kRestart(2);
+constexpr std::chrono::seconds kEventMax(60);  // On average.
+constexpr std::chrono::seconds kReplaceAfter(5);
+constexpr std::chrono::seconds kScrubInterval(10);
+constexpr std::string_view kUnusableDirectory = "this node cannot use its replica of the directory";
+
+}  // namespace
+
+StoryResult Story::Play() {
+  std::promise<void> ended;
+  const std::jthread watch([ends = ended.get_future(), this] {
+    const auto ends_within = [&ends](std::chrono::seconds time) {
+      return ends.wait_for(time) == std::future_status::ready;
+    };
+    // Every call ends.
+    QUORATE_CHECK(ends_within(kEventMax * (options_.events + 2)) ||
+                  (slow_copies_ && ends_within(kPatienceMax)));
+  });
+  Begin();
+  for (int event = 0; event < options_.events && !place_.failure(); ++event) {
+    place_.Rouse(kRoused);
+    std::this_thread::sleep_for(std::chrono::microseconds(prng_.Below(3000)));
+    Happen();
+    Work(milliseconds(prng_.Below(1000)));
+    Tend();
+    CheckRotStays();
+    if (targets_ != nullptr) {
+      moments_.push_back(StoryArchive::Now(place_));
+      Tell(fmt::format("moment {} is {}", moments_.size(), moments_.back().until.unix_micros));
+    }
+  }
+  if (!place_.failure()) {
+    Calm();
+  }
+  StopClients();
+  if (!place_.failure()) {
+    Tell("the clients stop");
+    CutAllPower();
+    CheckEnd();
+  }
+  if (!place_.failure() && targets_ != nullptr) {
+    CheckTargets();
+  }
+  if (place_.failure()) {
+    Tell("FAILED: " + *place_.failure());
+  }
+  for (const auto& node : place_.nodes()) {
+    if (node->life() != nullptr) {
+      node->Stop();
+    }
+  }
+  ended.set_value();
+  return {.failure = place_.failure(), .acknowledged = place_.acknowledged};
+}
+
+void Story::Work(milliseconds time) {
+  place_.Rouse(kRoused);
+  Pause(time);
+}
+
+void Story::Configure(cluster::NodeOptions& node, bool long_log) const {
+  node.sync_interval = milliseconds(300);
+  node.idle_close_after = milliseconds(1500);
+  node.transactions.log_bytes_kept = long_log ? 8 << 20 : log_bytes_kept_;
+  node.objects.inline_bytes_max = inline_bytes_max_;
+  node.replace_after = kReplaceAfter;
+  node.scrub_interval = kScrubInterval;
+  node.open_partitions_max = crowded_ ? 2 : node.open_partitions_max;
+  node.copy_bytes_per_second = slow_copies_ ? 50'000 : 0;
+  if (options_.plant) {
+    options_.plant(node);
+  }
+}
+
+// Most stories are cheap. A busy one has RocksDB, and clients that hardly rest.
+void Story::Begin() {
+  const bool busy = options_.busy || options_.seed % kBusyOneIn == 0;
+  const std::size_t nodes = std::array<std::size_t, 8>{1, 2, 3, 3, 3, 4, 5, 5}[prng_.Below(8)];
+  log_bytes_kept_ = std::array<std::uint64_t, 3>{1, 2000, 8 << 20}[prng_.Below(3)];
+  crowded_ = prng_.OneIn(6);
+  slow_copies_ = prng_.OneIn(3);
+  zones_ = prng_.OneIn(3);
+  const bool packs_beside_log = prng_.OneIn(busy ? 3 : 10);  // Each such pack costs a process.
+  inline_bytes_max_ = packs_beside_log ? 100 : 128 << 10;
+  store_ = busy ? StoryNode::Store::kRocksDb : StoryNode::Store::kMemory;
+  rest_ = milliseconds(busy ? 100 : 4000);
+  if (options_.archives || options_.seed % kArchivesOneIn == 0) {
+    targets_ = std::make_unique<StoryTargets>(options_.folder + "/archive");
+  }
+  Tell(
+      fmt::format("seed {}: {} nodes, which keep {} bytes of log for others, and packs of {} bytes "
+                  "within it{}{}{}{}",
+                  options_.seed, nodes, log_bytes_kept_, inline_bytes_max_, busy ? "; busy" : "",
+                  crowded_ ? "; crowded" : "", zones_ ? "; zones" : "",
+                  targets_ != nullptr ? "; archive" : ""));
+  for (std::size_t i = 0; i < nodes; ++i) {
+    Start(AddNode());
+    if (i == 0 && targets_ != nullptr) {
+      AddWebhook();
+    }
+    if (i == 0) {
+      CreateRepository();
+      errands_.clear();  // Waits for it.
+    }
+  }
+  CreateRepository();
+  errands_.clear();
+  for (int i = 0; i < kClients; ++i) {
+    clients_.emplace_back([this, prng = Prng(prng_.Next())](const std::stop_token& stop) mutable {
+      StoryClient client(place_, prng.Next());
+      while (!stop.stop_requested()) {
+        client.Act();
+        place_.Rest(milliseconds(prng.Below(static_cast<std::uint64_t>(rest_.count()))));
+      }
+    });
+  }
+  if (!prng_.OneIn(4)) {
+    Calm();
+  }
+  if (options_.lossy) {
+    network_.SetWeather({.lose_one_in = 5, .delay_max = milliseconds(10)});
+  }
+}
+
+// It does not run yet.
+StoryNode& Story::AddNode() {
+  const std::string name = fmt::format("node-{}", ++last_node_);
+  std::filesystem::create_directories(options_.folder + "/" + name);
+  const auto node = std::make_shared<StoryNode>(
+      name, options_.folder + "/" + name, store_, network_, log_,
+      [this, long_log = prng_.OneIn(4),
+       zone = zones_ ? fmt::format("zone-{}", prng_.Below(3)) : ""](cluster::NodeOptions& options) {
+        options.zone = zone;
+        Configure(options, long_log);
+      },
+      targets_.get());
+  place_.Add(node);
+  return *node;
+}
+
+void Story::Start(StoryNode& node) {
+  std::vector<std::string> join;
+  for (const auto& other : place_.nodes()) {
+    if (other.get() != &node && other.get() != leaving_ && other->id() != NodeId{}) {
+      join.push_back(other->address());
+    }
+  }
+  const Status started = node.Start(join);
+  if (started || node.WantsRestart() || &node == leaving_) {
+    return;
+  }
+  const std::string why = node.name() + " cannot start: " + started.error().ToString();
+  if (histories_meet_ && started.error().message().starts_with(kUnusableDirectory)) {
+    Tell(why);
+  } else {
+    place_.Fail(why);
+  }
+}
+
+// Does what the server and its service manager do for a node. Nodes mend damage by themselves, so only their logs show it.
+void Story::Tend() {
+  for (const auto& node : place_.nodes()) {
+    if (node->WantsRestart()) {
+      Tell(node->name() + " restarts by itself");
+      node->EndForRestart(prng_);
+      Start(*node);
+    }
+  }
+  if (const std::optional<std::string> surprise = log_.surprise()) {
+    place_.Fail(*surprise);
+  }
+}
+
+void Story::StopClients() {
+  for (std::jthread& client : clients_) {
+    client.request_stop();
+  }
+  place_.Rouse(kClients);
+  clients_.clear();
+}
+
+// Empty disks come last: their nodes wait for the others.
+void Story::Mend() {
+  Tell("the network is whole, and every node runs");
+  network_.Heal();
+  MendMachines();
+  if (targets_ != nullptr) {
+    targets_->archive.away = false;
+  }
+  for (const bool empty : {false, true}) {
+    for (const auto& node : place_.nodes()) {
+      if (node->life() == nullptr && (node->id() == NodeId{}) == empty) {
+        Start(*node);
+      }
+    }
+  }
+}
+
+// All nodes start at once, and nobody leads. That takes less time than the timeouts of elections would.
+void Story::CutAllPower() {
+  for (bool may_repeat = true;; may_repeat = false) {
+    Tell("all nodes lose power");
+    for (const auto& node : place_.nodes()) {
+      node->CutPower(prng_);
+    }
+    const int copies = log_.copies();
+    const auto begun = std::chrono::steady_clock::now();
+    for (const auto& node : place_.nodes()) {
+      errands_.emplace_back([this, node] { Start(*node); });
+    }
+    errands_.clear();
+    ExpectReaders();
+    const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - begun;
+    Tell(fmt::format("all can be read after {:.3f} s", taken.count()));
+    if (!simulated_ || taken <= kRestart) {
+      return;
+    }
+    // A reader may have waited for the copy of a replica that was far behind. That says nothing of elections.
+    if (!may_repeat || log_.copies() == copies) {
+      place_.Fail(fmt::format("all can be read only {:.3f} s after a power cut", taken.count()));
+      return;
+    }
+  }
+}
+
+void Story::ExpectReaders() {
+  for (const auto& repository : place_.repositories()) {
+    if (repository->state == State::kThere) {
+      Eventually([&] { return FindNoReader(place_, *repository); });
+    }
+  }
+}
+
+// Groups have all their replicas again.
+void Story::Calm() {
+  Mend();
+  errands_.clear();
+  EndDrains();
+  RemoveLost();
+  FinishLeaving();
+  Eventually([this] {
+    return rotten_ != nullptr && cluster::HasRottenPack(rotten_->data())
+               ? rotten_->name() + " has a rotten pack"
+               : FindUnrest(place_, log_);
+  });
+  may_harm_ = size() >= 3;
+  place_.disks_meant = may_harm_ ? 2 : 1;
+  harmed_ = rotten_ = nullptr;
+  if (place_.failure()) {
+    return;
+  }
+  Tell("the cluster is at rest");
+}
+
+void Story::Eventually(const std::function<std::string()>& find_trouble) {
+  const auto begun = std::chrono::steady_clock::now();
+  std::string told;
+  std::chrono::seconds patience = kPatience;
+  std::uint64_t copied = 0;
+  while (!place_.failure()) {
+    Tend();
+    const bool restarts = std::ranges::any_of(place_.nodes(), [this](const auto& node) {
+      return node->WantsRestart() && node.get() != leaving_;
+    });
+    const std::string trouble = restarts ? "a node restarts" : find_trouble();
+    if (trouble.empty()) {
+      return;
+    }
+    if (trouble != told) {
+      Tell("not yet: " + trouble);
+      told = trouble;
+    }
+    const auto waited =
+        std::chrono::duration_cast<milliseconds>(std::chrono::steady_clock::now() - begun);
+    if (waited > patience) {
+      const std::uint64_t now = slow_copies_ ? CountBytesOfCopies(place_) : 0;
+      if (now == 0 || now == std::exchange(copied, now) || waited > kPatienceMax) {
+        place_.Fail("the cluster does not come to rest: " + trouble);
+      }
+      patience += kPatience;
+    }
+    Pause(std::clamp(waited / 4, milliseconds(100), milliseconds(500)));
+  }
+}
+
+// Every node has the same, and what was acknowledged.
+void Story::CheckEnd() {
+  for (const auto& repository : place_.repositories()) {
+    if (repository->state == State::kThere) {
+      Eventually([&] { return FindDifference(place_, *repository); });
+    } else if (repository->state == State::kGone) {
+      Eventually([&] { return FindRemains(place_, *repository); });
+    }
+  }
+}
+
+StoryResult PlayStory(const StoryOptions& options) {
+  const Turns* const turns = BeginTurns(options.seed);
+  StoryResult result = Story(options, turns != nullptr).Play();
+  result.digest = turns == nullptr ? 0 : turns->digest();
+  return result;
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,200 @@
+// Story is one run of PlayStory(). simulate.cc has its course from the start to the last check,
+// and the other story_*.cc that are named below what befalls the cluster.
+//
+// One thread plays it. Clients and errands have threads of their own.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <vector>
+
+#include "cluster/recovery/recovery.h"
+#include "env/posix/clock.h"
+#include "env/posix/thread_pool.h"
+#include "env/posix/timers.h"
+#include "sim/cluster/client.h"
+#include "sim/cluster/followers.h"
+#include "sim/cluster/log.h"
+#include "sim/cluster/node.h"
+#include "sim/cluster/simulate.h"
+
+namespace quorate::sim {
+
+class Story {
+ public:
+  Story(const StoryOptions& options, bool simulated)
+      : options_(options), simulated_(simulated), prng_(options.seed), log_(options.log) {}
+  ~Story() { StopClients(); }
+
+  Story(const Story&) = delete;
+  Story& operator=(const Story&) = delete;
+
+  StoryResult Play();
+
+  struct Event {
+    std::string_view name;
+    std::uint64_t weight;
+    std::size_t nodes_min;
+    void (Story::*happen)();
+  };
+  static std::span<const Event> Events();
+
+ private:
+  using milliseconds = std::chrono::milliseconds;
+  using State = StoryRepository::State;
+
+  void Tell(std::string_view what) { log_.Write("STORY", what); }
+  static void Pause(milliseconds time) { std::this_thread::sleep_for(time); }
+  // With requests at its beginning, which meet what has just happened.
+  void Work(milliseconds time);
+  std::size_t size() const { return place_.nodes().size(); }
+  StoryNode& AnyNode() { return *place_.nodes()[prng_.Below(size())]; }
+
+  void Configure(cluster::NodeOptions& node, bool long_log) const;
+  void Begin();
+  StoryNode& AddNode();
+  void Start(StoryNode& node);
+  void Tend();
+  void StopClients();
+  void Mend();
+  void CutAllPower();
+  void Calm();
+  void ExpectReaders();
+  void Eventually(const std::function<std::string()>& find_trouble);
+  void CheckEnd();
+
+  // events.cc
+  void Happen();
+  void StopOne();
+  void CutPower();
+  void MayStart(StoryNode& node);
+  void Disconnect();
+  void WorsenWeather();
+
+  void MoveLeadership();
+  void MoveLeaderships();
+  void PauseOne();
+  void CutForLong();
+  std::shared_ptr<StoryRepository> NewRepository();
+  void CreateRepository();
+  void CreateThrough(const StoryNode& node);
+  void DeleteRepository();
+  void DeleteThrough(const StoryNode& node, const std::shared_ptr<StoryRepository>& repository);
+  void RenameRepository();
+  void Prune();
+  void LeaveAlone();
+
+  // rare_faults.cc
+  StoryNode* AnyNodeAtRest(std::size_t nodes_min = 3);
+  StoryNode& AnyOther(const StoryNode& node);
+  void Isolate(const StoryNode& node);
+  void ExpectNotToLead(StoryNode& node);
+  void SlowDisk();
+  void FillDisk();
+  void SetClock();
+  void RestoreOldCopy();
+
+  void DrainNode();
+  void StayAway();
+  std::optional<cluster::TransferDescription> CauseCopy(const StoryNode& node);
+  void OvertakeCopy();
+  void LoseSourceOfCopy();
+  void SleepWithoutOne();
+
+  // overlaps.cc
+  void Split();
+  void SplitOff(const std::vector<const StoryNode*>& part);
+  void DeleteAcrossSplit();
+  void Fork();
+  void ForkThrough(const StoryNode& node);
+  void ForkWithoutOne();
+  void GiveOrders();
+  void EndDrains();
+  void CreateBesideDrained();
+  void RotAndCopy();
+  void LoseIdleLeader();
+  void Endure();
+
+  // machines.cc
+  void Stall(StoryNode& node);
+  void StallOne();
+  void Fill(StoryNode& node);
+  void FillOne();
+  void SetClockOf(StoryNode& node);
+  void SetOneClock();
+  void MoveNodes();
+  StoryNode* Harm();
+  void LoseDisk();
+  void Wipe(StoryNode& node);
+  void DamageReplica();
+  bool Rot(StoryNode& node);
+  void RotOne();
+  void CheckRotStays();
+  void MendMachines();
+
+  // members.cc
+  void Join();
+  void FailToJoin();
+  void Leave();
+  void ReplaceNode();
+  void FinishLeaving();
+  void RemoveLost();
+  void ExpectRemoval(NodeId id, const StoryNode& through);
+
+  // losses.cc
+  void LoseMajority();
+  bool Recover(const std::vector<PartitionId>& intact);
+  void Forgive(const cluster::RecoveryPlan& plan);
+  void SplitHistory();
+
+  // restore.cc
+  void AddWebhook();
+  void LoseArchive();
+  void CheckTargets();
+  void Restore(const StoryArchive::Moment& moment, const std::string& when);
+
+  const StoryOptions& options_;
+  const bool simulated_;  // Time.
+  Prng prng_;
+  StoryLog log_;
+  std::uint64_t log_bytes_kept_ = 0;
+  std::size_t inline_bytes_max_ = 0;
+  bool crowded_ = false;  // Few repositories may be open.
+  bool slow_copies_ = false;
+  milliseconds rest_{0};  // Of a client.
+  bool zones_ = false;
+  StoryNode::Store store_ = StoryNode::Store::kMemory;
+  int last_repository_ = 0;
+  int last_node_ = 0;
+  std::unique_ptr<StoryTargets> targets_;      // Null: the nodes have no archive and no webhook.
+  std::vector<StoryArchive::Moment> moments_;  // One after each event.
+  bool clock_was_wrong_ = false;               // So the times of changes say nothing.
+
+  // Until the cluster is at rest again:
+  bool may_harm_ = false;  // Every group survives the loss of a disk.
+  StoryNode* harmed_ = nullptr;
+  StoryNode* rotten_ = nullptr;
+  StoryNode* leaving_ = nullptr;
+  bool histories_meet_ = false;  // A node's directory may be fenced before its start is complete.
+  std::vector<NodeId> lost_;     // An administrator has yet to remove them.
+  std::set<std::string>
+      half_joined_;  // Addresses at which a lost disk may have had an id that the story never saw.
+
+  env::ThreadPool pool_{{.name = "network", .threads = 2}};
+  env::PosixTimers timers_;
+  env::PosixClock clock_;
+  peer::MemoryNetwork network_{pool_, timers_, clock_};
+  StoryPlace place_;
+  std::vector<std::jthread> clients_;
+  std::vector<std::jthread> errands_;  // Creations and deletions under way.
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,406 @@
+// Threads, locks, clocks, random numbers and the processor of the C library, for a program that runs in turns (turns.h).
+// The linker prefers these functions to those of the C library, in shared libraries too.
+//
+// Locks are the real ones: as only one thread runs, it is enough to try them. Before Turns::Begin()
+// everything is as usual, except that nobody can wait for a condition: there is only one thread.
+#include <dlfcn.h>
+#include <linux/futex.h>
+#include <pthread.h>
+#include <sched.h>
+#include <sys/random.h>
+#include <sys/syscall.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <climits>
+#include <cstdarg>
+#include <cstring>
+#include <ctime>
+#include <memory>
+#include <set>
+
+#include "base/check.h"
+#include "sim/runtime/turns.h"
+
+namespace {
+
+using quorate::sim::Turns;
+using std::chrono::nanoseconds;
+using std::chrono::seconds;
+
+// 2023-11-14. The monotonic clock never comes near, so a deadline tells which clock it is from.
+constexpr Turns::Time kWallStart = seconds(1'700'000'000);
+
+// Nothing is locked for as long, so threads that wait longer wait for each other.
+constexpr Turns::Time kLockedMax = std::chrono::minutes(10);
+// A condition variable may wake without a reason: here once in so many waits.
+constexpr std::uint64_t kWakesForNothing = 50;
+
+template <class Function>
+Function* Real(const char* name) {
+  void* const found = ::dlsym(RTLD_NEXT, name);
+  QUORATE_CHECK(found != nullptr);
+  return reinterpret_cast<Function*>(found);
+}
+
+Turns::Time ToTime(const timespec& time) {
+  return seconds(time.tv_sec) + nanoseconds(time.tv_nsec);
+}
+timespec ToTimespec(Turns::Time time) {
+  const auto whole = std::chrono::duration_cast<seconds>(time);
+  return {.tv_sec = whole.count(), .tv_nsec = (time - whole).count()};
+}
+Turns::Time DeadlineOf(const timespec* time) {
+  const Turns::Time deadline = ToTime(*time);
+  return deadline >= kWallStart ? deadline - kWallStart : deadline;
+}
+
+void Sleep(Turns& turns, Turns::Time deadline) {
+  const char place = 0;
+  turns.WaitAt(&place, deadline);
+}
+
+// --- Threads ---
+
+struct Beginning {
+  void* (*run)(void*);
+  void* argument;
+  Turns::Thread* thread;
+};
+
+const void* PlaceOf(pthread_t thread) {
+  return reinterpret_cast<const void*>(thread);
+}
+
+std::set<pthread_t>& Running() {
+  static auto* const running = new std::set<pthread_t>;
+  return *running;
+}
+
+pthread_key_t LastKey();
+
+// The C library calls the destructors of a thread's keys in several rounds. Those of other keys may take
+// locks, so the thread keeps its turn until the last round.
+void LeaveInLastRound(void* round) {
+  const auto next = reinterpret_cast<std::uintptr_t>(round) + 1;
+  if (next <= PTHREAD_DESTRUCTOR_ITERATIONS) {
+    ::pthread_setspecific(LastKey(), reinterpret_cast<void*>(next));
+    return;
+  }
+  Turns& turns = *Turns::Mine();
+  Running().erase(::pthread_self());
+  turns.WakeAll(PlaceOf(::pthread_self()));
+  turns.Leave();
+}
+
+pthread_key_t LastKey() {
+  static const pthread_key_t key = [] {
+    pthread_key_t made = 0;
+    QUORATE_CHECK(::pthread_key_create(&made, LeaveInLastRound) == 0);
+    return made;
+  }();
+  return key;
+}
+
+void* RunInTurns(void* given) {
+  const std::unique_ptr<Beginning> beginning(static_cast<Beginning*>(given));
+  Turns::Enter(beginning->thread);
+  ::pthread_setspecific(LastKey(), reinterpret_cast<void*>(1));
+  return beginning->run(beginning->argument);
+}
+
+// --- Locks ---
+
+template <class Lock>
+int LockInTurns(Turns& turns, Lock* lock, int (*try_lock)(Lock*)) {
+  turns.MayPass();
+  const Turns::Time deadline = turns.now() + kLockedMax;
+  while (true) {
+    const int result = try_lock(lock);
+    if (result != EBUSY) {
+      return result;
+    }
+    QUORATE_CHECK(turns.WaitAt(lock, deadline));  // Otherwise threads wait for each other.
+  }
+}
+
+int WaitForCondition(pthread_cond_t* condition, pthread_mutex_t* mutex, Turns::Time deadline) {
+  Turns* const turns = Turns::Mine();
+  QUORATE_CHECK(turns != nullptr);
+  ::pthread_mutex_unlock(mutex);
+  bool woken = true;
+  if (turns->Random() % kWakesForNothing == 0) {
+    turns->Pass();
+  } else {
+    woken = turns->WaitAt(condition, deadline);
+  }
+  ::pthread_mutex_lock(mutex);
+  return woken ? 0 : ETIMEDOUT;
+}
+
+// --- System calls ---
+
+long Fail(int error) {
+  errno = error;
+  return -1;
+}
+
+long Futex(Turns& turns, const int* word, int operation, int value, const timespec* time) {
+  switch (operation & FUTEX_CMD_MASK) {
+    case FUTEX_WAIT:
+    case FUTEX_WAIT_BITSET: {
+      if (__atomic_load_n(word, __ATOMIC_SEQ_CST) != value) {
+        return Fail(EAGAIN);
+      }
+      Turns::Time deadline = Turns::kNever;
+      if (time != nullptr) {
+        const bool is_span = (operation & FUTEX_CMD_MASK) == FUTEX_WAIT;
+        deadline = is_span ? turns.now() + ToTime(*time) : DeadlineOf(time);
+      }
+      return turns.WaitAt(word, deadline) ? 0 : Fail(ETIMEDOUT);
+    }
+    case FUTEX_WAKE:
+    case FUTEX_WAKE_BITSET:
+      for (int i = 0; value != INT_MAX && i < value; ++i) {
+        turns.WakeOne(word);
+      }
+      if (value == INT_MAX) {
+        turns.WakeAll(word);
+      }
+      return 0;
+    default:
+      QUORATE_CHECK(false);  // No library here uses another one.
+  }
+}
+
+void FillWithRandom(Turns& turns, void* buffer, std::size_t size) {
+  for (auto* at = static_cast<char*>(buffer); size > 0;) {
+    const std::uint64_t word = turns.Random();
+    const std::size_t part = std::min(size, sizeof word);
+    std::memcpy(at, &word, part);
+    at += part;
+    size -= part;
+  }
+}
+
+}  // namespace
+
+namespace quorate::sim {
+
+Turns* BeginTurns(std::uint64_t seed) {
+  Turns::Begin(seed);
+  return Turns::Mine();
+}
+
+}  // namespace quorate::sim
+
+extern "C" {
+
+int pthread_create(pthread_t* thread, const pthread_attr_t* attributes, void* (*run)(void*),
+                   void* argument) noexcept {
+  static auto* const real = Real<decltype(pthread_create)>("pthread_create");
+  Turns* const turns = Turns::Mine();
+  if (turns == nullptr) {
+    return real(thread, attributes, run, argument);
+  }
+  auto beginning = std::make_unique<Beginning>(Beginning{run, argument, turns->Add()});
+  const int result = real(thread, attributes, RunInTurns, beginning.get());
+  QUORATE_CHECK(result == 0);
+  static_cast<void>(beginning.release());
+  Running().insert(*thread);
+  return 0;
+}
+
+int pthread_join(pthread_t thread, void** result) {
+  static auto* const real = Real<decltype(pthread_join)>("pthread_join");
+  if (Turns* const turns = Turns::Mine()) {
+    while (Running().contains(thread)) {
+      turns->WaitAt(PlaceOf(thread), Turns::kNever);
+    }
+  }
+  return real(thread, result);
+}
+
+int pthread_once(pthread_once_t* once, void (*run)()) {
+  static auto* const real = Real<decltype(pthread_once)>("pthread_once");
+  Turns* const turns = Turns::Mine();
+  if (turns == nullptr) {
+    return real(once, run);
+  }
+  constexpr int kUnderWay = 1;  // As in glibc, which may see it later.
+  constexpr int kDone = 2;
+  while (*once == kUnderWay) {
+    turns->WaitAt(once, Turns::kNever);
+  }
+  if (*once != kDone) {
+    *once = kUnderWay;
+    try {
+      run();
+    } catch (...) {
+      *once = PTHREAD_ONCE_INIT;
+      turns->WakeAll(once);
+      throw;
+    }
+    *once = kDone;
+    turns->WakeAll(once);
+  }
+  return 0;
+}
+
+int sched_yield() noexcept {
+  static auto* const real = Real<decltype(sched_yield)>("sched_yield");
+  Turns* const turns = Turns::Mine();
+  if (turns == nullptr) {
+    return real();
+  }
+  turns->Pass();
+  return 0;
+}
+
+// RocksDB divides its memory by processor, and fills it differently on each.
+int sched_getcpu() noexcept {
+  static auto* const real = Real<decltype(sched_getcpu)>("sched_getcpu");
+  return Turns::Mine() == nullptr ? real() : 0;
+}
+
+int pthread_mutex_lock(pthread_mutex_t* mutex) noexcept {
+  static auto* const real = Real<decltype(pthread_mutex_lock)>("pthread_mutex_lock");
+  Turns* const turns = Turns::Mine();
+  return turns == nullptr ? real(mutex) : LockInTurns(*turns, mutex, pthread_mutex_trylock);
+}
+int pthread_mutex_unlock(pthread_mutex_t* mutex) noexcept {
+  static auto* const real = Real<decltype(pthread_mutex_unlock)>("pthread_mutex_unlock");
+  const int result = real(mutex);
+  if (Turns* const turns = Turns::Mine()) {
+    turns->WakeOne(mutex);
+  }
+  return result;
+}
+
+int pthread_rwlock_rdlock(pthread_rwlock_t* lock) noexcept {
+  static auto* const real = Real<decltype(pthread_rwlock_rdlock)>("pthread_rwlock_rdlock");
+  Turns* const turns = Turns::Mine();
+  return turns == nullptr ? real(lock) : LockInTurns(*turns, lock, pthread_rwlock_tryrdlock);
+}
+int pthread_rwlock_wrlock(pthread_rwlock_t* lock) noexcept {
+  static auto* const real = Real<decltype(pthread_rwlock_wrlock)>("pthread_rwlock_wrlock");
+  Turns* const turns = Turns::Mine();
+  return turns == nullptr ? real(lock) : LockInTurns(*turns, lock, pthread_rwlock_trywrlock);
+}
+int pthread_rwlock_unlock(pthread_rwlock_t* lock) noexcept {
+  static auto* const real = Real<decltype(pthread_rwlock_unlock)>("pthread_rwlock_unlock");
+  const int result = real(lock);
+  if (Turns* const turns = Turns::Mine()) {
+    turns->WakeAll(lock);
+  }
+  return result;
+}
+
+int pthread_cond_wait(pthread_cond_t* condition, pthread_mutex_t* mutex) {
+  return WaitForCondition(condition, mutex, Turns::kNever);
+}
+int pthread_cond_timedwait(pthread_cond_t* condition, pthread_mutex_t* mutex,
+                           const timespec* deadline) {
+  return WaitForCondition(condition, mutex, DeadlineOf(deadline));
+}
+int pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mutex, clockid_t /*clock*/,
+                           const timespec* deadline) {
+  return WaitForCondition(condition, mutex, DeadlineOf(deadline));
+}
+int pthread_cond_signal(pthread_cond_t* condition) noexcept {
+  if (Turns* const turns = Turns::Mine()) {
+    turns->WakeOne(condition);
+  }
+  return 0;
+}
+int pthread_cond_broadcast(pthread_cond_t* condition) noexcept {
+  if (Turns* const turns = Turns::Mine()) {
+    turns->WakeAll(condition);
+  }
+  return 0;
+}
+
+int clock_gettime(clockid_t clock, timespec* time) noexcept {
+  static auto* const real = Real<decltype(clock_gettime)>("clock_gettime");
+  Turns* const turns = Turns::Mine();
+  if (turns == nullptr || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID) {
+    return real(clock, time);
+  }
+  turns->Work(nanoseconds(100));  // Whoever looks at the clock until it has moved comes to an end.
+  const bool is_wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE;
+  *time = ToTimespec(turns->now() + (is_wall ? kWallStart : Turns::Time(0)));
+  return 0;
+}
+int gettimeofday(timeval* __restrict time, void* __restrict /*zone*/) noexcept {
+  timespec now{};
+  ::clock_gettime(CLOCK_REALTIME, &now);
+  *time = {.tv_sec = now.tv_sec, .tv_usec = now.tv_nsec / 1000};
+  return 0;
+}
+time_t time(time_t* result) noexcept {
+  timespec now{};
+  ::clock_gettime(CLOCK_REALTIME, &now);
+  if (result != nullptr) {
+    *result = now.tv_sec;
+  }
+  return now.tv_sec;
+}
+
+int nanosleep(const timespec* span, timespec* left) {
+  static auto* const real = Real<decltype(nanosleep)>("nanosleep");
+  Turns* const turns = Turns::Mine();
+  if (turns == nullptr) {
+    return real(span, left);
+  }
+  Sleep(*turns, turns->now() + ToTime(*span));
+  return 0;
+}
+int clock_nanosleep(clockid_t clock, int flags, const timespec* time, timespec* left) {
+  static auto* const real = Real<decltype(clock_nanosleep)>("clock_nanosleep");
+  Turns* const turns = Turns::Mine();
+  if (turns == nullptr) {
+    return real(clock, flags, time, left);
+  }
+  Sleep(*turns, flags == TIMER_ABSTIME ? DeadlineOf(time) : turns->now() + ToTime(*time));
+  return 0;
+}
+int usleep(useconds_t span) {
+  const timespec time = ToTimespec(std::chrono::microseconds(span));
+  return ::nanosleep(&time, nullptr);
+}
+
+ssize_t getrandom(void* buffer, std::size_t size, unsigned flags) {
+  static auto* const real = Real<decltype(getrandom)>("getrandom");
+  Turns* const turns = Turns::Mine();
+  if (turns == nullptr) {
+    return real(buffer, size, flags);
+  }
+  FillWithRandom(*turns, buffer, size);
+  return static_cast<ssize_t>(size);
+}
+
+long syscall(long number, ...) noexcept {
+  static auto* const real = Real<decltype(syscall)>("syscall");
+  va_list list;
+  va_start(list, number);
+  long a[6];
+  for (long& argument : a) {
+    argument = va_arg(list, long);
+  }
+  va_end(list);
+  if (Turns* const turns = Turns::Mine()) {
+    if (number == SYS_futex) {
+      return Futex(*turns, reinterpret_cast<const int*>(a[0]), static_cast<int>(a[1]),
+                   static_cast<int>(a[2]), reinterpret_cast<const timespec*>(a[3]));
+    }
+    if (number == SYS_getrandom) {
+      FillWithRandom(*turns, reinterpret_cast<void*>(a[0]), static_cast<std::size_t>(a[1]));
+      return a[1];
+    }
+  }
+  return real(number, a[0], a[1], a[2], a[3], a[4], a[5]);
+}
+
+}  // extern "C"

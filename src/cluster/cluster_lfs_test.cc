@@ -33,7 +33,7 @@ class ClusterLfsTest : public ClusterTest {
     const std::shared_ptr<Repository> repository = Open(*nodes_[node], "art");
     const auto receiver = repository->objects().lfs().NewReceiver(Sha256(bytes), bytes.size());
     QUORATE_TRY(receiver->Write(bytes));
-    std::vector<std::unique_ptr<git::QuarantinedPack>> files;
+    std::vector<std::unique_ptr<objects::QuarantinedPack>> files;
     files.push_back(QUORATE_TRY(receiver->Finish()));
     return txn::CommitLfsFiles(repository->transactions(), repository->id(), std::move(files),
                                "ann", nodes_[node]->clock.WallUnix().count());
@@ -190,8 +190,8 @@ TEST_F(ClusterLfsTest, AReplicaThatOpensMendsALostFolderOfFiles) {
 TEST_F(ClusterLfsTest, ErasingLeavesNoPartOfAnInterruptedCopy) {
   ASSERT_TRUE(Start(0).Create("art"));
   const std::shared_ptr<Repository> repository = Open(*nodes_[0], "art");
-  const git::NamedPack file{
-      .digest = Sha256("secret"), .entry = {}, .kind = git::PackKind::kLfsFile};
+  const objects::NamedPack file{
+      .digest = Sha256("secret"), .entry = {}, .kind = objects::PackKind::kLfsFile};
   ASSERT_FALSE(repository->objects().lfs().Copy(file, [](std::uint64_t offset) {
     return offset == 0 ? Result<std::string>("sec") : Error(Code::kUnavailable, "the node is lost");
   }));

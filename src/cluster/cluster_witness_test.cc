@@ -96,7 +96,7 @@ class ClusterWitnessTest : public ClusterTest {
   }
   // As a release without inventories leaves it: the replica has moved on, and the record has not.
   void StopWithOutdatedInventory() {
-    const git::Inventory before{.packs = {{"pack-repacked", {}}}, .verified = true};
+    const objects::Inventory before{.packs = {{"pack-repacked", {}}}, .verified = true};
     ASSERT_TRUE(InventoryRecord(*StopAndOpenStore(0), partition_).Save(before, Lsn{6}, true));
   }
 

@@ -20,7 +20,7 @@ namespace quorate::gitlab {
 
 struct Quarantine {
   service::RepositoryHandle repository;
-  std::shared_ptr<git::QuarantineReader> objects;
+  std::shared_ptr<objects::QuarantineReader> objects;
 };
 
 // Safe from any thread.

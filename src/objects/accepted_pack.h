@@ -5,10 +5,10 @@
 
 #include "objects/object_store.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 // Like ObjectStore::NewReceiver(), but without the limits and the fsck levels of a push: the pack may join many
 // pushes, and the settings may have changed since. Checksums and the closure rule still apply.
 std::unique_ptr<PackReceiver> NewReceiverOfAccepted(ObjectStore& store);
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -9,11 +9,11 @@
 #include "base/testing/seeds.h"
 #include "objects/testing/object_store_fixture.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 struct Sample {
-  ObjectType type;
+  git::ObjectType type;
   std::string content;
 };
 
@@ -25,7 +25,7 @@ struct Verdict {
 class BothChecksTest : public ::testing::Test {
  protected:
   BothChecksTest() : in_memory_(Open("memory", 128 << 10)), by_git_(Open("git", 0)) {
-    PackBuilder builder;
+    git::PackBuilder builder;
     blob_ = builder.Blob("x\n");
     tree_ = builder.Tree({{"100644", "f", blob_}});
     commit_ = builder.Commit({.tree = tree_, .parents = {}});
@@ -40,27 +40,27 @@ class BothChecksTest : public ::testing::Test {
   std::unique_ptr<ObjectStore> Open(const std::string& name, std::size_t inline_bytes_max) {
     ObjectStoreOptions options;
     options.inline_bytes_max = inline_bytes_max;
-    return ObjectStore::Open(directory_.path() + "/" + name, ObjectFormat::kSha1, files_, children_,
-                             random_, options)
+    return ObjectStore::Open(directory_.path() + "/" + name, git::ObjectFormat::kSha1, files_,
+                             children_, random_, options)
         .value();
   }
 
-  Result<std::unique_ptr<QuarantinedPack>> Receive(ObjectStore& store, const FsckRules& rules,
+  Result<std::unique_ptr<QuarantinedPack>> Receive(ObjectStore& store, const git::FsckRules& rules,
                                                    const std::string& pack) {
     receiver_ = store.NewReceiver({}, rules);
     const Status written = receiver_->Write(pack);
     return written ? receiver_->Finish() : written.error();
   }
 
-  Verdict Judge(ObjectStore& store, const FsckRules& rules, const Sample& sample) {
-    PackBuilder builder;
+  Verdict Judge(ObjectStore& store, const git::FsckRules& rules, const Sample& sample) {
+    git::PackBuilder builder;
     builder.Add(sample.type, sample.content);
     const auto received = Receive(store, rules, builder.Finish());
     return {received.has_value(),
             received ? receiver_->warnings() : received.error().message() + receiver_->warnings()};
   }
 
-  void ExpectAgreement(const FsckRules& rules, const Sample& sample) {
+  void ExpectAgreement(const git::FsckRules& rules, const Sample& sample) {
     const Verdict memory = Judge(*in_memory_, rules, sample);
     const Verdict git = Judge(*by_git_, rules, sample);
     EXPECT_EQ(memory.accepted, git.accepted)
@@ -72,25 +72,25 @@ class BothChecksTest : public ::testing::Test {
   }
 
   std::vector<Sample> Samples() const {
-    return {{ObjectType::kCommit, CommitContent({.tree = tree_, .parents = {commit_}})},
-            {ObjectType::kTag, TagContent({.target = commit_})},
-            {ObjectType::kTree, TreeContent({{"100644", "a", blob_},
-                                             {"100644", "a-b", blob_},
-                                             {"40000", "a.c", tree_},
-                                             {"120000", "b", blob_},
-                                             {"160000", "m", commit_}})}};
+    return {{git::ObjectType::kCommit, git::CommitContent({.tree = tree_, .parents = {commit_}})},
+            {git::ObjectType::kTag, git::TagContent({.target = commit_})},
+            {git::ObjectType::kTree, git::TreeContent({{"100644", "a", blob_},
+                                                       {"100644", "a-b", blob_},
+                                                       {"40000", "a.c", tree_},
+                                                       {"120000", "b", blob_},
+                                                       {"160000", "m", commit_}})}};
   }
 
-  TemporaryDirectory directory_;
+  git::TemporaryDirectory directory_;
   env::PosixFileSystem files_;
   env::PosixChildLauncher children_;
   SharedRandom random_;
   std::unique_ptr<ObjectStore> in_memory_;
   std::unique_ptr<ObjectStore> by_git_;
   std::unique_ptr<PackReceiver> receiver_;
-  ObjectId blob_;
-  ObjectId tree_;
-  ObjectId commit_;
+  git::ObjectId blob_;
+  git::ObjectId tree_;
+  git::ObjectId commit_;
 };
 
 // One to three bytes or pieces are replaced, lost, added or repeated.
@@ -117,13 +117,14 @@ void Spoil(Prng& prng, std::string& content) {
 }
 
 // What a repository asks for, and up to three levels of its own.
-FsckRules SomeRules(Prng& prng) {
+git::FsckRules SomeRules(Prng& prng) {
   constexpr std::array<std::optional<bool>, 3> kAll = {std::nullopt, true, false};
   constexpr std::array<const char*, 3> kLevels = {"ignore", "warn", "error"};
-  FsckRules rules{.fsck_objects = kAll.at(prng.Below(3)), .changes = {}};
+  git::FsckRules rules{.fsck_objects = kAll.at(prng.Below(3)), .changes = {}};
   for (std::uint64_t n = prng.Below(4); n > 0; --n) {
-    rules.changes.push_back({std::string(kFsckMessages.at(prng.Below(kFsckMessages.size())).id),
-                             kLevels.at(prng.Below(3))});
+    rules.changes.push_back(
+        {std::string(git::kFsckMessages.at(prng.Below(git::kFsckMessages.size())).id),
+         kLevels.at(prng.Below(3))});
   }
   return rules;
 }
@@ -142,11 +143,12 @@ TEST_F(BothChecksTest, SpoiledObjectsAreJudgedAlike) {
 
 // What each level makes of a flaw that both find.
 TEST_F(BothChecksTest, LevelsAreObeyed) {
-  const Sample sample = {ObjectType::kTag,
-                         TagContent({.target = commit_, .identity = "A <a@b> 1 +1"})};
-  const std::string warning = "warning: object " +
-                              IdOf(ObjectFormat::kSha1, sample.type, sample.content).ToHex() +
-                              ": badTimezone: invalid author/committer line - bad time zone\n";
+  const Sample sample = {git::ObjectType::kTag,
+                         git::TagContent({.target = commit_, .identity = "A <a@b> 1 +1"})};
+  const std::string warning =
+      "warning: object " +
+      git::IdOf(git::ObjectFormat::kSha1, sample.type, sample.content).ToHex() +
+      ": badTimezone: invalid author/committer line - bad time zone\n";
   for (ObjectStore* store : {in_memory_.get(), by_git_.get()}) {
     EXPECT_TRUE(Judge(*store, {}, sample).accepted);
     EXPECT_FALSE(Judge(*store, {.fsck_objects = true, .changes = {}}, sample).accepted);
@@ -158,4 +160,4 @@ TEST_F(BothChecksTest, LevelsAreObeyed) {
 }
 
 }  // namespace
-}  // namespace quorate::git
+}  // namespace quorate::objects

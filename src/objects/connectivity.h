@@ -13,7 +13,7 @@
 #include "base/ids.h"
 #include "git/object/object_id.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 // What an entry of the log is about to remove.
 struct Removal {
@@ -22,13 +22,14 @@ struct Removal {
 };
 
 struct ConnectivityRequest {
-  std::vector<ObjectId> references{};
-  std::vector<ObjectId> tips{};  // Like `references`, but those that do not exist are left out.
-  Lsn as_of{};                   // The entry at which the caller read both.
+  std::vector<git::ObjectId> references{};
+  std::vector<git::ObjectId>
+      tips{};   // Like `references`, but those that do not exist are left out.
+  Lsn as_of{};  // The entry at which the caller read both.
   Removal removal{};
   // Whether an earlier check has shown that the store has all that this object reaches. May be null.
-  std::function<bool(const ObjectId&)> is_complete{};
+  std::function<bool(const git::ObjectId&)> is_complete{};
   std::function<bool()> cancelled{};  // May be null.
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

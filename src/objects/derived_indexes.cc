@@ -2,7 +2,7 @@
 
 #include <sstream>
 
-namespace quorate::git {
+namespace quorate::objects {
 
 Result<std::vector<std::string>> ListDerivedIndexes(env::FileSystem& files,
                                                     const std::string& objects) {
@@ -28,4 +28,4 @@ Result<std::vector<std::string>> ListDerivedIndexes(env::FileSystem& files,
   return paths;
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -10,11 +10,11 @@
 #include "base/result.h"
 #include "env/file_system.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 // Returns their paths in the object directory `objects`. Each file ends with its checksum. A path that the chain of
 // commit-graphs names need not exist. Blocks.
 Result<std::vector<std::string>> ListDerivedIndexes(env::FileSystem& files,
                                                     const std::string& objects);
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -8,7 +8,7 @@
 
 #include "git/pack/zlib.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 DraftObjects::~DraftObjects() {
   if (has_scratch_) {
@@ -22,10 +22,10 @@ Result<std::string> DraftObjects::Scratch() {
   return scratch_;
 }
 
-Result<ObjectId> DraftObjects::Write(ObjectType type, std::string content) {
+Result<git::ObjectId> DraftObjects::Write(git::ObjectType type, std::string content) {
   constexpr std::size_t kMemoryBytesMax = 16 << 20;
   constexpr std::size_t kOverheadBytes = 200;
-  const ObjectId id = QUORATE_TRY(HashObject(format_, type, content));
+  const git::ObjectId id = QUORATE_TRY(git::HashObject(format_, type, content));
   if (!QUORATE_TRY(FindHead(id))) {
     bytes_ += content.size() + kOverheadBytes;
     in_memory_.emplace(id, SharedObject::Of(type, std::move(content)));
@@ -40,15 +40,15 @@ Status DraftObjects::Spill() {
     const std::string path = loose_.Path(id);
     QUORATE_TRY(files_.CreateDirectories(path.substr(0, path.rfind('/'))));
     QUORATE_TRY(files_.WriteFile(
-        path,
-        DeflateQuickly(ObjectHeader(object.type, object.content.size()).append(object.content))));
+        path, git::DeflateQuickly(
+                  git::ObjectHeader(object.type, object.content.size()).append(object.content))));
   }
   in_memory_.clear();
   bytes_ = 0;
   return Ok();
 }
 
-Result<bool> DraftObjects::IsQuarantined(const ObjectId& id) {
+Result<bool> DraftObjects::IsQuarantined(const git::ObjectId& id) {
   if (in_memory_.contains(id)) {
     return true;
   }
@@ -56,7 +56,8 @@ Result<bool> DraftObjects::IsQuarantined(const ObjectId& id) {
          QUORATE_TRY(FindHead(id));
 }
 
-Result<std::optional<SharedObject>> DraftObjects::Find(const ObjectId& id, std::uint64_t size_max) {
+Result<std::optional<SharedObject>> DraftObjects::Find(const git::ObjectId& id,
+                                                       std::uint64_t size_max) {
   if (const auto found = in_memory_.find(id); found != in_memory_.end()) {
     return found->second.content.size() > size_max
                ? internal::ObjectTooLarge(id, size_max)
@@ -66,12 +67,12 @@ Result<std::optional<SharedObject>> DraftObjects::Find(const ObjectId& id, std::
   if (object || !has_scratch_) {
     return object;
   }
-  std::optional<Object> loose = QUORATE_TRY(loose_.Find(id, size_max));
+  std::optional<git::Object> loose = QUORATE_TRY(loose_.Find(id, size_max));
   return loose ? std::optional(SharedObject::Of(loose->type, std::move(loose->content)))
                : std::nullopt;
 }
 
-Result<std::optional<internal::ObjectHead>> DraftObjects::FindHead(const ObjectId& id) {
+Result<std::optional<internal::ObjectHead>> DraftObjects::FindHead(const git::ObjectId& id) {
   if (const auto found = in_memory_.find(id); found != in_memory_.end()) {
     return std::optional(internal::ObjectHead{found->second.type, found->second.content.size()});
   }
@@ -86,4 +87,4 @@ Result<internal::GitPlace> DraftObjects::FindPlace() {
   return place;
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

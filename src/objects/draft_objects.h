@@ -17,13 +17,14 @@
 #include "objects/internal/read/loose_objects.h"
 #include "objects/query_source.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 // Used by one thread at a time; calls may block. Destroying it removes the folder.
 class DraftObjects final : public QuerySource {
  public:
   // `store` and `files` outlive it. No other object uses the absolute path `scratch`.
-  DraftObjects(ObjectFormat format, QuerySource& store, env::FileSystem& files, std::string scratch)
+  DraftObjects(git::ObjectFormat format, QuerySource& store, env::FileSystem& files,
+               std::string scratch)
       : format_(format),
         store_(store),
         base_(&store),
@@ -39,21 +40,22 @@ class DraftObjects final : public QuerySource {
   // Creates the folder if necessary. The caller may put other files than "objects" into it.
   Result<std::string> Scratch();
 
-  Result<ObjectId> Write(ObjectType type, std::string content) override;
+  Result<git::ObjectId> Write(git::ObjectType type, std::string content) override;
   // Whether the object is here, and the store lacks it.
-  Result<bool> IsQuarantined(const ObjectId& id) override;
+  Result<bool> IsQuarantined(const git::ObjectId& id) override;
 
-  Result<std::optional<SharedObject>> Find(const ObjectId& id, std::uint64_t size_max) override;
-  Result<std::optional<internal::ObjectHead>> FindHead(const ObjectId& id) override;
-  Result<std::optional<PackedForm>> FindForm(const ObjectId& id) override {
+  Result<std::optional<SharedObject>> Find(const git::ObjectId& id,
+                                           std::uint64_t size_max) override;
+  Result<std::optional<internal::ObjectHead>> FindHead(const git::ObjectId& id) override;
+  Result<std::optional<PackedForm>> FindForm(const git::ObjectId& id) override {
     return base_->FindForm(id);
   }
-  std::optional<CommitLinks> FindInGraph(const ObjectId& id) override {
+  std::optional<git::CommitLinks> FindInGraph(const git::ObjectId& id) override {
     return base_->FindInGraph(id);
   }
   ObjectCache& cache() override { return base_->cache(); }
   // Leaves out the new objects: no caller has seen their names yet, so none abbreviates them.
-  Status ForEachId(const ObjectId& first, std::size_t bytes, const VisitId& visit) override {
+  Status ForEachId(const git::ObjectId& first, std::size_t bytes, const VisitId& visit) override {
     return base_->ForEachId(first, bytes, visit);
   }
   Result<internal::GitPlace> FindPlace() override;
@@ -61,15 +63,15 @@ class DraftObjects final : public QuerySource {
  private:
   Status Spill();
 
-  const ObjectFormat format_;
+  const git::ObjectFormat format_;
   QuerySource& store_;
   QuerySource* base_;
   env::FileSystem& files_;
   const std::string scratch_;
   internal::LooseObjects loose_;
   bool has_scratch_ = false;
-  std::map<ObjectId, SharedObject> in_memory_;
+  std::map<git::ObjectId, SharedObject> in_memory_;
   std::size_t bytes_ = 0;  // Of these.
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -14,15 +14,15 @@
 #include "base/result.h"
 #include "git/object/object_id.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 struct DropRequest {
   // What these and `tips` reach stays. kCorruption: one of these does not exist.
-  std::vector<ObjectId> references{};
+  std::vector<git::ObjectId> references{};
   // Those that do not exist are left out.
-  std::vector<ObjectId> tips{};
+  std::vector<git::ObjectId> tips{};
   // If there are any: only these and what cannot do without them. Otherwise whatever `tips` do not reach.
-  std::vector<ObjectId> named{};
+  std::vector<git::ObjectId> named{};
   std::stop_token cancelled{};
   std::function<void(std::string_view line)> on_step{};
 };
@@ -35,12 +35,12 @@ class DropPlan {
   // Raw names, in order: those to remove.
   virtual const std::string& names() const = 0;
   // Those of DropRequest::named that the tips reach. They are not removed.
-  virtual const std::vector<ObjectId>& still_reached() const = 0;
+  virtual const std::vector<git::ObjectId>& still_reached() const = 0;
 
   // Whether no pack that was installed since needs an object of the plan. A reference may point at one all the same:
   // its new value is for the caller to compare, with Contains(). Blocks.
   virtual Result<bool> StillHolds() = 0;
-  virtual bool Contains(const ObjectId& id) const = 0;
+  virtual bool Contains(const git::ObjectId& id) const = 0;
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -9,13 +9,13 @@
 
 #include "objects/testing/object_store_fixture.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 class DropPlanTest : public ObjectStoreFixture {
  protected:
-  ObjectId Push(std::string_view text, const std::vector<ObjectId>& parents = {}) {
-    const SmallPush push = Small(text, parents);
+  git::ObjectId Push(std::string_view text, const std::vector<git::ObjectId>& parents = {}) {
+    const git::SmallPush push = Small(text, parents);
     Install(push.pack);
     return push.commit;
   }
@@ -25,7 +25,7 @@ class DropPlanTest : public ObjectStoreFixture {
     return plan ? *std::move(plan) : nullptr;
   }
   // The next entry of the log removes what `tips` do not reach.
-  void DropAllBut(const std::vector<ObjectId>& tips) {
+  void DropAllBut(const std::vector<git::ObjectId>& tips) {
     const std::unique_ptr<DropPlan> plan = Plan({.tips = tips});
     ASSERT_TRUE(plan->StillHolds().value());
     newest_ = newest_.Next();
@@ -35,24 +35,24 @@ class DropPlanTest : public ObjectStoreFixture {
     const Result<std::unique_ptr<DropPlan>> plan = store_->PlanDrop(request);
     return plan ? Code::kInternal : plan.error().code();
   }
-  void KeepUp(const std::vector<ObjectId>& tips, Lsn durable) {
+  void KeepUp(const std::vector<git::ObjectId>& tips, Lsn durable) {
     const Result<UpkeepReport> report = store_->KeepUp({.durable = durable, .tips = tips});
     ASSERT_TRUE(report) << report.error().ToString();
   }
   // Whether some file has its bytes.
-  bool GitHas(const ObjectId& id) {
+  bool GitHas(const git::ObjectId& id) {
     const auto hold = store_->PrepareForGit();
-    GitRepo repo(GetParam());
+    git::GitRepo repo(GetParam());
     return repo.RunOver(store_->objects_directory(), {"cat-file", "-e", id.ToHex()}).status == 0;
   }
   std::size_t Count(const DropPlan& plan) const {
-    return plan.names().size() / RawSize(GetParam());
+    return plan.names().size() / git::RawSize(GetParam());
   }
 };
 
 TEST_P(DropPlanTest, WhatNoTipReachesIsFoundHiddenAndRemoved) {
-  const ObjectId kept = Push("kept");
-  const ObjectId gone = Push("gone", {kept});
+  const git::ObjectId kept = Push("kept");
+  const git::ObjectId gone = Push("gone", {kept});
   EXPECT_EQ(Count(*Plan({.tips = {kept, gone}})), 0U);
   EXPECT_EQ(Count(*Plan({.tips = {kept}})), 3U);
 
@@ -60,7 +60,7 @@ TEST_P(DropPlanTest, WhatNoTipReachesIsFoundHiddenAndRemoved) {
   EXPECT_FALSE(Has(gone));
   EXPECT_TRUE(store_->IsDropped(gone));
   EXPECT_TRUE(GitHas(gone)) << "its bytes go later";
-  const SmallPush on_it = Small("builds on it", {gone});
+  const git::SmallPush on_it = Small("builds on it", {gone});
   EXPECT_NE(Refusal(on_it.pack).find("did not receive expected object"), std::string::npos);
 
   KeepUp({kept}, Lsn{newest_.value - 1});
@@ -73,23 +73,23 @@ TEST_P(DropPlanTest, WhatNoTipReachesIsFoundHiddenAndRemoved) {
 }
 
 TEST_P(DropPlanTest, ALargePackMayNotBuildOnWhatIsGoneEither) {
-  const ObjectId kept = Push("kept");
-  const ObjectId gone = Push("gone");
+  const git::ObjectId kept = Push("kept");
+  const git::ObjectId gone = Push("gone");
   DropAllBut({kept});
-  PackBuilder builder(GetParam());
-  std::vector<TreeItem> items;
+  git::PackBuilder builder(GetParam());
+  std::vector<git::TreeItem> items;
   for (int i = 0; i < 200; ++i) {
     items.push_back({"100644", std::to_string(i + 1000), builder.Blob(std::to_string(i))});
   }
-  const ObjectId tree = builder.Tree(items);
+  const git::ObjectId tree = builder.Tree(items);
   builder.Commit({.tree = tree, .parents = {gone}});
   EXPECT_NE(Refusal(builder.Finish()).find("did not receive expected object " + gone.ToHex()),
             std::string::npos);
 }
 
 TEST_P(DropPlanTest, APushThatNeedsAnObjectOfThePlanEndsIt) {
-  const ObjectId kept = Push("kept");
-  const ObjectId gone = Push("gone");
+  const git::ObjectId kept = Push("kept");
+  const git::ObjectId gone = Push("gone");
   for (const bool before_the_end : {true, false}) {
     const std::unique_ptr<DropPlan> plan = Plan({.tips = {kept}});
     EXPECT_TRUE(plan->StillHolds().value());
@@ -105,11 +105,11 @@ TEST_P(DropPlanTest, APushThatNeedsAnObjectOfThePlanEndsIt) {
 }
 
 TEST_P(DropPlanTest, ALargePackThatNeedsAnObjectOfThePlanEndsIt) {
-  const ObjectId kept = Push("kept");
+  const git::ObjectId kept = Push("kept");
   Push("gone");
   const std::unique_ptr<DropPlan> plan = Plan({.tips = {kept}});
-  PackBuilder builder(GetParam());
-  std::vector<TreeItem> items = {{"100644", "0", builder.Blob("gone")}};
+  git::PackBuilder builder(GetParam());
+  std::vector<git::TreeItem> items = {{"100644", "0", builder.Blob("gone")}};
   for (int i = 0; i < 200; ++i) {
     items.push_back({"100644", std::to_string(i + 1000), builder.Blob(std::to_string(i))});
   }
@@ -119,8 +119,8 @@ TEST_P(DropPlanTest, ALargePackThatNeedsAnObjectOfThePlanEndsIt) {
 }
 
 TEST_P(DropPlanTest, WhatIsPushedAgainIsThereAgain) {
-  const ObjectId kept = Push("kept");
-  const ObjectId back = Push("back");
+  const git::ObjectId kept = Push("kept");
+  const git::ObjectId back = Push("back");
   DropAllBut({kept});
   EXPECT_FALSE(Has(back));
   Push("back");
@@ -133,8 +133,8 @@ TEST_P(DropPlanTest, WhatIsPushedAgainIsThereAgain) {
 }
 
 TEST_P(DropPlanTest, AStartKnowsWhatWasDropped) {
-  const ObjectId kept = Push("kept");
-  const ObjectId gone = Push("gone");
+  const git::ObjectId kept = Push("kept");
+  const git::ObjectId gone = Push("gone");
   DropAllBut({kept});
   Reopen();
   EXPECT_FALSE(Has(gone));
@@ -143,11 +143,11 @@ TEST_P(DropPlanTest, AStartKnowsWhatWasDropped) {
 
 // Otherwise what only the lost object leads to would look unneeded.
 TEST_P(DropPlanTest, NothingGoesWhileSomethingCannotBeRead) {
-  const ObjectId old = Push("old");
+  const git::ObjectId old = Push("old");
   KeepUp({old}, newest_);
-  const ObjectId tip = Push("tip", {old});
+  const git::ObjectId tip = Push("tip", {old});
   EXPECT_EQ(Count(*Plan({.references = {tip}})), 0U);
-  const ObjectId lost = MakeSmallPush(GetParam(), "never came").commit;
+  const git::ObjectId lost = git::MakeSmallPush(GetParam(), "never came").commit;
   EXPECT_EQ(RefusalOf({.references = {lost}}), Code::kCorruption);
 
   const std::string packs = store_->objects_directory() + "/pack/";
@@ -163,17 +163,17 @@ TEST_P(DropPlanTest, NothingGoesWhileSomethingCannotBeRead) {
 
 // Whatever leads to a named object goes with it, and nothing else.
 TEST_P(DropPlanTest, NamedObjectsGoWithWhatNeedsThem) {
-  const ObjectId kept = Push("kept");
-  PackBuilder builder(GetParam());
-  const ObjectId secret = builder.Blob("password");
-  const ObjectId tree = builder.Tree({{"100644", "secret", secret}});
-  const ObjectId commit = builder.Commit({.tree = tree, .parents = {kept}});
+  const git::ObjectId kept = Push("kept");
+  git::PackBuilder builder(GetParam());
+  const git::ObjectId secret = builder.Blob("password");
+  const git::ObjectId tree = builder.Tree({{"100644", "secret", secret}});
+  const git::ObjectId commit = builder.Commit({.tree = tree, .parents = {kept}});
   Install(builder.Finish());
-  const ObjectId later = Push("later", {commit});
-  const ObjectId other = Push("other");
+  const git::ObjectId later = Push("later", {commit});
+  const git::ObjectId other = Push("other");
 
   const auto reached = Plan({.tips = {kept, later}, .named = {secret}});
-  EXPECT_EQ(reached->still_reached(), std::vector<ObjectId>{secret});
+  EXPECT_EQ(reached->still_reached(), std::vector<git::ObjectId>{secret});
   EXPECT_EQ(Count(*reached), 0U);
   const auto plan = Plan({.tips = {kept}, .named = {secret}});
   EXPECT_TRUE(plan->still_reached().empty());
@@ -185,4 +185,4 @@ TEST_P(DropPlanTest, NamedObjectsGoWithWhatNeedsThem) {
 INSTANTIATE_TEST_SUITE_P(Formats, DropPlanTest, kBothFormats, NameOfFormat);
 
 }  // namespace
-}  // namespace quorate::git
+}  // namespace quorate::objects

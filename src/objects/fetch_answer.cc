@@ -12,7 +12,7 @@
 #include "objects/internal/fetch/new_objects.h"
 #include "objects/internal/fetch/pack_stream.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 using internal::BoundedObjects;
@@ -25,7 +25,7 @@ constexpr std::size_t kNearTrees = 3;
 // Finds the objects of an answer.
 class FetchPlanner {
  public:
-  FetchPlanner(ObjectFormat format, const FetchArguments& arguments, FetchSource& source,
+  FetchPlanner(git::ObjectFormat format, const git::FetchArguments& arguments, FetchSource& source,
                const FetchLimits& limits)
       : format_(format),
         arguments_(arguments),
@@ -45,46 +45,46 @@ class FetchPlanner {
   NewObjects& new_objects() { return new_objects_; }
 
  private:
-  Status AddWant(const ObjectId& id);
+  Status AddWant(const git::ObjectId& id);
   Status CollectCommits();
   Status CollectTags(const ForEachTag& for_each_tag);
-  Status CollectTagChain(ObjectId id);
+  Status CollectTagChain(git::ObjectId id);
 
-  const ObjectFormat format_;
-  const FetchArguments& arguments_;
+  const git::ObjectFormat format_;
+  const git::FetchArguments& arguments_;
   const FetchLimits limits_;
   BoundedObjects objects_;
   CommitWalk commits_;
   NewObjects new_objects_;
-  std::vector<std::pair<ObjectId, ObjectType>> named_;  // Wanted tags and blobs.
+  std::vector<std::pair<git::ObjectId, git::ObjectType>> named_;  // Wanted tags and blobs.
 };
 
 Result<bool> FetchPlanner::Negotiate(std::string& head) {
   if (arguments_.wants.empty()) {
     return Error(Code::kInvalidArgument, "nothing is wanted");
   }
-  for (const ObjectId& want : arguments_.wants) {
+  for (const git::ObjectId& want : arguments_.wants) {
     QUORATE_TRY(AddWant(want));
   }
   return internal::Negotiate(arguments_, commits_, head);
 }
 
 // A partial clone asks for blobs by name.
-Status FetchPlanner::AddWant(const ObjectId& id) {
-  ObjectId at = id;
-  ObjectType type = QUORATE_TRY(objects_.ReadType(id));
-  if (type == ObjectType::kBlob) {
+Status FetchPlanner::AddWant(const git::ObjectId& id) {
+  git::ObjectId at = id;
+  git::ObjectType type = QUORATE_TRY(objects_.ReadType(id));
+  if (type == git::ObjectType::kBlob) {
     named_.emplace_back(id, type);
     return Ok();
   }
-  while (type == ObjectType::kTag) {
+  while (type == git::ObjectType::kTag) {
     const SharedObject object = QUORATE_TRY(objects_.Read(at, type));
-    const ParsedTag tag = QUORATE_TRY(ParseTag(format_, object.content));
+    const git::ParsedTag tag = QUORATE_TRY(git::ParseTag(format_, object.content));
     named_.emplace_back(at, type);
     at = tag.target;
     type = tag.type;
   }
-  return type == ObjectType::kCommit
+  return type == git::ObjectType::kCommit
              ? commits_.AddWant(at)
              : Error(Code::kInvalidArgument, "object " + id.ToHex() + " leads to no commit");
 }
@@ -107,13 +107,13 @@ Status FetchPlanner::Collect(const ForEachTag& for_each_tag) {
 Status FetchPlanner::CollectCommits() {
   const std::vector<const WalkedCommit*> found = QUORATE_TRY(commits_.FindNew(limits_.commits_max));
   for (auto at = found.rbegin(); at != found.rend(); ++at) {
-    QUORATE_TRY(new_objects_.Add((*at)->id, ObjectType::kCommit));
+    QUORATE_TRY(new_objects_.Add((*at)->id, git::ObjectType::kCommit));
   }
-  const std::vector<ObjectId> client_trees = commits_.ClientTrees(found);
+  const std::vector<git::ObjectId> client_trees = commits_.ClientTrees(found);
   const WalkedCommit* previous = nullptr;
   bool is_cut = false;
   for (const WalkedCommit* commit : found) {
-    std::vector<ObjectId> bases = commits_.ParentTrees(*commit);
+    std::vector<git::ObjectId> bases = commits_.ParentTrees(*commit);
     is_cut = is_cut || bases.empty();
     if (commit->deepens != nullptr) {
       bases.push_back(commit->deepens->tree);
@@ -135,23 +135,23 @@ Status FetchPlanner::CollectCommits() {
 }
 
 Status FetchPlanner::CollectTags(const ForEachTag& for_each_tag) {
-  std::vector<ObjectId> tags;
-  QUORATE_TRY(for_each_tag([&](const ObjectId& tag, const ObjectId& peeled) {
+  std::vector<git::ObjectId> tags;
+  QUORATE_TRY(for_each_tag([&](const git::ObjectId& tag, const git::ObjectId& peeled) {
     if (new_objects_.IsSent(peeled)) {
       tags.push_back(tag);
     }
   }));
-  for (const ObjectId& tag : tags) {
+  for (const git::ObjectId& tag : tags) {
     QUORATE_TRY(CollectTagChain(tag));
   }
   return Ok();
 }
 
-Status FetchPlanner::CollectTagChain(ObjectId id) {
-  ObjectType type = ObjectType::kTag;
-  while (type == ObjectType::kTag && !new_objects_.IsSent(id)) {
+Status FetchPlanner::CollectTagChain(git::ObjectId id) {
+  git::ObjectType type = git::ObjectType::kTag;
+  while (type == git::ObjectType::kTag && !new_objects_.IsSent(id)) {
     const SharedObject object = QUORATE_TRY(objects_.Read(id, type));
-    const ParsedTag tag = QUORATE_TRY(ParseTag(format_, object.content));
+    const git::ParsedTag tag = QUORATE_TRY(git::ParseTag(format_, object.content));
     QUORATE_TRY(new_objects_.Add(id, type));
     id = tag.target;
     type = tag.type;
@@ -167,8 +167,8 @@ FetchAnswer::FetchAnswer(std::unique_ptr<FetchSource> source, std::size_t band_b
 
 FetchAnswer::~FetchAnswer() = default;
 
-Result<std::unique_ptr<FetchAnswer>> FetchAnswer::Plan(ObjectFormat format,
-                                                       const FetchArguments& arguments,
+Result<std::unique_ptr<FetchAnswer>> FetchAnswer::Plan(git::ObjectFormat format,
+                                                       const git::FetchArguments& arguments,
                                                        std::unique_ptr<FetchSource> source,
                                                        const ForEachTag& for_each_tag,
                                                        const FetchLimits& limits) {
@@ -180,8 +180,8 @@ Result<std::unique_ptr<FetchAnswer>> FetchAnswer::Plan(ObjectFormat format,
   QUORATE_TRY(planner.Collect(for_each_tag));
   answer->is_clone_ = planner.is_clone();
   if (!arguments.no_progress && arguments.band_bytes > 0) {
-    AppendSideband(
-        answer->head_, Band::kProgress,
+    git::AppendSideband(
+        answer->head_, git::Band::kProgress,
         "Enumerating objects: " + std::to_string(planner.new_objects().count()) + ", done.\n");
   }
   answer->pack_ = std::make_unique<internal::PackStream>(
@@ -201,12 +201,12 @@ Result<std::string> FetchAnswer::Next(std::size_t bytes) {
     piece += data;
   } else {
     piece.reserve(piece.size() + data.size() + 8 * (data.size() / band_bytes_ + 2));
-    AppendSideband(piece, Band::kData, data, band_bytes_);
+    git::AppendSideband(piece, git::Band::kData, data, band_bytes_);
   }
   if (pack_->done()) {
     pack_ = nullptr;
     if (band_bytes_ > 0) {
-      AppendFlush(piece);
+      git::AppendFlush(piece);
     }
   }
   return piece;
@@ -215,9 +215,9 @@ Result<std::string> FetchAnswer::Next(std::size_t bytes) {
 std::string FetchAnswer::Abort(std::string_view message) const {
   std::string packet;
   if (band_bytes_ > 0) {
-    AppendSideband(packet, Band::kError, message, band_bytes_);
+    git::AppendSideband(packet, git::Band::kError, message, band_bytes_);
   }
   return packet;
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

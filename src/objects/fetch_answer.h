@@ -22,14 +22,14 @@
 #include "git/protocol/fetch_arguments.h"
 #include "objects/fetch_source.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 namespace internal {
 class PackStream;
 }
 
 // `peeled` is the object that an annotated tag finally names.
-using VisitTag = std::function<void(const ObjectId& tag, const ObjectId& peeled)>;
+using VisitTag = std::function<void(const git::ObjectId& tag, const git::ObjectId& peeled)>;
 // Visits the annotated tags below refs/tags/.
 using ForEachTag = std::function<Status(const VisitTag&)>;
 
@@ -52,8 +52,8 @@ class FetchAnswer {
   //   kNotFound            an object does not exist
   //   otherwise            the error of `source` or `for_each_tag`
   // Calls `for_each_tag` only if tags may be part of the answer.
-  static Result<std::unique_ptr<FetchAnswer>> Plan(ObjectFormat format,
-                                                   const FetchArguments& arguments,
+  static Result<std::unique_ptr<FetchAnswer>> Plan(git::ObjectFormat format,
+                                                   const git::FetchArguments& arguments,
                                                    std::unique_ptr<FetchSource> source,
                                                    const ForEachTag& for_each_tag,
                                                    const FetchLimits& limits);
@@ -79,4 +79,4 @@ class FetchAnswer {
   std::unique_ptr<internal::PackStream> pack_;
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -11,7 +11,7 @@
 
 #include "objects/testing/fetch_world.h"
 
-namespace quorate::git::fetch_world {
+namespace quorate::objects::fetch_world {
 namespace {
 
 constexpr FetchLimits kHighLimits{
@@ -19,29 +19,29 @@ constexpr FetchLimits kHighLimits{
 
 class FetchAnswerTest : public testing::Test {
  protected:
-  Result<std::string> Fetch(const FetchArguments& arguments) {
+  Result<std::string> Fetch(const git::FetchArguments& arguments) {
     const ForEachTag for_each_tag = [this](const VisitTag& visit) {
       for (const auto& tag : tags_) {
         visit(tag.first, tag.second);
       }
       return Ok();
     };
-    return WholeAnswer(FetchAnswer::Plan(ObjectFormat::kSha1, arguments, objects_.NewSource(),
+    return WholeAnswer(FetchAnswer::Plan(git::ObjectFormat::kSha1, arguments, objects_.NewSource(),
                                          for_each_tag, limits_));
   }
   // What is sent to who wants and has these, and says that it is done.
-  std::set<ObjectId> Sent(std::vector<ObjectId> wants, std::vector<ObjectId> haves) {
+  std::set<git::ObjectId> Sent(std::vector<git::ObjectId> wants, std::vector<git::ObjectId> haves) {
     return Parse(
                Fetch({.wants = std::move(wants), .haves = std::move(haves), .done = true}).value())
         .sent;
   }
-  std::string Refusal(const FetchArguments& arguments) {
+  std::string Refusal(const git::FetchArguments& arguments) {
     const Result<std::string> answer = Fetch(arguments);
     return answer ? "answered" : std::string(CodeName(answer.error().code()));
   }
 
   Objects objects_;
-  std::vector<std::pair<ObjectId, ObjectId>> tags_;
+  std::vector<std::pair<git::ObjectId, git::ObjectId>> tags_;
   FetchLimits limits_ = kHighLimits;
 };
 
@@ -51,13 +51,13 @@ TEST_F(FetchAnswerTest, OneNewCommitBringsWhatChangedAndReadsNothingBesides) {
   const Files old{{"a/b", "1"}, {"c/d", "2"}, {"e", "3"}, {"module", "submodule"}};
   Files changed = old;
   changed["a/b"] = "4";
-  const ObjectId before = objects_.Commit(old, {}, 1);
-  const ObjectId after = objects_.Commit(changed, {before}, 2);
+  const git::ObjectId before = objects_.Commit(old, {}, 1);
+  const git::ObjectId after = objects_.Commit(changed, {before}, 2);
 
-  const std::set<ObjectId> sent = Sent({after}, {before});
+  const std::set<git::ObjectId> sent = Sent({after}, {before});
 
   EXPECT_THAT(sent, UnorderedElementsAre(after, objects_.Tree(changed), objects_.Tree({{"b", "4"}}),
-                                         objects_.Add(ObjectType::kBlob, "4")));
+                                         objects_.Add(git::ObjectType::kBlob, "4")));
   EXPECT_EQ(objects_.reads, 2 + 4 + 4);  // Commits, trees now and before, and what is sent.
 }
 
@@ -67,44 +67,44 @@ TEST_F(FetchAnswerTest, ARepeatedParentIsComparedOnce) {
   for (int i = 0; i < 20'000; ++i) {
     files[std::to_string(i) + "/f"] = "1";
   }
-  const ObjectId before = objects_.Commit(files, {}, 1);
-  const ObjectId after = objects_.Commit({{"a", "1"}}, std::vector(100'000, before), 2);
+  const git::ObjectId before = objects_.Commit(files, {}, 1);
+  const git::ObjectId after = objects_.Commit({{"a", "1"}}, std::vector(100'000, before), 2);
 
   EXPECT_THAT(Sent({after}, {before}), testing::IsSupersetOf({after, objects_.Tree({{"a", "1"}})}));
 }
 
 TEST_F(FetchAnswerTest, NothingIsSentToWhoHasItAll) {
-  const ObjectId before = objects_.Commit({{"a", "1"}}, {}, 1);
-  const ObjectId after = objects_.Commit({{"a", "2"}}, {before}, 2);
+  const git::ObjectId before = objects_.Commit({{"a", "1"}}, {}, 1);
+  const git::ObjectId after = objects_.Commit({{"a", "2"}}, {before}, 2);
 
   EXPECT_THAT(Sent({after}, {after}), UnorderedElementsAre());
   EXPECT_THAT(Sent({before}, {after}), UnorderedElementsAre());
 }
 
 TEST_F(FetchAnswerTest, ACommitWithTheSameFilesIsAlone) {
-  const ObjectId before = objects_.Commit({{"a/b", "1"}}, {}, 1);
-  const ObjectId after = objects_.Commit({{"a/b", "1"}}, {before}, 2);
+  const git::ObjectId before = objects_.Commit({{"a/b", "1"}}, {}, 1);
+  const git::ObjectId after = objects_.Commit({{"a/b", "1"}}, {before}, 2);
 
   EXPECT_THAT(Sent({after}, {before}), UnorderedElementsAre(after));
 }
 
 // A program may write a whole history within one second.
 TEST_F(FetchAnswerTest, AHistoryOfOneSecondIsNotReadToItsEnd) {
-  ObjectId before = objects_.Commit({{"a", "1"}}, {}, 1);
+  git::ObjectId before = objects_.Commit({{"a", "1"}}, {}, 1);
   for (int i = 0; i < 300; ++i) {
     before = objects_.Commit({{"a", "1"}}, {before}, 1);
   }
-  const ObjectId after = objects_.Commit({{"a", "1"}}, {before}, 1);
+  const git::ObjectId after = objects_.Commit({{"a", "1"}}, {before}, 1);
 
   EXPECT_THAT(Sent({after}, {before}), UnorderedElementsAre(after));
   EXPECT_LT(objects_.reads, 30);
 }
 
 TEST_F(FetchAnswerTest, AWantedTagIsSentWithItsChainAndWhatIsMissingBehind) {
-  const ObjectId before = objects_.Commit({{"a", "1"}}, {}, 1);
-  const ObjectId after = objects_.Commit({}, {before}, 2);
-  const ObjectId inner = objects_.Tag(after, ObjectType::kCommit, "inner");
-  const ObjectId outer = objects_.Tag(inner, ObjectType::kTag, "outer");
+  const git::ObjectId before = objects_.Commit({{"a", "1"}}, {}, 1);
+  const git::ObjectId after = objects_.Commit({}, {before}, 2);
+  const git::ObjectId inner = objects_.Tag(after, git::ObjectType::kCommit, "inner");
+  const git::ObjectId outer = objects_.Tag(inner, git::ObjectType::kTag, "outer");
 
   EXPECT_THAT(Sent({outer}, {after}), UnorderedElementsAre(outer, inner));
   EXPECT_THAT(Sent({outer}, {before}),
@@ -112,13 +112,13 @@ TEST_F(FetchAnswerTest, AWantedTagIsSentWithItsChainAndWhatIsMissingBehind) {
 }
 
 TEST_F(FetchAnswerTest, TagsOfWhatIsSentComeAlongIfTheyAreAskedFor) {
-  const ObjectId before = objects_.Commit({}, {}, 1);
-  const ObjectId after = objects_.Commit({}, {before}, 2);
-  const ObjectId inner = objects_.Tag(after, ObjectType::kCommit, "inner");
-  const ObjectId outer = objects_.Tag(inner, ObjectType::kTag, "outer");
-  const ObjectId old = objects_.Tag(before, ObjectType::kCommit, "old");
+  const git::ObjectId before = objects_.Commit({}, {}, 1);
+  const git::ObjectId after = objects_.Commit({}, {before}, 2);
+  const git::ObjectId inner = objects_.Tag(after, git::ObjectType::kCommit, "inner");
+  const git::ObjectId outer = objects_.Tag(inner, git::ObjectType::kTag, "outer");
+  const git::ObjectId old = objects_.Tag(before, git::ObjectType::kCommit, "old");
   tags_ = {{old, before}, {outer, after}};
-  FetchArguments arguments{.wants = {after}, .haves = {before}, .done = true};
+  git::FetchArguments arguments{.wants = {after}, .haves = {before}, .done = true};
 
   EXPECT_THAT(Parse(Fetch(arguments).value()).sent, UnorderedElementsAre(after));
   arguments.include_tag = true;
@@ -127,22 +127,23 @@ TEST_F(FetchAnswerTest, TagsOfWhatIsSentComeAlongIfTheyAreAskedFor) {
 
 TEST_F(FetchAnswerTest, AParentThatClaimsToBeNewerIsNotReliedOn) {
   // The file comes with a commit that is dated after its children.
-  const ObjectId base = objects_.Commit({}, {}, 5);
-  const ObjectId late = objects_.Commit({{"a", "1"}}, {base}, 900);
-  const ObjectId next = objects_.Commit({{"a", "1"}, {"b", "2"}}, {late}, 7);
-  const ObjectId last = objects_.Commit({{"a", "1"}, {"b", "2"}, {"c", "3"}}, {next}, 800);
+  const git::ObjectId base = objects_.Commit({}, {}, 5);
+  const git::ObjectId late = objects_.Commit({{"a", "1"}}, {base}, 900);
+  const git::ObjectId next = objects_.Commit({{"a", "1"}, {"b", "2"}}, {late}, 7);
+  const git::ObjectId last = objects_.Commit({{"a", "1"}, {"b", "2"}, {"c", "3"}}, {next}, 800);
 
-  const std::set<ObjectId> lacking = Without(objects_.Closure({last}), objects_.Closure({base}));
-  EXPECT_EQ(Without(lacking, Sent({last}, {base})), std::set<ObjectId>());
+  const std::set<git::ObjectId> lacking =
+      Without(objects_.Closure({last}), objects_.Closure({base}));
+  EXPECT_EQ(Without(lacking, Sent({last}, {base})), std::set<git::ObjectId>());
 }
 
 TEST_F(FetchAnswerTest, TreesAndTagsOfOtherObjectsAreForGit) {
-  const ObjectId blob = objects_.Add(ObjectType::kBlob, "x");
-  const ObjectId commit = objects_.Commit({}, {}, 1);
+  const git::ObjectId blob = objects_.Add(git::ObjectType::kBlob, "x");
+  const git::ObjectId commit = objects_.Commit({}, {}, 1);
 
   EXPECT_THAT(Sent({blob}, {}), UnorderedElementsAre(blob));
   EXPECT_EQ(Refusal({.wants = {objects_.Tree({})}, .done = true}), "invalid_argument");
-  EXPECT_EQ(Refusal({.wants = {objects_.Tag(blob, ObjectType::kBlob, "t")}, .done = true}),
+  EXPECT_EQ(Refusal({.wants = {objects_.Tag(blob, git::ObjectType::kBlob, "t")}, .done = true}),
             "invalid_argument");
   EXPECT_EQ(Refusal({.wants = {commit}, .haves = {blob}, .done = true}), "invalid_argument");
   EXPECT_EQ(Refusal({.wants = {}, .done = true}), "invalid_argument");
@@ -150,7 +151,7 @@ TEST_F(FetchAnswerTest, TreesAndTagsOfOtherObjectsAreForGit) {
 }
 
 TEST_F(FetchAnswerTest, GivingUpCostsNoMoreThanTheLimits) {
-  std::vector<ObjectId> commits{objects_.Commit({}, {}, 1)};
+  std::vector<git::ObjectId> commits{objects_.Commit({}, {}, 1)};
   for (int i = 0; i < 100; ++i) {
     commits.push_back(objects_.Commit({{"a", std::to_string(i)}}, {commits.back()}, i));
   }
@@ -171,22 +172,23 @@ TEST_F(FetchAnswerTest, GivingUpCostsNoMoreThanTheLimits) {
 }
 
 TEST_F(FetchAnswerTest, AShallowClientGetsOnlyWhatChangedSinceItsCommit) {
-  const ObjectId old = objects_.Commit({{"a/b", "1"}, {"c", "2"}}, {objects_.Commit({}, {}, 1)}, 2);
+  const git::ObjectId old =
+      objects_.Commit({{"a/b", "1"}, {"c", "2"}}, {objects_.Commit({}, {}, 1)}, 2);
   const Files files{{"a/b", "1"}, {"c", "4"}};
-  const ObjectId tip = objects_.Commit(files, {objects_.Commit({{"c", "3"}}, {old}, 3)}, 4);
+  const git::ObjectId tip = objects_.Commit(files, {objects_.Commit({{"c", "3"}}, {old}, 3)}, 4);
 
   const Answer answer = Parse(
       Fetch({.wants = {tip}, .haves = {old}, .shallows = {old}, .depth = 1, .done = true}).value());
 
   EXPECT_THAT(answer.shallow, UnorderedElementsAre(tip));
   EXPECT_THAT(answer.sent, UnorderedElementsAre(tip, objects_.Tree(files),
-                                                objects_.Add(ObjectType::kBlob, "4")));
+                                                objects_.Add(git::ObjectType::kBlob, "4")));
 }
 
 TEST_F(FetchAnswerTest, AMovedFolderIsNotSentAgain) {
   const std::string large(100'000, 'x');
-  const ObjectId before = objects_.Commit({{"a/large", large}}, {}, 1);
-  const ObjectId after = objects_.Commit({{"b/large", large}}, {before}, 2);
+  const git::ObjectId before = objects_.Commit({{"a/large", large}}, {}, 1);
+  const git::ObjectId after = objects_.Commit({{"b/large", large}}, {before}, 2);
 
   EXPECT_THAT(Sent({after}, {before}),
               UnorderedElementsAre(after, objects_.Tree({{"b/large", large}})));
@@ -196,9 +198,9 @@ TEST_F(FetchAnswerTest, AChangedFileIsADeltaOnWhatTheClientHasIfItAllowsThat) {
   std::mt19937 random(1);
   std::string text(50'000, ' ');
   std::ranges::generate(text, [&random] { return static_cast<char>(random()); });
-  const ObjectId before = objects_.Commit({{"a", text}}, {}, 1);
-  FetchArguments arguments{.wants = {objects_.Commit({{"a", text + "more"}}, {before}, 2)},
-                           .haves = {before}};
+  const git::ObjectId before = objects_.Commit({{"a", text}}, {}, 1);
+  git::FetchArguments arguments{.wants = {objects_.Commit({{"a", text + "more"}}, {before}, 2)},
+                                .haves = {before}};
 
   EXPECT_GT(Fetch(arguments).value().size(), 50'000U);
   arguments.thin = true;
@@ -206,13 +208,13 @@ TEST_F(FetchAnswerTest, AChangedFileIsADeltaOnWhatTheClientHasIfItAllowsThat) {
 }
 
 TEST_F(FetchAnswerTest, ALargeObjectThatMustBeCompressedIsForGit) {
-  const ObjectId commit = objects_.Commit({{"a", std::string((16 << 20) + 1, 'x')}}, {}, 1);
+  const git::ObjectId commit = objects_.Commit({{"a", std::string((16 << 20) + 1, 'x')}}, {}, 1);
 
   EXPECT_EQ(Refusal({.wants = {commit}, .depth = 1, .done = true}), "invalid_argument");
 }
 
 TEST_F(FetchAnswerTest, ProgressIsToldUnlessItIsNotWanted) {
-  FetchArguments arguments{.wants = {objects_.Commit({}, {}, 1)}, .done = true};
+  git::FetchArguments arguments{.wants = {objects_.Commit({}, {}, 1)}, .done = true};
 
   EXPECT_THAT(Fetch(arguments).value(), testing::HasSubstr("\2Enumerating objects: 2, done.\n"));
   arguments.no_progress = true;
@@ -224,8 +226,9 @@ class RandomHistoryTest : public testing::TestWithParam<unsigned> {
   std::mt19937 random_{GetParam()};
   Objects objects_;
 
-  std::set<ObjectId> Sent(const std::vector<ObjectId>& wants, const std::vector<ObjectId>& haves) {
-    return Parse(WholeAnswer(FetchAnswer::Plan(ObjectFormat::kSha1,
+  std::set<git::ObjectId> Sent(const std::vector<git::ObjectId>& wants,
+                               const std::vector<git::ObjectId>& haves) {
+    return Parse(WholeAnswer(FetchAnswer::Plan(git::ObjectFormat::kSha1,
                                                {.wants = wants, .haves = haves, .done = true},
                                                objects_.NewSource(), nullptr, kHighLimits))
                      .value())
@@ -236,23 +239,23 @@ class RandomHistoryTest : public testing::TestWithParam<unsigned> {
 TEST_P(RandomHistoryTest, NothingThatAClientLacksIsLeftOut) {
   const History history(objects_, random_, {.skewed = GetParam() % 2 == 1}, 40);
   for (int i = 0; i < 8; ++i) {
-    const std::vector<ObjectId> wants = history.Some(random_, 1 + random_() % 3);
-    const std::vector<ObjectId> haves = history.Some(random_, random_() % 4);
-    const std::set<ObjectId> all = objects_.Closure(wants);
-    const std::set<ObjectId> lacking = Without(all, objects_.Closure(haves));
+    const std::vector<git::ObjectId> wants = history.Some(random_, 1 + random_() % 3);
+    const std::vector<git::ObjectId> haves = history.Some(random_, random_() % 4);
+    const std::set<git::ObjectId> all = objects_.Closure(wants);
+    const std::set<git::ObjectId> lacking = Without(all, objects_.Closure(haves));
 
-    const std::set<ObjectId> sent = Sent(wants, haves);
+    const std::set<git::ObjectId> sent = Sent(wants, haves);
 
-    EXPECT_EQ(Without(lacking, sent), std::set<ObjectId>());
-    EXPECT_EQ(Without(sent, all), std::set<ObjectId>());
+    EXPECT_EQ(Without(lacking, sent), std::set<git::ObjectId>());
+    EXPECT_EQ(Without(sent, all), std::set<git::ObjectId>());
   }
 }
 
 TEST_P(RandomHistoryTest, WithoutSkewNoCommitIsSentInVain) {
   const History history(objects_, random_, {}, 40);
   for (int i = 0; i < 8; ++i) {
-    const std::vector<ObjectId> wants = history.Some(random_, 1 + random_() % 3);
-    const std::vector<ObjectId> haves = history.Some(random_, 1 + random_() % 3);
+    const std::vector<git::ObjectId> wants = history.Some(random_, 1 + random_() % 3);
+    const std::vector<git::ObjectId> haves = history.Some(random_, 1 + random_() % 3);
 
     EXPECT_EQ(objects_.CommitsOf(Sent(wants, haves)),
               objects_.CommitsOf(Without(objects_.Closure(wants), objects_.Closure(haves))));
@@ -262,8 +265,8 @@ TEST_P(RandomHistoryTest, WithoutSkewNoCommitIsSentInVain) {
 TEST_P(RandomHistoryTest, WhereFilesAreNeverTheSameAgainNothingIsSentInVain) {
   const History history(objects_, random_, {.merges = false, .deletes = false}, 40);
   for (int i = 0; i < 8; ++i) {
-    const std::vector<ObjectId> wants = history.Some(random_, 1);
-    const std::vector<ObjectId> haves = history.Some(random_, 2);
+    const std::vector<git::ObjectId> wants = history.Some(random_, 1);
+    const std::vector<git::ObjectId> haves = history.Some(random_, 2);
 
     EXPECT_EQ(Sent(wants, haves), Without(objects_.Closure(wants), objects_.Closure(haves)));
   }
@@ -272,4 +275,4 @@ TEST_P(RandomHistoryTest, WhereFilesAreNeverTheSameAgainNothingIsSentInVain) {
 INSTANTIATE_TEST_SUITE_P(Seeds, RandomHistoryTest, testing::Range(1U, 13U));
 
 }  // namespace
-}  // namespace quorate::git::fetch_world
+}  // namespace quorate::objects::fetch_world

@@ -12,10 +12,10 @@
 #include "objects/testing/fetch_world.h"
 #include "objects/testing/object_store_fixture.h"
 
-namespace quorate::git::fetch_world {
+namespace quorate::objects::fetch_world {
 namespace {
 
-std::string RenderRequest(ObjectFormat format, const FetchArguments& arguments) {
+std::string RenderRequest(git::ObjectFormat format, const git::FetchArguments& arguments) {
   std::vector<std::string> options = {"no-progress", "include-tag"};
   if (arguments.thin) {
     options.emplace_back("thin-pack");
@@ -36,23 +36,24 @@ std::string RenderRequest(ObjectFormat format, const FetchArguments& arguments) 
     std::ranges::for_each(options,
                           [&](const std::string& option) { capabilities += " " + option; });
   } else {
-    AppendPacket(body, "command=fetch");
-    AppendPacket(body, "object-format=" + std::string(FormatName(format)));
-    AppendDelimiter(body);
-    std::ranges::for_each(options, [&](const std::string& option) { AppendPacket(body, option); });
+    git::AppendPacket(body, "command=fetch");
+    git::AppendPacket(body, "object-format=" + std::string(git::FormatName(format)));
+    git::AppendDelimiter(body);
+    std::ranges::for_each(options,
+                          [&](const std::string& option) { git::AppendPacket(body, option); });
   }
-  const auto append = [&](const std::string& word, const std::vector<ObjectId>& ids) {
-    for (const ObjectId& id : ids) {
-      AppendPacket(body, word + id.ToHex() + std::exchange(capabilities, ""));
+  const auto append = [&](const std::string& word, const std::vector<git::ObjectId>& ids) {
+    for (const git::ObjectId& id : ids) {
+      git::AppendPacket(body, word + id.ToHex() + std::exchange(capabilities, ""));
     }
   };
   append("want ", arguments.wants);
   append("shallow ", arguments.shallows);
   if (arguments.depth > 0) {
-    AppendPacket(body, "deepen " + std::to_string(arguments.depth));
+    git::AppendPacket(body, "deepen " + std::to_string(arguments.depth));
   }
   if (arguments.no_blobs) {
-    AppendPacket(body, "filter blob:none");
+    git::AppendPacket(body, "filter blob:none");
   }
   body += arguments.v0 ? "0000" : "";
   if (!arguments.v0 || arguments.v0->negotiates) {
@@ -66,7 +67,7 @@ std::string RenderRequest(ObjectFormat format, const FetchArguments& arguments) 
 int CountReady(std::string_view head) {
   int count = 0;
   while (!head.empty()) {
-    const std::string_view line = TakePacket(head).value()->payload;
+    const std::string_view line = git::TakePacket(head).value()->payload;
     count += line.ends_with("ready\n") || line.ends_with("continue\n") ? 1 : 0;
   }
   return count;
@@ -77,7 +78,8 @@ std::string WithFirstAckOnly(std::string_view head) {
   bool has_ack = false;
   while (!head.empty()) {
     const std::string_view before = head;
-    if (!TakePacket(head).value()->payload.starts_with("ACK") || !std::exchange(has_ack, true)) {
+    if (!git::TakePacket(head).value()->payload.starts_with("ACK") ||
+        !std::exchange(has_ack, true)) {
       kept += before.substr(0, before.size() - head.size());
     }
   }
@@ -87,9 +89,9 @@ std::string WithFirstAckOnly(std::string_view head) {
 class FetchLikeGitTest : public ObjectStoreFixture {
  protected:
   struct Client {
-    std::set<ObjectId> objects{};
-    std::set<ObjectId> shallow{};
-    std::vector<ObjectId> tips{};
+    std::set<git::ObjectId> objects{};
+    std::set<git::ObjectId> shallow{};
+    std::vector<git::ObjectId> tips{};
     bool no_blobs = false;
   };
 
@@ -102,7 +104,7 @@ class FetchLikeGitTest : public ObjectStoreFixture {
 
   // Git makes thin packs of a few commits. The oldest end in one pack with a commit-graph, the newest stay in memory.
   void Fill(const History& history) {
-    tag_ = objects_.Tag(history.commits[20], ObjectType::kCommit, "v1");
+    tag_ = objects_.Tag(history.commits[20], git::ObjectType::kCommit, "v1");
     tagged_ = history.commits[20];
     repo_.Output({"index-pack", "--stdin", "--strict"}, objects_.Pack());
     repo_.Output({"update-ref", "refs/tags/v1", tag_.ToHex()});
@@ -126,15 +128,16 @@ class FetchLikeGitTest : public ObjectStoreFixture {
     }
   }
 
-  FetchArguments Choose(const History& history, const Client& client) {
-    FetchArguments arguments{.wants = history.Some(random_numbers_, 1 + Below(2)),
-                             .haves = client.tips,
-                             .shallows = {client.shallow.begin(), client.shallow.end()},
-                             .depth = static_cast<std::uint32_t>(Below(3) == 0 ? 0 : 1 + Below(9)),
-                             .done = Below(2) == 0,
-                             .thin = Below(4) > 0,
-                             .offset_deltas = Below(2) == 0,
-                             .no_blobs = client.no_blobs};
+  git::FetchArguments Choose(const History& history, const Client& client) {
+    git::FetchArguments arguments{
+        .wants = history.Some(random_numbers_, 1 + Below(2)),
+        .haves = client.tips,
+        .shallows = {client.shallow.begin(), client.shallow.end()},
+        .depth = static_cast<std::uint32_t>(Below(3) == 0 ? 0 : 1 + Below(9)),
+        .done = Below(2) == 0,
+        .thin = Below(4) > 0,
+        .offset_deltas = Below(2) == 0,
+        .no_blobs = client.no_blobs};
     if (Below(5) == 0) {
       arguments.wants.push_back(tag_);
     }
@@ -144,7 +147,7 @@ class FetchLikeGitTest : public ObjectStoreFixture {
           objects_.unknown());
     }
     if (Below(2) == 0) {
-      arguments.v0 = {.acks = static_cast<V0Choices::Acks>(Below(3)),
+      arguments.v0 = {.acks = static_cast<git::V0Choices::Acks>(Below(3)),
                       .no_done = Below(2) == 0,
                       .negotiates = Below(8) > 0};
       arguments.band_bytes = Below(3) * 900;
@@ -153,15 +156,17 @@ class FetchLikeGitTest : public ObjectStoreFixture {
   }
 
   Answer Read(const std::string& body, const Client& client, bool thin) {
-    return Parse(body, GetParam(), [&](const ObjectId& id, std::size_t) -> Result<Object> {
-      return thin && client.objects.contains(id) ? Result<Object>(objects_.At(id))
-                                                 : Error(Code::kNotFound, "");
-    });
+    return Parse(body, GetParam(),
+                 [&](const git::ObjectId& id, std::size_t) -> Result<git::Object> {
+                   return thin && client.objects.contains(id) ? Result<git::Object>(objects_.At(id))
+                                                              : Error(Code::kNotFound, "");
+                 });
   }
   std::string Ours(const std::string& request, bool v0) {
     const std::string_view v2 = std::string_view(request).substr(request.find("0001") + 4);
-    const FetchArguments parsed =
-        (v0 ? ParseV0Fetch(GetParam(), request) : ParseFetchArguments(GetParam(), v2)).value();
+    const git::FetchArguments parsed =
+        (v0 ? git::ParseV0Fetch(GetParam(), request) : git::ParseFetchArguments(GetParam(), v2))
+            .value();
     const ForEachTag for_each_tag = [this](const VisitTag& visit) {
       visit(tag_, tagged_);
       return Ok();
@@ -182,7 +187,7 @@ class FetchLikeGitTest : public ObjectStoreFixture {
   }
 
   void Fetch(const History& history, Client& client, bool skewed) {
-    const FetchArguments arguments = Choose(history, client);
+    const git::FetchArguments arguments = Choose(history, client);
     const std::string request = RenderRequest(GetParam(), arguments);
     SCOPED_TRACE(request);
     const Answer ours = Read(Ours(request, arguments.v0.has_value()), client, arguments.thin);
@@ -193,15 +198,15 @@ class FetchLikeGitTest : public ObjectStoreFixture {
       return;
     }
     // Without multi_ack Git repeats its one acknowledgement for the parents of that commit.
-    const bool acks_once = arguments.v0 && arguments.v0->acks == V0Choices::Acks::kSingle;
+    const bool acks_once = arguments.v0 && arguments.v0->acks == git::V0Choices::Acks::kSingle;
     EXPECT_EQ(ours.head, acks_once ? WithFirstAckOnly(theirs.head) : theirs.head);
     EXPECT_EQ(ours.shallow, theirs.shallow);
     EXPECT_EQ(ours.unshallow, theirs.unshallow);
-    EXPECT_EQ(Without(Without(theirs.sent, ours.sent), client.objects), std::set<ObjectId>());
-    EXPECT_EQ(Without(Without(ours.sent, theirs.sent), client.objects), std::set<ObjectId>());
+    EXPECT_EQ(Without(Without(theirs.sent, ours.sent), client.objects), std::set<git::ObjectId>());
+    EXPECT_EQ(Without(Without(ours.sent, theirs.sent), client.objects), std::set<git::ObjectId>());
     if (!skewed) {
       // Git may send more: it forgets a have that is the parent of a shallow have.
-      EXPECT_EQ(objects_.CommitsOf(Without(ours.sent, theirs.sent)), std::set<ObjectId>());
+      EXPECT_EQ(objects_.CommitsOf(Without(ours.sent, theirs.sent)), std::set<git::ObjectId>());
     }
     if (!ours.pack.empty()) {
       Accept(ours, arguments.wants, client);
@@ -209,19 +214,19 @@ class FetchLikeGitTest : public ObjectStoreFixture {
   }
 
   // The client's own check of connectivity.
-  void Accept(const Answer& answer, const std::vector<ObjectId>& wants, Client& client) {
+  void Accept(const Answer& answer, const std::vector<git::ObjectId>& wants, Client& client) {
     client.objects.insert(answer.sent.begin(), answer.sent.end());
     client.shallow.insert(answer.shallow.begin(), answer.shallow.end());
     client.shallow = Without(client.shallow, answer.unshallow);
-    for (const ObjectId& id : wants) {
-      const ObjectId tip = id == tag_ ? tagged_ : id;
+    for (const git::ObjectId& id : wants) {
+      const git::ObjectId tip = id == tag_ ? tagged_ : id;
       if (std::ranges::find(client.tips, tip) == client.tips.end()) {
         client.tips.push_back(tip);
       }
     }
-    for (const ObjectId& id :
+    for (const git::ObjectId& id :
          Without(objects_.Closure(client.tips, client.shallow), client.objects)) {
-      EXPECT_TRUE(client.no_blobs && objects_.At(id).type == ObjectType::kBlob) << id.ToHex();
+      EXPECT_TRUE(client.no_blobs && objects_.At(id).type == git::ObjectType::kBlob) << id.ToHex();
     }
   }
 
@@ -240,9 +245,9 @@ class FetchLikeGitTest : public ObjectStoreFixture {
 
   std::mt19937 random_numbers_;
   Objects objects_{GetParam()};
-  GitRepo repo_{GetParam()};
-  ObjectId tag_;
-  ObjectId tagged_;
+  git::GitRepo repo_{GetParam()};
+  git::ObjectId tag_;
+  git::ObjectId tagged_;
 };
 
 // --gtest_random_seed=N plays other histories.
@@ -256,9 +261,9 @@ TEST_P(FetchLikeGitTest, WithSkewedDates) {
 
 // Each file would cost unpacking the large one.
 TEST_P(FetchLikeGitTest, SmallDeltasOnAHugeFileAreLeftToGit) {
-  PackBuilder pack(GetParam());
-  const ObjectId huge = pack.Blob(std::string(17 << 20, 'x'));
-  const ObjectId commit = pack.Commit(
+  git::PackBuilder pack(GetParam());
+  const git::ObjectId huge = pack.Blob(std::string(17 << 20, 'x'));
+  const git::ObjectId commit = pack.Commit(
       {.tree = pack.Tree({{"100644", "a", pack.OffsetDelta(huge, "xx")}}), .parents = {}});
   Install(pack.Finish());
 
@@ -271,4 +276,4 @@ TEST_P(FetchLikeGitTest, SmallDeltasOnAHugeFileAreLeftToGit) {
 INSTANTIATE_TEST_SUITE_P(Formats, FetchLikeGitTest, kBothFormats, NameOfFormat);
 
 }  // namespace
-}  // namespace quorate::git::fetch_world
+}  // namespace quorate::objects::fetch_world

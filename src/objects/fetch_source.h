@@ -10,7 +10,7 @@
 #include "objects/internal/read/object_head.h"
 #include "objects/stored_object.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 struct ObjectCache;
 
@@ -21,14 +21,15 @@ class FetchSource {
   virtual ~FetchSource() = default;
 
   // Does not check the hash. kResourceExhausted: the object is larger than `size_max`.
-  virtual Result<std::optional<SharedObject>> Find(const ObjectId& id, std::uint64_t size_max) = 0;
-  virtual Result<std::optional<internal::ObjectHead>> FindHead(const ObjectId& id) = 0;
+  virtual Result<std::optional<SharedObject>> Find(const git::ObjectId& id,
+                                                   std::uint64_t size_max) = 0;
+  virtual Result<std::optional<internal::ObjectHead>> FindHead(const git::ObjectId& id) = 0;
   // Also nullopt if no pack has the object.
-  virtual Result<std::optional<PackedForm>> FindForm(const ObjectId& id) = 0;
+  virtual Result<std::optional<PackedForm>> FindForm(const git::ObjectId& id) = 0;
   // Also nullopt if no commit-graph has the commit.
-  virtual std::optional<CommitLinks> FindInGraph(const ObjectId& id) = 0;
+  virtual std::optional<git::CommitLinks> FindInGraph(const git::ObjectId& id) = 0;
 
   virtual ObjectCache& cache() = 0;
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

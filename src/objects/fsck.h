@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace quorate::git {
+namespace quorate::objects {
 
 struct FsckRequest {
   // A view (git/view.h) with the references to check. The caller keeps it until Fsck() returns.
@@ -44,4 +44,4 @@ struct FsckReport {
   std::string incomplete;
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

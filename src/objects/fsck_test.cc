@@ -11,7 +11,7 @@
 #include "git/view.h"
 #include "objects/testing/object_store_fixture.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 using testing::ElementsAre;
@@ -48,10 +48,10 @@ class FsckTest : public ObjectStoreFixture {
     const std::string view = directory_.path() + "/view";
     QUORATE_TRY(files_.RemoveAll(view));
     auto writer = QUORATE_TRY(
-        ViewWriter::Create(files_, {.path = view,
-                                    .objects_directories = {store_->objects_directory()},
-                                    .format = GetParam(),
-                                    .head_symref_target = "refs/heads/unborn"}));
+        git::ViewWriter::Create(files_, {.path = view,
+                                         .objects_directories = {store_->objects_directory()},
+                                         .format = GetParam(),
+                                         .head_symref_target = "refs/heads/unborn"}));
     for (const auto& [name, id] : refs_) {
       QUORATE_TRY(
           writer->Add({.name = name, .id = id, .peeled = std::nullopt, .symref_target = {}}));
@@ -73,9 +73,9 @@ class FsckTest : public ObjectStoreFixture {
     return lines;
   }
 
-  SmallPush first_;
-  SmallPush second_;
-  std::vector<std::pair<std::string, ObjectId>> refs_;
+  git::SmallPush first_;
+  git::SmallPush second_;
+  std::vector<std::pair<std::string, git::ObjectId>> refs_;
 };
 
 TEST_P(FsckTest, AHealthyStoreHasNoDamage) {
@@ -88,7 +88,7 @@ TEST_P(FsckTest, AHealthyStoreHasNoDamage) {
 }
 
 TEST_P(FsckTest, ObjectsInMemoryAreNotMissing) {
-  const SmallPush third = Small("three", {second_.commit});
+  const git::SmallPush third = Small("three", {second_.commit});
   Install(third.pack);
   refs_ = {{"refs/heads/main", third.commit}};
   EXPECT_THAT(Found(), IsEmpty());
@@ -133,7 +133,7 @@ TEST_P(FsckTest, TheListIsBoundedAndTheCountIsNot) {
   refs_.clear();
   for (int i = 1000; i < 1200; ++i) {
     refs_.emplace_back("refs/tags/" + std::to_string(i),
-                       IdOf(GetParam(), ObjectType::kBlob, std::to_string(i)));
+                       git::IdOf(GetParam(), git::ObjectType::kBlob, std::to_string(i)));
   }
   const Result<FsckReport> report = Check();
   ASSERT_TRUE(report) << report.error().ToString();
@@ -150,4 +150,4 @@ TEST_P(FsckTest, ItCanBeStopped) {
 INSTANTIATE_TEST_SUITE_P(Formats, FsckTest, kBothFormats, NameOfFormat);
 
 }  // namespace
-}  // namespace quorate::git
+}  // namespace quorate::objects

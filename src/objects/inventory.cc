@@ -5,7 +5,7 @@
 #include "base/crc32c.h"
 #include "objects/object_store.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 Status CompareSize(env::FileSystem& files, const std::string& path, std::uint64_t expected) {
@@ -61,4 +61,4 @@ Status Inventory::CompareInfoFile(env::FileSystem& files, const std::string& obj
   return Ok();
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

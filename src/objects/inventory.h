@@ -15,7 +15,7 @@
 #include "base/result.h"
 #include "env/file_system.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 struct Inventory {
   struct Pack {
@@ -56,4 +56,4 @@ struct StoreOwner {
   std::function<void(const Error&)> on_indexes_discarded = [](const Error&) {};
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -10,7 +10,7 @@
 #include "git/object/lfs_pointer.h"
 #include "git/object/object_id.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 // Finds the LFS files that no blob of a store points to, whether a reference reaches the blob or not.
 //
@@ -25,7 +25,7 @@ class UnusedLfsFiles {
 };
 
 // `path` is one of those at which the history has the blob.
-using OnLfsPointer =
-    std::function<Status(const LfsPointer& pointer, const ObjectId& blob, std::string_view path)>;
+using OnLfsPointer = std::function<Status(const git::LfsPointer& pointer, const git::ObjectId& blob,
+                                          std::string_view path)>;
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

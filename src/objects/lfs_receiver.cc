@@ -12,7 +12,7 @@
 #include "objects/internal/lfs_part.h"
 #include "objects/lfs_store.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 // A file that no transaction has committed yet. Without its hold, Sweep() removes it unless an entry names it.
 class LfsStore::Received final : public QuarantinedPack {
@@ -147,4 +147,4 @@ Result<std::unique_ptr<QuarantinedPack>> LfsStore::Adopt(const Sha256Digest& id,
       std::make_unique<Received>(std::move(record), std::move(hold)));
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

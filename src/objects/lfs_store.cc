@@ -16,7 +16,7 @@
 #include "env/posix/hard_link.h"
 #include "objects/internal/lfs_part.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 constexpr std::size_t kLfsPieceBytes = 1 << 20;
@@ -238,4 +238,4 @@ Status LfsStore::Install(Lsn lsn, const PackRecord& record) {
   return files_.Rename(part->path(), path);
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -30,7 +30,7 @@
 #include "env/random.h"
 #include "objects/pack_installer.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 // Receives one file, piece by piece. One thread at a time. Destroying it before Finish() leaves nothing behind. The
 // store outlives it.
@@ -173,4 +173,4 @@ class LfsStore {
   std::map<Sha256Digest, Unfinished> unfinished_ QUORATE_GUARDED_BY(mutex_);
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

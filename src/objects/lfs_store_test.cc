@@ -15,7 +15,7 @@
 #include "env/testing/power_cut_files.h"
 #include "objects/testing/object_store_fixture.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 using namespace std::chrono_literals;
@@ -70,7 +70,7 @@ class LfsStoreTest : public ::testing::Test {
   }
 
   const std::string large_ = std::string(3 << 20, 'x');
-  TemporaryDirectory directory_;
+  git::TemporaryDirectory directory_;
   env::PosixFileSystem real_;
   env::FullDisk files_{real_};
   SharedRandom random_;
@@ -217,7 +217,7 @@ TEST_F(LfsStoreTest, TheNextOpeningRemovesWhatHasNoRecordAndNoEntry) {
 TEST_F(LfsStoreTest, AfterAPowerCutAtAnyStepAFileIsWholeOrAbsent) {
   const std::string bytes(1000, 'x');
   for (std::uint64_t fatal = 1;; ++fatal) {
-    const TemporaryDirectory disk;
+    const git::TemporaryDirectory disk;
     env::PowerCutFiles files(real_, disk.path());
     LfsStore store(disk.path() + "/1", files, random_, kInlineMax);
     files.EndAt(fatal);
@@ -235,4 +235,4 @@ TEST_F(LfsStoreTest, AfterAPowerCutAtAnyStepAFileIsWholeOrAbsent) {
 
 }  // namespace
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -11,7 +11,7 @@
 #include "objects/internal/lfs_part.h"
 #include "objects/lfs_store.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 // Removing either too early costs only another copy.
@@ -79,7 +79,7 @@ Status LfsStore::WatchAll(const LfsSweep& sweep) {
       continue;
     }
     for (const std::string& name : QUORATE_TRY(files_.List(top + folder))) {
-      if (const auto id = ParseLfsId(name); id && !QUORATE_TRY(sweep.is_recorded(*id))) {
+      if (const auto id = git::ParseLfsId(name); id && !QUORATE_TRY(sweep.is_recorded(*id))) {
         const MutexLock lock(mutex_);
         watched_.try_emplace(*id, Watch{.dropped = true});
       }
@@ -139,4 +139,4 @@ Status LfsStore::Settle(const Sha256Digest& id, bool recorded, const LfsSweep& s
   return Ok();
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

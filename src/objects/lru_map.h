@@ -11,7 +11,7 @@
 
 #include "base/mutex.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 // Safe from any thread.
 template <class Key, class Value>
@@ -58,4 +58,4 @@ class LruMap {
   std::size_t bytes_ QUORATE_GUARDED_BY(mutex_) = 0;
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 TEST(LruMapTest, KeepsTheMostRecentlyUsedValuesWithinItsBound) {
@@ -22,4 +22,4 @@ TEST(LruMapTest, KeepsTheMostRecentlyUsedValuesWithinItsBound) {
 
 }  // namespace
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

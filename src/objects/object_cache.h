@@ -12,7 +12,7 @@
 #include "objects/lru_map.h"
 #include "objects/stored_object.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 struct ObjectCache {
   explicit ObjectCache(std::size_t bytes_max)
@@ -22,7 +22,7 @@ struct ObjectCache {
   LruMap<std::pair<std::uint64_t, std::uint64_t>, SharedObject> contents;
   // What fetches had to compress, by the object and the base of the delta. A whole object is its own
   // base. An empty stream means that a delta on this base does not pay.
-  LruMap<std::pair<ObjectId, ObjectId>, PackedForm> forms;
+  LruMap<std::pair<git::ObjectId, git::ObjectId>, PackedForm> forms;
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

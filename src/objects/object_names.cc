@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 constexpr std::uint64_t kFanoutAt = 8;  // After the index's signature and version.
@@ -65,10 +65,10 @@ std::string DigestOf(std::string_view names, std::uint64_t salt) {
 
 }  // namespace
 
-ObjectNames::ObjectNames(env::FileSystem& files, ObjectFormat format,
+ObjectNames::ObjectNames(env::FileSystem& files, git::ObjectFormat format,
                          std::vector<std::string> indexes)
     : files_(files),
-      name_size_(RawSize(format)),
+      name_size_(git::RawSize(format)),
       indexes_(std::move(indexes)),
       fanouts_(indexes_.size()) {
 }
@@ -139,25 +139,25 @@ std::uint8_t ChooseGroupBits(std::uint64_t objects) {
   return static_cast<std::uint8_t>(std::bit_width(groups));
 }
 
-GroupedNames GroupNames(ObjectFormat format, std::string_view names, std::uint8_t bits,
+GroupedNames GroupNames(git::ObjectFormat format, std::string_view names, std::uint8_t bits,
                         std::uint64_t salt) {
   GroupedNames grouped{.bits = std::min(bits, kGroupBitsMax), .salt = salt};
   for (std::size_t group = 0; group < std::size_t{1} << grouped.bits; ++group) {
-    const std::size_t size = GroupSize(names, RawSize(format), group, grouped.bits);
+    const std::size_t size = GroupSize(names, git::RawSize(format), group, grouped.bits);
     grouped.digests += DigestOf(names.substr(0, size), salt);
     names.remove_prefix(size);
   }
   return grouped;
 }
 
-Result<std::string> NamesInOtherGroups(ObjectFormat format, std::string_view names,
+Result<std::string> NamesInOtherGroups(git::ObjectFormat format, std::string_view names,
                                        const GroupedNames& other) {
   if (other.bits > kGroupBitsMax || other.digests.size() != kDigestBytes << other.bits) {
     return Error(Code::kInvalidArgument, "the digests of object names are malformed");
   }
   std::string different;
   for (std::size_t group = 0; group < std::size_t{1} << other.bits; ++group) {
-    const std::size_t size = GroupSize(names, RawSize(format), group, other.bits);
+    const std::size_t size = GroupSize(names, git::RawSize(format), group, other.bits);
     if (other.digests.compare(group * kDigestBytes, kDigestBytes,
                               DigestOf(names.substr(0, size), other.salt)) != 0) {
       different += names.substr(0, size);
@@ -167,11 +167,11 @@ Result<std::string> NamesInOtherGroups(ObjectFormat format, std::string_view nam
   return different;
 }
 
-std::string NamesNotIn(ObjectFormat format, std::string_view names, std::string_view known) {
+std::string NamesNotIn(git::ObjectFormat format, std::string_view names, std::string_view known) {
   std::vector<std::string_view> left;
-  std::ranges::set_difference(Split(names, RawSize(format)), Split(known, RawSize(format)),
-                              std::back_inserter(left));
-  return Join(left, RawSize(format));
+  std::ranges::set_difference(Split(names, git::RawSize(format)),
+                              Split(known, git::RawSize(format)), std::back_inserter(left));
+  return Join(left, git::RawSize(format));
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -16,13 +16,13 @@
 #include "env/file_system.h"
 #include "git/object/object_id.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 // The names of the objects in some packs. Keeps 1 KiB of each index, and reads the names at each call. Safe from any thread.
 class ObjectNames {
  public:
   // `indexes` are paths of indexes of version 2. `files` outlives it.
-  ObjectNames(env::FileSystem& files, ObjectFormat format, std::vector<std::string> indexes);
+  ObjectNames(env::FileSystem& files, git::ObjectFormat format, std::vector<std::string> indexes);
 
   // Returns the raw names that begin with `first`, in order and each once. kCorruption: an index
   // cannot be read.
@@ -51,14 +51,14 @@ struct GroupedNames {
 
 // How many bits suit a store with so many objects.
 std::uint8_t ChooseGroupBits(std::uint64_t objects);
-GroupedNames GroupNames(ObjectFormat format, std::string_view names, std::uint8_t bits,
+GroupedNames GroupNames(git::ObjectFormat format, std::string_view names, std::uint8_t bits,
                         std::uint64_t salt);
 // Returns those of `names` that are in groups which differ from those of `other`. kInvalidArgument:
 // `other` is malformed.
-Result<std::string> NamesInOtherGroups(ObjectFormat format, std::string_view names,
+Result<std::string> NamesInOtherGroups(git::ObjectFormat format, std::string_view names,
                                        const GroupedNames& other);
 
 // Returns the `names` that are not in `known`. Both are in order.
-std::string NamesNotIn(ObjectFormat format, std::string_view names, std::string_view known);
+std::string NamesNotIn(git::ObjectFormat format, std::string_view names, std::string_view known);
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

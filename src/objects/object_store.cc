@@ -25,7 +25,7 @@
 #include "objects/internal/repack/share_packs.h"
 #include "objects/internal/store_context.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 class ObjectStore::Impl : public internal::StoreContext {
  public:
@@ -36,9 +36,12 @@ ObjectStore::ObjectStore(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {
 }
 ObjectStore::~ObjectStore() = default;
 
-Result<std::unique_ptr<ObjectStore>> ObjectStore::Open(
-    std::string root, ObjectFormat format, env::FileSystem& files, env::ChildLauncher& children,
-    env::Random& random, const ObjectStoreOptions& options, StoreOwner owner) {
+Result<std::unique_ptr<ObjectStore>> ObjectStore::Open(std::string root, git::ObjectFormat format,
+                                                       env::FileSystem& files,
+                                                       env::ChildLauncher& children,
+                                                       env::Random& random,
+                                                       const ObjectStoreOptions& options,
+                                                       StoreOwner owner) {
   auto impl = std::make_unique<Impl>(std::move(root), format, files, children, random, options,
                                      std::move(owner));
   // Pushes and flushes of an earlier process.
@@ -52,7 +55,7 @@ Result<std::unique_ptr<ObjectStore>> ObjectStore::Open(
   return std::unique_ptr<ObjectStore>(new ObjectStore(std::move(impl)));
 }
 
-ObjectFormat ObjectStore::format() const {
+git::ObjectFormat ObjectStore::format() const {
   return impl_->format;
 }
 
@@ -70,21 +73,23 @@ Result<ObjectStore::GitHold> ObjectStore::PrepareForGit() {
 }
 
 std::unique_ptr<PackReceiver> ObjectStore::NewReceiver(std::stop_token cancelled,
-                                                       const FsckRules& rules) {
-  return std::make_unique<internal::Receiver>(*impl_, FsckLevels::Of(impl_->options.fsck, rules),
-                                              std::move(cancelled));
+                                                       const git::FsckRules& rules) {
+  return std::make_unique<internal::Receiver>(
+      *impl_, git::FsckLevels::Of(impl_->options.fsck, rules), std::move(cancelled));
 }
 
-Result<bool> ObjectStore::Contains(const ObjectId& id) {
+Result<bool> ObjectStore::Contains(const git::ObjectId& id) {
   return QUORATE_TRY(impl_->reader.FindHead(id)).has_value();
 }
 
-Result<std::optional<Object>> ObjectStore::Find(const ObjectId& id, std::uint64_t size_max) {
+Result<std::optional<git::Object>> ObjectStore::Find(const git::ObjectId& id,
+                                                     std::uint64_t size_max) {
   return impl_->reader.Find(id, size_max);
 }
 
-Result<Object> ObjectStore::Read(const ObjectId& id) {
-  std::optional<Object> object = QUORATE_TRY(Find(id, std::numeric_limits<std::uint64_t>::max()));
+Result<git::Object> ObjectStore::Read(const git::ObjectId& id) {
+  std::optional<git::Object> object =
+      QUORATE_TRY(Find(id, std::numeric_limits<std::uint64_t>::max()));
   if (!object) {
     return Error(Code::kNotFound, "object " + id.ToHex() + " does not exist");
   }
@@ -99,20 +104,20 @@ std::unique_ptr<QuerySource> ObjectStore::NewQuerySource() {
   return internal::NewQuerySource(*impl_);
 }
 
-Result<PackReceiver::Target> ObjectStore::Resolve(const ObjectId& id) {
+Result<PackReceiver::Target> ObjectStore::Resolve(const git::ObjectId& id) {
   const internal::ObjectSource source{
-      .find_head = [this](const ObjectId& at) { return impl_->reader.FindHead(at); },
-      .find = [this](const ObjectId& at) { return Find(at, kParsedObjectBytesMax); }};
+      .find_head = [this](const git::ObjectId& at) { return impl_->reader.FindHead(at); },
+      .find = [this](const git::ObjectId& at) { return Find(at, git::kParsedObjectBytesMax); }};
   internal::PeeledTags known;
   const internal::ResolvedTarget target = QUORATE_TRY(internal::ResolveTarget(id, source, known));
   return PackReceiver::Target{target.type, target.peeled};
 }
 
-std::optional<bool> ObjectStore::IsAncestorNearby(const ObjectId& ancestor,
-                                                  const ObjectId& descendant) {
+std::optional<bool> ObjectStore::IsAncestorNearby(const git::ObjectId& ancestor,
+                                                  const git::ObjectId& descendant) {
   constexpr std::uint32_t kCommitsMax = 256;
   constexpr std::uint64_t kCommitBytesMax = 64 << 10;
-  const auto find = [this](const ObjectId& id) { return Find(id, kCommitBytesMax); };
+  const auto find = [this](const git::ObjectId& id) { return Find(id, kCommitBytesMax); };
   const Result<bool> found = internal::IsAncestorNearby(ancestor, descendant, find, kCommitsMax);
   return found ? std::optional(*found) : std::nullopt;
 }
@@ -172,8 +177,8 @@ std::unique_ptr<UnusedLfsFiles> ObjectStore::NewUnusedLfsFiles(std::stop_token c
   return internal::NewUnusedLfsFiles(*impl_, std::move(cancelled));
 }
 
-Status ObjectStore::ForEachLfsPointer(const std::vector<ObjectId>& tips, const OnLfsPointer& visit,
-                                      const std::stop_token& cancelled) {
+Status ObjectStore::ForEachLfsPointer(const std::vector<git::ObjectId>& tips,
+                                      const OnLfsPointer& visit, const std::stop_token& cancelled) {
   return internal::ForEachLfsPointer(*impl_, tips, visit, cancelled);
 }
 
@@ -185,7 +190,7 @@ Lsn ObjectStore::newest_drop() const {
   return impl_->dropped.newest();
 }
 
-bool ObjectStore::IsDropped(const ObjectId& id) const {
+bool ObjectStore::IsDropped(const git::ObjectId& id) const {
   return impl_->dropped.Contains(id);
 }
 
@@ -260,7 +265,8 @@ Result<StoreFigures> ObjectStore::Measure() {
   return impl_->upkeep.Measure();
 }
 
-Status ObjectStore::WritePack(const std::vector<ObjectId>& tips, const std::vector<ObjectId>& known,
+Status ObjectStore::WritePack(const std::vector<git::ObjectId>& tips,
+                              const std::vector<git::ObjectId>& known,
                               const std::function<Status(std::string_view)>& sink,
                               const std::stop_token& cancelled) {
   QUORATE_TRY(CompareInventory());
@@ -272,15 +278,15 @@ Status ObjectStore::WritePack(const std::vector<ObjectId>& tips, const std::vect
                                        "--quiet"}),
       /*background=*/true));
   std::string input;
-  for (const ObjectId& tip : tips) {
+  for (const git::ObjectId& tip : tips) {
     input += tip.ToHex() + "\n";
   }
   input += "--not\n";
-  for (const ObjectId& id : known) {
+  for (const git::ObjectId& id : known) {
     input += id.ToHex() + "\n";
   }
   QUORATE_TRY(step->Write(input));
-  PackStreamCheck check(format());
+  git::PackStreamCheck check(format());
   const Error damaged(
       Code::kCorruption,
       "a stored object is damaged; `quorate repo fsck` repairs it from another node");
@@ -289,7 +295,7 @@ Status ObjectStore::WritePack(const std::vector<ObjectId>& tips, const std::vect
   return check.IsWhole() ? Ok() : Status(damaged);
 }
 
-Result<std::vector<std::string>> ObjectStore::FindReferencesTo(const ObjectId& id,
+Result<std::vector<std::string>> ObjectStore::FindReferencesTo(const git::ObjectId& id,
                                                                const std::string& view,
                                                                std::size_t names_max) {
   return internal::FindReferencesTo(*impl_, view, id, names_max);
@@ -377,4 +383,4 @@ Status ObjectStore::DropStagedExcept(const std::vector<NamedPack>& named) {
   return Ok();
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -41,7 +41,7 @@
 #include "objects/pack_installer.h"
 #include "objects/upkeep.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 class FetchSource;
 class LfsStore;
@@ -54,7 +54,7 @@ struct ObjectStoreOptions {
   std::size_t recent_packs_max = 300;           // So many small packs are written as one.
   std::uint64_t pack_bytes_max = 16ULL << 30;   // A larger pack is refused.
   std::uint64_t object_bytes_max = 4ULL << 30;  // A larger declared object is refused.
-  std::vector<FsckChange> fsck{};               // Changes of the levels by which pushes are judged.
+  std::vector<git::FsckChange> fsck{};          // Changes of the levels by which pushes are judged.
   std::uint64_t indexed_objects_min = 500;  // With fewer, a store gets no indexes over all packs.
   std::shared_ptr<ObjectCache>
       cache{};  // Shared by the stores of a node. Null: each has a small one.
@@ -70,7 +70,7 @@ class PackReceiver {
   // Before the first Write(): the pack may also build on the objects that `find` returns, which the store will have
   // before this pack is installed. The pack may have no delta on them. The receiver then starts no process, and fails
   // with kResourceExhausted where it would need one.
-  using FindPending = std::function<const Object*(const ObjectId& id)>;
+  using FindPending = std::function<const git::Object*(const git::ObjectId& id)>;
   virtual void BuildOn(FindPending find) = 0;
 
   // The next bytes of the pack. kInvalidArgument: they cannot be a pack, or exceed a limit; the
@@ -85,22 +85,24 @@ class PackReceiver {
   // After Finish(): whether a new value of a ref exists in the pack or in the store, its type, and
   // what an annotated tag finally points at (nothing for other types). kNotFound: no such object.
   struct Target {
-    ObjectType type;
-    std::optional<ObjectId> peeled;
+    git::ObjectType type;
+    std::optional<git::ObjectId> peeled;
   };
-  virtual Result<Target> Resolve(const ObjectId& id) = 0;
+  virtual Result<Target> Resolve(const git::ObjectId& id) = 0;
 
   // After Finish(): whether `ancestor` can be reached from `descendant`, or is it; commits of the
   // pack or of the store. As exact as `git merge-base --is-ancestor`, which it asks when the two
   // are far apart. kNotFound: one of them does not exist, or is no commit.
-  virtual Result<bool> IsAncestor(const ObjectId& ancestor, const ObjectId& descendant) = 0;
+  virtual Result<bool> IsAncestor(const git::ObjectId& ancestor,
+                                  const git::ObjectId& descendant) = 0;
 
   // After Finish(): a commit, a tag or a tree of the pack or the store; nothing: there is none.
-  virtual Result<std::optional<Object>> Find(const ObjectId& id) = 0;
+  virtual Result<std::optional<git::Object>> Find(const git::ObjectId& id) = 0;
   // After Finish(): the size of an object that only the pack has; nothing: the store has it.
-  virtual Result<std::optional<std::uint64_t>> SizeIfNew(const ObjectId& id) = 0;
+  virtual Result<std::optional<std::uint64_t>> SizeIfNew(const git::ObjectId& id) = 0;
   // After Finish() and before the pack is persisted: calls `visit` for each object of the pack, until it fails.
-  using OnObject = std::function<Status(const ObjectId& id, ObjectType type, std::uint64_t size)>;
+  using OnObject =
+      std::function<Status(const git::ObjectId& id, git::ObjectType type, std::uint64_t size)>;
   virtual Status ForEachObject(const OnObject& visit) = 0;
 
   // After Finish() and before the pack is persisted: a Git object directory with the objects of the
@@ -142,15 +144,18 @@ std::optional<std::string> NameOfCopy(std::string_view name);
 class ObjectStore final : public PackInstaller {
  public:
   // Opens the store. Empties incoming/. A store has no files before it has objects.
-  static Result<std::unique_ptr<ObjectStore>> Open(
-      std::string root, ObjectFormat format, env::FileSystem& files, env::ChildLauncher& children,
-      env::Random& random, const ObjectStoreOptions& options, StoreOwner owner = {});
+  static Result<std::unique_ptr<ObjectStore>> Open(std::string root, git::ObjectFormat format,
+                                                   env::FileSystem& files,
+                                                   env::ChildLauncher& children,
+                                                   env::Random& random,
+                                                   const ObjectStoreOptions& options,
+                                                   StoreOwner owner = {});
   ~ObjectStore() override;
 
   ObjectStore(const ObjectStore&) = delete;
   ObjectStore& operator=(const ObjectStore&) = delete;
 
-  ObjectFormat format() const;
+  git::ObjectFormat format() const;
   LfsStore& lfs();
   // A Git object directory (GIT_OBJECT_DIRECTORY, or alternates of a view). It lacks the newest
   // objects: a `git` process needs PrepareForGit().
@@ -164,23 +169,24 @@ class ObjectStore final : public PackInstaller {
   // When `cancelled` is requested, by whatever thread, the receiver's call under way, if any, and
   // those that follow end soon with an error: its child is killed.
   std::unique_ptr<PackReceiver> NewReceiver(std::stop_token cancelled = {},
-                                            const FsckRules& rules = {});
+                                            const git::FsckRules& rules = {});
 
-  Result<bool> Contains(const ObjectId& id);
+  Result<bool> Contains(const git::ObjectId& id);
   // Nothing: there is none. kCorruption: its bytes do not hash to its name; kResourceExhausted: it
   // is larger than `size_max`, and was not read.
-  Result<std::optional<Object>> Find(const ObjectId& id, std::uint64_t size_max);
+  Result<std::optional<git::Object>> Find(const git::ObjectId& id, std::uint64_t size_max);
   // kNotFound, or kCorruption when its bytes do not hash to its name.
-  Result<Object> Read(const ObjectId& id);
+  Result<git::Object> Read(const git::ObjectId& id);
   // For one fetch that is answered in process. The store outlives it. Like a GitHold, it delays the removal of files.
   std::unique_ptr<FetchSource> NewFetchSource();
   // The same for one query.
   std::unique_ptr<QuerySource> NewQuerySource();
   // As PackReceiver::Resolve, for objects already in the store (a push without a pack).
-  Result<PackReceiver::Target> Resolve(const ObjectId& id);
+  Result<PackReceiver::Target> Resolve(const git::ObjectId& id);
   // As PackReceiver::IsAncestor, but reads few commits and starts no process. Nothing: that does not decide it, or a
   // commit cannot be read.
-  std::optional<bool> IsAncestorNearby(const ObjectId& ancestor, const ObjectId& descendant);
+  std::optional<bool> IsAncestorNearby(const git::ObjectId& ancestor,
+                                       const git::ObjectId& descendant);
 
   Status BeginRedo(Lsn durable) override;
   Status Install(Lsn lsn, const PackRecord& record,
@@ -200,7 +206,7 @@ class ObjectStore final : public PackInstaller {
   // What may be removed (drop_plan.h). One at a time, and not while KeepUp() runs.
   Result<std::unique_ptr<DropPlan>> PlanDrop(const DropRequest& request);
   // Whether it was removed, and not brought again. A `git` process may still find it.
-  bool IsDropped(const ObjectId& id) const;
+  bool IsDropped(const git::ObjectId& id) const;
   // The newest entry that removed any; it may be forgotten once all their bytes are gone.
   Lsn newest_drop() const;
   // Whether some file still has the bytes of any.
@@ -208,7 +214,7 @@ class ObjectStore final : public PackInstaller {
 
   std::unique_ptr<UnusedLfsFiles> NewUnusedLfsFiles(std::stop_token cancelled);
   // Calls `visit` once for each pointer that `tips` reach, until it fails. Blocks, for minutes with a long history.
-  Status ForEachLfsPointer(const std::vector<ObjectId>& tips, const OnLfsPointer& visit,
+  Status ForEachLfsPointer(const std::vector<git::ObjectId>& tips, const OnLfsPointer& visit,
                            const std::stop_token& cancelled);
 
   // Packs and LFS files beside the log, which other nodes copy. Each is in the store as long as an entry names it.
@@ -230,7 +236,7 @@ class ObjectStore final : public PackInstaller {
 
   // Writes a pack with all that `tips` reach and `known` do not. Deltas may build on what is known, as
   // in a push. Blocks, for minutes with a large store. Also fails like `sink`.
-  Status WritePack(const std::vector<ObjectId>& tips, const std::vector<ObjectId>& known,
+  Status WritePack(const std::vector<git::ObjectId>& tips, const std::vector<git::ObjectId>& known,
                    const std::function<Status(std::string_view)>& sink,
                    const std::stop_token& cancelled = {});
 
@@ -270,8 +276,8 @@ class ObjectStore final : public PackInstaller {
   Status DiscardIndexes(const Error& why);
 
   // The first references of a view (git/view.h) that reach an object. Blocks, for minutes with a long history.
-  Result<std::vector<std::string>> FindReferencesTo(const ObjectId& id, const std::string& view,
-                                                    std::size_t names_max);
+  Result<std::vector<std::string>> FindReferencesTo(const git::ObjectId& id,
+                                                    const std::string& view, std::size_t names_max);
 
   // After the redo of a start (txn/internal/apply/recovery.h) and before the first push. Puts in place
   // what the redo wrote anew. `named` are all the packs beside the log that it names: removes other
@@ -285,4 +291,4 @@ class ObjectStore final : public PackInstaller {
   std::unique_ptr<Impl> impl_;
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -10,7 +10,7 @@
 #include "objects/object_store.h"
 #include "objects/testing/object_store_fixture.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 // Which packs are taken, and what is said of the others.
@@ -21,12 +21,12 @@ TEST_P(PackCheckTest, ThinPackIsCheckedAndInstalledAgainstTheStore) {
   for (int i = 0; i < 100; ++i) {
     text += "line " + std::to_string(i) + "\n";
   }
-  const SmallPush first = Small(text);
+  const git::SmallPush first = Small(text);
   Install(first.pack);
-  PackBuilder builder(GetParam());
-  const ObjectId blob = builder.ReferenceDelta(ObjectType::kBlob, text, text + "more\n");
-  const ObjectId tree = builder.Tree({{"100644", "file", blob}});
-  const ObjectId commit = builder.Commit({.tree = tree, .parents = {first.commit}});
+  git::PackBuilder builder(GetParam());
+  const git::ObjectId blob = builder.ReferenceDelta(git::ObjectType::kBlob, text, text + "more\n");
+  const git::ObjectId tree = builder.Tree({{"100644", "file", blob}});
+  const git::ObjectId commit = builder.Commit({.tree = tree, .parents = {first.commit}});
   const PackRecord record = Install(builder.Finish());
 
   EXPECT_EQ(store_->Read(blob).value().content, text + "more\n");
@@ -35,17 +35,18 @@ TEST_P(PackCheckTest, ThinPackIsCheckedAndInstalledAgainstTheStore) {
 }
 
 TEST_P(PackCheckTest, LargeThinPackIsCompleted) {
-  const SmallPush first = Small(std::string(5000, 'x'));
+  const git::SmallPush first = Small(std::string(5000, 'x'));
   Install(first.pack);
-  PackBuilder builder(GetParam());
-  std::vector<TreeItem> items;
+  git::PackBuilder builder(GetParam());
+  std::vector<git::TreeItem> items;
   for (int i = 1000; i < 1200; ++i) {
     const std::string name = std::to_string(i);
     items.push_back({"100644", name,
-                     builder.ReferenceDelta(ObjectType::kBlob, std::string(5000, 'x'),
+                     builder.ReferenceDelta(git::ObjectType::kBlob, std::string(5000, 'x'),
                                             std::string(5000, 'x') + name)});
   }
-  const ObjectId commit = builder.Commit({.tree = builder.Tree(items), .parents = {first.commit}});
+  const git::ObjectId commit =
+      builder.Commit({.tree = builder.Tree(items), .parents = {first.commit}});
   Install(builder.Finish());
   EXPECT_EQ(Packs(), 2U);  // Git needed the first one on the disk.
   ExpectSound({commit});
@@ -53,13 +54,13 @@ TEST_P(PackCheckTest, LargeThinPackIsCompleted) {
 
 TEST_P(PackCheckTest, ADroppedObjectIsNoBaseOfADelta) {
   const std::string secret(200, 's');
-  const SmallPush first = Small(secret);
+  const git::SmallPush first = Small(secret);
   Install(first.pack);
   newest_ = newest_.Next();
   ASSERT_TRUE(store_->Drop(newest_, first.blob.raw()));
   for (const bool repeats : {false, true}) {
-    PackBuilder builder(GetParam());
-    builder.ReferenceDelta(ObjectType::kBlob, secret, secret + "more");
+    git::PackBuilder builder(GetParam());
+    builder.ReferenceDelta(git::ObjectType::kBlob, secret, secret + "more");
     for (int i = 0; i < 200; ++i) {  // Too many for the check in memory.
       builder.Blob(std::to_string(repeats ? i / 2 : i));
     }
@@ -68,7 +69,7 @@ TEST_P(PackCheckTest, ADroppedObjectIsNoBaseOfADelta) {
 }
 
 TEST_P(PackCheckTest, EmptyPackIsLegal) {
-  const PackRecord record = Install(SealPack(GetParam(), 0, ""));
+  const PackRecord record = Install(git::SealPack(GetParam(), 0, ""));
   EXPECT_EQ(record.objects, 0U);
   EXPECT_TRUE(Install(record, nullptr));
   EXPECT_TRUE(NothingIsLeft());
@@ -79,31 +80,31 @@ TEST_P(PackCheckTest, ClosureIsChecked) {
   for (const bool small : {true, false}) {
     options_.inline_bytes_max = small ? 128 << 10 : 20;
     Reopen();
-    const SmallPush push = Small("hello\n");
-    const ObjectId nowhere = IdOf(GetParam(), ObjectType::kBlob, "nowhere");
+    const git::SmallPush push = Small("hello\n");
+    const git::ObjectId nowhere = git::IdOf(GetParam(), git::ObjectType::kBlob, "nowhere");
 
-    PackBuilder no_blob(GetParam());
+    git::PackBuilder no_blob(GetParam());
     no_blob.Commit({.tree = no_blob.Tree({{"100644", "file", nowhere}}), .parents = {}});
     EXPECT_EQ(Refusal(no_blob.Finish()),
               "invalid_argument: did not receive expected object " + nowhere.ToHex());
 
-    PackBuilder no_tree(GetParam());
+    git::PackBuilder no_tree(GetParam());
     no_tree.Commit({.tree = nowhere, .parents = {}});
     EXPECT_EQ(Refusal(no_tree.Finish()),
               "invalid_argument: did not receive expected object " + nowhere.ToHex());
 
-    PackBuilder no_parent(GetParam());
+    git::PackBuilder no_parent(GetParam());
     no_parent.Commit({.tree = no_parent.Tree({}), .parents = {nowhere}});
     EXPECT_EQ(Refusal(no_parent.Finish()),
               "invalid_argument: did not receive expected object " + nowhere.ToHex());
 
-    PackBuilder no_target(GetParam());
-    no_target.Tag({.target = nowhere, .type = ObjectType::kBlob, .name = "v1"});
+    git::PackBuilder no_target(GetParam());
+    no_target.Tag({.target = nowhere, .type = git::ObjectType::kBlob, .name = "v1"});
     EXPECT_EQ(Refusal(no_target.Finish()),
               "invalid_argument: did not receive expected object " + nowhere.ToHex());
 
-    PackBuilder wrong_type(GetParam());
-    const ObjectId blob = wrong_type.Blob("x");
+    git::PackBuilder wrong_type(GetParam());
+    const git::ObjectId blob = wrong_type.Blob("x");
     wrong_type.Commit({.tree = blob, .parents = {}});
     EXPECT_NE(Refusal(wrong_type.Finish()), "none");
 
@@ -113,11 +114,11 @@ TEST_P(PackCheckTest, ClosureIsChecked) {
 
 TEST_P(PackCheckTest, WrongTypeInTheStoreIsRefused) {
   for (const bool small : {true, false}) {
-    const SmallPush push = Small("hello\n");
+    const git::SmallPush push = Small("hello\n");
     Install(push.pack);
     options_.inline_bytes_max = small ? 128 << 10 : 20;
     Reopen();
-    PackBuilder builder(GetParam());
+    git::PackBuilder builder(GetParam());
     builder.Commit({.tree = push.blob, .parents = {}});
     EXPECT_EQ(Refusal(builder.Finish()),
               "invalid_argument: object " + push.blob.ToHex() + ": expected type tree, found blob");
@@ -125,13 +126,13 @@ TEST_P(PackCheckTest, WrongTypeInTheStoreIsRefused) {
 }
 
 TEST_P(PackCheckTest, ReferencesIntoTheStoreAreEnough) {
-  const SmallPush push = Small("hello\n");
+  const git::SmallPush push = Small("hello\n");
   Install(push.pack);
-  ObjectId tip;
+  git::ObjectId tip;
   for (const bool small : {true, false}) {
     options_.inline_bytes_max = small ? 128 << 10 : 20;
     Reopen();
-    PackBuilder builder(GetParam());
+    git::PackBuilder builder(GetParam());
     tip = builder.Commit(
         {.tree = push.tree, .parents = {push.commit}, .message = small ? "one\n" : "two\n"});
     Install(builder.Finish());
@@ -144,12 +145,12 @@ TEST_P(PackCheckTest, MalformedObjectsAreRefusedEitherWay) {
   for (const bool small : {true, false}) {
     options_.inline_bytes_max = small ? 128 << 10 : 20;
     Reopen();
-    PackBuilder dot_git(GetParam());
+    git::PackBuilder dot_git(GetParam());
     dot_git.Tree({{"100644", ".git", dot_git.Blob("x")}});
     EXPECT_NE(Refusal(dot_git.Finish()).find("hasDotgit: contains '.git'"), std::string::npos);
 
-    PackBuilder no_tree(GetParam());
-    no_tree.Add(ObjectType::kCommit, "author A <a> 1 +0000\ncommitter A <a> 1 +0000\n\n");
+    git::PackBuilder no_tree(GetParam());
+    no_tree.Add(git::ObjectType::kCommit, "author A <a> 1 +0000\ncommitter A <a> 1 +0000\n\n");
     EXPECT_NE(Refusal(no_tree.Finish()), "none");
   }
   EXPECT_TRUE(NothingIsLeft());
@@ -157,8 +158,8 @@ TEST_P(PackCheckTest, MalformedObjectsAreRefusedEitherWay) {
 
 TEST_P(PackCheckTest, FilesWithAMeaningToGitAreJudgedByGit) {
   const auto modules = [](std::string_view url, const char* mode) {
-    PackBuilder builder(GetParam());
-    const ObjectId blob =
+    git::PackBuilder builder(GetParam());
+    const git::ObjectId blob =
         builder.Blob("[submodule \"a\"]\n\tpath = a\n\turl = " + std::string(url) + "\n");
     builder.Commit({.tree = builder.Tree({{mode, ".gitmodules", blob}}), .parents = {}});
     return builder.Finish();
@@ -170,8 +171,9 @@ TEST_P(PackCheckTest, FilesWithAMeaningToGitAreJudgedByGit) {
   EXPECT_EQ(Refusal(modules("https://example.com/a", "100644")), "none");
 
   // Approved under one name is not approved under another.
-  PackBuilder attributes(GetParam());
-  const ObjectId blob = attributes.Blob("[submodule \"a\"]\n\tpath = a\n\turl = -u./payload\n");
+  git::PackBuilder attributes(GetParam());
+  const git::ObjectId blob =
+      attributes.Blob("[submodule \"a\"]\n\tpath = a\n\turl = -u./payload\n");
   attributes.Commit({.tree = attributes.Tree({{"100644", ".gitattributes", blob}}), .parents = {}});
   EXPECT_EQ(Refusal(attributes.Finish()), "none");
   EXPECT_NE(Refusal(modules("-u./payload", "100644")).find("gitmodulesUrl"), std::string::npos);
@@ -187,8 +189,8 @@ TEST_P(PackCheckTest, FilesWithAMeaningToGitAreJudgedByGit) {
 // Every kind of damage, on both ways, is refused and leaves nothing.
 TEST_P(PackCheckTest, DamagedPacksAreRefused) {
   const std::string sound = Small("hello\n").pack;
-  const std::string entries = sound.substr(12, sound.size() - 12 - RawSize(GetParam()));
-  const std::string huge = EntryHead(2, std::uint64_t{1} << 40) + "x";
+  const std::string entries = sound.substr(12, sound.size() - 12 - git::RawSize(GetParam()));
+  const std::string huge = git::EntryHead(2, std::uint64_t{1} << 40) + "x";
   std::string flipped = sound;
   flipped[20] = static_cast<char>(flipped[20] ^ 0x10);
   std::string checksum = sound;
@@ -206,10 +208,10 @@ TEST_P(PackCheckTest, DamagedPacksAreRefused) {
       flipped,
       checksum,
       version,
-      SealPack(GetParam(), 2, entries),
-      SealPack(GetParam(), 4, entries),
-      SealPack(GetParam(), 1, huge),
-      SealPack(GetParam(), 0xffffffff, entries),
+      git::SealPack(GetParam(), 2, entries),
+      git::SealPack(GetParam(), 4, entries),
+      git::SealPack(GetParam(), 1, huge),
+      git::SealPack(GetParam(), 0xffffffff, entries),
   };
   for (const bool small : {true, false}) {
     options_.inline_bytes_max = small ? 128 << 10 : 20;
@@ -227,18 +229,19 @@ TEST_P(PackCheckTest, DamagedPacksAreRefused) {
 // Also when it is the base of a delta, and when deltas in the pack have their base in the store.
 TEST_P(PackCheckTest, ObjectThatIsThereTwiceIsTaken) {
   const std::string text(200, 't');
-  const SmallPush first = Small(text);
+  const git::SmallPush first = Small(text);
   Install(first.pack);
-  ObjectId tip = first.commit;
+  git::ObjectId tip = first.commit;
   for (const bool small : {true, false}) {
     options_.inline_bytes_max = small ? 128 << 10 : 20;
     Reopen();
-    PackBuilder builder(GetParam());
+    git::PackBuilder builder(GetParam());
     const std::string name = small ? "small" : "large";
-    const ObjectId blob = builder.Blob(text + name);
+    const git::ObjectId blob = builder.Blob(text + name);
     builder.Blob(text + name);
-    const ObjectId next = builder.OffsetDelta(blob, text + name + "next");
-    const ObjectId thin = builder.ReferenceDelta(ObjectType::kBlob, text, text + name + "thin");
+    const git::ObjectId next = builder.OffsetDelta(blob, text + name + "next");
+    const git::ObjectId thin =
+        builder.ReferenceDelta(git::ObjectType::kBlob, text, text + name + "thin");
     tip =
         builder.Commit({.tree = builder.Tree(
                             {{"100644", "a", blob}, {"100644", "b", next}, {"100644", "c", thin}}),
@@ -254,11 +257,11 @@ TEST_P(PackCheckTest, LimitsAreRefusedEarlyAndClearly) {
   options_.object_bytes_max = 1 << 20;
   Reopen();
   EXPECT_EQ(
-      Refusal(SealPack(GetParam(), 200000, "")),
+      Refusal(git::SealPack(GetParam(), 200000, "")),
       "invalid_argument: pack declares 200000 objects, which do not fit into the largest pack");
   EXPECT_EQ(Refusal(Large(11, 100000)), "invalid_argument: pack is larger than 1000000 bytes");
   // A few KiB that inflate to more than an object may have.
-  PackBuilder bomb(GetParam());
+  git::PackBuilder bomb(GetParam());
   bomb.Blob(std::string(4 << 20, '\0'));
   EXPECT_EQ(Refusal(bomb.Finish()), "invalid_argument: an object is larger than 1048576 bytes");
   EXPECT_TRUE(NothingIsLeft());
@@ -269,22 +272,22 @@ TEST_P(PackCheckTest, TheLimitOfAnObjectDoesNotBoundTheirNumber) {
   constexpr std::size_t kObjectMax = 64 << 10;
   options_.object_bytes_max = kObjectMax;
   Reopen();
-  PackBuilder many(GetParam());
+  git::PackBuilder many(GetParam());
   for (int i = 0; i < 20'000; ++i) {
     many.Blob(std::to_string(i));
   }
   const std::string base(kObjectMax, 'x');
-  PackBuilder largest = many;
-  const ObjectId largest_base = largest.Blob(base);
-  PackBuilder whole = many;
+  git::PackBuilder largest = many;
+  const git::ObjectId largest_base = largest.Blob(base);
+  git::PackBuilder whole = many;
   whole.Blob(base + "y");
-  PackBuilder by_offset = largest;
+  git::PackBuilder by_offset = largest;
   by_offset.OffsetDelta(largest_base, base + "y");
-  PackBuilder by_name = largest;
-  by_name.ReferenceDelta(ObjectType::kBlob, base, base + "y");
+  git::PackBuilder by_name = largest;
+  by_name.ReferenceDelta(git::ObjectType::kBlob, base, base + "y");
 
   EXPECT_EQ(Refusal(largest.Finish()), "none");
-  for (const PackBuilder* one_too_large : {&whole, &by_offset, &by_name}) {
+  for (const git::PackBuilder* one_too_large : {&whole, &by_offset, &by_name}) {
     EXPECT_EQ(Refusal(one_too_large->Finish()),
               "invalid_argument: an object is larger than 65536 bytes");
   }
@@ -292,9 +295,9 @@ TEST_P(PackCheckTest, TheLimitOfAnObjectDoesNotBoundTheirNumber) {
 }
 
 TEST_P(PackCheckTest, UnpackedTooLargeForMemoryGoesToGit) {
-  PackBuilder builder(GetParam());
-  const ObjectId blob = builder.Blob(std::string(17 << 20, 'x'));
-  const ObjectId commit =
+  git::PackBuilder builder(GetParam());
+  const git::ObjectId blob = builder.Blob(std::string(17 << 20, 'x'));
+  const git::ObjectId commit =
       builder.Commit({.tree = builder.Tree({{"100644", "file", blob}}), .parents = {}});
   const PackRecord record = Install(builder.Finish());
   EXPECT_FALSE(record.inline_bytes.empty());
@@ -305,25 +308,26 @@ TEST_P(PackCheckTest, UnpackedTooLargeForMemoryGoesToGit) {
 }
 
 TEST_P(PackCheckTest, TargetsAreResolvedInPackAndStore) {
-  const SmallPush push = Small("hello\n");
+  const git::SmallPush push = Small("hello\n");
   Install(push.pack);
   for (const bool small : {true, false}) {
     options_.inline_bytes_max = small ? 128 << 10 : 20;
     Reopen();
-    PackBuilder builder(GetParam());
+    git::PackBuilder builder(GetParam());
     const std::string name = small ? "small" : "large";
-    const ObjectId inner =
-        builder.Tag({.target = push.commit, .type = ObjectType::kCommit, .name = name});
-    const ObjectId outer = builder.Tag({.target = inner, .type = ObjectType::kTag, .name = name});
+    const git::ObjectId inner =
+        builder.Tag({.target = push.commit, .type = git::ObjectType::kCommit, .name = name});
+    const git::ObjectId outer =
+        builder.Tag({.target = inner, .type = git::ObjectType::kTag, .name = name});
     auto quarantined = Receive(builder.Finish()).value();
 
     const PackReceiver::Target tag = receiver_->Resolve(outer).value();
-    EXPECT_EQ(tag.type, ObjectType::kTag);
+    EXPECT_EQ(tag.type, git::ObjectType::kTag);
     EXPECT_EQ(tag.peeled, push.commit);
     const PackReceiver::Target commit = receiver_->Resolve(push.commit).value();
-    EXPECT_EQ(commit.type, ObjectType::kCommit);
+    EXPECT_EQ(commit.type, git::ObjectType::kCommit);
     EXPECT_EQ(commit.peeled, std::nullopt);
-    const ObjectId nowhere = IdOf(GetParam(), ObjectType::kBlob, "nowhere");
+    const git::ObjectId nowhere = git::IdOf(GetParam(), git::ObjectType::kBlob, "nowhere");
     EXPECT_EQ(receiver_->Resolve(nowhere).error().code(), Code::kNotFound);
     EXPECT_EQ(store_->Resolve(outer).error().code(), Code::kNotFound);
 
@@ -331,7 +335,7 @@ TEST_P(PackCheckTest, TargetsAreResolvedInPackAndStore) {
     const PackRecord record = quarantined->record();
     ASSERT_TRUE(Install(record, std::move(quarantined)));
     EXPECT_EQ(store_->Resolve(outer).value().peeled, push.commit);
-    EXPECT_EQ(store_->Resolve(push.blob).value().type, ObjectType::kBlob);
+    EXPECT_EQ(store_->Resolve(push.blob).value().type, git::ObjectType::kBlob);
   }
 }
 
@@ -352,4 +356,4 @@ TEST_P(PackCheckTest, ProgressIsForPeople) {
 INSTANTIATE_TEST_SUITE_P(Formats, PackCheckTest, kBothFormats, NameOfFormat);
 
 }  // namespace
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -14,36 +14,36 @@
 #include "git/testing/pack_builder.h"
 #include "objects/testing/store_life.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 using env::PowerCutFiles;
 
 SentPack SmallPack(const std::string& text) {
-  const SmallPush push = MakeSmallPush(ObjectFormat::kSha1, text);
+  const git::SmallPush push = git::MakeSmallPush(git::ObjectFormat::kSha1, text);
   return {.bytes = push.pack, .tip = push.commit};
 }
 
 // More objects than stay in memory.
 SentPack PackOfManyObjects() {
-  PackBuilder builder;
-  std::vector<TreeItem> items;
+  git::PackBuilder builder;
+  std::vector<git::TreeItem> items;
   for (int i = 0; i < 120; ++i) {
     const std::string name = std::to_string(1000 + i);
     items.push_back({"100644", name, builder.Blob("file " + name)});
   }
-  const ObjectId tip = builder.Commit({.tree = builder.Tree(items), .parents = {}});
+  const git::ObjectId tip = builder.Commit({.tree = builder.Tree(items), .parents = {}});
   return {.bytes = builder.Finish(), .tip = tip};
 }
 
 // More bytes than an entry carries.
 SentPack LargePack() {
-  PackBuilder builder;
+  git::PackBuilder builder;
   Prng prng(7);
   std::string noise(200'000, '\0');
   std::ranges::generate(noise, [&prng] { return static_cast<char>(prng.Next()); });
-  const ObjectId tree = builder.Tree({{"100644", "noise", builder.Blob(noise)}});
-  const ObjectId tip = builder.Commit({.tree = tree, .parents = {}});
+  const git::ObjectId tree = builder.Tree({{"100644", "noise", builder.Blob(noise)}});
+  const git::ObjectId tip = builder.Commit({.tree = tree, .parents = {}});
   return {.bytes = builder.Finish(), .tip = tip};
 }
 
@@ -146,11 +146,11 @@ TEST_P(ObjectStoreCrashTest, WhatTheLogNamesIsThereAndNothingElse) {
 
 // A thin pack whose delta has a file of PackOfManyObjects() as its base.
 SentPack ThinPack() {
-  PackBuilder builder;
-  const ObjectId blob =
-      builder.ReferenceDelta(ObjectType::kBlob, "file 1000", "file 1000, changed");
-  const ObjectId tree = builder.Tree({{"100644", "file", blob}});
-  const ObjectId tip = builder.Commit({.tree = tree, .parents = {}});
+  git::PackBuilder builder;
+  const git::ObjectId blob =
+      builder.ReferenceDelta(git::ObjectType::kBlob, "file 1000", "file 1000, changed");
+  const git::ObjectId tree = builder.Tree({{"100644", "file", blob}});
+  const git::ObjectId tip = builder.Commit({.tree = tree, .parents = {}});
   return {.bytes = builder.Finish(), .tip = tip};
 }
 
@@ -199,4 +199,4 @@ INSTANTIATE_TEST_SUITE_P(Stories, ObjectStoreCrashTest,
                          [](const auto& tested) { return Stories()[tested.param].name; });
 
 }  // namespace
-}  // namespace quorate::git
+}  // namespace quorate::objects

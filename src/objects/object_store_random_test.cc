@@ -18,7 +18,7 @@
 #include "git/testing/pack_builder.h"
 #include "objects/testing/store_life.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 using env::PowerCutFiles;
@@ -39,10 +39,10 @@ class PackMaker {
     if (sent_.empty()) {
       return Small();
     }
-    PackBuilder builder;
+    git::PackBuilder builder;
     const std::string base = Content(sent_[prng_.Below(sent_.size())]);
-    const ObjectId blob =
-        builder.ReferenceDelta(ObjectType::kBlob, base, base + std::to_string(commits_));
+    const git::ObjectId blob =
+        builder.ReferenceDelta(git::ObjectType::kBlob, base, base + std::to_string(commits_));
     return Finish(builder, {{"100644", "thin", blob}});
   }
 
@@ -58,8 +58,8 @@ class PackMaker {
     while (chosen.size() < count) {
       chosen.insert(prng_.Below(kFiles));
     }
-    PackBuilder builder;
-    std::vector<TreeItem> items;
+    git::PackBuilder builder;
+    std::vector<git::TreeItem> items;
     for (const std::uint64_t number : chosen) {
       items.push_back({"100644", std::to_string(1000 + number), builder.Blob(Content(number))});
       sent_.push_back(number);
@@ -72,12 +72,12 @@ class PackMaker {
     return Finish(builder, items);
   }
 
-  SentPack Finish(PackBuilder& builder, const std::vector<TreeItem>& items) {
+  SentPack Finish(git::PackBuilder& builder, const std::vector<git::TreeItem>& items) {
     SentPack sent;
-    for (const TreeItem& item : items) {
+    for (const git::TreeItem& item : items) {
       sent.objects.push_back(item.id);
     }
-    const ObjectId tree = builder.Tree(items);
+    const git::ObjectId tree = builder.Tree(items);
     const std::string message = "commit " + std::to_string(commits_++) + "\n";
     sent.tip = builder.Commit({.tree = tree, .parents = {}, .message = message});
     sent.objects.insert(sent.objects.end(), {tree, sent.tip});
@@ -256,4 +256,4 @@ TEST(PlantedMistakesTest, NoticesFilesThatAKilledRunHasLeft) {
 INSTANTIATE_TEST_SUITE_P(Part, RandomStoriesTest, ::testing::Range<std::uint64_t>(0, 20));
 
 }  // namespace
-}  // namespace quorate::git
+}  // namespace quorate::objects

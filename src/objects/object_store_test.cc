@@ -14,7 +14,7 @@
 #include "git/pack/zlib.h"
 #include "objects/testing/object_store_fixture.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 namespace fs = std::filesystem;
@@ -23,18 +23,18 @@ namespace fs = std::filesystem;
 class ObjectStoreTest : public ObjectStoreFixture {
  protected:
   // As earlier releases stored an object.
-  void WriteLoose(const ObjectId& id, ObjectType type, std::string_view content) {
+  void WriteLoose(const git::ObjectId& id, git::ObjectType type, std::string_view content) {
     const std::string hex = id.ToHex();
     const std::string directory = root() + "/objects/" + hex.substr(0, 2);
     ASSERT_TRUE(files_.CreateDirectories(directory));
-    ASSERT_TRUE(
-        files_.WriteFile(directory + "/" + hex.substr(2),
-                         Deflate(ObjectHeader(type, content.size()) + std::string(content))));
+    ASSERT_TRUE(files_.WriteFile(
+        directory + "/" + hex.substr(2),
+        git::Deflate(git::ObjectHeader(type, content.size()) + std::string(content))));
   }
 };
 
 TEST_P(ObjectStoreTest, SmallPushStaysInMemoryUntilAFlush) {
-  const SmallPush push = Small("hello\n");
+  const git::SmallPush push = Small("hello\n");
   auto quarantined = Receive(push.pack).value();
   const PackRecord record = quarantined->record();
   EXPECT_EQ(record.inline_bytes, push.pack);
@@ -50,7 +50,7 @@ TEST_P(ObjectStoreTest, SmallPushStaysInMemoryUntilAFlush) {
 
   EXPECT_TRUE(Has(push.commit));
   EXPECT_EQ(store_->Read(push.blob).value().content, "hello\n");
-  EXPECT_EQ(store_->Read(push.tree).value().type, ObjectType::kTree);
+  EXPECT_EQ(store_->Read(push.tree).value().type, git::ObjectType::kTree);
   EXPECT_EQ(Packs(), 0U);
   ExpectSound({push.commit});  // Git needs files.
   EXPECT_EQ(Files().size(), 2U);
@@ -59,10 +59,10 @@ TEST_P(ObjectStoreTest, SmallPushStaysInMemoryUntilAFlush) {
 }
 
 TEST_P(ObjectStoreTest, ManySmallPushesBecomeFewPacks) {
-  std::vector<ObjectId> parents;
+  std::vector<git::ObjectId> parents;
   const int pushes = 700;
   for (int i = 0; i < pushes; ++i) {
-    const SmallPush push = Small("text " + std::to_string(i), parents);
+    const git::SmallPush push = Small("text " + std::to_string(i), parents);
     Install(push.pack);
     parents = {push.commit};
   }
@@ -87,9 +87,9 @@ TEST_P(ObjectStoreTest, QuarantineLeavesNothingBehind) {
 }
 
 TEST_P(ObjectStoreTest, RedoWithoutQuarantineGivesTheSame) {
-  ObjectId large;
-  ObjectId many;
-  const SmallPush push = Small("hello\n");
+  git::ObjectId large;
+  git::ObjectId many;
+  const git::SmallPush push = Small("hello\n");
   const std::vector<PackRecord> records = {Install(push.pack), Install(Large(3, 100000, &large)),
                                            Install(Large(200, 10, &many))};
   ASSERT_TRUE(store_->Flush());
@@ -106,8 +106,8 @@ TEST_P(ObjectStoreTest, RedoWithoutQuarantineGivesTheSame) {
 }
 
 TEST_P(ObjectStoreTest, ReplicaInstallsFromTheRecordAlone) {
-  ObjectId many;
-  const SmallPush push = Small("hello\n");
+  git::ObjectId many;
+  const git::SmallPush push = Small("hello\n");
   const std::vector<PackRecord> records = {Install(push.pack), Install(Large(200, 10, &many))};
   fs::remove_all(root());
   Reopen();
@@ -119,7 +119,7 @@ TEST_P(ObjectStoreTest, ReplicaInstallsFromTheRecordAlone) {
 }
 
 TEST_P(ObjectStoreTest, RedoRepairsWhatAPowerCutEmptied) {
-  const SmallPush push = Small("hello\n");
+  const git::SmallPush push = Small("hello\n");
   const PackRecord record = Install(push.pack);
   ASSERT_TRUE(store_->Flush());
   for (const std::string& name : Files()) {
@@ -136,7 +136,7 @@ TEST_P(ObjectStoreTest, RedoRepairsWhatAPowerCutEmptied) {
 }
 
 TEST_P(ObjectStoreTest, PacksThatASyncCoveredStayAtAStart) {
-  const SmallPush push = Small("hello\n");
+  const git::SmallPush push = Small("hello\n");
   Install(push.pack);
   const Lsn newest = store_->Flush().value();
   Reopen();
@@ -149,9 +149,9 @@ TEST_P(ObjectStoreTest, PacksThatASyncCoveredStayAtAStart) {
 
 // A pack that stays a pack, a blob in it, and a thin pack whose delta has that blob as its base.
 struct RelatedPacks {
-  explicit RelatedPacks(ObjectFormat format) {
-    PackBuilder many(format);
-    std::vector<TreeItem> items = {{"100644", "0", many.Blob(kContent)}};
+  explicit RelatedPacks(git::ObjectFormat format) {
+    git::PackBuilder many(format);
+    std::vector<git::TreeItem> items = {{"100644", "0", many.Blob(kContent)}};
     for (int i = 1000; i < 1150; ++i) {
       items.push_back({"100644", std::to_string(i), many.Blob(std::to_string(i))});
     }
@@ -159,18 +159,18 @@ struct RelatedPacks {
     pack = many.Finish();
     shared = items.front().id;
 
-    PackBuilder delta(format);
+    git::PackBuilder delta(format);
     const std::string changed = std::string(kContent) + "and more";
-    const ObjectId blob = delta.ReferenceDelta(ObjectType::kBlob, kContent, changed);
+    const git::ObjectId blob = delta.ReferenceDelta(git::ObjectType::kBlob, kContent, changed);
     tip = delta.Commit({.tree = delta.Tree({{"100644", "0", blob}}), .parents = {}});
     thin = delta.Finish();
   }
 
   static constexpr std::string_view kContent = "a file that changes little from version to version";
   std::string pack;
-  ObjectId shared;
+  git::ObjectId shared;
   std::string thin;
-  ObjectId tip;
+  git::ObjectId tip;
 };
 
 TEST_P(ObjectStoreTest, RedoOfAPackIgnoresATornLooseCopyOfItsObject) {
@@ -224,7 +224,7 @@ TEST_P(ObjectStoreTest, AReceiverThatWasCancelledFailsAndLeavesNothing) {
   std::stop_source cancel;
   cancel.request_stop();
   receiver_ = store_->NewReceiver(cancel.get_token());
-  ObjectId commit;
+  git::ObjectId commit;
   const std::string pack = Large(3, 100000, &commit);
 
   Status written = receiver_->Write(pack);
@@ -238,7 +238,7 @@ TEST_P(ObjectStoreTest, AReceiverThatWasCancelledFailsAndLeavesNothing) {
 }
 
 TEST_P(ObjectStoreTest, LargePackIsStoredBesideTheLog) {
-  ObjectId commit;
+  git::ObjectId commit;
   const std::string pack = Large(3, 100000, &commit);
   auto quarantined = Receive(pack).value();
   const PackRecord record = quarantined->record();
@@ -262,7 +262,7 @@ TEST_P(ObjectStoreTest, LargePackIsStoredBesideTheLog) {
 }
 
 TEST_P(ObjectStoreTest, PersistedPackOutlivesACrash) {
-  ObjectId commit;
+  git::ObjectId commit;
   auto quarantined = Receive(Large(3, 100000, &commit)).value();
   ASSERT_TRUE(quarantined->Persist());
   const PackRecord record = quarantined->record();
@@ -292,7 +292,7 @@ TEST_P(ObjectStoreTest, StagedPacksThatNobodyNamesAreDropped) {
 }
 
 TEST_P(ObjectStoreTest, OnePackPushedTwiceIsHeldTwice) {
-  ObjectId commit;
+  git::ObjectId commit;
   const std::string pack = Large(3, 100000, &commit);
   auto first = Receive(pack).value();
   ASSERT_TRUE(first->Persist());
@@ -307,7 +307,7 @@ TEST_P(ObjectStoreTest, OnePackPushedTwiceIsHeldTwice) {
 }
 
 TEST_P(ObjectStoreTest, DiscardLeavesWhatAnEntryMayName) {
-  ObjectId commit;
+  git::ObjectId commit;
   const std::string pack = Large(3, 100000, &commit);
   auto appended = Receive(pack).value();
   ASSERT_TRUE(appended->Persist());
@@ -331,7 +331,7 @@ TEST_P(ObjectStoreTest, DiscardLeavesWhatAnEntryMayName) {
 }
 
 TEST_P(ObjectStoreTest, DiscardLeavesWhatTheLogNamedAtTheStart) {
-  ObjectId commit;
+  git::ObjectId commit;
   const std::string pack = Large(3, 100000, &commit);
   auto quarantined = Receive(pack).value();
   ASSERT_TRUE(quarantined->Persist());
@@ -360,7 +360,7 @@ TEST_P(ObjectStoreTest, FailedPersistLeavesNothingStaged) {
 }
 
 TEST_P(ObjectStoreTest, InstallCutOffBetweenFilesIsDoneAgain) {
-  ObjectId commit;
+  git::ObjectId commit;
   const PackRecord record = Install(Large(3, 100000, &commit));
   // As if the index's move had been lost.
   fs::rename(root() + "/objects/pack/pack-" + record.digest.ToHex() + ".idx",
@@ -385,25 +385,25 @@ TEST_P(ObjectStoreTest, DamagedInlineBytesAreCorruption) {
 }
 
 TEST_P(ObjectStoreTest, ObjectThatDoesNotHashToItsNameIsCorruption) {
-  const SmallPush one = Small("one\n");
-  const SmallPush two = Small("two\n");
+  const git::SmallPush one = Small("one\n");
+  const git::SmallPush two = Small("two\n");
   Install(one.pack);
-  WriteLoose(two.blob, ObjectType::kBlob, "one\n");
+  WriteLoose(two.blob, git::ObjectType::kBlob, "one\n");
   EXPECT_EQ(store_->Read(two.blob).error().code(), Code::kCorruption);
   EXPECT_EQ(store_->Read(one.blob).value().content, "one\n");
 }
 
 TEST_P(ObjectStoreTest, LooseObjectsOfEarlierReleasesAreFound) {
-  const ObjectId id = HashObject(GetParam(), ObjectType::kBlob, "old\n").value();
-  WriteLoose(id, ObjectType::kBlob, "old\n");
+  const git::ObjectId id = git::HashObject(GetParam(), git::ObjectType::kBlob, "old\n").value();
+  WriteLoose(id, git::ObjectType::kBlob, "old\n");
   EXPECT_EQ(store_->Read(id).value().content, "old\n");
 }
 
 TEST_P(ObjectStoreTest, PacksThatHousekeepingReplacedAreForgotten) {
-  ObjectId large;
+  git::ObjectId large;
   const PackRecord record = Install(Large(3, 100000, &large));
   EXPECT_TRUE(Has(large));
-  GitRepo repo(GetParam());
+  git::GitRepo repo(GetParam());
   const std::string objects = store_->objects_directory();
   ASSERT_EQ(repo.RunOver(objects,
                          {"pack-objects", "-q", "--all-progress-implied", "--revs",
@@ -414,7 +414,7 @@ TEST_P(ObjectStoreTest, PacksThatHousekeepingReplacedAreForgotten) {
   fs::remove(objects + "/pack/pack-" + record.digest.ToHex() + ".idx");
   fs::remove(objects + "/pack/pack-" + record.digest.ToHex() + ".pack");
   EXPECT_EQ(Packs(), 1U);
-  EXPECT_EQ(store_->Read(large).value().type, ObjectType::kCommit);
+  EXPECT_EQ(store_->Read(large).value().type, git::ObjectType::kCommit);
   ExpectSound({large});
 }
 
@@ -422,14 +422,14 @@ TEST_P(ObjectStoreTest, ManyPushAtOnce) {
   constexpr int kThreads = 4;
   constexpr int kPushes = 8;
   std::vector<std::thread> threads;
-  std::vector<std::vector<ObjectId>> tips(kThreads);
+  std::vector<std::vector<git::ObjectId>> tips(kThreads);
   std::mutex install;  // Installs come from one strand.
   threads.reserve(kThreads);
   for (int t = 0; t < kThreads; ++t) {
     threads.emplace_back([this, t, &install, &mine = tips[static_cast<std::size_t>(t)]] {
       for (int i = 0; i < kPushes; ++i) {
-        const std::vector<ObjectId> parents(mine.begin() + (i == 0 ? 0 : i - 1), mine.end());
-        const SmallPush push = Small(std::to_string(t) + " " + std::to_string(i), parents);
+        const std::vector<git::ObjectId> parents(mine.begin() + (i == 0 ? 0 : i - 1), mine.end());
+        const git::SmallPush push = Small(std::to_string(t) + " " + std::to_string(i), parents);
         const std::unique_ptr<PackReceiver> receiver = store_->NewReceiver();
         if (!receiver->Write(push.pack)) {
           return;
@@ -447,10 +447,10 @@ TEST_P(ObjectStoreTest, ManyPushAtOnce) {
       }
     });
   }
-  std::vector<ObjectId> all;
+  std::vector<git::ObjectId> all;
   for (int t = 0; t < kThreads; ++t) {
     threads[static_cast<std::size_t>(t)].join();
-    const std::vector<ObjectId>& mine = tips[static_cast<std::size_t>(t)];
+    const std::vector<git::ObjectId>& mine = tips[static_cast<std::size_t>(t)];
     EXPECT_EQ(mine.size(), std::size_t{kPushes});
     all.insert(all.end(), mine.begin(), mine.end());
   }
@@ -460,4 +460,4 @@ TEST_P(ObjectStoreTest, ManyPushAtOnce) {
 INSTANTIATE_TEST_SUITE_P(Formats, ObjectStoreTest, kBothFormats, NameOfFormat);
 
 }  // namespace
-}  // namespace quorate::git
+}  // namespace quorate::objects

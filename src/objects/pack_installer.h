@@ -10,7 +10,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 // An LFS file travels like a pack.
 enum class PackKind : std::uint8_t { kObjects, kLfsFile };
@@ -91,4 +91,4 @@ class PackInstaller {
   virtual Result<Lsn> Flush() = 0;
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -4,7 +4,7 @@
 
 #include "objects/internal/receive/quarantined.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 std::unique_ptr<QuarantinedPack> NewPackOwner(const QuarantinedPack& pack) {
   if (const auto* const small = dynamic_cast<const internal::SmallPack*>(&pack)) {
@@ -13,4 +13,4 @@ std::unique_ptr<QuarantinedPack> NewPackOwner(const QuarantinedPack& pack) {
   return dynamic_cast<const internal::IndexedPack&>(pack).NewOwner();
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

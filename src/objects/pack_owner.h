@@ -5,10 +5,10 @@
 
 #include "objects/pack_installer.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 // Returns a second owner of the same pack, which is persisted if `pack` is. Discarding one owner leaves the other whole. At most
 // one may be installed. REQUIRES: a PackReceiver has made `pack`.
 std::unique_ptr<QuarantinedPack> NewPackOwner(const QuarantinedPack& pack);
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -4,7 +4,7 @@
 #include "objects/internal/git_step.h"
 #include "objects/internal/read/index_guard.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 // The folder is an object directory of its own, so that git leaves no unfinished files in the store.
 Result<std::string> PackSelected(const PackSelection& selection, env::FileSystem& files,
@@ -15,7 +15,7 @@ Result<std::string> PackSelected(const PackSelection& selection, env::FileSystem
                                  .objects = selection.to,
                                  .alternates = {selection.root + "/objects"}};
   std::string names;
-  const std::size_t size = RawSize(selection.format);
+  const std::size_t size = git::RawSize(selection.format);
   for (std::size_t at = 0; at + size <= selection.names.size(); at += size) {
     names += HexEncode(selection.names.substr(at, size)) + "\n";
   }
@@ -30,4 +30,4 @@ Result<std::string> PackSelected(const PackSelection& selection, env::FileSystem
   return packs + "/pack-" + written;
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

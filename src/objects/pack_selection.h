@@ -10,12 +10,12 @@
 #include "env/file_system.h"
 #include "git/object/object_id.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 struct PackSelection {
   std::string root;  // Of the store. A hold of ObjectStore::PrepareForGit() exists.
   std::string to;    // A new folder for the pack, which the caller removes.
-  ObjectFormat format = ObjectFormat::kSha1;
+  git::ObjectFormat format = git::ObjectFormat::kSha1;
   std::string_view names;  // Raw. All are in the store.
   std::stop_token cancelled{};
 };
@@ -25,4 +25,4 @@ struct PackSelection {
 Result<std::string> PackSelected(const PackSelection& selection, env::FileSystem& files,
                                  env::ChildLauncher& children);
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -11,7 +11,7 @@
 #include "objects/internal/read/packed_objects.h"
 #include "objects/object_cache.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 class QuarantineReader::Source final : public QuerySource {
  public:
@@ -20,13 +20,14 @@ class QuarantineReader::Source final : public QuerySource {
         with_store_(with_store),
         store_(reader_->store_.NewQuerySource()) {}
 
-  Result<std::optional<SharedObject>> Find(const ObjectId& id, std::uint64_t size_max) override {
+  Result<std::optional<SharedObject>> Find(const git::ObjectId& id,
+                                           std::uint64_t size_max) override {
     if (reader_->packed_ != nullptr) {
       if (auto found = QUORATE_TRY(reader_->packed_->Find(id, size_max))) {
         return found;
       }
     } else if (const auto found = reader_->unpacked_.find(id); found != reader_->unpacked_.end()) {
-      const Object& object = found->second;
+      const git::Object& object = found->second;
       if (object.content.size() > size_max) {
         return internal::ObjectTooLarge(id, size_max);
       }
@@ -36,20 +37,20 @@ class QuarantineReader::Source final : public QuerySource {
     return with_store_ ? store_->Find(id, size_max) : std::optional<SharedObject>();
   }
 
-  Result<std::optional<internal::ObjectHead>> FindHead(const ObjectId& id) override {
+  Result<std::optional<internal::ObjectHead>> FindHead(const git::ObjectId& id) override {
     const auto head = QUORATE_TRY(FindPushed(id));
     return head || !with_store_ ? head : store_->FindHead(id);
   }
 
-  Result<std::optional<PackedForm>> FindForm(const ObjectId& /*id*/) override {
+  Result<std::optional<PackedForm>> FindForm(const git::ObjectId& /*id*/) override {
     return std::optional<PackedForm>();
   }
-  std::optional<CommitLinks> FindInGraph(const ObjectId& id) override {
+  std::optional<git::CommitLinks> FindInGraph(const git::ObjectId& id) override {
     return with_store_ ? store_->FindInGraph(id) : std::nullopt;
   }
   ObjectCache& cache() override { return store_->cache(); }
 
-  Status ForEachId(const ObjectId& first, std::size_t bytes, const VisitId& visit) override {
+  Status ForEachId(const git::ObjectId& first, std::size_t bytes, const VisitId& visit) override {
     if (reader_->packed_ != nullptr) {
       QUORATE_TRY(reader_->packed_->ForEachId(first, bytes, {}, visit));
     }
@@ -58,13 +59,13 @@ class QuarantineReader::Source final : public QuerySource {
          it != reader_->unpacked_.end() && it->first.raw().starts_with(prefix); ++it) {
       QUORATE_TRY(visit(it->first));
     }
-    const auto unless_pushed = [&](const ObjectId& id) -> Status {
+    const auto unless_pushed = [&](const git::ObjectId& id) -> Status {
       return QUORATE_TRY(FindPushed(id)) ? Ok() : visit(id);
     };
     return with_store_ ? store_->ForEachId(first, bytes, unless_pushed) : Ok();
   }
 
-  Result<bool> IsQuarantined(const ObjectId& id) override {
+  Result<bool> IsQuarantined(const git::ObjectId& id) override {
     return QUORATE_TRY(FindPushed(id)) && !QUORATE_TRY(store_->FindHead(id));
   }
 
@@ -80,7 +81,7 @@ class QuarantineReader::Source final : public QuerySource {
   }
 
  private:
-  Result<std::optional<internal::ObjectHead>> FindPushed(const ObjectId& id) {
+  Result<std::optional<internal::ObjectHead>> FindPushed(const git::ObjectId& id) {
     if (reader_->packed_ != nullptr) {
       return reader_->packed_->FindHead(id);
     }
@@ -117,19 +118,20 @@ Result<std::shared_ptr<QuarantineReader>> QuarantineReader::Open(ObjectStore& st
   reader->packed_ = std::make_unique<internal::PackedObjects>(
       QUORATE_TRY(reader->Directory()) + "/pack", store.format(), files, *reader->cache_);
   // Opens the files now. The push moves them when it goes on.
-  QUORATE_TRY(reader->packed_->Contains(ObjectId::Zero(store.format())));
+  QUORATE_TRY(reader->packed_->Contains(git::ObjectId::Zero(store.format())));
   return reader;
 }
 
 Status QuarantineReader::Unpack(const PackRecord& record) {
-  const FindBase find_base = [this](const ObjectId& id, std::size_t size_max) -> Result<Object> {
-    std::optional<Object> base = QUORATE_TRY(store_.Find(id, size_max));
-    return base ? Result<Object>(*std::move(base))
+  const git::FindBase find_base = [this](const git::ObjectId& id,
+                                         std::size_t size_max) -> Result<git::Object> {
+    std::optional<git::Object> base = QUORATE_TRY(store_.Find(id, size_max));
+    return base ? Result<git::Object>(*std::move(base))
                 : Error(Code::kNotFound, "no object " + id.ToHex());
   };
-  for (UnpackedObject& object :
-       QUORATE_TRY(ReadPack(store_.format(), record.inline_bytes, {}, find_base))) {
-    unpacked_.emplace(object.id, Object{object.type, std::move(object.content)});
+  for (git::UnpackedObject& object :
+       QUORATE_TRY(git::ReadPack(store_.format(), record.inline_bytes, {}, find_base))) {
+    unpacked_.emplace(object.id, git::Object{object.type, std::move(object.content)});
   }
   return Ok();
 }
@@ -154,4 +156,4 @@ Result<std::string> QuarantineReader::Directory() {
   return directory_;
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -14,7 +14,7 @@
 #include "objects/object_store.h"
 #include "objects/query_source.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 namespace internal {
 class PackedObjects;
@@ -49,7 +49,7 @@ class QuarantineReader : public std::enable_shared_from_this<QuarantineReader> {
   ObjectStore& store_;
   std::uint64_t bytes_ = 0;
   // One of these has the objects.
-  std::map<ObjectId, Object> unpacked_;
+  std::map<git::ObjectId, git::Object> unpacked_;
   std::unique_ptr<ObjectCache> cache_;
   std::unique_ptr<internal::PackedObjects> packed_;
 
@@ -58,4 +58,4 @@ class QuarantineReader : public std::enable_shared_from_this<QuarantineReader> {
   std::string directory_ QUORATE_GUARDED_BY(mutex_);
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

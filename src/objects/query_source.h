@@ -14,7 +14,7 @@
 #include "objects/fetch_source.h"
 #include "objects/internal/git_child.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 // How to start a `git` process that reads the objects. It sees no reference.
 struct GitProcess {
@@ -25,16 +25,16 @@ struct GitProcess {
 // Used by one thread at a time; calls may block.
 class QuerySource : public FetchSource {
  public:
-  using VisitId = std::function<Status(const ObjectId&)>;
+  using VisitId = std::function<Status(const git::ObjectId&)>;
 
   // Visits each object whose name is `first` or later and begins with the same `bytes` bytes, once and in no
   // particular order. Fails like `visit`.
-  virtual Status ForEachId(const ObjectId& first, std::size_t bytes, const VisitId& visit) = 0;
+  virtual Status ForEachId(const git::ObjectId& first, std::size_t bytes, const VisitId& visit) = 0;
   // Whether the object belongs to a push that is not committed, and the store lacks it.
-  virtual Result<bool> IsQuarantined(const ObjectId& /*id*/) { return false; }
+  virtual Result<bool> IsQuarantined(const git::ObjectId& /*id*/) { return false; }
 
   // Only DraftObjects keeps new objects. NOLINTNEXTLINE(performance-unnecessary-value-param)
-  virtual Result<ObjectId> Write(ObjectType /*type*/, std::string /*content*/) {
+  virtual Result<git::ObjectId> Write(git::ObjectType /*type*/, std::string /*content*/) {
     return Error(Code::kInternal, "a query cannot write objects");
   }
 
@@ -47,4 +47,4 @@ class QuerySource : public FetchSource {
   virtual Result<internal::GitPlace> FindPlace() = 0;
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

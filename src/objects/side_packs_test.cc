@@ -6,7 +6,7 @@
 
 #include "objects/testing/object_store_fixture.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 class SidePacksTest : public ObjectStoreFixture {
@@ -87,4 +87,4 @@ TEST_P(SidePacksTest, OtherBytesAreNotTaken) {
 INSTANTIATE_TEST_SUITE_P(Formats, SidePacksTest, kBothFormats, NameOfFormat);
 
 }  // namespace
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -11,7 +11,7 @@
 #include "objects/internal/read/loose_objects.h"
 #include "objects/object_names.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 // Whole files cost the other node nothing but reading. They are sent if a large share of many objects is
@@ -116,7 +116,7 @@ Result<std::optional<std::string>> StoreCopy::FindMissing(ObjectSource& source) 
   const ObjectNames names(files_, options_.format, std::move(indexes));
   const std::uint8_t bits = ChooseGroupBits(QUORATE_TRY(names.Count()));
   const std::uint64_t salt = random_.Next();
-  const std::size_t size = RawSize(options_.format);
+  const std::size_t size = git::RawSize(options_.format);
   std::string missing;
   std::uint64_t objects = 0;
   for (int first = 0; first < 256; ++first) {
@@ -150,7 +150,7 @@ Result<bool> StoreCopy::CopyMissing(ObjectSource& source) {
     return false;
   }
   QUORATE_TRY(RemoveHalves());
-  const std::size_t step = kObjectsInPack * RawSize(options_.format);
+  const std::size_t step = kObjectsInPack * git::RawSize(options_.format);
   for (std::size_t at = 0; at < missing->size(); at += step) {
     const std::string_view names = std::string_view(*missing).substr(at, step);
     const std::vector<StoredFile> pack = QUORATE_TRY(source.Pack(names));
@@ -201,7 +201,7 @@ Status StoreCopy::CopyFile(ObjectSource& source, const StoredFile& file, const s
   const std::string path = options_.to + "/" + name;
   QUORATE_TRY(MakeFolderOf(name));
   const std::unique_ptr<env::WritableFile> out = QUORATE_TRY(files_.NewFile(path));
-  TrailerCheck check(options_.format);
+  git::TrailerCheck check(options_.format);
   for (std::uint64_t at = 0; at < file.size;) {
     const std::string piece = QUORATE_TRY(source.Read(file.name, at));
     if (piece.empty()) {
@@ -228,8 +228,8 @@ Status StoreCopy::CopyFile(ObjectSource& source, const StoredFile& file, const s
 // Reading it checks the checksum of its compressed bytes.
 bool StoreCopy::IsIntactLoose(const std::string& name) const {
   constexpr std::uint64_t kSizeMax = 1 << 30;
-  const std::optional<ObjectId> id =
-      ObjectId::FromHex(options_.format, name.substr(0, 2) + name.substr(3));
+  const std::optional<git::ObjectId> id =
+      git::ObjectId::FromHex(options_.format, name.substr(0, 2) + name.substr(3));
   return id && internal::LooseObjects(options_.to, options_.format, files_)
                    .Find(*id, kSizeMax)
                    .has_value();
@@ -293,4 +293,4 @@ void StoreCopy::Report(std::uint64_t bytes) {
   }
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -26,11 +26,11 @@
 #include "objects/object_store.h"
 #include "objects/store_source.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 struct StoreCopyOptions {
   std::string to;  // Where the new store has its objects.
-  ObjectFormat format = ObjectFormat::kSha1;
+  git::ObjectFormat format = git::ObjectFormat::kSha1;
   // The older store, which is sound and outlives the copy. May be null.
   ObjectStore* old = nullptr;
   // Bytes of the files that are being copied.
@@ -78,4 +78,4 @@ class StoreCopy {
   std::uint64_t all_ = 0;
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -11,7 +11,7 @@
 #include "objects/store_source.h"
 #include "objects/testing/object_store_fixture.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 // Loses the connection at one call, and counts bytes.
@@ -93,8 +93,8 @@ class StoreCopyTest : public ObjectStoreFixture {
   void ExpectComplete() {
     const std::unique_ptr<ObjectStore> copy = OpenStore(NewRoot());
     EXPECT_TRUE(NamesIn(*copy) == NamesIn(*store_));
-    GitRepo repo(GetParam());
-    const GitOutcome outcome =
+    git::GitRepo repo(GetParam());
+    const git::GitOutcome outcome =
         repo.RunOver(copy->objects_directory(), {"fsck", "--strict", "--full", "--no-progress"});
     EXPECT_EQ(outcome.status, 0) << outcome.err << outcome.out;
   }
@@ -103,9 +103,9 @@ class StoreCopyTest : public ObjectStoreFixture {
 TEST_P(StoreCopyTest, AnOlderStoreGetsOnlyWhatItLacks) {
   Install(Large(200, 20'000));
   const std::unique_ptr<ObjectStore> old = CopyToOld();
-  std::vector<ObjectId> tips;
+  std::vector<git::ObjectId> tips;
   for (int i = 0; i < 20; ++i) {
-    const SmallPush push = Small("text " + std::to_string(i), tips);
+    const git::SmallPush push = Small("text " + std::to_string(i), tips);
     Install(push.pack);
     tips = {push.commit};
   }
@@ -156,7 +156,7 @@ TEST_P(StoreCopyTest, ABrokenConnectionCostsOnePiece) {
 TEST_P(StoreCopyTest, AnObjectThatTheSourceLacksIsNotKept) {
   Install(Large(200, 2'000));
   const std::unique_ptr<ObjectStore> old = CopyToOld();
-  const SmallPush strange = Small("only here");
+  const git::SmallPush strange = Small("only here");
   const auto receiver = old->NewReceiver();
   ASSERT_TRUE(receiver->Write(strange.pack));
   auto pack = receiver->Finish();
@@ -178,14 +178,14 @@ TEST_P(StoreCopyTest, RandomStoriesEndComplete) {
     SCOPED_TRACE("story " + std::to_string(story));
     Prng prng(static_cast<std::uint64_t>(story) + 1);
     const auto below = [&prng](std::uint64_t end) { return prng.Next() % end; };
-    std::vector<ObjectId> tips;
+    std::vector<git::ObjectId> tips;
     const auto push = [&](int count) {
       for (int i = 0; i < count; ++i) {
-        std::vector<ObjectId> parents;
+        std::vector<git::ObjectId> parents;
         if (!tips.empty() && below(4) != 0) {
           parents = {tips[below(tips.size())]};
         }
-        const SmallPush next = Small(std::to_string(prng.Next()), parents);
+        const git::SmallPush next = Small(std::to_string(prng.Next()), parents);
         Install(next.pack);
         tips.push_back(next.commit);
         if (below(10) == 0) {
@@ -223,4 +223,4 @@ TEST_P(StoreCopyTest, RandomStoriesEndComplete) {
 INSTANTIATE_TEST_SUITE_P(Formats, StoreCopyTest, kBothFormats, NameOfFormat);
 
 }  // namespace
-}  // namespace quorate::git
+}  // namespace quorate::objects

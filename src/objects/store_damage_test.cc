@@ -8,7 +8,7 @@
 #include "objects/store_source.h"
 #include "objects/testing/object_store_fixture.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 class StoreDamageTest : public ObjectStoreFixture {
@@ -41,7 +41,7 @@ class StoreDamageTest : public ObjectStoreFixture {
     bytes.back() ^= 1;
     ASSERT_TRUE(files_.WriteFile(path, bytes));
   }
-  void Drop(const ObjectId& id) {
+  void Drop(const git::ObjectId& id) {
     newest_ = newest_.Next();
     ASSERT_TRUE(store_->Drop(newest_, id.raw()) && store_->Flush());
   }
@@ -50,8 +50,8 @@ class StoreDamageTest : public ObjectStoreFixture {
         {.references = {second_.commit}, .as_of = newest_, .removal = std::move(removal)});
   }
 
-  const SmallPush first_ = Small("first");
-  const SmallPush second_ = Small("second", {first_.commit});
+  const git::SmallPush first_ = Small("first");
+  const git::SmallPush second_ = Small("second", {first_.commit});
   int reports_ = 0;
   int discards_ = 0;
 };
@@ -115,7 +115,7 @@ TEST_P(StoreDamageTest, ARepackKeepsAPackWhoseIndexIsDamaged) {
 }
 
 TEST_P(StoreDamageTest, TheCheckRefusesTheRemovalOfWhatIsReached) {
-  const SmallPush unreached = Small("unreached");
+  const git::SmallPush unreached = Small("unreached");
   Install(unreached.pack);
   const Removal removal{.objects = std::string(unreached.blob.raw())};
 
@@ -133,7 +133,7 @@ TEST_P(StoreDamageTest, TheCheckRefusesTheRemovalOfWhatIsReached) {
 
 TEST_P(StoreDamageTest, TheCheckRefusesTheRemovalOfAnLfsFileWithAPointer) {
   const Sha256Digest file = Sha256("art");
-  const SmallPush push = Small(
+  const git::SmallPush push = Small(
       "version https://git-lfs.github.com/spec/v1\noid sha256:" + file.ToHex() + "\nsize 3\n");
   Install(push.pack);
 
@@ -156,12 +156,12 @@ TEST_P(StoreDamageTest, TheCheckTellsALossFromALaterRemoval) {
 }
 
 TEST_P(StoreDamageTest, TheCheckFollowsATreeThatIsTooLargeForMemory) {
-  PackBuilder builder(GetParam());
-  std::vector<TreeItem> items;
+  git::PackBuilder builder(GetParam());
+  std::vector<git::TreeItem> items;
   for (int i = 100'000; i < 180'000; ++i) {
     items.push_back({"100644", std::string(200, 'n') + std::to_string(i), first_.blob});
   }
-  const ObjectId tree = builder.Tree(items);
+  const git::ObjectId tree = builder.Tree(items);
   Install(builder.Finish());
 
   EXPECT_TRUE(store_->CheckConnectivity({.references = {tree}}));
@@ -176,4 +176,4 @@ TEST_P(StoreDamageTest, TheCheckFollowsATreeThatIsTooLargeForMemory) {
 INSTANTIATE_TEST_SUITE_P(Formats, StoreDamageTest, kBothFormats, NameOfFormat);
 
 }  // namespace
-}  // namespace quorate::git
+}  // namespace quorate::objects

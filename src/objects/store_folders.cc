@@ -2,7 +2,7 @@
 
 #include <vector>
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 Result<std::vector<std::string>> ListIfFolder(env::FileSystem& files, const std::string& path) {
@@ -24,4 +24,4 @@ Status CheckFolders(env::FileSystem& files, const std::string& root) {
   return Ok();
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

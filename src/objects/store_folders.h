@@ -6,9 +6,9 @@
 #include "base/result.h"
 #include "env/file_system.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 // Lists the lasting folders of the store at `root`, and returns the first error. An absent folder is none. Blocks.
 Status CheckFolders(env::FileSystem& files, const std::string& root);
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

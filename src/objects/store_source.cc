@@ -7,7 +7,7 @@
 
 #include "objects/pack_selection.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 constexpr std::size_t kPieceBytes = 1 << 20;
@@ -77,7 +77,7 @@ StoreSource::~StoreSource() {
 Result<ObjectSource::Comparison> StoreSource::Compare(std::uint8_t first,
                                                       const GroupedNames& other) {
   const std::string own = QUORATE_TRY(names_.Read(first));
-  return Comparison{.objects = own.size() / RawSize(format_),
+  return Comparison{.objects = own.size() / git::RawSize(format_),
                     .names = QUORATE_TRY(NamesInOtherGroups(format_, own, other))};
 }
 
@@ -127,4 +127,4 @@ Result<std::string> StoreSource::Read(const std::string& name, std::uint64_t off
   return deps_.files.ReadRange(path, offset, kPieceBytes);
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

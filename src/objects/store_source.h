@@ -19,7 +19,7 @@
 #include "objects/object_names.h"
 #include "objects/object_store.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 // What StoreCopy asks of the other store. Every call can be repeated.
 //   kNotFound   the source is gone. Another one may go on
@@ -71,7 +71,7 @@ class StoreSource final : public ObjectSource {
               std::vector<StoredFile> files, Records records);
 
   const Deps deps_;
-  const ObjectFormat format_;
+  const git::ObjectFormat format_;
   const std::string objects_;
   const std::string scratch_;  // A folder for packs that were asked for.
   const std::stop_token cancelled_;
@@ -88,4 +88,4 @@ class StoreSource final : public ObjectSource {
       QUORATE_GUARDED_BY(mutex_);  // Of files in scratch_, by name.
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

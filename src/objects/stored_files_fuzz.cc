@@ -8,18 +8,18 @@
 #include "git/pack/commit_graph.h"
 #include "objects/internal/read/pack_view.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
-void ReadStoredPack(ObjectFormat format, std::string_view index_bytes, std::string_view pack) {
-  const std::optional<PackIndex> index = PackIndex::Parse(format, index_bytes);
+void ReadStoredPack(git::ObjectFormat format, std::string_view index_bytes, std::string_view pack) {
+  const std::optional<git::PackIndex> index = git::PackIndex::Parse(format, index_bytes);
   if (!index) {
     return;
   }
   ObjectCache cache(64 << 10);
   const PackView view(format, *index, pack, cache);
   for (std::uint32_t position = 0; position < view.names().count(); ++position) {
-    const ObjectId id = view.names().At(position);
+    const git::ObjectId id = view.names().At(position);
     const std::optional<std::uint32_t> found = view.names().Find(id);
     QUORATE_CHECK(!found || view.names().At(*found) == id);
     const Result<ObjectHead> head = view.HeadAt(position);
@@ -32,21 +32,22 @@ void ReadStoredPack(ObjectFormat format, std::string_view index_bytes, std::stri
 }
 
 // Any bytes of the file may be the name of a commit.
-void ReadStoredGraph(ObjectFormat format, std::string_view file) {
-  CommitGraph graph(format);
-  for (std::size_t at = graph.Add(file) ? 0 : file.size(); at + RawSize(format) <= file.size();
+void ReadStoredGraph(git::ObjectFormat format, std::string_view file) {
+  git::CommitGraph graph(format);
+  for (std::size_t at = graph.Add(file) ? 0 : file.size(); at + git::RawSize(format) <= file.size();
        ++at) {
-    const std::optional<CommitLinks> commit =
-        graph.Find(*ObjectId::FromRaw(format, file.substr(at, RawSize(format))));
+    const std::optional<git::CommitLinks> commit =
+        graph.Find(*git::ObjectId::FromRaw(format, file.substr(at, git::RawSize(format))));
     QUORATE_CHECK(!commit || commit->parents.size() <= file.size());
   }
 }
 
 }  // namespace
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal
 
 // NOLINTNEXTLINE(readability-identifier-naming)
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  namespace objects = quorate::objects;
   namespace git = quorate::git;
   if (size < 3) {
     return 0;
@@ -55,7 +56,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const git::ObjectFormat format =
       (data[0] & 1) != 0 ? git::ObjectFormat::kSha1 : git::ObjectFormat::kSha256;
   const std::string_view index = input.substr(3, std::size_t{data[1]} << 8 | data[2]);
-  git::internal::ReadStoredPack(format, index, input.substr(3 + index.size()));
-  git::internal::ReadStoredGraph(format, input.substr(1));
+  objects::internal::ReadStoredPack(format, index, input.substr(3 + index.size()));
+  objects::internal::ReadStoredGraph(format, input.substr(1));
   return 0;
 }

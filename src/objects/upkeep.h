@@ -12,7 +12,7 @@
 #include "base/ids.h"
 #include "git/object/object_id.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 enum class UpkeepNeed : std::uint8_t {
   kNone,
@@ -26,7 +26,7 @@ struct UpkeepRequest {
   // The same for a start of this node alone; 0: as above. What earlier entries have dropped may lose its bytes.
   Lsn durable_here{};
   // What the references point at. The bitmap and the commit-graph begin there.
-  std::vector<ObjectId> tips{};
+  std::vector<git::ObjectId> tips{};
   // Objects that were dropped leave packs that other stores share, too.
   bool unshares = false;
   // Joins all packs into one, however large they are.
@@ -56,4 +56,4 @@ struct StoreFigures {
   std::uint64_t joinable = 0;       // Packs that the next upkeep joins.
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

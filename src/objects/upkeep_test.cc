@@ -9,7 +9,7 @@
 
 #include "objects/testing/object_store_fixture.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 class UpkeepTest : public ObjectStoreFixture {
@@ -17,7 +17,7 @@ class UpkeepTest : public ObjectStoreFixture {
   // Pushes `count` commits in a row, and writes a pack after every tenth.
   void Push(int count) {
     for (int i = 0; i < count; ++i) {
-      const SmallPush push = Small("text " + std::to_string(pushed_++), tips_);
+      const git::SmallPush push = Small("text " + std::to_string(pushed_++), tips_);
       Install(push.pack);
       tips_ = {push.commit};
       if (pushed_ % 10 == 0) {
@@ -34,9 +34,9 @@ class UpkeepTest : public ObjectStoreFixture {
 
   // The graph is sound, and has at least so many commits.
   void ExpectGraphOf(std::uint64_t commits) {
-    GitRepo repo(GetParam());
+    git::GitRepo repo(GetParam());
     const std::string directory = store_->objects_directory();
-    const GitOutcome verified = repo.RunOver(directory, {"commit-graph", "verify"});
+    const git::GitOutcome verified = repo.RunOver(directory, {"commit-graph", "verify"});
     EXPECT_EQ(verified.status, 0) << verified.err;
     std::uint64_t found = 0;
     for (const std::string& name : Files()) {
@@ -60,7 +60,7 @@ class UpkeepTest : public ObjectStoreFixture {
 
   int pushed_ = 0;
   bool durable_ = true;
-  std::vector<ObjectId> tips_;
+  std::vector<git::ObjectId> tips_;
 };
 
 TEST_P(UpkeepTest, ManyPacksBecomeOneWithAnIndex) {
@@ -99,7 +99,7 @@ TEST_P(UpkeepTest, PacksThatWaitForAReaderAreNotJoinedAgain) {
 }
 
 TEST_P(UpkeepTest, APackThatComesAgainBeforeItsOldFilesAreRemovedStays) {
-  ObjectId large;
+  git::ObjectId large;
   const std::string pack = Large(3, 100000, &large);
   Install(pack);
   Push(10);
@@ -121,7 +121,7 @@ TEST_P(UpkeepTest, APackThatComesAgainBeforeItsOldFilesAreRemovedStays) {
 }
 
 TEST_P(UpkeepTest, APackThatComesAgainWhileItIsJoinedStays) {
-  ObjectId large;
+  git::ObjectId large;
   const std::string pack = Large(3, 100000, &large);
   Install(pack);
   Push(10);
@@ -145,8 +145,8 @@ TEST_P(UpkeepTest, APackThatComesAgainWhileItIsJoinedStays) {
 }
 
 TEST_P(UpkeepTest, ObjectsInTwoPacksAreNoReasonToGoOn) {
-  ObjectId some;
-  ObjectId all;
+  git::ObjectId some;
+  git::ObjectId all;
   Install(Large(700, 10, &some));
   Install(Large(1500, 10, &all));
   tips_ = {some, all};
@@ -184,7 +184,7 @@ TEST_P(UpkeepTest, FilesGoWhenTheLastProcessThatMayReadThemHasEnded) {
 }
 
 TEST_P(UpkeepTest, APackThatTheLogMayInstallAgainStays) {
-  ObjectId large;
+  git::ObjectId large;
   Install(Large(3, 100000, &large));
   tips_ = {large};
   Push(20);
@@ -204,14 +204,14 @@ TEST_P(UpkeepTest, ARunThatRemovesDroppedObjectsNeedsNoBitmap) {
   options_.indexed_objects_min = 1;
   Reopen();
   Push(20);
-  const SmallPush gone = Small("gone");
+  const git::SmallPush gone = Small("gone");
   Install(gone.pack);
   KeepUp();
   newest_ = newest_.Next();
   ASSERT_TRUE(store_->Drop(newest_, gone.commit.raw()));
   Push(1);
-  PackBuilder middle(GetParam());
-  std::vector<TreeItem> items;
+  git::PackBuilder middle(GetParam());
+  std::vector<git::TreeItem> items;
   for (int i = 100; i < 220; ++i) {
     items.push_back({"100644", std::to_string(i), middle.Blob(std::to_string(i))});
   }
@@ -233,7 +233,7 @@ TEST_P(UpkeepTest, ARunThatRemovesDroppedObjectsNeedsNoBitmap) {
 TEST_P(UpkeepTest, LooseObjectsOfEarlierReleasesMoveIntoAPack) {
   Push(3);
   ASSERT_TRUE(store_->Flush());
-  GitRepo repo(GetParam());
+  git::GitRepo repo(GetParam());
   const std::string objects = store_->objects_directory();
   for (int i = 0; i < 5; ++i) {
     const std::string text = "loose " + std::to_string(i);
@@ -245,14 +245,14 @@ TEST_P(UpkeepTest, LooseObjectsOfEarlierReleasesMoveIntoAPack) {
   EXPECT_EQ(KeepUp().loose_packed, 5U);
 
   EXPECT_EQ(store_->Measure().value().loose_objects, 0U);
-  EXPECT_TRUE(Has(HashObject(GetParam(), ObjectType::kBlob, "loose 3").value()));
+  EXPECT_TRUE(Has(git::HashObject(GetParam(), git::ObjectType::kBlob, "loose 3").value()));
 }
 
 TEST_P(UpkeepTest, ADamagedLooseObjectStaysAndStopsNothing) {
   Push(20);
   const std::string directory = store_->objects_directory() + "/ab";
   ASSERT_TRUE(files_.CreateDirectories(directory));
-  const std::string name(HexSize(GetParam()) - 2, 'c');
+  const std::string name(git::HexSize(GetParam()) - 2, 'c');
   ASSERT_TRUE(files_.WriteFile(directory + "/" + name, "torn"));
 
   KeepUp();
@@ -274,7 +274,7 @@ TEST_P(UpkeepTest, ALaterRunJoinsWhatCameSince) {
 
 TEST_P(UpkeepTest, PushesDuringARunKeepTheirPacks) {
   Push(30);
-  const std::vector<ObjectId> before = tips_;
+  const std::vector<git::ObjectId> before = tips_;
   const Result<UpkeepReport> report =
       store_->KeepUp({.durable = newest_,
                       .tips = tips_,
@@ -305,12 +305,12 @@ TEST_P(UpkeepTest, ACommitGraphCoversThePushedCommits) {
 TEST_P(UpkeepTest, ACommitGraphOfGitIsExtended) {
   Push(10);
   const ObjectStore::GitHold hold = store_->PrepareForGit().value();
-  GitRepo repo(GetParam());
+  git::GitRepo repo(GetParam());
   // A single file first, then a chain.
   for (const std::vector<std::string>& more : {std::vector<std::string>(), {"--split"}}) {
     std::vector<std::string> arguments = {"commit-graph", "write", "--stdin-commits"};
     arguments.insert(arguments.end(), more.begin(), more.end());
-    const GitOutcome written =
+    const git::GitOutcome written =
         repo.RunOver(store_->objects_directory(), arguments, tips_.front().ToHex() + "\n");
     ASSERT_EQ(written.status, 0) << written.err;
   }
@@ -335,4 +335,4 @@ TEST_P(UpkeepTest, ACancelledRunDoesNoHarm) {
 INSTANTIATE_TEST_SUITE_P(Formats, UpkeepTest, kBothFormats, NameOfFormat);
 
 }  // namespace
-}  // namespace quorate::git
+}  // namespace quorate::objects

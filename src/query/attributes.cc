@@ -81,11 +81,11 @@ std::vector<Line> SplitLines(std::string_view text) {
   return lines;
 }
 
-Result<git::SharedObject> ReadAttributesFile(Repo& repo, const std::optional<Entry>& entry) {
+Result<objects::SharedObject> ReadAttributesFile(Repo& repo, const std::optional<Entry>& entry) {
   constexpr std::uint64_t kBytesMax = 1 << 20;
   if (!entry || (entry->mode & git::kTypeMask) != git::kRegularMode ||
       QUORATE_TRY(repo.ReadInfo(entry->id)).size > kBytesMax) {
-    return git::SharedObject();
+    return objects::SharedObject();
   }
   return repo.Read(entry->id, ObjectType::kBlob);
 }
@@ -128,7 +128,7 @@ Result<std::string> JoinFiles(Repo& repo, const ObjectId& tree) {
     if (entry.name() == kFileName) {
       const std::string folder = entry.path.substr(
           0, std::max(entry.path.size(), kFileName.size() + 1) - kFileName.size() - 1);
-      const git::SharedObject file = QUORATE_TRY(ReadAttributesFile(repo, entry));
+      const objects::SharedObject file = QUORATE_TRY(ReadAttributesFile(repo, entry));
       for (const Line& line : SplitLines(file.content)) {
         by_folder[folder] +=
             folder.empty() || !line.pattern.starts_with(kMacro) ? Lifted(folder, line) : "";
@@ -194,7 +194,7 @@ Result<const std::vector<Attributes::Rule>*> Attributes::RulesIn(std::string_vie
   }
   const std::optional<Entry> entry =
       QUORATE_TRY(FindEntry(repo_, tree_, JoinPath(folder, kFileName)));
-  const git::SharedObject file = QUORATE_TRY(ReadAttributesFile(repo_, entry));
+  const objects::SharedObject file = QUORATE_TRY(ReadAttributesFile(repo_, entry));
   if (folder.empty()) {
     macros_["binary"] = ParseSettings("-diff -merge -text");
   }

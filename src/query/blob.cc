@@ -21,7 +21,7 @@ Status StreamBlob(Repo& repo, const ObjectId& id, std::uint64_t size, std::uint6
     return Ok();
   }
   if (size <= kInProcessBytesMax) {
-    const git::SharedObject blob = QUORATE_TRY(repo.Read(id, ObjectType::kBlob));
+    const objects::SharedObject blob = QUORATE_TRY(repo.Read(id, ObjectType::kBlob));
     return sink(blob.content.substr(0, bytes));
   }
   const GitCommand command{

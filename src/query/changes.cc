@@ -204,8 +204,8 @@ Result<std::optional<EntryPair>> TakeDifference(git::ObjectFormat format, std::s
 Status ForEachChange(Repo& repo, const ObjectId& before, const ObjectId& after,
                      const std::vector<std::string>& paths, const Visit<Change>& visit) {
   struct Level {
-    git::SharedObject before;
-    git::SharedObject after;
+    objects::SharedObject before;
+    objects::SharedObject after;
     std::size_t prefix_size;
     std::size_t open_bytes;
   };

@@ -84,8 +84,8 @@ class LastCommitWalk {
 
   Status MarkChanged(const ObjectId& before, const ObjectId& after) {
     comparisons_ += 1;
-    git::SharedObject a = QUORATE_TRY(repo_.Read(before, ObjectType::kTree));
-    git::SharedObject b = QUORATE_TRY(repo_.Read(after, ObjectType::kTree));
+    objects::SharedObject a = QUORATE_TRY(repo_.Read(before, ObjectType::kTree));
+    objects::SharedObject b = QUORATE_TRY(repo_.Read(after, ObjectType::kTree));
     while (const std::optional<EntryPair> pair =
                QUORATE_TRY(TakeDifference(repo_.format(), a.content, b.content))) {
       if (const auto found = numbers_.find(pair->name); found != numbers_.end()) {

@@ -95,7 +95,7 @@ Result<std::shared_ptr<const Mailmap>> Mailmap::Of(Repo& repo) {
   std::shared_ptr<const Mailmap> mailmap = empty;
   std::size_t bytes = 0;
   if (const std::optional<ObjectId> blob = QUORATE_TRY(FindMailmapBlob(repo, *head))) {
-    const git::SharedObject text = QUORATE_TRY(repo.Read(*blob, ObjectType::kBlob));
+    const objects::SharedObject text = QUORATE_TRY(repo.Read(*blob, ObjectType::kBlob));
     const auto known = cache.Find(*blob);
     mailmap = known ? *known : std::make_shared<const Mailmap>(text.content, blob);
     bytes = text.content.size();

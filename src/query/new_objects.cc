@@ -107,7 +107,7 @@ Status AddLinks(Repo& repo, const ObjectId& id, ObjectType type, std::vector<Obj
     links.insert(links.end(), commit.parents.begin(), commit.parents.end());
     links.push_back(commit.tree);
   } else if (type == ObjectType::kTree) {
-    const git::SharedObject tree = QUORATE_TRY(repo.Read(id, type));
+    const objects::SharedObject tree = QUORATE_TRY(repo.Read(id, type));
     for (std::string_view rest = tree.content; !rest.empty();) {
       if (const git::TreeEntry entry = QUORATE_TRY(git::TakeTreeEntry(repo.format(), rest));
           entry.type()) {

@@ -27,7 +27,7 @@ SignatureKind KindOfSignature(std::string_view signature);
 // The views point into `object`.
 struct CommitText {
   ObjectId id;
-  git::SharedObject object;
+  objects::SharedObject object;
   std::string_view tree{};  // In hexadecimal.
   std::vector<std::string_view> parents{};
   std::optional<Person> author{};
@@ -40,7 +40,7 @@ struct CommitText {
 Result<CommitText> ReadCommit(Repo& repo, const ObjectId& id, const Mailmap* mailmap);
 
 struct TagText {
-  git::SharedObject object;
+  objects::SharedObject object;
   std::optional<Person> tagger{};
   std::string_view message{};  // With the signature.
 };

@@ -20,15 +20,15 @@ namespace quorate::query {
 namespace {
 
 struct Side {
-  git::SharedObject blob{};
+  objects::SharedObject blob{};
   bool binary = false;
   std::string driver{};
 };
 
 Result<Side> LoadSide(Repo& repo, Attributes& attributes, const FileVersion& version) {
   if (version.mode == git::kSubmoduleMode) {
-    return Side{.blob = git::SharedObject::Of(ObjectType::kBlob,
-                                              "Subproject commit " + version.id.ToHex() + "\n")};
+    return Side{.blob = objects::SharedObject::Of(
+                    ObjectType::kBlob, "Subproject commit " + version.id.ToHex() + "\n")};
   }
   const bool is_file = version.mode == 0 || (version.mode & git::kTypeMask) == git::kRegularMode;
   const Attribute diff = is_file ? QUORATE_TRY(attributes.Find(version.path, "diff")) : Attribute();

@@ -89,12 +89,12 @@ Result<ObjectInfo> Repo::ReadInfo(const ObjectId& id) {
   return info ? Result<ObjectInfo>(*info) : Missing(id);
 }
 
-Result<git::SharedObject> Repo::Read(const ObjectId& id, ObjectType type) {
+Result<objects::SharedObject> Repo::Read(const ObjectId& id, ObjectType type) {
   if (type == ObjectType::kTree && id == empty_tree()) {
-    return git::SharedObject{.type = type};
+    return objects::SharedObject{.type = type};
   }
   QUORATE_TRY(Step());
-  std::optional<git::SharedObject> object = QUORATE_TRY(objects_.Find(id, kObjectBytesMax));
+  std::optional<objects::SharedObject> object = QUORATE_TRY(objects_.Find(id, kObjectBytesMax));
   if (!object || object->type != type) {
     return Missing(id);
   }
@@ -106,14 +106,14 @@ Result<git::CommitLinks> Repo::ReadLinks(const ObjectId& commit) {
     QUORATE_TRY(Step());
     return *std::move(links);
   }
-  const git::SharedObject object = QUORATE_TRY(Read(commit, ObjectType::kCommit));
+  const objects::SharedObject object = QUORATE_TRY(Read(commit, ObjectType::kCommit));
   git::ParsedCommit parsed = QUORATE_TRY(git::ParseCommit(format_, object.content));
   const std::uint64_t date = parsed.Date();
   return git::CommitLinks{.tree = parsed.tree, .parents = std::move(parsed.parents), .date = date};
 }
 
 Result<ObjectId> Repo::TargetOf(const ObjectId& tag) {
-  const git::SharedObject object = QUORATE_TRY(Read(tag, ObjectType::kTag));
+  const objects::SharedObject object = QUORATE_TRY(Read(tag, ObjectType::kTag));
   return QUORATE_TRY(git::ParseTag(format_, object.content)).target;
 }
 

@@ -92,9 +92,9 @@ class Mailmap;
 
 // What the queries of a node share. Keys are object ids, so nothing becomes stale. Safe from any thread.
 struct Caches {
-  git::LruMap<ObjectId, std::shared_ptr<const Mailmap>> mailmaps{8
-                                                                 << 20};  // By commit, and by blob.
-  git::LruMap<ObjectId, std::shared_ptr<const std::string>> attributes{8 << 20};  // By tree.
+  objects::LruMap<ObjectId, std::shared_ptr<const Mailmap>> mailmaps{
+      8 << 20};  // By commit, and by blob.
+  objects::LruMap<ObjectId, std::shared_ptr<const std::string>> attributes{8 << 20};  // By tree.
 };
 
 struct ObjectInfo {
@@ -109,11 +109,11 @@ class Repo {
   static constexpr std::uint64_t kObjectBytesMax = 64 << 20;
 
   // All references outlive it.
-  Repo(git::ObjectFormat format, git::QuerySource& objects, Host& host, Caches& caches)
+  Repo(git::ObjectFormat format, objects::QuerySource& objects, Host& host, Caches& caches)
       : format_(format), objects_(objects), host_(host), caches_(caches) {}
 
   git::ObjectFormat format() const { return format_; }
-  git::QuerySource& objects() { return objects_; }
+  objects::QuerySource& objects() { return objects_; }
   Host& host() { return host_; }
   Caches& caches() { return caches_; }
   ObjectId zero() const { return ObjectId::Zero(format_); }
@@ -123,7 +123,7 @@ class Repo {
   Result<std::optional<ObjectInfo>> FindInfo(const ObjectId& id);
   // For objects that must exist, because another one refers to them. kResourceExhausted: it is too large.
   Result<ObjectInfo> ReadInfo(const ObjectId& id);
-  Result<git::SharedObject> Read(const ObjectId& id, ObjectType type);
+  Result<objects::SharedObject> Read(const ObjectId& id, ObjectType type);
   Result<git::CommitLinks> ReadLinks(const ObjectId& commit);
   Result<ObjectId> TargetOf(const ObjectId& tag);
 
@@ -142,7 +142,7 @@ class Repo {
   static constexpr std::uint32_t kStepsPerPace = 64;
 
   const git::ObjectFormat format_;
-  git::QuerySource& objects_;
+  objects::QuerySource& objects_;
   Host& host_;
   Caches& caches_;
   std::uint32_t steps_ = 0;

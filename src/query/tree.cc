@@ -76,7 +76,7 @@ Result<std::optional<Entry>> FindEntry(Repo& repo, const ObjectId& tree, std::st
     if (!found.is_folder()) {
       return std::optional<Entry>();
     }
-    const git::SharedObject folder = QUORATE_TRY(repo.Read(found.id, ObjectType::kTree));
+    const objects::SharedObject folder = QUORATE_TRY(repo.Read(found.id, ObjectType::kTree));
     git::TreeEntry entry;
     for (std::string_view entries = folder.content; entry.name.empty() || entry.name != name;) {
       if (entries.empty()) {
@@ -112,7 +112,7 @@ Status CheckOpenTrees(std::size_t count, std::size_t bytes) {
 Status WalkTree(Repo& repo, const ObjectId& tree, std::string_view folder,
                 const std::function<Result<bool>(const Entry&)>& visit) {
   struct Level {
-    git::SharedObject rest;
+    objects::SharedObject rest;
     std::size_t prefix_size;
     std::size_t open_bytes;
   };
@@ -132,7 +132,7 @@ Status WalkTree(Repo& repo, const ObjectId& tree, std::string_view folder,
     entry.mode = next.mode;
     entry.id = next.id;
     if (QUORATE_TRY(visit(entry)) && entry.is_folder()) {
-      git::SharedObject inner = QUORATE_TRY(repo.Read(entry.id, ObjectType::kTree));
+      objects::SharedObject inner = QUORATE_TRY(repo.Read(entry.id, ObjectType::kTree));
       const std::size_t open_bytes = level.open_bytes + inner.content.size() + next.name.size();
       QUORATE_TRY(CheckOpenTrees(levels.size(), open_bytes));
       entry.path += '/';

@@ -66,7 +66,7 @@ Result<TreeEditor::Folder*> TreeEditor::Load(std::string_view path, const Object
     return &known->second;
   }
   Folder folder;
-  const git::SharedObject object = QUORATE_TRY(repo_.Read(tree, ObjectType::kTree));
+  const objects::SharedObject object = QUORATE_TRY(repo_.Read(tree, ObjectType::kTree));
   for (std::string_view rest = object.content; !rest.empty();) {
     const git::TreeEntry entry = QUORATE_TRY(git::TakeTreeEntry(repo_.format(), rest));
     folder.items.emplace_hint(folder.items.end(), entry.name,

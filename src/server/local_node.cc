@@ -32,7 +32,7 @@ cluster::NodeOptions NodeOptionsOf(const Config& config) {
   options.objects.object_bytes_max = static_cast<std::uint64_t>(config.object_bytes);
   options.objects.fsck = config.fsck;
   options.objects.cache =
-      std::make_shared<git::ObjectCache>(static_cast<std::size_t>(config.object_cache_bytes));
+      std::make_shared<objects::ObjectCache>(static_cast<std::size_t>(config.object_cache_bytes));
   options.prune_grace = std::chrono::days(config.prune_days);
   options.free_bytes_min = static_cast<std::uint64_t>(config.free_disk_bytes);
   options.free_files_min = static_cast<std::uint64_t>(config.free_disk_files);

@@ -39,11 +39,11 @@ class OverlaidRepository final : public cluster::Repository {
   RepositoryId id() const override { return inner_->id(); }
   git::ObjectFormat format() const override { return inner_->format(); }
   txn::TransactionManager& transactions() override { return inner_->transactions(); }
-  git::ObjectStore& objects() override { return inner_->objects(); }
+  objects::ObjectStore& objects() override { return inner_->objects(); }
   Result<cluster::StorageDescription> DescribeStorage() override {
     return inner_->DescribeStorage();
   }
-  Result<git::UpkeepReport> Repack(cluster::UpkeepOptions options) override {
+  Result<objects::UpkeepReport> Repack(cluster::UpkeepOptions options) override {
     return inner_->Repack(std::move(options));
   }
   Result<cluster::PruneReport> Prune(cluster::PruneOptions options) override {

@@ -169,9 +169,9 @@ class FuzzedPush {
       arguments.haves.push_back(*have);
     }
     int reads = 0;
-    const auto answer = git::FetchAnswer::Plan(format_, arguments,
-                                               std::make_unique<git::MemorySource>(objects_, reads),
-                                               [](const git::VisitTag&) { return Ok(); }, {});
+    const auto answer = objects::FetchAnswer::Plan(
+        format_, arguments, std::make_unique<objects::MemorySource>(objects_, reads),
+        [](const objects::VisitTag&) { return Ok(); }, {});
     // Both errors leave the answer to `git upload-pack`.
     QUORATE_CHECK(answer || answer.error().code() == Code::kInvalidArgument ||
                   answer.error().code() == Code::kResourceExhausted);

@@ -14,8 +14,8 @@
 namespace quorate::txn {
 
 Status CommitLfsFiles(TransactionManager& transactions, RepositoryId repository,
-                      std::vector<std::unique_ptr<git::QuarantinedPack>> files, std::string actor,
-                      std::int64_t now_unix_micros) {
+                      std::vector<std::unique_ptr<objects::QuarantinedPack>> files,
+                      std::string actor, std::int64_t now_unix_micros) {
   // A replica that lags may still have the record of a file that was removed.
   QUORATE_TRY(AwaitSnapshot(transactions));
   TransactionOptions options;
@@ -23,7 +23,7 @@ Status CommitLfsFiles(TransactionManager& transactions, RepositoryId repository,
   Transaction transaction = QUORATE_TRY(transactions.Begin(std::move(options)));
   std::vector<Sha256Digest> ids;
   ids.reserve(files.size());
-  for (std::unique_ptr<git::QuarantinedPack>& file : files) {
+  for (std::unique_ptr<objects::QuarantinedPack>& file : files) {
     ids.push_back(file->record().digest);
     QUORATE_TRY(StageLfsFile(transaction, repository, std::move(file), now_unix_micros));
   }

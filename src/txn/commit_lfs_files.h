@@ -13,12 +13,12 @@
 
 namespace quorate::txn {
 
-// Commits the files (git::LfsReceiver::Finish()) as one transaction. After Ok() a majority has each on disk, also if
+// Commits the files (objects::LfsReceiver::Finish()) as one transaction. After Ok() a majority has each on disk, also if
 // another transaction was first. REQUIRES: the cluster version allows LFS files.
 //   kUnavailable      nothing was done; send the files again
 //   kOutcomeUnknown   as TransactionManager::Commit()
 Status CommitLfsFiles(TransactionManager& transactions, RepositoryId repository,
-                      std::vector<std::unique_ptr<git::QuarantinedPack>> files, std::string actor,
-                      std::int64_t now_unix_micros);
+                      std::vector<std::unique_ptr<objects::QuarantinedPack>> files,
+                      std::string actor, std::int64_t now_unix_micros);
 
 }  // namespace quorate::txn

@@ -28,7 +28,7 @@ struct Describer {
     return fmt::format("HEAD {} -> {}", Describe(change.before), Describe(change.after));
   }
   std::string operator()(const internal::PackAdd& change) const {
-    if (change.pack.kind == git::PackKind::kLfsFile) {
+    if (change.pack.kind == objects::PackKind::kLfsFile) {
       return fmt::format("LFS file {} ({} bytes)", change.pack.digest.ToHex(), change.pack.size);
     }
     return fmt::format("pack {} ({} objects, {} bytes, {})",

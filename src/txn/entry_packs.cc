@@ -47,9 +47,10 @@ void ForEachMessage(std::string_view bytes, int number, const Visit& visit) {
 template <class Visit>
 void ForEachSidePack(std::string_view data, const Visit& visit) {
   ForEachMessage(data, proto::LogEntry::kOperationsFieldNumber, [&](std::string_view operation) {
-    for (const git::PackKind kind : {git::PackKind::kObjects, git::PackKind::kLfsFile}) {
-      const int field = kind == git::PackKind::kObjects ? proto::Operation::kPackFieldNumber
-                                                        : proto::Operation::kLfsFileFieldNumber;
+    for (const objects::PackKind kind :
+         {objects::PackKind::kObjects, objects::PackKind::kLfsFile}) {
+      const int field = kind == objects::PackKind::kObjects ? proto::Operation::kPackFieldNumber
+                                                            : proto::Operation::kLfsFileFieldNumber;
       ForEachMessage(operation, field, [&](std::string_view bytes) {
         bool contained = false;
         ForEachMessage(bytes, proto::PackAdd::kInlineFieldNumber,
@@ -65,9 +66,9 @@ void ForEachSidePack(std::string_view data, const Visit& visit) {
 
 }  // namespace
 
-std::vector<git::NamedPack> SidePacksOfEntry(Lsn lsn, std::string_view data) {
-  std::vector<git::NamedPack> packs;
-  ForEachSidePack(data, [&](const proto::PackAdd& pack, git::PackKind kind) {
+std::vector<objects::NamedPack> SidePacksOfEntry(Lsn lsn, std::string_view data) {
+  std::vector<objects::NamedPack> packs;
+  ForEachSidePack(data, [&](const proto::PackAdd& pack, objects::PackKind kind) {
     Sha256Digest digest;
     if (pack.sha256().size() == digest.bytes.size()) {
       std::ranges::copy(pack.sha256(), digest.bytes.begin());
@@ -79,8 +80,8 @@ std::vector<git::NamedPack> SidePacksOfEntry(Lsn lsn, std::string_view data) {
 
 std::uint64_t SideBytesOfEntry(std::string_view data) {
   std::uint64_t bytes = 0;
-  ForEachSidePack(data,
-                  [&bytes](const proto::PackAdd& pack, git::PackKind) { bytes += pack.size(); });
+  ForEachSidePack(
+      data, [&bytes](const proto::PackAdd& pack, objects::PackKind) { bytes += pack.size(); });
   return bytes;
 }
 

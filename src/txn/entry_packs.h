@@ -14,7 +14,7 @@ namespace quorate::txn {
 
 // `data` is that of a log entry. Costs little: packs that the entry contains are skipped. Empty if
 // the bytes are damaged, which apply finds out.
-std::vector<git::NamedPack> SidePacksOfEntry(Lsn lsn, std::string_view data);
+std::vector<objects::NamedPack> SidePacksOfEntry(Lsn lsn, std::string_view data);
 // The size of these packs together.
 std::uint64_t SideBytesOfEntry(std::string_view data);
 

@@ -20,7 +20,7 @@ TEST(EntryPacksTest, NamesThePacksThatTheEntryLacks) {
       .pack = {.digest = Sha256("large"), .size = 1 << 30, .objects = 1, .inline_bytes = {}}});
   const std::string data = internal::EncodeRecord(record);
   EXPECT_EQ(SidePacksOfEntry(Lsn{7}, data),
-            (std::vector<git::NamedPack>{{.digest = Sha256("large"), .entry = Lsn{7}}}));
+            (std::vector<objects::NamedPack>{{.digest = Sha256("large"), .entry = Lsn{7}}}));
   EXPECT_TRUE(SidePacksOfEntry(Lsn{7}, "").empty());
   for (std::size_t size = 0; size < data.size(); ++size) {
     SidePacksOfEntry(Lsn{7}, data.substr(0, size));  // Reads nothing beyond.

@@ -60,7 +60,8 @@ Status ForEachLfsFile(const Snapshot& snapshot,
 }
 
 Status StageLfsFile(Transaction& transaction, RepositoryId repository,
-                    std::unique_ptr<git::QuarantinedPack> file, std::int64_t added_unix_micros) {
+                    std::unique_ptr<objects::QuarantinedPack> file,
+                    std::int64_t added_unix_micros) {
   std::string key = LfsFileKey(file->record().digest);
   if (QUORATE_TRY(transaction.FindKey(key))) {
     return Ok();

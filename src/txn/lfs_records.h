@@ -39,10 +39,10 @@ Result<std::optional<LfsFile>> FindLfsFile(const Snapshot& snapshot, const Sha25
 // In the order of the ids, until `visit` fails.
 Status ForEachLfsFile(const Snapshot& snapshot, const std::function<Status(const LfsFile&)>& visit);
 
-// Stages the bytes (git::LfsReceiver::Finish()) and the record. Changes nothing if the snapshot has the file. The
+// Stages the bytes (objects::LfsReceiver::Finish()) and the record. Changes nothing if the snapshot has the file. The
 // transaction conflicts if another one adds or removes the same file meanwhile.
 Status StageLfsFile(Transaction& transaction, RepositoryId repository,
-                    std::unique_ptr<git::QuarantinedPack> file, std::int64_t added_unix_micros);
+                    std::unique_ptr<objects::QuarantinedPack> file, std::int64_t added_unix_micros);
 // The transaction conflicts in the same way.
 Status StageLfsRemoval(Transaction& transaction, const Sha256Digest& id);
 

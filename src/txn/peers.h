@@ -26,7 +26,7 @@ class Peers {
 
   // Copies packs that are stored beside the log, and that this node has, to the other members. Ok
   // once a majority has them on disk, and the others, too, unless they are slow.
-  virtual void Share(std::vector<git::PackRecord> packs, Callback<Status> done) = 0;
+  virtual void Share(std::vector<objects::PackRecord> packs, Callback<Status> done) = 0;
 };
 
 }  // namespace quorate::txn

@@ -201,7 +201,7 @@ Status Transaction::VerifyRef(RepositoryId id, std::string name, std::optional<R
   return Ok();
 }
 
-Status Transaction::StagePack(RepositoryId id, std::unique_ptr<git::QuarantinedPack> pack) {
+Status Transaction::StagePack(RepositoryId id, std::unique_ptr<objects::QuarantinedPack> pack) {
   QUORATE_CHECK(pack != nullptr);
   internal::UnloggedPack unlogged(std::move(pack));
   QUORATE_TRY(CheckOpen(LifeCycleError::Call::kStage));

@@ -118,7 +118,7 @@ class Transaction {
   // The pack's objects become readable with the transaction. There may be several, for the same or
   // different repositories. A side-stored pack was Persist()ed; it is discarded when it cannot be
   // staged, and when the transaction ends before it has an entry.
-  Status StagePack(RepositoryId repository, std::unique_ptr<git::QuarantinedPack> pack);
+  Status StagePack(RepositoryId repository, std::unique_ptr<objects::QuarantinedPack> pack);
   Status StageRepositoryCreate(RepositoryId repository, git::ObjectFormat format,
                                std::string default_branch);
   Status StageRepositoryDelete(RepositoryId repository);
@@ -160,10 +160,10 @@ class Transaction {
   Status StageConsumerAck(RepositoryId repository, std::string name, Lsn lsn);
   Status StageConsumerRemove(RepositoryId repository, std::string name);
 
-  // Removes objects (git::DropPlan): raw names, in order. REQUIRES: this replica leads when the transaction is
+  // Removes objects (objects::DropPlan): raw names, in order. REQUIRES: this replica leads when the transaction is
   // committed; otherwise that fails with kNotLeader.
   Status StageObjectDrop(RepositoryId repository, std::string names);
-  // Every replica has got the objects of another partition, which were there at `lsn` (git::ObjectStore::ShareWith());
+  // Every replica has got the objects of another partition, which were there at `lsn` (objects::ObjectStore::ShareWith());
   // one that has not is damaged. REQUIRES as above.
   Status StageObjectOrigin(RepositoryId repository, PartitionId partition, Lsn lsn);
   // Under kSerializable: the transaction aborts if any object is removed between the snapshot and its commit.

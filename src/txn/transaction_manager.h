@@ -83,10 +83,10 @@ struct TransactionManagerDeps {
   env::Strand& storage;  // Apply runs here; may block.
   log::LogManager& log;
   kv::Store& store;
-  kv::GroupWriter& states;              // Of `store`; shared with the other partitions.
-  git::PackInstaller* packs = nullptr;  // Null for a partition without objects (meta).
-  env::FileSystem* files = nullptr;     // Null with `packs`.
-  std::string root;                     // Where the objects are; what SyncObjects() syncs.
+  kv::GroupWriter& states;                  // Of `store`; shared with the other partitions.
+  objects::PackInstaller* packs = nullptr;  // Null for a partition without objects (meta).
+  env::FileSystem* files = nullptr;         // Null with `packs`.
+  std::string root;                         // Where the objects are; what SyncObjects() syncs.
   const env::Clock& clock;
   env::Random& random;
   env::Logger& logger;
@@ -95,9 +95,9 @@ struct TransactionManagerDeps {
   // This process installed the objects of entries up to here when the partition was open before.
   // They are in place, but perhaps not durable.
   Lsn objects_installed{};
-  // Removes all staged packs except these: git::ObjectStore::DropStagedExcept(). Open() calls it
+  // Removes all staged packs except these: objects::ObjectStore::DropStagedExcept(). Open() calls it
   // once. May be empty.
-  std::function<Status(const std::vector<git::NamedPack>& named)> drop_staged_except = {};
+  std::function<Status(const std::vector<objects::NamedPack>& named)> drop_staged_except = {};
   // Receives the committed changes of user keys, in order, some of them twice after an error. Runs on
   // `storage`, shortly before snapshots have the changes. May be empty.
   KeyObserver on_keys = {};
@@ -204,7 +204,7 @@ class TransactionManager final : private log::StateMachine,
   // must be in place before.
   void CommitForwarded(std::string transaction, Callback<std::string> done);
   // kInvalidArgument: the bytes are not a transaction.
-  static Result<std::vector<git::PackRecord>> SidePacksOf(std::string_view transaction);
+  static Result<std::vector<objects::PackRecord>> SidePacksOf(std::string_view transaction);
   // Any thread. Gives transactions that wait for a leader another try. To be called some times a
   // second while the group has other members.
   void RetryCommits();

@@ -78,9 +78,10 @@ void TransactionManager::CommitForwarded(std::string transaction, Callback<std::
   });
 }
 
-Result<std::vector<git::PackRecord>> TransactionManager::SidePacksOf(std::string_view transaction) {
+Result<std::vector<objects::PackRecord>> TransactionManager::SidePacksOf(
+    std::string_view transaction) {
   const auto state = QUORATE_TRY(internal::DecodeTransaction(PartitionId{}, transaction));
-  std::vector<git::PackRecord> packs;
+  std::vector<objects::PackRecord> packs;
   for (const internal::StagedPack& staged : state->packs) {
     if (staged.pack.record().inline_bytes.empty()) {
       packs.push_back(staged.pack.record());

@@ -23,7 +23,7 @@ class SilentPeers final : public Peers {
               Callback<Result<std::string>> done) override {
     std::move(done)(Error(Code::kUnavailable, "not sent"));
   }
-  void Share(std::vector<git::PackRecord> /*packs*/, Callback<Status> done) override {
+  void Share(std::vector<objects::PackRecord> /*packs*/, Callback<Status> done) override {
     std::move(done)(Ok());
   }
 };

@@ -83,7 +83,7 @@ class LfsArchiveTest : public OneRepositoryFixture {
   static std::string Large(char filling) { return std::string((1 << 20) + 7, filling); }
 
   void Upload(cluster::Repository& repository, const std::vector<std::string>& contents) {
-    std::vector<std::unique_ptr<git::QuarantinedPack>> files;
+    std::vector<std::unique_ptr<objects::QuarantinedPack>> files;
     for (const std::string& bytes : contents) {
       const auto receiver = repository.objects().lfs().NewReceiver(Sha256(bytes), bytes.size());
       ASSERT_TRUE(receiver->Write(bytes));

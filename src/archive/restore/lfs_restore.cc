@@ -116,8 +116,8 @@ Result<LfsRestore::Bytes> LfsRestore::LinkFromOrigin(const txn::LfsFile& file) c
           QUORATE_TRY(deps_.options.origin->transactions().LocalSnapshot()), file.id))) {
     return Error(Code::kNotFound, "no origin has the file");
   }
-  git::LfsStore& store = deps_.repository.objects().lfs();
-  const git::LfsStore::Hold hold = store.HoldOne(file.id);
+  objects::LfsStore& store = deps_.repository.objects().lfs();
+  const objects::LfsStore::Hold hold = store.HoldOne(file.id);
   QUORATE_TRY(store.Link(deps_.options.origin->objects().lfs(), file.id));
   return store.Adopt(file.id, file.size);
 }
@@ -128,7 +128,7 @@ Result<LfsRestore::Bytes> LfsRestore::Receive(const txn::LfsFile& file, const Lf
     return error.code() == Code::kInvalidArgument ? Damaged(copy.path(), "its bytes have changed")
                                                   : error;
   };
-  const std::unique_ptr<git::LfsReceiver> receiver =
+  const std::unique_ptr<objects::LfsReceiver> receiver =
       deps_.repository.objects().lfs().NewReceiver(file.id, file.size);
   QUORATE_TRY(deps_.files.Read(copy.path(), [&](std::string_view piece) -> Status {
     QUORATE_TRY(deps_.options.pace(piece.size()));

@@ -39,7 +39,7 @@ class LfsRestore {
   Status Report() const;
 
  private:
-  using Bytes = std::unique_ptr<git::QuarantinedPack>;
+  using Bytes = std::unique_ptr<objects::QuarantinedPack>;
 
   Status RemoveOthers(const txn::CommittedChange& base);
   Status Move(const Segment& segment, const txn::CommittedChange& change,

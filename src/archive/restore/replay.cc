@@ -180,7 +180,7 @@ txn::CommittedChange Replay::ChangeToApply(const Segment& segment, bool is_base,
 
 Status Replay::Add(const Segment& segment, const SegmentName& name,
                    const txn::CommittedChange& change,
-                   std::unique_ptr<git::QuarantinedPack>& pack) {
+                   std::unique_ptr<objects::QuarantinedPack>& pack) {
   QUORATE_TRY(AddConsumersBefore(change.lsn));
   QUORATE_TRY(NoteLacking(segment, change));
   std::vector<txn::CommittedChange> parts =
@@ -201,7 +201,7 @@ Status Replay::Add(const Segment& segment, const SegmentName& name,
 
 Status Replay::AddPart(const txn::CommittedChange& part,
                        const std::vector<std::string>& push_options,
-                       std::unique_ptr<git::QuarantinedPack>& pack, Progress progress) {
+                       std::unique_ptr<objects::QuarantinedPack>& pack, Progress progress) {
   // A transaction drops its packs and files if none of its references turns out to change.
   QUORATE_TRY(part.moves.empty() || unstaged_.empty() ? Ok() : QueueKeys(part));
   txn::Transaction transaction = QUORATE_TRY(Stage(part, push_options));
@@ -276,7 +276,7 @@ Result<txn::Transaction> Replay::BeginOwn() {
 
 Status Replay::SetKey(const txn::CommittedChange& change, const std::string& key,
                       std::optional<std::string> value,
-                      std::unique_ptr<git::QuarantinedPack> file) {
+                      std::unique_ptr<objects::QuarantinedPack> file) {
   const auto found = keys_.find(key);
   std::optional<std::string> before =
       found == keys_.end() ? std::nullopt : std::optional(found->second);
@@ -323,7 +323,7 @@ Status Replay::QueueKeys(const txn::CommittedChange& change) {
   return Queue(std::move(transaction), added_);
 }
 
-Status Replay::AddPack(std::unique_ptr<git::QuarantinedPack> pack) {
+Status Replay::AddPack(std::unique_ptr<objects::QuarantinedPack> pack) {
   if (pack->record().objects == 0) {
     return Ok();
   }

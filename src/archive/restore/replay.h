@@ -51,14 +51,14 @@ class Replay {
 
   // `change` is of `segment`, and its values have what annotated tags name. A base replaces the whole state. Takes `pack`, if any.
   Status Add(const Segment& segment, const SegmentName& name, const txn::CommittedChange& change,
-             std::unique_ptr<git::QuarantinedPack>& pack);
+             std::unique_ptr<objects::QuarantinedPack>& pack);
   // Before Add() of `change`, which commits it. Many or large ones are committed earlier, with the same actor and time.
   // `file` has the bytes if the key is that of a new LFS file.
   Status SetKey(const txn::CommittedChange& change, const std::string& key,
                 std::optional<std::string> value,
-                std::unique_ptr<git::QuarantinedPack> file = nullptr);
+                std::unique_ptr<objects::QuarantinedPack> file = nullptr);
   // Objects without a change.
-  Status AddPack(std::unique_ptr<git::QuarantinedPack> pack);
+  Status AddPack(std::unique_ptr<objects::QuarantinedPack> pack);
   // Creates the consumers that have read all.
   Status AddLastConsumers();
   // Commits what was added, and returns once it is applied.
@@ -78,14 +78,14 @@ class Replay {
   };
   struct KeyMove {
     txn::CommittedChange::LfsMove move;
-    std::unique_ptr<git::QuarantinedPack> file;
+    std::unique_ptr<objects::QuarantinedPack> file;
   };
 
   Status NoteLacking(const Segment& segment, const txn::CommittedChange& change);
   txn::CommittedChange ChangeToApply(const Segment& segment, bool is_base,
                                      const txn::CommittedChange& change);
   Status AddPart(const txn::CommittedChange& part, const std::vector<std::string>& push_options,
-                 std::unique_ptr<git::QuarantinedPack>& pack, Progress progress);
+                 std::unique_ptr<objects::QuarantinedPack>& pack, Progress progress);
   Result<txn::Transaction> BeginAs(const txn::CommittedChange& change,
                                    std::vector<std::string> push_options);
   Result<txn::Transaction> Stage(const txn::CommittedChange& change,

@@ -23,7 +23,7 @@
 namespace quorate::archive {
 namespace {
 
-using Pack = std::unique_ptr<git::QuarantinedPack>;
+using Pack = std::unique_ptr<objects::QuarantinedPack>;
 
 // Has the path of a segment after which the references were wrong. A restore that is continued must not pass it.
 constexpr std::string_view kMismatchKey = "restore/mismatch";
@@ -140,7 +140,7 @@ class Restorer {
   // The closure rule has held for each pack. This is the second witness, and it also follows the purges.
   Status CheckResult() {
     const cluster::CheckReport report = QUORATE_TRY(node_.Check(repository_, {}));
-    const std::vector<git::Damage>& damages = report.replicas.front().found.damages;
+    const std::vector<objects::Damage>& damages = report.replicas.front().found.damages;
     return damages.empty()
                ? Ok()
                : Status(Error(Code::kCorruption,
@@ -306,8 +306,8 @@ class Restorer {
 
   Status AddShared(const std::vector<SharedPack>& needs) {
     for (const SharedPack& needed : needs) {
-      const std::unique_ptr<git::PackReceiver> receiver =
-          git::NewReceiverOfAccepted(repository_.objects());
+      const std::unique_ptr<objects::PackReceiver> receiver =
+          objects::NewReceiverOfAccepted(repository_.objects());
       Pack pack = QUORATE_TRY(Receive(needed, *receiver));
       QUORATE_TRY(pack->Persist());
       QUORATE_TRY(replay_.AddPack(std::move(pack)));
@@ -316,7 +316,7 @@ class Restorer {
     return Ok();
   }
 
-  Result<Pack> Receive(const SharedPack& file, git::PackReceiver& receiver) {
+  Result<Pack> Receive(const SharedPack& file, objects::PackReceiver& receiver) {
     QUORATE_TRY(ReadPack(files_, file, [&](std::string_view piece) -> Status {
       QUORATE_TRY(options_.pace(piece.size()));
       const Status written = receiver.Write(piece);
@@ -329,8 +329,8 @@ class Restorer {
 
   // Returns the pack, if any. Gives the values of `segment` what annotated tags name, which an archive does not repeat.
   Result<Pack> ReadObjects(const SegmentName& name, Segment& segment) {
-    const std::unique_ptr<git::PackReceiver> receiver =
-        segment.pack_file.empty() ? nullptr : git::NewReceiverOfAccepted(repository_.objects());
+    const std::unique_ptr<objects::PackReceiver> receiver =
+        segment.pack_file.empty() ? nullptr : objects::NewReceiverOfAccepted(repository_.objects());
     Pack pack = receiver == nullptr
                     ? nullptr
                     : QUORATE_TRY(Receive(PackOf(archived_.partition, segment), *receiver));
@@ -340,7 +340,7 @@ class Restorer {
           continue;
         }
         const git::ObjectId& id = move.after->id;
-        const Result<git::PackReceiver::Target> target =
+        const Result<objects::PackReceiver::Target> target =
             receiver == nullptr ? repository_.objects().Resolve(id) : receiver->Resolve(id);
         if (!target) {
           return target.error().code() == Code::kNotFound

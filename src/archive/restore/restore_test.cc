@@ -153,7 +153,7 @@ TEST_F(RestoreTest, ALargeBaseIsCommittedInPartsAndMayBeInterruptedBetweenThem) 
     Replay replay(*repository_, {.part_bytes_max = 1000});
     ASSERT_TRUE(replay.Load());
     EXPECT_EQ(replay.progress().last, Lsn{});
-    std::unique_ptr<git::QuarantinedPack> none;
+    std::unique_ptr<objects::QuarantinedPack> none;
     ASSERT_TRUE(replay.Add({}, {.kind = SegmentName::Kind::kBase}, base, none));
     ASSERT_TRUE(is_interrupted ? Ok() : replay.Flush());
     EXPECT_EQ(replay.progress().last, is_interrupted ? Lsn{} : base.lsn);

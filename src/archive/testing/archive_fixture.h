@@ -107,7 +107,7 @@ class ArchiveFixture : public ::testing::Test {
     const git::SmallPush push = git::MakeSmallPush(repository.format(), content, parents);
     const auto receiver = repository.objects().NewReceiver();
     EXPECT_TRUE(receiver->Write(push.pack));
-    std::unique_ptr<git::QuarantinedPack> pack = receiver->Finish().value();
+    std::unique_ptr<objects::QuarantinedPack> pack = receiver->Finish().value();
     EXPECT_TRUE(pack->Persist());
     Commit(repository, [&](txn::Transaction& transaction) -> Status {
       QUORATE_TRY(transaction.StagePack(repository.id(), std::move(pack)));

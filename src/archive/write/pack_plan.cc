@@ -15,7 +15,7 @@ constexpr std::size_t kKnownRefsMax = 10'000;  // More references are not named 
 // Remembers the answers: references often name the same object.
 class Presence {
  public:
-  explicit Presence(git::ObjectStore& objects) : objects_(objects) {}
+  explicit Presence(objects::ObjectStore& objects) : objects_(objects) {}
 
   Result<bool> Has(const std::optional<txn::RefValue>& value) {
     if (!value || !value->symref.empty()) {
@@ -30,13 +30,13 @@ class Presence {
   }
 
  private:
-  git::ObjectStore& objects_;
+  objects::ObjectStore& objects_;
   std::map<git::ObjectId, bool> known_;
 };
 
 }  // namespace
 
-Result<bool> LeaveOutRemoved(git::ObjectStore& objects,
+Result<bool> LeaveOutRemoved(objects::ObjectStore& objects,
                              std::vector<txn::CommittedChange>& changes) {
   Presence presence(objects);
   // What the references are while their next value is left out.
@@ -64,7 +64,7 @@ Result<bool> LeaveOutRemoved(git::ObjectStore& objects,
   return any;
 }
 
-Result<std::set<git::ObjectId>> FindLacking(git::ObjectStore& objects,
+Result<std::set<git::ObjectId>> FindLacking(objects::ObjectStore& objects,
                                             const std::vector<txn::CommittedChange>& changes) {
   Presence presence(objects);
   std::set<git::ObjectId> lacking;
@@ -114,7 +114,7 @@ Result<std::vector<git::ObjectId>> ValuesBefore(const std::vector<txn::Committed
   return values;
 }
 
-Result<PackPlan> PlanPack(git::ObjectStore& objects, const Segment& segment,
+Result<PackPlan> PlanPack(objects::ObjectStore& objects, const Segment& segment,
                           const std::vector<git::ObjectId>& archived) {
   PackPlan plan{.tips = ValuesOf(segment), .known = {}};
   if (plan.tips.empty()) {

@@ -18,10 +18,11 @@ namespace quorate::archive {
 // For the former format, which cannot mark them. Leaves out what references named for a while, if those objects are gone. The references end where they ended.
 // Returns whether there was any.
 //   kUnavailable: what a reference names at the end is gone; a newer snapshot knows more.
-Result<bool> LeaveOutRemoved(git::ObjectStore& objects, std::vector<txn::CommittedChange>& changes);
+Result<bool> LeaveOutRemoved(objects::ObjectStore& objects,
+                             std::vector<txn::CommittedChange>& changes);
 
 // The values that references get in `changes`, and whose objects are gone.
-Result<std::set<git::ObjectId>> FindLacking(git::ObjectStore& objects,
+Result<std::set<git::ObjectId>> FindLacking(objects::ObjectStore& objects,
                                             const std::vector<txn::CommittedChange>& changes);
 
 // All objects that references get as their values in a segment, unless it lacks them.
@@ -38,7 +39,7 @@ struct PackPlan {
   std::vector<git::ObjectId> known;  // The archive has them already.
 };
 // `archived` may name objects that the store does not have.
-Result<PackPlan> PlanPack(git::ObjectStore& objects, const Segment& segment,
+Result<PackPlan> PlanPack(objects::ObjectStore& objects, const Segment& segment,
                           const std::vector<git::ObjectId>& archived);
 
 }  // namespace quorate::archive

@@ -332,7 +332,7 @@ SegmentName RepositoryWriter::NameBeside(SegmentName name, SegmentName::Kind kin
 
 Status RepositoryWriter::WritePack(Segment& segment, SegmentName name,
                                    const std::vector<git::ObjectId>& archived) const {
-  git::ObjectStore& objects = deps_.repository.objects();
+  objects::ObjectStore& objects = deps_.repository.objects();
   const PackPlan plan = QUORATE_TRY(PlanPack(objects, segment, archived));
   if (!segment.shared.empty()) {
     segment.shared = plan.known;

@@ -68,7 +68,7 @@ struct NodeOptions {
   std::chrono::microseconds may_go_back_for = std::chrono::days(3);
   LogMode log_mode = LogMode::kRaft;
   bool accept_damaged_wal = false;  // kv::RocksDbOptions
-  git::ObjectStoreOptions objects{};
+  objects::ObjectStoreOptions objects{};
   txn::TransactionManagerOptions transactions{};
   // Objects that no reference has needed for so long are removed.
   std::chrono::microseconds prune_grace = std::chrono::days(10);

@@ -32,14 +32,14 @@ class Repository {
   virtual RepositoryId id() const = 0;
   virtual git::ObjectFormat format() const = 0;
   virtual txn::TransactionManager& transactions() = 0;
-  virtual git::ObjectStore& objects() = 0;
+  virtual objects::ObjectStore& objects() = 0;
   // Blocks; reads directories.
   virtual Result<StorageDescription> DescribeStorage() = 0;
   // Joins packs. Blocks, for minutes with a large repository.
   //   kUnavailable         retry later: the objects of an earlier opening are not synced yet
   //   kResourceExhausted   the disk has no room for a second copy
   //   kCancelled           `options.cancelled` or closing() was requested
-  virtual Result<git::UpkeepReport> Repack(UpkeepOptions options) = 0;
+  virtual Result<objects::UpkeepReport> Repack(UpkeepOptions options) = 0;
   // Partition::PruneObjects(). REQUIRES: Node::RequireVersion(kVersionOfRemovals).
   virtual Result<PruneReport> Prune(PruneOptions options) = 0;
   // Removes the bytes of all objects that entries up to this one have removed, from packs, log and store. Blocks, until
@@ -100,7 +100,7 @@ struct CheckOptions {
 
 struct CheckedReplica {
   NodeId node;
-  git::FsckReport found{};
+  objects::FsckReport found{};
   std::string not_checked{};  // Why.
   bool replaced = false;      // By a copy, in which no damage was found.
 };

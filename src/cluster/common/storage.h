@@ -18,15 +18,15 @@
 namespace quorate::cluster {
 
 struct StorageDescription {
-  git::StoreFigures files{};
-  git::UpkeepNeed need = git::UpkeepNeed::kNone;
+  objects::StoreFigures files{};
+  objects::UpkeepNeed need = objects::UpkeepNeed::kNone;
   // When packs were last joined, since 1970-01-01 UTC. Nothing: never, or a crash lost the record.
   std::optional<std::chrono::microseconds> last_joined{};
 };
 
 struct UpkeepOptions {
   bool everything = false;  // Joins all packs into one.
-  bool unshares = false;    // git::UpkeepRequest::unshares
+  bool unshares = false;    // objects::UpkeepRequest::unshares
   // Ends the work early, and no harm is done.
   std::stop_token cancelled{};
   // Gets a line for each step.

@@ -4,7 +4,7 @@
 //   VERSION              "quorate data N"; written last when a directory is founded
 //   NODE                 the mark of the node (volume_marks.h)
 //   db/                  the ordered store
-//   partitions/<id>/     objects of a partition (git::ObjectStore)
+//   partitions/<id>/     objects of a partition (objects::ObjectStore)
 //   views/               rendered views for child processes; every start empties it
 //
 // db/, partitions/ and each partitions/<id>/ may be a mount or a symbolic link, hence lie on

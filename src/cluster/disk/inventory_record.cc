@@ -10,7 +10,7 @@
 namespace quorate::cluster {
 namespace {
 
-std::string EncodeInventory(const git::Inventory& inventory, Lsn applied) {
+std::string EncodeInventory(const objects::Inventory& inventory, Lsn applied) {
   proto::ReplicaInventory message;
   message.set_verified(inventory.verified);
   for (const auto& [name, pack] : inventory.packs) {
@@ -30,8 +30,8 @@ std::string EncodeInventory(const git::Inventory& inventory, Lsn applied) {
   return message.SerializeAsString();
 }
 
-git::Inventory InventoryOf(const proto::ReplicaInventory& message) {
-  git::Inventory inventory{.verified = message.verified()};
+objects::Inventory InventoryOf(const proto::ReplicaInventory& message) {
+  objects::Inventory inventory{.verified = message.verified()};
   for (const proto::ReplicaInventory::Pack& pack : message.packs()) {
     inventory.packs[pack.name()] = {.pack_bytes = pack.pack_bytes(),
                                     .index_bytes = pack.index_bytes(),
@@ -45,9 +45,9 @@ git::Inventory InventoryOf(const proto::ReplicaInventory& message) {
 
 }  // namespace
 
-Result<std::optional<git::Inventory>> InventoryRecord::Load(const txn::Snapshot& state,
-                                                            env::FileSystem& files,
-                                                            const std::string& root) {
+Result<std::optional<objects::Inventory>> InventoryRecord::Load(const txn::Snapshot& state,
+                                                                env::FileSystem& files,
+                                                                const std::string& root) {
   const auto bytes = QUORATE_TRY(
       state.view().Get(kv::Family::kState, LocalRecords::InventoryKey(state.partition())));
   const Lsn durable = QUORATE_TRY(state.ObjectsDurable());
@@ -57,12 +57,12 @@ Result<std::optional<git::Inventory>> InventoryRecord::Load(const txn::Snapshot&
     return std::optional(InventoryOf(message));
   }
   const bool is_new = state.lsn() == kBootstrapPosition.lsn && !files.Exists(root);
-  return is_new ? std::optional(git::Inventory{.verified = true}) : std::nullopt;
+  return is_new ? std::optional(objects::Inventory{.verified = true}) : std::nullopt;
 }
 
 Result<bool> InventoryRecord::Compare(const txn::Snapshot& state, env::FileSystem& files,
                                       const std::string& root) {
-  std::optional<git::Inventory> inventory = QUORATE_TRY(Load(state, files, root));
+  std::optional<objects::Inventory> inventory = QUORATE_TRY(Load(state, files, root));
   if (!inventory) {
     return false;
   }
@@ -75,7 +75,7 @@ void InventoryRecord::Erase(PartitionId number, kv::WriteBatch& batch) {
   batch.Delete(kv::Family::kState, LocalRecords::InventoryKey(number));
 }
 
-Status InventoryRecord::Save(const git::Inventory& inventory, Lsn applied, bool sync) {
+Status InventoryRecord::Save(const objects::Inventory& inventory, Lsn applied, bool sync) {
   std::string bytes = EncodeInventory(inventory, applied);
   if (bytes == saved_ && !sync) {
     return Ok();

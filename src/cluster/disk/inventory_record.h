@@ -1,4 +1,4 @@
-// InventoryRecord stores the git::Inventory of one replica in the node's store, which may be on another disk than its files.
+// InventoryRecord stores the objects::Inventory of one replica in the node's store, which may be on another disk than its files.
 //
 // The record is local, so no copy of the replica takes it along. docs/formats/objects.md. One thread at a time; calls
 // block.
@@ -20,9 +20,9 @@ class InventoryRecord {
  public:
   // Returns the inventory of the replica that has this state, and its files in `root`. Nothing: it has none, or a release
   // that keeps no inventory has changed the replica since.
-  static Result<std::optional<git::Inventory>> Load(const txn::Snapshot& state,
-                                                    env::FileSystem& files,
-                                                    const std::string& root);
+  static Result<std::optional<objects::Inventory>> Load(const txn::Snapshot& state,
+                                                        env::FileSystem& files,
+                                                        const std::string& root);
   // Compares without opening the replica. Returns whether it has a verified inventory. kCorruption: a file differs. If the
   // replica is open, that may be the work of its upkeep.
   static Result<bool> Compare(const txn::Snapshot& state, env::FileSystem& files,
@@ -32,7 +32,7 @@ class InventoryRecord {
   // `number` is that of the replica's data (LocalRecords). `store` outlives it.
   InventoryRecord(kv::Store& store, PartitionId number) : store_(store), number_(number) {}
 
-  Status Save(const git::Inventory& inventory, Lsn applied, bool sync);
+  Status Save(const objects::Inventory& inventory, Lsn applied, bool sync);
 
  private:
   kv::Store& store_;

@@ -1,6 +1,6 @@
 // LeftoverSweep removes what pushes were receiving when the node was killed.
 //
-// A store does this for itself when it is opened (git::ObjectStore::Open()). The sweep is for the
+// A store does this for itself when it is opened (objects::ObjectStore::Open()). The sweep is for the
 // repositories that nobody opens. It visits a bounded number of them at a time, so that a start does
 // not take longer with more repositories.
 //

@@ -108,7 +108,8 @@ Status PackScanner::ListNextReplica() {
   format_ = *format;
   const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(number_, deps_.store));
   lfs_ranges_left_ = QUORATE_TRY(snapshot.HasHadLfsFiles()) ? 256 : 0;
-  if (Status listed = git::CheckFolders(deps_.env.files, deps_.data.partition(number_)); !listed) {
+  if (Status listed = objects::CheckFolders(deps_.env.files, deps_.data.partition(number_));
+      !listed) {
     deps_.on_damage(number_, listed.error());
     return listed;
   }
@@ -123,7 +124,7 @@ Status PackScanner::ListNextReplica() {
       files_.push_back(fmt::format("{}/{}", folder, name));
     }
   }
-  if (const auto indexes = git::ListDerivedIndexes(deps_.env.files, objects)) {
+  if (const auto indexes = objects::ListDerivedIndexes(deps_.env.files, objects)) {
     files_.insert(files_.end(), indexes->begin(), indexes->end());
   } else {
     deps_.on_damaged_index(number_);
@@ -179,7 +180,7 @@ std::uint64_t PackScanner::ReadLfsPiece() {
     offset_ = 0;
   }
   const Sha256Digest id = lfs_files_.front();
-  const std::string path = deps_.data.partition(number_) + "/" + git::NameOfLfsFile(id);
+  const std::string path = deps_.data.partition(number_) + "/" + objects::NameOfLfsFile(id);
   const Result<std::string> piece = deps_.env.files.ReadRange(path, offset_, kPieceBytes);
   const std::size_t size = piece ? piece->size() : 0;
   lfs_hasher_->Update(piece ? std::string_view(*piece) : "");

@@ -37,16 +37,16 @@ Result<std::map<Sha256Digest, std::uint64_t>> FindFilesForFork(const txn::Snapsh
   return sizes;
 }
 
-Result<std::unique_ptr<git::QuarantinedPack>> AdoptForFork(Repository& origin, Repository& fork,
-                                                           const Sha256Digest& id,
-                                                           std::uint64_t size) {
-  git::LfsStore& lfs = fork.objects().lfs();
+Result<std::unique_ptr<objects::QuarantinedPack>> AdoptForFork(Repository& origin, Repository& fork,
+                                                               const Sha256Digest& id,
+                                                               std::uint64_t size) {
+  objects::LfsStore& lfs = fork.objects().lfs();
   if (auto linked = lfs.Adopt(id, size)) {
     return linked;
   }
   QUORATE_TRY(origin.MendLfsFile(id));
   QUORATE_TRY(lfs.Copy(
-      {.digest = id, .entry = {}, .kind = git::PackKind::kLfsFile},
+      {.digest = id, .entry = {}, .kind = objects::PackKind::kLfsFile},
       [&](std::uint64_t offset) { return origin.objects().lfs().Read(id, offset, 1 << 20); }));
   return lfs.Adopt(id, size);
 }
@@ -67,7 +67,7 @@ Status ForkLfsFiles(ObjectTasks& tasks, Repository& origin, const txn::Snapshot&
     }
     tasks.ShareLfsFiles(origin, ids, fork);
     const txn::Snapshot now = QUORATE_TRY(txn::AwaitSnapshot(origin.transactions()));
-    std::vector<std::unique_ptr<git::QuarantinedPack>> files;
+    std::vector<std::unique_ptr<objects::QuarantinedPack>> files;
     files.reserve(ids.size());
     for (const Sha256Digest& id : ids) {
       if (!QUORATE_TRY(txn::FindLfsFile(now, id))) {

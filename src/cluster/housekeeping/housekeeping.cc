@@ -121,18 +121,18 @@ bool Housekeeping::GoesFirst(Partition& partition) {
 
 bool Housekeeping::IsDue(Partition& partition, Seen& seen, nanoseconds now) {
   const bool quiet = now - seen.since >= kQuiet;
-  const Result<git::UpkeepNeed> need = CatchExceptions([&] { return partition.NeedsUpkeep(); });
+  const Result<objects::UpkeepNeed> need = CatchExceptions([&] { return partition.NeedsUpkeep(); });
   if (!need) {
     env_.logger.Warn("packs not joined",
                      {{"partition", partition.id().value}, {"reason", need.error().ToString()}});
     seen.not_before = now + kRetryAfter;
     return false;
   }
-  if (*need == git::UpkeepNeed::kNone) {
+  if (*need == objects::UpkeepNeed::kNone) {
     seen.done = quiet;  // What is in memory may still become a pack.
     return false;
   }
-  return *need == git::UpkeepNeed::kSoon || quiet;
+  return *need == objects::UpkeepNeed::kSoon || quiet;
 }
 
 bool Housekeeping::IsPruneDue(Partition& partition, Seen& seen, nanoseconds now) const {
@@ -184,7 +184,7 @@ void Housekeeping::Start(std::shared_ptr<Partition> partition, bool prunes) {
 
 void Housekeeping::Run(Partition& partition) {
   const nanoseconds begun = env_.clock.Monotonic();
-  const Result<git::UpkeepReport> report =
+  const Result<objects::UpkeepReport> report =
       CatchExceptions([&] { return partition.KeepUpObjects({}); });
   const nanoseconds ended = env_.clock.Monotonic();
   pause_until_ = (ended + kPauseShare * (ended - begun)).count();

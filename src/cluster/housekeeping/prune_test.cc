@@ -47,7 +47,7 @@ class PruneTest : public ::testing::Test {
     world_.options.sync_interval = std::chrono::milliseconds(300);
   }
 
-  using Pack = std::unique_ptr<git::QuarantinedPack>;
+  using Pack = std::unique_ptr<objects::QuarantinedPack>;
 
   static Result<Pack> Receive(Repository& repository, const git::SmallPush& push) {
     const auto receiver = repository.objects().NewReceiver();

@@ -95,15 +95,15 @@ void GroupLink::Commit(ReplicaId leader, std::string transaction,
 }
 
 // A voter that is too slow fetches what it lacks when the entry arrives.
-void GroupLink::Share(std::vector<git::PackRecord> packs, Callback<Status> done) {
+void GroupLink::Share(std::vector<objects::PackRecord> packs, Callback<Status> done) {
   // A transaction has packs of one kind.
-  const git::PackKind kind = packs.empty() ? git::PackKind::kObjects : packs.front().kind;
+  const objects::PackKind kind = packs.empty() ? objects::PackKind::kObjects : packs.front().kind;
   std::vector<std::string> digests;
   digests.reserve(packs.size());
-  for (const git::PackRecord& pack : packs) {
+  for (const objects::PackRecord& pack : packs) {
     digests.emplace_back(pack.digest.view());
   }
-  AskMajority(kind == git::PackKind::kLfsFile ? internal::kTakeLfsFiles : internal::kTakePacks,
+  AskMajority(kind == objects::PackKind::kLfsFile ? internal::kTakeLfsFiles : internal::kTakePacks,
               std::move(digests), std::move(done));
 }
 

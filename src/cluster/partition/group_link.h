@@ -41,7 +41,7 @@ class GroupLink final : public raft::Transport, public txn::Peers {
   void Send(raft::Message message) override;
   void Commit(ReplicaId leader, std::string transaction,
               Callback<Result<std::string>> done) override;
-  void Share(std::vector<git::PackRecord> packs, Callback<Status> done) override;
+  void Share(std::vector<objects::PackRecord> packs, Callback<Status> done) override;
   // Asks the other members to copy what has arrived of an LFS file, and waits for none.
   void ShareArriving(const Sha256Digest& id);
   // Like Share(), for an LFS file that has its record. The members replace their copies unless those are intact.

@@ -69,7 +69,7 @@ Status ReleaseHeldBefore(txn::TransactionManager& transactions, std::int64_t sin
   }
 }
 
-Status StageReleaseOf(const git::DropPlan& plan, txn::Transaction& transaction) {
+Status StageReleaseOf(const objects::DropPlan& plan, txn::Transaction& transaction) {
   std::vector<std::string> names;
   QUORATE_TRY(transaction.snapshot().ForEachRef(kFirstRepository, git::kHeldRefPrefix,
                                                 [&](const txn::Ref& ref) {

@@ -14,6 +14,6 @@ namespace quorate::cluster {
 Status ReleaseHeldBefore(txn::TransactionManager& transactions, std::int64_t since);
 
 // Stages the deletion of the references whose objects the plan removes.
-Status StageReleaseOf(const git::DropPlan& plan, txn::Transaction& transaction);
+Status StageReleaseOf(const objects::DropPlan& plan, txn::Transaction& transaction);
 
 }  // namespace quorate::cluster

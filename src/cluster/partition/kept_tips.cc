@@ -50,13 +50,13 @@ Result<KeptTips> FindKeptTips(const txn::Snapshot& snapshot, const Retention& re
                   .for_archive = for_archive};
 }
 
-Result<git::ConnectivityRequest> ConnectivityOf(const Result<txn::Snapshot>& snapshot,
-                                                const Retention& retention) {
+Result<objects::ConnectivityRequest> ConnectivityOf(const Result<txn::Snapshot>& snapshot,
+                                                    const Retention& retention) {
   QUORATE_TRY(snapshot);
   KeptTips tips = QUORATE_TRY(FindKeptTips(*snapshot, retention));
-  return git::ConnectivityRequest{.references = std::move(tips.references),
-                                  .tips = std::move(tips.recent),
-                                  .as_of = snapshot->lsn()};
+  return objects::ConnectivityRequest{.references = std::move(tips.references),
+                                      .tips = std::move(tips.recent),
+                                      .as_of = snapshot->lsn()};
 }
 
 }  // namespace quorate::cluster

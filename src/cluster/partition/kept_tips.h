@@ -35,7 +35,7 @@ struct KeptTips {
 // Both block.
 Result<KeptTips> FindKeptTips(const txn::Snapshot& snapshot, const Retention& retention);
 // Returns a request to check what those tips reach. The check is long, so callers pass a temporary snapshot.
-Result<git::ConnectivityRequest> ConnectivityOf(const Result<txn::Snapshot>& snapshot,
-                                                const Retention& retention = {});
+Result<objects::ConnectivityRequest> ConnectivityOf(const Result<txn::Snapshot>& snapshot,
+                                                    const Retention& retention = {});
 
 }  // namespace quorate::cluster

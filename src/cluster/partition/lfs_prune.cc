@@ -94,7 +94,7 @@ Status SpareUnarchived(const txn::Snapshot& snapshot, Lsn archived, std::set<Sha
 }
 
 // Each refusal takes a file from `ids`, or is an error.
-Status NarrowUntilConfirmed(git::UnusedLfsFiles& unused, const ConfirmLfsRemoval& confirm,
+Status NarrowUntilConfirmed(objects::UnusedLfsFiles& unused, const ConfirmLfsRemoval& confirm,
                             std::set<Sha256Digest>& ids) {
   for (;;) {
     const std::size_t asked = ids.size();
@@ -111,7 +111,7 @@ Status NarrowUntilConfirmed(git::UnusedLfsFiles& unused, const ConfirmLfsRemoval
 
 }  // namespace
 
-Status PruneLfsFiles(txn::TransactionManager& transactions, git::ObjectStore& objects,
+Status PruneLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore& objects,
                      std::int64_t since, Lsn archived, const ConfirmLfsRemoval& confirm,
                      const std::stop_token& cancelled, PruneReport& report) {
   std::set<Sha256Digest> ids;
@@ -127,7 +127,7 @@ Status PruneLfsFiles(txn::TransactionManager& transactions, git::ObjectStore& ob
   if (ids.empty()) {
     return Ok();
   }
-  const std::unique_ptr<git::UnusedLfsFiles> unused = objects.NewUnusedLfsFiles(cancelled);
+  const std::unique_ptr<objects::UnusedLfsFiles> unused = objects.NewUnusedLfsFiles(cancelled);
   if (!QUORATE_PLANTED(mistakes, prune_needed_lfs_files)) {
     QUORATE_TRY(unused->Narrow(ids));
   }
@@ -149,7 +149,7 @@ Status PruneLfsFiles(txn::TransactionManager& transactions, git::ObjectStore& ob
   return RemoveLfsFiles(transactions, since, ids, prepare, report);
 }
 
-Status FindReachedLfsFiles(txn::TransactionManager& transactions, git::ObjectStore& objects,
+Status FindReachedLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore& objects,
                            const std::vector<Sha256Digest>& ids, const std::stop_token& cancelled,
                            PruneReport& report) {
   txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(transactions));

@@ -1,4 +1,4 @@
-// Removes the records of LFS files by entries of the log. Each replica removes the bytes later (git::LfsStore::Sweep()).
+// Removes the records of LFS files by entries of the log. Each replica removes the bytes later (objects::LfsStore::Sweep()).
 #pragma once
 
 #include <cstdint>
@@ -23,12 +23,12 @@ using ConfirmLfsRemoval = std::function<Result<bool>(
 // Removes the files that no blob of `objects` points to, and that were added before `since`, a time in microseconds.
 // Files of entries after `archived` stay. REQUIRES: the packs of `objects` are not joined meanwhile.
 //   kUnavailable   try again later
-Status PruneLfsFiles(txn::TransactionManager& transactions, git::ObjectStore& objects,
+Status PruneLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore& objects,
                      std::int64_t since, Lsn archived, const ConfirmLfsRemoval& confirm,
                      const std::stop_token& cancelled, PruneReport& report);
 
 // Notes in `report` the pointers to these files that a reference reaches.
-Status FindReachedLfsFiles(txn::TransactionManager& transactions, git::ObjectStore& objects,
+Status FindReachedLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore& objects,
                            const std::vector<Sha256Digest>& ids, const std::stop_token& cancelled,
                            PruneReport& report);
 

@@ -156,19 +156,19 @@ Status Partition::OpenParts() {
 Status Partition::OpenObjects() {
   const txn::Snapshot stored = QUORATE_TRY(txn::Snapshot::Take(stored_as(), *stores_->store));
   deleted_ = QUORATE_TRY(stored.FindKey(kRemovedKey)).has_value();
-  git::StoreOwner owner;
+  objects::StoreOwner owner;
   owner.inventory = QUORATE_TRY(InventoryRecord::Load(stored, env_.files, options_.root));
   owner.save = [this, record = InventoryRecord(*stores_->store, stored_as())](
-                   const git::Inventory& inventory, bool sync) mutable {
+                   const objects::Inventory& inventory, bool sync) mutable {
     return record.Save(inventory, transactions_->status().applied, sync);
   };
   owner.on_damage = [this](const Error& why) { Report(Finding::kDamage, why.message()); };
   owner.on_indexes_discarded = [this](const Error& why) {
     Report(Finding::kIndexesDiscarded, why.message());
   };
-  objects_ =
-      QUORATE_TRY(git::ObjectStore::Open(options_.root, options_.format, env_.files, env_.children,
-                                         env_.random, options_.objects, std::move(owner)));
+  objects_ = QUORATE_TRY(objects::ObjectStore::Open(options_.root, options_.format, env_.files,
+                                                    env_.children, env_.random, options_.objects,
+                                                    std::move(owner)));
   return Ok();
 }
 
@@ -215,11 +215,11 @@ void Partition::OpenIfGrown() {
   }
 }
 
-std::function<Status(const std::vector<git::NamedPack>&)> Partition::DropStagedExcept() {
+std::function<Status(const std::vector<objects::NamedPack>&)> Partition::DropStagedExcept() {
   if (objects_ == nullptr) {
     return {};
   }
-  return [this](const std::vector<git::NamedPack>& named) {
+  return [this](const std::vector<objects::NamedPack>& named) {
     return objects_->DropStagedExcept(named);
   };
 }
@@ -297,11 +297,11 @@ Result<Lsn> Partition::FlushObjects() {
   return objects_ == nullptr ? applied : std::max(applied, QUORATE_TRY(objects_->Flush()));
 }
 
-Result<git::UpkeepNeed> Partition::NeedsUpkeep() {
-  return objects_ == nullptr ? git::UpkeepNeed::kNone : objects_->NeedsUpkeep();
+Result<objects::UpkeepNeed> Partition::NeedsUpkeep() {
+  return objects_ == nullptr ? objects::UpkeepNeed::kNone : objects_->NeedsUpkeep();
 }
 
-Result<git::UpkeepReport> Partition::KeepUpObjects(UpkeepOptions options) {
+Result<objects::UpkeepReport> Partition::KeepUpObjects(UpkeepOptions options) {
   const MutexLock lock(upkeep_mutex_);
   if (objects_ == nullptr || end_upkeep_.stop_requested()) {
     return Error(Code::kUnavailable, "the repository is being closed");
@@ -323,7 +323,7 @@ Result<git::UpkeepReport> Partition::KeepUpObjects(UpkeepOptions options) {
   const auto cancel = [&cancelled] { cancelled.request_stop(); };
   const std::stop_callback by_caller(options.cancelled, cancel);
   const std::stop_callback by_stop(end_upkeep_.get_token(), cancel);
-  git::UpkeepRequest request{
+  objects::UpkeepRequest request{
       .durable = std::min(durable, in_no_log),
       .durable_here = durable,
       .unshares = options.unshares,
@@ -332,7 +332,7 @@ Result<git::UpkeepReport> Partition::KeepUpObjects(UpkeepOptions options) {
       .cancelled = cancelled.get_token(),
       .on_step = std::move(options.on_step)};
   request.tips = QUORATE_TRY(ListTips());
-  const git::UpkeepReport report = QUORATE_TRY(objects_->KeepUp(request));
+  const objects::UpkeepReport report = QUORATE_TRY(objects_->KeepUp(request));
   if (report.packs_joined > 0) {
     RecordJoined();
   }

@@ -61,7 +61,7 @@ struct PartitionOptions {
   LogMode log_mode = LogMode::kRaft;
   std::string root{};  // Where its objects are; empty for a partition without (meta).
   git::ObjectFormat format = git::ObjectFormat::kSha1;
-  git::ObjectStoreOptions objects{};
+  objects::ObjectStoreOptions objects{};
   txn::TransactionManagerOptions transactions{};
   std::function<void(std::size_t)> on_appended{};  // Bytes of every entry; on the core strand.
   std::function<std::uint64_t()>
@@ -115,7 +115,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   txn::TransactionManager& transactions() { return *transactions_; }
   const txn::TransactionManager& transactions() const { return *transactions_; }
   bool has_objects() const { return objects_ != nullptr; }
-  git::ObjectStore& objects() { return *objects_; }  // REQUIRES: has_objects().
+  objects::ObjectStore& objects() { return *objects_; }  // REQUIRES: has_objects().
   // Whether other nodes have replicas of it, or voted in its group when it was opened.
   bool has_others() const;
   // Whether this replica has applied the deletion of its repository.
@@ -125,12 +125,12 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   // entries up to the result are durable, once this entry is applied. Blocks.
   Result<Lsn> FlushObjects();
 
-  // Any thread. Joins packs: git::ObjectStore::KeepUp(), with the references as they are. Callers
+  // Any thread. Joins packs: objects::ObjectStore::KeepUp(), with the references as they are. Callers
   // run one after the other. Blocks, for minutes with a large repository.
   //   kUnavailable   the partition stops, or it was closed and opened again since the last sync
   //   kCancelled     `options.cancelled` was requested, or the partition stops
-  Result<git::UpkeepReport> KeepUpObjects(UpkeepOptions options);
-  Result<git::UpkeepNeed> NeedsUpkeep();
+  Result<objects::UpkeepReport> KeepUpObjects(UpkeepOptions options);
+  Result<objects::UpkeepNeed> NeedsUpkeep();
   // Removes objects and LFS files that nobody needs from every replica. Their bytes go with the next upkeep of each. Blocks as the
   // above.
   //   kNotLeader     another node has to do it
@@ -198,13 +198,13 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   Status ChangeMembers(const consensus::ConfChange& change);
 
   // Fetches packs that lie beside the log from `node`. Ok: all are durable here. Blocks.
-  Status TakePacks(NodeId node, const std::vector<git::NamedPack>& packs);
+  Status TakePacks(NodeId node, const std::vector<objects::NamedPack>& packs);
   // Copies the part of an LFS file that `node` has received so far. Does nothing if another thread copies it. Blocks.
   Status TakeArrivingLfsFile(NodeId node, const Sha256Digest& id);
   // Repository::MendLfsFile()
   Status MendLfsFile(const Sha256Digest& id);
   // Mends it with the bytes that `read` gets from `node`. Blocks. kCorruption: they have another id.
-  Status ReplaceLfsFile(const Sha256Digest& id, NodeId node, const git::ReadLfsPiece& read);
+  Status ReplaceLfsFile(const Sha256Digest& id, NodeId node, const objects::ReadLfsPiece& read);
   // Hashes the file, and mends it unless it is intact. Blocks.
   Status EnsureLfsFile(const Sha256Digest& id, const std::stop_token& cancelled = {});
   // Repository::SpreadLfsFile()
@@ -231,10 +231,10 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   Status OpenObjects();
   void Report(Finding finding, std::string_view reason = {}) const;
   Status AcceptLossOfUnneeded(const std::stop_token& cancelled);
-  Result<bool> AskWitness(const Retention& retention, git::Removal removal,
+  Result<bool> AskWitness(const Retention& retention, objects::Removal removal,
                           const std::function<Result<bool>()>& still_holds,
                           const std::stop_token& cancelled);
-  Result<std::optional<Lsn>> CommitDrop(git::DropPlan& plan, Lsn planned_at);
+  Result<std::optional<Lsn>> CommitDrop(objects::DropPlan& plan, Lsn planned_at);
   Result<std::vector<git::ObjectId>> ListTips() const;  // What references point at, in order.
   std::unique_ptr<log::LogManager> MakeLog();
   std::unique_ptr<raft::Replica> MakeReplica();
@@ -254,18 +254,18 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   void CloseGroup();
   template <class T, class Ask>
   T AskGroup(Ask ask, T closed);
-  void FetchForLog(ReplicaId leader, const std::vector<git::NamedPack>& packs, env::Task step);
-  Status TakeIntactPacks(NodeId first, const std::vector<git::NamedPack>& packs);
+  void FetchForLog(ReplicaId leader, const std::vector<objects::NamedPack>& packs, env::Task step);
+  Status TakeIntactPacks(NodeId first, const std::vector<objects::NamedPack>& packs);
   bool BeginFetch(const Sha256Digest& digest, bool waits);
   void EndFetch(const Sha256Digest& digest);
-  Result<std::string> ReadPiece(NodeId node, const git::NamedPack& pack, git::PackPart part,
+  Result<std::string> ReadPiece(NodeId node, const objects::NamedPack& pack, objects::PackPart part,
                                 std::uint64_t offset);
   Result<PruneReport> PlanLfsPurge(const PruneOptions& options, const std::stop_token& cancelled);
   Result<PruneReport> DropObjects(const PruneOptions& options, const std::stop_token& cancelled);
   void Opened(Status status);
   void RecordJoined();
   void RecordTime(const char* file);
-  std::function<Status(const std::vector<git::NamedPack>&)> DropStagedExcept();
+  std::function<Status(const std::vector<objects::NamedPack>&)> DropStagedExcept();
 
   const PartitionOptions options_;
   const NodeEnv env_;
@@ -281,7 +281,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   std::unique_ptr<env::Strand> storage_;
   std::unique_ptr<GroupLink> link_;             // Null without other members.
   std::unique_ptr<raft::Transport> transport_;  // Null with a link, and with LogMode::kLocal.
-  std::unique_ptr<git::ObjectStore> objects_;
+  std::unique_ptr<objects::ObjectStore> objects_;
   std::unique_ptr<log::LogManager> log_;
   raft::Replica* raft_ = nullptr;  // That is log_; null with LogMode::kLocal.
   std::shared_ptr<txn::TransactionManager> transactions_;

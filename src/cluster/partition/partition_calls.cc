@@ -41,9 +41,9 @@ Result<std::string> TakePacks(const PartitionRegistry& registry, NodeId from,
   if (partition == nullptr || !partition->has_objects()) {
     return NotOpen();
   }
-  std::vector<git::NamedPack> packs;
+  std::vector<objects::NamedPack> packs;
   const auto kind =
-      method == internal::kTakePacks ? git::PackKind::kObjects : git::PackKind::kLfsFile;
+      method == internal::kTakePacks ? objects::PackKind::kObjects : objects::PackKind::kLfsFile;
   for (const std::string& raw : call->digests) {
     const Sha256Digest digest = QUORATE_TRY(DigestOf(raw));
     if (method == internal::kTakeArrivingLfsFiles) {
@@ -66,7 +66,7 @@ Result<std::string> ReadPack(const PartitionRegistry& registry, const std::strin
     return NotOpen();
   }
   return partition->objects().ReadSidePack(QUORATE_TRY(DigestOf(call->digest)),
-                                           static_cast<git::PackPart>(call->part), call->offset,
+                                           static_cast<objects::PackPart>(call->part), call->offset,
                                            kPieceBytes);
 }
 
@@ -109,11 +109,11 @@ void AnswerCommit(const PartitionRegistry& registry, TaskGroup& tasks, env::Stra
     return;
   }
   const auto packs = txn::TransactionManager::SidePacksOf(call->transaction);
-  std::vector<git::NamedPack> named;
-  std::vector<git::LfsStore::Hold> holds;  // Until the entry keeps the files.
-  for (const git::PackRecord& pack : packs ? *packs : std::vector<git::PackRecord>()) {
+  std::vector<objects::NamedPack> named;
+  std::vector<objects::LfsStore::Hold> holds;  // Until the entry keeps the files.
+  for (const objects::PackRecord& pack : packs ? *packs : std::vector<objects::PackRecord>()) {
     named.push_back({.digest = pack.digest, .kind = pack.kind});
-    if (pack.kind == git::PackKind::kLfsFile && partition->has_objects()) {
+    if (pack.kind == objects::PackKind::kLfsFile && partition->has_objects()) {
       holds.push_back(partition->objects().lfs().HoldOne(pack.digest));
     }
   }

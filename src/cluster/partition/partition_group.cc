@@ -42,7 +42,7 @@ int CountTurns(const consensus::ConfState& members, ReplicaId self, ReplicaId lo
 
 // What entries need and do not contain.
 struct Needs {
-  std::vector<git::NamedPack> packs;
+  std::vector<objects::NamedPack> packs;
   std::optional<txn::EntryOrigin> origin;
 };
 
@@ -80,7 +80,7 @@ void Partition::Step(raft::Message message) {
     options_.on_behind(options_.id, leader);
     return;
   }
-  std::vector<git::NamedPack> packs = std::move(needs.packs);
+  std::vector<objects::NamedPack> packs = std::move(needs.packs);
   auto step = [this, was_quiet, message = std::move(message)] {
     const bool leaderless = raft_->status().leader == ReplicaId{};
     const std::optional<Lsn> candidate =
@@ -105,7 +105,7 @@ void Partition::Step(raft::Message message) {
     if (self == nullptr) {
       return;
     }
-    const auto is_here = [&self](const git::NamedPack& pack) {
+    const auto is_here = [&self](const objects::NamedPack& pack) {
       return self->objects_->KeepSidePack(pack);
     };
     if (std::ranges::all_of(packs, is_here)) {
@@ -123,7 +123,7 @@ void Partition::Step(raft::Message message) {
   });
 }
 
-void Partition::FetchForLog(ReplicaId leader, const std::vector<git::NamedPack>& packs,
+void Partition::FetchForLog(ReplicaId leader, const std::vector<objects::NamedPack>& packs,
                             env::Task step) {
   const Status taken = TakeIntactPacks(NodeOf(leader), packs);
   const Code code = taken ? Code::kInternal : taken.error().code();
@@ -143,7 +143,7 @@ void Partition::FetchForLog(ReplicaId leader, const std::vector<git::NamedPack>&
 }
 
 // Asks the other members if the packs of `first` are damaged. Returns the result of `first` if none has them.
-Status Partition::TakeIntactPacks(NodeId first, const std::vector<git::NamedPack>& packs) {
+Status Partition::TakeIntactPacks(NodeId first, const std::vector<objects::NamedPack>& packs) {
   Status taken = TakePacks(first, packs);
   if (taken || taken.error().code() != Code::kCorruption) {
     return taken;
@@ -357,11 +357,11 @@ Status Partition::ChangeMembers(const consensus::ConfChange& change) {
       Error(Code::kUnavailable, "the partition is closed"));
 }
 
-Status Partition::TakePacks(NodeId node, const std::vector<git::NamedPack>& packs) {
-  for (const git::NamedPack& pack : packs) {
+Status Partition::TakePacks(NodeId node, const std::vector<objects::NamedPack>& packs) {
+  for (const objects::NamedPack& pack : packs) {
     BeginFetch(pack.digest, /*waits=*/true);
     const Status fetched =
-        objects_->CopySidePack(pack, [&](git::PackPart part, std::uint64_t offset) {
+        objects_->CopySidePack(pack, [&](objects::PackPart part, std::uint64_t offset) {
           return ReadPiece(node, pack, part, offset);
         });
     if (!fetched && fetched.error().code() == Code::kCorruption) {
@@ -391,8 +391,8 @@ void Partition::EndFetch(const Sha256Digest& digest) {
   fetched_.NotifyAll();
 }
 
-Result<std::string> Partition::ReadPiece(NodeId node, const git::NamedPack& pack,
-                                         git::PackPart part, std::uint64_t offset) {
+Result<std::string> Partition::ReadPiece(NodeId node, const objects::NamedPack& pack,
+                                         objects::PackPart part, std::uint64_t offset) {
   if (end_upkeep_.stop_requested()) {
     return Error(Code::kCancelled, "the partition is being closed");
   }

@@ -22,9 +22,10 @@ namespace quorate::cluster {
 namespace {
 
 // With an entry, a copy may use the disk's reserve, and Sweep() does not wait for another entry.
-git::NamedPack RecordedLfsFile(const Sha256Digest& id,
-                               const txn::TransactionManager& transactions) {
-  return {.digest = id, .entry = transactions.status().applied, .kind = git::PackKind::kLfsFile};
+objects::NamedPack RecordedLfsFile(const Sha256Digest& id,
+                                   const txn::TransactionManager& transactions) {
+  return {
+      .digest = id, .entry = transactions.status().applied, .kind = objects::PackKind::kLfsFile};
 }
 
 }  // namespace
@@ -35,23 +36,23 @@ Status Partition::TakeArrivingLfsFile(NodeId node, const Sha256Digest& id) {
   if (!BeginFetch(id, /*waits=*/false)) {
     return Ok();
   }
-  const git::NamedPack file{.digest = id, .entry = {}, .kind = git::PackKind::kLfsFile};
+  const objects::NamedPack file{.digest = id, .entry = {}, .kind = objects::PackKind::kLfsFile};
   std::optional<std::uint64_t> begin;
   const auto read = [&](std::uint64_t offset) -> Result<std::string> {
     begin = std::min(begin.value_or(offset), offset);
     if (offset - *begin >= kTurnBytes) {
       return Error(Code::kUnavailable, "the copy goes on later");
     }
-    return ReadPiece(node, file, git::PackPart::kLfsFile, offset);
+    return ReadPiece(node, file, objects::PackPart::kLfsFile, offset);
   };
-  git::LfsStore& lfs = objects_->lfs();
+  objects::LfsStore& lfs = objects_->lfs();
   Status copied = env_.files.Exists(lfs.PathOf(id)) ? Ok() : lfs.Copy(file, read);
   EndFetch(id);
   return copied;
 }
 
 Status Partition::ReplaceLfsFile(const Sha256Digest& id, NodeId node,
-                                 const git::ReadLfsPiece& read) {
+                                 const objects::ReadLfsPiece& read) {
   BeginFetch(id, /*waits=*/true);
   Status copied = objects_->lfs().Copy(RecordedLfsFile(id, *transactions_), read);
   EndFetch(id);
@@ -65,10 +66,10 @@ Status Partition::ReplaceLfsFile(const Sha256Digest& id, NodeId node,
 
 Status Partition::MendLfsFile(const Sha256Digest& id) {
   const txn::TransactionManager::Members members = transactions_->members();
-  const git::NamedPack file = RecordedLfsFile(id, *transactions_);
+  const objects::NamedPack file = RecordedLfsFile(id, *transactions_);
   for (const NodeId node : NodesBut(NodeOf(replica_), members.voters, members.learners)) {
     const auto read = [&](std::uint64_t offset) {
-      return ReadPiece(node, file, git::PackPart::kLfsFile, offset);
+      return ReadPiece(node, file, objects::PackPart::kLfsFile, offset);
     };
     if (ReplaceLfsFile(id, node, read)) {
       return Ok();

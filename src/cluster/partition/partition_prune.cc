@@ -32,7 +32,7 @@ constexpr int kHandOverPauses = 30;
 constexpr std::chrono::milliseconds kHandOverPause(100);
 
 // Whether a reference was moved after an entry to an object of the plan.
-Result<bool> IsWanted(const txn::Snapshot& snapshot, Lsn after, const git::DropPlan& plan) {
+Result<bool> IsWanted(const txn::Snapshot& snapshot, Lsn after, const objects::DropPlan& plan) {
   bool wanted = false;
   QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&](const txn::RefEvent& event) {
     if (event.lsn <= after) {
@@ -45,14 +45,15 @@ Result<bool> IsWanted(const txn::Snapshot& snapshot, Lsn after, const git::DropP
 }
 
 // Whether no push after the entry `planned_at` needs an object of the plan.
-Result<bool> IsUnused(git::DropPlan& plan, Lsn planned_at, const txn::Snapshot& now) {
+Result<bool> IsUnused(objects::DropPlan& plan, Lsn planned_at, const txn::Snapshot& now) {
   return QUORATE_TRY(plan.StillHolds()) && !QUORATE_TRY(IsWanted(now, planned_at, plan));
 }
 
 // Those of the named LFS files that exist, and that no pointer was found for.
-Result<git::Removal> FindUnreachedLfsFiles(txn::TransactionManager& transactions,
-                                           const PruneOptions& options, const PruneReport& report) {
-  git::Removal removal;
+Result<objects::Removal> FindUnreachedLfsFiles(txn::TransactionManager& transactions,
+                                               const PruneOptions& options,
+                                               const PruneReport& report) {
+  objects::Removal removal;
   const txn::Snapshot snapshot = QUORATE_TRY(transactions.LocalSnapshot());
   for (const Sha256Digest& id : options.named_lfs_files) {
     if (QUORATE_TRY(txn::FindLfsFile(snapshot, id))) {
@@ -149,7 +150,8 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
 
 // The only replica has no source for lost packs. If its references do without them, pruning removes whatever does not.
 Status Partition::AcceptLossOfUnneeded(const std::stop_token& cancelled) {
-  git::ConnectivityRequest request = QUORATE_TRY(ConnectivityOf(transactions_->LocalSnapshot()));
+  objects::ConnectivityRequest request =
+      QUORATE_TRY(ConnectivityOf(transactions_->LocalSnapshot()));
   request.cancelled = [&cancelled] { return cancelled.stop_requested(); };
   QUORATE_TRY(objects_->AcceptLoss(request));
   env_.logger.Warn("loss of unneeded objects accepted", {{"partition", id().value}});
@@ -157,7 +159,7 @@ Status Partition::AcceptLossOfUnneeded(const std::stop_token& cancelled) {
 }
 
 // False: a push has come to need something of `removal`, so the caller must plan again.
-Result<bool> Partition::AskWitness(const Retention& retention, git::Removal removal,
+Result<bool> Partition::AskWitness(const Retention& retention, objects::Removal removal,
                                    const std::function<Result<bool>()>& still_holds,
                                    const std::stop_token& cancelled) {
   if (removal.objects.empty() && removal.lfs_files.empty()) {
@@ -195,7 +197,7 @@ Result<PruneReport> Partition::PlanLfsPurge(const PruneOptions& options,
     QUORATE_TRY(
         FindReachedLfsFiles(*transactions_, *objects_, options.named_lfs_files, cancelled, report));
     QUORATE_TRY(OverlookLostLfsFiles(*this, cancelled, report));
-    git::Removal removal = QUORATE_TRY(FindUnreachedLfsFiles(*transactions_, options, report));
+    objects::Removal removal = QUORATE_TRY(FindUnreachedLfsFiles(*transactions_, options, report));
     const auto still_holds = [&] { return transactions_->status().applied == planned_at; };
     if (!report.still_reached.empty() ||
         QUORATE_TRY(
@@ -220,7 +222,7 @@ Result<PruneReport> Partition::DropObjects(const PruneOptions& options,
         tips.recent.empty() && !options.fork_is_complete) {
       return PruneReport{};
     }
-    const std::unique_ptr<git::DropPlan> plan =
+    const std::unique_ptr<objects::DropPlan> plan =
         QUORATE_TRY(objects_->PlanDrop({.references = tips.references,
                                         .tips = std::move(tips.recent),
                                         .named = options.named,
@@ -238,7 +240,7 @@ Result<PruneReport> Partition::DropObjects(const PruneOptions& options,
       return Error(Code::kResourceExhausted, "more objects than fit into one entry of the log");
     }
     QUORATE_CHECK(std::ranges::none_of(tips.references,
-                                       std::bind_front(&git::DropPlan::Contains, plan.get())));
+                                       std::bind_front(&objects::DropPlan::Contains, plan.get())));
     const auto still_holds = [&]() -> Result<bool> {
       return IsUnused(*plan, snapshot.lsn(), QUORATE_TRY(transactions_->LocalSnapshot()));
     };
@@ -258,7 +260,7 @@ Result<PruneReport> Partition::DropObjects(const PruneOptions& options,
 }
 
 // Nothing: a push needs an object of the plan.
-Result<std::optional<Lsn>> Partition::CommitDrop(git::DropPlan& plan, Lsn planned_at) {
+Result<std::optional<Lsn>> Partition::CommitDrop(objects::DropPlan& plan, Lsn planned_at) {
   int pauses = 0;
   for (int attempt = 0; attempt < kCommits; ++attempt) {
     txn::TransactionOptions options;
@@ -312,7 +314,7 @@ Status Partition::EraseRemoved(Lsn entry) {
   for (;;) {
     QUORATE_TRY(transactions_->SyncObjects());
     transactions_->ForgetLog();
-    const Result<git::UpkeepReport> swept = KeepUpObjects({.unshares = true});
+    const Result<objects::UpkeepReport> swept = KeepUpObjects({.unshares = true});
     QUORATE_TRY(SweepLfsFiles());
     const Lsn truncated = QUORATE_TRY(stores_->logs->FindTruncated(stored_as())).lsn;
     // LFS files go without a repack, so a full disk does not keep them.

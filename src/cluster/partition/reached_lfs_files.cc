@@ -30,8 +30,9 @@ Result<std::vector<git::ObjectId>> TakeTipsOf(txn::Snapshot&& taken) {
 
 }  // namespace
 
-Status ForEachReachedLfsPointer(txn::Snapshot snapshot, git::ObjectStore& objects,
-                                const git::OnLfsPointer& visit, const std::stop_token& cancelled) {
+Status ForEachReachedLfsPointer(txn::Snapshot snapshot, objects::ObjectStore& objects,
+                                const objects::OnLfsPointer& visit,
+                                const std::stop_token& cancelled) {
   const std::vector<git::ObjectId> tips = QUORATE_TRY(TakeTipsOf(std::move(snapshot)));
   return objects.ForEachLfsPointer(tips, visit, cancelled);
 }

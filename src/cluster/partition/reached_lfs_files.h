@@ -12,7 +12,8 @@ namespace quorate::cluster {
 
 // Calls `visit` once for each pointer that a reference or HEAD reaches, until it fails. Held objects do not count.
 // Blocks, for minutes with a long history, and releases `snapshot` before that.
-Status ForEachReachedLfsPointer(txn::Snapshot snapshot, git::ObjectStore& objects,
-                                const git::OnLfsPointer& visit, const std::stop_token& cancelled);
+Status ForEachReachedLfsPointer(txn::Snapshot snapshot, objects::ObjectStore& objects,
+                                const objects::OnLfsPointer& visit,
+                                const std::stop_token& cancelled);
 
 }  // namespace quorate::cluster

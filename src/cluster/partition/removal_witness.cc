@@ -22,9 +22,9 @@ namespace {
 constexpr std::chrono::seconds kWitnessCatchUp(5);
 constexpr int kWitnessesMax = 2;  // At once on a node. Pushes need the other threads of the pool.
 
-Status CheckWhatStays(Partition& partition, const Retention& retention, git::Removal removal,
+Status CheckWhatStays(Partition& partition, const Retention& retention, objects::Removal removal,
                       std::function<bool()> cancelled) {
-  git::ConnectivityRequest request =
+  objects::ConnectivityRequest request =
       QUORATE_TRY(ConnectivityOf(partition.transactions().LocalSnapshot(), retention));
   request.removal = std::move(removal);
   request.cancelled = std::move(cancelled);
@@ -32,7 +32,7 @@ Status CheckWhatStays(Partition& partition, const Retention& retention, git::Rem
 }
 
 // Enough for a slow disk and a busy processor. A member that needs more only costs the leader a check of its own.
-std::chrono::milliseconds TimeForWitness(const git::StoreFigures& store) {
+std::chrono::milliseconds TimeForWitness(const objects::StoreFigures& store) {
   constexpr std::uint64_t kObjectsPerSecond = 5'000;
   constexpr std::uint64_t kBytesPerSecond = 20 << 20;
   return 2 * kWitnessCatchUp +
@@ -40,7 +40,7 @@ std::chrono::milliseconds TimeForWitness(const git::StoreFigures& store) {
 }
 
 std::string EncodeRemoval(PartitionId partition, const Retention& retention,
-                          const git::Removal& removal) {
+                          const objects::Removal& removal) {
   proto::ConfirmRemovalRequest request;
   request.set_partition(partition.value);
   request.set_since_unix_micros(retention.since);
@@ -52,8 +52,8 @@ std::string EncodeRemoval(PartitionId partition, const Retention& retention,
   return request.SerializeAsString();
 }
 
-Result<git::Removal> RemovalOf(const proto::ConfirmRemovalRequest& request) {
-  git::Removal removal{.objects = request.objects()};
+Result<objects::Removal> RemovalOf(const proto::ConfirmRemovalRequest& request) {
+  objects::Removal removal{.objects = request.objects()};
   for (const std::string& hex : request.lfs_files()) {
     const std::optional<Sha256Digest> id = git::ParseLfsId(hex);
     if (!id) {
@@ -105,7 +105,7 @@ Result<std::string> Testify(const PartitionRegistry& registry, const RpcServer& 
   }
   // An earlier state lacks references that the plan had to respect.
   QUORATE_TRY(internal::WaitUntilCurrent(partition->transactions(), kWitnessCatchUp));
-  git::Removal removal = QUORATE_TRY(RemovalOf(request));
+  objects::Removal removal = QUORATE_TRY(RemovalOf(request));
   const Status checked = CheckWhatStays(
       *partition, {.since = request.since_unix_micros(), .archived = Lsn{request.archived()}},
       std::move(removal), [&rpc, stopping = partition->stopping()] {
@@ -122,7 +122,7 @@ Result<std::string> Testify(const PartitionRegistry& registry, const RpcServer& 
 
 }  // namespace
 
-Status ConfirmRemoval(Partition& partition, const Retention& retention, git::Removal removal,
+Status ConfirmRemoval(Partition& partition, const Retention& retention, objects::Removal removal,
                       const WitnessOptions& options) {
   if (options.links != nullptr && partition.has_others() &&
       QUORATE_TRY(

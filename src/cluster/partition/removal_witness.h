@@ -26,9 +26,9 @@ struct WitnessOptions {
   std::function<bool()> cancelled;
 };
 
-// Blocks, for minutes with a large repository. Fails like git::ObjectStore::CheckConnectivity(). The witness may know later
+// Blocks, for minutes with a large repository. Fails like objects::ObjectStore::CheckConnectivity(). The witness may know later
 // pushes than the plan, so kConflict need not mean that the plan was wrong.
-Status ConfirmRemoval(Partition& partition, const Retention& retention, git::Removal removal,
+Status ConfirmRemoval(Partition& partition, const Retention& retention, objects::Removal removal,
                       const WitnessOptions& options);
 
 // `env.remote` and `registry` outlive the calls.

@@ -28,8 +28,8 @@ Result<Answer> Decode(const Result<std::string>& bytes) {
   return *std::move(answer);
 }
 
-std::vector<git::StoredFile> FilesOf(const std::vector<internal::CheckpointFile>& files) {
-  std::vector<git::StoredFile> stored;
+std::vector<objects::StoredFile> FilesOf(const std::vector<internal::CheckpointFile>& files) {
+  std::vector<objects::StoredFile> stored;
   stored.reserve(files.size());
   for (const internal::CheckpointFile& file : files) {
     stored.push_back({.name = file.name, .size = file.size});
@@ -65,8 +65,8 @@ Result<internal::ReadStateResponse> CheckpointClient::ReadState(const std::strin
   return Decode<internal::ReadStateResponse>(Ask(internal::kReadState, call, kTimeout));
 }
 
-Result<git::ObjectSource::Comparison> CheckpointClient::Compare(std::uint8_t first,
-                                                                const git::GroupedNames& other) {
+Result<objects::ObjectSource::Comparison> CheckpointClient::Compare(
+    std::uint8_t first, const objects::GroupedNames& other) {
   const internal::CompareObjectsRequest call{.checkpoint = opened_.checkpoint,
                                              .first = first,
                                              .bits = other.bits,
@@ -77,7 +77,7 @@ Result<git::ObjectSource::Comparison> CheckpointClient::Compare(std::uint8_t fir
   return Comparison{.objects = answer.objects, .names = std::move(answer.names)};
 }
 
-Result<std::vector<git::StoredFile>> CheckpointClient::Pack(std::string_view names) {
+Result<std::vector<objects::StoredFile>> CheckpointClient::Pack(std::string_view names) {
   const internal::PackObjectsRequest call{.checkpoint = opened_.checkpoint,
                                           .names = std::string(names)};
   const auto answer = QUORATE_TRY(

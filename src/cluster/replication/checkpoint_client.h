@@ -22,7 +22,7 @@
 
 namespace quorate::cluster {
 
-class CheckpointClient final : public git::ObjectSource {
+class CheckpointClient final : public objects::ObjectSource {
  public:
   // All outlive it. The functions are those of CopyRequest, and may be null.
   CheckpointClient(peer::Links& links, const env::Clock& clock, env::Random& random, NodeId from,
@@ -46,10 +46,10 @@ class CheckpointClient final : public git::ObjectSource {
   const internal::OpenCheckpointResponse& opened() const { return opened_; }
   Result<internal::ReadStateResponse> ReadState(const std::string& after);
 
-  // git::ObjectSource
-  const std::vector<git::StoredFile>& files() const override { return files_; }
-  Result<Comparison> Compare(std::uint8_t first, const git::GroupedNames& other) override;
-  Result<std::vector<git::StoredFile>> Pack(std::string_view names) override;
+  // objects::ObjectSource
+  const std::vector<objects::StoredFile>& files() const override { return files_; }
+  Result<Comparison> Compare(std::uint8_t first, const objects::GroupedNames& other) override;
+  Result<std::vector<objects::StoredFile>> Pack(std::string_view names) override;
   Result<std::string> Read(const std::string& name, std::uint64_t offset) override;
 
  private:
@@ -68,7 +68,7 @@ class CheckpointClient final : public git::ObjectSource {
   const std::function<bool()> cancelled_;
   const std::function<Status(std::size_t)> on_piece_;
   internal::OpenCheckpointResponse opened_;
-  std::vector<git::StoredFile> files_;
+  std::vector<objects::StoredFile> files_;
 };
 
 }  // namespace quorate::cluster

@@ -48,7 +48,8 @@ Status CopyRecords(CheckpointClient& source, PartitionId number, kv::Store& stor
 
 // Returns the bytes of LFS files that were sent. The records name these files, so they come last.
 Result<std::uint64_t> CopyAll(const CopyRequest& request, CheckpointClient& source,
-                              git::StoreCopy& objects, const LfsCopyDeps& lfs, kv::Store& store) {
+                              objects::StoreCopy& objects, const LfsCopyDeps& lfs,
+                              kv::Store& store) {
   QUORATE_TRY(objects.Run(source));
   QUORATE_FAULT("cluster.copy_after_files");
   QUORATE_TRY(CopyRecords(source, request.number, store));
@@ -59,7 +60,7 @@ Result<std::uint64_t> CopyAll(const CopyRequest& request, CheckpointClient& sour
 // The source may have lost objects without knowing it. Afterwards the copy has a verified inventory.
 Status CheckCopy(const CopyRequest& request, bool extends_old, const NodeEnv& env, kv::Store& store,
                  const std::string& root) {
-  git::ConnectivityRequest check =
+  objects::ConnectivityRequest check =
       QUORATE_TRY(ConnectivityOf(txn::Snapshot::Take(request.number, store)));
   check.cancelled = request.cancelled;
   // A replica that walked the whole history each time might never catch up with a busy repository.
@@ -70,11 +71,11 @@ Status CheckCopy(const CopyRequest& request, bool extends_old, const NodeEnv& en
     };
   }
   InventoryRecord record(store, request.number);
-  git::StoreOwner owner;
-  owner.save = [&](const git::Inventory& inventory, bool sync) {
+  objects::StoreOwner owner;
+  owner.save = [&](const objects::Inventory& inventory, bool sync) {
     return record.Save(inventory, check.as_of, sync);
   };
-  const std::unique_ptr<git::ObjectStore> objects = QUORATE_TRY(git::ObjectStore::Open(
+  const std::unique_ptr<objects::ObjectStore> objects = QUORATE_TRY(objects::ObjectStore::Open(
       root, request.format, env.files, env.children, env.random, {}, std::move(owner)));
   QUORATE_TRY(objects->AdoptPacks());
   QUORATE_TRY(QUORATE_PLANTED(mistakes, install_unchecked) ? Ok()
@@ -87,13 +88,13 @@ Status CheckCopy(const CopyRequest& request, bool extends_old, const NodeEnv& en
 Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env, kv::Store& store,
                               const DataDirectory& data, peer::Links& links) {
   const bool has_old = request.old != nullptr && request.old->has_objects();
-  git::StoreCopy objects({.to = data.partition(request.number) + "/objects",
-                          .format = request.format,
-                          .old = has_old ? &request.old->objects() : nullptr,
-                          .on_progress = request.on_progress,
-                          .checks = !QUORATE_PLANTED(mistakes, install_unchecked)},
-                         env.files, env.random);
-  git::LfsStore lfs(data.partition(request.number), env.files, env.random, 0);
+  objects::StoreCopy objects({.to = data.partition(request.number) + "/objects",
+                              .format = request.format,
+                              .old = has_old ? &request.old->objects() : nullptr,
+                              .on_progress = request.on_progress,
+                              .checks = !QUORATE_PLANTED(mistakes, install_unchecked)},
+                             env.files, env.random);
+  objects::LfsStore lfs(data.partition(request.number), env.files, env.random, 0);
   for (int checkpoint = 1;; ++checkpoint) {
     CheckpointClient source(links, env.clock, env.random, request.from, request.cancelled,
                             request.on_piece);

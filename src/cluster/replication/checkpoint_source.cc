@@ -48,10 +48,10 @@ Status ApplyWholeLog(Partition& partition) {
   return Error(Code::kUnavailable, "this replica does not lead, or does not apply its log");
 }
 
-std::vector<internal::CheckpointFile> Described(const std::vector<git::StoredFile>& files) {
+std::vector<internal::CheckpointFile> Described(const std::vector<objects::StoredFile>& files) {
   std::vector<internal::CheckpointFile> described;
   described.reserve(files.size());
-  for (const git::StoredFile& file : files) {
+  for (const objects::StoredFile& file : files) {
     described.push_back({.name = file.name, .size = file.size});
   }
   return described;
@@ -106,17 +106,17 @@ Result<std::string> CheckpointSource::Open(NodeId from, std::string_view request
   if (call->complete) {
     QUORATE_TRY(ApplyWholeLog(*partition));
   }
-  git::LfsStore::Hold lfs_files =
+  objects::LfsStore::Hold lfs_files =
       partition->has_objects() ? partition->objects().lfs().HoldAll() : nullptr;
   // The snapshot first: the files then have all objects of its entries, and perhaps more.
   const Partition::GroupSnapshot state = QUORATE_TRY(partition->TakeGroupSnapshot());
-  std::unique_ptr<git::StoreSource> objects;
+  std::unique_ptr<objects::StoreSource> objects;
   internal::OpenCheckpointResponse answer{.lsn = state.snapshot.lsn(),
                                           .term = state.snapshot.position().term,
                                           .conf_state = state.members.Encode(),
                                           .files = {}};
   if (partition->has_objects()) {
-    objects = QUORATE_TRY(git::StoreSource::Open(
+    objects = QUORATE_TRY(objects::StoreSource::Open(
         partition->objects(),
         {.files = env_.files, .children = env_.children, .random = env_.random},
         partition->stopping()));
@@ -215,7 +215,7 @@ Result<std::string> CheckpointSource::ReadFile(std::string_view request) {
   }
   const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call->checkpoint));
   const auto file = git::ParseLfsId(std::string_view(call->name).substr(call->name.rfind('/') + 1));
-  if (!file || call->name != git::NameOfLfsFile(*file)) {
+  if (!file || call->name != objects::NameOfLfsFile(*file)) {
     return checkpoint->objects->Read(call->name, call->offset);
   }
   Result<std::string> piece =

@@ -67,8 +67,8 @@ class CheckpointSource {
     Turn turn;    // Null without objects.
     std::shared_ptr<Partition> partition;
     txn::Snapshot snapshot;
-    std::unique_ptr<git::StoreSource> objects;  // May be null.
-    git::LfsStore::Hold lfs_files;              // Null without objects.
+    std::unique_ptr<objects::StoreSource> objects;  // May be null.
+    objects::LfsStore::Hold lfs_files;              // Null without objects.
     std::chrono::nanoseconds last_used{0};
   };
   struct Waiting {

@@ -17,7 +17,7 @@ constexpr std::chrono::minutes kExamineAgainAfter(1);
 }  // namespace
 
 Status VerifyInventory(Repository& repository, const std::stop_token& cancelled) {
-  git::ConnectivityRequest request =
+  objects::ConnectivityRequest request =
       QUORATE_TRY(ConnectivityOf(repository.transactions().LocalSnapshot()));
   request.cancelled = [&cancelled, closing = repository.closing()] {
     return cancelled.stop_requested() || closing.stop_requested();

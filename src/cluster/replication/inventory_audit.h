@@ -24,7 +24,7 @@
 namespace quorate::cluster {
 
 // Checks the connectivity of the replica, and marks its inventory as verified. Fails like
-// git::ObjectStore::CheckConnectivity().
+// objects::ObjectStore::CheckConnectivity().
 Status VerifyInventory(Repository& repository, const std::stop_token& cancelled);
 
 class InventoryAudit {

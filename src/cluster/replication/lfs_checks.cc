@@ -33,7 +33,8 @@ Result<bool> HasLfsFileNow(Repository& repository, const Sha256Digest& id) {
 
 }  // namespace
 
-Status CheckLfsFiles(Repository& repository, const CheckOptions& options, git::FsckReport& report) {
+Status CheckLfsFiles(Repository& repository, const CheckOptions& options,
+                     objects::FsckReport& report) {
   constexpr std::size_t kFilesPerStep = 100;
   const std::vector<Sha256Digest> ids = QUORATE_TRY(ListLfsIdsOf(repository));
   const auto go_on = [&options](std::size_t) {
@@ -52,9 +53,9 @@ Status CheckLfsFiles(Repository& repository, const CheckOptions& options, git::F
     }
     const bool mended = static_cast<bool>(repository.MendLfsFile(ids[i]));
     report.found += mended ? 0 : 1;
-    if (report.damages.size() < git::FsckReport::kDamagesMax) {
+    if (report.damages.size() < objects::FsckReport::kDamagesMax) {
       report.damages.push_back(
-          {.kind = mended ? git::Damage::Kind::kMendedLfsFile : git::Damage::Kind::kLfsFile,
+          {.kind = mended ? objects::Damage::Kind::kMendedLfsFile : objects::Damage::Kind::kLfsFile,
            .name = ids[i].ToHex(),
            .reason = checked.error().message()});
     }
@@ -72,7 +73,7 @@ Status FindLostLfsFiles(Repository& repository, const CheckOptions& options, Che
   const auto visit = [&](const git::LfsPointer& pointer, const git::ObjectId&,
                          std::string_view path) -> Status {
     if (pointer.size > 0 && !QUORATE_TRY(HasLfsFileNow(repository, pointer.id)) &&
-        ++report.lfs_files_lost <= git::FsckReport::kDamagesMax) {
+        ++report.lfs_files_lost <= objects::FsckReport::kDamagesMax) {
       report.first_lost.push_back({.id = pointer.id, .path = std::string(path)});
     }
     return Ok();

@@ -10,7 +10,8 @@ namespace quorate::cluster {
 
 // Hashes each file of this replica, and replaces a damaged one from another replica. Adds to `report` the files that
 // stay damaged.
-Status CheckLfsFiles(Repository& repository, const CheckOptions& options, git::FsckReport& report);
+Status CheckLfsFiles(Repository& repository, const CheckOptions& options,
+                     objects::FsckReport& report);
 
 // Counts the files, and lists the pointers that have none. All replicas agree on that.
 Status FindLostLfsFiles(Repository& repository, const CheckOptions& options, CheckReport& report);

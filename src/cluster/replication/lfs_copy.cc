@@ -55,7 +55,7 @@ class LfsCopier {
   // These return whether they have found the file intact.
   Result<bool> CopyFromAnywhere(const txn::LfsFile& file) {
     const auto read = [&](std::uint64_t offset) {
-      return source_.Read(git::NameOfLfsFile(file.id), offset);
+      return source_.Read(objects::NameOfLfsFile(file.id), offset);
     };
     if (QUORATE_TRY(CopyWith(file, read))) {
       return true;
@@ -68,7 +68,7 @@ class LfsCopier {
   Result<bool> CopyFromFormerReplicas(const txn::LfsFile& file) {
     for (PartitionId number = request_.partition; number < request_.number;
          number = LocalRecords::NextNumber(number)) {
-      const std::string path = deps_.data.partition(number) + "/" + git::NameOfLfsFile(file.id);
+      const std::string path = deps_.data.partition(number) + "/" + objects::NameOfLfsFile(file.id);
       const auto read = [&](std::uint64_t offset) {
         return PieceOrCorruption(deps_.env.files.ReadRange(path, offset, kLocalPieceBytes));
       };
@@ -90,7 +90,7 @@ class LfsCopier {
     return false;
   }
 
-  Result<bool> CopyWith(const txn::LfsFile& file, const git::ReadLfsPiece& read) {
+  Result<bool> CopyWith(const txn::LfsFile& file, const objects::ReadLfsPiece& read) {
     const auto counted = [&](std::uint64_t offset) -> Result<std::string> {
       if (request_.cancelled && request_.cancelled()) {
         return Error(Code::kCancelled, "the copy of a partition was cancelled");
@@ -102,8 +102,8 @@ class LfsCopier {
       sent_ += piece.size();
       return piece;
     };
-    const Status copied =
-        deps_.to.Copy({.digest = file.id, .entry = {}, .kind = git::PackKind::kLfsFile}, counted);
+    const Status copied = deps_.to.Copy(
+        {.digest = file.id, .entry = {}, .kind = objects::PackKind::kLfsFile}, counted);
     if (!copied && copied.error().code() != Code::kCorruption) {
       return copied.error();
     }
@@ -111,10 +111,11 @@ class LfsCopier {
   }
 
   Result<std::string> ReadFromMember(NodeId node, const Sha256Digest& id, std::uint64_t offset) {
-    const internal::ReadPackRequest call{.partition = request_.partition,
-                                         .digest = std::string(id.view()),
-                                         .part = static_cast<std::uint8_t>(git::PackPart::kLfsFile),
-                                         .offset = offset};
+    const internal::ReadPackRequest call{
+        .partition = request_.partition,
+        .digest = std::string(id.view()),
+        .part = static_cast<std::uint8_t>(objects::PackPart::kLfsFile),
+        .offset = offset};
     std::string piece = QUORATE_TRY(PieceOrCorruption(
         internal::WaitForCall(deps_.links, node, peer::Channel::kBulk, internal::kReadPack,
                               EncodeFields(call), kMemberTimeout)));

@@ -15,7 +15,7 @@ struct LfsCopyDeps {
   const NodeEnv& env;
   const DataDirectory& data;
   peer::Links& links;
-  git::LfsStore& to;
+  objects::LfsStore& to;
 };
 
 // `copied` is the state of the copy. Links the files that the old replica has, and asks `source` for the others. All are

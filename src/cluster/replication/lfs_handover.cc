@@ -139,8 +139,9 @@ Status LfsHandover::TakeOne(Partition& partition, NodeId from, PartitionId numbe
 Result<std::string> LfsHandover::ReadOffered(NodeId from, PartitionId number,
                                              const Sha256Digest& id, std::uint64_t offset) {
   if (from == self()) {
-    return deps_.env.files.ReadRange(deps_.data.partition(number) + "/" + git::NameOfLfsFile(id),
-                                     offset, kOfferedPieceBytes);
+    return deps_.env.files.ReadRange(
+        deps_.data.partition(number) + "/" + objects::NameOfLfsFile(id), offset,
+        kOfferedPieceBytes);
   }
   proto::ReadOfferedLfsFileRequest request;
   request.set_number(number.value);

@@ -15,7 +15,7 @@ namespace {
 constexpr int kLfsRanges = 256;
 constexpr std::size_t kInventoryStepsMax = 5000;
 
-Status CompareWithRecord(const txn::LfsFile& file, const git::LfsStore& lfs,
+Status CompareWithRecord(const txn::LfsFile& file, const objects::LfsStore& lfs,
                          env::FileSystem& files) {
   const Result<std::uint64_t> size = files.FileSize(lfs.PathOf(file.id));
   if (size && *size == file.size) {
@@ -44,8 +44,8 @@ void LfsInventory::Continue(const std::vector<std::shared_ptr<Partition>>& open)
 
 // Returns the number of files.
 Result<std::size_t> LfsInventory::CompareNextRange(Partition& partition, int& ranges_left) {
-  const git::LfsStore& lfs = partition.objects().lfs();
-  const git::LfsStore::Hold hold = lfs.HoldAll();
+  const objects::LfsStore& lfs = partition.objects().lfs();
+  const objects::LfsStore::Hold hold = lfs.HoldAll();
   const txn::Snapshot snapshot = QUORATE_TRY(partition.transactions().LocalSnapshot());
   std::size_t files = 0;
   if (!QUORATE_TRY(snapshot.HasHadLfsFiles())) {

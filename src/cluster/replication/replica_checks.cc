@@ -36,8 +36,8 @@ Result<std::string> Await(Answer& answer, const std::stop_token& cancelled) {
 
 // After Git has found no damage. It also finds objects that are dropped.
 Status CompleteCheck(Repository& repository, const std::stop_token& cancelled,
-                     git::FsckReport& report) {
-  git::ObjectStore& objects = repository.objects();
+                     objects::FsckReport& report) {
+  objects::ObjectStore& objects = repository.objects();
   QUORATE_TRY(objects.AdoptPacks());  // An operator may have put files back.
   Status verified = objects.is_verified() && !objects.has_dropped()
                         ? Ok()
@@ -46,7 +46,7 @@ Status CompleteCheck(Repository& repository, const std::stop_token& cancelled,
     return verified;
   }
   report.found += 1;
-  report.damages.push_back({.kind = git::Damage::Kind::kReference,
+  report.damages.push_back({.kind = objects::Damage::Kind::kReference,
                             .name = "refs",
                             .reason = verified.error().message()});
   return Ok();
@@ -95,9 +95,9 @@ void CompareReferences(const std::vector<internal::CheckReplicaResponse>& answer
     }
     for (std::size_t i = 0; i < answers.size(); ++i) {
       if (answers[i].lsn == usual.lsn && answers[i].references != usual.references) {
-        git::FsckReport& report = replicas[i]->found;
+        objects::FsckReport& report = replicas[i]->found;
         report.found += 1;
-        report.damages.push_back({.kind = git::Damage::Kind::kReference,
+        report.damages.push_back({.kind = objects::Damage::Kind::kReference,
                                   .name = "refs",
                                   .reason = "the references differ from those of the other nodes"});
       }
@@ -315,7 +315,7 @@ Result<ReplicaChecks::Checked> ReplicaChecks::CheckHere(Repository& repository,
                                 {repository.objects().objects_directory()}, {.as_stored = true}));
   snapshot
       .reset();  // The check may take long, and purged bytes stay on the disk while one is held.
-  Result<git::FsckReport> found = repository.objects().Fsck(
+  Result<objects::FsckReport> found = repository.objects().Fsck(
       {.view = view, .cancelled = options.cancelled, .on_step = options.on_step});
   static_cast<void>(deps_.env.files.RemoveAll(view));  // The next start removes what is left.
   checked.objects = QUORATE_TRY(std::move(found));

@@ -205,20 +205,20 @@ bool ReplicaProvisioner::IsBusy(PartitionId partition) const {
 
 // Both stores are closed. The packs are checked on the way.
 Status ReplicaProvisioner::CarryPacks(PartitionId before, PartitionId number,
-                                      const std::vector<git::NamedPack>& packs) {
+                                      const std::vector<objects::NamedPack>& packs) {
   const std::optional<CatalogRecord> record = deps_.catalog.Find(LocalRecords::PartitionOf(number));
   if (!record) {
     return internal::WasDeleted();
   }
   const NodeEnv& env = deps_.env;
   const auto open = [&](PartitionId which) {
-    return git::ObjectStore::Open(deps_.data.partition(which), record->format, env.files,
-                                  env.children, env.random, {});
+    return objects::ObjectStore::Open(deps_.data.partition(which), record->format, env.files,
+                                      env.children, env.random, {});
   };
-  const std::unique_ptr<git::ObjectStore> from = QUORATE_TRY(open(before));
-  const std::unique_ptr<git::ObjectStore> to = QUORATE_TRY(open(number));
-  for (const git::NamedPack& pack : packs) {
-    QUORATE_TRY(to->CopySidePack(pack, [&](git::PackPart part, std::uint64_t offset) {
+  const std::unique_ptr<objects::ObjectStore> from = QUORATE_TRY(open(before));
+  const std::unique_ptr<objects::ObjectStore> to = QUORATE_TRY(open(number));
+  for (const objects::NamedPack& pack : packs) {
+    QUORATE_TRY(to->CopySidePack(pack, [&](objects::PackPart part, std::uint64_t offset) {
       return from->ReadSidePack(pack.digest, part, offset, kPieceBytes);
     }));
   }

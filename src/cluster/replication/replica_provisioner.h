@@ -107,7 +107,7 @@ class ReplicaProvisioner {
   Status CheckRoom(PartitionId partition);
   Status Replace(const ReplicaSwitch& change);
   Status CarryPacks(PartitionId before, PartitionId number,
-                    const std::vector<git::NamedPack>& packs);
+                    const std::vector<objects::NamedPack>& packs);
   bool HasIntactLog(PartitionId number) const;
   PartitionId NumberForCopy(PartitionId partition) const;
 

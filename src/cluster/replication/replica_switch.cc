@@ -51,7 +51,7 @@ Result<Lsn> FindLastKept(const ReplicaSwitch& change, PartitionId before,
 Status CarryEntries(const ReplicaSwitch& change, PartitionId before, Lsn last,
                     log::LogStore& logs) {
   Lsn lsn = change.state.position.lsn;
-  std::vector<git::NamedPack> packs;
+  std::vector<objects::NamedPack> packs;
   QUORATE_TRY(
       logs.ForEachSize(before, lsn.Next(), last.Next(), [&](std::size_t, std::string_view data) {
         lsn = lsn.Next();

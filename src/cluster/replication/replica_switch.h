@@ -36,7 +36,7 @@ struct ReplicaSwitch {
   std::uint64_t history_hash = 0;  // Of the copy. Only needed with kDamaged and kForeign.
   Lsn old_applied{};               // Only needed with kForeign.
   // Gives the copy the packs beside the log that its kept entries name.
-  std::function<Status(const std::vector<git::NamedPack>&)> carry_packs{};
+  std::function<Status(const std::vector<objects::NamedPack>&)> carry_packs{};
 };
 
 // The replica keeps its vote, its term, and its entries that continue the copy. REQUIRES: it is closed.

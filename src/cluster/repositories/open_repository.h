@@ -91,9 +91,9 @@ class Repositories::OpenRepository final : public Repository, public Tickets {
   RepositoryId id() const override { return internal::kFirstRepository; }
   git::ObjectFormat format() const override { return partition_->format(); }
   txn::TransactionManager& transactions() override { return partition_->transactions(); }
-  git::ObjectStore& objects() override { return partition_->objects(); }
+  objects::ObjectStore& objects() override { return partition_->objects(); }
   Result<StorageDescription> DescribeStorage() override { return partition_->DescribeStorage(); }
-  Result<git::UpkeepReport> Repack(UpkeepOptions options) override {
+  Result<objects::UpkeepReport> Repack(UpkeepOptions options) override {
     return partition_->KeepUpObjects(std::move(options));
   }
   Result<PruneReport> Prune(PruneOptions options) override {

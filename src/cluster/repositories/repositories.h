@@ -42,7 +42,7 @@ namespace quorate::cluster {
 
 struct RepositoriesOptions {
   LogMode log_mode = LogMode::kRaft;
-  git::ObjectStoreOptions objects{};
+  objects::ObjectStoreOptions objects{};
   txn::TransactionManagerOptions transactions{};
   std::size_t open_max = 4096;
   int openings_max = 1;              // NodeOptions::openings_max

@@ -138,7 +138,7 @@ struct ReadFileRequest {
   std::string name;
   std::uint64_t offset = 0;
 };
-// The objects whose names begin with `first`: git::ObjectSource::Compare().
+// The objects whose names begin with `first`: objects::ObjectSource::Compare().
 inline constexpr std::string_view kCompareObjects = "compare-objects/1";
 struct CompareObjectsRequest {
   std::uint64_t checkpoint = 0;
@@ -151,7 +151,7 @@ struct CompareObjectsResponse {
   std::uint64_t objects = 0;
   std::string names;
 };
-// git::ObjectSource::Pack(). The files are read as those of the checkpoint.
+// objects::ObjectSource::Pack(). The files are read as those of the checkpoint.
 inline constexpr std::string_view kPackObjects = "pack-objects/1";
 struct PackObjectsRequest {
   std::uint64_t checkpoint = 0;
@@ -230,7 +230,7 @@ struct CheckReplicaRequest {
   PartitionId partition;
 };
 struct CheckReplicaResponse {
-  git::FsckReport objects;
+  objects::FsckReport objects;
   Lsn lsn;
   std::string references;  // A digest of what they are at `lsn`.
 };
@@ -435,13 +435,13 @@ struct Fields<cluster::internal::EraseObjectsRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.partition, call.entry); }
 };
 template <>
-struct Fields<git::Damage> {
+struct Fields<objects::Damage> {
   static void Visit(auto& archive, auto& damage) {
     archive(damage.kind, damage.name, damage.reason);
   }
 };
 template <>
-struct Fields<git::FsckReport> {
+struct Fields<objects::FsckReport> {
   static void Visit(auto& archive, auto& report) {
     archive(report.packs, report.objects, report.found, report.damages, report.incomplete);
   }

@@ -150,7 +150,7 @@ TEST(CallBytesTest, Pushes) {
   Pin(TakePacksRequest{.partition = PartitionId{3}, .digests = {"a", "bc"}}, "03 02 01'a' 02'bc'");
   Pin(ReadPackRequest{.partition = PartitionId{2},
                       .digest = "d",
-                      .part = static_cast<std::uint8_t>(git::PackPart::kIndex),
+                      .part = static_cast<std::uint8_t>(objects::PackPart::kIndex),
                       .offset = 4},
       "02 01'd' 01 04");
   Pin(BootstrapRequest{.repository = "a/b"}, "03'a/b'");
@@ -220,14 +220,15 @@ TEST(CallBytesTest, Objects) {
       "02 03 02 01'a' 02'bc'");
   Pin(EraseObjectsRequest{.partition = PartitionId{2}, .entry = Lsn{3}}, "02 03");
   Pin(CheckReplicaRequest{.partition = PartitionId{2}}, "02");
-  using Kind = git::Damage::Kind;
-  const git::FsckReport found{.packs = 4,
-                              .objects = 5,
-                              .found = 6,
-                              .damages = {{.kind = Kind::kReference, .name = "a", .reason = "b"},
-                                          {.kind = Kind::kObject, .name = "c", .reason = "d"},
-                                          {.kind = Kind::kPack, .name = "e", .reason = "f"}},
-                              .incomplete = "why"};
+  using Kind = objects::Damage::Kind;
+  const objects::FsckReport found{
+      .packs = 4,
+      .objects = 5,
+      .found = 6,
+      .damages = {{.kind = Kind::kReference, .name = "a", .reason = "b"},
+                  {.kind = Kind::kObject, .name = "c", .reason = "d"},
+                  {.kind = Kind::kPack, .name = "e", .reason = "f"}},
+      .incomplete = "why"};
   Pin(CheckReplicaResponse{.objects = found, .lsn = Lsn{7}, .references = "r"},
       "04 05 06 03 00 01'a' 01'b' 01 01'c' 01'd' 02 01'e' 01'f' 03'why' 07 01'r'");
 }

@@ -155,7 +155,7 @@ class ClusterTest : public ::testing::Test {
     const git::SmallPush push = git::MakeSmallPush(repository->format(), text);
     const auto receiver = repository->objects().NewReceiver();
     QUORATE_TRY(receiver->Write(push.pack));
-    std::unique_ptr<git::QuarantinedPack> pack = QUORATE_TRY(receiver->Finish());
+    std::unique_ptr<objects::QuarantinedPack> pack = QUORATE_TRY(receiver->Finish());
     QUORATE_TRY(pack->Persist());  // Unless the log will have it.
     txn::Transaction transaction = QUORATE_TRY(repository->transactions().Begin({}));
     QUORATE_TRY(transaction.StagePack(repository->id(), std::move(pack)));

@@ -152,8 +152,8 @@ bool IsPoolPath(std::string_view path) {
 Result<std::uint64_t> MeasurePooled(Context& context) {
   std::uint64_t bytes = 0;
   if (!QUORATE_TRY(PoolOfCall(context)).empty()) {
-    const git::ObjectStore& objects = context.request().repository->objects();
-    for (const git::StoredFile& file : QUORATE_TRY(objects.ListFiles())) {
+    const objects::ObjectStore& objects = context.request().repository->objects();
+    for (const objects::StoredFile& file : QUORATE_TRY(objects.ListFiles())) {
       bytes += env::HasOtherNames(objects.objects_directory() + "/" + file.name) ? file.size : 0;
     }
   }

@@ -182,9 +182,9 @@ class PointerList {
 
   // Ignores a blob that is no pointer.
   Status Add(const ObjectId& id, std::uint64_t size) {
-    const git::SharedObject blob = size > query::kLfsPointerBytesMax
-                                       ? git::SharedObject()
-                                       : QUORATE_TRY(repo_.Read(id, ObjectType::kBlob));
+    const objects::SharedObject blob = size > query::kLfsPointerBytesMax
+                                           ? objects::SharedObject()
+                                           : QUORATE_TRY(repo_.Read(id, ObjectType::kBlob));
     const std::optional<query::LfsPointer> pointer = query::ParseLfsPointer(blob.content);
     if (!pointer) {
       return Ok();

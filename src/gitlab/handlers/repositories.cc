@@ -75,9 +75,9 @@ Status GetObjectFormat(Context& context, const gitaly::ObjectFormatRequest& /*re
 }
 
 // GitLab asks after a push, and keeps the answer. So the newest objects must be in files.
-Result<git::StoreFigures> Measure(Context& context) {
+Result<objects::StoreFigures> Measure(Context& context) {
   QUORATE_TRY(context.request().repository->objects().PrepareForGit());
-  git::StoreFigures files = QUORATE_TRY(context.request().repository->DescribeStorage()).files;
+  objects::StoreFigures files = QUORATE_TRY(context.request().repository->DescribeStorage()).files;
   files.bytes -= std::min(files.bytes, QUORATE_TRY(MeasurePooled(context)));  // Quotas use it.
   return files;
 }
@@ -100,7 +100,7 @@ Status GetObjectDirectorySize(Context& context,
 
 // With "files" Gitaly takes a repository over in a form that needs no reftable.
 Status RepositoryInfo(Context& context, const gitaly::RepositoryInfoRequest& /*request*/) {
-  const git::StoreFigures files = QUORATE_TRY(Measure(context));
+  const objects::StoreFigures files = QUORATE_TRY(Measure(context));
   gitaly::RepositoryInfoResponse response;
   response.set_size(files.bytes);
   response.mutable_references()->set_reference_backend(

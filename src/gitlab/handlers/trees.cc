@@ -84,7 +84,7 @@ Status VisitSorted(query::Repo& repo, const TreeRequest& request, const ObjectId
 Result<std::string> FlatPathOf(query::Repo& repo, Entry entry) {
   constexpr int kLevelsMax = 10;
   for (int level = 1; level < kLevelsMax && entry.is_folder(); ++level) {
-    git::SharedObject tree = QUORATE_TRY(repo.Read(entry.id, ObjectType::kTree));
+    objects::SharedObject tree = QUORATE_TRY(repo.Read(entry.id, ObjectType::kTree));
     const git::TreeEntry first = tree.content.empty()
                                      ? git::TreeEntry()
                                      : QUORATE_TRY(git::TakeTreeEntry(repo.format(), tree.content));

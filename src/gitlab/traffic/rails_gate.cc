@@ -49,7 +49,7 @@ Result<std::shared_ptr<const hooks::CustomHooks>> RailsGate::FindHooks() {
 }
 
 void RailsGate::Allow(const git::PushRequest& request,
-                      std::shared_ptr<git::QuarantineReader> objects, Callback<Answer> done) {
+                      std::shared_ptr<objects::QuarantineReader> objects, Callback<Answer> done) {
   if (has_forbidden_hooks_) {
     std::move(done)(AnswerOfRails(
         Denial{.message = fmt::format("this repository has custom hooks, but gitlab.custom_hooks "

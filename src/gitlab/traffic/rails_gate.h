@@ -27,7 +27,7 @@ class RailsGate final : public service::PushGate {
   RailsGate& operator=(const RailsGate&) = delete;
 
   Result<std::shared_ptr<const hooks::CustomHooks>> FindHooks() override;
-  void Allow(const git::PushRequest& request, std::shared_ptr<git::QuarantineReader> objects,
+  void Allow(const git::PushRequest& request, std::shared_ptr<objects::QuarantineReader> objects,
              Callback<Answer> done) override;
   void Confirm(Callback<Answer> done) override;
   Status Stage(txn::Transaction& transaction) override;

@@ -30,7 +30,7 @@ Json EventJson(const txn::RefEvent& event, const std::vector<std::string>& push_
 }
 
 // Whether the event dropped commits from its reference. Null if a short walk does not show it. Blocks.
-Json ForcedJson(git::ObjectStore& objects, const txn::RefEvent& event) {
+Json ForcedJson(objects::ObjectStore& objects, const txn::RefEvent& event) {
   if (!event.before || !event.after || event.name == "HEAD") {
     return false;
   }

@@ -23,13 +23,13 @@
 namespace quorate::http {
 namespace {
 
-std::string_view NeedName(git::UpkeepNeed need) {
+std::string_view NeedName(objects::UpkeepNeed need) {
   switch (need) {
-    case git::UpkeepNeed::kNone:
+    case objects::UpkeepNeed::kNone:
       return "none";
-    case git::UpkeepNeed::kWhenIdle:
+    case objects::UpkeepNeed::kWhenIdle:
       return "when_idle";
-    case git::UpkeepNeed::kSoon:
+    case objects::UpkeepNeed::kSoon:
       return "soon";
   }
   return "none";
@@ -110,16 +110,16 @@ Result<Json> Purge(const Request& request, const std::vector<std::string>& names
   return json;
 }
 
-std::string_view KindName(git::Damage::Kind kind) {
+std::string_view KindName(objects::Damage::Kind kind) {
   switch (kind) {
-    case git::Damage::Kind::kReference:
+    case objects::Damage::Kind::kReference:
       return "reference";
-    case git::Damage::Kind::kObject:
+    case objects::Damage::Kind::kObject:
       return "object";
-    case git::Damage::Kind::kPack:
+    case objects::Damage::Kind::kPack:
       return "pack";
-    case git::Damage::Kind::kLfsFile:
-    case git::Damage::Kind::kMendedLfsFile:
+    case objects::Damage::Kind::kLfsFile:
+    case objects::Damage::Kind::kMendedLfsFile:
       return "lfs_file";
   }
   return "object";
@@ -137,7 +137,7 @@ Json LfsCheckJson(const cluster::CheckReport& report) {
 
 // What is damaged, and stays so for now.
 Json FsckJson(const cluster::CheckReport& report) {
-  const git::FsckReport& here = report.replicas.front().found;
+  const objects::FsckReport& here = report.replicas.front().found;
   Json json = {{"packs", here.packs}, {"objects", here.objects}};
   std::uint64_t found = 0;
   Json list = Json::array();
@@ -155,8 +155,8 @@ Json FsckJson(const cluster::CheckReport& report) {
       continue;
     }
     found += replica.found.found;
-    for (const git::Damage& damage : replica.found.damages) {
-      (damage.kind == git::Damage::Kind::kMendedLfsFile ? mended : list)
+    for (const objects::Damage& damage : replica.found.damages) {
+      (damage.kind == objects::Damage::Kind::kMendedLfsFile ? mended : list)
           .push_back({{"kind", KindName(damage.kind)},
                       {"name", damage.name},
                       {"reason", damage.reason},
@@ -186,13 +186,13 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository,
     job.on_step("nothing removed: " + removed.error().message());
   }
   QUORATE_TRY(repository.transactions().SyncObjects());
-  Result<git::UpkeepReport> joined =
+  Result<objects::UpkeepReport> joined =
       repository.Repack({.everything = true, .cancelled = job.cancelled, .on_step = job.on_step});
   if (!joined && removed && removed->lfs_files > 0) {  // Their space is free all the same.
     return std::move(joined).error().Wrap(fmt::format(
         "pruned the LFS files that nothing needs ({}), but joined no packs", removed->lfs_files));
   }
-  const git::UpkeepReport report = QUORATE_TRY(std::move(joined));
+  const objects::UpkeepReport report = QUORATE_TRY(std::move(joined));
   return Json{{"packs_joined", report.packs_joined},
               {"objects", report.objects},
               {"loose_objects_packed", report.loose_packed},
@@ -237,7 +237,7 @@ Result<Json> RestoredJson(const archive::Restored& restored) {
 }  // namespace
 
 Json StorageJson(const cluster::StorageDescription& storage) {
-  const git::StoreFigures& files = storage.files;
+  const objects::StoreFigures& files = storage.files;
   const std::uint64_t unindexed = files.objects - std::min(files.objects, files.indexed);
   Json json = {{"bytes", files.bytes},
                {"files", files.files},

@@ -14,7 +14,7 @@
 #include "objects/internal/store_context.h"
 #include "objects/store_folders.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::size_t kPieceBytes = 64 << 10;
@@ -186,16 +186,17 @@ Status Fsck::CheckPack(const std::string& name) {
 }
 
 Status Fsck::CheckLooseObjects() {
-  const std::vector<ObjectId> ids =
+  const std::vector<git::ObjectId> ids =
       QUORATE_TRY(context_.loose.List(std::numeric_limits<std::size_t>::max()));
   if (!ids.empty()) {
     Tell("checking " + std::to_string(ids.size()) + " loose objects");
   }
-  for (const ObjectId& id : ids) {
+  for (const git::ObjectId& id : ids) {
     if (request_.cancelled.stop_requested()) {
       return Error(Code::kCancelled, "the check was stopped");
     }
-    const Result<std::optional<Object>> object = context_.reader.Find(id, kLooseObjectBytesMax);
+    const Result<std::optional<git::Object>> object =
+        context_.reader.Find(id, kLooseObjectBytesMax);
     if (!object && object.error().code() == Code::kCorruption) {
       Add(Damage::Kind::kObject, id.ToHex(), "its file is damaged, and no pack has it");
     }
@@ -286,4 +287,4 @@ void Fsck::Tell(std::string_view line) const {
   }
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -18,7 +18,7 @@
 #include "objects/fsck.h"
 #include "objects/internal/git_child.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct StoreContext;
 
@@ -53,4 +53,4 @@ class Fsck {
   std::string failure_;  // The first error of `git fsck` that names no damage.
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

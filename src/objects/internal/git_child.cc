@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 // Git splits the list of alternates at colons, except within quotes.
@@ -54,4 +54,4 @@ env::ChildOptions GitChild(const GitPlace& place, std::vector<std::string> argum
   return options;
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

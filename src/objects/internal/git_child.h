@@ -10,7 +10,7 @@
 
 #include "env/child.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct GitPlace {
   std::string git_dir;                    // An empty repository.
@@ -26,4 +26,4 @@ bool SaysDiskIsFull(std::string_view errors);
 // stdin, stdout and stderr of the process are pipes.
 env::ChildOptions GitChild(const GitPlace& place, std::vector<std::string> arguments);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

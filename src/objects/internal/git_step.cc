@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::size_t kPieceBytes = 64 << 10;
@@ -66,4 +66,4 @@ Result<std::string> GitStep::Run(env::ChildLauncher& children, const GitPlace& p
   return output;
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -14,7 +14,7 @@
 #include "env/child.h"
 #include "objects/internal/git_child.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class GitStep {
  public:
@@ -49,4 +49,4 @@ class GitStep {
   const std::stop_callback<std::function<void()>> kill_;
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -8,7 +8,7 @@
 #include "objects/internal/write_synced.h"
 #include "objects/object_store.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 InventoryKeeper::InventoryKeeper(std::string objects, env::FileSystem& files,
                                  const StoreOwner& owner)
@@ -142,4 +142,4 @@ std::vector<Damage> InventoryKeeper::ListLost() {
   return lost;
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -17,7 +17,7 @@
 #include "objects/fsck.h"
 #include "objects/inventory.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class InventoryKeeper {
  public:
@@ -60,4 +60,4 @@ class InventoryKeeper {
   Inventory inventory_ QUORATE_GUARDED_BY(mutex_);
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -13,7 +13,7 @@
 #include "env/file_system.h"
 #include "objects/lfs_store.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 class LfsStore::Part {
  public:
@@ -53,4 +53,4 @@ class LfsStore::Part {
   std::uint64_t size_ = 0;
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

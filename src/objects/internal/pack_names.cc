@@ -4,7 +4,7 @@
 
 #include "base/bytes.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::string_view kPrefix = "pack-";
@@ -33,4 +33,4 @@ std::optional<Lsn> NewestEntryOf(std::string_view file_name) {
   return parsed.ec == std::errc() && parsed.ptr == last ? std::optional(lsn) : std::nullopt;
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -15,7 +15,7 @@
 #include "base/digest.h"
 #include "base/ids.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 // Instead of ".pack": the pack is being removed.
 inline constexpr std::string_view kReplaced = ".replaced";
@@ -29,4 +29,4 @@ std::string UnsyncedPackName(Lsn newest, std::string_view checksum);
 // The newest entry of a pack of the second kind, from the name of any of its files.
 std::optional<Lsn> NewestEntryOf(std::string_view file_name);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -8,7 +8,7 @@
 #include "objects/internal/pack_names.h"
 #include "objects/object_cache.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::size_t kOwnCacheBytes = 16 << 20;
@@ -74,18 +74,18 @@ bool StagedPacks::IsNeeded(const Sha256Digest& digest) const {
   return holders_.contains(digest) || named_.contains(digest);
 }
 
-bool ApprovedFiles::Contains(const std::vector<SpecialFile>& files,
-                             const FsckLevels& levels) const {
+bool ApprovedFiles::Contains(const std::vector<git::SpecialFile>& files,
+                             const git::FsckLevels& levels) const {
   if (files.empty()) {
     return true;
   }
   const MutexLock lock(mutex_);
-  return levels == levels_ && std::ranges::all_of(files, [this](const SpecialFile& file) {
+  return levels == levels_ && std::ranges::all_of(files, [this](const git::SpecialFile& file) {
            return files_.contains(file);
          });
 }
 
-void ApprovedFiles::Add(const std::vector<SpecialFile>& files, const FsckLevels& levels) {
+void ApprovedFiles::Add(const std::vector<git::SpecialFile>& files, const git::FsckLevels& levels) {
   constexpr std::size_t kFilesMax = 1024;
   const MutexLock lock(mutex_);
   if (files_.size() + files.size() > kFilesMax || levels != levels_) {
@@ -97,7 +97,7 @@ void ApprovedFiles::Add(const std::vector<SpecialFile>& files, const FsckLevels&
   }
 }
 
-StoreContext::StoreContext(std::string root_directory, ObjectFormat object_format,
+StoreContext::StoreContext(std::string root_directory, git::ObjectFormat object_format,
                            env::FileSystem& file_system, env::ChildLauncher& launcher,
                            env::Random& randomness, const ObjectStoreOptions& limits,
                            StoreOwner its_owner)
@@ -154,7 +154,7 @@ Status StoreContext::ReportIfDamaged(Status status) const {
 Status StoreContext::WriteGitDirectory() {
   QUORATE_TRY(files.CreateDirectories(git_dir() + "/refs"));
   QUORATE_TRY(files.WriteFile(git_dir() + "/HEAD", "ref: refs/heads/none\n"));
-  const bool sha256 = format == ObjectFormat::kSha256;
+  const bool sha256 = format == git::ObjectFormat::kSha256;
   std::string config = "[core]\n\tbare = true\n\trepositoryformatversion = ";
   config += sha256 ? "1" : "0";
   // What must be durable we sync ourselves, once.
@@ -190,4 +190,4 @@ std::string StoreContext::InstalledPath(const Sha256Digest& digest, std::string_
   return packs() + "/" + InstalledName(digest) + std::string(suffix);
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -35,7 +35,7 @@
 #include "objects/lfs_store.h"
 #include "objects/object_store.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 // Counts the users of each staged pack, so that a pack in use is not removed. Users are running
 // pushes, of which two may have the same pack, and log entries that name the pack. Safe from any
@@ -76,18 +76,18 @@ class StagedPacks {
 // Safe from any thread.
 class ApprovedFiles {
  public:
-  bool Contains(const std::vector<SpecialFile>& files, const FsckLevels& levels) const;
-  void Add(const std::vector<SpecialFile>& files, const FsckLevels& levels);
+  bool Contains(const std::vector<git::SpecialFile>& files, const git::FsckLevels& levels) const;
+  void Add(const std::vector<git::SpecialFile>& files, const git::FsckLevels& levels);
 
  private:
   mutable Mutex mutex_;
-  std::set<SpecialFile> files_;
-  FsckLevels levels_;  // The levels with which the files were checked.
+  std::set<git::SpecialFile> files_;
+  git::FsckLevels levels_;  // The levels with which the files were checked.
 };
 
 struct StoreContext {
-  StoreContext(std::string root_directory, ObjectFormat object_format, env::FileSystem& file_system,
-               env::ChildLauncher& launcher, env::Random& randomness,
+  StoreContext(std::string root_directory, git::ObjectFormat object_format,
+               env::FileSystem& file_system, env::ChildLauncher& launcher, env::Random& randomness,
                const ObjectStoreOptions& limits, StoreOwner its_owner = {});
 
   std::string objects() const { return root + "/objects"; }
@@ -111,7 +111,7 @@ struct StoreContext {
   std::string InstalledPath(const Sha256Digest& digest, std::string_view suffix) const;
 
   const std::string root;
-  const ObjectFormat format;
+  const git::ObjectFormat format;
   env::FileSystem& files;
   env::ChildLauncher& children;
   env::Random& random;
@@ -144,4 +144,4 @@ struct StoreContext {
   std::atomic<std::uint64_t> placed_{0};  // Names temporary files.
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -7,7 +7,7 @@
 
 #include "base/digest.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 // Two pushes bring the same pack again and again; what one discards is never what the other has
@@ -41,4 +41,4 @@ TEST(StagedPacksTest, DiscardingNeverTakesWhatAnotherPushBrought) {
 }
 
 }  // namespace
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

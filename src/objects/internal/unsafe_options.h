@@ -1,7 +1,7 @@
 // Ways to join packs wrongly, for the tests that show that they are noticed (base/planted.h).
 #pragma once
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct UnsafeOptions {
 #ifndef QUORATE_NO_PLANTED_MISTAKES
@@ -14,4 +14,4 @@ struct UnsafeOptions {
 #endif
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -7,7 +7,7 @@
 #include "base/result.h"
 #include "env/file_system.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 // After a crash there is the old file or the new one. One thread at a time for each path.
 inline Status WriteSynced(env::FileSystem& files, const std::string& path,
@@ -18,4 +18,4 @@ inline Status WriteSynced(env::FileSystem& files, const std::string& path,
   return files.Rename(unfinished, path);
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

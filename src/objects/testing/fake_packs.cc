@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 class FakePacks::Pack final : public QuarantinedPack {
  public:
@@ -190,4 +190,4 @@ void FakePacks::Tell(std::string_view what, const Sha256Digest& digest) {
                     (label == labels_.end() ? digest.ToHex() : label->second));
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

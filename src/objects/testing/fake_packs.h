@@ -20,7 +20,7 @@
 #include "base/result.h"
 #include "objects/pack_installer.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 class FakePacks final : public PackInstaller {
  public:
@@ -112,4 +112,4 @@ class FakePacks final : public PackInstaller {
   int crashes_ = 0;  // Packs made before the last crash are dead.
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 constexpr Lsn kEntry{7};
@@ -107,4 +107,4 @@ TEST(FakePacksTest, WhatATransferBringsStaysWhenALocalCopyIsDiscarded) {
 }
 
 }  // namespace
-}  // namespace quorate::git
+}  // namespace quorate::objects

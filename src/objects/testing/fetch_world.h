@@ -19,7 +19,7 @@
 #include "objects/fetch_answer.h"
 #include "objects/testing/memory_source.h"
 
-namespace quorate::git::fetch_world {
+namespace quorate::objects::fetch_world {
 
 // What a directory holds: files' contents by path, "file" or "directory/file".
 using Files = std::map<std::string, std::string>;
@@ -27,18 +27,19 @@ using Files = std::map<std::string, std::string>;
 // Objects in memory: as a store, and as a pack for git to judge by.
 class Objects {
  public:
-  explicit Objects(ObjectFormat format = ObjectFormat::kSha1) : format_(format), builder_(format) {}
+  explicit Objects(git::ObjectFormat format = git::ObjectFormat::kSha1)
+      : format_(format), builder_(format) {}
 
-  ObjectId Add(ObjectType type, const std::string& content) {
-    const ObjectId id = IdOf(format_, type, content);
-    if (objects_.emplace(id, Object{type, content}).second) {
+  git::ObjectId Add(git::ObjectType type, const std::string& content) {
+    const git::ObjectId id = git::IdOf(format_, type, content);
+    if (objects_.emplace(id, git::Object{type, content}).second) {
       builder_.Add(type, content);
     }
     return id;
   }
-  ObjectId Tree(const Files& files) {
+  git::ObjectId Tree(const Files& files) {
     std::map<std::string, Files> directories;
-    std::vector<TreeItem> items;
+    std::vector<git::TreeItem> items;
     for (const auto& [path, content] : files) {
       const std::size_t slash = path.find('/');
       if (slash != std::string::npos) {
@@ -46,31 +47,33 @@ class Objects {
       } else if (content == "submodule") {
         items.push_back({"160000", path, unknown()});
       } else {
-        items.push_back({"100644", path, Add(ObjectType::kBlob, content)});
+        items.push_back({"100644", path, Add(git::ObjectType::kBlob, content)});
       }
     }
     for (const auto& [name, below] : directories) {
       items.push_back({"40000", name, Tree(below)});
     }
-    std::ranges::sort(items, {}, &TreeItem::name);
-    return Add(ObjectType::kTree, TreeContent(items));
+    std::ranges::sort(items, {}, &git::TreeItem::name);
+    return Add(git::ObjectType::kTree, git::TreeContent(items));
   }
-  ObjectId Commit(const Files& files, const std::vector<ObjectId>& parents, int date) {
-    return Add(ObjectType::kCommit,
-               CommitContent({.tree = Tree(files),
-                              .parents = parents,
-                              .message = "commit " + std::to_string(commits_++) + "\n",
-                              .identity = "A <a@example.com> " + std::to_string(date) + " +0000"}));
+  git::ObjectId Commit(const Files& files, const std::vector<git::ObjectId>& parents, int date) {
+    return Add(
+        git::ObjectType::kCommit,
+        git::CommitContent({.tree = Tree(files),
+                            .parents = parents,
+                            .message = "commit " + std::to_string(commits_++) + "\n",
+                            .identity = "A <a@example.com> " + std::to_string(date) + " +0000"}));
   }
-  ObjectId Tag(const ObjectId& target, ObjectType type, const std::string& name) {
-    return Add(ObjectType::kTag, TagContent({.target = target, .type = type, .name = name}));
+  git::ObjectId Tag(const git::ObjectId& target, git::ObjectType type, const std::string& name) {
+    return Add(git::ObjectType::kTag,
+               git::TagContent({.target = target, .type = type, .name = name}));
   }
 
-  const Object& At(const ObjectId& id) const { return objects_.at(id); }
+  const git::Object& At(const git::ObjectId& id) const { return objects_.at(id); }
   std::string Pack() const { return builder_.Finish(); }
 
-  ObjectId unknown() const {
-    return *ObjectId::FromHex(format_, std::string(HexSize(format_), '7'));
+  git::ObjectId unknown() const {
+    return *git::ObjectId::FromHex(format_, std::string(git::HexSize(format_), '7'));
   }
 
   int reads = 0;  // By all sources.
@@ -79,30 +82,30 @@ class Objects {
   }
 
   // These and everything that they reach, except through the parents of `shallow` commits.
-  std::set<ObjectId> Closure(std::vector<ObjectId> open,
-                             const std::set<ObjectId>& shallow = {}) const {
-    std::set<ObjectId> closure;
+  std::set<git::ObjectId> Closure(std::vector<git::ObjectId> open,
+                                  const std::set<git::ObjectId>& shallow = {}) const {
+    std::set<git::ObjectId> closure;
     while (!open.empty()) {
-      const ObjectId id = open.back();
+      const git::ObjectId id = open.back();
       open.pop_back();
       const auto at = objects_.find(id);
       if (at == objects_.end() || !closure.insert(id).second) {
         continue;
       }
-      const CheckedObject checked =
-          CheckObject(id, at->second.type, at->second.content, FsckLevels()).value();
-      for (const Reference& reference : checked.references) {
-        if (reference.type != ObjectType::kCommit || !shallow.contains(id)) {
+      const git::CheckedObject checked =
+          git::CheckObject(id, at->second.type, at->second.content, git::FsckLevels()).value();
+      for (const git::Reference& reference : checked.references) {
+        if (reference.type != git::ObjectType::kCommit || !shallow.contains(id)) {
           open.push_back(reference.id);
         }
       }
     }
     return closure;
   }
-  std::set<ObjectId> CommitsOf(const std::set<ObjectId>& ids) const {
-    std::set<ObjectId> commits;
-    for (const ObjectId& id : ids) {
-      if (At(id).type == ObjectType::kCommit) {
+  std::set<git::ObjectId> CommitsOf(const std::set<git::ObjectId>& ids) const {
+    std::set<git::ObjectId> commits;
+    for (const git::ObjectId& id : ids) {
+      if (At(id).type == git::ObjectType::kCommit) {
         commits.insert(id);
       }
     }
@@ -110,14 +113,15 @@ class Objects {
   }
 
  private:
-  const ObjectFormat format_;
-  std::map<ObjectId, Object> objects_;
-  PackBuilder builder_;
+  const git::ObjectFormat format_;
+  std::map<git::ObjectId, git::Object> objects_;
+  git::PackBuilder builder_;
   int commits_ = 0;
 };
 
-inline std::set<ObjectId> Without(const std::set<ObjectId>& all, const std::set<ObjectId>& some) {
-  std::set<ObjectId> rest;
+inline std::set<git::ObjectId> Without(const std::set<git::ObjectId>& all,
+                                       const std::set<git::ObjectId>& some) {
+  std::set<git::ObjectId> rest;
   std::ranges::set_difference(all, some, std::inserter(rest, rest.end()));
   return rest;
 }
@@ -172,7 +176,7 @@ struct History {
           changed[path] = below(10) == 0 && path.front() == 'f' ? "submodule" : new_content();
         }
       }
-      std::vector<ObjectId> parent_ids;
+      std::vector<git::ObjectId> parent_ids;
       parent_ids.reserve(parents.size());
       for (const std::size_t parent : parents) {
         parent_ids.push_back(commits[parent]);
@@ -183,8 +187,8 @@ struct History {
     }
   }
 
-  std::vector<ObjectId> Some(std::mt19937& random, std::size_t count) const {
-    std::vector<ObjectId> some;
+  std::vector<git::ObjectId> Some(std::mt19937& random, std::size_t count) const {
+    std::vector<git::ObjectId> some;
     for (std::size_t i = 0; i < count; ++i) {
       some.push_back(commits[random() % commits.size()]);
     }
@@ -192,7 +196,7 @@ struct History {
   }
 
   int unique = 0;
-  std::vector<ObjectId> commits;
+  std::vector<git::ObjectId> commits;
   std::vector<Files> files;
 };
 
@@ -208,24 +212,25 @@ inline Result<std::string> WholeAnswer(Result<std::unique_ptr<FetchAnswer>> plan
 
 struct Answer {
   std::string head;  // The packets before the pack, except those about shallow commits.
-  std::set<ObjectId> shallow;
-  std::set<ObjectId> unshallow;
+  std::set<git::ObjectId> shallow;
+  std::set<git::ObjectId> unshallow;
   std::string pack;
-  std::set<ObjectId> sent;
+  std::set<git::ObjectId> sent;
 };
 
 // Deltas may build on objects that `find_base` returns.
-inline Answer Parse(std::string_view body, ObjectFormat format = ObjectFormat::kSha1,
-                    const FindBase& find_base = nullptr) {
+inline Answer Parse(std::string_view body, git::ObjectFormat format = git::ObjectFormat::kSha1,
+                    const git::FindBase& find_base = nullptr) {
   Answer answer;
   while (!body.empty() && !body.starts_with("PACK")) {
     const std::string_view before = body;
-    std::string_view line = TakePacket(body).value()->payload;
+    std::string_view line = git::TakePacket(body).value()->payload;
     if (line.starts_with('\1') || line.starts_with('\2')) {
       answer.pack += line.front() == '\1' ? line.substr(1) : "";
     } else if (line.starts_with("shallow ") || line.starts_with("unshallow ")) {
-      const ObjectId id =
-          ObjectId::FromHex(format, line.substr(line.find(' ') + 1, HexSize(format))).value();
+      const git::ObjectId id =
+          git::ObjectId::FromHex(format, line.substr(line.find(' ') + 1, git::HexSize(format)))
+              .value();
       (line.front() == 's' ? answer.shallow : answer.unshallow).insert(id);
     } else {
       answer.head += before.substr(0, before.size() - body.size());
@@ -233,13 +238,13 @@ inline Answer Parse(std::string_view body, ObjectFormat format = ObjectFormat::k
   }
   answer.pack += body;
   if (!answer.pack.empty()) {
-    const PackReadLimits limits{.objects_max = 100'000, .memory_bytes_max = 64 << 20};
-    const auto objects = ReadPack(format, answer.pack, limits, find_base);
-    for (const UnpackedObject& object : objects.value()) {
+    const git::PackReadLimits limits{.objects_max = 100'000, .memory_bytes_max = 64 << 20};
+    const auto objects = git::ReadPack(format, answer.pack, limits, find_base);
+    for (const git::UnpackedObject& object : objects.value()) {
       answer.sent.insert(object.id);
     }
   }
   return answer;
 }
 
-}  // namespace quorate::git::fetch_world
+}  // namespace quorate::objects::fetch_world

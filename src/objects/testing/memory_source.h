@@ -8,15 +8,16 @@
 #include "objects/fetch_source.h"
 #include "objects/object_cache.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 class MemorySource final : public FetchSource {
  public:
   // Both outlive it. `reads` counts the objects whose content was read.
-  MemorySource(const std::map<ObjectId, Object>& objects, int& reads)
+  MemorySource(const std::map<git::ObjectId, git::Object>& objects, int& reads)
       : objects_(objects), reads_(reads) {}
 
-  Result<std::optional<SharedObject>> Find(const ObjectId& id, std::uint64_t size_max) override {
+  Result<std::optional<SharedObject>> Find(const git::ObjectId& id,
+                                           std::uint64_t size_max) override {
     reads_ += 1;
     const auto found = objects_.find(id);
     if (found == objects_.end()) {
@@ -28,22 +29,24 @@ class MemorySource final : public FetchSource {
     return std::optional(
         SharedObject{.type = found->second.type, .content = found->second.content});
   }
-  Result<std::optional<internal::ObjectHead>> FindHead(const ObjectId& id) override {
+  Result<std::optional<internal::ObjectHead>> FindHead(const git::ObjectId& id) override {
     const auto found = objects_.find(id);
     return found == objects_.end() ? std::nullopt
                                    : std::optional(internal::ObjectHead{
                                          found->second.type, found->second.content.size()});
   }
-  Result<std::optional<PackedForm>> FindForm(const ObjectId& /*id*/) override {
+  Result<std::optional<PackedForm>> FindForm(const git::ObjectId& /*id*/) override {
     return std::optional<PackedForm>();
   }
-  std::optional<CommitLinks> FindInGraph(const ObjectId& /*id*/) override { return std::nullopt; }
+  std::optional<git::CommitLinks> FindInGraph(const git::ObjectId& /*id*/) override {
+    return std::nullopt;
+  }
   ObjectCache& cache() override { return cache_; }
 
  private:
-  const std::map<ObjectId, Object>& objects_;
+  const std::map<git::ObjectId, git::Object>& objects_;
   int& reads_;
   ObjectCache cache_{1 << 20};
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -19,7 +19,7 @@
 #include "git/testing/pack_builder.h"
 #include "objects/object_store.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 class SharedRandom final : public env::Random {
  public:
@@ -33,7 +33,7 @@ class SharedRandom final : public env::Random {
   Prng prng_{1};
 };
 
-class ObjectStoreFixture : public ::testing::TestWithParam<ObjectFormat> {
+class ObjectStoreFixture : public ::testing::TestWithParam<git::ObjectFormat> {
  public:
   ~ObjectStoreFixture() override { static_cast<void>(ArmFaultPoints("")); }
 
@@ -84,7 +84,7 @@ class ObjectStoreFixture : public ::testing::TestWithParam<ObjectFormat> {
     return record;
   }
 
-  bool Has(const ObjectId& id) { return store_->Contains(id).value(); }
+  bool Has(const git::ObjectId& id) { return store_->Contains(id).value(); }
   // Regular files below the root, but for our children's repository.
   std::vector<std::string> Files() const {
     std::vector<std::string> names;
@@ -112,25 +112,25 @@ class ObjectStoreFixture : public ::testing::TestWithParam<ObjectFormat> {
   }
 
   // Git finds everything that `tips` reach, and nothing amiss.
-  void ExpectSound(const std::vector<ObjectId>& tips) {
+  void ExpectSound(const std::vector<git::ObjectId>& tips) {
     const Result<ObjectStore::GitHold> hold = store_->PrepareForGit();
     ASSERT_TRUE(hold) << hold.error().ToString();
-    GitRepo repo(GetParam());
+    git::GitRepo repo(GetParam());
     std::vector<std::string> arguments = {"fsck", "--strict", "--full", "--no-progress"};
-    for (const ObjectId& tip : tips) {
+    for (const git::ObjectId& tip : tips) {
       arguments.push_back(tip.ToHex());
     }
-    const GitOutcome outcome = repo.RunOver(store_->objects_directory(), arguments);
+    const git::GitOutcome outcome = repo.RunOver(store_->objects_directory(), arguments);
     EXPECT_EQ(outcome.status, 0) << outcome.err << outcome.out;
   }
 
-  SmallPush Small(std::string_view text, const std::vector<ObjectId>& parents = {}) {
-    return MakeSmallPush(GetParam(), text, parents);
+  git::SmallPush Small(std::string_view text, const std::vector<git::ObjectId>& parents = {}) {
+    return git::MakeSmallPush(GetParam(), text, parents);
   }
   // A commit of one tree of `files` blobs, `file_bytes` each, that do not compress.
-  std::string Large(int files, std::size_t file_bytes, ObjectId* commit = nullptr) {
-    PackBuilder builder(GetParam());
-    std::vector<TreeItem> items;
+  std::string Large(int files, std::size_t file_bytes, git::ObjectId* commit = nullptr) {
+    git::PackBuilder builder(GetParam());
+    std::vector<git::TreeItem> items;
     Prng prng(77);
     for (int i = 0; i < files; ++i) {
       std::string content(file_bytes, '\0');
@@ -138,14 +138,14 @@ class ObjectStoreFixture : public ::testing::TestWithParam<ObjectFormat> {
       std::string name = std::to_string(i + 100000);
       items.push_back({"100644", name, builder.Blob(content + name)});
     }
-    const ObjectId id = builder.Commit({.tree = builder.Tree(items), .parents = {}});
+    const git::ObjectId id = builder.Commit({.tree = builder.Tree(items), .parents = {}});
     if (commit != nullptr) {
       *commit = id;
     }
     return builder.Finish();
   }
 
-  TemporaryDirectory directory_;
+  git::TemporaryDirectory directory_;
   env::PosixFileSystem files_;
   env::PosixChildLauncher children_;
   SharedRandom random_;
@@ -156,10 +156,11 @@ class ObjectStoreFixture : public ::testing::TestWithParam<ObjectFormat> {
   std::unique_ptr<PackReceiver> receiver_;
 };
 
-inline const auto kBothFormats = ::testing::Values(ObjectFormat::kSha1, ObjectFormat::kSha256);
+inline const auto kBothFormats =
+    ::testing::Values(git::ObjectFormat::kSha1, git::ObjectFormat::kSha256);
 
-inline std::string NameOfFormat(const ::testing::TestParamInfo<ObjectFormat>& test) {
-  return std::string(FormatName(test.param));
+inline std::string NameOfFormat(const ::testing::TestParamInfo<git::ObjectFormat>& test) {
+  return std::string(git::FormatName(test.param));
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -10,7 +10,7 @@
 
 #include "objects/internal/read/pack_files.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 std::vector<std::string> NamesBelow(const std::string& directory) {
@@ -28,7 +28,7 @@ std::vector<std::string> NamesBelow(const std::string& directory) {
 }
 
 // Each object's name on a line.
-std::string ObjectsIn(GitRepo& repo, const std::string& objects) {
+std::string ObjectsIn(git::GitRepo& repo, const std::string& objects) {
   return repo.RunOver(objects, {"cat-file", "--batch-all-objects", "--batch-check=%(objectname)"})
       .out;
 }
@@ -45,7 +45,7 @@ bool StoreLife::Open() {
     return Ok();
   };
   Result<std::unique_ptr<ObjectStore>> store =
-      ObjectStore::Open(root_, ObjectFormat::kSha1, files_, children_, random_, options_,
+      ObjectStore::Open(root_, git::ObjectFormat::kSha1, files_, children_, random_, options_,
                         {.inventory = saved_, .save = save});
   if (!store) {
     return false;
@@ -137,7 +137,7 @@ void StoreLife::EndRead() {
 }
 
 bool StoreLife::KeepUp(bool everything) {
-  std::vector<ObjectId> tips;
+  std::vector<git::ObjectId> tips;
   for (std::size_t i = 0; i < applied_; ++i) {
     tips.push_back(log_[i].tip);
   }
@@ -186,8 +186,8 @@ void StoreLife::CheckWhole(const std::vector<SentPack>& all) {
   ASSERT_TRUE(ApplyAll()) << error_;
   for (const SentPack& sent : all) {
     EXPECT_EQ(store_->Contains(sent.tip).value(), IsLogged(sent));
-    for (const ObjectId& id : sent.objects) {
-      const Result<Object> object = store_->Read(id);
+    for (const git::ObjectId& id : sent.objects) {
+      const Result<git::Object> object = store_->Read(id);
       EXPECT_TRUE(object || !IsLogged(sent)) << object.error().ToString();
     }
   }
@@ -213,10 +213,11 @@ void StoreLife::CheckExactly(const std::vector<SentPack>& all) {
   CheckWhole(all);
   ASSERT_FALSE(::testing::Test::HasFailure());
   ASSERT_TRUE(store_->PrepareForGit());
-  GitRepo repo(ObjectFormat::kSha1);
+  git::GitRepo repo(git::ObjectFormat::kSha1);
   const std::string objects = store_->objects_directory();
   EXPECT_EQ(ObjectsIn(repo, objects), ObjectsOfTheLog(repo, all));
-  const GitOutcome sound = repo.RunOver(objects, {"fsck", "--strict", "--full", "--no-progress"});
+  const git::GitOutcome sound =
+      repo.RunOver(objects, {"fsck", "--strict", "--full", "--no-progress"});
   EXPECT_EQ(sound.status, 0) << sound.err << sound.out;
 }
 
@@ -225,11 +226,11 @@ std::vector<std::string> StoreLife::Names(const std::string& part) const {
 }
 
 // As a store has them that never met a crash.
-std::string StoreLife::ObjectsOfTheLog(GitRepo& repo, const std::vector<SentPack>& all) {
+std::string StoreLife::ObjectsOfTheLog(git::GitRepo& repo, const std::vector<SentPack>& all) {
   const env::TemporaryFolder folder;
-  const auto store =
-      ObjectStore::Open(folder.path() + "/1", ObjectFormat::kSha1, posix_, children_, random_, {})
-          .value();
+  const auto store = ObjectStore::Open(folder.path() + "/1", git::ObjectFormat::kSha1, posix_,
+                                       children_, random_, {})
+                         .value();
   Lsn entry;
   for (const SentPack& sent : all) {
     if (!IsLogged(sent)) {
@@ -247,4 +248,4 @@ std::string StoreLife::ObjectsOfTheLog(GitRepo& repo, const std::vector<SentPack
   return ObjectsIn(repo, store->objects_directory());
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -19,13 +19,13 @@
 #include "objects/object_store.h"
 #include "objects/testing/object_store_fixture.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 // A pack as clients send it.
 struct SentPack {
   std::string bytes;
-  ObjectId tip;                     // A commit in it.
-  std::vector<ObjectId> objects{};  // All that is in it, or nothing where no test asks.
+  git::ObjectId tip;                     // A commit in it.
+  std::vector<git::ObjectId> objects{};  // All that is in it, or nothing where no test asks.
 };
 
 class StoreLife {
@@ -77,7 +77,7 @@ class StoreLife {
  private:
   struct Entry {
     PackRecord record;
-    ObjectId tip;
+    git::ObjectId tip;
   };
 
   // `entry` counts from 0, its position in the log from 1.
@@ -85,7 +85,7 @@ class StoreLife {
   std::vector<std::string> Names(const std::string& part) const;
   void CheckPackFiles() const;
   void CheckIndexedPacks() const;
-  std::string ObjectsOfTheLog(GitRepo& repo, const std::vector<SentPack>& all);
+  std::string ObjectsOfTheLog(git::GitRepo& repo, const std::vector<SentPack>& all);
 
   const ObjectStoreOptions options_;
   const env::TemporaryFolder folder_;
@@ -110,4 +110,4 @@ class StoreLife {
   std::string error_;
 };
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -22,7 +22,7 @@ Strings LinesIn(std::string_view text);
 // For `git fast-import`: a root commit on the branch "main".
 std::string CommitOfFiles(const std::map<std::string, std::string>& files);
 
-class TestRepo final : private Host, private git::QuerySource {
+class TestRepo final : private Host, private objects::QuerySource {
  public:
   // `stream` is the input of `git fast-import`. HEAD names the branch "main".
   explicit TestRepo(std::string_view stream, git::ObjectFormat format = git::ObjectFormat::kSha1);
@@ -50,24 +50,24 @@ class TestRepo final : private Host, private git::QuerySource {
   Result<GitOutcome> RunGit(const GitCommand& command, const Sink& output) override;
   Status Pace() override { return Ok(); }
 
-  Result<std::optional<git::SharedObject>> Find(const ObjectId& id,
-                                                std::uint64_t size_max) override {
+  Result<std::optional<objects::SharedObject>> Find(const ObjectId& id,
+                                                    std::uint64_t size_max) override {
     return source_.Find(id, size_max);
   }
-  Result<std::optional<git::internal::ObjectHead>> FindHead(const ObjectId& id) override {
+  Result<std::optional<objects::internal::ObjectHead>> FindHead(const ObjectId& id) override {
     return source_.FindHead(id);
   }
-  Result<std::optional<git::PackedForm>> FindForm(const ObjectId& id) override {
+  Result<std::optional<objects::PackedForm>> FindForm(const ObjectId& id) override {
     return source_.FindForm(id);
   }
   std::optional<git::CommitLinks> FindInGraph(const ObjectId& /*id*/) override {
     return std::nullopt;
   }
-  git::ObjectCache& cache() override { return source_.cache(); }
+  objects::ObjectCache& cache() override { return source_.cache(); }
   Status ForEachId(const ObjectId& first, std::size_t bytes, const VisitId& visit) override;
   Result<ObjectId> Write(ObjectType type, std::string content) override;
   Result<bool> IsQuarantined(const ObjectId& id) override { return written_.contains(id); }
-  Result<git::internal::GitPlace> FindPlace() override {
+  Result<objects::internal::GitPlace> FindPlace() override {
     return Error(Code::kInternal, "queries start processes through their host");
   }
 
@@ -77,7 +77,7 @@ class TestRepo final : private Host, private git::QuerySource {
   std::map<std::string, Ref, std::less<>> refs_;
   int reads_ = 0;
   int processes_ = 0;
-  git::MemorySource source_{objects_, reads_};
+  objects::MemorySource source_{objects_, reads_};
   Caches caches_;
   Repo repo_;
 };

@@ -54,13 +54,13 @@ class PlanStager {
     if (needs_pack && pack_ != nullptr && pack_->record().objects > 0) {
       QUORATE_TRY(pack_->Persist());
       has_moved_ = pack_->record().inline_bytes.empty();
-      QUORATE_TRY(transaction.StagePack(repository_.id(), git::NewPackOwner(*pack_)));
+      QUORATE_TRY(transaction.StagePack(repository_.id(), objects::NewPackOwner(*pack_)));
     }
     return Ok();
   }
 
  private:
-  using Target = git::PackReceiver::Target;
+  using Target = objects::PackReceiver::Target;
 
   static Error NotAName(const std::string& name) {
     return {Code::kInvalidArgument,
@@ -154,8 +154,8 @@ class PlanStager {
   }
 
   cluster::Repository& repository_;
-  git::PackReceiver* const receiver_;
-  git::QuarantinedPack* const pack_;
+  objects::PackReceiver* const receiver_;
+  objects::QuarantinedPack* const pack_;
   Lsn checked_drop_{};
   bool has_moved_ = false;  // The receiver cannot read a large pack once it is persisted.
   std::map<git::ObjectId, Target> targets_;  // What it has found until then.

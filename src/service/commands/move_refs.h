@@ -31,8 +31,8 @@ struct RefPlan {
 
 // A checked pack with objects that the new values or the held objects need. It serves one call of MoveRefs().
 struct NewObjects {
-  git::PackReceiver& receiver;
-  std::unique_ptr<git::QuarantinedPack> pack;
+  objects::PackReceiver& receiver;
+  std::unique_ptr<objects::QuarantinedPack> pack;
 };
 
 // `plan` reads the newest state. If another write wins a race that no expected value concerns, it is called again.

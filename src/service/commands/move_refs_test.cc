@@ -28,7 +28,7 @@ class MoveRefsTest : public ServiceTest {
   using Planner = std::function<Result<RefPlan>(query::Repo&)>;
 
   Status Move(const git::SmallPush& push, const Planner& plan) {
-    const std::unique_ptr<git::PackReceiver> receiver = repository_->objects().NewReceiver();
+    const std::unique_ptr<objects::PackReceiver> receiver = repository_->objects().NewReceiver();
     QUORATE_TRY(receiver->Write(push.pack));
     NewObjects objects{.receiver = *receiver, .pack = QUORATE_TRY(receiver->Finish())};
     Status moved = Run(AsWorker(

@@ -19,7 +19,7 @@ Awaitable<Result<std::optional<git::ObjectId>>> FindRefusedWant(const Services& 
                                                                 cluster::Repository& repository,
                                                                 std::string_view request) {
   std::set<git::ObjectId> wants = git::WantsIn(repository.format(), request);
-  git::ObjectStore& objects = repository.objects();
+  objects::ObjectStore& objects = repository.objects();
   const auto is_dropped = [&objects](const git::ObjectId& id) { return objects.IsDropped(id); };
   auto forget_tips = [&](const RepositoryView& view) -> Result<bool> {
     if (!objects.has_strangers() && std::ranges::none_of(wants, is_dropped)) {

@@ -30,8 +30,8 @@ class InProcessFetch {
   // What a try has brought.
   enum class Start : std::uint8_t { kBegun, kTooLarge, kForGit };
 
-  Awaitable<Result<Start>> Try(git::FetchLimits limits);
-  Status Begin(const RepositoryView& view, const git::FetchLimits& limits);
+  Awaitable<Result<Start>> Try(objects::FetchLimits limits);
+  Status Begin(const RepositoryView& view, const objects::FetchLimits& limits);
   Result<bool> IsAllowed(const RepositoryView& view) const;
   Awaitable<Status> Stream();
 
@@ -39,13 +39,13 @@ class InProcessFetch {
   cluster::Repository& repository_;
   const git::FetchArguments& arguments_;
   Channel& channel_;
-  std::unique_ptr<git::FetchAnswer> answer_;
+  std::unique_ptr<objects::FetchAnswer> answer_;
   std::string piece_;  // The next bytes to send.
 };
 
 Awaitable<std::optional<Status>> InProcessFetch::Run() {
   const std::uint32_t objects_max = services_.options.in_process_fetch_objects_max;
-  git::FetchLimits limits;
+  objects::FetchLimits limits;
   limits.objects_max = std::min(limits.objects_max, objects_max);
   Result<Start> start = co_await Try(limits);
   if (start && *start == Start::kBegun && answer_->done()) {
@@ -72,7 +72,7 @@ Awaitable<std::optional<Status>> InProcessFetch::Run() {
 }
 
 // Fails only like ReadRepository(). For any other error Git has a better message, or another copy of the object.
-Awaitable<Result<InProcessFetch::Start>> InProcessFetch::Try(git::FetchLimits limits) {
+Awaitable<Result<InProcessFetch::Start>> InProcessFetch::Try(objects::FetchLimits limits) {
   return ReadRepository(
       services_, repository_, [this, limits](const RepositoryView& view) -> Result<Start> {
         const Status begun = Begin(view, limits);
@@ -82,15 +82,15 @@ Awaitable<Result<InProcessFetch::Start>> InProcessFetch::Try(git::FetchLimits li
       });
 }
 
-Status InProcessFetch::Begin(const RepositoryView& view, const git::FetchLimits& limits) {
+Status InProcessFetch::Begin(const RepositoryView& view, const objects::FetchLimits& limits) {
   if (!QUORATE_TRY(IsAllowed(view))) {
     return Error(Code::kInvalidArgument, "the configuration restricts this fetch");
   }
-  const git::ForEachTag for_each_tag = [&](const git::VisitTag& visit) -> Status {
+  const objects::ForEachTag for_each_tag = [&](const objects::VisitTag& visit) -> Status {
     VisitTags(view.info.format, *QUORATE_TRY(RenderTags(services_, repository_, view)), visit);
     return Ok();
   };
-  answer_ = QUORATE_TRY(git::FetchAnswer::Plan(
+  answer_ = QUORATE_TRY(objects::FetchAnswer::Plan(
       view.info.format, arguments_, repository_.objects().NewFetchSource(), for_each_tag, limits));
   piece_ = QUORATE_TRY(answer_->Next(kAnswerPieceBytes));
   return Ok();

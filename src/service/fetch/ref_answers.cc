@@ -268,7 +268,7 @@ Result<RefCache::Answer> RenderTags(const Services& services, const cluster::Rep
   return services.refs.GetOrRender(CacheKey(repository, "tags"), VersionOf(view), render);
 }
 
-void VisitTags(git::ObjectFormat format, const RefListing& tags, const git::VisitTag& visit) {
+void VisitTags(git::ObjectFormat format, const RefListing& tags, const objects::VisitTag& visit) {
   const std::size_t size = git::RawSize(format);
   for (const auto& part : tags.parts()) {
     for (std::string_view rest = part->text(); !rest.empty(); rest.remove_prefix(2 * size)) {

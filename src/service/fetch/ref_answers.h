@@ -41,6 +41,6 @@ Awaitable<Result<ListingReader>> ReadLsRefs(const Services& services,
 // Lists the annotated tags below refs/tags/, also hidden ones, for VisitTags().
 Result<RefCache::Answer> RenderTags(const Services& services, const cluster::Repository& repository,
                                     const RepositoryView& view);
-void VisitTags(git::ObjectFormat format, const RefListing& tags, const git::VisitTag& visit);
+void VisitTags(git::ObjectFormat format, const RefListing& tags, const objects::VisitTag& visit);
 
 }  // namespace quorate::service

@@ -23,7 +23,7 @@ namespace {
 
 struct ArchiveSource {
   std::shared_ptr<const ViewCache::View> view;
-  git::ObjectStore::GitHold objects;
+  objects::ObjectStore::GitHold objects;
 };
 
 Awaitable<Result<std::string>> ReadArchiveRequest(Channel& channel) {

@@ -23,7 +23,7 @@ Awaitable<Result<std::unique_ptr<UploadPackProcess>>> UploadPackProcess::Start(
     const Services& services, RepositoryHandle repository, View view,
     git::ProtocolVersion version) {
   // After the view: then the objects that its references need are there.
-  Result<git::ObjectStore::GitHold> hold = co_await net::OnPool(
+  Result<objects::ObjectStore::GitHold> hold = co_await net::OnPool(
       services.deps.git, [&repository] { return repository->objects().PrepareForGit(); });
   if (!hold) {
     co_return std::move(hold).error();

@@ -31,8 +31,8 @@ class UploadPackProcess {
   ServiceChild& child() { return *child_; }
 
  private:
-  UploadPackProcess(RepositoryHandle repository, View view, git::ObjectStore::GitHold objects_hold,
-                    std::unique_ptr<ServiceChild> child)
+  UploadPackProcess(RepositoryHandle repository, View view,
+                    objects::ObjectStore::GitHold objects_hold, std::unique_ptr<ServiceChild> child)
       : repository_(std::move(repository)),
         view_(std::move(view)),
         objects_hold_(std::move(objects_hold)),
@@ -40,7 +40,7 @@ class UploadPackProcess {
 
   const RepositoryHandle repository_;
   const View view_;
-  const git::ObjectStore::GitHold objects_hold_;  // Until the process has ended.
+  const objects::ObjectStore::GitHold objects_hold_;  // Until the process has ended.
   const std::unique_ptr<ServiceChild> child_;
 };
 

@@ -22,7 +22,7 @@ Status ImportPack(Worker& worker, const RequestContext& context, const Repositor
   QUORATE_TRY(worker.CurrentSnapshot(repository->transactions()));
   git::RepositorySettings lenient;
   lenient.receive_fsck_objects = false;
-  const std::unique_ptr<git::PackReceiver> receiver =
+  const std::unique_ptr<objects::PackReceiver> receiver =
       repository->objects().NewReceiver(worker.cancelled(), git::FsckRulesOf(lenient));
   std::optional<ProcessLimiter::Permit> permit;
   QUORATE_TRY(send([&](std::string_view bytes) -> Status {

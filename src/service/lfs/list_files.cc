@@ -42,7 +42,7 @@ Result<std::vector<git::ObjectId>> FindVisibleTips(const RepositoryView& view,
 
 }  // namespace
 
-Result<LfsFilePage> ListLfsFiles(git::ObjectStore& objects, const RepositoryView& view,
+Result<LfsFilePage> ListLfsFiles(objects::ObjectStore& objects, const RepositoryView& view,
                                  const LfsFileQuery& query, const std::stop_token& cancelled) {
   LfsFilePage page;
   if (!query.missing && !QUORATE_TRY(view.snapshot.HasHadLfsFiles())) {

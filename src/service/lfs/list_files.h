@@ -37,7 +37,7 @@ struct LfsFilePage {
 };
 
 // Each page reads the whole history, so this blocks for long.
-Result<LfsFilePage> ListLfsFiles(git::ObjectStore& objects, const RepositoryView& view,
+Result<LfsFilePage> ListLfsFiles(objects::ObjectStore& objects, const RepositoryView& view,
                                  const LfsFileQuery& query, const std::stop_token& cancelled);
 
 }  // namespace quorate::service

@@ -128,7 +128,7 @@ class LfsIntake {
     constexpr std::uint64_t kInlineBytesMax = 8 << 20;  // The most that the setting allows.
     const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
     const std::optional<txn::LfsFile> file = QUORATE_TRY(txn::FindLfsFile(snapshot, upload_.id));
-    git::LfsStore& lfs = repository_.objects().lfs();
+    objects::LfsStore& lfs = repository_.objects().lfs();
     if (file && (!HasLfsBytes(services_, repository_, file->id, file->size) ||
                  (file->size <= kInlineBytesMax &&
                   !lfs.Check(file->id, [](std::size_t) { return Ok(); })))) {
@@ -141,7 +141,7 @@ class LfsIntake {
   Status Commit(const std::string& actor) {
     QUORATE_TRY(NoteLoss());
     const bool was_lost = repository_.objects().lfs().IsLost(upload_.id);
-    std::vector<std::unique_ptr<git::QuarantinedPack>> files;
+    std::vector<std::unique_ptr<objects::QuarantinedPack>> files;
     files.push_back(QUORATE_TRY(receiver_->Finish()));
     QUORATE_TRY(
         txn::CommitLfsFiles(repository_.transactions(), repository_.id(), std::move(files), actor,
@@ -160,7 +160,7 @@ class LfsIntake {
   std::string piece_;
   std::unique_ptr<UploadRoom::Reservation> room_ =
       std::make_unique<UploadRoom::Reservation>(services_.lfs_room);
-  std::unique_ptr<git::LfsReceiver> receiver_;
+  std::unique_ptr<objects::LfsReceiver> receiver_;
 };
 
 }  // namespace

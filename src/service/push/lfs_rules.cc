@@ -38,7 +38,7 @@ Status LfsReads::Declare(txn::Transaction& transaction, bool is_tentative) const
 
 Result<git::PushRuleJudge::FileChecks> LfsRules::Begin(const git::PushRules& rules,
                                                        const git::PushRequest& request,
-                                                       git::PackReceiver& receiver) {
+                                                       objects::PackReceiver& receiver) {
   git::PushRuleJudge::FileChecks checks;
   if (!is_owner_) {
     return checks;
@@ -67,7 +67,7 @@ Result<git::PushRuleJudge::FileChecks> LfsRules::Begin(const git::PushRules& rul
   return checks;
 }
 
-Status LfsRules::CheckBlob(git::PackReceiver& receiver, const git::ObjectId& blob) {
+Status LfsRules::CheckBlob(objects::PackReceiver& receiver, const git::ObjectId& blob) {
   constexpr std::size_t kFaultsMax = 1000;  // The push is refused, and shows fewer.
   if (faults_.size() == kFaultsMax) {
     return Ok();

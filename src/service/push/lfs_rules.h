@@ -53,14 +53,14 @@ class LfsRules {
   // the paths. They refer to this object.
   Result<git::PushRuleJudge::FileChecks> Begin(const git::PushRules& rules,
                                                const git::PushRequest& request,
-                                               git::PackReceiver& receiver);
+                                               objects::PackReceiver& receiver);
 
   // After the judge has refused the push: the reason for Git's report, or "" if files are not missing.
   std::string_view refusal() const;
   LfsReads TakeReads() { return std::move(reads_); }
 
  private:
-  Status CheckBlob(git::PackReceiver& receiver, const git::ObjectId& blob);
+  Status CheckBlob(objects::PackReceiver& receiver, const git::ObjectId& blob);
   Result<std::string> FaultOfPointer(const git::LfsPointer& pointer);
   Result<std::string> FaultOfChange(std::string_view path);
 

@@ -40,7 +40,7 @@ class LfsRulesTest : public ServiceTest {
   void Upload(std::string_view bytes) {
     const auto receiver = repository_->objects().lfs().NewReceiver(Sha256(bytes), bytes.size());
     ASSERT_TRUE(receiver->Write(bytes));
-    std::vector<std::unique_ptr<git::QuarantinedPack>> files;
+    std::vector<std::unique_ptr<objects::QuarantinedPack>> files;
     files.push_back(receiver->Finish().value());
     ASSERT_TRUE(txn::CommitLfsFiles(repository_->transactions(), repository_->id(),
                                     std::move(files), "ann", world_.clock.WallUnix().count()));

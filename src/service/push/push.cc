@@ -106,7 +106,7 @@ void Push::FinishPack() {
     RefuseAll(Error(Code::kInvalidArgument, "the request has no pack"));
     return;
   }
-  Result<std::unique_ptr<git::QuarantinedPack>> finished = receiver_->Finish();
+  Result<std::unique_ptr<objects::QuarantinedPack>> finished = receiver_->Finish();
   messages_ += receiver_->warnings();
   if (!finished) {
     // A shallow client leaves out the history beyond its boundary. If the store lacks it too, the
@@ -256,9 +256,9 @@ Result<bool> Push::JudgeAhead(const Pusher& pusher) {
   return std::ranges::any_of(commands_, &Command::staged);
 }
 
-Result<std::shared_ptr<git::QuarantineReader>> Push::OpenQuarantine(env::FileSystem& files) {
+Result<std::shared_ptr<objects::QuarantineReader>> Push::OpenQuarantine(env::FileSystem& files) {
   if (pack_ != nullptr) {
-    quarantine_ = QUORATE_TRY(git::QuarantineReader::Open(
+    quarantine_ = QUORATE_TRY(objects::QuarantineReader::Open(
         repository_->objects(), files, pack_->record(),
         [this] { return receiver_->DirectoryForGit(pack_->record()); }));
   }

@@ -42,9 +42,9 @@ class Push {
   const git::PushRequest& request() const { return request_; }
   const std::string& transaction() const { return transaction_; }
 
-  // Before the pack: git::PackReceiver::BuildOn(). REQUIRES: each command expects an old value that reaches all pending
+  // Before the pack: objects::PackReceiver::BuildOn(). REQUIRES: each command expects an old value that reaches all pending
   // objects.
-  void BuildOn(git::PackReceiver::FindPending pending) { pending_ = std::move(pending); }
+  void BuildOn(objects::PackReceiver::FindPending pending) { pending_ = std::move(pending); }
   // Blocks. Takes the next bytes of the pack. After an error it ignores them. REQUIRES: the request
   // expects a pack.
   void WritePack(std::string_view bytes);
@@ -73,7 +73,7 @@ class Push {
   };
 
   // These three block, and are for a push that a gate judges. Lets others read the pack; null if there is none.
-  Result<std::shared_ptr<git::QuarantineReader>> OpenQuarantine(env::FileSystem& files);
+  Result<std::shared_ptr<objects::QuarantineReader>> OpenQuarantine(env::FileSystem& files);
   void CloseQuarantine();
   // Judges the commands and asks the scripts, which Stage() then does not ask again. Returns whether a command is left.
   Result<bool> JudgeAhead(const Pusher& pusher);
@@ -150,10 +150,10 @@ class Push {
   const std::string transaction_;
   const txn::NamedBy named_by_;
   std::stop_source cancel_;
-  git::PackReceiver::FindPending pending_;
-  std::unique_ptr<git::PackReceiver> receiver_;
-  std::unique_ptr<git::QuarantinedPack> pack_;
-  std::shared_ptr<git::QuarantineReader> quarantine_;
+  objects::PackReceiver::FindPending pending_;
+  std::unique_ptr<objects::PackReceiver> receiver_;
+  std::unique_ptr<objects::QuarantinedPack> pack_;
+  std::shared_ptr<objects::QuarantineReader> quarantine_;
   bool judged_ahead_ = false;
   Lsn newest_drop_;                    // Of the store, when the check of the pack began.
   git::FsckRules fsck_rules_;          // By which it is checked.

@@ -36,7 +36,7 @@ class PushGate {
   }
   // Both are called on the strand of the push. `done` may run on any thread. `objects` is null if the push has no pack.
   virtual void Allow(const git::PushRequest& request,
-                     std::shared_ptr<git::QuarantineReader> objects, Callback<Answer> done) = 0;
+                     std::shared_ptr<objects::QuarantineReader> objects, Callback<Answer> done) = 0;
   virtual void Confirm(Callback<Answer> done) = 0;
   // Adds what must be committed with the references. Blocks.
   virtual Status Stage(txn::Transaction& transaction) = 0;

@@ -402,7 +402,7 @@ Awaitable<bool> PushSession::AskGate(std::function<void(Callback<PushGate::Answe
 
 // Checks the pack. Returns false if the push is refused.
 Awaitable<Result<bool>> PushSession::PassGate() {
-  using Objects = Result<std::shared_ptr<git::QuarantineReader>>;
+  using Objects = Result<std::shared_ptr<objects::QuarantineReader>>;
   const Status applied = co_await WaitForApplied();
   if (!applied) {
     co_return applied.error();

@@ -183,7 +183,7 @@ std::string PushValidator::JudgeName(const git::PushCommand& command) {
 
 Result<std::string> PushValidator::JudgeTarget(const git::PushCommand& command, Verdict& verdict) {
   QUORATE_CHECK(receiver_ != nullptr);
-  const Result<git::PackReceiver::Target> target = receiver_->Resolve(command.new_id);
+  const Result<objects::PackReceiver::Target> target = receiver_->Resolve(command.new_id);
   if (!target && target.error().code() == Code::kNotFound) {
     return std::string(reason::kMissingNecessaryObjects);
   }

@@ -41,7 +41,7 @@ class PushValidator {
 
   // All arguments outlive the judge. `receiver` holds the pack; null if the push has none.
   PushValidator(const cluster::Repository& repository, const txn::Snapshot& snapshot,
-                git::PackReceiver* receiver, const git::PushRequest& request,
+                objects::PackReceiver* receiver, const git::PushRequest& request,
                 const IsAmong& is_among, const LfsRules::IsOwner& is_lock_owner)
       : repository_(repository),
         snapshot_(snapshot),
@@ -81,7 +81,7 @@ class PushValidator {
 
   const cluster::Repository& repository_;
   const txn::Snapshot& snapshot_;
-  git::PackReceiver* const receiver_;
+  objects::PackReceiver* const receiver_;
   const git::PushRequest& request_;
   const IsAmong& is_among_;
 

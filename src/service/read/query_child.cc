@@ -184,12 +184,12 @@ Result<query::GitOutcome> RunProcesses(Worker& worker, std::vector<git::CommandL
   return worker.cancelled().stop_requested() ? ClientGone() : std::move(outcome);
 }
 
-Result<query::GitOutcome> RunQueryChild(Worker& worker, git::QuerySource& objects,
+Result<query::GitOutcome> RunQueryChild(Worker& worker, objects::QuerySource& objects,
                                         const query::GitCommand& command,
                                         const query::Sink& output) {
   static std::atomic<std::uint64_t> files{0};
   const Services& services = worker.services();
-  const git::GitProcess process = QUORATE_TRY(objects.PrepareGit(command.arguments));
+  const objects::GitProcess process = QUORATE_TRY(objects.PrepareGit(command.arguments));
   std::vector<git::CommandLine> commands = {{process.options.argv, process.options.environment}};
   std::vector<std::string>& environment = commands.front().environment;
   // Patterns match letters, not bytes, as they do for a person's Git.

@@ -25,7 +25,7 @@ Result<query::GitOutcome> RunProcesses(Worker& worker, std::vector<git::CommandL
                                        const ProcessControl& control, const query::Sink& output);
 
 // As query::Host::RunGit(). REQUIRES: the request has a permit for a process.
-Result<query::GitOutcome> RunQueryChild(Worker& worker, git::QuerySource& objects,
+Result<query::GitOutcome> RunQueryChild(Worker& worker, objects::QuerySource& objects,
                                         const query::GitCommand& command,
                                         const query::Sink& output);
 

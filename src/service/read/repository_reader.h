@@ -22,12 +22,12 @@ struct ReadOptions {
   // At worst it shows an object that was removed a moment ago, or an older mailmap.
   bool may_skip_barrier = false;
   // The objects of a push that is being judged, and whether those of the store count too.
-  std::shared_ptr<git::QuarantineReader> quarantine{};
+  std::shared_ptr<objects::QuarantineReader> quarantine{};
   bool with_store = true;
   // Null: the newest one.
   const txn::Snapshot* snapshot = nullptr;
   // Not null: the reader uses these objects instead, and they outlive it.
-  git::QuerySource* objects = nullptr;
+  objects::QuerySource* objects = nullptr;
 };
 
 // Belongs to its worker. While it exists, the files of the repository stay.
@@ -62,8 +62,8 @@ class RepositoryReader final : private query::Host {
   const RepositoryHandle repository_;
   const bool hides_;
   const bool in_quarantine_;
-  const std::unique_ptr<git::QuerySource> own_objects_;
-  git::QuerySource& objects_;
+  const std::unique_ptr<objects::QuerySource> own_objects_;
+  objects::QuerySource& objects_;
   query::Repo repo_;
   std::optional<RepositoryView> view_;
   git::HiddenRefs hidden_;

@@ -42,7 +42,7 @@ Status FetchInto(Workshop& workshop, std::string_view name, const RemoteFetchOpt
 // Git also finds the bytes of removed objects in the store, and then does not download them.
 Result<bool> MayUseRemovedObjects(Workshop& workshop, const WorkshopResults& results,
                                   cluster::Repository& repository) {
-  const git::ObjectStore& store = repository.objects();
+  const objects::ObjectStore& store = repository.objects();
   bool may_use = store.has_strangers();
   if (may_use || store.newest_drop() == Lsn{}) {
     return may_use;

@@ -154,7 +154,7 @@ Result<git::ObjectId> ApplyPatches(Draft& draft, const git::ObjectId& parent,
                            : query::CheckFitsIndex(draft.repo(), parent));
     QUORATE_TRY(repository.Begin(parent, with_files));
     // A patch names objects by id, and Git also finds the bytes of removed ones and of a fork's strangers.
-    if (const git::ObjectStore& store = draft.repository()->objects();
+    if (const objects::ObjectStore& store = draft.repository()->objects();
         store.has_dropped() || store.has_strangers()) {
       QUORATE_TRY(repository.Confine(QUORATE_TRY(
           ListUsableObjects(draft.repo(), draft.worker().services().deps.files, parent, mailbox))));

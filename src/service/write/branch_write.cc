@@ -215,9 +215,9 @@ Result<std::shared_ptr<ProposedCommit>> BranchWriter::Propose(const txn::Snapsho
       Authorize(services_.deps.node.access(), context_, Action::kPush, repository_->name()));
   QUORATE_TRY(services_.deps.node.CheckWritable(*repository_));
   CommitQueueSource source(queue_, repository_->objects().NewQuerySource());
-  git::DraftObjects objects(repository_->format(), source, services_.deps.files,
-                            fmt::format("{}/queued-{}", services_.options.views_directory,
-                                        transactions_.NewTransactionId().ToHex()));
+  objects::DraftObjects objects(repository_->format(), source, services_.deps.files,
+                                fmt::format("{}/queued-{}", services_.options.views_directory,
+                                            transactions_.NewTransactionId().ToHex()));
   RepositoryReader reader(worker_, repository_, {.objects = &objects}, /*hides=*/true);
   const git::ObjectId commit = QUORATE_TRY(Build({reader.repo(), snapshot, tip}));
   std::string pack;

@@ -65,7 +65,7 @@ Status Draft::Import(ImportSource& source, const git::ObjectId& commit) {
   QUORATE_TRY(source.SendPack({commit}, repo(),
                               [this](std::string_view bytes) { return receiver_->Write(bytes); }));
   pack_ = QUORATE_TRY(receiver_->Finish());
-  imported_ = QUORATE_TRY(git::QuarantineReader::Open(
+  imported_ = QUORATE_TRY(objects::QuarantineReader::Open(
                               repository_->objects(), services.deps.files, pack_->record(),
                               [this] { return receiver_->DirectoryForGit(pack_->record()); }))
                   ->NewSource(/*with_store=*/true);

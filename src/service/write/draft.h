@@ -32,7 +32,7 @@ class Draft {
   Worker& worker() { return worker_; }
   const RequestContext& context() const { return context_; }
   const RepositoryHandle& repository() const { return repository_; }
-  git::DraftObjects& objects() { return objects_; }
+  objects::DraftObjects& objects() { return objects_; }
   // Valid until Refresh().
   query::Repo& repo() { return reader_->repo(); }
 
@@ -45,12 +45,12 @@ class Draft {
   Worker& worker_;
   const RequestContext& context_;
   const RepositoryHandle repository_;
-  const std::unique_ptr<git::QuerySource> store_;
+  const std::unique_ptr<objects::QuerySource> store_;
   // These have the imported objects.
-  std::unique_ptr<git::PackReceiver> receiver_;
-  std::unique_ptr<git::QuarantinedPack> pack_;
-  std::unique_ptr<git::QuerySource> imported_;
-  git::DraftObjects objects_;
+  std::unique_ptr<objects::PackReceiver> receiver_;
+  std::unique_ptr<objects::QuarantinedPack> pack_;
+  std::unique_ptr<objects::QuerySource> imported_;
+  objects::DraftObjects objects_;
   std::unique_ptr<RepositoryReader> reader_;
 };
 

@@ -98,7 +98,7 @@ Status CommitDraft(Draft& draft, const RefPlan& plan) {
   for (const RefMove& move : plan.moves) {
     tips.push_back(move.value);
   }
-  const std::unique_ptr<git::PackReceiver> receiver =
+  const std::unique_ptr<objects::PackReceiver> receiver =
       draft.repository()->objects().NewReceiver(worker.cancelled());
   QUORATE_TRY(query::PackNewObjects(
       draft.repo(), tips, [&receiver](std::string_view bytes) { return receiver->Write(bytes); }));

@@ -212,7 +212,7 @@ Status StoryClient::Push(NodeLife& life, cluster::Repository& open, StoryReposit
   const Lsn newest_drop = open.objects().newest_drop();
   const auto receiver = open.objects().NewReceiver();
   QUORATE_TRY(receiver->Write(push.pack));
-  Result<std::unique_ptr<git::QuarantinedPack>> pack = receiver->Finish();
+  Result<std::unique_ptr<objects::QuarantinedPack>> pack = receiver->Finish();
   if (!pack) {
     if (pack.error().code() == Code::kInvalidArgument && !on_old) {
       // It lacks the parent, which may go as soon as the branch has moved on.

@@ -68,7 +68,7 @@ class StoryClient {
   static git::SmallPush MakeLfsPush(git::ObjectFormat format, const std::string& value,
                                     const std::vector<git::ObjectId>& parents,
                                     const std::optional<git::LfsPointer>& file);
-  static Status RequireLfsFile(txn::Transaction& transaction, git::PackReceiver& receiver,
+  static Status RequireLfsFile(txn::Transaction& transaction, objects::PackReceiver& receiver,
                                git::ObjectFormat format, const git::LfsPointer& file);
   static Result<bool> LacksLfsFile(cluster::Repository& open, const git::Object& object);
   Status ToggleLock(NodeLife& life, cluster::Repository& open, StoryRepository& repository);

@@ -74,7 +74,7 @@ Result<git::LfsPointer> StoryClient::Upload(NodeLife& life, cluster::Repository&
   const git::LfsPointer file{.id = Sha256(bytes), .size = bytes.size()};
   const auto receiver = open.objects().lfs().NewReceiver(file.id, file.size);
   QUORATE_TRY(receiver->Write(bytes));
-  std::vector<std::unique_ptr<git::QuarantinedPack>> files;
+  std::vector<std::unique_ptr<objects::QuarantinedPack>> files;
   files.push_back(QUORATE_TRY(receiver->Finish()));
   QUORATE_TRY(txn::CommitLfsFiles(open.transactions(), open.id(), std::move(files), "story",
                                   env::PosixClock().WallUnix().count()));
@@ -120,7 +120,7 @@ git::SmallPush StoryClient::MakeLfsPush(git::ObjectFormat format, const std::str
 }
 
 // As the server does. A pointer that the repository has keeps its file from being pruned.
-Status StoryClient::RequireLfsFile(txn::Transaction& transaction, git::PackReceiver& receiver,
+Status StoryClient::RequireLfsFile(txn::Transaction& transaction, objects::PackReceiver& receiver,
                                    git::ObjectFormat format, const git::LfsPointer& file) {
   const git::ObjectId blob = git::PackBuilder(format).Blob(PointerText(file));
   const bool is_new = QUORATE_TRY(receiver.SizeIfNew(blob)).has_value();
@@ -185,7 +185,7 @@ Result<std::string> StoryClient::CheckLfs(NodeLife& life, cluster::Repository& o
   std::unique_lock lock(repository.mutex);
   const std::vector<git::LfsPointer> uploaded = repository.uploaded;
   lock.unlock();
-  const git::LfsStore::Hold hold = open.objects().lfs().HoldAll();
+  const objects::LfsStore::Hold hold = open.objects().lfs().HoldAll();
   const txn::Snapshot current = QUORATE_TRY(ReadCurrent(life, open));
   const std::set<std::string> changed = QUORATE_TRY(ListChangedLfsKeys(current, open.id()));
   for (const git::LfsPointer& file : uploaded) {

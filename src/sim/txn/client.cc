@@ -180,7 +180,7 @@ void Client::Begin() {
 }
 
 Status Client::StagePacks(txn::Transaction& transaction) {
-  git::FakePacks& packs = group_.node(at_).packs;
+  objects::FakePacks& packs = group_.node(at_).packs;
   for (const PackWrite& pack : intent_->spec.packs) {
     auto quarantined =
         pack.beside_the_log ? packs.NewSideStored(pack.Bytes()) : packs.NewInline(pack.Bytes());

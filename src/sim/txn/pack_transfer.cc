@@ -15,7 +15,7 @@ PackTransfer::~PackTransfer() {
 
 bool PackTransfer::Admit(const raft::Message& message) {
   for (const consensus::EntryView& entry : consensus::EntriesOf(message.bytes)) {
-    for (const git::PackRecord& pack : txn::PacksBesideTheLog(entry.data)) {
+    for (const objects::PackRecord& pack : txn::PacksBesideTheLog(entry.data)) {
       if (!Bring(pack, message.to)) {
         return false;
       }
@@ -24,8 +24,8 @@ bool PackTransfer::Admit(const raft::Message& message) {
   return true;
 }
 
-bool PackTransfer::Bring(const git::PackRecord& pack, ReplicaId to) {
-  git::FakePacks& packs = group_.node(to).packs;
+bool PackTransfer::Bring(const objects::PackRecord& pack, ReplicaId to) {
+  objects::FakePacks& packs = group_.node(to).packs;
   for (const ReplicaId from : group_.ids()) {
     if (group_.up(from) && group_.node(from).packs.Holds(pack.digest)) {
       return packs.Receive(pack).has_value();

@@ -21,7 +21,7 @@ class PackTransfer {
 
  private:
   bool Admit(const raft::Message& message);
-  bool Bring(const git::PackRecord& pack, ReplicaId to);
+  bool Bring(const objects::PackRecord& pack, ReplicaId to);
 
   Group& group_;
 };

@@ -19,9 +19,9 @@ TEST(PackTransferTest, AnEntryWaitsUntilSomebodyThatIsUpHasItsPack) {
   ASSERT_TRUE(
       transaction.StageRepositoryCreate(kRepository, git::ObjectFormat::kSha1, "refs/heads/main"));
   // Of another store: nobody in the group has it.
-  git::FakePacks elsewhere;
+  objects::FakePacks elsewhere;
   auto pack = elsewhere.NewSideStored("large");
-  const git::PackRecord record = pack->record();
+  const objects::PackRecord record = pack->record();
   ASSERT_TRUE(pack->Persist());
   ASSERT_TRUE(transaction.StagePack(kRepository, std::move(pack)));
   bool committed = false;

@@ -50,7 +50,7 @@ void CommitAnswers::Discard(LocalPacks packs) {
   }
   deps_.storage.Post(
       [packs = std::move(packs), partition = deps_.partition, &logger = deps_.logger]() mutable {
-        for (std::unique_ptr<git::QuarantinedPack>& pack : packs) {
+        for (std::unique_ptr<objects::QuarantinedPack>& pack : packs) {
           if (const Status discarded = pack->Discard(); !discarded) {
             logger.Warn("the pack of a refused push is left over",
                         {{"partition", partition.value}, {"error", discarded.error().message()}});

@@ -17,8 +17,8 @@ constexpr std::chrono::seconds kPatience(20);
 // Larger transactions are not kept for a repeat, so the loss of the leader is reported.
 constexpr std::size_t kKeptBytesMax = 1 << 20;
 
-std::vector<git::PackRecord> RecordsOf(const LocalPacks& packs) {
-  std::vector<git::PackRecord> records;
+std::vector<objects::PackRecord> RecordsOf(const LocalPacks& packs) {
+  std::vector<objects::PackRecord> records;
   for (const auto& pack : packs) {
     records.push_back(pack->record());
   }
@@ -30,7 +30,7 @@ LocalPacks TakeSidePacks(Transaction::State& transaction) {
   LocalPacks side;
   std::vector<StagedPack> staged_packs = std::exchange(transaction.packs, {});
   for (StagedPack& staged : staged_packs) {
-    std::unique_ptr<git::QuarantinedPack> pack = staged.pack.Take();
+    std::unique_ptr<objects::QuarantinedPack> pack = staged.pack.Take();
     if (pack->record().inline_bytes.empty()) {
       side.push_back(std::move(pack));
       pack = NewRemotePack(side.back()->record());

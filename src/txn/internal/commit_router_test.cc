@@ -28,7 +28,7 @@ class HeldPeers final : public Peers {
               Callback<Result<std::string>> done) override {
     sent.push_back({leader, std::move(transaction), std::move(done)});
   }
-  void Share(std::vector<git::PackRecord> packs, Callback<Status> done) override {
+  void Share(std::vector<objects::PackRecord> packs, Callback<Status> done) override {
     shared += packs.size();
     if (holds_packs) {
       held = std::move(done);
@@ -74,7 +74,7 @@ class CommitRouterTest : public ::testing::Test {
     state->repositories[kRepository].changed = true;
     if (with_pack) {
       state->packs.push_back(
-          {.repository = kRepository, .pack = UnloggedPack(NewRemotePack(git::PackRecord()))});
+          {.repository = kRepository, .pack = UnloggedPack(NewRemotePack(objects::PackRecord()))});
     }
     auto interest = std::make_shared<CommitInterest>();
     router_->Add(std::move(state), interest, [this](Result<CommitOutcome> result) {

@@ -392,7 +392,7 @@ bool Sequencer::Append(Waiting commit, Verdict verdict) {
   LocalPacks packs;  // As the entry has them.
   for (std::size_t i = 0; i < verdict.packs.size(); ++i) {
     if (verdict.packs[i]) {
-      if (const git::PackRecord& pack = transaction.packs[i].pack.record();
+      if (const objects::PackRecord& pack = transaction.packs[i].pack.record();
           pack.inline_bytes.empty()) {
         deps_.packs->KeepFor({.digest = pack.digest, .entry = appended->lsn, .kind = pack.kind});
       }

@@ -83,7 +83,7 @@ struct StagedConsumer {
 // A pack that no entry names yet. Unless it is taken, it is discarded with the transaction.
 class UnloggedPack {
  public:
-  explicit UnloggedPack(std::unique_ptr<git::QuarantinedPack> pack) : pack_(std::move(pack)) {}
+  explicit UnloggedPack(std::unique_ptr<objects::QuarantinedPack> pack) : pack_(std::move(pack)) {}
   // Blocks on the disk if there is a pack still.
   ~UnloggedPack() {
     if (pack_ != nullptr) {
@@ -93,12 +93,12 @@ class UnloggedPack {
   UnloggedPack(UnloggedPack&&) noexcept = default;
   UnloggedPack& operator=(UnloggedPack&&) = delete;
 
-  const git::PackRecord& record() const { return pack_->record(); }
+  const objects::PackRecord& record() const { return pack_->record(); }
   // Null if it was taken before.
-  std::unique_ptr<git::QuarantinedPack> Take() { return std::move(pack_); }
+  std::unique_ptr<objects::QuarantinedPack> Take() { return std::move(pack_); }
 
  private:
-  std::unique_ptr<git::QuarantinedPack> pack_;
+  std::unique_ptr<objects::QuarantinedPack> pack_;
 };
 
 struct StagedPack {

@@ -39,11 +39,11 @@ std::map<std::string, std::string> StoredState(const kv::Reader& reader) {
 }
 
 // Records the packs that would be installed.
-class NotedPacks final : public git::PackInstaller {
+class NotedPacks final : public objects::PackInstaller {
  public:
   Status BeginRedo(Lsn /*durable*/) override { return Ok(); }
-  Status Install(Lsn /*lsn*/, const git::PackRecord& record,
-                 std::unique_ptr<git::QuarantinedPack> /*local*/) override {
+  Status Install(Lsn /*lsn*/, const objects::PackRecord& record,
+                 std::unique_ptr<objects::QuarantinedPack> /*local*/) override {
     digests_.insert(record.digest);
     return Ok();
   }

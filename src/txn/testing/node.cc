@@ -11,7 +11,7 @@ namespace quorate::txn {
 // The only thing that transactions ask of a file system: to sync it.
 class Node::Files final : public env::FileSystem {
  public:
-  explicit Files(git::FakePacks& packs) : packs_(packs) {}
+  explicit Files(objects::FakePacks& packs) : packs_(packs) {}
 
   Status SyncFileSystem(const std::string&) override { return packs_.Sync(); }
 
@@ -32,7 +32,7 @@ class Node::Files final : public env::FileSystem {
  private:
   static Error Unexpected() { return Error(Code::kInternal, "no transaction does this"); }
 
-  git::FakePacks& packs_;
+  objects::FakePacks& packs_;
 };
 
 Node::Node(env::ManualEnv& env, LogMode& mode, TransactionManagerOptions options)
@@ -90,7 +90,7 @@ TransactionManagerDeps Node::Deps() {
           .log_store = process_.logs(),
           .objects_installed = objects_installed,
           .drop_staged_except =
-              [this](const std::vector<git::NamedPack>& named) {
+              [this](const std::vector<objects::NamedPack>& named) {
                 named_beside_the_log = named;
                 return packs.DropStagedExcept(named);
               },

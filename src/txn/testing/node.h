@@ -64,13 +64,13 @@ class Node {
 
   kv::MemoryStore& disk() { return process_.disk; }
 
-  git::FakePacks packs;
+  objects::FakePacks packs;
   env::FakeMetrics metrics;
   env::RecordingLogger logger;
   Lsn objects_installed;   // TransactionManagerDeps::objects_installed, for the next Open().
   Peers* peers = nullptr;  // For the next Open().
   // What Open() said of packs beside the log.
-  std::vector<git::NamedPack> named_beside_the_log;
+  std::vector<objects::NamedPack> named_beside_the_log;
   std::vector<std::size_t> appended;  // Sizes of the entries that this node appended.
 
  private:

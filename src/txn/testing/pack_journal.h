@@ -22,7 +22,7 @@ class PackJournal {
 
   // Records the events since the last call. Call it after each command to keep their order.
   void Note();
-  // Returns the events recorded since the last call: those of git::FakePacks, in order.
+  // Returns the events recorded since the last call: those of objects::FakePacks, in order.
   std::vector<std::string> Take();
   // Quarantines that exist, anywhere.
   int quarantined() const;

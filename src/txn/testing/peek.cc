@@ -7,8 +7,8 @@
 
 namespace quorate::txn {
 
-std::vector<git::PackRecord> PacksBesideTheLog(std::string_view data) {
-  std::vector<git::PackRecord> packs;
+std::vector<objects::PackRecord> PacksBesideTheLog(std::string_view data) {
+  std::vector<objects::PackRecord> packs;
   Result<internal::LogRecord> record = internal::DecodeRecord(data);
   if (!record) {
     return packs;

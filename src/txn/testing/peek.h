@@ -12,7 +12,7 @@ namespace quorate::txn {
 
 // Returns the packs that an entry with this data names but does not carry. Empty if it cannot be
 // read.
-std::vector<git::PackRecord> PacksBesideTheLog(std::string_view data);
+std::vector<objects::PackRecord> PacksBesideTheLog(std::string_view data);
 
 // Whose entry one with this data is.
 struct EntryOrigin {

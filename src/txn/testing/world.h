@@ -67,10 +67,10 @@ class World final : public Stage {
 
  public:
   kv::MemoryStore& disk = node_.disk();
-  git::FakePacks& packs = node_.packs;
+  objects::FakePacks& packs = node_.packs;
   env::FakeMetrics& metrics = node_.metrics;
   env::RecordingLogger& logger = node_.logger;
-  std::vector<git::NamedPack>& named_beside_the_log = node_.named_beside_the_log;
+  std::vector<objects::NamedPack>& named_beside_the_log = node_.named_beside_the_log;
 };
 
 // An object id made of one letter, and a reference's value with that id.

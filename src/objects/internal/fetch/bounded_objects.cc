@@ -5,7 +5,7 @@
 
 #include "git/object/parsed_object.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 Status BoundedObjects::CountObject() {
   if (objects_left_ == 0) {
@@ -23,27 +23,28 @@ Status BoundedObjects::CountSteps(std::uint64_t steps) {
   return Ok();
 }
 
-Result<std::optional<SharedObject>> BoundedObjects::Find(const ObjectId& id) {
+Result<std::optional<SharedObject>> BoundedObjects::Find(const git::ObjectId& id) {
   QUORATE_TRY(CountSteps(1));
   std::optional<SharedObject> object =
-      QUORATE_TRY(source_.Find(id, std::min(bytes_left_, kParsedObjectBytesMax)));
+      QUORATE_TRY(source_.Find(id, std::min(bytes_left_, git::kParsedObjectBytesMax)));
   // Unpacking a byte of a base costs less than parsing and comparing one.
   bytes_left_ -= std::min(bytes_left_, object ? object->content.size() + object->work / 4 : 0);
   return object;
 }
 
-Result<SharedObject> BoundedObjects::Read(const ObjectId& id, ObjectType type) {
+Result<SharedObject> BoundedObjects::Read(const git::ObjectId& id, git::ObjectType type) {
   const Result<std::optional<SharedObject>> object = Find(id);
   if (!object) {
     return object.error();
   }
   if (!object->has_value() || (*object)->type != type) {
-    return Error(Code::kNotFound, std::string(TypeName(type)) + " " + id.ToHex() + " is missing");
+    return Error(Code::kNotFound,
+                 std::string(git::TypeName(type)) + " " + id.ToHex() + " is missing");
   }
   return **object;
 }
 
-Result<ObjectType> BoundedObjects::ReadType(const ObjectId& id) {
+Result<git::ObjectType> BoundedObjects::ReadType(const git::ObjectId& id) {
   QUORATE_TRY(CountSteps(1));
   const std::optional<ObjectHead> head = QUORATE_TRY(source_.FindHead(id));
   if (!head) {
@@ -52,22 +53,22 @@ Result<ObjectType> BoundedObjects::ReadType(const ObjectId& id) {
   return head->type;
 }
 
-Result<std::optional<CommitLinks>> BoundedObjects::FindCommit(const ObjectId& id) {
-  if (std::optional<CommitLinks> commit = source_.FindInGraph(id)) {
+Result<std::optional<git::CommitLinks>> BoundedObjects::FindCommit(const git::ObjectId& id) {
+  if (std::optional<git::CommitLinks> commit = source_.FindInGraph(id)) {
     QUORATE_TRY(CountSteps(commit->parents.size()));
     return commit;
   }
   const std::optional<SharedObject> object = QUORATE_TRY(Find(id));
   if (!object) {
-    return std::optional<CommitLinks>();
+    return std::optional<git::CommitLinks>();
   }
-  if (object->type != ObjectType::kCommit) {
+  if (object->type != git::ObjectType::kCommit) {
     return Error(Code::kInvalidArgument, "object " + id.ToHex() + " is no commit");
   }
-  ParsedCommit parsed = QUORATE_TRY(ParseCommit(id.format(), object->content));
+  git::ParsedCommit parsed = QUORATE_TRY(git::ParseCommit(id.format(), object->content));
   QUORATE_TRY(CountSteps(parsed.parents.size()));
   const std::uint64_t date = parsed.Date();
-  return std::optional(CommitLinks{parsed.tree, std::move(parsed.parents), date});
+  return std::optional(git::CommitLinks{parsed.tree, std::move(parsed.parents), date});
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -10,7 +10,7 @@
 #include "git/object/object_id.h"
 #include "objects/fetch_source.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 // Used by one thread. Each function fails with kResourceExhausted at a limit, and otherwise like the source.
 class BoundedObjects {
@@ -35,17 +35,17 @@ class BoundedObjects {
   }
 
   // These count only bytes. kNotFound: the object does not exist, or has another type.
-  Result<SharedObject> Read(const ObjectId& id, ObjectType type);
-  Result<ObjectType> ReadType(const ObjectId& id);
+  Result<SharedObject> Read(const git::ObjectId& id, git::ObjectType type);
+  Result<git::ObjectType> ReadType(const git::ObjectId& id);
   // Returns nullopt if the object does not exist. kInvalidArgument: it is no commit.
-  Result<std::optional<CommitLinks>> FindCommit(const ObjectId& id);
+  Result<std::optional<git::CommitLinks>> FindCommit(const git::ObjectId& id);
 
   FetchSource& source() { return source_; }
 
  private:
   static constexpr std::uint64_t kStepsPerObject = 32;
 
-  Result<std::optional<SharedObject>> Find(const ObjectId& id);
+  Result<std::optional<SharedObject>> Find(const git::ObjectId& id);
 
   FetchSource& source_;
   std::uint32_t objects_left_;
@@ -53,4 +53,4 @@ class BoundedObjects {
   std::uint64_t bytes_left_;
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

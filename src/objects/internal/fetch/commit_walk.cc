@@ -10,22 +10,22 @@
 
 #include "base/check.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr int kSameDateMax = 5;  // As Git does.
 
-std::span<const ObjectId> ParentsOf(const WalkedCommit& commit) {
+std::span<const git::ObjectId> ParentsOf(const WalkedCommit& commit) {
   return {commit.parents.data(), commit.is_cut ? 0 : commit.parents.size()};
 }
 
 // Returns `found` and all descendants that `children` leads to.
-absl::flat_hash_set<ObjectId> Descendants(
-    std::vector<ObjectId> found,
-    const absl::flat_hash_map<ObjectId, std::vector<ObjectId>>& children) {
-  absl::flat_hash_set<ObjectId> descendants;
+absl::flat_hash_set<git::ObjectId> Descendants(
+    std::vector<git::ObjectId> found,
+    const absl::flat_hash_map<git::ObjectId, std::vector<git::ObjectId>>& children) {
+  absl::flat_hash_set<git::ObjectId> descendants;
   while (!found.empty()) {
-    const ObjectId id = found.back();
+    const git::ObjectId id = found.back();
     found.pop_back();
     const auto at = children.find(id);
     if (descendants.insert(id).second && at != children.end()) {
@@ -38,12 +38,12 @@ absl::flat_hash_set<ObjectId> Descendants(
 }  // namespace
 
 // Returns null if the commit does not exist.
-Result<WalkedCommit*> CommitWalk::Find(const ObjectId& id) {
+Result<WalkedCommit*> CommitWalk::Find(const git::ObjectId& id) {
   QUORATE_TRY(objects_.CountSteps(1));
   if (const auto at = by_id_.find(id); at != by_id_.end()) {
     return at->second;
   }
-  std::optional<CommitLinks> links = QUORATE_TRY(objects_.FindCommit(id));
+  std::optional<git::CommitLinks> links = QUORATE_TRY(objects_.FindCommit(id));
   if (!links) {
     return nullptr;
   }
@@ -52,7 +52,7 @@ Result<WalkedCommit*> CommitWalk::Find(const ObjectId& id) {
   return by_id_[id] = &commits_.back();
 }
 
-Result<WalkedCommit*> CommitWalk::Load(const ObjectId& id) {
+Result<WalkedCommit*> CommitWalk::Load(const git::ObjectId& id) {
   WalkedCommit* const commit = QUORATE_TRY(Find(id));
   if (commit == nullptr) {
     return Error(Code::kNotFound, "commit " + id.ToHex() + " is missing");
@@ -60,12 +60,12 @@ Result<WalkedCommit*> CommitWalk::Load(const ObjectId& id) {
   return commit;
 }
 
-Status CommitWalk::AddWant(const ObjectId& id) {
+Status CommitWalk::AddWant(const git::ObjectId& id) {
   wants_.push_back(QUORATE_TRY(Load(id)));
   return Ok();
 }
 
-Result<bool> CommitWalk::AddHave(const ObjectId& id) {
+Result<bool> CommitWalk::AddHave(const git::ObjectId& id) {
   WalkedCommit* const commit = QUORATE_TRY(Find(id));
   if (commit != nullptr) {
     haves_.push_back(commit);
@@ -73,7 +73,7 @@ Result<bool> CommitWalk::AddHave(const ObjectId& id) {
   return commit != nullptr;
 }
 
-Status CommitWalk::AddShallow(const ObjectId& id) {
+Status CommitWalk::AddShallow(const git::ObjectId& id) {
   WalkedCommit* const commit = QUORATE_TRY(Find(id));
   if (commit != nullptr && !std::exchange(commit->client_shallow, true)) {
     shallows_.push_back(commit);
@@ -91,7 +91,7 @@ Result<CommitWalk::Boundary> CommitWalk::Cut(std::uint32_t depth) {
       // The client gets the parents. It stays cut, because having it says nothing about having them.
       boundary.unshallow.push_back(commit->id);
       unshallowed_.push_back(commit);
-      for (const ObjectId& parent : commit->parents) {
+      for (const git::ObjectId& parent : commit->parents) {
         QUORATE_TRY(AddWant(parent));
         wants_.back()->deepens = commit;
       }
@@ -119,7 +119,7 @@ Status CommitWalk::CutAtDepth(std::uint32_t depth, Boundary& boundary) {
     if (commit.is_cut && !commit.client_shallow) {
       boundary.shallow.push_back(commit.id);
     }
-    for (const ObjectId& parent : ParentsOf(commit)) {
+    for (const git::ObjectId& parent : ParentsOf(commit)) {
       reach(QUORATE_TRY(Load(parent)), commit.depth + 1);
     }
   }
@@ -127,7 +127,7 @@ Status CommitWalk::CutAtDepth(std::uint32_t depth, Boundary& boundary) {
 }
 
 Result<bool> CommitWalk::EachWantHasCommonCommit() {
-  absl::flat_hash_set<ObjectId> common;
+  absl::flat_hash_set<git::ObjectId> common;
   std::uint64_t oldest = 0;
   for (const WalkedCommit* have : haves_) {
     QUORATE_TRY(objects_.CountSteps(1 + have->parents.size()));
@@ -136,9 +136,9 @@ Result<bool> CommitWalk::EachWantHasCommonCommit() {
     // Like Git: a commit without a date (0) counts only if no other have follows it.
     oldest = oldest == 0 ? have->date : std::min(oldest, have->date);
   }
-  absl::flat_hash_map<ObjectId, std::vector<ObjectId>> children;
-  std::vector<ObjectId> found;
-  absl::flat_hash_set<ObjectId> visited;
+  absl::flat_hash_map<git::ObjectId, std::vector<git::ObjectId>> children;
+  std::vector<git::ObjectId> found;
+  absl::flat_hash_set<git::ObjectId> visited;
   std::vector<WalkedCommit*> open = wants_;
   while (!open.empty()) {
     const WalkedCommit& commit = *open.back();
@@ -151,7 +151,7 @@ Result<bool> CommitWalk::EachWantHasCommonCommit() {
       found.push_back(commit.id);
       continue;
     }
-    for (const ObjectId& id : ParentsOf(commit)) {
+    for (const git::ObjectId& id : ParentsOf(commit)) {
       children[id].push_back(commit.id);
       if (common.contains(id)) {
         found.push_back(id);
@@ -163,7 +163,7 @@ Result<bool> CommitWalk::EachWantHasCommonCommit() {
       }
     }
   }
-  const absl::flat_hash_set<ObjectId> leading = Descendants(std::move(found), children);
+  const absl::flat_hash_set<git::ObjectId> leading = Descendants(std::move(found), children);
   return std::ranges::all_of(
       wants_, [&leading](const WalkedCommit* want) { return leading.contains(want->id); });
 }
@@ -191,7 +191,7 @@ void CommitWalk::MarkClientHas(WalkedCommit& commit) {
 }
 
 Status CommitWalk::EnqueueParents(const WalkedCommit& commit) {
-  for (const ObjectId& id : ParentsOf(commit)) {
+  for (const git::ObjectId& id : ParentsOf(commit)) {
     WalkedCommit* const parent = QUORATE_TRY(Load(id));
     if (commit.client_has) {
       MarkClientHas(*parent);
@@ -255,7 +255,7 @@ std::vector<const WalkedCommit*> CommitWalk::ParentsFirst(const std::vector<Walk
   };
   for (auto at = found.rbegin(); at != found.rend(); ++at) {
     for (enter(**at); !path.empty();) {
-      const std::span<const ObjectId> parents = ParentsOf(*path.back().commit);
+      const std::span<const git::ObjectId> parents = ParentsOf(*path.back().commit);
       if (path.back().next_parent < parents.size()) {
         enter(*by_id_.at(parents[path.back().next_parent++]));
       } else {
@@ -267,17 +267,18 @@ std::vector<const WalkedCommit*> CommitWalk::ParentsFirst(const std::vector<Walk
   return ordered;
 }
 
-std::vector<ObjectId> CommitWalk::ParentTrees(const WalkedCommit& commit) const {
-  std::vector<ObjectId> trees;
-  for (const ObjectId& parent : ParentsOf(commit)) {
+std::vector<git::ObjectId> CommitWalk::ParentTrees(const WalkedCommit& commit) const {
+  std::vector<git::ObjectId> trees;
+  for (const git::ObjectId& parent : ParentsOf(commit)) {
     trees.push_back(by_id_.at(parent)->tree);
   }
   return trees;
 }
 
-std::vector<ObjectId> CommitWalk::ClientTrees(const std::vector<const WalkedCommit*>& found) const {
+std::vector<git::ObjectId> CommitWalk::ClientTrees(
+    const std::vector<const WalkedCommit*>& found) const {
   constexpr std::size_t kTreesMax = 256;
-  std::vector<ObjectId> trees;
+  std::vector<git::ObjectId> trees;
   const auto add = [&trees](const WalkedCommit* commit) {
     if (commit->client_has && trees.size() < kTreesMax &&
         std::ranges::find(trees, commit->tree) == trees.end()) {
@@ -285,7 +286,7 @@ std::vector<ObjectId> CommitWalk::ClientTrees(const std::vector<const WalkedComm
     }
   };
   for (auto at = found.rbegin(); at != found.rend(); ++at) {
-    for (const ObjectId& parent : ParentsOf(**at)) {
+    for (const git::ObjectId& parent : ParentsOf(**at)) {
       add(by_id_.at(parent));
     }
   }
@@ -294,4 +295,4 @@ std::vector<ObjectId> CommitWalk::ClientTrees(const std::vector<const WalkedComm
   return trees;
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -13,10 +13,10 @@
 #include "git/object/object_id.h"
 #include "objects/internal/fetch/bounded_objects.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
-struct WalkedCommit : CommitLinks {
-  ObjectId id;
+struct WalkedCommit : git::CommitLinks {
+  git::ObjectId id;
 
   bool client_has = false;  // The client has this commit, and its ancestors up to the shallow ones.
   bool client_shallow = false;  // The client lacks its parents.
@@ -38,11 +38,11 @@ class CommitWalk {
   CommitWalk(const CommitWalk&) = delete;
   CommitWalk& operator=(const CommitWalk&) = delete;
 
-  Status AddWant(const ObjectId& id);
+  Status AddWant(const git::ObjectId& id);
   // Adds a commit that the client has. Returns whether it exists here; if not, it is ignored.
-  Result<bool> AddHave(const ObjectId& id);
+  Result<bool> AddHave(const git::ObjectId& id);
   // Adds a commit whose parents the client lacks. One that does not exist here is ignored.
-  Status AddShallow(const ObjectId& id);
+  Status AddShallow(const git::ObjectId& id);
 
   // Returns whether the client can stop listing what it has. It can if each want has an ancestor
   // among the haves and their parents. Like Git, this does not follow commits that are older than
@@ -51,8 +51,8 @@ class CommitWalk {
 
   // How the list of the client's shallow commits changes.
   struct Boundary {
-    std::vector<ObjectId> shallow;
-    std::vector<ObjectId> unshallow;
+    std::vector<git::ObjectId> shallow;
+    std::vector<git::ObjectId> unshallow;
   };
   // Ends the history at the client's shallow commits and, unless `depth` is 0, that many commits from the
   // wants. Call it once, after all wants and shallow commits are added.
@@ -62,9 +62,9 @@ class CommitWalk {
   // result may contain commits that the client has. Call it once. kInvalidArgument: there are more than `count_max`.
   Result<std::vector<const WalkedCommit*>> FindNew(std::size_t count_max);
   // For a commit of FindNew(): the trees of the parents that the client has or gets.
-  std::vector<ObjectId> ParentTrees(const WalkedCommit& commit) const;
+  std::vector<git::ObjectId> ParentTrees(const WalkedCommit& commit) const;
   // The trees of commits that the client has, first those next to the `found` ones.
-  std::vector<ObjectId> ClientTrees(const std::vector<const WalkedCommit*>& found) const;
+  std::vector<git::ObjectId> ClientTrees(const std::vector<const WalkedCommit*>& found) const;
 
   bool has_wants() const { return !wants_.empty(); }
   const std::vector<WalkedCommit*>& haves() const { return haves_; }
@@ -81,8 +81,8 @@ class CommitWalk {
     }
   };
 
-  Result<WalkedCommit*> Find(const ObjectId& id);
-  Result<WalkedCommit*> Load(const ObjectId& id);
+  Result<WalkedCommit*> Find(const git::ObjectId& id);
+  Result<WalkedCommit*> Load(const git::ObjectId& id);
   Status CutAtDepth(std::uint32_t depth, Boundary& boundary);
   void Enqueue(WalkedCommit& commit);
   void MarkClientHas(WalkedCommit& commit);
@@ -91,7 +91,7 @@ class CommitWalk {
 
   BoundedObjects& objects_;
   std::deque<WalkedCommit> commits_;
-  absl::flat_hash_map<ObjectId, WalkedCommit*> by_id_;
+  absl::flat_hash_map<git::ObjectId, WalkedCommit*> by_id_;
   std::vector<WalkedCommit*> wants_;
   std::vector<WalkedCommit*> haves_;
   std::vector<WalkedCommit*> shallows_;
@@ -102,4 +102,4 @@ class CommitWalk {
   std::size_t new_queued_ = 0;  // Queued commits without `client_has`.
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

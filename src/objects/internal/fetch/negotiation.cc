@@ -4,58 +4,59 @@
 
 #include "git/protocol/pkt_line.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
-using Acks = V0Choices::Acks;
+using Acks = git::V0Choices::Acks;
 
 Status AppendBoundary(std::uint32_t depth, CommitWalk& commits, std::string& out) {
   const CommitWalk::Boundary boundary = QUORATE_TRY(commits.Cut(depth));
-  for (const ObjectId& id : boundary.shallow) {
-    AppendPacket(out, "shallow " + id.ToHex());
+  for (const git::ObjectId& id : boundary.shallow) {
+    git::AppendPacket(out, "shallow " + id.ToHex());
   }
-  for (const ObjectId& id : boundary.unshallow) {
-    AppendPacket(out, "unshallow " + id.ToHex());
+  for (const git::ObjectId& id : boundary.unshallow) {
+    git::AppendPacket(out, "unshallow " + id.ToHex());
   }
   return Ok();
 }
 
-Result<bool> NegotiateV2(const FetchArguments& arguments, CommitWalk& commits, std::string& out) {
+Result<bool> NegotiateV2(const git::FetchArguments& arguments, CommitWalk& commits,
+                         std::string& out) {
   std::string acknowledgements;
-  for (const ObjectId& have : arguments.haves) {
+  for (const git::ObjectId& have : arguments.haves) {
     if (QUORATE_TRY(commits.AddHave(have))) {
-      AppendPacket(acknowledgements, "ACK " + have.ToHex() + "\n");
+      git::AppendPacket(acknowledgements, "ACK " + have.ToHex() + "\n");
     }
   }
   if (!arguments.done && !arguments.haves.empty()) {
-    AppendPacket(out, "acknowledgments\n");
+    git::AppendPacket(out, "acknowledgments\n");
     if (acknowledgements.empty()) {
-      AppendPacket(out, "NAK\n");
+      git::AppendPacket(out, "NAK\n");
     }
     out += acknowledgements;
     if (acknowledgements.empty() || !QUORATE_TRY(commits.EachWantHasCommonCommit())) {
-      AppendFlush(out);
+      git::AppendFlush(out);
       return false;
     }
-    AppendPacket(out, "ready\n");
-    AppendDelimiter(out);
+    git::AppendPacket(out, "ready\n");
+    git::AppendDelimiter(out);
   }
   if (arguments.depth > 0 || commits.has_shallows()) {
-    AppendPacket(out, "shallow-info\n");
+    git::AppendPacket(out, "shallow-info\n");
     QUORATE_TRY(AppendBoundary(arguments.depth, commits, out));
-    AppendDelimiter(out);
+    git::AppendDelimiter(out);
   }
-  AppendPacket(out, "packfile\n");
+  git::AppendPacket(out, "packfile\n");
   return true;
 }
 
 // The acknowledgements of protocol v0 and v1.
 class V0Acknowledger {
  public:
-  V0Acknowledger(const V0Choices& choices, CommitWalk& commits, std::string& out)
+  V0Acknowledger(const git::V0Choices& choices, CommitWalk& commits, std::string& out)
       : choices_(choices), commits_(commits), out_(out) {}
 
-  Status OnHave(const ObjectId& id) {
+  Status OnHave(const git::ObjectId& id) {
     if (!QUORATE_TRY(commits_.AddHave(id))) {
       has_unknown_ = true;
       if (choices_.acks != Acks::kSingle && QUORATE_TRY(IsReady())) {
@@ -76,7 +77,7 @@ class V0Acknowledger {
 
   void OnDone() {
     if (!last_common_) {
-      AppendPacket(out_, "NAK\n");
+      git::AppendPacket(out_, "NAK\n");
     } else if (choices_.acks != Acks::kSingle) {
       Acknowledge(*last_common_, "");
     }
@@ -89,7 +90,7 @@ class V0Acknowledger {
       Acknowledge(*last_common_, " ready");
     }
     if (!last_common_ || choices_.acks != Acks::kSingle) {
-      AppendPacket(out_, "NAK\n");
+      git::AppendPacket(out_, "NAK\n");
     }
     if (choices_.no_done && said_ready_) {
       Acknowledge(*last_common_, "");
@@ -104,29 +105,30 @@ class V0Acknowledger {
     }
     return *is_ready_;
   }
-  void Acknowledge(const ObjectId& id, const std::string& status) {
-    AppendPacket(out_, "ACK " + id.ToHex() + status + "\n");
+  void Acknowledge(const git::ObjectId& id, const std::string& status) {
+    git::AppendPacket(out_, "ACK " + id.ToHex() + status + "\n");
   }
 
-  const V0Choices choices_;
+  const git::V0Choices choices_;
   CommitWalk& commits_;
   std::string& out_;
-  std::optional<ObjectId> last_common_;
+  std::optional<git::ObjectId> last_common_;
   std::optional<bool> is_ready_;  // With the haves so far.
   bool has_unknown_ = false;
   bool said_ready_ = false;
 };
 
-Result<bool> NegotiateV0(const FetchArguments& arguments, CommitWalk& commits, std::string& out) {
+Result<bool> NegotiateV0(const git::FetchArguments& arguments, CommitWalk& commits,
+                         std::string& out) {
   QUORATE_TRY(AppendBoundary(arguments.depth, commits, out));
   if (arguments.depth > 0) {
-    AppendFlush(out);
+    git::AppendFlush(out);
   }
   if (!arguments.v0->negotiates) {
     return false;
   }
   V0Acknowledger acknowledger(*arguments.v0, commits, out);
-  for (const ObjectId& have : arguments.haves) {
+  for (const git::ObjectId& have : arguments.haves) {
     QUORATE_TRY(acknowledger.OnHave(have));
   }
   if (!arguments.done) {
@@ -138,11 +140,12 @@ Result<bool> NegotiateV0(const FetchArguments& arguments, CommitWalk& commits, s
 
 }  // namespace
 
-Result<bool> Negotiate(const FetchArguments& arguments, CommitWalk& commits, std::string& out) {
-  for (const ObjectId& id : arguments.shallows) {
+Result<bool> Negotiate(const git::FetchArguments& arguments, CommitWalk& commits,
+                       std::string& out) {
+  for (const git::ObjectId& id : arguments.shallows) {
     QUORATE_TRY(commits.AddShallow(id));
   }
   return arguments.v0 ? NegotiateV0(arguments, commits, out) : NegotiateV2(arguments, commits, out);
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -8,10 +8,10 @@
 #include "git/protocol/fetch_arguments.h"
 #include "objects/internal/fetch/commit_walk.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 // Gives the haves and the shallow commits to `commits`, which has the wants. Returns whether a pack
 // follows, and then the history of `commits` is cut. Fails like CommitWalk.
-Result<bool> Negotiate(const FetchArguments& arguments, CommitWalk& commits, std::string& out);
+Result<bool> Negotiate(const git::FetchArguments& arguments, CommitWalk& commits, std::string& out);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

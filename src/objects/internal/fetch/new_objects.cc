@@ -8,23 +8,23 @@
 
 #include "git/object/parsed_object.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 // A commit may name thousands of parents, also the same one. Without a base the answer is only larger.
 constexpr std::size_t kBaseTreesMax = 8;
 
 // Compares the names of two entries as Git sorts them: a folder counts as if it ended with a slash.
-int CompareEntries(const TreeEntry& a, const TreeEntry& b) {
+int CompareEntries(const git::TreeEntry& a, const git::TreeEntry& b) {
   const std::size_t common = std::min(a.name.size(), b.name.size());
   if (const int order = a.name.substr(0, common).compare(b.name.substr(0, common)); order != 0) {
     return order;
   }
-  const auto next = [common](const TreeEntry& entry) -> int {
+  const auto next = [common](const git::TreeEntry& entry) -> int {
     if (common < entry.name.size()) {
       return static_cast<unsigned char>(entry.name[common]);
     }
-    return entry.type() == ObjectType::kTree ? '/' : 0;
+    return entry.type() == git::ObjectType::kTree ? '/' : 0;
   };
   return next(a) - next(b);
 }
@@ -35,13 +35,13 @@ class BaseCursor {
   explicit BaseCursor(SharedObject tree) : tree_(std::move(tree)), rest_(tree_.content) {}
 
   // Passes the next entry if it has exactly these bytes.
-  bool SkipSame(std::string_view entry) { return TakePrefix(rest_, entry); }
+  bool SkipSame(std::string_view entry) { return git::TakePrefix(rest_, entry); }
 
   // Passes all entries up to the name of `entry`. Returns the object of that name, if it has the same type.
-  Result<std::optional<ObjectId>> SeekTo(const TreeEntry& entry) {
+  Result<std::optional<git::ObjectId>> SeekTo(const git::TreeEntry& entry) {
     while (!rest_.empty()) {
       std::string_view after = rest_;
-      const TreeEntry next = QUORATE_TRY(TakeTreeEntry(entry.id.format(), after));
+      const git::TreeEntry next = QUORATE_TRY(git::TakeTreeEntry(entry.id.format(), after));
       const int order = CompareEntries(next, entry);
       if (order > 0) {
         break;
@@ -51,7 +51,7 @@ class BaseCursor {
         return std::optional(next.id);
       }
     }
-    return std::optional<ObjectId>();
+    return std::optional<git::ObjectId>();
   }
 
  private:
@@ -61,36 +61,36 @@ class BaseCursor {
 
 }  // namespace
 
-bool NewObjects::IsSent(const ObjectId& id) const {
+bool NewObjects::IsSent(const git::ObjectId& id) const {
   const std::optional<Index> index = items_.Find(id);
   return index && items_.list[*index].is_sent;
 }
 
 // An object that is not yet an item becomes one that the client has.
-Result<NewObjects::Index> NewObjects::Note(const ObjectId& id, ObjectType type) {
+Result<NewObjects::Index> NewObjects::Note(const git::ObjectId& id, git::ObjectType type) {
   const auto [at, is_new] = items_.by_id.try_emplace(id, static_cast<Index>(items_.list.size()));
   if (is_new) {
     items_.list.push_back({.id = id, .type = type});
     // The walk has counted commits.
-    QUORATE_TRY(type == ObjectType::kCommit ? Ok() : objects_.CountObject());
+    QUORATE_TRY(type == git::ObjectType::kCommit ? Ok() : objects_.CountObject());
   }
   return at->second;
 }
 
-Status NewObjects::Add(const ObjectId& id, ObjectType type) {
+Status NewObjects::Add(const git::ObjectId& id, git::ObjectType type) {
   const Index index = QUORATE_TRY(Note(id, type));
   count_ += std::exchange(items_.list[index].is_sent, true) ? 0U : 1U;
   return Ok();
 }
 
-Status NewObjects::AddTree(const ObjectId& id, const std::vector<ObjectId>& bases) {
-  std::vector<ObjectId> some;
-  for (const ObjectId& base : bases) {
+Status NewObjects::AddTree(const git::ObjectId& id, const std::vector<git::ObjectId>& bases) {
+  std::vector<git::ObjectId> some;
+  for (const git::ObjectId& base : bases) {
     if (some.size() < kBaseTreesMax && std::ranges::find(some, base) == some.end()) {
       some.push_back(base);
     }
   }
-  QUORATE_TRY(AddVersion(id, ObjectType::kTree, some));
+  QUORATE_TRY(AddVersion(id, git::ObjectType::kTree, some));
   while (!open_.empty()) {
     const Step step = std::move(open_.back());
     open_.pop_back();
@@ -100,8 +100,8 @@ Status NewObjects::AddTree(const ObjectId& id, const std::vector<ObjectId>& base
 }
 
 // `former` is what the bases have at the path of the object. Each of these is sent already, or the client has it.
-Status NewObjects::AddVersion(const ObjectId& id, ObjectType type,
-                              const std::vector<ObjectId>& former) {
+Status NewObjects::AddVersion(const git::ObjectId& id, git::ObjectType type,
+                              const std::vector<git::ObjectId>& former) {
   if (items_.by_id.contains(id) || std::ranges::find(former, id) != former.end()) {
     return Ok();
   }
@@ -114,23 +114,23 @@ Status NewObjects::AddVersion(const ObjectId& id, ObjectType type,
     items_.list.back().former = similar;
     items_.list.back().first = items_.list[*similar].first.value_or(*similar);
   }
-  if (type == ObjectType::kTree) {
+  if (type == git::ObjectType::kTree) {
     open_.push_back({id, former});
   }
   return Ok();
 }
 
 Status NewObjects::AddLevel(const Step& step) {
-  const SharedObject tree = QUORATE_TRY(objects_.Read(step.tree, ObjectType::kTree));
+  const SharedObject tree = QUORATE_TRY(objects_.Read(step.tree, git::ObjectType::kTree));
   std::vector<BaseCursor> bases;
-  for (const ObjectId& base : step.bases) {
-    bases.emplace_back(QUORATE_TRY(objects_.Read(base, ObjectType::kTree)));
+  for (const git::ObjectId& base : step.bases) {
+    bases.emplace_back(QUORATE_TRY(objects_.Read(base, git::ObjectType::kTree)));
   }
-  std::vector<ObjectId> former;
+  std::vector<git::ObjectId> former;
   for (std::string_view rest = tree.content; !rest.empty();) {
     // Most entries are unchanged, and need not be parsed. The other bases catch up at the next change.
     const std::size_t name_end = rest.find('\0');
-    const std::string_view bytes = rest.substr(0, name_end + 1 + RawSize(format_));
+    const std::string_view bytes = rest.substr(0, name_end + 1 + git::RawSize(format_));
     bool is_same = false;
     for (BaseCursor& base : bases) {
       is_same = (name_end != std::string_view::npos && base.SkipSame(bytes)) || is_same;
@@ -139,15 +139,15 @@ Status NewObjects::AddLevel(const Step& step) {
       rest.remove_prefix(bytes.size());
       continue;
     }
-    const TreeEntry entry = QUORATE_TRY(TakeTreeEntry(format_, rest));
+    const git::TreeEntry entry = QUORATE_TRY(git::TakeTreeEntry(format_, rest));
     former.clear();
     for (BaseCursor& base : bases) {
-      const std::optional<ObjectId> id = QUORATE_TRY(base.SeekTo(entry));
+      const std::optional<git::ObjectId> id = QUORATE_TRY(base.SeekTo(entry));
       if (id && std::ranges::find(former, *id) == former.end()) {
         former.push_back(*id);
       }
     }
-    if (entry.type() == ObjectType::kTree || (entry.type() && !no_blobs_)) {
+    if (entry.type() == git::ObjectType::kTree || (entry.type() && !no_blobs_)) {
       QUORATE_TRY(AddVersion(entry.id, *entry.type(), former));
     }
   }
@@ -160,7 +160,7 @@ Result<bool> NewObjects::MayHaveMoved() {
   constexpr std::uint64_t kBytesPerObject = 2 << 10;  // Bounds the look-ups.
   std::uint64_t bytes = 0;
   for (const FetchItems::Item& item : items_.list) {
-    if (item.is_sent && !item.former && item.type != ObjectType::kCommit) {
+    if (item.is_sent && !item.former && item.type != git::ObjectType::kCommit) {
       const std::optional<ObjectHead> head = QUORATE_TRY(objects_.source().FindHead(item.id));
       bytes += std::max(head ? head->size : 0, kBytesPerObject);
       if (bytes >= kBytesMin) {
@@ -171,26 +171,26 @@ Result<bool> NewObjects::MayHaveMoved() {
   return false;
 }
 
-Status NewObjects::RemoveKnown(const std::vector<ObjectId>& client_trees) {
-  absl::flat_hash_set<ObjectId> visited;
-  std::vector<ObjectId> open;
-  const auto client_has = [&](const ObjectId& id, ObjectType type) {
+Status NewObjects::RemoveKnown(const std::vector<git::ObjectId>& client_trees) {
+  absl::flat_hash_set<git::ObjectId> visited;
+  std::vector<git::ObjectId> open;
+  const auto client_has = [&](const git::ObjectId& id, git::ObjectType type) {
     if (const std::optional<Index> index = items_.Find(id)) {
       count_ -= std::exchange(items_.list[*index].is_sent, false) ? 1U : 0U;
     }
-    if (type == ObjectType::kTree && visited.insert(id).second) {
+    if (type == git::ObjectType::kTree && visited.insert(id).second) {
       open.push_back(id);
     }
   };
-  for (const ObjectId& id : client_trees) {
-    client_has(id, ObjectType::kTree);
+  for (const git::ObjectId& id : client_trees) {
+    client_has(id, git::ObjectType::kTree);
   }
   while (!open.empty()) {
     QUORATE_TRY(objects_.CountObject());
-    const SharedObject tree = QUORATE_TRY(objects_.Read(open.back(), ObjectType::kTree));
+    const SharedObject tree = QUORATE_TRY(objects_.Read(open.back(), git::ObjectType::kTree));
     open.pop_back();
     for (std::string_view rest = tree.content; !rest.empty();) {
-      const TreeEntry entry = QUORATE_TRY(TakeTreeEntry(format_, rest));
+      const git::TreeEntry entry = QUORATE_TRY(git::TakeTreeEntry(format_, rest));
       if (entry.type()) {
         client_has(entry.id, *entry.type());
       }
@@ -199,4 +199,4 @@ Status NewObjects::RemoveKnown(const std::vector<ObjectId>& client_trees) {
   return Ok();
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

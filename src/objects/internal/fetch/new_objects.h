@@ -13,26 +13,26 @@
 #include "git/object/object_id.h"
 #include "objects/internal/fetch/bounded_objects.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 // The objects that the client gets, and some that it has.
 struct FetchItems {
   using Index = std::uint32_t;
   struct Item {
-    ObjectId id;
-    ObjectType type;
+    git::ObjectId id;
+    git::ObjectType type;
     bool is_sent = false;
     std::optional<Index> former{};  // What the same path had before.
     std::optional<Index> first{};   // The end of the chain of former items.
   };
 
-  std::optional<Index> Find(const ObjectId& id) const {
+  std::optional<Index> Find(const git::ObjectId& id) const {
     const auto found = by_id.find(id);
     return found == by_id.end() ? std::nullopt : std::optional(found->second);
   }
 
   std::vector<Item> list;
-  absl::flat_hash_map<ObjectId, Index> by_id;
+  absl::flat_hash_map<git::ObjectId, Index> by_id;
 };
 
 // Used by one thread. All functions fail like BoundedObjects, and with kInvalidArgument for a
@@ -40,23 +40,23 @@ struct FetchItems {
 class NewObjects {
  public:
   // `objects` outlives this object. With `no_blobs`, trees are added without their files.
-  NewObjects(ObjectFormat format, BoundedObjects& objects, bool no_blobs)
+  NewObjects(git::ObjectFormat format, BoundedObjects& objects, bool no_blobs)
       : format_(format), objects_(objects), no_blobs_(no_blobs) {}
 
   NewObjects(const NewObjects&) = delete;
   NewObjects& operator=(const NewObjects&) = delete;
 
   // Sends one object, even if the client has it.
-  Status Add(const ObjectId& id, ObjectType type);
+  Status Add(const git::ObjectId& id, git::ObjectType type);
   // Adds the tree and its contents, except for what `bases` have at the same path. These are trees that the
   // client has completely, or will have through earlier calls. Skips submodules' commits.
-  Status AddTree(const ObjectId& id, const std::vector<ObjectId>& bases);
+  Status AddTree(const git::ObjectId& id, const std::vector<git::ObjectId>& bases);
   // Whether moved or copied files may make up much of the answer.
   Result<bool> MayHaveMoved();
   // Sends nothing that these trees of the client have at any path. Reads them completely.
-  Status RemoveKnown(const std::vector<ObjectId>& client_trees);
+  Status RemoveKnown(const std::vector<git::ObjectId>& client_trees);
 
-  bool IsSent(const ObjectId& id) const;
+  bool IsSent(const git::ObjectId& id) const;
   std::uint32_t count() const { return count_; }
   // The last call.
   FetchItems TakeItems() { return std::move(items_); }
@@ -64,15 +64,16 @@ class NewObjects {
  private:
   using Index = FetchItems::Index;
   struct Step {
-    ObjectId tree;
-    std::vector<ObjectId> bases;  // Trees at the same path.
+    git::ObjectId tree;
+    std::vector<git::ObjectId> bases;  // Trees at the same path.
   };
 
   Status AddLevel(const Step& step);
-  Status AddVersion(const ObjectId& id, ObjectType type, const std::vector<ObjectId>& former);
-  Result<Index> Note(const ObjectId& id, ObjectType type);
+  Status AddVersion(const git::ObjectId& id, git::ObjectType type,
+                    const std::vector<git::ObjectId>& former);
+  Result<Index> Note(const git::ObjectId& id, git::ObjectType type);
 
-  const ObjectFormat format_;
+  const git::ObjectFormat format_;
   BoundedObjects& objects_;
   const bool no_blobs_;
   FetchItems items_;
@@ -80,4 +81,4 @@ class NewObjects {
   std::vector<Step> open_;
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

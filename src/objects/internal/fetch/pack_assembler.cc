@@ -8,7 +8,7 @@
 #include "git/pack/pack_writer.h"
 #include "git/pack/zlib.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::string_view kIndexSignature = "\377tOc";
@@ -17,29 +17,30 @@ constexpr std::size_t kCountAt = 8;  // In the header of a pack.
 
 }  // namespace
 
-PackAssembler::PackAssembler(ObjectFormat format) : format_(format), pack_(kPackSignature) {
+PackAssembler::PackAssembler(git::ObjectFormat format)
+    : format_(format), pack_(git::kPackSignature) {
   AppendBigEndian32(pack_, 2);
   AppendBigEndian32(pack_, 0);  // The number of objects, known at the end.
 }
 
-void PackAssembler::AddWhole(const ObjectId& id, ObjectType type, std::uint64_t size,
+void PackAssembler::AddWhole(const git::ObjectId& id, git::ObjectType type, std::uint64_t size,
                              std::string_view stream) {
-  Add(id, EntryHead(static_cast<int>(type), size), stream);
+  Add(id, git::EntryHead(static_cast<int>(type), size), stream);
 }
 
-void PackAssembler::AddDelta(const ObjectId& id, const ObjectId& base, std::uint64_t size,
+void PackAssembler::AddDelta(const git::ObjectId& id, const git::ObjectId& base, std::uint64_t size,
                              std::string_view stream) {
   QUORATE_CHECK(Contains(base));
-  Add(id, EntryHead(kReferenceDelta, size) + std::string(base.raw()), stream);
+  Add(id, git::EntryHead(git::kReferenceDelta, size) + std::string(base.raw()), stream);
 }
 
-void PackAssembler::Add(const ObjectId& id, std::string_view head, std::string_view stream) {
+void PackAssembler::Add(const git::ObjectId& id, std::string_view head, std::string_view stream) {
   const std::size_t offset = pack_.size();
   QUORATE_CHECK(offset < 1ULL << 31);  // Larger offsets need a table that we do not write.
   pack_ += head;
   pack_ += stream;
   const Entry entry{.offset = static_cast<std::uint32_t>(offset),
-                    .crc = Crc32(std::string_view(pack_).substr(offset))};
+                    .crc = git::Crc32(std::string_view(pack_).substr(offset))};
   QUORATE_CHECK(entries_.emplace(id, entry).second);
 }
 
@@ -48,7 +49,7 @@ PackAssembler::Files PackAssembler::Finish() {
   AppendBigEndian32(count, static_cast<std::uint32_t>(entries_.size()));
   pack_.replace(kCountAt, count.size(), count);
   Files files;
-  files.checksum = PackChecksum(format_, pack_);
+  files.checksum = git::PackChecksum(format_, pack_);
   pack_ += files.checksum;
   files.pack = std::move(pack_);
   files.index = Index(files.checksum);
@@ -78,7 +79,7 @@ std::string PackAssembler::Index(std::string_view checksum) const {
     AppendBigEndian32(index, item.second.offset);
   }
   index += checksum;
-  return index + PackChecksum(format_, index);
+  return index + git::PackChecksum(format_, index);
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

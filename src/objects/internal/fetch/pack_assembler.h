@@ -12,19 +12,20 @@
 #include "git/object/object.h"
 #include "git/object/object_id.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class PackAssembler {
  public:
-  explicit PackAssembler(ObjectFormat format);
+  explicit PackAssembler(git::ObjectFormat format);
 
   // Each object once. `stream` is a zlib stream that inflates to `size` bytes: the content of the
   // object, or a delta upon `base`, which must have been added before.
-  void AddWhole(const ObjectId& id, ObjectType type, std::uint64_t size, std::string_view stream);
-  void AddDelta(const ObjectId& id, const ObjectId& base, std::uint64_t size,
+  void AddWhole(const git::ObjectId& id, git::ObjectType type, std::uint64_t size,
+                std::string_view stream);
+  void AddDelta(const git::ObjectId& id, const git::ObjectId& base, std::uint64_t size,
                 std::string_view stream);
 
-  bool Contains(const ObjectId& id) const { return entries_.contains(id); }
+  bool Contains(const git::ObjectId& id) const { return entries_.contains(id); }
   std::size_t objects() const { return entries_.size(); }
   std::size_t bytes() const { return pack_.size(); }
 
@@ -42,12 +43,12 @@ class PackAssembler {
     std::uint32_t crc = 0;
   };
 
-  void Add(const ObjectId& id, std::string_view head, std::string_view stream);
+  void Add(const git::ObjectId& id, std::string_view head, std::string_view stream);
   std::string Index(std::string_view checksum) const;
 
-  const ObjectFormat format_;
+  const git::ObjectFormat format_;
   std::string pack_;
-  std::map<ObjectId, Entry> entries_;
+  std::map<git::ObjectId, Entry> entries_;
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -8,7 +8,7 @@
 #include "git/pack/zlib.h"
 #include "objects/object_cache.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::uint8_t kSentDepthMax = 50;            // As in Git.
@@ -17,18 +17,18 @@ constexpr std::uint64_t kEncodedBytesMax = 16 << 20;  // Larger objects are only
 constexpr std::uint64_t kWorthADeltaBytes = 128;
 constexpr std::uint64_t kPieceWorkBytes = 8 << 20;
 
-Error Vanished(const ObjectId& id) {
+Error Vanished(const git::ObjectId& id) {
   return {Code::kNotFound, "object " + id.ToHex() + " does not exist"};
 }
 
 // Checking a larger entry would read it from the disk twice. The client checks each object anyway.
 bool IsIntact(const PackedForm& form) {
   return form.entry.empty() || form.entry.size() > kEncodedBytesMax ||
-         Crc32(form.entry) == form.crc;
+         git::Crc32(form.entry) == form.crc;
 }
 
-PackedForm Compressed(std::string_view bytes, std::optional<ObjectId> base) {
-  std::string stream = Deflate(bytes);
+PackedForm Compressed(std::string_view bytes, std::optional<git::ObjectId> base) {
+  std::string stream = git::Deflate(bytes);
   stream.shrink_to_fit();
   const auto owner = std::make_shared<const std::string>(std::move(stream));
   return {.stream = *owner, .size = bytes.size(), .base = base, .owner = owner};
@@ -93,7 +93,7 @@ bool PackStream::IsUsableBase(std::optional<Index> base) const {
 
 // For an object that is not copied as a delta.
 Status PackStream::CheckSize(const Step& step) {
-  const ObjectId& id = items_.list[step.item].id;
+  const git::ObjectId& id = items_.list[step.item].id;
   std::uint64_t size = 0;
   if (step.stored) {
     size = step.base ? step.stored->size : 0;
@@ -115,7 +115,7 @@ Result<std::string_view> PackStream::Next(std::size_t bytes) {
   piece_.clear();
   work_ = 0;
   if (written_ == 0) {
-    piece_ = PackHead(static_cast<std::uint32_t>(steps_.size()));
+    piece_ = git::PackHead(static_cast<std::uint32_t>(steps_.size()));
   }
   const auto has_more = [this] { return !current_.stream.empty() || next_step_ < steps_.size(); };
   while (has_more() && piece_.size() < bytes && work_ < kPieceWorkBytes) {
@@ -141,12 +141,12 @@ void PackStream::BeginEntry(Index item, PackedForm form) {
   places_[item].offset = offset;
   const std::optional<Index> base = form.base ? items_.Find(*form.base) : std::nullopt;
   if (!base) {
-    piece_ += EntryHead(static_cast<int>(items_.list[item].type), form.size);
+    piece_ += git::EntryHead(static_cast<int>(items_.list[item].type), form.size);
   } else if (options_.offset_deltas && items_.list[*base].is_sent) {
-    piece_ += EntryHead(kOffsetDelta, form.size);
-    piece_ += DeltaDistance(offset - places_[*base].offset);
+    piece_ += git::EntryHead(git::kOffsetDelta, form.size);
+    piece_ += git::DeltaDistance(offset - places_[*base].offset);
   } else {
-    piece_ += EntryHead(kReferenceDelta, form.size);
+    piece_ += git::EntryHead(git::kReferenceDelta, form.size);
     piece_ += form.base->raw();
   }
   current_ = std::move(form);
@@ -154,7 +154,7 @@ void PackStream::BeginEntry(Index item, PackedForm form) {
 
 // If the stored entry is damaged, another pack may have a sound copy.
 Result<PackedForm> PackStream::FormOf(Step step) {
-  const ObjectId& id = items_.list[step.item].id;
+  const git::ObjectId& id = items_.list[step.item].id;
   const bool is_delta = step.stored && step.stored->base;
   if (step.base && !is_delta) {
     PackedForm delta = QUORATE_TRY(Encode(id, items_.list[*step.base].id));
@@ -166,7 +166,7 @@ Result<PackedForm> PackStream::FormOf(Step step) {
 }
 
 // Returns the whole object if `base` is `id`. Otherwise returns a delta, or an empty stream if none pays.
-Result<PackedForm> PackStream::Encode(const ObjectId& id, const ObjectId& base) {
+Result<PackedForm> PackStream::Encode(const git::ObjectId& id, const git::ObjectId& base) {
   if (std::optional<PackedForm> known = source_.cache().forms.Find({id, base})) {
     return *std::move(known);
   }
@@ -180,7 +180,7 @@ Result<PackedForm> PackStream::Encode(const ObjectId& id, const ObjectId& base) 
   } else if (const auto former = ReadChecked(base); former && former->has_value()) {
     const std::size_t size_max = object->content.size() / 2;
     if (const std::optional<std::string> delta =
-            ComputeDelta((*former)->content, object->content, size_max)) {
+            git::ComputeDelta((*former)->content, object->content, size_max)) {
       form = Compressed(*delta, base);
     }
   }
@@ -189,13 +189,13 @@ Result<PackedForm> PackStream::Encode(const ObjectId& id, const ObjectId& base) 
 }
 
 // All repositories share the cache, so only what hashes to its name may enter it.
-Result<std::optional<SharedObject>> PackStream::ReadChecked(const ObjectId& id) {
+Result<std::optional<SharedObject>> PackStream::ReadChecked(const git::ObjectId& id) {
   std::optional<SharedObject> object = QUORATE_TRY(source_.Find(id, kEncodedBytesMax));
-  if (object && !HashesTo(id, object->type, object->content)) {
+  if (object && !git::HashesTo(id, object->type, object->content)) {
     return Error(Code::kCorruption, "object " + id.ToHex() + " does not hash to its name");
   }
   work_ += object ? object->content.size() + object->work : 0;
   return object;
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

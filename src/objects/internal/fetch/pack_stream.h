@@ -20,7 +20,7 @@
 #include "objects/fetch_source.h"
 #include "objects/internal/fetch/new_objects.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class PackStream {
  public:
@@ -30,7 +30,7 @@ class PackStream {
   };
 
   // `source` outlives the stream.
-  PackStream(ObjectFormat format, FetchSource& source, FetchItems items, Options options)
+  PackStream(git::ObjectFormat format, FetchSource& source, FetchItems items, Options options)
       : source_(source), items_(std::move(items)), options_(options), hasher_(format) {}
 
   // Chooses the order and the bases; reads no content. Call it first. Fails like FetchAnswer::Plan().
@@ -60,8 +60,8 @@ class PackStream {
   Status CheckSize(const Step& step);
 
   Result<PackedForm> FormOf(Step step);
-  Result<PackedForm> Encode(const ObjectId& id, const ObjectId& base);
-  Result<std::optional<SharedObject>> ReadChecked(const ObjectId& id);
+  Result<PackedForm> Encode(const git::ObjectId& id, const git::ObjectId& base);
+  Result<std::optional<SharedObject>> ReadChecked(const git::ObjectId& id);
   void BeginEntry(Index item, PackedForm form);
 
   FetchSource& source_;
@@ -70,7 +70,7 @@ class PackStream {
   std::vector<Place> places_;  // Of each item.
   std::vector<Step> steps_;    // In the order of the pack.
 
-  PackHasher hasher_;
+  git::PackHasher hasher_;
   std::size_t next_step_ = 0;
   PackedForm current_;         // Its stream has the bytes that are not yet written.
   std::uint64_t written_ = 0;  // Before piece_.
@@ -79,4 +79,4 @@ class PackStream {
   bool done_ = false;
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

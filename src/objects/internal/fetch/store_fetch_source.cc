@@ -5,26 +5,27 @@
 #include <set>
 #include <utility>
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 class StoreFetchSource final : public QuerySource {
  public:
   explicit StoreFetchSource(StoreContext& context) : context_(context) {}
 
-  Result<std::optional<SharedObject>> Find(const ObjectId& id, std::uint64_t size_max) override {
+  Result<std::optional<SharedObject>> Find(const git::ObjectId& id,
+                                           std::uint64_t size_max) override {
     return context_.reader.FindQuickly(id, size_max);
   }
-  Result<std::optional<ObjectHead>> FindHead(const ObjectId& id) override {
+  Result<std::optional<ObjectHead>> FindHead(const git::ObjectId& id) override {
     return context_.reader.FindHead(id);
   }
-  Result<std::optional<PackedForm>> FindForm(const ObjectId& id) override {
+  Result<std::optional<PackedForm>> FindForm(const git::ObjectId& id) override {
     return context_.reader.FindForm(id);
   }
 
   // The graph may be older than the removal of the commit.
-  std::optional<CommitLinks> FindInGraph(const ObjectId& id) override {
-    std::optional<CommitLinks> commit = graph_->Find(id);
+  std::optional<git::CommitLinks> FindInGraph(const git::ObjectId& id) override {
+    std::optional<git::CommitLinks> commit = graph_->Find(id);
     if (!commit || context_.reader.IsDropped(id)) {
       return std::nullopt;
     }
@@ -35,23 +36,23 @@ class StoreFetchSource final : public QuerySource {
   ObjectCache& cache() override { return *context_.cache; }
 
   // Objects move into packs, so the packs are listed last.
-  Status ForEachId(const ObjectId& first, std::size_t bytes, const VisitId& visit) override {
-    std::set<ObjectId> unpacked;
-    const auto add = [&](const ObjectId& id) {
+  Status ForEachId(const git::ObjectId& first, std::size_t bytes, const VisitId& visit) override {
+    std::set<git::ObjectId> unpacked;
+    const auto add = [&](const git::ObjectId& id) {
       if (id >= first && id.raw().starts_with(first.raw().substr(0, bytes))) {
         unpacked.insert(id);
       }
     };
     for (const auto& pack : context_.recent.List()) {
-      for (const UnpackedObject& object : *pack->objects) {
+      for (const git::UnpackedObject& object : *pack->objects) {
         add(object.id);
       }
     }
-    for (const ObjectId& id :
+    for (const git::ObjectId& id :
          QUORATE_TRY(context_.loose.List(std::numeric_limits<std::size_t>::max()))) {
       add(id);
     }
-    return context_.packed.ForEachId(first, bytes, unpacked, [&](const ObjectId& id) {
+    return context_.packed.ForEachId(first, bytes, unpacked, [&](const git::ObjectId& id) {
       return context_.reader.IsDropped(id) ? Ok() : visit(id);
     });
   }
@@ -65,7 +66,7 @@ class StoreFetchSource final : public QuerySource {
   StoreContext& context_;
   // A purge must not end while this fetch may still send a purged object.
   const GitReaders::Hold hold_ = context_.git_readers.Enter();
-  const std::shared_ptr<const CommitGraph> graph_ = context_.graphs.Current();
+  const std::shared_ptr<const git::CommitGraph> graph_ = context_.graphs.Current();
 };
 
 }  // namespace
@@ -74,4 +75,4 @@ std::unique_ptr<QuerySource> NewQuerySource(StoreContext& context) {
   return std::make_unique<StoreFetchSource>(context);
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

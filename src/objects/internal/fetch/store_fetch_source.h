@@ -6,9 +6,9 @@
 #include "objects/internal/store_context.h"
 #include "objects/query_source.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 // `context` outlives the result.
 std::unique_ptr<QuerySource> NewQuerySource(StoreContext& context);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -15,7 +15,7 @@
 #include "objects/internal/prune/name_set.h"
 #include "objects/internal/store_context.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 class ConnectivityCheck {
@@ -26,29 +26,29 @@ class ConnectivityCheck {
   Status Run();
 
  private:
-  static Error Missing(const ObjectId& id) {
+  static Error Missing(const git::ObjectId& id) {
     return {Code::kCorruption, "object " + id.ToHex() + " is needed and missing"};
   }
-  void Reach(const ObjectId& id) {
+  void Reach(const git::ObjectId& id) {
     if (seen_.insert(id).second) {
       next_.push_back(id);
     }
   }
-  Status Visit(const ObjectId& id);
-  Status CheckBlob(const ObjectId& id);
-  Status Follow(const ObjectId& id, const ObjectHead& head);
-  Status FollowLarge(const ObjectId& id, const ObjectHead& head);
+  Status Visit(const git::ObjectId& id);
+  Status CheckBlob(const git::ObjectId& id);
+  Status Follow(const git::ObjectId& id, const ObjectHead& head);
+  Status FollowLarge(const git::ObjectId& id, const ObjectHead& head);
 
   StoreContext& context_;
   const ConnectivityRequest& request_;
   const NameSet removed_;
-  const OnLink reach_ = [this](const ObjectId& id) { Reach(id); };
-  absl::flat_hash_set<ObjectId> seen_;
-  std::vector<ObjectId> next_;
+  const OnLink reach_ = [this](const git::ObjectId& id) { Reach(id); };
+  absl::flat_hash_set<git::ObjectId> seen_;
+  std::vector<git::ObjectId> next_;
 };
 
 Status ConnectivityCheck::Run() {
-  for (const ObjectId& tip : request_.tips) {
+  for (const git::ObjectId& tip : request_.tips) {
     if (QUORATE_TRY(context_.reader.FindHead(tip))) {
       Reach(tip);
     }
@@ -58,7 +58,7 @@ Status ConnectivityCheck::Run() {
     if (request_.cancelled && request_.cancelled()) {
       return Error(Code::kCancelled, "the check of connectivity was cancelled");
     }
-    const ObjectId id = next_.back();
+    const git::ObjectId id = next_.back();
     next_.pop_back();
     const auto waiting = std::ssize(next_);
     QUORATE_TRY(Visit(id));
@@ -68,7 +68,7 @@ Status ConnectivityCheck::Run() {
   return Ok();
 }
 
-Status ConnectivityCheck::Visit(const ObjectId& id) {
+Status ConnectivityCheck::Visit(const git::ObjectId& id) {
   if (removed_.Contains(id)) {
     return Error(Code::kConflict, "object " + id.ToHex() + " is still needed");
   }
@@ -79,26 +79,26 @@ Status ConnectivityCheck::Visit(const ObjectId& id) {
   if (request_.is_complete && request_.is_complete(id)) {
     return Ok();
   }
-  return head->type == ObjectType::kBlob ? CheckBlob(id) : Follow(id, *head);
+  return head->type == git::ObjectType::kBlob ? CheckBlob(id) : Follow(id, *head);
 }
 
-Status ConnectivityCheck::CheckBlob(const ObjectId& id) {
+Status ConnectivityCheck::CheckBlob(const git::ObjectId& id) {
   if (request_.removal.lfs_files.empty()) {
     return Ok();
   }
-  const std::optional<LfsPointer> pointer = QUORATE_TRY(ReadLfsPointer(context_, id));
+  const std::optional<git::LfsPointer> pointer = QUORATE_TRY(ReadLfsPointer(context_, id));
   if (pointer && request_.removal.lfs_files.contains(pointer->id)) {
     return Error(Code::kConflict, "LFS file " + pointer->id.ToHex() + " is still needed");
   }
   return Ok();
 }
 
-Status ConnectivityCheck::Follow(const ObjectId& id, const ObjectHead& head) {
-  Result<std::optional<Object>> found = context_.reader.Find(id, kParsedObjectBytesMax);
+Status ConnectivityCheck::Follow(const git::ObjectId& id, const ObjectHead& head) {
+  Result<std::optional<git::Object>> found = context_.reader.Find(id, git::kParsedObjectBytesMax);
   if (!found && found.error().code() == Code::kResourceExhausted) {
     return FollowLarge(id, head);
   }
-  const std::optional<Object> object = QUORATE_TRY(std::move(found));
+  const std::optional<git::Object> object = QUORATE_TRY(std::move(found));
   if (!object) {
     return Missing(id);
   }
@@ -107,15 +107,15 @@ Status ConnectivityCheck::Follow(const ObjectId& id, const ObjectHead& head) {
 }
 
 // A process unpacks the object, so that it needs none of the server's memory.
-Status ConnectivityCheck::FollowLarge(const ObjectId& id, const ObjectHead& head) {
+Status ConnectivityCheck::FollowLarge(const git::ObjectId& id, const ObjectHead& head) {
   const GitPlace place = QUORATE_TRY(context_.ForGit());
   const auto step = QUORATE_TRY(GitStep::Start(
       context_.children, place, {},
-      WithoutDerivedIndexes({"cat-file", std::string(TypeName(head.type)), id.ToHex()}),
+      WithoutDerivedIndexes({"cat-file", std::string(git::TypeName(head.type)), id.ToHex()}),
       /*background=*/true));
   LinkScanner links(context_.format, head.type);
-  PackHasher hasher(context_.format);
-  hasher.Update(ObjectHeader(head.type, head.size));
+  git::PackHasher hasher(context_.format);
+  hasher.Update(git::ObjectHeader(head.type, head.size));
   QUORATE_TRY(step->Finish([&](std::string_view bytes) {
     hasher.Update(bytes);
     links.Add(bytes, reach_);
@@ -155,4 +155,4 @@ Status CheckConnectivity(StoreContext& context, const ConnectivityRequest& reque
   return context.ReportIfDamaged(std::move(connected));
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -4,10 +4,10 @@
 #include "base/result.h"
 #include "objects/connectivity.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct StoreContext;
 
 Status CheckConnectivity(StoreContext& context, const ConnectivityRequest& request);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -23,7 +23,7 @@
 #include "objects/object_names.h"
 #include "objects/pack_selection.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 std::vector<std::string> IndexesOf(const StoreContext& context,
@@ -62,8 +62,8 @@ class Plan final : public DropPlan {
   ~Plan() override { context_.drop_watch.End(); }
 
   const std::string& names() const override { return names_->names(); }
-  const std::vector<ObjectId>& still_reached() const override { return still_reached_; }
-  bool Contains(const ObjectId& id) const override { return names_->Contains(id); }
+  const std::vector<git::ObjectId>& still_reached() const override { return still_reached_; }
+  bool Contains(const git::ObjectId& id) const override { return names_->Contains(id); }
 
   Status Make(const DropRequest& request);
   Result<bool> StillHolds() override;
@@ -84,7 +84,7 @@ class Plan final : public DropPlan {
 
   StoreContext& context_;
   DropWatch::Names names_ = std::make_shared<const NameSet>(context_.format);
-  std::vector<ObjectId> still_reached_;
+  std::vector<git::ObjectId> still_reached_;
 };
 
 // What cannot be read would look as if nothing needed what it leads to.
@@ -145,7 +145,7 @@ Result<std::string> Plan::FindUnreachable(const GitPlace& place, const std::vect
   Tell(request, fmt::format("looking for what reaches {} objects", all.count()));
   std::vector<bool> reached(all.count());
   std::string input;
-  for (const ObjectId& tip : request.references) {
+  for (const git::ObjectId& tip : request.references) {
     const std::size_t number = all.Find(tip.raw());
     if (number == NameSet::kNone) {
       return Error(Code::kCorruption, "a reference names " + tip.ToHex() + ", which is missing");
@@ -153,7 +153,7 @@ Result<std::string> Plan::FindUnreachable(const GitPlace& place, const std::vect
     reached[number] = true;
     input += tip.ToHex() + "\n";
   }
-  for (const ObjectId& tip : request.tips) {
+  for (const git::ObjectId& tip : request.tips) {
     if (const std::size_t number = all.Find(tip.raw()); number != NameSet::kNone) {
       reached[number] = true;
       input += tip.ToHex() + "\n";
@@ -166,7 +166,7 @@ Result<std::string> Plan::FindUnreachable(const GitPlace& place, const std::vect
         line += c;
         continue;
       }
-      const auto id = ObjectId::FromHex(context_.format, line);
+      const auto id = git::ObjectId::FromHex(context_.format, line);
       if (!id) {
         return Error(Code::kInternal, "git rev-list said: " + Printable(line));
       }
@@ -185,7 +185,7 @@ Result<std::string> Plan::FindUnreachable(const GitPlace& place, const std::vect
     QUORATE_TRY(walk->Write(input));
     QUORATE_TRY(walk->Finish(take));
   }
-  for (const ObjectId& id : request.named) {
+  for (const git::ObjectId& id : request.named) {
     const std::size_t number = all.Find(id.raw());
     if (number != NameSet::kNone && reached[number]) {
       still_reached_.push_back(id);
@@ -219,7 +219,7 @@ Result<std::string> Plan::KeepThoseThatNeed(const NameSet& unreachable,
       next.push_back(static_cast<Number>(number));
     }
   };
-  for (const ObjectId& id : request.named) {
+  for (const git::ObjectId& id : request.named) {
     add(unreachable.Find(id.raw()));
   }
   while (!next.empty()) {
@@ -245,7 +245,7 @@ Result<std::deque<Link>> Plan::FindLinks(const std::string& objects, const NameS
   std::deque<Link> links;
   // The links of one object arrive together.
   std::vector<Number> last_source(among.count(), std::numeric_limits<Number>::max());
-  const auto note = [&](const ObjectId& from, const ObjectId& to) {
+  const auto note = [&](const git::ObjectId& from, const git::ObjectId& to) {
     const std::size_t target = among.Find(to.raw());
     const std::size_t source = among.Find(from.raw());
     if (target != NameSet::kNone && source != NameSet::kNone && last_source[target] != source &&
@@ -294,7 +294,8 @@ Status Plan::LookAt(const std::vector<std::string>& packs) {
     return Ok();
   }
   return ForEachLinkIn({.git_dir = context_.git_dir(), .objects = scratch.path()}, context_.format,
-                       context_.children, {}, [this](const ObjectId&, const ObjectId& to) {
+                       context_.children, {},
+                       [this](const git::ObjectId&, const git::ObjectId& to) {
                          if (names_->Contains(to)) {
                            context_.drop_watch.SetNeeded();
                          }
@@ -309,4 +310,4 @@ Result<std::unique_ptr<DropPlan>> PlanDrop(StoreContext& context, const DropRequ
   return std::unique_ptr<DropPlan>(std::move(plan));
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -6,7 +6,7 @@
 #include "base/result.h"
 #include "objects/drop_plan.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct StoreContext;
 
@@ -14,4 +14,4 @@ struct StoreContext;
 // minutes with a large store. kCorruption: an object that is needed is missing, so nothing can be said.
 Result<std::unique_ptr<DropPlan>> PlanDrop(StoreContext& context, const DropRequest& request);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

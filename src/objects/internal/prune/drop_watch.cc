@@ -2,7 +2,7 @@
 
 #include "objects/internal/prune/links.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 void DropWatch::Begin(Names names) {
   const MutexLock lock(mutex_);
@@ -12,7 +12,8 @@ void DropWatch::Begin(Names names) {
   needed_ = false;
 }
 
-void DropWatch::OnObjects(ObjectFormat format, const std::vector<UnpackedObject>& objects) {
+void DropWatch::OnObjects(git::ObjectFormat format,
+                          const std::vector<git::UnpackedObject>& objects) {
   if (!watches_ || needed_) {
     return;
   }
@@ -21,12 +22,12 @@ void DropWatch::OnObjects(ObjectFormat format, const std::vector<UnpackedObject>
     const MutexLock lock(mutex_);
     names = names_;
   }
-  const auto look = [&](const ObjectId& id) {
+  const auto look = [&](const git::ObjectId& id) {
     if (names != nullptr && names->Contains(id)) {
       needed_ = true;
     }
   };
-  for (const UnpackedObject& object : objects) {
+  for (const git::UnpackedObject& object : objects) {
     look(object.id);
     ForEachLink(format, object.type, object.content, look);
   }
@@ -39,4 +40,4 @@ void DropWatch::OnPack(const std::string& name) {
   }
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

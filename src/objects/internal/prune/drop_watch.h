@@ -14,7 +14,7 @@
 #include "git/pack/pack_reader.h"
 #include "objects/internal/prune/name_set.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class DropWatch {
  public:
@@ -24,7 +24,7 @@ class DropWatch {
   void End() { Begin(nullptr); }
 
   // These are installed.
-  void OnObjects(ObjectFormat format, const std::vector<UnpackedObject>& objects);
+  void OnObjects(git::ObjectFormat format, const std::vector<git::UnpackedObject>& objects);
   // The pack with this name in objects/pack.
   void OnPack(const std::string& name);
 
@@ -44,4 +44,4 @@ class DropWatch {
   std::vector<std::string> packs_ QUORATE_GUARDED_BY(mutex_);
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "objects/object_store.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::string_view kFirstBytes =
@@ -24,7 +24,7 @@ Status DroppedObjects::Load() {
   QUORATE_TRY(text);
   constexpr std::size_t kHead = kFirstBytes.size() + 8;
   if (!text->starts_with(kFirstBytes) || text->size() < kHead ||
-      (text->size() - kHead) % RawSize(format_) != 0) {
+      (text->size() - kHead) % git::RawSize(format_) != 0) {
     return Error(Code::kCorruption, path_ + " cannot be read");
   }
   const std::unique_lock lock(mutex_);
@@ -34,7 +34,7 @@ Status DroppedObjects::Load() {
   return Ok();
 }
 
-bool DroppedObjects::Contains(const ObjectId& id) const {
+bool DroppedObjects::Contains(const git::ObjectId& id) const {
   if (!any_) {
     return false;
   }
@@ -63,7 +63,7 @@ Lsn DroppedObjects::newest() const {
 
 void DroppedObjects::Add(Lsn lsn, std::string_view names) {
   const std::string before = Names();
-  const std::size_t size = RawSize(format_);
+  const std::size_t size = git::RawSize(format_);
   std::string merged;
   merged.reserve(before.size() + names.size());
   std::string_view a = before;
@@ -87,7 +87,7 @@ void DroppedObjects::Add(Lsn lsn, std::string_view names) {
   any_ = !names_.empty();
 }
 
-void DroppedObjects::Return(const ObjectId& id) {
+void DroppedObjects::Return(const git::ObjectId& id) {
   if (!any_) {
     return;
   }
@@ -128,4 +128,4 @@ Status DroppedObjects::Save() {
   return saved;
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -22,12 +22,12 @@
 #include "objects/internal/inventory_keeper.h"
 #include "objects/internal/prune/name_set.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class DroppedObjects {
  public:
   // `path` is that of the file, whose directory exists when Save() is called.
-  DroppedObjects(std::string path, ObjectFormat format, env::FileSystem& files,
+  DroppedObjects(std::string path, git::ObjectFormat format, env::FileSystem& files,
                  InventoryKeeper& inventory)
       : path_(std::move(path)),
         format_(format),
@@ -39,7 +39,7 @@ class DroppedObjects {
   Status Load();
 
   bool any() const { return any_; }
-  bool Contains(const ObjectId& id) const;
+  bool Contains(const git::ObjectId& id) const;
   // Raw, in order.
   std::string Names() const;
   // The newest entry that has removed any.
@@ -48,7 +48,7 @@ class DroppedObjects {
   // The entry `lsn` removes these: raw names, in order.
   void Add(Lsn lsn, std::string_view names);
   // A pack has brought it again.
-  void Return(const ObjectId& id);
+  void Return(const git::ObjectId& id);
   // No file has any of those that entries up to `newest` have removed.
   void Forget(Lsn newest);
 
@@ -57,7 +57,7 @@ class DroppedObjects {
 
  private:
   const std::string path_;
-  const ObjectFormat format_;
+  const git::ObjectFormat format_;
   env::FileSystem& files_;
   InventoryKeeper& inventory_;
 
@@ -70,4 +70,4 @@ class DroppedObjects {
   bool changed_ = false;
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

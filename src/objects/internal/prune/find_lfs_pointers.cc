@@ -21,19 +21,19 @@
 #include "objects/internal/store_context.h"
 #include "objects/object_names.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 namespace internal {
 namespace {
 
 // Empty if the object is no blob, or too large for a pointer.
-Result<std::string> ReadPossiblePointer(StoreContext& context, const ObjectId& id) {
+Result<std::string> ReadPossiblePointer(StoreContext& context, const git::ObjectId& id) {
   const std::optional<ObjectHead> head = QUORATE_TRY(context.reader.FindHead(id));
-  if (head && (head->type != ObjectType::kBlob || head->size >= kLfsPointerBytesEnd)) {
+  if (head && (head->type != git::ObjectType::kBlob || head->size >= git::kLfsPointerBytesEnd)) {
     return std::string();
   }
   // A small blob may be a delta of a large one, so there is no limit.
-  const std::optional<Object> blob =
+  const std::optional<git::Object> blob =
       QUORATE_TRY(context.reader.Find(id, std::numeric_limits<std::uint64_t>::max()));
   if (!blob) {
     return Error(Code::kCorruption, "object " + id.ToHex() + " cannot be read");
@@ -49,7 +49,8 @@ void EraseMentionedFiles(std::string blob, std::set<Sha256Digest>& ids) {
   std::ranges::transform(blob, blob.begin(),
                          [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
   for (std::size_t at = blob.find(kMark); at != std::string::npos; at = blob.find(kMark, at + 1)) {
-    if (const auto id = ParseLfsId(std::string_view(blob).substr(at + kMark.size(), kIdDigits))) {
+    if (const auto id =
+            git::ParseLfsId(std::string_view(blob).substr(at + kMark.size(), kIdDigits))) {
       ids.erase(*id);
     }
   }
@@ -85,12 +86,13 @@ class LfsPointerScan final : public UnusedLfsFiles {
   static constexpr std::uint64_t kReadAtOnceMax = 100'000;
 
   Status Read(std::string_view names, std::set<Sha256Digest>& ids) {
-    const std::size_t size = RawSize(context_.format);
+    const std::size_t size = git::RawSize(context_.format);
     for (; !names.empty() && !ids.empty(); names.remove_prefix(size)) {
       if (cancelled_.stop_requested()) {
         return Error(Code::kCancelled, "the search for LFS pointers was stopped");
       }
-      const ObjectId id = ObjectId::FromRaw(context_.format, names.substr(0, size)).value();
+      const git::ObjectId id =
+          git::ObjectId::FromRaw(context_.format, names.substr(0, size)).value();
       if (context_.dropped.Contains(id)) {
         dropped_.append(id.raw());
       } else {
@@ -108,8 +110,9 @@ class LfsPointerScan final : public UnusedLfsFiles {
 
 }  // namespace
 
-Result<std::optional<LfsPointer>> ReadLfsPointer(StoreContext& context, const ObjectId& id) {
-  return ParseLfsPointer(QUORATE_TRY(ReadPossiblePointer(context, id)));
+Result<std::optional<git::LfsPointer>> ReadLfsPointer(StoreContext& context,
+                                                      const git::ObjectId& id) {
+  return git::ParseLfsPointer(QUORATE_TRY(ReadPossiblePointer(context, id)));
 }
 
 std::unique_ptr<UnusedLfsFiles> NewUnusedLfsFiles(StoreContext& context,
@@ -117,7 +120,7 @@ std::unique_ptr<UnusedLfsFiles> NewUnusedLfsFiles(StoreContext& context,
   return std::make_unique<LfsPointerScan>(context, std::move(cancelled));
 }
 
-Status ForEachLfsPointer(StoreContext& context, const std::vector<ObjectId>& tips,
+Status ForEachLfsPointer(StoreContext& context, const std::vector<git::ObjectId>& tips,
                          const OnLfsPointer& visit, const std::stop_token& cancelled) {
   if (tips.empty()) {
     return Ok();
@@ -127,21 +130,21 @@ Status ForEachLfsPointer(StoreContext& context, const std::vector<ObjectId>& tip
       context.children, place, cancelled,
       WithoutDerivedIndexes(
           {"rev-list", "--objects",
-           fmt::format("--filter=combine:object:type=blob+blob:limit={}", kLfsPointerBytesEnd),
+           fmt::format("--filter=combine:object:type=blob+blob:limit={}", git::kLfsPointerBytesEnd),
            "--stdin"}),
       /*background=*/true));
   std::string input;
-  for (const ObjectId& tip : tips) {
+  for (const git::ObjectId& tip : tips) {
     input += tip.ToHex() + "\n";
   }
   QUORATE_TRY(walk->Write(input));
   const auto take_line = [&](std::string_view line) -> Status {
     const std::string_view hex = line.substr(0, line.find(' '));
-    const std::optional<ObjectId> id = ObjectId::FromHex(context.format, hex);
+    const std::optional<git::ObjectId> id = git::ObjectId::FromHex(context.format, hex);
     if (!id) {
       return Error(Code::kInternal, "git rev-list printed a line without an id");
     }
-    const std::optional<LfsPointer> pointer = QUORATE_TRY(ReadLfsPointer(context, *id));
+    const std::optional<git::LfsPointer> pointer = QUORATE_TRY(ReadLfsPointer(context, *id));
     return pointer ? visit(*pointer, *id, line.substr(std::min(hex.size() + 1, line.size())))
                    : Ok();
   };
@@ -160,4 +163,4 @@ Status ForEachLfsPointer(StoreContext& context, const std::vector<ObjectId>& tip
 
 }  // namespace internal
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -10,19 +10,20 @@
 #include "git/object/object_id.h"
 #include "objects/lfs_pointers.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 
 namespace internal {
 
 struct StoreContext;
 
 // Nothing: the object is not a pointer. kCorruption: it cannot be read.
-Result<std::optional<LfsPointer>> ReadLfsPointer(StoreContext& context, const ObjectId& id);
+Result<std::optional<git::LfsPointer>> ReadLfsPointer(StoreContext& context,
+                                                      const git::ObjectId& id);
 
 std::unique_ptr<UnusedLfsFiles> NewUnusedLfsFiles(StoreContext& context, std::stop_token cancelled);
-Status ForEachLfsPointer(StoreContext& context, const std::vector<ObjectId>& tips,
+Status ForEachLfsPointer(StoreContext& context, const std::vector<git::ObjectId>& tips,
                          const OnLfsPointer& visit, const std::stop_token& cancelled);
 
 }  // namespace internal
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -5,7 +5,7 @@
 #include "objects/internal/git_step.h"
 #include "objects/internal/store_context.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 std::vector<std::string> LinesOf(std::string_view text) {
@@ -21,7 +21,7 @@ std::vector<std::string> LinesOf(std::string_view text) {
 }  // namespace
 
 Result<std::vector<std::string>> FindReferencesTo(StoreContext& context, const std::string& view,
-                                                  const ObjectId& id, std::size_t names_max) {
+                                                  const git::ObjectId& id, std::size_t names_max) {
   GitPlace place = QUORATE_TRY(context.ForGit());
   place.git_dir = view;
   const auto run = [&](std::vector<std::string> arguments) -> Result<std::vector<std::string>> {
@@ -35,9 +35,9 @@ Result<std::vector<std::string>> FindReferencesTo(StoreContext& context, const s
   }
   std::vector<std::string> arguments = {"for-each-ref", "--format=%(refname)",
                                         "--count=" + std::to_string(names_max)};
-  if (head->type == ObjectType::kTag) {
+  if (head->type == git::ObjectType::kTag) {
     arguments.push_back("--points-at=" + id.ToHex());
-  } else if (head->type == ObjectType::kCommit) {
+  } else if (head->type == git::ObjectType::kCommit) {
     arguments.push_back("--contains=" + id.ToHex());
   } else {
     // A commit that brought it or removed it: the history of a reference has the object if it has one of them.
@@ -54,4 +54,4 @@ Result<std::vector<std::string>> FindReferencesTo(StoreContext& context, const s
   return run(std::move(arguments));
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

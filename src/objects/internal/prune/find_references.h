@@ -7,13 +7,13 @@
 #include "base/result.h"
 #include "git/object/object_id.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct StoreContext;
 
 // The first `names_max` of those in `view` (git/view.h) that reach it; none if none does. Blocks, for minutes with a
 // long history.
 Result<std::vector<std::string>> FindReferencesTo(StoreContext& context, const std::string& view,
-                                                  const ObjectId& id, std::size_t names_max);
+                                                  const git::ObjectId& id, std::size_t names_max);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

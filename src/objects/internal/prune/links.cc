@@ -9,26 +9,26 @@
 #include "git/object/parsed_object.h"
 #include "objects/internal/git_step.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 struct BatchHead {
-  ObjectId id;
-  ObjectType type;
+  git::ObjectId id;
+  git::ObjectType type;
   std::uint64_t size;
 };
 
 // "<id> <type> <size>"
-Result<BatchHead> ParseBatchHead(ObjectFormat format, std::string_view head) {
+Result<BatchHead> ParseBatchHead(git::ObjectFormat format, std::string_view head) {
   const std::size_t first = head.find(' ');
   const std::size_t last = head.rfind(' ');
-  const auto id = ObjectId::FromHex(format, head.substr(0, first));
+  const auto id = git::ObjectId::FromHex(format, head.substr(0, first));
   std::uint64_t size = 0;
   const bool has_size =
       last != std::string_view::npos &&
       std::from_chars(head.data() + last + 1, head.data() + head.size(), size).ec == std::errc();
   const auto type = has_size && last > first
-                        ? ParseTypeName(head.substr(first + 1, last - first - 1))
+                        ? git::ParseTypeName(head.substr(first + 1, last - first - 1))
                         : std::nullopt;
   if (!id || !type) {
     return Error(Code::kCorruption, "git cat-file said: " + std::string(head));
@@ -39,9 +39,10 @@ Result<BatchHead> ParseBatchHead(ObjectFormat format, std::string_view head) {
 // Reads what `git cat-file --batch` writes: "<id> <type> <size>\n<content>\n" for each object.
 class BatchReader {
  public:
-  using OnLinkOf = std::function<void(const ObjectId& from, const ObjectId& to)>;
+  using OnLinkOf = std::function<void(const git::ObjectId& from, const git::ObjectId& to)>;
 
-  BatchReader(ObjectFormat format, const OnLinkOf& on_link) : format_(format), on_link_(on_link) {}
+  BatchReader(git::ObjectFormat format, const OnLinkOf& on_link)
+      : format_(format), on_link_(on_link) {}
 
   Status Add(std::string_view bytes) {
     while (!bytes.empty()) {
@@ -54,7 +55,7 @@ class BatchReader {
         }
       } else if (left_ > 0) {
         const std::string_view some = bytes.substr(0, left_);
-        scanner_->Add(some, [this](const ObjectId& to) { on_link_(id_, to); });
+        scanner_->Add(some, [this](const git::ObjectId& to) { on_link_(id_, to); });
         left_ -= some.size();
         bytes.remove_prefix(some.size());
       } else {
@@ -75,24 +76,24 @@ class BatchReader {
     return Ok();
   }
 
-  const ObjectFormat format_;
+  const git::ObjectFormat format_;
   const OnLinkOf& on_link_;
   std::string head_;
-  ObjectId id_;
+  git::ObjectId id_;
   std::optional<LinkScanner> scanner_;  // For the object whose content comes.
   std::uint64_t left_ = 0;
 };
 
 }  // namespace
 
-void ForEachLink(ObjectFormat format, ObjectType type, std::string_view content,
+void ForEachLink(git::ObjectFormat format, git::ObjectType type, std::string_view content,
                  const OnLink& on_link) {
   LinkScanner(format, type).Add(content, on_link);
 }
 
 void LinkScanner::Add(std::string_view bytes, const OnLink& on_link) {
   while (!ended_ && !bytes.empty()) {
-    if (type_ == ObjectType::kTree) {
+    if (type_ == git::ObjectType::kTree) {
       ScanEntry(bytes, on_link);
     } else {
       ScanHeader(bytes, on_link);
@@ -102,15 +103,15 @@ void LinkScanner::Add(std::string_view bytes, const OnLink& on_link) {
 
 // A tag begins with the line "object <id>", and a commit with "tree <id>" and "parent <id>"...
 void LinkScanner::ScanHeader(std::string_view& bytes, const OnLink& on_link) {
-  const bool is_tag = type_ == ObjectType::kTag;
+  const bool is_tag = type_ == git::ObjectType::kTag;
   const std::string_view name = is_tag ? "object " : (first_line_ ? "tree " : "parent ");
-  if (!Gather(bytes, name.size() + HexSize(format_) + 1)) {
+  if (!Gather(bytes, name.size() + git::HexSize(format_) + 1)) {
     return;
   }
   std::string_view line = gathered_;
-  const std::optional<ObjectId> id =
-      TakePrefix(line, name) && line.ends_with('\n')
-          ? ObjectId::FromHex(format_, line.substr(0, HexSize(format_)))
+  const std::optional<git::ObjectId> id =
+      git::TakePrefix(line, name) && line.ends_with('\n')
+          ? git::ObjectId::FromHex(format_, line.substr(0, git::HexSize(format_)))
           : std::nullopt;
   if (id) {
     on_link(*id);
@@ -135,9 +136,9 @@ void LinkScanner::ScanEntry(std::string_view& bytes, const OnLink& on_link) {
     const std::size_t end = bytes.find('\0');
     bytes.remove_prefix(std::min(end, bytes.size() - 1) + 1);
     part_ = end == std::string_view::npos ? EntryPart::kName : EntryPart::kId;
-  } else if (Gather(bytes, RawSize(format_))) {
-    const std::optional<ObjectId> id = ObjectId::FromRaw(format_, gathered_);
-    if (id && TreeEntry{.mode = mode_, .name = {}, .id = *id}.type()) {
+  } else if (Gather(bytes, git::RawSize(format_))) {
+    const std::optional<git::ObjectId> id = git::ObjectId::FromRaw(format_, gathered_);
+    if (id && git::TreeEntry{.mode = mode_, .name = {}, .id = *id}.type()) {
       on_link(*id);
     }
     part_ = EntryPart::kMode;
@@ -154,9 +155,10 @@ bool LinkScanner::Gather(std::string_view& bytes, std::size_t size) {
   return gathered_.size() == size;
 }
 
-Status ForEachLinkIn(const GitPlace& place, ObjectFormat format, env::ChildLauncher& children,
-                     const std::stop_token& cancelled,
-                     const std::function<void(const ObjectId& from, const ObjectId& to)>& on_link) {
+Status ForEachLinkIn(
+    const GitPlace& place, git::ObjectFormat format, env::ChildLauncher& children,
+    const std::stop_token& cancelled,
+    const std::function<void(const git::ObjectId& from, const git::ObjectId& to)>& on_link) {
   GitPlace alone = place;
   alone.alternates.clear();
   const auto step = QUORATE_TRY(
@@ -167,10 +169,10 @@ Status ForEachLinkIn(const GitPlace& place, ObjectFormat format, env::ChildLaunc
   return step->Finish([&reader](std::string_view bytes) { return reader.Add(bytes); });
 }
 
-Status ForEachObjectIn(
-    const GitPlace& place, ObjectFormat format, env::ChildLauncher& children,
-    const std::stop_token& cancelled,
-    const std::function<Status(const ObjectId& id, ObjectType type, std::uint64_t size)>& visit) {
+Status ForEachObjectIn(const GitPlace& place, git::ObjectFormat format,
+                       env::ChildLauncher& children, const std::stop_token& cancelled,
+                       const std::function<Status(const git::ObjectId& id, git::ObjectType type,
+                                                  std::uint64_t size)>& visit) {
   GitPlace alone = place;
   alone.alternates.clear();
   const auto step = QUORATE_TRY(GitStep::Start(
@@ -190,4 +192,4 @@ Status ForEachObjectIn(
   });
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -14,18 +14,18 @@
 #include "git/object/object_id.h"
 #include "objects/internal/git_child.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
-using OnLink = std::function<void(const ObjectId& to)>;
+using OnLink = std::function<void(const git::ObjectId& to)>;
 // Submodules do not count. What cannot be read has no further links.
-void ForEachLink(ObjectFormat format, ObjectType type, std::string_view content,
+void ForEachLink(git::ObjectFormat format, git::ObjectType type, std::string_view content,
                  const OnLink& on_link);
 
 // The same for content that arrives in pieces. It keeps a few bytes, however large the object is.
 class LinkScanner {
  public:
-  LinkScanner(ObjectFormat format, ObjectType type)
-      : format_(format), type_(type), ended_(type == ObjectType::kBlob) {}
+  LinkScanner(git::ObjectFormat format, git::ObjectType type)
+      : format_(format), type_(type), ended_(type == git::ObjectType::kBlob) {}
   void Add(std::string_view bytes, const OnLink& on_link);
 
  private:
@@ -35,8 +35,8 @@ class LinkScanner {
   void ScanEntry(std::string_view& bytes, const OnLink& on_link);
   bool Gather(std::string_view& bytes, std::size_t size);
 
-  ObjectFormat format_;
-  ObjectType type_;
+  git::ObjectFormat format_;
+  git::ObjectType type_;
   bool ended_;
   bool first_line_ = true;
   EntryPart part_ = EntryPart::kMode;
@@ -45,14 +45,15 @@ class LinkScanner {
 };
 
 // For all objects in the packs of `place`, without its alternates. Blocks, for minutes with many of them.
-Status ForEachLinkIn(const GitPlace& place, ObjectFormat format, env::ChildLauncher& children,
-                     const std::stop_token& cancelled,
-                     const std::function<void(const ObjectId& from, const ObjectId& to)>& on_link);
+Status ForEachLinkIn(
+    const GitPlace& place, git::ObjectFormat format, env::ChildLauncher& children,
+    const std::stop_token& cancelled,
+    const std::function<void(const git::ObjectId& from, const git::ObjectId& to)>& on_link);
 
 // For the same objects, without reading their content. Also fails like `visit`.
-Status ForEachObjectIn(
-    const GitPlace& place, ObjectFormat format, env::ChildLauncher& children,
-    const std::stop_token& cancelled,
-    const std::function<Status(const ObjectId& id, ObjectType type, std::uint64_t size)>& visit);
+Status ForEachObjectIn(const GitPlace& place, git::ObjectFormat format,
+                       env::ChildLauncher& children, const std::stop_token& cancelled,
+                       const std::function<Status(const git::ObjectId& id, git::ObjectType type,
+                                                  std::uint64_t size)>& visit);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -8,12 +8,12 @@
 
 #include "git/object/object_id.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class NameSet {
  public:
-  explicit NameSet(ObjectFormat format, std::string names = {})
-      : size_(RawSize(format)), names_(std::move(names)) {}
+  explicit NameSet(git::ObjectFormat format, std::string names = {})
+      : size_(git::RawSize(format)), names_(std::move(names)) {}
 
   static constexpr std::size_t kNone = ~std::size_t{0};
   // The number of a name, from 0; kNone: it is not here.
@@ -31,7 +31,7 @@ class NameSet {
     return kNone;
   }
   bool Contains(std::string_view name) const { return Find(name) != kNone; }
-  bool Contains(const ObjectId& id) const { return Contains(id.raw()); }
+  bool Contains(const git::ObjectId& id) const { return Contains(id.raw()); }
 
   std::string_view At(std::size_t number) const {
     return std::string_view(names_).substr(number * size_, size_);
@@ -45,4 +45,4 @@ class NameSet {
   std::string names_;
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

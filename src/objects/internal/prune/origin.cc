@@ -6,7 +6,7 @@
 
 #include "objects/object_store.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::string_view kFirstLine = "quorate origin 1\n";
@@ -67,4 +67,4 @@ Status Origin::Write() {
                                strangers_ ? kStrangers : kClean));
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -16,7 +16,7 @@
 #include "env/file_system.h"
 #include "objects/internal/inventory_keeper.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class Origin {
  public:
@@ -51,4 +51,4 @@ class Origin {
   bool changed_ QUORATE_GUARDED_BY(mutex_) = false;
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

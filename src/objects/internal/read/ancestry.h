@@ -14,9 +14,9 @@
 #include "git/object/object_id.h"
 #include "objects/internal/git_child.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
-using FindCommit = std::function<Result<std::optional<Object>>(const ObjectId&)>;
+using FindCommit = std::function<Result<std::optional<git::Object>>(const git::ObjectId&)>;
 
 inline constexpr std::size_t kShortWalkBytesMax = 4 << 20;
 
@@ -25,17 +25,19 @@ inline constexpr std::size_t kShortWalkBytesMax = 4 << 20;
 //   kResourceExhausted  more commits would be needed
 //   kNotFound           one of the two does not exist, or is not a commit
 // Other errors are those of `find`.
-Result<bool> IsAncestorNearby(const ObjectId& ancestor, const ObjectId& descendant,
+Result<bool> IsAncestorNearby(const git::ObjectId& ancestor, const git::ObjectId& descendant,
                               const FindCommit& find, std::uint32_t commits_max);
 
 // Returns whether one of `descendants` descends from `ancestor`. Runs a git process for each.
 // REQUIRES: all commits exist in `place`.
-Result<bool> AskGitIsAncestor(const ObjectId& ancestor, const std::vector<ObjectId>& descendants,
-                              const GitPlace& place, env::ChildLauncher& children);
+Result<bool> AskGitIsAncestor(const git::ObjectId& ancestor,
+                              const std::vector<git::ObjectId>& descendants, const GitPlace& place,
+                              env::ChildLauncher& children);
 
 // Follows parents from `id` through the commits that `find_new` finds, and returns the first ones
 // that it does not find. New commits are only in memory, and git can read only the others.
-Result<std::vector<ObjectId>> LeaveNewCommits(
-    const ObjectId& id, const std::function<const std::string*(const ObjectId&)>& find_new);
+Result<std::vector<git::ObjectId>> LeaveNewCommits(
+    const git::ObjectId& id,
+    const std::function<const std::string*(const git::ObjectId&)>& find_new);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

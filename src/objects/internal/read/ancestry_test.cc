@@ -11,47 +11,48 @@
 #include "git/testing/pack_builder.h"
 #include "objects/testing/object_store_fixture.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
-constexpr ObjectFormat kSha1 = ObjectFormat::kSha1;
+constexpr git::ObjectFormat kSha1 = git::ObjectFormat::kSha1;
 
 // Commits without trees, in memory.
 class History {
  public:
-  ObjectId Commit(const std::vector<ObjectId>& parents, std::int64_t date) {
+  git::ObjectId Commit(const std::vector<git::ObjectId>& parents, std::int64_t date) {
     const std::string identity = "A <a@b> " + std::to_string(date) + " +0000";
-    const std::string content = CommitContent({.tree = ObjectId::Zero(kSha1),
-                                               .parents = parents,
-                                               .message = std::to_string(commits_.size()),
-                                               .identity = identity});
-    const ObjectId id = IdOf(kSha1, ObjectType::kCommit, content);
-    commits_.emplace(id, Object{ObjectType::kCommit, content});
+    const std::string content = git::CommitContent({.tree = git::ObjectId::Zero(kSha1),
+                                                    .parents = parents,
+                                                    .message = std::to_string(commits_.size()),
+                                                    .identity = identity});
+    const git::ObjectId id = git::IdOf(kSha1, git::ObjectType::kCommit, content);
+    commits_.emplace(id, git::Object{git::ObjectType::kCommit, content});
     parents_[id] = parents;
     return id;
   }
 
-  Result<bool> IsAncestor(const ObjectId& ancestor, const ObjectId& descendant,
+  Result<bool> IsAncestor(const git::ObjectId& ancestor, const git::ObjectId& descendant,
                           std::uint32_t commits_max = 1000) const {
-    const internal::FindCommit find = [this](const ObjectId& id) -> Result<std::optional<Object>> {
+    const internal::FindCommit find =
+        [this](const git::ObjectId& id) -> Result<std::optional<git::Object>> {
       const auto found = commits_.find(id);
-      return found == commits_.end() ? std::optional<Object>() : std::optional(found->second);
+      return found == commits_.end() ? std::optional<git::Object>() : std::optional(found->second);
     };
     return internal::IsAncestorNearby(ancestor, descendant, find, commits_max);
   }
 
   // The slow, obvious answer.
-  bool Reaches(const ObjectId& from, const ObjectId& to) const {
-    std::vector<ObjectId> open = {from};
-    std::set<ObjectId> seen;
+  bool Reaches(const git::ObjectId& from, const git::ObjectId& to) const {
+    std::vector<git::ObjectId> open = {from};
+    std::set<git::ObjectId> seen;
     while (!open.empty()) {
-      const ObjectId next = open.back();
+      const git::ObjectId next = open.back();
       open.pop_back();
       if (next == to) {
         return true;
       }
       if (seen.insert(next).second) {
-        const std::vector<ObjectId>& parents = parents_.at(next);
+        const std::vector<git::ObjectId>& parents = parents_.at(next);
         open.insert(open.end(), parents.begin(), parents.end());
       }
     }
@@ -59,13 +60,13 @@ class History {
   }
 
  private:
-  std::map<ObjectId, Object> commits_;
-  std::map<ObjectId, std::vector<ObjectId>> parents_;
+  std::map<git::ObjectId, git::Object> commits_;
+  std::map<git::ObjectId, std::vector<git::ObjectId>> parents_;
 };
 
 TEST(AncestryTest, TheNextCommitIsFoundWithoutReadingTheHistory) {
   History history;
-  std::vector<ObjectId> line = {history.Commit({}, 1)};
+  std::vector<git::ObjectId> line = {history.Commit({}, 1)};
   for (int i = 2; i <= 100; ++i) {
     line.push_back(history.Commit({line.back()}, i));
   }
@@ -73,19 +74,21 @@ TEST(AncestryTest, TheNextCommitIsFoundWithoutReadingTheHistory) {
   EXPECT_FALSE(history.IsAncestor(line[99], line[98], 3).value());
   EXPECT_TRUE(history.IsAncestor(line[50], line[50], 1).value());
   EXPECT_EQ(history.IsAncestor(line[0], line[99], 50).error().code(), Code::kResourceExhausted);
-  EXPECT_EQ(history.IsAncestor(ObjectId::Zero(kSha1), line[99]).error().code(), Code::kNotFound);
+  EXPECT_EQ(history.IsAncestor(git::ObjectId::Zero(kSha1), line[99]).error().code(),
+            Code::kNotFound);
 }
 
 TEST(AncestryTest, AParentHeaderAfterTheCommitterNamesNoParent) {
-  const std::string root = CommitContent({.tree = ObjectId::Zero(kSha1), .parents = {}});
-  const ObjectId root_id = IdOf(kSha1, ObjectType::kCommit, root);
+  const std::string root = git::CommitContent({.tree = git::ObjectId::Zero(kSha1), .parents = {}});
+  const git::ObjectId root_id = git::IdOf(kSha1, git::ObjectType::kCommit, root);
   std::string other = root;
   other.insert(other.find("\n\n"), "\nparent " + root_id.ToHex());
-  const ObjectId other_id = IdOf(kSha1, ObjectType::kCommit, other);
-  const internal::FindCommit find = [&](const ObjectId& id) -> Result<std::optional<Object>> {
-    return std::optional(Object{ObjectType::kCommit, id == root_id ? root : other});
+  const git::ObjectId other_id = git::IdOf(kSha1, git::ObjectType::kCommit, other);
+  const internal::FindCommit find =
+      [&](const git::ObjectId& id) -> Result<std::optional<git::Object>> {
+    return std::optional(git::Object{git::ObjectType::kCommit, id == root_id ? root : other});
   };
-  const auto find_new = [&](const ObjectId& id) { return id == other_id ? &other : nullptr; };
+  const auto find_new = [&](const git::ObjectId& id) { return id == other_id ? &other : nullptr; };
 
   EXPECT_FALSE(internal::IsAncestorNearby(root_id, other_id, find, 10).value());
   EXPECT_TRUE(internal::LeaveNewCommits(other_id, find_new).value().empty());
@@ -93,8 +96,8 @@ TEST(AncestryTest, AParentHeaderAfterTheCommitterNamesNoParent) {
 
 TEST(AncestryTest, CommitsWithVeryManyParentsEndAShortWalk) {
   History history;
-  const ObjectId root = history.Commit({}, 1);
-  ObjectId tip = root;
+  const git::ObjectId root = history.Commit({}, 1);
+  git::ObjectId tip = root;
   for (int i = 2; i <= 5; ++i) {
     tip = history.Commit(std::vector(50'000, tip), i);
   }
@@ -106,17 +109,17 @@ TEST(AncestryTest, RandomHistoriesAreJudgedAsASearchOfAllOfThemDoes) {
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     Prng prng(seed);
     History history;
-    std::vector<ObjectId> commits;
+    std::vector<git::ObjectId> commits;
     for (int i = 0; i < 25; ++i) {
-      std::vector<ObjectId> parents;
+      std::vector<git::ObjectId> parents;
       for (std::uint64_t n = commits.empty() ? 0 : prng.Next() % 3; n > 0; --n) {
         parents.push_back(commits[prng.Next() % commits.size()]);
       }
       commits.push_back(history.Commit(parents, static_cast<std::int64_t>(prng.Next() % 30)));
     }
     for (int i = 0; i < 50; ++i) {
-      const ObjectId& a = commits[prng.Next() % commits.size()];
-      const ObjectId& b = commits[prng.Next() % commits.size()];
+      const git::ObjectId& a = commits[prng.Next() % commits.size()];
+      const git::ObjectId& b = commits[prng.Next() % commits.size()];
       ASSERT_EQ(history.IsAncestor(a, b).value(), history.Reaches(b, a)) << "seed " << seed;
     }
   }
@@ -125,13 +128,13 @@ TEST(AncestryTest, RandomHistoriesAreJudgedAsASearchOfAllOfThemDoes) {
 class ReceivedAncestryTest : public ObjectStoreFixture {
  protected:
   // Installs `count` commits upon `tip`, a pack each 90; the last one.
-  ObjectId Extend(ObjectId tip, int count) {
+  git::ObjectId Extend(git::ObjectId tip, int count) {
     while (count > 0) {
-      PackBuilder builder(GetParam());
-      const ObjectId tree = builder.Tree({});
+      git::PackBuilder builder(GetParam());
+      const git::ObjectId tree = builder.Tree({});
       for (int i = 0; i < 90 && count > 0; ++i, --count) {
-        const std::vector<ObjectId> parents =
-            tip.IsZero() ? std::vector<ObjectId>() : std::vector<ObjectId>{tip};
+        const std::vector<git::ObjectId> parents =
+            tip.IsZero() ? std::vector<git::ObjectId>() : std::vector<git::ObjectId>{tip};
         tip =
             builder.Commit({.tree = tree, .parents = parents, .message = std::to_string(made_++)});
       }
@@ -144,10 +147,10 @@ class ReceivedAncestryTest : public ObjectStoreFixture {
 };
 
 TEST_P(ReceivedAncestryTest, APackIsJudgedWithTheStoreThatItBuildsOn) {
-  const ObjectId root = Extend(ObjectId::Zero(GetParam()), 1);
-  const ObjectId far = Extend(root, 400);  // Farther than is walked in process.
-  const ObjectId other = Extend(ObjectId::Zero(GetParam()), 1);
-  const SmallPush push = Small("x", {far});
+  const git::ObjectId root = Extend(git::ObjectId::Zero(GetParam()), 1);
+  const git::ObjectId far = Extend(root, 400);  // Farther than is walked in process.
+  const git::ObjectId other = Extend(git::ObjectId::Zero(GetParam()), 1);
+  const git::SmallPush push = Small("x", {far});
 
   const auto pack = Receive(push.pack);
 
@@ -161,16 +164,16 @@ TEST_P(ReceivedAncestryTest, APackIsJudgedWithTheStoreThatItBuildsOn) {
 }
 
 TEST_P(ReceivedAncestryTest, TheStoreAnswersOnlyWhatAShortWalkShows) {
-  const ObjectId root = Extend(ObjectId::Zero(GetParam()), 1);
-  const ObjectId next = Extend(root, 1);
-  const ObjectId far = Extend(next, 300);
+  const git::ObjectId root = Extend(git::ObjectId::Zero(GetParam()), 1);
+  const git::ObjectId next = Extend(root, 1);
+  const git::ObjectId far = Extend(next, 300);
 
   EXPECT_EQ(store_->IsAncestorNearby(root, next), std::optional(true));
   EXPECT_EQ(store_->IsAncestorNearby(root, far), std::nullopt);
-  EXPECT_EQ(store_->IsAncestorNearby(ObjectId::Zero(GetParam()), next), std::nullopt);
+  EXPECT_EQ(store_->IsAncestorNearby(git::ObjectId::Zero(GetParam()), next), std::nullopt);
 }
 
 INSTANTIATE_TEST_SUITE_P(Formats, ReceivedAncestryTest, kBothFormats, NameOfFormat);
 
 }  // namespace
-}  // namespace quorate::git
+}  // namespace quorate::objects

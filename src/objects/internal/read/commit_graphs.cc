@@ -5,30 +5,31 @@
 
 #include "git/pack/pack_format.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct CommitGraphs::Chain {
-  explicit Chain(ObjectFormat format) : graph(format) {}
+  explicit Chain(git::ObjectFormat format) : graph(format) {}
 
   std::map<std::string, std::shared_ptr<const env::MappedFile>> files;  // By their checksums.
-  CommitGraph graph;
+  git::CommitGraph graph;
 };
 
 namespace {
 
-std::shared_ptr<const env::MappedFile> OpenVerified(const std::string& path, ObjectFormat format) {
+std::shared_ptr<const env::MappedFile> OpenVerified(const std::string& path,
+                                                    git::ObjectFormat format) {
   Result<std::unique_ptr<env::MappedFile>> file = env::MappedFile::Open(path);
   if (!file) {
     return nullptr;
   }
-  TrailerCheck check(format);
+  git::TrailerCheck check(format);
   check.Update((*file)->bytes());
   return check.Finish() ? *std::move(file) : nullptr;
 }
 
 }  // namespace
 
-std::shared_ptr<const CommitGraph> CommitGraphs::Current() {
+std::shared_ptr<const git::CommitGraph> CommitGraphs::Current() {
   const MutexLock lock(mutex_);
   if (std::exchange(changed_, false) ||
       std::ranges::any_of(chain_->files, [](const auto& file) { return file.second->failed(); })) {
@@ -55,4 +56,4 @@ void CommitGraphs::OnChanged() {
   changed_ = true;
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -14,27 +14,27 @@
 #include "env/posix/mapped_file.h"
 #include "git/pack/commit_graph.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class CommitGraphs {
  public:
   // `files` outlives it.
-  CommitGraphs(std::string directory, ObjectFormat format, env::FileSystem& files)
+  CommitGraphs(std::string directory, git::ObjectFormat format, env::FileSystem& files)
       : directory_(std::move(directory)), format_(format), files_(files) {}
 
   // Verifies the checksum of each file when it opens it. The result keeps its files.
-  std::shared_ptr<const CommitGraph> Current();
+  std::shared_ptr<const git::CommitGraph> Current();
   void OnChanged();
 
  private:
   struct Chain;
 
   const std::string directory_;
-  const ObjectFormat format_;
+  const git::ObjectFormat format_;
   env::FileSystem& files_;
   Mutex mutex_;
   std::shared_ptr<const Chain> chain_ QUORATE_GUARDED_BY(mutex_);
   bool changed_ QUORATE_GUARDED_BY(mutex_) = true;
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

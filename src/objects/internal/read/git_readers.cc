@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 GitReaders::Hold GitReaders::Enter() {
   const MutexLock lock(mutex_);
@@ -34,4 +34,4 @@ std::vector<std::string> GitReaders::TakeUnused() {
   return unused;
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

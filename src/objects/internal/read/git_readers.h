@@ -11,7 +11,7 @@
 
 #include "base/mutex.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class GitReaders {
  public:
@@ -37,4 +37,4 @@ class GitReaders {
   std::deque<Retired> retired_;  // Oldest first.
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

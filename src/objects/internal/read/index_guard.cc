@@ -7,7 +7,7 @@
 #include "objects/internal/read/pack_files.h"
 #include "objects/internal/store_context.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 std::vector<std::string> WithoutDerivedIndexes(std::vector<std::string> arguments) {
   arguments.insert(arguments.begin(),
@@ -82,4 +82,4 @@ Status IndexGuard::DiscardLocked(const Error& why) {
   return Ok();
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

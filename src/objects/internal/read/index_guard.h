@@ -13,7 +13,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct StoreContext;
 
@@ -45,4 +45,4 @@ class IndexGuard {
   std::atomic<bool> verified_{false};
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -5,7 +5,7 @@
 
 #include "git/pack/zlib.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::size_t kHeadBytesMax = 32;     // "commit 18446744073709551615\0".
@@ -26,7 +26,7 @@ std::optional<ParsedHead> ParseHead(std::string_view bytes) {
   if (end == std::string_view::npos || space > end) {
     return std::nullopt;
   }
-  const std::optional<ObjectType> type = ParseTypeName(bytes.substr(0, space));
+  const std::optional<git::ObjectType> type = git::ParseTypeName(bytes.substr(0, space));
   std::uint64_t size = 0;
   const char* const digits = bytes.data() + space + 1;
   const auto parsed = std::from_chars(digits, bytes.data() + end, size);
@@ -37,7 +37,7 @@ std::optional<ParsedHead> ParseHead(std::string_view bytes) {
 }
 
 Result<ParsedHead> ReadHead(const std::string& hex, std::string_view input) {
-  const Result<std::string> bytes = InflateHead(input, kHeadBytesMax);
+  const Result<std::string> bytes = git::InflateHead(input, kHeadBytesMax);
   const std::optional<ParsedHead> head = bytes ? ParseHead(*bytes) : std::nullopt;
   if (!head) {
     return Damaged(hex, "its header is not readable");
@@ -47,7 +47,7 @@ Result<ParsedHead> ReadHead(const std::string& hex, std::string_view input) {
 
 }  // namespace
 
-Result<std::optional<ObjectHead>> LooseObjects::FindHead(const ObjectId& id) {
+Result<std::optional<ObjectHead>> LooseObjects::FindHead(const git::ObjectId& id) {
   const std::string hex = id.ToHex();
   const Result<std::string> input = files_.ReadRange(Path(id), 0, kHeadInputBytes);
   if (!input && input.error().code() == Code::kNotFound) {
@@ -60,10 +60,11 @@ Result<std::optional<ObjectHead>> LooseObjects::FindHead(const ObjectId& id) {
   return std::optional<ObjectHead>(parsed.head);
 }
 
-Result<std::optional<Object>> LooseObjects::Find(const ObjectId& id, std::uint64_t size_max) {
+Result<std::optional<git::Object>> LooseObjects::Find(const git::ObjectId& id,
+                                                      std::uint64_t size_max) {
   const std::optional<ObjectHead> head = QUORATE_TRY(FindHead(id));
   if (!head) {
-    return std::optional<Object>();
+    return std::optional<git::Object>();
   }
   const std::string hex = id.ToHex();
   if (head->size > size_max) {
@@ -71,16 +72,16 @@ Result<std::optional<Object>> LooseObjects::Find(const ObjectId& id, std::uint64
   }
   const std::string input = QUORATE_TRY(files_.ReadFile(Path(id)));
   const ParsedHead parsed = QUORATE_TRY(ReadHead(hex, input));
-  Result<Inflated> inflated = InflateExactly(input, parsed.length + head->size);
+  Result<git::Inflated> inflated = git::InflateExactly(input, parsed.length + head->size);
   if (!inflated) {
     return Damaged(hex, inflated.error().message());
   }
-  return std::optional<Object>(Object{head->type, inflated->bytes.substr(parsed.length)});
+  return std::optional<git::Object>(git::Object{head->type, inflated->bytes.substr(parsed.length)});
 }
 
-Result<std::vector<ObjectId>> LooseObjects::List(std::size_t count_max) {
+Result<std::vector<git::ObjectId>> LooseObjects::List(std::size_t count_max) {
   constexpr std::size_t kDirectoryNameSize = 2;
-  std::vector<ObjectId> ids;
+  std::vector<git::ObjectId> ids;
   Result<std::vector<std::string>> directories = files_.List(objects_);
   if (!directories && directories.error().code() == Code::kNotFound) {
     return ids;
@@ -94,7 +95,7 @@ Result<std::vector<ObjectId>> LooseObjects::List(std::size_t count_max) {
       if (ids.size() == count_max) {
         return ids;
       }
-      if (const auto id = ObjectId::FromHex(format_, directory + name)) {
+      if (const auto id = git::ObjectId::FromHex(format_, directory + name)) {
         ids.push_back(*id);
       }
     }
@@ -102,9 +103,9 @@ Result<std::vector<ObjectId>> LooseObjects::List(std::size_t count_max) {
   return ids;
 }
 
-std::string LooseObjects::Path(const ObjectId& id) const {
+std::string LooseObjects::Path(const git::ObjectId& id) const {
   const std::string hex = id.ToHex();
   return objects_ + "/" + hex.substr(0, 2) + "/" + hex.substr(2);
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -18,27 +18,27 @@
 #include "git/object/object_id.h"
 #include "objects/internal/read/object_head.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class LooseObjects {
  public:
-  LooseObjects(std::string objects, ObjectFormat format, env::FileSystem& files)
+  LooseObjects(std::string objects, git::ObjectFormat format, env::FileSystem& files)
       : objects_(std::move(objects)), format_(format), files_(files) {}
 
   // Nothing: no such file. kCorruption: it is there and damaged.
-  Result<std::optional<ObjectHead>> FindHead(const ObjectId& id);
+  Result<std::optional<ObjectHead>> FindHead(const git::ObjectId& id);
   // Also kResourceExhausted: its content is larger than `size_max`.
-  Result<std::optional<Object>> Find(const ObjectId& id, std::uint64_t size_max);
+  Result<std::optional<git::Object>> Find(const git::ObjectId& id, std::uint64_t size_max);
 
   // At most `count_max` of them, damaged ones too.
-  Result<std::vector<ObjectId>> List(std::size_t count_max);
+  Result<std::vector<git::ObjectId>> List(std::size_t count_max);
   // The file of `id`.
-  std::string Path(const ObjectId& id) const;
+  std::string Path(const git::ObjectId& id) const;
 
  private:
   const std::string objects_;
-  const ObjectFormat format_;
+  const git::ObjectFormat format_;
   env::FileSystem& files_;
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

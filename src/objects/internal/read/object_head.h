@@ -8,19 +8,19 @@
 #include "git/object/object.h"
 #include "git/object/object_id.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct ObjectHead {
-  ObjectType type;
+  git::ObjectType type;
   std::uint64_t size = 0;
   // If it is stored as a delta: the number of deltas in its chain, and the size of the object at the end.
   std::size_t deltas = 0;
   std::uint64_t base_size = 0;
 };
 
-inline Error ObjectTooLarge(const ObjectId& id, std::uint64_t size_max) {
+inline Error ObjectTooLarge(const git::ObjectId& id, std::uint64_t size_max) {
   return {Code::kResourceExhausted,
           "object " + id.ToHex() + " has more than " + std::to_string(size_max) + " bytes"};
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -7,7 +7,7 @@
 #include "git/object/parsed_object.h"
 #include "git/pack/pack_format.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 // Loose objects are rare, so the packs come first. Upkeep may pack a loose object between the two
@@ -29,9 +29,9 @@ auto SearchDisk(const Packed& packed, const Loose& loose) {
   return found && !found->has_value() ? as_file : found;
 }
 
-Result<std::optional<SharedObject>> Named(const ObjectId& id,
+Result<std::optional<SharedObject>> Named(const git::ObjectId& id,
                                           Result<std::optional<SharedObject>> found) {
-  if (found && found->has_value() && !HashesTo(id, (*found)->type, (*found)->content)) {
+  if (found && found->has_value() && !git::HashesTo(id, (*found)->type, (*found)->content)) {
     return Error(Code::kCorruption, "object " + id.ToHex() + " does not hash to its name");
   }
   return found;
@@ -39,7 +39,7 @@ Result<std::optional<SharedObject>> Named(const ObjectId& id,
 
 }  // namespace
 
-Result<std::optional<ObjectHead>> ObjectReader::FindHead(const ObjectId& id) {
+Result<std::optional<ObjectHead>> ObjectReader::FindHead(const git::ObjectId& id) {
   if (IsDropped(id)) {
     return std::optional<ObjectHead>();
   }
@@ -52,22 +52,24 @@ Result<std::optional<ObjectHead>> ObjectReader::FindHead(const ObjectId& id) {
       [&] { return loose_ == nullptr ? std::optional<ObjectHead>() : loose_->FindHead(id); });
 }
 
-Result<std::optional<Object>> ObjectReader::Find(const ObjectId& id, std::uint64_t size_max) {
-  return IsDropped(id) ? std::optional<Object>() : FindForRedo(id, size_max);
+Result<std::optional<git::Object>> ObjectReader::Find(const git::ObjectId& id,
+                                                      std::uint64_t size_max) {
+  return IsDropped(id) ? std::optional<git::Object>() : FindForRedo(id, size_max);
 }
 
-Result<std::optional<Object>> ObjectReader::FindForRedo(const ObjectId& id,
-                                                        std::uint64_t size_max) {
+Result<std::optional<git::Object>> ObjectReader::FindForRedo(const git::ObjectId& id,
+                                                             std::uint64_t size_max) {
   const std::optional<SharedObject> found = QUORATE_TRY(FindShared(id, size_max, /*hashes=*/true));
-  return found ? std::optional(Object{found->type, std::string(found->content)}) : std::nullopt;
+  return found ? std::optional(git::Object{found->type, std::string(found->content)})
+               : std::nullopt;
 }
 
-Result<std::optional<SharedObject>> ObjectReader::FindQuickly(const ObjectId& id,
+Result<std::optional<SharedObject>> ObjectReader::FindQuickly(const git::ObjectId& id,
                                                               std::uint64_t size_max) {
   return IsDropped(id) ? std::optional<SharedObject>() : FindShared(id, size_max, /*hashes=*/false);
 }
 
-Result<std::optional<SharedObject>> ObjectReader::FindShared(const ObjectId& id,
+Result<std::optional<SharedObject>> ObjectReader::FindShared(const git::ObjectId& id,
                                                              std::uint64_t size_max, bool hashes) {
   if (recent_ != nullptr) {  // Their names were checked when they arrived.
     if (std::optional<SharedObject> recent = QUORATE_TRY(recent_->Find(id, size_max))) {
@@ -78,7 +80,7 @@ Result<std::optional<SharedObject>> ObjectReader::FindShared(const ObjectId& id,
     return hashes ? Named(id, packed_.Find(id, size_max)) : packed_.Find(id, size_max);
   };
   const auto loose = [&]() -> Result<std::optional<SharedObject>> {
-    std::optional<Object> object =
+    std::optional<git::Object> object =
         loose_ == nullptr ? std::nullopt : QUORATE_TRY(loose_->Find(id, size_max));
     return Named(id, object
                          ? std::optional(SharedObject::Of(object->type, std::move(object->content)))
@@ -87,7 +89,7 @@ Result<std::optional<SharedObject>> ObjectReader::FindShared(const ObjectId& id,
   return SearchDisk(packed, loose);
 }
 
-Result<std::optional<PackedForm>> ObjectReader::FindForm(const ObjectId& id) {
+Result<std::optional<PackedForm>> ObjectReader::FindForm(const git::ObjectId& id) {
   if (IsDropped(id)) {
     return std::optional<PackedForm>();
   }
@@ -95,39 +97,39 @@ Result<std::optional<PackedForm>> ObjectReader::FindForm(const ObjectId& id) {
   return recent ? std::move(recent) : packed_.FindForm(id);
 }
 
-Result<ResolvedTarget> ResolveTarget(const ObjectId& id, const ObjectSource& source,
+Result<ResolvedTarget> ResolveTarget(const git::ObjectId& id, const ObjectSource& source,
                                      PeeledTags& known) {
-  const auto missing = [](const ObjectId& object) {
+  const auto missing = [](const git::ObjectId& object) {
     return Error(Code::kNotFound, "object " + object.ToHex() + " does not exist");
   };
   std::optional<ObjectHead> head = QUORATE_TRY(source.find_head(id));
   if (!head) {
     return missing(id);
   }
-  ObjectType type = head->type;
-  ObjectId at = id;
-  std::vector<ObjectId> inner;
+  git::ObjectType type = head->type;
+  git::ObjectId at = id;
+  std::vector<git::ObjectId> inner;
   // A tag's id depends on its target's: a chain of them ends.
-  while (type == ObjectType::kTag) {
+  while (type == git::ObjectType::kTag) {
     if (const auto peeled = known.find(at); peeled != known.end()) {
       at = peeled->second;
       break;
     }
-    const std::optional<Object> tag = QUORATE_TRY(source.find(at));
+    const std::optional<git::Object> tag = QUORATE_TRY(source.find(at));
     if (!tag) {
       return missing(at);
     }
     if (at != id) {
       inner.push_back(at);
     }
-    const ParsedTag parsed = QUORATE_TRY(ParseTag(at.format(), tag->content));
+    const git::ParsedTag parsed = QUORATE_TRY(git::ParseTag(at.format(), tag->content));
     at = parsed.target;
     type = parsed.type;
   }
-  for (const ObjectId& tag : inner) {
+  for (const git::ObjectId& tag : inner) {
     known.emplace(tag, at);
   }
   return ResolvedTarget{head->type, at == id ? std::nullopt : std::optional(at)};
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

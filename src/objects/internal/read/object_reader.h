@@ -18,7 +18,7 @@
 #include "objects/internal/read/packed_objects.h"
 #include "objects/internal/read/recent_objects.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 // Safe from any thread.
 class ObjectReader {
@@ -29,20 +29,22 @@ class ObjectReader {
       : recent_(recent), loose_(loose), packed_(packed), dropped_(dropped) {}
 
   // Nothing: there is none. kCorruption: it is there only in damaged form.
-  Result<std::optional<ObjectHead>> FindHead(const ObjectId& id);
+  Result<std::optional<ObjectHead>> FindHead(const git::ObjectId& id);
   // Checks that it hashes to its name. Also kResourceExhausted: larger than `size_max`.
-  Result<std::optional<Object>> Find(const ObjectId& id, std::uint64_t size_max);
+  Result<std::optional<git::Object>> Find(const git::ObjectId& id, std::uint64_t size_max);
   // The same, also if it was dropped: what the log has again may build on it.
-  Result<std::optional<Object>> FindForRedo(const ObjectId& id, std::uint64_t size_max);
+  Result<std::optional<git::Object>> FindForRedo(const git::ObjectId& id, std::uint64_t size_max);
   // Like Find(), but neither copies nor hashes a packed object. It relies on zlib's checksum.
-  Result<std::optional<SharedObject>> FindQuickly(const ObjectId& id, std::uint64_t size_max);
+  Result<std::optional<SharedObject>> FindQuickly(const git::ObjectId& id, std::uint64_t size_max);
   // Nothing: there is none, or it is loose.
-  Result<std::optional<PackedForm>> FindForm(const ObjectId& id);
+  Result<std::optional<PackedForm>> FindForm(const git::ObjectId& id);
 
-  bool IsDropped(const ObjectId& id) const { return dropped_ != nullptr && dropped_->Contains(id); }
+  bool IsDropped(const git::ObjectId& id) const {
+    return dropped_ != nullptr && dropped_->Contains(id);
+  }
 
  private:
-  Result<std::optional<SharedObject>> FindShared(const ObjectId& id, std::uint64_t size_max,
+  Result<std::optional<SharedObject>> FindShared(const git::ObjectId& id, std::uint64_t size_max,
                                                  bool hashes);
 
   const RecentObjects* const recent_;
@@ -53,19 +55,19 @@ class ObjectReader {
 
 // Where a look-up may go on: each is asked until one has the object.
 struct ObjectSource {
-  std::function<Result<std::optional<ObjectHead>>(const ObjectId&)> find_head;
-  std::function<Result<std::optional<Object>>(const ObjectId&)> find;
+  std::function<Result<std::optional<ObjectHead>>(const git::ObjectId&)> find_head;
+  std::function<Result<std::optional<git::Object>>(const git::ObjectId&)> find;
 };
 
 struct ResolvedTarget {
-  ObjectType type;
-  std::optional<ObjectId> peeled;
+  git::ObjectType type;
+  std::optional<git::ObjectId> peeled;
 };
 // What the inner tags of chains finally point at. With it, many references into one long chain read
 // that chain once.
-using PeeledTags = std::map<ObjectId, ObjectId>;
+using PeeledTags = std::map<git::ObjectId, git::ObjectId>;
 // What `id` is and, of an annotated tag, what it finally points at. kNotFound.
-Result<ResolvedTarget> ResolveTarget(const ObjectId& id, const ObjectSource& source,
+Result<ResolvedTarget> ResolveTarget(const git::ObjectId& id, const ObjectSource& source,
                                      PeeledTags& known);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -7,32 +7,33 @@
 
 #include "git/testing/object_map.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 namespace {
 
 TEST(ResolveTargetTest, ManyReferencesIntoAChainOfTagsReadItOnce) {
-  ObjectMap objects;
-  const ObjectId blob = objects.Blob("x");
-  std::vector<ObjectId> chain = {
-      objects.Add(ObjectType::kTag, TagContent({.target = blob, .type = ObjectType::kBlob}))};
+  git::ObjectMap objects;
+  const git::ObjectId blob = objects.Blob("x");
+  std::vector<git::ObjectId> chain = {objects.Add(
+      git::ObjectType::kTag, git::TagContent({.target = blob, .type = git::ObjectType::kBlob}))};
   while (chain.size() < 500) {
-    chain.push_back(objects.Add(ObjectType::kTag,
-                                TagContent({.target = chain.back(), .type = ObjectType::kTag})));
+    chain.push_back(
+        objects.Add(git::ObjectType::kTag,
+                    git::TagContent({.target = chain.back(), .type = git::ObjectType::kTag})));
   }
   int reads = 0;
   const internal::ObjectSource source{
       .find_head =
-          [&objects](const ObjectId& id) {
+          [&objects](const git::ObjectId& id) {
             return std::optional(internal::ObjectHead{.type = objects.all().at(id).type});
           },
       .find =
-          [&](const ObjectId& id) {
+          [&](const git::ObjectId& id) {
             ++reads;
             return objects.Find(id);
           }};
 
   internal::PeeledTags known;
-  for (const ObjectId& tag : chain) {
+  for (const git::ObjectId& tag : chain) {
     EXPECT_EQ(internal::ResolveTarget(tag, source, known).value().peeled, blob);
   }
   EXPECT_LE(reads, 1000);
@@ -40,4 +41,4 @@ TEST(ResolveTargetTest, ManyReferencesIntoAChainOfTagsReadItOnce) {
 }
 
 }  // namespace
-}  // namespace quorate::git
+}  // namespace quorate::objects

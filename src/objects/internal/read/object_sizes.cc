@@ -9,7 +9,7 @@
 #include "git/pack/pack_format.h"
 #include "git/pack/zlib.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::uint64_t kFanoutAt = 8;  // After the index's signature and version.
@@ -51,14 +51,14 @@ std::optional<std::uint64_t> TakeVarint(std::string_view& bytes, int shift) {
 }
 
 // What a delta gives; `entry` begins with the name or the offset of its base.
-std::optional<std::uint64_t> DeltaResultSize(ObjectFormat format, int kind,
+std::optional<std::uint64_t> DeltaResultSize(git::ObjectFormat format, int kind,
                                              std::string_view entry) {
-  if (kind == kReferenceDelta) {
-    entry.remove_prefix(std::min(RawSize(format), entry.size()));
+  if (kind == git::kReferenceDelta) {
+    entry.remove_prefix(std::min(git::RawSize(format), entry.size()));
   } else if (!TakeVarint(entry, 0)) {
     return std::nullopt;
   }
-  const Result<std::string> head = InflateHead(entry, kDeltaSizesBytes);
+  const Result<std::string> head = git::InflateHead(entry, kDeltaSizesBytes);
   if (!head) {
     return std::nullopt;
   }
@@ -68,7 +68,7 @@ std::optional<std::uint64_t> DeltaResultSize(ObjectFormat format, int kind,
 }
 
 // 0 for a delta that is not to be looked at.
-std::optional<std::uint64_t> ObjectSize(ObjectFormat format, std::string_view entry,
+std::optional<std::uint64_t> ObjectSize(git::ObjectFormat format, std::string_view entry,
                                         Entries entries) {
   const std::optional<std::uint8_t> first = TakeByte(entry);
   if (!first) {
@@ -83,7 +83,7 @@ std::optional<std::uint64_t> ObjectSize(ObjectFormat format, std::string_view en
     size |= *rest;
   }
   const int kind = (*first >> 4) & 7;
-  if (kind != kOffsetDelta && kind != kReferenceDelta) {
+  if (kind != git::kOffsetDelta && kind != git::kReferenceDelta) {
     return size;
   }
   return entries == Entries::kWhole ? 0 : DeltaResultSize(format, kind, entry);
@@ -92,7 +92,7 @@ std::optional<std::uint64_t> ObjectSize(ObjectFormat format, std::string_view en
 // Offsets of entries, in the order of the pack.
 class Offsets {
  public:
-  Offsets(env::FileSystem& files, ObjectFormat format, const IndexedPackFiles& pack)
+  Offsets(env::FileSystem& files, git::ObjectFormat format, const IndexedPackFiles& pack)
       : files_(files), format_(format), pack_(pack) {}
 
   Status Open() {
@@ -108,7 +108,7 @@ class Offsets {
   Result<std::vector<std::uint64_t>> Next() {
     constexpr std::uint32_t kIsLarge = 1U << 31;
     const std::uint64_t count = std::min<std::uint64_t>(kOffsetsAtOnce, objects_ - taken_);
-    const std::uint64_t table = kObjectsAt + objects_ * (RawSize(format_) + 4);
+    const std::uint64_t table = kObjectsAt + objects_ * (git::RawSize(format_) + 4);
     const std::string bytes =
         QUORATE_TRY(files_.ReadRange(pack_.index, table + taken_ * 4, count * 4));
     if (bytes.size() != count * 4) {
@@ -143,7 +143,7 @@ class Offsets {
   }
 
   env::FileSystem& files_;
-  const ObjectFormat format_;
+  const git::ObjectFormat format_;
   const IndexedPackFiles& pack_;
   std::uint64_t objects_ = 0;
   std::uint64_t taken_ = 0;
@@ -153,7 +153,7 @@ class Offsets {
 
 }  // namespace
 
-Result<std::uint64_t> LargestObject(env::FileSystem& files, ObjectFormat format,
+Result<std::uint64_t> LargestObject(env::FileSystem& files, git::ObjectFormat format,
                                     const IndexedPackFiles& pack, Entries entries) {
   Offsets all(files, format, pack);
   QUORATE_TRY(all.Open());
@@ -179,4 +179,4 @@ Result<std::uint64_t> LargestObject(env::FileSystem& files, ObjectFormat format,
   return largest;
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

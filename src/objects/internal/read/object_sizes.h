@@ -8,7 +8,7 @@
 #include "env/file_system.h"
 #include "git/object/object_id.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct IndexedPackFiles {
   std::string pack;
@@ -22,7 +22,7 @@ enum class Entries : std::uint8_t { kWhole, kWholeAndDeltas };
 
 // The size of the largest object, unpacked. Memory is bounded, whatever the number of objects.
 // kInvalidArgument: the files are no pack and its index.
-Result<std::uint64_t> LargestObject(env::FileSystem& files, ObjectFormat format,
+Result<std::uint64_t> LargestObject(env::FileSystem& files, git::ObjectFormat format,
                                     const IndexedPackFiles& pack, Entries entries);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

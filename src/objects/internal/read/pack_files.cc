@@ -11,7 +11,7 @@
 #include "git/pack/pack_format.h"
 #include "objects/internal/prune/name_set.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::string_view kIndexSuffix = ".idx";
@@ -33,9 +33,10 @@ Result<std::uint64_t> CountObjects(env::FileSystem& files, const std::string& in
 // The names in an index, in ascending order.
 class SortedNames {
  public:
-  static Result<SortedNames> Open(env::FileSystem& files, ObjectFormat format, std::string index) {
+  static Result<SortedNames> Open(env::FileSystem& files, git::ObjectFormat format,
+                                  std::string index) {
     const std::uint64_t count = QUORATE_TRY(CountObjects(files, index));
-    return SortedNames(files, RawSize(format), std::move(index), count);
+    return SortedNames(files, git::RawSize(format), std::move(index), count);
   }
 
   // Nothing at the end. Valid until the next call.
@@ -83,10 +84,10 @@ Result<MultiPackIndex> Parse(env::FileSystem& files, const std::string& path) {
   }
   const std::size_t entries = static_cast<std::uint8_t>(header[kChunkCountAt]) + std::size_t{1};
   const std::string table =
-      QUORATE_TRY(files.ReadRange(path, kHeaderBytes, entries * kChunkRowBytes));
+      QUORATE_TRY(files.ReadRange(path, kHeaderBytes, entries * git::kChunkRowBytes));
 
-  const std::optional<Chunk> names = FindChunk(table, "PNAM");
-  const std::optional<Chunk> fanout = FindChunk(table, "OIDF");
+  const std::optional<git::Chunk> names = git::FindChunk(table, "PNAM");
+  const std::optional<git::Chunk> fanout = git::FindChunk(table, "OIDF");
   if (!names || !fanout) {
     return Unreadable(path);
   }
@@ -130,7 +131,7 @@ Result<std::vector<PackFile>> ListPacks(env::FileSystem& files, const std::strin
 }
 
 // Merges the sorted names of all old packs, and walks along the kept ones.
-Status CheckKeepsAll(env::FileSystem& files, ObjectFormat format, const std::string& kept,
+Status CheckKeepsAll(env::FileSystem& files, git::ObjectFormat format, const std::string& kept,
                      const std::vector<std::string>& old, const std::string& dropped) {
   const NameSet may_go(format, dropped);
   struct Source {
@@ -173,10 +174,10 @@ Status CheckKeepsAll(env::FileSystem& files, ObjectFormat format, const std::str
   return Ok();
 }
 
-Status VerifyChecksum(env::FileSystem& files, ObjectFormat format, const std::string& path,
+Status VerifyChecksum(env::FileSystem& files, git::ObjectFormat format, const std::string& path,
                       const std::function<bool()>& cancelled) {
   constexpr std::size_t kReadBytes = 256 << 10;
-  TrailerCheck check(format);
+  git::TrailerCheck check(format);
   for (std::uint64_t at = 0; !cancelled || !cancelled(); at += kReadBytes) {
     const Result<std::string> piece = files.ReadRange(path, at, kReadBytes);
     if (!piece) {
@@ -206,4 +207,4 @@ MultiPackIndex ReadMultiPackIndex(env::FileSystem& files, const std::string& dir
   return index ? *std::move(index) : MultiPackIndex();
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -11,7 +11,7 @@
 #include "env/file_system.h"
 #include "git/object/object_id.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct PackFile {
   std::string name;  // Without a suffix.
@@ -25,11 +25,11 @@ Result<std::vector<PackFile>> ListPacks(env::FileSystem& files, const std::strin
 
 // Ok if each object of the `old` packs is in the pack `kept`, or among `dropped`; kCorruption otherwise. Paths of
 // indexes. `dropped` are raw names, in order. Reads them in pieces: memory does not grow with the number of objects.
-Status CheckKeepsAll(env::FileSystem& files, ObjectFormat format, const std::string& kept,
+Status CheckKeepsAll(env::FileSystem& files, git::ObjectFormat format, const std::string& kept,
                      const std::vector<std::string>& old, const std::string& dropped = {});
 
 // For a file that ends with the checksum of its other bytes. kCorruption: it is damaged, or cannot be read.
-Status VerifyChecksum(env::FileSystem& files, ObjectFormat format, const std::string& path,
+Status VerifyChecksum(env::FileSystem& files, git::ObjectFormat format, const std::string& path,
                       const std::function<bool()>& cancelled = {});
 
 // Syncs a folder of an object directory. The store may be new, so this includes the folders that lead to it.
@@ -43,4 +43,4 @@ struct MultiPackIndex {
 // Empty if there is none, or if it cannot be read.
 MultiPackIndex ReadMultiPackIndex(env::FileSystem& files, const std::string& directory);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -8,7 +8,7 @@
 #include "git/pack/pack_reader.h"
 #include "git/pack/zlib.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 // Git makes no deltas of larger objects (core.bigFileThreshold).
@@ -29,9 +29,9 @@ Result<T> AsStored(Result<T> result) {
   return result;
 }
 
-std::string_view BodyOf(const PackIndex& index, std::string_view pack) {
+std::string_view BodyOf(const git::PackIndex& index, std::string_view pack) {
   const std::string_view checksum = index.pack_checksum();
-  const Result<PackHeader> header = ParsePackHeader(pack);
+  const Result<git::PackHeader> header = git::ParsePackHeader(pack);
   const bool fits = header && header->objects == index.names().count() && pack.ends_with(checksum);
   return fits ? pack.substr(0, pack.size() - checksum.size()) : "";
 }
@@ -43,7 +43,7 @@ std::uint64_t NextPackSerial() {
 
 }  // namespace
 
-PackView::PackView(ObjectFormat format, const PackIndex& index, std::string_view pack,
+PackView::PackView(git::ObjectFormat format, const git::PackIndex& index, std::string_view pack,
                    ObjectCache& cache)
     : format_(format),
       index_(index),
@@ -56,11 +56,11 @@ Result<PackView::Link> PackView::LinkAt(std::uint64_t offset) const {
   if (body_.empty()) {
     return BadEntry("the pack does not match its index");
   }
-  return Link{offset, QUORATE_TRY(AsStored(ParsePackEntry(format_, body_, offset)))};
+  return Link{offset, QUORATE_TRY(AsStored(git::ParsePackEntry(format_, body_, offset)))};
 }
 
 // `depth` counts the deltas before this one. A stored pack has the bases of all its deltas.
-Result<std::uint64_t> PackView::BaseOffset(const PackEntry& delta, std::size_t depth) const {
+Result<std::uint64_t> PackView::BaseOffset(const git::PackEntry& delta, std::size_t depth) const {
   if (depth >= names().count()) {
     return BadEntry("its deltas form a cycle");
   }
@@ -74,17 +74,17 @@ Result<std::uint64_t> PackView::BaseOffset(const PackEntry& delta, std::size_t d
   return index_.OffsetAt(*position);
 }
 
-Result<std::uint64_t> PackView::ObjectSize(const PackEntry& entry) const {
+Result<std::uint64_t> PackView::ObjectSize(const git::PackEntry& entry) const {
   if (entry.type) {
     return entry.size;
   }
   // libdeflate inflates a short stream in less time than zlib needs to begin.
   constexpr std::uint64_t kShortBytes = 2048;
   const std::string_view stream = body_.substr(entry.stream_at);
-  const std::string head =
-      QUORATE_TRY(AsStored(entry.size <= kShortBytes ? InflateStored(stream, entry.size)
-                                                     : InflateHead(stream, kDeltaHeadBytesMax)));
-  return AsStored(DeltaTargetSize(head));
+  const std::string head = QUORATE_TRY(
+      AsStored(entry.size <= kShortBytes ? git::InflateStored(stream, entry.size)
+                                         : git::InflateHead(stream, git::kDeltaHeadBytesMax)));
+  return AsStored(git::DeltaTargetSize(head));
 }
 
 Result<ObjectHead> PackView::HeadAt(std::uint32_t position) const {
@@ -124,8 +124,8 @@ Result<SharedObject> PackView::Resolve(Link link, std::uint64_t bytes_max) const
   }
   for (; !deltas.empty(); deltas.pop_back()) {
     const std::string delta = QUORATE_TRY(Inflate(deltas.back().entry, bytes_max));
-    object = SharedObject::Of(object->type,
-                              QUORATE_TRY(AsStored(ApplyDelta(object->content, delta, bytes_max))));
+    object = SharedObject::Of(
+        object->type, QUORATE_TRY(AsStored(git::ApplyDelta(object->content, delta, bytes_max))));
     work += delta.size() + kLinkWork + (deltas.size() > 1 ? object->content.size() : 0);
     // Fresh memory costs more than applying a few deltas again, so most links of a long chain are not kept.
     if (deltas.size() <= 2 || deltas.size() % kKeptLinks == 0) {
@@ -136,16 +136,16 @@ Result<SharedObject> PackView::Resolve(Link link, std::uint64_t bytes_max) const
   return *std::move(object);
 }
 
-Result<std::string> PackView::Inflate(const PackEntry& entry, std::uint64_t bytes_max) const {
+Result<std::string> PackView::Inflate(const git::PackEntry& entry, std::uint64_t bytes_max) const {
   if (entry.size > bytes_max) {
     return Error(Code::kResourceExhausted, "a delta or its base is too large");
   }
-  return AsStored(InflateStored(body_.substr(entry.stream_at), entry.size));
+  return AsStored(git::InflateStored(body_.substr(entry.stream_at), entry.size));
 }
 
 // A file is seldom read twice, unless others build on it.
 void PackView::Remember(std::uint64_t offset, const SharedObject& object, bool is_base) const {
-  if (is_base || object.type != ObjectType::kBlob) {
+  if (is_base || object.type != git::ObjectType::kBlob) {
     cache_.contents.Insert({serial_, offset}, object, object.content.size());
   }
 }
@@ -191,4 +191,4 @@ Result<std::size_t> PackView::RankOf(std::uint64_t offset) const {
   return static_cast<std::size_t>(found - by_offset_.begin());
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -20,13 +20,14 @@
 #include "objects/object_cache.h"
 #include "objects/stored_object.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class PackView {
  public:
-  PackView(ObjectFormat format, const PackIndex& index, std::string_view pack, ObjectCache& cache);
+  PackView(git::ObjectFormat format, const git::PackIndex& index, std::string_view pack,
+           ObjectCache& cache);
 
-  const NameTable& names() const { return index_.names(); }
+  const git::NameTable& names() const { return index_.names(); }
 
   // `position` is one of names().
   Result<ObjectHead> HeadAt(std::uint32_t position) const;
@@ -38,19 +39,19 @@ class PackView {
  private:
   struct Link {
     std::uint64_t offset;
-    PackEntry entry;
+    git::PackEntry entry;
   };
 
   Result<Link> LinkAt(std::uint64_t offset) const;
-  Result<std::uint64_t> BaseOffset(const PackEntry& delta, std::size_t depth) const;
-  Result<std::uint64_t> ObjectSize(const PackEntry& entry) const;
+  Result<std::uint64_t> BaseOffset(const git::PackEntry& delta, std::size_t depth) const;
+  Result<std::uint64_t> ObjectSize(const git::PackEntry& entry) const;
   Result<SharedObject> Resolve(Link link, std::uint64_t bytes_max) const;
-  Result<std::string> Inflate(const PackEntry& entry, std::uint64_t bytes_max) const;
+  Result<std::string> Inflate(const git::PackEntry& entry, std::uint64_t bytes_max) const;
   void Remember(std::uint64_t offset, const SharedObject& object, bool is_base) const;
   Result<std::size_t> RankOf(std::uint64_t offset) const;
 
-  const ObjectFormat format_;
-  const PackIndex index_;
+  const git::ObjectFormat format_;
+  const git::PackIndex index_;
   const std::string_view
       body_;  // Without the checksum. Empty if the pack is not that of the index.
   ObjectCache& cache_;
@@ -59,4 +60,4 @@ class PackView {
   mutable std::vector<std::uint32_t> by_offset_;  // Positions.
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

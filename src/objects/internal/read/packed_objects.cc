@@ -9,7 +9,7 @@
 #include "env/posix/mapped_file.h"
 #include "objects/internal/read/pack_view.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct PackedObjects::Pack {
   Pack(std::string its_name, std::unique_ptr<env::MappedFile> its_index,
@@ -34,7 +34,7 @@ class PackedObjects::PackList {
                              [](const Shared& pack) { return pack->view->names().count(); });
     for (; small_ < packs_.size() && packs_[small_]->view->names().count() <= kSmallObjectsMax;
          ++small_) {
-      const NameTable& names = packs_[small_]->view->names();
+      const git::NameTable& names = packs_[small_]->view->names();
       for (std::uint32_t position = 0; position < names.count(); ++position) {
         first_pack_.try_emplace(ReadBigEndian64(names.At(position).raw()), small_);
       }
@@ -42,7 +42,7 @@ class PackedObjects::PackList {
   }
 
   // The packs from this one on may have the object.
-  auto begin(const ObjectId& id) const {
+  auto begin(const git::ObjectId& id) const {
     const auto found = first_pack_.find(ReadBigEndian64(id.raw()));
     return packs_.begin() +
            static_cast<std::ptrdiff_t>(found == first_pack_.end() ? small_ : found->second);
@@ -58,7 +58,7 @@ class PackedObjects::PackList {
 
 // After damage it tries the other packs, and then the same pack again if its files have been replaced.
 template <class Found, class Read>
-Result<std::optional<Found>> PackedObjects::Search(const ObjectId& id, const Read& read) {
+Result<std::optional<Found>> PackedObjects::Search(const git::ObjectId& id, const Read& read) {
   std::optional<Error> damage;
   bool reopens = true;
   for (int attempt = 0; attempt < 2 && std::exchange(reopens, false); ++attempt) {
@@ -85,17 +85,17 @@ Result<std::optional<Found>> PackedObjects::Search(const ObjectId& id, const Rea
   return damage ? Result<std::optional<Found>>(*std::move(damage)) : std::optional<Found>();
 }
 
-Status PackedObjects::ForEachId(const ObjectId& first, std::size_t bytes,
-                                const std::set<ObjectId>& others,
-                                const std::function<Status(const ObjectId&)>& visit) {
+Status PackedObjects::ForEachId(const git::ObjectId& first, std::size_t bytes,
+                                const std::set<git::ObjectId>& others,
+                                const std::function<Status(const git::ObjectId&)>& visit) {
   const std::shared_ptr<const PackList> list = QUORATE_TRY(CurrentList());
-  for (const ObjectId& id : others) {
+  for (const git::ObjectId& id : others) {
     QUORATE_TRY(visit(id));
   }
   for (auto pack = list->all().begin(); pack != list->end(); ++pack) {
-    const NameTable& names = (*pack)->view->names();
+    const git::NameTable& names = (*pack)->view->names();
     for (std::uint32_t at = names.LowerBound(first); at < names.count(); ++at) {
-      const ObjectId id = names.At(at);
+      const git::ObjectId id = names.At(at);
       if (!id.raw().starts_with(first.raw().substr(0, bytes))) {
         break;
       }
@@ -112,25 +112,25 @@ Status PackedObjects::ForEachId(const ObjectId& first, std::size_t bytes,
   return Ok();
 }
 
-Result<bool> PackedObjects::Contains(const ObjectId& id) {
+Result<bool> PackedObjects::Contains(const git::ObjectId& id) {
   const auto read = [](const PackList::Shared&, std::uint32_t) { return Result<bool>(true); };
   return QUORATE_TRY(Search<bool>(id, read)).has_value();
 }
 
-Result<std::optional<ObjectHead>> PackedObjects::FindHead(const ObjectId& id) {
+Result<std::optional<ObjectHead>> PackedObjects::FindHead(const git::ObjectId& id) {
   return Search<ObjectHead>(id, [](const PackList::Shared& pack, std::uint32_t position) {
     return pack->view->HeadAt(position);
   });
 }
 
-Result<std::optional<SharedObject>> PackedObjects::Find(const ObjectId& id,
+Result<std::optional<SharedObject>> PackedObjects::Find(const git::ObjectId& id,
                                                         std::uint64_t size_max) {
   return Search<SharedObject>(id, [size_max](const PackList::Shared& pack, std::uint32_t position) {
     return pack->view->ObjectAt(position, size_max);
   });
 }
 
-Result<std::optional<PackedForm>> PackedObjects::FindForm(const ObjectId& id) {
+Result<std::optional<PackedForm>> PackedObjects::FindForm(const git::ObjectId& id) {
   return Search<PackedForm>(id, [](const PackList::Shared& pack, std::uint32_t position) {
     Result<PackedForm> form = pack->view->FormAt(position);
     if (form) {
@@ -198,7 +198,7 @@ Result<std::shared_ptr<const PackedObjects::Pack>> PackedObjects::OpenPack(
     return error.code() == Code::kNotFound ? Result<PackList::Shared>(PackList::Shared()) : error;
   }
   const auto pack = std::make_shared<Pack>(name, *std::move(index), *std::move(data));
-  const std::optional<PackIndex> parsed = PackIndex::Parse(format_, pack->index->bytes());
+  const std::optional<git::PackIndex> parsed = git::PackIndex::Parse(format_, pack->index->bytes());
   if (!parsed) {
     // The disk may deliver it next time, so a list without this pack must not be kept.
     return pack->index->failed() ? Error(Code::kCorruption, name + ".idx cannot be read")
@@ -208,4 +208,4 @@ Result<std::shared_ptr<const PackedObjects::Pack>> PackedObjects::OpenPack(
   return PackList::Shared(pack);
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -25,28 +25,29 @@
 #include "objects/internal/read/object_head.h"
 #include "objects/stored_object.h"
 
-namespace quorate::git {
+namespace quorate::objects {
 struct ObjectCache;
 }
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class PackedObjects {
  public:
   // `files` and `cache` outlive it.
-  PackedObjects(std::string directory, ObjectFormat format, env::FileSystem& files,
+  PackedObjects(std::string directory, git::ObjectFormat format, env::FileSystem& files,
                 ObjectCache& cache)
       : directory_(std::move(directory)), format_(format), files_(files), cache_(cache) {}
 
   // Reads only indexes.
-  Result<bool> Contains(const ObjectId& id);
-  Result<std::optional<ObjectHead>> FindHead(const ObjectId& id);
+  Result<bool> Contains(const git::ObjectId& id);
+  Result<std::optional<ObjectHead>> FindHead(const git::ObjectId& id);
   // Also kResourceExhausted: the content is larger than `size_max`. Does not check the hash.
-  Result<std::optional<SharedObject>> Find(const ObjectId& id, std::uint64_t size_max);
-  Result<std::optional<PackedForm>> FindForm(const ObjectId& id);
+  Result<std::optional<SharedObject>> Find(const git::ObjectId& id, std::uint64_t size_max);
+  Result<std::optional<PackedForm>> FindForm(const git::ObjectId& id);
   // As QuerySource::ForEachId(), for the objects of the packs and `others` together.
-  Status ForEachId(const ObjectId& first, std::size_t bytes, const std::set<ObjectId>& others,
-                   const std::function<Status(const ObjectId&)>& visit);
+  Status ForEachId(const git::ObjectId& first, std::size_t bytes,
+                   const std::set<git::ObjectId>& others,
+                   const std::function<Status(const git::ObjectId&)>& visit);
 
   // The pack with this name (without a suffix) was added, replaced or removed.
   void OnChanged(const std::string& name);
@@ -58,13 +59,13 @@ class PackedObjects {
   class PackList;
 
   template <class Found, class Read>
-  Result<std::optional<Found>> Search(const ObjectId& id, const Read& read);
+  Result<std::optional<Found>> Search(const git::ObjectId& id, const Read& read);
   Result<std::shared_ptr<const PackList>> CurrentList();
   Result<std::shared_ptr<const Pack>> OpenPack(const std::string& name) const;
   bool CloseIfOutdated(const Pack& pack);
 
   const std::string directory_;
-  const ObjectFormat format_;
+  const git::ObjectFormat format_;
   env::FileSystem& files_;
   ObjectCache& cache_;
 
@@ -74,4 +75,4 @@ class PackedObjects {
   std::shared_ptr<const PackList> list_ QUORATE_GUARDED_BY(mutex_);  // Null after a change.
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

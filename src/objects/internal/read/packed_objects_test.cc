@@ -15,13 +15,13 @@
 #include "objects/object_cache.h"
 #include "objects/testing/object_store_fixture.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
-class PackedObjectsTest : public testing::TestWithParam<ObjectFormat> {
+class PackedObjectsTest : public testing::TestWithParam<git::ObjectFormat> {
  protected:
   // Returns the name of the pack. `index_options` are those of `git index-pack`.
-  std::string Store(const PackBuilder& pack,
+  std::string Store(const git::PackBuilder& pack,
                     const std::string& index_options = "--index-version=2") {
     const std::string said = repo_.Output({"index-pack", "--stdin", index_options}, pack.Finish());
     std::string name = "pack-" + said.substr(said.find('\t') + 1);
@@ -34,7 +34,7 @@ class PackedObjectsTest : public testing::TestWithParam<ObjectFormat> {
     return noise;
   }
   // The content, "none", or the code of the error.
-  std::string Read(const ObjectId& id, std::uint64_t size_max = 1 << 20) {
+  std::string Read(const git::ObjectId& id, std::uint64_t size_max = 1 << 20) {
     const Result<std::optional<SharedObject>> found = packed_.Find(id, size_max);
     return std::string(!found   ? CodeName(found.error().code())
                        : *found ? (*found)->content
@@ -46,7 +46,7 @@ class PackedObjectsTest : public testing::TestWithParam<ObjectFormat> {
   }
 
   Prng prng_{1};
-  GitRepo repo_{GetParam()};
+  git::GitRepo repo_{GetParam()};
   const std::string folder_ = repo_.objects() + "/pack/";
   env::PosixFileSystem files_;
   ObjectCache cache_{1 << 20};
@@ -54,13 +54,13 @@ class PackedObjectsTest : public testing::TestWithParam<ObjectFormat> {
 };
 
 TEST_P(PackedObjectsTest, ReadsChainsOfBothKindsOfDeltasAtLargeOffsets) {
-  PackBuilder pack(GetParam());
+  git::PackBuilder pack(GetParam());
   std::string text = Noise(3000);
-  ObjectId id = pack.Blob(text);
-  std::map<ObjectId, std::string> contents = {{id, text}};
+  git::ObjectId id = pack.Blob(text);
+  std::map<git::ObjectId, std::string> contents = {{id, text}};
   for (int i = 0; i < 300; ++i) {
     const std::string next = Noise(i % 50 == 0 ? 3000 : 10) + text;
-    id = i % 3 == 0 ? pack.ReferenceDelta(ObjectType::kBlob, text, next)
+    id = i % 3 == 0 ? pack.ReferenceDelta(git::ObjectType::kBlob, text, next)
                     : pack.OffsetDelta(id, next);
     contents[id] = text = next;
   }
@@ -70,21 +70,21 @@ TEST_P(PackedObjectsTest, ReadsChainsOfBothKindsOfDeltasAtLargeOffsets) {
     EXPECT_EQ(Read(object.first, object.second.size() - 1), "resource_exhausted");
     EXPECT_EQ(Read(object.first), object.second);
     const ObjectHead head = packed_.FindHead(object.first).value().value();
-    EXPECT_TRUE(head.type == ObjectType::kBlob && head.size == object.second.size());
+    EXPECT_TRUE(head.type == git::ObjectType::kBlob && head.size == object.second.size());
     const PackedForm form = packed_.FindForm(object.first).value().value();
-    const Inflated inflated = InflateExactly(form.stream, form.size).value();
-    EXPECT_TRUE(inflated.consumed == form.stream.size() && Crc32(form.entry) == form.crc);
-    EXPECT_EQ(form.base ? ApplyDelta(contents.at(*form.base), inflated.bytes, 1 << 20).value()
+    const git::Inflated inflated = git::InflateExactly(form.stream, form.size).value();
+    EXPECT_TRUE(inflated.consumed == form.stream.size() && git::Crc32(form.entry) == form.crc);
+    EXPECT_EQ(form.base ? git::ApplyDelta(contents.at(*form.base), inflated.bytes, 1 << 20).value()
                         : inflated.bytes,
               object.second);
   }
-  EXPECT_EQ(Read(ObjectId::Zero(GetParam())), "none");
+  EXPECT_EQ(Read(git::ObjectId::Zero(GetParam())), "none");
 }
 
 TEST_P(PackedObjectsTest, ASoundCopyCountsBeforeADamagedOne) {
   const std::string text = Noise(50'000);
-  PackBuilder pack(GetParam());
-  const ObjectId id = pack.Blob(text);
+  git::PackBuilder pack(GetParam());
+  const git::ObjectId id = pack.Blob(text);
   const std::string first = Store(pack);
   pack.Blob("other");
   const std::string second = Store(pack);
@@ -97,8 +97,8 @@ TEST_P(PackedObjectsTest, ASoundCopyCountsBeforeADamagedOne) {
 
 TEST_P(PackedObjectsTest, APackThatIsCutOffWhileOpenIsDamagedUntilItIsReplaced) {
   const std::string text = Noise(200'000);
-  PackBuilder pack(GetParam());
-  const ObjectId id = pack.Blob(text);
+  git::PackBuilder pack(GetParam());
+  const git::ObjectId id = pack.Blob(text);
   const std::string path = Writable(Store(pack) + ".pack");
   ASSERT_EQ(Read(id), text);
 
@@ -111,8 +111,8 @@ TEST_P(PackedObjectsTest, APackThatIsCutOffWhileOpenIsDamagedUntilItIsReplaced) 
 
 TEST_P(PackedObjectsTest, AFormOutlivesItsPack) {
   const std::string text = Noise(50'000);
-  PackBuilder pack(GetParam());
-  const ObjectId id = pack.Blob(text);
+  git::PackBuilder pack(GetParam());
+  const git::ObjectId id = pack.Blob(text);
   const std::string name = Store(pack);
   const PackedForm form = packed_.FindForm(id).value().value();
 
@@ -120,10 +120,10 @@ TEST_P(PackedObjectsTest, AFormOutlivesItsPack) {
   packed_.OnChanged(name);
 
   EXPECT_EQ(Read(id), "none");
-  EXPECT_EQ(InflateStored(form.stream, form.size).value(), text);
+  EXPECT_EQ(git::InflateStored(form.stream, form.size).value(), text);
 }
 
 INSTANTIATE_TEST_SUITE_P(Formats, PackedObjectsTest, kBothFormats, NameOfFormat);
 
 }  // namespace
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

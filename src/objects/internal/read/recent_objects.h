@@ -24,7 +24,7 @@
 #include "objects/internal/read/object_head.h"
 #include "objects/stored_object.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class RecentObjects {
  public:
@@ -33,17 +33,17 @@ class RecentObjects {
   struct Pack {
     Lsn lsn;            // The entry that brought it.
     std::string bytes;  // As the log has it.
-    std::shared_ptr<const std::vector<UnpackedObject>> objects;
+    std::shared_ptr<const std::vector<git::UnpackedObject>> objects;
   };
   using Packs = std::vector<std::shared_ptr<const Pack>>;
 
   void Add(std::shared_ptr<const Pack> pack);
 
-  std::optional<ObjectHead> FindHead(const ObjectId& id) const;
+  std::optional<ObjectHead> FindHead(const git::ObjectId& id) const;
   // kResourceExhausted: its content is larger than `size_max`.
-  Result<std::optional<SharedObject>> Find(const ObjectId& id, std::uint64_t size_max) const;
+  Result<std::optional<SharedObject>> Find(const git::ObjectId& id, std::uint64_t size_max) const;
   // As it was pushed. The base of a delta may be any object of the store.
-  std::optional<PackedForm> FindForm(const ObjectId& id) const;
+  std::optional<PackedForm> FindForm(const git::ObjectId& id) const;
 
   // In the order in which they were added.
   Packs List() const;
@@ -55,17 +55,17 @@ class RecentObjects {
  private:
   struct Place {
     std::shared_ptr<const Pack> pack;
-    const UnpackedObject* object = nullptr;
+    const git::UnpackedObject* object = nullptr;
   };
   struct Hash {
-    std::size_t operator()(const ObjectId& id) const;
+    std::size_t operator()(const git::ObjectId& id) const;
   };
 
   const std::size_t packs_max_;
   mutable Mutex mutex_;  // Guards what follows.
   Packs packs_ QUORATE_GUARDED_BY(mutex_);
   std::size_t bytes_ QUORATE_GUARDED_BY(mutex_) = 0;  // Of all contents and packs.
-  std::unordered_map<ObjectId, Place, Hash> places_ QUORATE_GUARDED_BY(mutex_);
+  std::unordered_map<git::ObjectId, Place, Hash> places_ QUORATE_GUARDED_BY(mutex_);
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -13,7 +13,7 @@
 #include "objects/internal/read/recent_objects.h"
 #include "objects/internal/store_context.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 // Git's own limit. Longer chains make an object slow to read.
@@ -24,10 +24,10 @@ constexpr int kDeltaDepthMax = 50;
 // each other.
 class Join {
  public:
-  explicit Join(ObjectFormat format) : assembler_(format) {}
+  explicit Join(git::ObjectFormat format) : assembler_(format) {}
 
   void Add(const RecentObjects::Pack& pack) {
-    for (const UnpackedObject& object : *pack.objects) {
+    for (const git::UnpackedObject& object : *pack.objects) {
       if (!assembler_.Contains(object.id)) {
         Add(object,
             std::string_view(pack.bytes).substr(object.stored.offset, object.stored.length));
@@ -37,8 +37,8 @@ class Join {
   PackAssembler::Files Finish() { return assembler_.Finish(); }
 
  private:
-  void Add(const UnpackedObject& object, std::string_view stream) {
-    const StoredEntry& stored = object.stored;
+  void Add(const git::UnpackedObject& object, std::string_view stream) {
+    const git::StoredEntry& stored = object.stored;
     if (!stored.base) {
       assembler_.AddWhole(object.id, object.type, stored.size, stream);
       return;
@@ -50,10 +50,10 @@ class Join {
       return;
     }
     assembler_.AddWhole(object.id, object.type, object.content.size(),
-                        DeflateQuickly(object.content));
+                        git::DeflateQuickly(object.content));
   }
 
-  int DepthOf(const ObjectId& id) const {
+  int DepthOf(const git::ObjectId& id) const {
     const auto found = depths_.find(id.raw());
     return found == depths_.end() ? 0 : found->second;
   }
@@ -91,4 +91,4 @@ Result<Lsn> Flush::Run() {
   return newest_;
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -8,7 +8,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct StoreContext;
 
@@ -26,4 +26,4 @@ class Flush {
   Lsn newest_;
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -10,7 +10,7 @@
 #include "git/pack/pack_index.h"
 #include "objects/internal/read/object_sizes.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::size_t kErrorBytesMax = 4096;
@@ -97,7 +97,7 @@ IndexPack::~IndexPack() {
 Result<std::unique_ptr<IndexPack>> IndexPack::Start(StoreContext& context, Checks checks,
                                                     std::uint32_t objects, OnProgress on_progress,
                                                     std::stop_token cancelled,
-                                                    const FsckLevels& levels) {
+                                                    const git::FsckLevels& levels) {
   std::unique_ptr<IndexPack> self(new IndexPack(
       context, context.incoming() + "/" + RandomName(context.random), std::move(on_progress)));
   QUORATE_TRY(context.Prepare());
@@ -140,8 +140,8 @@ Status IndexPack::Write(std::string_view bytes) {
     QUORATE_TRY(Finish());
     return TrailingBytes();
   }
-  if (head_.size() < kPackHeaderSize) {
-    head_ += bytes.substr(0, kPackHeaderSize - head_.size());
+  if (head_.size() < git::kPackHeaderSize) {
+    head_ += bytes.substr(0, git::kPackHeaderSize - head_.size());
   }
   written_ += bytes.size();
   return written;
@@ -170,11 +170,11 @@ Status IndexPack::Finish() {
   // The output is "pack\t<hex>\n", followed by input that the process read beyond the end of the
   // pack.
   const std::size_t tab = answer.find('\t');
-  const std::size_t end = tab + 1 + HexSize(context_.format);
+  const std::size_t end = tab + 1 + git::HexSize(context_.format);
   if (tab == std::string::npos || answer.size() <= end) {
     return Error(Code::kInternal, "git index-pack said: " + Printable(answer));
   }
-  base_ = objects() + "/pack/pack-" + answer.substr(tab + 1, HexSize(context_.format));
+  base_ = objects() + "/pack/pack-" + answer.substr(tab + 1, git::HexSize(context_.format));
   QUORATE_TRY(CheckEnd(std::string_view(answer).substr(end + 1)));
   QUORATE_TRY(CheckSizes());
   QUORATE_TRY(CheckAddedBases());
@@ -201,7 +201,8 @@ Status IndexPack::KeepRepeats() {
 // Refuses bytes after the pack, which git accepts. Some of them may have stayed in the pipe. Then
 // the pack is smaller than what was written, unless git added bases to it.
 Status IndexPack::CheckEnd(std::string_view beyond) const {
-  const std::string head = QUORATE_TRY(context_.files.ReadRange(pack_path(), 0, kPackHeaderSize));
+  const std::string head =
+      QUORATE_TRY(context_.files.ReadRange(pack_path(), 0, git::kPackHeaderSize));
   const std::uint64_t size = QUORATE_TRY(context_.files.FileSize(pack_path()));
   if (!beyond.empty() || (head == head_ && size != written_)) {
     return TrailingBytes();
@@ -220,7 +221,7 @@ Status IndexPack::CheckSizes() const {
   }
   // After this position come the bases that git added from the store.
   const IndexedPackFiles files{
-      .pack = pack_path(), .index = index_path(), .end = written_ - RawSize(context_.format)};
+      .pack = pack_path(), .index = index_path(), .end = written_ - git::RawSize(context_.format)};
   const std::uint64_t largest = QUORATE_TRY(LargestObject(
       context_.files, context_.format, files, deltas ? Entries::kWholeAndDeltas : Entries::kWhole));
   return largest <= object_max ? Ok() : Status(TooLarge(object_max));
@@ -231,10 +232,10 @@ Status IndexPack::CheckAddedBases() const {
     return Ok();
   }
   const auto file = QUORATE_TRY(env::MappedFile::Open(index_path()));
-  const std::optional<PackIndex> index = PackIndex::Parse(context_.format, file->bytes());
-  const std::uint64_t added_from = written_ - RawSize(context_.format);
+  const std::optional<git::PackIndex> index = git::PackIndex::Parse(context_.format, file->bytes());
+  const std::uint64_t added_from = written_ - git::RawSize(context_.format);
   for (std::uint32_t position = 0; index && position < index->names().count(); ++position) {
-    const ObjectId id = index->names().At(position);
+    const git::ObjectId id = index->names().At(position);
     if (index->OffsetAt(position) >= added_from && context_.dropped.Contains(id)) {
       return Error(Code::kInvalidArgument, "did not receive expected object " + id.ToHex());
     }
@@ -293,4 +294,4 @@ Error IndexPack::Failure(int status) const {
       message.empty() ? "git index-pack failed with status " + std::to_string(status) : message};
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

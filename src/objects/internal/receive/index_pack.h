@@ -18,7 +18,7 @@
 #include "objects/internal/receive/warning_lines.h"
 #include "objects/internal/store_context.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class IndexPack {
  public:
@@ -37,10 +37,9 @@ class IndexPack {
   // during Write() and Finish(); it may be null. A request on `cancelled` kills the process.
   // `levels` are the fsck levels of kStrict.
   using OnProgress = std::function<void(std::string_view line)>;
-  static Result<std::unique_ptr<IndexPack>> Start(StoreContext& context, Checks checks,
-                                                  std::uint32_t objects, OnProgress on_progress,
-                                                  std::stop_token cancelled,
-                                                  const FsckLevels& levels = FsckLevels());
+  static Result<std::unique_ptr<IndexPack>> Start(
+      StoreContext& context, Checks checks, std::uint32_t objects, OnProgress on_progress,
+      std::stop_token cancelled, const git::FsckLevels& levels = git::FsckLevels());
   ~IndexPack();
   IndexPack(const IndexPack&) = delete;
   IndexPack& operator=(const IndexPack&) = delete;
@@ -94,4 +93,4 @@ class IndexPack {
   bool holds_repeats_ = false;
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

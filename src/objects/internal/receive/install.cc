@@ -12,7 +12,7 @@
 #include "objects/internal/receive/small_check.h"
 #include "objects/object_names.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 Error Wrapped(const Error& error, const PackRecord& record) {
@@ -23,14 +23,14 @@ Error Wrapped(const Error& error, const PackRecord& record) {
 
 // The objects stay in memory until enough have gathered for a pack.
 Status AddRecent(StoreContext& context, Lsn lsn, const PackRecord& record,
-                 const std::shared_ptr<const std::vector<UnpackedObject>>& objects) {
+                 const std::shared_ptr<const std::vector<git::UnpackedObject>>& objects) {
   if (objects->empty()) {
     return Ok();
   }
   if (context.recent.IsFull()) {
     QUORATE_TRY(context.flush.Run());
   }
-  for (const UnpackedObject& object : *objects) {
+  for (const git::UnpackedObject& object : *objects) {
     context.dropped.Return(object.id);
   }
   context.recent.Add(std::make_shared<const RecentObjects::Pack>(
@@ -53,7 +53,7 @@ Status NotePack(StoreContext& context, Lsn lsn, const PackRecord& record) {
           .ReadAll());
   const NameSet brought(context.format, names);
   for (std::size_t i = 0; i < brought.count(); ++i) {
-    context.dropped.Return(*ObjectId::FromRaw(context.format, brought.At(i)));
+    context.dropped.Return(*git::ObjectId::FromRaw(context.format, brought.At(i)));
   }
   return Ok();
 }
@@ -95,15 +95,15 @@ Status InstallAsPack(StoreContext& context, Lsn lsn, const PackRecord& record,
 // kInvalidArgument: the pack does not unpack in memory.
 Status InstallInMemory(StoreContext& context, Lsn lsn, const PackRecord& record) {
   // Not the limits of this node's options: the node that received the pack may have had others.
-  const PackReadLimits limits{.objects_max = record.objects};
-  Result<std::vector<UnpackedObject>> objects =
-      ReadPack(context.format, record.inline_bytes, limits, BasesForRedo(context.reader));
+  const git::PackReadLimits limits{.objects_max = record.objects};
+  Result<std::vector<git::UnpackedObject>> objects =
+      git::ReadPack(context.format, record.inline_bytes, limits, BasesForRedo(context.reader));
   if (!objects && objects.error().code() == Code::kResourceExhausted) {
     return Error(Code::kInvalidArgument, objects.error().message());
   }
   QUORATE_TRY(objects);
   return AddRecent(context, lsn, record,
-                   std::make_shared<const std::vector<UnpackedObject>>(*std::move(objects)));
+                   std::make_shared<const std::vector<git::UnpackedObject>>(*std::move(objects)));
 }
 
 // A small pack is joined with others, a larger one stays as it is. What this node calls small may
@@ -177,4 +177,4 @@ Status InstallPack(StoreContext& context, Lsn lsn, const PackRecord& record,
   return Ok();
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

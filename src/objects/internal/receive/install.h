@@ -6,10 +6,10 @@
 #include "objects/internal/store_context.h"
 #include "objects/pack_installer.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 // As PackInstaller::Install().
 Status InstallPack(StoreContext& context, Lsn lsn, const PackRecord& record,
                    const QuarantinedPack* local);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -5,7 +5,7 @@
 
 #include "base/fault_point.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 IndexedPack::~IndexedPack() {
   if (persisted_) {
@@ -85,7 +85,7 @@ Result<PackRecord> RecordOf(StoreContext& context, const std::string& pack_path)
       return Error(Code::kInternal, pack_path + " became shorter");
     }
     if (at == 0) {
-      record.objects = QUORATE_TRY(ParsePackHeader(piece)).objects;
+      record.objects = QUORATE_TRY(git::ParsePackHeader(piece)).objects;
     }
     hasher.Update(piece);
     at += piece.size();
@@ -97,4 +97,4 @@ Result<PackRecord> RecordOf(StoreContext& context, const std::string& pack_path)
   return record;
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -10,7 +10,7 @@
 #include "objects/internal/store_context.h"
 #include "objects/pack_installer.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 // A small pack. Nothing of it is on disk before it is installed.
 class SmallPack final : public QuarantinedPack {
@@ -22,7 +22,7 @@ class SmallPack final : public QuarantinedPack {
   Status Persist() override { return Ok(); }
   Status Discard() override { return Ok(); }
 
-  std::shared_ptr<const std::vector<UnpackedObject>> objects() const {
+  std::shared_ptr<const std::vector<git::UnpackedObject>> objects() const {
     return {small_, &small_->objects};
   }
 
@@ -63,4 +63,4 @@ class IndexedPack final : public QuarantinedPack {
 // enough for a log entry.
 Result<PackRecord> RecordOf(StoreContext& context, const std::string& pack_path);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -12,7 +12,7 @@
 #include "objects/internal/receive/quarantined.h"
 #include "objects/internal/receive/repeated_objects.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 // The smallest entry of a pack: its head and an empty zlib stream.
@@ -47,10 +47,10 @@ Status Receiver::TakeIn(std::string_view bytes) {
   }
   // The header decides whether the pack may stay in memory. It may arrive in several pieces.
   if (!header_checked_) {
-    const std::size_t missing = kPackHeaderSize - buffer_.size();
+    const std::size_t missing = git::kPackHeaderSize - buffer_.size();
     buffer_ += bytes.substr(0, missing);
     bytes.remove_prefix(std::min(missing, bytes.size()));
-    if (buffer_.size() < kPackHeaderSize) {
+    if (buffer_.size() < git::kPackHeaderSize) {
       return Ok();
     }
     QUORATE_TRY(CheckHeader());
@@ -67,7 +67,7 @@ Status Receiver::TakeIn(std::string_view bytes) {
 
 Status Receiver::CheckHeader() {
   header_checked_ = true;
-  const PackHeader header = QUORATE_TRY(ParsePackHeader(buffer_));
+  const git::PackHeader header = QUORATE_TRY(git::ParsePackHeader(buffer_));
   if (has_limits() && header.objects > context_.options.pack_bytes_max / kEntryBytesMin) {
     return Error(Code::kInvalidArgument, "pack declares " + std::to_string(header.objects) +
                                              " objects, which do not fit into the largest pack");
@@ -116,7 +116,7 @@ Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishInMemory() {
   if (!context_.approved.Contains(checked->special_files, levels_)) {
     // The pack has files that Git clients interpret, such as .gitmodules. Only `git index-pack`
     // checks their content.
-    const std::vector<SpecialFile> special = std::move(checked->special_files);
+    const std::vector<git::SpecialFile> special = std::move(checked->special_files);
     QUORATE_TRY(Spill());
     Result<std::unique_ptr<QuarantinedPack>> pack = FinishIndexed();
     if (pack && warnings_.empty()) {
@@ -130,7 +130,7 @@ Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishInMemory() {
   PackRecord record;
   record.digest = Sha256(buffer_);
   record.size = buffer_.size();
-  record.objects = QUORATE_TRY(ParsePackHeader(buffer_)).objects;
+  record.objects = QUORATE_TRY(git::ParsePackHeader(buffer_)).objects;
   record.inline_bytes = std::exchange(buffer_, {});
   small_ = std::make_shared<const SmallPackObjects>(*std::move(checked));
   const std::string count = std::to_string(record.objects);
@@ -157,29 +157,29 @@ Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishIndexed() {
       std::make_unique<IndexedPack>(context_, std::move(record), indexing_));
 }
 
-Result<PackReceiver::Target> Receiver::Resolve(const ObjectId& id) {
+Result<PackReceiver::Target> Receiver::Resolve(const git::ObjectId& id) {
   const ResolvedTarget target = QUORATE_TRY(ResolveTarget(id, Source(), peeled_));
   return Target{target.type, target.peeled};
 }
 
-Result<bool> Receiver::IsAncestor(const ObjectId& ancestor, const ObjectId& descendant) {
+Result<bool> Receiver::IsAncestor(const git::ObjectId& ancestor, const git::ObjectId& descendant) {
   const ObjectSource source = Source();
   Result<bool> nearby = IsAncestorNearby(ancestor, descendant, source.find, kShortWalkCommits);
   if (nearby || nearby.error().code() != Code::kResourceExhausted) {
     return nearby;
   }
-  for (const ObjectId& id : {ancestor, descendant}) {
+  for (const git::ObjectId& id : {ancestor, descendant}) {
     const std::optional<ObjectHead> head = QUORATE_TRY(source.find_head(id));
-    if (!head || head->type != ObjectType::kCommit) {
+    if (!head || head->type != git::ObjectType::kCommit) {
       return Error(Code::kNotFound, "commit " + id.ToHex() + " does not exist");
     }
   }
-  const auto find_new = [this](const ObjectId& id) {
-    const UnpackedObject* const object = FindSmall(id);
+  const auto find_new = [this](const git::ObjectId& id) {
+    const git::UnpackedObject* const object = FindSmall(id);
     return object == nullptr ? nullptr : &object->content;
   };
   const GitPlace place = QUORATE_TRY(Place());
-  const std::vector<ObjectId> stored = QUORATE_TRY(LeaveNewCommits(descendant, find_new));
+  const std::vector<git::ObjectId> stored = QUORATE_TRY(LeaveNewCommits(descendant, find_new));
   return AskGitIsAncestor(ancestor, stored, place, context_.children);
 }
 
@@ -196,7 +196,7 @@ Result<GitPlace> Receiver::Place() {
   return place;
 }
 
-Result<std::optional<std::uint64_t>> Receiver::SizeIfNew(const ObjectId& id) {
+Result<std::optional<std::uint64_t>> Receiver::SizeIfNew(const git::ObjectId& id) {
   if (cancelled_.stop_requested()) {
     return Error(Code::kCancelled, "the client went away");
   }
@@ -212,7 +212,7 @@ Status Receiver::ForEachObject(const OnObject& visit) {
     return ForEachObjectIn(indexing_->Place(), context_.format, context_.children, cancelled_,
                            visit);
   }
-  for (const UnpackedObject& object : small_->objects) {
+  for (const git::UnpackedObject& object : small_->objects) {
     QUORATE_TRY(visit(object.id, object.type, object.content.size()));
   }
   return Ok();
@@ -223,16 +223,16 @@ Status Receiver::CheckAgain() {
   if (indexing_ != nullptr && !context_.files.Exists(indexing_->pack_path())) {
     return Error(Code::kInternal, "the pack that is checked again is not there any more");
   }
-  std::optional<ObjectId> missing;
+  std::optional<git::ObjectId> missing;
   Status read = Ok();
-  const auto has = [this](const ObjectId& id) {
+  const auto has = [this](const git::ObjectId& id) {
     if (indexing_ == nullptr) {
       return FindSmall(id) != nullptr || Pending(id) != nullptr;
     }
     const Result<std::optional<ObjectHead>> head = indexing_->reader().FindHead(id);
     return head && head->has_value();
   };
-  const auto look = [&](const ObjectId& to) {
+  const auto look = [&](const git::ObjectId& to) {
     if (missing || !read || has(to)) {
       return;
     }
@@ -245,10 +245,11 @@ Status Receiver::CheckAgain() {
     }
   };
   if (indexing_ != nullptr) {
-    QUORATE_TRY(ForEachLinkIn(indexing_->Place(), context_.format, context_.children, cancelled_,
-                              [&look](const ObjectId&, const ObjectId& to) { look(to); }));
+    QUORATE_TRY(
+        ForEachLinkIn(indexing_->Place(), context_.format, context_.children, cancelled_,
+                      [&look](const git::ObjectId&, const git::ObjectId& to) { look(to); }));
   } else if (small_ != nullptr) {
-    for (const UnpackedObject& object : small_->objects) {
+    for (const git::UnpackedObject& object : small_->objects) {
       ForEachLink(context_.format, object.type, object.content, look);
     }
   }
@@ -275,11 +276,11 @@ Result<std::string> Receiver::DirectoryForGit(const PackRecord& record) {
 
 // Looks for objects in the pack first, then among the pending ones and in the store.
 ObjectSource Receiver::Source() const {
-  return {.find_head = [this](const ObjectId& id) -> Result<std::optional<ObjectHead>> {
-            if (const UnpackedObject* object = FindSmall(id)) {
+  return {.find_head = [this](const git::ObjectId& id) -> Result<std::optional<ObjectHead>> {
+            if (const git::UnpackedObject* object = FindSmall(id)) {
               return std::optional<ObjectHead>(ObjectHead{object->type, object->content.size()});
             }
-            if (const Object* object = Pending(id)) {
+            if (const git::Object* object = Pending(id)) {
               return std::optional<ObjectHead>(ObjectHead{object->type, object->content.size()});
             }
             if (indexing_ != nullptr) {
@@ -290,30 +291,30 @@ ObjectSource Receiver::Source() const {
             }
             return context_.reader.FindHead(id);
           },
-          .find = [this](const ObjectId& id) -> Result<std::optional<Object>> {
-            if (const UnpackedObject* object = FindSmall(id)) {
-              return std::optional<Object>(Object{object->type, object->content});
+          .find = [this](const git::ObjectId& id) -> Result<std::optional<git::Object>> {
+            if (const git::UnpackedObject* object = FindSmall(id)) {
+              return std::optional<git::Object>(git::Object{object->type, object->content});
             }
-            if (const Object* object = Pending(id)) {
-              return std::optional<Object>(*object);
+            if (const git::Object* object = Pending(id)) {
+              return std::optional<git::Object>(*object);
             }
             if (indexing_ != nullptr) {
-              std::optional<Object> found =
-                  QUORATE_TRY(indexing_->reader().Find(id, kParsedObjectBytesMax));
+              std::optional<git::Object> found =
+                  QUORATE_TRY(indexing_->reader().Find(id, git::kParsedObjectBytesMax));
               if (found) {
                 return found;
               }
             }
-            return context_.reader.Find(id, kParsedObjectBytesMax);
+            return context_.reader.Find(id, git::kParsedObjectBytesMax);
           }};
 }
 
-const UnpackedObject* Receiver::FindSmall(const ObjectId& id) const {
+const git::UnpackedObject* Receiver::FindSmall(const git::ObjectId& id) const {
   if (small_ == nullptr) {
     return nullptr;
   }
-  const auto found =
-      std::ranges::find_if(small_->objects, [&id](const UnpackedObject& o) { return o.id == id; });
+  const auto found = std::ranges::find_if(
+      small_->objects, [&id](const git::UnpackedObject& o) { return o.id == id; });
   return found == small_->objects.end() ? nullptr : &*found;
 }
 
@@ -322,9 +323,9 @@ void Receiver::OnProgress(std::function<void(std::string_view)> sink) {
   on_progress_ = std::move(sink);
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal
 
-namespace quorate::git {
+namespace quorate::objects {
 
 std::unique_ptr<PackReceiver> NewReceiverOfAccepted(ObjectStore& store) {
   std::unique_ptr<PackReceiver> receiver =
@@ -333,4 +334,4 @@ std::unique_ptr<PackReceiver> NewReceiverOfAccepted(ObjectStore& store) {
   return receiver;
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

@@ -17,12 +17,12 @@
 #include "objects/internal/store_context.h"
 #include "objects/object_store.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 // `context` outlives the receiver.
 class Receiver final : public PackReceiver {
  public:
-  Receiver(StoreContext& context, const FsckLevels& levels, std::stop_token cancelled)
+  Receiver(StoreContext& context, const git::FsckLevels& levels, std::stop_token cancelled)
       : context_(context), levels_(levels), cancelled_(std::move(cancelled)) {}
 
   // Before the first Write(). See NewReceiverOfAccepted().
@@ -31,10 +31,12 @@ class Receiver final : public PackReceiver {
   void BuildOn(FindPending find) override { pending_ = std::move(find); }
   Status Write(std::string_view bytes) override;
   Result<std::unique_ptr<QuarantinedPack>> Finish() override;
-  Result<Target> Resolve(const ObjectId& id) override;
-  Result<bool> IsAncestor(const ObjectId& ancestor, const ObjectId& descendant) override;
-  Result<std::optional<Object>> Find(const ObjectId& id) override { return Source().find(id); }
-  Result<std::optional<std::uint64_t>> SizeIfNew(const ObjectId& id) override;
+  Result<Target> Resolve(const git::ObjectId& id) override;
+  Result<bool> IsAncestor(const git::ObjectId& ancestor, const git::ObjectId& descendant) override;
+  Result<std::optional<git::Object>> Find(const git::ObjectId& id) override {
+    return Source().find(id);
+  }
+  Result<std::optional<std::uint64_t>> SizeIfNew(const git::ObjectId& id) override;
   Status ForEachObject(const OnObject& visit) override;
   Status CheckAgain() override;
   Result<std::string> DirectoryForGit(const PackRecord& record) override;
@@ -51,11 +53,13 @@ class Receiver final : public PackReceiver {
   Result<std::unique_ptr<QuarantinedPack>> FinishIndexed();
   ObjectSource Source() const;
   Result<GitPlace> Place();
-  const UnpackedObject* FindSmall(const ObjectId& id) const;
-  const Object* Pending(const ObjectId& id) const { return pending_ ? pending_(id) : nullptr; }
+  const git::UnpackedObject* FindSmall(const git::ObjectId& id) const;
+  const git::Object* Pending(const git::ObjectId& id) const {
+    return pending_ ? pending_(id) : nullptr;
+  }
 
   StoreContext& context_;
-  const FsckLevels levels_;
+  const git::FsckLevels levels_;
   const std::stop_token cancelled_;
   IndexPack::Checks checks_ = IndexPack::Checks::kStrict;
   FindPending pending_;  // Empty without BuildOn().
@@ -72,4 +76,4 @@ class Receiver final : public PackReceiver {
   PeeledTags peeled_;
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

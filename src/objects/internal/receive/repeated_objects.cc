@@ -6,11 +6,11 @@
 
 #include "objects/internal/git_step.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 Result<std::unique_ptr<IndexPack>> IndexWithoutRepeats(
     StoreContext& context, const IndexPack& refused, std::uint32_t objects,
-    IndexPack::OnProgress on_progress, std::stop_token cancelled, const FsckLevels& levels) {
+    IndexPack::OnProgress on_progress, std::stop_token cancelled, const git::FsckLevels& levels) {
   const auto start = [&](std::vector<std::string> arguments) {
     return GitStep::Start(context.children, refused.Place(), cancelled, std::move(arguments));
   };
@@ -32,4 +32,4 @@ Result<std::unique_ptr<IndexPack>> IndexWithoutRepeats(
   return indexing;
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -10,12 +10,12 @@
 #include "base/result.h"
 #include "objects/internal/receive/index_pack.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 // `refused` is a pack for which holds_repeats() is true. The returned one has passed Finish(). The
 // other arguments are those of IndexPack::Start().
 Result<std::unique_ptr<IndexPack>> IndexWithoutRepeats(
     StoreContext& context, const IndexPack& refused, std::uint32_t objects,
-    IndexPack::OnProgress on_progress, std::stop_token cancelled, const FsckLevels& levels);
+    IndexPack::OnProgress on_progress, std::stop_token cancelled, const git::FsckLevels& levels);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -10,7 +10,7 @@
 #include "objects/internal/pack_names.h"
 #include "objects/internal/store_context.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::string_view SuffixOf(PackPart part) {
@@ -86,7 +86,7 @@ Status CopySidePack(StoreContext& context, const NamedPack& pack, const ReadPiec
     if (hasher.Finish() != digest) {
       return Error(Code::kCorruption, "the copy of pack " + digest.ToHex() + " has other bytes");
     }
-    TrailerCheck index(context.format);
+    git::TrailerCheck index(context.format);
     QUORATE_TRY(Receive(context, scratch + ".idx", PackPart::kIndex, read, index));
     if (!index.Finish()) {
       return Error(Code::kCorruption, "the index of pack " + digest.ToHex() + " is damaged");
@@ -147,9 +147,9 @@ Result<std::vector<StoredFile>> ListObjectFiles(const StoreContext& context) {
   return found;
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal
 
-namespace quorate::git {
+namespace quorate::objects {
 
 std::optional<std::string> NameOfCopy(std::string_view name) {
   if (name == kDroppedFile || name == kOriginFile) {
@@ -181,4 +181,4 @@ std::optional<std::string> NameOfCopy(std::string_view name) {
   return "pack/" + std::string(kPrefix) + std::string(stem) + std::string(file.substr(dot));
 }
 
-}  // namespace quorate::git
+}  // namespace quorate::objects

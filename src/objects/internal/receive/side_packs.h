@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "objects/object_store.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct StoreContext;
 
@@ -20,4 +20,4 @@ Result<std::string> ReadSidePack(const StoreContext& context, const Sha256Digest
 Status CopySidePack(StoreContext& context, const NamedPack& pack, const ReadPiece& read);
 Result<std::vector<StoredFile>> ListObjectFiles(const StoreContext& context);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

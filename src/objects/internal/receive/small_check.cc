@@ -8,44 +8,44 @@
 #include "git/object/object_check.h"
 #include "git/object/parsed_object.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::size_t kMemoryBytesMax = 16 << 20;
 
 class SmallCheck {
  public:
-  SmallCheck(StoreContext& context, const FsckLevels& levels, std::string_view pack,
+  SmallCheck(StoreContext& context, const git::FsckLevels& levels, std::string_view pack,
              const PackReceiver::FindPending& pending)
       : context_(context), levels_(levels), pack_(pack), pending_(pending) {}
 
   Result<SmallPackObjects> Run();
 
  private:
-  Result<Object> FindBase(const ObjectId& id, std::size_t size_max);
-  void TrustEntries(const Object& tree);
-  Status CheckReference(const Reference& reference);
+  Result<git::Object> FindBase(const git::ObjectId& id, std::size_t size_max);
+  void TrustEntries(const git::Object& tree);
+  Status CheckReference(const git::Reference& reference);
 
   StoreContext& context_;
-  const FsckLevels& levels_;
+  const git::FsckLevels& levels_;
   const std::string_view pack_;
   const PackReceiver::FindPending& pending_;
   // Objects in the pack, and objects known to be in the store.
-  absl::flat_hash_map<ObjectId, ObjectType> known_;
+  absl::flat_hash_map<git::ObjectId, git::ObjectType> known_;
 };
 
 Result<SmallPackObjects> SmallCheck::Run() {
   SmallPackObjects small;
-  small.objects = QUORATE_TRY(ReadPack(
+  small.objects = QUORATE_TRY(git::ReadPack(
       context_.format, pack_, SmallPackLimits(context_.options),
-      [this](const ObjectId& id, std::size_t size_max) { return FindBase(id, size_max); }));
-  for (const UnpackedObject& object : small.objects) {
+      [this](const git::ObjectId& id, std::size_t size_max) { return FindBase(id, size_max); }));
+  for (const git::UnpackedObject& object : small.objects) {
     known_.insert_or_assign(object.id, object.type);
   }
-  for (const UnpackedObject& object : small.objects) {
-    const CheckedObject checked =
-        QUORATE_TRY(CheckObject(object.id, object.type, object.content, levels_));
-    for (const Reference& reference : checked.references) {
+  for (const git::UnpackedObject& object : small.objects) {
+    const git::CheckedObject checked =
+        QUORATE_TRY(git::CheckObject(object.id, object.type, object.content, levels_));
+    for (const git::Reference& reference : checked.references) {
       QUORATE_TRY(CheckReference(reference));
     }
     small.special_files.insert(small.special_files.end(), checked.special_files.begin(),
@@ -55,9 +55,9 @@ Result<SmallPackObjects> SmallCheck::Run() {
   return small;
 }
 
-Result<Object> SmallCheck::FindBase(const ObjectId& id, std::size_t size_max) {
-  Result<Object> base = StoreBases(context_.reader)(id, size_max);
-  if (base && base->type == ObjectType::kTree) {
+Result<git::Object> SmallCheck::FindBase(const git::ObjectId& id, std::size_t size_max) {
+  Result<git::Object> base = StoreBases(context_.reader)(id, size_max);
+  if (base && base->type == git::ObjectType::kTree) {
     TrustEntries(*base);
   }
   return base;
@@ -65,23 +65,23 @@ Result<Object> SmallCheck::FindBase(const ObjectId& id, std::size_t size_max) {
 
 // By the closure rule, the store has everything that one of its trees refers to. A new version of a
 // large directory arrives as a delta on the old version. So its unchanged files need no look-up.
-void SmallCheck::TrustEntries(const Object& tree) {
+void SmallCheck::TrustEntries(const git::Object& tree) {
   std::string_view rest = tree.content;
   while (!rest.empty()) {
-    const Result<TreeEntry> entry = TakeTreeEntry(context_.format, rest);
+    const Result<git::TreeEntry> entry = git::TakeTreeEntry(context_.format, rest);
     if (!entry) {
       return;
     }
-    if (const std::optional<ObjectType> type = entry->type()) {
+    if (const std::optional<git::ObjectType> type = entry->type()) {
       known_.insert_or_assign(entry->id, *type);
     }
   }
 }
 
-Status SmallCheck::CheckReference(const Reference& reference) {
+Status SmallCheck::CheckReference(const git::Reference& reference) {
   auto known = known_.find(reference.id);
   if (known == known_.end()) {
-    const Object* const pending = pending_ ? pending_(reference.id) : nullptr;
+    const git::Object* const pending = pending_ ? pending_(reference.id) : nullptr;
     const std::optional<ObjectHead> head =
         pending != nullptr ? ObjectHead{pending->type, pending->content.size()}
                            : QUORATE_TRY(context_.reader.FindHead(reference.id));
@@ -93,42 +93,43 @@ Status SmallCheck::CheckReference(const Reference& reference) {
   }
   if (known->second != reference.type) {
     return Error(Code::kInvalidArgument, "object " + reference.id.ToHex() + ": expected type " +
-                                             std::string(TypeName(reference.type)) + ", found " +
-                                             std::string(TypeName(known->second)));
+                                             std::string(git::TypeName(reference.type)) +
+                                             ", found " +
+                                             std::string(git::TypeName(known->second)));
   }
   return Ok();
 }
 
-Result<Object> Existing(const ObjectId& id, Result<std::optional<Object>> found) {
-  std::optional<Object> object = QUORATE_TRY(std::move(found));
-  return object ? Result<Object>(*std::move(object))
+Result<git::Object> Existing(const git::ObjectId& id, Result<std::optional<git::Object>> found) {
+  std::optional<git::Object> object = QUORATE_TRY(std::move(found));
+  return object ? Result<git::Object>(*std::move(object))
                 : Error(Code::kNotFound, "object " + id.ToHex() + " does not exist");
 }
 
 }  // namespace
 
-PackReadLimits SmallPackLimits(const ObjectStoreOptions& options) {
+git::PackReadLimits SmallPackLimits(const ObjectStoreOptions& options) {
   return {.objects_max = options.unpack_objects_max,
           .memory_bytes_max = static_cast<std::size_t>(
               std::min<std::uint64_t>(kMemoryBytesMax, options.object_bytes_max))};
 }
 
-FindBase StoreBases(ObjectReader& reader) {
-  return [&reader](const ObjectId& id, std::size_t size_max) {
+git::FindBase StoreBases(ObjectReader& reader) {
+  return [&reader](const git::ObjectId& id, std::size_t size_max) {
     return Existing(id, reader.Find(id, size_max));
   };
 }
 
-FindBase BasesForRedo(ObjectReader& reader) {
-  return [&reader](const ObjectId& id, std::size_t size_max) {
+git::FindBase BasesForRedo(ObjectReader& reader) {
+  return [&reader](const git::ObjectId& id, std::size_t size_max) {
     return Existing(id, reader.FindForRedo(id, size_max));
   };
 }
 
-Result<SmallPackObjects> CheckSmallPack(StoreContext& context, const FsckLevels& levels,
+Result<SmallPackObjects> CheckSmallPack(StoreContext& context, const git::FsckLevels& levels,
                                         std::string_view pack,
                                         const PackReceiver::FindPending& pending) {
   return SmallCheck(context, levels, pack, pending).Run();
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

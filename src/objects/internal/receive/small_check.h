@@ -12,27 +12,27 @@
 #include "objects/internal/store_context.h"
 #include "objects/object_store.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct SmallPackObjects {
-  std::vector<UnpackedObject> objects;
-  std::vector<SpecialFile> special_files;  // Git must check their content; see CheckedObject.
-  std::vector<std::string> warnings;       // See CheckedObject.
+  std::vector<git::UnpackedObject> objects;
+  std::vector<git::SpecialFile> special_files;  // Git must check their content; see CheckedObject.
+  std::vector<std::string> warnings;            // See CheckedObject.
 };
 
 // Returns the limits up to which a pack is unpacked in memory.
-PackReadLimits SmallPackLimits(const ObjectStoreOptions& options);
+git::PackReadLimits SmallPackLimits(const ObjectStoreOptions& options);
 
 // Returns a function that finds delta bases in the store.
-FindBase StoreBases(ObjectReader& reader);
+git::FindBase StoreBases(ObjectReader& reader);
 // The same for a pack that the log has: also those that were dropped since.
-FindBase BasesForRedo(ObjectReader& reader);
+git::FindBase BasesForRedo(ObjectReader& reader);
 
 // Unpacks and checks a pack. Each object must be well-formed according to `levels`. Each object
 // that it refers to must be in the pack, in the store or `pending`, and have the right type. Fails
 // like ReadPack().
-Result<SmallPackObjects> CheckSmallPack(StoreContext& context, const FsckLevels& levels,
+Result<SmallPackObjects> CheckSmallPack(StoreContext& context, const git::FsckLevels& levels,
                                         std::string_view pack,
                                         const PackReceiver::FindPending& pending);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -6,7 +6,7 @@
 
 #include "objects/internal/pack_names.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::string_view kSuffix = ".unsynced";
@@ -43,4 +43,4 @@ Status UnsyncedPacks::Remove() {
   return Ok();
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -12,7 +12,7 @@
 #include "base/result.h"
 #include "env/file_system.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class UnsyncedPacks {
  public:
@@ -31,4 +31,4 @@ class UnsyncedPacks {
   std::set<std::string> set_aside_;  // File names.
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

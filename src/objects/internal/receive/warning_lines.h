@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 class WarningLines {
  public:
@@ -33,4 +33,4 @@ class WarningLines {
   std::size_t left_out_ = 0;
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -5,7 +5,7 @@
 
 #include "objects/internal/pack_names.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::uint64_t kFactor = 2;
@@ -46,4 +46,4 @@ std::vector<PackFile> ChooseMerge(std::vector<PackFile> packs) {
   return packs;
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

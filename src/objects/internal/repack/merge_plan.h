@@ -5,7 +5,7 @@
 
 #include "objects/internal/read/pack_files.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 // Returns the packs to join into one, or nothing if the packs are few already: then each has at
 // least twice the weight of the next smaller one, and none came from small pushes. The weight counts objects and bytes.
@@ -13,4 +13,4 @@ namespace quorate::git::internal {
 // So a store of weight N has at most log2(N) packs, and an object is rewritten at most as often.
 std::vector<PackFile> ChooseMerge(std::vector<PackFile> packs);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

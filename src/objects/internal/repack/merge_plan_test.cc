@@ -10,7 +10,7 @@
 #include "base/digest.h"
 #include "objects/internal/pack_names.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 PackFile Kept(std::uint64_t objects) {
@@ -65,4 +65,4 @@ TEST(PackNamesTest, TheNewestEntryIsInTheName) {
 }
 
 }  // namespace
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

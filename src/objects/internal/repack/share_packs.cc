@@ -8,7 +8,7 @@
 #include "objects/internal/receive/side_packs.h"
 #include "objects/internal/store_context.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::size_t kPieceBytes = 4 << 20;
@@ -79,4 +79,4 @@ Status SharePacks(StoreContext& from, StoreContext& to) {
   return to.upkeep.AdoptPacks();
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -3,7 +3,7 @@
 
 #include "base/result.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct StoreContext;
 
@@ -11,4 +11,4 @@ struct StoreContext;
 // different file systems, the packs are copied.
 Status SharePacks(StoreContext& from, StoreContext& to);
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

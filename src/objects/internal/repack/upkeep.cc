@@ -18,7 +18,7 @@
 #include "objects/internal/repack/merge_plan.h"
 #include "objects/internal/store_context.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 constexpr std::size_t kManyPacks = 20;
@@ -243,7 +243,7 @@ Status Upkeep::RemoveLeftovers() {
 Result<std::uint64_t> Upkeep::PackLooseObjects(const UpkeepRequest& request) {
   std::uint64_t packed = 0;
   while (true) {
-    const std::vector<ObjectId> ids = QUORATE_TRY(context_.loose.List(kLooseBatchObjects));
+    const std::vector<git::ObjectId> ids = QUORATE_TRY(context_.loose.List(kLooseBatchObjects));
     if (ids.empty()) {
       return packed;
     }
@@ -262,15 +262,17 @@ Result<std::uint64_t> Upkeep::PackLooseObjects(const UpkeepRequest& request) {
 }
 
 // Returns how many files are gone. A damaged one stays, unless a pack has its object.
-Result<std::uint64_t> Upkeep::PackOneBatch(const std::vector<ObjectId>& ids) {
+Result<std::uint64_t> Upkeep::PackOneBatch(const std::vector<git::ObjectId>& ids) {
   PackAssembler assembler(context_.format);
   std::vector<std::string> done;
-  for (const ObjectId& id : ids) {
-    const Result<std::optional<Object>> object = context_.reader.Find(id, kLooseObjectBytesMax);
+  for (const git::ObjectId& id : ids) {
+    const Result<std::optional<git::Object>> object =
+        context_.reader.Find(id, kLooseObjectBytesMax);
     if (!object || !object->has_value()) {
       continue;
     }
-    assembler.AddWhole(id, (*object)->type, (*object)->content.size(), Deflate((*object)->content));
+    assembler.AddWhole(id, (*object)->type, (*object)->content.size(),
+                       git::Deflate((*object)->content));
     done.push_back(context_.loose.Path(id));
     if (assembler.bytes() >= kLooseBatchBytes) {
       break;
@@ -415,7 +417,7 @@ Status Upkeep::WriteMultiPackIndex(const std::vector<PackFile>& packs, const Upk
     names.push_back(pack.name + ".idx");
   }
   std::vector<std::string> tips;
-  for (const ObjectId& tip : request.tips) {
+  for (const git::ObjectId& tip : request.tips) {
     tips.push_back(tip.ToHex());
   }
   const std::string snapshot = ScratchPath("-tips");
@@ -526,4 +528,4 @@ Status Upkeep::RemoveReplaced(const std::string& path) {
   return context_.files.RemoveAll(path + std::string(kReplaced));
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

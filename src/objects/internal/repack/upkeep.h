@@ -25,7 +25,7 @@
 #include "objects/internal/read/pack_files.h"
 #include "objects/upkeep.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 
 struct StoreContext;
 
@@ -58,7 +58,7 @@ class Upkeep {
   Result<bool> HasLooseObjects();
   std::string ScratchPath(std::string_view suffix) const;
   Result<std::uint64_t> PackLooseObjects(const UpkeepRequest& request);
-  Result<std::uint64_t> PackOneBatch(const std::vector<ObjectId>& ids);
+  Result<std::uint64_t> PackOneBatch(const std::vector<git::ObjectId>& ids);
   Result<std::vector<PackFile>> Removable(Lsn durable);
   Result<std::string> Join(const std::vector<PackFile>& packs, const UpkeepRequest& request,
                            bool without_dropped);
@@ -86,4 +86,4 @@ class Upkeep {
   Lsn swept_ QUORATE_GUARDED_BY(mutex_);  // What entries up to here have dropped was looked for.
 };
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -8,15 +8,15 @@
 #include "objects/internal/store_context.h"
 #include "objects/object_names.h"
 
-namespace quorate::git::internal {
+namespace quorate::objects::internal {
 namespace {
 
 // A fork shares the packs of its origin. Writing one anew doubles it, so it must be worth it.
 constexpr std::uint64_t kShareWorthIt = 4;
 
 // How many names are in both. Both are in order.
-std::uint64_t CountCommon(ObjectFormat format, std::string_view a, std::string_view b) {
-  return (a.size() - NamesNotIn(format, a, b).size()) / RawSize(format);
+std::uint64_t CountCommon(git::ObjectFormat format, std::string_view a, std::string_view b) {
+  return (a.size() - NamesNotIn(format, a, b).size()) / git::RawSize(format);
 }
 
 }  // namespace
@@ -55,7 +55,7 @@ Result<std::string> Upkeep::NamesWithoutDropped(const std::vector<PackFile>& pac
   const std::string kept =
       NamesNotIn(context_.format, QUORATE_TRY(names.ReadAll()), context_.dropped.Names());
   std::string lines;
-  const std::size_t size = RawSize(context_.format);
+  const std::size_t size = git::RawSize(context_.format);
   for (std::size_t at = 0; at < kept.size(); at += size) {
     lines += HexEncode(std::string_view(kept).substr(at, size)) + "\n";
   }
@@ -94,4 +94,4 @@ Status Upkeep::ForgetDropped(Lsn newest, const UpkeepRequest& request) {
   return context_.dropped.Save();
 }
 
-}  // namespace quorate::git::internal
+}  // namespace quorate::objects::internal

@@ -352,7 +352,7 @@ Status Applier::InstallPacks(ApplyItem& item) {
     if (packs_ == nullptr) {
       return Mismatch(item.entry.lsn, "a pack in a partition without objects");
     }
-    std::unique_ptr<git::QuarantinedPack> local;
+    std::unique_ptr<objects::QuarantinedPack> local;
     if (next < item.locals.size()) {
       local = std::move(item.locals[next++]);
     }

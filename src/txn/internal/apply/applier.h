@@ -26,7 +26,7 @@
 
 namespace quorate::txn::internal {
 
-using LocalPacks = std::vector<std::unique_ptr<git::QuarantinedPack>>;
+using LocalPacks = std::vector<std::unique_ptr<objects::QuarantinedPack>>;
 
 // A committed entry on its way to the store.
 struct ApplyItem {
@@ -49,7 +49,7 @@ class Applier {
   // `states` writes into the store, and `applied` learns of it. If `packs` is null, an entry with a
   // pack is corruption.
   Applier(PartitionId partition, kv::Store& store, kv::GroupWriter& states,
-          git::PackInstaller* packs, std::shared_ptr<AppliedPosition> applied,
+          objects::PackInstaller* packs, std::shared_ptr<AppliedPosition> applied,
           const UnsafeOptions& testing = {}, KeyObserver on_keys = {})
       : partition_(partition),
         store_(store),
@@ -83,7 +83,7 @@ class Applier {
   const PartitionId partition_;
   kv::Store& store_;
   kv::GroupWriter& states_;
-  git::PackInstaller* const packs_;
+  objects::PackInstaller* const packs_;
   const std::shared_ptr<AppliedPosition> applied_;
   const UnsafeOptions testing_;
   const KeyObserver on_keys_;

@@ -94,7 +94,7 @@ class ApplierTest : public ::testing::Test {
   kv::MemoryStore store_;
   env::ManualEnv env_;
   kv::GroupWriter states_{store_, env_.NewStrand()};
-  git::FakePacks packs_;
+  objects::FakePacks packs_;
   Lsn last_ = kBootstrapPosition.lsn;
   std::shared_ptr<AppliedPosition> applied_ = std::make_shared<AppliedPosition>();
   std::unique_ptr<Applier> applier_ =
@@ -135,7 +135,7 @@ TEST_F(ApplierTest, AnEntryThatDoesNotFitIsRefusedWhollyAndThoseBeforeItStay) {
 
 TEST_F(ApplierTest, PacksAreInstalledBeforeTheStateThatRefersToThem) {
   auto pack = packs_.NewInline("objects");
-  const git::PackRecord record = pack->record();
+  const objects::PackRecord record = pack->record();
   ASSERT_TRUE(Apply(Next({Create()})));
   ApplyItem push =
       Next({PackAdd{.repository = kRepository, .pack = record}, Move({}, ValueOf('A'))});
@@ -149,7 +149,7 @@ TEST_F(ApplierTest, PacksAreInstalledBeforeTheStateThatRefersToThem) {
 }
 
 TEST_F(ApplierTest, APackForWhichThereIsNoRoomIsTriedAgain) {
-  const git::PackRecord record = packs_.NewInline("objects")->record();
+  const objects::PackRecord record = packs_.NewInline("objects")->record();
   std::vector<ApplyItem> items;
   items.push_back(Next({Create()}));
   items.push_back(

@@ -27,7 +27,7 @@ class Redo {
     return redone ? Ok() : Status(std::move(redone).error().Wrap("redo the objects of the log"));
   }
 
-  const std::vector<git::NamedPack>& beside_the_log() const { return beside_the_log_; }
+  const std::vector<objects::NamedPack>& beside_the_log() const { return beside_the_log_; }
   std::uint64_t installed() const { return installed_; }
 
  private:
@@ -59,7 +59,7 @@ class Redo {
 
   const TransactionManagerDeps& deps_;
   const Lsn applied_;
-  std::vector<git::NamedPack> beside_the_log_;
+  std::vector<objects::NamedPack> beside_the_log_;
   std::uint64_t installed_ = 0;
 };
 

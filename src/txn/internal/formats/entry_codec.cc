@@ -64,8 +64,8 @@ struct ChangeWriter {
     ToProto(change.after, *to.mutable_new_());
   }
   void operator()(PackAdd& change) const {
-    proto::PackAdd& to =
-        change.pack.kind == git::PackKind::kLfsFile ? *out.mutable_lfs_file() : *out.mutable_pack();
+    proto::PackAdd& to = change.pack.kind == objects::PackKind::kLfsFile ? *out.mutable_lfs_file()
+                                                                         : *out.mutable_pack();
     to.set_repository(change.repository.value);
     to.set_sha256(std::string(change.pack.digest.view()));
     to.set_size(change.pack.size);
@@ -188,7 +188,7 @@ Result<Change> FromProto(proto::HeadChange& from) {
   return Change(std::move(change));
 }
 
-Result<Change> FromProto(proto::PackAdd& from, git::PackKind kind) {
+Result<Change> FromProto(proto::PackAdd& from, objects::PackKind kind) {
   PackAdd change;
   change.pack.kind = kind;
   change.repository = QUORATE_TRY(RepositoryFromProto(from.repository()));
@@ -302,9 +302,9 @@ Result<Change> FromProto(proto::Operation& from) {
     case proto::Operation::kHead:
       return FromProto(*from.mutable_head());
     case proto::Operation::kPack:
-      return FromProto(*from.mutable_pack(), git::PackKind::kObjects);
+      return FromProto(*from.mutable_pack(), objects::PackKind::kObjects);
     case proto::Operation::kLfsFile:
-      return FromProto(*from.mutable_lfs_file(), git::PackKind::kLfsFile);
+      return FromProto(*from.mutable_lfs_file(), objects::PackKind::kLfsFile);
     case proto::Operation::kCreate:
       return FromProto(*from.mutable_create());
     case proto::Operation::kDelete:

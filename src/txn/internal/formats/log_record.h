@@ -31,7 +31,7 @@ struct HeadChange {
 
 struct PackAdd {
   RepositoryId repository;
-  git::PackRecord pack;
+  objects::PackRecord pack;
 };
 
 struct RepositoryCreate {

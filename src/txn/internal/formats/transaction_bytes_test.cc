@@ -159,7 +159,7 @@ TEST(TransactionBytesTest, RepositoriesReadsAndPacks) {
   Sha256Digest digest;
   digest.bytes.fill(0x22);
   // Read as a PackOfTransaction.
-  git::PackRecord pack{.digest = digest, .size = 7, .objects = 8, .inline_bytes = "PACK"};
+  objects::PackRecord pack{.digest = digest, .size = 7, .objects = 8, .inline_bytes = "PACK"};
   state->packs.push_back(
       {.repository = kPinned, .pack = UnloggedPack(NewRemotePack(std::move(pack)))});
   PinWhole(*state, std::string(kPlainHead) +

@@ -46,7 +46,7 @@ struct Fields<git::ObjectId> {
 };
 
 template <>
-struct Fields<git::PackRecord> {
+struct Fields<objects::PackRecord> {
   static void Visit(auto& archive, auto& pack) {
     archive(pack.digest, pack.size, pack.objects, pack.inline_bytes);
   }
@@ -189,19 +189,19 @@ struct Head {
 
 struct PackOfTransaction {
   RepositoryId repository;
-  git::PackRecord record;
+  objects::PackRecord record;
 };
 
 // The node on which the push arrived has the quarantine.
-class RemotePack final : public git::QuarantinedPack {
+class RemotePack final : public objects::QuarantinedPack {
  public:
-  explicit RemotePack(git::PackRecord record) : record_(std::move(record)) {}
-  const git::PackRecord& record() const override { return record_; }
+  explicit RemotePack(objects::PackRecord record) : record_(std::move(record)) {}
+  const objects::PackRecord& record() const override { return record_; }
   Status Persist() override { return Ok(); }
   Status Discard() override { return Ok(); }
 
  private:
-  const git::PackRecord record_;
+  const objects::PackRecord record_;
 };
 
 struct Answer {
@@ -246,14 +246,14 @@ std::string EncodeTransaction(const Transaction::State& transaction) {
   VisitStaged(writer, transaction);
   writer(transaction.reads.Sorted());
   writer(transaction.packs.size());
-  std::vector<git::PackKind> kinds;
+  std::vector<objects::PackKind> kinds;
   kinds.reserve(transaction.packs.size());
   for (const StagedPack& staged : transaction.packs) {
     writer(staged.repository, staged.pack.record());
     kinds.push_back(staged.pack.record().kind);
   }
   // Earlier releases refuse what follows, so it is written only if it is needed.
-  const bool has_files = std::ranges::count(kinds, git::PackKind::kLfsFile) > 0;
+  const bool has_files = std::ranges::count(kinds, objects::PackKind::kLfsFile) > 0;
   if (transaction.options.time_unix_micros != 0 || has_files) {
     writer(transaction.options.time_unix_micros);
   }
@@ -278,7 +278,7 @@ Result<std::unique_ptr<Transaction::State>> DecodeTransaction(PartitionId partit
   if (!reader.Finish()) {
     reader(state->options.time_unix_micros);
   }
-  std::vector<git::PackKind> kinds;
+  std::vector<objects::PackKind> kinds;
   if (!reader.Finish()) {
     reader(kinds);
   }
@@ -309,7 +309,7 @@ Result<std::unique_ptr<Transaction::State>> DecodeTransaction(PartitionId partit
   return state;
 }
 
-std::unique_ptr<git::QuarantinedPack> NewRemotePack(git::PackRecord record) {
+std::unique_ptr<objects::QuarantinedPack> NewRemotePack(objects::PackRecord record) {
   return std::make_unique<RemotePack>(std::move(record));
 }
 

@@ -24,7 +24,7 @@ Result<std::unique_ptr<Transaction::State>> DecodeTransaction(PartitionId partit
                                                               std::string_view bytes);
 
 // A pack that another node, or another owner here, has in quarantine.
-std::unique_ptr<git::QuarantinedPack> NewRemotePack(git::PackRecord record);
+std::unique_ptr<objects::QuarantinedPack> NewRemotePack(objects::PackRecord record);
 
 // The outcome, or the error with its data (txn::ConflictOf() and the like).
 std::string EncodeAnswer(const Result<CommitOutcome>& answer);

@@ -68,7 +68,8 @@ std::unique_ptr<Transaction::State> Staged() {
   state->reads.Add("read");
   state->reads.Seal();
   state->prefix_reads.insert("prefix");
-  git::PackRecord pack{.digest = Sha256("PACK"), .size = 4, .objects = 1, .inline_bytes = "PACK"};
+  objects::PackRecord pack{
+      .digest = Sha256("PACK"), .size = 4, .objects = 1, .inline_bytes = "PACK"};
   state->packs.push_back(
       {.repository = kRepository, .pack = UnloggedPack(NewRemotePack(std::move(pack)))});
   return state;

@@ -33,7 +33,7 @@ class UnknownProposalsTest : public ::testing::Test {
     return text;
   }
 
-  git::FakePacks packs_;
+  objects::FakePacks packs_;
   UnknownProposals unknown_;
 };
 

@@ -347,7 +347,7 @@ std::vector<ReplicaId> ClusterServices::ChooseFirstMembers() const {
   return PlaceNewGroup({.self = self_,
                         .zone = base_.options.zone,
                         .nodes = network_.nodes,
-                        .directory_voters = NodesOf(local_.meta.members().voters),
+                        .catalog_voters = NodesOf(local_.meta.members().voters),
                         .capacity = capacity_,
                         .links = network_.links},
                        base_.env.random);
@@ -399,7 +399,7 @@ Status ClusterServices::CheckContact() const {
   return contact_.Check();
 }
 
-// Of the directory. A learner does not notice by itself that its leader is lost.
+// Of the catalog. A learner does not notice by itself that its leader is lost.
 bool ClusterServices::ReachesLeader() const {
   const NodeId leader = NodeOf(local_.meta.members().leader);
   return leader.value != 0 && (leader == self_ || network_.links.IsAlive(leader));

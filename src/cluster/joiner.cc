@@ -56,7 +56,7 @@ void Joiner::Register(RpcServer& rpc) {
 
 Status Joiner::JoinIfNecessary(std::uint64_t incarnation) {
   const std::optional<NodeIdentity>& known = deps_.records.identity();
-  // A node that was stopped before it had a copy of the directory knows no addresses.
+  // A node that was stopped before it had a copy of the catalog knows no addresses.
   const bool joining = !known || (known->node != NodeId{1} && !deps_.data.founded());
   if (const auto anew = deps_.records.joining_anew(); anew && (JoinsAnew() || !HasMeta())) {
     std::vector<std::string> others = anew->addresses;

@@ -18,7 +18,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr seconds kMetaTimeout(2);
-constexpr seconds kOfferTimeout(10);     // Of a start that expects to copy the directory.
+constexpr seconds kOfferTimeout(10);     // Of a start that expects to copy the catalog.
 constexpr seconds kBetweenRestarts(60);  // If that has not helped.
 
 }  // namespace

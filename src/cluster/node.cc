@@ -165,7 +165,7 @@ void Node::Impl::Stop() {
   }
   lookups_.Wait();
   if (catalog_strand_ !=
-      nullptr) {  // Repositories::Stop() does not wait for every change of the directory.
+      nullptr) {  // Repositories::Stop() does not wait for every change of the catalog.
     std::promise<void> drained;
     catalog_strand_->Post([&drained] { drained.set_value(); });
     drained.get_future().wait();

@@ -154,7 +154,7 @@ class Node {
   // The cluster version as far as this node knows it. It never decreases. Reads memory only.
   std::uint32_t version_in_use() const;
 
-  // The meta partition: the directory, and who may use the server.
+  // The meta partition: the catalog, and who may use the server.
   txn::TransactionManager& meta();
   // Who may use the server.
   access::AccessTable& access();

@@ -90,7 +90,7 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
 
   // Makes the directory name repositories "name0" ... that have no partition. The node is closed.
   void NameWithoutMaking(int count) {
-    ChangeDirectory([count](Catalog& catalog) {
+    ChangeCatalog([count](Catalog& catalog) {
       std::vector<std::future<Status>> adding;
       for (int i = 0; i < count; ++i) {
         auto [taken, id] = World::Promise<Result<PartitionId>>();
@@ -111,7 +111,7 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
 
   // As if marking it as ready had failed.
   void MarkAsCreating(const std::string& name) {
-    ChangeDirectory([&name](Catalog& catalog) {
+    ChangeCatalog([&name](Catalog& catalog) {
       auto [done, marked] = World::Promise<Status>();
       catalog.SetState(catalog.Find(name)->partition, CatalogRecord::State::kCreating,
                        std::move(done));
@@ -120,7 +120,7 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
   }
 
   // The node is closed.
-  void ChangeDirectory(const std::function<void(Catalog&)>& change) {
+  void ChangeCatalog(const std::function<void(Catalog&)>& change) {
     const auto stores = std::make_shared<NodeStores>();
     stores->store =
         kv::RocksDbStore::Open(world_.options.data_directory + "/db", {}, world_.logger).value();
@@ -170,7 +170,7 @@ TEST_P(NodeFaultsTest, ALateStepOfADeletionOrCreationChangesNoRecord) {
   const PartitionId present = world_.Create("a").value()->partition();
   world_.Close();
 
-  ChangeDirectory([&](Catalog& catalog) {
+  ChangeCatalog([&](Catalog& catalog) {
     const auto set = [&](PartitionId partition, State state) {
       auto [done, marked] = World::Promise<Status>();
       catalog.SetState(partition, state, std::move(done));

@@ -178,7 +178,7 @@ Status Node::Impl::RevealOrRemove(std::shared_ptr<Repository> repository, const 
   return filled;
 }
 
-// The directory treats it as an unfinished fork of the meta partition.
+// The catalog treats it as an unfinished fork of the meta partition.
 Found Node::Impl::CreateHidden(CreateRepositoryOptions options) {
   QUORATE_TRY(version_.Require(kVersionOfGroupRecords));
   const std::string name = options.name;

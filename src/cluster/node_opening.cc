@@ -13,8 +13,8 @@
 namespace quorate::cluster {
 namespace {
 
-// So much more is kept of the directory's log than of another one. A node that was away for fewer changes
-// catches up from it; one that missed more copies the directory when it starts.
+// So much more is kept of the catalog's log than of another one. A node that was away for fewer changes
+// catches up from it; one that missed more copies the catalog when it starts.
 constexpr std::uint64_t kMetaLogFactor = 32;
 
 // Waits on the calling thread, which is none of the pools'.
@@ -60,7 +60,7 @@ Status Node::Impl::Open() {
          .give_up = [this] { GiveUp(); }});
   }
   if (!meta_->has_others()) {
-    // Nobody else changes the directory, so it is complete.
+    // Nobody else changes the catalog, so it is complete.
     QUORATE_TRY(DropStrays());
     QUORATE_TRY(repositories_->Recover());
     access_.Confirm();
@@ -79,7 +79,7 @@ Status Node::Impl::Open() {
   return Ok();
 }
 
-// The directory's replica runs while the rest opens, so any step may be the first to find it fenced.
+// The catalog's replica runs while the rest opens, so any step may be the first to find it fenced.
 Error Node::Impl::ExplainFailedOpening(Error error) const {
   if (stores_ != nullptr && store_damage_->found() && error.code() != Code::kCancelled) {
     return ExplainDamagedStore(error);
@@ -88,7 +88,7 @@ Error Node::Impl::ExplainFailedOpening(Error error) const {
       !records_->identity() || (meta_ != nullptr && !meta_->transactions().status().fenced)) {
     return error;
   }
-  // The directory lists the peers. If it is unreadable, only those that have connected by now are known.
+  // The catalog lists the peers. If it is unreadable, only those that have connected by now are known.
   if (others_->links()->Peers().empty() && (meta_ != nullptr || records_->heard().empty())) {
     return error;
   }
@@ -403,8 +403,8 @@ Status Node::Impl::DropLeftovers() {
   return Ok();
 }
 
-// Removes what no name leads to. Ids that the directory never handed out are not ours to judge:
-// they stay, and the log says so. REQUIRES: this node's directory has everything that was committed.
+// Removes what no name leads to. Ids that the catalog never handed out are not ours to judge:
+// they stay, and the log says so. REQUIRES: this node's catalog has everything that was committed.
 Status Node::Impl::DropStrays() {
   strays_dropped_ = true;
   std::set<PartitionId> stray;
@@ -414,7 +414,7 @@ Status Node::Impl::DropStrays() {
   for (const PartitionId number : QUORATE_TRY(data_->PartitionDirectories())) {
     stray.insert(LocalRecords::PartitionOf(number));
   }
-  // After that: a replica has data only when the directory names its partition.
+  // After that: a replica has data only when the catalog names its partition.
   std::set<PartitionId> known = {kMetaPartition};
   for (const auto& [name, record] : catalog_->List()) {
     known.insert(record.partition);

@@ -60,7 +60,7 @@ class Inspector {
     QUORATE_TRY(records.Load());
     meta_ = records.StoredAs(kMetaPartition);
     const txn::Snapshot meta = QUORATE_TRY(txn::Snapshot::Take(meta_, *store_));
-    for (const auto& [name, record] : QUORATE_TRY(cluster::ReadDirectory(meta))) {
+    for (const auto& [name, record] : QUORATE_TRY(cluster::ReadCatalog(meta))) {
       names_[records.StoredAs(record.partition)] = name;
     }
     return Ok();

@@ -257,7 +257,7 @@ Result<Lsn> Rehearser::FindArchivedEntry(PartitionId partition,
                "the archive has no position in the history of this replica yet");
 }
 
-// A real restore has only the manifest, so the rehearsal takes nothing from the directory.
+// A real restore has only the manifest, so the rehearsal takes nothing from the catalog.
 Result<ArchivedRepository> Rehearser::FindInManifest(
     PartitionId partition, const std::optional<ArchivedPosition>& position) {
   const auto find = [&] {

@@ -225,7 +225,7 @@ Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_
     return true;
   }));
   std::set<std::string> names;
-  for (const auto& [name, record] : QUORATE_TRY(cluster::ReadDirectory(before))) {
+  for (const auto& [name, record] : QUORATE_TRY(cluster::ReadCatalog(before))) {
     names.insert(name);
   }
   ServerRecords records = server.damage.empty()

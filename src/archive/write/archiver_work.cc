@@ -409,7 +409,7 @@ bool Archiver::IsListed(PartitionId partition) const {
   return listed_.contains(partition);
 }
 
-// A restore finds only what a manifest names, and the leader of the directory writes that.
+// A restore finds only what a manifest names, and the leader of the catalog writes that.
 Status Archiver::AwaitListed(PartitionId partition, std::chrono::nanoseconds deadline) {
   for (std::chrono::milliseconds pause = kPoll; !IsListed(partition);
        pause = std::min(2 * pause, 20 * kPoll)) {

@@ -99,7 +99,7 @@ struct NodeDescription {
 
 // What a node has to do for the cluster.
 struct NodeLoad {
-  std::size_t replicas = 0;  // Without that of the directory.
+  std::size_t replicas = 0;  // Without that of the catalog.
   std::uint64_t bytes = 0;   // Of their objects, about. Small replicas count as none.
   std::size_t leads = 0;     // Groups that have a leader now.
   // Its replicas leave it if it is drained. Otherwise too few others run.

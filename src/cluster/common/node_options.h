@@ -52,7 +52,7 @@ struct NodeOptions {
   // The survivors of the cluster have decided to go on in a new one: the node is to be stopped, recovered
   // (recovery_file.h) and opened again. Any thread; must not block.
   std::function<void()> on_recovery = [] {};
-  // The directory must be copied: the node is to be stopped, and opened again with `copies_directory`. The same threads.
+  // The catalog must be copied: the node is to be stopped, and opened again with `copies_directory`. The same threads.
   std::function<void()> on_old_directory = [] {};
   bool copies_directory = false;
   // This node was started from an old copy of its disk: the process is to end, and to start again with the same

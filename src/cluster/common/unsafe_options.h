@@ -17,7 +17,7 @@ struct UnsafeOptions {
   bool sweep_recorded_lfs_files = false;  // Removes the bytes of LFS files that have a record.
   bool keep_old_directory = false;        // Goes on with a directory that cannot catch up.
   bool accept_old_disks = false;          // Accepts a node that has forgotten writes.
-  bool ignore_addresses = false;          // Looks for nodes only where the directory lists them.
+  bool ignore_addresses = false;          // Looks for nodes only where the catalog lists them.
   bool lead_when_unwell = false;          // With a slow or full disk, or a wrong clock.
   bool never_rest = false;                // Stores entries on a full disk.
   bool always_rest = false;               // Stores none there, although the group needs that.
@@ -27,7 +27,7 @@ struct UnsafeOptions {
   bool install_unchecked = false;      // A copy takes packs without checking them.
   bool begin_alone = false;            // A new group counts only on the nodes that run.
   bool show_unfinished_forks = false;  // The record of a fork does not name its origin.
-  bool delete_without_entry = false;   // Only the directory knows of a deletion.
+  bool delete_without_entry = false;   // Only the catalog knows of a deletion.
   bool store_missed_forks = false;  // A replica stores the entry of a fork whose objects it lacks.
   bool wake_only_among_usable = false;  // With one usable node, no sleeping group leaves the other.
   bool leave_entries_unlinked = false;  // Replicas have no running hash to compare.
@@ -36,7 +36,7 @@ struct UnsafeOptions {
   bool continue_any_archive = false;    // A writer does not compare the archive with its history.
   bool overlook_sleepers = false;       // The archiver takes a closed repository for archived.
   bool give_up_webhooks = false;        // A delivery that has failed is not repeated.
-  bool drop_renamed = false;  // A node takes a name that leaves the directory for a deletion.
+  bool drop_renamed = false;  // A node takes a name that leaves the catalog for a deletion.
 #endif
 };
 

@@ -14,7 +14,7 @@
 namespace quorate::cluster {
 
 Status ArchiveWait::Await(const std::string& name) const {
-  constexpr std::chrono::seconds kDirectoryTimeout(10);
+  constexpr std::chrono::seconds kCatalogTimeout(10);
   if (QUORATE_PLANTED(mistakes, delete_unarchived)) {
     return Ok();
   }
@@ -25,7 +25,7 @@ Status ArchiveWait::Await(const std::string& name) const {
     return Ok();
   }
   // Another node may have created it a moment ago.
-  QUORATE_TRY(internal::WaitUntilCurrent(deps_.meta, kDirectoryTimeout));
+  QUORATE_TRY(internal::WaitUntilCurrent(deps_.meta, kCatalogTimeout));
   const std::optional<PartitionId> partition = deps_.catalog.Resolve(name);
   const std::optional<CatalogRecord> record =
       partition ? deps_.catalog.Find(*partition) : std::nullopt;

@@ -1,5 +1,5 @@
 // LeaderContact says whether this node can serve clients: it must be in contact with the node that leads the
-// directory. A node that is cut off, or that has lost too many others, has no such leader.
+// catalog. A node that is cut off, or that has lost too many others, has no such leader.
 //
 // A change of leader takes up to three seconds, and clients wait for it. Only a longer time counts.
 //

@@ -54,8 +54,7 @@ Catalog::Catalog(env::Strand& strand, Observer observer)
     : strand_(strand), observer_(std::move(observer)) {
 }
 
-Result<std::vector<std::pair<std::string, CatalogRecord>>> ReadDirectory(
-    const txn::Snapshot& meta) {
+Result<std::vector<std::pair<std::string, CatalogRecord>>> ReadCatalog(const txn::Snapshot& meta) {
   std::vector<std::pair<std::string, CatalogRecord>> records;
   Status decoded;
   const auto visit = [&](std::string_view key, std::string_view value) {
@@ -102,7 +101,7 @@ Status StageNewName(txn::Transaction& transaction, PartitionId partition, const 
 Status Catalog::Load(txn::TransactionManager& meta) {
   meta_ = &meta;
   const txn::Snapshot snapshot = QUORATE_TRY(meta.LocalSnapshot());
-  const auto stored = QUORATE_TRY(ReadDirectory(snapshot));
+  const auto stored = QUORATE_TRY(ReadCatalog(snapshot));
   std::vector<txn::KeyUpdate> others = {
       {.key = std::string(kNextPartitionKey),
        .value = QUORATE_TRY(snapshot.FindKey(kNextPartitionKey))}};
@@ -145,7 +144,7 @@ void Catalog::OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates) {
   std::ranges::for_each(news.deleted, observer_.deleted);
 }
 
-// A name that leaves the directory is a deletion only if the same entry gives its partition no other one.
+// A name that leaves the catalog is a deletion only if the same entry gives its partition no other one.
 Catalog::News Catalog::Apply(Lsn lsn, const std::vector<txn::KeyUpdate>& updates) {
   seen_ = std::max(seen_, lsn);
   std::set<PartitionId> ended;

@@ -2,7 +2,7 @@
 //
 // The meta partition's keys hold the truth. A copy in memory answers all questions. It is loaded when
 // the node opens. From then on it follows the entries that this node's replica of the meta partition
-// applies, and the node's own changes, which it knows a little earlier. docs/formats/directory.md.
+// applies, and the node's own changes, which it knows a little earlier. docs/formats/catalog.md.
 #pragma once
 
 #include <atomic>
@@ -29,7 +29,7 @@ namespace quorate::cluster {
 
 // Reads all records from a snapshot of the meta partition, in the order of names. Blocks.
 // kCorruption.
-Result<std::vector<std::pair<std::string, CatalogRecord>>> ReadDirectory(const txn::Snapshot& meta);
+Result<std::vector<std::pair<std::string, CatalogRecord>>> ReadCatalog(const txn::Snapshot& meta);
 
 // By the present name. Blocks. kCorruption.
 Result<std::optional<CatalogRecord>> ReadRecord(const txn::Snapshot& meta, const std::string& name);

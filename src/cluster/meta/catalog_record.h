@@ -1,4 +1,4 @@
-// What the directory records of one repository, and its bytes: docs/formats/directory.md.
+// What the catalog records of one repository, and its bytes: docs/formats/catalog.md.
 #pragma once
 
 #include <cstdint>

@@ -11,7 +11,7 @@ namespace {
 
 using State = CatalogRecord::State;
 
-// The worked bytes of docs/formats/directory.md.
+// The worked bytes of docs/formats/catalog.md.
 TEST(CatalogRecordTest, BytesAreAsDocumented) {
   const CatalogRecord record{.state = State::kReady,
                              .format = git::ObjectFormat::kSha256,

@@ -1,5 +1,5 @@
 // ClusterVersion records which formats the nodes of a cluster may write, so that nodes of two releases work together
-// while one after the other is upgraded. Its keys in the meta partition (docs/formats/directory.md):
+// while one after the other is upgraded. Its keys in the meta partition (docs/formats/catalog.md):
 //
 //   cluster/version        the version that is in use; missing: 1. It only rises
 //   cluster/version/NODE   the newest version that a node understands, and since when; missing: 1

@@ -1,7 +1,7 @@
 // Descriptors has the members of the groups, as the meta partition knows them.
 //
 // A group's own configuration is the truth. Its leader copies it here after a change, so a descriptor may be old, and its
-// epoch says how old. A group that still has its first members has none. docs/formats/directory.md.
+// epoch says how old. A group that still has its first members has none. docs/formats/catalog.md.
 //
 // Safe from any thread.
 #pragma once

@@ -1,7 +1,7 @@
 // NodeTable lists the nodes of the cluster with their addresses.
 //
 // The keys `node/<id>` of the meta partition hold the truth. The copy in memory follows the entries
-// that this node's replica of the meta partition applies. docs/formats/directory.md.
+// that this node's replica of the meta partition applies. docs/formats/catalog.md.
 //
 // Safe from any thread. Join() and Announce() block on the group of the meta partition.
 #pragma once

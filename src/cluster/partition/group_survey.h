@@ -1,5 +1,5 @@
 // GroupSurvey gathers what the nodes that can be reached know of all groups: who their members are, and
-// who leads them. No node has a replica of every group, and the directory's descriptors may be old.
+// who leads them. No node has a replica of every group, and the catalog's descriptors may be old.
 //
 // Safe from any thread. Everything blocks.
 #pragma once

@@ -35,7 +35,7 @@ struct ReplicaMove {
 };
 
 // How unevenly replicas and their data are spread. Each replica that goes from a node with much to one with
-// little lowers it. Without the directory.
+// little lowers it. Without the catalog.
 double Imbalance(const Groups& groups, const std::vector<BalancedNode>& nodes);
 
 // `nodes` are those that run and can take replicas. Only groups whose members are all among them are

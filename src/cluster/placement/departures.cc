@@ -107,7 +107,7 @@ bool Departures::IsEmpty(NodeId node) const {
   if (!replicas || *replicas == "0" || HasMemberOfMeta(node)) {
     return replicas && *replicas == "0";
   }
-  // Without the directory it may count replicas of deleted repositories.
+  // Without the catalog it may count replicas of deleted repositories.
   return std::ranges::none_of(deps_.survey.Ask(), [&](const auto& group) {
     return group.second.HasMember(node) && deps_.catalog.FindName(group.first);
   });

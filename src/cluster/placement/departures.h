@@ -1,5 +1,5 @@
-// Departures ends the removal of nodes, on the node that leads the directory. A node that leaves loses its replicas of
-// repositories first, then that of the directory, and then it is removed. Safe from any thread.
+// Departures ends the removal of nodes, on the node that leads the catalog. A node that leaves loses its replicas of
+// repositories first, then that of the catalog, and then it is removed. Safe from any thread.
 #pragma once
 
 #include <set>
@@ -34,7 +34,7 @@ class Departures {
 
   // Now and then, on one thread. Blocks.
   void Poll();
-  // The node leaves, and has only the directory.
+  // The node leaves, and has only the catalog.
   bool IsEmptied(NodeId node) const;
 
   // Answers the calls of other nodes from now on.

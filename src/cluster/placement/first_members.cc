@@ -14,13 +14,13 @@ namespace quorate::cluster {
 std::vector<ReplicaId> PlaceNewGroup(const ClusterView& view, env::Random& random) {
   std::vector<NodeId> others;
   std::vector<NodeId> drained;
-  // A node that never had the directory may never have been reachable, so only its voters count among the absent.
+  // A node that never had the catalog may never have been reachable, so only its voters count among the absent.
   std::vector<NodeId> away;
   std::vector<NodeId> removed;
   Zones zones = {{view.self, view.zone}};
   for (const auto& [node, record] : view.nodes.List()) {
     const bool alive = view.links.IsAlive(node);
-    const bool votes = std::ranges::count(view.directory_voters, node) > 0;
+    const bool votes = std::ranges::count(view.catalog_voters, node) > 0;
     zones.insert_or_assign(node, record.zone);
     if (node == view.self) {
       continue;
@@ -44,10 +44,10 @@ std::vector<ReplicaId> PlaceNewGroup(const ClusterView& view, env::Random& rando
     return ChooseFirstMembers(view.self, std::move(others), std::move(away), random.Next(), zones,
                               WeighRooms(view.capacity.List(), /*bytes=*/0));
   }
-  // The node that creates a group is a member. Placement soon leaves the only vote to that of the directory.
+  // The node that creates a group is a member. Placement soon leaves the only vote to that of the catalog.
   std::set<ReplicaId> members = {FirstReplicaId(view.self)};
-  if (view.directory_voters.size() < kVoters) {
-    std::ranges::transform(view.directory_voters, std::inserter(members, members.end()),
+  if (view.catalog_voters.size() < kVoters) {
+    std::ranges::transform(view.catalog_voters, std::inserter(members, members.end()),
                            FirstReplicaId);
   }
   if (members == std::set{FirstReplicaId(NodeId{1})}) {

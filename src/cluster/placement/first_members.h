@@ -16,12 +16,12 @@ struct ClusterView {
   NodeId self;
   const std::string& zone;
   const NodeTable& nodes;
-  std::vector<NodeId> directory_voters;
+  std::vector<NodeId> catalog_voters;
   const NodeCapacity& capacity;
   peer::Links& links;
 };
 
-// A group begins with as many voters as the directory has, up to three, even if some of them are away. If the directory
+// A group begins with as many voters as the catalog has, up to three, even if some of them are away. If the catalog
 // has one voter, that node is among them. None: the group is that of a node without a cluster.
 std::vector<ReplicaId> PlaceNewGroup(const ClusterView& view, env::Random& random);
 

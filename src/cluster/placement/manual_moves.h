@@ -1,7 +1,7 @@
 // ManualMoves lists the replicas that a person has moved to other nodes, or wants to be moved. Balancer carries
 // that out, and leaves these repositories where they are for a day.
 //
-// The keys `move/PARTITION` of the meta partition have them (docs/formats/directory.md), so an order survives the
+// The keys `move/PARTITION` of the meta partition have them (docs/formats/catalog.md), so an order survives the
 // loss of any node.
 //
 // Safe from any thread.

@@ -186,7 +186,7 @@ class Planner {
     if (!unwanted_learners_.empty()) {
       return Change({{consensus::ConfChangeKind::kRemove, unwanted_learners_.front()}});
     }
-    // The directory is on every node, however many of its members are away.
+    // The catalog is on every node, however many of its members are away.
     if (const std::optional<NodeId> free = FreeNode();
         free && (meta_ || members_ > GoodMembers())) {
       return Change(

@@ -43,17 +43,17 @@ struct NodesForReplicas {
   std::vector<NodeId> gone;     // They were removed, or not heard of for long.
   // They run, and have replicas only if there are too few others. They stay in the meta partition.
   std::vector<NodeId> drained{};
-  // Only for the directory: nodes that are gone, but were not removed. They keep their replicas, which learn and do not
+  // Only for the catalog: nodes that are gone, but were not removed. They keep their replicas, which learn and do not
   // vote as soon as others can.
   std::vector<NodeId> absent{};
   // Some nodes are in none of the lists. A group loses no vote and no copy on their account.
   bool others = false;
   bool silent = false;  // Some of those are away, and expected back.
   Zones zones{};
-  // The only voter of the directory, if it has one and that may lead. It gets the votes of all groups, so that the
+  // The only voter of the catalog, if it has one and that may lead. It gets the votes of all groups, so that the
   // other node may fail.
   NodeId sole_voter{};
-  // Only for the directory: nodes that may be switched off soon. They vote only if no other one can.
+  // Only for the catalog: nodes that may be switched off soon. They vote only if no other one can.
   std::vector<NodeId> retiring{};
 
   friend bool operator==(const NodesForReplicas&, const NodesForReplicas&) = default;

@@ -1,4 +1,4 @@
-// NodeCommands checks what administrators ask of nodes and replicas, and notes it in the directory. The leaders of the
+// NodeCommands checks what administrators ask of nodes and replicas, and notes it in the catalog. The leaders of the
 // groups then carry it out (placement.h). cluster_admin.h has the errors. Safe from any thread; every call blocks.
 #pragma once
 

@@ -21,7 +21,7 @@ constexpr std::chrono::seconds kOrderTimeout(10);
 
 }  // namespace
 
-// A member that comes back after a long absence must find its replica of the directory in use: nothing
+// A member that comes back after a long absence must find its replica of the catalog in use: nothing
 // else tells it what became of the others.
 NodesForReplicas Placement::NodesForMeta(NodesForReplicas nodes) const {
   const NodeTable::Nodes known = deps_.nodes.List();
@@ -35,12 +35,12 @@ NodesForReplicas Placement::NodesForMeta(NodesForReplicas nodes) const {
       nodes.retiring.push_back(node);
     }
   }
-  // A node that leaves needs the directory as long as it has replicas: it learns there which of them were deleted.
+  // A node that leaves needs the catalog as long as it has replicas: it learns there which of them were deleted.
   const txn::TransactionManager::Members members = deps_.meta.members();
-  const std::vector<NodeId> has_directory = NodesBut(NodeId{}, members.voters, members.learners);
+  const std::vector<NodeId> has_catalog = NodesBut(NodeId{}, members.voters, members.learners);
   for (const NodeId node : std::exchange(nodes.leaving, {})) {
     const bool stays =
-        !deps_.departures.IsEmptied(node) && std::ranges::count(has_directory, node) > 0;
+        !deps_.departures.IsEmptied(node) && std::ranges::count(has_catalog, node) > 0;
     (stays ? nodes.drained : nodes.leaving).push_back(node);
   }
   return nodes;

@@ -98,7 +98,7 @@ class Placement {
 
   mutable Mutex mutex_;                                     // Guards what follows.
   NodesForReplicas placed_for_ QUORATE_GUARDED_BY(mutex_);  // The next one holds for these nodes,
-  NodesForReplicas meta_placed_for_ QUORATE_GUARDED_BY(mutex_);  // and for the directory for these.
+  NodesForReplicas meta_placed_for_ QUORATE_GUARDED_BY(mutex_);  // and for the catalog for these.
   std::set<PartitionId> complete_ QUORATE_GUARDED_BY(mutex_);    // Groups that need no change.
   std::map<PartitionId, OrderedMove> moves_ QUORATE_GUARDED_BY(mutex_);
   // Replicas that their nodes have deleted.

@@ -84,7 +84,7 @@ ReplicaSummary SummarizeReplica(PartitionId partition, PartitionId number,
 
 Status ReadMeta(PartitionId number, const kv::Store& store, NodeSummary& summary) {
   const txn::Snapshot meta = QUORATE_TRY(txn::Snapshot::Take(number, store));
-  for (const auto& [name, record] : QUORATE_TRY(ReadDirectory(meta))) {
+  for (const auto& [name, record] : QUORATE_TRY(ReadCatalog(meta))) {
     // Such a fork is deleted after the recovery, unless the end of the log finishes it. So the plan must not promise it.
     if (!record.is_unfinished_fork()) {
       summary.repositories.push_back({.partition = record.partition, .name = name});
@@ -185,7 +185,7 @@ RecoveryPlan::Group Choose(PartitionId partition, const std::vector<NodeSummary>
       .impaired = detailed && !serves && !voters.empty() && (damaged || intact < logs)};
 }
 
-// The members of the new cluster. The chosen directory must know each of them.
+// The members of the new cluster. The chosen catalog must know each of them.
 Status ListNodes(const std::vector<NodeSummary>& survivors, const NodeSummary& directory,
                  RecoveryPlan& plan) {
   for (const NodeSummary& survivor : survivors) {
@@ -209,7 +209,7 @@ Status ListNodes(const std::vector<NodeSummary>& survivors, const NodeSummary& d
   return Ok();
 }
 
-// The end of the directory's log may create repositories that its state does not list yet. They have
+// The end of the catalog's log may create repositories that its state does not list yet. They have
 // replicas.
 void AddUnlisted(const std::vector<NodeSummary>& survivors, RecoveryPlan& plan) {
   std::set<PartitionId> planned;

@@ -6,7 +6,7 @@
 //
 // The survivors become a cluster of their own, with a new id, so nodes that were given up are foreign to
 // them. A repository whose group has a majority among them stays as it is. Of the other groups and of the
-// directory, the chosen replica becomes the only member. The rest are set aside, and copied anew after the start.
+// catalog, the chosen replica becomes the only member. The rest are set aside, and copied anew after the start.
 //
 // All nodes are stopped. Everything here blocks on the disk.
 #pragma once
@@ -39,7 +39,7 @@ struct ReplicaSummary {
   friend bool operator==(const ReplicaSummary&, const ReplicaSummary&) = default;
 };
 
-// A node of the cluster, as a survivor's copy of the directory has it.
+// A node of the cluster, as a survivor's copy of the catalog has it.
 struct ListedNode {
   NodeId node;
   std::uint64_t incarnation = 0;
@@ -61,7 +61,7 @@ struct NodeSummary {
   NodeId node;
   std::uint64_t incarnation = 0;
   std::vector<ReplicaSummary> replicas;  // In the order of partitions.
-  // Both empty if its copy of the directory is damaged. Without nodes that were removed.
+  // Both empty if its copy of the catalog is damaged. Without nodes that were removed.
   std::vector<ListedNode> nodes;
   std::vector<ListedRepository> repositories;
   // False from earlier releases. All survivors must make the same plan, so they then make it as those do.
@@ -73,9 +73,8 @@ struct NodeSummary {
 struct RecoveryPlan {
   struct Group {
     PartitionId partition;
-    std::string
-        repository;  // Empty for the directory, and where the directory does not list it yet.
-    NodeId from;     // Its replica is kept; 0: no survivor has one that can be used.
+    std::string repository;  // Empty for the catalog, and where the catalog does not list it yet.
+    NodeId from;             // Its replica is kept; 0: no survivor has one that can be used.
     Position last;
     // A majority of the group has survived, so nothing that was acknowledged is lost.
     bool complete = false;
@@ -87,7 +86,7 @@ struct RecoveryPlan {
   std::vector<ListedNode> survivors;
   std::vector<NodeId> given_up;
   std::vector<Group>
-      groups;  // The directory first, then in the order of names; those without a name last.
+      groups;  // The catalog first, then in the order of names; those without a name last.
 };
 
 // kCorruption: not even the node's own records can be read. kInvalidArgument: it never was part of a

@@ -47,7 +47,7 @@ void CatalogNotices::DeletedElsewhere(const std::string& name, Callback<> done) 
   TellOfRepository(name, others, others.size(), std::move(done));
 }
 
-// The directory has another record of the repository, or none, since before this call. Runs `done` when
+// The catalog has another record of the repository, or none, since before this call. Runs `done` when
 // `needed` of the nodes have opened it, or all have answered.
 void CatalogNotices::TellOfRepository(const std::string& name, const std::vector<NodeId>& nodes,
                                       std::size_t needed, Callback<> done) {

@@ -132,7 +132,7 @@ void ReplicaGc::Ask(ReplicaId member, PartitionId partition, ReplicaId about) {
 }
 
 // This replica was a member at the LSN of its stored configuration or before. So a descriptor from there on that does
-// not list it shows its removal, however old this node's directory is.
+// not list it shows its removal, however old this node's catalog is.
 void ReplicaGc::FollowDescriptors() {
   for (const PartitionId partition : deps_.descriptors.TakeChanged()) {
     const std::optional<GroupDescriptor> descriptor = deps_.descriptors.Find(partition);

@@ -86,7 +86,7 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
   const ReplicaId replica = message.to;
   const ReplicaId from = message.from;
   const std::optional<CatalogRecord> record = deps_.catalog.Find(partition);
-  // This node's copy of the directory may be behind; or the repository was deleted, and the sender
+  // This node's copy of the catalog may be behind; or the repository was deleted, and the sender
   // does not know it yet.
   if (!record || record->state == CatalogRecord::State::kDeleting) {
     return nullptr;

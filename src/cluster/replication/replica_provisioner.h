@@ -5,7 +5,7 @@
 // state from the sender. It also replaces replicas that lack entries which the others have dropped.
 //
 //   message for ──► open                      its data is here
-//   a replica      create, open               the directory names it among the first members
+//   a replica      create, open               the catalog names it among the first members
 //   that is not    copy, install, open        otherwise
 //   open
 //

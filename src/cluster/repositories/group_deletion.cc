@@ -84,7 +84,7 @@ void GroupDeletion::Delete(std::string name, PartitionId partition,
 
 Status GroupDeletion::DeleteNow(const std::string& name, PartitionId meant,
                                 WithoutMajority without_majority) {
-  // Without the directory the name could not be freed.
+  // Without the catalog the name could not be freed.
   QUORATE_TRY(internal::WaitUntilCurrent(deps_.meta, kMetaTimeout));
   const std::optional<CatalogRecord> current = deps_.catalog.Find(meant);
   if (!current) {

@@ -148,7 +148,7 @@ void ReplicaLocator::Ask(const std::string& name, const ReferredClient& client,
   AskNext(asking);
 }
 
-// The members may have changed since the directory heard of them, so all other nodes are asked after them.
+// The members may have changed since the catalog heard of them, so all other nodes are asked after them.
 std::deque<NodeId> ReplicaLocator::NodesFor(const std::string& name,
                                             const std::vector<NodeId>& failed) const {
   std::vector<NodeId> likely;

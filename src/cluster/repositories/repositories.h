@@ -275,7 +275,7 @@ class Repositories {
   LimitedPool openings_;  // Runs what opens a partition or removes one.
   env::Gauge& open_gauge_;
 
-  mutable Mutex mutex_;  // Guards the members below. Locked before the directory's.
+  mutable Mutex mutex_;  // Guards the members below. Locked before the catalog's.
   Condition idle_;
   Slots slots_ QUORATE_GUARDED_BY(mutex_);
   // The slots of creations that have no record yet. Until one has a partition, its slot has a number that no partition gets.

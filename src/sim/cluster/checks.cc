@@ -76,7 +76,7 @@ std::string FindUnrest(const StoryPlace& place, const StoryLog& log) {
         return fmt::format("{} has a replica of partition {} that is no member", node->name(),
                            one.id.value);
       }
-      // Five votes of the directory may not fit the zones.
+      // Five votes of the catalog may not fit the zones.
       const bool fits_zones = one.id == kMetaPartition && !life->world().options.zone.empty() &&
                               one.voters.size() == kVoters;
       if (one.fenced || (one.voters.size() != voters && !fits_zones) ||

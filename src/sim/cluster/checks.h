@@ -23,7 +23,7 @@ std::string FindKept(StoryPlace& place);
 // No node finds a deleted repository.
 std::string FindRemains(StoryPlace& place, const StoryRepository& repository);
 
-// If the nodes that run of `connected` have a majority of the repository's group and of the directory, each must
+// If the nodes that run of `connected` have a majority of the repository's group and of the catalog, each must
 // serve it. `harmed` does not count for a majority.
 std::string FindUnserved(StoryPlace& place, const StoryLog& log, const StoryPlace::Nodes& connected,
                          const StoryNode* harmed, StoryRepository& repository);

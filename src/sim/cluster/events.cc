@@ -102,7 +102,7 @@ void Story::PauseOne() {
   }
 }
 
-// Long enough for the others to cut their logs, that of the directory among them.
+// Long enough for the others to cut their logs, that of the catalog among them.
 void Story::CutForLong() {
   Isolate(AnyNode());
   for (int i = 0; i < 2; ++i) {

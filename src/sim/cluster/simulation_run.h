@@ -183,7 +183,7 @@ class Story {
   StoryNode* harmed_ = nullptr;
   StoryNode* rotten_ = nullptr;
   StoryNode* leaving_ = nullptr;
-  bool histories_meet_ = false;  // A node's directory may be fenced before its start is complete.
+  bool histories_meet_ = false;  // A node's catalog may be fenced before its start is complete.
   std::vector<NodeId> lost_;     // An administrator has yet to remove them.
   std::set<std::string>
       half_joined_;  // Addresses at which a lost disk may have had an id that the story never saw.

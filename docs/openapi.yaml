@@ -1729,7 +1729,7 @@ components:
         partitions: {type: array, items: {$ref: '#/components/schemas/Partition'}}
         advice: {type: array, items: {type: string}}
         version: {type: integer}
-        version_rise: {$ref: '#/components/schemas/VersionRise'}
+        version_rise: {$ref: '#/components/schemas/UpgradeFinalizer'}
         archive: {$ref: '#/components/schemas/ArchiveStatus'}
         transfers:
           type: array
@@ -1777,7 +1777,7 @@ components:
         votes: {type: boolean}
         behind: {type: integer, nullable: true}
         copy: {type: object, properties: {from: {type: integer}, bytes_done: {type: integer}, bytes: {type: integer}}}
-    VersionRise:
+    UpgradeFinalizer:
       type: object
       nullable: true
       properties:

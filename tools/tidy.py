@@ -220,7 +220,7 @@ class Tidy:
         command = [*self._command, f"--header-filter={scan.header_filter}", str(self._write(unit)), "--", *unit.flags[1:]]
         done = subprocess.run(command, cwd=self._build, capture_output=True, text=True, errors="replace", check=False)
         found = [finding for finding in FINDING.split(done.stdout.replace(f"{Path.cwd()}/", "")) if finding.strip()]
-        # clang-tidy complains of a broken .clang-tidy, goes on with its defaults, and exits with 0.
+        # clang-tidy complains of a broken .clang-tidy, continues with its defaults, and exits with 0.
         complaints = re.sub(r"^(\d+ (warning|error).* generated|Error while processing .*)\.\n", "", done.stderr, flags=re.MULTILINE)
         if complaints or (done.returncode and not found):
             found.append(f"{unit.name}: clang-tidy ended with status {done.returncode}\n{complaints}")

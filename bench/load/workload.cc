@@ -62,7 +62,7 @@ void RunLane(const LoadOptions& options, const Endpoint& endpoint, Lane& lane,
     if (!response) {
       ++report.failed;
       report.first_failure = response.error().message();
-      return;  // What became of it is unknown: the lane cannot go on.
+      return;  // What became of it is unknown: the lane cannot continue.
     }
     if (!lane.succeeded(*response)) {
       ++report.refused;

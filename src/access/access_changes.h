@@ -65,7 +65,7 @@ class AccessChanges {
   // Returns the token, or nothing. The first user must be an administrator with a token.
   Result<std::string> CreateUser(const NewUser& user);
   Status SetAdministrator(std::string_view user, bool administrator);
-  // With its tokens, keys, grants and memberships. Its webhooks go on without an owner.
+  // With its tokens, keys, grants and memberships. Its webhooks continue without an owner.
   Status DeleteUser(std::string_view user);
 
   Status CreateGroup(std::string_view group);

@@ -521,7 +521,7 @@ std::vector<AccessTable::GrantEntry> AccessTable::Grants() const {
   return list;
 }
 
-Status AccessTable::CheckRoomForGrant(std::string_view subject, std::string_view scope) const {
+Status AccessTable::CheckGrantLimit(std::string_view subject, std::string_view scope) const {
   const MutexLock lock(mutex_);
   const auto grants = grants_.find(subject);
   if (grant_count_ < kGrantsMax || (grants != grants_.end() && grants->second.contains(scope))) {
@@ -531,7 +531,7 @@ Status AccessTable::CheckRoomForGrant(std::string_view subject, std::string_view
                fmt::format("the server has {} grants, which is the limit", kGrantsMax));
 }
 
-Status AccessTable::CheckRoomForWebhook() const {
+Status AccessTable::CheckWebhookLimit() const {
   const MutexLock lock(mutex_);
   if (webhooks_.size() < kWebhooksMax) {
     return Ok();

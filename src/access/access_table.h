@@ -147,8 +147,8 @@ class AccessTable {
   };
   std::vector<GrantEntry> Grants() const;
   // kResourceExhausted: the server has as many grants, or webhooks, as it may have.
-  Status CheckRoomForGrant(std::string_view subject, std::string_view scope) const;
-  Status CheckRoomForWebhook() const;
+  Status CheckGrantLimit(std::string_view subject, std::string_view scope) const;
+  Status CheckWebhookLimit() const;
   std::vector<Token> Tokens() const;  // In no particular order.
   std::vector<Token> TokensOf(std::string_view user) const;
   std::map<std::string, Webhook> Webhooks() const;

@@ -223,12 +223,12 @@ TEST_F(AccessTableTest, WebhooksHaveALimit) {
     return Key{.kind = Key::Kind::kWebhook, .first = std::to_string(i)};
   };
   for (std::size_t i = 0; i < kWebhooksMax; ++i) {
-    ASSERT_TRUE(table_.CheckRoomForWebhook());
+    ASSERT_TRUE(table_.CheckWebhookLimit());
     Set(key(i), Encode(Webhook{}));
   }
-  EXPECT_THAT(table_.CheckRoomForWebhook().error().message(), ::testing::HasSubstr("10000"));
+  EXPECT_THAT(table_.CheckWebhookLimit().error().message(), ::testing::HasSubstr("10000"));
   Remove(key(0));
-  EXPECT_TRUE(table_.CheckRoomForWebhook());
+  EXPECT_TRUE(table_.CheckWebhookLimit());
 }
 
 TEST_F(AccessTableTest, AStartIsNoConfirmation) {

@@ -91,7 +91,7 @@ Result<PublicKey> JoinBlob(std::span<const std::string_view> words) {
       "~/.ssh/id_ed25519.pub");
 }
 
-// Headers have a colon, and go on after a backslash.
+// Headers have a colon, and continue after a backslash.
 Result<PublicKey> ParseSsh2(std::string_view text) {
   std::vector<std::string_view> body;
   for (bool in_header = false; !text.empty();) {

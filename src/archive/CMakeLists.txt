@@ -45,7 +45,7 @@ quorate_module(archive
     write/renew.h
     write/repository_writer.h
     write/server_writer.h
-    write/standing.h
+    write/archived_state.h
     write/tenure.h
   SOURCES
     format/archive_files.cc
@@ -88,7 +88,7 @@ quorate_module(archive
     write/renew.cc
     write/repository_writer.cc
     write/server_writer.cc
-    write/standing.cc
+    write/archived_state.cc
     write/tenure.cc
   TESTS
     format/archive_files_test.cc

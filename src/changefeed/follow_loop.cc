@@ -18,7 +18,7 @@ namespace {
 constexpr std::chrono::seconds kPeriod(1);
 constexpr std::int64_t kPauseAfterError = 5;  // Seconds.
 constexpr std::size_t kOpenedAtOnce = 10;
-constexpr std::chrono::seconds kOpeningPatience(2);
+constexpr std::chrono::seconds kOpeningTimeout(2);
 // Of a repository that needs nothing of this node until the node leads it again.
 constexpr FollowProgress kFinished{.seen = Lsn{std::numeric_limits<std::uint64_t>::max()}};
 
@@ -29,7 +29,7 @@ Result<std::shared_ptr<cluster::Repository>> AwaitRepository(cluster::Node& node
   node.FindRepository(name, [promise = std::move(promise)](auto result) mutable {
     promise.set_value(std::move(result));
   });
-  if (found.wait_for(kOpeningPatience) != std::future_status::ready) {
+  if (found.wait_for(kOpeningTimeout) != std::future_status::ready) {
     return Error(Code::kUnavailable, "the repository is still being opened");
   }
   return found.get();
@@ -66,7 +66,7 @@ FollowLoop::~FollowLoop() {
 void FollowLoop::Start() {
   ++tasks_;
   strand_->Post([this] {
-    Look();
+    Poll();
     --tasks_;
   });
 }
@@ -85,14 +85,14 @@ void FollowLoop::Stop() {
   }
 }
 
-void FollowLoop::Look() {
+void FollowLoop::Poll() {
   if (stopping_) {
     return;
   }
   if (const Status begun = CatchExceptions([this] { return BeginRound(); }); !begun) {
     deps_.logger.Fail("cannot look for changes", {{"reason", begun.error().message()}});
   }
-  timer_ = deps_.timers.After(kPeriod, *strand_, [this] { Look(); });
+  timer_ = deps_.timers.After(kPeriod, *strand_, [this] { Poll(); });
 }
 
 Status FollowLoop::BeginRound() {
@@ -237,7 +237,7 @@ Result<FollowProgress> FollowLoop::Follow(const Work& work) {
   return repository ? follower_.Follow(*repository, work.second) : kFinished;
 }
 
-// If the stored state cannot be judged, opening the repository shows why.
+// If the stored state cannot be validated, opening the repository shows why.
 Result<FollowProgress> FollowLoop::FollowClosed(const Work& work) {
   if (const auto stored = deps_.node.ReadStored(work.first); stored && !stopping_) {
     const Result<std::optional<std::int64_t>> due = follower_.FindDue(*stored, work.second);

@@ -92,7 +92,7 @@ class FollowLoop {
     std::string failure;  // What was logged last, until a task succeeds.
   };
 
-  void Look();
+  void Poll();
   Status BeginRound();
   std::vector<std::string> NamesFor(PartitionId partition) const;
   void FindAll();

@@ -31,8 +31,8 @@ std::string ReadableSize(std::uint64_t bytes) {
   return fmt::format("{:.{}f} {}", size, unit == 0 ? 0 : 1, kUnits[unit]);
 }
 
-// What the next upkeep does, and when.
-std::string DescribeUpkeep(const Json& storage) {
+// What the next repack does, and when.
+std::string DescribeRepack(const Json& storage) {
   const std::string need = storage.value("upkeep", "none");
   if (need == "none") {
     return "nothing to do";
@@ -62,7 +62,7 @@ void PrintStorage(const Json& storage) {
   }
   Print("{:<16} {}\n", "packs_joined",
         joined ? EventTime(storage, "last_joined_unix_micros") : "-");
-  Print("{:<16} {}\n", "upkeep", DescribeUpkeep(storage));
+  Print("{:<16} {}\n", "upkeep", DescribeRepack(storage));
 }
 
 std::string_view ImportNote(const Json& event) {

@@ -100,7 +100,7 @@ std::size_t TakeBody(const char* bytes, std::size_t one, std::size_t size, void*
 // The body of a request while it is sent.
 struct Leaving {
   const ApiClient::Upload* upload;
-  std::chrono::seconds patience;
+  std::chrono::seconds timeout;
   std::string piece{};
   std::size_t taken = 0;  // Of `piece`.
   std::optional<Error> failure{};
@@ -133,7 +133,7 @@ int WatchSilence(void* context, curl_off_t /*to_get*/, curl_off_t got, curl_off_
   if (std::exchange(leaving.moved, got + sent) != got + sent) {
     leaving.moved_at = now;
   }
-  if (now - leaving.moved_at > leaving.patience) {
+  if (now - leaving.moved_at > leaving.timeout) {
     leaving.failure = Error(Code::kUnavailable, "the server has stopped answering");
   }
   return leaving.failure ? 1 : 0;
@@ -280,14 +280,14 @@ Result<std::string> ApiClient::BodyOf(Answer answer) {
 Result<ApiClient::Answer> ApiClient::Send(std::string_view method, std::string_view target,
                                           std::string_view body, const OnBody& on_body,
                                           const Upload* upload) {
-  constexpr int kUploadPatience =
+  constexpr int kUploadTimeout =
       5;  // Times the timeout: the server may copy a large file before it answers.
   const std::shared_ptr<CURL> curl =
       kept_ ? kept_ : std::shared_ptr<CURL>(curl_easy_init(), curl_easy_cleanup);
-  Leaving leaving{.upload = upload, .patience = kUploadPatience * timeout_};
+  Leaving leaving{.upload = upload, .timeout = kUploadTimeout * timeout_};
   const std::string url = url_ + std::string(target);
   const std::string verb(method);
-  const long patience = timeout_.count();
+  const long timeout = timeout_.count();
   Arriving arriving{.curl = curl.get(), .on_body = on_body};
   std::array<char, CURL_ERROR_SIZE> reason{};
   const auto set = [&curl](CURLoption option, auto value) {
@@ -298,9 +298,9 @@ Result<ApiClient::Answer> ApiClient::Send(std::string_view method, std::string_v
   set(CURLOPT_USERAGENT, "quorate");
   set(CURLOPT_PROXY, "");  // Servers are usually near, where a proxy does not reach.
   set(CURLOPT_NOSIGNAL, 1L);
-  set(CURLOPT_CONNECTTIMEOUT, patience);
+  set(CURLOPT_CONNECTTIMEOUT, timeout);
   set(CURLOPT_LOW_SPEED_LIMIT, 1L);
-  set(CURLOPT_LOW_SPEED_TIME, patience);
+  set(CURLOPT_LOW_SPEED_TIME, timeout);
   set(CURLOPT_ERRORBUFFER, reason.data());
   set(CURLOPT_WRITEFUNCTION, TakeBody);
   set(CURLOPT_WRITEDATA, static_cast<void*>(&arriving));

@@ -19,7 +19,7 @@
 namespace quorate::cli {
 namespace {
 
-// So often in a row a status says that a move does not go on. A node may lag for a moment, or restart.
+// So often in a row a status says that a move does not continue. A node may lag for a moment, or restart.
 constexpr int kStoppedMax = 15;
 
 Result<Json> FetchCluster(ApiClient& client) {

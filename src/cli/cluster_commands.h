@@ -26,7 +26,7 @@ std::string DescribeRemoval(const Json& status, std::uint64_t node);
 // A line, if partitions need the node for their majority. Otherwise empty.
 std::string WarnOfStop(const Json& status, std::uint64_t node);
 
-// Returns when the node leads nothing, and its replicas are elsewhere if there is room for them.
+// Returns when the node leads nothing, and its replicas are elsewhere if there is space for them.
 Status ClusterDrain(ApiClient& client, std::uint64_t node);
 Status ClusterEndDrain(ApiClient& client, std::uint64_t node);
 Status ClusterDiscard(ApiClient& client, std::uint64_t node);
@@ -38,7 +38,7 @@ struct OrderedReplica {
   std::uint64_t to;
 };
 
-// Whether an ordered move has ended, by the answer to GET /api/v1/cluster. An error: it does not go on now.
+// Whether an ordered move has ended, by the answer to GET /api/v1/cluster. An error: it does not continue now.
 Result<bool> HasMoved(const Json& status, const OrderedReplica& order);
 // Returns when the replica of a partition on `from` is on `to`, or an error if that will not happen.
 Status ClusterReplaceOne(ApiClient& client, std::uint64_t partition, std::uint64_t from,

@@ -100,7 +100,7 @@ std::string DescribeStops(const Json& status) {
              : fmt::format("one of these nodes may be stopped now: {}", fmt::join(may_stop, ", "));
 }
 
-Status Judge(const Json& status, std::uint64_t stop) {
+Status Validate(const Json& status, std::uint64_t stop) {
   if (stop != 0) {
     return CheckMayStop(status, stop);
   }
@@ -244,7 +244,7 @@ Status ClusterHealth(ApiClient& client, const HealthArguments& arguments) {
   std::string reported;
   for (;;) {
     const Result<Json> status = Ask(client, "GET", "/api/v1/cluster");
-    Status verdict = status ? Judge(*status, arguments.stop) : status.error();
+    Status verdict = status ? Validate(*status, arguments.stop) : status.error();
     if (!verdict && MayPass(verdict.error()) && std::chrono::steady_clock::now() < deadline) {
       if (std::exchange(reported, verdict.error().message()) != verdict.error().message()) {
         Print("waiting: {}\n", reported);

@@ -123,9 +123,9 @@ void PrintTrials(const Json& archive) {
   }
   const Json& rehearsals = archive.at("rehearsals");
   const Json failing = rehearsals.value("failing", Json::array());
-  const Json without_room = rehearsals.value("without_room", Json::array());
+  const Json without_space = rehearsals.value("without_room", Json::array());
   const std::size_t unproven =
-      rehearsals.value("pending", std::size_t{0}) + failing.size() + without_room.size();
+      rehearsals.value("pending", std::size_t{0}) + failing.size() + without_space.size();
   const auto days = std::chrono::ceil<std::chrono::days>(
                         std::chrono::seconds(rehearsals.value("oldest_seconds", std::int64_t{0})))
                         .count();
@@ -141,7 +141,7 @@ void PrintTrials(const Json& archive) {
         unproven, age);
   }
   PrintReasons("Cannot be restored", failing);
-  PrintReasons("No room to rehearse", without_room);
+  PrintReasons("No room to rehearse", without_space);
   if (archive.value("not_expired", Json()).is_string()) {
     Print("Old files do not expire: {}.\n", Text(archive, "not_expired"));
   }
@@ -151,18 +151,18 @@ void PrintTrials(const Json& archive) {
 
 std::string DescribeVersion(const Json& status) {
   std::string text = fmt::format("Cluster version {}.", Text(status, "version"));
-  const auto rise = status.find("version_rise");  // Earlier releases do not have it.
-  if (rise == status.end() || !rise->is_object()) {
+  const auto finalization = status.find("version_rise");  // Earlier releases do not have it.
+  if (finalization == status.end() || !finalization->is_object()) {
     return text + "\n";
   }
-  const std::string to = Text(*rise, "to");
-  const Json held_back_by = rise->value("held_back_by", Json::array());
+  const std::string to = Text(*finalization, "to");
+  const Json held_back_by = finalization->value("held_back_by", Json::array());
   if (held_back_by.empty()) {
     text += fmt::format(
         " It rises to {} at {} UTC, or with `quorate cluster finalize`. Until then the nodes can "
         "go "
         "back to the former release.\n",
-        to, EventTime(*rise));
+        to, EventTime(*finalization));
   } else {
     text += fmt::format(
         " It rises to {} three days after the last node was upgraded, if all nodes run.\n", to);
@@ -171,7 +171,7 @@ std::string DescribeVersion(const Json& status) {
     text += fmt::format("Node {} {}.\n", Text(behind, "node"), Text(behind, "reason"));
   }
   text += fmt::format("These protections wait for version {}:\n", to);
-  for (const Json& protection : rise->value("waiting", Json::array())) {
+  for (const Json& protection : finalization->value("waiting", Json::array())) {
     text += fmt::format("  {}\n", protection.get<std::string>());
   }
   return text;

@@ -40,9 +40,9 @@ void PrintPurged(const Json& result, const std::string& name) {
 
 // Pointers without a file are no damage of the server: their files may never have been sent.
 void PrintLfsCheck(const Json& result, const std::string& name) {
-  for (const Json& mended : result.value("mended", Json::array())) {
-    Print("node {}: {}; mended from another node\n", Text(mended, "node"),
-          mended.value("reason", ""));
+  for (const Json& repaired : result.value("mended", Json::array())) {
+    Print("node {}: {}; mended from another node\n", Text(repaired, "node"),
+          repaired.value("reason", ""));
   }
   const Json lfs = result.value("lfs", Json::object());
   for (const Json& missing : lfs.value("missing_list", Json::array())) {

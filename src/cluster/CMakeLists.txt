@@ -57,7 +57,7 @@ quorate_module(cluster
     meta/descriptors.h
     meta/node_table.h
     meta/retry_on_conflict.h
-    meta/version_rise.h
+    meta/upgrade_finalizer.h
     meta_copier.h
     node.h
     other_nodes.h
@@ -164,7 +164,7 @@ quorate_module(cluster
     meta/cluster_version.cc
     meta/descriptors.cc
     meta/node_table.cc
-    meta/version_rise.cc
+    meta/upgrade_finalizer.cc
     meta_copier.cc
     node.cc
     node_disks.cc
@@ -185,7 +185,7 @@ quorate_module(cluster
     partition/partition_group.cc
     partition/partition_lfs.cc
     partition/partition_prune.cc
-    partition/partition_quiet.cc
+    partition/partition_quiescence.cc
     partition/partition_storage.cc
     partition/reached_lfs_files.cc
     partition/removal_witness.cc
@@ -233,7 +233,7 @@ quorate_module(cluster
     repositories/replica_locator.cc
     repositories/repositories.cc
     repositories/repositories_changes.cc
-    repositories/repositories_room.cc
+    repositories/repositories_eviction.cc
     repositories/repositories_unchanged.cc
     repositories/unfinished_names.cc
     rpc/rpc_server.cc
@@ -268,7 +268,7 @@ quorate_module(cluster
     liveness/rollback_detector_test.cc
     meta/catalog_test.cc
     meta/node_table_test.cc
-    meta/version_rise_test.cc
+    meta/upgrade_finalizer_test.cc
     node_access_test.cc
     node_crash_test.cc
     node_faults_test.cc

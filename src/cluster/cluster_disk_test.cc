@@ -16,7 +16,7 @@ namespace {
 class ClusterDiskTest : public ClusterTest {
  protected:
   void SetFree(std::size_t index, std::uint64_t bytes) {
-    nodes_[index]->mounts.SetRoom("", env::Room{.bytes = bytes, .files = 1 << 30});
+    nodes_[index]->mounts.SetSpace("", env::FreeSpace{.bytes = bytes, .files = 1 << 30});
   }
   void Fill(std::size_t index) { SetFree(index, 0); }
   void Free(std::size_t index) { SetFree(index, std::uint64_t{1} << 40); }

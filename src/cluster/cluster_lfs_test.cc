@@ -126,7 +126,7 @@ TEST_F(ClusterLfsTest, AFileThatCameBackCountsAsLostUntilAMajorityHasIt) {
   std::fstream(PathOf(1, bytes), std::ios::in | std::ios::out) << "rot";
   std::filesystem::remove(PathOf(2, bytes));
   const std::shared_ptr<Repository> repository = Open(*nodes_[0], "art");
-  ASSERT_FALSE(repository->MendLfsFile(id));
+  ASSERT_FALSE(repository->RepairLfsFile(id));
   ASSERT_TRUE(Upload(0, bytes));
 
   Stop(1);

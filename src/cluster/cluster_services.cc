@@ -247,7 +247,7 @@ void ClusterServices::AddTasks() {
   });
   placing_.Add("place_members", {500ms}, [this] { placement_.PlaceMembers(); });
   placing_.Add("wake_groups", {500ms}, [this] { waker_.Poll(); });
-  making_room_.Add("close_surplus", {500ms}, [this] { hibernation_.MakeRoom(); });
+  evicting_.Add("close_surplus", {500ms}, [this] { hibernation_.Evict(); });
   announcing_.Add("announce", {.period = round.period, .first = 0ms},
                   [this] { return Announce(); });
   repairing_.Add("compare_histories", round, [this] {
@@ -313,7 +313,7 @@ void ClusterServices::Stop() {
 }
 
 // A process whose disk hangs still answers other nodes, so they would never replace it. Ending it helps only if they can
-// go on without it.
+// continue without it.
 void ClusterServices::EndIfDiskHangs() {
   if (network_.disk_stalls.Hangs() && health_.CountOthersWithFastLogs() >= 2) {
     watching_.Cancel();

@@ -159,14 +159,14 @@ class ClusterServices {
   PeriodicTasks polling_{base_.env.TasksOn(base_.env.storage)};
   // Each of these may wait for other nodes.
   PeriodicTasks placing_{base_.env.TasksOn(base_.env.remote)};
-  PeriodicTasks making_room_{base_.env.TasksOn(base_.env.remote)};
+  PeriodicTasks evicting_{base_.env.TasksOn(base_.env.remote)};
   PeriodicTasks announcing_{base_.env.TasksOn(base_.env.remote)};
   PeriodicTasks repairing_{base_.env.TasksOn(base_.env.remote)};
   PeriodicTasks discarding_{base_.env.TasksOn(base_.env.remote)};  // May take hours.
   PeriodicTasks tending_{base_.env.TasksOn(base_.env.remote)};
-  const std::array<PeriodicTasks*, 8> all_tasks_ = {&watching_,    &polling_,    &placing_,
-                                                    &making_room_, &announcing_, &repairing_,
-                                                    &discarding_,  &tending_};
+  const std::array<PeriodicTasks*, 8> all_tasks_ = {&watching_,   &polling_,    &placing_,
+                                                    &evicting_,   &announcing_, &repairing_,
+                                                    &discarding_, &tending_};
 };
 
 }  // namespace quorate::cluster

@@ -68,7 +68,7 @@ TEST_F(ClusterTest, RequestsWaitUntilOtherGroupsSleep) {
     ASSERT_TRUE(created) << i << ": " << created.error().ToString();
   }
 
-  std::vector<std::future<World::Found>> readers(20);  // Only the first of them needs room.
+  std::vector<std::future<World::Found>> readers(20);  // Only the first of them needs space.
   for (std::future<World::Found>& reader : readers) {
     reader = std::async(std::launch::async, [this] { return nodes_[0]->Find("first"); });
   }

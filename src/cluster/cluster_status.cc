@@ -221,7 +221,7 @@ void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std:
 }
 
 // Each node reports on its own replicas. An acknowledged change is on a majority, so the reports of one majority show it.
-std::string FindArchiveDoubt(const NodeReports& reports, const ClusterDescription& cluster) {
+std::string FindUnknownArchiveState(const NodeReports& reports, const ClusterDescription& cluster) {
   if (!cluster.without_archive.empty()) {
     return fmt::format("node {} writes no archive", cluster.without_archive.front().value);
   }
@@ -299,8 +299,8 @@ NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
       internal::CallAll(links, nodes, internal::kDescribe, request, kTimeout);
   internal::Answers archives =
       internal::CallAll(links, nodes, internal::kDescribeArchive, "", kTimeout);
-  internal::Answers doubts =
-      internal::CallAll(links, nodes, internal::kDescribeArchiveDoubt, "", kTimeout);
+  internal::Answers unknown_states =
+      internal::CallAll(links, nodes, internal::kDescribeUnknownArchiveState, "", kTimeout);
   internal::Answers faults =
       internal::CallAll(links, nodes, internal::kDescribeFaults, "", kTimeout);
   internal::Answers findings =
@@ -313,9 +313,9 @@ NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
     if (auto report = bytes ? DecodeFields<NodeReport>(*bytes) : std::nullopt) {
       const Result<std::string> archive = archives.at(node).get();
       report->archive = archive ? DecodeFields<ArchiveDescription>(*archive) : std::nullopt;
-      if (const Result<std::string> doubt = doubts.at(node).get();
-          report->archive && !internal::IsUnknownCall(doubt)) {
-        const auto parsed = internal::ParseResponse<proto::ArchiveDoubt>(doubt);
+      if (const Result<std::string> unknown_state = unknown_states.at(node).get();
+          report->archive && !internal::IsUnknownCall(unknown_state)) {
+        const auto parsed = internal::ParseResponse<proto::UnknownArchiveState>(unknown_state);
         report->archive->unknown = parsed ? parsed->unknown() : "a node does not answer";
       }
       if (const Result<std::string> its_faults = faults.at(node).get()) {
@@ -430,7 +430,7 @@ void AddReports(const NodeReports& reports, ClusterDescription& cluster) {
     }
   }
   if (cluster.archive && cluster.archive->unknown.empty()) {
-    cluster.archive->unknown = FindArchiveDoubt(reports, cluster);
+    cluster.archive->unknown = FindUnknownArchiveState(reports, cluster);
   }
 }
 

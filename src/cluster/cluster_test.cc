@@ -288,7 +288,7 @@ TEST_F(ClusterTest, ADamagedReplicaIsReplaced) {
 
 TEST_F(ClusterTest, ANodeWithAnOldCopyOfItsDataBecomesAnother) {
   ReplicateAndCloseLast("old");
-  ASSERT_TRUE(nodes_[2]->JoinAnew({AddressOf(1)}));
+  ASSERT_TRUE(nodes_[2]->Rejoin({AddressOf(1)}));
   ASSERT_TRUE(Write(*nodes_[0], "old", "k", "2"));
   // It is stopped when it has joined, and has no directory yet.
   World& cut_off = *nodes_[2];
@@ -319,12 +319,12 @@ TEST_F(ClusterTest, ANodeWithAnOldCopyOfItsDataBecomesAnother) {
   EXPECT_EQ(Read(*nodes_[2], "old", "k"), "2");
 }
 
-// The node has joined anew, and lost the others before it had copies.
+// The node has joined again, and lost the others before it had copies.
 TEST_F(ClusterTest, ARecoveryUsesWhatWasSetAside) {
   const PartitionId partition = ReplicateAndCloseLast("old");
   nodes_[0]->Close();
   nodes_[1]->Close();
-  ASSERT_TRUE(nodes_[2]->JoinAnew({AddressOf(1)}));
+  ASSERT_TRUE(nodes_[2]->Rejoin({AddressOf(1)}));
   {
     World& world = *nodes_[2];
     const auto store =
@@ -332,9 +332,9 @@ TEST_F(ClusterTest, ARecoveryUsesWhatWasSetAside) {
     const log::LogStore logs(*store, world.log.NewStrand(), {}, world.logger, world.metrics);
     LocalRecords records(*store);
     ASSERT_TRUE(records.Load());
-    ASSERT_TRUE(records.SaveJoinedAnew(*records.identity(),
-                                       {{kMetaPartition, LocalRecords::NextNumber(kMetaPartition)},
-                                        {partition, LocalRecords::NextNumber(partition)}}));
+    ASSERT_TRUE(records.SaveRejoined(*records.identity(),
+                                     {{kMetaPartition, LocalRecords::NextNumber(kMetaPartition)},
+                                      {partition, LocalRecords::NextNumber(partition)}}));
     const RecoveryPlan plan = PlanRecovery({Summarize(*store, logs).value()}).value();
     EXPECT_EQ(plan.groups.back().from, NodeId{3});
     ASSERT_TRUE(Recover(plan, std::string(16, 'n'), *store, logs));
@@ -424,7 +424,7 @@ TEST_F(ClusterTest, AGroupThatNobodyUsesSleepsUntilItIsNeeded) {
   EXPECT_TRUE(Write(*nodes_[2], "quiet", "k", "2"));
 }
 
-// Only the last node is short of room, and it leads none of the groups at first.
+// Only the last node is short of space, and it leads none of the groups at first.
 TEST_F(ClusterTest, GroupsSleepEarlyWhenANodeHasTooMany) {
   ReplicateAndCloseLast("a");
   Prepare(2).options.open_partitions_max = 4;

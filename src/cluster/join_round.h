@@ -16,7 +16,8 @@ namespace quorate::cluster {
 
 // What a node without a cluster answers to a request to join, beside peer::kNotJoined.
 inline constexpr std::string_view kAskedItself = "this is the asking node itself";
-inline constexpr std::string_view kIsFounding = "`quorate cluster init` is under way on that node";
+inline constexpr std::string_view kIsBootstrapping =
+    "`quorate cluster init` is under way on that node";
 
 class JoinRound {
  public:
@@ -31,7 +32,7 @@ class JoinRound {
  private:
   enum class Family : std::uint8_t { kV4, kV6 };
 
-  // The first address that stands against founding, by entry.
+  // The first address that stands against bootstrapping, by entry.
   std::map<std::string, std::map<Family, Status>> entries_;
   std::map<Family, std::set<std::string>> waiting_;
 };

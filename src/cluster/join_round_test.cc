@@ -14,7 +14,7 @@ Error Answer(std::string_view text) {
 
 TEST(JoinRoundTest, ANodeFoundsOnlyIfAllOthersWait) {
   for (const std::string_view third :
-       {peer::kNotJoined, kIsFounding, std::string_view("Connection refused")}) {
+       {peer::kNotJoined, kIsBootstrapping, std::string_view("Connection refused")}) {
     JoinRound round;
     round.Add("all:1", "10.0.0.1:1", Answer(kAskedItself));
     round.Add("all:1", "10.0.0.2:1", Answer(third));

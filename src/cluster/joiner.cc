@@ -21,7 +21,7 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr std::chrono::seconds kJoinTimeout(10);
-constexpr std::chrono::seconds kAnewTimeout(60);
+constexpr std::chrono::seconds kRejoinTimeout(60);
 constexpr std::chrono::seconds kRemovalPauseMax(30);
 // Seconds. Others hold the connections of a process whose machine has failed for two of them.
 constexpr int kRefusedAsTwinMax = 6;
@@ -57,11 +57,11 @@ void Joiner::Register(RpcServer& rpc) {
 Status Joiner::JoinIfNecessary(std::uint64_t incarnation) {
   const std::optional<NodeIdentity>& known = deps_.records.identity();
   // A node that was stopped before it had a copy of the catalog knows no addresses.
-  const bool joining = !known || (known->node != NodeId{1} && !deps_.data.founded());
-  if (const auto anew = deps_.records.joining_anew(); anew && (JoinsAnew() || !HasMeta())) {
-    std::vector<std::string> others = anew->addresses;
+  const bool joining = !known || (known->node != NodeId{1} && !deps_.data.bootstrapped());
+  if (const auto again = deps_.records.rejoining(); again && (Rejoins() || !HasMeta())) {
+    std::vector<std::string> others = again->addresses;
     others.insert(others.end(), deps_.options.join.begin(), deps_.options.join.end());
-    QUORATE_TRY(Join(others, anew->incarnation, deps_.options.cancelled));
+    QUORATE_TRY(Join(others, again->incarnation, deps_.options.cancelled));
   } else if (deps_.records.recovery() && !HasMeta()) {
     std::vector<std::string> survivors = deps_.records.recovery()->addresses;
     survivors.insert(survivors.end(), deps_.options.join.begin(), deps_.options.join.end());
@@ -85,7 +85,7 @@ Status Joiner::Join(const std::vector<std::string>& addresses, std::uint64_t inc
   const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
   for (;;) {
     // Before the round: of two nodes that found at once, at least one hears of the other.
-    const bool founds = init != nullptr && init->Begin();
+    const bool bootstraps = init != nullptr && init->Begin();
     std::vector<std::string> entries = addresses;
     if (std::string caller = init == nullptr ? "" : init->caller(); !caller.empty()) {
       entries.push_back(std::move(caller));
@@ -94,11 +94,11 @@ Status Joiner::Join(const std::vector<std::string>& addresses, std::uint64_t inc
     if (const bool joined = QUORATE_TRY(AskAll(entries, incarnation, round)); joined) {
       return Ok();
     }
-    if (founds) {
+    if (bootstraps) {
       const Status allowed = round.MayFound();
       if (allowed) {
-        QUORATE_TRY(Found(incarnation));
-        founded_for_ = 1 + round.CountWaiting();
+        QUORATE_TRY(BootstrapCluster(incarnation));
+        bootstrapped_for_ = 1 + round.CountWaiting();
         return Ok();
       }
       init->Answer(allowed.error());
@@ -107,7 +107,7 @@ Status Joiner::Join(const std::vector<std::string>& addresses, std::uint64_t inc
     if (cancelled()) {
       return Error(Code::kCancelled, "the node is stopping");
     }
-    if (JoinsAnew() && deps_.env.clock.Monotonic() - begun > kAnewTimeout) {
+    if (Rejoins() && deps_.env.clock.Monotonic() - begun > kRejoinTimeout) {
       return Error(
           Code::kUnavailable,
           "this data directory is an old copy or had a damaged log, and the other nodes cannot "
@@ -160,7 +160,7 @@ Result<std::optional<Error>> Joiner::Ask(const std::string& address, std::uint64
     }
     return std::optional(refusal);
   }
-  if (known && !JoinsAnew() && answer->node != known->node) {
+  if (known && !Rejoins() && answer->node != known->node) {
     return Error(Code::kInternal, fmt::format("{} knows this node as node {}, but it is node {}",
                                               address, answer->node.value, known->node.value));
   }
@@ -192,8 +192,8 @@ void Joiner::LogRefusal(const std::string& address, const std::string& reason) {
             : reason}});
 }
 
-Status Joiner::Found(std::uint64_t incarnation) {
-  QUORATE_TRY(deps_.records.SaveFounder(incarnation, deps_.env.random));
+Status Joiner::BootstrapCluster(std::uint64_t incarnation) {
+  QUORATE_TRY(deps_.records.SaveFirstNode(incarnation, deps_.env.random));
   deps_.links.SetIdentity(deps_.identity.ForPeers());
   deps_.env.logger.Info("founded a cluster",
                         {{"cluster", HexEncode(deps_.records.identity()->cluster)}});
@@ -202,14 +202,14 @@ Status Joiner::Found(std::uint64_t incarnation) {
 
 // Until it has joined, it calls itself what it was. So no other cluster takes it in, and its own one does not while another
 // machine runs with the same data.
-bool Joiner::JoinsAnew() const {
-  const std::optional<JoiningAnew> joining = deps_.records.joining_anew();
+bool Joiner::Rejoins() const {
+  const std::optional<Rejoining> joining = deps_.records.rejoining();
   return joining && joining->incarnation != deps_.records.identity()->incarnation;
 }
 
 // An old copy of the data is set aside only now: if most nodes had one, `quorate recover` would need it.
 Status Joiner::NoteJoined(const NodeIdentity& identity) {
-  if (!JoinsAnew()) {
+  if (!Rejoins()) {
     return deps_.records.SaveIdentity(identity);
   }
   std::set<PartitionId> numbers;
@@ -237,7 +237,7 @@ Status Joiner::NoteJoined(const NodeIdentity& identity) {
       fmt::format("joined anew in place of node {}, whose data directory was an old copy or had "
                   "lost data",
                   self().value));
-  return deps_.records.SaveJoinedAnew(identity, replaced);
+  return deps_.records.SaveRejoined(identity, replaced);
 }
 
 Result<std::string> Joiner::AnswerJoin(const std::string& request) {
@@ -264,7 +264,7 @@ void Joiner::FinishRecovery() {
   if (!deps_.records.recovery()) {
     return;
   }
-  for (const NodeId node : deps_.records.recovery()->given_up) {
+  for (const NodeId node : deps_.records.recovery()->abandoned) {
     const Status removed = deps_.nodes.SetState(node, NodeRecord::State::kRemoved);
     if (!removed && removed.error().code() != Code::kNotFound) {
       deps_.env.logger.Warn("recovery goes on at the next start",
@@ -272,13 +272,13 @@ void Joiner::FinishRecovery() {
       return;
     }
   }
-  const std::size_t given_up = deps_.records.recovery()->given_up.size();
+  const std::size_t abandoned = deps_.records.recovery()->abandoned.size();
   const Status forgotten = deps_.records.ForgetRecovery();
   deps_.env.logger.Info("recovered: this is a new cluster",
-                        {{"given_up", given_up}, {"noted", forgotten.has_value()}});
+                        {{"given_up", abandoned}, {"noted", forgotten.has_value()}});
 }
 
-void Joiner::StartAnew(NodeId told_by) {
+void Joiner::StartOver(NodeId told_by) {
   std::vector<std::string> addresses;
   for (const peer::PeerState& peer : deps_.links.Peers()) {
     if (!peer.address.empty()) {
@@ -288,7 +288,7 @@ void Joiner::StartAnew(NodeId told_by) {
   deps_.env.logger.Fail(
       "old copy of a data directory: this node starts again, and joins its cluster anew",
       {{"node", self().value}, {"told_by", told_by.value}});
-  if (deps_.rollback.StartAnew(std::move(addresses))) {
+  if (deps_.rollback.StartOver(std::move(addresses))) {
     deps_.options.on_old_copy();
   }
   deps_.options.on_fatal(Error(
@@ -301,7 +301,7 @@ void Joiner::StartAnew(NodeId told_by) {
 
 // Their groups then replace their replicas. Repeated until it succeeds, one call at a time.
 Status Joiner::RemoveFormerNodes(const std::function<Status(NodeId)>& remove) {
-  const std::optional<JoiningAnew> joined = deps_.records.joining_anew();
+  const std::optional<Rejoining> joined = deps_.records.rejoining();
   const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
   if (!joined || now < removal_due_) {
     return Ok();
@@ -320,7 +320,7 @@ Status Joiner::RemoveFormerNodes(const std::function<Status(NodeId)>& remove) {
   // and removed the former one, so the groups no longer count on that data.
   QUORATE_TRY(deps_.env.files.RemoveAll(deps_.data.damaged_store()));
   QUORATE_TRY(deps_.env.files.RemoveAll(deps_.data.replaced_stores()));
-  return deps_.records.ForgetJoiningAnew();
+  return deps_.records.ForgetRejoining();
 }
 
 Status Joiner::RemoveFormerNode(NodeId node, const std::function<Status(NodeId)>& remove) {

@@ -1,5 +1,5 @@
 // Joiner makes this node a member of its cluster, and takes other nodes in. A node joins for the first time,
-// after a recovery, or anew if it was started from an old copy of its disk (RollbackDetector). It also
+// after a recovery, or again if it was started from an old copy of its disk (RollbackDetector). It also
 // notices when this node is no member any more.
 //
 // Calls block. Each method is for one thread at a time.
@@ -49,17 +49,17 @@ class Joiner {
 
   void Register(RpcServer& rpc);
 
-  // Returns when this node has an identity in a cluster, which it may have founded (NodeOptions::init).
+  // Returns when this node has an identity in a cluster, which it may have bootstrapped (NodeOptions::init).
   // `incarnation` is the one that it has chosen.
   Status JoinIfNecessary(std::uint64_t incarnation);
-  // After that: the number of nodes for which this one has founded the cluster, or 0.
-  std::size_t founded_for() const { return founded_for_; }
+  // After that: the number of nodes for which this one has bootstrapped the cluster, or 0.
+  std::size_t bootstrapped_for() const { return bootstrapped_for_; }
   // Marks the nodes as removed that a recovery has given up.
   void FinishRecovery();
 
   // `told_by` knows that this node had written more than its disk has. Ends the process.
-  void StartAnew(NodeId told_by);
-  // Now and then. After this node has joined anew, removes the nodes that it was with `remove`.
+  void StartOver(NodeId told_by);
+  // Now and then. After this node has joined again, removes the nodes that it was with `remove`.
   Status RemoveFormerNodes(const std::function<Status(NodeId)>& remove);
 
   // Every second. Does not block.
@@ -72,8 +72,8 @@ class Joiner {
                       JoinRound& round);
   Result<std::optional<Error>> Ask(const std::string& address, std::uint64_t incarnation);
   void LogRefusal(const std::string& address, const std::string& reason);
-  Status Found(std::uint64_t incarnation);
-  bool JoinsAnew() const;
+  Status BootstrapCluster(std::uint64_t incarnation);
+  bool Rejoins() const;
   bool HasMeta() const;
   Status NoteJoined(const NodeIdentity& identity);
   Result<std::string> AnswerJoin(const std::string& request);
@@ -82,7 +82,7 @@ class Joiner {
   NodeId self() const { return deps_.records.identity()->node; }
 
   const Deps deps_;
-  std::size_t founded_for_ = 0;
+  std::size_t bootstrapped_for_ = 0;
   std::map<std::string, std::string> refusals_;  // The last one of each address.
   std::chrono::nanoseconds removal_due_{0};
   std::chrono::nanoseconds removal_pause_ = std::chrono::milliseconds(500);

@@ -22,7 +22,7 @@ namespace {
 
 // How long Stop() waits for users of repositories to let go of them.
 constexpr std::chrono::milliseconds kHandlesTimeout(1000);
-constexpr std::size_t kPruneLooksAtOnce = 200;
+constexpr std::size_t kPrunePollsAtOnce = 200;
 constexpr std::chrono::hours kMayGoBackFor(72);  // After an upgrade.
 
 }  // namespace
@@ -63,7 +63,7 @@ void Node::Impl::StartTasks() {
   local_tasks_.Add("sweep_leftovers", round, [this] { sweep_->Continue(kSweptAtOnce); });
   local_tasks_.Add("find_prunable", round, [this] {
     if (version_.in_use() >= kVersionOfRemovals) {
-      prune_sweep_->Continue(kPruneLooksAtOnce);
+      prune_sweep_->Continue(kPrunePollsAtOnce);
     }
   });
   local_tasks_.Add("update_metrics", round, [this] { UpdateAllMetrics(); });
@@ -80,7 +80,7 @@ void Node::Impl::StartTasks() {
   local_tasks_.Start();
 
   meta_tasks_.Add("raise_version", {.period = round.period, .first = {}},
-                  [this] { return rise_->Poll(); });
+                  [this] { return finalizer_->Poll(); });
   meta_tasks_.Add("note_token_uses", round, [this] {
     // A use that is not noted now is noted when the token is used again.
     const std::vector<std::string> uses = access_.TakeFirstUses();
@@ -171,7 +171,7 @@ void Node::Impl::Stop() {
     drained.get_future().wait();
   }
   meta_.reset();
-  // Their parts are destroyed on the storage pool; whoever opens the store anew must find it
+  // Their parts are destroyed on the storage pool; whoever opens the store again must find it
   // closed.
   if (stores_ != nullptr && !stores_->partition_count->WaitUntilNone(kHandlesTimeout)) {
     env_.logger.Warn("repositories are still held while the node stops");
@@ -417,7 +417,7 @@ Status Node::CheckWritable() const {
 Status Node::CheckWritable(Repository& repository) const {
   QUORATE_TRY(CheckWritable());
   return impl_->others() == nullptr ? Ok()
-                                    : impl_->others()->services().lagging().CheckMajorityHasRoom(
+                                    : impl_->others()->services().lagging().CheckMajorityHasSpace(
                                           repository.transactions());
 }
 

@@ -46,7 +46,7 @@ class NoLocalReplica;
 
 class Node {
  public:
-  // Opens or founds the data directory. Blocks; not on a thread of the pools. kAlreadyExists:
+  // Opens or bootstraps the data directory. Blocks; not on a thread of the pools. kAlreadyExists:
   // another process holds its LOCK. kCorruption, kInvalidArgument (an unknown VERSION) ... end the
   // process with that line.
   static Result<std::unique_ptr<Node>> Open(NodeOptions options, NodeEnv env);

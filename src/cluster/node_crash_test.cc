@@ -16,7 +16,7 @@
 namespace quorate::cluster {
 namespace {
 
-// The death test's child runs this test anew, from the start: it must find its parent's folder.
+// The death test's child runs this test again, from the start: it must find its parent's folder.
 constexpr const char* kDataVariable = "QUORATE_NODE_CRASH_TEST_DATA";
 
 class NodeCrashTest : public testing::TestWithParam<std::tuple<LogMode, std::string>> {

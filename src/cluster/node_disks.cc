@@ -69,8 +69,9 @@ Result<OpenedStore> Node::Impl::OpenRocksDb() {
     store = kv::RocksDbStore::Open(data_->database(), options, env_.logger);
   }
   if (!store) {
-    return data_->founded() && IsFaultOfStore(store.error()) ? ExplainDamagedStore(store.error())
-                                                             : store.error();
+    return data_->bootstrapped() && IsFaultOfStore(store.error())
+               ? ExplainDamagedStore(store.error())
+               : store.error();
   }
   if ((*store)->was_torn()) {
     events_.Add("dropped the torn end of its log, as a power cut leaves it");
@@ -125,7 +126,7 @@ Status Node::Impl::CheckVolumes() {
   if (fault->kind != DiskFault::Kind::kOlderStore || (!is_noted && others.empty())) {
     return fault->Explain(data_->path(), can_rejoin);
   }
-  // The manifest is whole, so only the log has lost its end. That has the same remedy as damage in the log.
+  // The manifest is intact, so only the log has lost its end. That has the same remedy as damage in the log.
   QUORATE_TRY(is_noted ? Ok() : NoteLostWrites(fault->what, others));
   marks_->ForgetWrites();
   fault = QUORATE_TRY(marks_->Compare(marked_store()));

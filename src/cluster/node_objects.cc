@@ -139,7 +139,8 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
     QUORATE_TRY(CommitAsLeader(
         *fork, options.actor, [&] { return TakeLead(*fork); }, stage));
     QUORATE_TRY(ForkLfsFiles(*object_tasks_, *origin, snapshot, *fork, options, env_.clock));
-    if (options.removes_strangers || (options.is_complete && QUORATE_TRY(LacksReferences(*fork)))) {
+    if (options.removes_inherited_objects ||
+        (options.is_complete && QUORATE_TRY(LacksReferences(*fork)))) {
       QUORATE_FAULT("cluster.fork_before_prune");
       QUORATE_TRY(Prune(*fork, {.cancelled = options.cancelled,
                                 .without_archive = true,
@@ -262,7 +263,7 @@ Result<PurgeReport> Node::Impl::Purge(Repository& repository,
                        .on_step = on_step,
                        .archived = archive_.ArchivedUpTo(repository.partition()),
                        .without_archive = true};
-  if (repository.objects().has_strangers()) {
+  if (repository.objects().has_inherited_objects()) {
     QUORATE_TRY(Prune(repository, options));
   }
   for (const git::ObjectId& id : objects) {

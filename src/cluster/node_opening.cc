@@ -117,7 +117,7 @@ Status Node::Impl::OpenRecovery() {
         }
         return available;
       },
-      .go_on = options_.on_recovery});
+      .proceed = options_.on_recovery});
   return recovery_->Load();
 }
 
@@ -125,7 +125,7 @@ Status Node::Impl::OpenRecovery() {
 // cluster of its own.
 Status Node::Impl::OpenIdentity() {
   const bool joins = !records_->identity() && !options_.join.empty();
-  if (joins && data_->founded()) {
+  if (joins && data_->bootstrapped()) {
     return Error(
         Code::kInvalidArgument,
         fmt::format("data directory {} has a cluster of its own and cannot join another one",
@@ -135,7 +135,7 @@ Status Node::Impl::OpenIdentity() {
     return Error(Code::kInvalidArgument, "a node without a peer address cannot join a cluster");
   }
   if (!records_->identity() && !joins) {
-    QUORATE_TRY(records_->SaveFounder(env_.random.Next(), env_.random));
+    QUORATE_TRY(records_->SaveFirstNode(env_.random.Next(), env_.random));
   }
   QUORATE_TRY(OpenRecovery());
   if (options_.links != nullptr) {
@@ -156,8 +156,8 @@ Status Node::Impl::OpenIdentity() {
     }
   }
   // Without the rejoin, the start would remove the folders that the store has forgotten.
-  if (others_ == nullptr && (records_->joining_anew() ||
-                             !QUORATE_TRY(FindLostWrites(*data_, env_.files)).others.empty())) {
+  if (others_ == nullptr &&
+      (records_->rejoining() || !QUORATE_TRY(FindLostWrites(*data_, env_.files)).others.empty())) {
     return Error(Code::kUnavailable,
                  "this node must rejoin its cluster, and needs its peer address for that");
   }
@@ -171,7 +171,7 @@ Status Node::Impl::OpenMeta() {
     return stored.error();
   }
   const ReplicaId first = FirstReplicaId(NodeId{1});
-  if (!stored && id() == NodeId{1} && !data_->founded()) {
+  if (!stored && id() == NodeId{1} && !data_->bootstrapped()) {
     QUORATE_TRY(Partition::Bootstrap(kMetaPartition, first, {first}, *stores_->logs, env_.random));
   } else if (!stored && others_ != nullptr && (id() != NodeId{1} || records_->recovery())) {
     QUORATE_TRY(others_->meta_copier().CopyMeta(options_.cancelled));
@@ -197,19 +197,19 @@ Status Node::Impl::OpenMeta() {
   return Ok();
 }
 
-// A new cluster gets its version before the directory counts as founded: after a crash in between, the next start would
+// A new cluster gets its version before the directory counts as bootstrapped: after a crash in between, the next start would
 // take it for an upgraded one.
 Status Node::Impl::OpenVersion() {
   QUORATE_TRY(
       version_.Load(id(), meta_->transactions(), others_ == nullptr ? nullptr : others_->links()));
-  const bool founds = !data_->founded() && id() == NodeId{1} && !meta_->has_others();
-  if (founds && version_.own() >= kVersionOfServiceLayer) {
+  const bool bootstraps = !data_->bootstrapped() && id() == NodeId{1} && !meta_->has_others();
+  if (bootstraps && version_.own() >= kVersionOfServiceLayer) {
     QUORATE_TRY(version_.Require(version_.own()));
   }
-  QUORATE_TRY(data_->MarkFounded());
+  QUORATE_TRY(data_->MarkBootstrapped());
   QUORATE_TRY(data_->MarkClusterVersion(version_.in_use()));
-  rise_ = std::make_unique<VersionRise>(env_, version_, meta_->transactions(),
-                                        options_.may_go_back_for);
+  finalizer_ = std::make_unique<UpgradeFinalizer>(env_, version_, meta_->transactions(),
+                                                  options_.may_go_back_for);
   return Ok();
 }
 
@@ -291,7 +291,7 @@ Status Node::Impl::OpenRepositories() {
           .on_appended = [this](std::size_t bytes) { syncer_->NoteAppended(bytes); },
           .spare_bytes = [this] { return guard_.Spare(); },
           .may_use_reserve =
-              [this](PartitionId id) { return others_->services().lagging().RoomForCopy(id) > 0; },
+              [this](PartitionId id) { return others_->services().lagging().SpaceForCopy(id) > 0; },
           .may_quiesce = [this] { return version_.in_use() >= kVersionOfGroupRecords; },
           .gives_identities = [this] { return version_.in_use() >= kVersionOfManifests; },
           .newest_hook =
@@ -403,7 +403,7 @@ Status Node::Impl::DropLeftovers() {
   return Ok();
 }
 
-// Removes what no name leads to. Ids that the catalog never handed out are not ours to judge:
+// Removes what no name leads to. Ids that the catalog never handed out are not ours to validate:
 // they stay, and the log says so. REQUIRES: this node's catalog has everything that was committed.
 Status Node::Impl::DropStrays() {
   strays_dropped_ = true;

@@ -177,7 +177,7 @@ Result<ClusterDescription> Node::Impl::DescribeCluster() const {
   }
   cluster.version = version_.in_use();
   if (!is_removed(id())) {
-    cluster.rise = QUORATE_TRY(rise_->Describe());
+    cluster.finalization = QUORATE_TRY(finalizer_->Describe());
   }
   cluster.advice = is_removed(id()) ? std::vector<std::string>{"This node was removed from its cluster. To join again, start it "
                                                       "with an empty data directory."}

@@ -111,9 +111,9 @@ TEST_P(NodeTest, ADeletedNameIsFreeAndItsDataGone) {
   EXPECT_FALSE(world_.files.Exists(directory));
   EXPECT_EQ(CodeOf(world_.Find("a")), Code::kNotFound);
   EXPECT_THAT(Names(), IsEmpty());
-  const auto anew = world_.Create("a").value();
-  EXPECT_NE(anew->partition(), old->partition());
-  EXPECT_EQ(World::Read(*anew, "k").value(), std::nullopt);
+  const auto recreated = world_.Create("a").value();
+  EXPECT_NE(recreated->partition(), old->partition());
+  EXPECT_EQ(World::Read(*recreated, "k").value(), std::nullopt);
 }
 
 TEST_P(NodeTest, AHandleOfADeletedRepositoryGetsErrors) {
@@ -287,7 +287,7 @@ TEST_P(NodeTest, ObjectsAreSyncedOnTheDiskThatHoldsThem) {
 
   world_.Close();  // The last sync.
 
-  EXPECT_GT(world_.mounts.Look(partitions).syncs, 0);
+  EXPECT_GT(world_.mounts.Inspect(partitions).syncs, 0);
 }
 
 TEST_P(NodeTest, ADiskThatIsMountedWhileTheNodeRunsIsSynced) {
@@ -298,7 +298,7 @@ TEST_P(NodeTest, ADiskThatIsMountedWhileTheNodeRunsIsSynced) {
 
   world_.Close();  // The last sync.
 
-  EXPECT_GT(world_.mounts.Look(partitions).syncs, 0);
+  EXPECT_GT(world_.mounts.Inspect(partitions).syncs, 0);
 }
 
 // Whatever is under way when the node stops is answered.
@@ -351,8 +351,8 @@ TEST_P(NodeTest, CallsOfTheLastUserOfAClosedRepositoryAreAnswered) {
   ASSERT_TRUE(world_.Open());
   std::shared_ptr<Repository> repository = world_.Create("a").value();
   ASSERT_TRUE(world_.Delete("a"));
-  std::promise<void> go_on;
-  repository->transactions().ReadSnapshot([held = go_on.get_future()](auto) { held.wait(); });
+  std::promise<void> proceed;
+  repository->transactions().ReadSnapshot([held = proceed.get_future()](auto) { held.wait(); });
   repository->transactions().RetryApply();
   auto [done, outcome] = World::Promise<Result<txn::TransactionOutcome>>();
   repository->transactions().FindOutcome(std::string(16, 'i'), std::move(done));
@@ -362,7 +362,7 @@ TEST_P(NodeTest, CallsOfTheLastUserOfAClosedRepositoryAreAnswered) {
   auto [drained, storage] = World::Promise<Status>();
   world_.storage.Post([last = std::move(drained)]() mutable { std::move(last)(Ok()); });
   storage.wait();
-  go_on.set_value();
+  proceed.set_value();
 
   EXPECT_EQ(outcome.get().error().code(), Code::kUnavailable);
 }
@@ -425,7 +425,7 @@ TEST_P(NodeTest, AReleasedRepositoryStaysWhileAnotherUsesIt) {
 INSTANTIATE_TEST_SUITE_P(Modes, NodeTest, testing::Values(LogMode::kRaft, LogMode::kLocal),
                          ModeName);
 
-// Both keep the same log: what one wrote the other goes on from, also when it was cut.
+// Both keep the same log: what one wrote the other continues from, also when it was cut.
 TEST(LogModeChangeTest, RaftIsTakenUpPutDownAndTakenUpAgain) {
   const env::TemporaryFolder folder;
   Lsn last;

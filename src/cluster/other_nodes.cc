@@ -21,7 +21,7 @@ constexpr milliseconds kReportTimeout(2000);
 constexpr milliseconds kObjectionTimeout(2000);
 constexpr milliseconds kHandOverMax(2000);
 constexpr int kAsksPerWarning = 20;
-constexpr int kQuietTicksAtOnce = 30;
+constexpr int kQuiescedTicksAtOnce = 30;
 
 }  // namespace
 
@@ -81,7 +81,7 @@ Status OtherNodes::Open() {
   QUORATE_TRY(joiner_->JoinIfNecessary(self.incarnation));
   waiting_incarnation_ = 0;
   if (base_.options.init != nullptr) {
-    base_.options.init->Close(joiner_->founded_for());
+    base_.options.init->Close(joiner_->bootstrapped_for());
   }
   descriptors_.SetCluster(base_.records.identity()->cluster);
   std::vector<std::string> join = base_.options.join;
@@ -96,7 +96,7 @@ Status OtherNodes::CheckForLostWrites() {
   const LostWrites lost = QUORATE_TRY(FindLostWrites(base_.data, env_.files));
   QUORATE_TRY(rollback_.Begin(lost.any));
   if (!lost.others.empty()) {
-    QUORATE_TRY(rollback_.NoteJoinsAnew(lost.others));
+    QUORATE_TRY(rollback_.NoteRejoins(lost.others));
   }
   if (lost.any) {
     QUORATE_TRY(env_.files.RemoveAll(base_.data.lost_writes()));
@@ -133,9 +133,9 @@ void OtherNodes::StartTasks() {
       partition->Tick();
     }
   });
-  ticking_.Add("count_quiet", {kQuietTicksAtOnce * tick.period}, [this] {
+  ticking_.Add("count_quiet", {kQuiescedTicksAtOnce * tick.period}, [this] {
     for (const std::shared_ptr<Partition>& partition : base_.registry.List()) {
-      partition->CountQuietTicks(kQuietTicksAtOnce);
+      partition->CountQuiescedTicks(kQuiescedTicksAtOnce);
     }
   });
   ticking_.Add("report_writes", tick, [this] { ReportWrites(); });
@@ -157,10 +157,10 @@ Status OtherNodes::FindOthers(Partition& meta) {
   const bool decides_alone = meta.transactions().members().voters == std::vector{meta.replica()} &&
                              !base_.records.recovery();
   // The data may be a copy from before the others joined, or its first start may have lacked --join. A node that has or had
-  // others goes on whatever answers there: one of them may have founded a cluster by mistake.
+  // others continues whatever answers there: one of them may have bootstrapped a cluster by mistake.
   bool is_older = false;
   if (nodes_.List().size() <= 1) {
-    const bool waits = decides_alone && !base_.data.was_restored() && base_.data.founded();
+    const bool waits = decides_alone && !base_.data.was_restored() && base_.data.bootstrapped();
     is_older = QUORATE_TRY(AskJoinAddresses(waits)) && waits;
   }
   // A sole voter would serve an old copy until another node objects.
@@ -264,9 +264,9 @@ void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std
 Error OtherNodes::RefuseJoinWhileWaiting(const peer::Identity& from) const {
   const InitRequest* const init = base_.options.init;
   // In this order: Open() ends the waiting before it ends the request.
-  const bool founds = (init != nullptr && init->is_begun()) || waiting_incarnation_ == 0;
+  const bool bootstraps = (init != nullptr && init->is_begun()) || waiting_incarnation_ == 0;
   const std::string_view why = from.incarnation == waiting_incarnation_ ? kAskedItself
-                               : founds                                 ? kIsFounding
+                               : bootstraps                             ? kIsBootstrapping
                                                                         : peer::kNotJoined;
   return {Code::kUnavailable, std::string(why)};
 }
@@ -306,7 +306,7 @@ void OtherNodes::ReportWrites() {
                    }
                    rpc_.tasks().Post(env_.storage, [this, node, verdict] {
                      if (verdict == RollbackDetector::Verdict::kForgotten) {
-                       joiner_->StartAnew(node);
+                       joiner_->StartOver(node);
                      }
                      rollback_.NoteAccepted();
                    });

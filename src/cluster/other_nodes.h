@@ -69,7 +69,7 @@ class OtherNodes {
 
   // Leaderships go to other nodes, as far as these take them. Blocks for two seconds at most.
   void HandOver();
-  // Refuses calls, and ends copies. Before the partitions stop; time goes on for them. Blocks.
+  // Refuses calls, and ends copies. Before the partitions stop; time continues for them. Blocks.
   void StopServing();
   // When they have stopped. Blocks.
   void Stop();

@@ -105,7 +105,7 @@ TEST(CheckpointProbe, LostAndNeverReportedLeavesThePeerInSnapshotStateForEver) {
   net.Ticks(12);
   ASSERT_EQ(lost, 1);
 
-  net.drop = nullptr;  // The network is whole again, and nothing comes.
+  net.drop = nullptr;  // The network is intact again, and nothing comes.
   net.Ticks(60);
   EXPECT_EQ(ProgressOf(net, 1, 3).state, ProgressState::kSnapshot);
   EXPECT_GT(ProgressOf(net, 1, 3).pending_snapshot, kBootstrapPosition.lsn);

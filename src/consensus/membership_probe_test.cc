@@ -12,7 +12,7 @@ Code CodeOf(const Result<Position>& result) {
   return result ? Code::kInternal : result.error().code();
 }
 
-// Founded by 1, 2, 3; 4 and 5 are new and became learners.
+// Bootstrapped by 1, 2, 3; 4 and 5 are new and became learners.
 void JoinLearners(ProbeNet& net) {
   net.Elect(1);
   for (int i = 0; i < 20; ++i) {

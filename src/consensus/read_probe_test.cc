@@ -140,7 +140,7 @@ TEST(ReadProbe, TheNextHeartbeatReplacesASilentFollower) {
   }
 }
 
-// The old leader and one follower are cut off while their clocks stand still. The other three go on.
+// The old leader and one follower are cut off while their clocks stand still. The other three continue.
 TEST(ReadProbe, AmongFiveAQuestionProvesNoMajority) {
   for (const bool planted : {false, true}) {
     ProbeNet net({1, 2, 3, 4, 5},

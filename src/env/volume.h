@@ -11,7 +11,7 @@
 namespace quorate::env {
 
 // The space that this process may still use.
-struct Room {
+struct FreeSpace {
   static constexpr std::uint64_t kNoLimit = std::numeric_limits<std::uint64_t>::max();
 
   std::uint64_t bytes = kNoLimit;
@@ -33,7 +33,7 @@ class Volume {
   // not report failed background writes.
   virtual Status Sync() = 0;
 
-  virtual Result<Room> RoomLeft() = 0;
+  virtual Result<FreeSpace> GetFreeSpace() = 0;
 };
 
 // Safe from any thread.

@@ -43,7 +43,7 @@ quorate_module(gitlab
     token.h
     traffic/git_traffic.h
     traffic/rails_gate.h
-    upkeep/replica_checksums.h
+    housekeeping/replica_checksums.h
   SOURCES
     checksum.cc
     copies/forks.cc
@@ -106,8 +106,8 @@ quorate_module(gitlab
     traffic/git_traffic.cc
     traffic/pushes.cc
     traffic/rails_gate.cc
-    upkeep/housekeeping.cc
-    upkeep/replica_checksums.cc
+    housekeeping/housekeeping.cc
+    housekeeping/replica_checksums.cc
   TESTS
     hooks/hook_tar_test.cc
     names_test.cc

@@ -27,8 +27,8 @@
 #include "gitlab/storages.h"
 #include "gitlab/target.h"
 #include "gitlab/token.h"
+#include "net/fiber.h"
 #include "net/hop.h"
-#include "net/pausable.h"
 #include "service/read_repository.h"
 
 namespace quorate::gitlab {
@@ -67,7 +67,7 @@ class Dispatcher {
   Awaitable<Result<CallStatus>> ServeAtReplica(Request& request);
   Awaitable<Result<CallStatus>> PassOnIfElsewhere(Error error);
   Awaitable<Result<CallStatus>> Serve(Request& request);
-  Status RunBlocking(Request& request, net::Pauser& pauser, std::string& unsent);
+  Status RunBlocking(Request& request, net::Fiber& fiber, std::string& unsent);
   Awaitable<Result<CallStatus>> PassOn(NodeId node);
 
   Backend& backend_;
@@ -114,9 +114,9 @@ Awaitable<CallStatus> Dispatcher::Run() {
 
 // Clients never repeat a write, so the node waits through an election. The node that has passed a call on repeats it itself.
 Awaitable<CallStatus> Dispatcher::Persist() {
-  constexpr std::chrono::seconds kPatience(15);
+  constexpr std::chrono::seconds kTimeout(15);
   const std::chrono::nanoseconds end =
-      std::min(deps_.clock.Monotonic() + kPatience,
+      std::min(deps_.clock.Monotonic() + kTimeout,
                served_.call.deadline().value_or(std::chrono::nanoseconds::max()));
   for (std::chrono::milliseconds pause(5);;
        pause = std::min(2 * pause, std::chrono::milliseconds(400))) {
@@ -257,10 +257,10 @@ Awaitable<Result<CallStatus>> Dispatcher::Serve(Request& request) {
   if (const auto* const streaming = std::get_if<Rpc::Streaming>(&rpc_.handler)) {
     served = co_await (*streaming)(request);
   } else {
-    std::function<void(net::Pauser&)> work = [&](net::Pauser& pauser) {
-      served = CatchExceptions([&] { return RunBlocking(request, pauser, unsent); });
+    std::function<void(net::Fiber&)> work = [&](net::Fiber& fiber) {
+      served = CatchExceptions([&] { return RunBlocking(request, fiber, unsent); });
     };
-    co_await net::RunPausable(writes() ? deps_.git : deps_.queries, std::move(work));
+    co_await net::RunFiber(writes() ? deps_.git : deps_.queries, std::move(work));
   }
   if (served) {
     served = co_await exchange_.WriteFrames(unsent);
@@ -271,9 +271,8 @@ Awaitable<Result<CallStatus>> Dispatcher::Serve(Request& request) {
   co_return served ? Result<CallStatus>(CallStatus()) : served.error();
 }
 
-Status Dispatcher::RunBlocking(Request& request, net::Pauser& pauser, std::string& unsent) {
-  service::Worker worker(backend_.services, pauser, served_.call.client(),
-                         served_.call.cancelled());
+Status Dispatcher::RunBlocking(Request& request, net::Fiber& fiber, std::string& unsent) {
+  service::Worker worker(backend_.services, fiber, served_.call.client(), served_.call.cancelled());
   const std::unique_ptr<service::RepositoryReader> reader =
       rpc_.needs >= Rpc::Needs::kRead
           ? QUORATE_TRY(service::RepositoryReader::Open(worker, request.caller, request.repository,

@@ -42,12 +42,12 @@ struct AccessQuestion {
   std::string quarantine{};  // Its handle; empty if the push has no objects.
 };
 
-// Why GitLab does not let a write go on, or could not be asked.
+// Why GitLab does not let a write continue, or could not be asked.
 struct Denial {
   std::string message;
   bool is_rate_limited = false;  // The HTTP status was 429.
 };
-using RailsVerdict = std::optional<Denial>;  // Nothing: the write may go on.
+using RailsVerdict = std::optional<Denial>;  // Nothing: the write may continue.
 
 struct Delivery {
   enum class End : std::uint8_t {

@@ -84,7 +84,7 @@ void Call::CheckTime() {
 
 Awaitable<void> Call::WaitFor(Direction& direction) {
   direction.waits_since = clock_.Monotonic();
-  const net::Client::Wait wait(client_, direction.side, *direction.waits_since + limits_.patience);
+  const net::Client::Wait wait(client_, direction.side, *direction.waits_since + limits_.timeout);
   co_await direction.changed.Wait();
   direction.waits_since.reset();
 }

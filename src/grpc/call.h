@@ -21,7 +21,7 @@ namespace quorate::grpc {
 struct CallLimits {
   std::size_t message_bytes_max = kMessageBytesMax;
   // After so long without progress the other side is overdue (net/client.h), and then the call is cancelled.
-  std::chrono::nanoseconds patience = std::chrono::minutes(1);
+  std::chrono::nanoseconds timeout = std::chrono::minutes(1);
   std::chrono::nanoseconds stall_max = std::chrono::minutes(10);
 };
 

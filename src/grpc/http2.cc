@@ -128,14 +128,14 @@ struct Http2::Session {
     return 0;
   }
 
-  static ssize_t Provide(nghttp2_session* handle, std::int32_t id, std::uint8_t* room,
+  static ssize_t Provide(nghttp2_session* handle, std::int32_t id, std::uint8_t* space,
                          std::size_t size, std::uint32_t* flags, nghttp2_data_source* /*source*/,
                          void* owner) {
     Http2Stream* const stream = Find(owner, id);
     if (stream == nullptr || (stream->out.empty() && !stream->out_ended)) {
       return NGHTTP2_ERR_DEFERRED;
     }
-    size = stream->out.bytes().copy(reinterpret_cast<char*>(room), size);
+    size = stream->out.bytes().copy(reinterpret_cast<char*>(space), size);
     stream->out.Remove(size);
     if (stream->out.empty() && stream->out_ended) {
       *flags |= NGHTTP2_DATA_FLAG_EOF;

@@ -55,7 +55,7 @@ class Http2 {
   bool is_done() const;
   // The connection is gone. Closes all streams.
   void CloseAll();
-  // Refuses new streams, and lets the others go on.
+  // Refuses new streams, and lets the others continue.
   void GoAway();
 
   // For a client. Null: the connection takes no new stream.

@@ -18,11 +18,11 @@ Awaitable<Status> Link::Run() {
   stream_.expires_never();
   net::SideTasks writer(stream_.get_executor());
   writer.Start([this] { return KeepWriting(); });
-  std::string room(kReadBytes, '\0');
+  std::string space(kReadBytes, '\0');
   Status fed;
   for (failed = {}; fed && !failed && !closed_; Flush()) {
-    const std::size_t size = co_await stream_.ReadSome(asio::buffer(room), failed);
-    fed = closed_ ? Ok() : protocol_.Feed(std::string_view(room).substr(0, size));
+    const std::size_t size = co_await stream_.ReadSome(asio::buffer(space), failed);
+    fed = closed_ ? Ok() : protocol_.Feed(std::string_view(space).substr(0, size));
   }
   Close();
   co_await writer.Join();

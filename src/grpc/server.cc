@@ -158,7 +158,7 @@ Awaitable<void> ServerConnection::WatchTime() {
   for (int idle_ticks = 0; !link_->is_closed();) {
     if (calls_.empty() && !draining_) {
       const net::Client::Wait idle(client_, net::Client::Side::kSends,
-                                   clock_.Monotonic() + shared_->options.limits.patience);
+                                   clock_.Monotonic() + shared_->options.limits.timeout);
       co_await has_calls_.Wait();
       if (link_->is_closed()) {
         break;

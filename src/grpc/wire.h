@@ -68,7 +68,7 @@ class MessageReader {
  public:
   explicit MessageReader(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  // Removes bytes from `input` until a message is whole. Judges a message by its first five bytes.
+  // Removes bytes from `input` until a message is whole. Validates a message by its first five bytes.
   //   kResourceExhausted   it is too large
   //   kInvalidArgument     it is compressed
   Result<std::optional<std::string>> Take(std::string_view& input);

@@ -318,7 +318,7 @@ int Scripts::Execute(const Program& program, const Run& run, std::string& said) 
   return status ? *status : kNotStarted;
 }
 
-Result<Scripts::Verdict> Scripts::Judge(const access::AccessTable& table, const Push& push) {
+Result<Scripts::Verdict> Scripts::Validate(const access::AccessTable& table, const Push& push) {
   Verdict verdict{.refusals = std::vector<std::string>(push.moves.size()), .said = {}};
   const std::string& name = push.repository.name();
   const std::vector<Entry> set_before = table.ScriptsOf(name, "pre-receive");

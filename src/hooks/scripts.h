@@ -73,7 +73,7 @@ class Scripts {
 
   env::StrandPool& pool() const { return deps_.pool; }
 
-  // Whether a push to the repository has to be judged.
+  // Whether a push to the repository has to be validated.
   static bool HasAny(const access::AccessTable& table, std::string_view repository) {
     return !table.ScriptsOf(repository, "pre-receive").empty() ||
            !table.ScriptsOf(repository, "update").empty();
@@ -84,7 +84,7 @@ class Scripts {
     std::string said;                   // The output of the scripts.
   };
   // Runs the scripts for `pre-receive`, and those for `update` unless the push is refused.
-  Result<Verdict> Judge(const access::AccessTable& table, const Push& push);
+  Result<Verdict> Validate(const access::AccessTable& table, const Push& push);
 
   // Runs one script for `post-receive`. kUnavailable: it failed; the message has its last words.
   // Processes that the script leaves keep running, and keep GIT_DIR.

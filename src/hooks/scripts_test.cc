@@ -33,8 +33,8 @@ class ScriptsTest : public RepositoryTest {
             .moves = {{.ref = "refs/heads/a", .before = {}, .after = commit},
                       {.ref = "refs/heads/b", .before = {}, .after = commit}}};
   }
-  Scripts::Verdict Judge(const Scripts::Push& push) {
-    return scripts_->Judge(world_.node->access(), push).value();
+  Scripts::Verdict Validate(const Scripts::Push& push) {
+    return scripts_->Validate(world_.node->access(), push).value();
   }
 
   const std::string directory_ = folder_.path() + "/scripts";
@@ -43,13 +43,13 @@ class ScriptsTest : public RepositoryTest {
 };
 
 TEST_F(ScriptsTest, UpdateRefusesSingleReferences) {
-  EXPECT_THAT(Judge(Prepare("update", "test $1 = refs/heads/a")).refusals,
+  EXPECT_THAT(Validate(Prepare("update", "test $1 = refs/heads/a")).refusals,
               ElementsAre("", git::reason::kHookDeclined));
 }
 
 TEST_F(ScriptsTest, ATimeoutRefusesTheWholePush) {
   const Scripts::Verdict verdict =
-      Judge(Prepare("update", "test $1 = refs/heads/a || sleep 600", std::chrono::seconds(1)));
+      Validate(Prepare("update", "test $1 = refs/heads/a || sleep 600", std::chrono::seconds(1)));
   EXPECT_THAT(verdict.refusals,
               ElementsAre(git::reason::kHookDeclined, git::reason::kHookDeclined));
   EXPECT_THAT(verdict.said, ::testing::HasSubstr("took longer than 1 s"));
@@ -58,7 +58,8 @@ TEST_F(ScriptsTest, ATimeoutRefusesTheWholePush) {
 TEST_F(ScriptsTest, AReplacementDoesNotHideWhatIsPushed) {
   const git::ObjectId commit = Push({"refs/heads/main"}, "text");
   Push({"refs/replace/" + commit.ToHex()}, "harmless");
-  EXPECT_EQ(Judge(Prepare("update", "git grep -h -o 'text\\|harmless' $3")).said, "text\ntext\n");
+  EXPECT_EQ(Validate(Prepare("update", "git grep -h -o 'text\\|harmless' $3")).said,
+            "text\ntext\n");
 }
 
 TEST_F(ScriptsTest, PostReceiveMayLeaveWorkThatWritesOutputAndUsesGit) {

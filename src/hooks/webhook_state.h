@@ -1,5 +1,5 @@
 // How far a webhook is with the changes of one repository. It is a key in the repository's partition, so the
-// next leader goes on where the last one was.
+// next leader continues where the last one was.
 #pragma once
 
 #include <cstdint>
@@ -35,7 +35,7 @@ struct WebhookState {
   std::string reason{};        // Why the last one failed.
   SkippedEvents skipped{};
 
-  // Goes on at another position. This forgets the failures: a target that makes progress gets the shortest pause.
+  // Continues at another position. This forgets the failures: a target that makes progress gets the shortest pause.
   void MoveTo(Lsn change, std::uint64_t moves = 0) {
     *this = {.delivered = change, .moves_delivered = moves, .skipped = skipped};
   }

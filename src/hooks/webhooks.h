@@ -4,7 +4,7 @@
 // script. Each change arrives at least once. A target that fails delays only itself: the history of the repository
 // keeps the changes, and the next attempt comes later and later.
 //
-// The stored state has the position within a push, so the next attempt or leader goes on at the reference that failed.
+// The stored state has the position within a push, so the next attempt or leader continues at the reference that failed.
 // Before kVersionOfServiceLayer only this node remembers that position.
 #pragma once
 

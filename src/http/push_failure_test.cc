@@ -223,7 +223,7 @@ TEST_F(PushFailureTest, ACommitThatIsNotAdmittedIsCancelledWhenItsClientLeaves) 
   EXPECT_EQ(Leftovers(), 0U);
 }
 
-// Pushes, and commits what `stage` changes after the push was judged and before it is committed. Returns the
+// Pushes, and commits what `stage` changes after the push was validated and before it is committed. Returns the
 // answer.
 std::string PushFailureTest::PushWhile(
     const std::vector<std::string>& commands,
@@ -235,7 +235,8 @@ std::string PushFailureTest::PushWhile(
   RawClient client(server_->port());
   pool_.Hold();
   Send(client, body, body.size());
-  ServeUntil([this] { return pool_.held() > 0; });  // The push is judged next, not on the strand.
+  ServeUntil(
+      [this] { return pool_.held() > 0; });  // The push is validated next, not on the strand.
   HeldStrand strand(repository.transactions());
   txn::Transaction change = repository.transactions().Begin({}).value();
   EXPECT_TRUE(stage(change));

@@ -77,13 +77,13 @@ class SharedFetchTest : public ServerTest {
     Push({kZero + " " + commit_ + " refs/heads/main"}, one.pack);
   }
 
-  // The process prints NAK and `megabytes`. In between it waits for GoOn().
+  // The process prints NAK and `megabytes`. In between it waits for Continue().
   void AnswerWith(std::uint64_t megabytes) {
-    children_.RunInPlace("printf '0008NAK\\n'; while [ ! -e " + go_on_ +
+    children_.RunInPlace("printf '0008NAK\\n'; while [ ! -e " + proceed_ +
                          " ]; do sleep 0.01; done; head -c " +
                          std::to_string(megabytes * kMegabyte) + " /dev/zero; printf END");
   }
-  void GoOn() { QUORATE_CHECK(files_.WriteFile(go_on_, "").has_value()); }
+  void Continue() { QUORATE_CHECK(files_.WriteFile(proceed_, "").has_value()); }
 
   // A client that has asked for a clone and does not read yet. Without chunks, so that only the
   // answer is in the body.
@@ -110,7 +110,7 @@ class SharedFetchTest : public ServerTest {
     return metrics_.Value("quorate_git_children_started_total").value_or(0);
   }
 
-  const std::string go_on_ = folder_.path() + "/go-on";
+  const std::string proceed_ = folder_.path() + "/go-on";
   std::string commit_;
 };
 
@@ -118,7 +118,7 @@ TEST_F(SharedFetchTest, TwoClonesShareOneProcessAndALaterOneItsAnswer) {
   AnswerWith(3);
   const auto first = AskAndWait();
   const auto second = AskAndWait();
-  GoOn();
+  Continue();
 
   EXPECT_EQ(ReadRest(*first), 3 * kMegabyte);
   EXPECT_EQ(ReadRest(*second), 3 * kMegabyte);
@@ -131,7 +131,7 @@ TEST_F(SharedFetchTest, TwoClonesShareOneProcessAndALaterOneItsAnswer) {
 
 TEST_F(SharedFetchTest, OtherRequestsHaveTheirOwnProcess) {
   AnswerWith(0);
-  GoOn();
+  Continue();
 
   Ask()->ReadToEnd();
   Ask("deepen 1")->ReadToEnd();
@@ -143,7 +143,7 @@ TEST_F(SharedFetchTest, OtherRequestsHaveTheirOwnProcess) {
 
 TEST_F(SharedFetchTest, TheAnswerOutlivesAPushToAnotherBranchButNoChangeOfTheConfiguration) {
   AnswerWith(0);
-  GoOn();
+  Continue();
   Ask()->ReadToEnd();
 
   const git::SmallPush two = git::MakeSmallPush(git::ObjectFormat::kSha1, "two");
@@ -162,7 +162,7 @@ TEST_F(SharedFetchTest, AClientThatDoesNotReadHoldsNobodyBack) {
   AnswerWith(40);  // More than sockets and memory hold.
   const auto slow = AskAndWait();
   const auto fast = AskAndWait();
-  GoOn();
+  Continue();
 
   EXPECT_EQ(ReadRest(*fast), 40 * kMegabyte);
   EXPECT_EQ(ReadRest(*slow), 40 * kMegabyte);
@@ -175,7 +175,7 @@ TEST_F(SharedFetchTest, TheFirstClientMayLeave) {
   const auto second = AskAndWait();
   first->Close();
   ServeUntil([this] { return metrics_.Value("quorate_http_connections") == 1; });
-  GoOn();
+  Continue();
 
   EXPECT_EQ(ReadRest(*second), 3 * kMegabyte);
   EXPECT_EQ(started(), 1);
@@ -189,7 +189,7 @@ TEST_F(SharedFetchTest, TheProcessEndsWhenTheLastClientLeaves) {
   second->Close();
 
   ServeUntil([this] { return metrics_.Value("quorate_git_children") == 0; });
-  GoOn();
+  Continue();
   EXPECT_EQ(ReadRest(*AskAndWait()), 3 * kMegabyte);
   EXPECT_EQ(started(), 2);
 }
@@ -199,7 +199,7 @@ TEST_F(SharedFetchTest, AFullDiskStopsNoCloneAndLaterOnesDoNotShare) {
   AnswerWith(20);
   const auto first = AskAndWait();
   const auto second = AskAndWait();
-  GoOn();
+  Continue();
 
   std::uint64_t other = 0;
   std::thread reads([&] { other = ReadRest(*second); });
@@ -216,7 +216,7 @@ TEST_F(SharedFetchTest, ADiskThatHangsStopsNoClone) {
   disk_.Hold();
   AnswerWith(20);
   const auto only = AskAndWait();
-  GoOn();
+  Continue();
 
   EXPECT_EQ(ReadRest(*only), 20 * kMegabyte);
   EXPECT_EQ(logger_.Count("pack cache rests"), 1);
@@ -228,7 +228,7 @@ TEST_F(SharedFetchTest, AnAnswerThatIsTooLongIsSharedAndNotKept) {
   AnswerWith(40);
   const auto first = AskAndWait();
   const auto second = AskAndWait();
-  GoOn();
+  Continue();
 
   // The process waits for the slower one.
   std::uint64_t other = 0;
@@ -244,12 +244,12 @@ TEST_F(SharedFetchTest, AnAnswerThatIsTooLongIsSharedAndNotKept) {
 }
 
 TEST_F(SharedFetchTest, EveryClientLearnsWhyTheProcessFailed) {
-  children_.RunInPlace("while [ ! -e " + go_on_ +
+  children_.RunInPlace("while [ ! -e " + proceed_ +
                        " ]; do sleep 0.01; done; echo 'fatal: no such thing' >&2; exit 128");
   const auto first = Ask();
   const auto second = Ask();
   ServeUntil([this] { return metrics_.Value("quorate_pack_cache_hits_total") == 1; });
-  GoOn();
+  Continue();
 
   EXPECT_THAT(first->ReadToEnd(), HasSubstr("ERR upload-pack: no such thing"));
   EXPECT_THAT(second->ReadToEnd(), HasSubstr("ERR upload-pack: no such thing"));

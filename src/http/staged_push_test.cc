@@ -1,4 +1,4 @@
-// What happens between the judgement of a push and its commit.
+// What happens between the validation of a push and its commit.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -48,12 +48,12 @@ Awaitable<void> WaitingServer::Impl::Initialize(Exchange& exchange) {
     co_return co_await SendJsonError(exchange, remote);
   }
   auto request = [this](cluster::InitRequest::Done done) { deps.init.Make(std::move(done)); };
-  const Result<std::size_t> founded =
+  const Result<std::size_t> bootstrapped =
       co_await net::AwaitCallback<Result<std::size_t>>(std::move(request));
-  if (!founded) {
-    co_return co_await SendJsonError(exchange, founded.error());
+  if (!bootstrapped) {
+    co_return co_await SendJsonError(exchange, bootstrapped.error());
   }
-  const Json answer = {{"founded", *founded > 0}, {"nodes", *founded}};
+  const Json answer = {{"founded", *bootstrapped > 0}, {"nodes", *bootstrapped}};
   co_await SendJson(exchange, 200, answer);
 }
 

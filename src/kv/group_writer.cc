@@ -30,7 +30,7 @@ class GroupWriter::Queue : public std::enable_shared_from_this<GroupWriter::Queu
       std::move(done)(store_.Write(std::move(batch), {.sync = false}));
     }
     if (first) {
-      GoOn();
+      Continue();
     }
   }
 
@@ -47,7 +47,7 @@ class GroupWriter::Queue : public std::enable_shared_from_this<GroupWriter::Queu
   };
 
   // On the strand, because the calling thread has work of its own.
-  void GoOn() {
+  void Continue() {
     {
       const MutexLock lock(mutex_);
       if (waiting_.empty()) {
@@ -68,7 +68,7 @@ class GroupWriter::Queue : public std::enable_shared_from_this<GroupWriter::Queu
     for (Callback<Status>& done : waiting) {
       std::move(done)(written);
     }
-    GoOn();
+    Continue();
   }
 
   WriteBatch Gather(std::vector<Callback<Status>>& dones) {

@@ -148,7 +148,7 @@ class StoreLock {
 
 // Cuts off the end of the log that a power cut tore, so that RocksDB finds only good records.
 // Returns whether there was such an end. kCorruption: the log has other damage.
-Result<bool> MakeLogWhole(const std::string& path, env::Logger& logger) {
+Result<bool> RepairLog(const std::string& path, env::Logger& logger) {
   std::error_code ignored;
   if (!std::filesystem::exists(path + "/CURRENT", ignored)) {
     return false;  // A new store.
@@ -301,7 +301,7 @@ Result<std::unique_ptr<RocksDbStore>> RocksDbStore::Open(const std::string& path
       logger.Warn("store: opening whatever its log is like; what lies behind damage is lost",
                   {{"path", path}});
     } else {
-      was_torn = QUORATE_TRY(MakeLogWhole(path, logger));
+      was_torn = QUORATE_TRY(RepairLog(path, logger));
     }
     std::filesystem::create_directory(path, ignored);  // RocksDB would warn about a missing folder.
   }

@@ -106,7 +106,7 @@ TEST_F(RocksDbStoreTest, FirstFailureIsReportedAndNothingIsWrittenAfterIt) {
     const FileSizeLimit full(fs::file_size(NewestLog()));
     EXPECT_FALSE(store->Write(OneChange("b"), {.sync = false}));
   }
-  // There is room again.
+  // There is space again.
   EXPECT_FALSE(store->Write(OneChange("c"), {.sync = true}));
   EXPECT_THAT(reported, ElementsAre(HasSubstr("write the store")));
 }

@@ -133,7 +133,7 @@ TEST_F(LocalLogTest, RefusesBeyondTheBoundOnUncommittedBytes) {
     EXPECT_TRUE(log_->Append(std::string(11, 'x')));  // Alone, however large.
     EXPECT_EQ(log_->Append("y").error().code(), Code::kResourceExhausted);
   });
-  Append({"y"});  // There is room again after the first entry is durable.
+  Append({"y"});  // There is space again after the first entry is durable.
   EXPECT_EQ(machine_.calls.back(), "committed 8@2:y");
 }
 

@@ -15,7 +15,7 @@
 namespace quorate::log::internal {
 namespace {
 
-void MendChecksum(std::string_view key, std::string& value) {
+void RepairChecksum(std::string_view key, std::string& value) {
   if (value.size() >= 4) {
     value.resize(value.size() - 4);
     AppendBigEndian32(value, Crc32c(value, Crc32c(key)));
@@ -66,7 +66,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view key = input.substr(2).substr(0, key_size);
   std::string value(input.substr(2 + key.size()));
   if ((pick & 0x80) != 0) {
-    quorate::log::internal::MendChecksum(key, value);
+    quorate::log::internal::RepairChecksum(key, value);
   }
   quorate::log::internal::Decode(pick & 7, key, value);
   return 0;

@@ -14,19 +14,19 @@ quorate_module(net
     internal/stack_switch.h
     listener.h
     pace.h
-    pausable.h
+    fiber.h
     side_tasks.h
     signal.h
     stream.h
   SOURCES
     certificate_watch.cc
     listener.cc
-    pausable.cc
+    fiber.cc
     stream.cc
   TESTS
     client_test.cc
     pace_test.cc
-    pausable_test.cc
+    fiber_test.cc
   DEPS base env peer
   EXTERNAL Boost::headers
   PRIVATE_EXTERNAL Boost::context fmt::fmt OpenSSL::SSL)

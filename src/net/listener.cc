@@ -87,7 +87,7 @@ class Listener::Impl : public std::enable_shared_from_this<Listener::Impl> {
   Awaitable<void> Accept(Acceptor& acceptor);
   void LogAcceptFailure(const error_code& failed);
   void Admit(Stream::Socket socket, Peer peer);
-  bool HasRoom() QUORATE_REQUIRES(mutex_);
+  bool HasSpace() QUORATE_REQUIRES(mutex_);
   void Forget(std::uint64_t id, bool refused);
   std::vector<std::shared_ptr<Connection>> OpenConnections() const;
   bool WaitUntilEnded(std::chrono::steady_clock::time_point deadline);
@@ -272,7 +272,7 @@ void Listener::Impl::Admit(Stream::Socket socket, Peer peer) {
   bool refused = false;
   {
     const MutexLock lock(mutex_);
-    refused = !HasRoom();
+    refused = !HasSpace();
     if (stopping_ || (refused && refusing_ >= kRefusalsMax)) {
       return;
     }
@@ -303,7 +303,7 @@ void Listener::Impl::Admit(Stream::Socket socket, Peer peer) {
 // Returns whether another connection can be served. At the limit it closes the connection of an
 // overdue client, if there is one. Until that has ended, there is one connection more than the
 // limit.
-bool Listener::Impl::HasRoom() {
+bool Listener::Impl::HasSpace() {
   if (served_ < options_.connections_max) {
     return true;
   }

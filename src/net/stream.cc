@@ -95,9 +95,9 @@ void Stream::close() {
   layers_->plain.close();
 }
 
-Awaitable<std::size_t> Stream::ReadSome(asio::mutable_buffer room, error_code& failed) {
+Awaitable<std::size_t> Stream::ReadSome(asio::mutable_buffer space, error_code& failed) {
   return layers_->OnTop([&](auto& layer) {
-    return layer.async_read_some(room, asio::redirect_error(asio::use_awaitable, failed));
+    return layer.async_read_some(space, asio::redirect_error(asio::use_awaitable, failed));
   });
 }
 

@@ -49,8 +49,8 @@ class Stream {
   void cancel();
   void close();
 
-  // Waits for bytes, and returns how many there are now in `room`.
-  Awaitable<std::size_t> ReadSome(asio::mutable_buffer room, error_code& failed);
+  // Waits for bytes, and returns how many there are now in `space`.
+  Awaitable<std::size_t> ReadSome(asio::mutable_buffer space, error_code& failed);
   // Sends everything, one piece after the other. Returns how many bytes were sent, also after a failure.
   using Pieces = std::array<std::string_view, 3>;
   Awaitable<std::size_t> Write(Pieces pieces, error_code& failed);

@@ -57,7 +57,7 @@ quorate_module(objects
     internal/receive/warning_lines.h
     internal/repack/merge_plan.h
     internal/repack/share_packs.h
-    internal/repack/upkeep.h
+    internal/repack/repacker.h
     internal/store_context.h
     internal/unsafe_options.h
     inventory.h
@@ -76,7 +76,7 @@ quorate_module(objects
     store_folders.h
     store_source.h
     stored_object.h
-    upkeep.h
+    repack.h
   SOURCES
     derived_indexes.cc
     draft_objects.cc
@@ -123,8 +123,8 @@ quorate_module(objects
     internal/receive/unsynced_packs.cc
     internal/repack/merge_plan.cc
     internal/repack/share_packs.cc
-    internal/repack/upkeep.cc
-    internal/repack/upkeep_dropped.cc
+    internal/repack/repacker.cc
+    internal/repack/repacker_dropped.cc
     internal/store_context.cc
     inventory.cc
     lfs_receiver.cc
@@ -160,7 +160,7 @@ quorate_module(objects
     store_copy_test.cc
     store_damage_test.cc
     testing/fake_packs_test.cc
-    upkeep_test.cc
+    repack_test.cc
   TEST_DEPS env_testing objects_testing
   DEPS base env git
   EXTERNAL absl::flat_hash_map absl::flat_hash_set

@@ -52,7 +52,7 @@ class BothChecksTest : public ::testing::Test {
     return written ? receiver_->Finish() : written.error();
   }
 
-  Verdict Judge(ObjectStore& store, const git::FsckRules& rules, const Sample& sample) {
+  Verdict Validate(ObjectStore& store, const git::FsckRules& rules, const Sample& sample) {
     git::PackBuilder builder;
     builder.Add(sample.type, sample.content);
     const auto received = Receive(store, rules, builder.Finish());
@@ -61,8 +61,8 @@ class BothChecksTest : public ::testing::Test {
   }
 
   void ExpectAgreement(const git::FsckRules& rules, const Sample& sample) {
-    const Verdict memory = Judge(*in_memory_, rules, sample);
-    const Verdict git = Judge(*by_git_, rules, sample);
+    const Verdict memory = Validate(*in_memory_, rules, sample);
+    const Verdict git = Validate(*by_git_, rules, sample);
     EXPECT_EQ(memory.accepted, git.accepted)
         << testing::PrintToString(sample.content) << "\nin memory: " << memory.said
         << "\nby git: " << git.said;
@@ -150,10 +150,10 @@ TEST_F(BothChecksTest, LevelsAreObeyed) {
       git::IdOf(git::ObjectFormat::kSha1, sample.type, sample.content).ToHex() +
       ": badTimezone: invalid author/committer line - bad time zone\n";
   for (ObjectStore* store : {in_memory_.get(), by_git_.get()}) {
-    EXPECT_TRUE(Judge(*store, {}, sample).accepted);
-    EXPECT_FALSE(Judge(*store, {.fsck_objects = true, .changes = {}}, sample).accepted);
+    EXPECT_TRUE(Validate(*store, {}, sample).accepted);
+    EXPECT_FALSE(Validate(*store, {.fsck_objects = true, .changes = {}}, sample).accepted);
     const Verdict warned =
-        Judge(*store, {.fsck_objects = true, .changes = {{"badtimezone", "warn"}}}, sample);
+        Validate(*store, {.fsck_objects = true, .changes = {{"badtimezone", "warn"}}}, sample);
     EXPECT_TRUE(warned.accepted);
     EXPECT_EQ(warned.said, warning);
   }

@@ -1,6 +1,6 @@
 // The indexes that Git keeps over all packs of a store: multi-pack index, reachability bitmap and commit-graph.
 //
-// They only save time, and upkeep can rebuild them from the packs. Git reads them without verifying their checksums, so
+// They only save time, and housekeeping can rebuild them from the packs. Git reads them without verifying their checksums, so
 // one flipped bit can hide objects from it.
 #pragma once
 

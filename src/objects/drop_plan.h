@@ -2,7 +2,7 @@
 //
 //   ObjectStore::PlanDrop() ─► StillHolds() ─► the entry is committed ─► ObjectStore::Drop() on every replica
 //
-// Pushes go on meanwhile. One may need an object of the plan: then StillHolds() says so, and the plan is made anew.
+// Pushes continue meanwhile. One may need an object of the plan: then StillHolds() says so, and the plan is made again.
 #pragma once
 
 #include <functional>

@@ -35,8 +35,8 @@ class DropPlanTest : public ObjectStoreFixture {
     const Result<std::unique_ptr<DropPlan>> plan = store_->PlanDrop(request);
     return plan ? Code::kInternal : plan.error().code();
   }
-  void KeepUp(const std::vector<git::ObjectId>& tips, Lsn durable) {
-    const Result<UpkeepReport> report = store_->KeepUp({.durable = durable, .tips = tips});
+  void Repack(const std::vector<git::ObjectId>& tips, Lsn durable) {
+    const Result<RepackReport> report = store_->Repack({.durable = durable, .tips = tips});
     ASSERT_TRUE(report) << report.error().ToString();
   }
   // Whether some file has its bytes.
@@ -63,12 +63,12 @@ TEST_P(DropPlanTest, WhatNoTipReachesIsFoundHiddenAndRemoved) {
   const git::SmallPush on_it = Small("builds on it", {gone});
   EXPECT_NE(Refusal(on_it.pack).find("did not receive expected object"), std::string::npos);
 
-  KeepUp({kept}, Lsn{newest_.value - 1});
+  Repack({kept}, Lsn{newest_.value - 1});
   EXPECT_TRUE(GitHas(gone)) << "a start may need it once more";
-  KeepUp({kept}, newest_);
+  Repack({kept}, newest_);
   EXPECT_FALSE(GitHas(gone));
   EXPECT_FALSE(store_->IsDropped(gone)) << "there is nothing left to hide";
-  EXPECT_EQ(store_->NeedsUpkeep().value(), UpkeepNeed::kNone);
+  EXPECT_EQ(store_->NeedsRepack().value(), RepackNeed::kNone);
   ExpectSound({kept});
 }
 
@@ -127,7 +127,7 @@ TEST_P(DropPlanTest, WhatIsPushedAgainIsThereAgain) {
   EXPECT_TRUE(Has(back));
   Reopen();
   EXPECT_TRUE(Has(back));
-  KeepUp({kept, back}, newest_);
+  Repack({kept, back}, newest_);
   EXPECT_TRUE(Has(back));
   ExpectSound({kept, back});
 }
@@ -144,7 +144,7 @@ TEST_P(DropPlanTest, AStartKnowsWhatWasDropped) {
 // Otherwise what only the lost object leads to would look unneeded.
 TEST_P(DropPlanTest, NothingGoesWhileSomethingCannotBeRead) {
   const git::ObjectId old = Push("old");
-  KeepUp({old}, newest_);
+  Repack({old}, newest_);
   const git::ObjectId tip = Push("tip", {old});
   EXPECT_EQ(Count(*Plan({.references = {tip}})), 0U);
   const git::ObjectId lost = git::MakeSmallPush(GetParam(), "never came").commit;

@@ -128,7 +128,7 @@ Status FetchPlanner::CollectCommits() {
     QUORATE_TRY(new_objects_.AddTree(commit->tree, bases));
     previous = commit;
   }
-  // A history that begins anew may pass through versions that the client has in any of its commits.
+  // A history that begins again may pass through versions that the client has in any of its commits.
   const bool looks_further = !client_trees.empty() && ((is_cut && found.size() > 1) ||
                                                        QUORATE_TRY(new_objects_.MayHaveMoved()));
   return looks_further ? new_objects_.RemoveKnown(client_trees) : Ok();

@@ -48,7 +48,7 @@ class FetchAnswer {
  public:
   //   kResourceExhausted   the fetch exceeds `objects_max` or `bytes_max`
   //   kInvalidArgument     only Git should answer: the fetch exceeds another limit, needs a large object to be
-  //                        compressed anew, or wants nothing, a tree, or a tag of something other than a commit
+  //                        compressed again, or wants nothing, a tree, or a tag of something other than a commit
   //   kNotFound            an object does not exist
   //   otherwise            the error of `source` or `for_each_tag`
   // Calls `for_each_tag` only if tags may be part of the answer.

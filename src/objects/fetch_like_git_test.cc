@@ -121,7 +121,7 @@ class FetchLikeGitTest : public ObjectStoreFixture {
       known += tips;
       ASSERT_TRUE(end > 30 || store_->Flush());
       if (end == 20) {
-        ASSERT_TRUE(store_->KeepUp({.durable = newest_,
+        ASSERT_TRUE(store_->Repack({.durable = newest_,
                                     .tips = {history.commits.begin(), history.commits.begin() + 20},
                                     .everything = true}));
       }

@@ -22,11 +22,11 @@ struct FsckRequest {
 
 struct Damage {
   enum class Kind : std::uint8_t {
-    kReference,      // Points at nothing, or at the wrong kind of object.
-    kObject,         // A reference needs it, and it is missing or damaged.
-    kPack,           // A file in objects/pack.
-    kLfsFile,        // Named by its id.
-    kMendedLfsFile,  // It was damaged and is whole again, so FsckReport::found does not count it.
+    kReference,        // Points at nothing, or at the wrong kind of object.
+    kObject,           // A reference needs it, and it is missing or damaged.
+    kPack,             // A file in objects/pack.
+    kLfsFile,          // Named by its id.
+    kRepairedLfsFile,  // It was damaged and is intact again, so FsckReport::found does not count it.
   };
   Kind kind;
   std::string name;    // The full name of the reference, the id of the object, or the file's name.

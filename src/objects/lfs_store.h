@@ -110,7 +110,7 @@ class LfsStore {
   Status Link(const LfsStore& other, const Sha256Digest& id);
 
   // As PackInstaller::Install(). A file beside the log was durable here before its entry. If it is lost since, it is
-  // mended or reported like one that is lost later, and the replica goes on.
+  // repaired or reported like one that is lost later, and the replica continues.
   Status Install(Lsn lsn, const PackRecord& record);
   // An entry has removed the record.
   void Drop(Lsn lsn, const Sha256Digest& id);

@@ -165,8 +165,8 @@ Status ObjectStore::ShareWith(ObjectStore& other, PartitionId partition, Lsn lsn
   return impl_->origin.Set(partition, lsn);
 }
 
-bool ObjectStore::has_strangers() const {
-  return impl_->origin.has_strangers();
+bool ObjectStore::has_inherited_objects() const {
+  return impl_->origin.has_inherited_objects();
 }
 
 Result<std::unique_ptr<DropPlan>> ObjectStore::PlanDrop(const DropRequest& request) {
@@ -211,7 +211,7 @@ void ObjectStore::KeepFor(const NamedPack& pack) {
   if (pack.kind == PackKind::kLfsFile) {
     impl_->lfs.KeepFor(pack);
   } else {
-    impl_->upkeep.NoteInstalled(internal::InstalledName(pack.digest), pack.entry);
+    impl_->repack.NoteInstalled(internal::InstalledName(pack.digest), pack.entry);
   }
 }
 
@@ -249,12 +249,12 @@ Result<std::vector<StoredFile>> ObjectStore::ListFiles() const {
   return internal::ListObjectFiles(*impl_);
 }
 
-Result<UpkeepReport> ObjectStore::KeepUp(const UpkeepRequest& request) {
-  return impl_->upkeep.Run(request);
+Result<RepackReport> ObjectStore::Repack(const RepackRequest& request) {
+  return impl_->repack.Run(request);
 }
 
-Result<UpkeepNeed> ObjectStore::NeedsUpkeep() {
-  return impl_->upkeep.Need();
+Result<RepackNeed> ObjectStore::NeedsRepack() {
+  return impl_->repack.Need();
 }
 
 Result<bool> ObjectStore::HasLooseObjects() const {
@@ -262,7 +262,7 @@ Result<bool> ObjectStore::HasLooseObjects() const {
 }
 
 Result<StoreFigures> ObjectStore::Measure() {
-  return impl_->upkeep.Measure();
+  return impl_->repack.Measure();
 }
 
 Status ObjectStore::WritePack(const std::vector<git::ObjectId>& tips,
@@ -292,7 +292,7 @@ Status ObjectStore::WritePack(const std::vector<git::ObjectId>& tips,
       "a stored object is damaged; `quorate repo fsck` repairs it from another node");
   QUORATE_TRY(step->Finish(
       [&](std::string_view bytes) { return check.Update(bytes) ? sink(bytes) : Status(damaged); }));
-  return check.IsWhole() ? Ok() : Status(damaged);
+  return check.IsComplete() ? Ok() : Status(damaged);
 }
 
 Result<std::vector<std::string>> ObjectStore::FindReferencesTo(const git::ObjectId& id,
@@ -315,7 +315,7 @@ bool ObjectStore::is_verified() const {
 }
 
 Status ObjectStore::AdoptPacks() {
-  QUORATE_TRY(impl_->upkeep.AdoptPacks());
+  QUORATE_TRY(impl_->repack.AdoptPacks());
   return impl_->inventory.Save(/*sync=*/false);
 }
 
@@ -347,8 +347,8 @@ Status ObjectStore::DiscardIndexes(const Error& why) {
 
 Status ObjectStore::DropStagedExcept(const std::vector<NamedPack>& named) {
   QUORATE_TRY(impl_->unsynced.Remove());
-  QUORATE_TRY(impl_->upkeep.RemoveLeftovers());
-  QUORATE_TRY(impl_->owner.inventory ? Ok() : impl_->upkeep.AdoptPacks());
+  QUORATE_TRY(impl_->repack.RemoveLeftovers());
+  QUORATE_TRY(impl_->owner.inventory ? Ok() : impl_->repack.AdoptPacks());
   std::set<std::string> keep;
   for (const NamedPack& pack : named) {
     if (pack.kind == PackKind::kLfsFile) {
@@ -357,7 +357,7 @@ Status ObjectStore::DropStagedExcept(const std::vector<NamedPack>& named) {
     }
     keep.insert(pack.digest.ToHex());
     // The redo may have installed it for an earlier entry that names it, too.
-    impl_->upkeep.KeepFor(internal::InstalledName(pack.digest), pack.entry);
+    impl_->repack.KeepFor(internal::InstalledName(pack.digest), pack.entry);
   }
   Result<std::vector<std::string>> names = impl_->files.List(impl_->staged());
   if (!names && names.error().code() == Code::kNotFound) {

@@ -39,7 +39,7 @@
 #include "objects/inventory.h"
 #include "objects/lfs_pointers.h"
 #include "objects/pack_installer.h"
-#include "objects/upkeep.h"
+#include "objects/repack.h"
 
 namespace quorate::objects {
 
@@ -54,7 +54,7 @@ struct ObjectStoreOptions {
   std::size_t recent_packs_max = 300;           // So many small packs are written as one.
   std::uint64_t pack_bytes_max = 16ULL << 30;   // A larger pack is refused.
   std::uint64_t object_bytes_max = 4ULL << 30;  // A larger declared object is refused.
-  std::vector<git::FsckChange> fsck{};          // Changes of the levels by which pushes are judged.
+  std::vector<git::FsckChange> fsck{};      // Changes of the levels by which pushes are validated.
   std::uint64_t indexed_objects_min = 500;  // With fewer, a store gets no indexes over all packs.
   std::shared_ptr<ObjectCache>
       cache{};  // Shared by the stores of a node. Null: each has a small one.
@@ -165,7 +165,7 @@ class ObjectStore final : public PackInstaller {
   using GitHold = std::shared_ptr<const void>;
   Result<GitHold> PrepareForGit();
 
-  // Objects are judged by `rules` and the store's own changes, as FsckLevels::Of() has it.
+  // Objects are validated by `rules` and the store's own changes, as FsckLevels::Of() has it.
   // When `cancelled` is requested, by whatever thread, the receiver's call under way, if any, and
   // those that follow end soon with an error: its child is killed.
   std::unique_ptr<PackReceiver> NewReceiver(std::stop_token cancelled = {},
@@ -201,9 +201,9 @@ class ObjectStore final : public PackInstaller {
   Status ShareWith(ObjectStore& other, PartitionId partition, Lsn lsn);
   // Whether it has objects of another repository that this one does not need, and that nobody may fetch here. The next
   // entry that drops objects drops them, too.
-  bool has_strangers() const;
+  bool has_inherited_objects() const;
 
-  // What may be removed (drop_plan.h). One at a time, and not while KeepUp() runs.
+  // What may be removed (drop_plan.h). One at a time, and not while Repack() runs.
   Result<std::unique_ptr<DropPlan>> PlanDrop(const DropRequest& request);
   // Whether it was removed, and not brought again. A `git` process may still find it.
   bool IsDropped(const git::ObjectId& id) const;
@@ -218,7 +218,7 @@ class ObjectStore final : public PackInstaller {
                            const std::stop_token& cancelled);
 
   // Packs and LFS files beside the log, which other nodes copy. Each is in the store as long as an entry names it.
-  // Whether this one is here. If so, neither a refused push nor upkeep removes it before its entry is applied.
+  // Whether this one is here. If so, neither a refused push nor housekeeping removes it before its entry is applied.
   bool KeepSidePack(const NamedPack& pack);
   void KeepFor(const NamedPack& pack) override;
   // kNotFound: it is not here.
@@ -243,13 +243,13 @@ class ObjectStore final : public PackInstaller {
   // All files with objects. They stay while a hold of PrepareForGit() exists that was taken before.
   Result<std::vector<StoredFile>> ListFiles() const;
 
-  // Joins packs and renews Git's indexes over them (objects/internal/repack/upkeep.h). One call at a time;
+  // Joins packs and renews Git's indexes over them (objects/internal/repack/repacker.h). One call at a time;
   // blocks, for minutes with a large store. The files that it replaces are removed now or by a later
   // call, when no process reads them any more.
-  Result<UpkeepReport> KeepUp(const UpkeepRequest& request);
-  // Whether KeepUp() would gain anything. Reads a directory.
-  Result<UpkeepNeed> NeedsUpkeep();
-  // Of earlier releases, which upkeep moves into a pack. Blocks.
+  Result<RepackReport> Repack(const RepackRequest& request);
+  // Whether Repack() would gain anything. Reads a directory.
+  Result<RepackNeed> NeedsRepack();
+  // Of earlier releases, which housekeeping moves into a pack. Blocks.
   Result<bool> HasLooseObjects() const;
   // Looks at every file.
   Result<StoreFigures> Measure();
@@ -271,7 +271,7 @@ class ObjectStore final : public PackInstaller {
   //   kConflict      they need something of `request.removal`
   //   kUnavailable   a later entry has removed objects; try again
   Status CheckConnectivity(const ConnectivityRequest& request);
-  // Removes the derived indexes (derived_indexes.h) if one is damaged, or in any case. KeepUp() rebuilds them.
+  // Removes the derived indexes (derived_indexes.h) if one is damaged, or in any case. Repack() rebuilds them.
   Status VerifyIndexes();
   Status DiscardIndexes(const Error& why);
 
@@ -280,7 +280,7 @@ class ObjectStore final : public PackInstaller {
                                                     const std::string& view, std::size_t names_max);
 
   // After the redo of a start (txn/internal/apply/recovery.h) and before the first push. Puts in place
-  // what the redo wrote anew. `named` are all the packs beside the log that it names: removes other
+  // what the redo wrote again. `named` are all the packs beside the log that it names: removes other
   // staged ones, left by pushes that a crash cut off; those named stay until they are installed.
   Status DropStagedExcept(const std::vector<NamedPack>& named);
 

@@ -164,7 +164,7 @@ void BringADeltaBaseAgain(const SentPack& first, const SentPack& again) {
     life.CutPower(life.files().unsynced(), PowerCutFiles::Bytes::kTorn);
     ASSERT_TRUE(life.Open()) << "start " << start << ": " << life.error();
   }
-  life.CheckWhole({first, ThinPack(), again});
+  life.CheckIntact({first, ThinPack(), again});
 }
 
 TEST(ObjectStoreRedoTest, ASmallPackThatIsDurableStaysWhole) {
@@ -175,12 +175,12 @@ TEST(ObjectStoreRedoTest, APackThatIsDurableStaysWhole) {
   BringADeltaBaseAgain(PackOfManyObjects(), PackOfManyObjects());
 }
 
-// Each directory of the store is new, and the large pack moved from one to another. Upkeep syncs only some of them.
+// Each directory of the store is new, and the large pack moved from one to another. Housekeeping syncs only some of them.
 TEST(ObjectStoreRedoTest, APackThatTheIndexNamesStays) {
   StoreLife life({.indexed_objects_min = 1});
-  ASSERT_TRUE(life.Open() && life.Commit(LargePack()) && life.KeepUp(/*everything=*/false));
+  ASSERT_TRUE(life.Open() && life.Commit(LargePack()) && life.Repack(/*everything=*/false));
   life.CutPower(0, PowerCutFiles::Bytes::kTorn);
-  life.CheckWhole({LargePack()});
+  life.CheckIntact({LargePack()});
 }
 
 // The process is killed, the disk keeps everything, and the start writes the same pack under the same
@@ -190,7 +190,7 @@ TEST(ObjectStoreRedoTest, APackThatTheRedoWritesAgainStays) {
   const std::vector<SentPack> sent = {SmallPack("1"), SmallPack("2"), SmallPack("3")};
   ASSERT_TRUE(life.Open() && life.Commit(sent[0]) && life.Commit(sent[1]) && life.Commit(sent[2]));
   for (int start = 0; start < 3; ++start) {
-    life.CheckWhole(sent);
+    life.CheckIntact(sent);
   }
 }
 

@@ -109,7 +109,7 @@ class RandomStory {
     }
     CutPower();
     if (!failed_()) {
-      life_.CheckWhole(sent_);
+      life_.CheckIntact(sent_);
     }
   }
   // What happened, for whoever reads a failure.
@@ -135,7 +135,7 @@ class RandomStory {
     } else if (roll < 14) {
       const bool everything = prng_.OneIn(2);
       Tell(everything ? "join-all" : "join");
-      Expect(life_.KeepUp(everything));
+      Expect(life_.Repack(everything));
     } else if (roll < 16) {
       if (prng_.OneIn(2)) {
         Tell("end-read");

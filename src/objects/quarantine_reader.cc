@@ -117,7 +117,7 @@ Result<std::shared_ptr<QuarantineReader>> QuarantineReader::Open(ObjectStore& st
   reader->cache_ = std::make_unique<ObjectCache>(kCacheBytes);
   reader->packed_ = std::make_unique<internal::PackedObjects>(
       QUORATE_TRY(reader->Directory()) + "/pack", store.format(), files, *reader->cache_);
-  // Opens the files now. The push moves them when it goes on.
+  // Opens the files now. The push moves them when it continues.
   QUORATE_TRY(reader->packed_->Contains(git::ObjectId::Zero(store.format())));
   return reader;
 }

@@ -37,7 +37,7 @@ class QuarantineReader : public std::enable_shared_from_this<QuarantineReader> {
   std::unique_ptr<QuerySource> NewSource(bool with_store);
   // The size of the pack.
   std::uint64_t bytes() const { return bytes_; }
-  // The push goes on, and may remove the directory. Sources can still read, but start no process.
+  // The push continues, and may remove the directory. Sources can still read, but start no process.
   void Close();
 
  private:

@@ -43,7 +43,7 @@ TEST_P(SidePacksTest, ACopyStaysForItsEntry) {
 TEST_P(SidePacksTest, AnInstalledPackStaysForALaterEntryThatNamesIt) {
   const auto join_all = [this](Lsn durable) {
     Install(Large(2, 100'000));
-    ASSERT_TRUE(store_->KeepUp({.durable = durable, .everything = true}));
+    ASSERT_TRUE(store_->Repack({.durable = durable, .everything = true}));
   };
   const PackRecord record = Install(Large(3, 100'000));
   EXPECT_TRUE(store_->KeepSidePack({digest_, Lsn{100}}));

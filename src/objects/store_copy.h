@@ -44,7 +44,7 @@ class StoreCopy {
   StoreCopy(StoreCopyOptions options, env::FileSystem& files, env::Random& random);
 
   // Afterwards every object of `source` is in the new store, and durable. After an error another call
-  // goes on, also with another source of the same partition. Each file is checked while it arrives.
+  // continues, also with another source of the same partition. Each file is checked while it arrives.
   //   kCorruption   a file of the source is damaged
   Status Run(ObjectSource& source);
 

@@ -86,7 +86,7 @@ class StoreCopyTest : public ObjectStoreFixture {
     return ObjectNames(files_, GetParam(), std::move(indexes)).ReadAll().value();
   }
   void Join(ObjectStore& store, bool everything) {
-    const auto report = store.KeepUp({.durable = newest_, .everything = everything});
+    const auto report = store.Repack({.durable = newest_, .everything = everything});
     EXPECT_TRUE(report) << report.error().ToString();
   }
   // Whether the new store has what the source has, and git can read all of it.

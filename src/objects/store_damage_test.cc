@@ -24,11 +24,11 @@ class StoreDamageTest : public ObjectStoreFixture {
     Reopen();
     Install(first_.pack);
     Install(second_.pack);
-    EXPECT_TRUE(KeepUp());
+    EXPECT_TRUE(Repack());
   }
 
-  Result<UpkeepReport> KeepUp() {
-    return store_->KeepUp({.durable = newest_, .tips = {second_.commit}, .everything = true});
+  Result<RepackReport> Repack() {
+    return store_->Repack({.durable = newest_, .tips = {second_.commit}, .everything = true});
   }
   std::string PathOf(std::string_view suffix) const {
     const std::vector<std::string> names = Files();
@@ -83,7 +83,7 @@ TEST_P(StoreDamageTest, AnOlderListOfDroppedObjectsErasesNothing) {
   ASSERT_TRUE(store_->Flush() && store_->CompareInventory() && files_.WriteFile(path, older));
   Reopen();
 
-  EXPECT_EQ(KeepUp().error().code(), Code::kCorruption);
+  EXPECT_EQ(Repack().error().code(), Code::kCorruption);
   Drop(Small("other").blob);
   EXPECT_FALSE(store_->CompareInventory()) << "a list made from the damaged one is damaged, too";
   ExpectSound({second_.commit});
@@ -97,7 +97,7 @@ TEST_P(StoreDamageTest, ADamagedDerivedIndexIsRemovedBeforeGitReadsItAndRebuilt)
       Reopen();
       EXPECT_TRUE(prunes ? store_->PlanDrop({}).has_value() : store_->PrepareForGit().has_value());
       EXPECT_EQ(PathOf(suffix), "");
-      ASSERT_TRUE(KeepUp() && store_->VerifyIndexes());
+      ASSERT_TRUE(Repack() && store_->VerifyIndexes());
       EXPECT_EQ(ListDerivedIndexes(files_, store_->objects_directory())->size(), 3U);
       EXPECT_EQ(discards_, 1) << suffix;
     }
@@ -110,7 +110,7 @@ TEST_P(StoreDamageTest, ARepackKeepsAPackWhoseIndexIsDamaged) {
   FlipLastBit(PathOf(".idx"));
   Install(Small("third").pack);
 
-  EXPECT_EQ(KeepUp().error().code(), Code::kCorruption);
+  EXPECT_EQ(Repack().error().code(), Code::kCorruption);
   EXPECT_TRUE(files_.Exists(pack));
 }
 

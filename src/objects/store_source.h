@@ -22,7 +22,7 @@
 namespace quorate::objects {
 
 // What StoreCopy asks of the other store. Every call can be repeated.
-//   kNotFound   the source is gone. Another one may go on
+//   kNotFound   the source is gone. Another one may continue
 class ObjectSource {
  public:
   virtual ~ObjectSource() = default;

@@ -86,7 +86,8 @@ std::string NameOfJob(const Json& claims) {
   return name;
 }
 
-Result<Job> JudgeClaims(const IssuerOptions& options, const Json& claims, std::int64_t now_unix) {
+Result<Job> ValidateClaims(const IssuerOptions& options, const Json& claims,
+                           std::int64_t now_unix) {
   const auto now = static_cast<double>(now_unix);
   const std::optional<double> expires = TimeOf(claims, "exp");
   if (!expires || *expires + kLeewaySeconds <= now) {

@@ -38,8 +38,8 @@ struct Job {
 };
 
 // Reads the claims of a token whose signature is right. kInvalidArgument says why it does not count.
-Result<Job> JudgeClaims(const IssuerOptions& options, const nlohmann::json& claims,
-                        std::int64_t now_unix);
+Result<Job> ValidateClaims(const IssuerOptions& options, const nlohmann::json& claims,
+                           std::int64_t now_unix);
 // The claim "sub" as a name for the history of repositories.
 std::string NameOfJob(const nlohmann::json& claims);
 

@@ -12,11 +12,11 @@ namespace {
 
 using std::chrono::nanoseconds;
 
-constexpr std::chrono::seconds kLookEvery(10);
+constexpr std::chrono::seconds kPollInterval(10);
 constexpr std::chrono::hours kReadEvery(1);
 constexpr std::chrono::minutes kRetryEvery(1);  // After a failure.
 constexpr std::chrono::seconds kPause(10);      // Between two reads that clients cause.
-constexpr std::chrono::seconds kPatience(3);    // Of a request.
+constexpr std::chrono::seconds kTimeout(3);     // Of a request.
 constexpr std::size_t kWaitingMax = 1000;
 
 constexpr const char* kTokens = "quorate_identity_tokens_total";
@@ -46,7 +46,7 @@ Issuers::Issuers(std::vector<IssuerOptions> options, Deps deps)
 Issuers::~Issuers() = default;
 
 void Issuers::Start() {
-  strand_->Post([this] { Look(); });
+  strand_->Post([this] { Poll(); });
 }
 
 std::shared_ptr<const KeySet> Issuers::KeysOf(Issuer& issuer) {
@@ -75,7 +75,7 @@ void Issuers::Authenticate(std::string_view text, Done done) {
   }
   Issuer& issuer = **found;
   if (const auto keys = KeysOf(issuer); keys != nullptr && keys->HasKeyFor(*token)) {
-    Answer(Judge(issuer, *keys, *token), std::move(done));
+    Answer(Validate(issuer, *keys, *token), std::move(done));
     return;
   }
   strand_->Post([this, &issuer, waiting = Waiting{*std::move(token), std::move(done)}]() mutable {
@@ -88,8 +88,8 @@ void Issuers::Answer(Result<access::Caller> result, Done done) {
   std::move(done)(std::move(result));
 }
 
-Result<access::Caller> Issuers::Judge(const Issuer& issuer, const KeySet& keys,
-                                      const SignedToken& token) {
+Result<access::Caller> Issuers::Validate(const Issuer& issuer, const KeySet& keys,
+                                         const SignedToken& token) {
   if (!keys.Verify(token)) {
     Error forged(Code::kInvalidArgument,
                  fmt::format("the identity token is not signed by {}", issuer.options.issuer));
@@ -97,7 +97,7 @@ Result<access::Caller> Issuers::Judge(const Issuer& issuer, const KeySet& keys,
     return forged;
   }
   const std::int64_t now = deps_.clock.WallUnix() / std::chrono::seconds(1);
-  const Result<Job> job = JudgeClaims(issuer.options, token.claims, now);
+  const Result<Job> job = ValidateClaims(issuer.options, token.claims, now);
   Result<access::Caller> robot =
       job ? deps_.find_robot(job->robot, job->name) : Result<access::Caller>(job.error());
   if (!robot) {
@@ -108,16 +108,16 @@ Result<access::Caller> Issuers::Judge(const Issuer& issuer, const KeySet& keys,
   return robot;
 }
 
-// Judges with the keys that there are. Runs on strand_. Git forgets a token that is refused for good. An unknown key is
+// Validates with the keys that there are. Runs on strand_. Git forgets a token that is refused for good. An unknown key is
 // therefore a reason for that only after a read that has not found it.
-Result<access::Caller> Issuers::JudgeNow(Issuer& issuer, const SignedToken& token) {
+Result<access::Caller> Issuers::ValidateNow(Issuer& issuer, const SignedToken& token) {
   const std::shared_ptr<const KeySet> keys = KeysOf(issuer);
   if (keys == nullptr || (!keys->HasKeyFor(token) && !issuer.missing.contains(token.key_id))) {
     return Error(
         Code::kUnavailable,
         fmt::format("the keys of {} could not be read just now; try again", issuer.options.issuer));
   }
-  return Judge(issuer, *keys, token);
+  return Validate(issuer, *keys, token);
 }
 
 void Issuers::Wait(Issuer& issuer, Waiting waiting) {
@@ -125,13 +125,13 @@ void Issuers::Wait(Issuer& issuer, Waiting waiting) {
   const bool may_read = issuer.reading || deps_.clock.Monotonic() >= issuer.not_before;
   if ((keys != nullptr && keys->HasKeyFor(waiting.token)) || !may_read ||
       issuer.waiting.size() == kWaitingMax) {
-    Answer(JudgeNow(issuer, waiting.token), std::move(waiting.done));
+    Answer(ValidateNow(issuer, waiting.token), std::move(waiting.done));
     return;
   }
   issuer.waiting.push_back(std::move(waiting));
-  if (issuer.patience == nullptr) {
-    issuer.patience =
-        deps_.timers.After(kPatience, *strand_, [this, &issuer] { AnswerWaiting(issuer); });
+  if (issuer.timeout == nullptr) {
+    issuer.timeout =
+        deps_.timers.After(kTimeout, *strand_, [this, &issuer] { AnswerWaiting(issuer); });
   }
   if (!issuer.reading) {
     issuer.not_before = deps_.clock.Monotonic() + kPause;
@@ -140,19 +140,19 @@ void Issuers::Wait(Issuer& issuer, Waiting waiting) {
 }
 
 void Issuers::AnswerWaiting(Issuer& issuer) {
-  issuer.patience.reset();
+  issuer.timeout.reset();
   for (Waiting& waiting : std::exchange(issuer.waiting, {})) {
-    Answer(JudgeNow(issuer, waiting.token), std::move(waiting.done));
+    Answer(ValidateNow(issuer, waiting.token), std::move(waiting.done));
   }
 }
 
-void Issuers::Look() {
+void Issuers::Poll() {
   for (const std::unique_ptr<Issuer>& issuer : issuers_) {
     if (deps_.clock.Monotonic() >= issuer->next) {
       BeginToRead(*issuer);
     }
   }
-  timer_ = deps_.timers.After(kLookEvery, *strand_, [this] { Look(); });
+  timer_ = deps_.timers.After(kPollInterval, *strand_, [this] { Poll(); });
 }
 
 void Issuers::BeginToRead(Issuer& issuer) {

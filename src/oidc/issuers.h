@@ -85,16 +85,17 @@ class Issuers {
     std::chrono::nanoseconds not_before{0};  // They are not read again for an unknown key.
     std::vector<Waiting> waiting{};
     std::set<std::string> missing{};  // Ids of keys that the last read has looked for in vain.
-    std::unique_ptr<env::Timer> patience{};
+    std::unique_ptr<env::Timer> timeout{};
   };
 
   static std::shared_ptr<const KeySet> KeysOf(Issuer& issuer);
-  Result<access::Caller> Judge(const Issuer& issuer, const KeySet& keys, const SignedToken& token);
-  Result<access::Caller> JudgeNow(Issuer& issuer, const SignedToken& token);
+  Result<access::Caller> Validate(const Issuer& issuer, const KeySet& keys,
+                                  const SignedToken& token);
+  Result<access::Caller> ValidateNow(Issuer& issuer, const SignedToken& token);
   void Answer(Result<access::Caller> result, Done done);
   void Wait(Issuer& issuer, Waiting waiting);
   void AnswerWaiting(Issuer& issuer);
-  void Look();
+  void Poll();
   void BeginToRead(Issuer& issuer);
   Result<KeySet> Read(const IssuerOptions& options) const;
   void OnRead(Issuer& issuer, Result<KeySet> keys);

@@ -1,5 +1,5 @@
 // The input has four lines: the header of a token, its claims, its signature, and a key set. No
-// token verifies unless the issuer signed it, a signed one keeps its claims, and JudgeClaims()
+// token verifies unless the issuer signed it, a signed one keeps its claims, and ValidateClaims()
 // agrees with a model of the rules.
 #include <algorithm>
 #include <cstddef>
@@ -59,7 +59,7 @@ std::string RobotOf(const Json& claims) {
 }
 
 void CheckClaims(const TestIssuer& issuer, const Json& claims) {
-  const Result<Job> job = JudgeClaims(issuer.options, claims, kNow);
+  const Result<Job> job = ValidateClaims(issuer.options, claims, kNow);
   QUORATE_CHECK((job ? job->robot : "") == RobotOf(claims));
   const std::string name = NameOfJob(claims);  // It goes into logs and histories.
   QUORATE_CHECK(!name.empty() && name.size() <= 100);

@@ -100,7 +100,7 @@ class Links {
  public:
   virtual ~Links() = default;
 
-  // This node has joined, or has another peer address. Connections are made anew with it.
+  // This node has joined, or has another peer address. Connections are made again with it.
   virtual void SetIdentity(Identity identity) = 0;
 
   // Where `node` listens. Connections to it are kept open from now on. An empty address: the node
@@ -116,10 +116,10 @@ class Links {
   // `done` runs once:
   //   an answer, or the error with which the other node answered
   //   kUnavailable      the request was not sent: nothing was done
-  //   kOutcomeUnknown   it was sent, and no answer came: lost connection, or `patience` is over
+  //   kOutcomeUnknown   it was sent, and no answer came: lost connection, or `timeout` is over
   //   kInvalidArgument  the request is larger than BytesMax(channel)
   virtual void Call(NodeId to, Channel channel, std::string method, std::string request,
-                    std::chrono::milliseconds patience, Callback<Result<std::string>> done) = 0;
+                    std::chrono::milliseconds timeout, Callback<Result<std::string>> done) = 0;
   // The same to a node of which only the address is known. The answering node's identity, as it
   // introduced itself, comes with the answer. kInvalidArgument also means that the two nodes do not
   // accept each other, for example because they belong to different clusters. The message says why.
@@ -128,7 +128,7 @@ class Links {
     std::string bytes;
   };
   virtual void CallAddress(std::string address, std::string method, std::string request,
-                           std::chrono::milliseconds patience, Callback<Result<Answer>> done) = 0;
+                           std::chrono::milliseconds timeout, Callback<Result<Answer>> done) = 0;
 
   // No handler runs and no callback is left when it returns: what was under way ends with
   // kUnavailable or kOutcomeUnknown. Blocks. Once, and not from a handler. The destructor calls it if

@@ -284,12 +284,12 @@ void TcpLinks::Send(NodeId to, Channel channel, std::string message) {
   impl_->Send(to, channel, std::move(message));
 }
 void TcpLinks::Call(NodeId to, Channel channel, std::string method, std::string request,
-                    std::chrono::milliseconds patience, Callback<Result<std::string>> done) {
-  impl_->Call(to, channel, {std::move(method), std::move(request), patience}, std::move(done));
+                    std::chrono::milliseconds timeout, Callback<Result<std::string>> done) {
+  impl_->Call(to, channel, {std::move(method), std::move(request), timeout}, std::move(done));
 }
 void TcpLinks::CallAddress(std::string address, std::string method, std::string request,
-                           std::chrono::milliseconds patience, Callback<Result<Answer>> done) {
-  impl_->CallAddress(std::move(address), {std::move(method), std::move(request), patience},
+                           std::chrono::milliseconds timeout, Callback<Result<Answer>> done) {
+  impl_->CallAddress(std::move(address), {std::move(method), std::move(request), timeout},
                      std::move(done));
 }
 void TcpLinks::Stop() {

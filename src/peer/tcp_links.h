@@ -61,9 +61,9 @@ class TcpLinks final : public Links {
   bool IsAlive(NodeId node) const override;
   void Send(NodeId to, Channel channel, std::string message) override;
   void Call(NodeId to, Channel channel, std::string method, std::string request,
-            std::chrono::milliseconds patience, Callback<Result<std::string>> done) override;
+            std::chrono::milliseconds timeout, Callback<Result<std::string>> done) override;
   void CallAddress(std::string address, std::string method, std::string request,
-                   std::chrono::milliseconds patience, Callback<Result<Answer>> done) override;
+                   std::chrono::milliseconds timeout, Callback<Result<Answer>> done) override;
   void Stop() override;
 
  private:

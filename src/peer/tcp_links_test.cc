@@ -32,15 +32,15 @@ const std::string kCluster(16, 'c');
 constexpr NodeId kA{1};
 constexpr NodeId kB{2};
 constexpr NodeId kC{3};
-constexpr seconds kPatience{60};  // For what happens at once unless the machine is very busy.
+constexpr seconds kTimeout{60};  // For what happens at once unless the machine is very busy.
 
 // A busy machine does not look like a lost node.
 TcpOptions Plain() {
   TcpOptions options;
   options.listen = "127.0.0.1:0";
-  options.connect_max = kPatience;
-  options.silence_max = kPatience;
-  options.silence_others_max = kPatience;
+  options.connect_max = kTimeout;
+  options.silence_max = kTimeout;
+  options.silence_others_max = kTimeout;
   return options;
 }
 
@@ -94,7 +94,7 @@ class Host {
   // Waits for an event and forgets it and all before it.
   void Await(const std::string& event) {
     std::unique_lock lock(mutex_);
-    const bool came = changed_.wait_for(lock, kPatience, [&] {
+    const bool came = changed_.wait_for(lock, kTimeout, [&] {
       const auto found = std::find(events_.begin(), events_.end(), event);
       if (found == events_.end()) {
         return false;
@@ -111,15 +111,15 @@ class Host {
 
   // Returns the answer, or the code of the error.
   std::string Call(NodeId to, Channel channel, const std::string& method,
-                   const std::string& request = "", milliseconds patience = kPatience) {
-    return StartCall(to, channel, method, request, patience).get();
+                   const std::string& request = "", milliseconds timeout = kTimeout) {
+    return StartCall(to, channel, method, request, timeout).get();
   }
   std::future<std::string> StartCall(NodeId to, Channel channel, const std::string& method,
                                      const std::string& request = "",
-                                     milliseconds patience = kPatience) {
+                                     milliseconds timeout = kTimeout) {
     std::promise<std::string> promise;
     auto future = promise.get_future();
-    links_->Call(to, channel, method, request, patience,
+    links_->Call(to, channel, method, request, timeout,
                  [promise = std::move(promise)](Result<std::string> result) mutable {
                    promise.set_value(result ? *std::move(result)
                                             : std::string(CodeName(result.error().code())));
@@ -129,7 +129,7 @@ class Host {
   Result<Links::Answer> CallAddress(const std::string& address, const std::string& method) {
     std::promise<Result<Links::Answer>> promise;
     auto future = promise.get_future();
-    links_->CallAddress(address, method, "x", kPatience,
+    links_->CallAddress(address, method, "x", kTimeout,
                         [promise = std::move(promise)](Result<Links::Answer> result) mutable {
                           promise.set_value(std::move(result));
                         });
@@ -139,7 +139,7 @@ class Host {
   // Answers the last call of "hang".
   void AnswerHanging(const std::string& answer) {
     std::unique_lock lock(mutex_);
-    ASSERT_TRUE(changed_.wait_for(lock, kPatience, [this] { return !unanswered_.empty(); }));
+    ASSERT_TRUE(changed_.wait_for(lock, kTimeout, [this] { return !unanswered_.empty(); }));
     std::move(unanswered_.back())(answer);
     unanswered_.pop_back();
   }
@@ -504,8 +504,8 @@ TEST_F(TcpLinksTlsTest, ConnectsNodesOfOneAuthority) {
 TEST_F(TcpLinksTlsTest, RefusesNodesWithoutAValidCertificate) {
   Host plain(kB);
   EXPECT_FALSE(plain.CallAddress(a_.address(), "join"));
-  Host stranger(kB, kCluster, With("s", authority_, Certify(other_authority_)));
-  EXPECT_FALSE(stranger.CallAddress(a_.address(), "join"));
+  Host unauthenticated(kB, kCluster, With("s", authority_, Certify(other_authority_)));
+  EXPECT_FALSE(unauthenticated.CallAddress(a_.address(), "join"));
   Host expired(kB, kCluster, With("e", authority_, Certify(authority_, hours(0))));
   EXPECT_FALSE(expired.CallAddress(a_.address(), "join"));
   // It logs after it has told the other side.

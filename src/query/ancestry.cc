@@ -107,7 +107,7 @@ Result<bool> IsAncestor(Repo& repo, const ObjectId& ancestor, const ObjectId& de
 }
 
 // Depth first: a commit is decided when one parent is related, or all are not.
-Result<bool> Relatives::IsDescendant(const ObjectId& other) {
+Result<bool> Reachability::IsDescendant(const ObjectId& other) {
   QUORATE_TRY(table_.Get(commit_))->Set(kRelated);
   CommitNode* const tip = QUORATE_TRY(table_.Get(other));
   for (std::vector<CommitNode*> path = {tip}; !path.empty();) {
@@ -130,7 +130,7 @@ Result<bool> Relatives::IsDescendant(const ObjectId& other) {
   return tip->Has(kRelated);
 }
 
-Result<bool> Relatives::IsAncestor(const ObjectId& other) {
+Result<bool> Reachability::IsAncestor(const ObjectId& other) {
   if (CommitNode* const tip = QUORATE_TRY(table_.Get(commit_)); !tip->Has(kRelated)) {
     tip->Set(kRelated);
     unread_.Push(*tip);

@@ -16,9 +16,9 @@ Result<std::vector<ObjectId>> FindMergeBases(Repo& repo, const ObjectId& one,
 Result<bool> IsAncestor(Repo& repo, const ObjectId& ancestor, const ObjectId& descendant);
 
 // Answers many questions about one commit, and reads no commit twice. An object answers only one of the two.
-class Relatives {
+class Reachability {
  public:
-  Relatives(Repo& repo, const ObjectId& commit) : table_(repo), commit_(commit) {}
+  Reachability(Repo& repo, const ObjectId& commit) : table_(repo), commit_(commit) {}
 
   Result<bool> IsDescendant(const ObjectId& other);
   Result<bool> IsAncestor(const ObjectId& other);

@@ -32,14 +32,14 @@ TEST(AncestryTest, AncestorsAreTheCommitsThatGitReaches) {
       const std::string name = history.AnyBranch();
       const ObjectId tip = history.test().Branch(name);
       const Strings reached = history.Git({"rev-list", name});
-      Relatives ancestors(history.repo(), tip);
+      Reachability ancestors(history.repo(), tip);
       for (std::size_t number = 0; number < RandomHistory::kCommits; ++number) {
         const ObjectId other = history.test().Branch("c" + std::to_string(number));
         const bool expected = std::ranges::count(reached, other.ToHex()) > 0;
         SCOPED_TRACE("c" + std::to_string(number) + " and " + name);
         ASSERT_EQ(IsAncestor(history.repo(), other, tip).value(), expected);
         ASSERT_EQ(ancestors.IsAncestor(other).value(), expected);
-        ASSERT_EQ(Relatives(history.repo(), other).IsDescendant(tip).value(), expected);
+        ASSERT_EQ(Reachability(history.repo(), other).IsDescendant(tip).value(), expected);
       }
     }
   });

@@ -73,7 +73,7 @@ Status WalkTags(Repo& repo, const RevisionSet& set, const Visit<ObjectId>& visit
 Status ForEachObject(Repo& repo, ObjectType type,
                      const std::function<Status(const ObjectId& id, std::uint64_t size)>& visit) {
   QUORATE_TRY(repo.host().CatchUp());
-  if (repo.host().HasStrangers()) {
+  if (repo.host().HasInheritedObjects()) {
     return Error(Code::kUnavailable, "the fork still has objects of its origin; try again");
   }
   return repo.objects().ForEachId(repo.zero(), 0, [&](const ObjectId& id) -> Status {

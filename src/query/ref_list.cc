@@ -61,8 +61,8 @@ Result<bool> PointsAtAny(Repo& repo, const Ref& ref, const std::vector<ObjectId>
 
 // Visits the references that pass all filters, in the order of their names and from `first` on.
 Status Select(Repo& repo, const RefQuery& query, std::string_view first, const Visit<Ref>& visit) {
-  Relatives descendants(repo, query.contains.value_or(ObjectId()));
-  Relatives ancestors(repo, query.merged_into.value_or(ObjectId()));
+  Reachability descendants(repo, query.contains.value_or(ObjectId()));
+  Reachability ancestors(repo, query.merged_into.value_or(ObjectId()));
   const auto passes = [&](const Ref& ref) -> Result<bool> {
     QUORATE_TRY(repo.Step());
     if ((!query.patterns.empty() && !MatchesAny(query.patterns, ref.name, query.ignore_case)) ||

@@ -80,11 +80,11 @@ class Host {
   // Waits for the objects of all that was committed before the query. Returns false if they were there already.
   virtual Result<bool> CatchUp() = 0;
   // Whether the store has objects of another repository, which no caller may name.
-  virtual bool HasStrangers() = 0;
+  virtual bool HasInheritedObjects() = 0;
 
   // Fails like `output`, and then kills the process.
   virtual Result<GitOutcome> RunGit(const GitCommand& command, const Sink& output) = 0;
-  // Long loops call it now and then. Fails if the caller has given up.
+  // Long loops call it now and then. Fails if the caller has cancelled.
   virtual Status Pace() = 0;
 };
 

@@ -25,15 +25,15 @@ using Wanted = std::optional<ObjectType>;
 
 // In a fork that still has objects of its origin, an id counts only if a reference reaches it.
 Result<bool> MayBeNamed(Repo& repo, const ObjectId& id) {
-  if (!repo.host().HasStrangers() || id == repo.empty_tree()) {
+  if (!repo.host().HasInheritedObjects() || id == repo.empty_tree()) {
     return true;
   }
   const bool is_commit = QUORATE_TRY(repo.ReadInfo(id)).type == ObjectType::kCommit;
-  Relatives relatives(repo, id);
+  Reachability reachability(repo, id);
   bool reached = false;
   QUORATE_TRY(UntilEnough(repo.host().ForEachRef("", "", [&](const Ref& ref) -> Status {
     const std::optional<ObjectId> tip = QUORATE_TRY(repo.Peel(ref.id, ObjectType::kCommit));
-    reached = ref.id == id || (is_commit && tip && QUORATE_TRY(relatives.IsDescendant(*tip)));
+    reached = ref.id == id || (is_commit && tip && QUORATE_TRY(reachability.IsDescendant(*tip)));
     return reached ? Enough() : Ok();
   })));
   return reached;

@@ -26,7 +26,7 @@ struct RevisionSet {
 // UnknownRevision().
 //
 // With "--not --all" it reads references other than branches and tags only if they can matter. They cannot if the other
-// tips add only quarantined commits, as for a push that is being judged.
+// tips add only quarantined commits, as for a push that is being validated.
 Result<RevisionSet> ParseRevisions(Repo& repo, const std::vector<std::string>& arguments);
 
 }  // namespace quorate::query

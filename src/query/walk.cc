@@ -23,8 +23,8 @@ constexpr std::uint16_t kExcludedTip = 4;
 constexpr std::uint16_t kLeft = 8;
 constexpr std::uint16_t kUnchanged = 16;  // In the paths of the walk.
 
-// An excluded commit with a wrong date may still reach listed ones. Like Git, the walk goes on for so many more.
-constexpr int kPatience = 5;
+// An excluded commit with a wrong date may still reach listed ones. Like Git, the walk continues for so many more.
+constexpr int kTimeout = 5;
 
 using Nodes = std::vector<CommitNode*>;
 
@@ -39,7 +39,7 @@ void ExcludeAncestors(const CommitNode& node) {
   }
 }
 
-// No parent comes before a child. Otherwise the newest comes first, or the line of the commit before goes on.
+// No parent comes before a child. Otherwise the newest comes first, or the line of the commit before continues.
 Nodes SortTopologically(const Nodes& nodes, bool by_date) {
   for (CommitNode* const node : nodes) {
     node->number = 1;  // One more than its children that are not in the result yet.
@@ -148,15 +148,15 @@ Status Walker::Run(const RevisionSet& set, const Visit<CommitNode>& visit) {
 
 Result<Nodes> Walker::ListAll() {
   Nodes nodes;
-  for (int patience = kPatience; patience > 0 && !queue_.empty();) {
+  for (int timeout = kTimeout; timeout > 0 && !queue_.empty();) {
     CommitNode& node = queue_.Pop();
     node.Set(IsTooOld(node) ? kExcluded : 0);
     QUORATE_TRY(QueueParents(node));
     if (node.Has(kExcluded)) {
-      const bool goes_on =
+      const bool continues =
           queue_.HasAnyWithout(kExcluded) ||
           (!queue_.empty() && !nodes.empty() && nodes.back()->date <= queue_.top().date);
-      patience = goes_on ? kPatience : patience - 1;
+      timeout = continues ? kTimeout : timeout - 1;
     } else if (!IsTooNew(node)) {
       nodes.push_back(&node);
     }

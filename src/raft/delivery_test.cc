@@ -129,7 +129,7 @@ TEST_F(DeliveryTest, WhatAFullWindowHoldsBackIsNotGatheredAgain) {
 }
 
 // A change that is committed and not applied is in the way of an election. The leader is gone
-// before the only one who can be elected has room for it, so no heartbeat comes any more.
+// before the only one who can be elected has space for it, so no heartbeat comes any more.
 TEST_F(DeliveryTest, AChangeBehindAFullWindowDoesNotKeepTheGroupWithoutALeader) {
   Commit(kEntries, 1 << 10);  // In all less than what would be too many bytes to wait with.
   cluster_.Heartbeat(kLeader);

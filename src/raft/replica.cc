@@ -449,7 +449,7 @@ void Replica::Step(const Message& message) {
     counters_.dropped_foreign.Add();
     return;
   }
-  // The engine answers an offer of what it has with its position, and the leader goes on from there.
+  // The engine answers an offer of what it has with its position, and the leader continues from there.
   if (header->type == static_cast<std::uint32_t>(consensus::MessageType::kSnapshot) &&
       !Has(message.checkpoint)) {
     if (on_behind_ == nullptr) {

@@ -75,7 +75,7 @@ Result<consensus::Checkpoint> Replica::OfferCheckpoint(ReplicaId to) {
 }
 
 // The engine sends nothing more to a member before it knows the fate of a checkpoint. Told of a success,
-// it goes on behind the checkpoint, and learns from the answer what the member has: everything up to
+// it continues behind the checkpoint, and learns from the answer what the member has: everything up to
 // some copy, so that the kept entries follow, or nothing new, so that it offers another one.
 void Replica::RepeatOffers() {
   if (offers_.empty()) {

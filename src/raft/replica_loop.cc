@@ -197,7 +197,7 @@ void Replica::SettleDurable() {
   }
 }
 
-// The state machine gets what it has room for. The rest stays in the log, and DeliverHeldBack()
+// The state machine gets what it has space for. The rest stays in the log, and DeliverHeldBack()
 // reads it from there.
 void Replica::Deliver(std::span<const consensus::EntryView> committed) {
   std::vector<consensus::Entry> fresh;
@@ -237,9 +237,9 @@ Status Replica::DeliverHeldBack() {
   if (Gathers()) {
     return Ok();
   }
-  window_.DeliverUpTo(window_.committed());  // Also what there is no room for yet.
-  while (running() && window_.holds_back() && window_.room() > 0) {
-    const std::size_t piece = std::min(window_.room(), options_.committed_bytes_per_ready_max);
+  window_.DeliverUpTo(window_.committed());  // Also what there is no space for yet.
+  while (running() && window_.holds_back() && window_.space() > 0) {
+    const std::size_t piece = std::min(window_.space(), options_.committed_bytes_per_ready_max);
     ReadBack read;
     QUORATE_TRY(view_.Entries(window_.delivered().Next(), window_.committed().Next(), piece, read));
     std::vector<consensus::Entry> fresh;

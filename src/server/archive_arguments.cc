@@ -30,7 +30,7 @@ Result<archive::ArchiveFiles> OpenArchive(const ArchiveArguments& arguments,
   if (!archive::IsBucket(place.target)) {
     place.target = std::filesystem::absolute(place.target).lexically_normal().string();
   }
-  place.bucket.patience = archive::kLongPatience;
+  place.bucket.timeout = archive::kLongTimeout;
   place.bucket.on_retry = [](const Error& error) {
     fmt::print(stderr, "trying again: {}\n", cli::EscapeControls(error.message()));
   };

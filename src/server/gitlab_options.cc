@@ -148,7 +148,7 @@ Result<gitlab::GitLabOptions> GitLabOptionsOf(const Config& config, env::FileSys
       .custom_hooks = config.gitlab_custom_hooks,
       .data_directory = config.data,
       .connections_max = static_cast<std::size_t>(config.connections),
-      .limits = {.patience = std::chrono::milliseconds(config.slow_client_ms),
+      .limits = {.timeout = std::chrono::milliseconds(config.slow_client_ms),
                  .stall_max = std::chrono::milliseconds(config.body_ms)}};
   options.tokens =
       QUORATE_TRY(ReadSecrets(files, "gitlab.token_file", config.gitlab_token_file, 2));

@@ -28,7 +28,7 @@ cluster::NodeOptions NodeOptionsOf(const Config& config);
 // A node that no other node and no client can reach.
 class LocalNode {
  public:
-  // Opens or founds the data directory.
+  // Opens or bootstraps the data directory.
   static Result<std::unique_ptr<LocalNode>> Open(const std::string& data);
   ~LocalNode();
 

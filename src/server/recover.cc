@@ -88,7 +88,7 @@ void Print(const RecoveryPlan& plan) {
                DescribeLoss(group), name);
   }
   cli::Print("\nSurvivors: node {}. Given up for good: node {}.\n", List(survivors),
-             List(plan.given_up));
+             List(plan.abandoned));
   if (untouched > 0) {
     cli::Print("{} of {} have a majority among the survivors, and keep their replicas.\n",
                untouched, plan.groups.size());
@@ -102,7 +102,7 @@ void Print(const RecoveryPlan& plan) {
   }
 }
 
-// Only "yes" goes on. Without a terminal, the end of the input is a no.
+// Only "yes" continues. Without a terminal, the end of the input is a no.
 bool Confirm() {
   cli::Print(
       "\nThis cannot be undone. Nodes that are given up must never be started again with their "
@@ -115,9 +115,9 @@ bool Confirm() {
 
 // Until it is part of the new cluster, and that has a leader.
 Status WaitUntilRecovered(cli::ApiClient& client, const std::string& cluster) {
-  constexpr std::chrono::minutes kPatience(10);
+  constexpr std::chrono::minutes kTimeout(10);
   const auto begun = std::chrono::steady_clock::now();
-  while (std::chrono::steady_clock::now() - begun < kPatience) {
+  while (std::chrono::steady_clock::now() - begun < kTimeout) {
     const Result<cli::Json> now = cli::Ask(client, "GET", "/api/v1/cluster");
     const cli::Json partitions =
         now ? now->value("partitions", cli::Json::array()) : cli::Json::array();

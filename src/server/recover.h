@@ -22,7 +22,7 @@ struct RecoverArguments {
 // that `client` calls serves again.
 Status RecoverCluster(cli::ApiClient& client, bool yes);
 // Carries out what the survivors decided while this node ran, if it has not been done yet. The node is
-// stopped. After a crash the next call goes on.
+// stopped. After a crash the next call continues.
 Status FinishRecovery(const std::string& data, bool accept_damaged_wal, env::Logger& logger);
 
 // Prints what the node with this data directory has, as JSON.

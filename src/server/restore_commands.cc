@@ -65,9 +65,9 @@ void PrintServerDamage(const archive::ServerState& server) {
       "That file may have taken a right away, so no token, key, grant, administrator, webhook or "
       "hook is restored, and the server refuses all clients. Create them again through the admin "
       "socket. A repository that it deleted may be back.\n");
-  if (server.whole_until != 0) {
+  if (server.complete_until != 0) {
     cli::Print("With --until '{}' everything of that earlier moment is restored.\n",
-               MomentText(server.whole_until));
+               MomentText(server.complete_until));
   }
 }
 

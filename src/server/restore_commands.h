@@ -6,7 +6,7 @@
 
 namespace quorate::server {
 
-// Founds a data directory from an archive, or continues that. Goes on after damage, keeps what does not depend on it, and
+// Bootstraps a data directory from an archive, or continues that. Continues after damage, keeps what does not depend on it, and
 // then fails with kCorruption.
 Status Restore(const ArchiveArguments& arguments);
 // Does the same in a scratch directory below `data`, which is removed, and reads all other files. Empty: a temporary one.

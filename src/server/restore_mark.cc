@@ -82,8 +82,8 @@ Result<std::optional<archive::Until>> FindBegunRestore(const std::string& data,
 Status BeginRestore(const std::string& data, const std::string& what, const archive::Until& until,
                     env::FileSystem& files) {
   QUORATE_TRY(CreatePrivateDirectory(data));
-  const bool was_founded = files.Exists(data + "/VERSION");
-  if (const bool emptied = QUORATE_TRY(EmptyIfUnused(data)); was_founded && !emptied) {
+  const bool was_bootstrapped = files.Exists(data + "/VERSION");
+  if (const bool emptied = QUORATE_TRY(EmptyIfUnused(data)); was_bootstrapped && !emptied) {
     return Error(Code::kAlreadyExists, fmt::format("a server has begun to use {}", data));
   }
   // Not by a temporary file, which a kill would leave behind.

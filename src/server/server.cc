@@ -228,7 +228,7 @@ bool Server::MayBeMistake() const {
   return deps_.clock.Monotonic() < new_until_.load() && node_->DescribeNodes().size() <= 1;
 }
 
-// A node that has lost its disk and starts without --join founds a cluster without users, at the address of the real one.
+// A node that has lost its disk and starts without --join bootstraps a cluster without users, at the address of the real one.
 Status Server::GiveWay(const Options& options) {
   const std::string mark = config_.data + "/second-cluster";
   std::string member = options.mistaken_by;

@@ -59,7 +59,7 @@ class Server {
     std::function<void()> on_recovery = [] {};
     std::function<void()> on_old_directory = [] {};
     bool copies_directory = false;
-    // This node has just founded a cluster, and a member of another one expects a node of its own at this address. The
+    // This node has just bootstrapped a cluster, and a member of another one expects a node of its own at this address. The
     // server is to be stopped, and started again with the member's address. Any thread; must not block.
     std::function<void(const std::string& member)> on_mistaken = [](const std::string&) {};
     std::string mistaken_by{};
@@ -81,7 +81,7 @@ class Server {
   // Reads the certificate for HTTPS again. REQUIRES: Stop() was not called.
   void ReadCertificate();
 
-  // From now on /readyz answers 503. Returns how long the node should go on serving, so that load balancers notice.
+  // From now on /readyz answers 503. Returns how long the node should continue serving, so that load balancers notice.
   std::chrono::milliseconds AnnounceStop();
 
   // Lets running requests end, for `config.drain_ms` at most. A second call does nothing.
@@ -118,7 +118,7 @@ class Server {
   const Deps deps_;
   std::vector<RunningPart> running_;  // In the order of their start.
   std::atomic<bool> stopping_ = false;
-  // Until then the cluster that this node has founded counts as new.
+  // Until then the cluster that this node has bootstrapped counts as new.
   std::atomic<std::chrono::nanoseconds> new_until_{std::chrono::nanoseconds::min()};
   StopNotice stop_notice_{deps_.clock};
 

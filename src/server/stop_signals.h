@@ -14,7 +14,7 @@ enum class End : std::uint8_t {
   kProcess,       // A signal ends the process.
   kRecovery,      // It is to be recovered, and to serve again.
   kOldDirectory,  // It is to copy the directory, and to serve again.
-  kMistaken,      // It has founded a cluster by mistake, and is to join the real one.
+  kMistaken,      // It has bootstrapped a cluster by mistake, and is to join the real one.
 };
 
 // Blocks SIGTERM and SIGINT in this thread and in all threads that it starts, so that only Wait()
@@ -31,7 +31,7 @@ class StopSignals {
 
   struct Handlers {
     std::function<void()> on_hangup;
-    // Called at SIGTERM. Returns how long the node goes on serving. Another signal ends that time.
+    // Called at SIGTERM. Returns how long the node continues serving. Another signal ends that time.
     std::function<std::chrono::milliseconds()> announce_stop;
   };
   // Returns when the node is to stop. A further signal then has its default effect and ends the process.

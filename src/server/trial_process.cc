@@ -27,9 +27,9 @@ namespace {
 using TrialResult = Result<archive::TrialReport>;
 
 // For the scratch node's store, and for what is written between two looks at the disk.
-constexpr env::Room kTrialHeadroom{.bytes = 256 << 20, .files = 1000};
+constexpr env::FreeSpace kTrialHeadroom{.bytes = 256 << 20, .files = 1000};
 constexpr std::chrono::milliseconds kTrialWatchPause(50);
-constexpr std::chrono::minutes kTrialPatience(1);
+constexpr std::chrono::minutes kTrialTimeout(1);
 
 void VisitOrder(auto& fields, auto& options, auto& request) {
   auto& bucket = options.archive.bucket;
@@ -58,10 +58,10 @@ void PrintTrialResult(const TrialResult& result) {
   std::cout << std::move(writer).Take() << std::flush;
 }
 
-Status CheckTrialRoom(env::Volume& volume, const TrialOptions& options, std::uint64_t more_bytes) {
-  const env::Room room = QUORATE_TRY(volume.RoomLeft());
-  if (room.bytes >= options.reserve.bytes + kTrialHeadroom.bytes + more_bytes &&
-      room.files >= options.reserve.files + kTrialHeadroom.files) {
+Status CheckTrialSpace(env::Volume& volume, const TrialOptions& options, std::uint64_t more_bytes) {
+  const env::FreeSpace space = QUORATE_TRY(volume.GetFreeSpace());
+  if (space.bytes >= options.reserve.bytes + kTrialHeadroom.bytes + more_bytes &&
+      space.files >= options.reserve.files + kTrialHeadroom.files) {
     return Ok();
   }
   return Error(Code::kResourceExhausted,
@@ -75,14 +75,14 @@ TrialResult RestoreOnTrial(const TrialOptions& options, const archive::TrialRequ
   const archive::ArchiveFiles files =
       QUORATE_TRY(archive::ArchiveFiles::Open(options.archive, disk));
   const std::uint64_t estimate = QUORATE_TRY(archive::EstimateTrialBytes(files, request));
-  QUORATE_TRY(CheckTrialRoom(volume, options, estimate));
+  QUORATE_TRY(CheckTrialSpace(volume, options, estimate));
   const std::unique_ptr<LocalNode> scratch = QUORATE_TRY(LocalNode::Open(options.directory));
   const env::PosixClock clock;
   cluster::RateLimiter limiter(options.bytes_per_second);
   return archive::RunTrial(files, request, scratch->node(), [&](std::size_t bytes) {
     const std::chrono::nanoseconds now = clock.Monotonic();
     std::this_thread::sleep_for(limiter.Add(bytes, now) - now);
-    return CheckTrialRoom(volume, options, bytes);
+    return CheckTrialSpace(volume, options, bytes);
   });
 }
 
@@ -97,8 +97,8 @@ TrialResult WatchTrial(const TrialOptions& options, const archive::TrialRequest&
         ::poll(&input, 1, 0) > 0) {
       std::_Exit(1);  // The parent has ended.
     }
-    if (const Status room = CheckTrialRoom(*volume, options, 0); !room) {
-      PrintTrialResult(room.error());
+    if (const Status space = CheckTrialSpace(*volume, options, 0); !space) {
+      PrintTrialResult(space.error());
       std::_Exit(0);
     }
   }
@@ -194,7 +194,7 @@ int RunTrialProcess() {
     fmt::print(stderr, "quorate: only quorate itself uses {}\n", kTrialProcessArgument);
     return 2;
   }
-  options.archive.bucket.patience = kTrialPatience;
+  options.archive.bucket.timeout = kTrialTimeout;
   PrintTrialResult(WatchTrial(options, *request));
   return 0;
 }

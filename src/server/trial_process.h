@@ -19,8 +19,8 @@ namespace quorate::server {
 struct TrialOptions {
   archive::ArchivePlace archive{};
   std::string directory{};  // Of the scratch node. It is removed before and after each trial.
-  env::Room reserve{.bytes = 0, .files = 0};  // What stays free on its disk.
-  std::uint64_t bytes_per_second = 0;         // 0: no limit.
+  env::FreeSpace reserve{.bytes = 0, .files = 0};  // What stays free on its disk.
+  std::uint64_t bytes_per_second = 0;              // 0: no limit.
 };
 
 // One call of the result at a time. A request on `cancelled` kills the child.

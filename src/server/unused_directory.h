@@ -10,7 +10,7 @@
 
 namespace quorate::server {
 
-// Whether a node has at most founded a cluster in `data`, or waited for one. False if that is not certain.
+// Whether a node has at most bootstrapped a cluster in `data`, or waited for one. False if that is not certain.
 bool IsUnusedDirectory(const std::string& data);
 
 // Makes an unused directory a new one, under its lock. Returns false if it is in use, and then changes nothing. After a

@@ -49,9 +49,9 @@ quorate_module(service
     lfs/list_files.h
     lfs/locks.h
     lfs/transfers.h
-    lfs/upload_room.h
+    lfs/upload_space.h
     lfs/version.h
-    process_limiter.h
+    concurrency_limiter.h
     push/default_branch.h
     push/first_push.h
     push/held_commit.h
@@ -77,8 +77,8 @@ quorate_module(service
     remote/remote.h
     remote/remote_refs.h
     remote/rewrite_history.h
-    remote/workshop.h
-    remote/workshop_results.h
+    remote/scratch_repository.h
+    remote/scratch_results.h
     repository_settings.h
     request_context.h
     service_child.h
@@ -134,9 +134,9 @@ quorate_module(service
     lfs/list_files.cc
     lfs/locks.cc
     lfs/transfers.cc
-    lfs/upload_room.cc
+    lfs/upload_space.cc
     lfs/version.cc
-    process_limiter.cc
+    concurrency_limiter.cc
     push/default_branch.cc
     push/first_push.cc
     push/import_push.cc
@@ -159,8 +159,8 @@ quorate_module(service
     remote/remote.cc
     remote/remote_refs.cc
     remote/rewrite_history.cc
-    remote/workshop.cc
-    remote/workshop_results.cc
+    remote/scratch_repository.cc
+    remote/scratch_results.cc
     repository_settings.cc
     service_child.cc
     service_metrics.cc
@@ -180,8 +180,8 @@ quorate_module(service
     fork_guard_test.cc
     layer_test.cc
     lfs/locks_test.cc
-    lfs/upload_room_test.cc
-    process_limiter_test.cc
+    lfs/upload_space_test.cc
+    concurrency_limiter_test.cc
     push/default_branch_test.cc
     push/lfs_rules_test.cc
     push/push_policy_test.cc

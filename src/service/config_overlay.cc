@@ -43,14 +43,14 @@ class OverlaidRepository final : public cluster::Repository {
   Result<cluster::StorageDescription> DescribeStorage() override {
     return inner_->DescribeStorage();
   }
-  Result<objects::UpkeepReport> Repack(cluster::UpkeepOptions options) override {
+  Result<objects::RepackReport> Repack(cluster::RepackOptions options) override {
     return inner_->Repack(std::move(options));
   }
   Result<cluster::PruneReport> Prune(cluster::PruneOptions options) override {
     return inner_->Prune(std::move(options));
   }
   Status EraseRemoved(Lsn entry) override { return inner_->EraseRemoved(entry); }
-  Status MendLfsFile(const Sha256Digest& id) override { return inner_->MendLfsFile(id); }
+  Status RepairLfsFile(const Sha256Digest& id) override { return inner_->RepairLfsFile(id); }
   Status SpreadLfsFile(const Sha256Digest& id) override { return inner_->SpreadLfsFile(id); }
   std::stop_token closing() const override { return inner_->closing(); }
 

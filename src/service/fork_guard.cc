@@ -49,15 +49,16 @@ Result<bool> MustWaitForFork(cluster::Node& node, const RequestContext& context,
 
 }  // namespace
 
-Awaitable<Status> AwaitNoStrangers(const Services& services, cluster::Repository& repository) {
-  constexpr std::chrono::milliseconds kLookEvery(100);
-  constexpr int kLooksMax = 600;
+Awaitable<Status> AwaitNoInheritedObjects(const Services& services,
+                                          cluster::Repository& repository) {
+  constexpr std::chrono::milliseconds kPollInterval(100);
+  constexpr int kPollsMax = 600;
   asio::steady_timer pause(co_await asio::this_coro::executor);
-  for (int look = 0; repository.objects().has_strangers(); ++look) {
-    if (look == kLooksMax || services.stopping || repository.closing().stop_requested()) {
+  for (int look = 0; repository.objects().has_inherited_objects(); ++look) {
+    if (look == kPollsMax || services.stopping || repository.closing().stop_requested()) {
       co_return ForkNotReady();
     }
-    pause.expires_after(kLookEvery);
+    pause.expires_after(kPollInterval);
     co_await pause.async_wait(asio::use_awaitable);
   }
   co_return Ok();
@@ -65,7 +66,7 @@ Awaitable<Status> AwaitNoStrangers(const Services& services, cluster::Repository
 
 Awaitable<Status> AwaitForkIsWritable(const Services& services, const RequestContext& context,
                                       cluster::Repository& repository) {
-  if (!repository.objects().has_strangers()) {
+  if (!repository.objects().has_inherited_objects()) {
     co_return Ok();
   }
   auto decide = [&](const RepositoryView& view) {
@@ -75,12 +76,12 @@ Awaitable<Status> AwaitForkIsWritable(const Services& services, const RequestCon
   if (!waits || !*waits) {
     co_return waits ? Ok() : Status(waits.error());
   }
-  co_return co_await AwaitNoStrangers(services, repository);
+  co_return co_await AwaitNoInheritedObjects(services, repository);
 }
 
 Status CheckForkIsWritable(const Services& services, const RequestContext& context,
                            cluster::Repository& repository) {
-  if (!repository.objects().has_strangers()) {
+  if (!repository.objects().has_inherited_objects()) {
     return Ok();
   }
   const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));

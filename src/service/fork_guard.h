@@ -1,7 +1,7 @@
-// Keeps the writers of a new fork from its strangers: the objects of its origin that its references do not reach.
+// Keeps the writers of a new fork from its inherited objects: the objects of its origin that its references do not reach.
 //
 // A write can name one as a new value, a parent or the base of a delta, and would then keep it in the fork. So writes
-// wait until housekeeping has removed the strangers, unless the caller could fetch them from the origin.
+// wait until housekeeping has removed the inherited objects, unless the caller could fetch them from the origin.
 #pragma once
 
 #include "base/result.h"
@@ -11,10 +11,11 @@
 
 namespace quorate::service {
 
-// Returns when this replica has no strangers. kUnavailable: after a minute, or the repository closes.
-Awaitable<Status> AwaitNoStrangers(const Services& services, cluster::Repository& repository);
+// Returns when this replica has no inherited objects. kUnavailable: after a minute, or the repository closes.
+Awaitable<Status> AwaitNoInheritedObjects(const Services& services,
+                                          cluster::Repository& repository);
 
-// Call one of these before a write looks at objects. The first fails like AwaitNoStrangers(). The second fails instead of
+// Call one of these before a write looks at objects. The first fails like AwaitNoInheritedObjects(). The second fails instead of
 // waiting, and blocks.
 Awaitable<Status> AwaitForkIsWritable(const Services& services, const RequestContext& context,
                                       cluster::Repository& repository);

@@ -8,11 +8,11 @@
 #include <utility>
 
 #include "query/repo.h"
+#include "service/concurrency_limiter.h"
 #include "service/fetch/pack_cache.h"
 #include "service/fetch/ref_cache.h"
 #include "service/fetch/view_cache.h"
-#include "service/lfs/upload_room.h"
-#include "service/process_limiter.h"
+#include "service/lfs/upload_space.h"
 #include "service/service_metrics.h"
 #include "service/services.h"
 #include "service/write/commit_queue.h"
@@ -29,7 +29,7 @@ struct ServiceLayer::Parts {
       : options(std::move(its_options)), deps(its_deps) {}
 
   Status OpenCaches();
-  ProcessLimiterOptions Limits(std::string_view what) const {
+  ConcurrencyLimiterOptions Limits(std::string_view what) const {
     return {.running_max = options.children_max,
             .waiting_max = options.children_waiting_max,
             .wait_max = options.child_wait,
@@ -40,7 +40,7 @@ struct ServiceLayer::Parts {
                                  {{"for", kind}});
   }
 
-  ProcessLimiterOptions LfsLimits(std::string_view what) const {
+  ConcurrencyLimiterOptions LfsLimits(std::string_view what) const {
     return {.running_max = options.lfs_transfers_max,
             .waiting_max = options.children_waiting_max,
             .wait_max = std::chrono::seconds(20),  // git-lfs gives up after 30 s of silence.
@@ -55,30 +55,31 @@ struct ServiceLayer::Parts {
   const ServiceDeps deps;
   ServiceMetrics metrics{deps.metrics};
   RefCache refs{options.ref_cache_bytes_max, metrics.ref_cache_hits, metrics.ref_cache_misses};
-  ProcessLimiter children{{.running_max = options.children_max,
-                           .waiting_max = options.children_waiting_max,
-                           .wait_max = options.child_wait},
-                          deps.clock,
-                          metrics.children_running};
+  ConcurrencyLimiter children{{.running_max = options.children_max,
+                               .waiting_max = options.children_waiting_max,
+                               .wait_max = options.child_wait},
+                              deps.clock,
+                              metrics.children_running};
   // A gate of its own: pushes must not wait for slow fetches, nor fetches for slow pushes.
-  ProcessLimiter indexers{{.running_max = options.children_max,
-                           .waiting_max = options.children_waiting_max,
-                           .wait_max = options.child_wait,
-                           .what = "large pushes"},
-                          deps.clock,
-                          metrics.indexers_running};
-  ProcessLimiter streams{{.running_max = options.children_max,
-                          .waiting_max = options.children_waiting_max,
-                          .wait_max = options.child_wait},
-                         deps.clock,
-                         metrics.streams_running};
-  ProcessLimiter queries{Limits("queries"), deps.clock, QueryProcesses("queries")};
-  ProcessLimiter callbacks{Limits("queries"), deps.clock, QueryProcesses("quarantines")};
-  ProcessLimiter downloads{Limits("downloads"), deps.clock, QueryProcesses("downloads")};
-  ProcessLimiter remotes{Limits("mirrors and imports"), deps.clock, QueryProcesses("remotes")};
-  ProcessLimiter lfs_uploads{LfsLimits("LFS uploads"), deps.clock, LfsTransfers("upload")};
-  ProcessLimiter lfs_downloads{LfsLimits("LFS downloads"), deps.clock, LfsTransfers("download")};
-  UploadRoom lfs_room{[this] { return deps.node.SpareBytes(); }};
+  ConcurrencyLimiter indexers{{.running_max = options.children_max,
+                               .waiting_max = options.children_waiting_max,
+                               .wait_max = options.child_wait,
+                               .what = "large pushes"},
+                              deps.clock,
+                              metrics.indexers_running};
+  ConcurrencyLimiter streams{{.running_max = options.children_max,
+                              .waiting_max = options.children_waiting_max,
+                              .wait_max = options.child_wait},
+                             deps.clock,
+                             metrics.streams_running};
+  ConcurrencyLimiter queries{Limits("queries"), deps.clock, QueryProcesses("queries")};
+  ConcurrencyLimiter callbacks{Limits("queries"), deps.clock, QueryProcesses("quarantines")};
+  ConcurrencyLimiter downloads{Limits("downloads"), deps.clock, QueryProcesses("downloads")};
+  ConcurrencyLimiter remotes{Limits("mirrors and imports"), deps.clock, QueryProcesses("remotes")};
+  ConcurrencyLimiter lfs_uploads{LfsLimits("LFS uploads"), deps.clock, LfsTransfers("upload")};
+  ConcurrencyLimiter lfs_downloads{LfsLimits("LFS downloads"), deps.clock,
+                                   LfsTransfers("download")};
+  UploadSpace lfs_space{[this] { return deps.node.SpareBytes(); }};
   query::Caches query_caches;
   CommitQueues commit_queues{deps.clock, deps.metrics};
   std::unique_ptr<ViewCache> views;
@@ -136,7 +137,7 @@ Result<std::unique_ptr<ServiceLayer>> ServiceLayer::Open(ServiceOptions options,
                                    .remotes = parts->remotes,
                                    .lfs_uploads = parts->lfs_uploads,
                                    .lfs_downloads = parts->lfs_downloads,
-                                   .lfs_room = parts->lfs_room,
+                                   .lfs_space = parts->lfs_space,
                                    .query_caches = parts->query_caches,
                                    .commit_queues = parts->commit_queues,
                                    .stopping = parts->stopping,

@@ -55,7 +55,7 @@ class FuzzedPush {
     if (ids_.size() == old_) {
       return;
     }
-    JudgeByRules();
+    ValidateByRules();
     RenderEvent();
     AnswerFetch();
     ArchiveAndRead();
@@ -123,7 +123,7 @@ class FuzzedPush {
   // Any bytes that the user has chosen.
   std::string AnyText() const { return objects_.at(ids_.front()).content.substr(0, 100); }
 
-  void JudgeByRules() const {
+  void ValidateByRules() const {
     const git::PushRules rules =
         git::ParsePushRules({{.name = "pushrule.branch", .values = patterns_},
                              {.name = "pushrule.email", .values = patterns_},
@@ -139,13 +139,13 @@ class FuzzedPush {
       return is_new ? std::optional<std::uint64_t>(objects_.at(id).content.size()) : std::nullopt;
     };
     git::NoChildren children;
-    git::PushRuleJudge judge(
+    git::PushRuleValidator validator(
         rules, {.find = find, .new_size = new_size}, children,
         {.trees = 300, .tree_bytes = 100'000, .files = 300, .path_bytes = 100'000});
-    judge.RefusalOfBranch(AnyText());
+    validator.RefusalOfBranch(AnyText());
     // An accepted object never makes the rules fail, and a refusal always has a reason.
-    const bool allowed = judge.Allows(after()).value();
-    QUORATE_CHECK(allowed == judge.lines().empty());
+    const bool allowed = validator.Allows(after()).value();
+    QUORATE_CHECK(allowed == validator.lines().empty());
   }
 
   void RenderEvent() const {

@@ -17,10 +17,10 @@ struct Caches;
 namespace quorate::service {
 
 class CommitQueues;
-class ProcessLimiter;
+class ConcurrencyLimiter;
 class PackCache;
 class RefCache;
-class UploadRoom;
+class UploadSpace;
 class ViewCache;
 
 extern const std::string_view kAgent;  // What this server calls itself.
@@ -33,16 +33,16 @@ struct Services {
   RefCache& refs;
   ViewCache& views;
   PackCache& packs;
-  ProcessLimiter& children;   // For `git upload-pack`.
-  ProcessLimiter& indexers;   // For `git index-pack` while a pack arrives.
-  ProcessLimiter& streams;    // For large fetches that are answered in process.
-  ProcessLimiter& queries;    // For the processes of queries.
-  ProcessLimiter& callbacks;  // The same for queries about a push that waits for their answer.
-  ProcessLimiter& downloads;  // The same for long answers, which a slow client holds up.
-  ProcessLimiter& remotes;    // For work with other Git servers, and for rewriting history.
-  ProcessLimiter& lfs_uploads;
-  ProcessLimiter& lfs_downloads;
-  UploadRoom& lfs_room;
+  ConcurrencyLimiter& children;   // For `git upload-pack`.
+  ConcurrencyLimiter& indexers;   // For `git index-pack` while a pack arrives.
+  ConcurrencyLimiter& streams;    // For large fetches that are answered in process.
+  ConcurrencyLimiter& queries;    // For the processes of queries.
+  ConcurrencyLimiter& callbacks;  // The same for queries about a push that waits for their answer.
+  ConcurrencyLimiter& downloads;  // The same for long answers, which a slow client holds up.
+  ConcurrencyLimiter& remotes;    // For work with other Git servers, and for rewriting history.
+  ConcurrencyLimiter& lfs_uploads;
+  ConcurrencyLimiter& lfs_downloads;
+  UploadSpace& lfs_space;
   query::Caches& query_caches;
   CommitQueues& commit_queues;
   const std::atomic<bool>& stopping;

@@ -13,7 +13,7 @@ quorate_module(sim
     txn/follower.h
     txn/group.h
     txn/group_stage.h
-    txn/judge.h
+    txn/validate.h
     txn/model.h
     txn/nemesis.h
     txn/observed_log.h
@@ -34,7 +34,7 @@ quorate_module(sim
     txn/follower.cc
     txn/group.cc
     txn/group_stage.cc
-    txn/judge.cc
+    txn/validate.cc
     txn/model.cc
     txn/nemesis.cc
     txn/observed_log.cc

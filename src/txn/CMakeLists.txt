@@ -46,7 +46,7 @@ quorate_module(txn
     transaction_manager.cc
     transaction_manager_forwarding.cc
     transaction_manager_reads.cc
-    transaction_manager_upkeep.cc
+    transaction_manager_housekeeping.cc
     transaction_reads.cc
   MISTAKES internal/mistakes.cc
   TESTS

@@ -32,8 +32,8 @@ Status CommitLfsFiles(TransactionManager& transactions, RepositoryId repository,
     return outcome ? Ok() : Status(outcome.error());
   }
   // The winner may not be committed yet. A read barrier does not wait for it, so this looks several times.
-  constexpr int kLooks = 100;
-  for (int look = 0; look < kLooks; ++look) {
+  constexpr int kPolls = 100;
+  for (int look = 0; look < kPolls; ++look) {
     const Snapshot snapshot = QUORATE_TRY(AwaitSnapshot(transactions));
     while (!ids.empty() && QUORATE_TRY(FindLfsFile(snapshot, ids.back()))) {
       ids.pop_back();

@@ -33,7 +33,7 @@ class EntryTrial {
 
  private:
   std::unique_ptr<internal::StateBatch>
-      state_;  // Null once the trial cannot judge further entries.
+      state_;  // Null once the trial cannot validate further entries.
   Position last_;
   bool failed_ = false;
 };

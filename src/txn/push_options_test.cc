@@ -115,7 +115,7 @@ TEST_F(PushOptionsTest, TheyGoWithTheirRepository) {
   EXPECT_EQ(Now().PushOptionsOf(kOther, lsn).value(), Texts{"secret"});
 }
 
-// An empty option takes room, too.
+// An empty option takes space, too.
 TEST_F(PushOptionsTest, TooManyCopiesAreRefused) {
   const std::vector<RepositoryId> many(101, kOne);
   for (const Texts& options : {Texts{std::string(1000, 'o')}, Texts(250, "")}) {

@@ -153,7 +153,7 @@ class Transaction {
   //   kAlreadyExists      create: there is one of that name that was not cut off;
   //   kResourceExhausted  create: the repository has kConsumersMax of them;
   //   kNotFound           the others: there is none; acknowledge: it was cut off, see CutOffOf().
-  // One that is made anew reads what is committed behind the entry that makes it.
+  // One that is made again reads what is committed behind the entry that makes it.
   Status StageConsumerCreate(RepositoryId repository, std::string name);
   // What was acknowledged before changes nothing. kInvalidArgument also for an LSN that the
   // snapshot does not contain.

@@ -156,7 +156,7 @@ void TransactionManager::SubmitHere(std::unique_ptr<Transaction::State> transact
                                     std::shared_ptr<internal::CommitInterest> interest,
                                     CommitDone done) {
   deps_.strand.AssertCurrent();
-  // A full disk refuses what is new; that it has room again shows when something is tried.
+  // A full disk refuses what is new; that it has space again shows when something is tried.
   if (apply_->stalled() && !transaction->only_reads()) {
     apply_->Retry();
     sequencer_->Refuse(std::move(transaction), std::move(done),
@@ -372,7 +372,7 @@ void TransactionManager::Fence(const Error& reason, std::string_view event) {
   sequencer_->Abandon();
   FailReaders(refusal);
   if (log_started_ && !log_stopping_) {
-    deps_.log.Resign();  // The group goes on without us, if there are others.
+    deps_.log.Resign();  // The group continues without us, if there are others.
   }
   StopLogWhenDrained();
 }

@@ -128,7 +128,7 @@ struct Recovered;
 }  // namespace internal
 
 // transaction_manager.cc opens, commits and stops, transaction_manager_reads.cc answers readers,
-// transaction_manager_forwarding.cc has what passes between nodes, and transaction_manager_upkeep.cc
+// transaction_manager_forwarding.cc has what passes between nodes, and transaction_manager_housekeeping.cc
 // the work that the node requests periodically.
 class TransactionManager final : private log::StateMachine,
                                  public std::enable_shared_from_this<TransactionManager> {

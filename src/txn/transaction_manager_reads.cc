@@ -17,9 +17,9 @@
 namespace quorate::txn {
 namespace {
 
-constexpr std::chrono::seconds kReadPatience(10);
+constexpr std::chrono::seconds kReadTimeout(10);
 // An entry arrives after its pack, which may be large.
-constexpr std::chrono::seconds kMissingEntriesPatience(60);
+constexpr std::chrono::seconds kMissingEntriesTimeout(60);
 // A push of 500,000 references is one entry of 30 MB. A slow node applies at least so much of it.
 constexpr std::size_t kApplyBytesPerSecondMin = 256 << 10;
 
@@ -129,8 +129,8 @@ void TransactionManager::OnBarrier(Result<Lsn> barrier, ReadDone done) {
 }
 
 // A disk that is full or does not answer may hold up apply for hours. Readers wait for it no longer
-// than kReadPatience, and the time that the entries at work may take by their size. Later ones are
-// refused at once, until apply goes on. No timer is needed: another read, or the node's next round
+// than kReadTimeout, and the time that the entries at work may take by their size. Later ones are
+// refused at once, until apply continues. No timer is needed: another read, or the node's next round
 // of maintenance, looks after those that wait.
 void TransactionManager::RefuseOverdueReaders() {
   deps_.strand.AssertCurrent();
@@ -140,7 +140,7 @@ void TransactionManager::RefuseOverdueReaders() {
     RefuseReadersOfMissingEntries();
     return;
   }
-  if (readers_.empty() || stands < kReadPatience + work) {
+  if (readers_.empty() || stands < kReadTimeout + work) {
     return;
   }
   const std::string why = apply_->stalled() ? "the disk is full" : "the disk does not answer";
@@ -158,7 +158,7 @@ void TransactionManager::RefuseOverdueReaders() {
 void TransactionManager::RefuseReadersOfMissingEntries() {
   deps_.strand.AssertCurrent();
   while (!readers_.empty() &&
-         deps_.clock.Monotonic() - readers_.begin()->second.since >= kMissingEntriesPatience) {
+         deps_.clock.Monotonic() - readers_.begin()->second.since >= kMissingEntriesTimeout) {
     Reader reader = std::move(readers_.extract(readers_.begin()).mapped());
     std::move(reader.done)(
         Error(Code::kUnavailable, "the newest changes have not reached this node"));

@@ -65,7 +65,7 @@ class TransactionManagerTest : public ::testing::Test {
   }
 
   // Its pack cannot be installed, and apply stalls.
-  void PushForWhichThereIsNoRoom() {
+  void PushForWhichThereIsNoSpace() {
     Transaction push = Begin();
     ASSERT_TRUE(push.StageRef(Move("refs/heads/a", {}, ValueOf('A'))));
     ASSERT_TRUE(push.StagePack(kRepository, world_->packs.NewInline("a")));
@@ -178,7 +178,7 @@ TEST_F(TransactionManagerTest, WhatTheLogHasNoRoomForWaitsUntilSomeAreCommitted)
     Create(name);
   }
   EXPECT_EQ(answers_, (std::vector<std::string>{}));
-  EXPECT_EQ(log().without_room(), 1) << "those who came later had it tried again";
+  EXPECT_EQ(log().without_space(), 1) << "those who came later had it tried again";
 
   for (int i = 0; i < 3; ++i) {
     CommitLog();
@@ -188,7 +188,7 @@ TEST_F(TransactionManagerTest, WhatTheLogHasNoRoomForWaitsUntilSomeAreCommitted)
 
 TEST_F(TransactionManagerTest, WhoWaitsForRoomIsNotKeptByAFullDisk) {
   Start({.in_flight_max = 1});
-  PushForWhichThereIsNoRoom();
+  PushForWhichThereIsNoSpace();
   Create("refs/heads/b");
 
   CommitLog();
@@ -218,7 +218,7 @@ TEST_F(TransactionManagerTest, ARepeatWaitsForItsFirstAttemptAlsoWithoutRoom) {
 
 TEST_F(TransactionManagerTest, StopsBehindAFullDiskThoughNotEverythingWasCommitted) {
   Start();
-  PushForWhichThereIsNoRoom();
+  PushForWhichThereIsNoSpace();
   Create("refs/heads/b");
   world_->RunOnStrand([this] { log().Commit(1); });
   ASSERT_EQ(answers_, (std::vector<std::string>{"committed"}));
@@ -475,7 +475,7 @@ TEST_F(TransactionManagerTest, AReadWaitsForWhatIsCommittedAndEndsWithTheManager
 
 TEST_F(TransactionManagerTest, AReadBehindAFullDiskIsRefusedAfterAWhile) {
   Start();
-  PushForWhichThereIsNoRoom();
+  PushForWhichThereIsNoSpace();
   CommitLog();
   world_->packs.SetDiskFull(true);
   std::vector<std::string> told;
@@ -547,7 +547,7 @@ TEST_F(TransactionManagerTest, AReadWaitsLongerForALargeEntryThanForADeadDisk) {
 
 TEST_F(TransactionManagerTest, NobodyWaitsForATermFenceBehindAFullDisk) {
   Start();
-  PushForWhichThereIsNoRoom();
+  PushForWhichThereIsNoSpace();
   CommitLog();
   world_->RunOnStrand([this] { log().Depose(); });
   std::string told;
@@ -624,7 +624,7 @@ TEST_F(TransactionManagerTest, CountsWhatWasAppendedAndNotWhatWasRefused) {
   Create("refs/heads/a");  // A conflict.
   log().LimitUncommitted(1);
   Create("refs/heads/b");
-  ASSERT_EQ(log().without_room(), 1);
+  ASSERT_EQ(log().without_space(), 1);
 
   EXPECT_EQ(appended.size(), 1u);
   CommitLog();

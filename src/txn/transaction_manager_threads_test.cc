@@ -221,7 +221,7 @@ class Watched {
   // Each snapshot had exactly what its LSN says.
   void Check() {
     EXPECT_GT(set_.size(), 1U);
-    for (const Look& look : looks_) {
+    for (const Poll& look : looks_) {
       const auto behind = set_.upper_bound(look.lsn);
       const bool any = behind != set_.begin();
       ASSERT_EQ(look.ref_version, any ? std::prev(behind)->first : created_) << look.lsn.value;
@@ -231,14 +231,14 @@ class Watched {
 
  private:
   static constexpr RepositoryId kRepository{1};
-  struct Look {
+  struct Poll {
     Lsn lsn;
     Lsn ref_version;
     std::optional<RefValue> value;
   };
 
   void Note(const Snapshot& snapshot) {
-    Look look{.lsn = snapshot.lsn(),
+    Poll look{.lsn = snapshot.lsn(),
               .ref_version = snapshot.FindRepository(kRepository).value()->ref_version,
               .value = snapshot.FindRef(kRepository, "refs/heads/main").value()};
     const std::lock_guard lock(mutex_);
@@ -249,7 +249,7 @@ class Watched {
   Lsn created_;
   std::mutex mutex_;
   std::map<Lsn, char> set_;
-  std::vector<Look> looks_;
+  std::vector<Poll> looks_;
 };
 
 TEST(TransactionManagerThreadsTest, SnapshotsOfManyPartitionsHaveExactlyWhatTheirLsnSays) {

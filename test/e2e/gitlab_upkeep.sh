@@ -69,7 +69,7 @@ test_expect_success 'every node reports the leader, and the checksum of each rep
   eventually has_replicas "$outsider" && eventually has_replicas "$(follower)"'
 
 test_expect_success 'one node has answered each RPC of housekeeping' '
-  url=${url_of[$outsider]} && has_called_all_of upkeep'
+  url=${url_of[$outsider]} && has_called_all_of housekeeping'
 
 test_expect_success 'a replica that cannot be asked fails the report' '
   find_group 1 $name && victim=$leader && survivor=$(follower) && kill_member "$victim" &&

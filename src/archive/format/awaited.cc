@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "archive/write/archived_state.h"
 #include "archive/write/positions.h"
-#include "archive/write/standing.h"
 #include "base/bytes.h"
 #include "cluster/node.h"
 

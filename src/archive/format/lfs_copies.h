@@ -4,7 +4,7 @@
 // A file normally has one copy. A writer adds another one if that is damaged, or if expiry is about to delete it. Writers
 // and expiry take no lock. Each announces its intent before it reads that of the other, so at least one of them gives way:
 //
-//   a writer   writes a claim ─► reads the marks  ─► uses the copies without a mark, and writes the others anew
+//   a writer   writes a claim ─► reads the marks  ─► uses the copies without a mark, and writes the others again
 //   expiry     writes a mark  ─► reads the claims ─► deletes the copies without a claim, and then the mark
 #pragma once
 

@@ -21,10 +21,10 @@
 
 #include "archive/format/segment_chain.h"
 #include "archive/testing/archive_fixture.h"
+#include "archive/write/archived_state.h"
 #include "archive/write/expiry.h"
 #include "archive/write/renew.h"
 #include "archive/write/repository_writer.h"
-#include "archive/write/standing.h"
 #include "base/digest.h"
 #include "env/testing/file_system_wrapper.h"
 #include "objects/lfs_store.h"
@@ -210,19 +210,21 @@ TEST_F(LfsArchiveTest, AForkAndABaseAddNoCopy) {
 
 TEST_F(LfsArchiveTest, AJointSegmentCopiesNoFileAndKeepsThoseThatWerePruned) {
   ArchiveAll();
-  const auto write = [this](const std::function<Status(const RepositoryWriter&, Standing&)>& step) {
-    Standing standing = Standing::Look(files_, repository_->partition(), std::nullopt).value();
-    const cluster::StoredRepository stored = world_.node->ReadStored("a").value();
-    ASSERT_TRUE(step(RepositoryWriter({.files = files_,
-                                       .node = *world_.node,
-                                       .repository = *repository_,
-                                       .stored = stored,
-                                       .now_unix_micros = Now(),
-                                       .cancelled = {}}),
-                     standing));
-  };
-  const auto append = [](const RepositoryWriter& writer, Standing& standing) -> Status {
-    QUORATE_TRY(writer.Append(standing));
+  const auto write =
+      [this](const std::function<Status(const RepositoryWriter&, ArchivedState&)>& step) {
+        ArchivedState archived_state =
+            ArchivedState::Read(files_, repository_->partition(), std::nullopt).value();
+        const cluster::StoredRepository stored = world_.node->ReadStored("a").value();
+        ASSERT_TRUE(step(RepositoryWriter({.files = files_,
+                                           .node = *world_.node,
+                                           .repository = *repository_,
+                                           .stored = stored,
+                                           .now_unix_micros = Now(),
+                                           .cancelled = {}}),
+                         archived_state));
+      };
+  const auto append = [](const RepositoryWriter& writer, ArchivedState& archived_state) -> Status {
+    QUORATE_TRY(writer.Append(archived_state));
     return Ok();
   };
   for (std::size_t i = 0; i < SegmentChain::kLengthMax; ++i) {
@@ -231,8 +233,8 @@ TEST_F(LfsArchiveTest, AJointSegmentCopiesNoFileAndKeepsThoseThatWerePruned) {
   }
   Drop(*repository_, "7");
   write(append);
-  write([](const RepositoryWriter& writer, Standing& standing) {
-    return writer.Join(standing.tip().value());
+  write([](const RepositoryWriter& writer, ArchivedState& archived_state) {
+    return writer.Join(archived_state.tip().value());
   });
 
   const SegmentChain chain(ListTimelines(files_, repository_->partition())->at(1));
@@ -370,7 +372,7 @@ TEST_F(LfsArchiveTest, ExpiryNeverTakesACopyFromAWriter) {
       Upload(*repository_, {bytes});
       const auto write = [&](env::FileSystem& files) {
         ArchiveFiles through(std::make_unique<Folder>(target_, files));
-        Standing standing;
+        ArchivedState archived_state;
         const cluster::StoredRepository stored = world_.node->ReadStored("a").value();
         EXPECT_TRUE(RepositoryWriter({.files = through,
                                       .node = *world_.node,
@@ -378,7 +380,7 @@ TEST_F(LfsArchiveTest, ExpiryNeverTakesACopyFromAWriter) {
                                       .stored = stored,
                                       .now_unix_micros = Now(),
                                       .cancelled = {}})
-                        .Append(standing));
+                        .Append(archived_state));
       };
       const auto expire = [&](env::FileSystem& files) { EXPECT_TRUE(ExpireThrough(files)); };
       left = pause;

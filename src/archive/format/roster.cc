@@ -48,9 +48,9 @@ class RosterReader {
 
   Result<std::vector<ArchivedRepository>> Run(const std::vector<ServerFileName>& manifests) {
     const ServerRecords whole =
-        server_.whole_until == 0
+        server_.complete_until == 0
             ? ServerRecords()
-            : QUORATE_TRY(LoadServerState(files_, manifests, server_.whole_until)).records;
+            : QUORATE_TRY(LoadServerState(files_, manifests, server_.complete_until)).records;
     const ByPartition before_damage = QUORATE_TRY(ParseRepositories(whole));
     AddAll(QUORATE_TRY(ParseRepositories(server_.records, before_damage)));
     // Also the first one after a recovery.
@@ -60,7 +60,7 @@ class RosterReader {
     }
     if (!server_.damage.empty()) {
       AddOverwritten(before_damage, whole);
-      AddAll(QUORATE_TRY(FindBySegments(server_.whole_until)));
+      AddAll(QUORATE_TRY(FindBySegments(server_.complete_until)));
     }
     QUORATE_TRY(next == manifests.end() ? AddNewerThanManifests(manifests) : Ok());
     std::vector<ArchivedRepository> repositories;
@@ -149,7 +149,7 @@ class RosterReader {
     return Ok();
   }
 
-  // Judges by the names of its files, because its changes may be unreadable, or restored with their former times.
+  // Validates by the names of its files, because its changes may be unreadable, or restored with their former times.
   Status AddIfWrittenLater(PartitionId partition, const std::vector<ServerFileName>& manifests) {
     const Timelines timelines = QUORATE_TRY(ListTimelines(files_, partition));
     if (timelines.empty()) {

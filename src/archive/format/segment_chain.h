@@ -44,7 +44,7 @@ class Routes {
  public:
   explicit Routes(std::vector<SegmentName> segments);
 
-  // Those that go on after `at`, the best one first. Bases follow, the oldest one first.
+  // Those that continue after `at`, the best one first. Bases follow, the oldest one first.
   std::vector<SegmentName> From(Lsn at) const;
   // How far segments lead from `at` without an overlap or a base.
   Lsn Reach(Lsn at) const;

@@ -61,7 +61,7 @@ Result<std::vector<ServerFile>> ReadBack(const ArchiveFiles& files, const Names&
   std::vector<ServerFile> parts;
   const auto note = [&](Error damage) {
     state.damage.push_back(std::move(damage));
-    state.whole_until = at == 0 ? 0 : names[at - 1].unix_micros;
+    state.complete_until = at == 0 ? 0 : names[at - 1].unix_micros;
   };
   for (;; --at) {
     state.first = names[at];

@@ -79,7 +79,7 @@ struct ServerState {
   std::int64_t keep_seconds = 0;
   // Files that are missing or damaged. Their changes are not in `records`.
   std::vector<Error> damage{};
-  std::int64_t whole_until =
+  std::int64_t complete_until =
       0;  // With damage: the time of the last file before it; 0 if there is none.
 };
 // Of the timeline that was being written at that time; before the archive began, its first state. kNotFound: there is none.

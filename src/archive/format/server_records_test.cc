@@ -86,7 +86,7 @@ TEST_F(ServerRecordsTest, AFileThatIsMissingOrChangedIsNamed) {
     const ServerState state = LoadState(kLatest).value();
     ASSERT_EQ(state.damage.size(), 1U);
     EXPECT_EQ(state.damage[0].message(), revocation.path() + what);
-    EXPECT_EQ(state.whole_until, 100);
+    EXPECT_EQ(state.complete_until, 100);
     EXPECT_TRUE(state.records.contains("group/late"));
     ASSERT_TRUE(files_.RemoveAll(path));
   }

@@ -93,7 +93,7 @@ class TimelineChooser {
     return change.time_unix_micros > until_.unix_micros || change.lsn > until_.lsn;
   }
 
-  // Judges a timeline that cannot be read by the names of its files. It may have counted from before its first file. A later
+  // Validates a timeline that cannot be read by the names of its files. It may have counted from before its first file. A later
   // timeline has taken over those moments, and they came after the last file of the former one.
   bool BeganLater(const Cursor& timeline) const {
     const SegmentName before =
@@ -229,8 +229,8 @@ Result<ChosenTimeline> ChooseTimeline(const ArchiveFiles& files, const ArchivedR
 }
 
 Result<std::int64_t> FindSince(const ArchiveFiles& files, const cluster::StoredRepository& stored,
-                               const Standing& standing, std::int64_t now_unix_micros) {
-  if (standing.timeline() == 1) {
+                               const ArchivedState& archived_state, std::int64_t now_unix_micros) {
+  if (archived_state.timeline() == 1) {
     return std::int64_t{0};
   }
   const Timelines timelines = QUORATE_TRY(ListTimelines(files, stored.partition));
@@ -238,7 +238,7 @@ Result<std::int64_t> FindSince(const ArchiveFiles& files, const cluster::StoredR
   for (auto former = timelines.rbegin(); former != timelines.rend(); ++former) {
     const SegmentNames& names = former->second;
     // What a second writer has added was never this repository's history.
-    if (const std::optional<Contest>& contest = standing.contest();
+    if (const std::optional<Contest>& contest = archived_state.contest();
         contest && std::ranges::any_of(names, std::bind_front(&Contest::Covers, *contest))) {
       latest = std::min(latest, contest->from);
     }

@@ -7,7 +7,7 @@
 #include "archive/format/archive_files.h"
 #include "archive/format/contents.h"
 #include "archive/format/segment.h"
-#include "archive/write/standing.h"
+#include "archive/write/archived_state.h"
 #include "base/result.h"
 #include "cluster/common/repository.h"
 
@@ -25,6 +25,6 @@ Result<ChosenTimeline> ChooseTimeline(const ArchiveFiles& files, const ArchivedR
 
 // For the writer of the first segment of a timeline: from when on it is the repository's history, in microseconds.
 Result<std::int64_t> FindSince(const ArchiveFiles& files, const cluster::StoredRepository& stored,
-                               const Standing& standing, std::int64_t now_unix_micros);
+                               const ArchivedState& archived_state, std::int64_t now_unix_micros);
 
 }  // namespace quorate::archive

@@ -99,8 +99,8 @@ Result<TrialSummary> SummarizeTrials(cluster::Node& node, std::chrono::microseco
       ++summary.pending;
     } else if (record.state == Rehearsal::State::kFailed) {
       summary.failing.emplace_back(repository.name, record.reason);
-    } else if (record.state == Rehearsal::State::kNoRoom) {
-      summary.without_room.emplace_back(repository.name, record.reason);
+    } else if (record.state == Rehearsal::State::kNoSpace) {
+      summary.without_space.emplace_back(repository.name, record.reason);
     }
   }
   return summary;

@@ -28,13 +28,13 @@ inline constexpr std::chrono::seconds kDefaultRehearsalInterval = std::chrono::d
 
 // Of one repository. Times are seconds since 1970.
 struct Rehearsal {
-  enum class State : std::uint8_t { kPending, kPassed, kFailed, kNoRoom };
+  enum class State : std::uint8_t { kPending, kPassed, kFailed, kNoSpace };
 
   std::string archive{};  // Its id.
   State state = State::kPending;
   std::int64_t since = 0;       // When it last passed, or else when it began to wait.
   std::int64_t not_before = 0;  // A node works on it, or the last attempt was recent.
-  std::string reason{};         // Of kFailed and kNoRoom.
+  std::string reason{};         // Of kFailed and kNoSpace.
 
   std::string Encode() const;
   // Nothing, too, if it is that of another archive.
@@ -62,7 +62,7 @@ struct TrialSummary {
   std::chrono::seconds oldest{};    // The greatest age of Rehearsal::since.
   std::size_t pending = 0;          // Repositories without any verdict.
   Reasons failing{};
-  Reasons without_room{};
+  Reasons without_space{};
   std::string not_expired{};
 };
 // Of the whole cluster, as far as this node knows.

@@ -124,7 +124,7 @@ Result<LfsRestore::Bytes> LfsRestore::LinkFromOrigin(const txn::LfsFile& file) c
 
 Result<LfsRestore::Bytes> LfsRestore::Receive(const txn::LfsFile& file, const LfsCopy& copy) {
   // A refusal of the bytes is damage of the copy. A full disk is not.
-  const auto judged = [&copy](const Error& error) {
+  const auto validated = [&copy](const Error& error) {
     return error.code() == Code::kInvalidArgument ? Damaged(copy.path(), "its bytes have changed")
                                                   : error;
   };
@@ -133,11 +133,11 @@ Result<LfsRestore::Bytes> LfsRestore::Receive(const txn::LfsFile& file, const Lf
   QUORATE_TRY(deps_.files.Read(copy.path(), [&](std::string_view piece) -> Status {
     QUORATE_TRY(deps_.options.pace(piece.size()));
     const Status written = receiver->Write(piece);
-    return written ? written : Status(judged(written.error()));
+    return written ? written : Status(validated(written.error()));
   }));
   Result<Bytes> bytes = receiver->Finish();
   if (!bytes) {
-    return judged(bytes.error());
+    return validated(bytes.error());
   }
   deps_.restored.packs_read.insert(copy.path());
   return bytes;

@@ -7,10 +7,10 @@
 #include <string>
 #include <utility>
 
+#include "archive/write/archived_state.h"
 #include "archive/write/contest.h"
 #include "archive/write/identity.h"
 #include "archive/write/positions.h"
-#include "archive/write/standing.h"
 #include "txn/blocking.h"
 
 namespace quorate::archive {
@@ -127,7 +127,7 @@ Status Rehearser::SetMetrics() {
   set("quorate_archive_rehearsals_failing", "Repositories that have failed their last rehearsal",
       summary.failing.size());
   set("quorate_archive_rehearsals_without_room",
-      "Repositories that did not fit at their last rehearsal", summary.without_room.size());
+      "Repositories that did not fit at their last rehearsal", summary.without_space.size());
   set("quorate_archive_expiry_refused",
       "1 if expiry keeps old files because it could not prove that the rest is whole",
       summary.not_expired.empty() ? 0 : 1);
@@ -317,7 +317,7 @@ Status Rehearser::Record(PartitionId partition, Rehearsal record, const Status& 
     logger.Warn("rehearsal postponed", {{"repository", *name}, {"reason", error.message()}});
     // Only a rehearsal that passes ends a failure.
     if (error.code() == Code::kResourceExhausted && record.state != Rehearsal::State::kFailed) {
-      record.state = Rehearsal::State::kNoRoom;
+      record.state = Rehearsal::State::kNoSpace;
       record.reason = error.message();
     }
   }

@@ -105,7 +105,7 @@ TEST_F(RehearserTest, OnlyAPassEndsAFailure) {
   FailTrials(Code::kUnavailable);
   EXPECT_EQ(RunOn(1).pending, 1U);
   FailTrials(Code::kResourceExhausted);
-  EXPECT_THAT(RunOn(2).without_room, ElementsAre(Pair("a", "as told")));
+  EXPECT_THAT(RunOn(2).without_space, ElementsAre(Pair("a", "as told")));
   int day = 2;
   for (const Code code : {Code::kCorruption, Code::kUnavailable, Code::kResourceExhausted}) {
     FailTrials(code);

@@ -69,7 +69,7 @@ std::vector<txn::CommittedChange> SplitChange(txn::CommittedChange change, std::
   }
   std::vector<txn::CommittedChange> parts = {EmptyPartOf(change)};
   std::size_t bytes = 0;
-  const auto make_room = [&](std::size_t more) {
+  const auto make_space = [&](std::size_t more) {
     if (bytes > 0 && bytes + more > bytes_max) {
       parts.push_back(EmptyPartOf(change));
       bytes = 0;
@@ -77,11 +77,11 @@ std::vector<txn::CommittedChange> SplitChange(txn::CommittedChange change, std::
     bytes += more;
   };
   for (txn::CommittedChange::Move& move : change.moves) {
-    make_room(EntryBytesOf(move));
+    make_space(EntryBytesOf(move));
     parts.back().moves.push_back(std::move(move));
   }
   for (txn::CommittedChange::ConfigMove& move : change.configs) {
-    make_room(EntryBytesOf(move));
+    make_space(EntryBytesOf(move));
     parts.back().configs.push_back(std::move(move));
   }
   parts.back().transaction_id = change.transaction_id;

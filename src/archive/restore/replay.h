@@ -1,7 +1,7 @@
 // Replay commits archived changes to a repository, each as a transaction with its id, its actor and its time.
 //
 // Changes are committed in batches, so that one sync serves many. Each also writes the key restore/progress, and expects the
-// value that the one before wrote. So no change overtakes another, and a later attempt goes on after the last one.
+// value that the one before wrote. So no change overtakes another, and a later attempt continues after the last one.
 // A change that is too large for one log entry, such as a base of a million references, is committed in parts. Only the
 // last part advances the progress, so a later attempt repeats the change and finds some of it done.
 // One thread at a time; calls block.

@@ -230,7 +230,7 @@ class Restorer {
     return Ok();
   }
 
-  // Applies the best segment that goes on from here, or another one if that is damaged.
+  // Applies the best segment that continues from here, or another one if that is damaged.
   Status ApplyNext(const std::vector<SegmentName>& next) {
     std::optional<Error> damage;
     const auto is_segment = [](const SegmentName& name) { return !name.is_base(); };

@@ -44,7 +44,7 @@ struct Restored {
   // Why it ended before `until`. What precedes is restored.
   //   kCorruption   the archive is damaged, or has something that cannot be restored. A damaged LFS file ends nothing
   //   kNotFound     that moment has expired
-  // After another error the restore may be repeated, and goes on.
+  // After another error the restore may be repeated, and continues.
   Status end{};
   std::vector<std::string> warnings{};  // Sentences without the repository's name.
   std::set<std::string> packs_read{};   // With the copies of LFS files. Their digests were right.

@@ -22,12 +22,12 @@ struct BucketOptions {
       addressing{};  // "path" or "virtual"; empty: "virtual" for AWS, and "path" for other services.
   std::string ca_file{};  // Empty: $AWS_CA_BUNDLE, else the certificate authorities of the machine.
   // For so long a request is repeated without progress, once the service has answered any.
-  std::chrono::seconds patience{2};
+  std::chrono::seconds timeout{2};
   std::function<void(const Error&)> on_retry{};  // Any thread.
 };
 
 // For a restore, which a person would have to begin again.
-inline constexpr std::chrono::minutes kLongPatience(10);
+inline constexpr std::chrono::minutes kLongTimeout(10);
 
 // Whether `target` names a bucket: s3://BUCKET or s3://BUCKET/PREFIX.
 bool IsBucket(std::string_view target);

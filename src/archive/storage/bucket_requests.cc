@@ -128,11 +128,11 @@ Result<BucketAnswer> BucketRequests::SendOnce(const BucketRequest& request,
                                                          : std::move(response).error();
   }
   has_answered_ = true;
-  return Judge(request, *std::move(response));
+  return Validate(request, *std::move(response));
 }
 
-Result<BucketAnswer> BucketRequests::Judge(const BucketRequest& request,
-                                           http_client::Response response) {
+Result<BucketAnswer> BucketRequests::Validate(const BucketRequest& request,
+                                              http_client::Response response) {
   const int status = response.status;
   pugi::xml_document document;
   if (!response.ok() || !request.late_answer.empty()) {
@@ -186,10 +186,10 @@ Result<BucketAnswer> BucketRequests::Send(const BucketRequest& request) {
       pause = kFirstPause;
       continue;
     }
-    const std::chrono::seconds patience = request.of_upload ? kLongPatience
-                                          : has_answered_   ? options_.patience
-                                                            : BucketOptions().patience;
-    if (failures > 1 && now - progressed > patience) {
+    const std::chrono::seconds timeout = request.of_upload ? kLongTimeout
+                                         : has_answered_   ? options_.timeout
+                                                           : BucketOptions().timeout;
+    if (failures > 1 && now - progressed > timeout) {
       return answer;
     }
     if (options_.on_retry) {

@@ -28,7 +28,7 @@ struct BucketRequest {
   // Gets the bytes of the answer, if that is a good one; without it they are in BucketAnswer.
   std::function<Status(std::string_view)> sink{};
   bool unless_exists = false;  // A file that exists stays as it is, and that is no error.
-  bool of_upload = false;      // A failure would waste earlier parts, so it has kLongPatience.
+  bool of_upload = false;      // A failure would waste earlier parts, so it has kLongTimeout.
   // How the name of the answer's root element begins. The service may send spaces for minutes, and then an error with a good status.
   std::string_view late_answer{};
 };
@@ -53,7 +53,7 @@ class BucketRequests {
  private:
   std::string UrlOf(const BucketRequest& request) const;
   Result<BucketAnswer> SendOnce(const BucketRequest& request, std::uint64_t& received);
-  Result<BucketAnswer> Judge(const BucketRequest& request, http_client::Response response);
+  Result<BucketAnswer> Validate(const BucketRequest& request, http_client::Response response);
   void Pause(std::chrono::milliseconds time) const;
 
   const std::string url_;

@@ -38,7 +38,7 @@ class BucketTest : public ::testing::Test {
                       {.endpoint = service_.url(),
                        .credentials = Put("credentials",
                                           "aws_access_key_id = id\naws_secret_access_key = s\n"),
-                       .patience = std::chrono::minutes(1)},
+                       .timeout = std::chrono::minutes(1)},
                       files_, {})
         .value();
   }

@@ -129,8 +129,8 @@ Status Cipher::Decryption::Write(std::string_view bytes) {
     if (sealed_.size() == whole) {
       QUORATE_TRY(Open(false));
     }
-    const std::size_t room = (key_.empty() ? kHeadBytes : kSealedBytes) - sealed_.size();
-    const std::string_view some = bytes.substr(0, room);
+    const std::size_t space = (key_.empty() ? kHeadBytes : kSealedBytes) - sealed_.size();
+    const std::string_view some = bytes.substr(0, space);
     sealed_ += some;
     bytes.remove_prefix(some.size());
     if (key_.empty() && sealed_.size() == kHeadBytes) {

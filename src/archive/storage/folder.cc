@@ -53,16 +53,16 @@ auto Folder::Run(Call call) const -> decltype(call(std::declval<env::FileSystem&
   if (!cancelled_.stop_possible()) {
     return call(files_);
   }
-  const Error given_up(Code::kUnavailable, fmt::format("{} was given up", path_));
+  const Error cancelled(Code::kUnavailable, fmt::format("{} was given up", path_));
   if (cancelled_.stop_requested()) {
-    return given_up;
+    return cancelled;
   }
   std::packaged_task<decltype(call(files_))(env::FileSystem&)> task(std::move(call));
   auto answer = task.get_future();
   std::thread(std::move(task), std::ref(files_)).detach();
   while (answer.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready) {
     if (cancelled_.stop_requested()) {
-      return given_up;
+      return cancelled;
     }
   }
   return answer.get();

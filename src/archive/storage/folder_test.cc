@@ -15,7 +15,7 @@ namespace quorate::archive {
 namespace {
 
 // Ends the process at the `fatal`-th call, then cuts the power. Returns whether the process got that far.
-bool EndsWhole(std::uint64_t fatal, bool names_kept, env::PowerCutFiles::Bytes unsynced) {
+bool EndsIntact(std::uint64_t fatal, bool names_kept, env::PowerCutFiles::Bytes unsynced) {
   const std::string name = "repositories/2/a";
   const env::TemporaryFolder place;
   env::PosixFileSystem posix;
@@ -47,7 +47,7 @@ TEST(FolderTest, AFileIsThereWholeOrNotAtAllWhateverCallIsTheLast) {
   for (const Bytes unsynced : {Bytes::kKept, Bytes::kTorn, Bytes::kGone}) {
     for (const bool names_kept : {false, true}) {
       std::uint64_t fatal = 1;
-      while (EndsWhole(fatal, names_kept, unsynced)) {
+      while (EndsIntact(fatal, names_kept, unsynced)) {
         ++fatal;
       }
       EXPECT_GT(fatal, 5U);

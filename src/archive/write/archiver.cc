@@ -129,8 +129,8 @@ void Archiver::Post(std::function<void()> work) {
   });
 }
 
-bool Archiver::Finish(std::chrono::nanoseconds patience) {
-  const std::chrono::nanoseconds deadline = deps_.clock.Monotonic() + patience;
+bool Archiver::Finish(std::chrono::nanoseconds timeout) {
+  const std::chrono::nanoseconds deadline = deps_.clock.Monotonic() + timeout;
   next_check_ = 0;
   finishing_ = true;
   RunRounds();
@@ -180,7 +180,7 @@ Status Archiver::Round() {
   {
     const MutexLock lock(mutex_);
     Dispatch();
-    if (FindDoubt().empty()) {
+    if (FindUnknownState().empty()) {
       known_unix_micros_ = deps_.clock.WallUnix().count();
     }
   }
@@ -290,7 +290,7 @@ void Archiver::MeasureOne(PartitionId partition, const std::function<void(Entry&
   Entry& before = entries_.try_emplace(partition, Entry{.name = stored->name, .due_since = Now()})
                       .first->second;
   const Lsn archived = before.lag.archived;
-  const bool is_listed = before.standing != nullptr && before.led;
+  const bool is_listed = before.archived_state != nullptr && before.led;
   lock.Unlock();
   const Result<Lag> lag = Measure(*stored, is_listed ? std::optional(archived) : std::nullopt);
   lock.Lock();
@@ -531,7 +531,7 @@ bool Archiver::HasFinished() const {
          !server_.has_deferred() && !server_.oldest_unix_micros();
 }
 
-std::string Archiver::FindDoubt() const {
+std::string Archiver::FindUnknownState() const {
   if (!measured_all_ || distrusts_) {
     return "this node has yet to compare it with its repositories";
   }
@@ -553,7 +553,7 @@ cluster::ArchiveDescription Archiver::Describe() const {
   const std::vector<cluster::LedRepository> led = deps_.node.LedRepositories();
   const std::int64_t now = deps_.clock.WallUnix().count();
   const MutexLock lock(mutex_);
-  cluster::ArchiveDescription description{.unknown = FindDoubt()};
+  cluster::ArchiveDescription description{.unknown = FindUnknownState()};
   std::optional<std::int64_t> oldest = server_.oldest_unix_micros();
   const auto waits_since = [&oldest](std::int64_t time) {
     oldest = std::min(oldest.value_or(time), time);

@@ -4,7 +4,7 @@
 //   a round, each second   reads only this node's store: finds what has changed, and sets the metrics
 //   the control task       checks the target and its writers (tenure.h), records positions (positions.h), and writes the files below server/
 //   workers                one repository each: compare it with the archive in every term, and write its next segment
-//   the upkeep task        one at a time, because it may take long: a joint segment or a base
+//   the housekeeping task        one at a time, because it may take long: a joint segment or a base
 //   expiry                 on the leader of the meta partition
 //
 // A target that hangs stops all but the rounds, so the lag still grows. A repository is opened only if something must be
@@ -28,11 +28,11 @@
 
 #include "archive/format/archive_files.h"
 #include "archive/restore/trial.h"
+#include "archive/write/archived_state.h"
 #include "archive/write/identity.h"
 #include "archive/write/positions.h"
 #include "archive/write/renew.h"
 #include "archive/write/server_writer.h"
-#include "archive/write/standing.h"
 #include "archive/write/tenure.h"
 #include "base/mutex.h"
 #include "cluster/node.h"
@@ -47,7 +47,7 @@ namespace quorate::archive {
 class Archiver {
  public:
   static constexpr int kWorkers = 4;
-  // Also for the rounds, the control task, the upkeep task, expiry, and one more worker for CatchUp().
+  // Also for the rounds, the control task, the housekeeping task, expiry, and one more worker for CatchUp().
   static constexpr int kThreads = kWorkers + 5;
 
   // All outlive it.
@@ -70,8 +70,8 @@ class Archiver {
 
   // Also tells the node of itself.
   void Start();
-  // The last round of a planned stop: archives what is left, and a manifest. Logs and returns whether that took less than `patience`.
-  bool Finish(std::chrono::nanoseconds patience);
+  // The last round of a planned stop: archives what is left, and a manifest. Logs and returns whether that took less than `timeout`.
+  bool Finish(std::chrono::nanoseconds timeout);
   // Waits for what is under way. The caller cancels `files` first, if the target may hang.
   void Stop();
 
@@ -99,11 +99,11 @@ class Archiver {
     int urgent = 0;          // Calls of CatchUp() that wait.
     std::int64_t due_since = 0;
     std::int64_t not_before = 0;
-    std::int64_t wakes_at = 0;             // Until then the former leader's node may archive it.
-    std::int64_t recheck_at = 0;           // It becomes due again; 0: it does not.
-    std::int64_t upkeep_at = 0;            // Not before.
-    std::shared_ptr<Standing> standing{};  // The worker that runs owns it.
-    std::uint32_t timeline = 0;            // Of `standing`; 0: there is none.
+    std::int64_t wakes_at = 0;         // Until then the former leader's node may archive it.
+    std::int64_t recheck_at = 0;       // It becomes due again; 0: it does not.
+    std::int64_t housekeeping_at = 0;  // Not before.
+    std::shared_ptr<ArchivedState> archived_state{};  // The worker that runs owns it.
+    std::uint32_t timeline = 0;                       // Of `archived_state`; 0: there is none.
     std::uint32_t timeline_noticed = 0;
     Term term{};  // In which it was compared.
     std::string failure{};
@@ -129,7 +129,7 @@ class Archiver {
   void BeginExpiry();
   Status RunExpiry();
   bool HasFinished() const;
-  std::string FindDoubt() const QUORATE_REQUIRES(mutex_);
+  std::string FindUnknownState() const QUORATE_REQUIRES(mutex_);
   void Note(const std::string& what, std::string& failure, const Status& done)
       QUORATE_REQUIRES(mutex_);
   void Note(std::string_view what, const Status& done);
@@ -141,14 +141,15 @@ class Archiver {
       QUORATE_REQUIRES(mutex_);
   Result<Next> Work(PartitionId partition, Entry& work);
   Result<bool> NeedsOpening(const cluster::StoredRepository& stored, Entry& work);
-  Status Look(const cluster::StoredRepository& stored, Entry& work);
+  Status Poll(const cluster::StoredRepository& stored, Entry& work);
   Result<Next> Write(const std::shared_ptr<cluster::Repository>& repository,
                      cluster::StoredRepository stored, Entry& work);
   Status NoteArchived(const cluster::StoredRepository& stored, Entry& work);
-  Result<bool> NeedsBase(const cluster::StoredRepository& stored, const Standing& standing) const;
-  Status BeginUpkeep(const std::shared_ptr<cluster::Repository>& repository,
-                     const cluster::StoredRepository& stored, std::int64_t now_unix_micros,
-                     Entry& work);
+  Result<bool> NeedsBase(const cluster::StoredRepository& stored,
+                         const ArchivedState& archived_state) const;
+  Status BeginHousekeeping(const std::shared_ptr<cluster::Repository>& repository,
+                           const cluster::StoredRepository& stored, std::int64_t now_unix_micros,
+                           Entry& work);
   Status CatchUp(const std::string& name);
   bool IsListed(PartitionId partition) const;
   Status AwaitListed(PartitionId partition, std::chrono::nanoseconds deadline);

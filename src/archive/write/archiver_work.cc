@@ -22,13 +22,13 @@ using Handle = std::shared_ptr<cluster::Repository>;
 constexpr std::int64_t kPauseSeconds = 4;  // Between two segments of a repository.
 constexpr std::int64_t kRetrySeconds = 10;
 constexpr std::int64_t kOriginFirstSeconds = 600;
-constexpr std::int64_t kUpkeepPauseSeconds = 60;
-constexpr std::chrono::seconds kCatchUpPatience(10);
+constexpr std::int64_t kHousekeepingPauseSeconds = 60;
+constexpr std::chrono::seconds kCatchUpTimeout(10);
 constexpr std::chrono::milliseconds kPoll(10);
 
 // Waits for a callback of the node, which may have no majority.
 template <class T, class Begin>
-Result<T> AwaitBriefly(std::chrono::seconds patience, const std::stop_token& cancelled,
+Result<T> AwaitBriefly(std::chrono::seconds timeout, const std::stop_token& cancelled,
                        const Begin& begin) {
   std::promise<Result<T>> promise;
   std::future<Result<T>> answer = promise.get_future();
@@ -36,7 +36,7 @@ Result<T> AwaitBriefly(std::chrono::seconds patience, const std::stop_token& can
     promise.set_value(std::move(result));
   });
   constexpr std::chrono::milliseconds kStep(100);
-  for (std::chrono::milliseconds left = patience;
+  for (std::chrono::milliseconds left = timeout;
        answer.wait_for(kStep) != std::future_status::ready; left -= kStep) {
     if (left.count() <= 0 || cancelled.stop_requested()) {
       return Error(Code::kUnavailable, "the repository does not answer");
@@ -109,7 +109,7 @@ void Archiver::RunWorker() {
       continue;
     }
     Entry& entry = found->second;
-    Entry work = entry;  // Rounds go on changing the entry.
+    Entry work = entry;  // Rounds continue changing the entry.
     entry.running = true;
     entry.due = entry.compares = entry.must_open = false;
     lock.Unlock();
@@ -123,16 +123,17 @@ void Archiver::RunWorker() {
 void Archiver::FinishWork(PartitionId partition, const Entry& work, const Result<Next>& next) {
   Entry& entry = entries_.at(partition);
   entry.running = false;
-  entry.standing =
-      next ? work.standing : nullptr;  // After a failure, the archive may have more than is known.
-  entry.timeline = entry.standing == nullptr ? 0 : entry.standing->timeline();
+  entry.archived_state =
+      next ? work.archived_state
+           : nullptr;  // After a failure, the archive may have more than is known.
+  entry.timeline = entry.archived_state == nullptr ? 0 : entry.archived_state->timeline();
   entry.name = work.name;
   entry.term = work.term;
   entry.lag = work.lag;
   entry.seen = std::min(entry.seen, work.seen);  // The next round measures what has come since.
   entry.not_before = next ? work.not_before : Now() + kRetrySeconds;
   entry.recheck_at = std::max(entry.recheck_at, work.recheck_at);
-  entry.upkeep_at = work.upkeep_at;
+  entry.housekeeping_at = work.housekeeping_at;
   if (next && *next == Next::kNothing) {
     entry.unchecked = entry.unchecked && entry.compares;  // A round has asked again meanwhile.
     entry.due_since = Now();
@@ -154,7 +155,7 @@ void Archiver::FinishWork(PartitionId partition, const Entry& work, const Result
 Result<Archiver::Next> Archiver::Work(PartitionId partition, Entry& work) {
   const auto leave = [&work] {
     work.lag = {.archived = work.lag.archived};
-    work.standing = nullptr;
+    work.archived_state = nullptr;
     return Next::kNothing;
   };
   const Result<cluster::StoredRepository> stored = deps_.node.ReadStored(partition);
@@ -193,7 +194,7 @@ Result<Archiver::Next> Archiver::Work(PartitionId partition, Entry& work) {
   return Write(*repository, *stored, work);
 }
 
-// Judges by the stored state, so that a sleeping repository sleeps on if the archive has all of it.
+// Validates by the stored state, so that a sleeping repository sleeps on if the archive has all of it.
 Result<bool> Archiver::NeedsOpening(const cluster::StoredRepository& stored, Entry& work) {
   work.seen = stored.snapshot.lsn();
   if (!work.led && QUORATE_PLANTED(cluster::mistakes, overlook_sleepers)) {
@@ -202,32 +203,32 @@ Result<bool> Archiver::NeedsOpening(const cluster::StoredRepository& stored, Ent
   }
   if (!work.led) {
     work.lag = QUORATE_TRY(Measure(stored, std::nullopt));
-    if (!work.lag.oldest && !work.compares && !work.must_open && !work.standing) {
+    if (!work.lag.oldest && !work.compares && !work.must_open && !work.archived_state) {
       return false;
     }
     if (work.lag.oldest && work.lag.is_certain && Now() < work.wakes_at) {
       return true;  // Its position may be on its way.
     }
   }
-  QUORATE_TRY(Look(stored, work));
-  if (!QUORATE_TRY(work.standing->Fits(stored))) {
-    return work.must_open || work.standing->IsAllContested(stored) ||
+  QUORATE_TRY(Poll(stored, work));
+  if (!QUORATE_TRY(work.archived_state->Fits(stored))) {
+    return work.must_open || work.archived_state->IsAllContested(stored) ||
            QUORATE_TRY(HasChangeAfter(stored, Lsn{}));
   }
   QUORATE_TRY(NoteArchived(stored, work));
-  const bool needs_upkeep =
-      (work.led && work.standing->IsLong()) || QUORATE_TRY(NeedsBase(stored, *work.standing));
-  if (needs_upkeep && (Now() < work.upkeep_at || keeps_up_)) {
-    work.recheck_at = std::max(work.upkeep_at, Now() + kPauseSeconds);
+  const bool needs_housekeeping = (work.led && work.archived_state->IsLong()) ||
+                                  QUORATE_TRY(NeedsBase(stored, *work.archived_state));
+  if (needs_housekeeping && (Now() < work.housekeeping_at || keeps_up_)) {
+    work.recheck_at = std::max(work.housekeeping_at, Now() + kPauseSeconds);
     return work.lag.oldest || work.must_open;
   }
-  return work.lag.oldest || work.must_open || needs_upkeep;
+  return work.lag.oldest || work.must_open || needs_housekeeping;
 }
 
 // Only the leader of a term knows that no other node has gone on.
-Status Archiver::Look(const cluster::StoredRepository& stored, Entry& work) {
+Status Archiver::Poll(const cluster::StoredRepository& stored, Entry& work) {
   const Term term = stored.snapshot.position().term;
-  if (work.standing != nullptr && work.led && work.term == term && !work.compares) {
+  if (work.archived_state != nullptr && work.led && work.term == term && !work.compares) {
     return Ok();
   }
   QUORATE_TRY(identity_.CheckMounted());
@@ -235,23 +236,23 @@ Status Archiver::Look(const cluster::StoredRepository& stored, Entry& work) {
     QUORATE_TRY(files_.RemoveUnfinished(FolderOf(stored.partition)));
   }
   const std::optional<Contest> contest = QUORATE_TRY(ReadWriters()).contest;
-  work.standing =
-      std::make_shared<Standing>(QUORATE_TRY(Standing::Look(files_, stored.partition, contest)));
+  work.archived_state = std::make_shared<ArchivedState>(
+      QUORATE_TRY(ArchivedState::Read(files_, stored.partition, contest)));
   work.term = term;
   // A missing LFS file must be found again if the new timeline cannot be written now.
   work.compares = work.compares && QUORATE_TRY(stored.snapshot.HasHadLfsFiles()) &&
-                  QUORATE_TRY(work.standing->LookForLfsFiles(files_, stored.partition));
+                  QUORATE_TRY(work.archived_state->LookForLfsFiles(files_, stored.partition));
   return identity_.CheckMounted();
 }
 
 Result<Archiver::Next> Archiver::Write(const Handle& repository, cluster::StoredRepository stored,
                                        Entry& work) {
-  if (work.urgent > 0 || work.standing == nullptr) {
-    QUORATE_TRY(Look(stored, work));
+  if (work.urgent > 0 || work.archived_state == nullptr) {
+    QUORATE_TRY(Poll(stored, work));
   }
-  Standing& standing = *work.standing;
+  ArchivedState& archived_state = *work.archived_state;
   const std::int64_t now = deps_.clock.WallUnix().count();
-  const bool is_current = work.led && !work.must_open && QUORATE_TRY(standing.Fits(stored));
+  const bool is_current = work.led && !work.must_open && QUORATE_TRY(archived_state.Fits(stored));
   Result<txn::Snapshot> snapshot = is_current ? repository->transactions().LocalSnapshot()
                                               : ReadCurrent(*repository, cancelled_.get_token());
   if (!snapshot) {
@@ -261,11 +262,11 @@ Result<Archiver::Next> Archiver::Write(const Handle& repository, cluster::Stored
   work.term = work.led ? work.term : stored.snapshot.position().term;
   work.must_open = false;
   // An empty repository displaces only a second writer's history. After a recovery the archive may be its only copy.
-  if (standing.IsAllContested(stored) && !QUORATE_TRY(HasChangeAfter(stored, Lsn{}))) {
+  if (archived_state.IsAllContested(stored) && !QUORATE_TRY(HasChangeAfter(stored, Lsn{}))) {
     QUORATE_TRY(CommitNeutralChanges(*repository, cancelled_.get_token()));
     return Next::kAtOnce;
   }
-  if (!QUORATE_TRY(standing.Fits(stored)) && QUORATE_TRY(HasChangeAfter(stored, Lsn{}))) {
+  if (!QUORATE_TRY(archived_state.Fits(stored)) && QUORATE_TRY(HasChangeAfter(stored, Lsn{}))) {
     work.lag = QUORATE_TRY(Measure(stored, Lsn{}));
     if (!HasManifests()) {
       return Error(Code::kInvalidArgument,
@@ -276,11 +277,12 @@ Result<Archiver::Next> Archiver::Write(const Handle& repository, cluster::Stored
     if (deps_.node.meta().status().leading && !tenure_.is_announced()) {
       return Next::kLater;
     }
-    standing.BeginTimeline();
-    deps_.logger.Warn("timeline begun", {{"what", work.name}, {"timeline", standing.timeline()}});
+    archived_state.BeginTimeline();
+    deps_.logger.Warn("timeline begun",
+                      {{"what", work.name}, {"timeline", archived_state.timeline()}});
   }
   bool all = true;
-  if (QUORATE_TRY(HasChangeAfter(stored, standing.archived()))) {
+  if (QUORATE_TRY(HasChangeAfter(stored, archived_state.archived()))) {
     const RepositoryWriter writer({.files = files_,
                                    .node = deps_.node,
                                    .repository = *repository,
@@ -288,26 +290,26 @@ Result<Archiver::Next> Archiver::Write(const Handle& repository, cluster::Stored
                                    .now_unix_micros = now,
                                    .cancelled = cancelled_.get_token()});
     if (work.urgent == 0 && Now() < work.due_since + kOriginFirstSeconds &&
-        QUORATE_TRY(writer.WaitsForOrigin(standing))) {
+        QUORATE_TRY(writer.WaitsForOrigin(archived_state))) {
       return Next::kLater;
     }
     QUORATE_TRY(identity_.CheckMounted());
-    all = QUORATE_TRY(writer.Append(standing));
+    all = QUORATE_TRY(writer.Append(archived_state));
     QUORATE_TRY(identity_.CheckMounted());
     segments_.Add();
     work.not_before = all ? Now() + kPauseSeconds : 0;
   }
   QUORATE_TRY(NoteArchived(stored, work));
   if (all) {
-    QUORATE_TRY(BeginUpkeep(repository, stored, now, work));
+    QUORATE_TRY(BeginHousekeeping(repository, stored, now, work));
   }
   return all ? Next::kNothing : Next::kAtOnce;
 }
 
 Status Archiver::NoteArchived(const cluster::StoredRepository& stored, Entry& work) {
-  const std::optional<Tip>& tip = work.standing->tip();
-  const bool fits = QUORATE_TRY(work.standing->Fits(stored));
-  work.lag = QUORATE_TRY(Measure(stored, fits ? work.standing->archived() : Lsn{}));
+  const std::optional<Tip>& tip = work.archived_state->tip();
+  const bool fits = QUORATE_TRY(work.archived_state->Fits(stored));
+  work.lag = QUORATE_TRY(Measure(stored, fits ? work.archived_state->archived() : Lsn{}));
   work.seen = stored.snapshot.lsn();
   if (!tip || !fits || !HasManifests()) {
     return Ok();
@@ -331,28 +333,30 @@ Status Archiver::NoteArchived(const cluster::StoredRepository& stored, Entry& wo
 }
 
 Result<bool> Archiver::NeedsBase(const cluster::StoredRepository& stored,
-                                 const Standing& standing) const {
+                                 const ArchivedState& archived_state) const {
   return keep_.count() > 0 && HasManifests() &&
-         standing.NeedsBase(keep_,
-                            QUORATE_TRY(FindLastPurgeAround(deps_.node, stored, standing.needs())),
-                            WallSeconds());
+         archived_state.NeedsBase(
+             keep_, QUORATE_TRY(FindLastPurgeAround(deps_.node, stored, archived_state.needs())),
+             WallSeconds());
 }
 
 // Beside the workers, because it may take long. The snapshot ends where the last segment does.
-Status Archiver::BeginUpkeep(const Handle& repository, const cluster::StoredRepository& stored,
-                             std::int64_t now_unix_micros, Entry& work) {
-  const std::optional<Tip>& tip = work.standing->tip();
-  const bool bases = QUORATE_TRY(NeedsBase(stored, *work.standing));
-  if (!tip || finishing_ || !(bases || work.standing->IsLong()) ||
-      !QUORATE_TRY(work.standing->Fits(stored))) {
+Status Archiver::BeginHousekeeping(const Handle& repository,
+                                   const cluster::StoredRepository& stored,
+                                   std::int64_t now_unix_micros, Entry& work) {
+  const std::optional<Tip>& tip = work.archived_state->tip();
+  const bool bases = QUORATE_TRY(NeedsBase(stored, *work.archived_state));
+  if (!tip || finishing_ || !(bases || work.archived_state->IsLong()) ||
+      !QUORATE_TRY(work.archived_state->Fits(stored))) {
     return Ok();
   }
-  if (Now() < work.upkeep_at || keeps_up_.exchange(true)) {
-    work.recheck_at = std::max(work.upkeep_at, Now() + kPauseSeconds);
+  if (Now() < work.housekeeping_at || keeps_up_.exchange(true)) {
+    work.recheck_at = std::max(work.housekeeping_at, Now() + kPauseSeconds);
     return Ok();
   }
-  work.upkeep_at = Now() + std::min(kUpkeepPauseSeconds,
-                                    keep_.count() > 0 ? keep_.count() : kUpkeepPauseSeconds);
+  work.housekeeping_at =
+      Now() + std::min(kHousekeepingPauseSeconds,
+                       keep_.count() > 0 ? keep_.count() : kHousekeepingPauseSeconds);
   Post([this, repository, stored, now_unix_micros, bases, last = *tip] {
     const RepositoryWriter writer({.files = files_,
                                    .node = deps_.node,
@@ -380,13 +384,13 @@ Status Archiver::BeginUpkeep(const Handle& repository, const cluster::StoredRepo
 
 // Pushes may come while it waits, so it looks again.
 Status Archiver::CatchUp(const std::string& name) {
-  constexpr int kLooks = 3;
-  const std::chrono::nanoseconds deadline = deps_.clock.Monotonic() + kCatchUpPatience;
+  constexpr int kPolls = 3;
+  const std::chrono::nanoseconds deadline = deps_.clock.Monotonic() + kCatchUpTimeout;
   const Result<Handle> repository = Open(deps_.node, name, cancelled_.get_token());
   if (!repository) {
     return repository.error().code() == Code::kNotFound ? Ok() : Status(repository.error());
   }
-  for (int look = 0; look < kLooks; ++look) {
+  for (int look = 0; look < kPolls; ++look) {
     QUORATE_TRY(ReadCurrent(**repository, cancelled_.get_token()));
     const Result<cluster::StoredRepository> stored =
         deps_.node.ReadStored((*repository)->partition());

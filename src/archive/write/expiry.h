@@ -1,6 +1,6 @@
 // Expiry deletes the files that no moment since a given time needs. Calls block, and fail like ArchiveFiles.
 //
-// It is planned from the archive alone, so a server and `quorate backup expire` do the same. Writers may go on meanwhile:
+// It is planned from the archive alone, so a server and `quorate backup expire` do the same. Writers may continue meanwhile:
 // they build only on the newest base of a repository that exists, which never expires, and they claim LFS files
 // before they count on them (lfs_copies.h).
 //
@@ -35,7 +35,7 @@ struct ExpiryWitnesses {
 };
 
 struct ExpiryPlan {
-  // Paths and sizes, in the order in which they may be deleted: after each step the rest is whole.
+  // Paths and sizes, in the order in which they may be deleted: after each step the rest is intact.
   std::vector<ListedFile> files;
   // Why other files stay although they are old enough. Each begins with a repository.
   std::vector<std::string> refusals;

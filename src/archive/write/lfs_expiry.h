@@ -1,4 +1,4 @@
-// LfsExpiry finds and deletes the copies of LFS files that no remaining segment needs, while writers may go on
+// LfsExpiry finds and deletes the copies of LFS files that no remaining segment needs, while writers may continue
 // (lfs_copies.h). One thread at a time; calls block, and fail like ArchiveFiles.
 #pragma once
 

@@ -84,7 +84,7 @@ Result<bool> LfsWriter::Store(const Sha256Digest& id, const LfsCopy& copy) const
   }
   Status sent = Send(id, copy);
   if (!sent && sent.error().code() == Code::kCorruption && QUORATE_TRY(IsRecorded(id)) &&
-      deps_.repository.MendLfsFile(id)) {
+      deps_.repository.RepairLfsFile(id)) {
     sent = Send(id, copy);
   }
   if (!sent && QUORATE_TRY(IsRecorded(id))) {

@@ -1,6 +1,6 @@
 // LfsWriter gives the archive the LFS files that a segment adds, before that segment is written (lfs_copies.h).
 //
-// It writes only the files that the archive lacks, so a second attempt goes on where the first one ended. One thread at a
+// It writes only the files that the archive lacks, so a second attempt continues where the first one ended. One thread at a
 // time; calls block.
 #pragma once
 

@@ -1,8 +1,8 @@
 #include "archive/write/renew.h"
 
+#include "archive/write/archived_state.h"
 #include "archive/write/positions.h"
 #include "archive/write/repository_writer.h"
-#include "archive/write/standing.h"
 #include "txn/blocking.h"
 
 namespace quorate::archive {
@@ -63,18 +63,19 @@ Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository&
   const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta(), cancelled));
   const std::optional<Contest> contest = QUORATE_TRY(ReadWriters(meta, id)).contest;
   QUORATE_TRY(contest && contest->state == Contest::State::kYielded ? contest->Describe() : Ok());
-  Standing standing = QUORATE_TRY(Standing::Look(files, repository.partition(), contest));
+  ArchivedState archived_state =
+      QUORATE_TRY(ArchivedState::Read(files, repository.partition(), contest));
   QUORATE_TRY(txn::AwaitSnapshot(repository.transactions(), cancelled));
   cluster::StoredRepository stored = QUORATE_TRY(node.ReadStored(repository.partition()));
   if (!QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, Lsn{}))) {
-    if (QUORATE_TRY(standing.Fits(stored))) {
+    if (QUORATE_TRY(archived_state.Fits(stored))) {
       return Lsn{};
     }
     QUORATE_TRY(CommitNeutralChanges(repository, cancelled));
     stored = QUORATE_TRY(node.ReadStored(repository.partition()));
   }
-  if (!QUORATE_TRY(standing.Fits(stored))) {
-    standing.BeginTimeline();
+  if (!QUORATE_TRY(archived_state.Fits(stored))) {
+    archived_state.BeginTimeline();
   }
   const RepositoryWriter writer({.files = files,
                                  .node = node,
@@ -85,10 +86,10 @@ Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository&
                                  .shares = false,
                                  .hashes_lfs_copies = true});
   // A base lies where a segment ends.
-  while (QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, standing.archived()))) {
-    QUORATE_TRY(writer.Append(standing));
+  while (QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, archived_state.archived()))) {
+    QUORATE_TRY(writer.Append(archived_state));
   }
-  if (const std::optional<Tip>& tip = standing.tip()) {
+  if (const std::optional<Tip>& tip = archived_state.tip()) {
     // So the leader hears of a new timeline, and leaves the former one.
     const ArchivedPosition position{
         .archive = id,
@@ -99,7 +100,7 @@ Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository&
     QUORATE_TRY(writer.WriteBase(*tip));
     QUORATE_TRY(RecordRenewal(node, stored.partition, now, cancelled));
   }
-  return standing.archived();
+  return archived_state.archived();
 }
 
 }  // namespace quorate::archive

@@ -1,4 +1,4 @@
-// Archives a repository anew on request, for example after `backup verify` has found damage.
+// Archives a repository again on request, for example after `backup verify` has found damage.
 #pragma once
 
 #include <chrono>

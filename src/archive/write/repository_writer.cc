@@ -83,9 +83,9 @@ Segment RepositoryWriter::NewSegment(std::uint32_t timeline, const Tip* before) 
   return segment;
 }
 
-Result<bool> RepositoryWriter::WaitsForOrigin(const Standing& standing) const {
+Result<bool> RepositoryWriter::WaitsForOrigin(const ArchivedState& archived_state) const {
   const cluster::RepositoryIdentity& fork = deps_.stored.identity;
-  if (standing.tip() || !deps_.node.FindName(fork.forked_from)) {
+  if (archived_state.tip() || !deps_.node.FindName(fork.forked_from)) {
     return false;
   }
   // The origin may have been empty, or have no replica here.
@@ -94,12 +94,12 @@ Result<bool> RepositoryWriter::WaitsForOrigin(const Standing& standing) const {
          QUORATE_TRY(ListChain(deps_.files, fork.forked_from)).end() < fork.forked_at;
 }
 
-Result<bool> RepositoryWriter::Append(Standing& standing) const {
-  const Tip* const before = standing.tip() ? &*standing.tip() : nullptr;
-  Segment segment = NewSegment(standing.timeline(), before);
+Result<bool> RepositoryWriter::Append(ArchivedState& archived_state) const {
+  const Tip* const before = archived_state.tip() ? &*archived_state.tip() : nullptr;
+  Segment segment = NewSegment(archived_state.timeline(), before);
   if (before == nullptr && has_manifests_) {
     segment.since =
-        QUORATE_TRY(FindSince(deps_.files, deps_.stored, standing, deps_.now_unix_micros));
+        QUORATE_TRY(FindSince(deps_.files, deps_.stored, archived_state, deps_.now_unix_micros));
     QUORATE_TRY(ShareWithOrigin(segment));
   }
   Draft draft = QUORATE_TRY(ReadDraft(segment, kSegmentChangesMax));
@@ -110,7 +110,7 @@ Result<bool> RepositoryWriter::Append(Standing& standing) const {
   }
   QUORATE_TRY(MarkRemoved(draft));
   const bool all = draft.all;
-  standing.Add(QUORATE_TRY(Write(std::move(draft), SegmentName::Kind::kChanges, before)));
+  archived_state.Add(QUORATE_TRY(Write(std::move(draft), SegmentName::Kind::kChanges, before)));
   return all;
 }
 
@@ -221,7 +221,7 @@ Status RepositoryWriter::Join(const Tip& tip) const {
     segment.shared = std::move(stored.segment.shared);
   }
   Draft draft = QUORATE_TRY(ReadDraft(std::move(segment), kJointChangesMax));
-  // A reader goes on only where a segment begins.
+  // A reader continues only where a segment begins.
   std::vector<txn::CommittedChange>& changes = draft.segment.changes;
   const auto ends_at = [](const SegmentName& name) { return name.range.last; };
   while (!draft.all && !changes.empty() &&
@@ -266,7 +266,7 @@ Status RepositoryWriter::WriteBase(const Tip& tip) const {
   if (!QUORATE_TRY(FindRemoved(deps_.repository, segment.changes)).empty()) {
     return Error(Code::kUnavailable, "objects are being removed");
   }
-  // A fork goes on sharing what it has shared so far, so its base is small, too.
+  // A fork continues sharing what it has shared so far, so its base is small, too.
   if (deps_.shares && deps_.stored.identity.forked_from != PartitionId{}) {
     const SegmentChain chain = QUORATE_TRY(ListChain(deps_.files, partition_));
     if (chain.size() > 0) {

@@ -13,7 +13,7 @@
 
 #include "archive/format/archive_files.h"
 #include "archive/format/segment.h"
-#include "archive/write/standing.h"
+#include "archive/write/archived_state.h"
 #include "base/result.h"
 #include "cluster/node.h"
 
@@ -35,14 +35,14 @@ class RepositoryWriter {
     std::int64_t now_unix_micros;             // Not later than the snapshot.
     std::stop_token cancelled;
     bool shares = true;              // Otherwise the base of a fork needs no file of its origin.
-    bool hashes_lfs_copies = false;  // And writes the damaged ones anew.
+    bool hashes_lfs_copies = false;  // And writes the damaged ones again.
   };
   explicit RepositoryWriter(Deps deps);
 
   // Whether this is a fork whose first segment would be small if its origin were archived first.
-  Result<bool> WaitsForOrigin(const Standing& standing) const;
-  // Writes the next changes. Returns whether the snapshot has no later ones. REQUIRES: `standing` fits, and it has some.
-  Result<bool> Append(Standing& standing) const;
+  Result<bool> WaitsForOrigin(const ArchivedState& archived_state) const;
+  // Writes the next changes. Returns whether the snapshot has no later ones. REQUIRES: `archived_state` fits, and it has some.
+  Result<bool> Append(ArchivedState& archived_state) const;
 
   // REQUIRES for both: `tip` ends with the last change of the snapshot.
 

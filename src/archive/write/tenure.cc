@@ -10,9 +10,9 @@
 namespace quorate::archive {
 namespace {
 
-constexpr std::chrono::nanoseconds kLookPauseMin = std::chrono::seconds(5);
-constexpr std::chrono::nanoseconds kLookPauseMax = std::chrono::seconds(30);
-constexpr int kPausePerLook = 20;
+constexpr std::chrono::nanoseconds kPollPauseMin = std::chrono::seconds(5);
+constexpr std::chrono::nanoseconds kPollPauseMax = std::chrono::seconds(30);
+constexpr int kPausePerPoll = 20;
 // A look lists the manifests of this last span. All are listed as often, in case the other server's clock is far behind.
 constexpr std::chrono::hours kRecentManifests(1);
 // A server that continues a timeline knows all of its repositories, so its expiry waits less than after a new timeline.
@@ -166,13 +166,13 @@ bool Tenure::Leads() const {
 Status Tenure::Watch(bool at_once) {
   const MutexLock lock(mutex_);
   const std::chrono::nanoseconds begun = deps_.clock.Monotonic();
-  if ((begun < next_look_ && !at_once) || !Leads()) {
+  if ((begun < next_poll_ && !at_once) || !Leads()) {
     return Ok();
   }
-  next_look_ = begun;  // After a failure, no file is written before the next look.
-  QUORATE_TRY(Look(HasPassed(kRecentManifests, held_.listed_all_at)));
-  next_look_ = begun + std::clamp(kPausePerLook * (deps_.clock.Monotonic() - begun), kLookPauseMin,
-                                  kLookPauseMax);
+  next_poll_ = begun;  // After a failure, no file is written before the next look.
+  QUORATE_TRY(Poll(HasPassed(kRecentManifests, held_.listed_all_at)));
+  next_poll_ = begun + std::clamp(kPausePerPoll * (deps_.clock.Monotonic() - begun), kPollPauseMin,
+                                  kPollPauseMax);
   return Ok();
 }
 
@@ -186,7 +186,7 @@ bool Tenure::SeemsAlone() {
 Status Tenure::ConfirmAlone() {
   {
     const MutexLock lock(mutex_);
-    QUORATE_TRY(Leads() ? Look(true) : Ok());
+    QUORATE_TRY(Leads() ? Poll(true) : Ok());
   }
   return SeemsAlone() ? Ok()
                       : Status(Error(Code::kUnavailable,
@@ -209,13 +209,13 @@ Tenure::Manifests Tenure::FindForeign(const Manifests& names) const {
   return foreign;
 }
 
-Status Tenure::Look(bool at_all) {
+Status Tenure::Poll(bool at_all) {
   const std::int64_t now = Now();
   const std::int64_t from = at_all ? 0 : held_.listed_at - MicrosOf(kRecentManifests);
   const Manifests names = QUORATE_TRY(ListServerFiles(deps_.files, from));
   QUORATE_TRY(deps_.identity.CheckMounted());
   if (const Manifests foreign = FindForeign(names); !foreign.empty()) {
-    return at_all ? React(names, foreign) : Look(true);
+    return at_all ? React(names, foreign) : Poll(true);
   }
   QUORATE_TRY(ReplaceLost(names, from));
   held_.listed_at = now;
@@ -248,7 +248,7 @@ Status Tenure::React(const Manifests& names, const Manifests& foreign) {
   }
   const std::uint32_t timeline = held_.written.timeline;
   const auto hiding = std::ranges::lower_bound(foreign, timeline, {}, &ServerFileName::timeline);
-  // A server that goes on in a former timeline is about to yield, or is of a release that never does.
+  // A server that continues in a former timeline is about to yield, or is of a release that never does.
   const bool keeps = hiding == foreign.end() ? held_.reclaimed || !held_.displaced ||
                                                    !HasPassed(Contest::kSettlesIn, held_.begun_at)
                                              : QUORATE_TRY(WasHereBefore(*hiding));

@@ -98,7 +98,7 @@ class Tenure {
   bool Leads() const QUORATE_REQUIRES(mutex_);
   bool IsForeign(const ServerFileName& name) const QUORATE_REQUIRES(mutex_);
   Manifests FindForeign(const Manifests& names) const QUORATE_REQUIRES(mutex_);
-  Status Look(bool at_all) QUORATE_REQUIRES(mutex_);
+  Status Poll(bool at_all) QUORATE_REQUIRES(mutex_);
   Status ReplaceLost(const Manifests& names, std::int64_t listed_from) QUORATE_REQUIRES(mutex_);
   Status React(const Manifests& names, const Manifests& foreign) QUORATE_REQUIRES(mutex_);
   Result<bool> WasHereBefore(const ServerFileName& foreign) const QUORATE_REQUIRES(mutex_);
@@ -113,7 +113,7 @@ class Tenure {
   std::atomic<bool> announced_{false};
   Mutex mutex_;  // Held while the target is used.
   Held held_ QUORATE_GUARDED_BY(mutex_);
-  std::chrono::nanoseconds next_look_ QUORATE_GUARDED_BY(mutex_){0};
+  std::chrono::nanoseconds next_poll_ QUORATE_GUARDED_BY(mutex_){0};
 };
 
 }  // namespace quorate::archive

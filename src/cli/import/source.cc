@@ -24,7 +24,7 @@ namespace fs = std::filesystem;
 Status CloneSource(ImportSource& source) {
   source.clone = QUORATE_TRY(ScratchFolder::Make());
   const fs::path path = source.clone->path() / "clone.git";
-  // The server judges the objects. The caller's settings for a remote `origin` would add references.
+  // The server validates the objects. The caller's settings for a remote `origin` would add references.
   QUORATE_TRY(RunGit(WithCredential(
       source.address,
       CallOutside({"-c", "fetch.fsckObjects=false", "-c", "clone.defaultRemoteName=quorate-import",
@@ -215,7 +215,7 @@ Status ListSource(ImportSource& source) {
 }
 
 // An empty repository would look like a success.
-Status CheckSomeRefIsWhole(const RefListing& listing) {
+Status CheckSomeRefIsIntact(const RefListing& listing) {
   for (const auto& [name, skipped] : listing.skipped) {
     if (listing.refs.empty() && name.starts_with("refs/heads/")) {
       return Error(
@@ -252,7 +252,7 @@ Result<ImportSource> ImportSource::Open(SourceAddress address, std::string_view 
   }
   QUORATE_TRY(ListSource(source));
   HistoryScan scan = QUORATE_TRY(ScanHistory(source.folder, source.listing));
-  QUORATE_TRY(CheckSomeRefIsWhole(source.listing));
+  QUORATE_TRY(CheckSomeRefIsIntact(source.listing));
   source.lfs_files = std::move(scan.lfs_files);
   source.lfs_servers = LfsServersIn(source.config);
   if (scan.had_lfs_config || !source.lfs_files.empty()) {

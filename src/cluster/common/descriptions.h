@@ -50,7 +50,7 @@ struct PartitionDescription {
   std::optional<MoveDescription> move{};  // That a person has ordered, until it ends.
 };
 
-// A fault that a node has mended by itself.
+// A fault that a node has repaired by itself.
 struct NodeEvent {
   std::int64_t time = 0;  // Microseconds since 1970.
   std::string what;       // A sentence without its subject, the node.
@@ -122,7 +122,7 @@ struct NodeBehind {
 };
 
 // The next rise of the cluster version (cluster_version.h).
-struct RiseDescription {
+struct FinalizationDescription {
   std::uint32_t to = 0;
   // When it happens by itself, in microseconds since 1970. Nothing while a node holds it back.
   std::optional<std::int64_t> time{};
@@ -143,8 +143,9 @@ struct ClusterDescription {
   std::optional<ArchiveDescription> archive{};  // Nothing: there is none.
   std::vector<NodeId> without_archive{};        // Nodes that write none, although others do.
   std::uint32_t version = 1;                    // cluster_version.h
-  std::optional<RiseDescription> rise{};        // Nothing: this release knows no newer version.
-  std::vector<std::string> advice;              // What a person must do.
+  std::optional<FinalizationDescription>
+      finalization{};               // Nothing: this release knows no newer version.
+  std::vector<std::string> advice;  // What a person must do.
 };
 
 }  // namespace quorate::cluster

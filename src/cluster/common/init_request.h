@@ -21,7 +21,7 @@ class InitRequest {
   // `done` runs once, on any thread. kConflict: another request is under way.
   void Make(Done done);
 
-  // From the first call that returns true until Answer(), other nodes must be told that this one is founding.
+  // From the first call that returns true until Answer(), other nodes must be told that this one is bootstrapping.
   bool Begin();
   bool is_begun() const;
   // Answers the request, if there is one.

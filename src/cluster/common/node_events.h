@@ -1,4 +1,4 @@
-// NodeEvents remembers the faults that this process has mended by itself, so that `cluster status` can report them: a
+// NodeEvents remembers the faults that this process has repaired by itself, so that `cluster status` can report them: a
 // disk that needed a repair may need a person next. It keeps the last ten, for a day, in memory.
 //
 // Safe from any thread.

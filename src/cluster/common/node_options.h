@@ -49,7 +49,7 @@ struct NodeOptions {
   InitRequest* init = nullptr;
   // Joining waits for other nodes until this says otherwise.
   std::function<bool()> cancelled = [] { return false; };
-  // The survivors of the cluster have decided to go on in a new one: the node is to be stopped, recovered
+  // The survivors of the cluster have decided to continue in a new one: the node is to be stopped, recovered
   // (recovery_file.h) and opened again. Any thread; must not block.
   std::function<void()> on_recovery = [] {};
   // The catalog must be copied: the node is to be stopped, and opened again with `copies_directory`. The same threads.
@@ -58,7 +58,7 @@ struct NodeOptions {
   // This node was started from an old copy of its disk: the process is to end, and to start again with the same
   // options. Returns only if it cannot. Any thread.
   std::function<void()> on_old_copy = [] {};
-  // The node must not go on: the process is to end at once, without an orderly stop. Any thread.
+  // The node must not continue: the process is to end at once, without an orderly stop. Any thread.
   std::function<void(const Error&)> on_fatal = [](const Error&) {};
   // For the status of the cluster. Any thread; must not block.
   std::function<ProcessDescription()> describe_process = [] { return ProcessDescription(); };
@@ -72,7 +72,7 @@ struct NodeOptions {
   txn::TransactionManagerOptions transactions{};
   // Objects that no reference has needed for so long are removed.
   std::chrono::microseconds prune_grace = std::chrono::days(10);
-  // With less room on one of its file systems, the node refuses pushes.
+  // With less space on one of its file systems, the node refuses pushes.
   std::uint64_t free_bytes_min = 64 << 20;
   std::uint64_t free_files_min = 10'000;
 
@@ -88,7 +88,7 @@ struct NodeOptions {
   // use, FindRepository() of a closed one is refused with kResourceExhausted.
   std::size_t open_partitions_max = 4096;
   // So many repositories are opened or deleted at once, each on a thread of the storage pool: at
-  // most half of them, so that the others go on applying.
+  // most half of them, so that the others continue applying.
   int openings_max = 1;
   std::chrono::nanoseconds idle_close_after = std::chrono::minutes(5);
 

@@ -37,9 +37,9 @@ class Repository {
   virtual Result<StorageDescription> DescribeStorage() = 0;
   // Joins packs. Blocks, for minutes with a large repository.
   //   kUnavailable         retry later: the objects of an earlier opening are not synced yet
-  //   kResourceExhausted   the disk has no room for a second copy
+  //   kResourceExhausted   the disk has no space for a second copy
   //   kCancelled           `options.cancelled` or closing() was requested
-  virtual Result<objects::UpkeepReport> Repack(UpkeepOptions options) = 0;
+  virtual Result<objects::RepackReport> Repack(RepackOptions options) = 0;
   // Partition::PruneObjects(). REQUIRES: Node::RequireVersion(kVersionOfRemovals).
   virtual Result<PruneReport> Prune(PruneOptions options) = 0;
   // Removes the bytes of all objects that entries up to this one have removed, from packs, log and store. Blocks, until
@@ -47,8 +47,8 @@ class Repository {
   virtual Status EraseRemoved(Lsn entry) = 0;
   // Replaces an LFS file that is missing or damaged here with that of another replica. Blocks. kCorruption: no replica
   // that answers has it intact.
-  virtual Status MendLfsFile(const Sha256Digest& id) = 0;
-  // After an upload has brought a lost LFS file back to this replica: the others hash their copies and mend them. Ok
+  virtual Status RepairLfsFile(const Sha256Digest& id) = 0;
+  // After an upload has brought a lost LFS file back to this replica: the others hash their copies and repair them. Ok
   // once a majority has the file intact, and then it no longer counts as lost. Blocks. kUnavailable: upload it again.
   virtual Status SpreadLfsFile(const Sha256Digest& id) = 0;
   // Requested when the repository is deleted or the node stops. Then its files may disappear.
@@ -82,7 +82,7 @@ struct ForkOptions {
       stage_refs;
   // Removes the objects that these references do not need, before any client finds the fork. kResourceExhausted: they
   // are too many for one entry.
-  bool removes_strangers = false;
+  bool removes_inherited_objects = false;
   // No later step adds references that need objects of the origin. So a fork without references loses them all at once.
   bool is_complete = false;
   std::stop_token cancelled{};
@@ -138,7 +138,7 @@ using FindDone = Callback<Result<std::shared_ptr<Repository>>>;
 // What a deletion does if the repository's group has no majority.
 enum class WithoutMajority : std::uint8_t {
   kRefuse,
-  kDelete,  // Replicas that are cut off may go on accepting pushes, which are lost.
+  kDelete,  // Replicas that are cut off may continue accepting pushes, which are lost.
 };
 
 struct StoredRepository {

@@ -13,20 +13,20 @@
 #include "base/ids.h"
 #include "cluster/common/archive_link.h"
 #include "git/object/object_id.h"
-#include "objects/upkeep.h"
+#include "objects/repack.h"
 
 namespace quorate::cluster {
 
 struct StorageDescription {
   objects::StoreFigures files{};
-  objects::UpkeepNeed need = objects::UpkeepNeed::kNone;
+  objects::RepackNeed need = objects::RepackNeed::kNone;
   // When packs were last joined, since 1970-01-01 UTC. Nothing: never, or a crash lost the record.
   std::optional<std::chrono::microseconds> last_joined{};
 };
 
-struct UpkeepOptions {
+struct RepackOptions {
   bool everything = false;  // Joins all packs into one.
-  bool unshares = false;    // objects::UpkeepRequest::unshares
+  bool unshares = false;    // objects::RepackRequest::unshares
   // Ends the work early, and no harm is done.
   std::stop_token cancelled{};
   // Gets a line for each step.

@@ -15,7 +15,7 @@ struct UnsafeOptions {
   bool drop_wanted_objects = false;       // Removes objects although a push has come to need them.
   bool prune_needed_lfs_files = false;    // Removes LFS files although a blob points to them.
   bool sweep_recorded_lfs_files = false;  // Removes the bytes of LFS files that have a record.
-  bool keep_old_directory = false;        // Goes on with a directory that cannot catch up.
+  bool keep_old_directory = false;        // Continues with a directory that cannot catch up.
   bool accept_old_disks = false;          // Accepts a node that has forgotten writes.
   bool ignore_addresses = false;          // Looks for nodes only where the catalog lists them.
   bool lead_when_unwell = false;          // With a slow or full disk, or a wrong clock.

@@ -77,7 +77,7 @@ Result<std::unique_ptr<env::FileLock>> TakeLock(const std::string& path, env::Fi
 }
 
 // A node writes its marks only after VERSION.
-bool WasFounded(const std::string& path, env::FileSystem& files) {
+bool WasBootstrapped(const std::string& path, env::FileSystem& files) {
   return HasNodeMark(path, files) || HasNodeMark(path + "/partitions", files) ||
          (files.Exists(path + "/scrub") && files.Exists(path + "/db/CURRENT"));
 }
@@ -106,7 +106,7 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(std::string path,
       new DataDirectory(std::move(path), files, std::move(lock)));
   QUORATE_TRY(directory->Check());
   QUORATE_TRY(directory->Prepare());
-  if (!directory->founded()) {
+  if (!directory->bootstrapped()) {
     SyncFoldersAbove(directory->path(), files);
   }
   return directory;
@@ -114,7 +114,7 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(std::string path,
 
 Result<std::unique_ptr<DataDirectory>> DataDirectory::OpenStopped(std::string path,
                                                                   env::FileSystem& files) {
-  if (!files.Exists(path + "/VERSION") && !WasFounded(path, files)) {
+  if (!files.Exists(path + "/VERSION") && !WasBootstrapped(path, files)) {
     return Error(Code::kNotFound, fmt::format("{} is not a data directory", path));
   }
   auto lock = QUORATE_TRY(TakeLock(path, files));
@@ -128,7 +128,7 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::OpenForRepair(std::string 
                                                                     env::FileSystem& files) {
   const Result<std::string> text = files.ReadFile(path + "/VERSION");
   const int version = text ? ParseVersion(*text) : 0;
-  if (version == 0 && !WasFounded(path, files) &&
+  if (version == 0 && !WasBootstrapped(path, files) &&
       !(files.Exists(path + "/VERSION") && files.Exists(path + "/db/CURRENT"))) {
     return Error(Code::kNotFound, fmt::format("{} is not a data directory", path));
   }
@@ -136,7 +136,7 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::OpenForRepair(std::string 
   std::unique_ptr<DataDirectory> directory(
       new DataDirectory(std::move(path), files, std::move(lock)));
   directory->version_ = version;
-  directory->founded_ = version != 0;
+  directory->bootstrapped_ = version != 0;
   return directory;
 }
 
@@ -156,11 +156,11 @@ std::string DataDirectory::PartitionIn(const std::string& path, PartitionId id) 
 Status DataDirectory::Check() {
   const Result<std::string> version = files_.ReadFile(path_ + "/VERSION");
   if (!version) {
-    return version.error().code() == Code::kNotFound && !WasFounded(path_, files_)
+    return version.error().code() == Code::kNotFound && !WasBootstrapped(path_, files_)
                ? CheckIsNew()
                : LostVersion(path_, version.error());
   }
-  founded_ = true;
+  bootstrapped_ = true;
   version_ = ParseVersion(*version);
   if (version_ == 0) {
     const bool ours = version->starts_with(kVersionPrefix);
@@ -192,11 +192,12 @@ Status DataDirectory::Prepare() {
     return fault.Explain(path_, /*can_rejoin=*/false);
   }
   QUORATE_TRY(files_.CreateDirectories(views()));
-  return founded_ ? Ok()
-                  : files_.CreateDirectories(partitions());  // Otherwise its disk may be missing.
+  return bootstrapped_
+             ? Ok()
+             : files_.CreateDirectories(partitions());  // Otherwise its disk may be missing.
 }
 
-Status DataDirectory::MarkFounded() {
+Status DataDirectory::MarkBootstrapped() {
   return RaiseVersion(kPlain);
 }
 
@@ -207,7 +208,7 @@ Status DataDirectory::MarkHasUsers() {
 Status DataDirectory::MarkClusterVersion(std::uint32_t version) {
   {
     const MutexLock lock(mutex_);
-    if (!founded_ || version < kVersionOfRemovals) {
+    if (!bootstrapped_ || version < kVersionOfRemovals) {
       return Ok();
     }
   }
@@ -216,7 +217,7 @@ Status DataDirectory::MarkClusterVersion(std::uint32_t version) {
 
 Status DataDirectory::RaiseVersion(int version) {
   const MutexLock lock(mutex_);
-  if (founded_ && version_ >= version) {
+  if (bootstrapped_ && version_ >= version) {
     return Ok();
   }
   // Synced before it gets its name: a power cut must not leave an empty VERSION.
@@ -225,7 +226,7 @@ Status DataDirectory::RaiseVersion(int version) {
   QUORATE_TRY(files_.Sync(next));
   QUORATE_TRY(files_.Rename(next, path_ + "/VERSION"));
   QUORATE_TRY(files_.Sync(path_));
-  founded_ = true;
+  bootstrapped_ = true;
   version_ = version;
   return Ok();
 }

@@ -1,7 +1,7 @@
 // DataDirectory: DATA as files: its lock, its version, and what lies where.
 //
 //   LOCK                 flock()ed while a node runs; holds its process id
-//   VERSION              "quorate data N"; written last when a directory is founded
+//   VERSION              "quorate data N"; written last when a directory is bootstrapped
 //   NODE                 the mark of the node (volume_marks.h)
 //   db/                  the ordered store
 //   partitions/<id>/     objects of a partition (objects::ObjectStore)
@@ -39,7 +39,7 @@ class DataDirectory {
   static Result<std::unique_ptr<DataDirectory>> Open(std::string path, env::FileSystem& files);
 
   // The same for a directory whose node is stopped, to look at it: makes nothing, changes nothing
-  // but the lock. kNotFound: there is no founded data directory.
+  // but the lock. kNotFound: there is no bootstrapped data directory.
   static Result<std::unique_ptr<DataDirectory>> OpenStopped(std::string path,
                                                             env::FileSystem& files);
 
@@ -72,11 +72,11 @@ class DataDirectory {
   // exist. A partition's folder may, too: it is looked at when the partition is opened. Blocks.
   Result<std::vector<std::string>> Places() const;
 
-  // VERSION is there: the directory was founded completely once.
-  bool founded() const { return founded_; }
+  // VERSION is there: the directory was bootstrapped completely once.
+  bool bootstrapped() const { return bootstrapped_; }
   // The store has its first records, and those that an earlier release lacks: writes VERSION, durably.
   // Idempotent. Blocks.
-  Status MarkFounded();
+  Status MarkBootstrapped();
   // The store has users, whom releases that know none would ignore: they refuse the directory from now
   // on. Idempotent. Blocks. REQUIRES: founded().
   Status MarkHasUsers();
@@ -101,7 +101,7 @@ class DataDirectory {
   env::FileSystem& files_;
   const std::unique_ptr<env::FileLock> lock_;
   Mutex mutex_;  // Held while VERSION is written.
-  bool founded_ = false;
+  bool bootstrapped_ = false;
   int version_ = 0;  // That of VERSION.
 };
 

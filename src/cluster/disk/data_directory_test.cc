@@ -24,7 +24,7 @@ class DataDirectoryTest : public testing::Test {
 
   void Found() {
     ASSERT_TRUE(files_.CreateDirectories(path_ + "/db"));
-    ASSERT_TRUE(Open().value()->MarkFounded());
+    ASSERT_TRUE(Open().value()->MarkBootstrapped());
   }
 
   Error OpenError() {
@@ -38,12 +38,12 @@ class DataDirectoryTest : public testing::Test {
 };
 
 TEST_F(DataDirectoryTest, IsFoundedOnlyOnceItSaysSo) {
-  EXPECT_FALSE(Open().value()->founded());
-  EXPECT_FALSE(Open().value()->founded());
+  EXPECT_FALSE(Open().value()->bootstrapped());
+  EXPECT_FALSE(Open().value()->bootstrapped());
 
   Found();
 
-  EXPECT_TRUE(Open().value()->founded());
+  EXPECT_TRUE(Open().value()->bootstrapped());
   EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 3\n");
 }
 
@@ -55,7 +55,7 @@ TEST_F(DataDirectoryTest, OpensAfterAPowerCutAtAnyStepOfItsFirstStart) {
       const auto found = [&]() -> Status {
         const auto directory = QUORATE_TRY(DataDirectory::Open(path_, files));
         QUORATE_TRY(files.CreateDirectories(directory->database()));
-        QUORATE_TRY(directory->MarkFounded());
+        QUORATE_TRY(directory->MarkBootstrapped());
         return directory->MarkHasUsers();
       };
       ended = found() ? 0 : 1;
@@ -63,7 +63,7 @@ TEST_F(DataDirectoryTest, OpensAfterAPowerCutAtAnyStepOfItsFirstStart) {
 
       const auto again = Open();
       ASSERT_TRUE(again) << fatal << ": " << again.error().ToString();
-      EXPECT_TRUE(ended != 0 || (*again)->founded());
+      EXPECT_TRUE(ended != 0 || (*again)->bootstrapped());
       ASSERT_TRUE(files_.RemoveAll(folder_.path() + "/deep"));
     }
   }
@@ -97,7 +97,7 @@ TEST_F(DataDirectoryTest, TheClusterVersionIsMarkedOnceItIsFounded) {
   const auto data = Open().value();
   ASSERT_TRUE(data->MarkClusterVersion(2));
   EXPECT_FALSE(files_.Exists(path_ + "/VERSION")) << "a first start that is cut off begins anew";
-  ASSERT_TRUE(data->MarkFounded());
+  ASSERT_TRUE(data->MarkBootstrapped());
   ASSERT_TRUE(data->MarkClusterVersion(2));
   ASSERT_TRUE(data->MarkHasUsers());
   EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 5\n");
@@ -111,9 +111,9 @@ TEST_F(DataDirectoryTest, ADirectoryOfTheReleaseBeforeBecomesCurrent) {
 
   const auto opened = DataDirectory::Open(path_, files_);
   ASSERT_TRUE(opened) << opened.error().ToString();
-  EXPECT_TRUE((*opened)->founded());
+  EXPECT_TRUE((*opened)->bootstrapped());
   EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 2\n");
-  ASSERT_TRUE((*opened)->MarkFounded());
+  ASSERT_TRUE((*opened)->MarkBootstrapped());
   EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 3\n");
 }
 

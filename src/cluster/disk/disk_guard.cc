@@ -46,20 +46,20 @@ bool DiskGuard::TimeToSample() const {
 }
 
 void DiskGuard::Sample() const {
-  env::Room least;  // Without limits: a guess must not stop a node that can still write.
-  for (const Volumes::Left& left : volumes_.RoomLeft()) {
-    least.bytes = std::min(least.bytes, left.room.bytes);
-    least.files = std::min(least.files, left.room.files);
+  env::FreeSpace least;  // Without limits: a guess must not stop a node that can still write.
+  for (const Volumes::Left& left : volumes_.GetFreeSpace()) {
+    least.bytes = std::min(least.bytes, left.space.bytes);
+    least.files = std::min(least.files, left.space.files);
     const env::Labels labels = {{"path", left.path}};
     metrics_
         .GetGauge("quorate_disk_free_bytes", "Bytes that may still be written to a file system.",
                   labels)
-        .Set(static_cast<double>(left.room.bytes));
-    if (left.room.files != env::Room::kNoLimit) {
+        .Set(static_cast<double>(left.space.bytes));
+    if (left.space.files != env::FreeSpace::kNoLimit) {
       metrics_
           .GetGauge("quorate_disk_free_files", "Files that may still be made on a file system.",
                     labels)
-          .Set(static_cast<double>(left.room.files));
+          .Set(static_cast<double>(left.space.files));
     }
   }
   bytes_ = least.bytes;

@@ -1,7 +1,7 @@
-// DiskGuard: whether there is room for another push.
+// DiskGuard: whether there is space for another push.
 //
 // A push that was acknowledged is installed as files later. So pushes are refused while there is
-// still room for those under way, on every file system that holds the node's data: room for bytes,
+// still space for those under way, on every file system that holds the node's data: space for bytes,
 // and for new files, of which many file systems can only have so many.
 #pragma once
 
@@ -18,7 +18,7 @@
 namespace quorate::cluster {
 
 struct DiskGuardOptions {
-  env::Room reserve{.bytes = 0, .files = 0};  // What is kept free on each file system.
+  env::FreeSpace reserve{.bytes = 0, .files = 0};  // What is kept free on each file system.
   std::chrono::nanoseconds sample_age_max = std::chrono::milliseconds(200);
 };
 
@@ -30,7 +30,7 @@ class DiskGuard {
             env::Metrics& metrics)
       : options_(options), volumes_(volumes), clock_(clock), metrics_(metrics) {}
 
-  // kResourceExhausted: "disk is almost full: ...". Ok again as soon as there is room again, or
+  // kResourceExhausted: "disk is almost full: ...". Ok again as soon as there is space again, or
   // when the system does not know how much there is. One caller in a while asks the system; the
   // others use its answer.
   Status Check() const;
@@ -56,8 +56,8 @@ class DiskGuard {
   static constexpr std::int64_t kNever = -1;
   mutable std::atomic<std::int64_t> sampled_at_{kNever};  // Nanoseconds; claims the next sample.
   // Of the fullest file system.
-  mutable std::atomic<std::uint64_t> bytes_{env::Room::kNoLimit};
-  mutable std::atomic<std::uint64_t> files_{env::Room::kNoLimit};
+  mutable std::atomic<std::uint64_t> bytes_{env::FreeSpace::kNoLimit};
+  mutable std::atomic<std::uint64_t> files_{env::FreeSpace::kNoLimit};
 };
 
 }  // namespace quorate::cluster

@@ -9,7 +9,7 @@
 namespace quorate::cluster {
 namespace {
 
-using env::Room;
+using env::FreeSpace;
 using std::chrono::milliseconds;
 
 class DiskGuardTest : public testing::Test {
@@ -37,25 +37,25 @@ class DiskGuardTest : public testing::Test {
 };
 
 TEST_F(DiskGuardTest, RefusesBelowTheReserveAndWorksAgainWithSpace) {
-  disks_.SetRoom("", Room{.bytes = (12 << 20) + 1});
+  disks_.SetSpace("", FreeSpace{.bytes = (12 << 20) + 1});
   EXPECT_EQ(Answer(), "resource_exhausted: disk is almost full: 12 MiB free, 64 MiB are kept");
 
-  disks_.SetRoom("", Room{.bytes = 64 << 20});
+  disks_.SetSpace("", FreeSpace{.bytes = 64 << 20});
   EXPECT_EQ(Answer(), "ok");
 }
 
 TEST_F(DiskGuardTest, RefusesBeforeNoMoreFilesCanBeMade) {
-  disks_.SetRoom("", Room{.files = 999});
+  disks_.SetSpace("", FreeSpace{.files = 999});
   EXPECT_EQ(Answer(),
             "resource_exhausted: disk is almost full: room for 999 more files, 1000 are kept");
 
-  disks_.SetRoom("", Room{.files = 1000});
+  disks_.SetSpace("", FreeSpace{.files = 1000});
   EXPECT_EQ(Answer(), "ok");
 }
 
 TEST_F(DiskGuardTest, TheFullestFileSystemDecides) {
-  disks_.SetRoom("", Room{.bytes = 1 << 30, .files = 5000});
-  disks_.SetRoom("/usr", Room{.bytes = 1 << 20, .files = 5000});
+  disks_.SetSpace("", FreeSpace{.bytes = 1 << 30, .files = 5000});
+  disks_.SetSpace("/usr", FreeSpace{.bytes = 1 << 20, .files = 5000});
 
   EXPECT_EQ(Answer(), "resource_exhausted: disk is almost full: 1 MiB free, 64 MiB are kept");
 }
@@ -64,36 +64,36 @@ TEST_F(DiskGuardTest, AsksTheSystemOnlyNowAndThen) {
   for (int i = 0; i < 100; ++i) {
     EXPECT_TRUE(guard_.Check());
   }
-  EXPECT_EQ(disks_.Look("").questions, 1);
+  EXPECT_EQ(disks_.Inspect("").questions, 1);
 
   env_.Advance(milliseconds(199));
   EXPECT_TRUE(guard_.Check());
-  EXPECT_EQ(disks_.Look("").questions, 1);
+  EXPECT_EQ(disks_.Inspect("").questions, 1);
 
   env_.Advance(milliseconds(1));
   EXPECT_TRUE(guard_.Check());
-  EXPECT_EQ(disks_.Look("").questions, 2);
+  EXPECT_EQ(disks_.Inspect("").questions, 2);
 }
 
 TEST_F(DiskGuardTest, TheLastSampleAsksNobody) {
   guard_.Sample();
-  const int questions = disks_.Look("").questions;
+  const int questions = disks_.Inspect("").questions;
   const std::uint64_t spare = guard_.LastSpare();
-  EXPECT_EQ(disks_.Look("").questions, questions);
+  EXPECT_EQ(disks_.Inspect("").questions, questions);
   EXPECT_EQ(spare, guard_.Spare());
 }
 
 TEST_F(DiskGuardTest, ASystemThatDoesNotSayStopsNobody) {
   for (const std::string disk : {"", "/usr"}) {
-    disks_.SetRoom(disk, Error(Code::kInternal, "statvfs"));
+    disks_.SetSpace(disk, Error(Code::kInternal, "statvfs"));
   }
 
   EXPECT_EQ(Answer(), "ok");
 }
 
 TEST_F(DiskGuardTest, MetricsSayWhatIsLeftOnEachFileSystem) {
-  disks_.SetRoom("", Room{.bytes = 70, .files = 80});
-  disks_.SetRoom("/usr", Room{.bytes = 90});  // It has no limit of files.
+  disks_.SetSpace("", FreeSpace{.bytes = 70, .files = 80});
+  disks_.SetSpace("/usr", FreeSpace{.bytes = 90});  // It has no limit of files.
 
   guard_.Sample();
 

@@ -24,7 +24,7 @@ class InventoryRecord {
                                                         env::FileSystem& files,
                                                         const std::string& root);
   // Compares without opening the replica. Returns whether it has a verified inventory. kCorruption: a file differs. If the
-  // replica is open, that may be the work of its upkeep.
+  // replica is open, that may be the work of its housekeeping.
   static Result<bool> Compare(const txn::Snapshot& state, env::FileSystem& files,
                               const std::string& root);
   static void Erase(PartitionId number, kv::WriteBatch& batch);

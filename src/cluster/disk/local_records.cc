@@ -24,7 +24,7 @@ enum class Kind : char {
   kFence = 'F',
   kHeard = 'H',
   kIdentity = 'I',
-  kJoiningAnew = 'J',
+  kRejoining = 'J',
   kNumber = 'N',
   kInventory = 'P',
   kRecovery = 'R',
@@ -91,7 +91,7 @@ std::optional<std::vector<NodeId>> TakeNodes(std::string_view& bytes) {
   return nodes;
 }
 
-std::string EncodeJoiningAnew(const JoiningAnew& joining) {
+std::string EncodeRejoining(const Rejoining& joining) {
   std::string value(1, kFormatVersion);
   AppendBigEndian64(value, joining.incarnation);
   AppendNodes(value, joining.before);
@@ -99,12 +99,11 @@ std::string EncodeJoiningAnew(const JoiningAnew& joining) {
   return value;
 }
 
-Result<JoiningAnew> DecodeJoiningAnew(std::string_view bytes) {
+Result<Rejoining> DecodeRejoining(std::string_view bytes) {
   if (bytes.size() < 1 + 8 || bytes[0] != kFormatVersion) {
     return Damaged("its rejoin record cannot be read");
   }
-  JoiningAnew joining{
-      .before = {}, .incarnation = ReadBigEndian64(bytes.substr(1)), .addresses = {}};
+  Rejoining joining{.before = {}, .incarnation = ReadBigEndian64(bytes.substr(1)), .addresses = {}};
   bytes.remove_prefix(1 + 8);
   std::optional<std::vector<NodeId>> before = TakeNodes(bytes);
   if (!before) {
@@ -118,7 +117,7 @@ Result<JoiningAnew> DecodeJoiningAnew(std::string_view bytes) {
 // The addresses follow the nodes.
 std::string EncodeRecovery(const RecoveryRest& rest) {
   std::string value(1, kFormatVersion);
-  AppendNodes(value, rest.given_up);
+  AppendNodes(value, rest.abandoned);
   AppendAddresses(value, rest.addresses);
   return value;
 }
@@ -128,12 +127,12 @@ Result<RecoveryRest> DecodeRecovery(std::string_view bytes) {
     return Damaged("its recovery record cannot be read");
   }
   bytes.remove_prefix(1);
-  std::optional<std::vector<NodeId>> given_up = TakeNodes(bytes);
-  if (!given_up) {
+  std::optional<std::vector<NodeId>> abandoned = TakeNodes(bytes);
+  if (!abandoned) {
     return Damaged("its recovery record is truncated");
   }
   RecoveryRest rest;
-  rest.given_up = *std::move(given_up);
+  rest.abandoned = *std::move(abandoned);
   rest.addresses = ReadAddresses(bytes);
   return rest;
 }
@@ -165,10 +164,10 @@ Status LocalRecords::Load() {
     recovery_ = QUORATE_TRY(DecodeRecovery(*recovery));
   }
   QUORATE_TRY(LoadWrites());
-  const auto joining = QUORATE_TRY(store_.Get(Family::kState, Key(Kind::kJoiningAnew)));
+  const auto joining = QUORATE_TRY(store_.Get(Family::kState, Key(Kind::kRejoining)));
   const MutexLock lock(mutex_);
   if (joining) {
-    joining_anew_ = QUORATE_TRY(DecodeJoiningAnew(*joining));
+    rejoining_ = QUORATE_TRY(DecodeRejoining(*joining));
   }
   const auto aside = store_.NewIterator(Family::kState, Key(Kind::kSetAside, PartitionId{0}),
                                         Key(Kind::kSetAside, PartitionId{~std::uint64_t{0}}));
@@ -347,7 +346,7 @@ Result<std::uint64_t> LocalRecords::ChooseIncarnation(std::uint64_t random) {
   return random;
 }
 
-Status LocalRecords::SaveFounder(std::uint64_t incarnation, env::Random& random) {
+Status LocalRecords::SaveFirstNode(std::uint64_t incarnation, env::Random& random) {
   NodeIdentity first{.cluster = {}, .node = NodeId{1}, .incarnation = incarnation};
   AppendBigEndian64(first.cluster, random.Next());
   AppendBigEndian64(first.cluster, random.Next());
@@ -401,31 +400,31 @@ Status LocalRecords::ForgetRecovery() {
   return Ok();
 }
 
-std::optional<JoiningAnew> LocalRecords::joining_anew() const {
+std::optional<Rejoining> LocalRecords::rejoining() const {
   const MutexLock lock(mutex_);
-  return joining_anew_;
+  return rejoining_;
 }
 
-Status LocalRecords::SaveJoiningAnew(const JoiningAnew& joining) {
+Status LocalRecords::SaveRejoining(const Rejoining& joining) {
   kv::WriteBatch batch;
-  batch.Put(Family::kState, Key(Kind::kJoiningAnew), EncodeJoiningAnew(joining));
+  batch.Put(Family::kState, Key(Kind::kRejoining), EncodeRejoining(joining));
   QUORATE_TRY(store_.Write(std::move(batch), {.sync = true}));
   const MutexLock lock(mutex_);
-  joining_anew_ = joining;
+  rejoining_ = joining;
   return Ok();
 }
 
-Status LocalRecords::ForgetJoiningAnew() {
+Status LocalRecords::ForgetRejoining() {
   kv::WriteBatch batch;
-  batch.Delete(Family::kState, Key(Kind::kJoiningAnew));
+  batch.Delete(Family::kState, Key(Kind::kRejoining));
   QUORATE_TRY(store_.Write(std::move(batch), {.sync = true}));
   const MutexLock lock(mutex_);
-  joining_anew_.reset();
+  rejoining_.reset();
   return Ok();
 }
 
-Status LocalRecords::SaveJoinedAnew(const NodeIdentity& identity,
-                                    const std::map<PartitionId, PartitionId>& numbers) {
+Status LocalRecords::SaveRejoined(const NodeIdentity& identity,
+                                  const std::map<PartitionId, PartitionId>& numbers) {
   const MutexLock lock(mutex_);
   kv::WriteBatch batch;
   batch.Put(Family::kState, Key(Kind::kIdentity), EncodeIdentity(identity));
@@ -448,7 +447,7 @@ void LocalRecords::PutRecovery(const NodeIdentity& identity, const RecoveryRest&
   batch.Put(Family::kState, Key(Kind::kRecovery), EncodeRecovery(rest));
   batch.Delete(Family::kState, Key(Kind::kHeard));
   batch.Delete(Family::kState, Key(Kind::kBegin));
-  batch.Delete(Family::kState, Key(Kind::kJoiningAnew));
+  batch.Delete(Family::kState, Key(Kind::kRejoining));
 }
 
 void LocalRecords::PutNumber(PartitionId partition, PartitionId number, kv::WriteBatch& batch) {

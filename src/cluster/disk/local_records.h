@@ -33,7 +33,7 @@ struct NodeIdentity {
 
 // What `quorate recover` left to the next start.
 struct RecoveryRest {
-  std::vector<NodeId> given_up;        // The directory is to list them as removed.
+  std::vector<NodeId> abandoned;       // The directory is to list them as removed.
   std::vector<std::string> addresses;  // Of the other survivors, one of which has the directory.
 
   friend bool operator==(const RecoveryRest&, const RecoveryRest&) = default;
@@ -41,12 +41,12 @@ struct RecoveryRest {
 
 // A node that was started from an old copy of its disk becomes another node of its cluster (RollbackDetector). It has when its
 // identity has this incarnation.
-struct JoiningAnew {
+struct Rejoining {
   std::vector<NodeId> before;          // The nodes that it was, which are to be removed.
   std::uint64_t incarnation = 0;       // With which it joins.
   std::vector<std::string> addresses;  // Of other nodes.
 
-  friend bool operator==(const JoiningAnew&, const JoiningAnew&) = default;
+  friend bool operator==(const Rejoining&, const Rejoining&) = default;
 };
 
 // How far the data of another node was durable, as it said itself.
@@ -85,7 +85,7 @@ class LocalRecords {
   // Durable when it returns. Before other threads use this object.
   Status SaveIdentity(const NodeIdentity& identity);
   // The same for the first node of a new cluster.
-  Status SaveFounder(std::uint64_t incarnation, env::Random& random);
+  Status SaveFirstNode(std::uint64_t incarnation, env::Random& random);
   // The incarnation with which a node without an identity joins: that of an earlier attempt, else `random`. Durable when
   // it returns.
   Result<std::uint64_t> ChooseIncarnation(std::uint64_t random);
@@ -113,13 +113,13 @@ class LocalRecords {
   Status ForgetRecovery();
 
   // Only from when this node is to become another one until the cluster has removed the former one.
-  std::optional<JoiningAnew> joining_anew() const;
+  std::optional<Rejoining> rejoining() const;
   // Durable when they return. The last one before other threads use this object: the node is `identity` now, and the
   // data under `numbers` is set aside, each with the number that replaces it.
-  Status SaveJoiningAnew(const JoiningAnew& joining);
-  Status ForgetJoiningAnew();
-  Status SaveJoinedAnew(const NodeIdentity& identity,
-                        const std::map<PartitionId, PartitionId>& numbers);
+  Status SaveRejoining(const Rejoining& joining);
+  Status ForgetRejoining();
+  Status SaveRejoined(const NodeIdentity& identity,
+                      const std::map<PartitionId, PartitionId>& numbers);
 
   // How much the objects of large replicas take on this disk, as they were measured last (ReplicaSizes).
   using Sizes = std::map<PartitionId, std::uint64_t>;
@@ -173,7 +173,7 @@ class LocalRecords {
   std::optional<std::uint64_t> begun_at_;
 
   mutable Mutex mutex_;  // Guards what follows.
-  std::optional<JoiningAnew> joining_anew_ QUORATE_GUARDED_BY(mutex_);
+  std::optional<Rejoining> rejoining_ QUORATE_GUARDED_BY(mutex_);
   std::set<PartitionId> set_aside_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, PartitionId> numbers_
       QUORATE_GUARDED_BY(mutex_);  // Of partitions whose number is not their id.

@@ -51,21 +51,21 @@ TEST(LocalRecordsTest, SizesAreThereAfterARestart) {
 
 TEST(LocalRecordsTest, ANodeThatJoinsAnewSetsItsDataAside) {
   kv::MemoryStore store;
-  const JoiningAnew joining{
+  const Rejoining joining{
       .before = {NodeId{3}, NodeId{2}}, .incarnation = 7, .addresses = {"a:1", "b:2"}};
   const PartitionId copy = LocalRecords::NextNumber(PartitionId{5});
   {
     LocalRecords records(store);
     ASSERT_TRUE(records.Load());
-    ASSERT_TRUE(records.SaveJoiningAnew(joining));
+    ASSERT_TRUE(records.SaveRejoining(joining));
   }
   store.Crash(0);
   const NodeIdentity identity{.cluster = std::string(16, 'c'), .node = NodeId{4}, .incarnation = 7};
   {
     LocalRecords records(store);
     ASSERT_TRUE(records.Load());
-    EXPECT_EQ(records.joining_anew(), joining);
-    ASSERT_TRUE(records.SaveJoinedAnew(identity, {{PartitionId{5}, copy}}));
+    EXPECT_EQ(records.rejoining(), joining);
+    ASSERT_TRUE(records.SaveRejoined(identity, {{PartitionId{5}, copy}}));
   }
   store.Crash(0);
   LocalRecords records(store);
@@ -73,15 +73,15 @@ TEST(LocalRecordsTest, ANodeThatJoinsAnewSetsItsDataAside) {
   EXPECT_EQ(records.identity(), identity);
   EXPECT_EQ(records.StoredAs(PartitionId{5}), copy);
   EXPECT_EQ(records.SetAside(), std::vector{PartitionId{5}});
-  EXPECT_EQ(records.joining_anew(), joining);
-  ASSERT_TRUE(records.ForgetJoiningAnew());
-  EXPECT_FALSE(records.joining_anew());
+  EXPECT_EQ(records.rejoining(), joining);
+  ASSERT_TRUE(records.ForgetRejoining());
+  EXPECT_FALSE(records.rejoining());
 }
 
 TEST(LocalRecordsTest, ARecoveryGivesAnotherIdentityAndIsFinishedOnce) {
   kv::MemoryStore store;
   const NodeIdentity identity{.cluster = std::string(16, 'd'), .node = NodeId{3}, .incarnation = 7};
-  const RecoveryRest rest{.given_up = {NodeId{1}, NodeId{4}}, .addresses = {"a:1", "b:2"}};
+  const RecoveryRest rest{.abandoned = {NodeId{1}, NodeId{4}}, .addresses = {"a:1", "b:2"}};
   kv::WriteBatch batch;
   LocalRecords::PutRecovery(identity, rest, batch);
   ASSERT_TRUE(store.Write(std::move(batch), {.sync = true}));

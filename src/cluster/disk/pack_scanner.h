@@ -1,5 +1,5 @@
 // PackScanner reads all packs, indexes and LFS files of this node against their checksums, again and again, at a
-// limited rate. It opens no partition, so it wakes no group. The file DATA/scrub lets a pass go on after a restart.
+// limited rate. It opens no partition, so it wakes no group. The file DATA/scrub lets a pass continue after a restart.
 //
 // Continue() is for one thread at a time, and blocks. checked_since() is safe from any thread.
 #pragma once

@@ -22,7 +22,7 @@ UnsyncedPartitions::Applied UnsyncedPartitions::List() const {
   return applied_;
 }
 
-// One that was opened since keeps its own record, which must not go back. One that was closed anew
+// One that was opened since keeps its own record, which must not go back. One that was closed again
 // has applied more than this sync covered.
 Status UnsyncedPartitions::Synced(const Applied& synced) {
   const MutexLock lock(mutex_);

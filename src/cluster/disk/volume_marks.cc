@@ -95,7 +95,7 @@ Result<bool> NeedsFolder(PartitionId number, const kv::Store& store) {
   return has_lfs_file && QUORATE_TRY(state.LfsVersion()) <= durable;
 }
 
-// Judges a volume without a mark. The loss of some folders is damage to their replicas, and stops no start.
+// Validates a volume without a mark. The loss of some folders is damage to their replicas, and stops no start.
 Result<bool> LacksAllFolders(const std::vector<PartitionId>& folders, const MarkedStore& store) {
   bool needs_one = false;
   for (const PartitionId number : QUORATE_TRY(store.logs.Partitions())) {
@@ -136,7 +136,7 @@ VolumeMarks::VolumeMarks(const DataDirectory& data, env::FileSystem& files)
 
 bool VolumeMarks::HadStore() const {
   const Result<std::vector<PartitionId>> folders = data_.PartitionDirectories();
-  return data_.founded() || of_root_ || of_partitions_ || (folders && !folders->empty());
+  return data_.bootstrapped() || of_root_ || of_partitions_ || (folders && !folders->empty());
 }
 
 std::optional<DiskFault> VolumeMarks::CheckStoreFiles() const {

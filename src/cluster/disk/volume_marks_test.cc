@@ -16,10 +16,10 @@
 namespace quorate::cluster {
 namespace {
 
-// A founded node without marks, whose store is in memory.
+// A bootstrapped node without marks, whose store is in memory.
 struct MarkedNode {
   MarkedNode() {
-    EXPECT_TRUE(data->MarkFounded());
+    EXPECT_TRUE(data->MarkBootstrapped());
     Become(1);
   }
 

@@ -47,11 +47,11 @@ Status Volumes::Sync() {
   return Ok();
 }
 
-std::vector<Volumes::Left> Volumes::RoomLeft() const {
+std::vector<Volumes::Left> Volumes::GetFreeSpace() const {
   std::vector<Left> left;
   for (const Used& used : List()) {
-    if (const Result<env::Room> room = used.volume->RoomLeft()) {
-      left.push_back({.path = used.path, .room = *room});
+    if (const Result<env::FreeSpace> space = used.volume->GetFreeSpace()) {
+      left.push_back({.path = used.path, .space = *space});
     }
   }
   return left;

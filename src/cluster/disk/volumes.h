@@ -36,10 +36,10 @@ class Volumes {
 
   struct Left {
     std::string path;  // The first path that was used on this volume.
-    env::Room room;
+    env::FreeSpace space;
   };
   // Volumes that the system cannot describe are left out.
-  std::vector<Left> RoomLeft() const;
+  std::vector<Left> GetFreeSpace() const;
   // The paths in use that lie on another file system than the nearest one above them.
   std::vector<std::string> MountPoints() const;
 

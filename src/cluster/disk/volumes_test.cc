@@ -22,8 +22,8 @@ TEST_F(VolumesTest, EachFileSystemIsSyncedOnce) {
 
   ASSERT_TRUE(volumes_.Sync());
 
-  EXPECT_EQ(mounts_.Look("").syncs, 1);
-  EXPECT_EQ(mounts_.Look("/data/far").syncs, 1);
+  EXPECT_EQ(mounts_.Inspect("").syncs, 1);
+  EXPECT_EQ(mounts_.Inspect("/data/far").syncs, 1);
 }
 
 TEST_F(VolumesTest, EachEntranceToAnotherFileSystemIsAMountPoint) {
@@ -37,18 +37,18 @@ TEST_F(VolumesTest, EachEntranceToAnotherFileSystemIsAMountPoint) {
 }
 
 TEST_F(VolumesTest, RoomIsToldByTheFirstPathOnAVolume) {
-  mounts_.SetRoom("", env::Room{.bytes = 7, .files = 8});
-  mounts_.SetRoom("/data/far", Error(Code::kInternal, "statvfs"));
+  mounts_.SetSpace("", env::FreeSpace{.bytes = 7, .files = 8});
+  mounts_.SetSpace("/data/far", Error(Code::kInternal, "statvfs"));
   for (const std::string path : {"/data/near", "/data/far", "/data"}) {
     ASSERT_TRUE(volumes_.Use(path));
   }
 
-  const std::vector<Volumes::Left> left = volumes_.RoomLeft();
+  const std::vector<Volumes::Left> left = volumes_.GetFreeSpace();
 
   ASSERT_EQ(left.size(), 1U);
   EXPECT_EQ(left[0].path, "/data/near");
-  EXPECT_EQ(left[0].room.bytes, 7U);
-  EXPECT_EQ(left[0].room.files, 8U);
+  EXPECT_EQ(left[0].space.bytes, 7U);
+  EXPECT_EQ(left[0].space.files, 8U);
 }
 
 }  // namespace

@@ -15,13 +15,13 @@ using std::chrono::nanoseconds;
 using std::chrono::seconds;
 
 // While pushes arrive, only a store with very many packs is worth the work.
-constexpr nanoseconds kQuiet = seconds(5);
+constexpr nanoseconds kQuiesced = seconds(5);
 constexpr int kPauseShare = 4;  // Pause this many times as long as the job took.
 constexpr nanoseconds kRetryAfter = seconds(60);
 constexpr int kRetryDoublings = 6;
 constexpr nanoseconds kIdleFor = seconds(5);  // The log or a reader may still need what waits.
-constexpr std::chrono::hours kPruneLook(1);
-constexpr int kLooksMax = 100;  // Stores whose directory is read in one call.
+constexpr std::chrono::hours kPrunePoll(1);
+constexpr int kPollsMax = 100;  // Stores whose directory is read in one call.
 
 }  // namespace
 
@@ -83,7 +83,7 @@ void Housekeeping::Poll(const std::vector<std::shared_ptr<Partition>>& open) {
       due = partition;
       prunes = true;
     }
-    if (due == nullptr && !seen.done && now >= seen.not_before && looks < kLooksMax &&
+    if (due == nullptr && !seen.done && now >= seen.not_before && looks < kPollsMax &&
         now.count() >= pause_until_) {
       ++looks;
       due = IsDue(*partition, seen, now) ? partition : nullptr;
@@ -108,9 +108,9 @@ void Housekeeping::ForgetClosed(const std::vector<std::shared_ptr<Partition>>& o
   std::erase_if(seen_, [&present](const auto& item) { return !present.contains(item.first); });
 }
 
-// Once for each entry: a fork without references keeps its strangers, and must not take every turn.
+// Once for each entry: a fork without references keeps its inherited objects, and must not take every turn.
 bool Housekeeping::GoesFirst(Partition& partition) {
-  if (!partition.has_objects() || !partition.objects().has_strangers() || !prunes_()) {
+  if (!partition.has_objects() || !partition.objects().has_inherited_objects() || !prunes_()) {
     return false;
   }
   const auto status = partition.transactions().status();
@@ -120,32 +120,32 @@ bool Housekeeping::GoesFirst(Partition& partition) {
 }
 
 bool Housekeeping::IsDue(Partition& partition, Seen& seen, nanoseconds now) {
-  const bool quiet = now - seen.since >= kQuiet;
-  const Result<objects::UpkeepNeed> need = CatchExceptions([&] { return partition.NeedsUpkeep(); });
+  const bool quiesced = now - seen.since >= kQuiesced;
+  const Result<objects::RepackNeed> need = CatchExceptions([&] { return partition.NeedsRepack(); });
   if (!need) {
     env_.logger.Warn("packs not joined",
                      {{"partition", partition.id().value}, {"reason", need.error().ToString()}});
     seen.not_before = now + kRetryAfter;
     return false;
   }
-  if (*need == objects::UpkeepNeed::kNone) {
-    seen.done = quiet;  // What is in memory may still become a pack.
+  if (*need == objects::RepackNeed::kNone) {
+    seen.done = quiesced;  // What is in memory may still become a pack.
     return false;
   }
-  return *need == objects::UpkeepNeed::kSoon || quiet;
+  return *need == objects::RepackNeed::kSoon || quiesced;
 }
 
 bool Housekeeping::IsPruneDue(Partition& partition, Seen& seen, nanoseconds now) const {
   if (!prunes_() || !partition.has_objects() || !partition.transactions().status().leading) {
     return false;
   }
-  if (partition.objects().has_strangers()) {
+  if (partition.objects().has_inherited_objects()) {
     return true;
   }
-  if (now < seen.prune_look) {
+  if (now < seen.prune_poll) {
     return false;
   }
-  seen.prune_look = now + kPruneLook;
+  seen.prune_poll = now + kPrunePoll;
   const Result<txn::Snapshot> snapshot = partition.transactions().LocalSnapshot();
   return snapshot &&
          cluster::IsPruneDue(*snapshot, partition.LastPruned(), grace_, env_.clock.WallUnix());
@@ -184,8 +184,8 @@ void Housekeeping::Start(std::shared_ptr<Partition> partition, bool prunes) {
 
 void Housekeeping::Run(Partition& partition) {
   const nanoseconds begun = env_.clock.Monotonic();
-  const Result<objects::UpkeepReport> report =
-      CatchExceptions([&] { return partition.KeepUpObjects({}); });
+  const Result<objects::RepackReport> report =
+      CatchExceptions([&] { return partition.RepackObjects({}); });
   const nanoseconds ended = env_.clock.Monotonic();
   pause_until_ = (ended + kPauseShare * (ended - begun)).count();
   if (report && report->packs_joined + report->loose_packed == 0) {

@@ -2,7 +2,7 @@
 // few. It also removes objects that no reference needs any more. Nobody has to ask for it.
 //
 // One store at a time on each node, with low priority, and with a pause after each job that is some
-// times as long as the job was. So upkeep takes a small share of one processor, whatever the load.
+// times as long as the job was. So housekeeping takes a small share of one processor, whatever the load.
 // Only the pruning of a new fork ignores the pause, because pushes wait for it.
 //
 // Poll() is called on one strand. Jobs run on a strand of the storage pool.
@@ -39,7 +39,7 @@ class Housekeeping {
   // After the partitions have stopped, which ends a job early: waits until it has. Poll() must not
   // be called any more. Blocks; not on a thread of the pools.
   void Stop();
-  // Any thread. A repository may need upkeep although it has applied no entry.
+  // Any thread. A repository may need housekeeping although it has applied no entry.
   void ReconsiderAll() { reconsiders_ = true; }
 
  private:
@@ -50,7 +50,7 @@ class Housekeeping {
     bool done = false;  // Nothing to gain until something else is applied.
     Lsn hurried{};      // The applied entry at which it last went first as a new fork.
     int failures = 0;
-    std::chrono::nanoseconds prune_look{};  // When to look again whether something may be removed.
+    std::chrono::nanoseconds prune_poll{};  // When to look again whether something may be removed.
   };
 
   void ForgetClosed(const std::vector<std::shared_ptr<Partition>>& open);

@@ -67,12 +67,12 @@ bool IsPruneDue(const txn::Snapshot& snapshot, std::optional<std::chrono::micros
   return changes && changes->first + grace <= now && (!last || *last <= changes->last + grace);
 }
 
-void PruneSweep::Continue(std::size_t looks_max) {
+void PruneSweep::Continue(std::size_t polls_max) {
   if (deps_.env.clock.Monotonic() < next_round_) {
     return;
   }
   int opened = 0;
-  const auto next = deps_.catalog.ListAfter(after_, looks_max);
+  const auto next = deps_.catalog.ListAfter(after_, polls_max);
   for (const auto& [name, record] : next) {
     if (opened == kOpenedAtOnce) {
       return;
@@ -87,7 +87,7 @@ void PruneSweep::Continue(std::size_t looks_max) {
       ++opened;
     }
   }
-  if (next.size() < looks_max) {
+  if (next.size() < polls_max) {
     after_.clear();
     next_round_ = deps_.env.clock.Monotonic() + kRoundEvery;
   }

@@ -47,8 +47,8 @@ class PruneSweep {
   PruneSweep(const PruneSweep&) = delete;
   PruneSweep& operator=(const PruneSweep&) = delete;
 
-  // Looks at the next `looks_max` repositories. A round over all begins once an hour.
-  void Continue(std::size_t looks_max);
+  // Looks at the next `polls_max` repositories. A round over all begins once an hour.
+  void Continue(std::size_t polls_max);
 
  private:
   Result<bool> IsDue(PartitionId partition) const;

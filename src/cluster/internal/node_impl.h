@@ -30,7 +30,7 @@
 #include "cluster/housekeeping/prune_due.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/cluster_version.h"
-#include "cluster/meta/version_rise.h"
+#include "cluster/meta/upgrade_finalizer.h"
 #include "cluster/node.h"
 #include "cluster/other_nodes.h"
 #include "cluster/partition/object_syncer.h"
@@ -161,7 +161,7 @@ class Node::Impl {
   NodeEvents events_{env_.clock};
   ArchiveLink archive_;
   ProcessProbe probe_;
-  TaskGroup lookups_;  // Of names. They may go on to ask the meta partition.
+  TaskGroup lookups_;  // Of names. They may continue to ask the meta partition.
   PeriodicTasks local_tasks_{env_.TasksOn(env_.storage)};
   PeriodicTasks meta_tasks_{env_.TasksOn(env_.remote)};  // They commit to the meta partition.
   PeriodicTasks scanning_{env_.TasksOn(env_.storage)};
@@ -179,7 +179,7 @@ class Node::Impl {
   std::unique_ptr<OtherNodes> others_;  // Null for a node that stands alone for ever.
   std::stop_source give_up_;
   std::shared_ptr<Partition> meta_;
-  std::unique_ptr<VersionRise> rise_;
+  std::unique_ptr<UpgradeFinalizer> finalizer_;
   std::atomic<bool> strays_dropped_{false};
   std::unique_ptr<env::Strand> catalog_strand_;
   std::unique_ptr<Catalog> catalog_;

@@ -15,20 +15,20 @@ constexpr std::uint64_t kHeldMin = 1 << 30;  // A cluster with less is as good a
 
 }  // namespace
 
-std::uint64_t PlentyOfRoom(const NodeRoomMap& rooms) {
+std::uint64_t PlentyOfSpace(const NodeSpaceMap& rooms) {
   std::uint64_t held = 0;
-  for (const auto& [node, room] : rooms) {
-    held += room.held;
+  for (const auto& [node, space] : rooms) {
+    held += space.held;
   }
   return kPlenty * std::max(kHeldMin, held / std::max<std::size_t>(1, rooms.size()));
 }
 
-Weights WeighRooms(const NodeRoomMap& rooms, std::uint64_t bytes) {
-  const std::uint64_t plenty = PlentyOfRoom(rooms);
+Weights WeighRooms(const NodeSpaceMap& rooms, std::uint64_t bytes) {
+  const std::uint64_t plenty = PlentyOfSpace(rooms);
   Weights weights;
-  for (const auto& [node, room] : rooms) {
-    const bool fits = !room.spare || *room.spare > bytes;
-    const std::uint64_t counts = std::min(room.spare.value_or(plenty), plenty);
+  for (const auto& [node, space] : rooms) {
+    const bool fits = !space.spare || *space.spare > bytes;
+    const std::uint64_t counts = std::min(space.spare.value_or(plenty), plenty);
     const double part = static_cast<double>(counts) / static_cast<double>(plenty);
     weights.emplace(node, fits ? std::max(part, kWeightMin) : 0);
   }
@@ -40,31 +40,32 @@ void NodeCapacity::AskOthers() {
     if (!peer.alive) {
       continue;
     }
-    deps_.links.Call(peer.node, peer::Channel::kCalls, std::string(internal::kRoom), "", kTimeout,
+    deps_.links.Call(peer.node, peer::Channel::kCalls, std::string(internal::kFreeSpace), "",
+                     kTimeout,
                      [heard = heard_, node = peer.node](const Result<std::string>& answer) {
-                       const auto room = answer ? DecodeFields<NodeRoom>(*answer) : std::nullopt;
-                       if (room) {
+                       const auto space = answer ? DecodeFields<NodeSpace>(*answer) : std::nullopt;
+                       if (space) {
                          const MutexLock lock(heard->mutex);
-                         heard->rooms.insert_or_assign(node, *room);
+                         heard->rooms.insert_or_assign(node, *space);
                        }
                      });
   }
 }
 
-NodeRoom NodeCapacity::Here() const {
-  NodeRoom room;
+NodeSpace NodeCapacity::Here() const {
+  NodeSpace space;
   for (const auto& [partition, bytes] : deps_.records.sizes()) {
-    room.held += bytes;
+    space.held += bytes;
   }
   const std::uint64_t spare = deps_.guard.LastSpare();
-  if (spare < env::Room::kNoLimit / 2) {
-    room.spare = spare;
+  if (spare < env::FreeSpace::kNoLimit / 2) {
+    space.spare = spare;
   }
-  return room;
+  return space;
 }
 
-NodeRoomMap NodeCapacity::List() const {
-  NodeRoomMap rooms;
+NodeSpaceMap NodeCapacity::List() const {
+  NodeSpaceMap rooms;
   {
     const MutexLock lock(heard_->mutex);
     rooms = heard_->rooms;
@@ -74,7 +75,7 @@ NodeRoomMap NodeCapacity::List() const {
 }
 
 void NodeCapacity::Register(RpcServer& rpc) {
-  rpc.Handle({internal::kRoom}, Pool::kRemote, [this](const Call&) { return Answer(); });
+  rpc.Handle({internal::kFreeSpace}, Pool::kRemote, [this](const Call&) { return Answer(); });
 }
 
 }  // namespace quorate::cluster

@@ -1,7 +1,7 @@
 // NodeCapacity knows how much data each node of the cluster has, and how much more fits on its disks. Nodes
 // ask one another now and then.
 //
-// Safe from any thread. The room on this node's disks is that of DiskGuard's last sample, so nothing blocks.
+// Safe from any thread. The space on this node's disks is that of DiskGuard's last sample, so nothing blocks.
 #pragma once
 
 #include <cstdint>
@@ -19,26 +19,26 @@
 
 namespace quorate::cluster {
 
-struct NodeRoom {
+struct NodeSpace {
   std::uint64_t held = 0;  // The objects of its large replicas.
   std::optional<std::uint64_t>
       spare{};  // What can be written before it refuses pushes; nothing if unknown.
 
-  friend bool operator==(const NodeRoom&, const NodeRoom&) = default;
+  friend bool operator==(const NodeSpace&, const NodeSpace&) = default;
 };
-using NodeRoomMap = std::map<NodeId, NodeRoom>;
+using NodeSpaceMap = std::map<NodeId, NodeSpace>;
 
 // How many of the new replicas a node should get, compared with others. A node that is not listed has 1. With 0
-// it has no room: a group that exists goes without rather than there, and a new one takes it last.
+// it has no space: a group that exists goes without rather than there, and a new one takes it last.
 using Weights = std::map<NodeId, double>;
 
-// As much room as makes no difference: ten times what a node has on average. So the size of disks counts
+// As much space as makes no difference: ten times what a node has on average. So the size of disks counts
 // only once they are filled to some extent.
-std::uint64_t PlentyOfRoom(const NodeRoomMap& rooms);
+std::uint64_t PlentyOfSpace(const NodeSpaceMap& rooms);
 
-// For a new replica of so many bytes: the more room a node has, the more of them it gets. Not simply the node with
+// For a new replica of so many bytes: the more space a node has, the more of them it gets. Not simply the node with
 // the most, because all groups of a lost node choose at the same time. 0: it does not fit there.
-Weights WeighRooms(const NodeRoomMap& rooms, std::uint64_t bytes);
+Weights WeighRooms(const NodeSpaceMap& rooms, std::uint64_t bytes);
 
 class NodeCapacity {
  public:
@@ -56,11 +56,11 @@ class NodeCapacity {
 
   // Every few seconds.
   void AskOthers();
-  // Answers the call kRoom.
+  // Answers the call kFreeSpace.
   std::string Answer() const { return EncodeFields(Here()); }
 
   // This node, and the others as they were heard last. Those of earlier releases say nothing.
-  NodeRoomMap List() const;
+  NodeSpaceMap List() const;
 
   // Answers the calls of other nodes from now on.
   void Register(RpcServer& rpc);
@@ -68,10 +68,10 @@ class NodeCapacity {
  private:
   struct Heard {
     Mutex mutex;
-    NodeRoomMap rooms QUORATE_GUARDED_BY(mutex);
+    NodeSpaceMap rooms QUORATE_GUARDED_BY(mutex);
   };
 
-  NodeRoom Here() const;
+  NodeSpace Here() const;
 
   const Deps deps_;
   const std::shared_ptr<Heard> heard_ = std::make_shared<Heard>();  // Shared with late answers.
@@ -82,8 +82,8 @@ class NodeCapacity {
 namespace quorate {
 
 template <>
-struct Fields<cluster::NodeRoom> {
-  static void Visit(auto& archive, auto& room) { archive(room.held, room.spare); }
+struct Fields<cluster::NodeSpace> {
+  static void Visit(auto& archive, auto& space) { archive(space.held, space.spare); }
 };
 
 }  // namespace quorate

@@ -6,7 +6,7 @@
 //
 // Nodes ask one another every second. The first two are measured, not configured.
 //
-// Safe from any thread. Nothing blocks, except that Poll() may ask the system for the room on disks.
+// Safe from any thread. Nothing blocks, except that Poll() may ask the system for the space on disks.
 #pragma once
 
 #include <atomic>
@@ -70,7 +70,7 @@ class NodeHealth {
   HealthReport Here() const;
   // As it was heard lately. A node that was not heard of has no problems.
   HealthReport Of(NodeId node) const;
-  // For how long a disk has been full without a pause. Nothing: it has room.
+  // For how long a disk has been full without a pause. Nothing: it has space.
   std::optional<std::chrono::nanoseconds> FullHere() const;
   std::optional<std::chrono::nanoseconds> FullAt(NodeId node) const;
   bool IsAnyOtherFull() const;

@@ -72,25 +72,25 @@ void RollbackDetector::NoteAccepted() {
   }
 }
 
-Status RollbackDetector::NoteJoinsAnew(std::vector<std::string> addresses) {
+Status RollbackDetector::NoteRejoins(std::vector<std::string> addresses) {
   // The node may have become this one just now, and not have removed the former one yet.
-  std::vector<NodeId> before = records_.joining_anew().value_or(JoiningAnew()).before;
+  std::vector<NodeId> before = records_.rejoining().value_or(Rejoining()).before;
   const NodeId node = records_.identity()->node;
   if (std::ranges::find(before, node) == before.end()) {
     before.push_back(node);
   }
-  return records_.SaveJoiningAnew(
+  return records_.SaveRejoining(
       {.before = std::move(before), .incarnation = run_, .addresses = std::move(addresses)});
 }
 
-Status RollbackDetector::StartAnew(std::vector<std::string> addresses) {
+Status RollbackDetector::StartOver(std::vector<std::string> addresses) {
   const MutexLock begin(begin_mutex_);
   QUORATE_TRY(
       records_.SaveBegin(begun_at_));  // A node that knew less may have accepted this process.
   if (addresses.empty()) {
     return Error(Code::kUnavailable, "no other node is known");
   }
-  return NoteJoinsAnew(std::move(addresses));
+  return NoteRejoins(std::move(addresses));
 }
 
 Result<std::string> RollbackDetector::Answer(NodeId from, const std::string& report) {

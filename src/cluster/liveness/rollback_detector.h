@@ -8,7 +8,7 @@
 // vote before it knows.
 //
 // Such a node starts again, and joins its cluster as a new node (OtherNodes::Open()). That needs a majority
-// of the others. Only then is its data set aside, and copied anew from them, and the former node removed.
+// of the others. Only then is its data set aside, and copied again from them, and the former node removed.
 //
 // Until a process is accepted by any node, its restarts count as beginning where it began. Otherwise it
 // could write its way past what the others have heard.
@@ -57,10 +57,10 @@ class RollbackDetector {
   bool IsAcceptedBy(NodeId node) const;
   // After the first kAccepted. Blocks for a sync.
   void NoteAccepted();
-  // The next OtherNodes::Open() joins the cluster anew through one of the addresses. Blocks for a sync.
-  Status NoteJoinsAnew(std::vector<std::string> addresses);
-  // After kForgotten: NoteJoinsAnew(). The caller ends the process. Blocks for a sync.
-  Status StartAnew(std::vector<std::string> addresses);
+  // The next OtherNodes::Open() joins the cluster again through one of the addresses. Blocks for a sync.
+  Status NoteRejoins(std::vector<std::string> addresses);
+  // After kForgotten: NoteRejoins(). The caller ends the process. Blocks for a sync.
+  Status StartOver(std::vector<std::string> addresses);
 
   // What a message to an accepted node says of this one: up to where its data is durable. 0: nothing yet.
   std::uint64_t durable() const { return noted_ ? writes_.synced() : 0; }

@@ -106,7 +106,7 @@ Result<std::uint32_t> ReadClusterVersion(const txn::Snapshot& meta) {
 void ClusterVersion::OnKey(const std::string& key, const std::optional<std::string>& value) {
   if (key == kKey && NumberIn(value) > in_use_) {
     in_use_ = NumberIn(value);
-    on_rise_(in_use_);
+    on_upgrade_(in_use_);
   }
 }
 
@@ -125,7 +125,7 @@ Status ClusterVersion::Load(NodeId self, txn::TransactionManager& meta, peer::Li
   return Ok();
 }
 
-// A node that goes back overwrites its announcement, so the time begins anew with the next upgrade.
+// A node that goes back overwrites its announcement, so the time begins again with the next upgrade.
 Status ClusterVersion::Announce() {
   const txn::Snapshot snapshot = QUORATE_TRY(meta_->LocalSnapshot());
   const std::optional<std::string> before = QUORATE_TRY(snapshot.FindKey(KeyOf(self_)));

@@ -5,7 +5,7 @@
 //   cluster/version/NODE   the newest version that a node understands, and since when; missing: 1
 //
 // A new cluster begins at the newest version. An upgrade alone changes nothing, so the nodes can go back. The version
-// rises with Require(), and from then on earlier releases are refused. VersionRise calls it when the time to go back
+// rises with Require(), and from then on earlier releases are refused. UpgradeFinalizer calls it when the time to go back
 // is over.
 //
 // Safe from any thread.
@@ -36,11 +36,11 @@ Result<std::uint32_t> ReadClusterVersion(const txn::Snapshot& meta);
 
 class ClusterVersion {
  public:
-  // `own` is the newest version that this node understands. `on_rise` gets the version in use when it is known and
+  // `own` is the newest version that this node understands. `on_upgrade` gets the version in use when it is known and
   // when it rises.
   ClusterVersion(std::uint32_t own, const env::Clock& clock, env::Logger& logger,
-                 std::function<void(std::uint32_t)> on_rise)
-      : own_(own), clock_(clock), logger_(logger), on_rise_(std::move(on_rise)) {}
+                 std::function<void(std::uint32_t)> on_upgrade)
+      : own_(own), clock_(clock), logger_(logger), on_upgrade_(std::move(on_upgrade)) {}
 
   // For each key from txn::TransactionManagerDeps::on_keys of the meta partition.
   void OnKey(const std::string& key, const std::optional<std::string>& value);
@@ -77,7 +77,7 @@ class ClusterVersion {
   const std::uint32_t own_;
   const env::Clock& clock_;
   env::Logger& logger_;
-  const std::function<void(std::uint32_t)> on_rise_;
+  const std::function<void(std::uint32_t)> on_upgrade_;
   std::atomic<std::uint32_t> in_use_{1};
 
   // Set by Load().

@@ -107,8 +107,8 @@ void GroupLink::Share(std::vector<objects::PackRecord> packs, Callback<Status> d
               std::move(digests), std::move(done));
 }
 
-void GroupLink::ShareMended(const Sha256Digest& id, Callback<Status> done) {
-  AskMajority(internal::kMendLfsFiles, {std::string(id.view())}, std::move(done));
+void GroupLink::ShareRepaired(const Sha256Digest& id, Callback<Status> done) {
+  AskMajority(internal::kRepairLfsFiles, {std::string(id.view())}, std::move(done));
 }
 
 // Calls every other member. `done` waits for no learner, and for no voter beyond the majority.

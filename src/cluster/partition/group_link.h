@@ -45,7 +45,7 @@ class GroupLink final : public raft::Transport, public txn::Peers {
   // Asks the other members to copy what has arrived of an LFS file, and waits for none.
   void ShareArriving(const Sha256Digest& id);
   // Like Share(), for an LFS file that has its record. The members replace their copies unless those are intact.
-  void ShareMended(const Sha256Digest& id, Callback<Status> done);
+  void ShareRepaired(const Sha256Digest& id, Callback<Status> done);
 
  private:
   void AskMajority(std::string_view method, std::vector<std::string> digests,

@@ -29,16 +29,16 @@ constexpr std::chrono::seconds kLeavesFor(20);
 }  // namespace
 
 void LaggingReplicas::Streak::Note(std::chrono::nanoseconds now) {
-  first = GoesOn(now) ? first : now;
+  first = Continues(now) ? first : now;
   last = now;
 }
 
-bool LaggingReplicas::Streak::GoesOn(std::chrono::nanoseconds now) const {
+bool LaggingReplicas::Streak::Continues(std::chrono::nanoseconds now) const {
   return now - last < kStreakPauseMax;
 }
 
 bool LaggingReplicas::Streak::IsLong(std::chrono::nanoseconds now) const {
-  return GoesOn(now) && last - first >= kLongStreak;
+  return Continues(now) && last - first >= kLongStreak;
 }
 
 LaggingReplicas::Lag LaggingReplicas::Find(PartitionId partition) const {
@@ -59,7 +59,7 @@ bool LaggingReplicas::Lags(PartitionId partition) const {
   }
   const Lag lag = Find(partition);
   const std::chrono::nanoseconds now = deps_.clock.Monotonic();
-  if (lag.damaged && CountOthersWithRoom(open->transactions().members().voters) > 0) {
+  if (lag.damaged && CountOthersWithSpace(open->transactions().members().voters) > 0) {
     return true;
   }
   const bool was_told = lag.offers.IsLong(now) || lag.leaves_until > now;
@@ -80,18 +80,18 @@ void LaggingReplicas::NoteElection(PartitionId partition) {
 
 bool LaggingReplicas::IsNeeded(const Partition& partition) const {
   const txn::TransactionManager::Members members = partition.transactions().members();
-  const bool others_suffice = CountOthersWithRoom(members.voters) > members.voters.size() / 2 &&
+  const bool others_suffice = CountOthersWithSpace(members.voters) > members.voters.size() / 2 &&
                               Find(partition.id()).needed_until <= deps_.clock.Monotonic();
   return members.leader == partition.replica() ||
          (!others_suffice && !QUORATE_PLANTED(mistakes, always_rest));
 }
 
 bool LaggingReplicas::Rests(const Partition& partition) const {
-  return partition.id() != kMetaPartition && LacksRoom(partition.id()) && !IsNeeded(partition);
+  return partition.id() != kMetaPartition && LacksSpace(partition.id()) && !IsNeeded(partition);
 }
 
 bool LaggingReplicas::Drops(const Partition& partition, std::string_view message) {
-  if (AllKeepUp() || !LacksRoom(partition.id()) || QUORATE_PLANTED(mistakes, never_rest)) {
+  if (AllKeepUp() || !LacksSpace(partition.id()) || QUORATE_PLANTED(mistakes, never_rest)) {
     return false;
   }
   const auto header = consensus::PeekMessage(message);
@@ -153,7 +153,7 @@ void LaggingReplicas::NoteTooLarge(PartitionId partition, std::uint64_t bytes) {
   lag.too_large_at = deps_.clock.Monotonic();
 }
 
-std::uint64_t LaggingReplicas::RoomForCopy(PartitionId partition) const {
+std::uint64_t LaggingReplicas::SpaceForCopy(PartitionId partition) const {
   const std::shared_ptr<Partition> open = deps_.registry.Find(partition);
   if (open != nullptr && IsNeeded(*open)) {
     return deps_.guard.LastSpareInNeed();
@@ -162,20 +162,20 @@ std::uint64_t LaggingReplicas::RoomForCopy(PartitionId partition) const {
 }
 
 bool LaggingReplicas::MayCopy(PartitionId partition) const {
-  return RoomForCopy(partition) > Find(partition).too_large;
+  return SpaceForCopy(partition) > Find(partition).too_large;
 }
 
-bool LaggingReplicas::LacksRoom(PartitionId partition) const {
+bool LaggingReplicas::LacksSpace(PartitionId partition) const {
   return deps_.health.FullHere() || Find(partition).too_large > deps_.guard.LastSpare();
 }
 
-std::size_t LaggingReplicas::CountOthersWithRoom(const std::vector<ReplicaId>& voters) const {
+std::size_t LaggingReplicas::CountOthersWithSpace(const std::vector<ReplicaId>& voters) const {
   return static_cast<std::size_t>(std::ranges::count_if(NodesOf(voters), [this](NodeId node) {
     return node != deps_.self && deps_.links.IsAlive(node) && !deps_.health.FullAt(node);
   }));
 }
 
-Status LaggingReplicas::CheckMajorityHasRoom(const txn::TransactionManager& group) const {
+Status LaggingReplicas::CheckMajorityHasSpace(const txn::TransactionManager& group) const {
   if (!deps_.health.IsAnyOtherFull()) {
     return Ok();
   }
@@ -183,7 +183,7 @@ Status LaggingReplicas::CheckMajorityHasRoom(const txn::TransactionManager& grou
   const auto full = std::ranges::find_if(
       voters, [this](ReplicaId voter) { return deps_.health.FullAt(NodeOf(voter)).has_value(); });
   const auto own = static_cast<std::size_t>(std::ranges::count(voters, deps_.self, NodeOf));
-  if (full == voters.end() || CountOthersWithRoom(voters) + own > voters.size() / 2) {
+  if (full == voters.end() || CountOthersWithSpace(voters) + own > voters.size() / 2) {
     return Ok();
   }
   return Error(
@@ -202,7 +202,7 @@ void LaggingReplicas::Expire() {
     const Lag& lag = one.second;
     const bool needed = lag.needed_until > now && deps_.health.FullHere();
     return !lag.damaged && lag.too_large == 0 && !needed && lag.leaves_until <= now &&
-           !lag.offers.GoesOn(now) && !lag.elections.GoesOn(now);
+           !lag.offers.Continues(now) && !lag.elections.Continues(now);
   });
   any_ = !lags_.empty();
 }

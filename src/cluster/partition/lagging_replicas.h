@@ -2,7 +2,7 @@
 // to other nodes (ReplicaLocator) instead of waiting here. A replica lags for one of four reasons:
 //
 //   it waits for a copy   the leader has dropped entries that it lacks
-//   it rests              the disk has no room for it, and the other voters can go on without it
+//   it rests              the disk has no space for it, and the other voters can continue without it
 //   it leaves             its group is about to remove it, and running requests should end before that
 //   it is damaged         it lacks objects, and another voter runs
 //
@@ -62,11 +62,11 @@ class LaggingReplicas {
   // A copy of so many bytes did not fit.
   void NoteTooLarge(PartitionId partition, std::uint64_t bytes);
   // What a copy may still write. It may use half of the reserve if the group can answer no read without this replica.
-  std::uint64_t RoomForCopy(PartitionId partition) const;
+  std::uint64_t SpaceForCopy(PartitionId partition) const;
   bool MayCopy(PartitionId partition) const;
 
   // kResourceExhausted: a majority of the group would need a voter whose disk is full.
-  Status CheckMajorityHasRoom(const txn::TransactionManager& group) const;
+  Status CheckMajorityHasSpace(const txn::TransactionManager& group) const;
 
   // Now and then. Forgets what has ended.
   void Expire();
@@ -75,7 +75,7 @@ class LaggingReplicas {
   // An event that repeats without long pauses.
   struct Streak {
     void Note(std::chrono::nanoseconds now);
-    bool GoesOn(std::chrono::nanoseconds now) const;
+    bool Continues(std::chrono::nanoseconds now) const;
     bool IsLong(std::chrono::nanoseconds now) const;
 
     std::chrono::nanoseconds first{0};
@@ -96,10 +96,10 @@ class LaggingReplicas {
   Lag Find(PartitionId partition) const;
   Lag& Use(PartitionId partition) QUORATE_REQUIRES(mutex_);
   void NoteElection(PartitionId partition);
-  bool LacksRoom(PartitionId partition) const;
+  bool LacksSpace(PartitionId partition) const;
   bool IsNeeded(const Partition& partition) const;
   bool Rests(const Partition& partition) const;
-  std::size_t CountOthersWithRoom(const std::vector<ReplicaId>& voters) const;
+  std::size_t CountOthersWithSpace(const std::vector<ReplicaId>& voters) const;
 
   const Deps deps_;
   std::atomic<bool> any_{false};  // lags_ is not empty.

@@ -17,7 +17,7 @@ namespace quorate::cluster {
 namespace {
 
 // A read or write waits so long for a leader.
-constexpr std::uint32_t kReadPatienceTicks = 100;
+constexpr std::uint32_t kReadTimeoutTicks = 100;
 // A push through another node may wait for its packs to reach the members, while others are committed.
 constexpr std::uint64_t kEntriesForOthers = 16384;
 constexpr const char* kAppliedGauge = "quorate_partition_applied_lsn";
@@ -174,7 +174,7 @@ Status Partition::OpenObjects() {
 
 // The files of a stopped partition may be deleted or replaced.
 void Partition::Report(Finding finding, std::string_view reason) const {
-  if (options_.on_finding && !end_upkeep_.stop_requested()) {
+  if (options_.on_finding && !end_repack_.stop_requested()) {
     options_.on_finding(stored_as(), finding, reason);
   }
 }
@@ -237,7 +237,7 @@ std::unique_ptr<log::LogManager> Partition::MakeLog() {
 std::unique_ptr<raft::Replica> Partition::MakeReplica() {
   raft::ReplicaOptions options;
   options.offers_checkpoints = options_.links != nullptr;
-  options.reads.wait_ticks_max = kReadPatienceTicks;
+  options.reads.wait_ticks_max = kReadTimeoutTicks;
   if (options_.links != nullptr) {
     const auto members = [this] {
       txn::TransactionManager::Members now = transactions_->members();
@@ -297,19 +297,19 @@ Result<Lsn> Partition::FlushObjects() {
   return objects_ == nullptr ? applied : std::max(applied, QUORATE_TRY(objects_->Flush()));
 }
 
-Result<objects::UpkeepNeed> Partition::NeedsUpkeep() {
-  return objects_ == nullptr ? objects::UpkeepNeed::kNone : objects_->NeedsUpkeep();
+Result<objects::RepackNeed> Partition::NeedsRepack() {
+  return objects_ == nullptr ? objects::RepackNeed::kNone : objects_->NeedsRepack();
 }
 
-Result<objects::UpkeepReport> Partition::KeepUpObjects(UpkeepOptions options) {
-  const MutexLock lock(upkeep_mutex_);
-  if (objects_ == nullptr || end_upkeep_.stop_requested()) {
+Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
+  const MutexLock lock(repack_mutex_);
+  if (objects_ == nullptr || end_repack_.stop_requested()) {
     return Error(Code::kUnavailable, "the repository is being closed");
   }
   static_cast<void>(SweepLfsFiles());  // The node tries again every few seconds.
   const Lsn durable = QUORATE_TRY(transactions_->SyncObjectsDurable());
   if (objects_->newest_drop() > Lsn{} && objects_->newest_drop() <= durable) {
-    transactions_->ForgetLog();  // Its entries name packs that should be written anew.
+    transactions_->ForgetLog();  // Its entries name packs that should be written again.
   }
   if (durable < options_.installed) {
     // The store does not know which packs came with these entries when it was open before, and a
@@ -322,17 +322,17 @@ Result<objects::UpkeepReport> Partition::KeepUpObjects(UpkeepOptions options) {
   std::stop_source cancelled;
   const auto cancel = [&cancelled] { cancelled.request_stop(); };
   const std::stop_callback by_caller(options.cancelled, cancel);
-  const std::stop_callback by_stop(end_upkeep_.get_token(), cancel);
-  objects::UpkeepRequest request{
+  const std::stop_callback by_stop(end_repack_.get_token(), cancel);
+  objects::RepackRequest request{
       .durable = std::min(durable, in_no_log),
       .durable_here = durable,
       .unshares = options.unshares,
       .everything = options.everything,
-      .bytes_max = options_.spare_bytes ? options_.spare_bytes() : env::Room::kNoLimit,
+      .bytes_max = options_.spare_bytes ? options_.spare_bytes() : env::FreeSpace::kNoLimit,
       .cancelled = cancelled.get_token(),
       .on_step = std::move(options.on_step)};
   request.tips = QUORATE_TRY(ListTips());
-  const objects::UpkeepReport report = QUORATE_TRY(objects_->KeepUp(request));
+  const objects::RepackReport report = QUORATE_TRY(objects_->Repack(request));
   if (report.packs_joined > 0) {
     RecordJoined();
   }
@@ -364,8 +364,8 @@ void Partition::UpdateMetrics() {
 
 void Partition::Stop(Callback<> done) {
   leader_at_stop_ = transactions_->members().leader;
-  EndQuiet();  // Only ticks end what waits.
-  end_upkeep_.request_stop();
+  EndQuiescence();  // Only ticks end what waits.
+  end_repack_.request_stop();
   give_up_.reset();  // Waits for a call under way; what it posted stands before our own hops.
   {
     const MutexLock lock(mutex_);
@@ -379,7 +379,7 @@ void Partition::Stop(Callback<> done) {
     CloseGroup();  // Not before: without a majority only time ends what is in flight.
     strand_->Post([this, done = std::move(done)]() mutable {
       storage_->Post([this, done = std::move(done)]() mutable {
-        { const MutexLock upkeep(upkeep_mutex_); }  // It ends soon.
+        { const MutexLock repack(repack_mutex_); }  // It ends soon.
         { const MutexLock sweep(sweep_mutex_); }
         {
           const MutexLock fetching(fetching_mutex_);

@@ -4,7 +4,7 @@
 //   core strand      TransactionManager's sequencing, raft::Replica or log::LocalLog
 //   storage strand   apply
 //
-// partition_group.cc has what it does as a member of a group on several nodes, and partition_quiet.cc how an idle group
+// partition_group.cc has what it does as a member of a group on several nodes, and partition_quiescence.cc how an idle group
 // does without heartbeats.
 //
 // Its users share ownership. The node calls Stop() once; later calls of other users return errors.
@@ -65,11 +65,11 @@ struct PartitionOptions {
   txn::TransactionManagerOptions transactions{};
   std::function<void(std::size_t)> on_appended{};  // Bytes of every entry; on the core strand.
   std::function<std::uint64_t()>
-      spare_bytes{};  // What upkeep and copies may write; null: any number.
+      spare_bytes{};  // What housekeeping and copies may write; null: any number.
   // Without spare bytes: whether the group cannot do without this replica, so that it may use the disk's reserve.
   std::function<bool(PartitionId)> may_use_reserve{};
   std::function<bool()>
-      may_quiesce{};  // Whether all nodes know quiet groups. Any thread. Null: it never is one.
+      may_quiesce{};  // Whether all nodes know quiesced groups. Any thread. Null: it never is one.
   Lsn installed{};    // TransactionManagerDeps::objects_installed
   peer::Links* links = nullptr;  // To the nodes of other members. Null: the group never has any.
   std::function<std::uint64_t()> durable{};  // RollbackDetector::durable(). Set if there are links.
@@ -125,13 +125,13 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   // entries up to the result are durable, once this entry is applied. Blocks.
   Result<Lsn> FlushObjects();
 
-  // Any thread. Joins packs: objects::ObjectStore::KeepUp(), with the references as they are. Callers
+  // Any thread. Joins packs: objects::ObjectStore::Repack(), with the references as they are. Callers
   // run one after the other. Blocks, for minutes with a large repository.
   //   kUnavailable   the partition stops, or it was closed and opened again since the last sync
   //   kCancelled     `options.cancelled` was requested, or the partition stops
-  Result<objects::UpkeepReport> KeepUpObjects(UpkeepOptions options);
-  Result<objects::UpkeepNeed> NeedsUpkeep();
-  // Removes objects and LFS files that nobody needs from every replica. Their bytes go with the next upkeep of each. Blocks as the
+  Result<objects::RepackReport> RepackObjects(RepackOptions options);
+  Result<objects::RepackNeed> NeedsRepack();
+  // Removes objects and LFS files that nobody needs from every replica. Their bytes go with the next repack of each. Blocks as the
   // above.
   //   kNotLeader     another node has to do it
   //   kUnavailable   try again later
@@ -143,7 +143,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   // Repository::EraseRemoved()
   Status EraseRemoved(Lsn entry);
   // Requested when the partition stops.
-  std::stop_token stopping() const { return end_upkeep_.get_token(); }
+  std::stop_token stopping() const { return end_repack_.get_token(); }
   // Any thread. Whether a pack is arriving that is too large for the log. Reads a directory.
   bool IsReceiving() const;
   // Any thread. Reads the directories of its objects. REQUIRES: it has a root.
@@ -155,24 +155,24 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   // the packs are fetched: the leader sends it again.
   void Step(raft::Message message);
   // How long no other member has written. Any thread.
-  // A quiet group expects nothing.
+  // A quiesced group expects nothing.
   std::chrono::nanoseconds silent_for() const {
-    return quiet_ticks_ > 0 ? std::chrono::nanoseconds(0)
-                            : env_.clock.Monotonic() - heard_at_.load();
+    return quiesced_ticks_ > 0 ? std::chrono::nanoseconds(0)
+                               : env_.clock.Monotonic() - heard_at_.load();
   }
   // A tenth of a second has passed.
   void Tick();
-  // A quiet replica gets no ticks, but learns now and then how many it has missed. Any thread.
-  void CountQuietTicks(int ticks);
+  // A quiesced replica gets no ticks, but learns now and then how many it has missed. Any thread.
+  void CountQuiescedTicks(int ticks);
   // The process on `node` has ended. If it led, the others need not wait for a timeout.
   void ForgetLeader(NodeId node);
   // After it was opened: sees to it that the group has a leader soon. kNow: this replica tries at once, because
   // the group may sleep. A group that has a leader keeps it.
   enum class Hurry { kNow, kSoon };
   void FindLeader(Hurry hurry);
-  // The call kQuiesce (partition_quiet.cc). `done` runs on any thread.
+  // The call kQuiesce (partition_quiescence.cc). `done` runs on any thread.
   void Quiesce(ReplicaId leader, Term term, Lsn last, Callback<Status> done);
-  // `node` cannot be reached, or its connection was lost. A quiet replica that relies on it counts time again.
+  // `node` cannot be reached, or its connection was lost. A quiesced replica that relies on it counts time again.
   void NoteUnreachable(NodeId node);
   // These three block, and are not for the core pool.
   Status TransferLeadership(ReplicaId to);
@@ -201,11 +201,11 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   Status TakePacks(NodeId node, const std::vector<objects::NamedPack>& packs);
   // Copies the part of an LFS file that `node` has received so far. Does nothing if another thread copies it. Blocks.
   Status TakeArrivingLfsFile(NodeId node, const Sha256Digest& id);
-  // Repository::MendLfsFile()
-  Status MendLfsFile(const Sha256Digest& id);
-  // Mends it with the bytes that `read` gets from `node`. Blocks. kCorruption: they have another id.
+  // Repository::RepairLfsFile()
+  Status RepairLfsFile(const Sha256Digest& id);
+  // Repairs it with the bytes that `read` gets from `node`. Blocks. kCorruption: they have another id.
   Status ReplaceLfsFile(const Sha256Digest& id, NodeId node, const objects::ReadLfsPiece& read);
-  // Hashes the file, and mends it unless it is intact. Blocks.
+  // Hashes the file, and repairs it unless it is intact. Blocks.
   Status EnsureLfsFile(const Sha256Digest& id, const std::stop_token& cancelled = {});
   // Repository::SpreadLfsFile()
   Status SpreadLfsFile(const Sha256Digest& id);
@@ -246,10 +246,10 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   void OpenIfGrown();
   void
   TakeTurns();  // On the core strand: has this replica campaign, with the others, until one leads.
-  void BeginQuiet(int ticks);
+  void BeginQuiescence(int ticks);
   bool TryToQuiesce();  // On the core strand.
   void NoteTraffic(std::string_view message);
-  void EndQuiet();
+  void EndQuiescence();
   bool PostToGroup(env::Task task);
   void CloseGroup();
   template <class T, class Ask>
@@ -300,7 +300,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   int idle_ticks_ = 0;       // In a row, as the leader.
   Lsn idle_at_;
 
-  std::atomic<int> quiet_ticks_{0};     // So many ticks are left out.
+  std::atomic<int> quiesced_ticks_{0};  // So many ticks are left out.
   std::atomic<bool> disturbed_{false};  // Since the last tick, something has ended that early.
 
   std::atomic<std::chrono::nanoseconds> heard_at_;
@@ -319,8 +319,8 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   std::set<Sha256Digest> fetching_
       QUORATE_GUARDED_BY(fetching_mutex_);  // Packs that a thread is copying from another node.
 
-  std::stop_source end_upkeep_;         // Ends copies of packs, too.
-  Mutex upkeep_mutex_;                  // Held while packs are joined.
+  std::stop_source end_repack_;         // Ends copies of packs, too.
+  Mutex repack_mutex_;                  // Held while packs are joined.
   std::atomic<int> purges_waiting_{0};  // For that mutex.
   Mutex sweep_mutex_;                   // Held during SweepLfsFiles().
 

@@ -48,7 +48,7 @@ Result<std::string> TakePacks(const PartitionRegistry& registry, NodeId from,
     const Sha256Digest digest = QUORATE_TRY(DigestOf(raw));
     if (method == internal::kTakeArrivingLfsFiles) {
       QUORATE_TRY(partition->TakeArrivingLfsFile(from, digest));
-    } else if (method == internal::kMendLfsFiles) {
+    } else if (method == internal::kRepairLfsFiles) {
       QUORATE_TRY(partition->EnsureLfsFile(digest));
     } else {
       packs.push_back({.digest = digest, .kind = kind});
@@ -93,8 +93,8 @@ void AnswerQuiesce(const PartitionRegistry& registry, const Call& call, Respond 
     return;
   }
   partition->Quiesce(ReplicaId{request.leader()}, Term{request.term()}, Lsn{request.last()},
-                     [respond = std::move(respond)](const Status& quiet) mutable {
-                       std::move(respond)(EmptyResponse(quiet));
+                     [respond = std::move(respond)](const Status& quiesced) mutable {
+                       std::move(respond)(EmptyResponse(quiesced));
                      });
 }
 
@@ -155,7 +155,7 @@ void RegisterPartitionCalls(RpcServer& rpc, const NodeEnv& env, const PartitionR
     return TakePacks(registry, call.from, call.method, call.request);
   });
   rpc.HandleLater(
-      {internal::kTakeLfsFiles, internal::kTakeArrivingLfsFiles, internal::kMendLfsFiles},
+      {internal::kTakeLfsFiles, internal::kTakeArrivingLfsFiles, internal::kRepairLfsFiles},
       Pool::kNone,
       [&registry, &rpc, copies = std::make_shared<LimitedPool>(env.remote, kLfsCopiesMax)](
           const Call& call, Respond respond) {

@@ -68,7 +68,7 @@ void Partition::Step(raft::Message message) {
     return;
   }
   heard_at_ = env_.clock.Monotonic();
-  const bool was_quiet = quiet_ticks_ > 0;
+  const bool was_quiesced = quiesced_ticks_ > 0;
   NoteTraffic(message.bytes);
   const ReplicaId leader = message.from;
   message.partition = stored_as();
@@ -81,12 +81,12 @@ void Partition::Step(raft::Message message) {
     return;
   }
   std::vector<objects::NamedPack> packs = std::move(needs.packs);
-  auto step = [this, was_quiet, message = std::move(message)] {
+  auto step = [this, was_quiesced, message = std::move(message)] {
     const bool leaderless = raft_->status().leader == ReplicaId{};
     const std::optional<Lsn> candidate =
-        was_quiet || leaderless ? FindCandidacy(message.bytes) : std::nullopt;
-    // A quiet replica has counted no time, so it would believe in its leader for another election timeout.
-    if (was_quiet && candidate && raft_->conf().IsVoter(message.from)) {
+        was_quiesced || leaderless ? FindCandidacy(message.bytes) : std::nullopt;
+    // A quiesced replica has counted no time, so it would believe in its leader for another election timeout.
+    if (was_quiesced && candidate && raft_->conf().IsVoter(message.from)) {
       raft_->ForgetLeader(raft_->status().leader);
     }
     raft_->Step(message);
@@ -137,7 +137,7 @@ void Partition::FetchForLog(ReplicaId leader, const std::vector<objects::NamedPa
               code == Code::kCorruption) &&
              options_.on_behind) {
     // The members have repacked, and only their whole state has the objects. Or the pack does not fit: a copy
-    // of the state knows its size, and waits for room.
+    // of the state knows its size, and waits for space.
     options_.on_behind(options_.id, leader);
   }
 }
@@ -185,7 +185,7 @@ void Partition::Tick() {
     return;
   }
   const bool runs =
-      quiet_ticks_ > 0 || PostToGroup([this] {
+      quiesced_ticks_ > 0 || PostToGroup([this] {
         OpenIfGrown();
         if (TryToQuiesce()) {
           return;
@@ -393,7 +393,7 @@ void Partition::EndFetch(const Sha256Digest& digest) {
 
 Result<std::string> Partition::ReadPiece(NodeId node, const objects::NamedPack& pack,
                                          objects::PackPart part, std::uint64_t offset) {
-  if (end_upkeep_.stop_requested()) {
+  if (end_repack_.stop_requested()) {
     return Error(Code::kCancelled, "the partition is being closed");
   }
   // No copy of the state has an entry that cannot be committed without this replica.

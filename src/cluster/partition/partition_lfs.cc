@@ -1,4 +1,4 @@
-// What a partition does for its LFS files: it copies them ahead of their entry, mends them, and removes their bytes.
+// What a partition does for its LFS files: it copies them ahead of their entry, repairs them, and removes their bytes.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -64,7 +64,7 @@ Status Partition::ReplaceLfsFile(const Sha256Digest& id, NodeId node,
   return copied;
 }
 
-Status Partition::MendLfsFile(const Sha256Digest& id) {
+Status Partition::RepairLfsFile(const Sha256Digest& id) {
   const txn::TransactionManager::Members members = transactions_->members();
   const objects::NamedPack file = RecordedLfsFile(id, *transactions_);
   for (const NodeId node : NodesBut(NodeOf(replica_), members.voters, members.learners)) {
@@ -83,23 +83,23 @@ Status Partition::MendLfsFile(const Sha256Digest& id) {
 }
 
 Status Partition::EnsureLfsFile(const Sha256Digest& id, const std::stop_token& cancelled) {
-  const auto go_on = [&](std::size_t) {
-    return cancelled.stop_requested() || end_upkeep_.stop_requested()
+  const auto proceed = [&](std::size_t) {
+    return cancelled.stop_requested() || end_repack_.stop_requested()
                ? Status(Error(Code::kCancelled, "the check of an LFS file was stopped"))
                : Ok();
   };
-  Status checked = objects_->lfs().Check(id, go_on);
-  return !checked && checked.error().code() == Code::kCorruption ? MendLfsFile(id) : checked;
+  Status checked = objects_->lfs().Check(id, proceed);
+  return !checked && checked.error().code() == Code::kCorruption ? RepairLfsFile(id) : checked;
 }
 
 Status Partition::SpreadLfsFile(const Sha256Digest& id) {
   if (link_ != nullptr) {
     std::promise<Status> done;
     std::future<Status> answer = done.get_future();
-    link_->ShareMended(
+    link_->ShareRepaired(
         id, [done = std::move(done)](Status shared) mutable { done.set_value(std::move(shared)); });
     while (answer.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready) {
-      if (end_upkeep_.stop_requested()) {
+      if (end_repack_.stop_requested()) {
         return Error(Code::kUnavailable, "the repository is being closed");
       }
     }
@@ -116,7 +116,7 @@ Status Partition::SweepLfsFiles() {
     return Ok();
   }
   const MutexLock lock(sweep_mutex_);
-  if (end_upkeep_.stop_requested()) {
+  if (end_repack_.stop_requested()) {
     return Ok();  // The next opening has a store of its own.
   }
   const txn::Snapshot snapshot = QUORATE_TRY(transactions_->LocalSnapshot());

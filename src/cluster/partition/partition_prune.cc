@@ -104,19 +104,19 @@ Status OverlookLostLfsFiles(Partition& partition, const std::stop_token& cancell
 
 Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
   if (objects_ != nullptr && QUORATE_TRY(objects_->HasLooseObjects())) {
-    QUORATE_TRY(KeepUpObjects({.cancelled = options.cancelled}));
+    QUORATE_TRY(RepackObjects({.cancelled = options.cancelled}));
   }
   const bool purges = !options.named.empty() || !options.named_lfs_files.empty();
   purges_waiting_ += purges ? 1 : 0;
-  const MutexLock lock(upkeep_mutex_);  // Packs must stay as they are.
+  const MutexLock lock(repack_mutex_);  // Packs must stay as they are.
   purges_waiting_ -= purges ? 1 : 0;
-  if (objects_ == nullptr || end_upkeep_.stop_requested()) {
+  if (objects_ == nullptr || end_repack_.stop_requested()) {
     return Error(Code::kUnavailable, "the repository is being closed");
   }
   std::stop_source cancelled;
   const auto cancel = [&cancelled] { cancelled.request_stop(); };
   const std::stop_callback by_caller(options.cancelled, cancel);
-  const std::stop_callback by_stop(end_upkeep_.get_token(), cancel);
+  const std::stop_callback by_stop(end_repack_.get_token(), cancel);
   const std::int64_t since = (env_.clock.WallUnix() - options.grace).count();
   if (!purges && options.grace.count() == 0 && !has_others() && !objects_->CompareInventory()) {
     QUORATE_TRY(AcceptLossOfUnneeded(cancelled.get_token()));
@@ -218,7 +218,7 @@ Result<PruneReport> Partition::DropObjects(const PruneOptions& options,
     const txn::Snapshot snapshot = QUORATE_TRY(BeginPrune(*transactions_, options, since));
     KeptTips tips = QUORATE_TRY(FindKeptTips(snapshot, retention));
     // A fork gets its objects before its references, which may need all of them.
-    if (objects_->has_strangers() && options.named.empty() && tips.references.empty() &&
+    if (objects_->has_inherited_objects() && options.named.empty() && tips.references.empty() &&
         tips.recent.empty() && !options.fork_is_complete) {
       return PruneReport{};
     }
@@ -232,7 +232,7 @@ Result<PruneReport> Partition::DropObjects(const PruneOptions& options,
                        .entry = {},
                        .still_reached = plan->still_reached(),
                        .waits_for_archive = tips.for_archive};
-    const bool strangers = objects_->has_strangers() && options.named.empty();
+    const bool strangers = objects_->has_inherited_objects() && options.named.empty();
     if ((report.objects == 0 && !strangers) || !report.still_reached.empty()) {
       return report;
     }
@@ -285,7 +285,7 @@ Result<std::optional<Lsn>> Partition::CommitDrop(objects::DropPlan& plan, Lsn pl
       return std::optional(outcome->lsn);
     }
     if (outcome.error().code() == Code::kUnavailable && ++pauses <= kHandOverPauses &&
-        !end_upkeep_.stop_requested()) {
+        !end_repack_.stop_requested()) {
       // If another node leads afterwards, the next attempt fails with kNotLeader.
       std::this_thread::sleep_for(kHandOverPause);
     } else if (outcome.error().code() != Code::kConflict) {
@@ -300,7 +300,7 @@ Status Partition::EraseRemoved(Lsn entry) {
   constexpr std::chrono::milliseconds kPause(100);
   const std::chrono::nanoseconds begun = env_.clock.Monotonic();
   const auto wait = [&]() -> Status {
-    if (end_upkeep_.stop_requested()) {
+    if (end_repack_.stop_requested()) {
       return Error(Code::kUnavailable, "the repository is being closed");
     }
     if (env_.clock.Monotonic() - begun > kTimeout) {
@@ -314,7 +314,7 @@ Status Partition::EraseRemoved(Lsn entry) {
   for (;;) {
     QUORATE_TRY(transactions_->SyncObjects());
     transactions_->ForgetLog();
-    const Result<objects::UpkeepReport> swept = KeepUpObjects({.unshares = true});
+    const Result<objects::RepackReport> swept = RepackObjects({.unshares = true});
     QUORATE_TRY(SweepLfsFiles());
     const Lsn truncated = QUORATE_TRY(stores_->logs->FindTruncated(stored_as())).lsn;
     // LFS files go without a repack, so a full disk does not keep them.

@@ -48,15 +48,15 @@ class PartitionRegistry {
     return Lock(partitions_);
   }
 
-  // Without the quiet ones, so that thousands of those cost nothing ten times a second.
+  // Without the quiesced ones, so that thousands of those cost nothing ten times a second.
   std::vector<std::shared_ptr<Partition>> ListTicking() const {
     const MutexLock lock(mutex_);
     return Lock(ticking_);
   }
-  // After `quiet_ticks` of the partition has become 0, or more than that.
-  void NoteQuiet(PartitionId id, const std::atomic<int>& quiet_ticks) {
+  // After `quiesced_ticks` of the partition has become 0, or more than that.
+  void NoteQuiesced(PartitionId id, const std::atomic<int>& quiesced_ticks) {
     const MutexLock lock(mutex_);
-    if (quiet_ticks > 0) {
+    if (quiesced_ticks > 0) {
       ticking_.erase(id);
     } else if (const auto found = partitions_.find(id); found != partitions_.end()) {
       ticking_.insert(*found);

@@ -1,4 +1,4 @@
-// The files of a partition's objects, as its users see them, and when upkeep last did something for them.
+// The files of a partition's objects, as its users see them, and when housekeeping last did something for them.
 #include <charconv>
 #include <string>
 
@@ -25,7 +25,7 @@ std::optional<std::chrono::microseconds> ReadTime(env::FileSystem& files, const 
 
 Result<StorageDescription> Partition::DescribeStorage() {
   return StorageDescription{.files = QUORATE_TRY(objects_->Measure()),
-                            .need = QUORATE_TRY(objects_->NeedsUpkeep()),
+                            .need = QUORATE_TRY(objects_->NeedsRepack()),
                             .last_joined = ReadTime(env_.files, options_.root + kJoinedFile)};
 }
 

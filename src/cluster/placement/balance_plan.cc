@@ -23,7 +23,7 @@ constexpr int kDifferenceMin = 2;
 constexpr double kGainMin = 1;
 constexpr double kDifferenceLeft = 0.1;
 
-// Nodes without room cannot be divided by.
+// Nodes without space cannot be divided by.
 constexpr double kShareMin = 0.001;
 
 // Of one node, or of one replica.
@@ -43,9 +43,9 @@ struct Load {
 class Loads {
  public:
   Loads(const Groups& groups, const std::vector<BalancedNode>& nodes) {
-    NodeRoomMap rooms;
+    NodeSpaceMap rooms;
     for (const BalancedNode& node : nodes) {
-      rooms.emplace(node.node, NodeRoom{.held = 0, .spare = node.spare});
+      rooms.emplace(node.node, NodeSpace{.held = 0, .spare = node.spare});
       loads_.emplace(node.node, Load{});
     }
     double replicas = 0;
@@ -104,11 +104,11 @@ class Loads {
  private:
   // Each node's part of replicas and data, 1 on average. It is the same before and after a move: what a
   // node gives away becomes spare.
-  void SetShares(const NodeRoomMap& rooms) {
-    const std::uint64_t plenty = PlentyOfRoom(rooms);
+  void SetShares(const NodeSpaceMap& rooms) {
+    const std::uint64_t plenty = PlentyOfSpace(rooms);
     double sum = 0;
-    for (const auto& [node, room] : rooms) {
-      const std::uint64_t size = room.spare ? std::min(plenty, room.held + *room.spare) : plenty;
+    for (const auto& [node, space] : rooms) {
+      const std::uint64_t size = space.spare ? std::min(plenty, space.held + *space.spare) : plenty;
       shares_[node] = static_cast<double>(size);
       sum += static_cast<double>(size);
     }

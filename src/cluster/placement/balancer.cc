@@ -39,11 +39,11 @@ void Balancer::Continue() {
 }
 
 std::vector<BalancedNode> Balancer::NodesWithRooms() const {
-  const NodeRoomMap rooms = deps_.rooms.List();
+  const NodeSpaceMap rooms = deps_.rooms.List();
   std::vector<BalancedNode> nodes = nodes_;
   for (BalancedNode& node : nodes) {
-    if (const auto room = rooms.find(node.node); room != rooms.end()) {
-      node.spare = room->second.spare;
+    if (const auto space = rooms.find(node.node); space != rooms.end()) {
+      node.spare = space->second.spare;
     }
   }
   return nodes;

@@ -6,7 +6,7 @@
 //                 gets its vote
 //   leaderships   one in each round. A leader that is receiving a large push keeps its group
 //
-// It keeps no state that matters: another node that takes over finds a move that has begun, and goes on.
+// It keeps no state that matters: another node that takes over finds a move that has begun, and continues.
 //
 // One thread at a time. Everything blocks.
 #pragma once

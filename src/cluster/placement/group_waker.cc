@@ -37,17 +37,17 @@ void GroupWaker::Poll() {
   if (seen_all_ && closed_.empty()) {
     return;
   }
-  int room = kUnfinishedMax;
+  int space = kUnfinishedMax;
   for (const std::shared_ptr<Partition>& partition : deps_.registry.List()) {
-    room -=
+    space -=
         partition->transactions().status().leading && !deps_.placement.IsComplete(partition->id())
             ? 1
             : 0;
   }
   // A group of one is closed whatever it lacks. While a node is silent or full, waking it may not help.
   if (!deps_.roles.Sort(NodeRoles::Silent::kLeftOut).others) {
-    while (room > 0 && !closed_.empty()) {
-      WakeIfUnfit(closed_.extract(closed_.begin()).value(), room);
+    while (space > 0 && !closed_.empty()) {
+      WakeIfUnfit(closed_.extract(closed_.begin()).value(), space);
     }
   }
   if (seen_all_) {
@@ -55,21 +55,21 @@ void GroupWaker::Poll() {
   }
   const auto next = deps_.catalog.ListAfter(seen_up_to_, kSeenAtOnce);
   for (const auto& [name, record] : next) {
-    if (room <= 0) {
+    if (space <= 0) {
       return;
     }
     if (record.state == CatalogRecord::State::kReady) {
-      WakeIfUnfit(record.partition, room);
+      WakeIfUnfit(record.partition, space);
     }
     seen_up_to_ = name;
   }
   seen_all_ = next.size() < kSeenAtOnce;
 }
 
-void GroupWaker::WakeIfUnfit(PartitionId partition, int& room) {
+void GroupWaker::WakeIfUnfit(PartitionId partition, int& space) {
   if (!deps_.registry.Find(partition) && MayNeedChange(partition, nodes_)) {
     deps_.repositories.Wake(partition);
-    --room;
+    --space;
   }
 }
 

@@ -30,7 +30,7 @@ class GroupWaker {
 
  private:
   bool MayNeedChange(PartitionId partition, const NodesForReplicas& nodes) const;
-  void WakeIfUnfit(PartitionId partition, int& room);
+  void WakeIfUnfit(PartitionId partition, int& space);
 
   const Deps deps_;
   NodesForReplicas nodes_;  // The next two hold for them.

@@ -50,7 +50,7 @@ void Hibernation::WakeForReturned() {
   }
 }
 
-void Hibernation::MakeRoom() {
+void Hibernation::Evict() {
   std::size_t surplus = deps_.repositories.CountSurplus();
   if (surplus == 0) {
     return;

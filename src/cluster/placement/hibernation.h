@@ -59,7 +59,7 @@ class Hibernation {
   void WakeForReturned();
   // Twice a second. If too many repositories are open here, those that were unused for longest sleep early, wherever they
   // are led.
-  void MakeRoom();
+  void Evict();
 
   // Answers the calls of other nodes from now on.
   void Register(RpcServer& rpc);

@@ -68,7 +68,7 @@ bool Has(const std::vector<NodeId>& nodes, ReplicaId replica) {
   return std::ranges::find(nodes, NodeOf(replica)) != nodes.end();
 }
 
-// The engine goes on probing a member whose copy has the last entry, until there is another one.
+// The engine continues probing a member whose copy has the last entry, until there is another one.
 bool HasTheLog(const consensus::PeerProgress& peer, Lsn last) {
   const bool follows = peer.state == consensus::ProgressState::kReplicate &&
                        peer.matched.value + kBehindMax >= last.value;

@@ -1,7 +1,7 @@
 // Decides which replicas move now: those that a person has ordered, and those that the balance wants
 // (balance_plan.h).
 //
-// A move that has begun always goes on, so that no copy is made in vain. At most one begins in each round. An
+// A move that has begun always continues, so that no copy is made in vain. At most one begins in each round. An
 // order keeps the balance away from its own group only.
 //
 // Pure. The node that leads the meta partition asks.

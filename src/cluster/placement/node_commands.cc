@@ -201,13 +201,13 @@ Status NodeCommands::CheckTarget(const SurveyedGroup& group, NodeId to) const {
                              "disk is almost full",
                              to.value));
   }
-  const NodeRoomMap rooms = deps_.rooms.List();
-  const auto room = rooms.find(to);
-  if (room != rooms.end() && room->second.spare && *room->second.spare <= group.bytes) {
-    return Error(
-        Code::kConflict,
-        fmt::format("partition {} has {} MiB, and node {} has room for {} MiB",
-                    group.partition.value, group.bytes >> 20, to.value, *room->second.spare >> 20));
+  const NodeSpaceMap rooms = deps_.rooms.List();
+  const auto space = rooms.find(to);
+  if (space != rooms.end() && space->second.spare && *space->second.spare <= group.bytes) {
+    return Error(Code::kConflict,
+                 fmt::format("partition {} has {} MiB, and node {} has room for {} MiB",
+                             group.partition.value, group.bytes >> 20, to.value,
+                             *space->second.spare >> 20));
   }
   return Ok();
 }

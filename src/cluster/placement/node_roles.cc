@@ -11,13 +11,13 @@ std::optional<std::chrono::nanoseconds> NodeRoles::FullFor(NodeId node) const {
   return node == self() ? deps_.health.FullHere() : deps_.health.FullAt(node);
 }
 
-// Whether groups can have all their voters on nodes with room.
+// Whether groups can have all their voters on nodes with space.
 bool NodeRoles::HasEnoughOthers() const {
-  const auto has_room = [this](const auto& one) {
+  const auto has_space = [this](const auto& one) {
     return one.second.state == NodeRecord::State::kMember && IsAlive(one.first) &&
            !FullFor(one.first);
   };
-  return static_cast<std::size_t>(std::ranges::count_if(deps_.nodes.List(), has_room)) >= kVoters;
+  return static_cast<std::size_t>(std::ranges::count_if(deps_.nodes.List(), has_space)) >= kVoters;
 }
 
 NodesForReplicas NodeRoles::Sort(Silent silent_ones) const {

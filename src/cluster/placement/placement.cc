@@ -71,7 +71,7 @@ void Placement::PlaceMembers() {
         leads ? "this node may lead" : "this node hands its leaderships over",
         {{"problems", fmt::format("{}", fmt::join(deps_.health.Here().Problems(), "; "))}});
   }
-  const NodeRoomMap rooms = deps_.rooms.List();
+  const NodeSpaceMap rooms = deps_.rooms.List();
   for (const std::shared_ptr<Partition>& partition : deps_.registry.List()) {
     if (!partition->transactions().status().leading) {
       const MutexLock lock(mutex_);
@@ -148,7 +148,7 @@ Status Placement::HandOverToLeave(Partition& partition, const GroupState& group,
 }
 
 void Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
-                               const std::vector<NodeId>& may_lead, const NodeRoomMap& rooms) {
+                               const std::vector<NodeId>& may_lead, const NodeSpaceMap& rooms) {
   Partition::Group group = partition.DescribeGroup();
   if (!group.leading || !group.settled || IsUnfinishedFork(partition.id())) {
     return;

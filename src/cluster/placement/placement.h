@@ -90,7 +90,7 @@ class Placement {
   std::optional<consensus::ConfChange> DropDeleted(PartitionId partition,
                                                    const consensus::ConfState& members);
   void PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
-                      const std::vector<NodeId>& may_lead, const NodeRoomMap& rooms);
+                      const std::vector<NodeId>& may_lead, const NodeSpaceMap& rooms);
   bool IsUnfinishedFork(PartitionId partition) const;
 
   const Deps deps_;

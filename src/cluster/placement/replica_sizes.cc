@@ -10,7 +10,7 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::chrono::minutes kAgain(1);  // While a partition changes; and for lost replicas.
-constexpr int kLooksMax = 100;             // In one call.
+constexpr int kPollsMax = 100;             // In one call.
 constexpr std::uint64_t kLarge = 1 << 20;  // Smaller replicas have no record.
 constexpr std::uint64_t kNoticeable = 16;  // A change by less than this part is not stored.
 
@@ -26,7 +26,7 @@ void ReplicaSizes::Poll(std::vector<std::shared_ptr<Partition>> open) {
     DropLost();
     drops_at_ = now + kAgain;
   }
-  // Goes on where the last call ended, so that every partition has its turn.
+  // Continues where the last call ended, so that every partition has its turn.
   std::stable_partition(open.begin(), open.end(),
                         [this](const auto& partition) { return partition->id() > last_; });
   std::set<PartitionId> present;
@@ -37,7 +37,7 @@ void ReplicaSizes::Poll(std::vector<std::shared_ptr<Partition>> open) {
     const auto seen = seen_.find(partition->id());
     const bool known =
         seen != seen_.end() && (seen->second.applied == applied || now - seen->second.at < kAgain);
-    if (known || !partition->has_objects() || looks == kLooksMax) {
+    if (known || !partition->has_objects() || looks == kPollsMax) {
       continue;
     }
     ++looks;
@@ -60,7 +60,7 @@ void ReplicaSizes::DropLost() {
   }
 }
 
-// Without the result the record stays as it is. Upkeep may remove files meanwhile, for example.
+// Without the result the record stays as it is. Housekeeping may remove files meanwhile, for example.
 bool ReplicaSizes::Measure(PartitionId partition, const std::string& objects) {
   const std::string packs = objects + "/pack/";
   const Result<std::vector<std::string>> names =

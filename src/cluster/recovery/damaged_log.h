@@ -2,10 +2,10 @@
 //
 // It may have lost entries that it acknowledged, and votes that it gave. If every group in which it votes has two other voters
 // or more, a majority knows each acknowledged entry without this node. So it opens its store up to the damage, and joins its
-// cluster anew, as with an old copy of its disk (RollbackDetector). Otherwise it may have the only copy, and a person decides.
+// cluster again, as with an old copy of its disk (RollbackDetector). Otherwise it may have the only copy, and a person decides.
 //
 //   DATA/damaged-store/   the store before that opening, until the node has joined
-//   DATA/lost-writes      made before the opening, and removed when the node knows that it joins anew
+//   DATA/lost-writes      made before the opening, and removed when the node knows that it joins again
 //
 // All of it blocks.
 #pragma once
@@ -31,7 +31,7 @@ std::vector<std::string> OthersWithEverything(const DataDirectory& data, kv::Sto
 // The names of RocksDB's files, without its lock.
 Result<std::vector<std::string>> ListStoreFiles(const DataDirectory& data, env::FileSystem& files);
 
-// Keeps the store as it is, durably. Its tables get second names, which costs no room.
+// Keeps the store as it is, durably. Its tables get second names, which costs no space.
 Status KeepDamagedStore(const DataDirectory& data, env::FileSystem& files);
 
 // `others`: what OthersWithEverything() returned, or none if a person accepts the loss. Durable.

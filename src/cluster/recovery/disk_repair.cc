@@ -60,13 +60,13 @@ class DiskRepair {
     QUORATE_TRY(CheckCanList(data_.partitions()));
     const std::optional<DiskFault> fault = QUORATE_TRY(Examine());
     // A VERSION that only looks damaged must stop the repair before it changes the data of a later release.
-    const std::uint32_t version = data_.founded() ? 0 : QUORATE_TRY(FindClusterVersion());
+    const std::uint32_t version = data_.bootstrapped() ? 0 : QUORATE_TRY(FindClusterVersion());
     if (fault) {
       report_.faults.push_back(fault->what);
-      QUORATE_TRY(Mend(*fault));
+      QUORATE_TRY(Repair(*fault));
     }
-    if (!data_.founded()) {
-      QUORATE_TRY(data_.MarkFounded());
+    if (!data_.bootstrapped()) {
+      QUORATE_TRY(data_.MarkBootstrapped());
       QUORATE_TRY(data_.MarkClusterVersion(version));
       report_.faults.push_back(data_.path() + "/VERSION was missing or damaged");
     }
@@ -144,7 +144,7 @@ class DiskRepair {
     return version;
   }
 
-  Status Mend(const DiskFault& fault) {
+  Status Repair(const DiskFault& fault) {
     if (fault.IsOfProcess()) {
       return fault.Explain(data_.path(), /*can_rejoin=*/false);
     }
@@ -160,7 +160,7 @@ class DiskRepair {
     if (fault.kind == Kind::kForeign || others.empty() || (!keeps_store && !owner)) {
       return fault.Explain(data_.path(), /*can_rejoin=*/false);
     }
-    // From here on, every start that succeeds joins anew.
+    // From here on, every start that succeeds joins again.
     QUORATE_TRY(MarkLostWrites(data_, others, env_.files));
     report_.rejoins = true;
     return !keeps_store && owner ? ReplaceStore(*owner) : Ok();

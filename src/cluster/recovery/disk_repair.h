@@ -1,7 +1,7 @@
 // `quorate repair`: lets a stopped node start again after a DiskFault.
 //
-// A node that has lost data may have acknowledged entries and given votes that it no longer has. So it never goes on under
-// its id while the others have a majority: its next start joins the cluster anew (damaged_log.h). The repair itself
+// A node that has lost data may have acknowledged entries and given votes that it no longer has. So it never continues under
+// its id while the others have a majority: its next start joins the cluster again (damaged_log.h). The repair itself
 // deletes no data, and can be repeated after a crash.
 //
 // All of it blocks.
@@ -30,7 +30,7 @@ struct DiskRepairEnv {
 struct DiskRepairOptions {
   std::string data;
   std::vector<std::string> join{};  // Other nodes, if the marks name none or the wrong ones.
-  bool accept_loss = false;         // The node goes on with what it has, and does not rejoin.
+  bool accept_loss = false;         // The node continues with what it has, and does not rejoin.
 };
 
 struct DiskRepairReport {
@@ -41,7 +41,7 @@ struct DiskRepairReport {
 // kCorruption: the fault needs another remedy, which the message names.
 Result<DiskRepairReport> RepairDisks(const DiskRepairOptions& options, const DiskRepairEnv& env);
 
-// For a store that goes on after it has lost writes. It would take the folders that it does not know for leftovers, or give
+// For a store that continues after it has lost writes. It would take the folders that it does not know for leftovers, or give
 // their numbers to new repositories. Returns where they are now, if there were any.
 Result<std::optional<std::string>> MoveUnknownFoldersAside(const DataDirectory& data,
                                                            const log::LogStore& logs,

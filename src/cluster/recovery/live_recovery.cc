@@ -27,7 +27,7 @@ constexpr seconds kDecisionTimeout(10);
 // A coordinator that needs longer between its first two steps has crashed.
 constexpr std::chrono::minutes kHoldMax(2);
 
-constexpr std::string_view kGoesOn = "goes on";
+constexpr std::string_view kContinues = "goes on";
 constexpr std::string_view kNotDecided = "not decided";
 constexpr std::string_view kDropped = "dropped";
 
@@ -150,7 +150,7 @@ Result<std::string> LiveRecovery::Begin(std::vector<NodeId> survivors) {
   std::ranges::sort(survivors);
   Result<std::string> cluster = Decide(survivors);
   if (cluster) {
-    deps_.go_on();
+    deps_.proceed();
     return cluster;
   }
   std::erase(survivors, self());
@@ -235,7 +235,7 @@ void LiveRecovery::TellDecision(const std::vector<NodeId>& others, const std::st
   const auto begun = deps_.env.clock.Monotonic();
   while (!left.empty() && deps_.env.clock.Monotonic() - begun < kDecisionTimeout) {
     auto answers =
-        internal::CallAll(*links(), left, internal::kRecoverGoOn, decision, kQuestionTimeout);
+        internal::CallAll(*links(), left, internal::kRecoverContinue, decision, kQuestionTimeout);
     std::erase_if(left, [&](NodeId node) {
       return answers.at(node).get().has_value() || !links()->IsAlive(node);
     });
@@ -275,7 +275,7 @@ Status LiveRecovery::Store(const std::string& text) {
   return Ok();
 }
 
-// Whatever this node has promised or forgotten meanwhile: the decision is final, and the others go on.
+// Whatever this node has promised or forgotten meanwhile: the decision is final, and the others continue.
 Status LiveRecovery::Confirm(StoredRecovery recovery) {
   const std::string cluster = recovery.survivors.cluster();
   if (recovery.survivors.Find(self()) == nullptr) {
@@ -295,7 +295,7 @@ Status LiveRecovery::Confirm(StoredRecovery recovery) {
   }
   deps_.env.logger.Info("recovery decided: this node goes on in a new cluster",
                         {{"cluster", HexEncode(cluster)}});
-  deps_.go_on();
+  deps_.proceed();
   return Ok();
 }
 
@@ -315,7 +315,7 @@ Status LiveRecovery::Drop(NodeId coordinator, const std::string& cluster) {
 std::string LiveRecovery::WhatBecameOf(const std::string& cluster) {
   const MutexLock lock(mutex_);
   if (stored_ && stored_->survivors.cluster() == cluster) {
-    return std::string(stored_->decided ? kGoesOn : kNotDecided);
+    return std::string(stored_->decided ? kContinues : kNotDecided);
   }
   return std::string(kDropped);
 }
@@ -332,7 +332,7 @@ Result<std::string> LiveRecovery::Answer(NodeId from, std::string_view method,
     QUORATE_TRY(Hold(from));
   } else if (method == internal::kRecoverStore) {
     QUORATE_TRY(Store(request));
-  } else if (method == internal::kRecoverGoOn) {
+  } else if (method == internal::kRecoverContinue) {
     StoredRecovery decided = QUORATE_TRY(DecodeRecovery(request));
     QUORATE_TRY(Confirm(std::move(decided)));
   } else if (method == internal::kRecoverDrop) {
@@ -374,11 +374,12 @@ void LiveRecovery::Poll() {
         [&promise](Result<peer::Links::Answer> result) { promise.set_value(std::move(result)); });
     const Result<peer::Links::Answer> answer = promise.get_future().get();
     // A refusal names the cluster of the node that refuses by its first bytes.
-    const bool goes_on = answer ? answer->bytes == kGoesOn
-                                : answer.error().message().find(HexEncode(cluster.substr(0, 4))) !=
-                                      std::string::npos;
+    const bool continues =
+        answer
+            ? answer->bytes == kContinues
+            : answer.error().message().find(HexEncode(cluster.substr(0, 4))) != std::string::npos;
     Status done = Ok();
-    if (goes_on) {
+    if (continues) {
       done = Confirm(std::move(recovery));
     } else if (answer && answer->bytes == kDropped && survivor.node == recovery.coordinator) {
       done = Drop(recovery.coordinator, cluster);
@@ -394,7 +395,7 @@ void LiveRecovery::Poll() {
 
 void LiveRecovery::Register(RpcServer& rpc) {
   rpc.Handle({internal::kRecoverHold, internal::kRecoverSummary, internal::kRecoverStore,
-              internal::kRecoverGoOn, internal::kRecoverDrop, internal::kRecoverOutcome},
+              internal::kRecoverContinue, internal::kRecoverDrop, internal::kRecoverOutcome},
              Pool::kStorage,
              [this](const Call& call) { return Answer(call.from, call.method, call.request); });
 }

@@ -5,9 +5,9 @@
 //
 //   1. hold     no survivor takes messages of groups any more, so nothing is committed between them
 //   2. ask      each survivor returns a summary of its data, as it then stays
-//   3. store    each survivor stores all summaries durably (recovery_file.h). It has promised to go on.
+//   3. store    each survivor stores all summaries durably (recovery_file.h). It has promised to continue.
 //   4. decide   the coordinator stores them as decided. From now on the recovery will happen.
-//   5. go on    each survivor notes the decision. Its process stops the node, recovers it, and opens it again.
+//   5. continue    each survivor notes the decision. Its process stops the node, recovers it, and opens it again.
 //
 // If a step before 4 fails, the coordinator has the others drop what they stored. A survivor that misses
 // what was decided, because it or the coordinator crashed, takes no messages of groups until it knows. It
@@ -50,7 +50,7 @@ class LiveRecovery {
     // The groups that have a majority now.
     std::function<Result<std::set<PartitionId>>()> available;
     // The decision is stored: NodeOptions::on_recovery.
-    std::function<void()> go_on;
+    std::function<void()> proceed;
   };
   explicit LiveRecovery(Deps deps) : deps_(std::move(deps)) {}
 
@@ -61,7 +61,7 @@ class LiveRecovery {
   //   kConflict      every group has a majority, so there is nothing to recover
   //   kUnavailable   a node does not take part; the message names it
   Result<std::vector<std::string>> Ask();
-  // Makes these nodes a cluster of their own. Returns its id. When this returns, all of them will go on
+  // Makes these nodes a cluster of their own. Returns its id. When this returns, all of them will continue
   // by themselves. Errors as above, and kConflict: other nodes can be reached now.
   Result<std::string> Begin(std::vector<NodeId> survivors);
 

@@ -90,7 +90,7 @@ class LiveRecoveryTest : public ::testing::Test {
                            .records = records_,
                            .links = [this] { return &links_; },
                            .available = [] { return std::set<PartitionId>(); },
-                           .go_on = [this] { ++goes_on_; }});
+                           .proceed = [this] { ++continues_; }});
     EXPECT_TRUE(recovery->Load());
     return recovery;
   }
@@ -106,7 +106,7 @@ class LiveRecoveryTest : public ::testing::Test {
   NodeStores stores_;
   OneAnswer links_;
   StoredRecovery stored_;
-  int goes_on_ = 0;
+  int continues_ = 0;
   std::unique_ptr<LiveRecovery> recovery_;
 };
 
@@ -116,7 +116,7 @@ TEST_F(LiveRecoveryTest, WaitsWhileNobodyKnowsTheDecision) {
   recovery_->Poll();
   EXPECT_TRUE(recovery_->held());
   EXPECT_FALSE(Stored()->decided);
-  EXPECT_EQ(goes_on_, 0);
+  EXPECT_EQ(continues_, 0);
 }
 
 TEST_F(LiveRecoveryTest, GoesOnWhenTheOthersBelongToTheNewCluster) {
@@ -125,7 +125,7 @@ TEST_F(LiveRecoveryTest, GoesOnWhenTheOthersBelongToTheNewCluster) {
                             " got a connection");
   recovery_->Poll();
   EXPECT_TRUE(Stored()->decided);
-  EXPECT_EQ(goes_on_, 1);
+  EXPECT_EQ(continues_, 1);
 }
 
 TEST_F(LiveRecoveryTest, ForgetsWhatTheCoordinatorGaveUp) {
@@ -133,17 +133,17 @@ TEST_F(LiveRecoveryTest, ForgetsWhatTheCoordinatorGaveUp) {
   recovery_->Poll();
   EXPECT_FALSE(recovery_->held());
   EXPECT_FALSE(Stored());
-  EXPECT_EQ(goes_on_, 0);
+  EXPECT_EQ(continues_, 0);
 }
 
 // A late message of an earlier attempt may have made it forget its promise.
 TEST_F(LiveRecoveryTest, GoesOnAlthoughItHasForgottenItsPromise) {
   ASSERT_TRUE(recovery_->Answer(kCoordinator, internal::kRecoverDrop, stored_.survivors.cluster()));
   ASSERT_FALSE(Stored());
-  ASSERT_TRUE(recovery_->Answer(kCoordinator, internal::kRecoverGoOn, EncodeRecovery(stored_)));
+  ASSERT_TRUE(recovery_->Answer(kCoordinator, internal::kRecoverContinue, EncodeRecovery(stored_)));
   EXPECT_TRUE(Stored()->decided);
   EXPECT_TRUE(recovery_->held());
-  EXPECT_EQ(goes_on_, 1);
+  EXPECT_EQ(continues_, 1);
 }
 
 // The last survivor of three. It decides alone.
@@ -180,7 +180,7 @@ class CoordinatorTest : public ::testing::Test {
   NodeEnv env_;
   NodeStores stores_;
   std::unique_ptr<LocalRecords> records_;
-  int goes_on_ = 0;
+  int continues_ = 0;
 };
 
 TEST_F(CoordinatorTest, SaysNothingWhileItsOwnDecisionMayBeOnTheDisk) {
@@ -190,7 +190,7 @@ TEST_F(CoordinatorTest, SaysNothingWhileItsOwnDecisionMayBeOnTheDisk) {
                                            .records = *records_,
                                            .links = [] { return nullptr; },
                                            .available = [] { return std::set<PartitionId>(); },
-                                           .go_on = [this] { ++goes_on_; }});
+                                           .proceed = [this] { ++continues_; }});
   files_.bad =
       folder_.path();  // The file gets its name, and neither that nor its removal is synced.
   const Result<std::string> begun = recovery.Begin({kSelf});
@@ -202,9 +202,9 @@ TEST_F(CoordinatorTest, SaysNothingWhileItsOwnDecisionMayBeOnTheDisk) {
   files_.bad.clear();
   recovery.Poll();
   EXPECT_FALSE(recovery.held());
-  EXPECT_EQ(goes_on_, 0);
+  EXPECT_EQ(continues_, 0);
   EXPECT_TRUE(recovery.Begin({kSelf}));
-  EXPECT_EQ(goes_on_, 1);
+  EXPECT_EQ(continues_, 1);
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ struct CheckedLog {
   log::StoredLog stored;
   Lsn applied;
   bool members_change = false;  // By an entry that is not applied yet.
-  // The state cannot apply the entry after `stored.last`. The log goes on, but with another history.
+  // The state cannot apply the entry after `stored.last`. The log continues, but with another history.
   bool mixed = false;
 };
 
@@ -203,7 +203,7 @@ Status ListNodes(const std::vector<NodeSummary>& survivors, const NodeSummary& d
   }
   for (const ListedNode& listed : directory.nodes) {
     if (std::ranges::find(survivors, listed.node, &NodeSummary::node) == survivors.end()) {
-      plan.given_up.push_back(listed.node);
+      plan.abandoned.push_back(listed.node);
     }
   }
   return Ok();
@@ -320,7 +320,7 @@ Status Recover(const RecoveryPlan& plan, const std::string& cluster, kv::Store& 
   QUORATE_TRY(records.Load());
   NodeIdentity identity = records.identity().value();
   identity.cluster = cluster;
-  RecoveryRest rest{.given_up = plan.given_up, .addresses = {}};
+  RecoveryRest rest{.abandoned = plan.abandoned, .addresses = {}};
   for (const ListedNode& survivor : plan.survivors) {
     if (survivor.node != identity.node) {
       rest.addresses.push_back(survivor.address);

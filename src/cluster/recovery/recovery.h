@@ -1,4 +1,4 @@
-// Recovery lets the survivors of a cluster go on that has lost most of its nodes for good.
+// Recovery lets the survivors of a cluster continue that has lost most of its nodes for good.
 //
 //   1. Summarize()      reads what a stopped survivor has
 //   2. PlanRecovery()   chooses the longest log of each group, given the summaries of all survivors
@@ -6,7 +6,7 @@
 //
 // The survivors become a cluster of their own, with a new id, so nodes that were given up are foreign to
 // them. A repository whose group has a majority among them stays as it is. Of the other groups and of the
-// catalog, the chosen replica becomes the only member. The rest are set aside, and copied anew after the start.
+// catalog, the chosen replica becomes the only member. The rest are set aside, and copied again after the start.
 //
 // All nodes are stopped. Everything here blocks on the disk.
 #pragma once
@@ -84,7 +84,7 @@ struct RecoveryPlan {
     bool impaired = false;
   };
   std::vector<ListedNode> survivors;
-  std::vector<NodeId> given_up;
+  std::vector<NodeId> abandoned;
   std::vector<Group>
       groups;  // The catalog first, then in the order of names; those without a name last.
 };

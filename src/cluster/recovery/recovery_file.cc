@@ -204,7 +204,7 @@ Status FinishRecovery(const Survivors& survivors, kv::Store& store, const log::L
   QUORATE_TRY(Recover(plan, survivors.cluster(), store, logs));
   logger.Info("recovered", {{"node", now.node.value},
                             {"cluster", HexEncode(survivors.cluster())},
-                            {"given_up", plan.given_up.size()}});
+                            {"given_up", plan.abandoned.size()}});
   return Ok();
 }
 

@@ -1,7 +1,7 @@
 // The summaries of a recovery as text, and the file in a data directory that has a running node take part
 // in one.
 //
-//   DATA/recovery    every survivor stores it before any of them goes on (LiveRecovery). Once it is
+//   DATA/recovery    every survivor stores it before any of them continues (LiveRecovery). Once it is
 //                    decided, the next start carries it out and removes the file.
 //
 // docs/formats/data_directory.md.

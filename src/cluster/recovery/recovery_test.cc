@@ -42,7 +42,7 @@ std::string WhyNot(const std::vector<NodeSummary>& survivors) {
 TEST(RecoveryTest, OneSurvivorKeepsWhatItHas) {
   const RecoveryPlan plan = PlanRecovery({Survivor(2, 3, 20)}).value();
 
-  EXPECT_EQ(plan.given_up, (std::vector{NodeId{1}, NodeId{3}}));
+  EXPECT_EQ(plan.abandoned, (std::vector{NodeId{1}, NodeId{3}}));
   ASSERT_EQ(plan.groups.size(), 2U);
   EXPECT_EQ(plan.groups[1].repository, "project");
   EXPECT_EQ(plan.groups[1].from, NodeId{2});

@@ -67,17 +67,17 @@ void CatalogNotices::TellOfRepository(const std::string& name, const std::vector
   waiting->needed = needed;
   waiting->done = std::move(done);
   const auto answered = [waiting](const Result<std::string>& result) {
-    Callback<> go_on;
+    Callback<> proceed;
     {
       const MutexLock lock(waiting->mutex);
       --waiting->answers;
       waiting->needed -= result && waiting->needed > 0 ? 1 : 0;
       if (waiting->needed == 0 || waiting->answers == 0) {
-        go_on = std::exchange(waiting->done, nullptr);
+        proceed = std::exchange(waiting->done, nullptr);
       }
     }
-    if (go_on != nullptr) {
-      std::move(go_on)();
+    if (proceed != nullptr) {
+      std::move(proceed)();
     }
   };
   for (const NodeId node : nodes) {

@@ -96,7 +96,7 @@ Result<std::string> CheckpointClient::Read(const std::string& name, std::uint64_
   return piece;
 }
 
-// The answer may come after the caller has given up.
+// The answer may come after the caller has cancelled.
 Result<std::string> CheckpointClient::AskOnce(std::string_view method, const std::string& request,
                                               milliseconds timeout) {
   const auto answer = std::make_shared<std::promise<Result<std::string>>>();

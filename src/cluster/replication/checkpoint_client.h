@@ -1,6 +1,6 @@
 // CheckpointClient asks another node about one checkpoint of a partition (checkpoint_source.h).
 //
-// A call is repeated after a lost connection, so a transfer goes on where it was. One thread at a time;
+// A call is repeated after a lost connection, so a transfer continues where it was. One thread at a time;
 // calls block.
 #pragma once
 

@@ -3,7 +3,7 @@
 //
 // The copy is made under a number of its own (LocalRecords), beside the replica that it replaces. Until
 // LocalRecords::Switch() it is not used, and the next start removes it. It has second names for the
-// packs of that replica, so only new objects are sent (objects/store_copy.h). A copy goes on after a
+// packs of that replica, so only new objects are sent (objects/store_copy.h). A copy continues after a
 // lost connection, and after a restart of the other node.
 #pragma once
 

@@ -2,7 +2,7 @@
 // log.
 //
 // The other node asks for one piece after the other, so a slow link holds up nothing here, and a
-// transfer goes on after a lost connection. A checkpoint is a snapshot of the records and the objects of
+// transfer continues after a lost connection. A checkpoint is a snapshot of the records and the objects of
 // the store (objects/store_source.h); it is released when the other node closes it, or has not asked for
 // a while. Two at most have objects to send. Other callers wait in line, but not for a node that is lost.
 //

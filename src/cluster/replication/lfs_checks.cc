@@ -37,7 +37,7 @@ Status CheckLfsFiles(Repository& repository, const CheckOptions& options,
                      objects::FsckReport& report) {
   constexpr std::size_t kFilesPerStep = 100;
   const std::vector<Sha256Digest> ids = QUORATE_TRY(ListLfsIdsOf(repository));
-  const auto go_on = [&options](std::size_t) {
+  const auto proceed = [&options](std::size_t) {
     return options.cancelled.stop_requested()
                ? Status(Error(Code::kCancelled, "the check was stopped"))
                : Ok();
@@ -46,18 +46,18 @@ Status CheckLfsFiles(Repository& repository, const CheckOptions& options,
     if (i % kFilesPerStep == 0) {
       options.on_step(fmt::format("hashing LFS files: {} of {}\r", i, ids.size()));
     }
-    const Status checked = repository.objects().lfs().Check(ids[i], go_on);
-    QUORATE_TRY(go_on(0));
+    const Status checked = repository.objects().lfs().Check(ids[i], proceed);
+    QUORATE_TRY(proceed(0));
     if (checked || !QUORATE_TRY(HasLfsFileNow(repository, ids[i]))) {
       continue;
     }
-    const bool mended = static_cast<bool>(repository.MendLfsFile(ids[i]));
-    report.found += mended ? 0 : 1;
+    const bool repaired = static_cast<bool>(repository.RepairLfsFile(ids[i]));
+    report.found += repaired ? 0 : 1;
     if (report.damages.size() < objects::FsckReport::kDamagesMax) {
-      report.damages.push_back(
-          {.kind = mended ? objects::Damage::Kind::kMendedLfsFile : objects::Damage::Kind::kLfsFile,
-           .name = ids[i].ToHex(),
-           .reason = checked.error().message()});
+      report.damages.push_back({.kind = repaired ? objects::Damage::Kind::kRepairedLfsFile
+                                                 : objects::Damage::Kind::kLfsFile,
+                                .name = ids[i].ToHex(),
+                                .reason = checked.error().message()});
     }
   }
   return Ok();

@@ -19,7 +19,7 @@ struct LfsCopyDeps {
 };
 
 // `copied` is the state of the copy. Links the files that the old replica has, and asks `source` for the others. All are
-// durable afterwards. After an error, another call goes on with the files that are missing. Returns
+// durable afterwards. After an error, another call continues with the files that are missing. Returns
 // the bytes that were sent. Blocks.
 //
 // A file that is damaged there comes from a former replica on this node, or from another member. If none has it, it is

@@ -61,23 +61,23 @@ Result<std::string> DigestOfReferences(const txn::Snapshot& snapshot) {
   return hasher.Finish().ToHex();
 }
 
-bool IsWhole(const CheckedReplica& replica) {
+bool IsComplete(const CheckedReplica& replica) {
   return replica.not_checked.empty() && replica.found.found == 0;
 }
 
 // A replica that lags may be whole only because it lacks the entry of what is lost. This node's is the first; it had applied
 // `begun_at` before the checks, and has applied `applied` now.
-bool HasWholeSource(const std::vector<CheckedReplica*>& replicas,
-                    const std::vector<internal::CheckReplicaResponse>& answers, Lsn begun_at,
-                    Lsn applied) {
+bool HasIntactSource(const std::vector<CheckedReplica*>& replicas,
+                     const std::vector<internal::CheckReplicaResponse>& answers, Lsn begun_at,
+                     Lsn applied) {
   bool lags_here = answers.size() > 1;
   for (std::size_t i = 1; i < answers.size(); ++i) {
-    if (IsWhole(*replicas[i]) && answers[i].lsn >= begun_at) {
+    if (IsComplete(*replicas[i]) && answers[i].lsn >= begun_at) {
       return true;
     }
     lags_here = lags_here && answers[i].lsn > applied;
   }
-  return IsWhole(*replicas.front()) && !lags_here;
+  return IsComplete(*replicas.front()) && !lags_here;
 }
 
 }  // namespace
@@ -144,7 +144,7 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
     }
   }
   CompareReferences(answers, checked);
-  if (IsWhole(report.replicas.front())) {
+  if (IsComplete(report.replicas.front())) {
     QUORATE_TRY(FindLostLfsFiles(repository, options, report));
   }
   // Without the damaged one, the others must still be most. So all voters must answer. A learner may be waiting for its
@@ -153,7 +153,7 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
     return one.not_checked.empty() || std::ranges::count(members.voters, one.node, NodeOf) == 0;
   });
   const Lsn applied = repository.transactions().status().applied;
-  if (!all || !HasWholeSource(checked, answers, begun_at, applied)) {
+  if (!all || !HasIntactSource(checked, answers, begun_at, applied)) {
     return report;
   }
   // Of two that stop at the same entry none would be replaced: the entry might be the cause.
@@ -165,7 +165,7 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
       }
     }
   }
-  report.replace_here = !IsWhole(report.replicas.front()) && !options.cancelled.stop_requested();
+  report.replace_here = !IsComplete(report.replicas.front()) && !options.cancelled.stop_requested();
   return report;
 }
 
@@ -183,7 +183,7 @@ void ReplicaChecks::Replace(PartitionId partition, const CheckOptions& options,
                               replica.node.value));
   const auto replace = [&]() -> Result<Checked> {
     QUORATE_TRY(Ask(replica.node, internal::kGiveUpReplica, partition, options.cancelled));
-    QUORATE_TRY(WaitUntilWhole(replica.node, partition, options.cancelled));
+    QUORATE_TRY(WaitUntilComplete(replica.node, partition, options.cancelled));
     const std::string bytes =
         QUORATE_TRY(Ask(replica.node, internal::kCheckReplica, partition, options.cancelled));
     const auto again = DecodeFields<Checked>(bytes);
@@ -215,8 +215,8 @@ Result<std::string> ReplicaChecks::Ask(NodeId node, std::string_view method, Par
   return Await(answer.begin()->second, cancelled);
 }
 
-Status ReplicaChecks::WaitUntilWhole(NodeId node, PartitionId partition,
-                                     const std::stop_token& cancelled) {
+Status ReplicaChecks::WaitUntilComplete(NodeId node, PartitionId partition,
+                                        const std::stop_token& cancelled) {
   const std::chrono::nanoseconds end = deps_.env.clock.Monotonic() + kReplacedWithin;
   while (deps_.env.clock.Monotonic() < end && !cancelled.stop_requested()) {
     const Result<std::string> bytes = internal::WaitForCall(

@@ -1,5 +1,5 @@
 // ReplicaChecks looks for damage in the objects of a repository on every node that has a replica, and has damaged
-// replicas replaced by copies of whole ones.
+// replicas replaced by copies of intact ones.
 //
 //   check all at the same time ──► a replica is damaged, and another one is whole
 //                                    │
@@ -69,7 +69,7 @@ class ReplicaChecks {
   Result<Checked> CheckHere(Repository& repository, const CheckOptions& options);
   Result<std::string> Ask(NodeId node, std::string_view method, PartitionId partition,
                           const std::stop_token& cancelled);
-  Status WaitUntilWhole(NodeId node, PartitionId partition, const std::stop_token& cancelled);
+  Status WaitUntilComplete(NodeId node, PartitionId partition, const std::stop_token& cancelled);
   void Replace(PartitionId partition, const CheckOptions& options, CheckedReplica& replica);
 
   void StopOthers(const internal::Answers& others, const std::string& request);

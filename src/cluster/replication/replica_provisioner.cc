@@ -117,10 +117,10 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
     return nullptr;  // Unreadable, or the message is for a replica that was removed.
   }
   if (!stored && !*removed && std::ranges::count(record->first_members, replica) > 0) {
-    Bootstrap(*record, [this, partition](const Status& founded) {
-      if (!founded) {
+    Bootstrap(*record, [this, partition](const Status& bootstrapped) {
+      if (!bootstrapped) {
         deps_.env.logger.Warn("replica not created", {{"partition", partition.value},
-                                                      {"reason", founded.error().ToString()}});
+                                                      {"reason", bootstrapped.error().ToString()}});
       }
     });
     return nullptr;
@@ -386,7 +386,7 @@ Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, PartitionId 
                  .on_piece =
                      [this, partition](std::size_t bytes) {
                        KeepPace(bytes);
-                       return CheckRoom(partition);
+                       return CheckSpace(partition);
                      }},
                 deps_.env, *deps_.stores->store, deps_.data, deps_.links);
   if (!copied && copied.error().code() == Code::kCorruption) {
@@ -418,9 +418,9 @@ void ReplicaProvisioner::KeepPace(std::size_t bytes) {
   }
 }
 
-Status ReplicaProvisioner::CheckRoom(PartitionId partition) {
+Status ReplicaProvisioner::CheckSpace(PartitionId partition) {
   deps_.guard.Sample();
-  const std::uint64_t spare = deps_.lagging.RoomForCopy(partition);
+  const std::uint64_t spare = deps_.lagging.SpaceForCopy(partition);
   MutexLock lock(mutex_);
   const TransferDescription copy = transfers_[partition];
   lock.Unlock();

@@ -104,7 +104,7 @@ class ReplicaProvisioner {
   Result<CopiedState> Copy(PartitionId partition, PartitionId number, NodeId from, Old old);
   bool HasBetterSource(PartitionId partition, NodeId from) const;
   void KeepPace(std::size_t bytes);
-  Status CheckRoom(PartitionId partition);
+  Status CheckSpace(PartitionId partition);
   Status Replace(const ReplicaSwitch& change);
   Status CarryPacks(PartitionId before, PartitionId number,
                     const std::vector<objects::NamedPack>& packs);

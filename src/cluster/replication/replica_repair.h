@@ -1,7 +1,7 @@
 // ReplicaRepair replaces damaged replicas of this node by copies from other nodes.
 //
 // A replica is damaged when it stopped serving because its data cannot be read or does not fit together.
-// The others of its group go on without it, and this node asks them how they are:
+// The others of its group continue without it, and this node asks them how they are:
 //
 //   one of them serves, and none is damaged ──► copy its state, and set the damaged data aside
 //   another one is damaged at the same entry ──► replace nothing: the entry may be the cause

@@ -22,7 +22,7 @@ Result<bool> ContinuesCopy(const ReplicaSwitch& change, PartitionId before, Lsn 
 }
 
 // Returns the last entry that the new replica takes over from the old one. If the old log agrees with the checkpoint and
-// goes on after it, the group may count on those entries.
+// continues after it, the group may count on those entries.
 Result<Lsn> FindLastKept(const ReplicaSwitch& change, PartitionId before,
                          const log::StoredReplica& old, const log::LogStore& logs) {
   const Position copied = change.state.position;

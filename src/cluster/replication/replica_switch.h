@@ -18,7 +18,7 @@ namespace quorate::cluster {
 // What is wrong with the replica that a copy replaces. Unless it is sound, its data is set aside.
 enum class OldReplica : std::uint8_t {
   kSound,    // It only lacks something, or does not exist.
-  kDamaged,  // Its state or its objects. Its log is intact, so it goes on voting during the copy.
+  kDamaged,  // Its state or its objects. Its log is intact, so it continues voting during the copy.
   // It has applied another history than its leader, and further. Its entries would bring that back. It is closed before
   // the copy begins, because the leader believes its answers again once it has committed as much.
   kForeign,

@@ -7,7 +7,7 @@
 // An open replica may report damage itself, as when InventoryAudit has it compare its files. Then other nodes serve its
 // clients at once.
 //
-// A damaged replica that cannot be replaced goes on serving what it can. The file DATA/suspects outlasts a restart.
+// A damaged replica that cannot be replaced continues serving what it can. The file DATA/suspects outlasts a restart.
 //
 // Scan(), Confirm() and Examine() are each for one thread at a time, and block. The rest is safe from any thread.
 #pragma once
@@ -51,7 +51,7 @@ class Scrubber {
     const StoreDamage& store_damage;
     // Whether other nodes should serve the clients of a partition.
     std::function<void(PartitionId partition, bool diverts)> divert;
-    // Drops cached answers, and has upkeep rebuild the indexes.
+    // Drops cached answers, and has housekeeping rebuild the indexes.
     std::function<void()> on_indexes_discarded;
   };
 

@@ -87,7 +87,7 @@ void SetAsideReplicas::Register(RpcServer& rpc) {
 }
 
 void SetAsideReplicas::Poll() {
-  if (deps_.records.joining_anew()) {
+  if (deps_.records.rejoining()) {
     return;  // The groups still count on what was set aside.
   }
   groups_.reset();

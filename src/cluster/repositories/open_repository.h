@@ -93,14 +93,14 @@ class Repositories::OpenRepository final : public Repository, public Tickets {
   txn::TransactionManager& transactions() override { return partition_->transactions(); }
   objects::ObjectStore& objects() override { return partition_->objects(); }
   Result<StorageDescription> DescribeStorage() override { return partition_->DescribeStorage(); }
-  Result<objects::UpkeepReport> Repack(UpkeepOptions options) override {
-    return partition_->KeepUpObjects(std::move(options));
+  Result<objects::RepackReport> Repack(RepackOptions options) override {
+    return partition_->RepackObjects(std::move(options));
   }
   Result<PruneReport> Prune(PruneOptions options) override {
     return partition_->PruneObjects(options);
   }
   Status EraseRemoved(Lsn entry) override { return partition_->EraseRemoved(entry); }
-  Status MendLfsFile(const Sha256Digest& id) override { return partition_->MendLfsFile(id); }
+  Status RepairLfsFile(const Sha256Digest& id) override { return partition_->RepairLfsFile(id); }
   Status SpreadLfsFile(const Sha256Digest& id) override { return partition_->SpreadLfsFile(id); }
   std::stop_token closing() const override { return partition_->stopping(); }
 

@@ -142,9 +142,9 @@ void Repositories::FindClosed(PartitionId id, const std::string& name, Want want
     return;
   }
   // A group needs its members. The nodes of the clients limit how many groups are awake.
-  if (const Room room = MakeRoom(); room != Room::kThere && want == Want::kRepository) {
-    WaitForRoom(
-        room, [this, name](FindDone again) { Find(name, std::move(again)); }, std::move(done));
+  if (const Vacancy space = Evict(); space != Vacancy::kThere && want == Want::kRepository) {
+    WaitForVacancy(
+        space, [this, name](FindDone again) { Find(name, std::move(again)); }, std::move(done));
     return;
   }
   const bool created = record->state == CatalogRecord::State::kReady || want == Want::kReplica;
@@ -415,7 +415,7 @@ void Repositories::Forget(PartitionId id) {
   QUORATE_CHECK(found != slots_.end());
   Release(found->second, internal::WasDeleted());
   slots_.erase(found);
-  GiveRoom();
+  FillVacancies();
 }
 
 // Everything is posted before Stop() can see that the slot is not busy any more.
@@ -534,7 +534,7 @@ void Repositories::Stop() {
   const MutexLock lock(mutex_);
   QUORATE_CHECK(!stopping_);
   stopping_ = true;
-  RefuseRoomWaiters(std::chrono::nanoseconds::max(), Stopping());
+  RefuseVacancyWaiters(std::chrono::nanoseconds::max(), Stopping());
   // Without a majority nothing can be marked. The next start does it.
   const auto timeout = std::chrono::steady_clock::now() + kMarkingTimeout;
   while (!IsSettled() && idle_.WaitUntil(mutex_, timeout)) {

@@ -189,7 +189,7 @@ class Repositories {
     std::vector<Callback<>> retries{};      // Ask again when this is through.
   };
   using Slots = std::map<PartitionId, Slot>;
-  struct RoomWaiter {
+  struct VacancyWaiter {
     std::chrono::nanoseconds since;
     Callback<FindDone> retry;
     FindDone done;
@@ -211,12 +211,14 @@ class Repositories {
   void Join(Slot& slot, FindDone done) QUORATE_REQUIRES(mutex_);
   void Wait(Slot& slot, Callback<> retry) QUORATE_REQUIRES(mutex_);
   // For one more open repository. kSoon: when a group has fallen asleep.
-  enum class Room : std::uint8_t { kThere, kSoon, kNone };
-  Room MakeRoom() QUORATE_REQUIRES(mutex_);
-  void WaitForRoom(Room room, Callback<FindDone> retry, FindDone done) QUORATE_REQUIRES(mutex_);
-  void GiveRoom() QUORATE_REQUIRES(mutex_);
-  void RefuseRoomWaiters(std::chrono::nanoseconds since, const Error& why) QUORATE_REQUIRES(mutex_);
-  Error NoRoom() const QUORATE_REQUIRES(mutex_);
+  enum class Vacancy : std::uint8_t { kThere, kSoon, kNone };
+  Vacancy Evict() QUORATE_REQUIRES(mutex_);
+  void WaitForVacancy(Vacancy space, Callback<FindDone> retry, FindDone done)
+      QUORATE_REQUIRES(mutex_);
+  void FillVacancies() QUORATE_REQUIRES(mutex_);
+  void RefuseVacancyWaiters(std::chrono::nanoseconds since, const Error& why)
+      QUORATE_REQUIRES(mutex_);
+  Error NoSpace() const QUORATE_REQUIRES(mutex_);
   void PostRetry(Callback<> retry) QUORATE_REQUIRES(mutex_);
   void StartClosing(PartitionId id, Slot& slot, std::function<void()> then = {})
       QUORATE_REQUIRES(mutex_);
@@ -283,8 +285,8 @@ class Repositories {
   std::uint64_t next_placeholder_ QUORATE_GUARDED_BY(mutex_) =
       std::numeric_limits<std::uint64_t>::max();
   std::set<PartitionId> dropping_ QUORATE_GUARDED_BY(mutex_);
-  std::deque<RoomWaiter> room_waiters_ QUORATE_GUARDED_BY(mutex_);
-  std::chrono::nanoseconds next_search_ QUORATE_GUARDED_BY(mutex_){0};  // Of MakeRoom().
+  std::deque<VacancyWaiter> vacancy_waiters_ QUORATE_GUARDED_BY(mutex_);
+  std::chrono::nanoseconds next_search_ QUORATE_GUARDED_BY(mutex_){0};  // Of Evict().
   // The closings of partitions that this node led are numbered. Each partition keeps the number of its last one.
   std::uint64_t closings_ QUORATE_GUARDED_BY(mutex_) = 0;
   struct LastClosing {

@@ -107,9 +107,9 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
     Answer(std::move(done), known ? NameInUse(name, *known) : Exists(name));
     return;
   }
-  if (const Room room = MakeRoom(); room != Room::kThere) {
-    WaitForRoom(
-        room, [this, options](FindDone again) { Create(options, std::move(again)); },
+  if (const Vacancy space = Evict(); space != Vacancy::kThere) {
+    WaitForVacancy(
+        space, [this, options](FindDone again) { Create(options, std::move(again)); },
         std::move(done));
     return;
   }
@@ -146,7 +146,7 @@ void Repositories::AddRecord(const std::string& name, CatalogRecord record, bool
   catalog_.TakeId(
       [this, name, record = std::move(record), reuses_name](const Result<PartitionId>& id) mutable {
         record.partition = NumberSlot(name, id);
-        auto go_on = [this, name, record](Status added) {
+        auto proceed = [this, name, record](Status added) {
           EndAdding(name);
           if (!added) {
             // Another node has created it in the same moment.
@@ -158,9 +158,9 @@ void Repositories::AddRecord(const std::string& name, CatalogRecord record, bool
           openings_.Post([this, name, record] { ContinueCreating(name, record, Creation::kNew); });
         };
         if (id) {
-          catalog_.Add(name, std::move(record), reuses_name, std::move(go_on));
+          catalog_.Add(name, std::move(record), reuses_name, std::move(proceed));
         } else {
-          go_on(id.error());
+          proceed(id.error());
         }
       });
 }
@@ -182,7 +182,7 @@ void Repositories::EndAdding(const std::string& name) {
   adding_.erase(name);
 }
 
-// Also where a creation goes on that a crash or an error cut off: every step may have been made.
+// Also where a creation continues that a crash or an error cut off: every step may have been made.
 void Repositories::ContinueCreating(std::string name, const CatalogRecord& record,
                                     Creation creation) {
   Status bootstrapped = BootstrapFirst(record);

@@ -71,7 +71,7 @@ inline constexpr std::string_view kTakeLfsFiles = "take-lfs-files/1";
 // The caller still receives these LFS files, and the member should copy what is there. The answer means nothing.
 inline constexpr std::string_view kTakeArrivingLfsFiles = "take-arriving-lfs-files/1";
 // The caller has these LFS files again after their loss. Answered with nothing, once the member has them intact.
-inline constexpr std::string_view kMendLfsFiles = "mend-lfs-files/1";
+inline constexpr std::string_view kRepairLfsFiles = "mend-lfs-files/1";
 struct TakePacksRequest {
   PartitionId partition;
   std::vector<std::string> digests;
@@ -80,10 +80,10 @@ struct TakePacksRequest {
 // The calls of LiveRecovery, in their order. A recovery has the id of the cluster to which it leads.
 inline constexpr std::string_view kRecoverHold = "recover-hold/1";
 inline constexpr std::string_view kRecoverSummary =
-    "recover-summary/1";                                              // Answer: EncodeSummary().
-inline constexpr std::string_view kRecoverStore = "recover-store/1";  // EncodeRecovery()
-inline constexpr std::string_view kRecoverGoOn = "recover-go-on/1";   // EncodeRecovery()
-inline constexpr std::string_view kRecoverDrop = "recover-drop/1";    // The id; empty: only hold.
+    "recover-summary/1";                                                 // Answer: EncodeSummary().
+inline constexpr std::string_view kRecoverStore = "recover-store/1";     // EncodeRecovery()
+inline constexpr std::string_view kRecoverContinue = "recover-go-on/1";  // EncodeRecovery()
+inline constexpr std::string_view kRecoverDrop = "recover-drop/1";  // The id; empty: only hold.
 inline constexpr std::string_view kRecoverOutcome = "recover-outcome/1";  // The id.
 
 // A piece of a pack, of its index, or of an LFS file. Answer: the bytes; none at the end.
@@ -259,10 +259,10 @@ inline constexpr std::string_view kListGroups = "list-groups/1";
 // How large the large replicas of the node are. Answer: LocalRecords::Sizes.
 inline constexpr std::string_view kListSizes = "list-sizes/1";
 
-// How much data the node has, and how much more it can take. Answer: a NodeRoom (node_capacity.h).
-inline constexpr std::string_view kRoom = "room/1";
+// How much data the node has, and how much more it can take. Answer: a NodeSpace (node_capacity.h).
+inline constexpr std::string_view kFreeSpace = "room/1";
 
-// To all members of a group, for balance: whichever leads moves a replica, if the group is whole. Repeated
+// To all members of a group, for balance: whichever leads moves a replica, if the group is intact. Repeated
 // until it is done. Answered with nothing.
 inline constexpr std::string_view kMoveReplica = "move-replica/1";
 struct MoveReplicaRequest {

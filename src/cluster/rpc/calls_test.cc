@@ -55,7 +55,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"confirm-removal/1", kConfirmRemoval},
       {"count-replicas/1", kCountReplicas},
       {"delete-in-group/1", kDeleteInGroup},
-      {"describe-archive-doubt/1", kDescribeArchiveDoubt},
+      {"describe-archive-doubt/1", kDescribeUnknownArchiveState},
       {"describe-archive/1", kDescribeArchive},
       {"describe-faults/1", kDescribeFaults},
       {"describe-findings/1", kDescribeFindings},
@@ -72,7 +72,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"join", kJoin},
       {"list-groups/1", kListGroups},
       {"list-sizes/1", kListSizes},
-      {"mend-lfs-files/1", kMendLfsFiles},
+      {"mend-lfs-files/1", kRepairLfsFiles},
       {"move-leader/1", kMoveLeader},
       {"move-replica/1", kMoveReplica},
       {"offer-lfs-files/1", kOfferLfsFiles},
@@ -85,7 +85,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"read-pack/1", kReadPack},
       {"read-state/1", kReadState},
       {"recover-drop/1", kRecoverDrop},
-      {"recover-go-on/1", kRecoverGoOn},
+      {"recover-go-on/1", kRecoverContinue},
       {"recover-hold/1", kRecoverHold},
       {"recover-outcome/1", kRecoverOutcome},
       {"recover-store/1", kRecoverStore},
@@ -96,7 +96,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"removed/1", kRemoved},
       {"replica-is-gone/1", kReplicaIsGone},
       {"repositories", kOfRepositories},
-      {"room/1", kRoom},
+      {"room/1", kFreeSpace},
       {"share-lfs-files/1", kShareLfsFiles},
       {"share-objects/1", kShareObjects},
       {"sleep-early/1", kSleepEarly},
@@ -175,9 +175,9 @@ TEST(CallBytesTest, TheArchive) {
   proto::AwaitArchivedResponse response;
   response.set_archived(true);
   EXPECT_EQ(response.SerializeAsString(), PinnedBytes("08 01"));
-  proto::ArchiveDoubt doubt;
-  doubt.set_unknown("why");
-  EXPECT_EQ(doubt.SerializeAsString(), PinnedBytes("0a 03'why'"));
+  proto::UnknownArchiveState unknown_state;
+  unknown_state.set_unknown("why");
+  EXPECT_EQ(unknown_state.SerializeAsString(), PinnedBytes("0a 03'why'"));
 }
 
 TEST(CallBytesTest, Checkpoints) {
@@ -266,7 +266,7 @@ TEST(CallBytesTest, Surveys) {
                                 .stays = true}},
       "01 02 02 03 04 01 05 06 07");
   Pin(LocalRecords::Sizes{{PartitionId{3}, 4}, {PartitionId{5}, 6}}, "02 03 04 05 06");
-  Pin(NodeRoom{.held = 2, .spare = 3}, "02 01 03");
+  Pin(NodeSpace{.held = 2, .spare = 3}, "02 01 03");
   Pin(HealthReport{.wall = 2, .ahead = -2, .slow_log = true}, "02 fe ff*8 01 01 00");
   Pin(HealthReport{.wall = 2, .ahead = 3, .full_disk = true}, "02 03 00 01");
 }

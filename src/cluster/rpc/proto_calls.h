@@ -50,8 +50,8 @@ inline constexpr std::string_view kDeleteInGroup = "delete-in-group/1";
 // To a node that may have a replica: a PartitionRequest. Answer: AwaitArchivedResponse.
 inline constexpr std::string_view kAwaitArchived = "await-archived/1";
 
-// To any node, which answers with an ArchiveDoubt.
-inline constexpr std::string_view kDescribeArchiveDoubt = "describe-archive-doubt/1";
+// To any node, which answers with an UnknownArchiveState.
+inline constexpr std::string_view kDescribeUnknownArchiveState = "describe-archive-doubt/1";
 
 // To the leader of idle groups: a CompareRequest. Answer: CompareResponse.
 inline constexpr std::string_view kCompareHistories = "compare-histories/1";

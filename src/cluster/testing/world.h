@@ -137,15 +137,15 @@ class World {
   }
 
   // As if another node had said that the data is an old copy.
-  Status JoinAnew(std::vector<std::string> addresses) {
+  Status Rejoin(std::vector<std::string> addresses) {
     QUORATE_CHECK(node == nullptr);
     const auto store =
         QUORATE_TRY(kv::RocksDbStore::Open(options.data_directory + "/db", {}, logger));
     LocalRecords records(*store);
     QUORATE_TRY(records.Load());
-    return records.SaveJoiningAnew({.before = {records.identity()->node},
-                                    .incarnation = random.Next(),
-                                    .addresses = std::move(addresses)});
+    return records.SaveRejoining({.before = {records.identity()->node},
+                                  .incarnation = random.Next(),
+                                  .addresses = std::move(addresses)});
   }
 
   template <class T>

@@ -1,5 +1,5 @@
 // Whole groups with a hostile network, hostile disks and impatient operators. One seed decides
-// everything. After a chaos phase the faults end, and the group must become whole again.
+// everything. After a chaos phase the faults end, and the group must become intact again.
 #pragma once
 
 #include <cstdint>

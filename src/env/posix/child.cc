@@ -255,8 +255,8 @@ bool PosixChild::DrainStderr(int timeout_ms) {
     err_sink_({buffer.data(), static_cast<std::size_t>(got)});
     return true;
   }
-  const std::size_t room = kStderrBytesMax - std::min(err_bytes_.size(), kStderrBytesMax);
-  err_bytes_.append(buffer.data(), std::min(static_cast<std::size_t>(got), room));
+  const std::size_t space = kStderrBytesMax - std::min(err_bytes_.size(), kStderrBytesMax);
+  err_bytes_.append(buffer.data(), std::min(static_cast<std::size_t>(got), space));
   return true;
 }
 

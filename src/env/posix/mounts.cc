@@ -28,16 +28,16 @@ class PosixVolume final : public Volume {
     return Ok();
   }
 
-  Result<Room> RoomLeft() override {
+  Result<FreeSpace> GetFreeSpace() override {
     struct statvfs stats {};
     if (::fstatvfs(file_.fd(), &stats) != 0) {
       return SystemError(errno, "statvfs " + path_);
     }
-    Room room{.bytes = static_cast<std::uint64_t>(stats.f_bavail) * stats.f_frsize};
+    FreeSpace space{.bytes = static_cast<std::uint64_t>(stats.f_bavail) * stats.f_frsize};
     if (stats.f_files != 0) {  // 0 of 0: the file system has no table of files, like btrfs.
-      room.files = stats.f_favail;
+      space.files = stats.f_favail;
     }
-    return room;
+    return space;
   }
 
  private:

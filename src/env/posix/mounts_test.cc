@@ -19,8 +19,8 @@ TEST_F(PosixMountsTest, AVolumeIsSyncedAndSaysHowMuchRoomItHas) {
   const std::unique_ptr<Volume> volume = mounts_.OpenVolume(folder_.path()).value();
 
   EXPECT_TRUE(volume->Sync());
-  EXPECT_GT(volume->RoomLeft().value().bytes, 0U);
-  EXPECT_GT(volume->RoomLeft().value().files, 0U);
+  EXPECT_GT(volume->GetFreeSpace().value().bytes, 0U);
+  EXPECT_GT(volume->GetFreeSpace().value().files, 0U);
 }
 
 TEST_F(PosixMountsTest, PathsOnOneFileSystemHaveTheSameVolume) {
@@ -33,7 +33,7 @@ TEST_F(PosixMountsTest, PathsOnOneFileSystemHaveTheSameVolume) {
 
 // /proc is such a file system: it reports 0 of 0.
 TEST_F(PosixMountsTest, AFileSystemWithoutATableOfFilesHasNoLimit) {
-  EXPECT_EQ(mounts_.OpenVolume("/proc").value()->RoomLeft().value().files, Room::kNoLimit);
+  EXPECT_EQ(mounts_.OpenVolume("/proc").value()->GetFreeSpace().value().files, FreeSpace::kNoLimit);
 }
 
 TEST_F(PosixMountsTest, APathThatDoesNotExistIsNotFound) {

@@ -18,20 +18,20 @@ namespace quorate::env {
 class FakeMounts final : public Mounts {
  public:
   struct Disk {
-    Result<Room> room = Room{.bytes = 1ULL << 40, .files = 1ULL << 30};
+    Result<FreeSpace> space = FreeSpace{.bytes = 1ULL << 40, .files = 1ULL << 30};
     int syncs = 0;
-    int questions = 0;  // Calls of RoomLeft().
+    int questions = 0;  // Calls of GetFreeSpace().
   };
 
   std::function<void()> on_sync = [] {};  // Set before the first use.
 
   // From now on, `folder` and everything below it is on a disk of that name.
-  void Mount(const std::string& folder) { SetRoom(folder, Disk().room); }
-  void SetRoom(const std::string& disk, Result<Room> room) {
+  void Mount(const std::string& folder) { SetSpace(folder, Disk().space); }
+  void SetSpace(const std::string& disk, Result<FreeSpace> space) {
     const std::lock_guard lock(mutex_);
-    disks_[disk].room = std::move(room);
+    disks_[disk].space = std::move(space);
   }
-  Disk Look(const std::string& disk) {
+  Disk Inspect(const std::string& disk) {
     const std::lock_guard lock(mutex_);
     return disks_[disk];
   }
@@ -53,10 +53,10 @@ class FakeMounts final : public Mounts {
       ++mounts_.disks_[name_].syncs;
       return Ok();
     }
-    Result<Room> RoomLeft() override {
+    Result<FreeSpace> GetFreeSpace() override {
       const std::lock_guard lock(mounts_.mutex_);
       ++mounts_.disks_[name_].questions;
-      return mounts_.disks_[name_].room;
+      return mounts_.disks_[name_].space;
     }
 
    private:

@@ -1,4 +1,4 @@
-// FullDisk: a file system without room for another file, for as long as a test wants.
+// FullDisk: a file system without space for another file, for as long as a test wants.
 #pragma once
 
 #include <memory>

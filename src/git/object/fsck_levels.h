@@ -143,7 +143,7 @@ class FsckLevels {
   static FsckLevels Of(const std::vector<FsckChange>& server, const FsckRules& repository);
 
   FsckLevel Of(FsckId id) const { return levels_[id.index()]; }
-  // The option that makes `git index-pack` judge by these levels.
+  // The option that makes `git index-pack` validate by these levels.
   std::string IndexPackOption() const;
 
   friend bool operator==(const FsckLevels&, const FsckLevels&) = default;

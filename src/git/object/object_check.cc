@@ -36,7 +36,7 @@ Status CheckTag(ObjectFormat format, std::string_view content, CheckedObject& ch
   return Ok();
 }
 
-// Git opens every file with such a name, except links. IsTreeRefused() judges those.
+// Git opens every file with such a name, except links. IsTreeRefused() validates those.
 void NameSpecialFiles(const TreeEntry& entry, CheckedObject& checked) {
   if ((entry.mode & kTypeMask) == kLinkMode) {
     return;

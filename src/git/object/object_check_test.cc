@@ -21,7 +21,7 @@ struct Case {
   std::string content;
 };
 
-// Both we and `git fsck --strict` judge each case. The objects that they refer to exist.
+// Both we and `git fsck --strict` validate each case. The objects that they refer to exist.
 class ObjectCheckTest : public ::testing::TestWithParam<ObjectFormat> {
  protected:
   ObjectCheckTest() : repo_(GetParam()) {
@@ -44,24 +44,25 @@ class ObjectCheckTest : public ::testing::TestWithParam<ObjectFormat> {
     return {msgid, ObjectType::kTree, TreeContent(items)};
   }
 
-  void Judge(const std::vector<Case>& cases) {
+  void Validate(const std::vector<Case>& cases) {
     for (const Case& item : cases) {
       SCOPED_TRACE(testing::PrintToString(item.content));
       const ObjectId id = repo_.WriteLiterally(item.type, item.content);
       const Result<CheckedObject> checked =
           CheckObject(id, item.type, item.content, FsckLevels(true));
       EXPECT_EQ(checked.has_value(), item.msgid.empty());
-      const GitOutcome judged = repo_.Run({"fsck", "--strict", "--no-dangling", "--no-progress"});
-      EXPECT_EQ(judged.status == 0, item.msgid.empty()) << judged.err;
+      const GitOutcome validated =
+          repo_.Run({"fsck", "--strict", "--no-dangling", "--no-progress"});
+      EXPECT_EQ(validated.status == 0, item.msgid.empty()) << validated.err;
       if (!checked) {
         const std::string start = "object " + id.ToHex() + ": " + std::string(item.msgid) + ": ";
         EXPECT_EQ(checked.error().code(), Code::kInvalidArgument);
         EXPECT_EQ(checked.error().message().substr(0, start.size()), start);
         // Some are so broken that git fails before its own checks.
         const bool same =
-            judged.err.find(": " + std::string(item.msgid) + ": ") != std::string::npos;
-        const bool unparsed = judged.err.find("could not be parsed") != std::string::npos;
-        EXPECT_TRUE(same || unparsed) << judged.err;
+            validated.err.find(": " + std::string(item.msgid) + ": ") != std::string::npos;
+        const bool unparsed = validated.err.find("could not be parsed") != std::string::npos;
+        EXPECT_TRUE(same || unparsed) << validated.err;
         const std::string hex = id.ToHex();
         ASSERT_EQ(
             std::remove((repo_.objects() + "/" + hex.substr(0, 2) + "/" + hex.substr(2)).c_str()),
@@ -84,7 +85,7 @@ TEST_P(ObjectCheckTest, CommitsAreJudgedAsGitDoes) {
   const auto commit = [](std::string_view msgid, std::string content) {
     return Case{msgid, ObjectType::kCommit, std::move(content)};
   };
-  Judge({
+  Validate({
       commit("", tree + author + committer + "\nmessage"),
       commit("", tree + author + committer),  // No body.
       commit("", tree + parent + parent + author + committer + "gpgsig x\n y\n\n"),
@@ -102,7 +103,7 @@ TEST_P(ObjectCheckTest, CommitsAreJudgedAsGitDoes) {
 }
 
 TEST_P(ObjectCheckTest, IdentitiesAreJudgedAsGitDoes) {
-  Judge({
+  Validate({
       BadAuthor("", "A B C <> 0 -1234"),
       BadAuthor("", " <a@b> 1700000000 +0100"),
       BadAuthor("", "A <a@b> 9223372036854775807 +0000"),
@@ -130,7 +131,7 @@ TEST_P(ObjectCheckTest, TagsAreJudgedAsGitDoes) {
   const auto tag = [](std::string_view msgid, std::string content) {
     return Case{msgid, ObjectType::kTag, std::move(content)};
   };
-  Judge({
+  Validate({
       tag("", object + "type commit\ntag v1\n" + tagger + "\nmessage\n"),
       tag("", object + "type commit\ntag v1\n\nan old one\n"),
       tag("missingObject", "type commit\ntag v1\n" + tagger + "\n"),
@@ -145,7 +146,7 @@ TEST_P(ObjectCheckTest, TagsAreJudgedAsGitDoes) {
 }
 
 TEST_P(ObjectCheckTest, TreesAreJudgedAsGitDoes) {
-  Judge({
+  Validate({
       Tree("", {{"100644", "a", blob_}, {"100755", "b", blob_}, {"120000", "c", blob_}}),
       Tree("", {{"40000", "a", tree_}, {"160000", "b", commit_}}),
       Tree("", {{"100664", "a", blob_}}),
@@ -171,7 +172,7 @@ TEST_P(ObjectCheckTest, TreesAreJudgedAsGitDoes) {
 }
 
 TEST_P(ObjectCheckTest, NamesThatAreNotToBeCheckedOutAreRefused) {
-  Judge({
+  Validate({
       File("", ".gitx"),
       File("", "git"),
       File("", ".gi"),

@@ -16,7 +16,7 @@
 
 namespace quorate::git {
 
-// The server reads no larger commit, tag or tree into its own memory to judge a push.
+// The server reads no larger commit, tag or tree into its own memory to validate a push.
 inline constexpr std::uint64_t kParsedObjectBytesMax = 16 << 20;
 
 // The errors of this file: "<message id of git fsck>: <what>".

@@ -1,4 +1,4 @@
-// PackEnd finds the end of a pack in a stream that goes on. Some clients wait for the answer to a push
+// PackEnd finds the end of a pack in a stream that continues. Some clients wait for the answer to a push
 // without closing their side.
 #pragma once
 

@@ -52,7 +52,7 @@ class Unpacking {
   Error Unresolved() const;
 
   Status Charge(std::size_t bytes);
-  std::size_t room() const { return limits_.memory_bytes_max - used_; }
+  std::size_t space() const { return limits_.memory_bytes_max - used_; }
 
   const ObjectFormat format_;
   const std::string_view pack_;
@@ -128,7 +128,7 @@ Result<Entry> Unpacking::ReadEntry() {
   } else if (head.base_id) {
     by_id_[*head.base_id].push_back(entries_.size());
   }
-  if (head.size > room()) {
+  if (head.size > space()) {
     return Error(Code::kResourceExhausted, "pack is too large to unpack in memory");
   }
   Inflated inflated = QUORATE_TRY(InflateExactly(body_.substr(at_), head.size));
@@ -160,7 +160,7 @@ Status Unpacking::ResolveThin() {
     if (!by_id_.contains(id)) {
       continue;  // Resolved meanwhile.
     }
-    const Result<Object> base = find_base_(id, room());
+    const Result<Object> base = find_base_(id, space());
     if (!base && base.error().code() == Code::kNotFound) {
       continue;
     }
@@ -189,7 +189,7 @@ Status Unpacking::SettleDeltas(const Children& children, const ObjectId& base_id
                                std::string_view base) {
   for (const std::size_t child : children) {
     Entry& entry = entries_[child];
-    Result<std::string> target = ApplyDelta(base, entry.data, room());
+    Result<std::string> target = ApplyDelta(base, entry.data, space());
     if (!target) {
       return std::move(target).error().Wrap("bad pack: object at offset " +
                                             std::to_string(entry.offset));
@@ -228,7 +228,7 @@ Error Unpacking::Unresolved() const {
 }
 
 Status Unpacking::Charge(std::size_t bytes) {
-  if (bytes > room()) {
+  if (bytes > space()) {
     return Error(Code::kResourceExhausted, "pack is too large to unpack in memory");
   }
   used_ += bytes;

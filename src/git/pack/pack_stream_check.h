@@ -23,7 +23,7 @@ class PackStreamCheck {
   // False from the first damaged byte on.
   bool Update(std::string_view bytes);
   // Whether a whole pack has passed.
-  bool IsWhole() const { return at_ == Part::kTrailer && head_.size() == id_size_; }
+  bool IsComplete() const { return at_ == Part::kTrailer && head_.size() == id_size_; }
 
  private:
   enum class Part : std::uint8_t { kHeader, kSize, kOffset, kBase, kData, kTrailer, kDamaged };

@@ -17,7 +17,7 @@ bool PassesInPieces(ObjectFormat format, std::string_view pack, std::size_t piec
       return false;
     }
   }
-  return check.IsWhole();
+  return check.IsComplete();
 }
 
 TEST(PackStreamCheckTest, AWholePackPassesInPiecesOfAnySize) {

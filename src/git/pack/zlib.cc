@@ -39,10 +39,10 @@ class Inflater {
       stream_.next_out = reinterpret_cast<Bytef*>(out + done);
       stream_.avail_out = Bounded(size - done);
       stream_.avail_in = Bounded(input_.size() - consumed());
-      const uInt room = stream_.avail_out;
+      const uInt space = stream_.avail_out;
       const int code = inflate(&stream_, Z_NO_FLUSH);
-      done += room - stream_.avail_out;
-      written_ += room - stream_.avail_out;
+      done += space - stream_.avail_out;
+      written_ += space - stream_.avail_out;
       if (code != Z_OK || done == size) {
         return code;
       }

@@ -1,6 +1,6 @@
 // zlib streams, whole and in memory.
 //
-// libdeflate does the bulk work, because it is faster. zlib judges what clients push, so that the server accepts the same streams as Git.
+// libdeflate does the bulk work, because it is faster. zlib validates what clients push, so that the server accepts the same streams as Git.
 #pragma once
 
 #include <cstddef>

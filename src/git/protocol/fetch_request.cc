@@ -202,7 +202,7 @@ Status LsRefsParser::OnArgument(std::string_view argument) {
 }
 
 // The first line is "want" SP id *(SP capability).
-Status UploadRequestProbe::Look(std::string_view begin) {
+Status UploadRequestProbe::Inspect(std::string_view begin) {
   const std::optional<Packet> packet = QUORATE_TRY(TakePacket(begin));
   if (!packet) {
     return Ok();

@@ -102,7 +102,7 @@ class LsRefsParser {
   LsRefsRequest request_;
 };
 
-// The kind of a v0 or v1 upload-pack request, judged by its first packet.
+// The kind of a v0 or v1 upload-pack request, validated by its first packet.
 class UploadRequestProbe {
  public:
   enum class Kind : std::uint8_t {
@@ -116,7 +116,7 @@ class UploadRequestProbe {
   // `begin` is everything that has arrived. kInvalidArgument: not a pkt-line, or the client uses
   // another object format, which `git upload-pack` would not notice. The message fits into an ERR
   // packet.
-  Status Look(std::string_view begin);
+  Status Inspect(std::string_view begin);
 
   Kind kind() const { return kind_; }
   // Sanitised; empty if the client sent none.

@@ -179,7 +179,7 @@ TEST(LsRefsRequestTest, UnknownArgumentsAndBadEndsAreRefused) {
 
 std::string Probe(std::string_view begin) {
   UploadRequestProbe probe(ObjectFormat::kSha1);
-  const Status looked = probe.Look(begin);
+  const Status looked = probe.Inspect(begin);
   if (!looked) {
     return std::string(CodeName(looked.error().code())) + ": " + looked.error().message();
   }

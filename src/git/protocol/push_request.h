@@ -8,7 +8,7 @@
 //
 // Pure and incremental. The limits bound its memory. It fails on requests that Git cannot parse. If
 // a request is valid but cannot be served, PushRequest::refusal has the reason, so that the caller
-// can answer with a report. The caller also judges whether each command is allowed (name, old
+// can answer with a report. The caller also validates whether each command is allowed (name, old
 // value, old == new, deletion).
 #pragma once
 

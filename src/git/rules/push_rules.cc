@@ -14,8 +14,8 @@ namespace quorate::git {
 namespace {
 
 constexpr int kLinesMax = 10;
-constexpr std::string_view kCannotJudge = "the rules of this repository cannot check it";
-// Further parents of a merge count as empty, so that more files are judged.
+constexpr std::string_view kCannotValidate = "the rules of this repository cannot check it";
+// Further parents of a merge count as empty, so that more files are validated.
 constexpr std::size_t kComparedParentsMax = 100;
 // Of all commits on the way from a tip to the commit under way.
 constexpr std::size_t kOpenParentsMax = 4'000'000;
@@ -83,8 +83,8 @@ PushRules ParsePushRules(const std::vector<ConfigEntry>& entries) {
   return rules;
 }
 
-PushRuleJudge::PushRuleJudge(const PushRules& rules, Objects objects, env::ChildLauncher& children,
-                             const DiffBudget& budget)
+PushRuleValidator::PushRuleValidator(const PushRules& rules, Objects objects,
+                                     env::ChildLauncher& children, const DiffBudget& budget)
     : rules_(rules),
       objects_(std::move(objects)),
       message_(rules.message, children),
@@ -95,15 +95,15 @@ PushRuleJudge::PushRuleJudge(const PushRules& rules, Objects objects, env::Child
       budget_(budget) {
 }
 
-std::string PushRuleJudge::RefusalOfBranch(std::string_view name) {
+std::string PushRuleValidator::RefusalOfBranch(std::string_view name) {
   const Result<bool> matches = branch_.empty() ? true : branch_.Finds(name);
   if (!matches) {
-    return fmt::format("{}: {}", kCannotJudge, matches.error().message());
+    return fmt::format("{}: {}", kCannotValidate, matches.error().message());
   }
   return *matches ? "" : "a new branch must match " + branch_.Describe();
 }
 
-Result<bool> PushRuleJudge::Allows(const ObjectId& tip) {
+Result<bool> PushRuleValidator::Allows(const ObjectId& tip) {
   std::vector<Visit> path = {{.id = {}, .parents = {tip}}};  // Up to the commit under way.
   std::size_t open_parents = 1;
   while (path.size() > 1 || path.back().next < path.back().parents.size()) {
@@ -121,7 +121,7 @@ Result<bool> PushRuleJudge::Allows(const ObjectId& tip) {
       visit.allowed = visit.allowed && *known;
       continue;
     }
-    path.push_back(QUORATE_TRY(JudgeCommit(parent)));
+    path.push_back(QUORATE_TRY(ValidateCommit(parent)));
     open_parents += path.back().parents.size();
     if (open_parents > kOpenParentsMax) {
       GiveUp(ShortId(parent),
@@ -132,7 +132,8 @@ Result<bool> PushRuleJudge::Allows(const ObjectId& tip) {
   return path.back().allowed;
 }
 
-Result<bool> PushRuleJudge::AllowsObject(const ObjectId& id, ObjectType type, std::uint64_t size) {
+Result<bool> PushRuleValidator::AllowsObject(const ObjectId& id, ObjectType type,
+                                             std::uint64_t size) {
   if (type == ObjectType::kCommit) {
     return Allows(id);
   }
@@ -150,7 +151,7 @@ Result<bool> PushRuleJudge::AllowsObject(const ObjectId& id, ObjectType type, st
   return false;
 }
 
-Result<std::optional<bool>> PushRuleJudge::FindVerdict(const ObjectId& id) {
+Result<std::optional<bool>> PushRuleValidator::FindVerdict(const ObjectId& id) {
   if (const auto known = verdicts_.find(id); known != verdicts_.end()) {
     return std::optional(known->second);
   }
@@ -161,7 +162,7 @@ Result<std::optional<bool>> PushRuleJudge::FindVerdict(const ObjectId& id) {
 }
 
 // Of a tag, what it names takes the place of the parents.
-Result<PushRuleJudge::Visit> PushRuleJudge::JudgeCommit(const ObjectId& id) {
+Result<PushRuleValidator::Visit> PushRuleValidator::ValidateCommit(const ObjectId& id) {
   Result<std::optional<Object>> found = objects_.find(id);
   if (IsTooLarge(found)) {
     GiveUp(ShortId(id), found.error().message());
@@ -179,14 +180,14 @@ Result<PushRuleJudge::Visit> PushRuleJudge::JudgeCommit(const ObjectId& id) {
   const std::string name =
       fmt::format("{} ({})", ShortId(id), VisibleText(message.substr(0, message.find('\n')), 60));
   const int faults = count_;
-  JudgeHeaders(commit, name);
-  if (JudgesFiles()) {
-    QUORATE_TRY(JudgeFiles(commit, name));
+  ValidateHeaders(commit, name);
+  if (ValidatesFiles()) {
+    QUORATE_TRY(ValidateFiles(commit, name));
   }
   return Visit{.id = id, .parents = commit.parents, .allowed = count_ == faults};
 }
 
-void PushRuleJudge::JudgeHeaders(const ParsedCommit& commit, const std::string& name) {
+void PushRuleValidator::ValidateHeaders(const ParsedCommit& commit, const std::string& name) {
   if (Finds(message_, MessageOf(commit), name) == false) {
     Say(name, "the message does not match " + message_.Describe());
   }
@@ -202,8 +203,8 @@ void PushRuleJudge::JudgeHeaders(const ParsedCommit& commit, const std::string& 
 }
 
 // Nothing: there are no patterns, or they failed and the commit is refused for that.
-std::optional<bool> PushRuleJudge::Finds(PatternSet& patterns, std::string_view text,
-                                         const std::string& commit) {
+std::optional<bool> PushRuleValidator::Finds(PatternSet& patterns, std::string_view text,
+                                             const std::string& commit) {
   if (patterns.empty()) {
     return std::nullopt;
   }
@@ -216,7 +217,7 @@ std::optional<bool> PushRuleJudge::Finds(PatternSet& patterns, std::string_view 
 }
 
 // What differs from every parent was not in the repository before this commit.
-Status PushRuleJudge::JudgeFiles(const ParsedCommit& commit, const std::string& name) {
+Status PushRuleValidator::ValidateFiles(const ParsedCommit& commit, const std::string& name) {
   ++commits_;
   for (const auto part :
        {&DiffBudget::trees, &DiffBudget::tree_bytes, &DiffBudget::files, &DiffBudget::path_bytes}) {
@@ -224,13 +225,13 @@ Status PushRuleJudge::JudgeFiles(const ParsedCommit& commit, const std::string& 
   }
   const std::vector<ObjectId> before = QUORATE_TRY(TreesOfParents(commit));
   DiffEnd end = DiffEnd::kComplete;
-  if (rules_.judge_files() || checks_.fault_of_content) {
+  if (rules_.validate_files() || checks_.fault_of_content) {
     end = QUORATE_TRY(
         FindNewFiles(before, commit.tree, objects_.find, budget_,
-                     [this, &name](const FileChange& file) { return JudgeFile(file, name); }));
+                     [this, &name](const FileChange& file) { return ValidateFile(file, name); }));
   }
   if (end == DiffEnd::kComplete && checks_.fault_of_change) {
-    end = QUORATE_TRY(JudgeChanges(before, commit.tree, name));
+    end = QUORATE_TRY(ValidateChanges(before, commit.tree, name));
   }
   if (end != DiffEnd::kComplete) {
     GiveUp(name, DescribeBound(end));
@@ -238,8 +239,9 @@ Status PushRuleJudge::JudgeFiles(const ParsedCommit& commit, const std::string& 
   return Ok();
 }
 
-Result<DiffEnd> PushRuleJudge::JudgeChanges(const std::vector<ObjectId>& before,
-                                            const ObjectId& tree, const std::string& commit) {
+Result<DiffEnd> PushRuleValidator::ValidateChanges(const std::vector<ObjectId>& before,
+                                                   const ObjectId& tree,
+                                                   const std::string& commit) {
   std::map<std::string, std::string> faults;  // By path.
   const VisitFile note = [&](const FileChange& file) -> Status {
     if (std::string fault = QUORATE_TRY(checks_.fault_of_change(file.path)); !fault.empty()) {
@@ -263,11 +265,11 @@ Result<DiffEnd> PushRuleJudge::JudgeChanges(const std::vector<ObjectId>& before,
   return end;
 }
 
-Result<std::string> PushRuleJudge::FaultOfContent(const ObjectId& blob) const {
+Result<std::string> PushRuleValidator::FaultOfContent(const ObjectId& blob) const {
   return checks_.fault_of_content ? checks_.fault_of_content(blob) : std::string();
 }
 
-Status PushRuleJudge::JudgeFile(const FileChange& file, const std::string& commit) {
+Status PushRuleValidator::ValidateFile(const FileChange& file, const std::string& commit) {
   if (gave_up_ || count_ > kLinesMax) {
     return Ok();  // This commit is refused already.
   }
@@ -288,7 +290,7 @@ Status PushRuleJudge::JudgeFile(const FileChange& file, const std::string& commi
 }
 
 // A parent that cannot be read within the limits counts as empty.
-Result<std::vector<ObjectId>> PushRuleJudge::TreesOfParents(const ParsedCommit& commit) {
+Result<std::vector<ObjectId>> PushRuleValidator::TreesOfParents(const ParsedCommit& commit) {
   std::vector<ObjectId> trees;
   const std::size_t count = std::min(commit.parents.size(), kComparedParentsMax);
   for (std::size_t i = 0; i < count && budget_.tree_bytes > 0; ++i) {
@@ -304,7 +306,7 @@ Result<std::vector<ObjectId>> PushRuleJudge::TreesOfParents(const ParsedCommit& 
   return trees;
 }
 
-std::string PushRuleJudge::DescribeBound(DiffEnd end) const {
+std::string PushRuleValidator::DescribeBound(DiffEnd end) const {
   const auto more_than = [this](std::uint64_t first, std::string_view what) {
     return fmt::format("the push changes more than {} {}",
                        first + commits_ * (first / kCommitsPerBudget), what);
@@ -329,13 +331,13 @@ std::string PushRuleJudge::DescribeBound(DiffEnd end) const {
   return "";
 }
 
-void PushRuleJudge::GiveUp(const std::string& commit, std::string_view why) {
+void PushRuleValidator::GiveUp(const std::string& commit, std::string_view why) {
   if (!std::exchange(gave_up_, true)) {
-    Say(commit, fmt::format("{}: {}", kCannotJudge, why));
+    Say(commit, fmt::format("{}: {}", kCannotValidate, why));
   }
 }
 
-void PushRuleJudge::Say(const std::string& commit, std::string_view wrong) {
+void PushRuleValidator::Say(const std::string& commit, std::string_view wrong) {
   if (++count_ <= kLinesMax) {
     lines_ += fmt::format("error: {}: {}\n", commit, wrong);
   }

@@ -1,6 +1,6 @@
 // Rules for what a push brings: the variables pushRule.* of a repository.
 //
-// Only commits that the repository does not have yet are judged.
+// Only commits that the repository does not have yet are validated.
 #pragma once
 
 #include <cstddef>
@@ -34,14 +34,14 @@ struct PushRules {
   std::vector<std::string> forbidden_file{};
   std::uint64_t file_bytes_max = 0;  // 0: any size.
   bool signed_only = false;
-  // The owner of a PushRuleJudge turns these two into PushRuleJudge::FileChecks.
+  // The owner of a PushRuleValidator turns these two into PushRuleValidator::FileChecks.
   bool lfs_files = true;
   bool lfs_locks = false;
 
-  bool judge_commits() const {
-    return !message.empty() || !email.empty() || signed_only || judge_files();
+  bool validate_commits() const {
+    return !message.empty() || !email.empty() || signed_only || validate_files();
   }
-  bool judge_files() const { return !forbidden_file.empty() || file_bytes_max > 0; }
+  bool validate_files() const { return !forbidden_file.empty() || file_bytes_max > 0; }
 };
 PushRules ParsePushRules(const std::vector<ConfigEntry>& entries);
 
@@ -50,9 +50,9 @@ PushRules ParsePushRules(const std::vector<ConfigEntry>& entries);
 inline constexpr DiffBudget kFileRulesBudget = {
     .trees = 1'000'000, .tree_bytes = 2ULL << 30, .files = 2'000'000, .path_bytes = 512 << 20};
 
-// Judges the commits and new branches of one push. What it cannot judge within its limits is not
+// Validates the commits and new branches of one push. What it cannot validate within its limits is not
 // allowed. Used by one thread; blocks.
-class PushRuleJudge {
+class PushRuleValidator {
  public:
   struct Objects {
     // A commit, a tag or a tree, of the push or the repository. kResourceExhausted: too large.
@@ -68,19 +68,19 @@ class PushRuleJudge {
     std::function<Result<std::string>(std::string_view path)> fault_of_change{};
   };
   // `rules` and `children` outlive it.
-  PushRuleJudge(const PushRules& rules, Objects objects,
-                env::ChildLauncher& children = PatternLauncher(),
-                const DiffBudget& budget = kFileRulesBudget);
+  PushRuleValidator(const PushRules& rules, Objects objects,
+                    env::ChildLauncher& children = PatternLauncher(),
+                    const DiffBudget& budget = kFileRulesBudget);
 
-  // Before the first commit is judged.
+  // Before the first commit is validated.
   void CheckFilesWith(FileChecks checks) { checks_ = std::move(checks); }
   // Otherwise it allows every commit and object.
-  bool judges_commits() const { return rules_.judge_commits() || JudgesFiles(); }
+  bool validates_commits() const { return rules_.validate_commits() || ValidatesFiles(); }
 
   // Returns why a new branch may not have this name, or "". The name is without "refs/heads/".
   std::string RefusalOfBranch(std::string_view name);
 
-  // Whether all new commits that `tip` reaches keep the rules. Each commit is judged once, whatever
+  // Whether all new commits that `tip` reaches keep the rules. Each commit is validated once, whatever
   // leads to it. After ten lines() no other new commit is allowed.
   Result<bool> Allows(const ObjectId& tip);
   // The same for any object of the pack. One that no reference reaches would not be new at the next push.
@@ -89,23 +89,23 @@ class PushRuleJudge {
   const std::string& lines() const { return lines_; }
 
  private:
-  // A commit whose parents are being judged.
+  // A commit whose parents are being validated.
   struct Visit {
     ObjectId id;
     std::vector<ObjectId> parents;
     bool allowed = true;
-    std::size_t next = 0;  // The first parent that is not judged yet.
+    std::size_t next = 0;  // The first parent that is not validated yet.
   };
   Result<std::optional<bool>> FindVerdict(const ObjectId& id);
-  Result<Visit> JudgeCommit(const ObjectId& id);
-  void JudgeHeaders(const ParsedCommit& commit, const std::string& name);
+  Result<Visit> ValidateCommit(const ObjectId& id);
+  void ValidateHeaders(const ParsedCommit& commit, const std::string& name);
   std::optional<bool> Finds(PatternSet& patterns, std::string_view text, const std::string& commit);
-  Status JudgeFiles(const ParsedCommit& commit, const std::string& name);
-  Status JudgeFile(const FileChange& file, const std::string& commit);
-  Result<DiffEnd> JudgeChanges(const std::vector<ObjectId>& before, const ObjectId& tree,
-                               const std::string& commit);
-  bool JudgesFiles() const {
-    return rules_.judge_files() || checks_.fault_of_content || checks_.fault_of_change;
+  Status ValidateFiles(const ParsedCommit& commit, const std::string& name);
+  Status ValidateFile(const FileChange& file, const std::string& commit);
+  Result<DiffEnd> ValidateChanges(const std::vector<ObjectId>& before, const ObjectId& tree,
+                                  const std::string& commit);
+  bool ValidatesFiles() const {
+    return rules_.validate_files() || checks_.fault_of_content || checks_.fault_of_change;
   }
   Result<std::string> FaultOfContent(const ObjectId& blob) const;
   Result<std::vector<ObjectId>> TreesOfParents(const ParsedCommit& commit);

@@ -30,22 +30,22 @@ class PushRulesTest : public ::testing::Test {
     entries_.push_back({.name = name, .values = {value}});
     rules_ = ParsePushRules(entries_);
   }
-  PushRuleJudge Judge(const DiffBudget& budget = kFileRulesBudget) {
+  PushRuleValidator Validate(const DiffBudget& budget = kFileRulesBudget) {
     const auto new_size = [this](const ObjectId& id) -> Result<std::optional<std::uint64_t>> {
       return old_.contains(id) ? std::nullopt
                                : std::optional<std::uint64_t>(objects_.all().at(id).content.size());
     };
-    return PushRuleJudge(
+    return PushRuleValidator(
         rules_,
         {.find = [this](const ObjectId& id) { return objects_.Find(id); }, .new_size = new_size},
         children_, budget);
   }
   // Returns "" if the commit is allowed.
   std::string Refusal(const ObjectId& commit, const DiffBudget& budget = kFileRulesBudget) {
-    PushRuleJudge judge = Judge(budget);
-    const bool allowed = judge.Allows(commit).value();
-    EXPECT_EQ(allowed, judge.lines().empty());
-    return judge.lines();
+    PushRuleValidator validator = Validate(budget);
+    const bool allowed = validator.Allows(commit).value();
+    EXPECT_EQ(allowed, validator.lines().empty());
+    return validator.lines();
   }
 
   NoChildren children_;
@@ -62,11 +62,11 @@ TEST_F(PushRulesTest, EveryNewCommitIsJudgedAndNoOldOne) {
   const ObjectId bad = Commit("no number", {old});
   const ObjectId good = Commit("TOOL-1: good", {old});
 
-  PushRuleJudge judge = Judge();
-  EXPECT_TRUE(judge.Allows(good).value());
-  EXPECT_EQ(judge.lines(), "");
-  EXPECT_FALSE(judge.Allows(Commit("TOOL-2: after it", {good, bad})).value());
-  EXPECT_NE(judge.lines().find("(no number): the message does not match '^TOOL-"),
+  PushRuleValidator validator = Validate();
+  EXPECT_TRUE(validator.Allows(good).value());
+  EXPECT_EQ(validator.lines(), "");
+  EXPECT_FALSE(validator.Allows(Commit("TOOL-2: after it", {good, bad})).value());
+  EXPECT_NE(validator.lines().find("(no number): the message does not match '^TOOL-"),
             std::string::npos);
 }
 
@@ -74,13 +74,13 @@ TEST_F(PushRulesTest, EveryNewCommitIsJudgedAndNoOldOne) {
 TEST_F(PushRulesTest, AnotherReferenceToABadCommitIsRefusedToo) {
   Set("pushrule.message", "^ok");
   const ObjectId bad = Commit("bad", {});
-  PushRuleJudge judge = Judge();
+  PushRuleValidator validator = Validate();
 
-  EXPECT_FALSE(judge.Allows(bad).value());
-  const std::string lines = judge.lines();
-  EXPECT_FALSE(judge.Allows(bad).value());
-  EXPECT_FALSE(judge.Allows(Commit("ok", {bad})).value());
-  EXPECT_EQ(judge.lines(), lines);
+  EXPECT_FALSE(validator.Allows(bad).value());
+  const std::string lines = validator.lines();
+  EXPECT_FALSE(validator.Allows(bad).value());
+  EXPECT_FALSE(validator.Allows(Commit("ok", {bad})).value());
+  EXPECT_EQ(validator.lines(), lines);
 }
 
 TEST_F(PushRulesTest, AFileIsJudgedWhereItComesIn) {
@@ -88,24 +88,24 @@ TEST_F(PushRulesTest, AFileIsJudgedWhereItComesIn) {
   Set("pushrule.maxfilesize", "10");
   const ObjectId old = Commit("old", {}, "key.pem");
   old_.insert(old);
-  PushRuleJudge judge = Judge();
+  PushRuleValidator validator = Validate();
 
-  EXPECT_TRUE(judge.Allows(Commit("the file was there", {old}, "key.pem")).value());
-  EXPECT_FALSE(judge.Allows(Commit("renamed", {old}, "new.pem")).value());
-  EXPECT_FALSE(judge.Allows(Commit("large", {old}, "a", "eleven byte")).value());
-  EXPECT_NE(judge.lines().find("a has 11 bytes, and 10 are allowed"), std::string::npos);
+  EXPECT_TRUE(validator.Allows(Commit("the file was there", {old}, "key.pem")).value());
+  EXPECT_FALSE(validator.Allows(Commit("renamed", {old}, "new.pem")).value());
+  EXPECT_FALSE(validator.Allows(Commit("large", {old}, "a", "eleven byte")).value());
+  EXPECT_NE(validator.lines().find("a has 11 bytes, and 10 are allowed"), std::string::npos);
   const ObjectId side = Commit("side", {}, "b");
-  EXPECT_TRUE(judge.Allows(Commit("a merge brings nothing", {side, old}, "key.pem")).value());
+  EXPECT_TRUE(validator.Allows(Commit("a merge brings nothing", {side, old}, "key.pem")).value());
 }
 
 TEST_F(PushRulesTest, APathIsChangedByWhatDiffersFromAllParents) {
   const auto allows = [this](const ObjectId& commit) {
-    PushRuleJudge judge = Judge();
-    judge.CheckFilesWith({.fault_of_change = [](std::string_view path) -> Result<std::string> {
+    PushRuleValidator validator = Validate();
+    validator.CheckFilesWith({.fault_of_change = [](std::string_view path) -> Result<std::string> {
       return std::string(path == "locked" ? "is locked" : "");
     }});
-    const bool allowed = judge.Allows(commit).value();
-    EXPECT_THAT(judge.lines(), HasSubstr(allowed ? "" : "): locked is locked\n"));
+    const bool allowed = validator.Allows(commit).value();
+    EXPECT_THAT(validator.lines(), HasSubstr(allowed ? "" : "): locked is locked\n"));
     return allowed;
   };
   const ObjectId base = Commit("base", {}, "locked");
@@ -138,7 +138,7 @@ TEST_F(PushRulesTest, ALongHistoryNeedsNoStack) {
   for (int i = 1; i < 20'000; ++i) {
     tip = Commit(std::to_string(i), {tip});
   }
-  EXPECT_TRUE(Judge().Allows(tip).value());
+  EXPECT_TRUE(Validate().Allows(tip).value());
 }
 
 TEST_F(PushRulesTest, DeepFoldersAreRefused) {
@@ -182,10 +182,10 @@ TEST_F(PushRulesTest, AHugeCommitIsRefusedButDoesNotStopItsChildrenOnceItIsOld) 
 }
 
 TEST_F(PushRulesTest, NewBranchesHaveNames) {
-  EXPECT_EQ(Judge().RefusalOfBranch("anything"), "");
+  EXPECT_EQ(Validate().RefusalOfBranch("anything"), "");
   Set("pushrule.branch", "^feature/[a-z-]+$");
-  EXPECT_EQ(Judge().RefusalOfBranch("feature/x-y"), "");
-  EXPECT_EQ(Judge().RefusalOfBranch("Feature/X"), "a new branch must match '^feature/[a-z-]+$'");
+  EXPECT_EQ(Validate().RefusalOfBranch("feature/x-y"), "");
+  EXPECT_EQ(Validate().RefusalOfBranch("Feature/X"), "a new branch must match '^feature/[a-z-]+$'");
 }
 
 TEST_F(PushRulesTest, APatternThatFailsAllowsNothing) {
@@ -196,7 +196,7 @@ TEST_F(PushRulesTest, APatternThatFailsAllowsNothing) {
     EXPECT_THAT(Refusal(commit), HasSubstr("cannot check it: pattern '(a)\\1': no child")) << rule;
   }
   Set("pushrule.branch", "(a)\\1");
-  EXPECT_THAT(Judge().RefusalOfBranch("aa"), HasSubstr("cannot check it"));
+  EXPECT_THAT(Validate().RefusalOfBranch("aa"), HasSubstr("cannot check it"));
 }
 
 }  // namespace

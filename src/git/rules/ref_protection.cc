@@ -140,7 +140,7 @@ bool IsKeyword(std::string_view holder) {
   return holder == kWriters || holder == kNobody;
 }
 
-Result<std::string> JudgeProtection(
+Result<std::string> ValidateProtection(
     const std::vector<RefProtection>& protections, const RefAct& act,
     const std::function<bool(const RefProtection::Holders&)>& is_among) {
   const auto may = [&is_among](RefProtection::Holders holders) {

@@ -63,7 +63,7 @@ struct RefAct {
 };
 // Returns why the rules forbid it, for the report; empty: they do not. `is_among` says whether the one who
 // pushes is one of these users and groups. Fails as `forces`.
-Result<std::string> JudgeProtection(
+Result<std::string> ValidateProtection(
     const std::vector<RefProtection>& protections, const RefAct& act,
     const std::function<bool(const RefProtection::Holders&)>& is_among);
 

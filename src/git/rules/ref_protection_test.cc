@@ -17,15 +17,15 @@ class RefProtectionTest : public ::testing::Test {
     ReadProtection(name, values, rules_);
   }
   // The one who pushes is ann, who belongs to release.
-  std::string Judge(std::string_view ref, bool deletes = false, bool forces = false) {
-    return JudgeProtection(rules_,
-                           {.ref = ref, .deletes = deletes, .forces = [&] { return forces; }},
-                           [](const RefProtection::Holders& holders) {
-                             return std::ranges::any_of(holders, [](const Holder& holder) {
-                               return holder.name == "ann" || holder.name == "release" ||
-                                      holder.name == "nobody";
-                             });
-                           })
+  std::string Validate(std::string_view ref, bool deletes = false, bool forces = false) {
+    return ValidateProtection(rules_,
+                              {.ref = ref, .deletes = deletes, .forces = [&] { return forces; }},
+                              [](const RefProtection::Holders& holders) {
+                                return std::ranges::any_of(holders, [](const Holder& holder) {
+                                  return holder.name == "ann" || holder.name == "release" ||
+                                         holder.name == "nobody";
+                                });
+                              })
         .value();
   }
 
@@ -34,26 +34,26 @@ class RefProtectionTest : public ::testing::Test {
 
 TEST_F(RefProtectionTest, ARuleForbidsForceAndDeletionByDefault) {
   Set("protect.refs/heads/main.push", {"writers"});
-  EXPECT_EQ(Judge("refs/heads/main"), "");
-  EXPECT_EQ(Judge("refs/heads/main", false, true), "protected: nobody may force it");
-  EXPECT_EQ(Judge("refs/heads/main", true), "protected: nobody may delete it");
-  EXPECT_EQ(Judge("refs/heads/other", true), "");
+  EXPECT_EQ(Validate("refs/heads/main"), "");
+  EXPECT_EQ(Validate("refs/heads/main", false, true), "protected: nobody may force it");
+  EXPECT_EQ(Validate("refs/heads/main", true), "protected: nobody may delete it");
+  EXPECT_EQ(Validate("refs/heads/other", true), "");
 }
 
 TEST_F(RefProtectionTest, ListsNameUsersAndGroups) {
   Set("protect.refs/heads/release/*.push", {"bob", "qa"});
-  EXPECT_EQ(Judge("refs/heads/release/1.0/x"), "protected: only bob, qa may push");
+  EXPECT_EQ(Validate("refs/heads/release/1.0/x"), "protected: only bob, qa may push");
   Set("protect.refs/heads/release/*.push", {"release"});
   Set("protect.refs/heads/release/*.force", {"ann"});
-  EXPECT_EQ(Judge("refs/heads/release/1.0", false, true), "");
+  EXPECT_EQ(Validate("refs/heads/release/1.0", false, true), "");
   Set("protect.refs/heads/release/*.push", {"nobody"});
-  EXPECT_EQ(Judge("refs/heads/release/1.0"), "protected: nobody may push");
+  EXPECT_EQ(Validate("refs/heads/release/1.0"), "protected: nobody may push");
 }
 
 TEST_F(RefProtectionTest, EveryRuleThatMatchesCounts) {
   Set("protect.refs/heads/*.push", {"writers"});
   Set("protect.refs/heads/v1.0.push", {"bob"});
-  EXPECT_EQ(Judge("refs/heads/v1.0"), "protected: only bob may push");
+  EXPECT_EQ(Validate("refs/heads/v1.0"), "protected: only bob may push");
 }
 
 TEST_F(RefProtectionTest, ARuleKeepsWhenItsHoldersWereCreated) {

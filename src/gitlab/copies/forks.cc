@@ -32,8 +32,9 @@ Result<bool> ShareOrigin(Context& context, const std::string& name,
           QUORATE_TRY(context.worker().CurrentSnapshot(found->transactions())), found->id()))) {
     return false;
   }
-  const service::ForkChoices choices{
-      .branch = branch, .removes_strangers = true, .cancelled = context.worker().cancelled()};
+  const service::ForkChoices choices{.branch = branch,
+                                     .removes_inherited_objects = true,
+                                     .cancelled = context.worker().cancelled()};
   const Status forked = context.worker().Command([&]() -> Status {
     QUORATE_TRY(context.node().RemoveUnfinished(name));
     return service::Fork(request.backend.services, request.caller, *found, name, choices);

@@ -44,7 +44,7 @@ class MoveIn {
   MoveIn(Context& context, const gitaly::Repository& source)
       : context_(context), call_(context.request()), source_(source) {}
 
-  // GitLab does not repeat the call, so it goes on after an election here or at the source.
+  // GitLab does not repeat the call, so it continues after an election here or at the source.
   Status Run() {
     constexpr int kAttempts = 30;
     for (int attempt = 1;; ++attempt) {
@@ -69,7 +69,7 @@ class MoveIn {
   }
 
   Status Wait() {
-    context_.worker().pauser().Pause([]() -> Awaitable<void> {
+    context_.worker().fiber().Pause([]() -> Awaitable<void> {
       asio::steady_timer timer(co_await asio::this_coro::executor);
       timer.expires_after(std::chrono::milliseconds(500));
       co_await timer.async_wait(asio::use_awaitable);

@@ -84,7 +84,7 @@ RemoteCall::RemoteCall(Context& context, const RemoteServer& server, std::string
   const std::string method = "/gitaly." + std::string(rpc);
   const std::string bytes = request.SerializeAsString();
   grpc::ClientPool& others = context.request().others;
-  context.worker().pauser().Pause([&]() -> Awaitable<void> {
+  context.worker().fiber().Pause([&]() -> Awaitable<void> {
     strand_ = co_await asio::this_coro::executor;
     call_ = has_sidechannel ? others.StartWithPipe(server.endpoint, method, MakeMetadata(true))
                             : others.Start(server.endpoint, method, MakeMetadata(false));
@@ -122,7 +122,7 @@ template <class T>
 T RemoteCall::Await(const std::function<Awaitable<T>()>& step) {
   grpc::Call& served = context_.request().exchange.call();
   const std::function<void()> cancel = [&] { call_->Cancel(*served.failure()); };
-  return context_.worker().pauser().Await<T>([&]() -> Awaitable<T> {
+  return context_.worker().fiber().Await<T>([&]() -> Awaitable<T> {
     const std::stop_callback on_cancel(served.cancelled(), cancel);
     co_return co_await step();
   });

@@ -18,7 +18,7 @@ namespace {
 
 Result<service::RepositoryHandle> FindHere(Context& context, const std::string& name) {
   Result<service::RepositoryHandle> found =
-      context.worker().pauser().Await<Result<service::RepositoryHandle>>(
+      context.worker().fiber().Await<Result<service::RepositoryHandle>>(
           [&] { return service::FindRepository(context.worker().services(), name); });
   if (found && !context.node().access().IsInStorage(name)) {
     return Error(Code::kUnavailable, "the storage is being created");
@@ -29,15 +29,15 @@ Result<service::RepositoryHandle> FindHere(Context& context, const std::string& 
 Result<RemoteServer> NodeWithReplica(Context& context, const std::string& name,
                                      const cluster::NoLocalReplica& elsewhere) {
   Backend& backend = context.request().backend;
-  net::Pauser& pauser = context.worker().pauser();
+  net::Fiber& fiber = context.worker().fiber();
   const std::vector<NodeId> failed;
-  const NodeId node = QUORATE_TRY(pauser.Await<Result<NodeId>>(
+  const NodeId node = QUORATE_TRY(fiber.Await<Result<NodeId>>(
       [&] { return backend.referrals.FindReplica(name, elsewhere, failed); }));
   RemoteServer server{.name = fmt::format("node {}", node.value),
                       .token = backend.options.tokens.front(),
                       .on_lost = [&backend, name, node] { backend.referrals.Forget(name, node); }};
   server.endpoint = QUORATE_TRY(
-      pauser.Await<Result<grpc::Endpoint>>([&] { return backend.referrals.FindEndpoint(node); }));
+      fiber.Await<Result<grpc::Endpoint>>([&] { return backend.referrals.FindEndpoint(node); }));
   return server;
 }
 

@@ -156,7 +156,7 @@ Status Fsck(Context& context, const gitaly::FsckRequest& /*request*/) {
           fmt::format("node {}: {}: {}\n", replica.node.value, replica.found.damages[i].name,
                       replica.found.damages[i].reason);
     }
-    // An empty answer says that all is whole.
+    // An empty answer says that all is intact.
     const std::string& gap =
         replica.not_checked.empty() ? replica.found.incomplete : replica.not_checked;
     if (!gap.empty() && !replica.replaced) {

@@ -24,7 +24,7 @@ namespace {
 
 // Every push and fetch reads the whole configuration, so the hooks get only one variable.
 constexpr std::size_t kPackedHooksBytesMax = 750 << 10;
-// The names and headers of a stored tar may take more room than those that the client sent.
+// The names and headers of a stored tar may take more space than those that the client sent.
 constexpr std::size_t kStoredTarBytesMax = 2 * kCustomHooksBytesMax;
 
 Error BadCustomHooks(std::string_view why) {

@@ -16,11 +16,11 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using enum HookFile::Kind;
 
-constexpr std::size_t kRoomForHooks = 1 << 20;
+constexpr std::size_t kSpaceForHooks = 1 << 20;
 
 // The writer takes any names, so it can make bad tars.
 std::string RefusalOf(const HookFiles& files) {
-  const Result<HookFiles> parsed = ParseHookTar(RenderHookTar(files), kRoomForHooks);
+  const Result<HookFiles> parsed = ParseHookTar(RenderHookTar(files), kSpaceForHooks);
   return parsed ? "accepted" : parsed.error().message();
 }
 
@@ -39,18 +39,18 @@ TEST(HookTarTest, KeepsFilesLinksAndNamesOfEveryLength) {
                              {"d/" + name, {kPlain, std::string(4 * length, '\0')}},
                              {"link", {kLink, "d/" + name}},
                              {"update", {kExecutable, "text"}}};
-    ASSERT_EQ(ParseHookTar(RenderHookTar(files), kRoomForHooks).value(), files) << length;
+    ASSERT_EQ(ParseHookTar(RenderHookTar(files), kSpaceForHooks).value(), files) << length;
   }
 }
 
 TEST(HookTarTest, RefusesATarThatEndsEarlyOrHasADamagedHeader) {
   const std::string tar = RenderHookTar({{"a", {kPlain, "a"}}, {"b", {kPlain, "b"}}});
   for (std::size_t size = 1; size < tar.size() - 512; ++size) {
-    ASSERT_FALSE(ParseHookTar(tar.substr(0, size), kRoomForHooks)) << size;
+    ASSERT_FALSE(ParseHookTar(tar.substr(0, size), kSpaceForHooks)) << size;
   }
   std::string damaged = tar;
   damaged[512 + 13] = 'c';
-  EXPECT_FALSE(ParseHookTar(damaged, kRoomForHooks));
+  EXPECT_FALSE(ParseHookTar(damaged, kSpaceForHooks));
 }
 
 TEST(HookTarTest, NoEntryLeavesTheFolder) {
@@ -83,7 +83,7 @@ TEST(HookTarTest, BoundsEntriesAndBytes) {
   EXPECT_EQ(RefusalOf(files), "accepted");
   files["more"] = {kPlain};
   EXPECT_THAT(RefusalOf(files), HasSubstr("more than 1000 entries"));
-  EXPECT_THAT(RefusalOf({{"f", {kPlain, std::string(kRoomForHooks + 1, 'x')}}}),
+  EXPECT_THAT(RefusalOf({{"f", {kPlain, std::string(kSpaceForHooks + 1, 'x')}}}),
               HasSubstr("more than"));
 }
 

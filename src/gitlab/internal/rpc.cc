@@ -43,7 +43,7 @@ constexpr std::array kParts = {
     TagRpcs,
     TagWriteRpcs,
     TreeRpcs,
-    UpkeepRpcs,
+    HousekeepingRpcs,
 };
 // clang-format on
 
@@ -72,7 +72,7 @@ Status Context::Send(const google::protobuf::MessageLite& message) {
 }
 
 Status Context::Flush() {
-  Status sent = unsent_.empty() ? Ok() : worker_.pauser().Await<Status>([this] {
+  Status sent = unsent_.empty() ? Ok() : worker_.fiber().Await<Status>([this] {
     return request_.exchange.WriteFrames(unsent_);
   });
   unsent_.clear();
@@ -84,7 +84,7 @@ Result<bool> Context::Receive(google::protobuf::MessageLite& message) {
   QUORATE_TRY(Flush());
   using Next = Result<std::optional<std::string_view>>;
   const std::optional<std::string_view> bytes =
-      QUORATE_TRY(worker_.pauser().Await<Next>([this] { return request_.exchange.Read(); }));
+      QUORATE_TRY(worker_.fiber().Await<Next>([this] { return request_.exchange.Read(); }));
   QUORATE_TRY(bytes ? Parse(*bytes, message) : Ok());
   return bytes.has_value();
 }

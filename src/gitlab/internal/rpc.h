@@ -32,7 +32,7 @@ struct Request {
   service::ReadOptions read{};
 };
 
-// What a handler that blocks works with. It runs as a pausable function.
+// What a handler that blocks works with. It runs as a fiber.
 class Context {
  public:
   Context(Request& request, service::Worker& worker, service::RepositoryReader* reader)
@@ -128,7 +128,7 @@ std::vector<Rpc> ServerRpcs();
 std::vector<Rpc> TagRpcs();
 std::vector<Rpc> TagWriteRpcs();
 std::vector<Rpc> TreeRpcs();
-std::vector<Rpc> UpkeepRpcs();
+std::vector<Rpc> HousekeepingRpcs();
 
 // `method` is "/gitaly.Service/Method". Null: it is not served.
 const Rpc* FindRpc(std::string_view method);

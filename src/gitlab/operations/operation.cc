@@ -178,7 +178,7 @@ Status Operation::Update(const std::string& reference, const ObjectId& before,
   const service::PushOutcome outcome = QUORATE_TRY(service::PushDraft(
       *draft_, attempt.repository, {.commands = {command}, .push_options = std::move(push_options)},
       gate.get()));
-  context_.worker().pauser().AwaitCall<std::string>(
+  context_.worker().fiber().AwaitCall<std::string>(
       [&](Callback<std::string> done) { gate->Tell(outcome, std::move(done)); });
   if (!outcome.report && outcome.report.error().code() == Code::kOutcomeUnknown) {
     return Error(Code::kOutcomeUnknown,

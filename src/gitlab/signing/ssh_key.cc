@@ -47,7 +47,7 @@ constexpr std::array<SshScheme, 5> kSshSchemes = {{
 const unsigned char* BytesForSsl(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
-unsigned char* RoomForSsl(std::string& text) {
+unsigned char* SpaceForSsl(std::string& text) {
   return reinterpret_cast<unsigned char*>(text.data());
 }
 
@@ -79,7 +79,7 @@ OwnedBySsl<BIGNUM> TakeSshNumber(std::string_view& rest) {
 // The highest bit is the sign, so a zero byte may precede it.
 std::string SshNumber(const BIGNUM* number) {
   std::string bytes(static_cast<std::size_t>(BN_num_bits(number) / 8 + 1), '\0');
-  BN_bn2binpad(number, RoomForSsl(bytes), static_cast<int>(bytes.size()));
+  BN_bn2binpad(number, SpaceForSsl(bytes), static_cast<int>(bytes.size()));
   return SshString(bytes);
 }
 
@@ -136,7 +136,7 @@ std::string EcdsaForSsl(std::string_view numbers) {
   BIGNUM* const first = TakeSshNumber(numbers).release();
   ECDSA_SIG_set0(pair.get(), first, TakeSshNumber(numbers).release());
   std::string der(static_cast<std::size_t>(std::max(i2d_ECDSA_SIG(pair.get(), nullptr), 0)), '\0');
-  unsigned char* next = RoomForSsl(der);
+  unsigned char* next = SpaceForSsl(der);
   i2d_ECDSA_SIG(pair.get(), &next);
   return der;
 }
@@ -149,7 +149,7 @@ std::string SshPurpose() {
 std::string WhatSshSigns(std::string_view text) {
   std::string digest(EVP_MAX_MD_SIZE, '\0');
   unsigned int size = 0;
-  EVP_Digest(text.data(), text.size(), RoomForSsl(digest), &size, EVP_sha512(), nullptr);
+  EVP_Digest(text.data(), text.size(), SpaceForSsl(digest), &size, EVP_sha512(), nullptr);
   return "SSHSIG" + SshPurpose() + SshString(digest.substr(0, size));
 }
 
@@ -230,7 +230,7 @@ class SshKey final : public SigningKey {
     const OwnedBySsl<EVP_MD_CTX> context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
     if (EVP_DigestSignInit_ex(context.get(), nullptr, scheme_.digest, nullptr, nullptr, key_.get(),
                               nullptr) != 1 ||
-        EVP_DigestSign(context.get(), RoomForSsl(raw), &size, BytesForSsl(data), data.size()) !=
+        EVP_DigestSign(context.get(), SpaceForSsl(raw), &size, BytesForSsl(data), data.size()) !=
             1) {
       return Failure();
     }

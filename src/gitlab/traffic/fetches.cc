@@ -21,7 +21,7 @@ using Next = Result<std::optional<std::string_view>>;
 // Counts what a client asks for. GitLab tells a clone from a fetch by that.
 class Negotiation {
  public:
-  void Look(std::string_view bytes) {
+  void Poll(std::string_view bytes) {
     figures_.set_payload_size(figures_.payload_size() + std::ssize(bytes));
     for (Result<std::optional<git::Packet>> packet = std::optional<git::Packet>();
          !broken_ && !bytes.empty();) {
@@ -100,7 +100,7 @@ class HttpFetchChannel final : public CallChannel {
     if (!next) {
       co_return next.error();
     }
-    negotiation_.Look(next->value_or(""));
+    negotiation_.Poll(next->value_or(""));
     co_return next->value_or("");
   }
 
@@ -190,7 +190,7 @@ Awaitable<Status> Converse(Request& request, git::ProtocolVersion version,
             ? Ok()
             : Error(Code::kCancelled, "the remote end hung up unexpectedly");
       }
-      negotiation.Look(input = **next);
+      negotiation.Poll(input = **next);
     }
   }
   co_return going;

@@ -1,4 +1,4 @@
-// RailsGate lets GitLab judge one push, and tells it of the outcome.
+// RailsGate lets GitLab validate one push, and tells it of the outcome.
 #pragma once
 
 #include <memory>

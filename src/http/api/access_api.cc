@@ -139,7 +139,7 @@ Result<Json> ChangeUser(Request& request) {
       {"name", user}, {"administrator", *administrator}, {"nodes_not_told", std::move(not_told)}};
 }
 
-// The user's webhooks go on, because others may depend on them. The answer names them.
+// The user's webhooks continue, because others may depend on them. The answer names them.
 Result<Json> DeleteUser(Request& request) {
   const std::string user = QUORATE_TRY(access::ParseName(request.arguments[0]));
   Json webhooks = Json::array();
@@ -282,7 +282,7 @@ Result<Json> SetGrant(Request& request) {
     if (level == access::Level::kNone) {
       return changes.Grant(subject, scope, level);
     }
-    QUORATE_TRY(table.CheckRoomForGrant(QUORATE_TRY(access::ParseName(subject)), scope));
+    QUORATE_TRY(table.CheckGrantLimit(QUORATE_TRY(access::ParseName(subject)), scope));
     Status granted = changes.Grant(subject, scope, level);
     if (granted || granted.error().code() != Code::kNotFound) {
       return granted;

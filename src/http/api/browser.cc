@@ -20,8 +20,8 @@
 #include "base/to_utf8.h"
 #include "http/transport/uri.h"
 #include "http_client/url.h"
+#include "net/fiber.h"
 #include "net/hop.h"
-#include "net/pausable.h"
 #include "query/mailmap.h"
 #include "query/object_text.h"
 #include "query/tree.h"
@@ -63,11 +63,11 @@ Awaitable<void> Browser::Run(Request& request, Exchange& exchange, Handler handl
   std::stop_source gone;
   std::unique_ptr<net::GoneWatch> watch = exchange.WatchGone([&gone] { gone.request_stop(); });
   Result<std::optional<Json>> answer = std::optional<Json>();
-  std::function<void(net::Pauser&)> work = [&](net::Pauser& pauser) {
-    service::Worker worker(request.services, pauser, exchange.client(), gone.get_token());
+  std::function<void(net::Fiber&)> work = [&](net::Fiber& fiber) {
+    service::Worker worker(request.services, fiber, exchange.client(), gone.get_token());
     answer = CatchExceptions([&] { return Serve(request, exchange, worker, handler); });
   };
-  co_await net::RunPausable(request.services.deps.queries, std::move(work));
+  co_await net::RunFiber(request.services.deps.queries, std::move(work));
   watch.reset();
   if (answer && *answer) {
     exchange.response().AddHeader("X-Content-Type-Options", "nosniff");
@@ -161,7 +161,7 @@ void Browser::BeginDownload(std::string_view file_name, std::vector<Header> head
 }
 
 Status Browser::Write(std::string_view bytes) {
-  QUORATE_TRY(worker_.pauser().Await<Status>([this, bytes] {
+  QUORATE_TRY(worker_.fiber().Await<Status>([this, bytes] {
     if (head_) {
       exchange_.response().Start(*std::exchange(head_, std::nullopt), length_);
     }

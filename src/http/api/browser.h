@@ -26,7 +26,7 @@ struct Cursor {
   std::string ToText() const;
 };
 
-// Belongs to a pausable function, and reads one snapshot.
+// Belongs to a fiber, and reads one snapshot.
 class Browser {
  public:
   using Handler = Status (*)(Browser& browser);

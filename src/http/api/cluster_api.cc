@@ -85,15 +85,15 @@ Json DescribePartition(const cluster::PartitionDescription& partition) {
           {"move", std::move(move)}};
 }
 
-Json DescribeRise(const cluster::RiseDescription& rise) {
+Json DescribeFinalization(const cluster::FinalizationDescription& finalization) {
   Json held_back_by = Json::array();
-  for (const cluster::NodeBehind& behind : rise.held_back_by) {
+  for (const cluster::NodeBehind& behind : finalization.held_back_by) {
     held_back_by.push_back({{"node", behind.node.value}, {"reason", behind.reason}});
   }
-  return {{"to", rise.to},
-          {"time_unix_micros", OrNull(rise.time)},
+  return {{"to", finalization.to},
+          {"time_unix_micros", OrNull(finalization.time)},
           {"held_back_by", std::move(held_back_by)},
-          {"waiting", rise.waiting}};
+          {"waiting", finalization.waiting}};
 }
 
 Json ReasonsJson(const archive::TrialSummary::Reasons& reasons) {
@@ -117,7 +117,7 @@ void AddTrials(const Frontend& frontend, Json& json) {
                         {"oldest_seconds", trials->oldest.count()},
                         {"pending", trials->pending},
                         {"failing", ReasonsJson(trials->failing)},
-                        {"without_room", ReasonsJson(trials->without_room)}};
+                        {"without_room", ReasonsJson(trials->without_space)}};
 }
 
 Result<Json> DescribeCluster(const Frontend& frontend) {
@@ -141,7 +141,8 @@ Result<Json> DescribeCluster(const Frontend& frontend) {
   Json json = {{"nodes", std::move(nodes)},         {"partitions", std::move(partitions)},
                {"transfers", std::move(transfers)}, {"version", cluster.version},
                {"advice", cluster.advice},          {"id", HexEncode(cluster.id)}};
-  json["version_rise"] = cluster.rise ? DescribeRise(*cluster.rise) : Json();
+  json["version_rise"] =
+      cluster.finalization ? DescribeFinalization(*cluster.finalization) : Json();
   if (cluster.archive) {
     Json without = Json::array();
     for (const NodeId node : cluster.without_archive) {

@@ -24,7 +24,7 @@ namespace {
 constexpr std::uint64_t kChangesDefault = 100;
 constexpr std::uint64_t kChangesInAnswerMax = 1000;
 constexpr std::uint64_t kWaitSecondsMax = 60;
-constexpr std::chrono::milliseconds kWaitTick{200};  // Between checks whether to go on waiting.
+constexpr std::chrono::milliseconds kWaitTick{200};  // Between checks whether to continue waiting.
 
 using Changes = std::vector<txn::CommittedChange>;
 

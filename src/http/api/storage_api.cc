@@ -23,13 +23,13 @@
 namespace quorate::http {
 namespace {
 
-std::string_view NeedName(objects::UpkeepNeed need) {
+std::string_view NeedName(objects::RepackNeed need) {
   switch (need) {
-    case objects::UpkeepNeed::kNone:
+    case objects::RepackNeed::kNone:
       return "none";
-    case objects::UpkeepNeed::kWhenIdle:
+    case objects::RepackNeed::kWhenIdle:
       return "when_idle";
-    case objects::UpkeepNeed::kSoon:
+    case objects::RepackNeed::kSoon:
       return "soon";
   }
   return "none";
@@ -119,7 +119,7 @@ std::string_view KindName(objects::Damage::Kind kind) {
     case objects::Damage::Kind::kPack:
       return "pack";
     case objects::Damage::Kind::kLfsFile:
-    case objects::Damage::Kind::kMendedLfsFile:
+    case objects::Damage::Kind::kRepairedLfsFile:
       return "lfs_file";
   }
   return "object";
@@ -141,7 +141,7 @@ Json FsckJson(const cluster::CheckReport& report) {
   Json json = {{"packs", here.packs}, {"objects", here.objects}};
   std::uint64_t found = 0;
   Json list = Json::array();
-  Json mended = Json::array();
+  Json repaired = Json::array();
   Json replicas = Json::array();
   for (const cluster::CheckedReplica& replica : report.replicas) {
     Json one = {{"node", replica.node.value},
@@ -156,7 +156,7 @@ Json FsckJson(const cluster::CheckReport& report) {
     }
     found += replica.found.found;
     for (const objects::Damage& damage : replica.found.damages) {
-      (damage.kind == objects::Damage::Kind::kMendedLfsFile ? mended : list)
+      (damage.kind == objects::Damage::Kind::kRepairedLfsFile ? repaired : list)
           .push_back({{"kind", KindName(damage.kind)},
                       {"name", damage.name},
                       {"reason", damage.reason},
@@ -170,7 +170,7 @@ Json FsckJson(const cluster::CheckReport& report) {
   json["list"] = std::move(list);
   json["replicas"] = std::move(replicas);
   json["replacing"] = report.replace_here;
-  json["mended"] = std::move(mended);
+  json["mended"] = std::move(repaired);
   json["lfs"] = LfsCheckJson(report);
   return json;
 }
@@ -186,13 +186,13 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository,
     job.on_step("nothing removed: " + removed.error().message());
   }
   QUORATE_TRY(repository.transactions().SyncObjects());
-  Result<objects::UpkeepReport> joined =
+  Result<objects::RepackReport> joined =
       repository.Repack({.everything = true, .cancelled = job.cancelled, .on_step = job.on_step});
   if (!joined && removed && removed->lfs_files > 0) {  // Their space is free all the same.
     return std::move(joined).error().Wrap(fmt::format(
         "pruned the LFS files that nothing needs ({}), but joined no packs", removed->lfs_files));
   }
-  const objects::UpkeepReport report = QUORATE_TRY(std::move(joined));
+  const objects::RepackReport report = QUORATE_TRY(std::move(joined));
   return Json{{"packs_joined", report.packs_joined},
               {"objects", report.objects},
               {"loose_objects_packed", report.loose_packed},
@@ -218,7 +218,7 @@ Result<cluster::CheckReport> CheckAndLog(const service::Services& services,
 }
 
 Result<Json> RestoredJson(const archive::Restored& restored) {
-  // A change of leader ends a batch of commits in any of these ways. The job is tried again, and goes on.
+  // A change of leader ends a batch of commits in any of these ways. The job is tried again, and continues.
   constexpr std::array kPassing = {Code::kUnavailable, Code::kNotLeader, Code::kConflict,
                                    Code::kOutcomeUnknown};
   if (!restored.end && std::ranges::count(kPassing, restored.end.error().code()) > 0) {

@@ -18,7 +18,7 @@
 #include "http/common/error_map.h"
 #include "http/common/forward.h"
 #include "http/common/json_answers.h"
-#include "net/pausable.h"
+#include "net/fiber.h"
 #include "query/file_actions.h"
 #include "service/read/worker.h"
 #include "service/write/branch_changes.h"
@@ -145,11 +145,11 @@ Awaitable<Result<Json>> JsonWrite::WorkHere(Work work) {
   const std::unique_ptr<net::GoneWatch> watch =
       exchange_.WatchGone([&gone] { gone.request_stop(); });
   Result<Json> result = Json();
-  std::function<void(net::Pauser&)> run = [&](net::Pauser& pauser) {
-    service::Worker worker(request_.services, pauser, exchange_.client(), gone.get_token());
+  std::function<void(net::Fiber&)> run = [&](net::Fiber& fiber) {
+    service::Worker worker(request_.services, fiber, exchange_.client(), gone.get_token());
     result = CatchExceptions([&] { return (this->*work)(worker); });
   };
-  co_await net::RunPausable(request_.services.deps.queries, std::move(run));
+  co_await net::RunFiber(request_.services.deps.queries, std::move(run));
   co_return result;
 }
 
@@ -163,7 +163,7 @@ Awaitable<void> JsonWrite::Answer(const Result<Json>& result) {
   const bool leads =
       request_.repository->transactions().status().leading && !request_.services.stopping;
   if (is_from_replica_ &&
-      (error.code() == Code::kNotLeader || (status == 503 && !leads))) {  // The sender goes on.
+      (error.code() == Code::kNotLeader || (status == 503 && !leads))) {  // The sender continues.
     exchange_.response().AddHeader(kMovedHeader, "1");
   } else if (request_.context.may_be_committed && (status >= 429 || status == 408)) {
     error = Error(Code::kOutcomeUnknown, error.message());

@@ -17,7 +17,7 @@
 namespace quorate::http {
 namespace {
 
-constexpr std::chrono::seconds kConnectPatience(2);
+constexpr std::chrono::seconds kConnectTimeout(2);
 constexpr std::string_view kIdHeader = "Quorate-Forwarded-Id";
 constexpr std::string_view kAgainHeader = "Quorate-Forwarded-Again";  // After an unknown outcome.
 constexpr std::string_view kLeaderHeader = "Quorate-Forwarded-To-Leader";
@@ -121,7 +121,7 @@ Awaitable<Result<cluster::Referral>> Forwarding::Refer() {
 Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
   Relay relay(exchange_, kept_, co_await asio::this_coro::executor);
   Status connected = co_await relay.Connect(std::move(referral.http_address),
-                                            std::move(referral.certificate), kConnectPatience);
+                                            std::move(referral.certificate), kConnectTimeout);
   if (!connected) {
     Count(services_, "not_connected");
     co_return connected;

@@ -72,7 +72,7 @@ void KeptBody::Add(std::string_view piece) {
 }
 
 Awaitable<Status> Relay::Connect(std::string address, std::string fingerprint,
-                                 std::chrono::milliseconds patience) {
+                                 std::chrono::milliseconds timeout) {
   const Result<HostPort> target = ParseHostPort(address);
   if (!target) {
     co_return Error(Code::kUnavailable, target.error().message());
@@ -84,7 +84,7 @@ Awaitable<Status> Relay::Connect(std::string address, std::string fingerprint,
       co_await resolver.async_resolve(target->host, std::to_string(target->port),
                                       asio::redirect_error(asio::use_awaitable, failed));
   if (!failed) {
-    connecting.expires_after(patience);
+    connecting.expires_after(timeout);
     co_await connecting.async_connect(endpoints, asio::redirect_error(asio::use_awaitable, failed));
   }
   if (failed) {
@@ -94,7 +94,7 @@ Awaitable<Status> Relay::Connect(std::string address, std::string fingerprint,
   connecting.socket().set_option(asio::ip::tcp::no_delay(true), ignored);
   server_ = net::Stream(net::Stream::Socket(connecting.release_socket()));
   if (!fingerprint.empty()) {
-    server_.expires_after(patience);
+    server_.expires_after(timeout);
     Status secure = co_await server_.Secure(fingerprint);
     if (!secure) {
       co_return secure;

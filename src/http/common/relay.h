@@ -50,9 +50,9 @@ class Relay {
   Relay& operator=(const Relay&) = delete;
 
   // `address` is HOST:PORT. The server has a certificate with this fingerprint; empty: it has no TLS.
-  // kUnavailable: no connection within `patience`.
+  // kUnavailable: no connection within `timeout`.
   Awaitable<Status> Connect(std::string address, std::string fingerprint,
-                            std::chrono::milliseconds patience);
+                            std::chrono::milliseconds timeout);
 
   // Sends the request with more headers, and the answer. REQUIRES: connected; once.
   //   kUnavailable     the server got an incomplete request, and did not answer

@@ -21,7 +21,7 @@
 namespace quorate::http {
 namespace {
 
-constexpr std::chrono::seconds kPatience(20);
+constexpr std::chrono::seconds kTimeout(20);
 
 // Answers with what arrived, while it arrives.
 Awaitable<void> Echo(Exchange& exchange) {
@@ -70,7 +70,7 @@ class RelayTest : public ::testing::Test {
     for (int attempt = 0; attempt == 0 || (!passed && attempt < attempts_); ++attempt) {
       EXPECT_TRUE(attempt == 0 || kept.whole());
       Relay relay(exchange, kept, co_await asio::this_coro::executor);
-      passed = co_await relay.Connect(address, "", kPatience);
+      passed = co_await relay.Connect(address, "", kTimeout);
       if (passed) {
         std::vector<Header> added = {{"Quorate-Forwarded", "t"}};
         passed = co_await relay.Run(std::move(added));
@@ -296,7 +296,7 @@ TEST_F(RelayTest, TheServerNoticesThatTheClientLeft) {
   begun.get_future().wait();
   client.Close();
 
-  EXPECT_EQ(gone.get_future().wait_for(kPatience), std::future_status::ready);
+  EXPECT_EQ(gone.get_future().wait_for(kTimeout), std::future_status::ready);
 }
 
 TEST_F(RelayTest, AServerThatDoesNotListenIsReported) {

@@ -32,7 +32,7 @@ class BatchAnswer {
         uploads_(batch_.operation == "upload"),
         form_(form) {}
 
-  // kResourceExhausted: the disk has no room for the files.
+  // kResourceExhausted: the disk has no space for the files.
   Awaitable<Result<Json>> Make() {
     Status status = AuthorizeLfs(request_, batch_.operation);
     if (status) {
@@ -78,7 +78,7 @@ class BatchAnswer {
     co_return Ok();
   }
 
-  // Blocks. The client has a copy that mends them.
+  // Blocks. The client has a copy that repairs them.
   Status AskForLostFiles() {
     for (std::size_t i = 0; i < sizes_.size(); ++i) {
       const std::optional<Sha256Digest>& id = batch_.objects[i].id;

@@ -111,7 +111,7 @@ net::Client::Time Connection::IdleDue() const {
 }
 
 // Returns false if the client does not speak TLS. It then gets an answer that it can read.
-Awaitable<bool> Connection::StartTls(std::chrono::milliseconds patience) {
+Awaitable<bool> Connection::StartTls(std::chrono::milliseconds timeout) {
   if (!deps_.tls || !peer_.account.empty()) {
     co_return true;
   }
@@ -121,7 +121,7 @@ Awaitable<bool> Connection::StartTls(std::chrono::milliseconds patience) {
   {
     // The stream's own timeouts do not cover this wait.
     const net::Client::Wait wait(client_, net::Client::Side::kSends, IdleDue());
-    asio::steady_timer deadline(stream_.get_executor(), patience);
+    asio::steady_timer deadline(stream_.get_executor(), timeout);
     deadline.async_wait([self = shared_from_this()](const error_code& ended) {
       if (!ended) {
         error_code ignored;
@@ -136,7 +136,7 @@ Awaitable<bool> Connection::StartTls(std::chrono::milliseconds patience) {
   if (failed) {
     co_return false;
   }
-  stream_.expires_after(patience);
+  stream_.expires_after(timeout);
   stream_.socket().receive(asio::buffer(&first, 1), asio::socket_base::message_peek, failed);
   if (!failed && first != kHandshake) {
     const Refusal refusal{400, "this server speaks HTTPS here: use a URL with https://\n"};

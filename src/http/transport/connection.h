@@ -51,7 +51,7 @@ class Connection final : public net::Connection, public std::enable_shared_from_
     std::string_view message;
   };
 
-  Awaitable<bool> StartTls(std::chrono::milliseconds patience);
+  Awaitable<bool> StartTls(std::chrono::milliseconds timeout);
   Awaitable<bool> WaitForRequest();
   Awaitable<bool> WaitForBytes();
   Awaitable<bool> ServeOne();

@@ -18,8 +18,8 @@ Awaitable<void> ReadMessageHead(net::Stream& stream, beast::flat_buffer& buffer,
         co_return;
       }
     }
-    const asio::mutable_buffer room = buffer.prepare(beast::read_size(buffer, kReadBytesMax));
-    const std::size_t size = co_await stream.ReadSome(room, failed);
+    const asio::mutable_buffer space = buffer.prepare(beast::read_size(buffer, kReadBytesMax));
+    const std::size_t size = co_await stream.ReadSome(space, failed);
     buffer.commit(size);
     if (failed == asio::error::eof) {
       failed = parser.got_some() ? beast::http::error::partial_message

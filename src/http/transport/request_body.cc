@@ -129,17 +129,17 @@ void RequestBody::Release() {
   buffer_.consume(std::exchange(lent_, 0));
 }
 
-// Reads from the client into buffer_. Most bodies are small, so the room in the buffer depends on
+// Reads from the client into buffer_. Most bodies are small, so the space in the buffer depends on
 // what is expected.
 Awaitable<Status> RequestBody::Fill() {
   const bool small = framing_.expected() != 0 && framing_.expected() < kPieceBytes;
-  const std::size_t room =
+  const std::size_t space =
       small ? std::max<std::size_t>(framing_.expected(), kSmallPieceBytes) : kPieceBytes;
   error_code failed;
-  stream_.expires_after(Patience());
+  stream_.expires_after(Timeout());
   const std::chrono::nanoseconds before = deps_.clock.Monotonic();
   const net::Client::Wait wait(client_, net::Client::Side::kSends, before + pace_.Allowance(0));
-  const std::size_t size = co_await stream_.ReadSome(buffer_.prepare(room), failed);
+  const std::size_t size = co_await stream_.ReadSome(buffer_.prepare(space), failed);
   const std::chrono::nanoseconds took = deps_.clock.Monotonic() - before;
   buffer_.commit(size);
   waited_ += took;
@@ -152,7 +152,7 @@ Awaitable<Status> RequestBody::Fill() {
 
 // Returns how long to wait for the next bytes. Only time spent waiting for the client counts. The
 // server's own work on a body may take longer.
-std::chrono::milliseconds RequestBody::Patience() const {
+std::chrono::milliseconds RequestBody::Timeout() const {
   const std::chrono::milliseconds allowance =
       options_.body_grace +
       std::chrono::milliseconds(raw_bytes_ * 1000 /

@@ -52,14 +52,14 @@ class RequestBody {
   bool finished() const { return framing_.finished() && lent_ == 0; }
   // It is unclear where the next request begins. Either the framing is malformed, or the client
   // waits for "100 Continue" and may or may not send this body.
-  bool end_in_doubt() const { return malformed_ || continue_due_; }
+  bool end_unknown() const { return malformed_ || continue_due_; }
   std::uint64_t bytes() const { return raw_bytes_; }
 
  private:
   Awaitable<Result<std::string_view>> ReadRaw();
   Awaitable<Status> SendContinue();
   Awaitable<Status> Fill();
-  std::chrono::milliseconds Patience() const;
+  std::chrono::milliseconds Timeout() const;
   void Release();
 
   net::Stream& stream_;

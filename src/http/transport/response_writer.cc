@@ -123,15 +123,15 @@ Awaitable<Status> ResponseWriter::Send(ResponseHead head, std::string_view body)
   co_return co_await SendWhole(head, body);
 }
 
-void ResponseWriter::CloseIfInDoubt() {
-  if (body_ != nullptr && body_->end_in_doubt()) {
+void ResponseWriter::CloseIfEndUnknown() {
+  if (body_ != nullptr && body_->end_unknown()) {
     CloseAfterwards();
   }
 }
 
 Awaitable<Status> ResponseWriter::SendWhole(const ResponseHead& head, std::string_view body) {
   status_ = head.status;
-  CloseIfInDoubt();
+  CloseIfEndUnknown();
   std::string text = RenderHead(head);
   text += fmt::format("Content-Length: {}\r\n\r\n", body.size());
   std::string_view rest = form_.head ? std::string_view() : body;
@@ -154,7 +154,7 @@ Awaitable<Status> ResponseWriter::SendWhole(const ResponseHead& head, std::strin
 void ResponseWriter::Start(const ResponseHead& head, std::optional<std::uint64_t> length) {
   QUORATE_CHECK(!started());
   status_ = head.status;
-  CloseIfInDoubt();
+  CloseIfEndUnknown();
   chunked_ = !form_.http_1_0;
   if (!chunked_) {
     form_.keep_alive = false;
@@ -171,7 +171,7 @@ void ResponseWriter::Start(const ResponseHead& head, std::optional<std::uint64_t
 void ResponseWriter::StartSized(const ResponseHead& head, std::uint64_t length) {
   QUORATE_CHECK(!started());
   status_ = head.status;
-  CloseIfInDoubt();
+  CloseIfEndUnknown();
   pending_head_ = fmt::format("{}Content-Length: {}\r\n\r\n", RenderHead(head), length);
 }
 

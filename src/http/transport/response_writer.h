@@ -79,7 +79,7 @@ class ResponseWriter {
 
  private:
   Awaitable<Status> SendWhole(const ResponseHead& head, std::string_view body);
-  void CloseIfInDoubt();
+  void CloseIfEndUnknown();
   std::string RenderHead(const ResponseHead& head) const;
   Awaitable<Status> WriteAll(net::Stream::Pieces pieces);
 

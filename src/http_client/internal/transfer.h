@@ -154,12 +154,12 @@ class Transfer {
     if (response_.ok() && request_.sink) {
       return request_.sink(bytes);
     }
-    const std::size_t room = options_.body_bytes_max - response_.body.size();
-    if (response_.ok() && bytes.size() > room) {
+    const std::size_t space = options_.body_bytes_max - response_.body.size();
+    if (response_.ok() && bytes.size() > space) {
       return Error(Code::kResourceExhausted,
                    fmt::format("the answer is larger than {} bytes", options_.body_bytes_max));
     }
-    response_.body += bytes.substr(0, room);
+    response_.body += bytes.substr(0, space);
     return Ok();
   }
 

@@ -19,7 +19,7 @@ namespace quorate::kv::internal {
 
 namespace {
 
-// Few shards: a shard with room for few blocks would evict them while other shards have free space.
+// Few shards: a shard with space for few blocks would evict them while other shards have free space.
 constexpr int kCacheShardBits = 3;
 
 class BackgroundErrors final : public rocksdb::EventListener {

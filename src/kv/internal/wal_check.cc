@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "kv/internal/rocksdb_settings.h"
-#include "kv/internal/wal_judge.h"
+#include "kv/internal/wal_validator.h"
 
 namespace quorate::kv::internal {
 
@@ -62,17 +62,17 @@ void DropOldest(std::vector<Wal>& wals) {
   wals.erase(wals.begin(), oldest);
 }
 
-Result<WalVerdict> Judge(const Wal& wal, WalJudge judge) {
+Result<WalVerdict> Validate(const Wal& wal, WalValidator validator) {
   std::ifstream file(wal.file, std::ios::binary);
   std::string block(kWalBlockBytes, '\0');
   while (file) {
     file.read(block.data(), static_cast<std::streamsize>(block.size()));
-    judge.Add(std::string_view(block).substr(0, static_cast<std::size_t>(file.gcount())));
+    validator.Add(std::string_view(block).substr(0, static_cast<std::size_t>(file.gcount())));
   }
   if (!file.eof()) {
     return Error(Code::kInternal, fmt::format("read {}", wal.file));
   }
-  return judge.Finish();
+  return validator.Finish();
 }
 
 std::string ReadIdentity(const std::string& path) {
@@ -98,7 +98,7 @@ Result<std::optional<TornWal>> CheckWals(const std::string& path) {
   DropOldest(wals);
   WalVerdict verdict;
   for (const Wal& wal : wals) {
-    verdict = QUORATE_TRY(Judge(wal, WalJudge(marker, verdict.next_sequence)));
+    verdict = QUORATE_TRY(Validate(wal, WalValidator(marker, verdict.next_sequence)));
     // An older file was synced to its end before the next one got a record.
     const bool newest = &wal == &wals.back();
     if (verdict.end == WalEnd::kTorn && newest) {
@@ -108,7 +108,7 @@ Result<std::optional<TornWal>> CheckWals(const std::string& path) {
                                      .good_bytes = verdict.good_bytes,
                                      .next_sequence = verdict.next_sequence.value_or(0)});
     }
-    if (verdict.end != WalEnd::kWhole) {
+    if (verdict.end != WalEnd::kIntact) {
       return Damaged(wal, verdict);
     }
   }

@@ -10,7 +10,7 @@
 
 namespace quorate::kv::internal {
 
-// Judges the bytes at offset `at` of a block of the log, which are not a good fragment.
+// Validates the bytes at offset `at` of a block of the log, which are not a good fragment.
 // `ends_file`: no byte follows `block`. A record with one changed byte never counts as torn, unless
 // it is the record's only byte in its sector and became zero.
 bool IsTorn(std::string_view block, std::size_t at, bool ends_file);

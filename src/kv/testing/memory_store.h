@@ -39,7 +39,7 @@ class MemoryStore final : public Store, public WriteNumbers {
   void Crash(std::size_t keep_unsynced);
   // Keeps a random number of them.
   void Crash(Prng& prng);
-  // What the next process would find after such a crash. This store goes on as it is.
+  // What the next process would find after such a crash. This store continues as it is.
   std::unique_ptr<MemoryStore> CopyAsAfterCrash(std::size_t keep_unsynced) const;
 
   // The next write (or the next one with sync) fails with kInternal, and then every write until
@@ -53,7 +53,7 @@ class MemoryStore final : public Store, public WriteNumbers {
   // A write failed, and every other write fails until Crash().
   bool broken() const;
   // While true, a write fails with kResourceExhausted, and then every write until Crash(). A crash
-  // does not make room.
+  // does not make space.
   void SetDiskFull(bool full);
   // Runs inside each sync, when the batch is visible and not yet durable; it may block. Null: none.
   void SetSyncHook(std::function<void()> hook);

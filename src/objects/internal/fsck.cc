@@ -175,10 +175,10 @@ Status Fsck::CheckPack(const std::string& name) {
   if (status == 0) {
     return Ok();
   }
-  // In this order: upkeep removes the index first, and a new pack gets its index last.
+  // In this order: housekeeping removes the index first, and a new pack gets its index last.
   const bool has_pack = context_.files.Exists(path + std::string(kPackSuffix));
   if (!context_.files.Exists(path + std::string(kIndexSuffix))) {
-    return Ok();  // Upkeep has replaced it.
+    return Ok();  // Housekeeping has replaced it.
   }
   Add(Damage::Kind::kPack, name + std::string(kPackSuffix),
       has_pack ? std::string_view(reason) : "missing");

@@ -7,7 +7,7 @@
 //   loose        each object is read, and hashed
 //   references   `git fsck --connectivity-only` follows them to every object that they need
 //
-// It changes no object. The store serves requests meanwhile, and upkeep may replace packs. The memory
+// It changes no object. The store serves requests meanwhile, and housekeeping may replace packs. The memory
 // of the `git` processes grows with the number of objects, by about 100 bytes for each.
 #pragma once
 

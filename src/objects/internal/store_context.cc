@@ -118,7 +118,7 @@ StoreContext::StoreContext(std::string root_directory, git::ObjectFormat object_
       reader(&recent, &loose, packed, &dropped),
       flush(*this),
       unsynced(packs(), file_system),
-      upkeep(*this) {
+      repack(*this) {
 }
 
 Status StoreContext::Prepare() {

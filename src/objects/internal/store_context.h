@@ -31,7 +31,7 @@
 #include "objects/internal/read/recent_objects.h"
 #include "objects/internal/receive/flush.h"
 #include "objects/internal/receive/unsynced_packs.h"
-#include "objects/internal/repack/upkeep.h"
+#include "objects/internal/repack/repacker.h"
 #include "objects/lfs_store.h"
 #include "objects/object_store.h"
 
@@ -131,7 +131,7 @@ struct StoreContext {
   ObjectReader reader;
   Flush flush;
   UnsyncedPacks unsynced;
-  Upkeep upkeep;
+  Repacker repack;
   StagedPacks staged_packs;
   ApprovedFiles approved;
   LfsStore lfs{root, files, random, options.inline_bytes_max};

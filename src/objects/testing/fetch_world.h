@@ -24,7 +24,7 @@ namespace quorate::objects::fetch_world {
 // What a directory holds: files' contents by path, "file" or "directory/file".
 using Files = std::map<std::string, std::string>;
 
-// Objects in memory: as a store, and as a pack for git to judge by.
+// Objects in memory: as a store, and as a pack for git to validate by.
 class Objects {
  public:
   explicit Objects(git::ObjectFormat format = git::ObjectFormat::kSha1)

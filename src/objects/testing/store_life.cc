@@ -136,12 +136,12 @@ void StoreLife::EndRead() {
   readers_.pop_front();
 }
 
-bool StoreLife::KeepUp(bool everything) {
+bool StoreLife::Repack(bool everything) {
   std::vector<git::ObjectId> tips;
   for (std::size_t i = 0; i < applied_; ++i) {
     tips.push_back(log_[i].tip);
   }
-  const Result<UpkeepReport> done = store_->KeepUp({.durable = Lsn{durable_},
+  const Result<RepackReport> done = store_->Repack({.durable = Lsn{durable_},
                                                     .durable_here = Lsn{durable_},
                                                     .tips = std::move(tips),
                                                     .everything = everything});
@@ -179,7 +179,7 @@ void StoreLife::CutPower(std::size_t names_kept, env::PowerCutFiles::Bytes unsyn
   saved_ = synced_ = names_kept % 2 == 0 ? saved_ : synced_;
 }
 
-void StoreLife::CheckWhole(const std::vector<SentPack>& all) {
+void StoreLife::CheckIntact(const std::vector<SentPack>& all) {
   ASSERT_TRUE(Open()) << error_;
   const Status complete = store_->CompareInventory();
   EXPECT_TRUE(complete) << "a crash looks like a loss: " << complete.error().message();
@@ -210,7 +210,7 @@ void StoreLife::CheckPackFiles() const {
 }
 
 void StoreLife::CheckExactly(const std::vector<SentPack>& all) {
-  CheckWhole(all);
+  CheckIntact(all);
   ASSERT_FALSE(::testing::Test::HasFailure());
   ASSERT_TRUE(store_->PrepareForGit());
   git::GitRepo repo(git::ObjectFormat::kSha1);

@@ -58,7 +58,7 @@ class StoreLife {
   // The oldest reader ends. All files were there until now that it may have opened.
   void EndRead();
   // Joins packs, as the node does now and then after a sync.
-  bool KeepUp(bool everything);
+  bool Repack(bool everything);
 
   env::PowerCutFiles& files() { return files_; }
   // An entry names a pack with this tip.
@@ -70,7 +70,7 @@ class StoreLife {
 
   // Starts again and applies all entries. Then each pack of `all` that the log names is there
   // whole, and neither a part of another one nor a temporary file is.
-  void CheckWhole(const std::vector<SentPack>& all);
+  void CheckIntact(const std::vector<SentPack>& all);
   // Also compares all objects with those of a store that never met a crash, and asks git.
   void CheckExactly(const std::vector<SentPack>& all);
 

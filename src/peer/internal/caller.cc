@@ -14,7 +14,7 @@ bool Caller::Send(std::string message) {
 }
 
 CallDone Caller::Call(CallRequest request, CallDone done) {
-  const TimePoint deadline = std::chrono::steady_clock::now() + request.patience;
+  const TimePoint deadline = std::chrono::steady_clock::now() + request.timeout;
   bool arm = false;
   {
     // Held while sending, so that calls are queued in the order of their numbers and no answer

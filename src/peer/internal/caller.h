@@ -21,7 +21,7 @@ namespace quorate::peer::internal {
 struct CallRequest {
   std::string method;
   std::string bytes;
-  std::chrono::milliseconds patience;
+  std::chrono::milliseconds timeout;
 };
 
 using CallDone = Callback<Result<std::string>>;

@@ -97,7 +97,7 @@ std::string Connection::reason() const {
   return reason_;
 }
 
-// Writes what is queued, and goes on until the queue is empty.
+// Writes what is queued, and continues until the queue is empty.
 void Connection::Flush() {
   const std::size_t size = TakeBatch();
   if (size == 0) {
@@ -176,7 +176,8 @@ Awaitable<void> Connection::Read() {
     const bool direct = reader.missing() >= buffer.size();
     error_code failed;
     const std::size_t size = co_await socket_->ReadSome(
-        direct ? asio::buffer(reader.Room(), reader.missing()) : asio::buffer(buffer), failed);
+        direct ? asio::buffer(reader.FreeBuffer(), reader.missing()) : asio::buffer(buffer),
+        failed);
     if (failed) {
       Close(failed.message());
       co_return;

@@ -47,7 +47,7 @@ Result<std::optional<Frame>> FrameReader::Next(std::string_view& bytes) {
     }
   }
   const std::string_view part = bytes.substr(0, missing());
-  std::copy(part.begin(), part.end(), Room());
+  std::copy(part.begin(), part.end(), FreeBuffer());
   Filled(part.size());
   bytes.remove_prefix(part.size());
   if (missing() > 0) {

@@ -53,9 +53,9 @@ class FrameReader {
   Result<std::optional<Frame>> Next(std::string_view& bytes);
 
   // How many bytes of the current body are missing; 0 between frames. The caller may read them to
-  // `Room()` and report them with Filled().
+  // `FreeBuffer()` and report them with Filled().
   std::size_t missing() const { return frame_ ? frame_->body.size() - filled_ : 0; }
-  char* Room() { return frame_->body.data() + filled_; }
+  char* FreeBuffer() { return frame_->body.data() + filled_; }
   void Filled(std::size_t size) { filled_ += size; }
 
  private:

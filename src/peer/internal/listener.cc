@@ -9,7 +9,7 @@
 namespace quorate::peer::internal {
 namespace {
 
-constexpr int kStrangersMax = 256;  // More are closed at once.
+constexpr int kUnauthenticatedMax = 256;  // More are closed at once.
 constexpr std::chrono::milliseconds kAcceptPause{50};
 
 Result<Tcp::endpoint> EndpointOf(const std::string& address) {
@@ -68,10 +68,10 @@ Awaitable<void> Listener::Accept() {
     }
     {
       const MutexLock lock(mutex_);
-      if (strangers_ >= kStrangersMax) {
+      if (unauthenticated_ >= kUnauthenticatedMax) {
         continue;
       }
-      ++strangers_;
+      ++unauthenticated_;
     }
     Spawn(strand, [this, strand, socket = std::move(socket)]() mutable {
       return Serve(std::move(socket), strand);
@@ -85,19 +85,19 @@ Awaitable<void> Listener::Serve(Tcp::socket accepted, Strand strand) {
   Result<Hello> hello = co_await Receive(*socket);
   if (!hello) {
     core_.LogRefusal("connection refused", socket->remote(), hello.error().message());
-    CountOutStranger();
+    CountOutUnauthenticated();
   } else if (hello->channel) {
-    CountOutStranger();
+    CountOutUnauthenticated();
     co_await Talk(socket, strand, *std::move(hello));
   } else {
     co_await Talk(socket, strand, *std::move(hello));
-    CountOutStranger();
+    CountOutUnauthenticated();
   }
 }
 
-void Listener::CountOutStranger() {
+void Listener::CountOutUnauthenticated() {
   const MutexLock lock(mutex_);
-  --strangers_;
+  --unauthenticated_;
 }
 
 Awaitable<void> Listener::Talk(std::shared_ptr<Socket> socket, Strand strand, Hello hello) {
@@ -110,9 +110,9 @@ Awaitable<void> Listener::Talk(std::shared_ptr<Socket> socket, Strand strand, He
   }
   // A node that has not joined learns who answers only together with an answer.
   const bool is_member = !guest.hello.identity.cluster.empty();
-  Identity stranger;
-  stranger.versions = core_.identity().versions;
-  const Hello answer{.identity = is_member ? core_.identity() : stranger,
+  Identity unauthenticated;
+  unauthenticated.versions = core_.identity().versions;
+  const Hello answer{.identity = is_member ? core_.identity() : unauthenticated,
                      .channel = std::nullopt,
                      .expected = {},
                      .refusal = ""};
@@ -156,7 +156,7 @@ std::optional<std::string> Listener::Admit(const Guest& guest) {
   Guest old;
   {
     // The checks are under the lock, so that Close() and CloseAll() miss no connection that was
-    // judged by what no longer holds.
+    // validated by what no longer holds.
     const MutexLock lock(mutex_);
     if (auto reason = WhyRefuse(core_.identity(), guest.hello)) {
       return reason;

@@ -52,7 +52,7 @@ class Listener {
   Awaitable<void> Serve(Tcp::socket accepted, Strand strand);
   Awaitable<Result<Hello>> Receive(Socket& socket);
   Awaitable<void> Talk(std::shared_ptr<Socket> socket, Strand strand, Hello hello);
-  void CountOutStranger();
+  void CountOutUnauthenticated();
   Awaitable<void> Refuse(Socket& socket, const Hello& hello, const std::string& reason);
   std::optional<std::string> Admit(const Guest& guest);
   void Leave(const Guest& guest);
@@ -70,7 +70,7 @@ class Listener {
   std::map<Key, Guest> guests_ QUORATE_GUARDED_BY(mutex_);
   // Connections that have not introduced themselves yet, and those for a single call, which anyone may
   // open.
-  int strangers_ QUORATE_GUARDED_BY(mutex_) = 0;
+  int unauthenticated_ QUORATE_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace quorate::peer::internal

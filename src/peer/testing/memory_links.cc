@@ -49,7 +49,7 @@ struct Request {
   Channel channel;
   std::string method;
   std::string bytes;
-  std::chrono::milliseconds patience;
+  std::chrono::milliseconds timeout;
 };
 
 struct PendingCall {
@@ -413,7 +413,7 @@ void MemoryNetwork::Hub::Ask(const NodePointer& from, const NodePointer& to, Req
     return;
   }
   calls_[id].timer =
-      timers_.After(request.patience, *from->strands[static_cast<std::size_t>(channel)], [hub, id] {
+      timers_.After(request.timeout, *from->strands[static_cast<std::size_t>(channel)], [hub, id] {
         const std::lock_guard lock(hub->mutex_);
         hub->Finish(id, Error(Code::kOutcomeUnknown, "no answer in time"));
       });
@@ -519,14 +519,14 @@ class MemoryNetwork::MemoryLinks final : public Links {
     hub_->Send(*node_, to, channel, std::move(message));
   }
   void Call(NodeId to, Channel channel, std::string method, std::string request,
-            std::chrono::milliseconds patience, Callback<Result<std::string>> done) override {
-    hub_->Call(node_, to, {channel, std::move(method), std::move(request), patience},
+            std::chrono::milliseconds timeout, Callback<Result<std::string>> done) override {
+    hub_->Call(node_, to, {channel, std::move(method), std::move(request), timeout},
                WithoutIdentity(std::move(done)));
   }
   void CallAddress(std::string address, std::string method, std::string request,
-                   std::chrono::milliseconds patience, Callback<Result<Answer>> done) override {
+                   std::chrono::milliseconds timeout, Callback<Result<Answer>> done) override {
     hub_->CallAddress(node_, address,
-                      {Channel::kCalls, std::move(method), std::move(request), patience},
+                      {Channel::kCalls, std::move(method), std::move(request), timeout},
                       std::move(done));
   }
   void Stop() override {

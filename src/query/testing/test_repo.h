@@ -46,7 +46,7 @@ class TestRepo final : private Host, private objects::QuerySource {
   Result<std::string> HeadTarget() override { return std::string("refs/heads/main"); }
   Result<std::optional<ObjectId>> RecentHead() override { return std::optional(Branch("main")); }
   Result<bool> CatchUp() override { return false; }
-  bool HasStrangers() override { return false; }
+  bool HasInheritedObjects() override { return false; }
   Result<GitOutcome> RunGit(const GitCommand& command, const Sink& output) override;
   Status Pace() override { return Ok(); }
 

@@ -66,7 +66,7 @@ std::size_t DeliveryWindow::Applied(Lsn lsn) {
   return data_bytes;
 }
 
-std::size_t DeliveryWindow::room() const {
+std::size_t DeliveryWindow::space() const {
   if (!Fits(refused_bytes_)) {
     return 0;
   }

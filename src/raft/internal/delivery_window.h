@@ -52,7 +52,7 @@ class DeliveryWindow {
   bool holds_back() const { return delivered_ < committed_; }
   std::size_t unapplied_bytes() const { return unapplied_bytes_; }
   // Returns the number of data bytes that fit, or 0 if the next entry is known not to fit.
-  std::size_t room() const;
+  std::size_t space() const;
 
  private:
   bool Fits(std::size_t data_bytes) const;

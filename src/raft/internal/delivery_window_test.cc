@@ -17,7 +17,7 @@ constexpr std::size_t kMax = 10'000;
 TEST(DeliveryWindowTest, OneEntryAlwaysFits) {
   DeliveryWindow window(kMax);
   window.Reset(Lsn{5});
-  EXPECT_GT(window.room(), 0U);
+  EXPECT_GT(window.space(), 0U);
   EXPECT_TRUE(window.Take(kMax * 3));
   EXPECT_EQ(window.delivered(), Lsn{6});
   EXPECT_FALSE(window.Take(0));
@@ -43,11 +43,11 @@ TEST(DeliveryWindowTest, HasNoRoomUntilTheEntryThatWasRefusedFits) {
   EXPECT_TRUE(window.Take(1'000));
   EXPECT_TRUE(window.Take(1'000));
   EXPECT_FALSE(window.Take(kMax));
-  EXPECT_EQ(window.room(), 0U);
+  EXPECT_EQ(window.space(), 0U);
   window.Applied(Lsn{6});
-  EXPECT_EQ(window.room(), 0U);
+  EXPECT_EQ(window.space(), 0U);
   window.Applied(Lsn{7});
-  EXPECT_GT(window.room(), 0U);
+  EXPECT_GT(window.space(), 0U);
   EXPECT_TRUE(window.Take(kMax));
 }
 

@@ -111,8 +111,8 @@ Status LogView::Entries(Lsn low, Lsn high, std::uint64_t bytes_max, consensus::E
   const Lsn stored_end = std::min(high, cache_.base().lsn.Next());
   while (next < stored_end) {
     const std::vector<consensus::Entry> page = QUORATE_TRY(ReadStore(next, [&] {
-      const std::uint64_t room = bytes_max - std::min(bytes, bytes_max);
-      return store_.Read(partition_, next, stored_end, static_cast<std::size_t>(room));
+      const std::uint64_t space = bytes_max - std::min(bytes, bytes_max);
+      return store_.Read(partition_, next, stored_end, static_cast<std::size_t>(space));
     }));
     for (const consensus::Entry& entry : page) {
       if (!push(entry)) {

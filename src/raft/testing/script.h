@@ -22,7 +22,7 @@
 //   change R MEMBER voter|learner   R proposes it
 //   members               everybody's idea of the configuration
 //   compact R LSN
-//   deliver [N]           N turns of the network; without N, until it is quiet
+//   deliver [N]           N turns of the network; without N, until it is quiesced
 //   messages              what is under way
 //   cut R TO, heal        messages from R to TO are lost; no more
 //   slow-disk R, fast-disk R      nothing reaches R's disk; it catches up

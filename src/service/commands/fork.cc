@@ -67,7 +67,7 @@ Status Fork(const Services& services, const RequestContext& context,
                     .to = name,
                     .actor = context.actor,
                     .stage_refs = stage,
-                    .removes_strangers = choices.removes_strangers,
+                    .removes_inherited_objects = choices.removes_inherited_objects,
                     .is_complete = !context.is_gitlab,
                     .cancelled = choices.cancelled});
 }

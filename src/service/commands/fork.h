@@ -1,5 +1,5 @@
 // Makes a repository with the objects, branches and tags of another one. The scripts for the new name
-// judge these references like a first push. If they refuse one, no fork is made. GitLab's forks are not judged.
+// validate these references like a first push. If they refuse one, no fork is made. GitLab's forks are not validated.
 #pragma once
 
 #include <stop_token>
@@ -15,7 +15,7 @@ namespace quorate::service {
 struct ForkChoices {
   std::string branch{};  // A full name: the fork gets only this reference, and HEAD names it.
   // As in cluster::ForkOptions.
-  bool removes_strangers = false;
+  bool removes_inherited_objects = false;
   std::stop_token cancelled{};
 };
 

@@ -200,7 +200,7 @@ Status MoveRefs(Worker& worker, const RequestContext& context, const RepositoryH
                              ->repo()));
     QUORATE_TRY(stager.Stage(planned, transaction));
     QUORATE_TRY(worker.Pace());
-    const auto outcome = worker.pauser().AwaitCall<Result<txn::CommitOutcome>>(
+    const auto outcome = worker.fiber().AwaitCall<Result<txn::CommitOutcome>>(
         [&](Callback<Result<txn::CommitOutcome>> done) {
           transactions.Commit(std::move(transaction), std::move(done));
         });

@@ -1,4 +1,4 @@
-// Moves references in one transaction, without the rules and scripts that judge a push.
+// Moves references in one transaction, without the rules and scripts that validate a push.
 #pragma once
 
 #include <functional>

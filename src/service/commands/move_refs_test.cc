@@ -82,11 +82,11 @@ class MoveRefsTest : public ServiceTest {
  private:
   Awaitable<Status> AsWorker(std::function<Status(Worker&)> work) {
     Status done;
-    std::function<void(net::Pauser&)> run = [&](net::Pauser& pauser) {
-      Worker worker(services(), pauser, client_, {});
+    std::function<void(net::Fiber&)> run = [&](net::Fiber& fiber) {
+      Worker worker(services(), fiber, client_, {});
       done = work(worker);
     };
-    co_await net::RunPausable(pool_, std::move(run));
+    co_await net::RunFiber(pool_, std::move(run));
     co_return done;
   }
 

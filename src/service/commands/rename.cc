@@ -88,8 +88,8 @@ Status StartNewTargets(const access::AccessTable& table, cluster::Repository& re
 
 // A creation is acknowledged shortly before its record says so.
 Status AwaitCreation(cluster::Node& node, const std::string& name) {
-  constexpr int kLooks = 100;
-  for (int look = 0; look < kLooks; ++look) {
+  constexpr int kPolls = 100;
+  for (int look = 0; look < kPolls; ++look) {
     const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
     const std::optional<cluster::CatalogRecord> record =
         QUORATE_TRY(cluster::ReadRecord(meta, name));

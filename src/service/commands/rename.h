@@ -1,4 +1,4 @@
-// Gives a repository another name, in one transaction of the meta partition. No data moves. The former name goes on
+// Gives a repository another name, in one transaction of the meta partition. No data moves. The former name continues
 // leading to the repository (docs/operating/renaming.md).
 #pragma once
 

@@ -87,7 +87,7 @@ Status AddWebhook(const Services& services, const RequestContext& context, const
                             .what = fmt::format("add webhook {} for {}", name, webhook.scope)};
   QUORATE_TRY(
       ChangeAccess(services, context, change, [&](access::AccessChanges& changes) -> Status {
-        QUORATE_TRY(node.access().CheckRoomForWebhook());
+        QUORATE_TRY(node.access().CheckWebhookLimit());
         return changes.AddWebhook(name, webhook);
       }));
   return Ok();

@@ -12,7 +12,7 @@ namespace quorate::service {
 
 bool NeedsGuard(const cluster::Repository& repository) {
   auto& objects = const_cast<cluster::Repository&>(repository).objects();
-  return objects.has_dropped() || objects.has_strangers();
+  return objects.has_dropped() || objects.has_inherited_objects();
 }
 
 Awaitable<Result<std::optional<git::ObjectId>>> FindRefusedWant(const Services& services,
@@ -22,7 +22,7 @@ Awaitable<Result<std::optional<git::ObjectId>>> FindRefusedWant(const Services& 
   objects::ObjectStore& objects = repository.objects();
   const auto is_dropped = [&objects](const git::ObjectId& id) { return objects.IsDropped(id); };
   auto forget_tips = [&](const RepositoryView& view) -> Result<bool> {
-    if (!objects.has_strangers() && std::ranges::none_of(wants, is_dropped)) {
+    if (!objects.has_inherited_objects() && std::ranges::none_of(wants, is_dropped)) {
       return true;  // Usually, so the references need not be read.
     }
     QUORATE_TRY(view.snapshot.ForEachRef(view.info.id, "", [&wants](const txn::Ref& ref) {
@@ -36,7 +36,7 @@ Awaitable<Result<std::optional<git::ObjectId>>> FindRefusedWant(const Services& 
     co_return read.error();
   }
   if (!wants.empty()) {
-    const Status ready = co_await AwaitNoStrangers(services, repository);
+    const Status ready = co_await AwaitNoInheritedObjects(services, repository);
     if (!ready) {
       co_return ready.error();
     }

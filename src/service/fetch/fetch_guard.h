@@ -1,7 +1,7 @@
 // FetchGuard: which objects a client may not fetch although some pack has them.
 //
 //   removed     an entry of the log has removed them, and their bytes go soon
-//   strangers   a fork shares packs with its origin, and its references do not need all of that
+//   inherited objects   a fork shares packs with its origin, and its references do not need all of that
 #pragma once
 
 #include <optional>
@@ -17,7 +17,7 @@ namespace quorate::service {
 bool NeedsGuard(const cluster::Repository& repository);
 
 // `request` is the whole body of a fetch. Returns an object that the client asks for and must not get. A new fork may
-// have to finish removing strangers first: this waits a minute at most. Errors are those of ReadRepository().
+// have to finish removing inherited objects first: this waits a minute at most. Errors are those of ReadRepository().
 Awaitable<Result<std::optional<git::ObjectId>>> FindRefusedWant(const Services& services,
                                                                 cluster::Repository& repository,
                                                                 std::string_view request);

@@ -11,13 +11,13 @@
 #include "git/protocol/pkt_line.h"
 #include "net/side_tasks.h"
 #include "service/authorize.h"
+#include "service/concurrency_limiter.h"
 #include "service/fetch/fetch_guard.h"
 #include "service/fetch/in_process_fetch.h"
 #include "service/fetch/pack_cache.h"
 #include "service/fetch/ref_answers.h"
 #include "service/fetch/shared_fetch.h"
 #include "service/fetch/upload_pack_process.h"
-#include "service/process_limiter.h"
 #include "service/read_repository.h"
 #include "service/service_child.h"
 
@@ -153,7 +153,7 @@ Awaitable<Status> FetchSession::RunV0() {
     if (!gathered) {
       co_return gathered;
     }
-    if (Status looked = probe.Look(begin_); !looked) {
+    if (Status looked = probe.Inspect(begin_); !looked) {
       co_return co_await RefuseRequest(std::move(looked).error());
     }
   }
@@ -387,7 +387,7 @@ Awaitable<Status> FetchSession::RunProcess() {
   // visible only if it has nothing more to send.
   auto acquire = body_ended_ ? services_.children.AcquireFor(channel_)
                              : services_.children.Acquire(channel_.client());
-  Result<ProcessLimiter::Permit> permit = co_await std::move(acquire);
+  Result<ConcurrencyLimiter::Permit> permit = co_await std::move(acquire);
   if (!permit) {
     co_return permit.error();
   }

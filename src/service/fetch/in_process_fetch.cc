@@ -7,8 +7,8 @@
 
 #include "objects/fetch_answer.h"
 #include "objects/object_store.h"
+#include "service/concurrency_limiter.h"
 #include "service/fetch/ref_answers.h"
-#include "service/process_limiter.h"
 #include "service/read_repository.h"
 #include "service/repository_settings.h"
 
@@ -58,7 +58,7 @@ Awaitable<std::optional<Status>> InProcessFetch::Run() {
   // A request that waits holds no memory.
   answer_ = nullptr;
   piece_ = std::string();
-  const Result<ProcessLimiter::Permit> permit = co_await services_.streams.AcquireFor(channel_);
+  const Result<ConcurrencyLimiter::Permit> permit = co_await services_.streams.AcquireFor(channel_);
   if (!permit) {
     co_return Status(permit.error());
   }

@@ -115,7 +115,7 @@ void PackCache::SweepLater() {
 }
 
 void PackCache::Sweep() {
-  while ((disk_->is_resting() || !disk_->LeavesRoom()) && RemoveUnused()) {
+  while ((disk_->is_resting() || !disk_->LeavesSpace()) && RemoveUnused()) {
   }
   std::vector<std::shared_ptr<PackSpool>> old;  // Destroyed without the lock.
   const MutexLock lock(mutex_);

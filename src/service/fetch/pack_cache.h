@@ -4,7 +4,7 @@
 // join the spool, while the process runs and afterwards. The key must determine the answer.
 //
 // An answer stays until it reaches `age_max`, or until the space is needed and it was unused for
-// longest. Answers in use are never removed. A request that finds no room starts its own process.
+// longest. Answers in use are never removed. A request that finds no space starts its own process.
 //
 // Safe from any thread; no call blocks. Owned by the server and, for a moment, by its timer.
 #pragma once
@@ -53,7 +53,7 @@ class PackCache : public std::enable_shared_from_this<PackCache> {
   };
   Place Join(const std::string& key, net::Client& client);
 
-  // Makes room for one more file, for PackSpool::Append().
+  // Makes space for one more file, for PackSpool::Append().
   bool Reserve();
   // No further request joins any answer there is now. Their files go with their last reader.
   void ForgetAll();

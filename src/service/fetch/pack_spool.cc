@@ -9,7 +9,7 @@
 namespace quorate::service {
 namespace {
 
-constexpr std::chrono::seconds kDiskPatience{1};
+constexpr std::chrono::seconds kDiskTimeout{1};
 
 }  // namespace
 
@@ -164,7 +164,7 @@ void PackSpool::OnAbandoned(std::function<void()> call) {
   }
 }
 
-Awaitable<std::span<char>> PackSpool::Room() {
+Awaitable<std::span<char>> PackSpool::FreeBuffer() {
   for (;;) {
     {
       const MutexLock lock(mutex_);
@@ -183,25 +183,25 @@ Awaitable<std::span<char>> PackSpool::Room() {
         co_return std::span(tail.memory.get() + tail.size, kSegmentBytes - tail.size);
       }
     }
-    auto start = [this](Callback<bool> done) { AwaitRoom(std::move(done)); };
+    auto start = [this](Callback<bool> done) { AwaitSpace(std::move(done)); };
     std::function<Awaitable<void>()> tick = [this]() -> Awaitable<void> {
       OnWriterStalls();
       co_return;
     };
     const std::chrono::nanoseconds before = disk_->clock().Monotonic();
     const bool by_disk =
-        co_await net::AwaitWithTicks<bool>(kDiskPatience, std::move(tick), std::move(start));
+        co_await net::AwaitWithTicks<bool>(kDiskTimeout, std::move(tick), std::move(start));
     const MutexLock lock(mutex_);
     if (by_disk && !waiting_.empty() && !disk_failed_) {
       held_up_by_disk_ += disk_->clock().Monotonic() - before;
-      if (held_up_by_disk_ > kDiskPatience) {
+      if (held_up_by_disk_ > kDiskTimeout) {
         GiveUpDisk(Error(Code::kUnavailable, "the disk is slower than git upload-pack"));
       }
     }
   }
 }
 
-void PackSpool::AwaitRoom(Callback<bool> done) {
+void PackSpool::AwaitSpace(Callback<bool> done) {
   const MutexLock lock(mutex_);
   written_before_ = written_;
   if (abandoned_ || in_memory_ < kMemorySegmentsMax) {
@@ -265,7 +265,7 @@ void PackSpool::Finish(End end, const std::function<bool()>& reserve) {
 }
 
 // The last segment is complete. An open spool writes each segment to a file, and a closed one only
-// those for which there is little room in memory.
+// those for which there is little space in memory.
 void PackSpool::Seal(const std::function<bool()>& reserve) {
   if (size_ > bytes_max_) {
     Close();

@@ -10,7 +10,7 @@
 //   - when its output exceeds `bytes_max`, or the cache is full;
 //   - when the disk fails, or does not finish any write for a second.
 //
-// Readers of a closed spool go on. It keeps only what its slowest reader still needs: up to
+// Readers of a closed spool continue. It keeps only what its slowest reader still needs: up to
 // `bytes_max` in files and kMemorySegmentsMax segments in memory. The writer then waits for that
 // reader. Meanwhile the server may cut off readers that are overdue (client.h).
 //
@@ -103,10 +103,10 @@ class PackSpool : public std::enable_shared_from_this<PackSpool> {
   // `call` is called once when the last reader leaves before the end, and at once if that has
   // happened already. It must not call the spool. Null: no call any more.
   void OnAbandoned(std::function<void()> call);
-  // Waits until there is room for more output, and returns a buffer for it. Returns an empty buffer
+  // Waits until there is space for more output, and returns a buffer for it. Returns an empty buffer
   // if all readers have left.
-  Awaitable<std::span<char>> Room();
-  // `size` bytes were written to the buffer from Room(). `reserve` makes room for another file
+  Awaitable<std::span<char>> FreeBuffer();
+  // `size` bytes were written to the buffer from FreeBuffer(). `reserve` makes space for another file
   // (SpoolDisk::Reserve()). It must not call the spool.
   void Append(std::size_t size, const std::function<bool()>& reserve);
   void Finish(End end, const std::function<bool()>& reserve);
@@ -140,7 +140,7 @@ class PackSpool : public std::enable_shared_from_this<PackSpool> {
   void Await(Reader& reader, Callback<bool> done);
   void FinishLoad(std::uint64_t number, Result<std::string> read);
   void FinishWrite(std::uint64_t number, const Status& written, std::string path);
-  void AwaitRoom(Callback<bool> done);
+  void AwaitSpace(Callback<bool> done);
   void OnWriterStalls();
 
   Segment* Find(std::uint64_t number) QUORATE_REQUIRES(mutex_);
@@ -173,7 +173,7 @@ class PackSpool : public std::enable_shared_from_this<PackSpool> {
   std::vector<Waiting> waiting_ QUORATE_GUARDED_BY(mutex_);  // For more output.
   std::function<void()> on_abandoned_ QUORATE_GUARDED_BY(mutex_);
 
-  Callback<bool> writer_;                       // Set while the writer waits for room.
+  Callback<bool> writer_;                       // Set while the writer waits for space.
   std::uint64_t written_before_ = 0;            // written_ when that wait began.
   std::chrono::nanoseconds held_up_by_disk_{};  // While readers waited, too.
   std::optional<net::Client::Wait> late_;       // Set while the writer waits for late readers.

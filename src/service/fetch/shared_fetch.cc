@@ -8,8 +8,8 @@
 #include "git/protocol/pkt_line.h"
 #include "net/context_life.h"
 #include "net/side_tasks.h"
+#include "service/concurrency_limiter.h"
 #include "service/fetch/pack_cache.h"
-#include "service/process_limiter.h"
 
 namespace quorate::service {
 namespace {
@@ -90,7 +90,7 @@ class Filler {
 Awaitable<PackSpool::End> Filler::Answer() {
   std::stop_source gone;
   spool_->OnAbandoned([&gone] { gone.request_stop(); });
-  Result<ProcessLimiter::Permit> permit =
+  Result<ConcurrencyLimiter::Permit> permit =
       co_await services_.children.Acquire(spool_->client(), gone.get_token());
   spool_->OnAbandoned(nullptr);
   if (!permit) {
@@ -112,11 +112,11 @@ Awaitable<PackSpool::End> Filler::Serve(ServiceChild& child) {
   others.Start(
       [&end, &child]() -> Awaitable<void> { end.errors = co_await child.CollectErrors(); });
   for (;;) {
-    const std::span<char> room = co_await spool_->Room();
-    if (room.empty()) {
+    const std::span<char> space = co_await spool_->FreeBuffer();
+    if (space.empty()) {
       break;
     }
-    const std::size_t size = co_await child.ReadOutput(room);
+    const std::size_t size = co_await child.ReadOutput(space);
     if (size == 0) {
       break;
     }

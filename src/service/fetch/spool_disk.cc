@@ -23,7 +23,7 @@ std::string SpoolDisk::NewPath() {
 }
 
 Status SpoolDisk::Write(const std::string& path, std::string_view bytes) {
-  if (!LeavesRoom()) {
+  if (!LeavesSpace()) {
     return Error(Code::kResourceExhausted, "the disk has no room for the pack cache");
   }
   const auto file = QUORATE_TRY(deps_.files.NewFile(path));
@@ -53,7 +53,7 @@ void SpoolDisk::RemoveLater(std::vector<std::string> paths) {
   });
 }
 
-bool SpoolDisk::LeavesRoom() const {
+bool SpoolDisk::LeavesSpace() const {
   return used_.load() <= deps_.spare_bytes();
 }
 

@@ -61,7 +61,7 @@ class SpoolDisk : public std::enable_shared_from_this<SpoolDisk> {
   void RemoveLater(std::vector<std::string> paths);
 
   // Whether the cache leaves enough space for others. Blocks.
-  bool LeavesRoom() const;
+  bool LeavesSpace() const;
 
   // After a failed or very slow write the cache is not used for a minute.
   void Rest(const Error& reason);

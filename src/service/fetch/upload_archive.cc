@@ -11,8 +11,8 @@
 #include "git/view.h"
 #include "net/side_tasks.h"
 #include "service/authorize.h"
+#include "service/concurrency_limiter.h"
 #include "service/fetch/view_cache.h"
-#include "service/process_limiter.h"
 #include "service/read_repository.h"
 #include "service/repository_settings.h"
 #include "service/service_child.h"
@@ -111,7 +111,7 @@ Awaitable<Status> RunUploadArchive(const Services& services, const RequestContex
   }
   std::stop_source gone;
   std::unique_ptr<net::GoneWatch> watch = channel.WatchGone([&gone] { gone.request_stop(); });
-  const Result<ProcessLimiter::Permit> permit =
+  const Result<ConcurrencyLimiter::Permit> permit =
       co_await services.children.Acquire(channel.client(), gone.get_token());
   watch.reset();
   if (!permit) {

@@ -7,7 +7,7 @@
 
 #include "git/config/repository_settings.h"
 #include "service/authorize.h"
-#include "service/process_limiter.h"
+#include "service/concurrency_limiter.h"
 
 namespace quorate::service {
 
@@ -24,10 +24,10 @@ Status ImportPack(Worker& worker, const RequestContext& context, const Repositor
   lenient.receive_fsck_objects = false;
   const std::unique_ptr<objects::PackReceiver> receiver =
       repository->objects().NewReceiver(worker.cancelled(), git::FsckRulesOf(lenient));
-  std::optional<ProcessLimiter::Permit> permit;
+  std::optional<ConcurrencyLimiter::Permit> permit;
   QUORATE_TRY(send([&](std::string_view bytes) -> Status {
     if (!permit) {  // Not earlier: a source may need minutes for its first byte.
-      permit.emplace(QUORATE_TRY(worker.pauser().Await<Result<ProcessLimiter::Permit>>(
+      permit.emplace(QUORATE_TRY(worker.fiber().Await<Result<ConcurrencyLimiter::Permit>>(
           [&] { return services.indexers.Acquire(worker.client(), worker.cancelled()); })));
     }
     return receiver->Write(bytes);

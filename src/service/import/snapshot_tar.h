@@ -15,7 +15,7 @@ std::string BareConfig(git::ObjectFormat format);
 
 // The tar has HEAD, config, packed-refs and one fresh pack of all that the references reach. The stored packs would also
 // have removed objects. A tar needs sizes first, so the files are written to the disk, and removed afterwards.
-// kResourceExhausted: the disk has no room for them.
+// kResourceExhausted: the disk has no space for them.
 Status WriteSnapshotTar(Worker& worker, query::Repo& repo, const query::Sink& tar);
 
 }  // namespace quorate::service

@@ -20,7 +20,7 @@
 #include "objects/lfs_store.h"
 #include "objects/object_store.h"
 #include "service/authorize.h"
-#include "service/lfs/upload_room.h"
+#include "service/lfs/upload_space.h"
 #include "service/lfs/version.h"
 #include "service/read_repository.h"
 #include "txn/commit_lfs_files.h"
@@ -54,7 +54,7 @@ class LfsIntake {
 
   Awaitable<Status> Run(const std::string& actor) {
     Status status = co_await net::OnPool(
-        services_.deps.lfs_bytes, [this] { return room_->Ensure(upload_.size.value_or(0)); });
+        services_.deps.lfs_bytes, [this] { return space_->Ensure(upload_.size.value_or(0)); });
     if (status) {
       status = co_await ReceiveAll();
     }
@@ -65,7 +65,7 @@ class LfsIntake {
     // On the pool, because it may delete a file.
     co_await net::OnPool(services_.deps.lfs_bytes, [this] {
       receiver_.reset();
-      room_.reset();
+      space_.reset();
       return true;
     });
     co_return status;
@@ -115,10 +115,10 @@ class LfsIntake {
     if (receiver_ == nullptr) {
       receiver_ = repository_.objects().lfs().NewReceiver(upload_.id, upload_.size);
     }
-    QUORATE_TRY(room_->Ensure(piece_.size()));
+    QUORATE_TRY(space_->Ensure(piece_.size()));
     CountLfsBytes(services_, "upload", piece_.size());
     QUORATE_TRY(receiver_->Write(piece_));
-    room_->Release(piece_.size());
+    space_->Release(piece_.size());
     return Ok();
   }
 
@@ -158,8 +158,8 @@ class LfsIntake {
 
   // The pool uses these, one task at a time.
   std::string piece_;
-  std::unique_ptr<UploadRoom::Reservation> room_ =
-      std::make_unique<UploadRoom::Reservation>(services_.lfs_room);
+  std::unique_ptr<UploadSpace::Reservation> space_ =
+      std::make_unique<UploadSpace::Reservation>(services_.lfs_space);
   std::unique_ptr<objects::LfsReceiver> receiver_;
 };
 
@@ -200,7 +200,7 @@ Awaitable<Status> AdmitLfsUploads(const Services& services, cluster::Repository*
   return net::OnPool(
       raises ? services.deps.lfs_waits : services.deps.lfs_bytes,
       [&services, repository, bytes, raises]() -> Status {
-        QUORATE_TRY(services.lfs_room.CheckFits(bytes));
+        QUORATE_TRY(services.lfs_space.CheckFits(bytes));
         QUORATE_TRY(repository == nullptr ? Ok() : services.deps.node.CheckWritable(*repository));
         return raises ? RequireLfsVersion(services.deps.node) : Ok();
       });
@@ -213,7 +213,7 @@ bool LacksLfsBytes(const Services& services, cluster::Repository& repository,
 
 Awaitable<Status> ReceiveLfsFile(const Services& services, const RequestContext& context,
                                  cluster::Repository& repository, const LfsUpload& upload) {
-  const Result<ProcessLimiter::Permit> permit =
+  const Result<ConcurrencyLimiter::Permit> permit =
       co_await services.lfs_uploads.Acquire(upload.client);
   if (!permit) {
     co_return permit.error();
@@ -230,7 +230,7 @@ Awaitable<Status> ReceiveLfsFile(const Services& services, const RequestContext&
 Awaitable<Result<LfsDownload>> LfsDownload::Open(const Services& services,
                                                  cluster::Repository& repository, Sha256Digest id,
                                                  std::uint64_t size, net::Client& client) {
-  Result<ProcessLimiter::Permit> permit = co_await services.lfs_downloads.Acquire(client);
+  Result<ConcurrencyLimiter::Permit> permit = co_await services.lfs_downloads.Acquire(client);
   if (!permit) {
     co_return std::move(permit).error();
   }
@@ -238,9 +238,9 @@ Awaitable<Result<LfsDownload>> LfsDownload::Open(const Services& services,
       services.deps.lfs_bytes, [&] { return HasLfsBytes(services, repository, id, size); });
   LfsDownload download(services, repository, id, size, *std::move(permit));
   if (!is_here) {
-    const Status mended = co_await download.Mend();
-    if (!mended) {
-      co_return mended.error();
+    const Status repaired = co_await download.Repair();
+    if (!repaired) {
+      co_return repaired.error();
     }
   }
   co_return download;
@@ -250,16 +250,16 @@ Awaitable<Result<std::string>> LfsDownload::Read(std::uint64_t offset, std::uint
   const auto read = [this, offset, end] { return ReadAndCheck(offset, end); };
   Result<std::string> piece = co_await net::OnPool(services_.deps.lfs_bytes, read);
   if (!piece && piece.error().code() == Code::kCorruption) {
-    const Status mended = co_await Mend();
-    if (mended && offset == 0) {  // The client has none of the damaged bytes.
+    const Status repaired = co_await Repair();
+    if (repaired && offset == 0) {  // The client has none of the damaged bytes.
       piece = co_await net::OnPool(services_.deps.lfs_bytes, read);
     }
   }
   co_return piece;
 }
 
-Awaitable<Status> LfsDownload::Mend() {
-  return net::OnPool(services_.deps.lfs_waits, [this] { return repository_.MendLfsFile(id_); });
+Awaitable<Status> LfsDownload::Repair() {
+  return net::OnPool(services_.deps.lfs_waits, [this] { return repository_.RepairLfsFile(id_); });
 }
 
 // Blocks.

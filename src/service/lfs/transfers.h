@@ -17,7 +17,7 @@
 #include "base/result.h"
 #include "net/asio.h"
 #include "net/client.h"
-#include "service/process_limiter.h"
+#include "service/concurrency_limiter.h"
 #include "service/request_context.h"
 #include "service/services.h"
 
@@ -34,12 +34,12 @@ Awaitable<Result<LfsSizes>> FindLfsSizes(const Services& services, const Request
 Status CheckLfsSize(const Services& services, std::uint64_t size);
 
 // Before files of so many bytes are received. Raises the cluster version, and fails like Node::RequireVersion().
-// `repository` is null if the first upload will create it. kResourceExhausted: this disk has no room for the files, or
+// `repository` is null if the first upload will create it. kResourceExhausted: this disk has no space for the files, or
 // those of most replicas are full.
 Awaitable<Status> AdmitLfsUploads(const Services& services, cluster::Repository* repository,
                                   std::uint64_t bytes);
 
-// Whether an upload would mend this replica's bytes of a file that has a record. Does not read them. Blocks.
+// Whether an upload would repair this replica's bytes of a file that has a record. Does not read them. Blocks.
 bool LacksLfsBytes(const Services& services, cluster::Repository& repository,
                    const Sha256Digest& id, std::uint64_t size);
 
@@ -71,27 +71,27 @@ class LfsDownload {
 
   // Returns at least one byte from `offset` on, and none from `end` on. REQUIRES: offset < end <= size.
   //
-  // Checks the id if the calls read the whole file in order, and mends a damaged file. kCorruption then takes the place
+  // Checks the id if the calls read the whole file in order, and repairs a damaged file. kCorruption then takes the place
   // of the last piece, unless that is also the first.
   Awaitable<Result<std::string>> Read(std::uint64_t offset, std::uint64_t end);
 
  private:
   LfsDownload(const Services& services, cluster::Repository& repository, const Sha256Digest& id,
-              std::uint64_t size, ProcessLimiter::Permit permit)
+              std::uint64_t size, ConcurrencyLimiter::Permit permit)
       : services_(services),
         repository_(repository),
         id_(id),
         size_(size),
         permit_(std::move(permit)) {}
 
-  Awaitable<Status> Mend();
+  Awaitable<Status> Repair();
   Result<std::string> ReadAndCheck(std::uint64_t offset, std::uint64_t end);
 
   const Services& services_;
   cluster::Repository& repository_;
   Sha256Digest id_;
   std::uint64_t size_;
-  ProcessLimiter::Permit permit_;
+  ConcurrencyLimiter::Permit permit_;
   std::unique_ptr<Sha256Hasher> hasher_;  // Null: the client gets only a part.
 };
 

@@ -23,7 +23,7 @@ Status AdmitImport(const access::AccessTable& table, const RequestContext& conte
 git::FsckRules FsckRulesFor(const git::RepositorySettings& settings,
                             const git::PushRequest& request);
 
-// The settings that judge the commands of this push.
+// The settings that validate the commands of this push.
 git::SharedSettings SettingsFor(git::SharedSettings settings, const git::PushRequest& request);
 
 // Whether the client should repeat an import's push that failed for this reason.

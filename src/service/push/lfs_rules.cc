@@ -36,10 +36,10 @@ Status LfsReads::Declare(txn::Transaction& transaction, bool is_tentative) const
                                            : Ok();
 }
 
-Result<git::PushRuleJudge::FileChecks> LfsRules::Begin(const git::PushRules& rules,
-                                                       const git::PushRequest& request,
-                                                       objects::PackReceiver& receiver) {
-  git::PushRuleJudge::FileChecks checks;
+Result<git::PushRuleValidator::FileChecks> LfsRules::Begin(const git::PushRules& rules,
+                                                           const git::PushRequest& request,
+                                                           objects::PackReceiver& receiver) {
+  git::PushRuleValidator::FileChecks checks;
   if (!is_owner_) {
     return checks;
   }

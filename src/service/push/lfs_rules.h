@@ -21,7 +21,7 @@
 
 namespace quorate::service {
 
-// The keys by which a push was judged. Its commit conflicts if one has changed, so it cannot miss a pruned file or a
+// The keys by which a push was validated. Its commit conflicts if one has changed, so it cannot miss a pruned file or a
 // new lock.
 class LfsReads {
  public:
@@ -40,7 +40,7 @@ class LfsReads {
   bool assumes_no_files_ = false;
 };
 
-// Judges one push in one snapshot. Used by one thread; blocks.
+// Validates one push in one snapshot. Used by one thread; blocks.
 class LfsRules {
  public:
   using IsOwner = std::function<bool(const txn::LfsLockOwner& owner)>;
@@ -49,13 +49,13 @@ class LfsRules {
   LfsRules(const txn::Snapshot& snapshot, const IsOwner& is_owner)
       : snapshot_(snapshot), is_owner_(is_owner) {}
 
-  // Looks for missing files among the new objects. Returns the checks that are left for git::PushRuleJudge, which knows
+  // Looks for missing files among the new objects. Returns the checks that are left for git::PushRuleValidator, which knows
   // the paths. They refer to this object.
-  Result<git::PushRuleJudge::FileChecks> Begin(const git::PushRules& rules,
-                                               const git::PushRequest& request,
-                                               objects::PackReceiver& receiver);
+  Result<git::PushRuleValidator::FileChecks> Begin(const git::PushRules& rules,
+                                                   const git::PushRequest& request,
+                                                   objects::PackReceiver& receiver);
 
-  // After the judge has refused the push: the reason for Git's report, or "" if files are not missing.
+  // After the validator has refused the push: the reason for Git's report, or "" if files are not missing.
   std::string_view refusal() const;
   LfsReads TakeReads() { return std::move(reads_); }
 

@@ -78,7 +78,8 @@ Awaitable<PackIntake::Received> PackIntake::Drop() {
 // none, refuses the push and returns false.
 Awaitable<bool> PackIntake::TakePlace(Push& push) {
   if (!place_.has_value()) {
-    Result<ProcessLimiter::Permit> place = co_await services_.indexers.Acquire(source_.client());
+    Result<ConcurrencyLimiter::Permit> place =
+        co_await services_.indexers.Acquire(source_.client());
     if (!place) {
       push.RefuseAll(place.error());
       co_return false;

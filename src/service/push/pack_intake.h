@@ -10,7 +10,7 @@
 
 #include "base/result.h"
 #include "service/channel.h"
-#include "service/process_limiter.h"
+#include "service/concurrency_limiter.h"
 #include "service/push/push.h"
 #include "service/services.h"
 
@@ -48,7 +48,7 @@ class PackIntake {
   std::string rest_;
   bool body_ended_ = false;
   bool written_ = false;
-  std::optional<ProcessLimiter::Permit> place_;  // For the process that indexes a large pack.
+  std::optional<ConcurrencyLimiter::Permit> place_;  // For the process that indexes a large pack.
 };
 
 }  // namespace quorate::service

@@ -186,12 +186,13 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
   options.all_or_nothing = request_.capabilities.atomic;
   options.isolation = txn::Isolation::kSerializable;
   txn::Transaction transaction = QUORATE_TRY(repository_->transactions().Begin(options));
-  QUORATE_TRY(judged_ahead_ ? JudgeAgain(transaction, pusher) : JudgeFirst(transaction, pusher));
+  QUORATE_TRY(validated_ahead_ ? ValidateAgain(transaction, pusher)
+                               : ValidateFirst(transaction, pusher));
   // Checks and scripts may have taken minutes, and a removal in that time would be a conflict.
   if (repository_->objects().newest_drop() > transaction.snapshot().lsn()) {
     QUORATE_TRY(txn::AwaitSnapshot(repository_->transactions()));
     transaction = QUORATE_TRY(repository_->transactions().Begin(options));
-    QUORATE_TRY(JudgeAgain(transaction, pusher));
+    QUORATE_TRY(ValidateAgain(transaction, pusher));
   }
   const auto refused = [](const Command& command) { return !command.refusal.empty(); };
   if (request_.capabilities.atomic && std::ranges::any_of(commands_, refused)) {
@@ -203,9 +204,9 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
     // That is an option of Begin(), so begin again.
     options.all_or_nothing = true;
     transaction = QUORATE_TRY(repository_->transactions().Begin(options));
-    QUORATE_TRY(JudgeAgain(transaction, pusher));
+    QUORATE_TRY(ValidateAgain(transaction, pusher));
   }
-  // A push that was judged by rules that have changed since is a conflict. Other settings count as of its beginning, if
+  // A push that was validated by rules that have changed since is a conflict. Other settings count as of its beginning, if
   // that is known to be the newest state.
   for (const std::string_view rules : {git::kProtectSection, git::kPushRuleSection}) {
     QUORATE_TRY(transaction.DeclareConfigPrefixRead(repository_->id(), rules));
@@ -242,17 +243,17 @@ Status Push::CheckPackAgain() {
              : Ok();
 }
 
-Status Push::JudgeFirst(txn::Transaction& transaction, const Pusher& pusher) {
+Status Push::ValidateFirst(txn::Transaction& transaction, const Pusher& pusher) {
   QUORATE_TRY(CheckPackAgain());
   QUORATE_TRY(DeclareUnknownValues(transaction));
-  QUORATE_TRY(Judge(transaction.snapshot(), pusher));
+  QUORATE_TRY(Validate(transaction.snapshot(), pusher));
   return pusher.scripts ? AskScripts(transaction.snapshot(), pusher) : Ok();
 }
 
-Result<bool> Push::JudgeAhead(const Pusher& pusher) {
+Result<bool> Push::ValidateAhead(const Pusher& pusher) {
   txn::Transaction transaction = QUORATE_TRY(repository_->transactions().Begin({}));
-  QUORATE_TRY(JudgeFirst(transaction, pusher));
-  judged_ahead_ = true;
+  QUORATE_TRY(ValidateFirst(transaction, pusher));
+  validated_ahead_ = true;
   return std::ranges::any_of(commands_, &Command::staged);
 }
 
@@ -289,12 +290,12 @@ std::vector<git::PushCommand> Push::Moves() const {
 }
 
 // For a later snapshot. The scripts are not asked again, so only what was allowed before can be allowed now.
-Status Push::JudgeAgain(txn::Transaction& transaction, const Pusher& pusher) {
+Status Push::ValidateAgain(txn::Transaction& transaction, const Pusher& pusher) {
   const std::vector<Command> before = commands_;
   const std::string messages = messages_;
   QUORATE_TRY(CheckPackAgain());
   QUORATE_TRY(DeclareUnknownValues(transaction));
-  QUORATE_TRY(Judge(transaction.snapshot(), pusher));
+  QUORATE_TRY(Validate(transaction.snapshot(), pusher));
   messages_ = messages;
   for (std::size_t i = 0; i < commands_.size(); ++i) {
     if (!before[i].staged) {
@@ -324,7 +325,7 @@ Status Push::StageCopy(txn::Transaction& transaction,
 }
 
 // Without the old commit of an update nobody can tell whether it is forced, so the update counts as allowed. It must not
-// succeed because that commit arrives before this one. Then it is judged again.
+// succeed because that commit arrives before this one. Then it is validated again.
 Status Push::DeclareUnknownValues(txn::Transaction& transaction) {
   for (const git::PushCommand& command : request_.commands) {
     const bool is_pending = pending_ && pending_(command.old_id) != nullptr;
@@ -351,31 +352,31 @@ Status Push::StageRefs(txn::Transaction& transaction) {
   return any_deleted ? transaction.VerifyRef(repository_->id(), "HEAD", head_) : Ok();
 }
 
-Status Push::Judge(const txn::Snapshot& snapshot, const Pusher& pusher) {
-  PushValidator judge(*repository_, snapshot, receiver_.get(), request_, pusher.is_among,
-                      pusher.is_lock_owner);
-  QUORATE_TRY(judge.Run(/*may_move_head=*/pusher.gate == nullptr && !request_.is_import));
+Status Push::Validate(const txn::Snapshot& snapshot, const Pusher& pusher) {
+  PushValidator validator(*repository_, snapshot, receiver_.get(), request_, pusher.is_among,
+                          pusher.is_lock_owner);
+  QUORATE_TRY(validator.Run(/*may_move_head=*/pusher.gate == nullptr && !request_.is_import));
   // The pack was checked by the settings of an earlier moment.
-  const git::RepositorySettings& settings = judge.settings();
+  const git::RepositorySettings& settings = validator.settings();
   if (receiver_ != nullptr && (settings.max_input_bytes != input_bytes_max_ ||
                                FsckRulesFor(settings, request_) != fsck_rules_)) {
     return Error(Code::kConflict, "the settings of the repository have just changed; push again");
   }
   for (std::size_t i = 0; i < commands_.size(); ++i) {
-    const PushValidator::Verdict& verdict = judge.verdicts()[i];
+    const PushValidator::Verdict& verdict = validator.verdicts()[i];
     commands_[i].refusal = verdict.refusal;
     commands_[i].staged = verdict.refusal.empty() && !verdict.needless;
     peeled_[i] = verdict.peeled;
   }
-  head_ = judge.head();
-  head_move_ = judge.head_move();
-  may_lack_branches_ = judge.may_lack_branches();
-  lfs_reads_ = judge.TakeLfsReads();
-  messages_ += judge.messages();
+  head_ = validator.head();
+  head_move_ = validator.head_move();
+  may_lack_branches_ = validator.may_lack_branches();
+  lfs_reads_ = validator.TakeLfsReads();
+  messages_ += validator.messages();
   return Ok();
 }
 
-// What the scripts judge is what the transaction will do: it compares the old values again.
+// What the scripts validate is what the transaction will do: it compares the old values again.
 Status Push::AskScripts(const txn::Snapshot& snapshot, const Pusher& pusher) {
   hooks::Scripts::Push push{.repository = *repository_,
                             .snapshot = snapshot,

@@ -72,17 +72,17 @@ class Push {
     PushGate* gate = nullptr;   // It has allowed the push, and it alone moves HEAD.
   };
 
-  // These three block, and are for a push that a gate judges. Lets others read the pack; null if there is none.
+  // These three block, and are for a push that a gate validates. Lets others read the pack; null if there is none.
   Result<std::shared_ptr<objects::QuarantineReader>> OpenQuarantine(env::FileSystem& files);
   void CloseQuarantine();
-  // Judges the commands and asks the scripts, which Stage() then does not ask again. Returns whether a command is left.
-  Result<bool> JudgeAhead(const Pusher& pusher);
+  // Validates the commands and asks the scripts, which Stage() then does not ask again. Returns whether a command is left.
+  Result<bool> ValidateAhead(const Pusher& pusher);
   // Shows what the gate has said, and refuses all commands unless it allows them.
   void TakeAnswer(const PushGate::Answer& answer);
   // The commands that the commit has carried out.
   std::vector<git::PushCommand> Moves() const;
 
-  // Blocks. Begins the transaction, judges the commands and stages the allowed ones. Returns
+  // Blocks. Begins the transaction, validates the commands and stages the allowed ones. Returns
   // nothing if no command is left to commit. After an error nothing was done.
   Result<std::optional<txn::Transaction>> Stage(const Pusher& pusher);
 
@@ -132,12 +132,12 @@ class Push {
   Status BeginPack();
   Status CheckInputSize(std::size_t more);
   void AddProgress(std::string_view line);
-  Status Judge(const txn::Snapshot& snapshot, const Pusher& pusher);
+  Status Validate(const txn::Snapshot& snapshot, const Pusher& pusher);
   Status AskScripts(const txn::Snapshot& snapshot, const Pusher& pusher);
   void KeepDefaultBranch();
   Status CheckPackAgain();
-  Status JudgeFirst(txn::Transaction& transaction, const Pusher& pusher);
-  Status JudgeAgain(txn::Transaction& transaction, const Pusher& pusher);
+  Status ValidateFirst(txn::Transaction& transaction, const Pusher& pusher);
+  Status ValidateAgain(txn::Transaction& transaction, const Pusher& pusher);
   Status DeclareUnknownValues(txn::Transaction& transaction);
   Status StageRefs(txn::Transaction& transaction);
   Status StageHead(txn::Transaction& transaction, const PushValidator::HeadMove& move) const;
@@ -154,7 +154,7 @@ class Push {
   std::unique_ptr<objects::PackReceiver> receiver_;
   std::unique_ptr<objects::QuarantinedPack> pack_;
   std::shared_ptr<objects::QuarantineReader> quarantine_;
-  bool judged_ahead_ = false;
+  bool validated_ahead_ = false;
   Lsn newest_drop_;                    // Of the store, when the check of the pack began.
   git::FsckRules fsck_rules_;          // By which it is checked.
   std::uint64_t input_bytes_ = 0;      // Bytes of the pack that have arrived.

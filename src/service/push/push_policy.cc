@@ -13,8 +13,8 @@ using DenyAction = git::RepositorySettings::DenyAction;
 constexpr std::string_view kBranches = "refs/heads/";
 
 // Git protects branches only; other references can always be deleted.
-PolicyVerdict JudgeDeletion(const git::RepositorySettings& settings,
-                            const git::PushCommand& command, std::string_view current_branch) {
+PolicyVerdict ValidateDeletion(const git::RepositorySettings& settings,
+                               const git::PushCommand& command, std::string_view current_branch) {
   if (settings.deny_deletes && command.ref.starts_with(kBranches)) {
     return {.refusal = reason::kDeletionProhibited,
             .message = fmt::format("error: denying ref deletion for {}\n", command.ref)};
@@ -30,7 +30,7 @@ PolicyVerdict JudgeDeletion(const git::RepositorySettings& settings,
       .message = fmt::format("error: refusing to delete the current branch: {}\n", command.ref)};
 }
 
-Result<PolicyVerdict> JudgeMove(const git::PushCommand& command, const IsAncestor& is_ancestor) {
+Result<PolicyVerdict> ValidateMove(const git::PushCommand& command, const IsAncestor& is_ancestor) {
   const Result<bool> forward = is_ancestor(command.old_id, command.new_id);
   if (!forward && forward.error().code() != Code::kNotFound) {
     return Error(forward.error());
@@ -46,19 +46,19 @@ Result<PolicyVerdict> JudgeMove(const git::PushCommand& command, const IsAncesto
 
 }  // namespace
 
-Result<PolicyVerdict> JudgeByPolicy(const git::RepositorySettings& settings,
-                                    const git::PushCommand& command,
-                                    std::string_view current_branch,
-                                    const IsAncestor& is_ancestor) {
+Result<PolicyVerdict> ValidateByPolicy(const git::RepositorySettings& settings,
+                                       const git::PushCommand& command,
+                                       std::string_view current_branch,
+                                       const IsAncestor& is_ancestor) {
   if (settings.hidden_from_pushes.Hides(command.ref)) {
     return PolicyVerdict{.refusal =
                              command.deletes() ? reason::kDeletingHiddenRef : reason::kHiddenRef};
   }
   if (command.deletes()) {
-    return JudgeDeletion(settings, command, current_branch);
+    return ValidateDeletion(settings, command, current_branch);
   }
   if (settings.deny_non_fast_forwards && !command.creates() && command.ref.starts_with(kBranches)) {
-    return JudgeMove(command, is_ancestor);
+    return ValidateMove(command, is_ancestor);
   }
   return PolicyVerdict{};
 }

@@ -22,15 +22,16 @@ struct PolicyVerdict {
 // Returns whether the first commit is an ancestor of the second, or the same commit.
 using IsAncestor = std::function<Result<bool>(const git::ObjectId&, const git::ObjectId&)>;
 
-// Judges `command`. The caller has checked that its new value exists and fits the reference.
+// Validates `command`. The caller has checked that its new value exists and fits the reference.
 //   settings        ReadSettings() of the push's snapshot
 //   current_branch  the branch that HEAD points at; empty if HEAD is detached
 //   is_ancestor     called only for updates of branches if receive.denyNonFastForwards is set; may
 //                   block
 // If the old value does not exist, allows the command: the transaction then refuses it as a
 // conflict. Fails with the other errors of `is_ancestor`.
-Result<PolicyVerdict> JudgeByPolicy(const git::RepositorySettings& settings,
-                                    const git::PushCommand& command,
-                                    std::string_view current_branch, const IsAncestor& is_ancestor);
+Result<PolicyVerdict> ValidateByPolicy(const git::RepositorySettings& settings,
+                                       const git::PushCommand& command,
+                                       std::string_view current_branch,
+                                       const IsAncestor& is_ancestor);
 
 }  // namespace quorate::service

@@ -23,7 +23,8 @@ class PushPolicyTest : public ::testing::Test {
  protected:
   // Returns the reason of the refusal, with main as the current branch. "" if the command is
   // allowed.
-  std::string Judge(const std::vector<git::ConfigEntry>& config, const git::PushCommand& command) {
+  std::string Validate(const std::vector<git::ConfigEntry>& config,
+                       const git::PushCommand& command) {
     const IsAncestor is_ancestor = [this](const git::ObjectId& ancestor,
                                           const git::ObjectId& descendant) {
       EXPECT_EQ(ancestor, kOld);
@@ -31,9 +32,9 @@ class PushPolicyTest : public ::testing::Test {
       walks_ += 1;
       return forward_;
     };
-    const PolicyVerdict verdict =
-        JudgeByPolicy(git::ParseRepositorySettings(config), command, "refs/heads/main", is_ancestor)
-            .value();
+    const PolicyVerdict verdict = ValidateByPolicy(git::ParseRepositorySettings(config), command,
+                                                   "refs/heads/main", is_ancestor)
+                                      .value();
     message_ = verdict.message;
     return std::string(verdict.refusal);
   }
@@ -44,9 +45,9 @@ class PushPolicyTest : public ::testing::Test {
 };
 
 TEST_F(PushPolicyTest, WithoutConfigurationOnlyTheCurrentBranchIsProtected) {
-  EXPECT_EQ(Judge({}, Command("refs/heads/main", kOld, kNew)), "");
-  EXPECT_EQ(Judge({}, Command("refs/heads/side", kOld, kNone)), "");
-  EXPECT_EQ(Judge({}, Command("refs/heads/main", kOld, kNone)),
+  EXPECT_EQ(Validate({}, Command("refs/heads/main", kOld, kNew)), "");
+  EXPECT_EQ(Validate({}, Command("refs/heads/side", kOld, kNone)), "");
+  EXPECT_EQ(Validate({}, Command("refs/heads/main", kOld, kNone)),
             "deletion of the current branch prohibited");
   EXPECT_EQ(message_, "error: refusing to delete the current branch: refs/heads/main\n");
   EXPECT_EQ(walks_, 0);
@@ -54,39 +55,39 @@ TEST_F(PushPolicyTest, WithoutConfigurationOnlyTheCurrentBranchIsProtected) {
 
 TEST_F(PushPolicyTest, DenyDeletesKeepsBranches) {
   const std::vector<git::ConfigEntry> config = {{"receive.denydeletes", {"true"}}};
-  EXPECT_EQ(Judge(config, Command("refs/heads/side", kOld, kNone)), "deletion prohibited");
-  EXPECT_EQ(Judge(config, Command("refs/tags/v1", kOld, kNone)), "");
-  EXPECT_EQ(Judge(config, Command("refs/heads/side", kOld, kNew)), "");
+  EXPECT_EQ(Validate(config, Command("refs/heads/side", kOld, kNone)), "deletion prohibited");
+  EXPECT_EQ(Validate(config, Command("refs/tags/v1", kOld, kNone)), "");
+  EXPECT_EQ(Validate(config, Command("refs/heads/side", kOld, kNew)), "");
 }
 
 TEST_F(PushPolicyTest, DenyDeleteCurrentHasThreeActions) {
   const git::PushCommand command = Command("refs/heads/main", kOld, kNone);
-  EXPECT_EQ(Judge({{"receive.denydeletecurrent", {"ignore"}}}, command), "");
+  EXPECT_EQ(Validate({{"receive.denydeletecurrent", {"ignore"}}}, command), "");
   EXPECT_EQ(message_, "");
-  EXPECT_EQ(Judge({{"receive.denydeletecurrent", {"warn"}}}, command), "");
+  EXPECT_EQ(Validate({{"receive.denydeletecurrent", {"warn"}}}, command), "");
   EXPECT_EQ(message_, "warning: deleting the current branch\n");
-  EXPECT_NE(Judge({{"receive.denydeletecurrent", {"refuse"}}}, command), "");
+  EXPECT_NE(Validate({{"receive.denydeletecurrent", {"refuse"}}}, command), "");
 }
 
 TEST_F(PushPolicyTest, DenyNonFastForwardsLooksAtBranchesThatMove) {
   const std::vector<git::ConfigEntry> config = {{"receive.denynonfastforwards", {"true"}}};
-  EXPECT_EQ(Judge(config, Command("refs/heads/main", kOld, kNew)), "non-fast-forward");
+  EXPECT_EQ(Validate(config, Command("refs/heads/main", kOld, kNew)), "non-fast-forward");
   EXPECT_EQ(message_, "error: denying non-fast-forward refs/heads/main (you should pull first)\n");
-  EXPECT_EQ(Judge(config, Command("refs/tags/v1", kOld, kNew)), "");
-  EXPECT_EQ(Judge(config, Command("refs/heads/new", kNone, kNew)), "");
+  EXPECT_EQ(Validate(config, Command("refs/tags/v1", kOld, kNew)), "");
+  EXPECT_EQ(Validate(config, Command("refs/heads/new", kNone, kNew)), "");
   EXPECT_EQ(walks_, 1);
   forward_ = true;
-  EXPECT_EQ(Judge(config, Command("refs/heads/main", kOld, kNew)), "");
+  EXPECT_EQ(Validate(config, Command("refs/heads/main", kOld, kNew)), "");
   forward_ = Error(Code::kNotFound, "no such commit");  // The transaction will find the conflict.
-  EXPECT_EQ(Judge(config, Command("refs/heads/main", kOld, kNew)), "");
+  EXPECT_EQ(Validate(config, Command("refs/heads/main", kOld, kNew)), "");
 }
 
 TEST_F(PushPolicyTest, HiddenReferencesCannotBeWritten) {
   const std::vector<git::ConfigEntry> config = {{"transfer.hiderefs", {"refs/secret"}},
                                                 {"uploadpack.hiderefs", {"refs/heads"}}};
-  EXPECT_EQ(Judge(config, Command("refs/secret/x", kNone, kNew)), "deny updating a hidden ref");
-  EXPECT_EQ(Judge(config, Command("refs/secret/x", kOld, kNone)), "deny deleting a hidden ref");
-  EXPECT_EQ(Judge(config, Command("refs/heads/main", kOld, kNew)), "");
+  EXPECT_EQ(Validate(config, Command("refs/secret/x", kNone, kNew)), "deny updating a hidden ref");
+  EXPECT_EQ(Validate(config, Command("refs/secret/x", kOld, kNone)), "deny deleting a hidden ref");
+  EXPECT_EQ(Validate(config, Command("refs/heads/main", kOld, kNew)), "");
 }
 
 }  // namespace

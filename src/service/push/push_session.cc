@@ -37,7 +37,7 @@ Error BrokenOff() {
 // In a cluster the first attempt is tentative: it begins with what this node knows, because to ask
 // the others takes longer than a small push. If it succeeds, nothing was missing: the leader compares
 // the transaction with everything that was committed before. A refusal may be due to old data, so
-// the push is judged again with the newest.
+// the push is validated again with the newest.
 class PushSession {
  public:
   PushSession(const Services& services, const RequestContext& context, Source& pack,
@@ -425,14 +425,14 @@ Awaitable<Result<bool>> PushSession::PassGate() {
   };
   Result<bool> passed = co_await AskGate(allow);
   if (*passed && runs_scripts_) {
-    std::function<Result<bool>()> judge = [this] {
+    std::function<Result<bool>()> validator = [this] {
       Push::Pusher pusher =
           PusherOf(services_, context_, /*runs_scripts=*/true, custom_hooks_.get());
       pusher.gate = gate_;
       push_->CloseQuarantine();
-      return push_->JudgeAhead(pusher);
+      return push_->ValidateAhead(pusher);
     };
-    passed = co_await OnPoolWithTicks(services_.deps.scripts->pool(), std::move(judge));
+    passed = co_await OnPoolWithTicks(services_.deps.scripts->pool(), std::move(validator));
   }
   // The gate expects a commit after its confirmation, and a client that has left causes none.
   if (passed && *passed && !gone_) {
@@ -512,7 +512,7 @@ void PushSession::StageAndCommit(Callback<Attempt> done) {
 }
 
 // A tentative refusal does not count. And if the rules that allowed the push, or the objects that it
-// builds on, have changed since, it is judged by the new ones.
+// builds on, have changed since, it is validated by the new ones.
 bool PushSession::MustRepeat(const Attempt& attempt) const {
   if (gone_ || !repeatable_) {
     return false;

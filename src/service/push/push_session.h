@@ -1,6 +1,6 @@
 // RunPush() is the path of every push, whatever protocol brought it.
 //
-//   commands, pack ──► checked pack in quarantine ──► begin, judge, stage ──► commit ──► outcome
+//   commands, pack ──► checked pack in quarantine ──► begin, validate, stage ──► commit ──► outcome
 //
 // It runs on the strand of its source. Checking and staging run on the `git` pool.
 //
@@ -57,7 +57,7 @@ struct PushOutcome {
   std::string progress{};                 // The lines since the last Tick().
   std::string messages{};                 // Warnings and errors for people, worded like Git's.
   bool lost_race =
-      false;  // A reference did not have its old value, or the push was judged by outdated rules.
+      false;  // A reference did not have its old value, or the push was validated by outdated rules.
   // Nothing was done for a reason outside of the push, such as a lost majority, a full disk or a missing right.
   std::optional<Error> failure{};
 };

@@ -16,7 +16,7 @@ namespace quorate::service {
 
 namespace reason = git::reason;
 
-// Deletions are judged last: the default branch may be deleted if this push has another branch that
+// Deletions are validated last: the default branch may be deleted if this push has another branch that
 // can replace it.
 Status PushValidator::Run(bool may_move_head) {
   auto info = QUORATE_TRY(snapshot_.FindRepository(repository_.id()));
@@ -27,18 +27,18 @@ Status PushValidator::Run(bool may_move_head) {
   settings_ = SettingsFor(
       QUORATE_TRY(ReadSettings(snapshot_, repository_.id(), OverlayOf(repository_))), request_);
   rules_.emplace(settings_->push_rules,
-                 git::PushRuleJudge::Objects{
+                 git::PushRuleValidator::Objects{
                      .find = [this](const auto& id) { return receiver_->Find(id); },
                      .new_size = [this](const auto& id) { return receiver_->SizeIfNew(id); }});
   verdicts_.resize(request_.commands.size());
-  QUORATE_TRY(JudgeCommits());
-  QUORATE_TRY(JudgeAll(/*deletions=*/false));
+  QUORATE_TRY(ValidateCommits());
+  QUORATE_TRY(ValidateAll(/*deletions=*/false));
 
   std::optional<std::string> chosen = may_move_head ? ChooseBranch() : std::nullopt;
   const bool refuses =
       settings_->deny_delete_current == git::RepositorySettings::DenyAction::kRefuse;
   protected_branch_ = chosen && !refuses ? "" : head_.symref;
-  QUORATE_TRY(JudgeAll(/*deletions=*/true));
+  QUORATE_TRY(ValidateAll(/*deletions=*/true));
 
   if (chosen && DeletesHead()) {
     head_move_ = {.branch = *std::move(chosen), .replaces = true};
@@ -54,28 +54,28 @@ Status PushValidator::Run(bool may_move_head) {
   return Ok();
 }
 
-Status PushValidator::JudgeAll(bool deletions) {
+Status PushValidator::ValidateAll(bool deletions) {
   for (std::size_t i = 0; i < verdicts_.size(); ++i) {
     const git::PushCommand& command = request_.commands[i];
     if (command.deletes() == deletions) {
-      verdicts_[i].refusal = QUORATE_TRY(Judge(command, verdicts_[i]));
+      verdicts_[i].refusal = QUORATE_TRY(Validate(command, verdicts_[i]));
     }
   }
   return Ok();
 }
 
-Result<std::string> PushValidator::Judge(const git::PushCommand& command, Verdict& verdict) {
+Result<std::string> PushValidator::Validate(const git::PushCommand& command, Verdict& verdict) {
   if (command.repeats) {
     return std::string(reason::kMultipleUpdates);
   }
-  if (std::string refusal = JudgeName(command); !refusal.empty()) {
+  if (std::string refusal = ValidateName(command); !refusal.empty()) {
     return refusal;
   }
   if (command.ref.starts_with(kReservedRefPrefix)) {
     return std::string(command.deletes() ? reason::kDeletingHiddenRef : reason::kHiddenRef);
   }
   if (!command.deletes()) {
-    if (std::string refusal = QUORATE_TRY(JudgeTarget(command, verdict)); !refusal.empty()) {
+    if (std::string refusal = QUORATE_TRY(ValidateTarget(command, verdict)); !refusal.empty()) {
       return refusal;
     }
   } else if (command.old_id.IsZero() && !settings_->hidden_from_pushes.Hides(command.ref) &&
@@ -86,16 +86,16 @@ Result<std::string> PushValidator::Judge(const git::PushCommand& command, Verdic
     verdict.needless = true;
     return std::string();
   }
-  if (std::string refusal = QUORATE_TRY(JudgeByProtection(command)); !refusal.empty()) {
+  if (std::string refusal = QUORATE_TRY(ValidateByProtection(command)); !refusal.empty()) {
     return refusal;
   }
-  if (std::string refusal = QUORATE_TRY(JudgeByRules(command)); !refusal.empty()) {
+  if (std::string refusal = QUORATE_TRY(ValidateByRules(command)); !refusal.empty()) {
     return refusal;
   }
-  return JudgeBySettings(command);
+  return ValidateBySettings(command);
 }
 
-Result<std::string> PushValidator::JudgeByRules(const git::PushCommand& command) {
+Result<std::string> PushValidator::ValidateByRules(const git::PushCommand& command) {
   constexpr std::string_view kBranches = "refs/heads/";
   if (command.deletes()) {
     return std::string();
@@ -116,34 +116,34 @@ Result<std::string> PushValidator::JudgeByRules(const git::PushCommand& command)
 
 // All commits of the push, whatever else is wrong with it: what the repository has taken in once is not new at the
 // next push.
-Status PushValidator::JudgeCommits() {
+Status PushValidator::ValidateCommits() {
   if (receiver_ == nullptr) {
     return Ok();
   }
-  git::PushRuleJudge& judge = *rules_;
-  judge.CheckFilesWith(QUORATE_TRY(lfs_.Begin(settings_->push_rules, request_, *receiver_)));
-  if (!judge.judges_commits()) {
+  git::PushRuleValidator& validator = *rules_;
+  validator.CheckFilesWith(QUORATE_TRY(lfs_.Begin(settings_->push_rules, request_, *receiver_)));
+  if (!validator.validates_commits()) {
     return Ok();
   }
   for (const git::PushCommand& command : request_.commands) {
     if (!command.deletes()) {
-      const bool allowed = QUORATE_TRY(judge.Allows(command.new_id));
+      const bool allowed = QUORATE_TRY(validator.Allows(command.new_id));
       commits_allowed_ = commits_allowed_ && allowed;
     }
   }
-  const auto judge_object = [&](const git::ObjectId& id, git::ObjectType type,
-                                std::uint64_t size) -> Status {
-    commits_allowed_ = commits_allowed_ && QUORATE_TRY(judge.AllowsObject(id, type, size));
+  const auto validate_object = [&](const git::ObjectId& id, git::ObjectType type,
+                                   std::uint64_t size) -> Status {
+    commits_allowed_ = commits_allowed_ && QUORATE_TRY(validator.AllowsObject(id, type, size));
     return Ok();
   };
   if (commits_allowed_) {
-    QUORATE_TRY(receiver_->ForEachObject(judge_object));
+    QUORATE_TRY(receiver_->ForEachObject(validate_object));
   }
-  messages_ += judge.lines();
+  messages_ += validator.lines();
   return Ok();
 }
 
-Result<std::string> PushValidator::JudgeByProtection(const git::PushCommand& command) {
+Result<std::string> PushValidator::ValidateByProtection(const git::PushCommand& command) {
   const auto forces = [this, &command]() -> Result<bool> {
     if (command.old_id.IsZero()) {
       return false;
@@ -160,13 +160,13 @@ Result<std::string> PushValidator::JudgeByProtection(const git::PushCommand& com
     const auto old = QUORATE_TRY(receiver_->Find(command.old_id));
     return old.has_value();
   };
-  return git::JudgeProtection(settings_->protections,
-                              {.ref = command.ref, .deletes = command.deletes(), .forces = forces},
-                              is_among_);
+  return git::ValidateProtection(
+      settings_->protections, {.ref = command.ref, .deletes = command.deletes(), .forces = forces},
+      is_among_);
 }
 
 // A push may delete references whose names it could not create today.
-std::string PushValidator::JudgeName(const git::PushCommand& command) {
+std::string PushValidator::ValidateName(const git::PushCommand& command) {
   const bool refused = !git::IsValidRefName(command.ref) ||
                        (!command.deletes() && git::IsOneLevelRefName(command.ref));
   if (refused) {
@@ -181,7 +181,8 @@ std::string PushValidator::JudgeName(const git::PushCommand& command) {
   return std::string();
 }
 
-Result<std::string> PushValidator::JudgeTarget(const git::PushCommand& command, Verdict& verdict) {
+Result<std::string> PushValidator::ValidateTarget(const git::PushCommand& command,
+                                                  Verdict& verdict) {
   QUORATE_CHECK(receiver_ != nullptr);
   const Result<objects::PackReceiver::Target> target = receiver_->Resolve(command.new_id);
   if (!target && target.error().code() == Code::kNotFound) {
@@ -200,13 +201,13 @@ Result<std::string> PushValidator::JudgeTarget(const git::PushCommand& command, 
   return std::string();
 }
 
-Result<std::string> PushValidator::JudgeBySettings(const git::PushCommand& command) {
+Result<std::string> PushValidator::ValidateBySettings(const git::PushCommand& command) {
   const IsAncestor is_ancestor = [this](const git::ObjectId& ancestor,
                                         const git::ObjectId& descendant) {
     return receiver_->IsAncestor(ancestor, descendant);  // Only updates need it; they have a pack.
   };
   const PolicyVerdict verdict =
-      QUORATE_TRY(JudgeByPolicy(*settings_, command, protected_branch_, is_ancestor));
+      QUORATE_TRY(ValidateByPolicy(*settings_, command, protected_branch_, is_ancestor));
   messages_ += verdict.message;
   return std::string(verdict.refusal);
 }

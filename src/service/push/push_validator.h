@@ -39,7 +39,7 @@ class PushValidator {
   // Whether the one who pushes is among these users and groups.
   using IsAmong = std::function<bool(const git::RefProtection::Holders& holders)>;
 
-  // All arguments outlive the judge. `receiver` holds the pack; null if the push has none.
+  // All arguments outlive the validator. `receiver` holds the pack; null if the push has none.
   PushValidator(const cluster::Repository& repository, const txn::Snapshot& snapshot,
                 objects::PackReceiver* receiver, const git::PushRequest& request,
                 const IsAmong& is_among, const LfsRules::IsOwner& is_lock_owner)
@@ -50,7 +50,7 @@ class PushValidator {
         is_among_(is_among),
         lfs_(snapshot, is_lock_owner) {}
 
-  // Judges all commands. Call it once, before the functions below. Fails if the repository is gone
+  // Validates all commands. Call it once, before the functions below. Fails if the repository is gone
   // or damaged.
   Status Run(bool may_move_head);
 
@@ -67,14 +67,14 @@ class PushValidator {
   const std::string& messages() const { return messages_; }  // For side band 2.
 
  private:
-  Result<std::string> Judge(const git::PushCommand& command, Verdict& verdict);
-  std::string JudgeName(const git::PushCommand& command);
-  Result<std::string> JudgeTarget(const git::PushCommand& command, Verdict& verdict);
-  Status JudgeCommits();
-  Result<std::string> JudgeByRules(const git::PushCommand& command);
-  Result<std::string> JudgeByProtection(const git::PushCommand& command);
-  Result<std::string> JudgeBySettings(const git::PushCommand& command);
-  Status JudgeAll(bool deletions);
+  Result<std::string> Validate(const git::PushCommand& command, Verdict& verdict);
+  std::string ValidateName(const git::PushCommand& command);
+  Result<std::string> ValidateTarget(const git::PushCommand& command, Verdict& verdict);
+  Status ValidateCommits();
+  Result<std::string> ValidateByRules(const git::PushCommand& command);
+  Result<std::string> ValidateByProtection(const git::PushCommand& command);
+  Result<std::string> ValidateBySettings(const git::PushCommand& command);
+  Status ValidateAll(bool deletions);
   std::optional<std::string> ChooseBranch() const;
   bool DeletesHead() const;
   Result<bool> HasNoDefaultBranch() const;
@@ -87,7 +87,7 @@ class PushValidator {
 
   LfsRules lfs_;
   git::SharedSettings settings_;
-  std::optional<git::PushRuleJudge> rules_;
+  std::optional<git::PushRuleValidator> rules_;
   bool commits_allowed_ = true;  // By the rules of the repository.
   txn::RefValue head_;
   // What deletions treat as the current branch. Empty if HEAD is detached, or can move to another

@@ -32,7 +32,7 @@ Push::Pusher PusherOf(const Services& services, const RequestContext& context, b
     pusher.scripts = [&services, &table, &context, custom](hooks::Scripts::Push push) {
       push.custom = custom;
       push.protocol = context.caller.over_ssh ? "ssh" : "http";
-      return services.deps.scripts->Judge(table, push);
+      return services.deps.scripts->Validate(table, push);
     };
   }
   return pusher;

@@ -9,7 +9,7 @@
 
 namespace quorate::service {
 
-// Whether scripts judge the changes of references in this repository.
+// Whether scripts validate the changes of references in this repository.
 bool RunsScripts(const Services& services, std::string_view repository,
                  const hooks::CustomHooks* custom = nullptr);
 

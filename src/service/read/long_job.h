@@ -13,8 +13,8 @@
 
 namespace quorate::service {
 
-// Waits until Services::jobs has room, and runs `work` on the pool `commands`. `work` returns a Result.
-// kCancelled: the client has given up meanwhile.
+// Waits until Services::jobs has space, and runs `work` on the pool `commands`. `work` returns a Result.
+// kCancelled: the client has cancelled meanwhile.
 template <class Work>
 std::invoke_result_t<Work&> RunLongJob(Worker& worker, Work work) {
   using Outcome = std::invoke_result_t<Work&>;

@@ -149,7 +149,7 @@ Status FeedPipeline(Worker& worker, Pipeline& pipeline, const ProcessControl& co
   constexpr std::size_t kPieceBytes = 64 << 10;
   std::string pending;
   const auto flush = [&](bool is_last) {
-    worker.pauser().Pause([&] { return pipeline.Write(pending, is_last); });
+    worker.fiber().Pause([&] { return pipeline.Write(pending, is_last); });
     pending.clear();
     return worker.Pace();
   };
@@ -164,22 +164,22 @@ Status FeedPipeline(Worker& worker, Pipeline& pipeline, const ProcessControl& co
 
 Result<query::GitOutcome> RunProcesses(Worker& worker, std::vector<git::CommandLine> commands,
                                        const ProcessControl& control, const query::Sink& output) {
-  net::Pauser& pauser = worker.pauser();
+  net::Fiber& fiber = worker.fiber();
   Pipeline pipeline(worker.services(), control);
   Status going =
-      pauser.Await<Status>([&] { return pipeline.Start(std::move(commands), worker.cancelled()); });
+      fiber.Await<Status>([&] { return pipeline.Start(std::move(commands), worker.cancelled()); });
   if (going && control.feed) {
     going = FeedPipeline(worker, pipeline, control);
   }
   while (going) {
-    const auto piece = pauser.Await<std::string_view>([&pipeline] { return pipeline.Read(); });
+    const auto piece = fiber.Await<std::string_view>([&pipeline] { return pipeline.Read(); });
     if (piece.empty()) {
       break;
     }
     going = output(piece);
   }
   auto outcome =
-      pauser.Await<Result<query::GitOutcome>>([&] { return pipeline.Finish(/*kills=*/!going); });
+      fiber.Await<Result<query::GitOutcome>>([&] { return pipeline.Finish(/*kills=*/!going); });
   QUORATE_TRY(going);
   return worker.cancelled().stop_requested() ? ClientGone() : std::move(outcome);
 }

@@ -111,13 +111,13 @@ Result<std::optional<git::ObjectId>> RepositoryReader::RecentHead() {
 
 Result<query::GitOutcome> RepositoryReader::RunGit(const query::GitCommand& command,
                                                    const query::Sink& output) {
-  std::optional<ProcessLimiter::Permit> permit;
+  std::optional<ConcurrencyLimiter::Permit> permit;
   if (!has_permit_) {
     const Services& services = worker_.services();
-    ProcessLimiter& limiter = in_quarantine_        ? services.callbacks
-                              : command.is_download ? services.downloads
-                                                    : services.queries;
-    permit.emplace(QUORATE_TRY(worker_.pauser().Await<Result<ProcessLimiter::Permit>>(
+    ConcurrencyLimiter& limiter = in_quarantine_        ? services.callbacks
+                                  : command.is_download ? services.downloads
+                                                        : services.queries;
+    permit.emplace(QUORATE_TRY(worker_.fiber().Await<Result<ConcurrencyLimiter::Permit>>(
         [&] { return limiter.Acquire(worker_.client(), worker_.cancelled()); })));
   }
   has_permit_ = true;

@@ -10,7 +10,7 @@
 #include "git/rules/hidden_refs.h"
 #include "objects/quarantine_reader.h"
 #include "query/repo.h"
-#include "service/process_limiter.h"
+#include "service/concurrency_limiter.h"
 #include "service/read/worker.h"
 #include "service/read_repository.h"
 #include "service/request_context.h"
@@ -21,7 +21,7 @@ struct ReadOptions {
   // The request names objects by their ids. It then asks the leader only if it meets a name, or misses an object.
   // At worst it shows an object that was removed a moment ago, or an older mailmap.
   bool may_skip_barrier = false;
-  // The objects of a push that is being judged, and whether those of the store count too.
+  // The objects of a push that is being validated, and whether those of the store count too.
   std::shared_ptr<objects::QuarantineReader> quarantine{};
   bool with_store = true;
   // Null: the newest one.
@@ -51,7 +51,7 @@ class RepositoryReader final : private query::Host {
   Result<std::string> HeadTarget() override;
   Result<std::optional<git::ObjectId>> RecentHead() override;
   Result<bool> CatchUp() override;
-  bool HasStrangers() override { return repository_->objects().has_strangers(); }
+  bool HasInheritedObjects() override { return repository_->objects().has_inherited_objects(); }
   Result<query::GitOutcome> RunGit(const query::GitCommand& command,
                                    const query::Sink& output) override;
   Status Pace() override;

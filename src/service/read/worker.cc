@@ -12,7 +12,7 @@ Status Worker::Pace() {
   const std::chrono::nanoseconds now = services_.deps.clock.Monotonic();
   if (now - slice_began_.value_or(now) > kSlice) {
     slice_began_.reset();
-    pauser_.Yield();
+    fiber_.Yield();
   } else {
     slice_began_ = slice_began_.value_or(now);
   }
@@ -23,7 +23,7 @@ Result<txn::Snapshot> Worker::CurrentSnapshot(txn::TransactionManager& transacti
   if (transactions.CurrentLsn()) {
     return transactions.LocalSnapshot();
   }
-  return pauser_.Await<Result<txn::Snapshot>>(
+  return fiber_.Await<Result<txn::Snapshot>>(
       [&transactions] { return TakeSnapshot(transactions); });
 }
 

@@ -1,4 +1,4 @@
-// Worker: a request that runs as a pausable function (net/pausable.h).
+// Worker: a request that runs as a fiber (net/fiber.h).
 #pragma once
 
 #include <chrono>
@@ -10,7 +10,7 @@
 #include "base/result.h"
 #include "cluster/common/repository.h"
 #include "net/client.h"
-#include "net/pausable.h"
+#include "net/fiber.h"
 #include "service/services.h"
 
 namespace quorate::service {
@@ -18,17 +18,17 @@ namespace quorate::service {
 // Belongs to that function.
 class Worker {
  public:
-  // All references outlive it. `cancelled` is requested when the client has given up.
-  Worker(const Services& services, net::Pauser& pauser, net::Client& client,
+  // All references outlive it. `cancelled` is requested when the client has cancelled.
+  Worker(const Services& services, net::Fiber& fiber, net::Client& client,
          std::stop_token cancelled)
-      : services_(services), pauser_(pauser), client_(client), cancelled_(std::move(cancelled)) {}
+      : services_(services), fiber_(fiber), client_(client), cancelled_(std::move(cancelled)) {}
 
   const Services& services() const { return services_; }
-  net::Pauser& pauser() { return pauser_; }
+  net::Fiber& fiber() { return fiber_; }
   net::Client& client() { return client_; }
   const std::stop_token& cancelled() const { return cancelled_; }
 
-  // Long work calls it often. It lets other requests have the thread now and then. kCancelled: the client has given up.
+  // Long work calls it often. It lets other requests have the thread now and then. kCancelled: the client has cancelled.
   Status Pace();
   // Returns everything that was committed before this call.
   Result<txn::Snapshot> CurrentSnapshot(txn::TransactionManager& transactions);
@@ -36,13 +36,13 @@ class Worker {
   // Runs a function that waits for other nodes on the pool `commands`.
   template <class Work>
   std::invoke_result_t<Work&> Command(Work work) {
-    return pauser_.Await<std::invoke_result_t<Work&>>(
+    return fiber_.Await<std::invoke_result_t<Work&>>(
         [&] { return net::OnPool(services_.deps.commands, std::move(work)); });
   }
 
  private:
   const Services& services_;
-  net::Pauser& pauser_;
+  net::Fiber& fiber_;
   net::Client& client_;
   const std::stop_token cancelled_;
   std::optional<std::chrono::nanoseconds> slice_began_;

@@ -12,8 +12,8 @@
 #include "service/authorize.h"
 #include "service/import/create_filled.h"
 #include "service/import/import_pack.h"
-#include "service/remote/workshop.h"
-#include "service/remote/workshop_results.h"
+#include "service/remote/scratch_repository.h"
+#include "service/remote/scratch_results.h"
 
 namespace quorate::service {
 namespace {
@@ -28,18 +28,18 @@ Status CheckMayClone(Worker& worker, const RequestContext& context, const std::s
                                     : Ok();
 }
 
-Result<cluster::CreateRepositoryOptions> DescribeClone(Workshop& workshop,
+Result<cluster::CreateRepositoryOptions> DescribeClone(ScratchRepository& scratch,
                                                        const std::string& name) {
   std::string lines;
   const query::Sink collect = [&lines](std::string_view bytes) {
     lines += bytes;
     return Ok();
   };
-  QUORATE_TRY(workshop.Run(
+  QUORATE_TRY(scratch.Run(
       {.repository = kCloned, .arguments = {"rev-parse", "--show-object-format"}}, collect));
   // It prints nothing if HEAD is detached.
   QUORATE_TRY(
-      workshop.Run({.repository = kCloned, .arguments = {"branch", "--show-current"}}, collect));
+      scratch.Run({.repository = kCloned, .arguments = {"branch", "--show-current"}}, collect));
   std::string_view rest = lines;
   cluster::CreateRepositoryOptions options{.name = name,
                                            .format = query::TakeLine(rest) == "sha256"
@@ -86,14 +86,14 @@ Result<bool> HasBranchAtHead(git::ObjectFormat format, const ReadMore& read, std
 Status CloneRemote(Worker& worker, const RequestContext& context, const std::string& name,
                    const Remote& remote, bool all_refs) {
   QUORATE_TRY(CheckMayClone(worker, context, name));
-  const auto workshop =
-      QUORATE_TRY(Workshop::Open(worker, {.remote = &remote, .makes_objects = true}));
-  QUORATE_TRY(workshop->Run({.arguments = {"clone", "--quiet", "--template=", "--reject-shallow",
-                                           "--no-local", all_refs ? "--mirror" : "--bare", "--",
-                                           workshop->url(), std::string(kCloned)}}));
-  const cluster::CreateRepositoryOptions options = QUORATE_TRY(DescribeClone(*workshop, name));
-  const WorkshopResults results =
-      QUORATE_TRY(WorkshopResults::Find(*workshop, kCloned, options.format, nullptr));
+  const auto scratch =
+      QUORATE_TRY(ScratchRepository::Open(worker, {.remote = &remote, .makes_objects = true}));
+  QUORATE_TRY(scratch->Run({.arguments = {"clone", "--quiet", "--template=", "--reject-shallow",
+                                          "--no-local", all_refs ? "--mirror" : "--bare", "--",
+                                          scratch->url(), std::string(kCloned)}}));
+  const cluster::CreateRepositoryOptions options = QUORATE_TRY(DescribeClone(*scratch, name));
+  const ScratchResults results =
+      QUORATE_TRY(ScratchResults::Find(*scratch, kCloned, options.format, nullptr));
   const auto send = [&results](const query::Sink& pack) { return results.SendPack(pack); };
   const auto plan = [&results](query::Repo& /*repo*/) -> Result<RefPlan> {
     return RefPlan{.moves = results.moves()};

@@ -13,7 +13,7 @@
 
 namespace quorate::service {
 
-// Copies the branches and tags, or with `all_refs` every reference. Also fails like Workshop::Run() and ImportPack().
+// Copies the branches and tags, or with `all_refs` every reference. Also fails like ScratchRepository::Run() and ImportPack().
 Status CloneRemote(Worker& worker, const RequestContext& context, const std::string& name,
                    const Remote& remote, bool all_refs);
 

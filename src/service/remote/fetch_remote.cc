@@ -9,16 +9,17 @@
 #include "service/authorize.h"
 #include "service/import/import_pack.h"
 #include "service/read/repository_reader.h"
-#include "service/remote/workshop.h"
-#include "service/remote/workshop_results.h"
+#include "service/remote/scratch_repository.h"
+#include "service/remote/scratch_results.h"
 
 namespace quorate::service {
 namespace {
 
 constexpr std::string_view kFetched = "fetched.git";
 
-Status FetchInto(Workshop& workshop, std::string_view name, const RemoteFetchOptions& options) {
-  Workshop::Job job{
+Status FetchInto(ScratchRepository& scratch, std::string_view name,
+                 const RemoteFetchOptions& options) {
+  ScratchRepository::Job job{
       .repository = name,
       .arguments = {"fetch", "--quiet", "--no-write-fetch-head", "--no-recurse-submodules",
                     options.force ? "--force" : "--no-force",
@@ -31,57 +32,58 @@ Status FetchInto(Workshop& workshop, std::string_view name, const RemoteFetchOpt
     }
     job.config.emplace_back("remote.origin.fetch", refspec);
   }
-  const query::GitOutcome outcome = QUORATE_TRY(workshop.Try(job));
+  const query::GitOutcome outcome = QUORATE_TRY(scratch.Try(job));
   // Git is silent about the references that would need force, and moves the others.
   const bool has_only_skipped = outcome.status == 1 &&
                                 outcome.errors.find("error:") == std::string::npos &&
                                 outcome.errors.find("fatal:") == std::string::npos;
-  return outcome.status == 0 || has_only_skipped ? Ok() : Workshop::FailureOf(job, outcome);
+  return outcome.status == 0 || has_only_skipped ? Ok()
+                                                 : ScratchRepository::FailureOf(job, outcome);
 }
 
 // Git also finds the bytes of removed objects in the store, and then does not download them.
-Result<bool> MayUseRemovedObjects(Workshop& workshop, const WorkshopResults& results,
+Result<bool> MayUseRemovedObjects(ScratchRepository& scratch, const ScratchResults& results,
                                   cluster::Repository& repository) {
   const objects::ObjectStore& store = repository.objects();
-  bool may_use = store.has_strangers();
+  bool may_use = store.has_inherited_objects();
   if (may_use || store.newest_drop() == Lsn{}) {
     return may_use;
   }
   const query::RecordSplitter check('\n', [&](std::string_view hex) {
     const std::optional<git::ObjectId> id = git::ObjectId::FromHex(repository.format(), hex);
     may_use = may_use || !id || store.IsDropped(*id);
-    return workshop.worker().Pace();
+    return scratch.worker().Pace();
   });
-  QUORATE_TRY(workshop.Run({.repository = kFetched,
-                            .arguments = {"rev-list", "--objects", "--no-object-names", "--stdin"},
-                            .feed =
-                                [&results](const query::Sink& input) {
-                                  return results.FeedTips(/*excludes_old=*/true, input);
-                                }},
-                           check));
+  QUORATE_TRY(scratch.Run({.repository = kFetched,
+                           .arguments = {"rev-list", "--objects", "--no-object-names", "--stdin"},
+                           .feed =
+                               [&results](const query::Sink& input) {
+                                 return results.FeedTips(/*excludes_old=*/true, input);
+                               }},
+                          check));
   // The bases of deltas are in the downloaded pack, which Git lists alone if it does not see the store.
-  env::FileSystem& files = workshop.worker().services().deps.files;
-  const std::string alternates = workshop.PathOf(kFetched) + "/objects/info/alternates";
+  env::FileSystem& files = scratch.worker().services().deps.files;
+  const std::string alternates = scratch.PathOf(kFetched) + "/objects/info/alternates";
   QUORATE_TRY(files.Rename(alternates, alternates + ".off"));
-  QUORATE_TRY(workshop.Run({.repository = kFetched,
-                            .arguments = {"cat-file", "--batch-all-objects", "--unordered",
-                                          "--batch-check=%(objectname)"}},
-                           check));
+  QUORATE_TRY(scratch.Run({.repository = kFetched,
+                           .arguments = {"cat-file", "--batch-all-objects", "--unordered",
+                                         "--batch-check=%(objectname)"}},
+                          check));
   QUORATE_TRY(files.Rename(alternates + ".off", alternates));
   return may_use;
 }
 
 // A remote that only knows the id of a purged object must not bring it back. So it has to send everything.
-Status ProveRemoteHasAll(Workshop& workshop, const WorkshopResults& results, query::Repo& repo,
-                         const RemoteFetchOptions& options) {
+Status ProveRemoteHasAll(ScratchRepository& scratch, const ScratchResults& results,
+                         query::Repo& repo, const RemoteFetchOptions& options) {
   constexpr std::string_view kProof = "proof.git";
-  QUORATE_TRY(workshop.AddRepository(kProof, repo, Workshop::Contents::kNothing));
-  QUORATE_TRY(FetchInto(workshop, kProof, options));
-  return workshop.Run({.repository = kProof,
-                       .arguments = {"rev-list", "--objects", "--quiet", "--stdin"},
-                       .feed = [&results](const query::Sink& input) {
-                         return results.FeedTips(/*excludes_old=*/false, input);
-                       }});
+  QUORATE_TRY(scratch.AddRepository(kProof, repo, ScratchRepository::Contents::kNothing));
+  QUORATE_TRY(FetchInto(scratch, kProof, options));
+  return scratch.Run({.repository = kProof,
+                      .arguments = {"rev-list", "--objects", "--quiet", "--stdin"},
+                      .feed = [&results](const query::Sink& input) {
+                        return results.FeedTips(/*excludes_old=*/false, input);
+                      }});
 }
 
 }  // namespace
@@ -92,19 +94,20 @@ Result<std::vector<RefMove>> FetchRemote(Worker& worker, const RequestContext& c
   cluster::Node& node = worker.services().deps.node;
   QUORATE_TRY(Authorize(node.access(), context, Action::kConfigure, repository->name()));
   QUORATE_TRY(node.CheckWritable(*repository));
-  const auto workshop = QUORATE_TRY(Workshop::Open(worker, {.remote = &remote,
-                                                            .closing = repository->closing(),
-                                                            .time_max = options.time_max,
-                                                            .makes_objects = true}));
+  const auto scratch =
+      QUORATE_TRY(ScratchRepository::Open(worker, {.remote = &remote,
+                                                   .closing = repository->closing(),
+                                                   .time_max = options.time_max,
+                                                   .makes_objects = true}));
   const auto reader = QUORATE_TRY(RepositoryReader::Open(worker, context, repository));
   query::Repo& repo = reader->repo();
-  QUORATE_TRY(workshop->AddRepository(kFetched, repo, Workshop::Contents::kObjectsAndRefs));
-  QUORATE_TRY(FetchInto(*workshop, kFetched, options));
-  const WorkshopResults results =
-      QUORATE_TRY(WorkshopResults::Find(*workshop, kFetched, repo.format(), &repo));
+  QUORATE_TRY(scratch->AddRepository(kFetched, repo, ScratchRepository::Contents::kObjectsAndRefs));
+  QUORATE_TRY(FetchInto(*scratch, kFetched, options));
+  const ScratchResults results =
+      QUORATE_TRY(ScratchResults::Find(*scratch, kFetched, repo.format(), &repo));
   if (results.has_new_values() &&
-      QUORATE_TRY(MayUseRemovedObjects(*workshop, results, *repository))) {
-    QUORATE_TRY(ProveRemoteHasAll(*workshop, results, repo, options));
+      QUORATE_TRY(MayUseRemovedObjects(*scratch, results, *repository))) {
+    QUORATE_TRY(ProveRemoteHasAll(*scratch, results, repo, options));
   }
   if (!results.moves().empty()) {
     QUORATE_TRY(ImportPack(

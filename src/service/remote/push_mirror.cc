@@ -19,7 +19,7 @@
 #include "query/revision.h"
 #include "service/read/repository_reader.h"
 #include "service/remote/remote_refs.h"
-#include "service/remote/workshop.h"
+#include "service/remote/scratch_repository.h"
 
 namespace quorate::service {
 namespace {
@@ -96,14 +96,14 @@ Status MirrorPlan::AddUpdate(const query::Ref& ref) {
 
 // They come before the updates, whose names may collide with theirs.
 Status MirrorPlan::AddDeletions(const git::ObjectId& head) {
-  query::Relatives relatives(repo_, head);
+  query::Reachability reachability(repo_, head);
   for (const auto& [name, ref] : theirs_) {
     QUORATE_TRY(repo_.Step());
     const std::optional<git::ObjectId> commit =
         ref.target.empty() && git::IsValidRefName(name) && IsMirrored(name)
             ? QUORATE_TRY(FindCommit(ref))
             : std::nullopt;
-    if (commit && QUORATE_TRY(relatives.IsAncestor(*commit))) {
+    if (commit && QUORATE_TRY(reachability.IsAncestor(*commit))) {
       refspecs_.push_front(":" + name);
     }
   }
@@ -141,21 +141,22 @@ Result<std::vector<std::string>> PushMirror(Worker& worker, const RequestContext
   constexpr std::size_t kRefsPerPush =
       10;  // As Gitaly. Some servers limit what one push may change.
   constexpr std::string_view kSource = "source.git";
-  const auto workshop =
-      QUORATE_TRY(Workshop::Open(worker, {.remote = &remote, .closing = repository->closing()}));
+  const auto scratch = QUORATE_TRY(
+      ScratchRepository::Open(worker, {.remote = &remote, .closing = repository->closing()}));
   const auto reader = QUORATE_TRY(RepositoryReader::Open(worker, context, repository));
-  MirrorPlan plan(reader->repo(), options, QUORATE_TRY(ListRemoteBranchesAndTags(*workshop)));
+  MirrorPlan plan(reader->repo(), options, QUORATE_TRY(ListRemoteBranchesAndTags(*scratch)));
   QUORATE_TRY(plan.Make());
-  QUORATE_TRY(workshop->AddRepository(kSource, reader->repo(), Workshop::Contents::kObjects));
+  QUORATE_TRY(
+      scratch->AddRepository(kSource, reader->repo(), ScratchRepository::Contents::kObjects));
   const std::deque<std::string>& refspecs = plan.refspecs();
   for (std::size_t first = 0; first < refspecs.size(); first += kRefsPerPush) {
-    Workshop::Job push{.repository = kSource,
-                       .arguments = {"push", "--quiet", "origin"},
-                       .config = {{"advice.pushUpdateRejected", "false"}}};
+    ScratchRepository::Job push{.repository = kSource,
+                                .arguments = {"push", "--quiet", "origin"},
+                                .config = {{"advice.pushUpdateRejected", "false"}}};
     for (std::size_t i = first; i < std::min(first + kRefsPerPush, refspecs.size()); ++i) {
       push.arguments.push_back(refspecs[i]);
     }
-    QUORATE_TRY(workshop->Run(push));
+    QUORATE_TRY(scratch->Run(push));
   }
   return plan.divergent();
 }

@@ -19,7 +19,7 @@ struct MirrorOptions {
 
 // Deletes a reference of the remote only if the default branch contains its commit. Returns the first 100 references that
 // it has kept because they diverge. Pushes a few references at a time, so a failure may leave the remote partly updated.
-// Needs the rights of a fetch. Also fails like Workshop::Run().
+// Needs the rights of a fetch. Also fails like ScratchRepository::Run().
 Result<std::vector<std::string>> PushMirror(Worker& worker, const RequestContext& context,
                                             const RepositoryHandle& repository,
                                             const Remote& remote, const MirrorOptions& options);

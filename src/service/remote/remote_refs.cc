@@ -27,27 +27,27 @@ query::Sink RemoteRefCollector(RemoteRefs& refs) {
       });
 }
 
-Workshop::Job AskForRemoteHead() {
+ScratchRepository::Job AskForRemoteHead() {
   return {.arguments = {"ls-remote", "--symref", "origin", "HEAD"}};
 }
 
 }  // namespace
 
-Result<RemoteRefs> ListRemoteBranchesAndTags(Workshop& workshop) {
+Result<RemoteRefs> ListRemoteBranchesAndTags(ScratchRepository& scratch) {
   RemoteRefs refs;
-  QUORATE_TRY(workshop.Run(
-      {.arguments = {"ls-remote", "--symref", "--refs", "--heads", "--tags", "origin"}},
-      RemoteRefCollector(refs)));
+  QUORATE_TRY(
+      scratch.Run({.arguments = {"ls-remote", "--symref", "--refs", "--heads", "--tags", "origin"}},
+                  RemoteRefCollector(refs)));
   return refs;
 }
 
 Result<std::optional<std::string>> FindRemoteBranch(Worker& worker, const Remote& remote) {
-  const auto workshop = QUORATE_TRY(Workshop::Open(worker, {.remote = &remote}));
+  const auto scratch = QUORATE_TRY(ScratchRepository::Open(worker, {.remote = &remote}));
   RemoteRefs refs;
-  QUORATE_TRY(workshop->Run(AskForRemoteHead(), RemoteRefCollector(refs)));
+  QUORATE_TRY(scratch->Run(AskForRemoteHead(), RemoteRefCollector(refs)));
   RemoteRef& head = refs["HEAD"];
   if (head.target.empty() && !head.id.empty()) {  // An old server does not name the branch.
-    for (const auto& [name, ref] : QUORATE_TRY(ListRemoteBranchesAndTags(*workshop))) {
+    for (const auto& [name, ref] : QUORATE_TRY(ListRemoteBranchesAndTags(*scratch))) {
       if (head.target.empty() && ref.id == head.id) {
         head.target = name;
       }
@@ -61,9 +61,9 @@ Result<bool> HasRemoteHead(Worker& worker, const Remote& remote) {
   if (!AccessOf(remote)) {
     return false;
   }
-  const auto workshop = QUORATE_TRY(Workshop::Open(worker, {.remote = &remote}));
+  const auto scratch = QUORATE_TRY(ScratchRepository::Open(worker, {.remote = &remote}));
   RemoteRefs refs;
-  return QUORATE_TRY(workshop->Try(AskForRemoteHead(), RemoteRefCollector(refs))).status == 0 &&
+  return QUORATE_TRY(scratch->Try(AskForRemoteHead(), RemoteRefCollector(refs))).status == 0 &&
          refs.contains("HEAD");
 }
 

@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "service/read/worker.h"
 #include "service/remote/remote.h"
-#include "service/remote/workshop.h"
+#include "service/remote/scratch_repository.h"
 
 namespace quorate::service {
 
@@ -18,8 +18,8 @@ struct RemoteRef {
 };
 using RemoteRefs = std::map<std::string, RemoteRef>;
 
-// Each fails like Workshop::Run(). kResourceExhausted: the remote has too many references.
-Result<RemoteRefs> ListRemoteBranchesAndTags(Workshop& workshop);
+// Each fails like ScratchRepository::Run(). kResourceExhausted: the remote has too many references.
+Result<RemoteRefs> ListRemoteBranchesAndTags(ScratchRepository& scratch);
 // The branch of the remote's HEAD, without "refs/heads/". Nothing: HEAD is unborn, or no branch has its commit.
 Result<std::optional<std::string>> FindRemoteBranch(Worker& worker, const Remote& remote);
 

@@ -13,8 +13,8 @@
 #include "service/authorize.h"
 #include "service/import/import_pack.h"
 #include "service/read/repository_reader.h"
-#include "service/remote/workshop.h"
-#include "service/remote/workshop_results.h"
+#include "service/remote/scratch_repository.h"
+#include "service/remote/scratch_results.h"
 
 namespace quorate::service {
 namespace {
@@ -33,19 +33,19 @@ Result<Sha256Digest> DigestOfVisibleRefs(query::Repo& repo) {
   return hasher.Finish();
 }
 
-Status RunFilterRepo(Workshop& workshop, const RewriteOptions& options) {
-  Workshop::Job job{.arguments = {"filter-repo", fmt::format("--source={}", kOriginal),
-                                  fmt::format("--target={}", kRewritten), "--partial", "--force",
-                                  "--replace-refs=update-no-add", "--quiet"}};
+Status RunFilterRepo(ScratchRepository& scratch, const RewriteOptions& options) {
+  ScratchRepository::Job job{.arguments = {"filter-repo", fmt::format("--source={}", kOriginal),
+                                           fmt::format("--target={}", kRewritten), "--partial",
+                                           "--force", "--replace-refs=update-no-add", "--quiet"}};
   if (!options.blobs.empty()) {
-    QUORATE_TRY(workshop.WriteFile("blobs", options.blobs));
+    QUORATE_TRY(scratch.WriteFile("blobs", options.blobs));
     job.arguments.emplace_back("--strip-blobs-with-ids=blobs");
   }
   if (!options.redactions.empty()) {
-    QUORATE_TRY(workshop.WriteFile("redactions", options.redactions));
+    QUORATE_TRY(scratch.WriteFile("redactions", options.redactions));
     job.arguments.emplace_back("--replace-text=redactions");
   }
-  const query::GitOutcome outcome = QUORATE_TRY(workshop.Try(job));
+  const query::GitOutcome outcome = QUORATE_TRY(scratch.Try(job));
   if (outcome.status == 0) {
     return Ok();
   }
@@ -55,7 +55,7 @@ Status RunFilterRepo(Workshop& workshop, const RewriteOptions& options) {
         .WithDetail(std::make_shared<RewriterMissingMark>());
   }
   // Its messages may quote the text that is to be redacted.
-  return Workshop::FailureOf(
+  return ScratchRepository::FailureOf(
       job,
       {.status = outcome.status,
        .errors = options.redactions.empty() ? outcome.errors : "a redaction may be malformed"});
@@ -86,17 +86,18 @@ Status RewriteHistory(Worker& worker, const RequestContext& context,
   cluster::Node& node = worker.services().deps.node;
   QUORATE_TRY(Authorize(node.access(), context, Action::kConfigure, repository->name()));
   QUORATE_TRY(node.CheckWritable(*repository));
-  const auto workshop = QUORATE_TRY(
-      Workshop::Open(worker, {.closing = repository->closing(), .makes_objects = true}));
+  const auto scratch = QUORATE_TRY(
+      ScratchRepository::Open(worker, {.closing = repository->closing(), .makes_objects = true}));
   const auto reader = QUORATE_TRY(RepositoryReader::Open(worker, context, repository));
   query::Repo& repo = reader->repo();
   const Sha256Digest before = QUORATE_TRY(DigestOfVisibleRefs(repo));
-  QUORATE_TRY(workshop->AddRepository(kOriginal, repo, Workshop::Contents::kObjectsAndRefs));
+  QUORATE_TRY(
+      scratch->AddRepository(kOriginal, repo, ScratchRepository::Contents::kObjectsAndRefs));
   // With the objects it does not store the unchanged ones again.
-  QUORATE_TRY(workshop->AddRepository(kRewritten, repo, Workshop::Contents::kObjects));
-  QUORATE_TRY(RunFilterRepo(*workshop, options));
-  const WorkshopResults results =
-      QUORATE_TRY(WorkshopResults::Find(*workshop, kRewritten, repo.format(), &repo));
+  QUORATE_TRY(scratch->AddRepository(kRewritten, repo, ScratchRepository::Contents::kObjects));
+  QUORATE_TRY(RunFilterRepo(*scratch, options));
+  const ScratchResults results =
+      QUORATE_TRY(ScratchResults::Find(*scratch, kRewritten, repo.format(), &repo));
   QUORATE_TRY(CheckNoneIsSkipped(repo, results.moves()));
   // A reference that is new or has moved may still reach what was to be removed.
   const auto plan = [&](query::Repo& now) -> Result<RefPlan> {

@@ -18,7 +18,7 @@ struct RewriteOptions {
 // The old objects stay until pruning or a purge removes them. REQUIRES: the repository uses SHA-1.
 //   kConflict   a reference has changed during the rewrite
 //   kInternal   IsRewriterMissing() may hold
-// Also fails like Workshop::Run() and ImportPack().
+// Also fails like ScratchRepository::Run() and ImportPack().
 Status RewriteHistory(Worker& worker, const RequestContext& context,
                       const RepositoryHandle& repository, const RewriteOptions& options);
 bool IsRewriterMissing(const Error& error);

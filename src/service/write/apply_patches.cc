@@ -153,9 +153,9 @@ Result<git::ObjectId> ApplyPatches(Draft& draft, const git::ObjectId& parent,
     QUORATE_TRY(with_files ? CheckFitsWorkTree(draft.repo(), parent)
                            : query::CheckFitsIndex(draft.repo(), parent));
     QUORATE_TRY(repository.Begin(parent, with_files));
-    // A patch names objects by id, and Git also finds the bytes of removed ones and of a fork's strangers.
+    // A patch names objects by id, and Git also finds the bytes of removed ones and of a fork's inherited objects.
     if (const objects::ObjectStore& store = draft.repository()->objects();
-        store.has_dropped() || store.has_strangers()) {
+        store.has_dropped() || store.has_inherited_objects()) {
       QUORATE_TRY(repository.Confine(QUORATE_TRY(
           ListUsableObjects(draft.repo(), draft.worker().services().deps.files, parent, mailbox))));
     }

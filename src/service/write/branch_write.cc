@@ -21,7 +21,7 @@
 #include "objects/draft_objects.h"
 #include "query/new_objects.h"
 #include "service/authorize.h"
-#include "service/process_limiter.h"
+#include "service/concurrency_limiter.h"
 #include "service/push/push.h"
 #include "service/push/push_session.h"
 #include "service/push/pusher.h"
@@ -113,7 +113,7 @@ class BranchWriter {
   Result<Written> Run();
 
  private:
-  using Turn = std::optional<ProcessLimiter::Permit>;
+  using Turn = std::optional<ConcurrencyLimiter::Permit>;
   using Attempt = Result<std::optional<Written>>;  // Nothing: it has lost a race.
 
   Attempt Pipeline(Turn& turn);
@@ -151,7 +151,7 @@ class BranchWriter {
 
 Result<Written> BranchWriter::Run() {
   for (;;) {
-    Turn turn(QUORATE_TRY(worker_.pauser().Await<Result<ProcessLimiter::Permit>>(
+    Turn turn(QUORATE_TRY(worker_.fiber().Await<Result<ConcurrencyLimiter::Permit>>(
         [this] { return queue_.turn().Acquire(worker_.client(), worker_.cancelled()); })));
     QUORATE_TRY(worker_.cancelled().stop_requested() ? ClientGone() : Ok());
     const bool is_alone = is_alone_ || RunsScripts(services_, repository_->name());
@@ -309,12 +309,12 @@ BranchWriter::Attempt BranchWriter::PushOnce() {
 }
 
 Status BranchWriter::NoteLostRace() {
-  constexpr std::chrono::minutes kPatience(5);
+  constexpr std::chrono::minutes kTimeout(5);
   ++races_lost_;
   if (write_.gives_way && services_.deps.node.FindOtherLeader(*repository_) != nullptr) {
     return Error(Code::kNotLeader, "another node leads the repository's group");
   }
-  if (services_.deps.clock.Monotonic() - began_ > kPatience) {
+  if (services_.deps.clock.Monotonic() - began_ > kTimeout) {
     return Error(Code::kUnavailable,
                  fmt::format("other writes to {} have been faster for five minutes",
                              Printable(write_.branch)));
@@ -327,7 +327,7 @@ void BranchWriter::BackOff() {
   constexpr int kMillisecondsMax = 20;
   if (races_lost_ > 1) {
     const std::chrono::milliseconds time(std::min(races_lost_ - 1, kMillisecondsMax));
-    worker_.pauser().Pause([time] { return WaitBeforeRetry(time); });
+    worker_.fiber().Pause([time] { return WaitBeforeRetry(time); });
   }
 }
 
@@ -404,12 +404,12 @@ Result<txn::Snapshot> BranchWriter::KnownSnapshot() {
   if (transactions_.CurrentLsn()) {
     return transactions_.LocalSnapshot();
   }
-  return worker_.pauser().AwaitCall<Result<txn::Snapshot>>(
+  return worker_.fiber().AwaitCall<Result<txn::Snapshot>>(
       [this](Callback<Result<txn::Snapshot>> done) { transactions_.ReadKnown(std::move(done)); });
 }
 
 ProposedCommit::Outcome BranchWriter::Await(ProposedCommit& proposal) {
-  return worker_.pauser().AwaitCall<ProposedCommit::Outcome>(
+  return worker_.fiber().AwaitCall<ProposedCommit::Outcome>(
       [&proposal](Callback<ProposedCommit::Outcome> done) { proposal.Await(std::move(done)); });
 }
 

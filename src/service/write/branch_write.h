@@ -2,7 +2,7 @@
 //
 // Many writers may share a branch (docs/decisions/0027-writers-share-a-branch.md):
 //
-//   turn ──► build on the newest proposed commit ──► judge ──► propose ──► pass the turn on ──► outcome
+//   turn ──► build on the newest proposed commit ──► validate ──► propose ──► pass the turn on ──► outcome
 //
 // A writer that loses a race builds its commit again. All functions run in a worker, and fail with:
 //   kPermissionDenied  a grant, a rule or a script refuses the write

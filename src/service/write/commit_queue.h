@@ -25,7 +25,7 @@
 #include "env/metrics.h"
 #include "git/object/object.h"
 #include "git/object/object_id.h"
-#include "service/process_limiter.h"
+#include "service/concurrency_limiter.h"
 #include "txn/transaction.h"
 
 namespace quorate::service {
@@ -54,7 +54,7 @@ class CommitQueue {
 
   CommitQueue(const env::Clock& clock, env::Gauge& turns);
 
-  ProcessLimiter& turn() { return turn_; }
+  ConcurrencyLimiter& turn() { return turn_; }
 
   // REQUIRES: `commit` reaches all `objects`, and tip() if there is one.
   void Add(const git::ObjectId& commit, Objects objects, std::shared_ptr<ProposedCommit> proposal);
@@ -78,7 +78,7 @@ class CommitQueue {
   };
   void DropOldest();
 
-  ProcessLimiter turn_;
+  ConcurrencyLimiter turn_;
   std::deque<Link> links_;                                          // Oldest first.
   absl::flat_hash_map<git::ObjectId, const git::Object*> objects_;  // The newest copy of each.
   std::size_t bytes_ = 0;

@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "git/config/repository_settings.h"
+#include "service/concurrency_limiter.h"
 #include "service/fork_guard.h"
-#include "service/process_limiter.h"
 
 namespace quorate::service {
 namespace {
@@ -38,8 +38,9 @@ Result<std::unique_ptr<Draft>> Draft::Open(Worker& worker, const RequestContext&
                                            RepositoryHandle repository) {
   auto draft = std::make_unique<Draft>(worker, context, std::move(repository));
   QUORATE_TRY(draft->Refresh());
-  if (draft->repository_->objects().has_strangers()) {  // Other drafts need no change of threads.
-    QUORATE_TRY(worker.pauser().Await<Status>(
+  if (draft->repository_->objects()
+          .has_inherited_objects()) {  // Other drafts need no change of threads.
+    QUORATE_TRY(worker.fiber().Await<Status>(
         [&] { return AwaitForkIsWritable(worker.services(), context, *draft->repository_); }));
     QUORATE_TRY(draft->Refresh());
   }
@@ -52,15 +53,15 @@ Status Draft::Refresh() {
   return Ok();
 }
 
-// Old flaws pass here. The transaction that takes the objects judges them.
+// Old flaws pass here. The transaction that takes the objects validates them.
 Status Draft::Import(ImportSource& source, const git::ObjectId& commit) {
   QUORATE_CHECK(receiver_ == nullptr);
   const Services& services = worker_.services();
   git::RepositorySettings lenient;
   lenient.receive_fsck_objects = false;
   receiver_ = repository_->objects().NewReceiver(worker_.cancelled(), git::FsckRulesOf(lenient));
-  const ProcessLimiter::Permit permit =
-      QUORATE_TRY(worker_.pauser().Await<Result<ProcessLimiter::Permit>>(
+  const ConcurrencyLimiter::Permit permit =
+      QUORATE_TRY(worker_.fiber().Await<Result<ConcurrencyLimiter::Permit>>(
           [&] { return services.indexers.Acquire(worker_.client(), worker_.cancelled()); }));
   QUORATE_TRY(source.SendPack({commit}, repo(),
                               [this](std::string_view bytes) { return receiver_->Write(bytes); }));

@@ -13,7 +13,7 @@
 #include "net/hop.h"
 #include "query/new_objects.h"
 #include "service/cancel_watch.h"
-#include "service/process_limiter.h"
+#include "service/concurrency_limiter.h"
 
 namespace quorate::service {
 namespace {
@@ -86,7 +86,7 @@ Result<PushOutcome> PushDraft(Draft& draft, RepositoryHandle repository, git::Pu
                     .repository = std::move(repository),
                     .began = worker.services().deps.clock.Monotonic(),
                     .gate = gate};
-  return worker.pauser().Await<PushOutcome>([&] {
+  return worker.fiber().Await<PushOutcome>([&] {
     return RunPush(worker.services(), draft.context(), std::move(target), std::move(request),
                    source, progress);
   });

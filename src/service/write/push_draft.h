@@ -10,12 +10,12 @@
 
 namespace quorate::service {
 
-// Takes the path of a push: rules, scripts and `gate`, which may be null, judge it. The pack has the new objects that the
+// Takes the path of a push: rules, scripts and `gate`, which may be null, validate it. The pack has the new objects that the
 // commands need. `repository` is that of the draft, perhaps with an overlay. After an error nothing was done.
 Result<PushOutcome> PushDraft(Draft& draft, RepositoryHandle repository, git::PushRequest request,
                               PushGate* gate);
 
-// The same without a judge. Fails like MoveRefs().
+// The same without a validator. Fails like MoveRefs().
 Status CommitDraft(Draft& draft, const RefPlan& plan);
 
 }  // namespace quorate::service

@@ -23,11 +23,11 @@ using State = StoryRepository::State;
 
 constexpr const char* kBranch = "refs/heads/main";
 // The longest wait of a node is far shorter, even on a busy machine.
-constexpr std::chrono::minutes kPatience(5);
+constexpr std::chrono::minutes kTimeout(5);
 
 template <class T>
 T Await(std::future<T> answer, const NodeLife& life, const std::string& about) {
-  if (answer.wait_for(kPatience) != std::future_status::ready) {
+  if (answer.wait_for(kTimeout) != std::future_status::ready) {
     fmt::print(stderr, "{}{} never answers a call about {}\n", life.name(),
                life.dead() ? ", which is dead," : "", about);
     std::abort();
@@ -42,17 +42,17 @@ std::string KeyName(std::size_t index) {
 }  // namespace
 
 // Nobody hears what a dead node answers.
-void StoryClient::Judge(const NodeLife& life, const std::string& where,
-                        const RegisterCheck::Complaint& found) {
+void StoryClient::Validate(const NodeLife& life, const std::string& where,
+                           const RegisterCheck::Complaint& found) {
   if (found && !life.dead()) {
     place_.Fail(fmt::format("{}, through {}: {}", where, life.name(), *found));
   }
 }
 
-void StoryClient::JudgeRegister(const NodeLife& life, const std::string& where,
-                                const RegisterCheck::Complaint& found) {
+void StoryClient::ValidateRegister(const NodeLife& life, const std::string& where,
+                                   const RegisterCheck::Complaint& found) {
   if (!repository_->forgiven) {
-    Judge(life, where, found);
+    Validate(life, where, found);
   }
 }
 
@@ -80,7 +80,8 @@ Result<StoryClient::Handle> StoryClient::Find(NodeLife& life, StoryRepository& r
   // A state that is read later than the answer may have changed since.
   if (!found && found.error().code() == Code::kNotFound && before == State::kThere &&
       repository.state == State::kThere && (name == repository.name || !repository.forgiven)) {
-    Judge(life, repository.name, "it was created, and is not found: " + found.error().ToString());
+    Validate(life, repository.name,
+             "it was created, and is not found: " + found.error().ToString());
   }
   return found;
 }
@@ -130,11 +131,11 @@ Result<txn::Snapshot> StoryClient::ReadCurrent(NodeLife& life, cluster::Reposito
     return Error(Code::kNotFound, "its group has deleted it");
   }
   if (was_gone_ && repository_->state == State::kGone) {
-    Judge(life, open.name(), "it was deleted, and can be read again");
+    Validate(life, open.name(), "it was deleted, and can be read again");
   }
   if (repository_->is_fork && !repository_->forgiven &&
       !QUORATE_TRY(current->FindKey(kForkedKey))) {
-    Judge(life, open.name(), "the fork can be read before it is whole");
+    Validate(life, open.name(), "the fork can be read before it is whole");
   }
   return current;
 }
@@ -171,7 +172,7 @@ Status StoryClient::WriteKey(NodeLife& life, cluster::Repository& open, Register
   if (life.dead()) {
     return Error(Code::kUnavailable, "the node is dead");
   }
-  JudgeRegister(life, where_, check.OnRead(floor, before));
+  ValidateRegister(life, where_, check.OnRead(floor, before));
   if (prng_.OneIn(3)) {
     return Ok();
   }
@@ -199,7 +200,7 @@ Status StoryClient::Push(NodeLife& life, cluster::Repository& open, StoryReposit
   if (life.dead()) {
     return Error(Code::kUnavailable, "the node is dead");
   }
-  JudgeRegister(life, where_, check.OnRead(floor, before));
+  ValidateRegister(life, where_, check.OnRead(floor, before));
 
   QUORATE_TRY(life.node().CheckWritable(open));
   const std::string value = check.Next(before);
@@ -218,7 +219,7 @@ Status StoryClient::Push(NodeLife& life, cluster::Repository& open, StoryReposit
       // It lacks the parent, which may go as soon as the branch has moved on.
       const txn::Snapshot now = QUORATE_TRY(ReadCurrent(life, open));
       if (QUORATE_TRY(now.FindRef(open.id(), kBranch)) == tip) {
-        Judge(life, where_, "a push is refused: " + pack.error().ToString());
+        Validate(life, where_, "a push is refused: " + pack.error().ToString());
       }
     }
     return pack.error();
@@ -255,24 +256,24 @@ Status StoryClient::CheckTip(NodeLife& life, cluster::Repository& open) {
   const std::optional<git::ObjectId> lost =
       tip ? QUORATE_TRY(FindLost(open, tip->id)) : std::optional<git::ObjectId>();
   if (lost && QUORATE_TRY(find_tip()) == tip && !life.dead()) {
-    Judge(life, where_, fmt::format("{} lacks {}", tip->id.ToHex(), lost->ToHex()));
+    Validate(life, where_, fmt::format("{} lacks {}", tip->id.ToHex(), lost->ToHex()));
   }
   return Ok();
 }
 
-// Sometimes a push leaves the history behind, so that objects can be removed, or goes on from a commit that may be
+// Sometimes a push leaves the history behind, so that objects can be removed, or continues from a commit that may be
 // gone. Then it may be refused.
 bool StoryClient::ForgetHistory(StoryRepository& repository, std::vector<git::ObjectId>& parents) {
   const std::lock_guard lock(repository.mutex);
   if (prng_.OneIn(6)) {
     if (!parents.empty()) {
-      repository.given_up = parents.front();
+      repository.abandoned = parents.front();
     }
     parents.clear();
     return false;
   }
-  if (repository.given_up && prng_.OneIn(6)) {
-    parents = {*repository.given_up};
+  if (repository.abandoned && prng_.OneIn(6)) {
+    parents = {*repository.abandoned};
     return true;
   }
   if (repository.commits.empty() || !prng_.OneIn(6)) {
@@ -296,11 +297,12 @@ Status StoryClient::Commit(NodeLife& life, cluster::Repository& open, txn::Trans
   if (outcome) {
     ++place_.acknowledged;
     CheckDisks(life, open.partition(), outcome->lsn, disks);
-    JudgeRegister(life, where_, check.OnAcknowledged(value));
+    ValidateRegister(life, where_, check.OnAcknowledged(value));
     return Ok();
   }
   if (outcome.error().code() != Code::kOutcomeUnknown) {
-    JudgeRegister(life, where_ + " (" + outcome.error().ToString() + ")", check.OnRefused(value));
+    ValidateRegister(life, where_ + " (" + outcome.error().ToString() + ")",
+                     check.OnRefused(value));
   }
   return outcome.error();
 }
@@ -311,8 +313,8 @@ void StoryClient::CheckDisks(const NodeLife& life, PartitionId partition, Lsn ls
     disks += disks < meant && node->HasSynced(partition, lsn) ? 1 : 0;
   }
   if (disks < std::min<int>(meant, place_.disks_meant) && repository_->state == State::kThere) {
-    Judge(life, where_,
-          fmt::format("entry {} is acknowledged, and {} disks have it", lsn.value, disks));
+    Validate(life, where_,
+             fmt::format("entry {} is acknowledged, and {} disks have it", lsn.value, disks));
   }
 }
 
@@ -327,13 +329,13 @@ Result<std::string> StoryClient::ReadAll(NodeLife& life, StoryRepository& reposi
   for (std::size_t key = 0; key < repository.keys.size(); ++key) {
     const std::optional<std::string> value = QUORATE_TRY(current.FindKey(KeyName(key)));
     RegisterCheck& check = repository.keys[key];
-    JudgeRegister(life, repository.name + " " + KeyName(key), check.OnRead(floors[key], value));
+    ValidateRegister(life, repository.name + " " + KeyName(key), check.OnRead(floors[key], value));
     all += fmt::format("{}={}\n", KeyName(key), value.value_or("nothing"));
   }
   auto history = QUORATE_TRY(current.History(open->id(), kBranch, std::size_t{1} << 20));
   std::ranges::sort(history, {}, &txn::RefEvent::lsn);
   if (!std::ranges::is_sorted(history, {}, &txn::RefEvent::time_unix_micros)) {
-    Judge(life, repository.name, "time decreases in its history");
+    Validate(life, repository.name, "time decreases in its history");
   }
   for (const txn::RefEvent& event : history) {
     const std::string commit = event.after ? event.after->id.ToHex() : "nothing";
@@ -341,7 +343,7 @@ Result<std::string> StoryClient::ReadAll(NodeLife& life, StoryRepository& reposi
   }
   if (const auto tip = QUORATE_TRY(current.FindRef(open->id(), kBranch))) {
     if (const auto lost = QUORATE_TRY(FindLost(*open, tip->id))) {
-      Judge(life, repository.name, fmt::format("{} lacks {}", tip->id.ToHex(), lost->ToHex()));
+      Validate(life, repository.name, fmt::format("{} lacks {}", tip->id.ToHex(), lost->ToHex()));
     }
   }
   return all + QUORATE_TRY(CheckLfs(life, *open, repository));

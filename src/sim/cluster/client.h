@@ -1,5 +1,5 @@
 // What the clients of a story do: they write keys, push commits, upload LFS files and take locks through any node, and
-// read them through others. RegisterCheck and LockCheck judge the answers.
+// read them through others. RegisterCheck and LockCheck validate the answers.
 #pragma once
 
 #include <cstdint>
@@ -56,9 +56,10 @@ class StoryClient {
                                                        const git::ObjectId& tip);
   Status Commit(NodeLife& life, cluster::Repository& open, txn::Transaction transaction,
                 RegisterCheck& check, const std::string& value);
-  void Judge(const NodeLife& life, const std::string& where, const RegisterCheck::Complaint& found);
-  void JudgeRegister(const NodeLife& life, const std::string& where,
-                     const RegisterCheck::Complaint& found);
+  void Validate(const NodeLife& life, const std::string& where,
+                const RegisterCheck::Complaint& found);
+  void ValidateRegister(const NodeLife& life, const std::string& where,
+                        const RegisterCheck::Complaint& found);
 
   // client_lfs.cc
   Result<git::LfsPointer> Upload(NodeLife& life, cluster::Repository& open,

@@ -148,8 +148,8 @@ Result<std::optional<txn::LfsLock>> StoryClient::ReadLock(NodeLife& life, cluste
   if (life.dead()) {
     return Error(Code::kUnavailable, "the node is dead");
   }
-  JudgeRegister(life, repository.name,
-                repository.lock.OnRead(before, found ? std::optional(found->id) : std::nullopt));
+  ValidateRegister(life, repository.name,
+                   repository.lock.OnRead(before, found ? std::optional(found->id) : std::nullopt));
   return found;
 }
 
@@ -172,8 +172,8 @@ Status StoryClient::ToggleLock(NodeLife& life, cluster::Repository& open,
   QUORATE_TRY(txn::AwaitCommit(open.transactions(), std::move(transaction)));
   if (!life.dead()) {
     ++place_.acknowledged;
-    JudgeRegister(life, repository.name,
-                  found ? std::nullopt : repository.lock.OnAcknowledged(wanted.id));
+    ValidateRegister(life, repository.name,
+                     found ? std::nullopt : repository.lock.OnAcknowledged(wanted.id));
   }
   return Ok();
 }
@@ -190,12 +190,12 @@ Result<std::string> StoryClient::CheckLfs(NodeLife& life, cluster::Repository& o
   const std::set<std::string> changed = QUORATE_TRY(ListChangedLfsKeys(current, open.id()));
   for (const git::LfsPointer& file : uploaded) {
     if (!changed.contains(txn::LfsFileKey(file.id))) {
-      JudgeRegister(life, repository.name, fmt::format("LFS file {} is lost", file.id.ToHex()));
+      ValidateRegister(life, repository.name, fmt::format("LFS file {} is lost", file.id.ToHex()));
     }
   }
   QUORATE_TRY(txn::ForEachLfsFile(current, [&](const txn::LfsFile& file) {
     if (const Status whole = CheckLfsBytes(open, file.id); !whole) {
-      Judge(life, repository.name, whole.error().ToString());
+      Validate(life, repository.name, whole.error().ToString());
     }
     return Ok();
   }));

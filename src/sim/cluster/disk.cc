@@ -64,7 +64,7 @@ void CopyTree(const fs::path& from, const fs::path& to, const std::set<std::stri
 void StoryDisk::CopyAsAfterPowerCut(const std::string& from, const std::string& to,
                                     Prng& prng) const {
   const std::lock_guard lock(mutex_);
-  // RocksDB must not go on meanwhile: its manifest could name a file that the listing lacks.
+  // RocksDB must not continue meanwhile: its manifest could name a file that the listing lacks.
   CopyTree(from, to, unsynced_bytes_, SyncedFiles(), prng);
   const auto in_copy = [&](const std::string& path) { return to + path.substr(from.size()); };
   const std::size_t kept = prng.Below(unsynced_names_.size() + 1);

@@ -1,4 +1,4 @@
-// The everyday events of a story. They overlap, until an event mends everything.
+// The everyday events of a story. They overlap, until an event repairs everything.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -35,7 +35,7 @@ std::span<const Story::Event> Story::Events() {
       {"prune", 6, 1, &Story::Prune},
       {"orders", 8, 2, &Story::GiveOrders},
       {"split", 6, 3, &Story::Split},
-      {"mend", 8, 1, &Story::Mend},
+      {"mend", 8, 1, &Story::Repair},
       {"endure", 8, 3, &Story::Endure},
       {"stall", 4, 1, &Story::StallOne},
       {"fill", 4, 1, &Story::FillOne},
@@ -110,7 +110,7 @@ void Story::CutForLong() {
     CreateRepository();
   }
   Work(milliseconds(2000));
-  Mend();
+  Repair();
 }
 
 void Story::StopOne() {
@@ -202,7 +202,7 @@ void Story::CreateRepository() {
   CreateThrough(AnyNode());
 }
 
-// A node that has no majority takes its time, and the story goes on.
+// A node that has no majority takes its time, and the story continues.
 void Story::CreateThrough(const StoryNode& node) {
   std::shared_ptr<NodeLife> life = node.life();
   if (life == nullptr) {
@@ -251,7 +251,7 @@ void Story::DeleteThrough(const StoryNode& node,
   });
 }
 
-// To a new name, or back to the first one. Clients go on using all of them.
+// To a new name, or back to the first one. Clients continue using all of them.
 void Story::RenameRepository() {
   const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
   std::shared_ptr<NodeLife> life = AnyNode().life();

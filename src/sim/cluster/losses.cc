@@ -101,7 +101,7 @@ bool Story::Recover(const std::vector<PartitionId>& intact) {
   }
   if (running.size() == size() && prng_.OneIn(3)) {
     CutPower();
-    Mend();
+    Repair();
   }
   Eventually([&]() -> std::string {
     for (const auto& node : running) {
@@ -180,12 +180,12 @@ void Story::SplitHistory() {
   serve();
   place_.quiet = true;
   histories_meet_ = true;
-  Mend();
+  Repair();
   Pause(milliseconds(2500));
   Tend();
   histories_meet_ = false;
   Pause(milliseconds(5000));
-  // What the nodes cannot mend needs an administrator.
+  // What the nodes cannot repair needs an administrator.
   StoryNode* fenced = nullptr;
   for (const auto& node : nodes) {
     const std::shared_ptr<NodeLife> life = node->life();

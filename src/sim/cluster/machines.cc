@@ -15,7 +15,7 @@ namespace quorate::sim {
 namespace {
 
 void SetFreeBytes(NodeLife& life, std::uint64_t bytes) {
-  life.world().mounts.SetRoom("", env::Room{.bytes = bytes, .files = 1 << 30});
+  life.world().mounts.SetSpace("", env::FreeSpace{.bytes = bytes, .files = 1 << 30});
 }
 
 }  // namespace
@@ -56,7 +56,7 @@ void Story::SetOneClock() {
   SetClockOf(AnyNode());
 }
 
-void Story::MendMachines() {
+void Story::RepairMachines() {
   for (const auto& node : place_.nodes()) {
     if (const std::shared_ptr<NodeLife> life = node->life()) {
       SetFreeBytes(*life, std::uint64_t{1} << 40);
@@ -73,7 +73,7 @@ void Story::MoveNodes() {
       node->Move();
     }
   }
-  Mend();
+  Repair();
 }
 
 // Null: another node is harmed already, or the groups need every disk.
@@ -91,7 +91,7 @@ void Story::LoseDisk() {
   }
 }
 
-// It joins as a new node when the cluster is mended.
+// It joins as a new node when the cluster is repaired.
 void Story::Wipe(StoryNode& node) {
   Tell(fmt::format("{}, node {}, loses its disk", node.name(), node.id().value));
   lost_.push_back(node.id());

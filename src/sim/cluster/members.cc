@@ -20,7 +20,7 @@ void Story::Join() {
   if (size() < kNodesMax) {
     StoryNode& node = AddNode();
     Tell(node.name() + " joins");
-    Mend();
+    Repair();
   }
 }
 

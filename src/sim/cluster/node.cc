@@ -14,8 +14,8 @@ namespace quorate::sim {
 namespace {
 
 constexpr int kStorageThreads = 4;  // As few as a server has.
-constexpr std::chrono::milliseconds kRequestsPatience(500);
-constexpr std::chrono::seconds kStartPatience(10);
+constexpr std::chrono::milliseconds kRequestsTimeout(500);
+constexpr std::chrono::seconds kStartTimeout(10);
 
 constexpr std::chrono::microseconds kSyncTime(300);
 
@@ -44,9 +44,9 @@ class LentStore final : public kv::Store {
 
 // As a server ends: requests under way may finish, and are refused in the end. Clients hold a life
 // only during a request.
-void End(const std::shared_ptr<NodeLife>& life, std::chrono::milliseconds patience) {
-  for (; life.use_count() > 1; patience -= std::chrono::milliseconds(1)) {
-    if (patience == std::chrono::milliseconds(0)) {
+void End(const std::shared_ptr<NodeLife>& life, std::chrono::milliseconds timeout) {
+  for (; life.use_count() > 1; timeout -= std::chrono::milliseconds(1)) {
+    if (timeout == std::chrono::milliseconds(0)) {
       life->node().GiveUp();
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
@@ -122,7 +122,7 @@ Status StoryNode::Start(const std::vector<std::string>& join) {
     }
   };
   options.on_old_copy = [this, &process = *life] { OnOldCopy(process); };
-  options.cancelled = [this, end = std::chrono::steady_clock::now() + kStartPatience] {
+  options.cancelled = [this, end = std::chrono::steady_clock::now() + kStartTimeout] {
     const bool late = std::chrono::steady_clock::now() > end;
     if (late) {
       wants_restart_ = true;
@@ -216,7 +216,7 @@ void StoryNode::EndForRestart(Prng& prng) {
 }
 
 void StoryNode::Stop() {
-  End(TakeLife(), kRequestsPatience);
+  End(TakeLife(), kRequestsTimeout);
   wants_restart_ = false;
 }
 

@@ -1,4 +1,4 @@
-// Events in which a command or a second fault meets a fault that is not mended yet.
+// Events in which a command or a second fault meets a fault that is not repaired yet.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -49,7 +49,7 @@ void Story::DeleteAcrossSplit() {
   CreateThrough(*node);
   Work(milliseconds(1000));
   Work(milliseconds(1000));
-  Mend();
+  Repair();
 }
 
 void Story::Fork() {
@@ -210,7 +210,7 @@ void Story::LoseIdleLeader() {
   place_.quiet = false;
 }
 
-// Nothing is mended but the network, of which a part stays split off. Whatever can serve must do so.
+// Nothing is repaired but the network, of which a part stays split off. Whatever can serve must do so.
 void Story::Endure() {
   network_.Heal();
   std::vector<const StoryNode*> part;

@@ -46,7 +46,7 @@ struct StoryRepository {
   std::map<git::ObjectId, std::string> commits;  // With their values.
   std::vector<git::LfsPointer> uploaded;         // The acknowledged LFS files, oldest first.
   std::optional<git::ObjectId>
-      given_up{};  // What the branch pointed at when it last left its history behind.
+      abandoned{};  // What the branch pointed at when it last left its history behind.
 };
 
 // Safe from any thread.

@@ -88,7 +88,7 @@ void Story::FillDisk() {
   }
   ExpectReaders();
   Tell(node->name() + " has room again");
-  MendMachines();
+  RepairMachines();
 }
 
 void Story::SetClock() {
@@ -98,7 +98,7 @@ void Story::SetClock() {
   }
   SetClockOf(*node);
   ExpectNotToLead(*node);
-  MendMachines();
+  RepairMachines();
 }
 
 // Another node misses the last writes, so these two would be a majority that lacks them.
@@ -122,7 +122,7 @@ void Story::RestoreOldCopy() {
   place_.disks_meant = 1;
   node->CutPower(prng_);
   node->RestoreDisk();
-  Mend();
+  Repair();
   Eventually([&] {
     return node->life()->node().id() == before ? node->name() + " goes on with an old copy" : "";
   });
@@ -166,7 +166,7 @@ std::optional<cluster::TransferDescription> Story::CauseCopy(const StoryNode& no
   Isolate(node);
   Work(milliseconds(500));
   Work(milliseconds(3000));
-  Mend();
+  Repair();
   place_.Rouse(2);
   for (int look = 0; look < 50; ++look) {
     Pause(milliseconds(10));
@@ -236,7 +236,7 @@ void Story::SleepWithoutOne() {
   Work(milliseconds(500));
   place_.quiet = true;
   Pause(milliseconds(3500));
-  Mend();
+  Repair();
   sleep();
   Tell("the clients go on");
   place_.avoided = nullptr;

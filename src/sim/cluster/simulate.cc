@@ -24,9 +24,9 @@ constexpr int kRoused = 5;  // Requests.
 constexpr std::uint64_t kBusyOneIn = 25;
 constexpr std::uint64_t kArchivesOneIn = 3;
 // For a cluster that comes to rest within seconds, unless a copy waits a minute for its source.
-constexpr std::chrono::seconds kPatience(90);
+constexpr std::chrono::seconds kTimeout(90);
 // While slowed copies advance. A busy story's take six minutes a node, and new nodes take turns at one source.
-constexpr std::chrono::minutes kPatienceMax(30);
+constexpr std::chrono::minutes kTimeoutMax(30);
 constexpr std::chrono::seconds kRestart(2);
 constexpr std::chrono::seconds kEventMax(60);  // On average.
 constexpr std::chrono::seconds kReplaceAfter(5);
@@ -43,7 +43,7 @@ StoryResult Story::Play() {
     };
     // Every call ends.
     QUORATE_CHECK(ends_within(kEventMax * (options_.events + 2)) ||
-                  (slow_copies_ && ends_within(kPatienceMax)));
+                  (slow_copies_ && ends_within(kTimeoutMax)));
   });
   Begin();
   for (int event = 0; event < options_.events && !place_.failure(); ++event) {
@@ -186,7 +186,7 @@ void Story::Start(StoryNode& node) {
   }
 }
 
-// Does what the server and its service manager do for a node. Nodes mend damage by themselves, so only their logs show it.
+// Does what the server and its service manager do for a node. Nodes repair damage by themselves, so only their logs show it.
 void Story::Tend() {
   for (const auto& node : place_.nodes()) {
     if (node->WantsRestart()) {
@@ -209,10 +209,10 @@ void Story::StopClients() {
 }
 
 // Empty disks come last: their nodes wait for the others.
-void Story::Mend() {
+void Story::Repair() {
   Tell("the network is whole, and every node runs");
   network_.Heal();
-  MendMachines();
+  RepairMachines();
   if (targets_ != nullptr) {
     targets_->archive.away = false;
   }
@@ -262,7 +262,7 @@ void Story::ExpectReaders() {
 
 // Groups have all their replicas again.
 void Story::Calm() {
-  Mend();
+  Repair();
   errands_.clear();
   EndDrains();
   RemoveLost();
@@ -284,7 +284,7 @@ void Story::Calm() {
 void Story::Eventually(const std::function<std::string()>& find_trouble) {
   const auto begun = std::chrono::steady_clock::now();
   std::string told;
-  std::chrono::seconds patience = kPatience;
+  std::chrono::seconds timeout = kTimeout;
   std::uint64_t copied = 0;
   while (!place_.failure()) {
     Tend();
@@ -301,12 +301,12 @@ void Story::Eventually(const std::function<std::string()>& find_trouble) {
     }
     const auto waited =
         std::chrono::duration_cast<milliseconds>(std::chrono::steady_clock::now() - begun);
-    if (waited > patience) {
+    if (waited > timeout) {
       const std::uint64_t now = slow_copies_ ? CountBytesOfCopies(place_) : 0;
-      if (now == 0 || now == std::exchange(copied, now) || waited > kPatienceMax) {
+      if (now == 0 || now == std::exchange(copied, now) || waited > kTimeoutMax) {
         place_.Fail("the cluster does not come to rest: " + trouble);
       }
-      patience += kPatience;
+      timeout += kTimeout;
     }
     Pause(std::clamp(waited / 4, milliseconds(100), milliseconds(500)));
   }

@@ -64,7 +64,7 @@ class Story {
   void Start(StoryNode& node);
   void Tend();
   void StopClients();
-  void Mend();
+  void Repair();
   void CutAllPower();
   void Calm();
   void ExpectReaders();
@@ -138,7 +138,7 @@ class Story {
   bool Rot(StoryNode& node);
   void RotOne();
   void CheckRotStays();
-  void MendMachines();
+  void RepairMachines();
 
   // members.cc
   void Join();

@@ -37,7 +37,7 @@ class Baton {
 
   ::sem_t turn_{};  // With kernel threads.
 
-  ::ucontext_t context_{};  // Where the thread goes on.
+  ::ucontext_t context_{};  // Where the thread continues.
   std::uint64_t thread_pointer_ = 0;
   std::atomic<int> parked_{0};          // Its kernel thread has left its stack,
   std::atomic<int> released_{0};        // and may return to it.

@@ -140,12 +140,12 @@ class Runner {
     ::waitpid(worker.pid, &status, 0);
     if (matters) {
       ++done_.count;
-      Judge(worker, status);
+      Validate(worker, status);
     }
     return true;
   }
 
-  void Judge(const Worker& worker, int status) {
+  void Validate(const Worker& worker, int status) {
     if (status != 0) {
       const std::string words = worker.words.text().substr(0, 300);
       Fail(worker.seed, "aborted: " + (words.empty() && WIFSIGNALED(status)

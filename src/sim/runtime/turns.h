@@ -1,7 +1,7 @@
 // Turns lets the threads of a process run one at a time, so that a program with threads, locks and
 // sleeps does the same at every run.
 //
-// Where a thread has to wait, and sometimes where it need not, the seed decides which one goes on.
+// Where a thread has to wait, and sometimes where it need not, the seed decides which one continues.
 // Time is simulated: it moves a little with every turn, and jumps when all threads wait.
 //
 // turns_libc.cc puts it in the place of the C library's threads, clocks and random numbers. Neither the
@@ -39,7 +39,7 @@ class Turns {
 
   // Takes time, but waits for nothing.
   void Work(Time time) { now_ += time; }
-  // Another thread may go on first.
+  // Another thread may continue first.
   void Pass();
   // Passes now and then.
   void MayPass();

@@ -8,7 +8,7 @@
 namespace quorate::sim {
 namespace {
 
-constexpr int kPatience = 60;  // Turns until the answer is given up.
+constexpr int kTimeout = 60;  // Turns until the answer is cancelled.
 
 }  // namespace
 
@@ -60,11 +60,11 @@ void Client::Step(bool finishing) {
       }
       break;
     case Phase::kWaiting:
-      if (prng_.Below(100) < workload_.given_up) {
+      if (prng_.Below(100) < workload_.cancelled) {
         LoseInterest();
       } else if (prng_.Below(100) < workload_.impatient) {
         TryAgainAtOnce();
-      } else if (++turns_waited_ > kPatience) {
+      } else if (++turns_waited_ > kTimeout) {
         oracle_.Lose(*intent_, attempt_);
         Retry();
       }

@@ -37,7 +37,7 @@ struct Workload {
   std::uint64_t same_values = 5;  // Share of writes that repeat the existing value.
   std::uint64_t packs = 40;
   std::uint64_t blind = 25;           // Writes without an expected value.
-  std::uint64_t given_up = 2;         // Of commits under way, each turn: cancelled or given up,
+  std::uint64_t cancelled = 2;        // Of commits under way, each turn: cancelled or given up,
   std::uint64_t impatient = 3;        // or tried again at once.
   std::uint64_t abandoned = 6;        // Dropped by the client before the commit.
   std::uint64_t beside_the_log = 30;  // Share of packs that are stored beside the log.

@@ -26,12 +26,12 @@ void Follower::Step(bool finishing) {
   }
   asleep_ = prng_.OneIn(12) ? 80 : 0;
   if (prng_.OneIn(3)) {
-    Look();
+    Poll();
   }
 }
 
 // The replica may be behind. The follower then reads known changes again, or fewer of them.
-void Follower::Look() {
+void Follower::Poll() {
   const std::vector<ReplicaId> ids = group_.ids();
   const ReplicaId at = ids[prng_.Below(ids.size())];
   if (!group_.up(at)) {

@@ -29,7 +29,7 @@ class Follower {
   const Client& client() const { return client_; }
 
  private:
-  void Look();
+  void Poll();
   void Want(ConsumerWrite::What what, Lsn acknowledged);
 
   const std::string name_;

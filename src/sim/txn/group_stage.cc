@@ -146,7 +146,7 @@ void GroupStage::Run() {
   group_.Settle();
   level_ = group_.TurnUntil([this] { return IsLevel(); }, kTurnsToLevel);
   if (!level_) {
-    // Stands for the regular maintenance: a full disk may have room again. A leader notices that
+    // Stands for the regular maintenance: a full disk may have space again. A leader notices that
     // with its next commit.
     for (const ReplicaId id : group_.ids()) {
       if (id != front_ && group_.up(id)) {

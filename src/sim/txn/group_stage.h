@@ -24,7 +24,7 @@ class GroupStage final : public txn::Stage {
   // By chance the front alone, if all of `together` is there and the others are sound; else all.
   // The others may have a new leader before it is opened again.
   Nodes Crash(const Keep& keep, const Nodes& together) override;
-  // Power loss at this replica, whatever is under way. The others go on, and may have a new leader
+  // Power loss at this replica, whatever is under way. The others continue, and may have a new leader
   // before it is opened again.
   void CrashAlone(txn::Node& node, std::size_t keep_unsynced);
   void Stop() override;

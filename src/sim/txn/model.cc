@@ -7,7 +7,7 @@
 #include <iterator>
 #include <utility>
 
-#include "sim/txn/judge.h"
+#include "sim/txn/validate.h"
 
 namespace quorate::sim {
 
@@ -93,21 +93,21 @@ std::map<Lsn, Model::Moves> Model::ChangesOf(RepositoryId repository, Lsn after,
 }
 
 std::optional<std::string> Model::Commit(const Spec& spec, Lsn snapshot, Lsn lsn,
-                                         bool judge_reads) {
+                                         bool validate_reads) {
   if (snapshot >= lsn) {
     return "its snapshot is not older than itself";
   }
-  Judgement judgement = Judge(*this, spec, snapshot, lsn_, judge_reads);
-  if (judgement.refused) {
-    return judgement.refused;
+  Validation validation = Validate(*this, spec, snapshot, lsn_, validate_reads);
+  if (validation.refused) {
+    return validation.refused;
   }
-  if (judgement.changes_nothing()) {
+  if (validation.changes_nothing()) {
     return "it changes nothing and is an entry all the same";
   }
-  for (const PackWrite* pack : judgement.packs) {
+  for (const PackWrite* pack : validation.packs) {
     objects_[pack->object] = pack->parent;
   }
-  for (const auto& [key, value] : judgement.changes) {
+  for (const auto& [key, value] : validation.changes) {
     Write(lsn, key, value);
   }
   lsn_ = lsn;

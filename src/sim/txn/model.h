@@ -1,7 +1,7 @@
 // Model: the oracle's memory. It replays committed transactions in log order on plain maps, and
 // keeps every version of every key.
 //
-// Together with Judge() (sim/txn/judge.h) it is a short specification of isolation. It has no windows,
+// Together with Validate() (sim/txn/validate.h) it is a short specification of isolation. It has no windows,
 // terms, proposals in flight, batches or crashes.
 #pragma once
 
@@ -25,9 +25,9 @@ class Model {
   void Skip(Lsn lsn) { lsn_ = lsn; }
 
   // Adds the entry at `lsn`, a transaction that read at `snapshot`. Returns the rule that it
-  // violates, or nullopt. Without `judge_reads` the reads of serializable transactions are left to
+  // violates, or nullopt. Without `validate_reads` the reads of serializable transactions are left to
   // SerialGraph, which accepts whatever some serial order explains.
-  std::optional<std::string> Commit(const Spec& spec, Lsn snapshot, Lsn lsn, bool judge_reads);
+  std::optional<std::string> Commit(const Spec& spec, Lsn snapshot, Lsn lsn, bool validate_reads);
 
   // As of `at`, which is not newer than lsn().
   Contents StateAt(Lsn at) const;

@@ -181,7 +181,7 @@ void Nemesis::HarmNetwork() {
 void Nemesis::Isolate(ReplicaId id) {
   HealLinks();
   const bool deaf = prng_.OneIn(2);
-  // Among five, a follower may share its fate, and go on believing in it.
+  // Among five, a follower may share its fate, and continue believing in it.
   const ReplicaId companion = group_.ids().size() >= 5 && prng_.OneIn(2) ? Anyone() : id;
   for (const ReplicaId inside : std::set{id, companion}) {
     trace_.Note("n{} is {}, and its clock stands", inside.value, deaf ? "deaf" : "alone");

@@ -78,7 +78,7 @@ class Nemesis {
   Trace& trace_;
   Prng prng_;
   std::map<ReplicaId, bool> may_fail_;  // The current process had a write that was told to fail.
-  std::map<ReplicaId, bool> full_;      // The disk of its log; a crash makes no room.
+  std::map<ReplicaId, bool> full_;      // The disk of its log; a crash makes no space.
   std::map<ReplicaId, bool> objects_full_;
   std::uint64_t crashes_ = 0;
 };

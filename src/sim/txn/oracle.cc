@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/txn/judge.h"
+#include "sim/txn/validate.h"
 
 namespace quorate::sim {
 namespace {
@@ -101,9 +101,9 @@ void Oracle::CannotStage(Intent& intent, std::size_t number, const Error& error)
   Attempt& attempt = intent.attempts[number];
   attempt.fate = Attempt::Fate::kRefused;
   trace_->Note("{}: {}", intent.ActorOf(number), error.ToString());
-  const Judgement judgement =
-      Judge(model_, intent.spec, attempt.snapshot, attempt.snapshot, /*judge_reads=*/false);
-  if (error.code() == Code::kInternal || !judgement.refused) {
+  const Validation validation =
+      Validate(model_, intent.spec, attempt.snapshot, attempt.snapshot, /*judge_reads=*/false);
+  if (error.code() == Code::kInternal || !validation.refused) {
     Violate("refusals", fmt::format("{} cannot be staged, and the snapshot allows it: {}",
                                     intent.ActorOf(number), error.ToString()));
   }
@@ -232,14 +232,14 @@ void Oracle::CheckUnchanged(const Intent& intent, const Attempt& attempt,
                             const txn::CommitOutcome& outcome) {
   std::string reason = "nothing was asked";
   for (Lsn at = attempt.asked; at <= model_.lsn(); at = at.Next()) {
-    const Judgement judgement =
-        Judge(model_, intent.spec, attempt.snapshot, at, rules_.judge_reads);
-    if (!judgement.refused && judgement.changes_nothing() &&
-        judgement.refs_left_out == LeftOutBy(outcome)) {
+    const Validation validation =
+        Validate(model_, intent.spec, attempt.snapshot, at, rules_.validate_reads);
+    if (!validation.refused && validation.changes_nothing() &&
+        validation.refs_left_out == LeftOutBy(outcome)) {
       CheckLeftOut(intent, attempt, outcome);
       return;
     }
-    reason = judgement.refused.value_or("it changes something");
+    reason = validation.refused.value_or("it changes something");
   }
   Violate("answers", fmt::format("{} is said to change nothing, anywhere between {} and {}: {}",
                                  intent.name, attempt.asked.value, model_.lsn().value, reason));

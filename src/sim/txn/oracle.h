@@ -6,7 +6,7 @@
 //              at an LSN; entries are committed without gaps; no replica is fenced
 //   reads      a read returns the model's value at its LSN. A barrier, a read, and a replica that
 //              reports to be current cover everything committed or acknowledged before
-//   model      a committed transaction may take its place in the log (Judge)
+//   model      a committed transaction may take its place in the log (Validate)
 //   answers    acknowledged means committed, at the reported position; refused means never
 //              committed; no transaction commits twice; an "unchanged" transaction would have
 //              changed nothing at some point between question and answer
@@ -69,7 +69,7 @@ struct Intent {
 class Oracle final : public LogObserver {
  public:
   struct Rules {
-    bool judge_reads = true;  // False: the graph judges the transactions' reads.
+    bool validate_reads = true;  // False: the graph validates the transactions' reads.
   };
   explicit Oracle(const Rules& rules) : rules_(rules) {}
 

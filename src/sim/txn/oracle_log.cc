@@ -3,9 +3,9 @@
 
 #include <utility>
 
-#include "sim/txn/judge.h"
 #include "sim/txn/oracle.h"
 #include "sim/txn/serial_graph.h"
+#include "sim/txn/validate.h"
 #include "txn/testing/peek.h"
 
 namespace quorate::sim {
@@ -111,9 +111,9 @@ void Oracle::Replay(const consensus::Entry& entry) {
   intent->committed_attempt = number;
   log_[entry.lsn].intent = intent;
   intent->refs_left_out =
-      Judge(model_, intent->spec, attempt.snapshot, model_.lsn(), false).refs_left_out;
+      Validate(model_, intent->spec, attempt.snapshot, model_.lsn(), false).refs_left_out;
   if (const auto wrong =
-          model_.Commit(intent->spec, attempt.snapshot, entry.lsn, rules_.judge_reads)) {
+          model_.Commit(intent->spec, attempt.snapshot, entry.lsn, rules_.validate_reads)) {
     Violate("model", fmt::format("{} (snapshot {}) cannot be entry {}: {}", actor->first,
                                  attempt.snapshot.value, entry.lsn.value, *wrong));
   }

@@ -120,12 +120,12 @@ std::optional<std::string> Refusals::CheckWinner(ReplicaId at, Lsn snapshot, con
 std::optional<std::string> Refusals::CheckAlone(const Spec& loser, Lsn snapshot,
                                                 const std::string& key,
                                                 const txn::Conflict& conflict) const {
-  const bool anew = loser.Creates(conflict.key.repository);
-  const Value seen = anew ? Value() : model_.ValueAt(key, snapshot);
+  const bool again = loser.Creates(conflict.key.repository);
+  const Value seen = again ? Value() : model_.ValueAt(key, snapshot);
   switch (conflict.kind) {
     case txn::Conflict::Kind::kValueChanged: {
       const std::optional<Value> expected = loser.ExpectationOf(key);
-      const bool right = expected && (anew || *expected != seen);
+      const bool right = expected && (again || *expected != seen);
       return right ? std::nullopt : std::optional<std::string>("the snapshot has what is expected");
     }
     case txn::Conflict::Kind::kNameConflict:

@@ -62,7 +62,7 @@ class Simulation {
   explicit Simulation(const SimulationOptions& options)
       : options_(options),
         prng_(options.seed * 7 + 3),
-        oracle_({.judge_reads = options.judge_reads}),
+        oracle_({.validate_reads = options.validate_reads}),
         group_(GroupFor(options, oracle_)),
         trace_(group_.env(), options.trace),
         workload_(WorkloadFor(options)),

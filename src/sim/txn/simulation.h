@@ -39,8 +39,8 @@ struct SimulationOptions {
 
   int followers = 2;  // Consumers.
 
-  Mistakes mistakes{};      // Planted bugs.
-  bool judge_reads = true;  // False: serializability is judged by the graph alone.
+  Mistakes mistakes{};         // Planted bugs.
+  bool validate_reads = true;  // False: serializability is validated by the graph alone.
 
   Trace::Sink trace{};  // Empty: none.
 };

@@ -236,8 +236,8 @@ void SpecMaker::AddConfigs(Spec& spec, RepositoryId repository) {
   ConfigWrite write;
   write.repository = repository;
   write.name = OneOf(kConfigs, prng_);
-  const bool anew = spec.Creates(repository);
-  const Value found = anew ? Value() : Found(ConfigKey(repository, write.name));
+  const bool again = spec.Creates(repository);
+  const Value found = again ? Value() : Found(ConfigKey(repository, write.name));
   if (ChooseValue(write, found) && prng_.OneIn(3)) {
     *write.value += "|w";
   }

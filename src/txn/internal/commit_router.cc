@@ -13,7 +13,7 @@ namespace {
 
 // A group elects a leader within seconds. A caller that waits for longer than this has none to wait
 // for: most members are gone.
-constexpr std::chrono::seconds kPatience(20);
+constexpr std::chrono::seconds kTimeout(20);
 // Larger transactions are not kept for a repeat, so the loss of the leader is reported.
 constexpr std::size_t kKeptBytesMax = 1 << 20;
 
@@ -122,8 +122,8 @@ void CommitRouter::Shared(std::uint64_t number, const Status& shared) {
   Commit& commit = found->second;
   commit.under_way = commit.sharing = false;
   if (!shared && !std::exchange(commit.not_shared, true)) {
-    commit.since = env_.clock.Monotonic();  // Copying alone may take longer than the patience.
-  } else if (!shared && env_.clock.Monotonic() - commit.since > kPatience) {
+    commit.since = env_.clock.Monotonic();  // Copying alone may take longer than the timeout.
+  } else if (!shared && env_.clock.Monotonic() - commit.since > kTimeout) {
     Answer(number, Error(Code::kUnavailable,
                          "too few nodes have taken the pack: " + shared.error().message()));
     return;
@@ -199,7 +199,7 @@ void CommitRouter::Ended(std::uint64_t number, Result<CommitOutcome> result) {
     if (LeaderChangedSince(commit)) {
       Start(number);  // The next leader was known before this answer came.
     }
-    return;  // Otherwise Tick() or the next leader goes on.
+    return;  // Otherwise Tick() or the next leader continues.
   }
   if (commit.unknown && !lost) {  // Refused now, but an earlier attempt may have been committed.
     result = Error(Code::kOutcomeUnknown, "the leader was lost; then: " + result.error().message());
@@ -255,7 +255,7 @@ void CommitRouter::Withdraw(const CommitInterest& interest, bool give_up) {
       Answer(number,
              MakeLifeCycleError(LifeCycleError::Call::kCommit, LifeCycleError::Reason::kCancelled));
     } else if (give_up && commit.done != nullptr) {
-      // It goes on without its caller, who may ask for the outcome.
+      // It continues without its caller, who may ask for the outcome.
       std::exchange(commit.done, nullptr)(
           MakeLifeCycleError(LifeCycleError::Call::kCommit, LifeCycleError::Reason::kGivenUp));
     }
@@ -280,7 +280,7 @@ void CommitRouter::Tick() {
   const std::chrono::nanoseconds now = env_.clock.Monotonic();
   std::vector<std::uint64_t> overdue;
   for (const auto& [number, commit] : commits_) {
-    if (!commit.under_way && now - commit.since > kPatience) {
+    if (!commit.under_way && now - commit.since > kTimeout) {
       overdue.push_back(number);
     }
   }

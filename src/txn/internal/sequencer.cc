@@ -114,7 +114,7 @@ void Sequencer::Submit(StatePtr transaction, std::shared_ptr<CommitInterest> int
                  .since = deps_.clock.Monotonic()};
   if (Status taken = CheckTaken(commit); !taken) {
     Refuse(std::move(commit.transaction), std::move(commit.done), std::move(taken).error());
-  } else if (NeedsNoRoom(*commit.transaction)) {
+  } else if (NeedsNoSpace(*commit.transaction)) {
     Process(std::move(commit));
   } else if (waiting_.size() >= options_.in_flight_max) {
     Refuse(
@@ -130,7 +130,7 @@ void Sequencer::Submit(StatePtr transaction, std::shared_ptr<CommitInterest> int
 }
 
 // It takes no entry: it only reads, or learns what becomes of an earlier attempt of the same id.
-bool Sequencer::NeedsNoRoom(const Transaction::State& transaction) {
+bool Sequencer::NeedsNoSpace(const Transaction::State& transaction) {
   return writable() && (transaction.only_reads() || FindPending(transaction.id.bytes) != nullptr);
 }
 
@@ -371,7 +371,8 @@ bool Sequencer::Append(Waiting commit, Verdict verdict) {
   Result<Position> appended = deps_.log.Append(std::move(data));
   if (!appended && appended.error().code() == Code::kResourceExhausted &&
       proposals_.any_pending()) {
-    waiting_.push_front(std::move(commit));  // There is room again once those before are committed.
+    waiting_.push_front(
+        std::move(commit));  // There is space again once those before are committed.
     log_is_full_ = true;
     return false;
   }

@@ -65,7 +65,7 @@ class Sequencer {
   // The log committed `entry`. Acknowledges it if this replica proposed it, and returns what the
   // applier needs. kCorruption: the entry cannot be decoded.
   Result<ApplyItem> Committed(consensus::Entry entry);
-  // More is applied: makes room, and lets waiting transactions continue.
+  // More is applied: makes space, and lets waiting transactions continue.
   void OnApplied();
 
   void Leading(Lsn no_op);
@@ -86,7 +86,7 @@ class Sequencer {
   bool drained() const;
 
  private:
-  // A commit that waits for the term fence, or for room among those in flight.
+  // A commit that waits for the term fence, or for space among those in flight.
   struct Waiting {
     StatePtr transaction;
     CommitDone done;
@@ -97,8 +97,8 @@ class Sequencer {
 
   bool writable() const QUORATE_REQUIRES(strand_);
   Status CheckTaken(const Waiting& commit) const QUORATE_REQUIRES(strand_);
-  bool NeedsNoRoom(const Transaction::State& transaction) QUORATE_REQUIRES(strand_);
-  // Returns false if the log has no room. The transaction then waits again, before all others.
+  bool NeedsNoSpace(const Transaction::State& transaction) QUORATE_REQUIRES(strand_);
+  // Returns false if the log has no space. The transaction then waits again, before all others.
   bool Process(Waiting commit) QUORATE_REQUIRES(strand_);
   std::optional<Lsn> FindUse(std::string_view id) const QUORATE_REQUIRES(strand_);
   Proposals::Proposal* FindPending(std::string_view id) QUORATE_REQUIRES(strand_);

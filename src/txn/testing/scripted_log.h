@@ -51,10 +51,10 @@ class ScriptedLog final : public log::LogManager {
     leader_ = leader;
     voters_ = std::move(voters);
   }
-  // Append() has room for so many that are not committed.
+  // Append() has space for so many that are not committed.
   void LimitUncommitted(std::size_t count) { uncommitted_max_ = count; }
-  // Calls of Append() that found no room.
-  int without_room() const { return without_room_; }
+  // Calls of Append() that found no space.
+  int without_space() const { return without_space_; }
   // Nobody hears of this leader, so read barriers wait; until ReleaseReads().
   void HoldReads() { holds_reads_ = true; }
   void ReleaseReads();
@@ -89,7 +89,7 @@ class ScriptedLog final : public log::LogManager {
   bool holds_reads_ = false;
   bool lags_ = false;
   std::size_t uncommitted_max_ = SIZE_MAX;
-  int without_room_ = 0;
+  int without_space_ = 0;
   std::vector<std::pair<ReadDone, Lsn>> held_reads_;  // With what was committed when they came.
 };
 

@@ -139,7 +139,7 @@ class Play {
     EXPECT_EQ(opened.find("error"), std::string::npos) << opened;
     ASSERT_TRUE(stage_->front().is_open());
     for (Node* each : stage_->nodes()) {
-      each->manager().RetryApply();  // As maintenance does, now that disks have room.
+      each->manager().RetryApply();  // As maintenance does, now that disks have space.
     }
     stage_->Run();
     const Result<Snapshot> snapshot = stage_->front().manager().LocalSnapshot();

@@ -218,7 +218,7 @@ Result<std::vector<const WalkedCommit*>> CommitWalk::FindNew(std::size_t count_m
   std::uint64_t oldest = std::numeric_limits<std::uint64_t>::max();
   int same_date = 0;
   // A commit that is not older than a new one may be its descendant, and the client may have it. So
-  // go on until all queued commits are older. A program may have made a whole history within one
+  // continue until all queued commits are older. A program may have made a whole history within one
   // second: then the answer may have objects that the client has, and is found soon.
   const auto may_be_later = [&](std::uint64_t date) {
     return date > oldest || (date == oldest && ++same_date <= kSameDateMax);

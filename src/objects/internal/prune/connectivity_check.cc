@@ -133,7 +133,8 @@ Status VerifyAllPacks(StoreContext& context, const ConnectivityRequest& request)
     for (const char* const suffix : {".idx", ".pack"}) {
       Status intact = VerifyChecksum(context.files, context.format,
                                      context.packs() + "/" + pack.name + suffix, request.cancelled);
-      if (!intact && context.inventory.HasPack(pack.name)) {  // Otherwise upkeep has replaced it.
+      if (!intact &&
+          context.inventory.HasPack(pack.name)) {  // Otherwise housekeeping has replaced it.
         return intact;
       }
     }

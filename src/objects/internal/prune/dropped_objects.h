@@ -1,6 +1,6 @@
 // DroppedObjects: objects that an entry of the log has removed, although their bytes are still in some pack.
 //
-// Readers do not find them. So every replica refuses what builds on them, however far its upkeep is. One that is
+// Readers do not find them. So every replica refuses what builds on them, however far its housekeeping is. One that is
 // pushed again is an object like any other. The file is as old as the newest flush; a start redoes what came later
 // from the log, as with packs. docs/formats/objects.md.
 //

@@ -10,7 +10,7 @@ namespace quorate::objects::internal {
 namespace {
 
 constexpr std::string_view kFirstLine = "quorate origin 1\n";
-constexpr std::string_view kStrangers = "strangers";
+constexpr std::string_view kInheritedObjects = "strangers";
 constexpr std::string_view kClean = "clean";
 
 }  // namespace
@@ -25,10 +25,10 @@ Status Origin::Load() {
   std::string state;
   const MutexLock lock(mutex_);
   if (!text->starts_with(kFirstLine) || !(words >> partition_.value >> lsn_.value >> state) ||
-      (state != kStrangers && state != kClean)) {
+      (state != kInheritedObjects && state != kClean)) {
     return Error(Code::kCorruption, path_ + " cannot be read");
   }
-  strangers_ = state == kStrangers;
+  has_inherited_objects_ = state == kInheritedObjects;
   return Ok();
 }
 
@@ -36,7 +36,7 @@ Status Origin::Set(PartitionId partition, Lsn lsn) {
   const MutexLock lock(mutex_);
   partition_ = partition;
   lsn_ = lsn;
-  strangers_ = true;
+  has_inherited_objects_ = true;
   return Write();
 }
 
@@ -46,7 +46,7 @@ bool Origin::Is(PartitionId partition, Lsn lsn) const {
 }
 
 void Origin::SetClean() {
-  if (strangers_.exchange(false)) {
+  if (has_inherited_objects_.exchange(false)) {
     const MutexLock lock(mutex_);
     changed_ = true;
   }
@@ -64,7 +64,7 @@ Status Origin::Save() {
 Status Origin::Write() {
   return inventory_.WriteInfoFile(
       kOriginFile, fmt::format("{}{} {} {}\n", kFirstLine, partition_.value, lsn_.value,
-                               strangers_ ? kStrangers : kClean));
+                               has_inherited_objects_ ? kInheritedObjects : kClean));
 }
 
 }  // namespace quorate::objects::internal

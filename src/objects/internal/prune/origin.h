@@ -1,6 +1,6 @@
 // Origin: with which objects of another repository a fork began.
 //
-// A fork links the packs of its origin. These also have objects that no reference of the fork reaches: strangers. The
+// A fork links the packs of its origin. These also have objects that no reference of the fork reaches: inherited objects. The
 // first entry that drops objects here drops them all. Until then nobody may fetch an object that is not a reference's.
 //
 // Safe from any thread.
@@ -32,7 +32,7 @@ class Origin {
   // Whether Set() was called with these.
   bool Is(PartitionId partition, Lsn lsn) const;
 
-  bool has_strangers() const { return strangers_; }
+  bool has_inherited_objects() const { return has_inherited_objects_; }
   void SetClean();
   // Writes what SetClean() has changed, durably.
   Status Save();
@@ -44,7 +44,7 @@ class Origin {
   env::FileSystem& files_;
   InventoryKeeper& inventory_;
 
-  std::atomic<bool> strangers_{false};
+  std::atomic<bool> has_inherited_objects_{false};
   mutable Mutex mutex_;  // Guards what follows.
   PartitionId partition_ QUORATE_GUARDED_BY(mutex_);
   Lsn lsn_ QUORATE_GUARDED_BY(mutex_);

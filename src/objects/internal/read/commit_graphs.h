@@ -1,4 +1,4 @@
-// CommitGraphs: the commit-graph files that upkeep has Git write for a store.
+// CommitGraphs: the commit-graph files that housekeeping has Git write for a store.
 //
 // They only save time, so a file that is missing or damaged is ignored. They may lack new commits, and
 // may have commits that were removed since. Safe from any thread; calls may block on the disk.

@@ -20,7 +20,7 @@ Status IndexGuard::Verify() {
   return VerifyLocked();
 }
 
-// Clones call it, so it takes no lock that upkeep holds for minutes.
+// Clones call it, so it takes no lock that housekeeping holds for minutes.
 Status IndexGuard::VerifyOnce() {
   const MutexLock lock(first_mutex_);
   return verified_ ? Ok() : Verify();

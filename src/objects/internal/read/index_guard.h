@@ -1,5 +1,5 @@
 // IndexGuard keeps damaged derived indexes (objects/derived_indexes.h) from Git: it verifies them, and removes all of
-// them if one is damaged. The next upkeep rebuilds them.
+// them if one is damaged. The next repack rebuilds them.
 //
 // A crash during a removal leaves some of the files, which the next opening verifies again. Safe from any thread; calls
 // block.

@@ -1,7 +1,7 @@
 // Loose objects: one zlib file each, objects/<2 hex>/<the rest>, as Git has them.
 //
 // Quorate wrote them before it wrote packs only, and a `git` command of an administrator may. They
-// are read, and moved into packs by upkeep. A power cut may have left a file empty or cut off.
+// are read, and moved into packs by housekeeping. A power cut may have left a file empty or cut off.
 //
 // Safe from any thread.
 #pragma once

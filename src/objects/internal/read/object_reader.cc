@@ -10,19 +10,19 @@
 namespace quorate::objects::internal {
 namespace {
 
-// Loose objects are rare, so the packs come first. Upkeep may pack a loose object between the two
+// Loose objects are rare, so the packs come first. Housekeeping may pack a loose object between the two
 // look-ups, so they come last as well. A sound copy counts before a damaged one.
 template <class Packed, class Loose>
 auto SearchDisk(const Packed& packed, const Loose& loose) {
-  const auto goes_on = [](const auto& found) {
+  const auto continues = [](const auto& found) {
     return found ? !found->has_value() : found.error().code() == Code::kCorruption;
   };
   auto found = packed();
-  if (!goes_on(found)) {
+  if (!continues(found)) {
     return found;
   }
   auto as_file = loose();
-  if (!goes_on(as_file)) {
+  if (!continues(as_file)) {
     return as_file;
   }
   found = packed();

@@ -53,7 +53,7 @@ class ObjectReader {
   const DroppedObjects* const dropped_;
 };
 
-// Where a look-up may go on: each is asked until one has the object.
+// Where a look-up may continue: each is asked until one has the object.
 struct ObjectSource {
   std::function<Result<std::optional<ObjectHead>>(const git::ObjectId&)> find_head;
   std::function<Result<std::optional<git::Object>>(const git::ObjectId&)> find;

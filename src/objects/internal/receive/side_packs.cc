@@ -42,7 +42,7 @@ bool IsHex(std::string_view text) {
 
 // An earlier entry may have installed the same pack. It then stays for this one, too.
 bool HasSidePack(StoreContext& context, const NamedPack& pack) {
-  const bool may_be_installed = context.upkeep.KeepFor(InstalledName(pack.digest), pack.entry);
+  const bool may_be_installed = context.repack.KeepFor(InstalledName(pack.digest), pack.entry);
   const auto has = [&](PackPart part) {
     return context.files.Exists(context.StagedPath(pack.digest, SuffixOf(part))) ||
            (may_be_installed &&

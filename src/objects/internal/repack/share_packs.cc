@@ -38,7 +38,7 @@ Status Share(StoreContext& from, StoreContext& to, const std::string& name,
 }
 
 // With Git's indexes over the packs, a clone of the fork is as fast as one of its origin. Without them it is only
-// slower, until the next upkeep.
+// slower, until the next repack.
 void ShareIndexes(StoreContext& from, StoreContext& to) {
   for (const std::string folder : {"pack", "info/commit-graphs"}) {
     const Result<std::vector<std::string>> names = from.files.List(from.objects() + "/" + folder);
@@ -76,7 +76,7 @@ Status SharePacks(StoreContext& from, StoreContext& to) {
     QUORATE_TRY(to.files.Sync(folder));
   }
   to.inventory.SetVerified(from.inventory.is_verified());
-  return to.upkeep.AdoptPacks();
+  return to.repack.AdoptPacks();
 }
 
 }  // namespace quorate::objects::internal

@@ -67,7 +67,7 @@ class Applier {
   // `done` gets the items back, on the thread that wrote the last batch, while the applier still
   // exists.
   //   kCorruption          an entry does not fit the state, or a pack is damaged or missing
-  //   kResourceExhausted   the disk has no room for a pack; the same items may be tried again
+  //   kResourceExhausted   the disk has no space for a pack; the same items may be tried again
   //   others               the store or the file system failed; do not try again
   void Apply(std::vector<ApplyItem> items, ApplyDone done);
 

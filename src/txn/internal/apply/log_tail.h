@@ -1,7 +1,7 @@
 // LogTail finds where the last so many bytes of a partition's log begin, without reading an entry's
 // size twice. It remembers a few positions in between, not each entry.
 //
-// Packs beside the log count, because upkeep joins none that the log names.
+// Packs beside the log count, because housekeeping joins none that the log names.
 //
 // Not for several threads at once.
 #pragma once
@@ -26,7 +26,7 @@ class LogTail {
 
   // An entry that is followed by at least the wanted bytes, up to `last`, and by not much more; 0
   // if the log is shorter. Blocks: the first call looks at the whole log. `last` never falls. Where
-  // entries are damaged or were cut meanwhile, counting begins anew behind `last`.
+  // entries are damaged or were cut meanwhile, counting begins again behind `last`.
   Lsn Before(Lsn last);
 
  private:

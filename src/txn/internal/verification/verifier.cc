@@ -170,7 +170,7 @@ void Verification::CheckRepositories() {
         refused = Conflict::Kind::kRepositoryExists;
       }
     } else if (newer) {
-      // Created anew is gone as well: it is another repository than the one that was seen.
+      // Created again is gone as well: it is another repository than the one that was seen.
       refused = Conflict::Kind::kRepositoryGone;
     }
     if (refused) {

@@ -1,0 +1,227 @@
+#include "archive/write/archived_state.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "archive/format/lfs_copies.h"
+#include "archive/format/segment_chain.h"
+#include "archive/write/pack_plan.h"
+#include "base/digest.h"
+#include "cluster/common/unsafe_options.h"
+
+namespace quorate::archive {
+namespace {
+
+// Nothing: the segment is damaged.
+Result<std::optional<Tip>> ReadTip(const ArchiveFiles& files, PartitionId partition,
+                                   const SegmentName& name) {
+  Result<StoredSegment> stored = ReadSegment(files, partition, name);
+  if (!stored && stored.error().code() != Code::kCorruption) {
+    return std::move(stored).error();
+  }
+  return stored ? std::optional(Tip::Of(name, *std::move(stored))) : std::nullopt;
+}
+
+// Reads only the segments beside which no pack has their range. Bytes that have changed are left to `backup verify`.
+Result<bool> LacksPack(const ArchiveFiles& files, PartitionId partition, const SegmentChain& chain,
+                       const std::vector<ListedFile>& folder) {
+  const auto key = [](const SegmentName& name) {
+    return std::tuple(name.timeline, name.range.after, name.range.last, name.written);
+  };
+  std::set<decltype(key(SegmentName()))> packs;
+  for (const ListedFile& file : folder) {
+    if (const auto name = SegmentName::Parse(file.name);
+        name && name->kind == SegmentName::Kind::kPack) {
+      packs.insert(key(*name));
+    }
+  }
+  for (const SegmentName& name : chain.segments()) {
+    if (name.written == 0 || packs.contains(key(name))) {  // The former format has no remedy.
+      continue;
+    }
+    const Result<StoredSegment> read = ReadSegment(files, partition, name);
+    if (read ? !read->segment.pack_file.empty() : read.error().code() == Code::kCorruption) {
+      return true;
+    }
+    QUORATE_TRY(read);
+  }
+  return false;
+}
+
+// Two servers that continue one timeline may each have written a segment with the same range.
+Result<std::vector<ChangeMark>> ReadContested(const ArchiveFiles& files, PartitionId partition,
+                                              const std::vector<SegmentName>& segments,
+                                              const std::optional<Contest>& contest) {
+  std::vector<ChangeMark> marks;
+  for (const SegmentName& name : segments) {
+    if (const std::optional<Tip> tip = contest && contest->Covers(name)
+                                           ? QUORATE_TRY(ReadTip(files, partition, name))
+                                           : std::nullopt) {
+      marks.push_back(tip->mark());
+    }
+  }
+  return marks;
+}
+
+template <class Event>
+std::optional<txn::CommittedChange> StampOf(const std::vector<Event>& events) {
+  if (events.empty()) {
+    return std::nullopt;
+  }
+  const Event& event = events.front();
+  return txn::CommittedChange{.lsn = event.lsn,
+                              .transaction_id = event.transaction_id,
+                              .actor = event.actor,
+                              .time_unix_micros = event.time_unix_micros,
+                              .moves = {},
+                              .configs = {}};
+}
+
+}  // namespace
+
+Result<std::optional<txn::CommittedChange>> FindStamp(const cluster::StoredRepository& stored,
+                                                      Lsn lsn) {
+  auto stamp = StampOf(QUORATE_TRY(stored.snapshot.EventsFrom(stored.id, lsn, 0, 1)));
+  stamp = stamp ? stamp : StampOf(QUORATE_TRY(stored.snapshot.ConfigEventsOf(stored.id, lsn)));
+  return stamp ? stamp : StampOf(QUORATE_TRY(stored.snapshot.LfsEventsOf(lsn)));
+}
+
+Result<bool> ChangeMark::IsIn(const cluster::StoredRepository& stored) const {
+  const std::optional<txn::CommittedChange> own = QUORATE_TRY(FindStamp(stored, lsn));
+  return own && Of(*own) == *this;
+}
+
+Tip Tip::Of(const SegmentName& name, StoredSegment stored) {
+  Segment& segment = stored.segment;
+  Tip tip{.name = name,
+          .link = std::move(stored.link),
+          .head = {.repository = segment.repository,
+                   .since = segment.since,
+                   .id = segment.id,
+                   .needs = segment.needs},
+          .transaction_id = segment.changes.back().transaction_id,
+          .unix_micros = segment.changes.back().time_unix_micros,
+          .is_complete = segment.timeline == 0 || !segment.refs_digest.empty()};
+  if (!tip.is_complete) {
+    tip.values = ValuesOf(segment);
+  }
+  return tip;
+}
+
+Result<ArchivedState> ArchivedState::Read(const ArchiveFiles& files, PartitionId partition,
+                                          const std::optional<Contest>& contest) {
+  const std::vector<ListedFile> folder = QUORATE_TRY(files.List(FolderOf(partition)));
+  const Timelines timelines = TimelinesOf(folder);
+  ArchivedState archived_state;
+  if (timelines.empty()) {
+    return archived_state;
+  }
+  const std::vector<SegmentName>& segments = timelines.rbegin()->second;
+  archived_state.timeline_ = timelines.rbegin()->first;
+  const SegmentChain chain(segments);
+  const SegmentName newest =
+      std::ranges::max(segments, {}, [](const SegmentName& name) { return name.range.last; });
+  if (chain.size() > 0) {
+    archived_state.tip_ = QUORATE_TRY(ReadTip(files, partition, chain.segments().back()));
+  }
+  archived_state.newest_ = chain.end() == newest.range.last
+                               ? archived_state.tip_
+                               : QUORATE_TRY(ReadTip(files, partition, newest));
+  archived_state.is_damaged_ =
+      !archived_state.newest_ || (chain.size() > 0 && !archived_state.tip_);
+  archived_state.is_damaged_ =
+      archived_state.is_damaged_ || QUORATE_TRY(LacksPack(files, partition, chain, folder));
+  archived_state.chain_length_ = chain.size();
+  archived_state.contest_ = contest;
+  archived_state.contested_ = QUORATE_TRY(ReadContested(files, partition, segments, contest));
+  archived_state.is_all_contested_ = archived_state.contested_.size() == segments.size();
+  if (chain.size() > 0) {
+    const std::optional<Tip> start =
+        chain.size() == 1 ? archived_state.tip_
+                          : QUORATE_TRY(ReadTip(files, partition, chain.segments().front()));
+    archived_state.needs_ = start ? start->head.needs : std::vector<SharedPack>();
+    archived_state.based_ = chain.segments().front().written;
+    const bool has_base = chain.segments().front().is_base();
+    const Lsn begin = has_base ? chain.segments().front().range.last : Lsn{};
+    for (const SegmentName& segment : segments) {
+      archived_state.based_ =
+          has_base ? archived_state.based_ : std::min(archived_state.based_, segment.written);
+      if (!segment.is_start() && segment.range.last > begin) {
+        archived_state.changed_ =
+            std::min(archived_state.changed_.value_or(segment.written), segment.written);
+      }
+    }
+  }
+  return archived_state;
+}
+
+Result<bool> ArchivedState::LookForLfsFiles(const ArchiveFiles& files, PartitionId partition) {
+  Timelines timelines = QUORATE_TRY(ListTimelines(files, partition));
+  const SegmentChain chain(std::move(timelines[timeline_]));
+  std::set<Sha256Digest> ids;
+  for (const SegmentName& name : chain.segments()) {
+    const Result<StoredSegment> read = ReadSegment(files, partition, name);
+    if (read) {
+      ids.merge(LfsFilesOf(read->segment));
+    } else if (read.error().code() != Code::kCorruption) {
+      return read.error();
+    }
+  }
+  bool lacks = false;
+  QUORATE_TRY(
+      FindLfsCopies(files, ids, [&lacks](const Sha256Digest&, const std::vector<LfsCopy>& copies) {
+        lacks = lacks || copies.empty();
+        return Ok();
+      }));
+  is_damaged_ = is_damaged_ || lacks;
+  return lacks;
+}
+
+Result<bool> ArchivedState::Fits(const cluster::StoredRepository& stored) const {
+  if (!newest_ || QUORATE_PLANTED(cluster::mistakes, continue_any_archive)) {
+    return !is_damaged_;
+  }
+  for (const ChangeMark& mark : contested_) {
+    if (!QUORATE_TRY(mark.IsIn(stored))) {
+      return false;
+    }
+  }
+  return !is_damaged_ && newest_->head.IsOf(stored.name, stored.identity) &&
+         QUORATE_TRY(newest_->mark().IsIn(stored));
+}
+
+bool ArchivedState::IsAllContested(const cluster::StoredRepository& stored) const {
+  return is_all_contested_ && newest_ && newest_->head.IsOf(stored.name, stored.identity);
+}
+
+void ArchivedState::BeginTimeline() {
+  ArchivedState next;
+  next.timeline_ = timeline_ + 1;
+  next.contest_ = contest_;
+  *this = std::move(next);
+}
+
+void ArchivedState::Add(Tip tip) {
+  if (!tip_) {
+    based_ = tip.name.written;
+    needs_ = tip.head.needs;
+  } else if (!changed_) {
+    changed_ = tip.name.written;
+  }
+  ++chain_length_;
+  newest_ = tip_ = std::move(tip);
+}
+
+bool ArchivedState::IsLong() const {
+  return chain_length_ > SegmentChain::kLengthMax;
+}
+
+bool ArchivedState::NeedsBase(std::chrono::seconds keep, std::int64_t last_purge,
+                              std::int64_t now) const {
+  const bool has_purged = last_purge != 0 && last_purge >= based_;
+  return keep.count() > 0 && tip_ && (has_purged || (changed_ && *changed_ + keep.count() <= now));
+}
+
+}  // namespace quorate::archive

@@ -1,0 +1,105 @@
+// ArchivedState: what an archive has of one partition, as far as a writer must know it. Calls block.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "archive/format/repository_files.h"
+#include "archive/format/segment.h"
+#include "archive/write/contest.h"
+#include "base/result.h"
+#include "cluster/common/repository.h"
+
+namespace quorate::archive {
+
+// The change that an entry made, without what it moved. Nothing: it made none.
+Result<std::optional<txn::CommittedChange>> FindStamp(const cluster::StoredRepository& stored,
+                                                      Lsn lsn);
+
+// Identifies a change, and with it all changes before it. The id alone does not: after a rollback, a client may repeat its
+// transaction at the same entry with another result.
+struct ChangeMark {
+  Lsn lsn{};
+  std::string transaction_id{};
+  std::int64_t unix_micros = 0;
+
+  static ChangeMark Of(const txn::CommittedChange& change) {
+    return {.lsn = change.lsn,
+            .transaction_id = change.transaction_id,
+            .unix_micros = change.time_unix_micros};
+  }
+  Result<bool> IsIn(const cluster::StoredRepository& stored) const;
+  friend bool operator==(const ChangeMark&, const ChangeMark&) = default;
+};
+
+// The end of a segment, on which the next one builds.
+struct Tip {
+  SegmentName name{};
+  Predecessor link{};
+  Segment head{};                // Without its changes.
+  std::string transaction_id{};  // Of its last change, like the next member.
+  std::int64_t unix_micros = 0;
+  // The archive has all that references named at its end. Otherwise only `values` are certain.
+  bool is_complete = true;
+  std::vector<git::ObjectId> values{};
+
+  static Tip Of(const SegmentName& name, StoredSegment stored);
+  Lsn lsn() const { return name.range.last; }
+  ChangeMark mark() const {
+    return {.lsn = lsn(), .transaction_id = transaction_id, .unix_micros = unix_micros};
+  }
+};
+
+class ArchivedState {
+ public:
+  // Lists the folder, and reads the newest segment and those of the time of `contest`.
+  static Result<ArchivedState> Read(const ArchiveFiles& files, PartitionId partition,
+                                    const std::optional<Contest>& contest);
+
+  // Also looks for the LFS files of the chain, which takes a listing for each. Returns whether one is missing. Then the
+  // timeline no longer fits.
+  Result<bool> LookForLfsFiles(const ArchiveFiles& files, PartitionId partition);
+
+  // Whether the newest timeline is the beginning of this history. False also for a replica that is only behind, so the
+  // answer counts if the snapshot has all that was committed when Read() returned.
+  Result<bool> Fits(const cluster::StoredRepository& stored) const;
+  // Whether the newest timeline is of this repository, and a second writer may have written all of it.
+  bool IsAllContested(const cluster::StoredRepository& stored) const;
+  // The next segment begins a new timeline, with the first change.
+  void BeginTimeline();
+  void Add(Tip tip);
+
+  std::uint32_t timeline() const { return timeline_; }
+  const std::optional<Contest>& contest() const { return contest_; }
+  // The last segment that a restore can reach; nothing: there is none.
+  const std::optional<Tip>& tip() const { return tip_; }
+  Lsn archived() const { return tip_ ? tip_->lsn() : Lsn{}; }
+
+  // The packs of other repositories on which a restore builds.
+  const std::vector<SharedPack>& needs() const { return needs_; }
+
+  bool IsLong() const;
+  // A base lets older files expire. It is due when they have changes that are older than `keep`, or a purged object.
+  bool NeedsBase(std::chrono::seconds keep, std::int64_t last_purge, std::int64_t now) const;
+
+ private:
+  std::uint32_t timeline_ = 1;
+  std::optional<Tip> newest_;  // Differs from tip_ if a segment is missing.
+  std::optional<Tip> tip_;
+  std::vector<SharedPack> needs_;
+  std::optional<Contest> contest_;
+  std::vector<ChangeMark>
+      contested_;  // The ends of the segments that another server may have written.
+  bool is_damaged_ = false;
+  bool is_all_contested_ = false;
+  std::size_t chain_length_ = 0;
+  // Seconds since 1970 at which files were written: the newest base or else the oldest file, and the first one after it.
+  std::int64_t based_ = 0;
+  std::optional<std::int64_t> changed_;
+};
+
+}  // namespace quorate::archive

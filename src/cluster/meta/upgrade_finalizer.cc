@@ -1,0 +1,76 @@
+#include "cluster/meta/upgrade_finalizer.h"
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+#include <utility>
+
+namespace quorate::cluster {
+namespace {
+
+struct Protection {
+  std::uint32_t version;  // With which it begins.
+  std::string_view what;
+};
+
+constexpr std::array<Protection, 9> kProtections = {{
+    {kVersionOfServiceLayer, "webhooks have an owner"},
+    {kVersionOfServiceLayer, "a webhook's position within a push is stored"},
+    {kVersionOfServiceLayer, "push options are stored once per push"},
+    {kVersionOfGroupRecords, "a fork is whole or absent"},
+    {kVersionOfGroupRecords, "a deletion is an entry of the repository's group"},
+    {kVersionOfGroupRecords, "replicas compare their histories"},
+    {kVersionOfGroupRecords, "a recovery knows which replicas were fenced"},
+    {kVersionOfGroupRecords, "the directory knows the members of each group"},
+    {kVersionOfManifests, "the archive has timelines, manifests, purges and retention"},
+}};
+
+}  // namespace
+
+// A node that behaves like a release before version 3 knows no such rise.
+bool UpgradeFinalizer::IsPending() const {
+  return version_.own() >= kVersionOfServiceLayer && version_.in_use() < version_.own();
+}
+
+Status UpgradeFinalizer::Poll() {
+  Status done = IsPending() ? RaiseIfDue() : Ok();
+  std::string failure = done ? std::string() : done.error().message();
+  if (!done && failure != logged_) {
+    env_.logger.Info("cluster version not raised yet", {{"reason", failure}});
+  }
+  logged_ = std::move(failure);
+  return done;
+}
+
+Status UpgradeFinalizer::RaiseIfDue() {
+  if (!meta_.status().leading) {
+    return Ok();
+  }
+  QUORATE_TRY(version_.AnnounceAlone());
+  const auto upgraded = QUORATE_TRY(version_.LastUpgrade());
+  if (!upgraded || env_.clock.WallUnix() - *upgraded < may_go_back_for_) {
+    return Ok();
+  }
+  return version_.Require(version_.own());
+}
+
+Result<std::optional<FinalizationDescription>> UpgradeFinalizer::Describe() const {
+  if (!IsPending()) {
+    return std::optional<FinalizationDescription>();
+  }
+  FinalizationDescription finalization{.to = version_.own()};
+  finalization.held_back_by = QUORATE_TRY(version_.FindNodesBehind(finalization.to));
+  if (finalization.held_back_by.empty()) {
+    // A node that answers and has not announced itself is about to.
+    const auto upgraded = QUORATE_TRY(version_.LastUpgrade());
+    finalization.time = (upgraded.value_or(env_.clock.WallUnix()) + may_go_back_for_).count();
+  }
+  for (const Protection& protection : kProtections) {
+    if (protection.version > version_.in_use()) {
+      finalization.waiting.emplace_back(protection.what);
+    }
+  }
+  return std::optional(std::move(finalization));
+}
+
+}  // namespace quorate::cluster

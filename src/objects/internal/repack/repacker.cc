@@ -1,0 +1,531 @@
+#include "objects/internal/repack/repacker.h"
+
+#include <algorithm>
+#include <limits>
+#include <set>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/fault_point.h"
+#include "base/planted.h"
+#include "env/posix/hard_link.h"
+#include "git/pack/pack_writer.h"
+#include "git/pack/zlib.h"
+#include "objects/internal/fetch/pack_assembler.h"
+#include "objects/internal/git_step.h"
+#include "objects/internal/pack_names.h"
+#include "objects/internal/repack/merge_plan.h"
+#include "objects/internal/store_context.h"
+
+namespace quorate::objects::internal {
+namespace {
+
+constexpr std::size_t kManyPacks = 20;
+// The index is renewed when it lacks one object in ten. A bitmap that lacks so many costs a clone
+// about a tenth of its time.
+constexpr std::uint64_t kOutsideShare = 10;
+constexpr std::size_t kLooseBatchObjects = 10'000;
+constexpr std::size_t kLooseBatchBytes = 64 << 20;
+constexpr std::uint64_t kLooseObjectBytesMax = 1 << 30;
+constexpr std::string_view kScratch = "upkeep";
+
+std::uint64_t CountObjects(const std::vector<PackFile>& packs) {
+  std::uint64_t objects = 0;
+  for (const PackFile& pack : packs) {
+    objects += pack.objects;
+  }
+  return objects;
+}
+
+std::uint64_t CountBytes(const std::vector<PackFile>& packs) {
+  std::uint64_t bytes = 0;
+  for (const PackFile& pack : packs) {
+    bytes += pack.bytes;
+  }
+  return bytes;
+}
+
+// Whether `index` names a pack that is not among `packs`, or lacks too much. An object that is in two
+// packs counts twice here, and once in the index: so this compares packs, not objects.
+bool IsIndexDue(const std::vector<PackFile>& packs, const MultiPackIndex& index,
+                std::uint64_t objects_min) {
+  std::set<std::string> indexed(index.packs.begin(), index.packs.end());
+  std::uint64_t objects = 0;
+  std::uint64_t outside = 0;
+  for (const PackFile& pack : packs) {
+    objects += pack.objects;
+    outside += indexed.erase(pack.name) > 0 ? 0 : pack.objects;
+  }
+  return !indexed.empty() || (objects >= objects_min && outside > objects / kOutsideShare);
+}
+
+std::string JoinLines(const std::vector<std::string>& lines) {
+  std::string joined;
+  for (const std::string& line : lines) {
+    joined += line + "\n";
+  }
+  return joined;
+}
+
+// Makes an object directory with second names for `packs`. Fails where the file system has no hard links.
+Status LinkPacks(StoreContext& context, const std::vector<PackFile>& packs,
+                 const std::string& objects) {
+  QUORATE_TRY(context.files.CreateDirectories(objects + "/pack"));
+  for (const PackFile& pack : packs) {
+    for (const char* suffix : {".pack", ".idx"}) {
+      const std::string file = "/pack/" + pack.name + suffix;
+      QUORATE_TRY(env::MakeHardLink(context.objects() + file, objects + file));
+    }
+  }
+  return Ok();
+}
+
+void Tell(const RepackRequest& request, const std::string& line) {
+  if (request.on_step) {
+    request.on_step(line);
+  }
+}
+
+}  // namespace
+
+Result<RepackNeed> Repacker::Need() {
+  const std::vector<PackFile> packs = QUORATE_TRY(List());
+  const std::vector<PackFile> to_join = ChooseMerge(packs);
+  bool has_dropped = false;
+  {
+    const MutexLock lock(mutex_);
+    has_dropped = context_.dropped.any() && context_.dropped.newest() > swept_;
+  }
+  if (to_join.size() >= kManyPacks || has_dropped || QUORATE_TRY(HasLooseObjects())) {
+    return RepackNeed::kSoon;
+  }
+  const bool gains =
+      to_join.size() > 1 || IsIndexDue(packs, ReadMultiPackIndex(context_.files, context_.packs()),
+                                       context_.options.indexed_objects_min);
+  return gains ? RepackNeed::kWhenIdle : RepackNeed::kNone;
+}
+
+Result<bool> Repacker::HasLooseObjects() {
+  {
+    const MutexLock lock(mutex_);
+    if (only_damaged_loose_) {
+      return false;
+    }
+  }
+  return !QUORATE_TRY(context_.loose.List(1)).empty();
+}
+
+void Repacker::NoteInstalled(const std::string& pack, Lsn entry) {
+  const MutexLock lock(mutex_);
+  Lsn& newest = installed_[pack];
+  newest = std::max(newest, entry);
+  retired_.erase(pack);
+}
+
+bool Repacker::KeepFor(const std::string& pack, Lsn entry) {
+  const MutexLock lock(mutex_);
+  Lsn& newest = installed_[pack];
+  newest = std::max(newest, entry);
+  return !retired_.contains(pack);
+}
+
+Status Repacker::AddToInventory(const std::string& pack, Lsn entry) {
+  const MutexLock lock(mutex_);
+  return retired_.contains(pack) ? Ok() : context_.inventory.AddPack(pack, entry);
+}
+
+Status Repacker::AdoptPacks() {
+  const MutexLock lock(mutex_);  // No pack is retired or removed meanwhile.
+  Result<std::vector<std::string>> names = context_.files.List(context_.packs());
+  if (!names && names.error().code() == Code::kNotFound) {
+    return Ok();
+  }
+  for (const std::string& name : QUORATE_TRY(names)) {
+    const std::string pack = name.substr(0, name.rfind('.'));
+    if (name.starts_with("pack-") && name.ends_with(".idx") && !retired_.contains(pack)) {
+      context_.inventory.AdoptPack(pack);
+    }
+  }
+  return Ok();
+}
+
+// The packs in use. Those that only wait for the last reader to end have been replaced.
+Result<std::vector<PackFile>> Repacker::List() {
+  std::vector<PackFile> packs = QUORATE_TRY(ListPacks(context_.files, context_.packs()));
+  const MutexLock lock(mutex_);
+  std::erase_if(packs, [this](const PackFile& pack)
+                           QUORATE_REQUIRES(mutex_) { return retired_.contains(pack.name); });
+  return packs;
+}
+
+Result<RepackReport> Repacker::Run(const RepackRequest& request) {
+  QUORATE_TRY(context_.Prepare());
+  QUORATE_TRY(RemoveLeftovers());  // Of a process that was killed.
+  Result<RepackReport> report = RunSteps(request);
+  if (!report) {
+    static_cast<void>(RemoveLeftovers());  // The disk may be full. The next run tries again.
+  }
+  return report;
+}
+
+Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
+  RepackReport report;
+  QUORATE_TRY(RemoveRetired());
+  // The tips were read before: the packs on the disk have all that they reach.
+  QUORATE_TRY(context_.flush.Run());
+  report.loose_packed = QUORATE_TRY(PackLooseObjects(request));
+  std::vector<PackFile> packs = QUORATE_TRY(Removable(request.durable));
+  const Lsn newest_drop = context_.dropped.newest();
+  const std::vector<PackFile> with_dropped = QUORATE_TRY(FindDropped(packs, request));
+  const bool without_dropped = !with_dropped.empty();
+  if (!request.everything) {
+    packs = without_dropped ? with_dropped : ChooseMerge(std::move(packs));
+  }
+  if (!packs.empty() &&
+      (packs.size() > 1 || without_dropped || NewestEntryOf(packs.front().name))) {
+    if (CountBytes(packs) > request.bytes_max) {
+      return Error(Code::kResourceExhausted,
+                   "joining packs needs " + std::to_string(CountBytes(packs) >> 20) +
+                       " MiB, and the disk has " + std::to_string(request.bytes_max >> 20) +
+                       " to spare");
+    }
+    report.packs_joined = packs.size();
+    report.objects = CountObjects(packs);
+    Tell(request, "joining " + std::to_string(packs.size()) + " packs with " +
+                      std::to_string(report.objects) + " objects");
+    const std::string joint = QUORATE_TRY(Join(packs, request, without_dropped));
+    std::erase_if(packs, [&joint](const PackFile& pack) { return pack.name == joint; });
+  } else {
+    packs.clear();
+  }
+  QUORATE_TRY(WriteIndexes(packs, request, without_dropped));
+  QUORATE_TRY(Retire(packs));
+  QUORATE_TRY(RemoveRetired());
+  QUORATE_TRY(ForgetDropped(newest_drop, request));
+  return report;
+}
+
+// Of a run that was killed. Nothing else writes into these directories under such names.
+Status Repacker::RemoveLeftovers() {
+  if (QUORATE_PLANTED(context_.options.testing, keep_leftovers)) {
+    return Ok();
+  }
+  const std::string graphs = context_.objects() + "/info/commit-graphs";
+  for (const std::string& directory : {context_.packs(), graphs, context_.incoming()}) {
+    Result<std::vector<std::string>> names = context_.files.List(directory);
+    if (!names && names.error().code() == Code::kNotFound) {
+      continue;
+    }
+    for (const std::string& name : QUORATE_TRY(names)) {
+      if (name.starts_with("tmp_") || name.starts_with(".tmp-") || name.starts_with(kScratch) ||
+          name.ends_with(".lock")) {
+        QUORATE_TRY(context_.files.RemoveAll(directory + "/" + name));
+      } else if (name.ends_with(kArriving)) {
+        const std::string path = directory + "/" + name.substr(0, name.size() - kArriving.size());
+        if (!context_.files.Exists(path + ".idx")) {
+          QUORATE_TRY(context_.files.RemoveAll(path + ".pack"));
+        }
+        QUORATE_TRY(context_.files.RemoveAll(directory + "/" + name));
+      } else if (name.ends_with(kReplaced)) {
+        const std::string pack = name.substr(0, name.size() - kReplaced.size());
+        const MutexLock lock(mutex_);
+        if (!installed_.contains(pack)) {  // Otherwise its files may be taking their names.
+          QUORATE_TRY(RemoveReplaced(directory + "/" + pack));
+        }
+      }
+    }
+  }
+  return Ok();
+}
+
+// Earlier releases stored each object of a small push in a file of its own.
+Result<std::uint64_t> Repacker::PackLooseObjects(const RepackRequest& request) {
+  std::uint64_t packed = 0;
+  while (true) {
+    const std::vector<git::ObjectId> ids = QUORATE_TRY(context_.loose.List(kLooseBatchObjects));
+    if (ids.empty()) {
+      return packed;
+    }
+    if (request.cancelled.stop_requested()) {
+      return Error(Code::kCancelled, "upkeep was stopped");
+    }
+    Tell(request, "moving loose objects into a pack: " + std::to_string(packed) + " done");
+    const std::uint64_t moved = QUORATE_TRY(PackOneBatch(ids));
+    if (moved == 0) {
+      const MutexLock lock(mutex_);
+      only_damaged_loose_ = true;
+      return packed;
+    }
+    packed += moved;
+  }
+}
+
+// Returns how many files are gone. A damaged one stays, unless a pack has its object.
+Result<std::uint64_t> Repacker::PackOneBatch(const std::vector<git::ObjectId>& ids) {
+  PackAssembler assembler(context_.format);
+  std::vector<std::string> done;
+  for (const git::ObjectId& id : ids) {
+    const Result<std::optional<git::Object>> object =
+        context_.reader.Find(id, kLooseObjectBytesMax);
+    if (!object || !object->has_value()) {
+      continue;
+    }
+    assembler.AddWhole(id, (*object)->type, (*object)->content.size(),
+                       git::Deflate((*object)->content));
+    done.push_back(context_.loose.Path(id));
+    if (assembler.bytes() >= kLooseBatchBytes) {
+      break;
+    }
+  }
+  if (assembler.objects() > 0) {
+    const PackAssembler::Files files = assembler.Finish();
+    const std::string scratch = ScratchPath("-loose");
+    QUORATE_TRY(context_.files.WriteFile(scratch + ".pack", files.pack));
+    QUORATE_TRY(context_.files.WriteFile(scratch + ".idx", files.index));
+    QUORATE_TRY(Publish(scratch, "pack-" + HexEncode(files.checksum)));
+  }
+  for (const std::string& path : done) {
+    QUORATE_TRY(context_.files.RemoveAll(path));
+  }
+  return done.size();
+}
+
+// Not those that a start may have to install again.
+Result<std::vector<PackFile>> Repacker::Removable(Lsn durable) {
+  std::vector<PackFile> packs = QUORATE_TRY(List());
+  const MutexLock lock(mutex_);
+  std::erase_if(installed_, [durable](const auto& item) { return item.second <= durable; });
+  if (QUORATE_PLANTED(context_.options.testing, join_needed_packs)) {
+    installed_.clear();
+  }
+  std::erase_if(packs, [this](const PackFile& pack)
+                           QUORATE_REQUIRES(mutex_) { return installed_.contains(pack.name); });
+  return packs;
+}
+
+// Returns the name of the new pack, which is durable.
+Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const RepackRequest& request,
+                                   bool without_dropped) {
+  std::vector<std::string> names;
+  std::vector<std::string> old;
+  for (const PackFile& pack : packs) {
+    names.push_back(pack.name + ".pack");
+    old.push_back(context_.packs() + "/" + pack.name + ".idx");
+    // Git takes the names of the objects from the index, and verifies their bytes by it.
+    QUORATE_TRY(
+        context_.ReportIfDamaged(VerifyChecksum(context_.files, context_.format, old.back())));
+  }
+  const std::string scratch = ScratchPath("");
+  // To learn the paths of objects, Git walks from their commits as far as it can. So it sees only these packs.
+  const std::string alone = ScratchPath("-alone");
+  const bool is_alone = !without_dropped && LinkPacks(context_, packs, alone).has_value();
+  const GitPlace place{context_.git_dir(),
+                       is_alone ? alone : context_.objects(),
+                       {},
+                       0,
+                       context_.git_readers.Enter()};
+  std::vector<std::string> arguments = {"-c", "pack.threads=1", "pack-objects", "-q",
+                                        "--delta-base-offset"};
+  // Of a list of names Git does not know the paths, so it would search long for new deltas, and find few. It keeps
+  // those that there are.
+  arguments.emplace_back(without_dropped ? "--window=0" : "--stdin-packs");
+  arguments.push_back(scratch);
+  const std::string input =
+      without_dropped ? QUORATE_TRY(NamesWithoutDropped(packs)) : JoinLines(names);
+  std::string written = QUORATE_TRY(GitStep::Run(context_.children, place, request.cancelled,
+                                                 WithoutDerivedIndexes(std::move(arguments)), input,
+                                                 /*background=*/true));
+  QUORATE_TRY(context_.files.RemoveAll(alone));
+  if (written.ends_with('\n')) {
+    written.pop_back();
+  }
+  QUORATE_TRY(CheckKeepsAll(context_.files, context_.format, scratch + "-" + written + ".idx", old,
+                            without_dropped ? context_.dropped.Names() : std::string()));
+  const std::string name = "pack-" + written;
+  QUORATE_FAULT("git.upkeep_joined");
+  QUORATE_TRY(Publish(scratch + "-" + written, name));
+  return name;
+}
+
+std::string Repacker::ScratchPath(std::string_view suffix) const {
+  return context_.incoming() + "/" + std::string(kScratch) + std::string(suffix);
+}
+
+// Git finds a pack by its index, so the pack must be there first.
+Status Repacker::Publish(const std::string& scratch, const std::string& name) {
+  const std::string path = context_.packs() + "/" + name;
+  {
+    const MutexLock lock(mutex_);
+    retired_.erase(name);  // An older pack of this name may wait for its removal.
+  }
+  if (QUORATE_PLANTED(context_.options.testing, publish_index_first)) {
+    QUORATE_TRY(context_.files.Rename(scratch + ".idx", path + ".idx"));
+    QUORATE_TRY(context_.files.Sync(context_.packs()));
+    return context_.files.Rename(scratch + ".pack", path + ".pack");
+  }
+  if (!QUORATE_PLANTED(context_.options.testing, skip_pack_sync)) {
+    QUORATE_TRY(context_.files.Sync(scratch + ".pack"));
+    QUORATE_TRY(context_.files.Sync(scratch + ".idx"));
+  }
+  const std::string arriving = path + std::string(kArriving);
+  QUORATE_TRY(context_.files.WriteFile(arriving, ""));
+  QUORATE_TRY(context_.files.Rename(scratch + ".pack", path + ".pack"));
+  QUORATE_FAULT("git.upkeep_between_files");
+  QUORATE_TRY(context_.files.Rename(scratch + ".idx", path + ".idx"));
+  context_.packed.OnChanged(name);
+  QUORATE_TRY(context_.files.RemoveAll(arriving));
+  QUORATE_TRY(SyncStoreFolders(context_.files, context_.packs()));
+  return context_.inventory.AddPack(name, Lsn{});
+}
+
+// A process that starts from now on must not find a `replaced` pack in an index.
+Status Repacker::WriteIndexes(const std::vector<PackFile>& replaced, const RepackRequest& request,
+                              bool without_dropped) {
+  std::vector<PackFile> packs = QUORATE_TRY(List());
+  std::set<std::string> gone;
+  for (const PackFile& pack : replaced) {
+    gone.insert(pack.name);
+  }
+  if (QUORATE_PLANTED(context_.options.testing, index_replaced_packs)) {
+    gone.clear();
+  }
+  std::erase_if(packs, [&gone](const PackFile& pack) {
+    // A start may drop packs from small pushes. Those that came since the flush stay outside.
+    return gone.contains(pack.name) || NewestEntryOf(pack.name).has_value();
+  });
+  const bool is_due = IsIndexDue(packs, ReadMultiPackIndex(context_.files, context_.packs()),
+                                 context_.options.indexed_objects_min);
+  const bool incomplete = !request.tips.empty() && QUORATE_TRY(context_.indexes.AreIncomplete());
+  if (packs.empty() || (!is_due && !incomplete)) {
+    return Ok();
+  }
+  Tell(request, "indexing " + std::to_string(CountObjects(packs)) + " objects");
+  // The index is durable below, and so are the names of its packs.
+  QUORATE_TRY(SyncStoreFolders(context_.files, context_.packs()));
+  return context_.indexes.Renew(
+      [&] { return WriteMultiPackIndex(packs, request, without_dropped); });
+}
+
+Status Repacker::WriteMultiPackIndex(const std::vector<PackFile>& packs,
+                                     const RepackRequest& request, bool without_dropped) {
+  const auto largest = std::ranges::max_element(
+      packs, [](const PackFile& a, const PackFile& b) { return a.objects < b.objects; });
+  std::vector<std::string> names;
+  names.reserve(packs.size());
+  for (const PackFile& pack : packs) {
+    names.push_back(pack.name + ".idx");
+  }
+  std::vector<std::string> tips;
+  for (const git::ObjectId& tip : request.tips) {
+    tips.push_back(tip.ToHex());
+  }
+  const std::string snapshot = ScratchPath("-tips");
+  QUORATE_TRY(context_.files.WriteFile(snapshot, JoinLines(tips)));
+  const GitPlace place{context_.git_dir(), context_.objects(), {}, 0, context_.git_readers.Enter()};
+  // These files are not in the log: git syncs them before they take their names.
+  const std::vector<std::string> arguments = {"-c",
+                                              "core.fsync=all",
+                                              "-c",
+                                              "pack.threads=1",
+                                              "multi-pack-index",
+                                              "write",
+                                              "--stdin-packs",
+                                              "--preferred-pack=" + largest->name + ".idx"};
+  const auto write = [&](const std::vector<std::string>& options) {
+    return GitStep::Run(context_.children, place, request.cancelled, options, JoinLines(names),
+                        /*background=*/true);
+  };
+  std::vector<std::string> with_bitmap = arguments;
+  with_bitmap.insert(with_bitmap.end(), {"--bitmap", "--refs-snapshot=" + snapshot});
+  // Git refuses a bitmap if a commit builds on one from a small push that is not in `packs`. The next run tries again.
+  const bool has_bitmap = !tips.empty() && write(with_bitmap);
+  if (request.cancelled.stop_requested()) {
+    return Error(Code::kCancelled, "upkeep was stopped");
+  }
+  if (!has_bitmap) {
+    QUORATE_TRY(write(arguments));
+  }
+  if (!tips.empty()) {
+    QUORATE_TRY(GitStep::Run(context_.children, place, request.cancelled,
+                             {"-c", "core.fsync=all", "commit-graph", "write", "--stdin-commits",
+                              without_dropped ? "--split=replace" : "--split"},
+                             JoinLines(tips), /*background=*/true));
+  }
+  context_.graphs.OnChanged();
+  QUORATE_TRY(context_.files.RemoveAll(snapshot));
+  return context_.files.Sync(context_.packs());
+}
+
+Result<StoreFigures> Repacker::Measure() {
+  StoreFigures figures;
+  const std::vector<PackFile> packs = QUORATE_TRY(List());
+  figures.packs = packs.size();
+  figures.objects = CountObjects(packs);
+  const std::size_t to_join = ChooseMerge(packs).size();
+  figures.joinable = to_join > 1 ? to_join : 0;
+  figures.indexed = ReadMultiPackIndex(context_.files, context_.packs()).objects;
+  figures.loose_objects =
+      QUORATE_TRY(context_.loose.List(std::numeric_limits<std::size_t>::max())).size();
+  for (const std::string& directory : {context_.packs(), context_.staged()}) {
+    Result<std::vector<std::string>> names = context_.files.List(directory);
+    if (!names && names.error().code() == Code::kNotFound) {
+      continue;
+    }
+    for (const std::string& name : QUORATE_TRY(names)) {
+      const Result<std::uint64_t> bytes = context_.files.FileSize(directory + "/" + name);
+      figures.files += bytes ? 1 : 0;  // Others may be removed meanwhile.
+      figures.bytes += bytes ? *bytes : 0;
+    }
+  }
+  figures.files += figures.loose_objects;
+  return figures;
+}
+
+Status Repacker::Retire(const std::vector<PackFile>& packs) {
+  std::vector<std::string> names;
+  MutexLock lock(mutex_);
+  for (const PackFile& pack : packs) {
+    if (!installed_.contains(pack.name)) {  // The log has brought the pack again meanwhile.
+      names.push_back(pack.name);
+      retired_.insert(pack.name);
+      context_.inventory.ForgetPack(pack.name);
+    }
+  }
+  lock.Unlock();
+  if (!names.empty()) {
+    // Otherwise a start after a power cut could take the removed packs for lost ones.
+    QUORATE_TRY(context_.inventory.Save(/*sync=*/true));
+    context_.git_readers.Retire(std::move(names));
+  }
+  return Ok();
+}
+
+// A crash leaves them where they are, and the next run joins them again.
+Status Repacker::RemoveRetired() {
+  for (const std::string& name : context_.git_readers.TakeUnused()) {
+    const MutexLock lock(mutex_);  // No pack takes the name meanwhile.
+    if (retired_.erase(name) == 0) {
+      continue;  // The log has brought the pack again.
+    }
+    QUORATE_CHECK(!context_.inventory.HasPack(name));
+    // A pack without an index may be all that is left of somebody's work after a fault of the disk, so
+    // nothing that finds one may remove it. This one is known by its name if the process ends here.
+    const std::string path = context_.packs() + "/" + name;
+    QUORATE_TRY(context_.files.Rename(path + ".pack", path + std::string(kReplaced)));
+    context_.packed.OnChanged(name);
+    QUORATE_FAULT("git.upkeep_remove");
+    QUORATE_TRY(RemoveReplaced(path));
+  }
+  return Ok();
+}
+
+// The same pack may have come again since it was renamed.
+Status Repacker::RemoveReplaced(const std::string& path) {
+  if (!context_.files.Exists(path + ".pack")) {
+    QUORATE_TRY(context_.files.RemoveAll(path + ".idx"));
+  }
+  return context_.files.RemoveAll(path + std::string(kReplaced));
+}
+
+}  // namespace quorate::objects::internal

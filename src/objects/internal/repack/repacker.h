@@ -1,0 +1,89 @@
+// Repacker: joins packs, so that a store of any number of pushes has few, and keeps Git's indexes over
+// them: multi-pack index, reachability bitmap, commit-graph.
+//
+// It changes where objects are, never which objects exist: only those that an entry of the log has dropped lose their
+// bytes (repacker_dropped.cc). Git writes the files; Housekeeping removes old ones, and only after a check that a synced pack
+// has each of their objects. A crash at any point
+// leaves an object in two places at worst.
+//
+// Run() is for one thread at a time and blocks, for minutes with a large store.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "git/object/object_id.h"
+#include "objects/internal/read/pack_files.h"
+#include "objects/repack.h"
+
+namespace quorate::objects::internal {
+
+struct StoreContext;
+
+class Repacker {
+ public:
+  explicit Repacker(StoreContext& context) : context_(context) {}
+
+  Result<RepackNeed> Need();
+  Result<RepackReport> Run(const RepackRequest& request);
+
+  // Of a run that was killed.
+  Status RemoveLeftovers();
+
+  Result<StoreFigures> Measure();
+
+  // A pack with this name was installed for `entry`. Until the entry's objects are durable the log
+  // may have to install it again, so the files must stay where they are. Called before the files
+  // take the name: an older pack of this name may be about to be removed.
+  void NoteInstalled(const std::string& pack, Lsn entry);
+  // An entry names the pack, too: its files stay until that entry's objects are durable. False if the pack was replaced
+  // before, and waits for its removal.
+  bool KeepFor(const std::string& pack, Lsn entry);
+
+  // Both leave out packs that were replaced. The first adds a new pack, and the second all that are in the folder.
+  Status AddToInventory(const std::string& pack, Lsn entry);
+  Status AdoptPacks();
+
+ private:
+  Result<RepackReport> RunSteps(const RepackRequest& request);
+  Result<bool> HasLooseObjects();
+  std::string ScratchPath(std::string_view suffix) const;
+  Result<std::uint64_t> PackLooseObjects(const RepackRequest& request);
+  Result<std::uint64_t> PackOneBatch(const std::vector<git::ObjectId>& ids);
+  Result<std::vector<PackFile>> Removable(Lsn durable);
+  Result<std::string> Join(const std::vector<PackFile>& packs, const RepackRequest& request,
+                           bool without_dropped);
+  Result<std::vector<PackFile>> FindDropped(const std::vector<PackFile>& packs,
+                                            const RepackRequest& request);
+  Result<std::string> NamesWithoutDropped(const std::vector<PackFile>& packs);
+  bool IsDropDurable(const RepackRequest& request) const;
+  Status ForgetDropped(Lsn newest, const RepackRequest& request);
+  Status Publish(const std::string& scratch, const std::string& name);
+  Status WriteIndexes(const std::vector<PackFile>& replaced, const RepackRequest& request,
+                      bool without_dropped);
+  Status WriteMultiPackIndex(const std::vector<PackFile>& packs, const RepackRequest& request,
+                             bool without_dropped);
+  Result<std::vector<PackFile>> List();
+  Status Retire(const std::vector<PackFile>& packs);
+  Status RemoveRetired();
+  Status RemoveReplaced(const std::string& path);  // REQUIRES: mutex_ is held.
+
+  StoreContext& context_;
+  Mutex mutex_;                                                      // Guards what follows.
+  std::map<std::string, Lsn> installed_ QUORATE_GUARDED_BY(mutex_);  // Packs that the log may name.
+  std::set<std::string> retired_ QUORATE_GUARDED_BY(mutex_);  // Packs that wait for their removal.
+  bool only_damaged_loose_ QUORATE_GUARDED_BY(mutex_) =
+      false;                              // No loose object is left that can be read.
+  Lsn swept_ QUORATE_GUARDED_BY(mutex_);  // What entries up to here have dropped was looked for.
+};
+
+}  // namespace quorate::objects::internal

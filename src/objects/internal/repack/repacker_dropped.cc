@@ -1,0 +1,97 @@
+// How the bytes of objects leave the packs, after an entry of the log has removed the objects.
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+#include "env/posix/hard_link.h"
+#include "objects/internal/repack/repacker.h"
+#include "objects/internal/store_context.h"
+#include "objects/object_names.h"
+
+namespace quorate::objects::internal {
+namespace {
+
+// A fork shares the packs of its origin. Writing one again doubles it, so it must be worth it.
+constexpr std::uint64_t kShareWorthIt = 4;
+
+// How many names are in both. Both are in order.
+std::uint64_t CountCommon(git::ObjectFormat format, std::string_view a, std::string_view b) {
+  return (a.size() - NamesNotIn(format, a, b).size()) / git::RawSize(format);
+}
+
+}  // namespace
+
+// Those of `packs` that should be written again without what was dropped.
+Result<std::vector<PackFile>> Repacker::FindDropped(const std::vector<PackFile>& packs,
+                                                    const RepackRequest& request) {
+  std::vector<PackFile> found;
+  if (!context_.dropped.any() || !IsDropDurable(request)) {
+    return found;
+  }
+  QUORATE_TRY(
+      context_.inventory.Compare());  // An older list may name objects that were pushed again.
+  const std::string dropped = context_.dropped.Names();
+  for (const PackFile& pack : packs) {
+    const std::string path = context_.packs() + "/" + pack.name;
+    const ObjectNames names(context_.files, context_.format, {path + ".idx"});
+    const std::uint64_t common =
+        CountCommon(context_.format, dropped, QUORATE_TRY(names.ReadAll()));
+    const bool shared = !request.unshares && env::HasOtherNames(path + ".pack");
+    if (common > 0 && (!shared || common * kShareWorthIt >= pack.objects)) {
+      found.push_back(pack);
+    }
+  }
+  return found;
+}
+
+// As `git pack-objects` reads them.
+Result<std::string> Repacker::NamesWithoutDropped(const std::vector<PackFile>& packs) {
+  std::vector<std::string> indexes;
+  indexes.reserve(packs.size());
+  for (const PackFile& pack : packs) {
+    indexes.push_back(context_.packs() + "/" + pack.name + ".idx");
+  }
+  const ObjectNames names(context_.files, context_.format, std::move(indexes));
+  const std::string kept =
+      NamesNotIn(context_.format, QUORATE_TRY(names.ReadAll()), context_.dropped.Names());
+  std::string lines;
+  const std::size_t size = git::RawSize(context_.format);
+  for (std::size_t at = 0; at < kept.size(); at += size) {
+    lines += HexEncode(std::string_view(kept).substr(at, size)) + "\n";
+  }
+  return lines;
+}
+
+// The log may still have an entry that builds on the object, and that a start would redo.
+bool Repacker::IsDropDurable(const RepackRequest& request) const {
+  return context_.dropped.newest() <= std::max(request.durable, request.durable_here);
+}
+
+// Once no file has them. Entries up to `newest` had dropped something when this run began.
+Status Repacker::ForgetDropped(Lsn newest, const RepackRequest& request) {
+  if (!context_.dropped.any() || !IsDropDurable(request)) {
+    return Ok();
+  }
+  const std::string dropped = context_.dropped.Names();
+  std::vector<PackFile> with_dropped;
+  for (PackFile& pack : QUORATE_TRY(ListPacks(context_.files, context_.packs()))) {
+    const ObjectNames names(context_.files, context_.format,
+                            {context_.packs() + "/" + pack.name + ".idx"});
+    if (CountCommon(context_.format, dropped, QUORATE_TRY(names.ReadAll())) > 0) {
+      with_dropped.push_back(std::move(pack));
+    }
+  }
+  // What is left shall stay. Others wait for the log, which still names them, or for a reader.
+  if (QUORATE_TRY(FindDropped(with_dropped, request)).empty()) {
+    const MutexLock lock(mutex_);
+    swept_ = std::max(swept_, newest);
+  }
+  if (!with_dropped.empty()) {
+    return Ok();
+  }
+  context_.packed.OnAllChanged();  // Open files of removed packs still have them.
+  context_.dropped.Forget(newest);
+  return context_.dropped.Save();
+}
+
+}  // namespace quorate::objects::internal

@@ -1,0 +1,59 @@
+// What a node asks of ObjectStore::Repack() and hears from it.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "git/object/object_id.h"
+
+namespace quorate::objects {
+
+enum class RepackNeed : std::uint8_t {
+  kNone,
+  kWhenIdle,  // A little would be gained: when no push has come for a while.
+  kSoon,      // The packs are so many that look-ups become slower.
+};
+
+struct RepackRequest {
+  // The objects of entries up to here are durable: the log will not bring them again.
+  Lsn durable;
+  // The same for a start of this node alone; 0: as above. What earlier entries have dropped may lose its bytes.
+  Lsn durable_here{};
+  // What the references point at. The bitmap and the commit-graph begin there.
+  std::vector<git::ObjectId> tips{};
+  // Objects that were dropped leave packs that other stores share, too.
+  bool unshares = false;
+  // Joins all packs into one, however large they are.
+  bool everything = false;
+  // The most that it may write: Repack() fails with kResourceExhausted rather than fill the disk.
+  std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max();
+  // Ends the work early: Repack() fails with kCancelled, and no harm is done.
+  std::stop_token cancelled{};
+  // Gets a line for each step, without its end.
+  std::function<void(std::string_view line)> on_step{};
+};
+
+struct RepackReport {
+  std::uint64_t loose_packed = 0;  // Objects of earlier releases.
+  std::uint64_t packs_joined = 0;
+  std::uint64_t objects = 0;  // In the joint pack.
+};
+
+// The files of a store.
+struct StoreFigures {
+  std::uint64_t files = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t packs = 0;
+  std::uint64_t objects = 0;        // In packs; one that is in two packs counts twice.
+  std::uint64_t indexed = 0;        // Objects that the multi-pack index and the bitmap cover.
+  std::uint64_t loose_objects = 0;  // Of earlier releases.
+  std::uint64_t joinable = 0;       // Packs that the next repack joins.
+};
+
+}  // namespace quorate::objects

@@ -1,0 +1,205 @@
+#include "service/remote/scratch_repository.h"
+
+#include <fmt/format.h>
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "git/view.h"
+#include "service/read/query_child.h"
+
+namespace quorate::service {
+namespace {
+
+struct RemoteMissingMark final : ErrorDetail {};
+
+std::string NewScratchFolder(const Services& services) {
+  static std::atomic<std::uint64_t> folders{0};
+  return fmt::format("{}/workshop-{}", services.options.views_directory, ++folders);
+}
+
+void Conceal(std::string& text, std::string_view secret, std::string_view shown) {
+  for (std::size_t at = secret.empty() ? std::string::npos : text.find(secret);
+       at != std::string::npos; at = text.find(secret, at + shown.size())) {
+    text.replace(at, secret.size(), shown);
+  }
+}
+
+// The checks of objects are those of Gitaly, which accepts three flaws of old histories.
+RemoteAccess::Config ScratchConfig(const Services& services) {
+  return {{"core.alternateRefsCommand", "true"},
+          {"core.fsync", "none"},
+          {"core.hooksPath", "/dev/null"},
+          {"fetch.fsck.badTimezone", "ignore"},
+          {"fetch.fsck.missingSpaceBeforeDate", "ignore"},
+          {"fetch.fsck.zeroPaddedFilemode", "ignore"},
+          {"fetch.fsckObjects", "true"},
+          {"fetch.unpackLimit", "1"},
+          {"init.defaultBranch", "main"},
+          {"pack.threads", std::to_string(services.options.pack_threads)}};
+}
+
+}  // namespace
+
+bool IsRemoteMissing(const Error& error) {
+  return dynamic_cast<const RemoteMissingMark*>(error.detail()) != nullptr;
+}
+
+ScratchRepository::ScratchRepository(Worker& worker, ScratchOptions options, RemoteAccess access,
+                                     ConcurrencyLimiter::Permit permit)
+    : worker_(worker),
+      options_(std::move(options)),
+      access_(std::move(access)),
+      permit_(std::move(permit)),
+      folder_(NewScratchFolder(worker.services())),
+      began_(worker.services().deps.clock.Monotonic()) {
+}
+
+ScratchRepository::~ScratchRepository() {
+  static_cast<void>(worker_.services().deps.files.RemoveAll(folder_));
+}
+
+Result<std::unique_ptr<ScratchRepository>> ScratchRepository::Open(Worker& worker,
+                                                                   const ScratchOptions& options) {
+  const Services& services = worker.services();
+  const Remote* const remote = options.remote;
+  RemoteAccess access = remote != nullptr ? QUORATE_TRY(AccessOf(*remote)) : RemoteAccess();
+  ConcurrencyLimiter::Permit permit =
+      QUORATE_TRY(worker.fiber().Await<Result<ConcurrencyLimiter::Permit>>(
+          [&] { return services.remotes.Acquire(worker.client(), worker.cancelled()); }));
+  auto scratch =
+      std::make_unique<ScratchRepository>(worker, options, std::move(access), std::move(permit));
+  QUORATE_TRY(services.deps.files.CreateDirectories(scratch->folder_));
+  if (remote != nullptr && !remote->ssh_key.empty()) {
+    // Close the folder before it has the key. SSH looks at the mode of the file, and needs the last line's end.
+    namespace fs = std::filesystem;
+    std::error_code failed;
+    fs::permissions(scratch->folder_, fs::perms::owner_all, failed);
+    QUORATE_TRY(failed ? Error(Code::kInternal, "cannot protect the SSH key: " + failed.message())
+                       : scratch->WriteFile(kSshKeyFile, remote->ssh_key + "\n"));
+    fs::permissions(scratch->PathOf(kSshKeyFile), fs::perms::owner_read, failed);
+  }
+  if (remote != nullptr && !remote->known_hosts.empty()) {
+    QUORATE_TRY(scratch->WriteFile(kKnownHostsFile, remote->known_hosts));
+  }
+  return scratch;
+}
+
+std::string ScratchRepository::PathOf(std::string_view name) const {
+  return fmt::format("{}/{}", folder_, name);
+}
+
+Status ScratchRepository::WriteFile(std::string_view name, std::string_view contents) {
+  return worker_.services().deps.files.WriteFile(PathOf(name), contents);
+}
+
+Status ScratchRepository::AddRepository(std::string_view name, query::Repo& model,
+                                        Contents contents) {
+  git::ViewOptions options{.path = PathOf(name),
+                           .format = model.format(),
+                           .head_symref_target = QUORATE_TRY(model.host().HeadTarget())};
+  if (options.head_symref_target.empty()) {
+    options.head_symref_target = "refs/unborn";
+  }
+  if (contents != Contents::kNothing) {
+    auto place = QUORATE_TRY(model.objects().FindPlace());
+    options.objects_directories = std::move(place.alternates);
+    options.objects_directories.push_back(std::move(place.objects));
+    holds_.push_back(std::move(place.hold));
+  }
+  env::FileSystem& files = worker_.services().deps.files;
+  const auto writer = QUORATE_TRY(git::ViewWriter::Create(files, std::move(options)));
+  if (contents == Contents::kObjectsAndRefs) {
+    QUORATE_TRY(model.host().ForEachRef("refs/", "", [&](const query::Ref& ref) -> Status {
+      QUORATE_TRY(model.Step());
+      return writer->Add({.name = ref.name, .id = ref.id, .peeled = ref.peeled});
+    }));
+  }
+  QUORATE_TRY(writer->Finish());
+  return files.CreateDirectories(PathOf(name) + "/objects/pack");
+}
+
+std::vector<std::string> ScratchRepository::EnvironmentOf(const Job& job) const {
+  const Services& services = worker_.services();
+  std::vector<std::string> environment = access_.environment;
+  environment.insert(
+      environment.end(),
+      {"PATH=" + services.options.path_variable, "HOME=/nonexistent", "LC_ALL=C",
+       "TMPDIR=" + folder_, "GIT_CEILING_DIRECTORIES=" + services.options.views_directory,
+       "GIT_ALLOW_PROTOCOL=http:https:git:ssh", "GIT_ATTR_NOSYSTEM=1",
+       "GIT_CONFIG_GLOBAL=/dev/null", "GIT_CONFIG_NOSYSTEM=1", "GIT_NO_REPLACE_OBJECTS=1",
+       "GIT_TERMINAL_PROMPT=0"});
+  if (!job.repository.empty()) {
+    environment.push_back("GIT_DIR=" + PathOf(job.repository));
+  }
+  RemoteAccess::Config config = ScratchConfig(services);
+  config.insert(config.end(), access_.config.begin(), access_.config.end());
+  config.insert(config.end(), job.config.begin(), job.config.end());
+  if (!access_.url.empty()) {
+    config.emplace_back("remote.origin.url", access_.url);
+  }
+  environment.push_back(fmt::format("GIT_CONFIG_COUNT={}", config.size()));
+  for (std::size_t i = 0; i < config.size(); ++i) {
+    environment.push_back(fmt::format("GIT_CONFIG_KEY_{}={}", i, config[i].first));
+    environment.push_back(fmt::format("GIT_CONFIG_VALUE_{}={}", i, config[i].second));
+  }
+  return environment;
+}
+
+Status ScratchRepository::CheckMayContinue() const {
+  const Services& services = worker_.services();
+  if (services.stopping || options_.closing.stop_requested()) {
+    return Error(Code::kUnavailable, "the node is stopping, or the repository is being closed");
+  }
+  if (options_.time_max && services.deps.clock.Monotonic() - began_ > *options_.time_max) {
+    return Error(Code::kDeadlineExceeded, "the remote has not finished in time");
+  }
+  return options_.makes_objects ? services.deps.node.CheckWritable() : Ok();
+}
+
+Result<query::GitOutcome> ScratchRepository::Try(const Job& job, const query::Sink& output) {
+  QUORATE_TRY(CheckMayContinue());
+  git::CommandLine command{.argv = {"git", "-C", folder_}, .environment = EnvironmentOf(job)};
+  command.argv.insert(command.argv.end(), job.arguments.begin(), job.arguments.end());
+  const query::Sink ignore = [](std::string_view /*bytes*/) { return Ok(); };
+  query::GitOutcome outcome =
+      QUORATE_TRY(RunProcesses(worker_, {std::move(command)},
+                               {.feed = job.feed, .check = [this] { return CheckMayContinue(); }},
+                               output ? output : ignore));
+  for (const std::string& secret : access_.secrets) {
+    Conceal(outcome.errors, secret, "[hidden]");
+  }
+  Conceal(outcome.errors, folder_, ".");
+  std::erase(outcome.errors, '\r');  // SSH ends its lines with CR LF.
+  return outcome;
+}
+
+Status ScratchRepository::Run(const Job& job, const query::Sink& output) {
+  const query::GitOutcome outcome = QUORATE_TRY(Try(job, output));
+  return outcome.status == 0 ? Ok() : FailureOf(job, outcome);
+}
+
+Error ScratchRepository::FailureOf(const Job& job, const query::GitOutcome& outcome) {
+  std::string said;
+  bool is_missing = false;
+  for (std::string_view rest = outcome.errors; !rest.empty();) {
+    const std::string_view line = query::TakeLine(rest);
+    is_missing =
+        is_missing || (line.starts_with("fatal: repository '") && line.ends_with("' not found"));
+    said.append(line.empty() ? "" : " ").append(line);
+  }
+  Error error(Code::kInternal, fmt::format("git {} ended with status {}:{}", job.arguments.front(),
+                                           outcome.status, said));
+  return is_missing ? std::move(error).WithDetail(std::make_shared<RemoteMissingMark>())
+                    : std::move(error);
+}
+
+}  // namespace quorate::service

@@ -1,0 +1,48 @@
+// Reads what processes have made of a repository in a scratch repository.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "query/repo.h"
+#include "service/commands/move_refs.h"
+#include "service/remote/scratch_repository.h"
+
+namespace quorate::service {
+
+// `before` is the state that the repository began with, and null if it began empty. All references outlive it.
+class ScratchResults {
+ public:
+  // Compares the references. Ignores those below refs/quorate/. kResourceExhausted: over a million differ.
+  static Result<ScratchResults> Find(ScratchRepository& scratch, std::string_view name,
+                                     git::ObjectFormat format, query::Repo* before);
+
+  // Each expects the value of `before`. The deletions come first.
+  const std::vector<RefMove>& moves() const { return moves_; }
+  bool has_new_values() const { return !moves_.empty() && !moves_.back().value.IsZero(); }
+  // Writes the new values, one a line, and with `excludes_old` the references of `before` as ^ID.
+  Status FeedTips(bool excludes_old, const query::Sink& input) const;
+  // Writes a pack with the objects that the moves add, or nothing if they only delete.
+  Status SendPack(const query::Sink& pack) const;
+
+ private:
+  ScratchResults(ScratchRepository& scratch, std::string_view name, git::ObjectFormat format,
+                 query::Repo* before)
+      : scratch_(scratch), name_(name), zero_(git::ObjectId::Zero(format)), before_(before) {}
+
+  Status OnRef(std::string_view line);
+  Result<git::ObjectId> DeleteUpTo(std::optional<std::string_view> name);
+  Status AddMove(std::string_view name, const git::ObjectId& old_value, const git::ObjectId& value);
+
+  ScratchRepository& scratch_;
+  std::string name_;
+  git::ObjectId zero_;
+  query::Repo* before_;
+  std::string compared_;  // The last name.
+  std::vector<RefMove> moves_;
+};
+
+}  // namespace quorate::service

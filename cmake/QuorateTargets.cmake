@@ -1,7 +1,7 @@
 # One shape for every module, in src/<name>/CMakeLists.txt:
 #   quorate_module(<name> HEADERS ... SOURCES ... TESTS ... TEST_DEPS <targets> DEPS <modules>
 #                  EXTERNAL <targets in our headers> PRIVATE_EXTERNAL <targets in .cc files only>
-#                  MISTAKES <sources for tests that plant mistakes; not in a build without tests>
+#                  INJECTED_BUGS <sources for tests that inject bugs; not in a build without tests>
 #                  PRECOMPILE <headers that most of its .cc files include and other modules do not>)
 #   quorate_testing(<name> HEADERS ... SOURCES ... DEPS <targets>)   fakes for other modules' tests
 #   quorate_fuzzer(<module> <file_fuzz.cc> CORPUS <folder under test/corpus>)   see QuorateFuzzer.cmake
@@ -44,8 +44,8 @@ math(EXPR megabytes_per_job "${megabytes} / (${cores} + 2)")
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND megabytes_per_job GREATER 2500)
   add_compile_options(--param=ggc-min-heapsize=786432)
 endif()
-# src/base/planted.h
-target_compile_definitions(quorate_options INTERFACE $<$<NOT:$<BOOL:${BUILD_TESTING}>>:QUORATE_NO_PLANTED_MISTAKES>)
+# src/base/injected_bug.h
+target_compile_definitions(quorate_options INTERFACE $<$<NOT:$<BOOL:${BUILD_TESTING}>>:QUORATE_NO_INJECTED_BUGS>)
 # The gold linker takes a third of the time for unoptimised programs.
 find_program(QUORATE_GOLD ld.gold)
 if(QUORATE_GOLD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
@@ -75,10 +75,10 @@ include(QuorateUnity)
 include(QuorateFuzzer)
 
 function(quorate_module name)
-  cmake_parse_arguments(M "" "" "HEADERS;SOURCES;MISTAKES;TESTS;TEST_DEPS;DEPS;EXTERNAL;PRIVATE_EXTERNAL;PRECOMPILE" ${ARGN})
+  cmake_parse_arguments(M "" "" "HEADERS;SOURCES;INJECTED_BUGS;TESTS;TEST_DEPS;DEPS;EXTERNAL;PRIVATE_EXTERNAL;PRECOMPILE" ${ARGN})
   list(TRANSFORM M_DEPS PREPEND quorate::)
   if(BUILD_TESTING)
-    list(APPEND M_SOURCES ${M_MISTAKES})
+    list(APPEND M_SOURCES ${M_INJECTED_BUGS})
   endif()
   if(M_SOURCES)
     add_library(quorate_${name} STATIC ${M_SOURCES})

@@ -5,7 +5,7 @@
 #include <thread>
 #include <utility>
 
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/replication/checkpoint_copy.h"
@@ -59,7 +59,7 @@ void MetaCopier::MetaBehind(ReplicaId leader) {
   const bool too_soon =
       deps_.options.copies_directory && deps_.env.clock.Monotonic() - begun_ < kBetweenRestarts;
   if (deps_.rpc.is_open() && !too_soon && deps_.guard.LastSpare() > 0 &&
-      !QUORATE_PLANTED(mistakes, keep_old_directory) && !std::exchange(reopens_, true)) {
+      !QUORATE_INJECTED(injected_bugs, keep_old_directory) && !std::exchange(reopens_, true)) {
     deps_.env.logger.Warn("this node's directory is too old: the node restarts, and copies it",
                           {{"leader", NodeOf(leader).value}});
     deps_.options.on_old_directory();

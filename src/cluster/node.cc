@@ -7,7 +7,7 @@
 #include <future>
 #include <utility>
 
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "cluster/cluster_admin.h"
 #include "cluster/common/no_local_replica.h"
 #include "cluster/common/replica_ids.h"
@@ -181,7 +181,7 @@ void Node::Impl::Stop() {
 // Another node may have created it a moment ago.
 void Node::Impl::LookFor(const std::string& name, Callback<Status> then) {
   if ((catalog_->Resolve(name) && !catalog_->IsUnfinishedFork(name)) || !meta_->has_others() ||
-      QUORATE_PLANTED(mistakes, trust_old_directory)) {
+      QUORATE_INJECTED(injected_bugs, trust_old_directory)) {
     std::move(then)(Ok());
     return;
   }
@@ -271,7 +271,7 @@ void Node::Impl::DeleteRepository(std::string name, WithoutMajority without_majo
           name, [done = std::move(done)]() mutable { std::move(done)(Ok()); });
     };
     if (record && meta_->has_others() && version_.in_use() >= kVersionOfGroupRecords &&
-        !QUORATE_PLANTED(mistakes, delete_without_entry)) {
+        !QUORATE_INJECTED(injected_bugs, delete_without_entry)) {
       others_->services().deletion().Delete(name, record->partition, without_majority,
                                             std::move(announce));
     } else {

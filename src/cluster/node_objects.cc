@@ -110,7 +110,7 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
     return Error(Code::kNotFound, fmt::format("there is no repository {}", options.from));
   }
   const bool hidden = version_.in_use() >= kVersionOfGroupRecords &&
-                      !QUORATE_PLANTED(mistakes, show_unfinished_forks);
+                      !QUORATE_INJECTED(injected_bugs, show_unfinished_forks);
   CreateRepositoryOptions create{.name = options.to,
                                  .format = origin->format(),
                                  .removed_if_unchanged = !hidden,

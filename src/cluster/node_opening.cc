@@ -261,7 +261,7 @@ txn::TransactionManagerOptions Node::Impl::TransactionOptionsOfRepositories() co
 
 bool Node::Impl::LinksEntries() const {
   return version_.in_use() >= kVersionOfGroupRecords &&
-         !QUORATE_PLANTED(mistakes, leave_entries_unlinked);
+         !QUORATE_INJECTED(injected_bugs, leave_entries_unlinked);
 }
 
 Status Node::Impl::OpenRepositories() {

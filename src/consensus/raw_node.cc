@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "consensus/internal/storage_bridge.h"
 
 namespace quorate::consensus {
@@ -40,13 +40,13 @@ qr_config EngineConfig(const RawNodeOptions& options) {
   config.election_tick = options.election_ticks;
   config.heartbeat_tick = options.heartbeat_ticks;
   config.max_inflight_msgs = options.inflight_messages_max;
-  config.pre_vote = !QUORATE_PLANTED(options.testing, no_pre_vote);
-  config.check_quorum = !QUORATE_PLANTED(options.testing, no_check_quorum);
-  config.lease_read = QUORATE_PLANTED(options.testing, lease_read);
-  config.trust_any_follower = QUORATE_PLANTED(options.testing, trust_any_follower);
-  config.batch_append = QUORATE_PLANTED(options.testing, batch_append);
+  config.pre_vote = !QUORATE_INJECTED(options.testing, no_pre_vote);
+  config.check_quorum = !QUORATE_INJECTED(options.testing, no_check_quorum);
+  config.lease_read = QUORATE_INJECTED(options.testing, lease_read);
+  config.trust_any_follower = QUORATE_INJECTED(options.testing, trust_any_follower);
+  config.batch_append = QUORATE_INJECTED(options.testing, batch_append);
   config.skip_bcast_commit = !options.announce_commits;
-  config.allow_remove_leader = QUORATE_PLANTED(options.testing, allow_remove_leader);
+  config.allow_remove_leader = QUORATE_INJECTED(options.testing, allow_remove_leader);
   config.max_size_per_msg = options.message_bytes_max;
   config.max_uncommitted_size = options.uncommitted_bytes_max;
   config.max_committed_size_per_ready = options.committed_bytes_per_ready_max;

@@ -142,10 +142,10 @@ TEST(ReadProbe, TheNextHeartbeatReplacesASilentFollower) {
 
 // The old leader and one follower are cut off while their clocks stand still. The other three continue.
 TEST(ReadProbe, AmongFiveAQuestionProvesNoMajority) {
-  for (const bool planted : {false, true}) {
+  for (const bool injected : {false, true}) {
     ProbeNet net({1, 2, 3, 4, 5},
                  {ReplicaId{1}, ReplicaId{2}, ReplicaId{3}, ReplicaId{4}, ReplicaId{5}},
-                 [planted](ModelReplica& r) { r.unsafe.trust_any_follower = planted; });
+                 [injected](ModelReplica& r) { r.unsafe.trust_any_follower = injected; });
     net.Elect(1);
     net.drop = [](const Envelope& envelope) {
       return (envelope.from.value <= 2) != (envelope.message.to.value <= 2);
@@ -163,7 +163,7 @@ TEST(ReadProbe, AmongFiveAQuestionProvesNoMajority) {
     ASSERT_TRUE(net.node(2).ReadIndex("x"));
     net.Settle();
 
-    EXPECT_EQ(net.at(2).reads.size(), planted ? 1U : 0U) << "an answer is stale";
+    EXPECT_EQ(net.at(2).reads.size(), injected ? 1U : 0U) << "an answer is stale";
   }
 }
 

@@ -1,10 +1,10 @@
-// Engine settings that break its promises, for the tests that show how (base/planted.h).
+// Engine settings that break its promises, for the tests that show how (base/injected_bug.h).
 #pragma once
 
 namespace quorate::consensus {
 
 struct UnsafeOptions {
-#ifndef QUORATE_NO_PLANTED_MISTAKES
+#ifndef QUORATE_NO_INJECTED_BUGS
   bool no_pre_vote = false;
   bool no_check_quorum = false;
   bool batch_append = false;  // A follower acknowledges entries that it lacks.

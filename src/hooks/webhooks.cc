@@ -117,7 +117,7 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
   if (loop_.stopping()) {
     return FollowProgress{};
   }
-  if (!sent && QUORATE_PLANTED(cluster::mistakes, give_up_webhooks)) {
+  if (!sent && QUORATE_INJECTED(cluster::injected_bugs, give_up_webhooks)) {
     task.state.MoveTo(changes.back().lsn);
   } else if (!sent) {
     NoteFailure(task, sent.error());

@@ -1,4 +1,4 @@
-// Random stories of a store: packs of all kinds that share objects, a process that ends at any call
+// Random simulation runs of a store: packs of all kinds that share objects, a process that ends at any call
 // to the file system, and power that goes with files torn or lost. Whatever happens, a start makes
 // all that the log names readable again.
 #include <gtest/gtest-spi.h>
@@ -90,16 +90,15 @@ class PackMaker {
   std::vector<std::uint64_t> sent_;  // Numbers of files.
 };
 
-class RandomStory {
+class RandomRun {
  public:
   // `failed` says whether something was noticed.
-  RandomStory(std::uint64_t seed, std::function<bool()> failed,
-              internal::UnsafeOptions mistake = {})
+  RandomRun(std::uint64_t seed, std::function<bool()> failed, internal::UnsafeOptions bug = {})
       : prng_(seed),
         failed_(std::move(failed)),
         life_({.recent_packs_max = 3,  // So that a redo writes packs, too.
                .indexed_objects_min = 100,
-               .testing = mistake}) {}
+               .testing = bug}) {}
 
   void Run() {
     Restart();
@@ -199,25 +198,25 @@ class RandomStory {
 };
 
 // A part of the seeds each, so that they run side by side.
-class RandomStoriesTest : public ::testing::TestWithParam<std::uint64_t> {};
+class RandomRunsTest : public ::testing::TestWithParam<std::uint64_t> {};
 
-TEST_P(RandomStoriesTest, WhatTheLogNamesIsThere) {
+TEST_P(RandomRunsTest, WhatTheLogNamesIsThere) {
   const Seeds seeds = ChooseSeeds(1 + 50 * GetParam(), 50);
   for (std::uint64_t seed = seeds.first; seed != seeds.end(); ++seed) {
-    RandomStory story(seed, [] { return HasFailure(); });
+    RandomRun story(seed, [] { return HasFailure(); });
     story.Run();
     ASSERT_FALSE(HasFailure()) << "QUORATE_SEED=" << seed << ":" << story.told();
   }
 }
 
-// Each mistake must show in some story, else the stories are blind to it.
-void ExpectNoticed(internal::UnsafeOptions mistake, std::uint64_t seeds = 300) {
+// Each mistake must show in some simulation run, else the simulation runs are blind to it.
+void ExpectNoticed(internal::UnsafeOptions bug, std::uint64_t seeds = 300) {
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     ::testing::TestPartResultArray noticed;
     {
       const ::testing::ScopedFakeTestPartResultReporter instead(&noticed);
-      RandomStory story(
-          seed, [&noticed] { return noticed.size() > 0; }, mistake);
+      RandomRun story(
+          seed, [&noticed] { return noticed.size() > 0; }, bug);
       story.Run();
     }
     if (noticed.size() > 0) {
@@ -229,31 +228,31 @@ void ExpectNoticed(internal::UnsafeOptions mistake, std::uint64_t seeds = 300) {
   ADD_FAILURE() << "not noticed in " << seeds << " seeds";
 }
 
-TEST(PlantedMistakesTest, NoticesPacksThatAreNamedBeforeTheyAreOnDisk) {
+TEST(InjectedBugsTest, NoticesPacksThatAreNamedBeforeTheyAreOnDisk) {
   ExpectNoticed({.skip_pack_sync = true});
 }
 
-TEST(PlantedMistakesTest, NoticesIndexesThatAreThereBeforeTheirPack) {
+TEST(InjectedBugsTest, NoticesIndexesThatAreThereBeforeTheirPack) {
   ExpectNoticed({.publish_index_first = true});
 }
 
-TEST(PlantedMistakesTest, NoticesThatPacksAreJoinedWhichAStartNeeds) {
+TEST(InjectedBugsTest, NoticesThatPacksAreJoinedWhichAStartNeeds) {
   ExpectNoticed({.join_needed_packs = true});
 }
 
-TEST(PlantedMistakesTest, NoticesIndexesThatNameReplacedPacks) {
+TEST(InjectedBugsTest, NoticesIndexesThatNameReplacedPacks) {
   ExpectNoticed({.index_replaced_packs = true});
 }
 
-TEST(PlantedMistakesTest, NoticesPacksThatGoWhileAProcessReadsThem) {
+TEST(InjectedBugsTest, NoticesPacksThatGoWhileAProcessReadsThem) {
   ExpectNoticed({.ignore_readers = true});
 }
 
-TEST(PlantedMistakesTest, NoticesFilesThatAKilledRunHasLeft) {
+TEST(InjectedBugsTest, NoticesFilesThatAKilledRunHasLeft) {
   ExpectNoticed({.keep_leftovers = true});
 }
 
-INSTANTIATE_TEST_SUITE_P(Part, RandomStoriesTest, ::testing::Range<std::uint64_t>(0, 20));
+INSTANTIATE_TEST_SUITE_P(Part, RandomRunsTest, ::testing::Range<std::uint64_t>(0, 20));
 
 }  // namespace
 }  // namespace quorate::objects

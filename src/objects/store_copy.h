@@ -35,7 +35,7 @@ struct StoreCopyOptions {
   ObjectStore* old = nullptr;
   // Bytes of the files that are being copied.
   std::function<void(std::uint64_t done, std::uint64_t all)> on_progress{};
-  bool checks = true;  // False only for a planted mistake.
+  bool checks = true;  // False only for an injected bug.
 };
 
 class StoreCopy {

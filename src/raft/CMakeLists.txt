@@ -5,7 +5,7 @@ quorate_module(raft
   SOURCES entry_cache.cc read_queue.cc replica.cc replica_compaction.cc replica_loop.cc
           replica_roles.cc internal/delivery_window.cc internal/hand_over.cc internal/leadership.cc
           internal/log_view.cc internal/membership.cc
-  MISTAKES mistakes.cc
+  INJECTED_BUGS injected_bugs.cc
   TESTS delivery_test.cc entry_cache_test.cc read_queue_test.cc replica_fuzz_test.cc replica_test.cc script_test.cc
         internal/delivery_window_test.cc internal/hand_over_test.cc internal/leadership_test.cc
         internal/log_view_test.cc internal/membership_test.cc

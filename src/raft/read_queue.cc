@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/planted.h"
+#include "base/injected_bug.h"
 
 namespace quorate::raft {
 
@@ -24,7 +24,7 @@ void ReadQueue::Add(Done done) {
 
 std::string ReadQueue::Ask() {
   QUORATE_CHECK(WantsToAsk());
-  questions_ += QUORATE_PLANTED(testing_, repeat_read_contexts) ? 0 : 1;
+  questions_ += QUORATE_INJECTED(testing_, repeat_read_contexts) ? 0 : 1;
   asked_ = Question{.context = origin_ + "/" + std::to_string(questions_),
                     .deadline = now_ + options_.attempt_ticks_max,
                     .reads = std::exchange(waiting_, {})};

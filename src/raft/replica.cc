@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "consensus/message.h"
 
 namespace quorate::raft {
@@ -120,7 +120,7 @@ Status Replica::Open(const log::StoredLog& stored, Position applied) {
   hard_state_ = hard_state;
   hard_written_ = stored.hard_state;
   machine_applied_ = applied.lsn;
-  window_.Reset(QUORATE_PLANTED(options_.testing, deliver_again) ? members_.known() : applied.lsn);
+  window_.Reset(QUORATE_INJECTED(options_.testing, deliver_again) ? members_.known() : applied.lsn);
   window_.DeliverUpTo(hard_state.commit);
   leadership_.Open(stored.hard_state.term);
   const consensus::RawNodeOptions options{
@@ -242,7 +242,7 @@ Status Replica::CheckMayPropose(const consensus::NodeStatus& now) const {
   const auto& led = leadership_.led();
   const bool leads =
       now.role == consensus::Role::kLeader && led && led->term == now.term &&
-      (now.applied >= led->no_op || QUORATE_PLANTED(options_.testing, lead_without_fence));
+      (now.applied >= led->no_op || QUORATE_INJECTED(options_.testing, lead_without_fence));
   if (!leads) {
     return NotLeader(now.leader == identity_.replica ? ReplicaId{} : now.leader);
   }
@@ -360,7 +360,7 @@ void Replica::ReadBarrier(ReadDone done) {
     std::move(done)(runs.error());
     return;
   }
-  if (QUORATE_PLANTED(options_.testing, answer_reads_locally)) {
+  if (QUORATE_INJECTED(options_.testing, answer_reads_locally)) {
     std::move(done)(node_->status().commit);
     return;
   }
@@ -376,7 +376,7 @@ std::optional<Lsn> Replica::DeliverKnown(Position answered) {
     return std::nullopt;
   }
   if (answered.lsn > window_.committed()) {
-    if (QUORATE_PLANTED(options_.testing, trust_any_answer)) {
+    if (QUORATE_INJECTED(options_.testing, trust_any_answer)) {
       const Result<Term> stored = view_.TermAt(answered.lsn);
       answered.term = stored ? *stored : Term{};
     }

@@ -231,7 +231,7 @@ class Replica final : public log::LogManager {
   void Fence(const Error& reason) QUORATE_REQUIRES(strand_);
   void FinishStop() QUORATE_REQUIRES(strand_);
 
-  // mistakes.cc
+  // injected_bugs.cc
   void PersistWrongly(log::PersistRequest request, consensus::Ready& ready)
       QUORATE_REQUIRES(strand_);
 

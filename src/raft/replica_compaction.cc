@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "raft/replica.h"
 
 namespace quorate::raft {
@@ -35,7 +35,7 @@ void Replica::Compact(Lsn lsn) {
 Lsn Replica::CompactionFloor() {
   const consensus::NodeStatus now = node_->status();
   Lsn floor = std::min(now.applied, now.persisted);
-  if (members_.alone() || QUORATE_PLANTED(options_.testing, compact_past_members)) {
+  if (members_.alone() || QUORATE_INJECTED(options_.testing, compact_past_members)) {
     return floor;
   }
   const auto peers = node_->Progress();

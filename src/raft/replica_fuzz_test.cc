@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::uint64_t kSeeds = 200;
 constexpr std::uint64_t kSlices = 8;
-constexpr std::uint64_t kSeedsToNotice = 60;  // A planted fault must show within so many.
+constexpr std::uint64_t kSeedsToNotice = 60;  // An injected bug must show within so many.
 
 // Slices, so that each stays well within the limit for one test on a busy machine.
 class StormTest : public testing::TestWithParam<std::uint64_t> {};
@@ -82,7 +82,7 @@ TEST(ReplicaFuzzTest, TheSameSeedIsTheSameRun) {
   EXPECT_NE(RunFuzz({.seed = 5}).digest, RunFuzz({.seed = 6}).digest);
 }
 
-// Each planted fault must turn some seed red, else the storm is blind to it.
+// Each injected bug must turn some seed red, else the storm is blind to it.
 void ExpectNoticed(FuzzOptions options, std::uint64_t seeds = kSeedsToNotice) {
   std::string seen;
   for (options.seed = 1; options.seed <= seeds; ++options.seed) {

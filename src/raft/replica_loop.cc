@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/fault_point.h"
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "raft/replica.h"
 
 namespace quorate::raft {
@@ -143,7 +143,7 @@ void Replica::Persist(consensus::Ready& ready) {
   for (const consensus::EntryView& entry : ready.entries) {
     request.entries.push_back(consensus::Entry::From(entry));
   }
-  if (QUORATE_PLANTED(options_.testing, persists_wrongly())) {
+  if (QUORATE_INJECTED(options_.testing, persists_wrongly())) {
     PersistWrongly(std::move(request), ready);
     return;
   }
@@ -177,7 +177,7 @@ void Replica::OnPersisted() {
   if (!running() || !FenceOnError(FlushBurst())) {
     return;
   }
-  if (!QUORATE_PLANTED(options_.testing, report_before_persist)) {
+  if (!QUORATE_INJECTED(options_.testing, report_before_persist)) {
     persists_.Written();
   }
   SettleDurable();

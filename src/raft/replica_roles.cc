@@ -2,7 +2,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "raft/replica.h"
 
 namespace quorate::raft {
@@ -116,7 +116,7 @@ void Replica::AnnounceLeading() {
     return;
   }
   const internal::Leadership::Led led = *leadership_.led();
-  if (window_.delivered() < led.no_op && !QUORATE_PLANTED(options_.testing, lead_without_fence)) {
+  if (window_.delivered() < led.no_op && !QUORATE_INJECTED(options_.testing, lead_without_fence)) {
     return;
   }
   leadership_.Announce();

@@ -19,7 +19,7 @@ quorate_module(sim
     txn/observed_log.h
     txn/oracle.h
     txn/pack_transfer.h
-    txn/planted_bugs.h
+    txn/injected_bugs.h
     txn/refusals.h
     txn/replica_check.h
     txn/replica_mode.h
@@ -41,7 +41,7 @@ quorate_module(sim
     txn/oracle.cc
     txn/oracle_log.cc
     txn/pack_transfer.cc
-    txn/planted_bugs.cc
+    txn/injected_bugs.cc
     txn/refusals.cc
     txn/replica_check.cc
     txn/replica_mode.cc
@@ -56,7 +56,7 @@ quorate_module(sim
     txn/group_stage_test.cc
     txn/group_test.cc
     txn/pack_transfer_test.cc
-    txn/planted_bugs_test.cc
+    txn/injected_bugs_test.cc
     txn/simulation_test.cc
   DEPS base env git objects kv consensus log txn raft consensus_testing env_testing objects_testing kv_testing
        log_testing raft_testing txn_testing
@@ -72,34 +72,34 @@ endif()
 add_test(NAME sim.seeds COMMAND sim_seeds --seeds ${seeds})
 set_tests_properties(sim.seeds PROPERTIES LABELS sim PROCESSORS 2 TIMEOUT 1200)
 
-# Whole clusters, on real files. runtime/synced_files.cc and runtime/turns_libc.cc replace functions of the whole program.
+# Whole clusters, on real files. runtime/synced_files.cc and runtime/scheduler_libc.cc replace functions of the whole program.
 if(QUORATE_SANITIZE)
   set(threads runtime/free_threads.cc)
-  set(stories 24)  # Their time is real.
+  set(runs 24)  # Their time is real.
 else()
-  set(threads runtime/turns_libc.cc)
-  set(stories 300)
+  set(threads runtime/scheduler_libc.cc)
+  set(runs 300)
 endif()
-add_executable(story_seeds cluster/main.cc runtime/baton.cc cluster/simulate.cc cluster/lock_check.cc register_check.cc runtime/seed_runner.cc cluster/bugs.cc cluster/checks.cc cluster/client.cc cluster/client_lfs.cc cluster/disk.cc
+add_executable(cluster_seeds cluster/main.cc runtime/baton.cc cluster/simulate.cc cluster/lock_check.cc register_check.cc runtime/seed_runner.cc cluster/bugs.cc cluster/checks.cc cluster/client.cc cluster/client_lfs.cc cluster/disk.cc
                            cluster/events.cc cluster/log.cc cluster/losses.cc cluster/machines.cc cluster/members.cc cluster/node.cc cluster/overlaps.cc cluster/place.cc
-                           cluster/rare_faults.cc cluster/archive.cc cluster/followers.cc cluster/receiver.cc cluster/restore.cc runtime/synced_files.cc runtime/turns.cc ${threads})
-set_target_properties(story_seeds PROPERTIES ENABLE_EXPORTS ON)  # Shared libraries call its functions, too.
-target_link_libraries(story_seeds PRIVATE quorate::archive quorate::cluster quorate::hooks nlohmann_json::nlohmann_json quorate::env_testing quorate::git_testing quorate::kv_testing quorate::peer_testing)
-quorate_precompile(story_seeds)
-quorate_unity(story_seeds)
+                           cluster/rare_faults.cc cluster/archive.cc cluster/followers.cc cluster/receiver.cc cluster/restore.cc runtime/synced_files.cc runtime/scheduler.cc ${threads})
+set_target_properties(cluster_seeds PROPERTIES ENABLE_EXPORTS ON)  # Shared libraries call its functions, too.
+target_link_libraries(cluster_seeds PRIVATE quorate::archive quorate::cluster quorate::hooks nlohmann_json::nlohmann_json quorate::env_testing quorate::git_testing quorate::kv_testing quorate::peer_testing)
+quorate_precompile(cluster_seeds)
+quorate_unity(cluster_seeds)
 if(QUORATE_CHECK_ONLY)  # tools/lint reads the file for sanitizers, too.
-  add_library(story_free_threads OBJECT runtime/free_threads.cc)
-  target_link_libraries(story_free_threads PRIVATE quorate::cluster)
+  add_library(cluster_free_threads OBJECT runtime/free_threads.cc)
+  target_link_libraries(cluster_free_threads PRIVATE quorate::cluster)
 endif()
-add_test(NAME story.quick COMMAND story_seeds --seeds 1..${stories} --jobs 2)
-set_tests_properties(story.quick PROPERTIES LABELS sim PROCESSORS 2 TIMEOUT 1800)
+add_test(NAME cluster_sim.quick COMMAND cluster_seeds --seeds 1..${runs} --jobs 2)
+set_tests_properties(cluster_sim.quick PROPERTIES LABELS sim PROCESSORS 2 TIMEOUT 1800)
 if(NOT QUORATE_SANITIZE)
-  add_test(NAME story.twice COMMAND story_seeds --seeds 16..25 --twice)
-  set_tests_properties(story.twice PROPERTIES LABELS slow TIMEOUT 1200)
+  add_test(NAME cluster_sim.twice COMMAND cluster_seeds --seeds 16..25 --twice)
+  set_tests_properties(cluster_sim.twice PROPERTIES LABELS slow TIMEOUT 1200)
 endif()
-add_test(NAME story.two_histories COMMAND story_seeds --seeds 1..300 --often two-histories --jobs 2)
-set_tests_properties(story.two_histories PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)
-add_test(NAME story.seeds COMMAND story_seeds --seeds 301..5000 --jobs 2)
-set_tests_properties(story.seeds PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 28800)
-add_test(NAME story.bugs COMMAND story_seeds --bugs --jobs 2)
-set_tests_properties(story.bugs PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)
+add_test(NAME cluster_sim.two_histories COMMAND cluster_seeds --seeds 1..300 --often two-histories --jobs 2)
+set_tests_properties(cluster_sim.two_histories PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)
+add_test(NAME cluster_sim.seeds COMMAND cluster_seeds --seeds 301..5000 --jobs 2)
+set_tests_properties(cluster_sim.seeds PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 28800)
+add_test(NAME cluster_sim.bugs COMMAND cluster_seeds --bugs --jobs 2)
+set_tests_properties(cluster_sim.bugs PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)

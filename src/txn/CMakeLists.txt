@@ -48,7 +48,7 @@ quorate_module(txn
     transaction_manager_reads.cc
     transaction_manager_housekeeping.cc
     transaction_reads.cc
-  MISTAKES internal/mistakes.cc
+  INJECTED_BUGS internal/injected_bugs.cc
   TESTS
     entry_time_test.cc
     entry_packs_test.cc

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "txn/internal/apply/applied_position.h"
 #include "txn/internal/apply/apply_queue.h"
 #include "txn/internal/apply/consumer_gauges.h"
@@ -61,7 +61,7 @@ Status TransactionManager::Open() {
     status_->SetFenced(recovered.error());
     return std::move(recovered).error();
   }
-  if (QUORATE_PLANTED(options_.testing, apply_last_twice)) {
+  if (QUORATE_INJECTED(options_.testing, apply_last_twice)) {
     StepBack(*recovered);
   }
   const Position applied = recovered->applied;

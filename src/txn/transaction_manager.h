@@ -337,7 +337,7 @@ class TransactionManager final : private log::StateMachine,
   void StopLogWhenDrained();
   void FinishStop();
 
-  void StepBack(internal::Recovered& found) const;  // mistakes.cc
+  void StepBack(internal::Recovered& found) const;  // injected_bugs.cc
 
   std::shared_ptr<const void> kept_alive_;  // The first member, so that it is destroyed last.
   const TransactionManagerDeps deps_;

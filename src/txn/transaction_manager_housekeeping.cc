@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "txn/internal/apply/applied_position.h"
 #include "txn/internal/apply/apply_queue.h"
 #include "txn/internal/apply/consumer_gauges.h"
@@ -27,7 +27,7 @@ Status TransactionManager::SyncObjects() {
   if (deps_.packs != nullptr) {
     flushed = std::max(flushed, QUORATE_TRY(deps_.packs->Flush()));
   }
-  if (deps_.files != nullptr && !QUORATE_PLANTED(options_.testing, skip_object_sync)) {
+  if (deps_.files != nullptr && !QUORATE_INJECTED(options_.testing, skip_object_sync)) {
     Status synced = deps_.files->SyncFileSystem(deps_.root);
     if (!synced && synced.error().code() != Code::kNotFound) {  // It has no objects yet.
       return synced;

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "txn/internal/apply/applied_position.h"
 #include "txn/internal/apply/apply_queue.h"
 #include "txn/internal/apply/shared_status.h"
@@ -116,7 +116,7 @@ void TransactionManager::OnBarrier(Result<Lsn> barrier, ReadDone done) {
     std::move(done)(std::move(serving).error());
     return;
   }
-  if (applied_->lsn() >= *barrier || QUORATE_PLANTED(options_.testing, read_before_apply)) {
+  if (applied_->lsn() >= *barrier || QUORATE_INJECTED(options_.testing, read_before_apply)) {
     std::move(done)(Snapshot::Take(deps_.partition, deps_.store, *applied_));
     return;
   }
@@ -188,7 +188,7 @@ Result<Snapshot> TransactionManager::LocalSnapshot() const {
 
 // The log first: what was acknowledged before it said yes is in status_ by now.
 std::optional<Lsn> TransactionManager::CurrentLsn() const {
-  return deps_.log.CommitsAlone() || QUORATE_PLANTED(options_.testing, read_locally)
+  return deps_.log.CommitsAlone() || QUORATE_INJECTED(options_.testing, read_locally)
              ? status_->Current()
              : std::nullopt;
 }

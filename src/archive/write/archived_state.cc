@@ -180,7 +180,7 @@ Result<bool> ArchivedState::LookForLfsFiles(const ArchiveFiles& files, Partition
 }
 
 Result<bool> ArchivedState::Fits(const cluster::StoredRepository& stored) const {
-  if (!newest_ || QUORATE_PLANTED(cluster::mistakes, continue_any_archive)) {
+  if (!newest_ || QUORATE_INJECTED(cluster::injected_bugs, continue_any_archive)) {
     return !is_damaged_;
   }
   for (const ChangeMark& mark : contested_) {

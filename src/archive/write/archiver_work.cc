@@ -197,7 +197,7 @@ Result<Archiver::Next> Archiver::Work(PartitionId partition, Entry& work) {
 // Validates by the stored state, so that a sleeping repository sleeps on if the archive has all of it.
 Result<bool> Archiver::NeedsOpening(const cluster::StoredRepository& stored, Entry& work) {
   work.seen = stored.snapshot.lsn();
-  if (!work.led && QUORATE_PLANTED(cluster::mistakes, overlook_sleepers)) {
+  if (!work.led && QUORATE_INJECTED(cluster::injected_bugs, overlook_sleepers)) {
     work.lag = {};
     return false;
   }

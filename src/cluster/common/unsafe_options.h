@@ -1,13 +1,13 @@
 // Mistakes that the nodes of this process can be told to make, for the tests that show that each is
-// noticed (base/planted.h, sim/cluster/bugs.h).
+// noticed (base/injected_bug.h, sim/cluster/bugs.h).
 #pragma once
 
-#include "base/planted.h"
+#include "base/injected_bug.h"
 
 namespace quorate::cluster {
 
 struct UnsafeOptions {
-#ifndef QUORATE_NO_PLANTED_MISTAKES
+#ifndef QUORATE_NO_INJECTED_BUGS
   bool install_old_copies = false;  // A copy takes the place of a replica that has newer entries.
   bool keep_removed_replicas = false;  // A replica that its group has removed stays.
   bool trust_old_directory =
@@ -41,6 +41,6 @@ struct UnsafeOptions {
 };
 
 // A test changes it before it opens the first node.
-inline UnsafeOptions mistakes;
+inline UnsafeOptions injected_bugs;
 
 }  // namespace quorate::cluster

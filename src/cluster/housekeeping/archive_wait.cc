@@ -15,7 +15,7 @@ namespace quorate::cluster {
 
 Status ArchiveWait::Await(const std::string& name) const {
   constexpr std::chrono::seconds kCatalogTimeout(10);
-  if (QUORATE_PLANTED(mistakes, delete_unarchived)) {
+  if (QUORATE_INJECTED(injected_bugs, delete_unarchived)) {
     return Ok();
   }
   // The configuration of this node may lack the archive that the others write.

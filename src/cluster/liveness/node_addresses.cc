@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/fields.h"
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/rpc/calls.h"
 
@@ -33,7 +33,7 @@ void NodeAddresses::Listed(NodeId node, const std::string& address) {
 
 void NodeAddresses::Heard(NodeId node, const std::string& address) {
   if (node == self_ || address.empty() || links_.IsAlive(node) ||
-      QUORATE_PLANTED(mistakes, ignore_addresses)) {
+      QUORATE_INJECTED(injected_bugs, ignore_addresses)) {
     return;
   }
   const MutexLock lock(mutex_);

@@ -7,7 +7,7 @@
 #include <optional>
 #include <utility>
 
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/rpc/calls.h"
 
@@ -33,7 +33,7 @@ bool Differs(std::int64_t ahead) {
 
 bool HealthReport::MayLead() const {
   return (!slow_log && !full_disk && !Differs(ahead)) ||
-         QUORATE_PLANTED(mistakes, lead_when_unwell);
+         QUORATE_INJECTED(injected_bugs, lead_when_unwell);
 }
 
 std::vector<std::string> HealthReport::Problems() const {

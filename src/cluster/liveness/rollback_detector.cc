@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/rpc/calls.h"
 
@@ -102,7 +102,7 @@ Result<std::string> RollbackDetector::Answer(NodeId from, const std::string& rep
   HeardOfNode& known = heard_[from];
   runs_.erase(from);
   if (known.run != call->run && known.synced > call->begun_at &&
-      !QUORATE_PLANTED(mistakes, accept_old_disks)) {
+      !QUORATE_INJECTED(injected_bugs, accept_old_disks)) {
     logger_.Warn("node refused: it was started from an old copy of its data directory",
                  {{"node", from.value}});
     return std::string(kForgottenAnswer);

@@ -180,7 +180,7 @@ Catalog::News Catalog::Apply(Lsn lsn, const std::vector<txn::KeyUpdate>& updates
   }
   for (const PartitionId partition : ended) {
     if (std::ranges::count(news.renamed, partition) == 0 ||
-        QUORATE_PLANTED(mistakes, drop_renamed)) {
+        QUORATE_INJECTED(injected_bugs, drop_renamed)) {
       news.deleted.push_back(partition);
     }
   }

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/meta/catalog.h"
@@ -83,7 +83,7 @@ bool LaggingReplicas::IsNeeded(const Partition& partition) const {
   const bool others_suffice = CountOthersWithSpace(members.voters) > members.voters.size() / 2 &&
                               Find(partition.id()).needed_until <= deps_.clock.Monotonic();
   return members.leader == partition.replica() ||
-         (!others_suffice && !QUORATE_PLANTED(mistakes, always_rest));
+         (!others_suffice && !QUORATE_INJECTED(injected_bugs, always_rest));
 }
 
 bool LaggingReplicas::Rests(const Partition& partition) const {
@@ -91,7 +91,7 @@ bool LaggingReplicas::Rests(const Partition& partition) const {
 }
 
 bool LaggingReplicas::Drops(const Partition& partition, std::string_view message) {
-  if (AllKeepUp() || !LacksSpace(partition.id()) || QUORATE_PLANTED(mistakes, never_rest)) {
+  if (AllKeepUp() || !LacksSpace(partition.id()) || QUORATE_INJECTED(injected_bugs, never_rest)) {
     return false;
   }
   const auto header = consensus::PeekMessage(message);

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/check.h"
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/reached_lfs_files.h"
@@ -128,13 +128,13 @@ Status PruneLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore
     return Ok();
   }
   const std::unique_ptr<objects::UnusedLfsFiles> unused = objects.NewUnusedLfsFiles(cancelled);
-  if (!QUORATE_PLANTED(mistakes, prune_needed_lfs_files)) {
+  if (!QUORATE_INJECTED(injected_bugs, prune_needed_lfs_files)) {
     QUORATE_TRY(unused->Narrow(ids));
   }
   const std::size_t before = ids.size();
   QUORATE_TRY(SpareUnarchived(QUORATE_TRY(transactions.LocalSnapshot()), archived, ids));
   report.waits_for_archive = report.waits_for_archive || ids.size() < before;
-  if (!QUORATE_PLANTED(mistakes, prune_needed_lfs_files)) {
+  if (!QUORATE_INJECTED(injected_bugs, prune_needed_lfs_files)) {
     QUORATE_TRY(NarrowUntilConfirmed(*unused, confirm, ids));
   }
   const auto prepare = [&](txn::Transaction& transaction) -> Status {
@@ -144,7 +144,7 @@ Status PruneLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore
     // Every push moves a reference, so one after the snapshot is a conflict. The scan reads the packs of earlier ones.
     QUORATE_TRY(transaction.DeclareRefPrefixRead(kFirstRepository, ""));
     QUORATE_TRY(transaction.FindHead(kFirstRepository));
-    return QUORATE_PLANTED(mistakes, prune_needed_lfs_files) ? Ok() : unused->Narrow(ids);
+    return QUORATE_INJECTED(injected_bugs, prune_needed_lfs_files) ? Ok() : unused->Narrow(ids);
   };
   return RemoveLfsFiles(transactions, since, ids, prepare, report);
 }

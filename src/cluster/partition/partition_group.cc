@@ -76,7 +76,7 @@ void Partition::Step(raft::Message message) {
   // This replica was away when the others linked the objects of a fork. It is behind, not damaged.
   if (needs.origin && objects_ != nullptr && options_.on_behind &&
       !objects_->CheckOrigin(needs.origin->partition, needs.origin->lsn) &&
-      !QUORATE_PLANTED(mistakes, store_missed_forks)) {
+      !QUORATE_INJECTED(injected_bugs, store_missed_forks)) {
     options_.on_behind(options_.id, leader);
     return;
   }

@@ -11,7 +11,7 @@
 #include <string>
 #include <utility>
 
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
@@ -125,7 +125,7 @@ Status Partition::SweepLfsFiles() {
        .now = env_.clock.Monotonic(),
        .is_recorded = [&](const Sha256Digest& id) -> Result<bool> {
          return QUORATE_TRY(txn::FindLfsFile(snapshot, id)).has_value() &&
-                !QUORATE_PLANTED(mistakes, sweep_recorded_lfs_files);
+                !QUORATE_INJECTED(injected_bugs, sweep_recorded_lfs_files);
        },
        .sync_state = [this]() -> Status {
          QUORATE_TRY(transactions_->SyncObjectsDurable());

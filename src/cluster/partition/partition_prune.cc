@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/check.h"
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/held_objects.h"
 #include "cluster/partition/kept_tips.h"
@@ -244,7 +244,7 @@ Result<PruneReport> Partition::DropObjects(const PruneOptions& options,
     const auto still_holds = [&]() -> Result<bool> {
       return IsUnused(*plan, snapshot.lsn(), QUORATE_TRY(transactions_->LocalSnapshot()));
     };
-    if (!QUORATE_PLANTED(mistakes, drop_wanted_objects) &&
+    if (!QUORATE_INJECTED(injected_bugs, drop_wanted_objects) &&
         !QUORATE_TRY(AskWitness(retention, {.objects = plan->names()}, still_holds, cancelled))) {
       continue;
     }
@@ -268,7 +268,7 @@ Result<std::optional<Lsn>> Partition::CommitDrop(objects::DropPlan& plan, Lsn pl
     options.isolation = txn::Isolation::kSerializable;
     txn::Transaction transaction = QUORATE_TRY(transactions_->Begin(std::move(options)));
     if (!QUORATE_TRY(IsUnused(plan, planned_at, transaction.snapshot())) &&
-        !QUORATE_PLANTED(mistakes, drop_wanted_objects)) {
+        !QUORATE_INJECTED(injected_bugs, drop_wanted_objects)) {
       return std::optional<Lsn>();
     }
     // Every push moves a reference, so one that comes in between is a conflict.

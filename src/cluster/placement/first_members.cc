@@ -29,7 +29,7 @@ std::vector<ReplicaId> PlaceNewGroup(const ClusterView& view, env::Random& rando
       others.push_back(node);
     } else if (alive && record.state == NodeRecord::State::kDrained) {
       drained.push_back(node);
-    } else if (votes && !QUORATE_PLANTED(mistakes, begin_alone)) {
+    } else if (votes && !QUORATE_INJECTED(injected_bugs, begin_alone)) {
       (record.state == NodeRecord::State::kRemoved ? removed : away).push_back(node);
     }
   }

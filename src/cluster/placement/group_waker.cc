@@ -24,7 +24,7 @@ void GroupWaker::Poll() {
     seen_all_ = false;
   }
   const std::size_t running =
-      QUORATE_PLANTED(mistakes, wake_only_among_usable)
+      QUORATE_INJECTED(injected_bugs, wake_only_among_usable)
           ? nodes_.usable.size()
           : nodes_.usable.size() + nodes_.leaving.size() + nodes_.drained.size();
   if (running < 2) {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
@@ -104,7 +104,7 @@ bool Hibernation::TrySleep(PartitionId id, std::chrono::nanoseconds unused_since
     return false;
   }
   for (const consensus::PeerProgress& peer : group.progress) {
-    if (peer.matched < group.last && !QUORATE_PLANTED(mistakes, forget_left_behind)) {
+    if (peer.matched < group.last && !QUORATE_INJECTED(injected_bugs, forget_left_behind)) {
       const MutexLock lock(mutex_);
       left_behind_[NodeOf(peer.id)].insert(partition->id());
     }

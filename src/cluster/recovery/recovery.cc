@@ -173,8 +173,8 @@ RecoveryPlan::Group Choose(PartitionId partition, const std::vector<NodeSummary>
     intact += votes && !one.replica.fenced ? 1 : 0;
   }
   const bool serves = detailed && intact > voters.size() / 2;
-  const bool untouched =
-      serves && partition != kMetaPartition && !QUORATE_PLANTED(mistakes, recover_intact_groups);
+  const bool untouched = serves && partition != kMetaPartition &&
+                         !QUORATE_INJECTED(injected_bugs, recover_intact_groups);
   return {
       .partition = partition,
       .repository = {},

@@ -78,8 +78,9 @@ Status CheckCopy(const CopyRequest& request, bool extends_old, const NodeEnv& en
   const std::unique_ptr<objects::ObjectStore> objects = QUORATE_TRY(objects::ObjectStore::Open(
       root, request.format, env.files, env.children, env.random, {}, std::move(owner)));
   QUORATE_TRY(objects->AdoptPacks());
-  QUORATE_TRY(QUORATE_PLANTED(mistakes, install_unchecked) ? Ok()
-                                                           : objects->CheckConnectivity(check));
+  QUORATE_TRY(QUORATE_INJECTED(injected_bugs, install_unchecked)
+                  ? Ok()
+                  : objects->CheckConnectivity(check));
   return objects->MarkVerified();
 }
 
@@ -92,7 +93,7 @@ Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env, kv
                               .format = request.format,
                               .old = has_old ? &request.old->objects() : nullptr,
                               .on_progress = request.on_progress,
-                              .checks = !QUORATE_PLANTED(mistakes, install_unchecked)},
+                              .checks = !QUORATE_INJECTED(injected_bugs, install_unchecked)},
                              env.files, env.random);
   objects::LfsStore lfs(data.partition(request.number), env.files, env.random, 0);
   for (int checkpoint = 1;; ++checkpoint) {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
@@ -154,7 +154,7 @@ void ReplicaGc::DropReplica(const internal::DropReplicaRequest& removed) {
   const Result<log::Member> stored =
       deps_.stores.logs->FindMember(deps_.records.StoredAs(removed.partition));
   if (!stored || stored->identity.replica != removed.replica ||
-      QUORATE_PLANTED(mistakes, keep_removed_replicas)) {
+      QUORATE_INJECTED(injected_bugs, keep_removed_replicas)) {
     return;
   }
   deps_.env.logger.Info("replica removed: its group has replaced it",

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "cluster/common/may_have_replica.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
@@ -401,7 +401,7 @@ Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, PartitionId 
 // A copy waits for a source that may come back. But the next leader may need this replica to commit anything, or
 // another one that waits in line.
 bool ReplicaProvisioner::HasBetterSource(PartitionId partition, NodeId from) const {
-  if (deps_.links.IsAlive(from) || QUORATE_PLANTED(mistakes, wait_for_lost_source)) {
+  if (deps_.links.IsAlive(from) || QUORATE_INJECTED(injected_bugs, wait_for_lost_source)) {
     return false;
   }
   const MutexLock lock(mutex_);

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
@@ -90,7 +90,7 @@ Status ReplicaRepair::Repair(const std::string& name, PartitionId partition) {
       source_is_behind = applied && answer->applied < *applied;
     }
   }
-  if (source && !QUORATE_PLANTED(mistakes, keep_damaged_replicas)) {
+  if (source && !QUORATE_INJECTED(injected_bugs, keep_damaged_replicas)) {
     deps_.env.logger.Warn(
         "replacing a damaged replica",
         {{"repository", name}, {"partition", partition.value}, {"from", NodeOf(*source).value}});

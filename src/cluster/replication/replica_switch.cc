@@ -76,7 +76,7 @@ Status SwitchReplica(const ReplicaSwitch& change, log::LogStore& logs, LocalReco
     return old.error();  // It may have voted, and must not vote again.
   }
   Lsn last = copied.lsn;
-  if (old && before != change.number && !QUORATE_PLANTED(mistakes, install_old_copies)) {
+  if (old && before != change.number && !QUORATE_INJECTED(injected_bugs, install_old_copies)) {
     last = QUORATE_TRY(FindLastKept(change, before, *old, logs));
     hard.commit = std::clamp(old->hard_state.commit, copied.lsn, last);
     if (old->hard_state.term >= hard.term) {

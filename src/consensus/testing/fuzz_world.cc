@@ -28,7 +28,7 @@ void FuzzWorld::AddReplica(std::uint64_t id) {
   ModelDisk disk;
   if (id <= 3) {
     disk = ModelDisk::Bootstrapped({ReplicaId{1}, ReplicaId{2}, ReplicaId{3}});
-    if (options_.mistakes.bootstrap_at_zero) {
+    if (options_.injected_bugs.bootstrap_at_zero) {
       disk.truncated = {};
       disk.applied = {};
       disk.hard_state = {};
@@ -37,8 +37,8 @@ void FuzzWorld::AddReplica(std::uint64_t id) {
   auto replica = std::make_unique<ModelReplica>(ReplicaId{id}, std::move(disk));
   replica->options.seed = options_.seed * 2 + 1;
   replica->options.announce_commits = options_.announce_commits;
-  replica->mistakes = options_.mistakes.host;
-  replica->unsafe = options_.mistakes.engine;
+  replica->injected_bugs = options_.injected_bugs.host;
+  replica->unsafe = options_.injected_bugs.engine;
   replica->on_apply = [this](const ModelReplica& who, const Entry& entry) {
     checker_.OnApplied(who, entry);
   };
@@ -191,7 +191,7 @@ void FuzzWorld::DeliverOne(const Envelope& envelope) {
 
 void FuzzWorld::ReportSnapshot(const Envelope& envelope, bool failed) {
   ModelReplica& from = at(envelope.from.value);
-  if (from.up() && !options_.mistakes.snapshots_not_reported) {
+  if (from.up() && !options_.injected_bugs.snapshots_not_reported) {
     from.Alive(from.node().ReportSnapshot(envelope.message.to, failed));
   }
 }
@@ -223,7 +223,7 @@ void FuzzWorld::AskRead() {
   if (!replica.up()) {
     return;
   }
-  const std::string context = options_.mistakes.same_read_context
+  const std::string context = options_.injected_bugs.same_read_context
                                   ? fmt::format("{}", replica.id().value)
                                   : fmt::format("{}/{}", replica.id().value, ++reads_asked_);
   checker_.OnReadAsked(context);

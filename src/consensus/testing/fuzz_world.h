@@ -18,8 +18,8 @@
 namespace quorate::consensus::testing {
 
 // Rules that a replica must not break. The checker must notice each violation.
-struct Mistakes {
-  HostMistakes host;
+struct Bugs {
+  HostBugs host;
   UnsafeOptions engine;
   bool bootstrap_at_zero = false;
   bool snapshots_not_reported = false;
@@ -32,7 +32,7 @@ struct FuzzOptions {
   int chaos_turns = 500;
   int heal_turns = 350;
   bool announce_commits = true;
-  Mistakes mistakes = {};
+  Bugs injected_bugs = {};
 };
 
 struct FuzzReport {

@@ -71,7 +71,7 @@ void ModelReplica::Crash(std::size_t keep) {
     for (std::size_t i = 0; i < keep && i < pending_.size(); ++i) {
       pending_[i].ApplyTo(durable_);
     }
-    for (std::size_t i = keep; mistakes.hard_state_apart && i < pending_.size(); ++i) {
+    for (std::size_t i = keep; injected_bugs.hard_state_apart && i < pending_.size(); ++i) {
       durable_.hard_state = pending_[i].hard_state.value_or(durable_.hard_state);
     }
   }
@@ -118,7 +118,7 @@ void ModelReplica::Take(Ready ready, const Send& send) {
   for (OutgoingMessage& message : ready.persisted_messages) {
     write.after.push_back(Seal(std::move(message)));
   }
-  if (mistakes.send_before_persist) {
+  if (injected_bugs.send_before_persist) {
     for (Envelope& envelope : std::exchange(write.after, {})) {
       send(std::move(envelope));
     }
@@ -144,7 +144,7 @@ void ModelReplica::Sync(std::size_t count, const Send& send) {
     std::vector<Envelope> after = std::exchange(write.after, {});
     const std::uint64_t number = write.number;
     const auto checkpoint = write.checkpoint;
-    if (mistakes.skip_sync) {
+    if (injected_bugs.skip_sync) {
       lost_.push_back(std::move(write));
     } else {
       write.ApplyTo(durable_);

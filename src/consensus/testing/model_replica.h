@@ -24,7 +24,7 @@ struct Envelope {
 using Send = std::function<void(Envelope)>;
 
 // Rules of the ready loop that a test can break one by one, to see that the checker notices.
-struct HostMistakes {
+struct HostBugs {
   bool send_before_persist = false;  // Messages do not wait for the sync that they depend on.
   bool hard_state_apart = false;  // The hard state has its own file, which reaches the disk first.
   bool skip_sync = false;         // "Synced" writes stay in a cache that a crash empties.
@@ -71,7 +71,7 @@ class ModelReplica {
 
   RawNodeOptions options;
   UnsafeOptions unsafe;
-  HostMistakes mistakes;
+  HostBugs injected_bugs;
   OnApply on_apply;
   std::vector<ReadState> reads;  // Answered reads; the test serves them.
   ModelStorage storage;

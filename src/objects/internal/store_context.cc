@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "objects/internal/pack_names.h"
 #include "objects/object_cache.h"
 
@@ -166,7 +166,7 @@ Status StoreContext::WriteGitDirectory() {
 // The hold comes first: a pack that replaces others is there before they are retired.
 Result<GitPlace> StoreContext::ForGit() {
   GitPlace place{git_dir(), objects(), {}, 0, git_readers.Enter()};
-  if (QUORATE_PLANTED(options.testing, ignore_readers)) {
+  if (QUORATE_INJECTED(options.testing, ignore_readers)) {
     place.hold = nullptr;
   }
   QUORATE_TRY(Prepare());

@@ -1,10 +1,10 @@
-// Ways to join packs wrongly, for the tests that show that they are noticed (base/planted.h).
+// Ways to join packs wrongly, for the tests that show that they are noticed (base/injected_bug.h).
 #pragma once
 
 namespace quorate::objects::internal {
 
 struct UnsafeOptions {
-#ifndef QUORATE_NO_PLANTED_MISTAKES
+#ifndef QUORATE_NO_INJECTED_BUGS
   bool skip_pack_sync = false;        // A new pack takes its name before it is on disk.
   bool publish_index_first = false;   // Git finds a new pack before it is there.
   bool join_needed_packs = false;     // Also packs that a start may have to install again.

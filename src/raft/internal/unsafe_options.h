@@ -1,5 +1,5 @@
 // Ways to run the ready loop wrongly, for the tests that show that they are noticed
-// (base/planted.h).
+// (base/injected_bug.h).
 #pragma once
 
 #include "consensus/unsafe_options.h"
@@ -7,7 +7,7 @@
 namespace quorate::raft::internal {
 
 struct UnsafeOptions {
-#ifndef QUORATE_NO_PLANTED_MISTAKES
+#ifndef QUORATE_NO_INJECTED_BUGS
   bool send_before_persist = false;  // Messages leave before the data that they promise is on disk.
   bool report_before_persist = false;  // The engine gets reports of writes that have only begun.
   bool split_hard_state = false;    // Term and vote are written apart from the entries, unsynced.

@@ -18,7 +18,7 @@
 namespace quorate::sim {
 namespace {
 
-using RepositoryState = StoryRepository::State;
+using RepositoryState = SimulatedRepository::State;
 
 constexpr std::uint64_t kAnswerLostOneIn = 23;
 
@@ -65,9 +65,9 @@ class UnsteadyFolder final : public archive::Storage {
 };
 
 // `tip` is that of the restored branch.
-std::string FindWrongTip(const StoryArchive::Moment::Repository& known, bool is_end,
+std::string FindWrongTip(const SimulatedArchive::Moment::Repository& known, bool is_end,
                          const std::optional<git::ObjectId>& tip) {
-  StoryRepository& repository = *known.repository;
+  SimulatedRepository& repository = *known.repository;
   if (tip ? !known.sent.contains(*tip) : is_end && !known.sent.empty()) {
     return fmt::format("its branch is at {}, where it was not", tip ? tip->ToHex() : "nothing");
   }
@@ -82,11 +82,11 @@ std::string FindWrongTip(const StoryArchive::Moment::Repository& known, bool is_
 
 }  // namespace
 
-StoryArchive::StoryArchive(std::string folder) : folder_(std::move(folder)) {
+SimulatedArchive::SimulatedArchive(std::string folder) : folder_(std::move(folder)) {
   std::filesystem::create_directory(folder_);
 }
 
-archive::ArchiveFiles StoryArchive::OpenFor(NodeLife& life) {
+archive::ArchiveFiles SimulatedArchive::OpenFor(NodeLife& life) {
   return archive::ArchiveFiles(std::make_unique<UnsteadyFolder>(
       std::make_unique<archive::Folder>(folder_, files_, std::to_string(life.node().id().value)),
       [this, &life]() -> Status {
@@ -96,7 +96,7 @@ archive::ArchiveFiles StoryArchive::OpenFor(NodeLife& life) {
 }
 
 // What was known before the moment must be restored, and nothing that was sent after it.
-StoryArchive::Moment StoryArchive::Now(const StoryPlace& place) {
+SimulatedArchive::Moment SimulatedArchive::Now(const RunFolder& place) {
   constexpr std::chrono::microseconds kInstant(2);
   Moment moment;
   for (const auto& repository : place.repositories()) {
@@ -119,7 +119,7 @@ StoryArchive::Moment StoryArchive::Now(const StoryPlace& place) {
   return moment;
 }
 
-Result<StoryArchive::Moment> StoryArchive::End(StoryPlace& place) {
+Result<SimulatedArchive::Moment> SimulatedArchive::End(RunFolder& place) {
   Moment moment = Now(place);
   moment.until = {};
   moment.is_end = true;
@@ -128,15 +128,15 @@ Result<StoryArchive::Moment> StoryArchive::End(StoryPlace& place) {
       continue;
     }
     const std::optional<git::ObjectId> tip = QUORATE_TRY(
-        StoryClient(place, 0).ReadTip(place.nodes().front()->life(), *known.repository));
+        SimulatedClient(place, 0).ReadTip(place.nodes().front()->life(), *known.repository));
     known.sent = tip ? std::set{*tip} : std::set<git::ObjectId>();
     known.lfs = QUORATE_TRY(
-        StoryClient(place, 0).ReadLfs(place.nodes().front()->life(), *known.repository));
+        SimulatedClient(place, 0).ReadLfs(place.nodes().front()->life(), *known.repository));
   }
   return moment;
 }
 
-std::string StoryArchive::FindWrongRestore(const Moment& moment, NodeLife& empty) {
+std::string SimulatedArchive::FindWrongRestore(const Moment& moment, NodeLife& empty) {
   const archive::ArchiveFiles files(std::make_unique<archive::Folder>(folder_, files_));
   const Result<archive::Contents> contents = archive::ReadContents(files, moment.until);
   if (!contents) {
@@ -170,13 +170,13 @@ std::string StoryArchive::FindWrongRestore(const Moment& moment, NodeLife& empty
     if (end == ends.end() || !end->second) {
       return name + ": " + (end == ends.end() ? "it is missing" : end->second.error().ToString());
     }
-    const auto tip = StoryClient::ReadRestoredTip(empty, names.at(end->first));
+    const auto tip = SimulatedClient::ReadRestoredTip(empty, names.at(end->first));
     const std::string wrong =
         tip ? FindWrongTip(known, moment.is_end, *tip) : tip.error().ToString();
     if (!wrong.empty()) {
       return fmt::format("{}: {}; {}", name, wrong, accounts.at(end->first));
     }
-    const Result<std::string> lfs = StoryClient::ReadRestoredLfs(empty, names.at(end->first));
+    const Result<std::string> lfs = SimulatedClient::ReadRestoredLfs(empty, names.at(end->first));
     if (!lfs || (moment.is_end && *lfs != known.lfs)) {
       return fmt::format("{} had\n{}and is restored with\n{}", name, known.lfs,
                          lfs ? *lfs : lfs.error().ToString());
@@ -185,7 +185,7 @@ std::string StoryArchive::FindWrongRestore(const Moment& moment, NodeLife& empty
   return {};
 }
 
-std::string StoryArchive::FindDamage() {
+std::string SimulatedArchive::FindDamage() {
   const archive::ArchiveFiles files(std::make_unique<archive::Folder>(folder_, files_));
   const Result<archive::Contents> contents = archive::ReadContents(files, {});
   std::string found;
@@ -197,7 +197,7 @@ std::string StoryArchive::FindDamage() {
   return checked ? found : checked.error().ToString();
 }
 
-std::string FindLag(const StoryPlace& place) {
+std::string FindLag(const RunFolder& place) {
   for (const auto& node : place.nodes()) {
     const cluster::ArchiveDescription archive = node->life()->followers().DescribeArchive();
     if (!archive.failing.empty()) {

@@ -1,4 +1,4 @@
-// StoryArchive: the folder into which the nodes of a story archive, and what a restore from it must bring back.
+// SimulatedArchive: the folder into which the nodes of a simulation run archive, and what a restore from it must bring back.
 #pragma once
 
 #include <atomic>
@@ -17,31 +17,31 @@
 
 namespace quorate::sim {
 
-class StoryArchive {
+class SimulatedArchive {
  public:
   // What the clients knew at one time.
   struct Moment {
     struct Repository {
-      std::shared_ptr<StoryRepository> repository;
-      std::optional<StoryRepository::State> state;  // Nothing: it changed just then.
-      std::uint64_t floor = 0;                      // Of its branch.
-      std::string lfs{};                            // At the end: StoryClient::ReadLfs().
-      std::set<git::ObjectId> sent{};               // No other commit can have been pushed.
+      std::shared_ptr<SimulatedRepository> repository;
+      std::optional<SimulatedRepository::State> state;  // Nothing: it changed just then.
+      std::uint64_t floor = 0;                          // Of its branch.
+      std::string lfs{};                                // At the end: SimulatedClient::ReadLfs().
+      std::set<git::ObjectId> sent{};                   // No other commit can have been pushed.
     };
     archive::Until until{};
     std::vector<Repository> repositories{};
     bool is_end = false;  // `sent` has only the tip of the cluster, whatever was forgiven.
   };
 
-  explicit StoryArchive(std::string folder);
+  explicit SimulatedArchive(std::string folder);
 
   // For one process. Some answers are lost, and nothing is written after its death.
   archive::ArchiveFiles OpenFor(NodeLife& life);
   std::atomic<bool> away{false};
 
-  static Moment Now(const StoryPlace& place);
+  static Moment Now(const RunFolder& place);
   // REQUIRES: the clients have stopped.
-  static Result<Moment> End(StoryPlace& place);
+  static Result<Moment> End(RunFolder& place);
 
   // These return what is amiss, or nothing. `empty` is a new node without others.
   std::string FindWrongRestore(const Moment& moment, NodeLife& empty);
@@ -54,6 +54,6 @@ class StoryArchive {
 };
 
 // A node does not say that the archive has everything.
-std::string FindLag(const StoryPlace& place);
+std::string FindLag(const RunFolder& place);
 
 }  // namespace quorate::sim

@@ -1,4 +1,4 @@
-// Deliberate mistakes that cluster stories must notice.
+// Deliberate bugs that simulation runs must notice.
 #pragma once
 
 #include <cstdint>
@@ -9,15 +9,15 @@
 
 namespace quorate::sim {
 
-struct StoryBug {
+struct ClusterBug {
   std::string_view name;
   std::string_view what;
   std::uint64_t seeds;  // From 1 on: one of them notices it.
-  // Once, before the story. Also changes what all nodes of this process share.
-  void (*plant)(StoryOptions& options);
+  // Once, before the simulation run. Also changes what all nodes of this process share.
+  void (*inject)(ClusterRunOptions& options);
 };
 
-std::span<const StoryBug> StoryBugs();
-const StoryBug* FindStoryBug(std::string_view name);
+std::span<const ClusterBug> ClusterBugs();
+const ClusterBug* FindClusterBug(std::string_view name);
 
 }  // namespace quorate::sim

@@ -17,7 +17,7 @@ constexpr std::size_t kVoters = 3;
 constexpr std::size_t kMetaVoters = 5;
 
 // By every replica on these nodes, because some may have missed changes of the members.
-bool HasMajority(const StoryLog& log, const StoryPlace::Nodes& nodes, const StoryNode* harmed,
+bool HasMajority(const RunLog& log, const RunFolder::Nodes& nodes, const SimulatedNode* harmed,
                  PartitionId partition) {
   std::vector<std::vector<NodeId>> views;
   std::set<NodeId> intact;
@@ -44,7 +44,7 @@ bool HasMajority(const StoryLog& log, const StoryPlace::Nodes& nodes, const Stor
 
 }  // namespace
 
-std::string FindUnrest(const StoryPlace& place, const StoryLog& log) {
+std::string FindUnrest(const RunFolder& place, const RunLog& log) {
   const std::size_t size = place.nodes().size();
   const std::size_t odd = size - (size % 2 == 0 ? 1 : 0);
   std::set<NodeId> ids;
@@ -100,7 +100,7 @@ std::string FindUnrest(const StoryPlace& place, const StoryLog& log) {
   return {};
 }
 
-std::string FindAwakeOrBehind(const StoryPlace& place) {
+std::string FindAwakeOrBehind(const RunFolder& place) {
   std::map<PartitionId, Lsn> applied;
   for (const auto& node : place.nodes()) {
     const std::shared_ptr<NodeLife> life = node->life();
@@ -119,8 +119,8 @@ std::string FindAwakeOrBehind(const StoryPlace& place) {
   return {};
 }
 
-std::string FindDifference(StoryPlace& place, StoryRepository& repository) {
-  StoryClient client(place, 0);
+std::string FindDifference(RunFolder& place, SimulatedRepository& repository) {
+  SimulatedClient client(place, 0);
   std::map<std::string, std::string> readers;  // By what they read.
   std::size_t replicas = 0;
   std::string trouble;
@@ -144,8 +144,8 @@ std::string FindDifference(StoryPlace& place, StoryRepository& repository) {
              : std::string();
 }
 
-std::string FindNoReader(StoryPlace& place, StoryRepository& repository) {
-  StoryClient client(place, 0);
+std::string FindNoReader(RunFolder& place, SimulatedRepository& repository) {
+  SimulatedClient client(place, 0);
   std::string trouble;
   for (const auto& node : place.nodes()) {
     if (node->life() == nullptr) {
@@ -160,7 +160,7 @@ std::string FindNoReader(StoryPlace& place, StoryRepository& repository) {
   return repository.name + " cannot be read: " + trouble;
 }
 
-std::string FindKept(StoryPlace& place) {
+std::string FindKept(RunFolder& place) {
   for (const auto& node : place.nodes()) {
     const Result<std::size_t> discarded = node->life()->node().admin().DiscardKept(node->id());
     if (!discarded || *discarded > 0) {
@@ -170,10 +170,10 @@ std::string FindKept(StoryPlace& place) {
   return {};
 }
 
-std::string FindRemains(StoryPlace& place, const StoryRepository& repository) {
+std::string FindRemains(RunFolder& place, const SimulatedRepository& repository) {
   const bool reused = std::ranges::any_of(place.repositories(), [&repository](const auto& other) {
     return other->reuses_name && other->name == repository.name &&
-           other->state != StoryRepository::State::kGone;
+           other->state != SimulatedRepository::State::kGone;
   });
   for (const auto& node : place.nodes()) {
     const std::shared_ptr<NodeLife> life = node->life();
@@ -188,17 +188,17 @@ std::string FindRemains(StoryPlace& place, const StoryRepository& repository) {
   return {};
 }
 
-std::string FindUnserved(StoryPlace& place, const StoryLog& log, const StoryPlace::Nodes& connected,
-                         const StoryNode* harmed, StoryRepository& repository) {
-  StoryPlace::Nodes running = connected;
+std::string FindUnserved(RunFolder& place, const RunLog& log, const RunFolder::Nodes& connected,
+                         const SimulatedNode* harmed, SimulatedRepository& repository) {
+  RunFolder::Nodes running = connected;
   std::erase_if(running, [](const auto& node) { return node->life() == nullptr; });
   const auto must_serve = [&] {
-    return repository.state == StoryRepository::State::kThere &&
+    return repository.state == SimulatedRepository::State::kThere &&
            HasMajority(log, running, harmed, kMetaPartition) &&
            HasMajority(log, running, harmed, repository.partition);
   };
-  StoryClient client(place, 0);
-  for (const auto& node : must_serve() ? running : StoryPlace::Nodes()) {
+  SimulatedClient client(place, 0);
+  for (const auto& node : must_serve() ? running : RunFolder::Nodes()) {
     if (const Status read = client.Read(node->life(), repository); !read) {
       return fmt::format("{} has a majority, and {} does not serve it: {}", repository.name,
                          node->name(), read.error().ToString());
@@ -207,7 +207,7 @@ std::string FindUnserved(StoryPlace& place, const StoryLog& log, const StoryPlac
   return {};
 }
 
-std::uint64_t CountBytesOfCopies(StoryPlace& place) {
+std::uint64_t CountBytesOfCopies(RunFolder& place) {
   std::uint64_t bytes = 0;
   for (const auto& node : place.nodes()) {
     const std::shared_ptr<NodeLife> life = node->life();

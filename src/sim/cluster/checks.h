@@ -1,4 +1,4 @@
-// What a story expects of its cluster. Each function returns what is amiss, or nothing; the story asks again
+// What a simulation run expects of its cluster. Each function returns what is amiss, or nothing; the simulation run asks again
 // for a while before it fails. All nodes run, unless a function says otherwise.
 #pragma once
 
@@ -11,25 +11,25 @@
 namespace quorate::sim {
 
 // Each group has all its members, and each member knows that.
-std::string FindUnrest(const StoryPlace& place, const StoryLog& log);
+std::string FindUnrest(const RunFolder& place, const RunLog& log);
 // All groups sleep, and their replicas have applied the same. Opens nothing.
-std::string FindAwakeOrBehind(const StoryPlace& place);
+std::string FindAwakeOrBehind(const RunFolder& place);
 // All replicas have the same, and what was acknowledged.
-std::string FindDifference(StoryPlace& place, StoryRepository& repository);
+std::string FindDifference(RunFolder& place, SimulatedRepository& repository);
 // Some node can read it. Not every node has a replica, or has to run.
-std::string FindNoReader(StoryPlace& place, StoryRepository& repository);
+std::string FindNoReader(RunFolder& place, SimulatedRepository& repository);
 // An administrator discards the former replicas that nodes keep, and then none is left.
-std::string FindKept(StoryPlace& place);
+std::string FindKept(RunFolder& place);
 // No node finds a deleted repository.
-std::string FindRemains(StoryPlace& place, const StoryRepository& repository);
+std::string FindRemains(RunFolder& place, const SimulatedRepository& repository);
 
 // If the nodes that run of `connected` have a majority of the repository's group and of the catalog, each must
 // serve it. `harmed` does not count for a majority.
-std::string FindUnserved(StoryPlace& place, const StoryLog& log, const StoryPlace::Nodes& connected,
-                         const StoryNode* harmed, StoryRepository& repository);
+std::string FindUnserved(RunFolder& place, const RunLog& log, const RunFolder::Nodes& connected,
+                         const SimulatedNode* harmed, SimulatedRepository& repository);
 
 // What the copies under way have received so far.
-std::uint64_t CountBytesOfCopies(StoryPlace& place);
+std::uint64_t CountBytesOfCopies(RunFolder& place);
 
 // As the cluster's status has them.
 std::vector<NodeId> ListVoters(NodeLife& life, PartitionId partition);

@@ -19,7 +19,7 @@ namespace quorate::sim {
 namespace {
 
 using cluster::World;
-using State = StoryRepository::State;
+using State = SimulatedRepository::State;
 
 constexpr const char* kBranch = "refs/heads/main";
 // The longest wait of a node is far shorter, even on a busy machine.
@@ -42,29 +42,30 @@ std::string KeyName(std::size_t index) {
 }  // namespace
 
 // Nobody hears what a dead node answers.
-void StoryClient::Validate(const NodeLife& life, const std::string& where,
-                           const RegisterCheck::Complaint& found) {
+void SimulatedClient::Validate(const NodeLife& life, const std::string& where,
+                               const RegisterCheck::Complaint& found) {
   if (found && !life.dead()) {
     place_.Fail(fmt::format("{}, through {}: {}", where, life.name(), *found));
   }
 }
 
-void StoryClient::ValidateRegister(const NodeLife& life, const std::string& where,
-                                   const RegisterCheck::Complaint& found) {
+void SimulatedClient::ValidateRegister(const NodeLife& life, const std::string& where,
+                                       const RegisterCheck::Complaint& found) {
   if (!repository_->forgiven) {
     Validate(life, where, found);
   }
 }
 
 // A recovery may have lost a rename.
-std::string StoryClient::ChooseName(StoryRepository& repository) {
+std::string SimulatedClient::ChooseName(SimulatedRepository& repository) {
   const std::lock_guard lock(repository.mutex);
   const std::vector<std::string>& later = repository.later_names;
   return later.empty() || repository.forgiven || prng_.OneIn(2) ? repository.name
                                                                 : later[prng_.Below(later.size())];
 }
 
-Result<StoryClient::Handle> StoryClient::Find(NodeLife& life, StoryRepository& repository) {
+Result<SimulatedClient::Handle> SimulatedClient::Find(NodeLife& life,
+                                                      SimulatedRepository& repository) {
   const State before = repository.state;
   auto [done, answer] = World::Promise<World::Found>();
   const std::string name = ChooseName(repository);
@@ -87,8 +88,8 @@ Result<StoryClient::Handle> StoryClient::Find(NodeLife& life, StoryRepository& r
 }
 
 // As a server passes a request on. `life` becomes the node that has a replica.
-Result<StoryClient::Handle> StoryClient::Reach(std::shared_ptr<NodeLife>& life,
-                                               StoryRepository& repository) {
+Result<SimulatedClient::Handle> SimulatedClient::Reach(std::shared_ptr<NodeLife>& life,
+                                                       SimulatedRepository& repository) {
   Result<Handle> found = Find(*life, repository);
   const cluster::NoLocalReplica* const elsewhere =
       found ? nullptr : cluster::NoLocalReplicaOf(found.error());
@@ -107,7 +108,7 @@ Result<StoryClient::Handle> StoryClient::Reach(std::shared_ptr<NodeLife>& life,
   return Error(Code::kUnavailable, referral.http_address + " does not run");
 }
 
-Status StoryClient::Read(std::shared_ptr<NodeLife> life, StoryRepository& repository) {
+Status SimulatedClient::Read(std::shared_ptr<NodeLife> life, SimulatedRepository& repository) {
   const Handle open = QUORATE_TRY(Reach(life, repository));
   QUORATE_TRY(ReadCurrent(*life, *open));
   return Ok();
@@ -115,7 +116,7 @@ Status StoryClient::Read(std::shared_ptr<NodeLife> life, StoryRepository& reposi
 
 // Everything that was committed before this call. A node that has missed a deletion may still find the
 // repository, but nobody confirms a read of it.
-Result<txn::Snapshot> StoryClient::ReadCurrent(NodeLife& life, cluster::Repository& open) {
+Result<txn::Snapshot> SimulatedClient::ReadCurrent(NodeLife& life, cluster::Repository& open) {
   Result<txn::Snapshot> current = Error(Code::kUnavailable, "");
   if (open.transactions().CurrentLsn()) {  // As the server does, which then need not wait.
     current = open.transactions().LocalSnapshot();
@@ -141,10 +142,10 @@ Result<txn::Snapshot> StoryClient::ReadCurrent(NodeLife& life, cluster::Reposito
 }
 
 // Refusals are no fault here: checks.h says when a repository must serve.
-void StoryClient::Act() {
-  const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
-  const StoryPlace::Nodes nodes = place_.nodes();
-  const StoryNode& node = *nodes[prng_.Below(nodes.size())];
+void SimulatedClient::Act() {
+  const std::shared_ptr<SimulatedRepository> repository = place_.Choose(prng_);
+  const RunFolder::Nodes nodes = place_.nodes();
+  const SimulatedNode& node = *nodes[prng_.Below(nodes.size())];
   std::shared_ptr<NodeLife> life = node.life();
   if (place_.quiet || &node == place_.avoided || repository == nullptr || repository->left_alone ||
       life == nullptr) {
@@ -164,8 +165,8 @@ void StoryClient::Act() {
   }
 }
 
-Status StoryClient::WriteKey(NodeLife& life, cluster::Repository& open, RegisterCheck& check,
-                             const std::string& key) {
+Status SimulatedClient::WriteKey(NodeLife& life, cluster::Repository& open, RegisterCheck& check,
+                                 const std::string& key) {
   const std::uint64_t floor = check.floor();
   const txn::Snapshot current = QUORATE_TRY(ReadCurrent(life, open));
   const std::optional<std::string> before = QUORATE_TRY(current.FindKey(key));
@@ -183,7 +184,8 @@ Status StoryClient::WriteKey(NodeLife& life, cluster::Repository& open, Register
 }
 
 // The value of the branch is the content of its commit.
-Status StoryClient::Push(NodeLife& life, cluster::Repository& open, StoryRepository& repository) {
+Status SimulatedClient::Push(NodeLife& life, cluster::Repository& open,
+                             SimulatedRepository& repository) {
   const std::optional<git::LfsPointer> file = QUORATE_TRY(ChooseLfsFile(life, open, repository));
   where_ = repository.name + " " + kBranch;
   RegisterCheck& check = repository.branch;
@@ -248,7 +250,7 @@ Status StoryClient::Push(NodeLife& life, cluster::Repository& open, StoryReposit
 }
 
 // A branch has everything that it needs, whatever is removed meanwhile.
-Status StoryClient::CheckTip(NodeLife& life, cluster::Repository& open) {
+Status SimulatedClient::CheckTip(NodeLife& life, cluster::Repository& open) {
   const auto find_tip = [&]() -> Result<std::optional<txn::RefValue>> {
     return QUORATE_TRY(ReadCurrent(life, open)).FindRef(open.id(), kBranch);
   };
@@ -263,7 +265,8 @@ Status StoryClient::CheckTip(NodeLife& life, cluster::Repository& open) {
 
 // Sometimes a push leaves the history behind, so that objects can be removed, or continues from a commit that may be
 // gone. Then it may be refused.
-bool StoryClient::ForgetHistory(StoryRepository& repository, std::vector<git::ObjectId>& parents) {
+bool SimulatedClient::ForgetHistory(SimulatedRepository& repository,
+                                    std::vector<git::ObjectId>& parents) {
   const std::lock_guard lock(repository.mutex);
   if (prng_.OneIn(6)) {
     if (!parents.empty()) {
@@ -285,8 +288,9 @@ bool StoryClient::ForgetHistory(StoryRepository& repository, std::vector<git::Ob
   return true;
 }
 
-Status StoryClient::Commit(NodeLife& life, cluster::Repository& open, txn::Transaction transaction,
-                           RegisterCheck& check, const std::string& value) {
+Status SimulatedClient::Commit(NodeLife& life, cluster::Repository& open,
+                               txn::Transaction transaction, RegisterCheck& check,
+                               const std::string& value) {
   const int disks = place_.disks_meant;
   auto [done, answer] = World::Promise<Result<txn::CommitOutcome>>();
   open.transactions().Commit(std::move(transaction), std::move(done));
@@ -307,7 +311,7 @@ Status StoryClient::Commit(NodeLife& life, cluster::Repository& open, txn::Trans
   return outcome.error();
 }
 
-void StoryClient::CheckDisks(const NodeLife& life, PartitionId partition, Lsn lsn, int meant) {
+void SimulatedClient::CheckDisks(const NodeLife& life, PartitionId partition, Lsn lsn, int meant) {
   int disks = 0;
   for (const auto& node : place_.nodes()) {
     disks += disks < meant && node->HasSynced(partition, lsn) ? 1 : 0;
@@ -318,7 +322,7 @@ void StoryClient::CheckDisks(const NodeLife& life, PartitionId partition, Lsn ls
   }
 }
 
-Result<std::string> StoryClient::ReadAll(NodeLife& life, StoryRepository& repository) {
+Result<std::string> SimulatedClient::ReadAll(NodeLife& life, SimulatedRepository& repository) {
   const Handle open = QUORATE_TRY(Find(life, repository));
   std::vector<std::uint64_t> floors;  // Other clients may write meanwhile.
   for (const RegisterCheck& check : repository.keys) {
@@ -349,16 +353,16 @@ Result<std::string> StoryClient::ReadAll(NodeLife& life, StoryRepository& reposi
   return all + QUORATE_TRY(CheckLfs(life, *open, repository));
 }
 
-Result<std::optional<git::ObjectId>> StoryClient::ReadTip(std::shared_ptr<NodeLife> life,
-                                                          StoryRepository& repository) {
+Result<std::optional<git::ObjectId>> SimulatedClient::ReadTip(std::shared_ptr<NodeLife> life,
+                                                              SimulatedRepository& repository) {
   const Handle open = QUORATE_TRY(Reach(life, repository));
   const txn::Snapshot current = QUORATE_TRY(ReadCurrent(*life, *open));
   const std::optional<txn::RefValue> tip = QUORATE_TRY(current.FindRef(open->id(), kBranch));
   return tip ? std::optional(tip->id) : std::nullopt;
 }
 
-Result<std::optional<git::ObjectId>> StoryClient::ReadRestoredTip(NodeLife& life,
-                                                                  const std::string& name) {
+Result<std::optional<git::ObjectId>> SimulatedClient::ReadRestoredTip(NodeLife& life,
+                                                                      const std::string& name) {
   const Handle open = QUORATE_TRY(life.world().Find(name));
   const txn::Snapshot current = QUORATE_TRY(txn::AwaitSnapshot(open->transactions()));
   const std::optional<txn::RefValue> tip = QUORATE_TRY(current.FindRef(open->id(), kBranch));
@@ -372,8 +376,8 @@ Result<std::optional<git::ObjectId>> StoryClient::ReadRestoredTip(NodeLife& life
 }
 
 // An object that a commit needs, and that is not there, or a pointer whose LFS file is not.
-Result<std::optional<git::ObjectId>> StoryClient::FindLost(cluster::Repository& open,
-                                                           const git::ObjectId& tip) {
+Result<std::optional<git::ObjectId>> SimulatedClient::FindLost(cluster::Repository& open,
+                                                               const git::ObjectId& tip) {
   constexpr std::uint64_t kSizeMax = 1 << 20;
   std::set<git::ObjectId> seen = {tip};
   std::vector<git::ObjectId> next = {tip};

@@ -1,4 +1,4 @@
-// What the clients of a story do: they write keys, push commits, upload LFS files and take locks through any node, and
+// What the clients of a simulation run do: they write keys, push commits, upload LFS files and take locks through any node, and
 // read them through others. RegisterCheck and LockCheck validate the answers.
 #pragma once
 
@@ -17,40 +17,40 @@
 
 namespace quorate::sim {
 
-class StoryClient {
+class SimulatedClient {
  public:
   // `place` outlives it.
-  StoryClient(StoryPlace& place, std::uint64_t seed) : place_(place), prng_(seed) {}
+  SimulatedClient(RunFolder& place, std::uint64_t seed) : place_(place), prng_(seed) {}
 
   // One request through any node. Blocks.
   void Act();
   // Reads through this node, or through the one to which it passes the request on.
-  Status Read(std::shared_ptr<NodeLife> life, StoryRepository& repository);
+  Status Read(std::shared_ptr<NodeLife> life, SimulatedRepository& repository);
   // Reads everything of a repository through one node, and returns it as text, or why not.
-  Result<std::string> ReadAll(NodeLife& life, StoryRepository& repository);
+  Result<std::string> ReadAll(NodeLife& life, SimulatedRepository& repository);
   // Where the branch is.
   Result<std::optional<git::ObjectId>> ReadTip(std::shared_ptr<NodeLife> life,
-                                               StoryRepository& repository);
+                                               SimulatedRepository& repository);
   // The same of a node without others. An error, too, if an object is missing.
   static Result<std::optional<git::ObjectId>> ReadRestoredTip(NodeLife& life,
                                                               const std::string& name);
   // The LFS files and locks as text.
-  Result<std::string> ReadLfs(std::shared_ptr<NodeLife> life, StoryRepository& repository);
+  Result<std::string> ReadLfs(std::shared_ptr<NodeLife> life, SimulatedRepository& repository);
   // The same of a node without others. An error, too, if the bytes of a file are missing.
   static Result<std::string> ReadRestoredLfs(NodeLife& life, const std::string& name);
 
  private:
   using Handle = std::shared_ptr<cluster::Repository>;
 
-  std::string ChooseName(StoryRepository& repository);
-  Result<Handle> Find(NodeLife& life, StoryRepository& repository);
-  Result<Handle> Reach(std::shared_ptr<NodeLife>& life, StoryRepository& repository);
+  std::string ChooseName(SimulatedRepository& repository);
+  Result<Handle> Find(NodeLife& life, SimulatedRepository& repository);
+  Result<Handle> Reach(std::shared_ptr<NodeLife>& life, SimulatedRepository& repository);
   void CheckDisks(const NodeLife& life, PartitionId partition, Lsn lsn, int meant);
   Result<txn::Snapshot> ReadCurrent(NodeLife& life, cluster::Repository& open);
   Status WriteKey(NodeLife& life, cluster::Repository& open, RegisterCheck& check,
                   const std::string& key);
-  Status Push(NodeLife& life, cluster::Repository& open, StoryRepository& repository);
-  bool ForgetHistory(StoryRepository& repository, std::vector<git::ObjectId>& parents);
+  Status Push(NodeLife& life, cluster::Repository& open, SimulatedRepository& repository);
+  bool ForgetHistory(SimulatedRepository& repository, std::vector<git::ObjectId>& parents);
   Status CheckTip(NodeLife& life, cluster::Repository& open);
   static Result<std::optional<git::ObjectId>> FindLost(cluster::Repository& open,
                                                        const git::ObjectId& tip);
@@ -63,26 +63,26 @@ class StoryClient {
 
   // client_lfs.cc
   Result<git::LfsPointer> Upload(NodeLife& life, cluster::Repository& open,
-                                 StoryRepository& repository);
+                                 SimulatedRepository& repository);
   Result<std::optional<git::LfsPointer>> ChooseLfsFile(NodeLife& life, cluster::Repository& open,
-                                                       StoryRepository& repository);
+                                                       SimulatedRepository& repository);
   static git::SmallPush MakeLfsPush(git::ObjectFormat format, const std::string& value,
                                     const std::vector<git::ObjectId>& parents,
                                     const std::optional<git::LfsPointer>& file);
   static Status RequireLfsFile(txn::Transaction& transaction, objects::PackReceiver& receiver,
                                git::ObjectFormat format, const git::LfsPointer& file);
   static Result<bool> LacksLfsFile(cluster::Repository& open, const git::Object& object);
-  Status ToggleLock(NodeLife& life, cluster::Repository& open, StoryRepository& repository);
+  Status ToggleLock(NodeLife& life, cluster::Repository& open, SimulatedRepository& repository);
   Result<std::optional<txn::LfsLock>> ReadLock(NodeLife& life, cluster::Repository& open,
-                                               StoryRepository& repository);
+                                               SimulatedRepository& repository);
   Result<std::string> CheckLfs(NodeLife& life, cluster::Repository& open,
-                               StoryRepository& repository);
+                               SimulatedRepository& repository);
 
-  StoryPlace& place_;
+  RunFolder& place_;
   Prng prng_;
-  const StoryRepository* repository_ = nullptr;  // Of the present request.
-  bool was_gone_ = false;                        // When the request began.
-  std::string where_;                            // Its register, for complaints.
+  const SimulatedRepository* repository_ = nullptr;  // Of the present request.
+  bool was_gone_ = false;                            // When the request began.
+  std::string where_;                                // Its register, for complaints.
 };
 
 }  // namespace quorate::sim

@@ -1,4 +1,4 @@
-// What the clients of a story do with LFS files and locks.
+// What the clients of a simulation run do with LFS files and locks.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -65,8 +65,8 @@ Result<std::set<std::string>> ListChangedLfsKeys(const txn::Snapshot& snapshot, 
 
 }  // namespace
 
-Result<git::LfsPointer> StoryClient::Upload(NodeLife& life, cluster::Repository& open,
-                                            StoryRepository& repository) {
+Result<git::LfsPointer> SimulatedClient::Upload(NodeLife& life, cluster::Repository& open,
+                                                SimulatedRepository& repository) {
   constexpr std::size_t kBesideLogBytes = 129 << 10;
   QUORATE_TRY(life.node().CheckWritable(open));
   std::string bytes = std::to_string(prng_.Next());
@@ -88,9 +88,8 @@ Result<git::LfsPointer> StoryClient::Upload(NodeLife& life, cluster::Repository&
 }
 
 // For a push: no file, a new one, or a recent one that is perhaps being pruned.
-Result<std::optional<git::LfsPointer>> StoryClient::ChooseLfsFile(NodeLife& life,
-                                                                  cluster::Repository& open,
-                                                                  StoryRepository& repository) {
+Result<std::optional<git::LfsPointer>> SimulatedClient::ChooseLfsFile(
+    NodeLife& life, cluster::Repository& open, SimulatedRepository& repository) {
   constexpr std::size_t kRecent = 3;
   if (prng_.OneIn(6)) {
     return std::optional(QUORATE_TRY(Upload(life, open, repository)));
@@ -103,9 +102,9 @@ Result<std::optional<git::LfsPointer>> StoryClient::ChooseLfsFile(NodeLife& life
   return std::optional(files[files.size() - 1 - prng_.Below(std::min(kRecent, files.size()))]);
 }
 
-git::SmallPush StoryClient::MakeLfsPush(git::ObjectFormat format, const std::string& value,
-                                        const std::vector<git::ObjectId>& parents,
-                                        const std::optional<git::LfsPointer>& file) {
+git::SmallPush SimulatedClient::MakeLfsPush(git::ObjectFormat format, const std::string& value,
+                                            const std::vector<git::ObjectId>& parents,
+                                            const std::optional<git::LfsPointer>& file) {
   if (!file) {
     return git::MakeSmallPush(format, value, parents);
   }
@@ -120,8 +119,9 @@ git::SmallPush StoryClient::MakeLfsPush(git::ObjectFormat format, const std::str
 }
 
 // As the server does. A pointer that the repository has keeps its file from being pruned.
-Status StoryClient::RequireLfsFile(txn::Transaction& transaction, objects::PackReceiver& receiver,
-                                   git::ObjectFormat format, const git::LfsPointer& file) {
+Status SimulatedClient::RequireLfsFile(txn::Transaction& transaction,
+                                       objects::PackReceiver& receiver, git::ObjectFormat format,
+                                       const git::LfsPointer& file) {
   const git::ObjectId blob = git::PackBuilder(format).Blob(PointerText(file));
   const bool is_new = QUORATE_TRY(receiver.SizeIfNew(blob)).has_value();
   if (is_new && !QUORATE_TRY(transaction.FindKey(txn::LfsFileKey(file.id)))) {
@@ -130,7 +130,7 @@ Status StoryClient::RequireLfsFile(txn::Transaction& transaction, objects::PackR
   return Ok();
 }
 
-Result<bool> StoryClient::LacksLfsFile(cluster::Repository& open, const git::Object& object) {
+Result<bool> SimulatedClient::LacksLfsFile(cluster::Repository& open, const git::Object& object) {
   const std::optional<git::LfsPointer> pointer =
       object.type == git::ObjectType::kBlob ? git::ParseLfsPointer(object.content) : std::nullopt;
   if (!pointer) {
@@ -140,8 +140,9 @@ Result<bool> StoryClient::LacksLfsFile(cluster::Repository& open, const git::Obj
   return !QUORATE_TRY(txn::FindLfsFile(snapshot, pointer->id)).has_value();
 }
 
-Result<std::optional<txn::LfsLock>> StoryClient::ReadLock(NodeLife& life, cluster::Repository& open,
-                                                          StoryRepository& repository) {
+Result<std::optional<txn::LfsLock>> SimulatedClient::ReadLock(NodeLife& life,
+                                                              cluster::Repository& open,
+                                                              SimulatedRepository& repository) {
   const std::optional<std::uint64_t> before = repository.lock.held();
   const txn::Snapshot current = QUORATE_TRY(ReadCurrent(life, open));
   std::optional<txn::LfsLock> found = QUORATE_TRY(txn::FindLfsLock(current, kLockedPath));
@@ -153,8 +154,8 @@ Result<std::optional<txn::LfsLock>> StoryClient::ReadLock(NodeLife& life, cluste
   return found;
 }
 
-Status StoryClient::ToggleLock(NodeLife& life, cluster::Repository& open,
-                               StoryRepository& repository) {
+Status SimulatedClient::ToggleLock(NodeLife& life, cluster::Repository& open,
+                                   SimulatedRepository& repository) {
   const std::optional<txn::LfsLock> found = QUORATE_TRY(ReadLock(life, open, repository));
   if (found && prng_.OneIn(3)) {
     return Ok();
@@ -179,8 +180,8 @@ Status StoryClient::ToggleLock(NodeLife& life, cluster::Repository& open,
 }
 
 // Each acknowledged file was committed, and this replica has the bytes of those that are not pruned.
-Result<std::string> StoryClient::CheckLfs(NodeLife& life, cluster::Repository& open,
-                                          StoryRepository& repository) {
+Result<std::string> SimulatedClient::CheckLfs(NodeLife& life, cluster::Repository& open,
+                                              SimulatedRepository& repository) {
   QUORATE_TRY(ReadLock(life, open, repository));
   std::unique_lock lock(repository.mutex);
   const std::vector<git::LfsPointer> uploaded = repository.uploaded;
@@ -202,13 +203,13 @@ Result<std::string> StoryClient::CheckLfs(NodeLife& life, cluster::Repository& o
   return DescribeLfs(current);
 }
 
-Result<std::string> StoryClient::ReadLfs(std::shared_ptr<NodeLife> life,
-                                         StoryRepository& repository) {
+Result<std::string> SimulatedClient::ReadLfs(std::shared_ptr<NodeLife> life,
+                                             SimulatedRepository& repository) {
   const Handle open = QUORATE_TRY(Reach(life, repository));
   return DescribeLfs(QUORATE_TRY(ReadCurrent(*life, *open)));
 }
 
-Result<std::string> StoryClient::ReadRestoredLfs(NodeLife& life, const std::string& name) {
+Result<std::string> SimulatedClient::ReadRestoredLfs(NodeLife& life, const std::string& name) {
   const Handle open = QUORATE_TRY(life.world().Find(name));
   const txn::Snapshot current = QUORATE_TRY(txn::AwaitSnapshot(open->transactions()));
   QUORATE_TRY(txn::ForEachLfsFile(

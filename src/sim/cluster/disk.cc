@@ -18,7 +18,7 @@ bool IsAtOrBelow(std::string_view path, std::string_view folder) {
   return path.starts_with(folder) && (path.size() == folder.size() || path[folder.size()] == '/');
 }
 
-// Git prefers newer packs, so the times of files must be those of the story.
+// Git prefers newer packs, so the times of files must be those of the simulation run.
 void SetTime(const std::string& path) {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   const timespec time{.tv_sec = std::chrono::duration_cast<std::chrono::seconds>(now).count(),
@@ -61,8 +61,8 @@ void CopyTree(const fs::path& from, const fs::path& to, const std::set<std::stri
 
 }  // namespace
 
-void StoryDisk::CopyAsAfterPowerCut(const std::string& from, const std::string& to,
-                                    Prng& prng) const {
+void SimulatedDisk::CopyAsAfterPowerCut(const std::string& from, const std::string& to,
+                                        Prng& prng) const {
   const std::lock_guard lock(mutex_);
   // RocksDB must not continue meanwhile: its manifest could name a file that the listing lacks.
   CopyTree(from, to, unsynced_bytes_, SyncedFiles(), prng);
@@ -79,7 +79,7 @@ void StoryDisk::CopyAsAfterPowerCut(const std::string& from, const std::string& 
   }
 }
 
-Status StoryDisk::CreateDirectories(const std::string& path) {
+Status SimulatedDisk::CreateDirectories(const std::string& path) {
   const std::shared_lock changes(changing_);
   const std::lock_guard lock(mutex_);
   const auto at = static_cast<std::ptrdiff_t>(unsynced_names_.size());
@@ -89,7 +89,7 @@ Status StoryDisk::CreateDirectories(const std::string& path) {
   return below().CreateDirectories(path);
 }
 
-Status StoryDisk::RemoveAll(const std::string& path) {
+Status SimulatedDisk::RemoveAll(const std::string& path) {
   const std::shared_lock changes(changing_);
   const std::lock_guard lock(mutex_);
   std::erase_if(unsynced_names_, [&](const NewName& name) { return IsAtOrBelow(name.path, path); });
@@ -97,7 +97,7 @@ Status StoryDisk::RemoveAll(const std::string& path) {
   return below().RemoveAll(path);
 }
 
-Status StoryDisk::WriteFile(const std::string& path, std::string_view contents) {
+Status SimulatedDisk::WriteFile(const std::string& path, std::string_view contents) {
   const std::shared_lock changes(changing_);
   const std::lock_guard lock(mutex_);
   const bool is_new = !below().Exists(path);
@@ -110,7 +110,7 @@ Status StoryDisk::WriteFile(const std::string& path, std::string_view contents) 
   return Ok();
 }
 
-Status StoryDisk::Rename(const std::string& from, const std::string& to) {
+Status SimulatedDisk::Rename(const std::string& from, const std::string& to) {
   const std::shared_lock changes(changing_);
   const std::lock_guard lock(mutex_);
   const bool is_new = !below().Exists(to);
@@ -126,7 +126,7 @@ Status StoryDisk::Rename(const std::string& from, const std::string& to) {
   return Ok();
 }
 
-Status StoryDisk::Sync(const std::string& path) {
+Status SimulatedDisk::Sync(const std::string& path) {
   const std::shared_lock changes(changing_);
   const std::lock_guard lock(mutex_);
   unsynced_bytes_.erase(path);
@@ -136,7 +136,7 @@ Status StoryDisk::Sync(const std::string& path) {
   return Ok();
 }
 
-Status StoryDisk::SyncFileSystem(const std::string& /*path*/) {
+Status SimulatedDisk::SyncFileSystem(const std::string& /*path*/) {
   const std::shared_lock changes(changing_);
   const std::lock_guard lock(mutex_);
   unsynced_names_.clear();

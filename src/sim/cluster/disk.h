@@ -1,4 +1,4 @@
-// StoryDisk: the files of one process of a node. It notes what no sync has covered, so that a power cut can
+// SimulatedDisk: the files of one process of a node. It notes what no sync has covered, so that a power cut can
 // lose it. Syncs cost nothing. What `git` writes, and second names of files, count as synced.
 #pragma once
 
@@ -15,7 +15,7 @@
 
 namespace quorate::sim {
 
-class StoryDisk final : public env::FileSystemWrapper {
+class SimulatedDisk final : public env::FileSystemWrapper {
  public:
   using FileSystemWrapper::FileSystemWrapper;
 

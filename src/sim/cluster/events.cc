@@ -1,4 +1,4 @@
-// The everyday events of a story. They overlap, until an event repairs everything.
+// The everyday events of a simulation run. They overlap, until an event repairs everything.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -19,61 +19,61 @@ constexpr std::chrono::milliseconds kPruningPause(20);
 
 }  // namespace
 
-std::span<const Story::Event> Story::Events() {
+std::span<const SimulationRun::Event> SimulationRun::Events() {
   static constexpr auto kEvents = std::to_array<Event>({
-      {"stop", 6, 1, &Story::StopOne},
-      {"power-cut", 12, 1, &Story::CutPower},
-      {"pause", 4, 2, &Story::PauseOne},
-      {"disconnect", 12, 2, &Story::Disconnect},
-      {"weather", 6, 2, &Story::WorsenWeather},
-      {"leaderships", 6, 2, &Story::MoveLeaderships},
-      {"create", 6, 1, &Story::CreateRepository},
-      {"delete", 6, 1, &Story::DeleteRepository},
-      {"rename", 6, 1, &Story::RenameRepository},
-      {"fork", 6, 1, &Story::Fork},
-      {"leave-alone", 4, 1, &Story::LeaveAlone},
-      {"prune", 6, 1, &Story::Prune},
-      {"orders", 8, 2, &Story::GiveOrders},
-      {"split", 6, 3, &Story::Split},
-      {"mend", 8, 1, &Story::Repair},
-      {"endure", 8, 3, &Story::Endure},
-      {"stall", 4, 1, &Story::StallOne},
-      {"fill", 4, 1, &Story::FillOne},
-      {"wrong-clock", 2, 1, &Story::SetOneClock},
-      {"move", 2, 2, &Story::MoveNodes},
-      {"lose-disk", 4, 3, &Story::LoseDisk},
-      {"damage", 4, 3, &Story::DamageReplica},
-      {"bit", 4, 3, &Story::RotOne},
-      {"join", 6, 1, &Story::Join},
-      {"failed-join", 2, 1, &Story::FailToJoin},
-      {"leave", 4, 2, &Story::Leave},
-      {"replace", 1, 2, &Story::ReplaceNode},
-      {"recover", 2, 2, &Story::LoseMajority},
-      {"two-histories", 1, 3, &Story::SplitHistory},
-      {"long-cut", 1, 2, &Story::CutForLong},
-      {"slow-disk", 1, 3, &Story::SlowDisk},
-      {"full-disk", 1, 3, &Story::FillDisk},
-      {"clock", 1, 3, &Story::SetClock},
-      {"old-disk", 1, 3, &Story::RestoreOldCopy},
-      {"drain", 1, 3, &Story::DrainNode},
-      {"stay-away", 1, 4, &Story::StayAway},
-      {"late-copy", 1, 3, &Story::OvertakeCopy},
-      {"lost-source", 1, 3, &Story::LoseSourceOfCopy},
-      {"sleep", 1, 3, &Story::SleepWithoutOne},
-      {"split-delete", 1, 5, &Story::DeleteAcrossSplit},
-      {"missed-fork", 1, 3, &Story::ForkWithoutOne},
-      {"drained-create", 1, 3, &Story::CreateBesideDrained},
-      {"rot", 1, 3, &Story::RotAndCopy},
-      {"idle-leader", 1, 3, &Story::LoseIdleLeader},
-      {"archive-away", 3, 1, &Story::LoseArchive},
+      {"stop", 6, 1, &SimulationRun::StopOne},
+      {"power-cut", 12, 1, &SimulationRun::CutPower},
+      {"pause", 4, 2, &SimulationRun::PauseOne},
+      {"disconnect", 12, 2, &SimulationRun::Disconnect},
+      {"weather", 6, 2, &SimulationRun::WorsenWeather},
+      {"leaderships", 6, 2, &SimulationRun::MoveLeaderships},
+      {"create", 6, 1, &SimulationRun::CreateRepository},
+      {"delete", 6, 1, &SimulationRun::DeleteRepository},
+      {"rename", 6, 1, &SimulationRun::RenameRepository},
+      {"fork", 6, 1, &SimulationRun::Fork},
+      {"leave-alone", 4, 1, &SimulationRun::LeaveAlone},
+      {"prune", 6, 1, &SimulationRun::Prune},
+      {"orders", 8, 2, &SimulationRun::GiveOrders},
+      {"split", 6, 3, &SimulationRun::Split},
+      {"mend", 8, 1, &SimulationRun::Repair},
+      {"endure", 8, 3, &SimulationRun::Endure},
+      {"stall", 4, 1, &SimulationRun::StallOne},
+      {"fill", 4, 1, &SimulationRun::FillOne},
+      {"wrong-clock", 2, 1, &SimulationRun::SetOneClock},
+      {"move", 2, 2, &SimulationRun::MoveNodes},
+      {"lose-disk", 4, 3, &SimulationRun::LoseDisk},
+      {"damage", 4, 3, &SimulationRun::DamageReplica},
+      {"bit", 4, 3, &SimulationRun::RotOne},
+      {"join", 6, 1, &SimulationRun::Join},
+      {"failed-join", 2, 1, &SimulationRun::FailToJoin},
+      {"leave", 4, 2, &SimulationRun::Leave},
+      {"replace", 1, 2, &SimulationRun::ReplaceNode},
+      {"recover", 2, 2, &SimulationRun::LoseMajority},
+      {"two-histories", 1, 3, &SimulationRun::SplitHistory},
+      {"long-cut", 1, 2, &SimulationRun::CutForLong},
+      {"slow-disk", 1, 3, &SimulationRun::SlowDisk},
+      {"full-disk", 1, 3, &SimulationRun::FillDisk},
+      {"clock", 1, 3, &SimulationRun::SetClock},
+      {"old-disk", 1, 3, &SimulationRun::RestoreOldCopy},
+      {"drain", 1, 3, &SimulationRun::DrainNode},
+      {"stay-away", 1, 4, &SimulationRun::StayAway},
+      {"late-copy", 1, 3, &SimulationRun::OvertakeCopy},
+      {"lost-source", 1, 3, &SimulationRun::LoseSourceOfCopy},
+      {"sleep", 1, 3, &SimulationRun::SleepWithoutOne},
+      {"split-delete", 1, 5, &SimulationRun::DeleteAcrossSplit},
+      {"missed-fork", 1, 3, &SimulationRun::ForkWithoutOne},
+      {"drained-create", 1, 3, &SimulationRun::CreateBesideDrained},
+      {"rot", 1, 3, &SimulationRun::RotAndCopy},
+      {"idle-leader", 1, 3, &SimulationRun::LoseIdleLeader},
+      {"archive-away", 3, 1, &SimulationRun::LoseArchive},
   });
   return kEvents;
 }
 
-void Story::Happen() {
+void SimulationRun::Happen() {
   const auto often = std::ranges::find(Events(), options_.often, &Event::name);
   if (often != Events().end() && prng_.OneIn(2)) {
-    (this->*(size() < often->nodes_min ? &Story::Join : often->happen))();
+    (this->*(size() < often->nodes_min ? &SimulationRun::Join : often->happen))();
     return;
   }
   std::vector<const Event*> lots;
@@ -83,7 +83,7 @@ void Story::Happen() {
   (this->*lots[prng_.Below(lots.size())]->happen)();
 }
 
-void Story::MoveLeaderships() {
+void SimulationRun::MoveLeaderships() {
   for (std::uint64_t moves = 1 + prng_.Below(8); moves > 0; --moves) {
     MoveLeadership();
     Work(milliseconds(prng_.Below(100)));
@@ -91,8 +91,8 @@ void Story::MoveLeaderships() {
 }
 
 // The messages for it wait, and arrive all at once, long after they were sent.
-void Story::PauseOne() {
-  const StoryNode& node = AnyNode();
+void SimulationRun::PauseOne() {
+  const SimulatedNode& node = AnyNode();
   if (node.life() != nullptr) {
     Tell(node.name() + " is paused");
     network_.Pause(node.address());
@@ -103,7 +103,7 @@ void Story::PauseOne() {
 }
 
 // Long enough for the others to cut their logs, that of the catalog among them.
-void Story::CutForLong() {
+void SimulationRun::CutForLong() {
   Isolate(AnyNode());
   for (int i = 0; i < 2; ++i) {
     Work(milliseconds(2000));
@@ -113,8 +113,8 @@ void Story::CutForLong() {
   Repair();
 }
 
-void Story::StopOne() {
-  StoryNode& node = AnyNode();
+void SimulationRun::StopOne() {
+  SimulatedNode& node = AnyNode();
   if (node.life() != nullptr) {
     Tell(node.name() + " is stopped");
     node.Stop();
@@ -122,7 +122,7 @@ void Story::StopOne() {
   }
 }
 
-void Story::CutPower() {
+void SimulationRun::CutPower() {
   const bool all = prng_.OneIn(6);
   for (const auto& node : place_.nodes()) {
     if (node->life() != nullptr && (all || prng_.OneIn(size()))) {
@@ -133,7 +133,7 @@ void Story::CutPower() {
   }
 }
 
-void Story::MayStart(StoryNode& node) {
+void SimulationRun::MayStart(SimulatedNode& node) {
   if (!prng_.OneIn(3)) {
     Pause(milliseconds(prng_.Below(500)));
     Tell(node.name() + " starts");
@@ -141,8 +141,8 @@ void Story::MayStart(StoryNode& node) {
   }
 }
 
-void Story::Disconnect() {
-  const StoryNode& one = AnyNode();
+void SimulationRun::Disconnect() {
+  const SimulatedNode& one = AnyNode();
   const bool everywhere = prng_.OneIn(2);
   for (const auto& other : place_.nodes()) {
     if (other.get() == &one || (!everywhere && prng_.OneIn(2))) {
@@ -158,7 +158,7 @@ void Story::Disconnect() {
   }
 }
 
-void Story::WorsenWeather() {
+void SimulationRun::WorsenWeather() {
   const peer::MemoryNetwork::Weather weather{.lose_one_in = 5 + prng_.Below(30),
                                              .delay_max = milliseconds(prng_.Below(40))};
   Tell(fmt::format("one of {} messages is lost, and the others take up to {} ms",
@@ -166,7 +166,7 @@ void Story::WorsenWeather() {
   network_.SetWeather(weather);
 }
 
-void Story::MoveLeadership() {
+void SimulationRun::MoveLeadership() {
   const std::shared_ptr<NodeLife> life = AnyNode().life();
   if (life == nullptr) {
     return;
@@ -185,7 +185,7 @@ void Story::MoveLeadership() {
 }
 
 // It may get the name of one that was deleted.
-std::shared_ptr<StoryRepository> Story::NewRepository() {
+std::shared_ptr<SimulatedRepository> SimulationRun::NewRepository() {
   std::map<std::string, State> names;  // With the state of their last repository.
   for (const auto& repository : place_.repositories()) {
     names[repository->name] = repository->state;
@@ -193,22 +193,22 @@ std::shared_ptr<StoryRepository> Story::NewRepository() {
   const auto free = std::ranges::find(names, State::kGone, &decltype(names)::value_type::second);
   const bool reuses = free != names.end() && !prng_.OneIn(3);
   const std::string fresh = fmt::format("repository-{}", ++last_repository_);
-  auto repository = std::make_shared<StoryRepository>(reuses ? free->first : fresh);
+  auto repository = std::make_shared<SimulatedRepository>(reuses ? free->first : fresh);
   repository->reuses_name = reuses;
   return repository;
 }
 
-void Story::CreateRepository() {
+void SimulationRun::CreateRepository() {
   CreateThrough(AnyNode());
 }
 
-// A node that has no majority takes its time, and the story continues.
-void Story::CreateThrough(const StoryNode& node) {
+// A node that has no majority takes its time, and the simulation run continues.
+void SimulationRun::CreateThrough(const SimulatedNode& node) {
   std::shared_ptr<NodeLife> life = node.life();
   if (life == nullptr) {
     return;
   }
-  const std::shared_ptr<StoryRepository> repository = NewRepository();
+  const std::shared_ptr<SimulatedRepository> repository = NewRepository();
   place_.Add(repository);
   errands_.emplace_back([this, life = std::move(life), repository]() mutable {
     const auto created = life->world().Create(repository->name);
@@ -222,13 +222,13 @@ void Story::CreateThrough(const StoryNode& node) {
   });
 }
 
-void Story::DeleteRepository() {
-  const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
+void SimulationRun::DeleteRepository() {
+  const std::shared_ptr<SimulatedRepository> repository = place_.Choose(prng_);
   DeleteThrough(AnyNode(), repository);
 }
 
-void Story::DeleteThrough(const StoryNode& node,
-                          const std::shared_ptr<StoryRepository>& repository) {
+void SimulationRun::DeleteThrough(const SimulatedNode& node,
+                                  const std::shared_ptr<SimulatedRepository>& repository) {
   std::shared_ptr<NodeLife> life = node.life();
   if (life == nullptr || repository == nullptr || repository->state != State::kThere ||
       last_repository_ < 3) {
@@ -252,8 +252,8 @@ void Story::DeleteThrough(const StoryNode& node,
 }
 
 // To a new name, or back to the first one. Clients continue using all of them.
-void Story::RenameRepository() {
-  const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
+void SimulationRun::RenameRepository() {
+  const std::shared_ptr<SimulatedRepository> repository = place_.Choose(prng_);
   std::shared_ptr<NodeLife> life = AnyNode().life();
   if (life == nullptr || repository == nullptr || repository->state != State::kThere) {
     return;
@@ -273,8 +273,8 @@ void Story::RenameRepository() {
 }
 
 // Removes what no branch needs now, again and again, so that some of it meets pushes.
-void Story::Prune() {
-  const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
+void SimulationRun::Prune() {
+  const std::shared_ptr<SimulatedRepository> repository = place_.Choose(prng_);
   std::shared_ptr<NodeLife> life = AnyNode().life();
   if (life == nullptr || repository == nullptr || repository->state != State::kThere) {
     return;
@@ -297,8 +297,8 @@ void Story::Prune() {
 }
 
 // Groups that nobody uses fall asleep.
-void Story::LeaveAlone() {
-  const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
+void SimulationRun::LeaveAlone() {
+  const std::shared_ptr<SimulatedRepository> repository = place_.Choose(prng_);
   repository->left_alone = !repository->left_alone;
   Tell(fmt::format("{} is {}", repository->name,
                    repository->left_alone ? "left alone" : "used again"));

@@ -4,7 +4,7 @@
 
 namespace quorate::sim {
 
-StoryFollowers::StoryFollowers(NodeLife& life, StoryTargets& targets)
+SimulatedFollowers::SimulatedFollowers(NodeLife& life, ClientTargets& targets)
     : life_(life),
       archiver_(targets.archive.OpenFor(life), std::chrono::seconds(0),
                 {.node = life.node(),
@@ -31,7 +31,7 @@ StoryFollowers::StoryFollowers(NodeLife& life, StoryTargets& targets)
   webhooks_->Start();
 }
 
-void StoryFollowers::Stop() {
+void SimulatedFollowers::Stop() {
   constexpr std::chrono::milliseconds kLastRound(300);
   webhooks_.reset();
   hooks_pool_.Stop();

@@ -1,4 +1,4 @@
-// StoryFollowers: the archiver and the webhooks of one process, as a server has them beside its node.
+// SimulatedFollowers: the archiver and the webhooks of one process, as a server has them beside its node.
 #pragma once
 
 #include <optional>
@@ -12,17 +12,17 @@
 namespace quorate::sim {
 
 // What outlives all nodes.
-struct StoryTargets {
-  explicit StoryTargets(std::string folder) : archive(std::move(folder)) {}
+struct ClientTargets {
+  explicit ClientTargets(std::string folder) : archive(std::move(folder)) {}
 
-  StoryArchive archive;
-  StoryReceiver receiver;
+  SimulatedArchive archive;
+  SimulatedReceiver receiver;
 };
 
-class StoryFollowers {
+class SimulatedFollowers {
  public:
   // Both outlive it, and the node is open.
-  StoryFollowers(NodeLife& life, StoryTargets& targets);
+  SimulatedFollowers(NodeLife& life, ClientTargets& targets);
 
   cluster::ArchiveDescription DescribeArchive() const { return archiver_.Describe(); }
   // Before the node stops. It must live until then.

@@ -9,15 +9,15 @@
 
 namespace quorate::sim {
 
-StoryLog::StoryLog(const std::string& path) : file_(std::fopen(path.c_str(), "we")) {
+RunLog::RunLog(const std::string& path) : file_(std::fopen(path.c_str(), "we")) {
   QUORATE_CHECK(file_ != nullptr);
 }
 
-StoryLog::~StoryLog() {
+RunLog::~RunLog() {
   std::fclose(file_);
 }
 
-void StoryLog::Write(std::string_view who, std::string_view what) {
+void RunLog::Write(std::string_view who, std::string_view what) {
   const std::chrono::duration<double> since = std::chrono::steady_clock::now() - begun_;
   const std::string line = fmt::format("{:7.3f} {:8} {}\n", since.count(), who, what);
   const std::lock_guard lock(mutex_);
@@ -25,12 +25,12 @@ void StoryLog::Write(std::string_view who, std::string_view what) {
   std::fflush(file_);
 }
 
-bool StoryLog::IsChanging(const std::string& node, std::uint64_t partition) const {
+bool RunLog::IsChanging(const std::string& node, std::uint64_t partition) const {
   const std::lock_guard lock(mutex_);
   return changing_.contains({node, partition});
 }
 
-void StoryLog::SetChanging(const std::string& node, std::uint64_t partition, bool changing) {
+void RunLog::SetChanging(const std::string& node, std::uint64_t partition, bool changing) {
   const std::lock_guard lock(mutex_);
   if (changing) {
     changing_.emplace(node, partition);
@@ -39,29 +39,29 @@ void StoryLog::SetChanging(const std::string& node, std::uint64_t partition, boo
   }
 }
 
-std::optional<std::string> StoryLog::surprise() const {
+std::optional<std::string> RunLog::surprise() const {
   const std::lock_guard lock(mutex_);
   return surprise_;
 }
 
-void StoryLog::NoteSurprise(std::string what) {
+void RunLog::NoteSurprise(std::string what) {
   const std::lock_guard lock(mutex_);
   if (!surprise_) {
     surprise_ = std::move(what);
   }
 }
 
-void StoryLog::ExpectDamage(const std::string& node) {
+void RunLog::ExpectDamage(const std::string& node) {
   const std::lock_guard lock(mutex_);
   damaged_.insert(node);
 }
 
-bool StoryLog::IsDamaged(const std::string& node) const {
+bool RunLog::IsDamaged(const std::string& node) const {
   const std::lock_guard lock(mutex_);
   return damaged_.contains(node);
 }
 
-void StoryLog::Forget(const std::string& node) {
+void RunLog::Forget(const std::string& node) {
   const std::lock_guard lock(mutex_);
   std::erase_if(changing_, [&node](const auto& one) { return one.first == node; });
 }
@@ -80,7 +80,7 @@ void NodeLogger::Log(env::Severity severity, std::string_view event,
     line += fmt::format(" {}={}", field.key, field.value);
   }
   log_.Write(node_, line);
-  // The exception is the reason of Node::ReplaceReplica(), which the story calls.
+  // The exception is the reason of Node::ReplaceReplica(), which the simulation run calls.
   if (event == "replica fenced" && !log_.IsDamaged(node_) &&
       line.find("objects are missing or damaged") == std::string::npos) {
     log_.NoteSurprise(node_ + ": " + line);

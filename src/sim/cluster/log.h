@@ -1,4 +1,4 @@
-// StoryLog gathers what happens in a story, with the logs of all nodes, in the order of time.
+// RunLog gathers what happens in a simulation run, with the logs of all nodes, in the order of time.
 #pragma once
 
 #include <atomic>
@@ -18,14 +18,14 @@
 namespace quorate::sim {
 
 // Safe from any thread. Lines are in the file at once, so they are there if the process aborts.
-class StoryLog {
+class RunLog {
  public:
   // REQUIRES: the file can be created.
-  explicit StoryLog(const std::string& path);
-  ~StoryLog();
+  explicit RunLog(const std::string& path);
+  ~RunLog();
 
-  StoryLog(const StoryLog&) = delete;
-  StoryLog& operator=(const StoryLog&) = delete;
+  RunLog(const RunLog&) = delete;
+  RunLog& operator=(const RunLog&) = delete;
 
   // "12.345 who what"
   void Write(std::string_view who, std::string_view what);
@@ -34,10 +34,10 @@ class StoryLog {
   // group then needs its old members, too. Nothing else tells this from outside.
   bool IsChanging(const std::string& node, std::uint64_t partition) const;
   void SetChanging(const std::string& node, std::uint64_t partition, bool changing);
-  // The first report of a fault that the story has not caused.
+  // The first report of a fault that the simulation run has not caused.
   std::optional<std::string> surprise() const;
   void NoteSurprise(std::string what);
-  // The story has damaged the node's disk, so its replicas may be fenced.
+  // The simulation run has damaged the node's disk, so its replicas may be fenced.
   void ExpectDamage(const std::string& node);
   bool IsDamaged(const std::string& node) const;
   // The node has lost its disk.
@@ -60,14 +60,14 @@ class StoryLog {
 class NodeLogger final : public env::Logger {
  public:
   // `log` outlives it.
-  NodeLogger(StoryLog& log, std::string node) : log_(log), node_(std::move(node)) {}
+  NodeLogger(RunLog& log, std::string node) : log_(log), node_(std::move(node)) {}
   void Log(env::Severity severity, std::string_view event,
            std::initializer_list<env::LogField> fields) override;
   // The process has died.
   void Mute() { muted_ = true; }
 
  private:
-  StoryLog& log_;
+  RunLog& log_;
   const std::string node_;
   std::atomic<bool> muted_{false};
 };

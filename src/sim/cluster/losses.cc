@@ -1,4 +1,4 @@
-// Faults after which the fault model allows a loss. The story forgives what the cluster has announced, and no more.
+// Faults after which the fault model allows a loss. The simulation run forgives what the cluster has announced, and no more.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,7 +13,7 @@
 namespace quorate::sim {
 
 // Nodes are lost for good, while one of the others may be behind or damaged.
-void Story::LoseMajority() {
+void SimulationRun::LoseMajority() {
   if (AnyNodeAtRest(2) == nullptr) {
     return;
   }
@@ -30,7 +30,7 @@ void Story::LoseMajority() {
   may_harm_ = false;
   place_.disks_meant = 0;
   for (std::size_t lose = 1 + prng_.Below(size() - 1); lose > 0; --lose) {
-    StoryNode& node = AnyNode();
+    SimulatedNode& node = AnyNode();
     Tell(fmt::format("{}, node {}, is lost for good", node.name(), node.id().value));
     lost_.push_back(node.id());
     node.CutPower(prng_);
@@ -40,7 +40,7 @@ void Story::LoseMajority() {
   std::vector<PartitionId> intact;
   for (const auto& [partition, voters] : groups) {
     const auto survives = [nodes = place_.nodes()](NodeId id) {
-      return std::ranges::count(nodes, id, &StoryNode::id) > 0;
+      return std::ranges::count(nodes, id, &SimulatedNode::id) > 0;
     };
     if (undisturbed && std::ranges::count_if(voters, survives) >= 2) {
       intact.push_back(partition);
@@ -51,14 +51,14 @@ void Story::LoseMajority() {
 }
 
 // False: the cluster needs no recovery.
-bool Story::Recover(const std::vector<PartitionId>& intact) {
-  StoryPlace::Nodes running = place_.nodes();
+bool SimulationRun::Recover(const std::vector<PartitionId>& intact) {
+  RunFolder::Nodes running = place_.nodes();
   std::erase_if(running, [](const auto& node) { return node->life() == nullptr; });
   std::stable_partition(running.begin(), running.end(), [](const auto& node) {
     return !node->life()->node().meta().status().fenced;
   });
-  const StoryNode& asked = *running.front();
-  const auto cluster_of = [](const StoryNode& node) {
+  const SimulatedNode& asked = *running.front();
+  const auto cluster_of = [](const SimulatedNode& node) {
     const std::shared_ptr<NodeLife> life = node.life();
     const auto cluster =
         life ? life->node().admin().DescribeCluster() : Error(Code::kUnavailable, "");
@@ -118,7 +118,7 @@ bool Story::Recover(const std::vector<PartitionId>& intact) {
 }
 
 // Nothing is promised any more of a repository that is gone with all its replicas.
-void Story::Forgive(const cluster::RecoveryPlan& plan) {
+void SimulationRun::Forgive(const cluster::RecoveryPlan& plan) {
   for (const auto& repository : place_.repositories()) {
     const auto group = std::ranges::find(plan.groups, repository->partition.load(),
                                          &cluster::RecoveryPlan::Group::partition);
@@ -138,14 +138,14 @@ void Story::Forgive(const cluster::RecoveryPlan& plan) {
 
 // A node comes back with an old disk, and meets only one that has not heard more. The third has writes that these
 // two lack, perhaps in a term that they use again.
-void Story::SplitHistory() {
-  StoryNode* const old = AnyNodeAtRest();
+void SimulationRun::SplitHistory() {
+  SimulatedNode* const old = AnyNodeAtRest();
   if (old == nullptr || size() != 3) {
     return;
   }
-  StoryNode& unaware = AnyOther(*old);
-  const StoryPlace::Nodes nodes = place_.nodes();
-  StoryNode& witness = **std::ranges::find_if(
+  SimulatedNode& unaware = AnyOther(*old);
+  const RunFolder::Nodes nodes = place_.nodes();
+  SimulatedNode& witness = **std::ranges::find_if(
       nodes, [&](const auto& node) { return node.get() != old && node.get() != &unaware; });
   const auto serve = [this] {
     ExpectReaders();
@@ -186,7 +186,7 @@ void Story::SplitHistory() {
   histories_meet_ = false;
   Pause(milliseconds(5000));
   // What the nodes cannot repair needs an administrator.
-  StoryNode* fenced = nullptr;
+  SimulatedNode* fenced = nullptr;
   for (const auto& node : nodes) {
     const std::shared_ptr<NodeLife> life = node->life();
     if (life == nullptr) {

@@ -20,7 +20,7 @@ void SetFreeBytes(NodeLife& life, std::uint64_t bytes) {
 
 }  // namespace
 
-void Story::Stall(StoryNode& node) {
+void SimulationRun::Stall(SimulatedNode& node) {
   if (const std::shared_ptr<NodeLife> life = node.life()) {
     const milliseconds time(2000 + prng_.Below(4000));
     Tell(fmt::format("the disk of {} stands still for {} ms", node.name(), time.count()));
@@ -28,22 +28,22 @@ void Story::Stall(StoryNode& node) {
   }
 }
 
-void Story::StallOne() {
+void SimulationRun::StallOne() {
   Stall(AnyNode());
 }
 
-void Story::Fill(StoryNode& node) {
+void SimulationRun::Fill(SimulatedNode& node) {
   if (const std::shared_ptr<NodeLife> life = node.life()) {
     Tell("the disk of " + node.name() + " is full");
     SetFreeBytes(*life, cluster::NodeOptions().free_bytes_min - 1);
   }
 }
 
-void Story::FillOne() {
+void SimulationRun::FillOne() {
   Fill(AnyNode());
 }
 
-void Story::SetClockOf(StoryNode& node) {
+void SimulationRun::SetClockOf(SimulatedNode& node) {
   if (const std::shared_ptr<NodeLife> life = node.life()) {
     const auto ahead = std::chrono::seconds(2 << prng_.Below(20)) * (prng_.OneIn(2) ? 1 : -1);
     Tell(fmt::format("the clock of {} jumps by {} s", node.name(), ahead.count()));
@@ -52,11 +52,11 @@ void Story::SetClockOf(StoryNode& node) {
   }
 }
 
-void Story::SetOneClock() {
+void SimulationRun::SetOneClock() {
   SetClockOf(AnyNode());
 }
 
-void Story::RepairMachines() {
+void SimulationRun::RepairMachines() {
   for (const auto& node : place_.nodes()) {
     if (const std::shared_ptr<NodeLife> life = node->life()) {
       SetFreeBytes(*life, std::uint64_t{1} << 40);
@@ -65,7 +65,7 @@ void Story::RepairMachines() {
   }
 }
 
-void Story::MoveNodes() {
+void SimulationRun::MoveNodes() {
   for (const auto& node : place_.nodes()) {
     if (node->life() != nullptr && prng_.OneIn(2)) {
       Tell(node->name() + " moves to another address");
@@ -77,7 +77,7 @@ void Story::MoveNodes() {
 }
 
 // Null: another node is harmed already, or the groups need every disk.
-StoryNode* Story::Harm() {
+SimulatedNode* SimulationRun::Harm() {
   if (std::exchange(may_harm_, false)) {
     harmed_ = &AnyNode();
     place_.disks_meant = 1;
@@ -85,14 +85,14 @@ StoryNode* Story::Harm() {
   return harmed_;
 }
 
-void Story::LoseDisk() {
-  if (StoryNode* const node = Harm(); node != nullptr && node->id() != NodeId{}) {
+void SimulationRun::LoseDisk() {
+  if (SimulatedNode* const node = Harm(); node != nullptr && node->id() != NodeId{}) {
     Wipe(*node);
   }
 }
 
 // It joins as a new node when the cluster is repaired.
-void Story::Wipe(StoryNode& node) {
+void SimulationRun::Wipe(SimulatedNode& node) {
   Tell(fmt::format("{}, node {}, loses its disk", node.name(), node.id().value));
   lost_.push_back(node.id());
   if (node.life() != nullptr) {
@@ -103,10 +103,10 @@ void Story::Wipe(StoryNode& node) {
   node.LoseDisk();
 }
 
-void Story::DamageReplica() {
-  const StoryNode* const node = Harm();
+void SimulationRun::DamageReplica() {
+  const SimulatedNode* const node = Harm();
   const std::shared_ptr<NodeLife> life = node == nullptr ? nullptr : node->life();
-  const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
+  const std::shared_ptr<SimulatedRepository> repository = place_.Choose(prng_);
   if (life == nullptr || repository->state != State::kThere) {
     return;
   }
@@ -117,7 +117,7 @@ void Story::DamageReplica() {
 }
 
 // False: it has no pack.
-bool Story::Rot(StoryNode& node) {
+bool SimulationRun::Rot(SimulatedNode& node) {
   std::vector<std::filesystem::path> packs = cluster::ListPacks(node.data());
   // No other node has what a former replica is kept for, so nothing could repair it.
   std::erase_if(packs, [](const std::filesystem::path& pack) {
@@ -140,14 +140,14 @@ bool Story::Rot(StoryNode& node) {
   return true;
 }
 
-void Story::RotOne() {
-  if (StoryNode* const node = Harm()) {
+void SimulationRun::RotOne() {
+  if (SimulatedNode* const node = Harm()) {
     Rot(*node);
   }
 }
 
-void Story::CheckRotStays() {
-  for (const auto& node : rotten_ == nullptr ? StoryPlace::Nodes() : place_.nodes()) {
+void SimulationRun::CheckRotStays() {
+  for (const auto& node : rotten_ == nullptr ? RunFolder::Nodes() : place_.nodes()) {
     if (node.get() != rotten_ && cluster::HasRottenPack(node->data())) {
       place_.Fail(fmt::format("the damage of {} has spread to {}", rotten_->name(), node->name()));
     }

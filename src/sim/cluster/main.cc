@@ -1,4 +1,4 @@
-// story_seeds: plays cluster stories, each in a process of its own.
+// cluster_seeds: plays simulation runs, each in a process of its own.
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -26,22 +26,22 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::string_view kUsage =
-    "usage: story_seeds --seeds A..B [--jobs J] [--events N] [--often EVENT] [--bug NAME]\n"
+    "usage: cluster_seeds --seeds A..B [--jobs J] [--events N] [--often EVENT] [--bug NAME]\n"
     "                   [--log] [--twice] [--kernel-threads]\n"
-    "       story_seeds --bugs [--jobs J]      shows that each planted bug is noticed\n"
+    "       cluster_seeds --bugs [--jobs J]      shows that each planted bug is noticed\n"
     "       --events: so many befall the cluster. --log: prints the log of a good story, too\n"
     "       --twice: plays all again, and fails if anything goes differently\n"
     "       --kernel-threads: slower, but a debugger finds each thread\n"
     "       --often: every other event is this one:";
-constexpr unsigned kSecondsMax = 1200;  // A story that takes as long hangs.
+constexpr unsigned kSecondsMax = 1200;  // A simulation run that takes as long hangs.
 
 struct Arguments {
   std::uint64_t first = 1;
   std::uint64_t last = 1;
   unsigned jobs = 1;
-  int events = StoryOptions().events;
+  int events = ClusterRunOptions().events;
   std::string often;
-  const StoryBug* bug = nullptr;
+  const ClusterBug* bug = nullptr;
   bool all_bugs = false;
   bool log = false;
   bool twice = false;
@@ -61,10 +61,10 @@ bool ParseOption(std::string_view name, std::string_view value, Arguments& argum
   }
   if (name == "--often") {
     arguments.often = value;
-    return std::ranges::count(Story::Events(), value, &Story::Event::name) > 0;
+    return std::ranges::count(SimulationRun::Events(), value, &SimulationRun::Event::name) > 0;
   }
   if (name == "--bug") {
-    arguments.bug = FindStoryBug(value);
+    arguments.bug = FindClusterBug(value);
     return arguments.bug != nullptr;
   }
   return name == "--events" && ParseNumber(value, arguments.events);
@@ -98,16 +98,16 @@ SeedsDone Play(const Arguments& arguments, const env::TemporaryFolder& folder) {
                     if (arguments.kernel_threads) {
                       Baton::UseKernelThreads();
                     }
-                    StoryOptions options{.seed = seed,
-                                         .folder = fmt::format("{}/{}", folder.path(), seed),
-                                         .log = LogOf(folder, seed),
-                                         .events = arguments.events,
-                                         .often = arguments.often};
+                    ClusterRunOptions options{.seed = seed,
+                                              .folder = fmt::format("{}/{}", folder.path(), seed),
+                                              .log = LogOf(folder, seed),
+                                              .events = arguments.events,
+                                              .often = arguments.often};
                     std::filesystem::create_directory(options.folder);
                     if (arguments.bug != nullptr) {
-                      arguments.bug->plant(options);
+                      arguments.bug->inject(options);
                     }
-                    const StoryResult result = PlayStory(options);
+                    const ClusterRunResult result = SimulateCluster(options);
                     std::filesystem::remove_all(options.folder);
                     if (!result.failure && !arguments.log) {
                       std::filesystem::remove(options.log);
@@ -147,7 +147,7 @@ int Run(const Arguments& arguments) {
 
 int HuntAll(Arguments arguments) {
   int status = 0;
-  for (const StoryBug& bug : StoryBugs()) {
+  for (const ClusterBug& bug : ClusterBugs()) {
     const env::TemporaryFolder folder;
     arguments.bug = &bug;
     arguments.first = 1;
@@ -172,11 +172,11 @@ int main(int argc, char** argv) {
     // NOLINTNEXTLINE(concurrency-mt-unsafe): there is one thread.
     ::setenv("TMPDIR", "/dev/shm", /*replace=*/0);
   }
-  quorate::git::StartLibgit2();  // Once for all stories.
+  quorate::git::StartLibgit2();  // Once for all simulation runs.
   const auto arguments = quorate::sim::ParseArguments(argc, argv);
   if (!arguments) {
     fmt::print(stderr, "{}", quorate::sim::kUsage);
-    for (const auto& event : quorate::sim::Story::Events()) {
+    for (const auto& event : quorate::sim::SimulationRun::Events()) {
       fmt::print(stderr, " {}", event.name);
     }
     fmt::print(stderr, "\n");

@@ -16,22 +16,22 @@ constexpr const char* kWrongAddress = "nowhere";
 
 }  // namespace
 
-void Story::Join() {
+void SimulationRun::Join() {
   if (size() < kNodesMax) {
-    StoryNode& node = AddNode();
+    SimulatedNode& node = AddNode();
     Tell(node.name() + " joins");
     Repair();
   }
 }
 
 // The others list it, and cannot reach it.
-void Story::FailToJoin() {
-  StoryNode stranger(
+void SimulationRun::FailToJoin() {
+  SimulatedNode stranger(
       kWrongAddress, fmt::format("{}/stranger-{}", options_.folder, ++last_node_),
-      StoryNode::Store::kMemory, network_, log_,
+      SimulatedNode::Store::kMemory, network_, log_,
       [](cluster::NodeOptions& options) { options.cancelled = [] { return true; }; },
       targets_.get());
-  const StoryNode& asked = AnyNode();
+  const SimulatedNode& asked = AnyNode();
   Tell("a node with a wrong address asks " + asked.name() + " to take it in");
   for (const auto& node : place_.nodes()) {
     if (node.get() != &asked) {
@@ -41,11 +41,11 @@ void Story::FailToJoin() {
   static_cast<void>(stranger.Start({asked.address()}));
 }
 
-void Story::Leave() {
+void SimulationRun::Leave() {
   if (leaving_ != nullptr || harmed_ != nullptr || !lost_.empty()) {
     return;
   }
-  StoryNode& node = AnyNode();
+  SimulatedNode& node = AnyNode();
   std::shared_ptr<NodeLife> life = AnyNode().life();
   if (life == nullptr || node.id() == NodeId{}) {
     return;
@@ -63,7 +63,7 @@ void Story::Leave() {
 }
 
 // The command is given again, whatever has become of it, and must end.
-void Story::FinishLeaving() {
+void SimulationRun::FinishLeaving() {
   if (leaving_ == nullptr) {
     return;
   }
@@ -75,8 +75,8 @@ void Story::FinishLeaving() {
   place_.Remove(*std::exchange(leaving_, nullptr));
 }
 
-void Story::RemoveLost() {
-  const StoryNode& through = leaving_ == nullptr ? AnyNode() : AnyOther(*leaving_);
+void SimulationRun::RemoveLost() {
+  const SimulatedNode& through = leaving_ == nullptr ? AnyNode() : AnyOther(*leaving_);
   Eventually([&]() -> std::string {
     const std::shared_ptr<NodeLife> life = through.life();
     auto [done, answer] = cluster::World::Promise<Result<txn::Snapshot>>();
@@ -85,7 +85,7 @@ void Story::RemoveLost() {
       return through.name() + " cannot read the directory";
     }
     for (const cluster::NodeDescription& one : life->node().DescribeNodes()) {
-      const bool is_there = std::ranges::count(place_.nodes(), one.id, &StoryNode::id) > 0;
+      const bool is_there = std::ranges::count(place_.nodes(), one.id, &SimulatedNode::id) > 0;
       if (one.peer_address == kWrongAddress ||
           (!is_there && half_joined_.contains(one.peer_address))) {
         lost_.push_back(one.id);
@@ -99,7 +99,7 @@ void Story::RemoveLost() {
   }
 }
 
-void Story::ExpectRemoval(NodeId id, const StoryNode& through) {
+void SimulationRun::ExpectRemoval(NodeId id, const SimulatedNode& through) {
   Eventually([&]() -> std::string {
     const Status removed = through.life()->node().admin().RemoveNode(id);
     if (!removed && removed.error().code() == Code::kNotFound) {
@@ -111,8 +111,8 @@ void Story::ExpectRemoval(NodeId id, const StoryNode& through) {
 }
 
 // The removal comes first, so the cluster is smaller for a while.
-void Story::ReplaceNode() {
-  StoryNode* const node = AnyNodeAtRest(2);
+void SimulationRun::ReplaceNode() {
+  SimulatedNode* const node = AnyNodeAtRest(2);
   if (node == nullptr) {
     return;
   }

@@ -19,7 +19,7 @@ constexpr std::chrono::seconds kStartTimeout(10);
 
 constexpr std::chrono::microseconds kSyncTime(300);
 
-// The story keeps the store when the node lets go of it.
+// The simulation run keeps the store when the node lets go of it.
 class LentStore final : public kv::Store {
  public:
   explicit LentStore(std::shared_ptr<kv::Store> store) : store_(std::move(store)) {}
@@ -56,7 +56,7 @@ void End(const std::shared_ptr<NodeLife>& life, std::chrono::milliseconds timeou
 
 }  // namespace
 
-NodeLife::NodeLife(std::string data, std::string name, StoryLog& log)
+NodeLife::NodeLife(std::string data, std::string name, RunLog& log)
     : name_(std::move(name)),
       logger_(log, name_),
       world_(std::move(data), cluster::LogMode::kRaft, kStorageThreads) {
@@ -65,11 +65,11 @@ NodeLife::NodeLife(std::string data, std::string name, StoryLog& log)
 
 NodeLife::~NodeLife() = default;
 
-Status NodeLife::Open(StoryTargets* targets) {
+Status NodeLife::Open(ClientTargets* targets) {
   world_.node =
       QUORATE_TRY(cluster::Node::Open(world_.options, world_.EnvWith(disk_, children_, logger_)));
   if (targets != nullptr) {
-    followers_ = std::make_unique<StoryFollowers>(*this, *targets);
+    followers_ = std::make_unique<SimulatedFollowers>(*this, *targets);
   }
   return Ok();
 }
@@ -81,9 +81,9 @@ void NodeLife::Close() {
   world_.Close();
 }
 
-StoryNode::StoryNode(std::string name, std::string folder, Store store,
-                     peer::MemoryNetwork& network, StoryLog& log, Configure configure,
-                     StoryTargets* targets)
+SimulatedNode::SimulatedNode(std::string name, std::string folder, Store store,
+                             peer::MemoryNetwork& network, RunLog& log, Configure configure,
+                             ClientTargets* targets)
     : name_(std::move(name)),
       folder_(std::move(folder)),
       network_(network),
@@ -93,25 +93,25 @@ StoryNode::StoryNode(std::string name, std::string folder, Store store,
       store_(store == Store::kMemory ? std::make_shared<kv::MemoryStore>() : nullptr) {
 }
 
-StoryNode::~StoryNode() {
+SimulatedNode::~SimulatedNode() {
   if (life() != nullptr) {
     Stop();
   }
 }
 
-std::shared_ptr<NodeLife> StoryNode::life() const {
+std::shared_ptr<NodeLife> SimulatedNode::life() const {
   const std::lock_guard lock(mutex_);
   return life_;
 }
 
-std::shared_ptr<NodeLife> StoryNode::TakeLife() {
+std::shared_ptr<NodeLife> SimulatedNode::TakeLife() {
   const std::lock_guard lock(mutex_);
   QUORATE_CHECK(life_ != nullptr);
   wants_restart_ = false;
   return std::exchange(life_, nullptr);
 }
 
-Status StoryNode::Start(const std::vector<std::string>& join) {
+Status SimulatedNode::Start(const std::vector<std::string>& join) {
   auto life = std::make_shared<NodeLife>(data(), name_, log_);
   cluster::NodeOptions& options = life->world().options;
   wants_restart_ = false;
@@ -154,7 +154,7 @@ Status StoryNode::Start(const std::vector<std::string>& join) {
 }
 
 // As a server does before it opens the node.
-Status StoryNode::FinishRecovery(NodeLife& life) {
+Status SimulatedNode::FinishRecovery(NodeLife& life) {
   cluster::World& world = life.world();
   const auto recovery = QUORATE_TRY(cluster::LoadRecovery(data(), world.files));
   if (!recovery || !recovery->decided) {
@@ -169,12 +169,12 @@ Status StoryNode::FinishRecovery(NodeLife& life) {
   return cluster::RemoveRecovery(data(), life.disk());
 }
 
-void StoryNode::SetStore(std::shared_ptr<kv::MemoryStore> store) {
+void SimulatedNode::SetStore(std::shared_ptr<kv::MemoryStore> store) {
   const std::lock_guard lock(mutex_);
   store_ = std::move(store);
 }
 
-bool StoryNode::HasSynced(PartitionId partition, Lsn lsn) const {
+bool SimulatedNode::HasSynced(PartitionId partition, Lsn lsn) const {
   std::unique_lock lock(mutex_);
   if (store_ == nullptr) {
     return true;
@@ -192,7 +192,7 @@ bool StoryNode::HasSynced(PartitionId partition, Lsn lsn) const {
   return replica && replica->last >= lsn;
 }
 
-void StoryNode::OnOldCopy(NodeLife& life) {
+void SimulatedNode::OnOldCopy(NodeLife& life) {
   if (life.dead()) {
     return;
   }
@@ -204,7 +204,7 @@ void StoryNode::OnOldCopy(NodeLife& life) {
   wants_restart_ = true;
 }
 
-void StoryNode::EndForRestart(Prng& prng) {
+void SimulatedNode::EndForRestart(Prng& prng) {
   if (life() == nullptr) {
     return;
   }
@@ -215,13 +215,13 @@ void StoryNode::EndForRestart(Prng& prng) {
   }
 }
 
-void StoryNode::Stop() {
+void SimulatedNode::Stop() {
   End(TakeLife(), kRequestsTimeout);
   wants_restart_ = false;
 }
 
 // What the process does after its end is heard by nobody, and its disk is a copy made at that moment.
-void StoryNode::CutPower(Prng& prng) {
+void SimulatedNode::CutPower(Prng& prng) {
   std::shared_ptr<NodeLife> life = TakeLife();
   life->Die();
   network_.Kill(address_);
@@ -242,13 +242,13 @@ void StoryNode::CutPower(Prng& prng) {
   });
 }
 
-void StoryNode::CopyDisk() {
+void SimulatedNode::CopyDisk() {
   QUORATE_CHECK(life() == nullptr);
   std::filesystem::copy(data(), folder_ + "/copy", std::filesystem::copy_options::recursive);
   copied_store_ = store_;
 }
 
-void StoryNode::RestoreDisk() {
+void SimulatedNode::RestoreDisk() {
   const NodeId id = id_;
   LoseDisk();
   id_ = id;
@@ -257,7 +257,7 @@ void StoryNode::RestoreDisk() {
   restored_ = true;
 }
 
-void StoryNode::LoseDisk() {
+void SimulatedNode::LoseDisk() {
   QUORATE_CHECK(life() == nullptr);
   std::filesystem::remove_all(data());
   ++generation_;

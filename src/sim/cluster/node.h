@@ -1,4 +1,4 @@
-// StoryNode: one node of a cluster in a story, with real files. It can be stopped, lose its
+// SimulatedNode: one node of a cluster in a simulation run, with real files. It can be stopped, lose its
 // power and lose its disk, while clients use it.
 #pragma once
 
@@ -21,28 +21,28 @@
 
 namespace quorate::sim {
 
-class StoryFollowers;
-struct StoryTargets;
+class SimulatedFollowers;
+struct ClientTargets;
 
 // One process of a node, from its start to its end.
 class NodeLife {
  public:
-  NodeLife(std::string data, std::string name, StoryLog& log);
+  NodeLife(std::string data, std::string name, RunLog& log);
   ~NodeLife();
 
   NodeLife(const NodeLife&) = delete;
   NodeLife& operator=(const NodeLife&) = delete;
 
-  Status Open(StoryTargets* targets);
+  Status Open(ClientTargets* targets);
   void Close();
 
   const std::string& name() const { return name_; }
   cluster::World& world() { return world_; }
   cluster::Node& node() { return *world_.node; }
-  StoryDisk& disk() { return disk_; }
+  SimulatedDisk& disk() { return disk_; }
   env::Logger& logger() { return logger_; }
-  // REQUIRES: the story has them.
-  StoryFollowers& followers() { return *followers_; }
+  // REQUIRES: the simulation run has them.
+  SimulatedFollowers& followers() { return *followers_; }
   // From then on nothing that it answers has been heard by anybody.
   void Die() {
     dead_ = true;
@@ -54,25 +54,25 @@ class NodeLife {
   const std::string name_;
   NodeLogger logger_;
   cluster::World world_;
-  StoryDisk disk_{world_.disk};
+  SimulatedDisk disk_{world_.disk};
   env::PosixChildLauncher children_;
   std::atomic<bool> dead_{false};
-  std::unique_ptr<StoryFollowers> followers_;
+  std::unique_ptr<SimulatedFollowers> followers_;
 };
 
-class StoryNode {
+class SimulatedNode {
  public:
   using Configure = std::function<void(cluster::NodeOptions&)>;
 
   enum class Store : std::uint8_t { kMemory, kRocksDb };
 
   // Its data is below `folder`. `network`, `log` and `targets`, which may be null, outlive it.
-  StoryNode(std::string name, std::string folder, Store store, peer::MemoryNetwork& network,
-            StoryLog& log, Configure configure, StoryTargets* targets);
-  ~StoryNode();
+  SimulatedNode(std::string name, std::string folder, Store store, peer::MemoryNetwork& network,
+                RunLog& log, Configure configure, ClientTargets* targets);
+  ~SimulatedNode();
 
-  StoryNode(const StoryNode&) = delete;
-  StoryNode& operator=(const StoryNode&) = delete;
+  SimulatedNode(const SimulatedNode&) = delete;
+  SimulatedNode& operator=(const SimulatedNode&) = delete;
 
   const std::string& name() const { return name_; }
   const std::string& address() const { return address_; }
@@ -110,9 +110,9 @@ class StoryNode {
   const std::string name_;
   const std::string folder_;
   peer::MemoryNetwork& network_;
-  StoryLog& log_;
+  RunLog& log_;
   const Configure configure_;
-  StoryTargets* const targets_;
+  ClientTargets* const targets_;
   std::string address_ = name_;
   NodeId id_{};
   std::atomic<bool> wants_restart_{false};

@@ -12,13 +12,13 @@
 namespace quorate::sim {
 
 // Two nodes stay together.
-void Story::Split() {
-  const StoryNode& one = AnyNode();
+void SimulationRun::Split() {
+  const SimulatedNode& one = AnyNode();
   SplitOff({&one, &AnyOther(one)});
 }
 
-void Story::SplitOff(const std::vector<const StoryNode*>& part) {
-  for (const StoryNode* const inside : part) {
+void SimulationRun::SplitOff(const std::vector<const SimulatedNode*>& part) {
+  for (const SimulatedNode* const inside : part) {
     Tell(inside->name() + " is in a part that is split off");
     for (const auto& other : place_.nodes()) {
       if (std::ranges::count(part, other.get()) == 0) {
@@ -29,14 +29,14 @@ void Story::SplitOff(const std::vector<const StoryNode*>& part) {
 }
 
 // One side has most nodes, and the other most replicas of the repository.
-void Story::DeleteAcrossSplit() {
-  StoryNode* const node = AnyNodeAtRest(5);
-  const std::shared_ptr<StoryRepository> repository = place_.Choose(prng_);
+void SimulationRun::DeleteAcrossSplit() {
+  SimulatedNode* const node = AnyNodeAtRest(5);
+  const std::shared_ptr<SimulatedRepository> repository = place_.Choose(prng_);
   if (node == nullptr) {
     return;
   }
   const std::vector<NodeId> voters = ListVoters(*node->life(), repository->partition);
-  std::vector<const StoryNode*> part;
+  std::vector<const SimulatedNode*> part;
   for (const auto& other : place_.nodes()) {
     if (other.get() != node && part.size() < 2 &&
         std::ranges::count(voters, other->life()->node().id()) > 0) {
@@ -52,17 +52,17 @@ void Story::DeleteAcrossSplit() {
   Repair();
 }
 
-void Story::Fork() {
+void SimulationRun::Fork() {
   ForkThrough(AnyNode());
 }
 
-void Story::ForkThrough(const StoryNode& node) {
-  const std::shared_ptr<StoryRepository> origin = place_.Choose(prng_);
+void SimulationRun::ForkThrough(const SimulatedNode& node) {
+  const std::shared_ptr<SimulatedRepository> origin = place_.Choose(prng_);
   std::shared_ptr<NodeLife> life = node.life();
   if (life == nullptr || origin->state != State::kThere) {
     return;
   }
-  const std::shared_ptr<StoryRepository> fork = NewRepository();
+  const std::shared_ptr<SimulatedRepository> fork = NewRepository();
   fork->is_fork = true;
   place_.Add(fork);
   errands_.emplace_back([this, life = std::move(life), origin, fork,
@@ -86,15 +86,15 @@ void Story::ForkThrough(const StoryNode& node) {
 }
 
 // The node that has missed the fork is needed for its majority at once.
-void Story::ForkWithoutOne() {
-  StoryNode* const node = AnyNodeAtRest();
+void SimulationRun::ForkWithoutOne() {
+  SimulatedNode* const node = AnyNodeAtRest();
   if (node == nullptr) {
     return;
   }
   Tell(node->name() + " is stopped");
   node->Stop();
   Pause(milliseconds(500));
-  StoryNode& other = AnyOther(*node);
+  SimulatedNode& other = AnyOther(*node);
   ForkThrough(other);
   errands_.clear();
   Tell(other.name() + " loses power, and " + node->name() + " starts");
@@ -104,7 +104,7 @@ void Story::ForkWithoutOne() {
 }
 
 // Whatever else is going on. They may be refused.
-void Story::GiveOrders() {
+void SimulationRun::GiveOrders() {
   std::shared_ptr<NodeLife> life = AnyNode().life();
   if (life == nullptr) {
     return;
@@ -135,7 +135,7 @@ void Story::GiveOrders() {
       });
 }
 
-void Story::EndDrains() {
+void SimulationRun::EndDrains() {
   Eventually([this]() -> std::string {
     for (const auto& node : place_.nodes()) {
       if (node.get() == leaving_) {
@@ -154,18 +154,18 @@ void Story::EndDrains() {
 }
 
 // An acknowledged write must be on two disks.
-void Story::CreateBesideDrained() {
-  StoryNode* const node = AnyNodeAtRest();
+void SimulationRun::CreateBesideDrained() {
+  SimulatedNode* const node = AnyNodeAtRest();
   if (node == nullptr || !node->life()->node().admin().DrainNode(node->life()->node().id())) {
     return;
   }
   Tell(node->name() + " is drained and stopped");
   node->Stop();
   Pause(milliseconds(500));
-  const StoryNode& other = AnyOther(*node);
+  const SimulatedNode& other = AnyOther(*node);
   CreateThrough(other);
   errands_.clear();
-  const std::shared_ptr<StoryRepository> created = place_.repositories().back();
+  const std::shared_ptr<SimulatedRepository> created = place_.repositories().back();
   if (created->state == State::kThere &&
       ListVoters(*other.life(), created->partition).size() == 1) {
     place_.Fail(created->name + " acknowledges writes on one disk");
@@ -173,12 +173,12 @@ void Story::CreateBesideDrained() {
 }
 
 // A bit flips, and another node needs copies. The damage must stay where it is, until it is repaired.
-void Story::RotAndCopy() {
-  StoryNode* const node = AnyNodeAtRest() == nullptr ? nullptr : Harm();
+void SimulationRun::RotAndCopy() {
+  SimulatedNode* const node = AnyNodeAtRest() == nullptr ? nullptr : Harm();
   if (node == nullptr || !Rot(*node)) {
     return;
   }
-  StoryNode& other = AnyOther(*node);
+  SimulatedNode& other = AnyOther(*node);
   Isolate(other);
   Work(milliseconds(500));
   Work(milliseconds(3000));
@@ -193,8 +193,8 @@ void Story::RotAndCopy() {
 }
 
 // Its groups are open, and send no heartbeats.
-void Story::LoseIdleLeader() {
-  StoryNode* const node = AnyNodeAtRest();
+void SimulationRun::LoseIdleLeader() {
+  SimulatedNode* const node = AnyNodeAtRest();
   if (node == nullptr) {
     return;
   }
@@ -211,10 +211,10 @@ void Story::LoseIdleLeader() {
 }
 
 // Nothing is repaired but the network, of which a part stays split off. Whatever can serve must do so.
-void Story::Endure() {
+void SimulationRun::Endure() {
   network_.Heal();
-  std::vector<const StoryNode*> part;
-  StoryPlace::Nodes connected;
+  std::vector<const SimulatedNode*> part;
+  RunFolder::Nodes connected;
   for (const auto& node : place_.nodes()) {
     if (prng_.OneIn(5) || node.get() == leaving_) {
       part.push_back(node.get());

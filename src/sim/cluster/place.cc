@@ -5,59 +5,59 @@
 
 namespace quorate::sim {
 
-StoryPlace::Nodes StoryPlace::nodes() const {
+RunFolder::Nodes RunFolder::nodes() const {
   const std::lock_guard lock(mutex_);
   return nodes_;
 }
 
-void StoryPlace::Add(std::shared_ptr<StoryNode> node) {
+void RunFolder::Add(std::shared_ptr<SimulatedNode> node) {
   const std::lock_guard lock(mutex_);
   nodes_.push_back(std::move(node));
 }
 
-void StoryPlace::Remove(const StoryNode& node) {
+void RunFolder::Remove(const SimulatedNode& node) {
   const std::lock_guard lock(mutex_);
-  const auto found = std::ranges::find(nodes_, &node, &std::shared_ptr<StoryNode>::get);
+  const auto found = std::ranges::find(nodes_, &node, &std::shared_ptr<SimulatedNode>::get);
   removed_.push_back(*found);
   nodes_.erase(found);
 }
 
-std::vector<std::shared_ptr<StoryRepository>> StoryPlace::repositories() const {
+std::vector<std::shared_ptr<SimulatedRepository>> RunFolder::repositories() const {
   const std::lock_guard lock(mutex_);
   return repositories_;
 }
 
-void StoryPlace::Add(std::shared_ptr<StoryRepository> repository) {
+void RunFolder::Add(std::shared_ptr<SimulatedRepository> repository) {
   const std::lock_guard lock(mutex_);
   repositories_.push_back(std::move(repository));
 }
 
-std::shared_ptr<StoryRepository> StoryPlace::Choose(Prng& prng) const {
+std::shared_ptr<SimulatedRepository> RunFolder::Choose(Prng& prng) const {
   const auto all = repositories();
   return all.empty() ? nullptr : all[prng.Below(all.size())];
 }
 
-void StoryPlace::Rouse(int requests) {
+void RunFolder::Rouse(int requests) {
   const std::lock_guard lock(mutex_);
   requests_ = requests;
   roused_.notify_all();
 }
 
-void StoryPlace::Rest(std::chrono::milliseconds time) {
+void RunFolder::Rest(std::chrono::milliseconds time) {
   std::unique_lock lock(mutex_);
   if (roused_.wait_for(lock, time, [this] { return requests_ > 0; })) {
     --requests_;
   }
 }
 
-void StoryPlace::Fail(const std::string& what) {
+void RunFolder::Fail(const std::string& what) {
   const std::lock_guard lock(mutex_);
   if (!failure_) {
     failure_ = what;
   }
 }
 
-std::optional<std::string> StoryPlace::failure() const {
+std::optional<std::string> RunFolder::failure() const {
   const std::lock_guard lock(mutex_);
   return failure_;
 }

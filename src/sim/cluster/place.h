@@ -1,4 +1,4 @@
-// StoryPlace: the nodes and repositories of a story, and what its threads tell each other.
+// RunFolder: the nodes and repositories of a simulation run, and what its threads tell each other.
 #pragma once
 
 #include <array>
@@ -24,11 +24,11 @@ namespace quorate::sim {
 
 inline constexpr const char* kForkedKey = "forked";
 
-// A repository of a story, as its clients know it.
-struct StoryRepository {
+// A repository of a simulation run, as its clients know it.
+struct SimulatedRepository {
   enum class State : std::uint8_t { kCreating, kThere, kDeleting, kGone };
 
-  explicit StoryRepository(std::string its_name) : name(std::move(its_name)) {}
+  explicit SimulatedRepository(std::string its_name) : name(std::move(its_name)) {}
 
   const std::string name;  // The first one. It leads to the repository after renames, too.
   std::atomic<State> state{State::kCreating};
@@ -50,17 +50,17 @@ struct StoryRepository {
 };
 
 // Safe from any thread.
-class StoryPlace {
+class RunFolder {
  public:
-  using Nodes = std::vector<std::shared_ptr<StoryNode>>;
+  using Nodes = std::vector<std::shared_ptr<SimulatedNode>>;
 
   Nodes nodes() const;
-  void Add(std::shared_ptr<StoryNode> node);
-  void Remove(const StoryNode& node);
+  void Add(std::shared_ptr<SimulatedNode> node);
+  void Remove(const SimulatedNode& node);
 
-  std::vector<std::shared_ptr<StoryRepository>> repositories() const;
-  void Add(std::shared_ptr<StoryRepository> repository);
-  std::shared_ptr<StoryRepository> Choose(Prng& prng) const;
+  std::vector<std::shared_ptr<SimulatedRepository>> repositories() const;
+  void Add(std::shared_ptr<SimulatedRepository> repository);
+  std::shared_ptr<SimulatedRepository> Choose(Prng& prng) const;
 
   // Clients are slow, unless they are roused for so many requests.
   void Rouse(int requests);
@@ -71,9 +71,9 @@ class StoryPlace {
   std::optional<std::string> failure() const;
 
   std::atomic<std::uint64_t> acknowledged{0};
-  std::atomic<int> disks_meant{0};                 // An acknowledged write is on so many at least.
-  std::atomic<bool> quiet{false};                  // Clients send nothing.
-  std::atomic<const StoryNode*> avoided{nullptr};  // Or nothing to this node.
+  std::atomic<int> disks_meant{0};  // An acknowledged write is on so many at least.
+  std::atomic<bool> quiet{false};   // Clients send nothing.
+  std::atomic<const SimulatedNode*> avoided{nullptr};  // Or nothing to this node.
 
  private:
   mutable std::mutex mutex_;  // Guards what follows.
@@ -81,7 +81,7 @@ class StoryPlace {
   int requests_ = 0;
   Nodes nodes_;
   Nodes removed_;  // Their processes may still be ending.
-  std::vector<std::shared_ptr<StoryRepository>> repositories_;
+  std::vector<std::shared_ptr<SimulatedRepository>> repositories_;
   std::optional<std::string> failure_;
 };
 

@@ -1,5 +1,5 @@
 // Faults for which the cluster promises more than to survive them. Each begins with a cluster at rest, so that
-// the story can expect that. machines.cc has most of them amid other faults.
+// the simulation run can expect that. machines.cc has most of them amid other faults.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -12,34 +12,34 @@
 namespace quorate::sim {
 namespace {
 
-double LogBytesOf(const StoryNode& node) {
+double LogBytesOf(const SimulatedNode& node) {
   return node.life()->world().metrics.Value("quorate_log_written_bytes_total").value();
 }
 
 }  // namespace
 
-// Null: the story has failed, or fewer nodes are left.
-StoryNode* Story::AnyNodeAtRest(std::size_t nodes_min) {
+// Null: the simulation run has failed, or fewer nodes are left.
+SimulatedNode* SimulationRun::AnyNodeAtRest(std::size_t nodes_min) {
   Calm();
   return place_.failure() || size() < nodes_min ? nullptr : &AnyNode();
 }
 
-StoryNode& Story::AnyOther(const StoryNode& node) {
+SimulatedNode& SimulationRun::AnyOther(const SimulatedNode& node) {
   while (true) {
-    if (StoryNode& other = AnyNode(); &other != &node) {
+    if (SimulatedNode& other = AnyNode(); &other != &node) {
       return other;
     }
   }
 }
 
-void Story::Isolate(const StoryNode& node) {
+void SimulationRun::Isolate(const SimulatedNode& node) {
   Tell(node.name() + " is cut off");
   for (const auto& other : place_.nodes()) {
     network_.Cut(node.address(), other->address());
   }
 }
 
-void Story::ExpectNotToLead(StoryNode& node) {
+void SimulationRun::ExpectNotToLead(SimulatedNode& node) {
   Eventually([&node] {
     const std::shared_ptr<NodeLife> life = node.life();
     return life->node().meta().status().leading || !life->node().LedRepositories().empty()
@@ -48,8 +48,8 @@ void Story::ExpectNotToLead(StoryNode& node) {
   });
 }
 
-void Story::SlowDisk() {
-  StoryNode* const node = AnyNodeAtRest();
+void SimulationRun::SlowDisk() {
+  SimulatedNode* const node = AnyNodeAtRest();
   if (node == nullptr) {
     return;
   }
@@ -58,8 +58,8 @@ void Story::SlowDisk() {
   ExpectNotToLead(*node);
 }
 
-void Story::FillDisk() {
-  StoryNode* const node = AnyNodeAtRest();
+void SimulationRun::FillDisk() {
+  SimulatedNode* const node = AnyNodeAtRest();
   if (node == nullptr) {
     return;
   }
@@ -74,7 +74,7 @@ void Story::FillDisk() {
     return;
   }
   // The others need it again.
-  StoryNode& other = AnyOther(*node);
+  SimulatedNode& other = AnyOther(*node);
   if (prng_.OneIn(2)) {
     Tell(other.name() + " is stopped");
     other.Stop();
@@ -91,8 +91,8 @@ void Story::FillDisk() {
   RepairMachines();
 }
 
-void Story::SetClock() {
-  StoryNode* const node = AnyNodeAtRest();
+void SimulationRun::SetClock() {
+  SimulatedNode* const node = AnyNodeAtRest();
   if (node == nullptr) {
     return;
   }
@@ -102,8 +102,8 @@ void Story::SetClock() {
 }
 
 // Another node misses the last writes, so these two would be a majority that lacks them.
-void Story::RestoreOldCopy() {
-  StoryNode* const node = AnyNodeAtRest();
+void SimulationRun::RestoreOldCopy() {
+  SimulatedNode* const node = AnyNodeAtRest();
   if (node == nullptr) {
     return;
   }
@@ -129,8 +129,8 @@ void Story::RestoreOldCopy() {
   Calm();
 }
 
-void Story::DrainNode() {
-  StoryNode* const node = AnyNodeAtRest();
+void SimulationRun::DrainNode() {
+  SimulatedNode* const node = AnyNodeAtRest();
   if (node == nullptr) {
     return;
   }
@@ -147,8 +147,8 @@ void Story::DrainNode() {
   });
 }
 
-void Story::StayAway() {
-  StoryNode* const node = AnyNodeAtRest(4);
+void SimulationRun::StayAway() {
+  SimulatedNode* const node = AnyNodeAtRest(4);
   if (node == nullptr) {
     return;
   }
@@ -162,7 +162,7 @@ void Story::StayAway() {
 }
 
 // Has the node miss entries. Returns the copy that it begins then, if the leader has dropped them.
-std::optional<cluster::TransferDescription> Story::CauseCopy(const StoryNode& node) {
+std::optional<cluster::TransferDescription> SimulationRun::CauseCopy(const SimulatedNode& node) {
   Isolate(node);
   Work(milliseconds(500));
   Work(milliseconds(3000));
@@ -179,8 +179,8 @@ std::optional<cluster::TransferDescription> Story::CauseCopy(const StoryNode& no
 }
 
 // The next leader may have a longer log, from which the replica catches up before its copy is complete.
-void Story::OvertakeCopy() {
-  StoryNode* const node = AnyNodeAtRest();
+void SimulationRun::OvertakeCopy() {
+  SimulatedNode* const node = AnyNodeAtRest();
   const auto copy = node == nullptr ? std::nullopt : CauseCopy(*node);
   for (const auto& other : place_.nodes()) {
     const NodeId next = copy ? other->life()->node().id() : NodeId{};
@@ -194,8 +194,8 @@ void Story::OvertakeCopy() {
 }
 
 // The next leader can commit nothing until the replica has a copy from there.
-void Story::LoseSourceOfCopy() {
-  StoryNode* const node = AnyNodeAtRest();
+void SimulationRun::LoseSourceOfCopy() {
+  SimulatedNode* const node = AnyNodeAtRest();
   const auto copy = node == nullptr ? std::nullopt : CauseCopy(*node);
   if (!copy) {
     return;
@@ -214,8 +214,8 @@ void Story::LoseSourceOfCopy() {
 }
 
 // The groups fall asleep with entries that one node lacks. No client helps it to get them.
-void Story::SleepWithoutOne() {
-  StoryNode* const node = AnyNodeAtRest();
+void SimulationRun::SleepWithoutOne() {
+  SimulatedNode* const node = AnyNodeAtRest();
   if (node == nullptr) {
     return;
   }

@@ -7,8 +7,9 @@
 
 namespace quorate::sim {
 
-// Few deliveries fail, none twice, and none of a node whose clock is ahead: the pauses would outlast the story.
-Result<http_client::Response> StoryReceiver::Take(NodeLife& from, const hooks::Delivery& delivery) {
+// Few deliveries fail, none twice, and none of a node whose clock is ahead: the pauses would outlast the simulation run.
+Result<http_client::Response> SimulatedReceiver::Take(NodeLife& from,
+                                                      const hooks::Delivery& delivery) {
   constexpr std::uint64_t kFailsOneIn = 11;
   constexpr std::size_t kFailuresMax = 8;
   if (from.dead()) {
@@ -36,7 +37,7 @@ Result<http_client::Response> StoryReceiver::Take(NodeLife& from, const hooks::D
   return http_client::Response{.status = 204};
 }
 
-std::string StoryReceiver::FindUndelivered(StoryRepository& repository) const {
+std::string SimulatedReceiver::FindUndelivered(SimulatedRepository& repository) const {
   std::unique_lock lock(mutex_);
   const auto found = arrived_.find(repository.partition);
   const std::vector<git::ObjectId> arrived =

@@ -1,4 +1,4 @@
-// StoryReceiver takes the webhooks of a story in place of a web server, and now and then fails.
+// SimulatedReceiver takes the webhooks of a simulation run in place of a web server, and now and then fails.
 //
 // Safe from any thread.
 #pragma once
@@ -15,12 +15,12 @@
 
 namespace quorate::sim {
 
-class StoryReceiver {
+class SimulatedReceiver {
  public:
   Result<http_client::Response> Take(NodeLife& from, const hooks::Delivery& delivery);
 
   // Each committed push has arrived, none before an earlier one, and nothing else. Returns what is amiss, or nothing.
-  std::string FindUndelivered(StoryRepository& repository) const;
+  std::string FindUndelivered(SimulatedRepository& repository) const;
 
  private:
   mutable std::mutex mutex_;  // Guards what follows.

@@ -1,4 +1,4 @@
-// The archive and the webhooks of a story, and the restores with which it ends.
+// The archive and the webhooks of a simulation run, and the restores with which it ends.
 #include <fmt/format.h>
 
 #include <filesystem>
@@ -9,7 +9,7 @@
 
 namespace quorate::sim {
 
-void Story::AddWebhook() {
+void SimulationRun::AddWebhook() {
   const Status added = AnyNode().life()->node().ChangeAccess("story").AddWebhook(
       "receiver", {.url = "http://receiver.invalid/"});
   if (!added) {
@@ -17,7 +17,7 @@ void Story::AddWebhook() {
   }
 }
 
-void Story::LoseArchive() {
+void SimulationRun::LoseArchive() {
   if (targets_ != nullptr) {
     Tell("the archive is away");
     targets_->archive.away = true;
@@ -25,15 +25,15 @@ void Story::LoseArchive() {
 }
 
 // The restores begin as soon as all nodes say that the archive has everything.
-void Story::CheckTargets() {
+void SimulationRun::CheckTargets() {
   for (const auto& repository : place_.repositories()) {
     if (repository->state == State::kThere && !repository->forgiven) {
       Eventually([&] { return targets_->receiver.FindUndelivered(*repository); });
     }
   }
-  Result<StoryArchive::Moment> end = StoryArchive::Moment();
+  Result<SimulatedArchive::Moment> end = SimulatedArchive::Moment();
   Eventually([&] {
-    end = StoryArchive::End(place_);
+    end = SimulatedArchive::End(place_);
     return end ? "" : end.error().ToString();
   });
   Eventually([this] { return FindLag(place_); });
@@ -54,12 +54,12 @@ void Story::CheckTargets() {
   }
 }
 
-void Story::Restore(const StoryArchive::Moment& moment, const std::string& when) {
+void SimulationRun::Restore(const SimulatedArchive::Moment& moment, const std::string& when) {
   const std::string name = fmt::format("node-{}", ++last_node_);
   Tell(fmt::format("{} is restored to {}", name, when));
   std::filesystem::create_directories(options_.folder + "/" + name);
-  StoryNode node(
-      name, options_.folder + "/" + name, StoryNode::Store::kMemory, network_, log_,
+  SimulatedNode node(
+      name, options_.folder + "/" + name, SimulatedNode::Store::kMemory, network_, log_,
       [](cluster::NodeOptions&) {}, nullptr);
   const Status started = node.Start({});
   const std::string wrong = started ? targets_->archive.FindWrongRestore(moment, *node.life())

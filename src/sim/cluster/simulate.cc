@@ -14,7 +14,7 @@
 #include "cluster/testing/rot.h"
 #include "sim/cluster/checks.h"
 #include "sim/cluster/simulation_run.h"
-#include "sim/runtime/turns.h"
+#include "sim/runtime/scheduler.h"
 
 namespace quorate::sim {
 namespace {
@@ -25,7 +25,7 @@ constexpr std::uint64_t kBusyOneIn = 25;
 constexpr std::uint64_t kArchivesOneIn = 3;
 // For a cluster that comes to rest within seconds, unless a copy waits a minute for its source.
 constexpr std::chrono::seconds kTimeout(90);
-// While slowed copies advance. A busy story's take six minutes a node, and new nodes take turns at one source.
+// While slowed copies advance. A busy simulation run's take six minutes a node, and new nodes take turns at one source.
 constexpr std::chrono::minutes kTimeoutMax(30);
 constexpr std::chrono::seconds kRestart(2);
 constexpr std::chrono::seconds kEventMax(60);  // On average.
@@ -35,7 +35,7 @@ constexpr std::string_view kUnusableDirectory = "this node cannot use its replic
 
 }  // namespace
 
-StoryResult Story::Play() {
+ClusterRunResult SimulationRun::Play() {
   std::promise<void> ended;
   const std::jthread watch([ends = ended.get_future(), this] {
     const auto ends_within = [&ends](std::chrono::seconds time) {
@@ -54,7 +54,7 @@ StoryResult Story::Play() {
     Tend();
     CheckRotStays();
     if (targets_ != nullptr) {
-      moments_.push_back(StoryArchive::Now(place_));
+      moments_.push_back(SimulatedArchive::Now(place_));
       Tell(fmt::format("moment {} is {}", moments_.size(), moments_.back().until.unix_micros));
     }
   }
@@ -82,12 +82,12 @@ StoryResult Story::Play() {
   return {.failure = place_.failure(), .acknowledged = place_.acknowledged};
 }
 
-void Story::Work(milliseconds time) {
+void SimulationRun::Work(milliseconds time) {
   place_.Rouse(kRoused);
   Pause(time);
 }
 
-void Story::Configure(cluster::NodeOptions& node, bool long_log) const {
+void SimulationRun::Configure(cluster::NodeOptions& node, bool long_log) const {
   node.sync_interval = milliseconds(300);
   node.idle_close_after = milliseconds(1500);
   node.transactions.log_bytes_kept = long_log ? 8 << 20 : log_bytes_kept_;
@@ -96,13 +96,13 @@ void Story::Configure(cluster::NodeOptions& node, bool long_log) const {
   node.scrub_interval = kScrubInterval;
   node.open_partitions_max = crowded_ ? 2 : node.open_partitions_max;
   node.copy_bytes_per_second = slow_copies_ ? 50'000 : 0;
-  if (options_.plant) {
-    options_.plant(node);
+  if (options_.inject) {
+    options_.inject(node);
   }
 }
 
-// Most stories are cheap. A busy one has RocksDB, and clients that hardly rest.
-void Story::Begin() {
+// Most simulation runs are cheap. A busy one has RocksDB, and clients that hardly rest.
+void SimulationRun::Begin() {
   const bool busy = options_.busy || options_.seed % kBusyOneIn == 0;
   const std::size_t nodes = std::array<std::size_t, 8>{1, 2, 3, 3, 3, 4, 5, 5}[prng_.Below(8)];
   log_bytes_kept_ = std::array<std::uint64_t, 3>{1, 2000, 8 << 20}[prng_.Below(3)];
@@ -111,10 +111,10 @@ void Story::Begin() {
   zones_ = prng_.OneIn(3);
   const bool packs_beside_log = prng_.OneIn(busy ? 3 : 10);  // Each such pack costs a process.
   inline_bytes_max_ = packs_beside_log ? 100 : 128 << 10;
-  store_ = busy ? StoryNode::Store::kRocksDb : StoryNode::Store::kMemory;
+  store_ = busy ? SimulatedNode::Store::kRocksDb : SimulatedNode::Store::kMemory;
   rest_ = milliseconds(busy ? 100 : 4000);
   if (options_.archives || options_.seed % kArchivesOneIn == 0) {
-    targets_ = std::make_unique<StoryTargets>(options_.folder + "/archive");
+    targets_ = std::make_unique<ClientTargets>(options_.folder + "/archive");
   }
   Tell(
       fmt::format("seed {}: {} nodes, which keep {} bytes of log for others, and packs of {} bytes "
@@ -136,7 +136,7 @@ void Story::Begin() {
   errands_.clear();
   for (int i = 0; i < kClients; ++i) {
     clients_.emplace_back([this, prng = Prng(prng_.Next())](const std::stop_token& stop) mutable {
-      StoryClient client(place_, prng.Next());
+      SimulatedClient client(place_, prng.Next());
       while (!stop.stop_requested()) {
         client.Act();
         place_.Rest(milliseconds(prng.Below(static_cast<std::uint64_t>(rest_.count()))));
@@ -152,10 +152,10 @@ void Story::Begin() {
 }
 
 // It does not run yet.
-StoryNode& Story::AddNode() {
+SimulatedNode& SimulationRun::AddNode() {
   const std::string name = fmt::format("node-{}", ++last_node_);
   std::filesystem::create_directories(options_.folder + "/" + name);
-  const auto node = std::make_shared<StoryNode>(
+  const auto node = std::make_shared<SimulatedNode>(
       name, options_.folder + "/" + name, store_, network_, log_,
       [this, long_log = prng_.OneIn(4),
        zone = zones_ ? fmt::format("zone-{}", prng_.Below(3)) : ""](cluster::NodeOptions& options) {
@@ -167,7 +167,7 @@ StoryNode& Story::AddNode() {
   return *node;
 }
 
-void Story::Start(StoryNode& node) {
+void SimulationRun::Start(SimulatedNode& node) {
   std::vector<std::string> join;
   for (const auto& other : place_.nodes()) {
     if (other.get() != &node && other.get() != leaving_ && other->id() != NodeId{}) {
@@ -187,7 +187,7 @@ void Story::Start(StoryNode& node) {
 }
 
 // Does what the server and its service manager do for a node. Nodes repair damage by themselves, so only their logs show it.
-void Story::Tend() {
+void SimulationRun::Tend() {
   for (const auto& node : place_.nodes()) {
     if (node->WantsRestart()) {
       Tell(node->name() + " restarts by itself");
@@ -200,7 +200,7 @@ void Story::Tend() {
   }
 }
 
-void Story::StopClients() {
+void SimulationRun::StopClients() {
   for (std::jthread& client : clients_) {
     client.request_stop();
   }
@@ -209,7 +209,7 @@ void Story::StopClients() {
 }
 
 // Empty disks come last: their nodes wait for the others.
-void Story::Repair() {
+void SimulationRun::Repair() {
   Tell("the network is whole, and every node runs");
   network_.Heal();
   RepairMachines();
@@ -226,7 +226,7 @@ void Story::Repair() {
 }
 
 // All nodes start at once, and nobody leads. That takes less time than the timeouts of elections would.
-void Story::CutAllPower() {
+void SimulationRun::CutAllPower() {
   for (bool may_repeat = true;; may_repeat = false) {
     Tell("all nodes lose power");
     for (const auto& node : place_.nodes()) {
@@ -252,7 +252,7 @@ void Story::CutAllPower() {
   }
 }
 
-void Story::ExpectReaders() {
+void SimulationRun::ExpectReaders() {
   for (const auto& repository : place_.repositories()) {
     if (repository->state == State::kThere) {
       Eventually([&] { return FindNoReader(place_, *repository); });
@@ -261,7 +261,7 @@ void Story::ExpectReaders() {
 }
 
 // Groups have all their replicas again.
-void Story::Calm() {
+void SimulationRun::Calm() {
   Repair();
   errands_.clear();
   EndDrains();
@@ -281,7 +281,7 @@ void Story::Calm() {
   Tell("the cluster is at rest");
 }
 
-void Story::Eventually(const std::function<std::string()>& find_trouble) {
+void SimulationRun::Eventually(const std::function<std::string()>& find_trouble) {
   const auto begun = std::chrono::steady_clock::now();
   std::string told;
   std::chrono::seconds timeout = kTimeout;
@@ -313,7 +313,7 @@ void Story::Eventually(const std::function<std::string()>& find_trouble) {
 }
 
 // Every node has the same, and what was acknowledged.
-void Story::CheckEnd() {
+void SimulationRun::CheckEnd() {
   for (const auto& repository : place_.repositories()) {
     if (repository->state == State::kThere) {
       Eventually([&] { return FindDifference(place_, *repository); });
@@ -323,9 +323,9 @@ void Story::CheckEnd() {
   }
 }
 
-StoryResult PlayStory(const StoryOptions& options) {
-  const Turns* const turns = BeginTurns(options.seed);
-  StoryResult result = Story(options, turns != nullptr).Play();
+ClusterRunResult SimulateCluster(const ClusterRunOptions& options) {
+  const DeterministicScheduler* const turns = BeginScheduling(options.seed);
+  ClusterRunResult result = SimulationRun(options, turns != nullptr).Play();
   result.digest = turns == nullptr ? 0 : turns->digest();
   return result;
 }

@@ -1,8 +1,8 @@
-// A cluster story: one to five whole nodes in one process, on real files, that lose power, disks,
+// A simulation run: one to five whole nodes in one process, on real files, that lose power, disks,
 // connections and leaderships while clients use them. In the end everything comes to rest, and all
 // promises must have been kept.
 //
-// The seed decides everything, also how the threads take turns (turns.h).
+// The seed decides everything, also how the threads take turns (scheduler.h).
 #pragma once
 
 #include <cstdint>
@@ -14,25 +14,25 @@
 
 namespace quorate::sim {
 
-struct StoryOptions {
+struct ClusterRunOptions {
   std::uint64_t seed = 1;
-  std::string folder;     // Exists and is empty. The story leaves its data there.
-  std::string log;        // The file that gets the story and the logs of all nodes.
+  std::string folder;     // Exists and is empty. The simulation run leaves its data there.
+  std::string log;        // The file that gets the simulation run and the logs of all nodes.
   int events = 12;        // That befall the cluster.
   std::string often{};    // The name of an event that is every other one.
   bool lossy = false;     // Messages are lost from the beginning.
   bool busy = false;      // Whatever the seed: RocksDB, and clients that hardly rest.
   bool archives = false;  // Whatever the seed: an archive and a webhook.
-  std::function<void(cluster::NodeOptions&)> plant{};  // Changes the options of each node.
+  std::function<void(cluster::NodeOptions&)> inject{};  // Changes the options of each node.
 };
 
-struct StoryResult {
+struct ClusterRunResult {
   std::optional<std::string> failure;
   std::uint64_t acknowledged = 0;  // Writes.
   std::uint64_t digest = 0;        // Of everything that happened: equal seeds give equal digests.
 };
 
-// REQUIRES: this process has one thread, and has played no story yet.
-StoryResult PlayStory(const StoryOptions& options);
+// REQUIRES: this process has one thread, and has played no simulation run yet.
+ClusterRunResult SimulateCluster(const ClusterRunOptions& options);
 
 }  // namespace quorate::sim

@@ -1,5 +1,5 @@
-// Story is one run of PlayStory(). simulate.cc has its course from the start to the last check,
-// and the other story_*.cc that are named below what befalls the cluster.
+// SimulationRun is one run of SimulateCluster(). simulate.cc has its course from the start to the last check,
+// and the other sources that are named below what befalls the cluster.
 //
 // One thread plays it. Clients and errands have threads of their own.
 #pragma once
@@ -28,40 +28,40 @@
 
 namespace quorate::sim {
 
-class Story {
+class SimulationRun {
  public:
-  Story(const StoryOptions& options, bool simulated)
+  SimulationRun(const ClusterRunOptions& options, bool simulated)
       : options_(options), simulated_(simulated), prng_(options.seed), log_(options.log) {}
-  ~Story() { StopClients(); }
+  ~SimulationRun() { StopClients(); }
 
-  Story(const Story&) = delete;
-  Story& operator=(const Story&) = delete;
+  SimulationRun(const SimulationRun&) = delete;
+  SimulationRun& operator=(const SimulationRun&) = delete;
 
-  StoryResult Play();
+  ClusterRunResult Play();
 
   struct Event {
     std::string_view name;
     std::uint64_t weight;
     std::size_t nodes_min;
-    void (Story::*happen)();
+    void (SimulationRun::*happen)();
   };
   static std::span<const Event> Events();
 
  private:
   using milliseconds = std::chrono::milliseconds;
-  using State = StoryRepository::State;
+  using State = SimulatedRepository::State;
 
   void Tell(std::string_view what) { log_.Write("STORY", what); }
   static void Pause(milliseconds time) { std::this_thread::sleep_for(time); }
   // With requests at its beginning, which meet what has just happened.
   void Work(milliseconds time);
   std::size_t size() const { return place_.nodes().size(); }
-  StoryNode& AnyNode() { return *place_.nodes()[prng_.Below(size())]; }
+  SimulatedNode& AnyNode() { return *place_.nodes()[prng_.Below(size())]; }
 
   void Configure(cluster::NodeOptions& node, bool long_log) const;
   void Begin();
-  StoryNode& AddNode();
-  void Start(StoryNode& node);
+  SimulatedNode& AddNode();
+  void Start(SimulatedNode& node);
   void Tend();
   void StopClients();
   void Repair();
@@ -75,7 +75,7 @@ class Story {
   void Happen();
   void StopOne();
   void CutPower();
-  void MayStart(StoryNode& node);
+  void MayStart(SimulatedNode& node);
   void Disconnect();
   void WorsenWeather();
 
@@ -83,20 +83,21 @@ class Story {
   void MoveLeaderships();
   void PauseOne();
   void CutForLong();
-  std::shared_ptr<StoryRepository> NewRepository();
+  std::shared_ptr<SimulatedRepository> NewRepository();
   void CreateRepository();
-  void CreateThrough(const StoryNode& node);
+  void CreateThrough(const SimulatedNode& node);
   void DeleteRepository();
-  void DeleteThrough(const StoryNode& node, const std::shared_ptr<StoryRepository>& repository);
+  void DeleteThrough(const SimulatedNode& node,
+                     const std::shared_ptr<SimulatedRepository>& repository);
   void RenameRepository();
   void Prune();
   void LeaveAlone();
 
   // rare_faults.cc
-  StoryNode* AnyNodeAtRest(std::size_t nodes_min = 3);
-  StoryNode& AnyOther(const StoryNode& node);
-  void Isolate(const StoryNode& node);
-  void ExpectNotToLead(StoryNode& node);
+  SimulatedNode* AnyNodeAtRest(std::size_t nodes_min = 3);
+  SimulatedNode& AnyOther(const SimulatedNode& node);
+  void Isolate(const SimulatedNode& node);
+  void ExpectNotToLead(SimulatedNode& node);
   void SlowDisk();
   void FillDisk();
   void SetClock();
@@ -104,17 +105,17 @@ class Story {
 
   void DrainNode();
   void StayAway();
-  std::optional<cluster::TransferDescription> CauseCopy(const StoryNode& node);
+  std::optional<cluster::TransferDescription> CauseCopy(const SimulatedNode& node);
   void OvertakeCopy();
   void LoseSourceOfCopy();
   void SleepWithoutOne();
 
   // overlaps.cc
   void Split();
-  void SplitOff(const std::vector<const StoryNode*>& part);
+  void SplitOff(const std::vector<const SimulatedNode*>& part);
   void DeleteAcrossSplit();
   void Fork();
-  void ForkThrough(const StoryNode& node);
+  void ForkThrough(const SimulatedNode& node);
   void ForkWithoutOne();
   void GiveOrders();
   void EndDrains();
@@ -124,18 +125,18 @@ class Story {
   void Endure();
 
   // machines.cc
-  void Stall(StoryNode& node);
+  void Stall(SimulatedNode& node);
   void StallOne();
-  void Fill(StoryNode& node);
+  void Fill(SimulatedNode& node);
   void FillOne();
-  void SetClockOf(StoryNode& node);
+  void SetClockOf(SimulatedNode& node);
   void SetOneClock();
   void MoveNodes();
-  StoryNode* Harm();
+  SimulatedNode* Harm();
   void LoseDisk();
-  void Wipe(StoryNode& node);
+  void Wipe(SimulatedNode& node);
   void DamageReplica();
-  bool Rot(StoryNode& node);
+  bool Rot(SimulatedNode& node);
   void RotOne();
   void CheckRotStays();
   void RepairMachines();
@@ -147,7 +148,7 @@ class Story {
   void ReplaceNode();
   void FinishLeaving();
   void RemoveLost();
-  void ExpectRemoval(NodeId id, const StoryNode& through);
+  void ExpectRemoval(NodeId id, const SimulatedNode& through);
 
   // losses.cc
   void LoseMajority();
@@ -159,40 +160,40 @@ class Story {
   void AddWebhook();
   void LoseArchive();
   void CheckTargets();
-  void Restore(const StoryArchive::Moment& moment, const std::string& when);
+  void Restore(const SimulatedArchive::Moment& moment, const std::string& when);
 
-  const StoryOptions& options_;
+  const ClusterRunOptions& options_;
   const bool simulated_;  // Time.
   Prng prng_;
-  StoryLog log_;
+  RunLog log_;
   std::uint64_t log_bytes_kept_ = 0;
   std::size_t inline_bytes_max_ = 0;
   bool crowded_ = false;  // Few repositories may be open.
   bool slow_copies_ = false;
   milliseconds rest_{0};  // Of a client.
   bool zones_ = false;
-  StoryNode::Store store_ = StoryNode::Store::kMemory;
+  SimulatedNode::Store store_ = SimulatedNode::Store::kMemory;
   int last_repository_ = 0;
   int last_node_ = 0;
-  std::unique_ptr<StoryTargets> targets_;      // Null: the nodes have no archive and no webhook.
-  std::vector<StoryArchive::Moment> moments_;  // One after each event.
-  bool clock_was_wrong_ = false;               // So the times of changes say nothing.
+  std::unique_ptr<ClientTargets> targets_;  // Null: the nodes have no archive and no webhook.
+  std::vector<SimulatedArchive::Moment> moments_;  // One after each event.
+  bool clock_was_wrong_ = false;                   // So the times of changes say nothing.
 
   // Until the cluster is at rest again:
   bool may_harm_ = false;  // Every group survives the loss of a disk.
-  StoryNode* harmed_ = nullptr;
-  StoryNode* rotten_ = nullptr;
-  StoryNode* leaving_ = nullptr;
+  SimulatedNode* harmed_ = nullptr;
+  SimulatedNode* rotten_ = nullptr;
+  SimulatedNode* leaving_ = nullptr;
   bool histories_meet_ = false;  // A node's catalog may be fenced before its start is complete.
   std::vector<NodeId> lost_;     // An administrator has yet to remove them.
   std::set<std::string>
-      half_joined_;  // Addresses at which a lost disk may have had an id that the story never saw.
+      half_joined_;  // Addresses at which a lost disk may have had an id that the simulation run never saw.
 
   env::ThreadPool pool_{{.name = "network", .threads = 2}};
   env::PosixTimers timers_;
   env::PosixClock clock_;
   peer::MemoryNetwork network_{pool_, timers_, clock_};
-  StoryPlace place_;
+  RunFolder place_;
   std::vector<std::jthread> clients_;
   std::vector<std::jthread> errands_;  // Creations and deletions under way.
 };

@@ -1,4 +1,4 @@
-// Baton passes the right to run from one thread to another, for Turns.
+// Baton passes the right to run from one thread to another, for DeterministicScheduler.
 //
 // Through the kernel that costs more than most turns do. So on x86-64 the first thread of the process runs all others,
 // each on its own stack and with its own thread-local data, while their kernel threads sleep. Either way the

@@ -1,10 +1,10 @@
-// In the place of turns_libc.cc where a sanitizer replaces the same functions, and wants to see threads run
+// In the place of scheduler_libc.cc where a sanitizer replaces the same functions, and wants to see threads run
 // beside each other.
-#include "sim/runtime/turns.h"
+#include "sim/runtime/scheduler.h"
 
 namespace quorate::sim {
 
-Turns* BeginTurns(std::uint64_t /*seed*/) {
+DeterministicScheduler* BeginScheduling(std::uint64_t /*seed*/) {
   return nullptr;
 }
 

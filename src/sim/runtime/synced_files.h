@@ -10,7 +10,7 @@
 
 namespace quorate::sim {
 
-// While it exists, every sync waits. Its calls take no lock, so no other thread of a story gets a turn in them.
+// While it exists, every sync waits. Its calls take no lock, so no other thread of a simulation run gets a turn in them.
 class SyncedFiles {
  public:
   SyncedFiles();

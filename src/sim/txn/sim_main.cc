@@ -10,7 +10,7 @@
 
 #include "sim/runtime/read_arguments.h"
 #include "sim/runtime/seed_runner.h"
-#include "sim/txn/planted_bugs.h"
+#include "sim/txn/injected_bugs.h"
 #include "sim/txn/simulation.h"
 
 namespace quorate::sim {
@@ -28,7 +28,7 @@ struct Arguments {
   std::optional<std::uint64_t> seed;
   bool trace = false;
   std::optional<Workload> workload;
-  const PlantedBug* bug = nullptr;
+  const InjectedBug* bug = nullptr;
   bool list_bugs = false;
 };
 
@@ -50,7 +50,7 @@ bool ParseOption(std::string_view name, std::string_view value, Arguments& argum
     return arguments.workload.has_value();
   }
   if (name == "--bug") {
-    arguments.bug = FindPlantedBug(value);
+    arguments.bug = FindInjectedBug(value);
     return arguments.bug != nullptr;
   }
   return false;
@@ -70,7 +70,7 @@ SimulationOptions OptionsFor(std::uint64_t seed, const Arguments& arguments) {
   SimulationOptions options;
   options.seed = seed;
   if (arguments.bug != nullptr) {
-    arguments.bug->plant(options);
+    arguments.bug->inject(options);
   }
   options.workload = arguments.workload ? arguments.workload : options.workload;
   return options;
@@ -130,7 +130,7 @@ int RunMany(const Arguments& arguments) {
 }
 
 int ListBugs() {
-  for (const PlantedBug& bug : PlantedBugs()) {
+  for (const InjectedBug& bug : InjectedBugs()) {
     fmt::print("{:28} within {:3} seeds: {}\n", bug.name, bug.seeds, bug.what);
   }
   return 0;

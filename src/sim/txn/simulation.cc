@@ -35,7 +35,7 @@ GroupOptions GroupFor(const SimulationOptions& options, LogObserver& observer) {
   group.seed = options.seed;
   group.local_log = group.replicas == 1 && options.local_log.value_or(options.seed % 16 == 1);
   group.observer = &observer;
-  group.transactions.testing = options.mistakes.txn;
+  group.transactions.testing = options.injected_bugs.txn;
   group.transactions.window.bytes_max = 10'000;
   group.transactions.window.tail_entries = 0;  // So that what is left over is seen.
   group.transactions.in_flight_max = 8;
@@ -45,7 +45,7 @@ GroupOptions GroupFor(const SimulationOptions& options, LogObserver& observer) {
                                             before = options.seed % 50] {
     return ++*asked > before;
   };
-  group.replica.testing = options.mistakes.raft;
+  group.replica.testing = options.injected_bugs.raft;
   group.replica.election_ticks = 5;
   group.replica.heartbeat_ticks = 1;
   group.replica.inflight_messages_max = 8;

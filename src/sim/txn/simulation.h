@@ -21,7 +21,7 @@
 namespace quorate::sim {
 
 // Mistakes that the code under test is told to make.
-struct Mistakes {
+struct Bugs {
   decltype(raft::ReplicaOptions::testing) raft{};
   decltype(txn::TransactionManagerOptions::testing) txn{};
 };
@@ -39,7 +39,7 @@ struct SimulationOptions {
 
   int followers = 2;  // Consumers.
 
-  Mistakes mistakes{};         // Planted bugs.
+  Bugs injected_bugs{};        // Injected bugs.
   bool validate_reads = true;  // False: serializability is validated by the graph alone.
 
   Trace::Sink trace{};  // Empty: none.

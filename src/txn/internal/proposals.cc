@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/fault_point.h"
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "txn/life_cycle.h"
 
 namespace quorate::txn::internal {
@@ -34,7 +34,7 @@ void Proposals::Add(Proposal proposal, std::size_t bytes) {
   in_flight_.push_back({.lsn = proposal.position.lsn, .bytes = bytes});
   in_flight_bytes_ += bytes;
   pending_.push_back(std::move(proposal));
-  if (QUORATE_PLANTED(testing_, acknowledge_at_append)) {
+  if (QUORATE_INJECTED(testing_, acknowledge_at_append)) {
     answers_.Answer(std::exchange(pending_.back().done, nullptr), pending_.back().outcome);
   }
 }
@@ -113,7 +113,7 @@ void Proposals::LeaveAllUnknown(Lsn from) {
                   .named_by_client = proposal.named_by_client,
                   .packs = std::move(proposal.packs)});
     const Error unknown(
-        QUORATE_PLANTED(testing_, refuse_unknown) ? Code::kUnavailable : Code::kOutcomeUnknown,
+        QUORATE_INJECTED(testing_, refuse_unknown) ? Code::kUnavailable : Code::kOutcomeUnknown,
         fmt::format("transaction {} may or may not be committed", proposal.id.ToHex()));
     AnswerAll(std::move(proposal), unknown);
   }

@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/digest.h"
 #include "base/fault_point.h"
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "txn/entry_packs.h"
 #include "txn/internal/formats/entry_codec.h"
 #include "txn/internal/formats/state_codec.h"
@@ -222,8 +222,8 @@ bool Sequencer::MayStillCommit(std::string_view id) const {
 
 // Where an entry is that a transaction of this id made, if the window has it.
 std::optional<Lsn> Sequencer::FindUse(std::string_view id) const {
-  return QUORATE_PLANTED(options_.testing, forget_transaction_ids) ? std::nullopt
-                                                                   : window_->FindTransaction(id);
+  return QUORATE_INJECTED(options_.testing, forget_transaction_ids) ? std::nullopt
+                                                                    : window_->FindTransaction(id);
 }
 
 Proposals::Proposal* Sequencer::FindPending(std::string_view id) {
@@ -249,7 +249,7 @@ void Sequencer::Join(Proposals::Proposal& first, Waiting repeat) {
 
 bool Sequencer::writable() const {
   return no_op_ &&
-         (applied_.lsn() >= *no_op_ || QUORATE_PLANTED(options_.testing, forget_term_fence));
+         (applied_.lsn() >= *no_op_ || QUORATE_INJECTED(options_.testing, forget_term_fence));
 }
 
 Status Sequencer::CheckAdmission(const Transaction::State& transaction) const {
@@ -266,7 +266,7 @@ Status Sequencer::CheckAdmission(const Transaction::State& transaction) const {
 }
 
 bool Sequencer::Process(Waiting commit) {
-  if (QUORATE_PLANTED(options_.testing, forgets_checks())) {
+  if (QUORATE_INJECTED(options_.testing, forgets_checks())) {
     ForgetChecks(*commit.transaction);
   }
   const Transaction::State& transaction = *commit.transaction;
@@ -298,7 +298,7 @@ bool Sequencer::Process(Waiting commit) {
 void Sequencer::FinishUnchanged(Waiting commit, Verdict verdict) {
   DiscardPacksOf(*commit.transaction);
   const Lsn after = proposals_.last_pending().value_or(committed_);
-  if (QUORATE_PLANTED(options_.testing, answer_unchanged) && after == committed_) {
+  if (QUORATE_INJECTED(options_.testing, answer_unchanged) && after == committed_) {
     answers_.Answer(std::move(commit.done),
                     CommitOutcome{.lsn = Lsn{0}, .refs = std::move(verdict.refs)});
     return;
@@ -315,7 +315,7 @@ LogRecord Sequencer::MakeRecord(Transaction::State& transaction, Verdict& verdic
   record.transaction_id = transaction.id.bytes;
   record.actor = transaction.options.actor;
   // Time never decreases within a log, although the clocks of its leaders differ. Restored changes keep their times.
-  const std::chrono::microseconds earliest = QUORATE_PLANTED(options_.testing, trust_the_clock)
+  const std::chrono::microseconds earliest = QUORATE_INJECTED(options_.testing, trust_the_clock)
                                                  ? std::chrono::microseconds(0)
                                                  : window_->newest_time();
   record.time_unix_micros = transaction.options.time_unix_micros != 0
@@ -443,7 +443,7 @@ Result<ApplyItem> Sequencer::Committed(consensus::Entry entry) {
   item.locals = proposals_.DecideUnknown(item.entry.position());
   if (item.entry.type == consensus::EntryType::kNormal && !item.entry.data.empty()) {
     item.record = QUORATE_TRY(DecodeRecord(item.entry.data));
-    if (!QUORATE_PLANTED(options_.testing, forget_others_writes)) {
+    if (!QUORATE_INJECTED(options_.testing, forget_others_writes)) {
       window_->Add(InfoOf(*item.record, item.entry.lsn, item.entry.data.size()),
                    WindowWrites(*item.record));
     }
@@ -468,7 +468,7 @@ void Sequencer::RefuseWaiting(const Error& reason) {
 
 // Later transactions must not conflict with entries that may never be committed.
 void Sequencer::DropFromWindow(Lsn lsn) {
-  if (!QUORATE_PLANTED(options_.testing, keep_lost_proposals)) {
+  if (!QUORATE_INJECTED(options_.testing, keep_lost_proposals)) {
     window_->DropFrom(lsn);
   }
 }
@@ -573,7 +573,7 @@ void Sequencer::TrimWindow() {
 // is refused with "too old".
 void Sequencer::Trim() {
   window_->Trim(options_.window, applied_.lsn(), status_.Evictable(), deps_.clock.WallUnix());
-  if (QUORATE_PLANTED(options_.testing, evict_behind_floor)) {
+  if (QUORATE_INJECTED(options_.testing, evict_behind_floor)) {
     window_->Forget(applied_.lsn());
   }
 }

@@ -119,7 +119,7 @@ class Sequencer {
   void Publish() QUORATE_REQUIRES(strand_);
 
   void ForgetChecks(Transaction::State& transaction) const
-      QUORATE_REQUIRES(strand_);  // mistakes.cc
+      QUORATE_REQUIRES(strand_);  // injected_bugs.cc
 
   const TransactionManagerDeps& deps_;
   const TransactionManagerOptions& options_;

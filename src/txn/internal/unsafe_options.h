@@ -1,11 +1,11 @@
 // Mistakes that a TransactionManager can be told to make, for the tests that show that each is
-// noticed (base/planted.h, sim/txn/planted_bugs.h).
+// noticed (base/injected_bug.h, sim/txn/injected_bugs.h).
 #pragma once
 
 namespace quorate::txn::internal {
 
 struct UnsafeOptions {
-#ifndef QUORATE_NO_PLANTED_MISTAKES
+#ifndef QUORATE_NO_INJECTED_BUGS
   // Verification
   bool forget_point_reads = false;      // A serializable transaction's reads of single names,
   bool forget_prefix_reads = false;     // and of ranges, are not checked.

@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/fault_point.h"
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "env/posix/hard_link.h"
 #include "git/pack/pack_writer.h"
 #include "git/pack/zlib.h"
@@ -208,7 +208,7 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
 
 // Of a run that was killed. Nothing else writes into these directories under such names.
 Status Repacker::RemoveLeftovers() {
-  if (QUORATE_PLANTED(context_.options.testing, keep_leftovers)) {
+  if (QUORATE_INJECTED(context_.options.testing, keep_leftovers)) {
     return Ok();
   }
   const std::string graphs = context_.objects() + "/info/commit-graphs";
@@ -296,7 +296,7 @@ Result<std::vector<PackFile>> Repacker::Removable(Lsn durable) {
   std::vector<PackFile> packs = QUORATE_TRY(List());
   const MutexLock lock(mutex_);
   std::erase_if(installed_, [durable](const auto& item) { return item.second <= durable; });
-  if (QUORATE_PLANTED(context_.options.testing, join_needed_packs)) {
+  if (QUORATE_INJECTED(context_.options.testing, join_needed_packs)) {
     installed_.clear();
   }
   std::erase_if(packs, [this](const PackFile& pack)
@@ -359,12 +359,12 @@ Status Repacker::Publish(const std::string& scratch, const std::string& name) {
     const MutexLock lock(mutex_);
     retired_.erase(name);  // An older pack of this name may wait for its removal.
   }
-  if (QUORATE_PLANTED(context_.options.testing, publish_index_first)) {
+  if (QUORATE_INJECTED(context_.options.testing, publish_index_first)) {
     QUORATE_TRY(context_.files.Rename(scratch + ".idx", path + ".idx"));
     QUORATE_TRY(context_.files.Sync(context_.packs()));
     return context_.files.Rename(scratch + ".pack", path + ".pack");
   }
-  if (!QUORATE_PLANTED(context_.options.testing, skip_pack_sync)) {
+  if (!QUORATE_INJECTED(context_.options.testing, skip_pack_sync)) {
     QUORATE_TRY(context_.files.Sync(scratch + ".pack"));
     QUORATE_TRY(context_.files.Sync(scratch + ".idx"));
   }
@@ -387,7 +387,7 @@ Status Repacker::WriteIndexes(const std::vector<PackFile>& replaced, const Repac
   for (const PackFile& pack : replaced) {
     gone.insert(pack.name);
   }
-  if (QUORATE_PLANTED(context_.options.testing, index_replaced_packs)) {
+  if (QUORATE_INJECTED(context_.options.testing, index_replaced_packs)) {
     gone.clear();
   }
   std::erase_if(packs, [&gone](const PackFile& pack) {

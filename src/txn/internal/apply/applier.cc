@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/fault_point.h"
-#include "base/planted.h"
+#include "base/injected_bug.h"
 #include "txn/internal/apply/config_history.h"
 #include "txn/internal/formats/entry_codec.h"
 #include "txn/internal/formats/state_batch.h"
@@ -144,7 +144,7 @@ class ChangeApplier {
     state_.Set(std::move(key),
                change.after.empty() ? std::nullopt : std::optional(EncodeConfig(change.after)));
     Touch(std::move(info));
-    if (!QUORATE_PLANTED(testing_, forget_config_events)) {
+    if (!QUORATE_INJECTED(testing_, forget_config_events)) {
       state_.Set(HistoryKey(state_.partition(), History::kConfig, change.repository, lsn_,
                             config_events_++),
                  EncodeConfigEvent(EventOf(record_, lsn_, change)));
@@ -269,7 +269,7 @@ void Applier::Apply(std::vector<ApplyItem> items, ApplyDone done) {
                                 items = std::move(items),
                                 done = std::move(done)](const Status& status) mutable {
     Status written = Written(position, status);
-    if (QUORATE_PLANTED(testing_, install_after_apply) && written) {
+    if (QUORATE_INJECTED(testing_, install_after_apply) && written) {
       written = InstallLate(items);
     }
     std::move(done)(written ? std::move(staged) : std::move(written), std::move(items));
@@ -320,7 +320,7 @@ Status Applier::StageEntry(ApplyItem& item) {
   if (!updates.empty()) {
     on_keys_(lsn, updates);
   }
-  if (!QUORATE_PLANTED(testing_, install_after_apply)) {
+  if (!QUORATE_INJECTED(testing_, install_after_apply)) {
     QUORATE_TRY(InstallPacks(item));
   }
   state_.Set(TransactionKey(partition_, GenerationOf(lsn), item.record->transaction_id),

@@ -78,7 +78,7 @@ class Applier {
   Status Flush();
   Status Written(Position position, const Status& written);
 
-  Status InstallLate(std::vector<ApplyItem>& items);  // mistakes.cc
+  Status InstallLate(std::vector<ApplyItem>& items);  // injected_bugs.cc
 
   const PartitionId partition_;
   kv::Store& store_;

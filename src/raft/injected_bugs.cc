@@ -1,4 +1,4 @@
-// What a Replica does wrongly when a test plants a mistake (base/planted.h).
+// What a Replica does wrongly when a test injects a mistake (base/injected_bug.h).
 #include <optional>
 #include <utility>
 
@@ -9,15 +9,15 @@ namespace quorate::raft {
 
 // The end of Persist(), with the mistakes of UnsafeOptions.
 void Replica::PersistWrongly(log::PersistRequest request, consensus::Ready& ready) {
-  const internal::UnsafeOptions& mistakes = options_.testing;
-  if (mistakes.send_before_persist) {
+  const internal::UnsafeOptions& injected_bugs = options_.testing;
+  if (injected_bugs.send_before_persist) {
     Send(std::exchange(ready.persisted_messages, {}));
   }
-  if (mistakes.skip_sync) {
+  if (injected_bugs.skip_sync) {
     request.must_sync = false;
   }
   std::optional<consensus::HardState> apart;
-  if (mistakes.split_hard_state) {
+  if (injected_bugs.split_hard_state) {
     apart = std::exchange(request.hard_state, std::nullopt);
   }
   const auto persist_apart = [this, apart] {
@@ -29,7 +29,7 @@ void Replica::PersistWrongly(log::PersistRequest request, consensus::Ready& read
 
   const bool writes = !request.entries.empty() || request.hard_state.has_value();
   persists_.Push({.number = ready.number,
-                  .writing = writes && !mistakes.report_before_persist,
+                  .writing = writes && !injected_bugs.report_before_persist,
                   .messages = std::exchange(ready.persisted_messages, {})});
   if (!writes) {
     persist_apart();

@@ -1,4 +1,4 @@
-// What the classes of this module do wrongly when a test plants a mistake (base/planted.h).
+// What the classes of this module do wrongly when a test injects a mistake (base/injected_bug.h).
 #include <memory>
 #include <string>
 #include <vector>

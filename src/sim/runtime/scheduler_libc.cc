@@ -1,7 +1,7 @@
-// Threads, locks, clocks, random numbers and the processor of the C library, for a program that runs in turns (turns.h).
+// Threads, locks, clocks, random numbers and the processor of the C library, for a program that runs in turns (scheduler.h).
 // The linker prefers these functions to those of the C library, in shared libraries too.
 //
-// Locks are the real ones: as only one thread runs, it is enough to try them. Before Turns::Begin()
+// Locks are the real ones: as only one thread runs, it is enough to try them. Before DeterministicScheduler::Begin()
 // everything is as usual, except that nobody can wait for a condition: there is only one thread.
 #include <dlfcn.h>
 #include <linux/futex.h>
@@ -22,19 +22,19 @@
 #include <set>
 
 #include "base/check.h"
-#include "sim/runtime/turns.h"
+#include "sim/runtime/scheduler.h"
 
 namespace {
 
-using quorate::sim::Turns;
+using quorate::sim::DeterministicScheduler;
 using std::chrono::nanoseconds;
 using std::chrono::seconds;
 
 // 2023-11-14. The monotonic clock never comes near, so a deadline tells which clock it is from.
-constexpr Turns::Time kWallStart = seconds(1'700'000'000);
+constexpr DeterministicScheduler::Time kWallStart = seconds(1'700'000'000);
 
 // Nothing is locked for as long, so threads that wait longer wait for each other.
-constexpr Turns::Time kLockedMax = std::chrono::minutes(10);
+constexpr DeterministicScheduler::Time kLockedMax = std::chrono::minutes(10);
 // A condition variable may wake without a reason: here once in so many waits.
 constexpr std::uint64_t kWakesForNothing = 50;
 
@@ -45,19 +45,19 @@ Function* Real(const char* name) {
   return reinterpret_cast<Function*>(found);
 }
 
-Turns::Time ToTime(const timespec& time) {
+DeterministicScheduler::Time ToTime(const timespec& time) {
   return seconds(time.tv_sec) + nanoseconds(time.tv_nsec);
 }
-timespec ToTimespec(Turns::Time time) {
+timespec ToTimespec(DeterministicScheduler::Time time) {
   const auto whole = std::chrono::duration_cast<seconds>(time);
   return {.tv_sec = whole.count(), .tv_nsec = (time - whole).count()};
 }
-Turns::Time DeadlineOf(const timespec* time) {
-  const Turns::Time deadline = ToTime(*time);
+DeterministicScheduler::Time DeadlineOf(const timespec* time) {
+  const DeterministicScheduler::Time deadline = ToTime(*time);
   return deadline >= kWallStart ? deadline - kWallStart : deadline;
 }
 
-void Sleep(Turns& turns, Turns::Time deadline) {
+void Sleep(DeterministicScheduler& turns, DeterministicScheduler::Time deadline) {
   const char place = 0;
   turns.WaitAt(&place, deadline);
 }
@@ -67,7 +67,7 @@ void Sleep(Turns& turns, Turns::Time deadline) {
 struct Beginning {
   void* (*run)(void*);
   void* argument;
-  Turns::Thread* thread;
+  DeterministicScheduler::Thread* thread;
 };
 
 const void* PlaceOf(pthread_t thread) {
@@ -89,7 +89,7 @@ void LeaveInLastRound(void* round) {
     ::pthread_setspecific(LastKey(), reinterpret_cast<void*>(next));
     return;
   }
-  Turns& turns = *Turns::Mine();
+  DeterministicScheduler& turns = *DeterministicScheduler::Mine();
   Running().erase(::pthread_self());
   turns.WakeAll(PlaceOf(::pthread_self()));
   turns.Leave();
@@ -104,9 +104,9 @@ pthread_key_t LastKey() {
   return key;
 }
 
-void* RunInTurns(void* given) {
+void* RunScheduled(void* given) {
   const std::unique_ptr<Beginning> beginning(static_cast<Beginning*>(given));
-  Turns::Enter(beginning->thread);
+  DeterministicScheduler::Enter(beginning->thread);
   ::pthread_setspecific(LastKey(), reinterpret_cast<void*>(1));
   return beginning->run(beginning->argument);
 }
@@ -114,9 +114,9 @@ void* RunInTurns(void* given) {
 // --- Locks ---
 
 template <class Lock>
-int LockInTurns(Turns& turns, Lock* lock, int (*try_lock)(Lock*)) {
+int LockScheduled(DeterministicScheduler& turns, Lock* lock, int (*try_lock)(Lock*)) {
   turns.MayPass();
-  const Turns::Time deadline = turns.now() + kLockedMax;
+  const DeterministicScheduler::Time deadline = turns.now() + kLockedMax;
   while (true) {
     const int result = try_lock(lock);
     if (result != EBUSY) {
@@ -126,8 +126,9 @@ int LockInTurns(Turns& turns, Lock* lock, int (*try_lock)(Lock*)) {
   }
 }
 
-int WaitForCondition(pthread_cond_t* condition, pthread_mutex_t* mutex, Turns::Time deadline) {
-  Turns* const turns = Turns::Mine();
+int WaitForCondition(pthread_cond_t* condition, pthread_mutex_t* mutex,
+                     DeterministicScheduler::Time deadline) {
+  DeterministicScheduler* const turns = DeterministicScheduler::Mine();
   QUORATE_CHECK(turns != nullptr);
   ::pthread_mutex_unlock(mutex);
   bool woken = true;
@@ -147,14 +148,15 @@ long Fail(int error) {
   return -1;
 }
 
-long Futex(Turns& turns, const int* word, int operation, int value, const timespec* time) {
+long Futex(DeterministicScheduler& turns, const int* word, int operation, int value,
+           const timespec* time) {
   switch (operation & FUTEX_CMD_MASK) {
     case FUTEX_WAIT:
     case FUTEX_WAIT_BITSET: {
       if (__atomic_load_n(word, __ATOMIC_SEQ_CST) != value) {
         return Fail(EAGAIN);
       }
-      Turns::Time deadline = Turns::kNever;
+      DeterministicScheduler::Time deadline = DeterministicScheduler::kNever;
       if (time != nullptr) {
         const bool is_span = (operation & FUTEX_CMD_MASK) == FUTEX_WAIT;
         deadline = is_span ? turns.now() + ToTime(*time) : DeadlineOf(time);
@@ -175,7 +177,7 @@ long Futex(Turns& turns, const int* word, int operation, int value, const timesp
   }
 }
 
-void FillWithRandom(Turns& turns, void* buffer, std::size_t size) {
+void FillWithRandom(DeterministicScheduler& turns, void* buffer, std::size_t size) {
   for (auto* at = static_cast<char*>(buffer); size > 0;) {
     const std::uint64_t word = turns.Random();
     const std::size_t part = std::min(size, sizeof word);
@@ -189,9 +191,9 @@ void FillWithRandom(Turns& turns, void* buffer, std::size_t size) {
 
 namespace quorate::sim {
 
-Turns* BeginTurns(std::uint64_t seed) {
-  Turns::Begin(seed);
-  return Turns::Mine();
+DeterministicScheduler* BeginScheduling(std::uint64_t seed) {
+  DeterministicScheduler::Begin(seed);
+  return DeterministicScheduler::Mine();
 }
 
 }  // namespace quorate::sim
@@ -201,12 +203,12 @@ extern "C" {
 int pthread_create(pthread_t* thread, const pthread_attr_t* attributes, void* (*run)(void*),
                    void* argument) noexcept {
   static auto* const real = Real<decltype(pthread_create)>("pthread_create");
-  Turns* const turns = Turns::Mine();
+  DeterministicScheduler* const turns = DeterministicScheduler::Mine();
   if (turns == nullptr) {
     return real(thread, attributes, run, argument);
   }
   auto beginning = std::make_unique<Beginning>(Beginning{run, argument, turns->Add()});
-  const int result = real(thread, attributes, RunInTurns, beginning.get());
+  const int result = real(thread, attributes, RunScheduled, beginning.get());
   QUORATE_CHECK(result == 0);
   static_cast<void>(beginning.release());
   Running().insert(*thread);
@@ -215,9 +217,9 @@ int pthread_create(pthread_t* thread, const pthread_attr_t* attributes, void* (*
 
 int pthread_join(pthread_t thread, void** result) {
   static auto* const real = Real<decltype(pthread_join)>("pthread_join");
-  if (Turns* const turns = Turns::Mine()) {
+  if (DeterministicScheduler* const turns = DeterministicScheduler::Mine()) {
     while (Running().contains(thread)) {
-      turns->WaitAt(PlaceOf(thread), Turns::kNever);
+      turns->WaitAt(PlaceOf(thread), DeterministicScheduler::kNever);
     }
   }
   return real(thread, result);
@@ -225,14 +227,14 @@ int pthread_join(pthread_t thread, void** result) {
 
 int pthread_once(pthread_once_t* once, void (*run)()) {
   static auto* const real = Real<decltype(pthread_once)>("pthread_once");
-  Turns* const turns = Turns::Mine();
+  DeterministicScheduler* const turns = DeterministicScheduler::Mine();
   if (turns == nullptr) {
     return real(once, run);
   }
   constexpr int kUnderWay = 1;  // As in glibc, which may see it later.
   constexpr int kDone = 2;
   while (*once == kUnderWay) {
-    turns->WaitAt(once, Turns::kNever);
+    turns->WaitAt(once, DeterministicScheduler::kNever);
   }
   if (*once != kDone) {
     *once = kUnderWay;
@@ -251,7 +253,7 @@ int pthread_once(pthread_once_t* once, void (*run)()) {
 
 int sched_yield() noexcept {
   static auto* const real = Real<decltype(sched_yield)>("sched_yield");
-  Turns* const turns = Turns::Mine();
+  DeterministicScheduler* const turns = DeterministicScheduler::Mine();
   if (turns == nullptr) {
     return real();
   }
@@ -262,18 +264,18 @@ int sched_yield() noexcept {
 // RocksDB divides its memory by processor, and fills it differently on each.
 int sched_getcpu() noexcept {
   static auto* const real = Real<decltype(sched_getcpu)>("sched_getcpu");
-  return Turns::Mine() == nullptr ? real() : 0;
+  return DeterministicScheduler::Mine() == nullptr ? real() : 0;
 }
 
 int pthread_mutex_lock(pthread_mutex_t* mutex) noexcept {
   static auto* const real = Real<decltype(pthread_mutex_lock)>("pthread_mutex_lock");
-  Turns* const turns = Turns::Mine();
-  return turns == nullptr ? real(mutex) : LockInTurns(*turns, mutex, pthread_mutex_trylock);
+  DeterministicScheduler* const turns = DeterministicScheduler::Mine();
+  return turns == nullptr ? real(mutex) : LockScheduled(*turns, mutex, pthread_mutex_trylock);
 }
 int pthread_mutex_unlock(pthread_mutex_t* mutex) noexcept {
   static auto* const real = Real<decltype(pthread_mutex_unlock)>("pthread_mutex_unlock");
   const int result = real(mutex);
-  if (Turns* const turns = Turns::Mine()) {
+  if (DeterministicScheduler* const turns = DeterministicScheduler::Mine()) {
     turns->WakeOne(mutex);
   }
   return result;
@@ -281,25 +283,25 @@ int pthread_mutex_unlock(pthread_mutex_t* mutex) noexcept {
 
 int pthread_rwlock_rdlock(pthread_rwlock_t* lock) noexcept {
   static auto* const real = Real<decltype(pthread_rwlock_rdlock)>("pthread_rwlock_rdlock");
-  Turns* const turns = Turns::Mine();
-  return turns == nullptr ? real(lock) : LockInTurns(*turns, lock, pthread_rwlock_tryrdlock);
+  DeterministicScheduler* const turns = DeterministicScheduler::Mine();
+  return turns == nullptr ? real(lock) : LockScheduled(*turns, lock, pthread_rwlock_tryrdlock);
 }
 int pthread_rwlock_wrlock(pthread_rwlock_t* lock) noexcept {
   static auto* const real = Real<decltype(pthread_rwlock_wrlock)>("pthread_rwlock_wrlock");
-  Turns* const turns = Turns::Mine();
-  return turns == nullptr ? real(lock) : LockInTurns(*turns, lock, pthread_rwlock_trywrlock);
+  DeterministicScheduler* const turns = DeterministicScheduler::Mine();
+  return turns == nullptr ? real(lock) : LockScheduled(*turns, lock, pthread_rwlock_trywrlock);
 }
 int pthread_rwlock_unlock(pthread_rwlock_t* lock) noexcept {
   static auto* const real = Real<decltype(pthread_rwlock_unlock)>("pthread_rwlock_unlock");
   const int result = real(lock);
-  if (Turns* const turns = Turns::Mine()) {
+  if (DeterministicScheduler* const turns = DeterministicScheduler::Mine()) {
     turns->WakeAll(lock);
   }
   return result;
 }
 
 int pthread_cond_wait(pthread_cond_t* condition, pthread_mutex_t* mutex) {
-  return WaitForCondition(condition, mutex, Turns::kNever);
+  return WaitForCondition(condition, mutex, DeterministicScheduler::kNever);
 }
 int pthread_cond_timedwait(pthread_cond_t* condition, pthread_mutex_t* mutex,
                            const timespec* deadline) {
@@ -310,13 +312,13 @@ int pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mutex, cl
   return WaitForCondition(condition, mutex, DeadlineOf(deadline));
 }
 int pthread_cond_signal(pthread_cond_t* condition) noexcept {
-  if (Turns* const turns = Turns::Mine()) {
+  if (DeterministicScheduler* const turns = DeterministicScheduler::Mine()) {
     turns->WakeOne(condition);
   }
   return 0;
 }
 int pthread_cond_broadcast(pthread_cond_t* condition) noexcept {
-  if (Turns* const turns = Turns::Mine()) {
+  if (DeterministicScheduler* const turns = DeterministicScheduler::Mine()) {
     turns->WakeAll(condition);
   }
   return 0;
@@ -324,13 +326,13 @@ int pthread_cond_broadcast(pthread_cond_t* condition) noexcept {
 
 int clock_gettime(clockid_t clock, timespec* time) noexcept {
   static auto* const real = Real<decltype(clock_gettime)>("clock_gettime");
-  Turns* const turns = Turns::Mine();
+  DeterministicScheduler* const turns = DeterministicScheduler::Mine();
   if (turns == nullptr || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID) {
     return real(clock, time);
   }
   turns->Work(nanoseconds(100));  // Whoever looks at the clock until it has moved comes to an end.
   const bool is_wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE;
-  *time = ToTimespec(turns->now() + (is_wall ? kWallStart : Turns::Time(0)));
+  *time = ToTimespec(turns->now() + (is_wall ? kWallStart : DeterministicScheduler::Time(0)));
   return 0;
 }
 int gettimeofday(timeval* __restrict time, void* __restrict /*zone*/) noexcept {
@@ -350,7 +352,7 @@ time_t time(time_t* result) noexcept {
 
 int nanosleep(const timespec* span, timespec* left) {
   static auto* const real = Real<decltype(nanosleep)>("nanosleep");
-  Turns* const turns = Turns::Mine();
+  DeterministicScheduler* const turns = DeterministicScheduler::Mine();
   if (turns == nullptr) {
     return real(span, left);
   }
@@ -359,7 +361,7 @@ int nanosleep(const timespec* span, timespec* left) {
 }
 int clock_nanosleep(clockid_t clock, int flags, const timespec* time, timespec* left) {
   static auto* const real = Real<decltype(clock_nanosleep)>("clock_nanosleep");
-  Turns* const turns = Turns::Mine();
+  DeterministicScheduler* const turns = DeterministicScheduler::Mine();
   if (turns == nullptr) {
     return real(clock, flags, time, left);
   }
@@ -373,7 +375,7 @@ int usleep(useconds_t span) {
 
 ssize_t getrandom(void* buffer, std::size_t size, unsigned flags) {
   static auto* const real = Real<decltype(getrandom)>("getrandom");
-  Turns* const turns = Turns::Mine();
+  DeterministicScheduler* const turns = DeterministicScheduler::Mine();
   if (turns == nullptr) {
     return real(buffer, size, flags);
   }
@@ -390,7 +392,7 @@ long syscall(long number, ...) noexcept {
     argument = va_arg(list, long);
   }
   va_end(list);
-  if (Turns* const turns = Turns::Mine()) {
+  if (DeterministicScheduler* const turns = DeterministicScheduler::Mine()) {
     if (number == SYS_futex) {
       return Futex(*turns, reinterpret_cast<const int*>(a[0]), static_cast<int>(a[1]),
                    static_cast<int>(a[2]), reinterpret_cast<const timespec*>(a[3]));

@@ -25,47 +25,47 @@ std::string FirstViolation(FuzzOptions options, std::uint64_t seeds) {
   return "";
 }
 
-TEST(MistakesFuzz, BatchAppendLosesAcknowledgedEntries) {
+TEST(InjectedBugsFuzz, BatchAppendLosesAcknowledgedEntries) {
   FuzzOptions options;
-  options.mistakes.engine.batch_append = true;
+  options.injected_bugs.engine.batch_append = true;
   EXPECT_THAT(FirstViolation(options, 20), AnyOf(HasSubstr("fenced"), HasSubstr("acknowledged")));
 }
 
-TEST(MistakesFuzz, BootstrapAtZero) {
+TEST(InjectedBugsFuzz, BootstrapAtZero) {
   FuzzOptions options{.replicas = 5, .chaos_turns = 1500};
-  options.mistakes.bootstrap_at_zero = true;
+  options.injected_bugs.bootstrap_at_zero = true;
   EXPECT_THAT(FirstViolation(options, 10), HasSubstr("configuration"));
 }
 
-TEST(MistakesFuzz, MessagesSentBeforePersist) {
+TEST(InjectedBugsFuzz, MessagesSentBeforePersist) {
   FuzzOptions options;
-  options.mistakes.host.send_before_persist = true;
+  options.injected_bugs.host.send_before_persist = true;
   EXPECT_THAT(FirstViolation(options, 10), AnyOf(HasSubstr("fenced"), HasSubstr("leaders")));
 }
 
-TEST(MistakesFuzz, HardStateOutsideTheEntryBatch) {
+TEST(InjectedBugsFuzz, HardStateOutsideTheEntryBatch) {
   FuzzOptions options;
-  options.mistakes.host.hard_state_apart = true;
+  options.injected_bugs.host.hard_state_apart = true;
   EXPECT_THAT(FirstViolation(options, 20), HasSubstr("hs.commit"));
 }
 
-TEST(MistakesFuzz, SyncSkipped) {
+TEST(InjectedBugsFuzz, SyncSkipped) {
   FuzzOptions options;
-  options.mistakes.host.skip_sync = true;
+  options.injected_bugs.host.skip_sync = true;
   EXPECT_THAT(FirstViolation(options, 10), AnyOf(HasSubstr("fenced"), HasSubstr("acknowledged")));
 }
 
 // Rare in short runs: a checkpoint must get lost in the last term before the healing. About one
 // seed in eleven shows it, none below 45; hence the window.
-TEST(MistakesFuzz, CheckpointsNotReported) {
+TEST(InjectedBugsFuzz, CheckpointsNotReported) {
   FuzzOptions options{.seed = 41};
-  options.mistakes.snapshots_not_reported = true;
+  options.injected_bugs.snapshots_not_reported = true;
   EXPECT_THAT(FirstViolation(options, 60), HasSubstr("after healing"));
 }
 
-TEST(MistakesFuzz, ReadContextUsedTwice) {
+TEST(InjectedBugsFuzz, ReadContextUsedTwice) {
   FuzzOptions options;
-  options.mistakes.same_read_context = true;
+  options.injected_bugs.same_read_context = true;
   EXPECT_THAT(FirstViolation(options, 10), HasSubstr("stale read"));
 }
 

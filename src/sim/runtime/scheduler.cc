@@ -1,4 +1,4 @@
-#include "sim/runtime/turns.h"
+#include "sim/runtime/scheduler.h"
 
 #include <malloc.h>
 
@@ -12,7 +12,7 @@
 
 namespace quorate::sim {
 
-class Turns::Thread {
+class DeterministicScheduler::Thread {
  public:
   explicit Thread(std::uint64_t number) : number_(number) {}
 
@@ -31,18 +31,19 @@ namespace {
 
 // What a turn costs at most, whatever it does. Less than a disk or a network needs, and enough for a
 // deadline to pass while threads are busy.
-constexpr Turns::Time kTurnMax = std::chrono::microseconds(20);
+constexpr DeterministicScheduler::Time kTurnMax = std::chrono::microseconds(20);
 
 constexpr std::uint64_t kPassOneIn = 20;
 
-Turns* turns = nullptr;
-thread_local Turns::Thread* self = nullptr;
+DeterministicScheduler* turns = nullptr;
+thread_local DeterministicScheduler::Thread* self = nullptr;
 
 }  // namespace
 
-void Turns::Begin(std::uint64_t seed) {
+void DeterministicScheduler::Begin(std::uint64_t seed) {
   QUORATE_CHECK(turns == nullptr);
-  auto* const begun = new Turns(seed);  // Never destroyed: threads may outlive main().
+  auto* const begun =
+      new DeterministicScheduler(seed);  // Never destroyed: threads may outlive main().
   // One heap that never shrinks, because fresh pages are dear.
   // NOLINTBEGIN(concurrency-mt-unsafe): there is one thread.
   ::mallopt(M_ARENA_MAX, 1);
@@ -55,37 +56,37 @@ void Turns::Begin(std::uint64_t seed) {
   turns = begun;
 }
 
-Turns* Turns::Mine() {
+DeterministicScheduler* DeterministicScheduler::Mine() {
   return self == nullptr ? nullptr : turns;
 }
 
-Turns::Thread* Turns::Add() {
+DeterministicScheduler::Thread* DeterministicScheduler::Add() {
   return ready_.emplace_back(new Thread(++last_number_));
 }
 
-void Turns::Enter(Thread* thread) {
+void DeterministicScheduler::Enter(Thread* thread) {
   thread->baton.Arrive();
   self = thread;
 }
 
-void Turns::Leave() {
+void DeterministicScheduler::Leave() {
   Thread& next = TakeNext();
   const std::unique_ptr<Thread> leaving(std::exchange(self, nullptr));
   leaving->baton.LeaveTo(next.baton);
 }
 
-void Turns::Pass() {
+void DeterministicScheduler::Pass() {
   ready_.push_back(self);
   GiveTurnTo(TakeNext());
 }
 
-void Turns::MayPass() {
+void DeterministicScheduler::MayPass() {
   if (prng_.OneIn(kPassOneIn)) {
     Pass();
   }
 }
 
-bool Turns::WaitAt(const void* place, Time deadline) {
+bool DeterministicScheduler::WaitAt(const void* place, Time deadline) {
   self->place = place;
   self->deadline = deadline;
   self->woken = false;
@@ -97,7 +98,7 @@ bool Turns::WaitAt(const void* place, Time deadline) {
   return self->woken;
 }
 
-void Turns::WakeOne(const void* place) {
+void DeterministicScheduler::WakeOne(const void* place) {
   if (const auto there = waiting_.find(place); there != waiting_.end()) {
     Thread& chosen = *there->second[prng_.Below(there->second.size())];
     chosen.woken = true;
@@ -105,13 +106,13 @@ void Turns::WakeOne(const void* place) {
   }
 }
 
-void Turns::WakeAll(const void* place) {
+void DeterministicScheduler::WakeAll(const void* place) {
   while (waiting_.contains(place)) {
     WakeOne(place);
   }
 }
 
-void Turns::MakeReady(Thread& thread) {
+void DeterministicScheduler::MakeReady(Thread& thread) {
   const auto there = waiting_.find(thread.place);
   std::erase(there->second, &thread);
   if (there->second.empty()) {
@@ -123,7 +124,7 @@ void Turns::MakeReady(Thread& thread) {
   ready_.push_back(&thread);
 }
 
-Turns::Thread& Turns::TakeNext() {
+DeterministicScheduler::Thread& DeterministicScheduler::TakeNext() {
   now_ += Time(prng_.Below(kTurnMax.count()));
   if (ready_.empty()) {
     if (deadlines_.empty()) {
@@ -141,13 +142,13 @@ Turns::Thread& Turns::TakeNext() {
   return next;
 }
 
-void Turns::GiveTurnTo(Thread& next) {
+void DeterministicScheduler::GiveTurnTo(Thread& next) {
   if (&next != self) {
     self->baton.PassTo(next.baton);
   }
 }
 
-void Turns::ReportDeadlock() const {
+void DeterministicScheduler::ReportDeadlock() const {
   std::fprintf(stderr, "deadlock: all threads wait for each other:");
   for (const auto& [place, threads] : waiting_) {
     for (const Thread* thread : threads) {

@@ -1,5 +1,5 @@
-// Every planted bug is noticed within its number of seeds.
-#include "sim/txn/planted_bugs.h"
+// Every injected bug is noticed within its number of seeds.
+#include "sim/txn/injected_bugs.h"
 
 #include <gtest/gtest.h>
 
@@ -10,16 +10,16 @@
 namespace quorate::sim {
 
 // How GoogleTest shows one.
-static void PrintTo(const PlantedBug& bug, std::ostream* out) {
+static void PrintTo(const InjectedBug& bug, std::ostream* out) {
   *out << bug.name;
 }
 
 namespace {
 
-class PlantedBugTest : public testing::TestWithParam<PlantedBug> {};
+class InjectedBugTest : public testing::TestWithParam<InjectedBug> {};
 
-TEST_P(PlantedBugTest, IsNoticed) {
-  const PlantedBug& bug = GetParam();
+TEST_P(InjectedBugTest, IsNoticed) {
+  const InjectedBug& bug = GetParam();
   const SeedsDone hunt = Hunt(bug, bug.seeds, 1);
 
   ASSERT_TRUE(hunt.failed) << bug.name << " (" << bug.what << ") is not noticed in " << bug.seeds
@@ -28,14 +28,14 @@ TEST_P(PlantedBugTest, IsNoticed) {
   RecordProperty("noticed_as", hunt.failed->what);
 }
 
-std::string NameOf(const testing::TestParamInfo<PlantedBug>& info) {
+std::string NameOf(const testing::TestParamInfo<InjectedBug>& info) {
   std::string name(info.param.name);
   std::ranges::replace(name, '-', '_');
   return name;
 }
 
-INSTANTIATE_TEST_SUITE_P(Bugs, PlantedBugTest,
-                         testing::ValuesIn(PlantedBugs().begin(), PlantedBugs().end()), NameOf);
+INSTANTIATE_TEST_SUITE_P(Bugs, InjectedBugTest,
+                         testing::ValuesIn(InjectedBugs().begin(), InjectedBugs().end()), NameOf);
 
 }  // namespace
 }  // namespace quorate::sim

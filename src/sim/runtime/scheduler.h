@@ -1,10 +1,10 @@
-// Turns lets the threads of a process run one at a time, so that a program with threads, locks and
+// DeterministicScheduler lets the threads of a process run one at a time, so that a program with threads, locks and
 // sleeps does the same at every run.
 //
 // Where a thread has to wait, and sometimes where it need not, the seed decides which one continues.
 // Time is simulated: it moves a little with every turn, and jumps when all threads wait.
 //
-// turns_libc.cc puts it in the place of the C library's threads, clocks and random numbers. Neither the
+// scheduler_libc.cc puts it in the place of the C library's threads, clocks and random numbers. Neither the
 // code under test nor its libraries notice.
 #pragma once
 
@@ -19,9 +19,9 @@
 
 namespace quorate::sim {
 
-class Turns {
+class DeterministicScheduler {
  public:
-  using Time = std::chrono::nanoseconds;  // Since the machine of the story was started.
+  using Time = std::chrono::nanoseconds;  // Since the machine of the simulation run was started.
   static constexpr Time kNever = Time::max();
 
   class Thread;
@@ -30,7 +30,7 @@ class Turns {
   static void Begin(std::uint64_t seed);
 
   // Null for a thread that runs freely: before Begin(), and after Leave().
-  static Turns* Mine();
+  static DeterministicScheduler* Mine();
 
   Time now() const { return now_; }
   std::uint64_t Random() { return prng_.Next(); }
@@ -56,7 +56,7 @@ class Turns {
  private:
   using Deadline = std::pair<Time, std::uint64_t>;  // With the number of the thread.
 
-  explicit Turns(std::uint64_t seed) : prng_(seed) {}
+  explicit DeterministicScheduler(std::uint64_t seed) : prng_(seed) {}
 
   void MakeReady(Thread& thread);
   Thread& TakeNext();
@@ -73,7 +73,7 @@ class Turns {
   std::map<Deadline, Thread*> deadlines_;
 };
 
-// With turns_libc.cc: calls Turns::Begin(). With free_threads.cc: returns null, and threads run as they like.
-Turns* BeginTurns(std::uint64_t seed);
+// With scheduler_libc.cc: calls DeterministicScheduler::Begin(). With free_threads.cc: returns null, and threads run as they like.
+DeterministicScheduler* BeginScheduling(std::uint64_t seed);
 
 }  // namespace quorate::sim

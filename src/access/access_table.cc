@@ -215,7 +215,7 @@ Result<Caller> AccessTable::FindRobot(std::string_view name, std::string job) co
   Caller caller = QUORATE_TRY(FindAuthenticated(name));
   const std::optional<User> user = FindUser(caller.user);
   if (!user || !user->robot) {
-    return Error(Code::kInvalidArgument, fmt::format("{} is no robot", caller.user));
+    return Error(Code::kInvalidArgument, fmt::format("{} is not a robot", caller.user));
   }
   caller.credential = std::move(job);
   caller.is_job = true;

@@ -87,7 +87,7 @@ Result<PublicKey> JoinBlob(std::span<const std::string_view> words) {
     }
   }
   return NoKey(
-      "this is no public key, or it is cut off: give the whole file, such as "
+      "this is not a public key, or it is cut off: give the whole file, such as "
       "~/.ssh/id_ed25519.pub");
 }
 
@@ -117,7 +117,7 @@ Result<PublicKey> ParseOpenSsh(const std::vector<std::string_view>& words) {
   Result<PublicKey> key =
       JoinBlob(std::span(words).subspan(std::min<std::size_t>(words.size(), 1)));
   if (key ? key->type != words.front() : type == words.end()) {
-    return NoKey("this is no public key for SSH: give a file such as ~/.ssh/id_ed25519.pub");
+    return NoKey("this is not a public key for SSH: give a file such as ~/.ssh/id_ed25519.pub");
   }
   return key;
 }

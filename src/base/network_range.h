@@ -15,7 +15,7 @@ class NetworkRange {
   // kInvalidArgument: `text` is not an address, with or without the number of bits.
   static Result<NetworkRange> Parse(std::string_view text);
 
-  // Also for an IPv4 address that is written as IPv6, "::ffff:10.0.0.7". False for what is no address.
+  // Also for an IPv4 address that is written as IPv6, "::ffff:10.0.0.7". False for what is not an address.
   bool Contains(std::string_view address) const;
 
  private:

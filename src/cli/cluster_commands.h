@@ -13,7 +13,7 @@
 
 namespace quorate::cli {
 
-// Returns when the nodes that waited have joined. A cluster that exists is no error.
+// Returns when the nodes that waited have joined. A cluster that exists is not an error.
 Status ClusterInit(ApiClient& client);
 Status ClusterFinalize(ApiClient& client);
 Status ClusterTransferLeader(ApiClient& client, std::uint64_t partition, std::uint64_t node);

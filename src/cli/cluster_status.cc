@@ -141,7 +141,7 @@ void PrintTrials(const Json& archive) {
         unproven, age);
   }
   PrintReasons("Cannot be restored", failing);
-  PrintReasons("No room to rehearse", without_space);
+  PrintReasons("No space to rehearse", without_space);
   if (archive.value("not_expired", Json()).is_string()) {
     Print("Old files do not expire: {}.\n", Text(archive, "not_expired"));
   }

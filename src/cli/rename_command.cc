@@ -54,7 +54,7 @@ Status RepoRename(ApiClient& client, const RepoRenameArguments& arguments) {
     PrintJson(report);
     return Ok();
   }
-  Print("renamed {} to {}; clones can go on using the former name\n", Text(report, "from"),
+  Print("renamed {} to {}; clones can continue to use the former name\n", Text(report, "from"),
         Text(report, "name"));
   PrintShifts(report, "gains", "gains");
   PrintShifts(report, "losses", "loses");

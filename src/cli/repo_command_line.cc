@@ -74,7 +74,7 @@ void AddRepoCreate(CommandLine& line, CLI::App& repo) {
 void AddRepoRename(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoRenameArguments>();
   CLI::App* rename = line.AddClientCommand(
-      repo, "rename", "Rename a repository. Clones can go on using the former name.",
+      repo, "rename", "Rename a repository. Clones can continue to use the former name.",
       [&arguments](ApiClient& c) { return RepoRename(c, arguments); });
   rename->add_option("NAME", arguments.name)->required();
   rename->add_option("NEW", arguments.to, "Such as group/project.")->required();
@@ -153,10 +153,10 @@ void AddRepoDelete(CommandLine& line, CLI::App& repo) {
         return RepoDelete(c, arguments.name, arguments.force, arguments.without_archive);
       });
   remove->add_option("NAME", arguments.name)->required();
-  remove->add_flag(
-      "--force", arguments.force,
-      "Delete it even if most replicas are unreachable. Replicas that are only partitioned go on "
-      "accepting pushes, which are lost. Implies --without-archive.");
+  remove->add_flag("--force", arguments.force,
+                   "Delete it even if most replicas are unreachable. Replicas that are only "
+                   "partitioned continue "
+                   "accepting pushes, which are lost. Implies --without-archive.");
   remove->add_flag("--without-archive", arguments.without_archive,
                    "Do not wait until the archive has its last pushes.");
 }

@@ -41,7 +41,7 @@ void PrintPurged(const Json& result, const std::string& name) {
 // Pointers without a file are no damage of the server: their files may never have been sent.
 void PrintLfsCheck(const Json& result, const std::string& name) {
   for (const Json& repaired : result.value("mended", Json::array())) {
-    Print("node {}: {}; mended from another node\n", Text(repaired, "node"),
+    Print("node {}: {}; repaired from another node\n", Text(repaired, "node"),
           repaired.value("reason", ""));
   }
   const Json lfs = result.value("lfs", Json::object());
@@ -179,7 +179,7 @@ Status RepoFsck(ApiClient& client, const std::string& name, bool json) {
     for (const Json& replica : replicas) {
       const auto node = replica.value("node", std::uint64_t{0});
       if (replica.value("replaced", false)) {
-        Print("node {} was damaged ({}), and has a whole copy now\n", node,
+        Print("node {} was damaged ({}), and has an intact copy now\n", node,
               Count(replica, "damages", "finding"));
       }
       if (replica.contains("not_checked")) {
@@ -203,7 +203,7 @@ Status RepoFsck(ApiClient& client, const std::string& name, bool json) {
   if (damages > 0) {
     return Error(Code::kCorruption,
                  fmt::format("{} is damaged: {}. If there is an archive, `quorate repo restore` "
-                             "brings back a whole copy under another name",
+                             "brings back an intact copy under another name",
                              name, Count(result, "damages", "finding")));
   }
   if (!json) {

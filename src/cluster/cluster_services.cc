@@ -317,9 +317,9 @@ void ClusterServices::Stop() {
 void ClusterServices::EndIfDiskHangs() {
   if (network_.disk_stalls.Hangs() && health_.CountOthersWithFastLogs() >= 2) {
     watching_.Cancel();
-    base_.options.on_fatal(
-        Error(Code::kUnavailable,
-              "the disk has not answered for 30 seconds; the other nodes go on without this one"));
+    base_.options.on_fatal(Error(
+        Code::kUnavailable,
+        "the disk has not answered for 30 seconds; the other nodes continue without this one"));
   }
 }
 

@@ -234,7 +234,7 @@ Status Joiner::NoteJoined(const NodeIdentity& identity) {
     }
   }
   deps_.events.Add(
-      fmt::format("joined anew in place of node {}, whose data directory was an old copy or had "
+      fmt::format("joined again in place of node {}, whose data directory was an old copy or had "
                   "lost data",
                   self().value));
   return deps_.records.SaveRejoined(identity, replaced);

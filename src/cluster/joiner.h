@@ -1,6 +1,6 @@
 // Joiner makes this node a member of its cluster, and takes other nodes in. A node joins for the first time,
 // after a recovery, or again if it was started from an old copy of its disk (RollbackDetector). It also
-// notices when this node is no member any more.
+// notices when this node is not a member any more.
 //
 // Calls block. Each method is for one thread at a time.
 #pragma once

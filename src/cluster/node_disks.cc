@@ -102,7 +102,7 @@ Status Node::Impl::NoteLostWrites(const std::string& reason,
       "store: damaged",
       {{"reason", reason},
        {"then", others.empty() ? "an operator accepts it"
-                               : "other nodes have everything: this one joins them anew"}});
+                               : "other nodes have everything: this one joins them again"}});
   events_.Add("found its log damaged");
   return MarkLostWrites(*data_, others, env_.files);
 }

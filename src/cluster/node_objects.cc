@@ -169,7 +169,7 @@ Status Node::Impl::RevealOrRemove(std::shared_ptr<Repository> repository, const 
       catalog_->SetState(partition, CatalogRecord::State::kReady, std::move(done));
     });
     return !revealed && revealed.error().code() == Code::kNotFound
-               ? Error(Code::kConflict, fmt::format("the creation of {} was given up", name))
+               ? Error(Code::kConflict, fmt::format("the creation of {} was cancelled", name))
                : revealed;
   }
   // Waits, so that the name is free when the caller tries again. If the removal fails, the caller

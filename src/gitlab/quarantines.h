@@ -28,7 +28,7 @@ class Quarantines {
  public:
   Quarantines(NodeId self, env::Random& random) : self_(self), random_(random) {}
 
-  // Nothing: it is no handle.
+  // Nothing: it is not a handle.
   static std::optional<NodeId> NodeOf(std::string_view handle);
 
   std::string Add(Quarantine quarantine);

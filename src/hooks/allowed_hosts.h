@@ -21,7 +21,7 @@ bool IsAllowed(const std::string& url, const AllowedHosts& allowed);
 // kInvalidArgument: no configuration can make a request to `url` succeed.
 Status CheckWebhookUrl(const std::string& url);
 
-// Returns a warning if `url` names a loopback or link-local address that `allowed` lacks. That is no error, because the
+// Returns a warning if `url` names a loopback or link-local address that `allowed` lacks. That is not an error, because the
 // events wait until the configuration permits it.
 std::optional<std::string> WarningFor(const std::string& url, const AllowedHosts& allowed);
 

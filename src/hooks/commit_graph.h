@@ -38,7 +38,7 @@ class CommitGraph {
     std::vector<git::ObjectId> parents;
     std::uint64_t date = 0;
   };
-  // Null: it is no commit, it cannot be read, or the bounds are reached.
+  // Null: it is not a commit, it cannot be read, or the bounds are reached.
   const Commit* Find(const git::ObjectId& id);
 
   // Follows annotated tags. Returns nothing if the chain is too long or an object cannot be read.

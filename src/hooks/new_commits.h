@@ -39,7 +39,7 @@ struct CommitSummary {
 struct NewCommits {
   std::vector<CommitSummary> commits;  // The oldest first.
   std::optional<CommitSummary> head;   // What the reference names now, new or not.
-  bool rewritten = false;              // The former commit is no ancestor of `head`.
+  bool rewritten = false;              // The former commit is not an ancestor of `head`.
   bool truncated = false;              // Commits, files or text are missing.
 };
 

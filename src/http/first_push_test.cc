@@ -95,7 +95,7 @@ TEST_F(FirstPushTest, ARefusedOneLeavesNoRepositoryBehind) {
     std::string pack;
   };
   const std::vector<Row> rows = {
-      {Creation("refs/heads/main"), "this is no pack"},
+      {Creation("refs/heads/main"), "this is not a pack"},
       {Creation("refs/heads/main"), ""},
       {Creation("refs/heads/a..b"), one_.pack},
       {Creation("refs/stash"), one_.pack},
@@ -129,7 +129,7 @@ TEST_F(FirstPushTest, ARefusedOneSparesTheRepositoryThatAnotherUses) {
   const std::string last_byte = SendUnfinished(other, one_.pack);
   ServeUntil([this] { return IsListed(); });
 
-  EXPECT_THAT(Push({Creation("refs/heads/main")}, "this is no pack"),
+  EXPECT_THAT(Push({Creation("refs/heads/main")}, "this is not a pack"),
               HasSubstr("ng refs/heads/main"));
   other.Send(last_byte);
 

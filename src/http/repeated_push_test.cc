@@ -124,7 +124,7 @@ TEST_F(RepeatedPushTest, WhyAPushWasAbortedIsTold) {
   Named(move_, one_.pack);
   EXPECT_THAT(Outcome(), HasSubstr("\"state\":\"aborted\""));
 
-  Named(create_, "this is no pack");
+  Named(create_, "this is not a pack");
   EXPECT_THAT(Outcome(), HasSubstr("\"state\":\"aborted\",\"code\":\"invalid_argument\""));
 
   Named(create_, one_.pack);  // The id of an aborted push can be used again.

@@ -92,7 +92,7 @@ class PackReceiver {
 
   // After Finish(): whether `ancestor` can be reached from `descendant`, or is it; commits of the
   // pack or of the store. As exact as `git merge-base --is-ancestor`, which it asks when the two
-  // are far apart. kNotFound: one of them does not exist, or is no commit.
+  // are far apart. kNotFound: one of them does not exist, or is not a commit.
   virtual Result<bool> IsAncestor(const git::ObjectId& ancestor,
                                   const git::ObjectId& descendant) = 0;
 

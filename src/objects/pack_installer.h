@@ -67,7 +67,7 @@ class PackInstaller {
   // the pack. Idempotent, because entries are applied again after a crash. `local` is this node's
   // quarantine of the pack if the push arrived here, otherwise null. Not durable by itself: see
   // Flush(). kCorruption: the pack is damaged, or a pack beside the log is missing. A missing LFS
-  // file is no error: see LfsStore::Install().
+  // file is not an error: see LfsStore::Install().
   virtual Status Install(Lsn lsn, const PackRecord& record,
                          std::unique_ptr<QuarantinedPack> local) = 0;
 

@@ -21,7 +21,7 @@ class PartialBundle {
   // `repo` outlives it.
   explicit PartialBundle(Repo& repo) : repo_(repo) {}
 
-  // Takes a revision, ^REVISION or a range, and ignores one that names nothing. REQUIRES: it is no option.
+  // Takes a revision, ^REVISION or a range, and ignores one that names nothing. REQUIRES: it is not an option.
   // kResourceExhausted: there are too many.
   Status Add(std::string_view revision);
   // Returns false, and writes nothing, if the exclusions leave no reference.

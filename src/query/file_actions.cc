@@ -22,7 +22,7 @@ namespace {
 
 Error FaultAt(FileFault::Kind kind, std::string_view path, std::optional<ObjectId> found = {}) {
   static constexpr std::array<std::pair<Code, std::string_view>, 8> kTexts = {{
-      {Code::kInvalidArgument, "is no path"},
+      {Code::kInvalidArgument, "is not a path"},
       {Code::kInvalidArgument, "has two slashes in a row"},
       {Code::kInvalidArgument, "leaves the repository"},
       {Code::kInvalidArgument, "cannot be the path of a file"},

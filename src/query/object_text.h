@@ -16,7 +16,7 @@ struct Person {
   std::string name{};
   std::string email{};
   std::optional<std::int64_t>
-      date{};              // Seconds since 1970. The largest value if the text is no number.
+      date{};              // Seconds since 1970. The largest value if the text is not a number.
   std::string timezone{};  // As written: "+0100".
 };
 

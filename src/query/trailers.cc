@@ -29,7 +29,7 @@ std::string Stripped(std::string_view text) {
   return stripped;
 }
 
-// The position of the colon after a key of letters, digits and dashes; 0 if the line is no trailer.
+// The position of the colon after a key of letters, digits and dashes; 0 if the line is not a trailer.
 std::size_t FindSeparator(std::string_view line) {
   std::size_t at = 0;
   while (at < line.size() &&

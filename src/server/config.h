@@ -25,7 +25,7 @@ struct Config {
   std::string url;  // At which people reach the server; empty: unknown.
   std::string peer = "127.0.0.1:7081";
   std::string join;         // HOST:PORT[,...]
-  bool peer_given = false;  // Otherwise a busy peer port is no error.
+  bool peer_given = false;  // Otherwise a busy peer port is not an error.
   std::string advertise;    // HOST:PORT; empty: `peer`.
   std::string zone;
   // Files for TLS between nodes; all or none.

@@ -39,7 +39,7 @@ Status CheckSocketIsFree(const std::string& path) {
     return refuse("its folder is missing, or this account cannot write to it");
   }
   if (struct stat old{}; ::lstat(path.c_str(), &old) == 0 && !S_ISSOCK(old.st_mode)) {
-    return refuse("it exists, and is no socket");
+    return refuse("it exists, and is not a socket");
   }
   path.copy(static_cast<char*>(address.sun_path), path.size());
   const int probe = ::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);

@@ -106,7 +106,7 @@ void Print(const RecoveryPlan& plan) {
 bool Confirm() {
   cli::Print(
       "\nThis cannot be undone. Nodes that are given up must never be started again with their "
-      "data.\nType yes to go on: ");
+      "data.\nType yes to continue: ");
   std::fflush(stdout);
   std::string answer;
   std::getline(std::cin, answer);

@@ -72,7 +72,7 @@ Status Decide(const AccessTable& table, const RequestContext& context, Action ac
       return Ok();
     case Action::kShowOwn:
     case Action::kReadMetrics:
-      return Unless(!IsAnonymous(caller), context, "is no user");
+      return Unless(!IsAnonymous(caller), context, "is not a user");
     case Action::kRead:
       return NeedLevel(table, context, scope, Level::kRead);
     case Action::kPush:

@@ -26,7 +26,7 @@ inline Result<Snapshot> AwaitSnapshot(TransactionManager& transactions,
   });
   while (current.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready) {
     if (cancelled.stop_requested()) {
-      return Error(Code::kCancelled, "the read was given up");
+      return Error(Code::kCancelled, "the read was cancelled");
     }
   }
   QUORATE_TRY(current.get());

@@ -21,7 +21,7 @@ test_expect_success 'what is not as expected is not changed' '
   test_must_fail config set my.number 2 --expect 7 && same "$(config get my.number)" 1 && config set my.number 2 --expect 1 &&
   same "$(config get my.number)" 2'
 
-test_expect_success 'what is no name or value is refused' '
+test_expect_success 'what is not a name or value is refused' '
   test_must_fail config set nodot 1 2>err && grep "not a valid variable name" err && test_must_fail config get nodot &&
   test_must_fail "$QUORATE" repo config list missing --server "$url"'
 

@@ -20,7 +20,7 @@ test_expect_success 'a whole repository is whole on all nodes' '
   for node in "$data" "$data-2" "$data-3"; do eventually has_pack "$node" || return 1; done'
 
 test_expect_success 'what another node has lost is replaced' '
-  rm -f "$(pack_of "$data-2")" && fsck "$first" >said && cat said && grep "^node 2 was damaged (.*), and has a whole copy now" said && grep "^tool is whole" said && has_pack "$data-2" &&
+  rm -f "$(pack_of "$data-2")" && fsck "$first" >said && cat said && grep "^node 2 was damaged (.*), and has an intact copy now" said && grep "^tool is whole" said && has_pack "$data-2" &&
   git clone --quiet "$(url_of node2)/tool.git" clone2 && git -C clone2 fsck --strict'
 
 test_expect_success 'a node that is damaged itself gets a copy after its answer' '

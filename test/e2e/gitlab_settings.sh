@@ -73,7 +73,7 @@ test_expect_success 'they also judge the commits that users make on the pages of
 
 test_expect_success 'a tar that is damaged, unsafe or too large is refused, and the hooks stay' '
   mkdir -p link/custom_hooks pipe/custom_hooks large/custom_hooks && ln -s "$PWD/script" link/custom_hooks/update && mkfifo pipe/custom_hooks/update &&
-  tar -c -C link custom_hooks | is_refused "is a link to no file" && tar -c -C pipe custom_hooks | is_refused "is no file, folder or link" &&
+  tar -c -C link custom_hooks | is_refused "is a link to no file" && tar -c -C pipe custom_hooks | is_refused "is not a file, folder or link" &&
   tar -c --absolute-names custom_hooks/../script | is_refused "has ...." && tar -c -C custom_hooks . | is_refused "must be in a folder" &&
   tar -cz custom_hooks | is_refused "is compressed" &&
   head -c 800000 /dev/urandom >large/custom_hooks/data && tar -c -C large custom_hooks | is_refused "may have 750" &&

@@ -48,7 +48,7 @@ test_expect_success 'the same for a key of OpenPGP, in armour or binary, and the
 
 test_expect_success 'a node does not start with a key that it cannot use' '
   does_not_start missing "No such file" && does_not_start rsa:2048.pub "is a public key" && does_not_start key "is a public key" &&
-  : >empty && does_not_start empty "is no private key" &&
+  : >empty && does_not_start empty "is not a private key" &&
   sed 3d rsa:2048 >damaged && does_not_start damaged "is damaged" &&
   ssh-keygen -q -t ed25519 -a 1 -N passphrase -f locked && does_not_start locked "is encrypted" &&
   ssh-keygen -q -t ecdsa -m PEM -N "" -f pem && does_not_start pem "has the format PEM" &&

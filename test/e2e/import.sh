@@ -103,7 +103,7 @@ test_expect_success 'a dry run finds bad sources, and they stop no other' '
   for name in "what?.git" twin.git twin; do cp --recursive bad/good.git "bad/$name" || return 1; done &&
   for option in --dry-run --jobs=1; do
     test_must_fail quorate repo import bad --as bad/ $option >said 2>error && grep "is shallow" said && grep "has a .?." said &&
-    grep "2 sources would get this name" said && grep "is no repository" said && same "$(wc -l <error)" 1 || return 1
+    grep "2 sources would get this name" said && grep "is not a repository" said && same "$(wc -l <error)" 1 || return 1
   done &&
   arrived bad/good.git bad/good && same "$(quorate repo list | grep --count bad/)" 1 &&
   { quorate repo import; same $? 2; } && { quorate repo import bad --fsck nothing=warn; same $? 2; }'

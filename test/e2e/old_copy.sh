@@ -32,14 +32,14 @@ test_expect_success 'a restart of all nodes is no reason to refuse one' '
 
 test_expect_success 'with an older copy it becomes another node, and nothing is lost' '
   rm -r "$work/data-c" && cp -a "$work/old" "$work/data-c" && free_port >"$work/c.http" && start_member c &&
-  eventually is_known_as 4 && eventually status_says "Node 4 joined anew in place of node 3" && grep "started from an old copy" "$work/a.log" "$work/b.log" &&
+  eventually is_known_as 4 && eventually status_says "Node 4 joined again in place of node 3" && grep "started from an old copy" "$work/a.log" "$work/b.log" &&
   eventually has_voters 3 && eventually sees c && push_through c && sees a'
 
 test_expect_success 'the old data is deleted then, and the node starts as usual' '
   eventually grep "damaged replica deleted.*partition=1" "$work/c.log" && stop c && start_member c && sees c && push_through c && sees b'
 
 test_expect_success 'so does a node whose log is damaged' '
-  stop c && damage "$(newest_log "$work/data-c")" && push_through a && start_member c && grep "store: damaged.*joins them anew" "$work/c.log" &&
+  stop c && damage "$(newest_log "$work/data-c")" && push_through a && start_member c && grep "store: damaged.*joins them again" "$work/c.log" &&
   eventually is_known_as 5 && eventually status_says "Node 5 found its log damaged" && test ! -e "$work/data-c/lost-writes" && eventually has_voters 3 && eventually sees c && push_through c && sees a &&
   eventually test ! -e "$work/data-c/damaged-store"'
 

@@ -33,11 +33,11 @@ test_expect_success 'a new base cures it' '
 
 test_expect_success 'the status reports a scratch folder that cannot be used' '
   stop_server && start "$often" "scratch = \"$work/config/below\"" &&
-  eventually reports "No room to rehearse: tool .*scratch folder cannot be used"'
+  eventually reports "No space to rehearse: tool .*scratch folder cannot be used"'
 
 test_expect_success 'trials keep the reserve of the disk, and nothing expires without one' '
   stop_server && start "$often" "keep = \"1s\"" "[limits]" "free_disk_bytes = $((1 << 40))" &&
-  eventually reports "No room to rehearse: tool .*does not fit" && eventually reports "Old files do not expire: tool: it does not fit" && test -e "$first"'
+  eventually reports "No space to rehearse: tool .*does not fit" && eventually reports "Old files do not expire: tool: it does not fit" && test -e "$first"'
 
 test_expect_success 'a base that cannot be restored replaces nothing' '
   stop_server && based=$(pack_of "$archive"/repositories/*/*.base) && cp "$based" intact && damage "$based" &&

@@ -48,7 +48,7 @@ Status CheckUnusedSinceRemoval(const txn::Snapshot& snapshot, RepositoryId repos
   return unused;
 }
 
-// A replica that lacks the value of any reference is no witness of what was removed.
+// A replica that lacks the value of any reference is not a witness of what was removed.
 Status CheckPresentValues(const txn::Snapshot& snapshot, cluster::Repository& repository) {
   const auto check = [&repository](std::string_view name, const txn::RefValue& value) -> Status {
     const bool has = !value.symref.empty() || QUORATE_TRY(repository.objects().Contains(value.id));

@@ -129,7 +129,7 @@ Status Rehearser::SetMetrics() {
   set("quorate_archive_rehearsals_without_room",
       "Repositories that did not fit at their last rehearsal", summary.without_space.size());
   set("quorate_archive_expiry_refused",
-      "1 if expiry keeps old files because it could not prove that the rest is whole",
+      "1 if expiry keeps old files because it could not prove that the rest is intact",
       summary.not_expired.empty() ? 0 : 1);
   return Ok();
 }

@@ -27,7 +27,7 @@ struct BucketRequest {
   std::string_view body{};
   // Gets the bytes of the answer, if that is a good one; without it they are in BucketAnswer.
   std::function<Status(std::string_view)> sink{};
-  bool unless_exists = false;  // A file that exists stays as it is, and that is no error.
+  bool unless_exists = false;  // A file that exists stays as it is, and that is not an error.
   bool of_upload = false;      // A failure would waste earlier parts, so it has kLongTimeout.
   // How the name of the answer's root element begins. The service may send spaces for minutes, and then an error with a good status.
   std::string_view late_answer{};

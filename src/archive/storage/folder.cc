@@ -53,7 +53,7 @@ auto Folder::Run(Call call) const -> decltype(call(std::declval<env::FileSystem&
   if (!cancelled_.stop_possible()) {
     return call(files_);
   }
-  const Error cancelled(Code::kUnavailable, fmt::format("{} was given up", path_));
+  const Error cancelled(Code::kUnavailable, fmt::format("the call to {} was cancelled", path_));
   if (cancelled_.stop_requested()) {
     return cancelled;
   }

@@ -30,7 +30,7 @@ class Storage {
 
   using Append = std::function<Status(std::string_view bytes)>;
   // Passes a writer to `write`. The file appears under its name, durable, when that returns Ok. If a file of that name
-  // exists, it stays as it is, and that is no error: an earlier attempt or another node has written the same.
+  // exists, it stays as it is, and that is not an error: an earlier attempt or another node has written the same.
   virtual Status Write(const std::string& name,
                        const std::function<Status(const Append&)>& write) = 0;
 

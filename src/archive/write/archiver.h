@@ -223,7 +223,7 @@ class Archiver {
       QUORATE_GUARDED_BY(mutex_);  // By the manifest, when a deletion last asked.
   std::map<PartitionId, ArchivedPosition> to_record_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::string, std::string> failures_
-      QUORATE_GUARDED_BY(mutex_);  // Of what is no repository.
+      QUORATE_GUARDED_BY(mutex_);  // Of what is not a repository.
 };
 
 }  // namespace quorate::archive

@@ -99,7 +99,7 @@ Status LfsWriter::Send(const Sha256Digest& id, const LfsCopy& copy) const {
     return Error(
         Code::kCorruption,
         fmt::format(
-            "LFS file {} is damaged on this node ({}). `quorate repo fsck` mends it from another "
+            "LFS file {} is damaged on this node ({}). `quorate repo fsck` repairs it from another "
             "replica, and `quorate repo purge` gives it up",
             id.ToHex(), why));
   };

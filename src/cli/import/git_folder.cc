@@ -43,7 +43,7 @@ Result<GitFolder> GitFolder::Find(const fs::path& path) {
     git_dir = folder / link.substr(kLink.size());
   }
   if (!IsGitDirectory(git_dir)) {
-    return Error(Code::kNotFound, "the source is no repository: it lacks HEAD or objects");
+    return Error(Code::kNotFound, "the source is not a repository: it lacks HEAD or objects");
   }
   const std::string common = FirstLineOf(git_dir / "commondir");
   return GitFolder{.git_dir = git_dir, .common_dir = common.empty() ? git_dir : git_dir / common};

@@ -1,5 +1,5 @@
 // LfsSender: uploads the LFS files of a source that the server lacks. It looks for a file in the stores on this
-// machine, and then on the source's LFS servers. A file that is nowhere is named in the report, and is no error.
+// machine, and then on the source's LFS servers. A file that is nowhere is named in the report, and is not an error.
 //
 // Its arguments outlive it. Calls block.
 #pragma once

@@ -50,7 +50,7 @@ void SetListedHead(RefListing& listing, std::string head) {
   const std::string branch = listing.head.substr(kSymbolicPrefix.size());
   if (!branch.starts_with(kBranchFolder) || !git::IsValidRefName(branch) ||
       git::HasLongRefComponent(branch)) {
-    listing.Skip("HEAD", fmt::format("it points at '{}', which is no branch", branch),
+    listing.Skip("HEAD", fmt::format("it points at '{}', which is not a branch", branch),
                  /*is_missing=*/true);
   }
 }

@@ -13,7 +13,7 @@ namespace quorate::cluster {
 struct RepositoryIdentity {
   // A data directory that comes back from a snapshot hands out a partition number again, but not this one.
   std::uint64_t random = 0;
-  PartitionId forked_from{};  // 0: it is no fork.
+  PartitionId forked_from{};  // 0: it is not a fork.
   Lsn forked_at{};            // The last change of the origin that the fork has.
   // Empty until the first rename. The archive knows a repository without a random id by this name.
   std::string first_name{};

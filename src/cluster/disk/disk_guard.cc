@@ -17,7 +17,7 @@ Status DiskGuard::Check() const {
   }
   if (const std::uint64_t files = files_; files < options_.reserve.files) {
     return Error(Code::kResourceExhausted,
-                 fmt::format("disk is almost full: room for {} more files, {} are kept", files,
+                 fmt::format("disk is almost full: space for {} more files, {} are kept", files,
                              options_.reserve.files));
   }
   return Ok();

@@ -47,7 +47,7 @@ TEST_F(DiskGuardTest, RefusesBelowTheReserveAndWorksAgainWithSpace) {
 TEST_F(DiskGuardTest, RefusesBeforeNoMoreFilesCanBeMade) {
   disks_.SetSpace("", FreeSpace{.files = 999});
   EXPECT_EQ(Answer(),
-            "resource_exhausted: disk is almost full: room for 999 more files, 1000 are kept");
+            "resource_exhausted: disk is almost full: space for 999 more files, 1000 are kept");
 
   disks_.SetSpace("", FreeSpace{.files = 1000});
   EXPECT_EQ(Answer(), "ok");

@@ -33,7 +33,7 @@ class PackScanner {
     std::chrono::microseconds interval;  // From the beginning of one pass to that of the next.
     // The numbers (LocalRecords) of the replicas in use, ascending. Some may have no folder.
     std::function<std::vector<PartitionId>()> list_replicas;
-    // Nothing: the data under this number is no replica in use.
+    // Nothing: the data under this number is not a replica in use.
     std::function<std::optional<git::ObjectFormat>(PartitionId number)> find_format;
     std::function<void(PartitionId number, const Error& why)> on_damage;
     // Instead, for a derived index (objects/derived_indexes.h).

@@ -41,7 +41,7 @@ Status Partition::TakeArrivingLfsFile(NodeId node, const Sha256Digest& id) {
   const auto read = [&](std::uint64_t offset) -> Result<std::string> {
     begin = std::min(begin.value_or(offset), offset);
     if (offset - *begin >= kTurnBytes) {
-      return Error(Code::kUnavailable, "the copy goes on later");
+      return Error(Code::kUnavailable, "the copy continues later");
     }
     return ReadPiece(node, file, objects::PackPart::kLfsFile, offset);
   };

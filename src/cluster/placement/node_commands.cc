@@ -204,10 +204,10 @@ Status NodeCommands::CheckTarget(const SurveyedGroup& group, NodeId to) const {
   const NodeSpaceMap rooms = deps_.rooms.List();
   const auto space = rooms.find(to);
   if (space != rooms.end() && space->second.spare && *space->second.spare <= group.bytes) {
-    return Error(Code::kConflict,
-                 fmt::format("partition {} has {} MiB, and node {} has room for {} MiB",
-                             group.partition.value, group.bytes >> 20, to.value,
-                             *space->second.spare >> 20));
+    return Error(
+        Code::kConflict,
+        fmt::format("partition {} has {} MiB, and node {} has {} MiB free", group.partition.value,
+                    group.bytes >> 20, to.value, *space->second.spare >> 20));
   }
   return Ok();
 }

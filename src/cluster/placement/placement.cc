@@ -188,7 +188,7 @@ void Placement::ReplaceDeleted(PartitionId partition, ReplicaId replica) {
   deleted_.insert_or_assign(partition, replica);
 }
 
-// A replica that its node has deleted is no member any more. The group then gets another one, as any that lacks one.
+// A replica that its node has deleted is not a member any more. The group then gets another one, as any that lacks one.
 std::optional<consensus::ConfChange> Placement::DropDeleted(PartitionId partition,
                                                             const consensus::ConfState& members) {
   const MutexLock lock(mutex_);

@@ -428,9 +428,9 @@ Status ReplicaProvisioner::CheckSpace(PartitionId partition) {
     return Ok();
   }
   deps_.lagging.NoteTooLarge(partition, copy.bytes);
-  deps_.events.Add("had no room for a copy of partition " + std::to_string(partition.value));
+  deps_.events.Add("had no space for a copy of partition " + std::to_string(partition.value));
   return Error(Code::kResourceExhausted,
-               "the disk has no room for " + std::to_string(copy.bytes) + " bytes");
+               "the disk has no space for " + std::to_string(copy.bytes) + " bytes");
 }
 
 Status ReplicaProvisioner::Replace(const ReplicaSwitch& change) {

@@ -24,7 +24,7 @@ struct LfsPointer {
 std::optional<Sha256Digest> ParseLfsId(std::string_view hex);
 
 // Accepts whatever git-lfs would replace with a file: also the two older version lines, extensions, CRLF and blank
-// lines. An empty blob is no pointer.
+// lines. An empty blob is not a pointer.
 std::optional<LfsPointer> ParseLfsPointer(std::string_view blob);
 
 }  // namespace quorate::git

@@ -20,7 +20,7 @@ class PackEnd {
   PackEnd(const PackEnd&) = delete;
   PackEnd& operator=(const PackEnd&) = delete;
 
-  // Returns how many of these bytes belong to the pack. kInvalidArgument: this is no pack.
+  // Returns how many of these bytes belong to the pack. kInvalidArgument: this is not a pack.
   Result<std::size_t> Feed(std::string_view bytes);
   bool reached() const { return state_ == State::kEnded; }
 

@@ -46,7 +46,7 @@ TEST(PackEndTest, AnEmptyPackEnds) {
 
 TEST(PackEndTest, SomethingElseIsRefused) {
   PackEnd end(20);
-  EXPECT_FALSE(end.Feed("this is no pack at all"));
+  EXPECT_FALSE(end.Feed("this is not a pack at all"));
   PackEnd broken(20);
   std::string pack = Pack(ObjectFormat::kSha1);
   pack[14] = '\xFF';

@@ -52,7 +52,7 @@ RefProtection::Holders ParseHolders(const std::vector<std::string>& values);
 Result<std::vector<std::string>> FormatHolders(const RefProtection::Holders& holders);
 // What people see of the values of any variable: without the times.
 std::vector<std::string> ValuesForPeople(std::string_view name, std::vector<std::string> values);
-// Whether the name is no user's and no group's, but has a meaning in every rule.
+// Whether the name is not a user's and no group's, but has a meaning in every rule.
 bool IsKeyword(std::string_view holder);
 
 // What a push does with a reference.

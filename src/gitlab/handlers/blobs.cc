@@ -180,7 +180,7 @@ class PointerList {
   PointerList(Context& context, std::int32_t count_max)
       : repo_(context.repo()), batch_(context), count_max_(count_max) {}
 
-  // Ignores a blob that is no pointer.
+  // Ignores a blob that is not a pointer.
   Status Add(const ObjectId& id, std::uint64_t size) {
     const objects::SharedObject blob = size > query::kLfsPointerBytesMax
                                            ? objects::SharedObject()

@@ -77,7 +77,7 @@ std::size_t InTarBlocks(std::size_t bytes) {
 
 Error DamagedTar() {
   return Error(Code::kInvalidArgument,
-               "this is no tar, or it is compressed, damaged or incomplete");
+               "this is not a tar, or it is compressed, damaged or incomplete");
 }
 
 Error BadTarEntry(std::string_view name, std::string_view why) {
@@ -207,7 +207,7 @@ Result<HookFile> HookFileOf(const TarEntry& entry, const HookFiles& earlier) {
     case '5':
       return HookFile{kFolder};
     default:
-      return BadTarEntry(entry.name, "is no file, folder or link");
+      return BadTarEntry(entry.name, "is not a file, folder or link");
   }
 }
 

@@ -64,7 +64,7 @@ Awaitable<Result<std::string>> AskForChecksum(Request& request, NodeId node,
   grpc::ClientPool pool(executor, backend.services.deps.clock);
   const std::shared_ptr<grpc::Call> call = StartChecksum(backend, pool, *endpoint, repository);
   const std::stop_callback on_cancel(request.exchange.call().cancelled(), [&call] {
-    call->Cancel(Error(Code::kCancelled, "the client has given up"));
+    call->Cancel(Error(Code::kCancelled, "the client has cancelled"));
   });
   asio::steady_timer timeout(executor, std::chrono::minutes(1));
   timeout.async_wait([call](const error_code& cancelled) {

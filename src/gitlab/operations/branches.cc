@@ -42,7 +42,7 @@ Status UserUpdateBranch(Context& context, const gitaly::UserUpdateBranchRequest&
   const auto before = ObjectId::FromHex(operation->repo().format(), request.oldrev());
   const auto after = ObjectId::FromHex(operation->repo().format(), request.newrev());
   if (!before || !after) {
-    return Error(Code::kInternal, "oldrev or newrev is no object id");
+    return Error(Code::kInternal, "oldrev or newrev is not an object id");
   }
   const Status updated = operation->Update(BranchRef(request.branch_name()), *before, *after);
   gitaly::UserUpdateBranchResponse response;

@@ -239,7 +239,7 @@ Status ResolveConflicts(Context& context, const gitaly::ResolveConflictsRequest&
   query::Repo& repo = operation->repo();
   if (!ObjectId::FromHex(repo.format(), header.our_commit_oid()) ||
       !ObjectId::FromHex(repo.format(), header.their_commit_oid())) {
-    return Error(Code::kInternal, "OurCommitOid or TheirCommitOid is no object id");
+    return Error(Code::kInternal, "OurCommitOid or TheirCommitOid is not an object id");
   }
   const ObjectId ours = QUORATE_TRY(operation->TakeCommit(nullptr, header.our_commit_oid()));
   const ObjectId theirs = QUORATE_TRY(operation->TakeCommit(nullptr, header.their_commit_oid()));

@@ -103,7 +103,7 @@ Status UserRebaseConfirmable(Context& context, const gitaly::UserRebaseConfirmab
   const std::optional<ObjectId> before =
       ObjectId::FromHex(operation->repo().format(), header.branch_sha());
   if (!before) {
-    return Refusal(StatusCode::kNotFound, "BranchSha is no object id");
+    return Refusal(StatusCode::kNotFound, "BranchSha is not an object id");
   }
   const ObjectId upstream = QUORATE_TRY(operation->TakeCommit(
       QUORATE_TRY(operation->OpenOther(header.remote_repository())).get(), header.remote_branch()));

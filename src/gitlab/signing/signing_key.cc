@@ -33,7 +33,7 @@ Result<std::shared_ptr<const SigningKey>> LoadSigningKey(std::string_view file,
   return Error(Code::kInvalidArgument,
                has("PRIVATE KEY-----")
                    ? "it has the format PEM; convert a copy with `ssh-keygen -p -N '' -f FILE`"
-                   : "it is no private key of OpenSSH or OpenPGP");
+                   : "it is not a private key of OpenSSH or OpenPGP");
 }
 
 std::optional<std::string> RemoveArmour(std::string_view text, std::string_view label) {

@@ -1,4 +1,4 @@
-// Answers in plain text, as Git shows them. A client that has left gets none, and that is no error.
+// Answers in plain text, as Git shows them. A client that has left gets none, and that is not an error.
 #pragma once
 
 #include <string>

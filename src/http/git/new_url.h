@@ -9,7 +9,7 @@
 
 namespace quorate::http {
 
-// Lines for people. Empty: `name` is no former name, or the caller may not read the repository.
+// Lines for people. Empty: `name` is not a former name, or the caller may not read the repository.
 std::string DescribeNewUrl(const Frontend& frontend, const Exchange& exchange,
                            const service::RequestContext& context, const std::string& name);
 

@@ -27,7 +27,7 @@ struct BatchRequest {
 };
 
 // Ignores unknown members. A malformed object does not fail the others.
-//   kInvalidArgument  it is no batch request, or its client lacks `basic` transfers
+//   kInvalidArgument  it is not a batch request, or its client lacks `basic` transfers
 //   kConflict         its ids are not SHA-256
 Result<BatchRequest> ParseBatchRequest(std::string_view body);
 

@@ -105,7 +105,7 @@ Awaitable<bool> Lane::Attempt() {
   }
   const Result<Dialed> dialed = co_await Dial(core_, strand_, address_, channel_, node_);
   if (ended_ || outdated_) {
-    Drop(Error(Code::kUnavailable, "the connection is made anew"));
+    Drop(Error(Code::kUnavailable, "the connection is being replaced"));
     co_return false;
   }
   if (!dialed) {

@@ -205,7 +205,7 @@ Result<std::uint64_t> Runner::Argument(const Words& words, std::size_t index) co
     return Error(Code::kInvalidArgument, words.front() + " needs more arguments");
   }
   if (words[index].find_first_not_of("0123456789") != std::string::npos) {
-    return Error(Code::kInvalidArgument, words[index] + " is no number");
+    return Error(Code::kInvalidArgument, words[index] + " is not a number");
   }
   return std::stoull(words[index]);
 }

@@ -130,7 +130,7 @@ Result<Lsn> SkipEvent(const Services& services, const RequestContext& context,
   }
   QUORATE_TRY(services.deps.node.RequireVersion(cluster::kVersionOfServiceLayer));
   const txn::CommittedChange& change = next.front();
-  // A move of HEAD is no event, and neither is a hold.
+  // A move of HEAD is not an event, and neither is a hold.
   std::uint64_t failed = state.moves_delivered;
   while (failed < change.moves.size() &&
          (change.moves[failed].name == "HEAD" || git::IsHeldRef(change.moves[failed].name))) {

@@ -24,7 +24,7 @@ std::string SpoolDisk::NewPath() {
 
 Status SpoolDisk::Write(const std::string& path, std::string_view bytes) {
   if (!LeavesSpace()) {
-    return Error(Code::kResourceExhausted, "the disk has no room for the pack cache");
+    return Error(Code::kResourceExhausted, "the disk has no space for the pack cache");
   }
   const auto file = QUORATE_TRY(deps_.files.NewFile(path));
   QUORATE_TRY(file->Append(bytes));

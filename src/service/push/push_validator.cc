@@ -155,7 +155,7 @@ Result<std::string> PushValidator::ValidateByProtection(const git::PushCommand& 
     if (forward || forward.error().code() != Code::kNotFound) {
       return forward ? Result<bool>(!*forward) : forward;
     }
-    // One of them is no commit, such as an annotated tag. Without the old value the transaction refuses the
+    // One of them is not a commit, such as an annotated tag. Without the old value the transaction refuses the
     // command as a conflict.
     const auto old = QUORATE_TRY(receiver_->Find(command.old_id));
     return old.has_value();

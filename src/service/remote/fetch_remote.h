@@ -23,7 +23,7 @@ struct RemoteFetchOptions {
 };
 
 // Downloads only what the repository lacks, and returns what has moved. A reference that would need force keeps its value,
-// and that is no failure. kConflict: another write has moved one of the references meanwhile. Also fails like
+// and that is not a failure. kConflict: another write has moved one of the references meanwhile. Also fails like
 // ScratchRepository::Run() and ImportPack().
 Result<std::vector<RefMove>> FetchRemote(Worker& worker, const RequestContext& context,
                                          const RepositoryHandle& repository, const Remote& remote,

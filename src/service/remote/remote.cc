@@ -186,7 +186,7 @@ Result<RemoteAccess> AccessOf(const Remote& remote) {
     return BadRemote("authorization has a control character");
   }
   if (!remote.resolved_address.empty() && !IsIpAddress(remote.resolved_address)) {
-    return BadRemote("resolved address is no IP address");
+    return BadRemote("resolved address is not an IP address");
   }
   if (parts.scheme == "http" || parts.scheme == "https") {
     return OverHttp(remote, parts);

@@ -73,7 +73,7 @@ std::string FindUnrest(const RunFolder& place, const RunLog& log) {
         if (one.voters.empty() || std::ranges::count(one.learners, life->node().id()) > 0) {
           continue;
         }
-        return fmt::format("{} has a replica of partition {} that is no member", node->name(),
+        return fmt::format("{} has a replica of partition {} that is not a member", node->name(),
                            one.id.value);
       }
       // Five votes of the catalog may not fit the zones.

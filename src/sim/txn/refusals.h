@@ -30,7 +30,7 @@ class Refusals {
   void NoteAppended(ReplicaId at, Lsn lsn, Writer writer);
   // `at` gains or loses leadership. After that, its earlier appends no longer count.
   void NoteLeadership(ReplicaId at);
-  // Once for each entry; without a writer, it is no transaction.
+  // Once for each entry; without a writer, it is not a transaction.
   void NoteCommitted(Lsn lsn, std::optional<Writer> writer);
   // `at` knows that everything up to `lsn` is committed.
   void NoteDelivered(ReplicaId at, Lsn lsn);

@@ -63,7 +63,7 @@ Result<std::optional<git::CommitLinks>> BoundedObjects::FindCommit(const git::Ob
     return std::optional<git::CommitLinks>();
   }
   if (object->type != git::ObjectType::kCommit) {
-    return Error(Code::kInvalidArgument, "object " + id.ToHex() + " is no commit");
+    return Error(Code::kInvalidArgument, "object " + id.ToHex() + " is not a commit");
   }
   git::ParsedCommit parsed = QUORATE_TRY(git::ParseCommit(id.format(), object->content));
   QUORATE_TRY(CountSteps(parsed.parents.size()));

@@ -37,7 +37,7 @@ class BoundedObjects {
   // These count only bytes. kNotFound: the object does not exist, or has another type.
   Result<SharedObject> Read(const git::ObjectId& id, git::ObjectType type);
   Result<git::ObjectType> ReadType(const git::ObjectId& id);
-  // Returns nullopt if the object does not exist. kInvalidArgument: it is no commit.
+  // Returns nullopt if the object does not exist. kInvalidArgument: it is not a commit.
   Result<std::optional<git::CommitLinks>> FindCommit(const git::ObjectId& id);
 
   FetchSource& source() { return source_; }

@@ -36,7 +36,7 @@ PackedForm Compressed(std::string_view bytes, std::optional<git::ObjectId> base)
 
 }  // namespace
 
-// The base of a stored delta goes first. Two packs may have deltas on each other, so an open item is no base.
+// The base of a stored delta goes first. Two packs may have deltas on each other, so an open item is not a base.
 Status PackStream::Plan() {
   places_.resize(items_.list.size());
   const auto waits = [this](Index item) {

@@ -26,7 +26,7 @@ namespace quorate::objects {
 namespace internal {
 namespace {
 
-// Empty if the object is no blob, or too large for a pointer.
+// Empty if the object is not a blob, or too large for a pointer.
 Result<std::string> ReadPossiblePointer(StoreContext& context, const git::ObjectId& id) {
   const std::optional<ObjectHead> head = QUORATE_TRY(context.reader.FindHead(id));
   if (head && (head->type != git::ObjectType::kBlob || head->size >= git::kLfsPointerBytesEnd)) {

@@ -248,7 +248,7 @@ Result<std::uint64_t> Repacker::PackLooseObjects(const RepackRequest& request) {
       return packed;
     }
     if (request.cancelled.stop_requested()) {
-      return Error(Code::kCancelled, "upkeep was stopped");
+      return Error(Code::kCancelled, "the repack was cancelled");
     }
     Tell(request, "moving loose objects into a pack: " + std::to_string(packed) + " done");
     const std::uint64_t moved = QUORATE_TRY(PackOneBatch(ids));
@@ -441,7 +441,7 @@ Status Repacker::WriteMultiPackIndex(const std::vector<PackFile>& packs,
   // Git refuses a bitmap if a commit builds on one from a small push that is not in `packs`. The next run tries again.
   const bool has_bitmap = !tips.empty() && write(with_bitmap);
   if (request.cancelled.stop_requested()) {
-    return Error(Code::kCancelled, "upkeep was stopped");
+    return Error(Code::kCancelled, "the repack was cancelled");
   }
   if (!has_bitmap) {
     QUORATE_TRY(write(arguments));

@@ -19,6 +19,7 @@ quorate_module(env
     posix/mounts.h
     posix/prometheus_metrics.h
     posix/random.h
+    posix/resources.h
     posix/spdlog_logger.h
     posix/system_error.h
     posix/thread_pool.h
@@ -35,6 +36,7 @@ quorate_module(env
     posix/mounts.cc
     posix/prometheus_metrics.cc
     posix/random.cc
+    posix/resources.cc
     posix/spdlog_logger.cc
     posix/system_error.cc
     posix/thread_pool.cc
@@ -47,6 +49,7 @@ quorate_module(env
     posix/mounts_test.cc
     posix/prometheus_metrics_test.cc
     posix/random_test.cc
+    posix/resources_test.cc
     posix/spdlog_logger_test.cc
     posix/thread_pool_test.cc
     posix/timers_test.cc

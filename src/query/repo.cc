@@ -89,14 +89,27 @@ Result<ObjectInfo> Repo::ReadInfo(const ObjectId& id) {
   return info ? Result<ObjectInfo>(*info) : Missing(id);
 }
 
-Result<objects::SharedObject> Repo::Read(const ObjectId& id, ObjectType type) {
+Result<objects::SharedObject> Repo::Read(const ObjectId& id, ObjectType type, MemoryCharge paid) {
   if (type == ObjectType::kTree && id == empty_tree()) {
     return objects::SharedObject{.type = type};
   }
   QUORATE_TRY(Step());
-  std::optional<objects::SharedObject> object = QUORATE_TRY(objects_.Find(id, kObjectBytesMax));
+  auto found = objects_.Find(id, kFreeBytesMax);
+  if (!found && found.error().code() == Code::kResourceExhausted) {
+    const std::uint64_t size = QUORATE_TRY(ReadInfo(id)).size;
+    if (paid == nullptr && size <= kObjectBytesMax) {
+      paid = QUORATE_TRY(Charge(size));
+    }
+    QUORATE_TRY(host_.Pace());
+    found = objects_.Find(id, kObjectBytesMax);
+  }
+  std::optional<objects::SharedObject> object = QUORATE_TRY(std::move(found));
   if (!object || object->type != type) {
     return Missing(id);
+  }
+  if (paid != nullptr) {
+    object->owner = std::make_shared<std::pair<MemoryCharge, std::shared_ptr<const void>>>(
+        std::move(paid), std::move(object->owner));
   }
   return *std::move(object);
 }

@@ -28,6 +28,9 @@ template <class T>
 using Visit = std::function<Status(const T&)>;
 using Sink = std::function<Status(std::string_view bytes)>;
 
+// A part of the node's memory budget, until the last copy is destroyed or the request ends.
+using MemoryCharge = std::shared_ptr<const void>;
+
 // For a visitor that needs no more. UntilEnough() turns it into a success.
 Error Enough();
 Status UntilEnough(Status status);
@@ -57,6 +60,8 @@ struct GitCommand {
   // Writes a long input in place of `input`. REQUIRES: the process reads all of it before it writes much.
   std::function<Status(const Sink& input)> feed{};
   bool is_download = false;  // The output is long, so that a slow client keeps the process waiting.
+  std::uint64_t memory_bytes =
+      0;  // What the process is expected to need for the files that it loads.
 };
 struct GitOutcome {
   int status = 0;
@@ -86,6 +91,8 @@ class Host {
   virtual Result<GitOutcome> RunGit(const GitCommand& command, const Sink& output) = 0;
   // Long loops call it now and then. Fails if the caller has cancelled.
   virtual Status Pace() = 0;
+  // As Repo::Charge(). A host need not have a budget.
+  virtual Result<MemoryCharge> Charge(std::uint64_t /*bytes*/) { return MemoryCharge(); }
 };
 
 class Mailmap;
@@ -123,12 +130,19 @@ class Repo {
   Result<std::optional<ObjectInfo>> FindInfo(const ObjectId& id);
   // For objects that must exist, because another one refers to them. kResourceExhausted: it is too large.
   Result<ObjectInfo> ReadInfo(const ObjectId& id);
-  Result<objects::SharedObject> Read(const ObjectId& id, ObjectType type);
+  // A large object is charged for as long as it lives, unless `paid` covers it.
+  Result<objects::SharedObject> Read(const ObjectId& id, ObjectType type, MemoryCharge paid = {});
   Result<git::CommitLinks> ReadLinks(const ObjectId& commit);
   Result<ObjectId> TargetOf(const ObjectId& tag);
 
   // Follows tags, and a commit to its tree, until it meets this type. Without a type it follows only tags.
   Result<std::optional<ObjectId>> Peel(ObjectId id, std::optional<ObjectType> type);
+
+  // Call it before the memory is used. May wait; small amounts are free. A query that holds a charge waits only briefly
+  // for another one, so ask for all at once. kResourceExhausted: the budget has too little left.
+  Result<MemoryCharge> Charge(std::uint64_t bytes) {
+    return bytes <= kFreeBytesMax ? MemoryCharge() : host_.Charge(bytes);
+  }
 
   // Cheap. Loops call it for each step.
   Status Step() { return ++steps_ % kStepsPerPace == 0 ? host_.Pace() : Ok(); }
@@ -140,6 +154,7 @@ class Repo {
 
  private:
   static constexpr std::uint32_t kStepsPerPace = 64;
+  static constexpr std::uint64_t kFreeBytesMax = 256 << 10;
 
   const git::ObjectFormat format_;
   objects::QuerySource& objects_;

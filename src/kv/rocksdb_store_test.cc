@@ -31,7 +31,7 @@ class RocksDbStoreTest : public ::testing::Test {
  protected:
   std::string path() const { return folder_.path() + "/db"; }
 
-  Result<std::unique_ptr<RocksDbStore>> TryOpen(RocksDbOptions options = {}) {
+  Result<std::unique_ptr<RocksDbStore>> TryOpen(const RocksDbOptions& options = {}) {
     return RocksDbStore::Open(path(), options, logger_);
   }
   std::unique_ptr<RocksDbStore> Open() { return TryOpen().value(); }

@@ -9,9 +9,17 @@
 #include <condition_variable>
 #include <mutex>
 
+#include "base/check.h"
 #include "base/thread_annotations.h"
 
 namespace quorate {
+
+// Returns how many mutexes this thread holds after `change`. Never inlined, because a fiber would
+// keep the counter's address when it moves to another thread.
+[[gnu::noinline]] inline int CountHeldMutexes(int change = 0) {
+  thread_local int held = 0;
+  return held += change;
+}
 
 class QUORATE_CAPABILITY("mutex") Mutex {
  public:
@@ -19,8 +27,18 @@ class QUORATE_CAPABILITY("mutex") Mutex {
   Mutex(const Mutex&) = delete;
   Mutex& operator=(const Mutex&) = delete;
 
-  void Lock() QUORATE_ACQUIRE() { mutex_.lock(); }
-  void Unlock() QUORATE_RELEASE() { mutex_.unlock(); }
+  void Lock() QUORATE_ACQUIRE() {
+    mutex_.lock();
+    if constexpr (kChecksThreads) {
+      CountHeldMutexes(1);
+    }
+  }
+  void Unlock() QUORATE_RELEASE() {
+    mutex_.unlock();
+    if constexpr (kChecksThreads) {
+      CountHeldMutexes(-1);
+    }
+  }
 
  private:
   friend class Condition;

@@ -26,7 +26,9 @@ quorate_module(env
     posix/timers.h
     random.h
     strand.h
+    thread.h
     volume.h
+    wait.h
   SOURCES
     posix/child.cc
     posix/clock.cc
@@ -39,8 +41,10 @@ quorate_module(env
     posix/resources.cc
     posix/spdlog_logger.cc
     posix/system_error.cc
+    posix/thread.cc
     posix/thread_pool.cc
     posix/timers.cc
+    posix/wait.cc
   TESTS
     posix/child_test.cc
     posix/clock_test.cc
@@ -53,6 +57,7 @@ quorate_module(env
     posix/spdlog_logger_test.cc
     posix/thread_pool_test.cc
     posix/timers_test.cc
+    posix/wait_test.cc
     testing/manual_env_test.cc
     testing/power_cut_files_test.cc
   TEST_DEPS env_testing

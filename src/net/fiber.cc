@@ -81,6 +81,7 @@ class ContextFiber final : public Fiber {
   }
 
   void Yield() override {
+    QUORATE_CHECK(CountHeldMutexes() == 0);
     switch_.BeforeLeaving(/*for_good=*/false);
     outer_ = std::move(outer_).resume();
     switch_.AfterEntering();

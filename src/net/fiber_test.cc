@@ -5,6 +5,7 @@
 #include <string>
 #include <thread>
 
+#include "base/mutex.h"
 #include "env/posix/thread_pool.h"
 
 namespace quorate::net {
@@ -43,6 +44,17 @@ TEST_F(FiberTest, PausedWorkHoldsNoThread) {
   });
   context_->run();
   EXPECT_EQ(received, 7);
+}
+
+TEST_F(FiberTest, PausingWithAMutexHeldAborts) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  env::ThreadPool pool({.name = "test", .threads = 1});
+  Mutex mutex;
+  const auto work = [&mutex](Fiber& fiber) {
+    const MutexLock lock(mutex);
+    fiber.Yield();
+  };
+  EXPECT_DEATH((Start(pool, work), context_->run()), "CountHeldMutexes");
 }
 
 TEST_F(FiberTest, YieldingLetsWaitingTasksRun) {

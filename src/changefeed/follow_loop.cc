@@ -2,14 +2,14 @@
 
 #include <algorithm>
 #include <chrono>
-#include <future>
 #include <limits>
-#include <thread>
 #include <utility>
 
 #include "base/catch_exceptions.h"
 #include "cluster/common/no_local_replica.h"
 #include "cluster/common/replica_ids.h"
+#include "cluster/rpc/wait_until_current.h"
+#include "env/wait.h"
 #include "txn/blocking.h"
 
 namespace quorate::changefeed {
@@ -24,27 +24,10 @@ constexpr FollowProgress kFinished{.seen = Lsn{std::numeric_limits<std::uint64_t
 
 Result<std::shared_ptr<cluster::Repository>> AwaitRepository(cluster::Node& node,
                                                              const std::string& name) {
-  std::promise<Result<std::shared_ptr<cluster::Repository>>> promise;
-  auto found = promise.get_future();
-  node.FindRepository(name, [promise = std::move(promise)](auto result) mutable {
-    promise.set_value(std::move(result));
-  });
-  if (found.wait_for(kOpeningTimeout) != std::future_status::ready) {
-    return Error(Code::kUnavailable, "the repository is still being opened");
-  }
-  return found.get();
-}
-
-// Waits a second at most for an election.
-bool ComesToLead(const txn::TransactionManager& transactions, NodeId self) {
-  for (int i = 0; i < 200 && !transactions.status().leading; ++i) {
-    const NodeId leader = cluster::NodeOf(transactions.members().leader);
-    if (leader != NodeId{} && leader != self) {
-      return false;
-    }
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
-  return transactions.status().leading;
+  const auto find = [&](auto done) { node.FindRepository(name, std::move(done)); };
+  return env::Await<Result<std::shared_ptr<cluster::Repository>>>({.timeout = kOpeningTimeout},
+                                                                  find)
+      .value_or(Error(Code::kUnavailable, "the repository is still being opened"));
 }
 
 // Elections, closings and concurrent transactions cause these. They pass without an operator.
@@ -80,9 +63,7 @@ void FollowLoop::Stop() {
     timer_.reset();
     --tasks_;
   });
-  while (tasks_ > 0) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
+  env::RetryUntil({.pause = std::chrono::milliseconds(5)}, [this] { return tasks_ == 0; });
 }
 
 void FollowLoop::Poll() {
@@ -271,7 +252,7 @@ Result<FollowProgress> FollowLoop::OpenAndFollow(const Work& work) {
     return lasts ? kFinished : Result<FollowProgress>(Error(error));
   }
   // Only its leader puts a group to sleep, so the loop of that node learns of it.
-  if (!ComesToLead((*repository)->transactions(), deps_.node.id())) {
+  if (cluster::AwaitLeader((*repository)->transactions(), deps_.node.id()) != deps_.node.id()) {
     return kFinished;
   }
   QUORATE_TRY(txn::AwaitSnapshot((*repository)->transactions()));  // Until the log is applied.

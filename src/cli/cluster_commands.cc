@@ -8,13 +8,13 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "cli/answers.h"
 #include "cli/cluster_health.h"
 #include "cli/terminal.h"
+#include "env/wait.h"
 
 namespace quorate::cli {
 namespace {
@@ -64,7 +64,7 @@ Result<Json> WaitUntilEmpty(ApiClient& client, std::uint64_t node, Emptying empt
     if (emptying == Emptying::kDrain && polls % kPollsPerCheck == 0) {
       QUORATE_TRY(CheckStillDrained(client, node));
     }
-    std::this_thread::sleep_for(std::chrono::milliseconds(500));
+    env::Sleep(std::chrono::milliseconds(500));
   }
 }
 
@@ -92,10 +92,9 @@ Status ClusterInit(ApiClient& client) {
     return Ok();
   }
   // Otherwise the next command would meet a cluster of one, or nodes that do not vote yet.
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  env::Retry retry({.pause = std::chrono::milliseconds(100), .timeout = std::chrono::seconds(30)});
   std::size_t nodes = 0;
-  for (bool formed = false; !formed && std::chrono::steady_clock::now() < deadline;) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  for (bool formed = false; !formed && retry.Pause();) {
     if (const Result<Json> status = FetchCluster(client); status) {
       nodes = status->value("nodes", Json::array()).size();
       formed = nodes >= expected && FindTroubles(*status).empty();
@@ -178,7 +177,7 @@ Status ClusterRemoveNode(ApiClient& client, std::uint64_t node) {
       Print("{}\n", reported);
     }
     std::fflush(stdout);
-    std::this_thread::sleep_for(std::chrono::milliseconds(500));
+    env::Sleep(std::chrono::milliseconds(500));
     status = QUORATE_TRY(FetchCluster(client));
   }
   Print("node {} is removed\n", node);
@@ -265,7 +264,7 @@ Status ClusterReplace(ApiClient& client, std::uint64_t node) {
                       "can take them. They move as soon as three can",
                       node, left));
     }
-    std::this_thread::sleep_for(std::chrono::seconds(1));
+    env::Sleep(std::chrono::seconds(1));
   }
   Print("other nodes have the replicas of node {}\n", node);
   return Ok();
@@ -320,7 +319,7 @@ Status ClusterReplaceOne(ApiClient& client, std::uint64_t partition, std::uint64
     if (stopped == kStoppedMax) {
       return moved.error();
     }
-    std::this_thread::sleep_for(std::chrono::seconds(1));
+    env::Sleep(std::chrono::seconds(1));
   }
   Print("node {} has the replica of partition {} that node {} had\n", to, partition, from);
   return Ok();

@@ -7,10 +7,10 @@
 #include <cstdio>
 #include <map>
 #include <set>
-#include <thread>
 #include <utility>
 
 #include "cli/terminal.h"
+#include "env/wait.h"
 
 namespace quorate::cli {
 namespace {
@@ -250,7 +250,7 @@ Status ClusterHealth(ApiClient& client, const HealthArguments& arguments) {
         Print("waiting: {}\n", reported);
         std::fflush(stdout);
       }
-      std::this_thread::sleep_for(std::chrono::milliseconds(500));
+      env::Sleep(std::chrono::milliseconds(500));
       continue;
     }
     if (status && arguments.stop == 0) {

@@ -3,10 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <future>
 #include <map>
 #include <set>
-#include <thread>
 #include <utility>
 
 #include "base/bytes.h"
@@ -14,6 +12,7 @@
 #include "base/host_port.h"
 #include "cluster/common/may_have_replica.h"
 #include "cluster/rpc/calls.h"
+#include "env/wait.h"
 
 namespace quorate::cluster {
 namespace {
@@ -114,7 +113,7 @@ Status Joiner::Join(const std::vector<std::string>& addresses, std::uint64_t inc
           "readmit this one: most of them must run, with data of their own. If they do, start with "
           "an empty directory and --join. If they never will, see `quorate recover --help`");
     }
-    std::this_thread::sleep_for(milliseconds(500));
+    env::Sleep(milliseconds(500));
   }
 }
 
@@ -143,11 +142,10 @@ Result<std::optional<Error>> Joiner::Ask(const std::string& address, std::uint64
   const internal::JoinRequest call{.incarnation = incarnation,
                                    .peer_address = deps_.identity.peer_address(),
                                    .http_address = {}};
-  std::promise<Result<peer::Links::Answer>> promise;
-  deps_.links.CallAddress(
-      address, std::string(internal::kJoin), EncodeFields(call), kJoinTimeout,
-      [&promise](Result<peer::Links::Answer> result) { promise.set_value(std::move(result)); });
-  const Result<peer::Links::Answer> result = promise.get_future().get();
+  const auto result = env::Await<Result<peer::Links::Answer>>([&](auto done) {
+    deps_.links.CallAddress(address, std::string(internal::kJoin), EncodeFields(call), kJoinTimeout,
+                            std::move(done));
+  });
   const auto answer = result ? DecodeFields<internal::JoinResponse>(result->bytes) : std::nullopt;
   const std::optional<NodeIdentity>& known = deps_.records.identity();
   if (!answer) {

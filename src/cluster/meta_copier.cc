@@ -1,8 +1,6 @@
 #include "cluster/meta_copier.h"
 
 #include <atomic>
-#include <future>
-#include <thread>
 #include <utility>
 
 #include "base/injected_bug.h"
@@ -10,6 +8,7 @@
 #include "cluster/common/unsafe_options.h"
 #include "cluster/replication/checkpoint_copy.h"
 #include "cluster/replication/replica_switch.h"
+#include "env/wait.h"
 
 namespace quorate::cluster {
 namespace {
@@ -27,18 +26,17 @@ constexpr seconds kBetweenRestarts(60);  // If that has not helped.
 Status MetaCopier::CopyMeta(const std::function<bool()>& cancelled) {
   deps_.env.logger.Info("waiting for the cluster's directory", {});
   while (!cancelled()) {
-    std::future<RaftRouter::MetaOffer> offered = deps_.router.ExpectMetaOffer();
-    while (offered.wait_for(milliseconds(100)) != std::future_status::ready) {
-      if (cancelled()) {
-        return Error(Code::kCancelled, "the node is stopping");
-      }
+    const auto offer = env::Await<RaftRouter::MetaOffer>(
+        {.cancelled = cancelled},
+        [this](auto done) { deps_.router.ExpectMetaOffer(std::move(done)); });
+    if (!offer) {
+      return Error(Code::kCancelled, "the node is stopping");
     }
-    const RaftRouter::MetaOffer offer = offered.get();
     const PartitionId number = deps_.records.StoredAs(kMetaPartition);
     const Result<CopiedState> copied =
         CopyState({.partition = kMetaPartition,
                    .number = number,
-                   .from = NodeOf(offer.from),
+                   .from = NodeOf(offer->from),
                    .cancelled = cancelled},
                   deps_.env, *deps_.stores.store, deps_.data, deps_.links);
     if (!copied) {
@@ -46,7 +44,7 @@ Status MetaCopier::CopyMeta(const std::function<bool()>& cancelled) {
       continue;
     }
     return deps_.stores.logs->Install(
-        number, {.replica = offer.replica, .incarnation = deps_.env.random.Next()},
+        number, {.replica = offer->replica, .incarnation = deps_.env.random.Next()},
         {.term = copied->position.term, .vote = {}, .commit = copied->position.lsn},
         copied->position, copied->conf_state);
   }
@@ -70,30 +68,23 @@ std::optional<ReplicaId> MetaCopier::FindMetaBehind(Partition& meta) {
   meta.FindLeader(Partition::Hurry::kNow);
   const auto answered = std::make_shared<std::atomic<bool>>(false);
   meta.transactions().ReadSnapshot([answered](const Result<txn::Snapshot>&) { *answered = true; });
-  const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
   const seconds timeout = deps_.options.copies_directory ? kOfferTimeout : kMetaTimeout;
-  while (!*answered && deps_.env.clock.Monotonic() - begun < timeout) {
-    {
-      const MutexLock lock(mutex_);
-      if (meta_behind_) {
-        return std::exchange(meta_behind_, std::nullopt);
-      }
-    }
-    std::this_thread::sleep_for(milliseconds(10));
-  }
-  return std::nullopt;
+  std::optional<ReplicaId> leader;
+  env::RetryUntil({.pause = milliseconds(10), .timeout = timeout}, [&] {
+    const MutexLock lock(mutex_);
+    leader = *answered ? std::nullopt : std::exchange(meta_behind_, std::nullopt);
+    return leader || *answered;
+  });
+  return leader;
 }
 
 // After a power cut the leader is elected a moment before it serves copies.
 Status MetaCopier::ReplaceMeta(ReplicaId leader) {
-  const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
-  for (;;) {
+  for (env::Retry retry({.pause = milliseconds(100), .timeout = kMetaTimeout});;) {
     Status replaced = TryReplaceMeta(leader);
-    if (replaced || replaced.error().code() != Code::kUnavailable ||
-        deps_.env.clock.Monotonic() - begun > kMetaTimeout) {
+    if (replaced || replaced.error().code() != Code::kUnavailable || !retry.Pause()) {
       return replaced;
     }
-    std::this_thread::sleep_for(milliseconds(100));
   }
 }
 

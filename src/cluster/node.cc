@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <future>
 #include <utility>
 
 #include "base/injected_bug.h"
@@ -14,6 +13,7 @@
 #include "cluster/common/unsafe_options.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/repositories/open_repository.h"
+#include "env/wait.h"
 #include "git/ref_name.h"
 #include "git/repository_name.h"
 
@@ -166,9 +166,7 @@ void Node::Impl::Stop() {
   lookups_.Wait();
   if (catalog_strand_ !=
       nullptr) {  // Repositories::Stop() does not wait for every change of the catalog.
-    std::promise<void> drained;
-    catalog_strand_->Post([&drained] { drained.set_value(); });
-    drained.get_future().wait();
+    env::AwaitOn(*catalog_strand_, [] {});
   }
   meta_.reset();
   // Their parts are destroyed on the storage pool; whoever opens the store again must find it

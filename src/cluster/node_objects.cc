@@ -2,10 +2,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <future>
 #include <memory>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -15,6 +13,7 @@
 #include "cluster/housekeeping/fork_lfs_files.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/repositories/open_repository.h"
+#include "env/wait.h"
 #include "git/object/lfs_pointer.h"
 #include "txn/blocking.h"
 
@@ -27,11 +26,9 @@ using Found = Result<std::shared_ptr<Repository>>;
 constexpr int kAttempts = 50;
 constexpr std::chrono::milliseconds kPause(200);
 
-template <class Outcome, class Begin>
-Outcome Await(const Begin& begin) {
-  std::promise<Outcome> done;
-  begin([&done](Outcome outcome) { done.set_value(std::move(outcome)); });
-  return done.get_future().get();
+env::Retry RetryWhileOpen(const Repository& repository) {
+  return env::Retry(
+      {.pause = kPause, .attempts = kAttempts, .cancelled = env::OnStop(repository.closing())});
 }
 
 // The voters of the origin have its objects. The node that forks must lead, but has no vote while a replica moves to it
@@ -56,7 +53,7 @@ Status CommitAsLeader(Repository& repository, const std::string& actor, const Ta
   options.actor = actor;
   options.id = transactions.NewTransactionId().bytes;
   options.named_by = txn::NamedBy::kServer;
-  for (int attempt = 0;; ++attempt) {
+  for (env::Retry retry = RetryWhileOpen(repository);;) {
     QUORATE_TRY(take_lead());
     Result<txn::Transaction> begun = transactions.Begin(options);
     if (!begun) {
@@ -70,10 +67,9 @@ Status CommitAsLeader(Repository& repository, const std::string& actor, const Ta
     const Code code = outcome.error().code();  // kUnavailable: a hand-over is under way.
     const bool lost_lead =
         code == Code::kNotLeader || code == Code::kUnavailable || code == Code::kOutcomeUnknown;
-    if (!lost_lead || attempt == kAttempts || repository.closing().stop_requested()) {
+    if (!lost_lead || !retry.Pause()) {
       return outcome.error();
     }
-    std::this_thread::sleep_for(kPause);
   }
 }
 
@@ -100,7 +96,7 @@ Status Node::Impl::Fork(const ForkOptions& options) {
 Status Node::Impl::MakeFork(const ForkOptions& options) {
   QUORATE_TRY(version_.Require(kVersionOfRemovals));
   const std::shared_ptr<Repository> origin = QUORATE_TRY(
-      Await<Found>([&](FindDone done) { FindRepository(options.from, std::move(done)); }));
+      env::Await<Found>([&](FindDone done) { FindRepository(options.from, std::move(done)); }));
   if (options.meant && origin->partition() != *options.meant) {
     return internal::RenamedMeanwhile(options.from);
   }
@@ -123,7 +119,7 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
       others_ != nullptr && members.voters.size() > 1) {
     create.members = ChooseMembersOfFork(NodesOf(members.voters), id(), *others_->links());
   }
-  std::shared_ptr<Repository> fork = QUORATE_TRY(Await<Found>(
+  std::shared_ptr<Repository> fork = QUORATE_TRY(env::Await<Found>(
       [&](FindDone done) { repositories_->Create(std::move(create), std::move(done)); }));
   const auto stage = [&](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(transaction.StageObjectOrigin(fork->id(), origin->partition(), snapshot.lsn()));
@@ -153,7 +149,7 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
     return RevealOrRemove(std::move(fork), filled);
   }
   if (!filled) {
-    static_cast<void>(Await<Status>([&](Callback<Status> done) {
+    static_cast<void>(env::Await<Status>([&](Callback<Status> done) {
       repositories_->ReleaseUnchanged(std::move(fork), std::move(done));
     }));
   }
@@ -165,7 +161,7 @@ Status Node::Impl::RevealOrRemove(std::shared_ptr<Repository> repository, const 
   const PartitionId partition = repository->partition();
   repository.reset();
   if (filled) {
-    const auto revealed = Await<Status>([&](Callback<Status> done) {
+    const auto revealed = env::Await<Status>([&](Callback<Status> done) {
       catalog_->SetState(partition, CatalogRecord::State::kReady, std::move(done));
     });
     return !revealed && revealed.error().code() == Code::kNotFound
@@ -174,7 +170,7 @@ Status Node::Impl::RevealOrRemove(std::shared_ptr<Repository> repository, const 
   }
   // Waits, so that the name is free when the caller tries again. If the removal fails, the caller
   // still needs the first error.
-  static_cast<void>(Await<Status>(
+  static_cast<void>(env::Await<Status>(
       [&](Callback<Status> done) { unfinished_->GiveUpFork(partition, std::move(done)); }));
   return filled;
 }
@@ -185,7 +181,7 @@ Found Node::Impl::CreateHidden(CreateRepositoryOptions options) {
   const std::string name = options.name;
   options.origin = kMetaPartition;
   unfinished_->BeginFork(name);
-  auto created = Await<Found>(
+  auto created = env::Await<Found>(
       [&](FindDone done) { repositories_->Create(std::move(options), std::move(done)); });
   if (!created) {
     unfinished_->EndFork(name);
@@ -209,10 +205,10 @@ Status Node::Impl::RemoveUnfinished(const std::string& name) {
     if (!deleting && !(record && record->is_unfinished_fork())) {
       return Ok();
     }
-    if (deleting || !Await<Status>([&](Callback<Status> done) {
+    if (deleting || !env::Await<Status>([&](Callback<Status> done) {
           unfinished_->GiveUpFork(record->partition, std::move(done));
         })) {
-      std::this_thread::sleep_for(kPause);
+      env::Sleep(kPause);
     }
   }
   return Error(Code::kUnavailable, fmt::format("{} is still being deleted; try again", name));
@@ -220,14 +216,14 @@ Status Node::Impl::RemoveUnfinished(const std::string& name) {
 
 // Changes of objects are not passed on to a leader.
 Status Node::Impl::TakeLead(Repository& repository) {
-  for (int attempt = 0; !repository.transactions().status().leading; ++attempt) {
-    if (attempt == kAttempts || repository.closing().stop_requested()) {
+  for (env::Retry retry = RetryWhileOpen(repository);
+       !repository.transactions().status().leading;) {
+    // There may be no leader just now.
+    static_cast<void>(TransferLeadership(repository.partition(), id()));
+    if (!retry.Pause()) {
       return Error(Code::kUnavailable,
                    fmt::format("this node cannot lead {} now; try again", repository.name()));
     }
-    static_cast<void>(
-        TransferLeadership(repository.partition(), id()));  // There may be no leader just now.
-    std::this_thread::sleep_for(kPause);
   }
   return Ok();
 }
@@ -239,18 +235,20 @@ Result<PruneReport> Node::Impl::Prune(Repository& repository, PruneOptions optio
         archive_.CatchUp(repository.name()));  // Otherwise the report says that objects stay.
     options.archived = archive_.ArchivedUpTo(repository.partition());
   }
-  for (int attempt = 0;; ++attempt) {
+  for (env::Retry retry = RetryWhileOpen(repository);;) {
     Result<PruneReport> report = repository.Prune(options);
     if (report) {
       QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));  // It is applied here.
       return report;
     }
-    if (report.error().code() != Code::kNotLeader || attempt == kAttempts) {
+    if (report.error().code() != Code::kNotLeader) {
       return report;
     }
     const Status asked = TransferLeadership(repository.partition(), id());
     static_cast<void>(asked);  // There may be no leader just now.
-    std::this_thread::sleep_for(kPause);
+    if (!retry.Pause()) {
+      return report;
+    }
   }
 }
 

@@ -1,7 +1,6 @@
 // How a node starts: what it opens, in which order, and what it removes that earlier runs have left.
 #include <fmt/format.h>
 
-#include <future>
 #include <set>
 #include <utility>
 
@@ -9,6 +8,7 @@
 #include "cluster/common/unsafe_options.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/recovery/damaged_log.h"
+#include "env/wait.h"
 
 namespace quorate::cluster {
 namespace {
@@ -20,11 +20,9 @@ constexpr std::uint64_t kMetaLogFactor = 32;
 // Waits on the calling thread, which is none of the pools'.
 Result<std::shared_ptr<Partition>> OpenPartition(PartitionOptions options, const NodeEnv& env,
                                                  std::shared_ptr<const NodeStores> stores) {
-  std::promise<Result<std::shared_ptr<Partition>>> opened;
-  Partition::Open(
-      std::move(options), env, std::move(stores),
-      [&](Result<std::shared_ptr<Partition>> result) { opened.set_value(std::move(result)); });
-  return opened.get_future().get();
+  return env::Await<Result<std::shared_ptr<Partition>>>([&](auto done) {
+    Partition::Open(std::move(options), env, std::move(stores), std::move(done));
+  });
 }
 
 }  // namespace
@@ -247,9 +245,7 @@ Status Node::Impl::StartMeta() {
 }
 
 void Node::Impl::StopMeta() {
-  std::promise<void> stopped;
-  meta_->Stop([&] { stopped.set_value(); });
-  stopped.get_future().wait();
+  env::AwaitDone([this](env::Task done) { meta_->Stop(std::move(done)); });
 }
 
 txn::TransactionManagerOptions Node::Impl::TransactionOptionsOfRepositories() const {

@@ -4,13 +4,13 @@
 
 #include <algorithm>
 #include <chrono>
-#include <thread>
 #include <utility>
 
 #include "cluster/liveness/accepted_links.h"
 #include "cluster/partition/partition.h"
 #include "cluster/recovery/damaged_log.h"
 #include "cluster/rpc/calls.h"
+#include "env/wait.h"
 
 namespace quorate::cluster {
 namespace {
@@ -164,15 +164,12 @@ Status OtherNodes::FindOthers(Partition& meta) {
     is_older = QUORATE_TRY(AskJoinAddresses(waits)) && waits;
   }
   // A sole voter would serve an old copy until another node objects.
-  const std::chrono::nanoseconds begun = env_.clock.Monotonic();
-  while (decides_alone && !links_->Peers().empty() && rollback_.durable() == 0 &&
-         (is_older || env_.clock.Monotonic() - begun < kObjectionTimeout)) {
-    if (is_older && base_.options.cancelled()) {
-      return Error(Code::kCancelled, "the node is stopping");
-    }
-    std::this_thread::sleep_for(milliseconds(10));
-  }
-  return Ok();
+  const bool settled = env::RetryUntil(
+      {.pause = milliseconds(10),
+       .timeout = is_older ? env::kForever : kObjectionTimeout,
+       .cancelled = is_older ? base_.options.cancelled : nullptr},
+      [&] { return !decides_alone || links_->Peers().empty() || rollback_.durable() != 0; });
+  return settled || !is_older ? Ok() : Error(Code::kCancelled, "the node is stopping");
 }
 
 // Returns whether a node of this cluster has answered. If it `waits`, it asks until one does, or until all have
@@ -209,19 +206,15 @@ Result<bool> OtherNodes::AskJoinAddresses(bool waits) {
           "To serve alone, start without --join",
           {{"reason", errors.front().ToString()}});
     }
-    if (base_.options.cancelled()) {
+    if (!env::Sleep(milliseconds(500), base_.options.cancelled)) {
       return Error(Code::kCancelled, "the node is stopping");
     }
-    std::this_thread::sleep_for(milliseconds(500));
   }
 }
 
 void OtherNodes::WaitForPeers() {
-  const std::chrono::nanoseconds begun = env_.clock.Monotonic();
-  while (!std::ranges::all_of(links_->Peers(), &peer::PeerState::alive) &&
-         env_.clock.Monotonic() - begun < kObjectionTimeout) {
-    std::this_thread::sleep_for(milliseconds(10));
-  }
+  env::RetryUntil({.pause = milliseconds(10), .timeout = kObjectionTimeout},
+                  [this] { return std::ranges::all_of(links_->Peers(), &peer::PeerState::alive); });
 }
 
 void OtherNodes::Serve(ClusterServices::Local local) {
@@ -362,13 +355,11 @@ void OtherNodes::HandOver() {
       handed.push_back(partition);
     }
   }
-  const std::chrono::nanoseconds begun = env_.clock.Monotonic();
   const auto leads = [](const std::shared_ptr<Partition>& partition) {
     return partition->transactions().status().leading;
   };
-  while (std::ranges::any_of(handed, leads) && env_.clock.Monotonic() - begun < kHandOverMax) {
-    std::this_thread::sleep_for(milliseconds(10));
-  }
+  env::RetryUntil({.pause = milliseconds(10), .timeout = kHandOverMax},
+                  [&] { return std::ranges::none_of(handed, leads); });
 }
 
 void OtherNodes::StopServing() {

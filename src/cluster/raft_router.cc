@@ -20,9 +20,9 @@ bool IsVoteRequest(std::string_view message) {
 
 }  // namespace
 
-std::future<RaftRouter::MetaOffer> RaftRouter::ExpectMetaOffer() {
+void RaftRouter::ExpectMetaOffer(Callback<MetaOffer> done) {
   const MutexLock lock(mutex_);
-  return meta_wanted_.emplace().get_future();
+  meta_wanted_ = std::move(done);
 }
 
 // A leader counts on the entries that an old copy has forgotten, and its messages would fence the replica.
@@ -65,8 +65,7 @@ void RaftRouter::Deliver(raft::Message message) {
   } else if (partition == nullptr) {
     const MutexLock lock(mutex_);
     if (meta_wanted_) {
-      meta_wanted_->set_value({.replica = message.to, .from = message.from});
-      meta_wanted_.reset();
+      std::exchange(meta_wanted_, nullptr)({.replica = message.to, .from = message.from});
     }
   }
 }

@@ -2,10 +2,10 @@
 #pragma once
 
 #include <atomic>
-#include <future>
 #include <optional>
 #include <string>
 
+#include "base/callback.h"
 #include "base/mutex.h"
 #include "cluster/liveness/rollback_detector.h"
 #include "cluster/partition/lagging_replicas.h"
@@ -44,8 +44,8 @@ class RaftRouter {
     ReplicaId replica;
     ReplicaId from;
   };
-  // Returns the next one.
-  std::future<MetaOffer> ExpectMetaOffer();
+  // Calls `done` with the next one, under a lock.
+  void ExpectMetaOffer(Callback<MetaOffer> done);
 
   void OnMessage(NodeId from, const std::string& bytes);
 
@@ -55,7 +55,7 @@ class RaftRouter {
   const Deps deps_;
   std::atomic<const Helpers*> helpers_{nullptr};
   Mutex mutex_;
-  std::optional<std::promise<MetaOffer>> meta_wanted_ QUORATE_GUARDED_BY(mutex_);
+  Callback<MetaOffer> meta_wanted_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

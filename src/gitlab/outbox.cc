@@ -11,18 +11,17 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/fault_point.h"
 #include "cluster/cluster_admin.h"
+#include "env/wait.h"
 #include "git/rules/held_refs.h"
 #include "gitlab/hooks/hook_runs.h"
 #include "gitlab/internal/gitaly.h"
 #include "hooks/scripts.h"
-#include "service/commands/await.h"
 #include "txn/blocking.h"
 
 namespace quorate::gitlab {
@@ -122,12 +121,7 @@ Outbox::Outbox(const service::ServiceDeps& deps, const GitLabOptions& options, R
 
 void Outbox::Stop() {
   loop_.Stop();
-  service::Await<bool>([this](Callback<bool> done) {
-    strand_->Post([this, done = std::move(done)]() mutable {
-      RemoveDue();
-      std::move(done)(true);
-    });
-  });
+  env::AwaitOn(*strand_, [this] { RemoveDue(); });
   const MutexLock lock(mutex_);
   while (removing_ > 0) {
     removed_.Wait(mutex_);
@@ -258,12 +252,9 @@ void Outbox::RemoveDue() {
 
 // If the key stays, the leader tells GitLab again.
 void Outbox::Remove(const Removal& removal) {
-  constexpr int kAttempts = 5;
-  for (int attempt = 0; attempt < kAttempts &&
-                        !RemoveKeys(*removal.repository, removal.transactions) && !loop_.stopping();
-       ++attempt) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-  }
+  env::RetryUntil({.pause = std::chrono::milliseconds(100), .attempts = 5}, [&] {
+    return RemoveKeys(*removal.repository, removal.transactions) || loop_.stopping();
+  });
   const MutexLock lock(mutex_);
   for (const std::string& transaction : removal.transactions) {
     in_progress_.erase(transaction);
@@ -293,7 +284,7 @@ bool Outbox::WorksOn(NodeId node, const std::string& transaction) {
     return in_progress_.contains(transaction);
   }
   using Described = std::optional<cluster::ProcessDescription>;
-  const auto process = service::Await<Described>(
+  const auto process = env::Await<Described>(
       [&](Callback<Described> done) { deps_.node.admin().DescribeProcess(node, std::move(done)); });
   return process && std::ranges::count(process->gitlab_writes, transaction) > 0;
 }
@@ -312,7 +303,7 @@ Result<Delivery> Outbox::Deliver(cluster::Repository& repository, const std::str
     notice = QUORATE_TRY(NoticeOf(snapshot, repository, transaction, write));
   }
   if (!notice.changes.empty()) {
-    delivery = service::Await<Delivery>([&](Callback<Delivery> done) {
+    delivery = env::Await<Delivery>([&](Callback<Delivery> done) {
       Send(repository.name(), notice, /*repeats=*/false, std::move(done));
     });
     if (notice.has_custom_hooks && delivery.end != Delivery::End::kNotReached) {
@@ -328,7 +319,7 @@ Result<changefeed::FollowProgress> Outbox::Follow(const std::string& name,
                                                   const std::string& /*follower*/) {
   constexpr std::int64_t kRetrySeconds = 3;
   const service::RepositoryHandle repository =
-      QUORATE_TRY(service::Await<Result<service::RepositoryHandle>>(
+      QUORATE_TRY(env::Await<Result<service::RepositoryHandle>>(
           [&](cluster::FindDone done) { deps_.node.FindRepository(name, std::move(done)); }));
   std::optional<txn::Snapshot> snapshot = QUORATE_TRY(repository->transactions().LocalSnapshot());
   changefeed::FollowProgress progress{.seen = snapshot->lsn()};

@@ -6,10 +6,10 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <thread>
 #include <utility>
 
 #include "base/host_port.h"
+#include "env/wait.h"
 #include "gitlab/backend.h"
 #include "gitlab/dispatch.h"
 #include "grpc/server.h"
@@ -116,7 +116,7 @@ void GitLabServer::Impl::Stop(std::chrono::milliseconds drain) {
   constexpr std::chrono::milliseconds kPause(10);
   backend_.stopping = true;
   for (; backend_.writes > 0 && drain >= kPause; drain -= kPause) {
-    std::this_thread::sleep_for(kPause);
+    env::Sleep(kPause);
   }
   listener_->Stop(std::max(drain, 10 * kPause), [this] {
     node_deps_.logger.Warn("stopping: calls still wait; they are answered with an error", {});

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <array>
-#include <stop_token>
 #include <utility>
 
 namespace quorate::hooks {
@@ -43,11 +42,10 @@ void BackgroundWork::Keep(std::unique_ptr<env::Child> script,
     watchers_.pop_front();
   }
   Watcher& watcher = watchers_.emplace_back();
-  watcher.thread =
-      std::jthread([pipes, script = std::move(script), repository = std::move(repository),
-                    &done = watcher.done](const std::stop_token& stop) mutable {
-        while (!stop.stop_requested() &&
-               (Drain(pipes, kPollMilliseconds) || script->HasLeftProcesses())) {
+  watcher.thread = env::Thread(
+      "script-rest", [pipes, script = std::move(script), repository = std::move(repository),
+                      &done = watcher.done]() mutable {
+        while (!done && (Drain(pipes, kPollMilliseconds) || script->HasLeftProcesses())) {
         }
         script.reset();
         repository.reset();

@@ -8,10 +8,10 @@
 #include <cstddef>
 #include <list>
 #include <memory>
-#include <thread>
 
 #include "base/mutex.h"
 #include "env/child.h"
+#include "env/thread.h"
 
 namespace quorate::hooks {
 
@@ -26,8 +26,10 @@ class BackgroundWork {
 
  private:
   struct Watcher {
+    ~Watcher() { done = true; }
+
     std::atomic<bool> done = false;
-    std::jthread thread;  // Last, because it uses `done`.
+    env::Thread thread;  // Last, because it uses `done`.
   };
 
   Mutex mutex_;

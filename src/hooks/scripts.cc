@@ -5,20 +5,19 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <condition_variable>
 #include <csignal>
 #include <filesystem>
 #include <iomanip>
 #include <memory>
-#include <mutex>
 #include <sstream>
 #include <stop_token>
 #include <system_error>
-#include <thread>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "env/thread.h"
+#include "env/wait.h"
 #include "git/pack/pack_format.h"
 #include "git/protocol/push_report.h"
 #include "hooks/hook_files.h"
@@ -55,27 +54,25 @@ std::vector<std::string> ProgramOf(std::string_view script) {
 class Guard {
  public:
   Guard(env::Child& child, Clock::time_point deadline)
-      : thread_([this, &child, deadline](const std::stop_token& stop) {
-          std::unique_lock lock(mutex_);
-          wake_.wait_until(lock, stop, deadline, [] { return false; });
-          if (!stop.stop_requested()) {
+      : thread_("script-guard", [this, &child, deadline] {
+          if (!ended_.Wait({.timeout = deadline - Clock::now()})) {
             late_ = true;
             child.Kill();
           }
         }) {}
+  ~Guard() { End(); }
 
   // Whether it has killed the child. It does not from now on.
   bool End() {
-    thread_.request_stop();
-    thread_.join();
+    ended_.Set();
+    thread_ = {};
     return late_;
   }
 
  private:
-  std::mutex mutex_;
-  std::condition_variable_any wake_;
+  env::Event ended_;
   bool late_ = false;
-  std::jthread thread_;  // Last, because it uses the others.
+  env::Thread thread_;  // Last, because it uses the others.
 };
 
 std::string LinesOf(const std::vector<Scripts::Move>& moves) {

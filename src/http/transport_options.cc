@@ -1,7 +1,6 @@
 #include "http/transport_options.h"
 
-#include <algorithm>
-#include <thread>
+#include "env/posix/resources.h"
 
 namespace quorate::http {
 
@@ -12,9 +11,7 @@ TransportOptions TransportOptionsOf(const HttpOptions& options) {
   transport.listener.socket = options.socket;
   transport.listener.ssh_socket = options.ssh_socket;
   transport.listener.ssh_account = options.ssh_account;
-  transport.listener.threads =
-      options.threads > 0 ? options.threads
-                          : static_cast<int>(std::max(1U, std::thread::hardware_concurrency()));
+  transport.listener.threads = options.threads > 0 ? options.threads : env::UsableProcessors();
   transport.listener.connections_max = options.connections_max;
   transport.listener.threads_name = "http";
   transport.drain_bytes_max = options.drain_bytes_max;

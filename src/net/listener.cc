@@ -1,7 +1,6 @@
 #include "net/listener.h"
 
 #include <fmt/format.h>
-#include <pthread.h>
 #include <pwd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -13,7 +12,6 @@
 #include <boost/asio/strand.hpp>
 #include <mutex>
 #include <optional>
-#include <thread>
 #include <type_traits>
 #include <unordered_map>
 #include <utility>
@@ -21,6 +19,7 @@
 
 #include "base/host_port.h"
 #include "base/mutex.h"
+#include "env/thread.h"
 #include "net/context_life.h"
 
 namespace quorate::net {
@@ -105,7 +104,7 @@ class Listener::Impl : public std::enable_shared_from_this<Listener::Impl> {
   asio::local::stream_protocol::acceptor local_acceptor_{accept_strand_};
   asio::local::stream_protocol::acceptor ssh_acceptor_{accept_strand_};
   std::uint16_t port_ = 0;
-  std::vector<std::thread> threads_;
+  std::vector<env::Thread> threads_;
 
   mutable Mutex mutex_;  // Guards the members below.
   Condition changed_;
@@ -133,10 +132,10 @@ Status Listener::Impl::Open() {
   StartAccepting(local_acceptor_);
   StartAccepting(ssh_acceptor_);
   for (int i = 0; i < options_.threads; ++i) {
-    threads_.emplace_back([this, i] {
-      pthread_setname_np(pthread_self(), fmt::format("{}-{}", options_.threads_name, i).c_str());
-      loops_[static_cast<std::size_t>(i)].context->run();
-    });
+    threads_.emplace_back(
+        fmt::format("{}-{}", options_.threads_name, i),
+        [this, i] { loops_[static_cast<std::size_t>(i)].context->run(); },
+        env::Blocking::kForbidden);
   }
   return Ok();
 }
@@ -377,9 +376,7 @@ void Listener::Impl::Stop(std::chrono::milliseconds drain, Callback<> give_up) {
   for (Loop& loop : loops_) {
     loop.work.reset();
   }
-  for (std::thread& thread : threads_) {
-    thread.join();
-  }
+  threads_.clear();
 }
 
 Listener::Listener(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {

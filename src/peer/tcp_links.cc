@@ -1,15 +1,14 @@
 #include "peer/tcp_links.h"
 
 #include <fmt/format.h>
-#include <pthread.h>
 
 #include <map>
-#include <thread>
 #include <utility>
 
 #include "base/check.h"
 #include "base/mutex.h"
 #include "env/posix/thread_pool.h"
+#include "env/thread.h"
 #include "peer/internal/listener.h"
 #include "peer/internal/other_node.h"
 #include "peer/internal/single_calls.h"
@@ -63,7 +62,7 @@ class TcpLinks::Impl {
       QUORATE_GUARDED_BY(mutex_);  // Calls that failed at once.
   bool stopped_ QUORATE_GUARDED_BY(mutex_) = false;
 
-  std::vector<std::thread> threads_;
+  std::vector<env::Thread> threads_;
   std::unique_ptr<env::ThreadPool> file_reader_;
 };
 
@@ -76,11 +75,11 @@ Status TcpLinks::Impl::Start() {
   }
   QUORATE_TRY(listener_.Open());
   for (auto* context : {&core_.contexts.main, &core_.contexts.bulk}) {
-    threads_.emplace_back([context, name = fmt::format("peer-{}", threads_.size())] {
-      pthread_setname_np(pthread_self(), name.c_str());
+    const auto run = [context] {
       const auto work = internal::asio::make_work_guard(context->get_executor());
       context->run();
-    });
+    };
+    threads_.emplace_back(fmt::format("peer-{}", threads_.size()), run, env::Blocking::kForbidden);
   }
   return Ok();
 }
@@ -92,9 +91,6 @@ void TcpLinks::Impl::Stop() {
   listener_.DropAnswers();
   core_.contexts.main.stop();
   core_.contexts.bulk.stop();
-  for (std::thread& thread : threads_) {
-    thread.join();
-  }
   threads_.clear();
   file_reader_ = nullptr;
   // Nothing runs any more, and nothing that waits in the io_context ever will. What is left are the

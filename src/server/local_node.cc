@@ -1,18 +1,16 @@
 #include "server/local_node.h"
 
-#include <algorithm>
 #include <filesystem>
-#include <thread>
 #include <utility>
 
+#include "env/posix/resources.h"
 #include "objects/object_cache.h"
 #include "server/private_directory.h"
 
 namespace quorate::server {
 
 int Threads(const Config& config) {
-  const int processors = static_cast<int>(std::max(1U, std::thread::hardware_concurrency()));
-  return config.threads > 0 ? static_cast<int>(config.threads) : processors;
+  return config.threads > 0 ? static_cast<int>(config.threads) : env::UsableProcessors();
 }
 
 int StorageThreads(const Config& config) {

@@ -7,7 +7,6 @@
 #include <cstdio>
 #include <iostream>
 #include <memory>
-#include <thread>
 #include <utility>
 
 #include "base/bytes.h"
@@ -18,6 +17,7 @@
 #include "cluster/recovery/recovery_file.h"
 #include "env/posix/file_system.h"
 #include "env/posix/spdlog_logger.h"
+#include "env/wait.h"
 #include "kv/rocksdb_store.h"
 #include "log/log_store.h"
 #include "server/private_directory.h"
@@ -115,9 +115,8 @@ bool Confirm() {
 
 // Until it is part of the new cluster, and that has a leader.
 Status WaitUntilRecovered(cli::ApiClient& client, const std::string& cluster) {
-  constexpr std::chrono::minutes kTimeout(10);
-  const auto begun = std::chrono::steady_clock::now();
-  while (std::chrono::steady_clock::now() - begun < kTimeout) {
+  env::Retry retry({.pause = std::chrono::milliseconds(200), .timeout = std::chrono::minutes(10)});
+  do {
     const Result<cli::Json> now = cli::Ask(client, "GET", "/api/v1/cluster");
     const cli::Json partitions =
         now ? now->value("partitions", cli::Json::array()) : cli::Json::array();
@@ -125,8 +124,7 @@ Status WaitUntilRecovered(cli::ApiClient& client, const std::string& cluster) {
         partitions.front().value("leader", 0) != 0) {
       return Ok();
     }
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
-  }
+  } while (retry.Pause());
   return Error(Code::kUnavailable,
                "the recovery was begun, but the node does not serve again. Its log has the reason");
 }

@@ -7,13 +7,14 @@
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
-#include <thread>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/fault_point.h"
 #include "base/host_port.h"
 #include "cluster/cluster_admin.h"
+#include "env/thread.h"
+#include "env/wait.h"
 #include "gitlab/self_check.h"
 #include "http_client/local_addresses.h"
 #include "oidc/fetch.h"
@@ -266,9 +267,7 @@ Status Server::GiveWay(const Options& options) {
   deps_.logger.Fail("not serving", {{"reason", reason}});
   init_.Close(Error(Code::kConflict, reason));
   QUORATE_TRY(StartWaiting(reason));
-  while (!options.cancelled()) {
-    std::this_thread::sleep_for(milliseconds(100));
-  }
+  env::Sleep(env::kForever, options.cancelled);
   return Error(Code::kCancelled, "the node is stopping");
 }
 
@@ -414,9 +413,9 @@ Status Server::StartGitLab() {
                      {"socket", config_.gitlab_socket}});
   OnStop("gitlab", [this, server = started.get()] {
     // Both drain at once: the first that runs out of time makes the node give up all requests.
-    std::thread http([this] { http_->Stop(milliseconds(config_.drain_ms)); });
+    env::Thread http("http-stop", [this] { http_->Stop(milliseconds(config_.drain_ms)); });
     server->Stop(milliseconds(config_.drain_ms));
-    http.join();
+    http = {};
     http_has_stopped_ = true;
     outbox_pool_->Stop();
     const MutexLock lock(gitlab_mutex_);

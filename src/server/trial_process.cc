@@ -8,16 +8,17 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
-#include <future>
 #include <iostream>
 #include <memory>
 #include <optional>
-#include <thread>
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/catch_exceptions.h"
 #include "base/fields.h"
 #include "cluster/replication/rate_limiter.h"
+#include "env/thread.h"
+#include "env/wait.h"
 #include "server/local_node.h"
 #include "server/private_directory.h"
 
@@ -81,7 +82,7 @@ TrialResult RestoreOnTrial(const TrialOptions& options, const archive::TrialRequ
   cluster::RateLimiter limiter(options.bytes_per_second);
   return archive::RunTrial(files, request, scratch->node(), [&](std::size_t bytes) {
     const std::chrono::nanoseconds now = clock.Monotonic();
-    std::this_thread::sleep_for(limiter.Add(bytes, now) - now);
+    env::Sleep(limiter.Add(bytes, now) - now);
     return CheckTrialSpace(volume, options, bytes);
   });
 }
@@ -90,9 +91,14 @@ TrialResult RestoreOnTrial(const TrialOptions& options, const archive::TrialRequ
 TrialResult WatchTrial(const TrialOptions& options, const archive::TrialRequest& request) {
   const std::unique_ptr<env::Volume> volume =
       QUORATE_TRY(env::PosixMounts().OpenVolume(options.directory));
-  std::future<TrialResult> result =
-      std::async(std::launch::async, [&] { return RestoreOnTrial(options, request, *volume); });
-  while (result.wait_for(kTrialWatchPause) != std::future_status::ready) {
+  env::Future<TrialResult> result;
+  const env::Thread restore("trial", [&, done = result.NewCallback()]() mutable {
+    std::move(done)(CatchExceptions([&] { return RestoreOnTrial(options, request, *volume); }));
+  });
+  for (;;) {
+    if (std::optional<TrialResult> ended = result.get({.timeout = kTrialWatchPause})) {
+      return *std::move(ended);
+    }
     if (pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
         ::poll(&input, 1, 0) > 0) {
       std::_Exit(1);  // The parent has ended.
@@ -102,7 +108,6 @@ TrialResult WatchTrial(const TrialOptions& options, const archive::TrialRequest&
       std::_Exit(0);
     }
   }
-  return result.get();
 }
 
 // A real restore would crash as well. Other signals come from outside.

@@ -8,7 +8,7 @@ quorate_module(service
     authorize.h
     cancel_watch.h
     channel.h
-    commands/archive_commands.h commands/await.h
+    commands/archive_commands.h
     commands/change_access.h
     commands/configure.h
     commands/fork.h

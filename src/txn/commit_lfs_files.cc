@@ -4,10 +4,10 @@
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
+#include "env/wait.h"
 #include "txn/blocking.h"
 #include "txn/lfs_records.h"
 
@@ -32,8 +32,8 @@ Status CommitLfsFiles(TransactionManager& transactions, RepositoryId repository,
     return outcome ? Ok() : Status(outcome.error());
   }
   // The winner may not be committed yet. A read barrier does not wait for it, so this looks several times.
-  constexpr int kPolls = 100;
-  for (int look = 0; look < kPolls; ++look) {
+  env::Retry retry({.pause = std::chrono::milliseconds(20), .attempts = 100});
+  do {
     const Snapshot snapshot = QUORATE_TRY(AwaitSnapshot(transactions));
     while (!ids.empty() && QUORATE_TRY(FindLfsFile(snapshot, ids.back()))) {
       ids.pop_back();
@@ -41,8 +41,7 @@ Status CommitLfsFiles(TransactionManager& transactions, RepositoryId repository,
     if (ids.empty()) {
       return Ok();
     }
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  }
+  } while (retry.Pause());
   return Error(Code::kUnavailable,
                "the repository changed while the file was stored; send it again");
 }

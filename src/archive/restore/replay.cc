@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <future>
 #include <limits>
 #include <sstream>
 
+#include "env/wait.h"
 #include "txn/blocking.h"
 #include "txn/consumer.h"
 #include "txn/lfs_records.h"
@@ -372,19 +372,14 @@ Status Replay::Flush() {
   batch_ids_.clear();
   batch_moves_ = batch_bytes_ = 0;
   ends_batch_ = false;
-  std::vector<std::future<Status>> answers;
-  for (Staged& staged : batch) {
-    std::promise<Status> promise;
-    answers.push_back(promise.get_future());
-    repository_.transactions().Commit(
-        std::move(staged.transaction),
-        [promise = std::move(promise)](const Result<txn::CommitOutcome>& outcome) mutable {
-          promise.set_value(outcome ? Ok() : Status(outcome.error()));
-        });
+  std::vector<env::Future<Result<txn::CommitOutcome>>> answers(batch.size());
+  for (std::size_t i = 0; i < batch.size(); ++i) {
+    repository_.transactions().Commit(std::move(batch[i].transaction), answers[i].NewCallback());
   }
   Status first_failure;
   for (std::size_t i = 0; i < answers.size(); ++i) {
-    const Status answer = answers[i].get();
+    const Result<txn::CommitOutcome> outcome = answers[i].get();
+    const Status answer = outcome ? Ok() : Status(outcome.error());
     first_failure = first_failure ? answer : first_failure;
     committed_ = first_failure ? batch[i].progress : committed_;
   }

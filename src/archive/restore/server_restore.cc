@@ -2,13 +2,11 @@
 
 #include <algorithm>
 #include <atomic>
-#include <future>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -17,6 +15,8 @@
 #include "base/catch_exceptions.h"
 #include "base/mutex.h"
 #include "cluster/meta/catalog.h"
+#include "env/thread.h"
+#include "env/wait.h"
 #include "txn/blocking.h"
 
 namespace quorate::archive {
@@ -28,9 +28,7 @@ constexpr std::size_t kRestoredAtOnce = 6;  // They mostly wait for syncs and fo
 constexpr std::size_t kKeysAtOnce = 1000;
 
 Found FindOpened(cluster::Node& node, const std::string& name) {
-  std::promise<Found> found;
-  node.FindRepository(name, [&found](Found result) { found.set_value(std::move(result)); });
-  return found.get_future().get();
+  return env::Await<Found>([&](auto done) { node.FindRepository(name, std::move(done)); });
 }
 
 // It begins with the objects of `origin`, and with no references.
@@ -59,11 +57,12 @@ Found FindOrCreate(cluster::Node& node, const ArchivedRepository& archived,
   if (origin != nullptr && MakeEmptyFork(node, *origin, archived)) {
     return FindOpened(node, archived.name);
   }
-  std::promise<Found> made;
-  node.CreateRepository(
-      {.name = archived.name, .format = archived.format, .default_branch = archived.default_branch},
-      [&made](Found result) { made.set_value(std::move(result)); });
-  return made.get_future().get();
+  return env::Await<Found>([&](auto done) {
+    node.CreateRepository({.name = archived.name,
+                           .format = archived.format,
+                           .default_branch = archived.default_branch},
+                          std::move(done));
+  });
 }
 
 class ServerRestorer {
@@ -107,9 +106,9 @@ class ServerRestorer {
         }
       }
     };
-    std::vector<std::jthread> threads;
+    std::vector<env::Thread> threads;
     while (threads.size() < std::min(kRestoredAtOnce, generation.size())) {
-      threads.emplace_back(work);
+      threads.emplace_back("restore", work);
     }
     threads.clear();
     const MutexLock lock(mutex_);

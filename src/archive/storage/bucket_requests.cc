@@ -7,11 +7,11 @@
 #include <array>
 #include <optional>
 #include <pugixml.hpp>
-#include <thread>
 
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/digest.h"
+#include "env/wait.h"
 #include "http_client/url.h"
 
 namespace quorate::archive {
@@ -163,13 +163,6 @@ Result<BucketAnswer> BucketRequests::Validate(const BucketRequest& request,
                            Printable(code), message.empty() ? "" : ": ", Printable(message)));
 }
 
-void BucketRequests::Pause(milliseconds time) const {
-  constexpr milliseconds kStep(100);
-  for (; time.count() > 0 && !cancelled_.stop_requested(); time -= kStep) {
-    std::this_thread::sleep_for(kStep);
-  }
-}
-
 Result<BucketAnswer> BucketRequests::Send(const BucketRequest& request) {
   std::uint64_t received = 0;
   milliseconds pause = kFirstPause;
@@ -195,7 +188,7 @@ Result<BucketAnswer> BucketRequests::Send(const BucketRequest& request) {
     if (options_.on_retry) {
       options_.on_retry(answer.error());
     }
-    Pause(pause);
+    env::Sleep(pause, env::OnStop(cancelled_));
     pause = std::min(2 * pause, kPauseMax);
   }
 }

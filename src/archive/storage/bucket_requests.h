@@ -54,7 +54,6 @@ class BucketRequests {
   std::string UrlOf(const BucketRequest& request) const;
   Result<BucketAnswer> SendOnce(const BucketRequest& request, std::uint64_t& received);
   Result<BucketAnswer> Validate(const BucketRequest& request, http_client::Response response);
-  void Pause(std::chrono::milliseconds time) const;
 
   const std::string url_;
   const BucketOptions options_;

@@ -5,9 +5,11 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
-#include <future>
 #include <memory>
-#include <thread>
+
+#include "base/catch_exceptions.h"
+#include "env/thread.h"
+#include "env/wait.h"
 
 namespace quorate::archive {
 namespace {
@@ -57,15 +59,12 @@ auto Folder::Run(Call call) const -> decltype(call(std::declval<env::FileSystem&
   if (cancelled_.stop_requested()) {
     return cancelled;
   }
-  std::packaged_task<decltype(call(files_))(env::FileSystem&)> task(std::move(call));
-  auto answer = task.get_future();
-  std::thread(std::move(task), std::ref(files_)).detach();
-  while (answer.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready) {
-    if (cancelled_.stop_requested()) {
-      return cancelled;
-    }
-  }
-  return answer.get();
+  env::Future<decltype(call(files_))> answer;
+  env::Thread("archive-call", [call = std::move(call), &files = files_,
+                               done = answer.NewCallback()]() mutable {
+    std::move(done)(CatchExceptions([&] { return call(files); }));
+  }).Detach();
+  return answer.get({.cancelled = env::OnStop(cancelled_)}).value_or(cancelled);
 }
 
 Status Folder::Write(const std::string& name, const std::function<Status(const Append&)>& write) {

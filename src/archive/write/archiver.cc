@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <set>
-#include <thread>
 #include <utility>
 
 #include "archive/format/awaited.h"
@@ -14,6 +13,7 @@
 #include "archive/write/expiry.h"
 #include "base/catch_exceptions.h"
 #include "cluster/common/versions.h"
+#include "env/wait.h"
 #include "txn/blocking.h"
 
 namespace quorate::archive {
@@ -130,13 +130,11 @@ void Archiver::Post(std::function<void()> work) {
 }
 
 bool Archiver::Finish(std::chrono::nanoseconds timeout) {
-  const std::chrono::nanoseconds deadline = deps_.clock.Monotonic() + timeout;
   next_check_ = 0;
   finishing_ = true;
   RunRounds();
-  while (!finished_ && deps_.clock.Monotonic() < deadline) {
-    std::this_thread::sleep_for(kLastRound / 2);
-  }
+  env::RetryUntil({.pause = kLastRound / 2, .timeout = timeout},
+                  [this] { return finished_.load(); });
   const bool has_all = finished_ && !yielded_;
   if (!has_all) {
     const cluster::ArchiveDescription left = Describe();
@@ -154,9 +152,7 @@ void Archiver::Stop() {
     return;
   }
   RunRounds();  // Ends the timer.
-  while (tasks_ > 0) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
+  env::RetryUntil({.pause = std::chrono::milliseconds(5)}, [this] { return tasks_ == 0; });
 }
 
 Status Archiver::Round() {

@@ -2,8 +2,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <future>
-#include <thread>
 #include <utility>
 
 #include "archive/write/archiver.h"
@@ -12,6 +10,8 @@
 #include "cluster/common/no_local_replica.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
+#include "cluster/rpc/wait_until_current.h"
+#include "env/wait.h"
 #include "txn/blocking.h"
 
 namespace quorate::archive {
@@ -30,19 +30,8 @@ constexpr std::chrono::milliseconds kPoll(10);
 template <class T, class Begin>
 Result<T> AwaitBriefly(std::chrono::seconds timeout, const std::stop_token& cancelled,
                        const Begin& begin) {
-  std::promise<Result<T>> promise;
-  std::future<Result<T>> answer = promise.get_future();
-  begin([promise = std::move(promise)](Result<T> result) mutable {
-    promise.set_value(std::move(result));
-  });
-  constexpr std::chrono::milliseconds kStep(100);
-  for (std::chrono::milliseconds left = timeout;
-       answer.wait_for(kStep) != std::future_status::ready; left -= kStep) {
-    if (left.count() <= 0 || cancelled.stop_requested()) {
-      return Error(Code::kUnavailable, "the repository does not answer");
-    }
-  }
-  return answer.get();
+  return env::Await<Result<T>>({.timeout = timeout, .cancelled = env::OnStop(cancelled)}, begin)
+      .value_or(Error(Code::kUnavailable, "the repository does not answer"));
 }
 
 Result<Handle> Open(cluster::Node& node, const std::string& name,
@@ -57,18 +46,6 @@ Result<txn::Snapshot> ReadCurrent(cluster::Repository& repository,
   return AwaitBriefly<txn::Snapshot>(std::chrono::seconds(5), cancelled, [&](auto done) {
     repository.transactions().ReadSnapshot(std::move(done));
   });
-}
-
-// Waits a second at most for an election. 0: it has not ended.
-NodeId AwaitLeader(const txn::TransactionManager& transactions, NodeId self) {
-  for (int i = 0; i < 100 && !transactions.status().leading; ++i) {
-    if (const NodeId leader = cluster::NodeOf(transactions.members().leader);
-        leader != NodeId{} && leader != self) {
-      return leader;
-    }
-    std::this_thread::sleep_for(kPoll);
-  }
-  return transactions.status().leading ? self : NodeId{};
 }
 
 Result<bool> HasChangeAfter(const cluster::StoredRepository& stored, Lsn lsn) {
@@ -187,7 +164,7 @@ Result<Archiver::Next> Archiver::Work(PartitionId partition, Entry& work) {
   }
   const NodeId leader = work.urgent > 0
                             ? deps_.node.id()
-                            : AwaitLeader((*repository)->transactions(), deps_.node.id());
+                            : cluster::AwaitLeader((*repository)->transactions(), deps_.node.id());
   if (leader != deps_.node.id()) {
     return leader == NodeId{} ? Next::kLater : leave();
   }
@@ -415,15 +392,17 @@ bool Archiver::IsListed(PartitionId partition) const {
 
 // A restore finds only what a manifest names, and the leader of the catalog writes that.
 Status Archiver::AwaitListed(PartitionId partition, std::chrono::nanoseconds deadline) {
-  for (std::chrono::milliseconds pause = kPoll; !IsListed(partition);
-       pause = std::min(2 * pause, 20 * kPoll)) {
-    if (deps_.clock.Monotonic() > deadline || cancelled_.stop_requested()) {
+  env::Retry retry({.pause = kPoll,
+                    .pause_max = 20 * kPoll,
+                    .timeout = deadline - deps_.clock.Monotonic(),
+                    .cancelled = env::OnStop(cancelled_.get_token())});
+  while (!IsListed(partition)) {
+    wants_listed_ = true;
+    RunRounds();
+    if (!retry.Pause()) {
       return Error(Code::kUnavailable,
                    fmt::format("the manifest in {} does not list it yet", files_.address()));
     }
-    wants_listed_ = true;
-    RunRounds();
-    std::this_thread::sleep_for(pause);
   }
   return Ok();
 }
@@ -454,7 +433,7 @@ Result<bool> Archiver::AwaitArchived(const cluster::StoredRepository& stored,
       Dispatch();
     }
     lock.Unlock();
-    std::this_thread::sleep_for(2 * kPoll);
+    env::Sleep(2 * kPoll);
     lock.Lock();
     lacks = HasChangeAfter(stored, entry.lag.archived);
   }

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <future>
 #include <utility>
 
 #include "base/bytes.h"
+#include "env/wait.h"
 #include "txn/blocking.h"
 #include "txn/consumer.h"
 
@@ -88,20 +88,14 @@ Status CommitKeys(txn::TransactionManager& meta, const KeyValues& values,
 
 Status CommitOrGiveUp(txn::TransactionManager& transactions, txn::Transaction transaction,
                       const std::stop_token& cancelled) {
-  std::promise<Status> promise;
-  std::future<Status> done = promise.get_future();
-  auto pending = transactions.Commit(
-      std::move(transaction),
-      [promise = std::move(promise)](const Result<txn::CommitOutcome>& outcome) mutable {
-        promise.set_value(outcome ? Ok() : Status(outcome.error()));
-      });
-  while (done.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready) {
-    if (cancelled.stop_requested()) {
-      pending.GiveUp();
-      return Error(Code::kOutcomeUnknown, "the commit was cancelled");
-    }
+  env::Future<Result<txn::CommitOutcome>> done;
+  auto pending = transactions.Commit(std::move(transaction), done.NewCallback());
+  const auto outcome = done.get({.cancelled = env::OnStop(cancelled)});
+  if (!outcome) {
+    pending.GiveUp();
+    return Error(Code::kOutcomeUnknown, "the commit was cancelled");
   }
-  return done.get();
+  return *outcome ? Ok() : Status(outcome->error());
 }
 
 Result<std::map<std::string, Lsn>> FindConsumers(const txn::Snapshot& snapshot,

@@ -11,7 +11,6 @@
 #include <set>
 #include <sstream>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -21,6 +20,8 @@
 #include "cli/import/scratch_folder.h"
 #include "cli/import/tasks.h"
 #include "cli/terminal.h"
+#include "env/thread.h"
+#include "env/wait.h"
 #include "git/object/fsck_levels.h"
 #include "git/repository_name.h"
 
@@ -71,19 +72,16 @@ class ImportRun {
       : tasks_(tasks), arguments_(arguments), reports_(tasks.size()), steps_(tasks.size()) {}
 
   std::vector<ImportReport> Run(const ApiClient& client) {
-    std::vector<std::thread> threads;
+    std::vector<env::Thread> threads;
     while (threads.size() < std::min(arguments_.jobs, tasks_.size())) {
-      threads.emplace_back([this, &client] { Work(client.ForThread()); });
+      threads.emplace_back("import", [this, &client] { Work(client.ForThread()); });
     }
-    constexpr std::chrono::milliseconds kPoll(5);
-    for (auto due = std::chrono::steady_clock::now() + kImportProgressPeriod; done_ < tasks_.size();
-         std::this_thread::sleep_for(kPoll)) {
-      if (std::chrono::steady_clock::now() >= due) {
-        ShowSteps();
-        due = std::chrono::steady_clock::now() + kImportProgressPeriod;
-      }
+    while (
+        !env::RetryUntil({.pause = std::chrono::milliseconds(5), .timeout = kImportProgressPeriod},
+                         [this] { return done_ >= tasks_.size(); })) {
+      ShowSteps();
     }
-    std::ranges::for_each(threads, &std::thread::join);
+    threads.clear();
     return std::move(reports_);
   }
 

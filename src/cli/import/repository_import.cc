@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <set>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -20,6 +19,7 @@
 #include "cli/import/plan.h"
 #include "cli/import/ref_sender.h"
 #include "cli/import/source.h"
+#include "env/wait.h"
 
 namespace quorate::cli {
 namespace {
@@ -96,8 +96,7 @@ Status RepositoryImport::Run(std::atomic<bool>& server_is_gone) {
       return done;
     }
     progress_("trying again: " + done.error().message());
-    std::this_thread::sleep_for(
-        std::min(kFirstImportPause * (1 << (failures - 1)), kLongestImportPause));
+    env::Sleep(std::min(kFirstImportPause * (1 << (failures - 1)), kLongestImportPause));
   }
 }
 

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <future>
 
 #include "base/catch_exceptions.h"
+#include "env/wait.h"
 
 namespace quorate::cluster {
 
@@ -87,15 +87,11 @@ void PeriodicTasks::Post(env::Task work) {
 
 void PeriodicTasks::Stop() {
   Cancel();
-  std::promise<void> promise;
-  std::future<void> stopped = promise.get_future();
-  strand_->Post([this, promise = std::move(promise)]() mutable {
+  env::AwaitOn(*strand_, [this] {
     for (Round& round : rounds_) {
       round.timer.reset();
     }
-    promise.set_value();
   });
-  stopped.wait();
 }
 
 }  // namespace quorate::cluster

@@ -1,12 +1,12 @@
 #include "cluster/housekeeping/housekeeping.h"
 
 #include <algorithm>
-#include <latch>
 #include <set>
 #include <utility>
 
 #include "base/catch_exceptions.h"
 #include "cluster/housekeeping/prune_due.h"
+#include "env/wait.h"
 
 namespace quorate::cluster {
 namespace {
@@ -95,9 +95,7 @@ void Housekeeping::Poll(const std::vector<std::shared_ptr<Partition>>& open) {
 }
 
 void Housekeeping::Stop() {
-  std::latch ended(1);
-  strand_->Post([&ended] { ended.count_down(); });
-  ended.wait();
+  env::AwaitOn(*strand_, [] {});
 }
 
 void Housekeeping::ForgetClosed(const std::vector<std::shared_ptr<Partition>>& open) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
-#include <thread>
 #include <utility>
 
 #include "cluster/common/replica_ids.h"
@@ -11,6 +10,7 @@
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "cluster/rpc/wait_until_current.h"
+#include "env/wait.h"
 #include "git/object/lfs_pointer.h"
 #include "objects/lfs_store.h"
 
@@ -141,15 +141,13 @@ Status ObjectTasks::LinkLfsFilesHere(const internal::ShareLfsFilesRequest& call)
 
 // The log of a replica that was removed is deleted, but its bytes stay in the store's files for a while.
 Status ObjectTasks::EraseWithoutReplica(PartitionId partition) {
-  constexpr std::chrono::milliseconds kPause(100);
   ForgetCopies();
-  const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
+  env::Retry retry({.pause = std::chrono::milliseconds(100), .timeout = std::chrono::minutes(1)});
   const auto wait = [&]() -> Status {
-    if (deps_.env.clock.Monotonic() - begun > std::chrono::minutes(1)) {
+    if (!retry.Pause()) {
       return Error(Code::kDeadlineExceeded,
                    "a clone, a check or a backup still reads an older state");
     }
-    std::this_thread::sleep_for(kPause);
     return Ok();
   };
   while (deps_.repositories.IsHandingOver(partition)) {

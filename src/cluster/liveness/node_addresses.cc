@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <chrono>
-#include <future>
 #include <utility>
 
 #include "base/fields.h"
 #include "base/injected_bug.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/rpc/calls.h"
+#include "env/wait.h"
 
 namespace quorate::cluster {
 namespace {
@@ -75,15 +75,12 @@ void NodeAddresses::Search() {
 }
 
 std::vector<Error> NodeAddresses::AskJoinAddresses() {
-  std::vector<std::future<Status>> answers;
+  std::vector<env::Future<Status>> answers;
   for (const std::string& address : join_) {
-    std::promise<Status> answer;
-    answers.push_back(answer.get_future());
-    Ask(address,
-        [answer = std::move(answer)](Status asked) mutable { answer.set_value(std::move(asked)); });
+    Ask(address, answers.emplace_back().NewCallback());
   }
   std::vector<Error> errors;
-  for (std::future<Status>& answer : answers) {
+  for (env::Future<Status>& answer : answers) {
     if (Status asked = answer.get(); !asked) {
       errors.push_back(std::move(asked).error());
     }

@@ -1,8 +1,9 @@
 #include "cluster/partition/object_syncer.h"
 
 #include <cstdlib>
-#include <latch>
 #include <utility>
+
+#include "env/wait.h"
 
 namespace quorate::cluster {
 
@@ -103,28 +104,18 @@ void ObjectSyncer::Sync() {
 }
 
 void ObjectSyncer::SyncNow() {
-  Run([this] {
+  env::AwaitOn(*strand_, [this] {
     strand_->AssertCurrent();
     Sync();
   });
 }
 
 void ObjectSyncer::Stop() {
-  Run([this] {
+  env::AwaitOn(*strand_, [this] {
     strand_->AssertCurrent();
     stopping_ = true;
     timer_.reset();
   });
-}
-
-// On the strand, and waits for it.
-void ObjectSyncer::Run(Callback<> task) {
-  std::latch done(1);
-  strand_->Post([&] {
-    std::move(task)();
-    done.count_down();
-  });
-  done.wait();
 }
 
 }  // namespace quorate::cluster

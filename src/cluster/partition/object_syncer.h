@@ -56,7 +56,6 @@ class ObjectSyncer {
  private:
   void ArmTimer() QUORATE_REQUIRES(*strand_);
   void RunTimed();
-  void Run(Callback<> task);
   void Sync() QUORATE_REQUIRES(*strand_);
 
   const ObjectSyncerOptions options_;

@@ -1,10 +1,8 @@
 // What a partition does as a member of a group on several nodes.
 #include <algorithm>
 #include <chrono>
-#include <future>
 #include <iterator>
 #include <optional>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -15,6 +13,7 @@
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "consensus/message.h"
+#include "env/wait.h"
 #include "txn/entry_packs.h"
 
 namespace quorate::cluster {
@@ -242,9 +241,10 @@ void Partition::ForgetLeader(NodeId node) {
 // Runs `ask` on the core strand and waits for the answer.
 template <class T, class Ask>
 T Partition::AskGroup(Ask ask, T closed) {
-  std::promise<T> answer;
-  const bool runs = PostToGroup([&] { answer.set_value(ask()); });
-  return runs ? answer.get_future().get() : std::move(closed);
+  env::Future<T> answer;
+  const bool runs =
+      PostToGroup([&ask, done = answer.NewCallback()]() mutable { std::move(done)(ask()); });
+  return runs ? answer.get() : std::move(closed);
 }
 
 void Partition::FindLeader(Hurry hurry) {
@@ -296,8 +296,8 @@ Partition::Group Partition::DescribeGroup() {
 
 // The store has an entry a moment before the group knows that it is applied.
 Result<Partition::GroupSnapshot> Partition::TakeGroupSnapshot() {
-  constexpr int kAttempts = 5000;
-  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+  env::Retry retry({.pause = std::chrono::milliseconds(1), .attempts = 5000});
+  do {
     using Taken = Result<std::optional<GroupSnapshot>>;
     Taken taken = AskGroup<Taken>(
         [this]() -> Taken {
@@ -315,8 +315,7 @@ Result<Partition::GroupSnapshot> Partition::TakeGroupSnapshot() {
     if (taken->has_value()) {
       return **std::move(taken);
     }
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
-  }
+  } while (retry.Pause());
   return Error(Code::kUnavailable, "the partition applies entries without a pause");
 }
 

@@ -5,7 +5,6 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <future>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -15,6 +14,7 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
+#include "env/wait.h"
 #include "objects/lfs_store.h"
 #include "txn/lfs_records.h"
 
@@ -94,18 +94,15 @@ Status Partition::EnsureLfsFile(const Sha256Digest& id, const std::stop_token& c
 
 Status Partition::SpreadLfsFile(const Sha256Digest& id) {
   if (link_ != nullptr) {
-    std::promise<Status> done;
-    std::future<Status> answer = done.get_future();
-    link_->ShareRepaired(
-        id, [done = std::move(done)](Status shared) mutable { done.set_value(std::move(shared)); });
-    while (answer.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready) {
-      if (end_repack_.stop_requested()) {
-        return Error(Code::kUnavailable, "the repository is being closed");
-      }
+    const auto shared =
+        env::Await<Status>({.cancelled = env::OnStop(end_repack_.get_token())},
+                           [&](auto done) { link_->ShareRepaired(id, std::move(done)); });
+    if (!shared) {
+      return Error(Code::kUnavailable, "the repository is being closed");
     }
-    if (const Status shared = answer.get(); !shared) {
+    if (!*shared) {
       return Error(Code::kUnavailable,
-                   "too few nodes have taken the LFS file: " + shared.error().message());
+                   "too few nodes have taken the LFS file: " + shared->error().message());
     }
   }
   return objects_->lfs().ForgetLoss(id);

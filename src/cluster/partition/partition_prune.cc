@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <set>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -17,6 +16,7 @@
 #include "cluster/partition/lfs_prune.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/removal_witness.h"
+#include "env/wait.h"
 #include "objects/lfs_store.h"
 #include "txn/blocking.h"
 #include "txn/lfs_records.h"
@@ -287,7 +287,7 @@ Result<std::optional<Lsn>> Partition::CommitDrop(objects::DropPlan& plan, Lsn pl
     if (outcome.error().code() == Code::kUnavailable && ++pauses <= kHandOverPauses &&
         !end_repack_.stop_requested()) {
       // If another node leads afterwards, the next attempt fails with kNotLeader.
-      std::this_thread::sleep_for(kHandOverPause);
+      env::Sleep(kHandOverPause);
     } else if (outcome.error().code() != Code::kConflict) {
       return outcome.error();
     }
@@ -297,18 +297,16 @@ Result<std::optional<Lsn>> Partition::CommitDrop(objects::DropPlan& plan, Lsn pl
 
 Status Partition::EraseRemoved(Lsn entry) {
   constexpr std::chrono::minutes kTimeout(20);  // For clones that read the old packs.
-  constexpr std::chrono::milliseconds kPause(100);
-  const std::chrono::nanoseconds begun = env_.clock.Monotonic();
+  env::Retry retry({.pause = std::chrono::milliseconds(100), .timeout = kTimeout});
   const auto wait = [&]() -> Status {
     if (end_repack_.stop_requested()) {
       return Error(Code::kUnavailable, "the repository is being closed");
     }
-    if (env_.clock.Monotonic() - begun > kTimeout) {
+    if (!retry.Pause()) {
       return Error(
           Code::kDeadlineExceeded,
           "a clone, a check or a backup still reads an older state, or a node lacks the entry");
     }
-    std::this_thread::sleep_for(kPause);
     return Ok();
   };
   for (;;) {

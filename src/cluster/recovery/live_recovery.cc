@@ -3,14 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <future>
-#include <thread>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/fault_point.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
+#include "env/wait.h"
 #include "kv/frozen_store.h"
 
 namespace quorate::cluster {
@@ -73,11 +72,11 @@ std::vector<NodeId> LiveRecovery::FindOthers() const {
   const auto is_uncertain = [](const peer::PeerState& peer) {
     return !peer.alive && peer.silent_for < kSilentMin;
   };
-  std::vector<peer::PeerState> peers = links()->Peers();
-  while (std::ranges::any_of(peers, is_uncertain)) {
-    std::this_thread::sleep_for(milliseconds(100));
+  std::vector<peer::PeerState> peers;
+  env::RetryUntil({.pause = milliseconds(100)}, [&] {
     peers = links()->Peers();
-  }
+    return std::ranges::none_of(peers, is_uncertain);
+  });
   for (const peer::PeerState& peer : peers) {
     if (peer.alive && peer.node != self()) {
       others.push_back(peer.node);
@@ -232,15 +231,15 @@ Result<std::string> LiveRecovery::Decide(const std::vector<NodeId>& survivors) {
 // As long as they can be reached. One that restarts meanwhile asks.
 void LiveRecovery::TellDecision(const std::vector<NodeId>& others, const std::string& decision) {
   std::vector<NodeId> left = others;
-  const auto begun = deps_.env.clock.Monotonic();
-  while (!left.empty() && deps_.env.clock.Monotonic() - begun < kDecisionTimeout) {
+  env::Retry retry({.pause = milliseconds(200), .timeout = kDecisionTimeout});
+  while (!left.empty()) {
     auto answers =
         internal::CallAll(*links(), left, internal::kRecoverContinue, decision, kQuestionTimeout);
     std::erase_if(left, [&](NodeId node) {
       return answers.at(node).get().has_value() || !links()->IsAlive(node);
     });
-    if (!left.empty()) {
-      std::this_thread::sleep_for(milliseconds(200));
+    if (!left.empty() && !retry.Pause()) {
+      return;
     }
   }
 }
@@ -368,11 +367,10 @@ void LiveRecovery::Poll() {
     if (survivor.node == self()) {
       continue;
     }
-    std::promise<Result<peer::Links::Answer>> promise;
-    links()->CallAddress(
-        survivor.address, std::string(internal::kRecoverOutcome), cluster, kQuestionTimeout,
-        [&promise](Result<peer::Links::Answer> result) { promise.set_value(std::move(result)); });
-    const Result<peer::Links::Answer> answer = promise.get_future().get();
+    const auto answer = env::Await<Result<peer::Links::Answer>>([&](auto done) {
+      links()->CallAddress(survivor.address, std::string(internal::kRecoverOutcome), cluster,
+                           kQuestionTimeout, std::move(done));
+    });
     // A refusal names the cluster of the node that refuses by its first bytes.
     const bool continues =
         answer

@@ -1,10 +1,10 @@
 #include "cluster/replication/checkpoint_client.h"
 
-#include <future>
 #include <memory>
 #include <optional>
-#include <thread>
 #include <utility>
+
+#include "env/wait.h"
 
 namespace quorate::cluster {
 namespace {
@@ -49,7 +49,7 @@ Status CheckpointClient::Open(PartitionId partition, bool complete, milliseconds
       files_ = FilesOf(opened_.files);
       return Ok();
     }
-    std::this_thread::sleep_for(kPause);
+    env::Sleep(kPause);
   }
 }
 
@@ -99,17 +99,14 @@ Result<std::string> CheckpointClient::Read(const std::string& name, std::uint64_
 // The answer may come after the caller has cancelled.
 Result<std::string> CheckpointClient::AskOnce(std::string_view method, const std::string& request,
                                               milliseconds timeout) {
-  const auto answer = std::make_shared<std::promise<Result<std::string>>>();
-  std::future<Result<std::string>> answered = answer->get_future();
   // A record is sent whole, and may be larger than a piece of a file.
   const auto channel =
       method == internal::kReadState ? peer::Channel::kCalls : peer::Channel::kBulk;
-  links_.Call(from_, channel, std::string(method), request, timeout,
-              [answer](Result<std::string> result) { answer->set_value(std::move(result)); });
-  while (answered.wait_for(kPause) != std::future_status::ready) {
-    QUORATE_TRY(CheckCancelled());
-  }
-  return answered.get();
+  const auto call = [&](auto done) {
+    links_.Call(from_, channel, std::string(method), request, timeout, std::move(done));
+  };
+  return env::Await<Result<std::string>>({.cancelled = cancelled_}, call)
+      .value_or(Error(Code::kCancelled, "the copy of a partition was cancelled"));
 }
 
 template <class Call>
@@ -127,7 +124,7 @@ Result<std::string> CheckpointClient::Ask(std::string_view method, const Call& c
       return answer;
     }
     lost_since = lost_since.value_or(now);
-    std::this_thread::sleep_for(kPause);
+    env::Sleep(kPause);
   }
 }
 

@@ -3,8 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <future>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -12,6 +10,7 @@
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_until_current.h"
 #include "env/device_error.h"
+#include "env/wait.h"
 #include "git/object/lfs_pointer.h"
 
 namespace quorate::cluster {
@@ -39,11 +38,10 @@ std::string PrefixOf(PartitionId stored_as) {
 Status ApplyWholeLog(Partition& partition) {
   QUORATE_TRY(internal::WaitUntilCurrent(partition.transactions(), kBarrierTimeout));
   const Partition::Group group = partition.DescribeGroup();
-  for (int attempt = 0; group.leading && attempt < kApplyAttempts; ++attempt) {
-    if (partition.DescribeGroup().applied >= group.last) {
-      return Ok();
-    }
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  if (group.leading &&
+      env::RetryUntil({.pause = std::chrono::milliseconds(10), .attempts = kApplyAttempts},
+                      [&] { return partition.DescribeGroup().applied >= group.last; })) {
+    return Ok();
   }
   return Error(Code::kUnavailable, "this replica does not lead, or does not apply its log");
 }

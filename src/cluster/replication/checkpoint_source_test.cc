@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <future>
+
 #include "cluster/partition/partition.h"
 #include "cluster/replication/checkpoint_client.h"
 #include "cluster/rpc/calls.h"

@@ -3,8 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <future>
-#include <thread>
 #include <utility>
 
 #include "base/digest.h"
@@ -16,6 +14,7 @@
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "cluster/rpc/wait_until_current.h"
+#include "env/wait.h"
 #include "txn/git_view.h"
 
 namespace quorate::cluster {
@@ -27,12 +26,6 @@ constexpr std::chrono::seconds kCatchUpTimeout(10);
 constexpr std::chrono::milliseconds kPollPause(200);
 constexpr std::chrono::minutes kReplacedWithin(60);
 constexpr std::size_t kRunningMax = 2;  // For other nodes. Pushes need threads of the same pool.
-
-using Answer = std::future<Result<std::string>>;
-
-Result<std::string> Await(Answer& answer, const std::stop_token& cancelled) {
-  return internal::AwaitAnswer(answer, [&cancelled] { return cancelled.stop_requested(); });
-}
 
 // After Git has found no damage. It also finds objects that are dropped.
 Status CompleteCheck(Repository& repository, const std::stop_token& cancelled,
@@ -128,7 +121,7 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
   std::vector<CheckedReplica*> checked = {&report.replicas.front()};
   for (auto& [node, answer] : others) {
     options.on_step(fmt::format("waiting for node {}", node.value));
-    const Result<std::string> bytes = Await(answer, options.cancelled);
+    const Result<std::string> bytes = internal::AwaitAnswer(answer, env::OnStop(options.cancelled));
     if (!bytes && bytes.error().code() == Code::kCancelled) {
       StopOthers(others, request);
       return bytes.error();
@@ -212,13 +205,14 @@ Result<std::string> ReplicaChecks::Ask(NodeId node, std::string_view method, Par
   const std::string request = EncodeFields(internal::CheckReplicaRequest{.partition = partition});
   internal::Answers answer =
       internal::CallAll(*deps_.links, {node}, method, request, kCheckTimeout);
-  return Await(answer.begin()->second, cancelled);
+  return internal::AwaitAnswer(answer.begin()->second, env::OnStop(cancelled));
 }
 
 Status ReplicaChecks::WaitUntilComplete(NodeId node, PartitionId partition,
                                         const std::stop_token& cancelled) {
-  const std::chrono::nanoseconds end = deps_.env.clock.Monotonic() + kReplacedWithin;
-  while (deps_.env.clock.Monotonic() < end && !cancelled.stop_requested()) {
+  env::Retry retry(
+      {.pause = kPollPause, .timeout = kReplacedWithin, .cancelled = env::OnStop(cancelled)});
+  do {
     const Result<std::string> bytes = internal::WaitForCall(
         *deps_.links, node, peer::Channel::kCalls, internal::kDescribeReplica,
         EncodeFields(internal::DescribeReplicaRequest{.partition = partition}), kShortTimeout);
@@ -227,8 +221,7 @@ Status ReplicaChecks::WaitUntilComplete(NodeId node, PartitionId partition,
     if (answer && answer->open && !answer->damaged) {
       return Ok();
     }
-    std::this_thread::sleep_for(kPollPause);
-  }
+  } while (retry.Pause());
   return Error(Code::kUnavailable, "the copy is not complete yet");
 }
 
@@ -254,9 +247,9 @@ Result<std::string> ReplicaChecks::Answer(std::string_view method, const std::st
 }
 
 void ReplicaChecks::GiveUp(Repository& repository) {
-  std::promise<void> done;
-  repository.transactions().GiveUp("objects are missing or damaged", [&done] { done.set_value(); });
-  done.get_future().get();
+  env::AwaitDone([&](env::Task done) {
+    repository.transactions().GiveUp("objects are missing or damaged", std::move(done));
+  });
   deps_.forget_answers();
 }
 
@@ -271,12 +264,10 @@ bool ReplicaChecks::GiveUpUnreadable(PartitionId partition, const Error& why,
     return state && state->leading && !state->damaged;
   };
   // The first question wakes a sleeping group.
-  const std::chrono::nanoseconds end = deps_.env.clock.Monotonic() + kCatchUpTimeout;
-  while (std::ranges::none_of(deps_.links->Peers(), leads)) {
-    if (cancelled.stop_requested() || deps_.env.clock.Monotonic() > end) {
-      return false;
-    }
-    std::this_thread::sleep_for(kPollPause);
+  if (!env::RetryUntil(
+          {.pause = kPollPause, .timeout = kCatchUpTimeout, .cancelled = env::OnStop(cancelled)},
+          [&] { return std::ranges::any_of(deps_.links->Peers(), leads); })) {
+    return false;
   }
   return deps_.repositories.KeepClosed(partition, Error(Code::kCorruption, why.message()))
       .has_value();

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <future>
-#include <thread>
 #include <utility>
 
 #include "base/check.h"
@@ -16,6 +14,7 @@
 #include "cluster/repositories/open_repository.h"
 #include "cluster/rpc/calls.h"
 #include "consensus/conf_state.h"
+#include "env/wait.h"
 
 namespace quorate::cluster {
 namespace {
@@ -254,7 +253,7 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
   if (old != Old::kSound) {
     FlushForSettingAside(deps_.registry, partition);
   }
-  std::promise<Status> replaced;
+  env::Future<Status> replaced;
   if (name) {
     deps_.repositories.Replace(
         partition,
@@ -276,11 +275,10 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
                           .carry_packs = std::bind_front(&ReplicaProvisioner::CarryPacks, this,
                                                          before, number)});
         },
-        [&replaced](Status status) { replaced.set_value(std::move(status)); });
-  } else {
-    replaced.set_value(Error(Code::kNotFound, "the repository was deleted"));
+        replaced.NewCallback());
   }
-  const Status installed = replaced.get_future().get();
+  const Status installed =
+      name ? replaced.get() : Error(Code::kNotFound, "the repository was deleted");
   const auto took = deps_.env.clock.Monotonic() - begun;
   if (installed) {
     deps_.lagging.NoteCopied(partition);
@@ -306,10 +304,8 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
 
 // The leader may need the answers of a foreign replica to stay in office, and only a leader can replace it.
 void ReplicaProvisioner::Reopen(PartitionId partition) {
-  std::promise<void> released;
-  deps_.repositories.Replace(
-      partition, [] { return Ok(); }, [&released](const Status&) { released.set_value(); });
-  released.get_future().wait();
+  static_cast<void>(env::Await<Status>(
+      [&](auto done) { deps_.repositories.Replace(partition, Ok, std::move(done)); }));
   deps_.repositories.Wake(partition);
 }
 
@@ -410,12 +406,8 @@ bool ReplicaProvisioner::HasBetterSource(PartitionId partition, NodeId from) con
 }
 
 void ReplicaProvisioner::KeepPace(std::size_t bytes) {
-  constexpr std::chrono::nanoseconds kNapMax = std::chrono::milliseconds(100);
-  const env::Clock& clock = deps_.env.clock;
-  const std::chrono::nanoseconds until = pace_.Add(bytes, clock.Monotonic());
-  while (!stopping_ && clock.Monotonic() < until) {
-    std::this_thread::sleep_for(std::min(kNapMax, until - clock.Monotonic()));
-  }
+  const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
+  env::Sleep(pace_.Add(bytes, now) - now, [this] { return stopping_.load(); });
 }
 
 Status ReplicaProvisioner::CheckSpace(PartitionId partition) {

@@ -3,8 +3,6 @@
 #include <fmt/format.h>
 
 #include <chrono>
-#include <future>
-#include <thread>
 #include <utility>
 
 #include "base/fault_point.h"
@@ -14,6 +12,7 @@
 #include "cluster/rpc/wait_for_call.h"
 #include "cluster/rpc/wait_until_current.h"
 #include "consensus/conf_state.h"
+#include "env/wait.h"
 #include "proto/cluster.pb.h"
 #include "txn/blocking.h"
 
@@ -182,14 +181,12 @@ bool GroupDeletion::DecidesAlone(PartitionId partition) const {
 // Another node may have seen the entry, and be freeing the name, too.
 Status GroupDeletion::FreeName(const std::string& name, PartitionId partition) {
   for (int attempt = 0; attempt < kAttempts && deps_.catalog.FindName(partition); ++attempt) {
-    std::promise<Status> promise;
-    deps_.repositories.Delete(partition,
-                              [&promise](Status status) { promise.set_value(std::move(status)); });
-    Status deleted = promise.get_future().get();
+    auto deleted = env::Await<Status>(
+        [&](auto done) { deps_.repositories.Delete(partition, std::move(done)); });
     if (deleted || deleted.error().code() != Code::kNotFound) {
       return deleted;
     }
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    env::Sleep(std::chrono::milliseconds(100));
   }
   return deps_.catalog.FindName(partition) ? Status(internal::BeingDeleted(name)) : Ok();
 }

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <future>
 #include <utility>
 
 #include "base/check.h"
 #include "cluster/common/may_have_replica.h"
 #include "cluster/repositories/open_repository.h"
+#include "env/wait.h"
 
 namespace quorate::cluster {
 
@@ -265,11 +265,7 @@ void Repositories::Replace(PartitionId partition, std::function<Status()> replac
 // Another request may open it again before the slot says why not.
 Status Repositories::KeepClosed(PartitionId partition, const Error& why) {
   while (true) {
-    std::promise<Status> closed;
-    Replace(
-        partition, [] { return Ok(); },
-        [&closed](Status status) { closed.set_value(std::move(status)); });
-    QUORATE_TRY(closed.get_future().get());
+    QUORATE_TRY(env::Await<Status>([&](auto done) { Replace(partition, Ok, std::move(done)); }));
     const MutexLock lock(mutex_);
     if (stopping_ || !catalog_.FindName(partition)) {
       return stopping_ ? Stopping() : internal::WasDeleted();

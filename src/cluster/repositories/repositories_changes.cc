@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <future>
 #include <iterator>
 #include <utility>
 #include <vector>
@@ -12,6 +11,7 @@
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "cluster/common/replica_ids.h"
+#include "cluster/common/task_group.h"
 #include "cluster/disk/inventory_record.h"
 #include "cluster/repositories/open_repository.h"
 #include "cluster/repositories/repositories.h"
@@ -602,9 +602,8 @@ void Repositories::Deleted(PartitionId id, const std::string& name, Callback<Sta
 }
 
 Status Repositories::Recover() {
-  std::vector<std::future<void>> finished;
+  TaskGroup finishing;
   for (const auto& [name, record] : catalog_.List()) {
-    auto done = std::make_unique<std::promise<void>>();
     if (record.state == CatalogRecord::State::kReady) {
       continue;
     }
@@ -613,16 +612,14 @@ Status Repositories::Recover() {
         {{"repository", name},
          {"partition", record.partition.value},
          {"was", record.state == CatalogRecord::State::kCreating ? "creating" : "deleting"}});
-    finished.push_back(done->get_future());
     if (record.state == CatalogRecord::State::kCreating && !record.is_unfinished_fork()) {
-      Find(name, [done = std::move(done)](auto) { done->set_value(); });
+      Find(name, [ticket = finishing.Enter()](const auto&) mutable { ticket.reset(); });
     } else {
-      Delete(record.partition, [done = std::move(done)](const Status&) { done->set_value(); });
+      Delete(record.partition,
+             [ticket = finishing.Enter()](const Status&) mutable { ticket.reset(); });
     }
   }
-  for (std::future<void>& one : finished) {
-    one.wait();
-  }
+  finishing.Wait();
   return Ok();
 }
 

@@ -2,15 +2,13 @@
 #pragma once
 
 #include <chrono>
-#include <functional>
-#include <future>
 #include <map>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "env/wait.h"
 #include "peer/links.h"
 
 namespace quorate::cluster::internal {
@@ -19,13 +17,12 @@ namespace quorate::cluster::internal {
 inline Result<std::string> WaitForCall(peer::Links& links, NodeId to, peer::Channel channel,
                                        std::string_view method, std::string request,
                                        std::chrono::milliseconds timeout) {
-  std::promise<Result<std::string>> answer;
-  links.Call(to, channel, std::string(method), std::move(request), timeout,
-             [&answer](Result<std::string> result) { answer.set_value(std::move(result)); });
-  return answer.get_future().get();
+  return env::Await<Result<std::string>>([&](auto done) {
+    links.Call(to, channel, std::string(method), std::move(request), timeout, std::move(done));
+  });
 }
 
-using Answers = std::map<NodeId, std::future<Result<std::string>>>;
+using Answers = std::map<NodeId, env::Future<Result<std::string>>>;
 
 // All at the same time. Nothing has to wait for the answers.
 inline Answers CallAll(peer::Links& links, const std::vector<NodeId>& nodes,
@@ -33,23 +30,19 @@ inline Answers CallAll(peer::Links& links, const std::vector<NodeId>& nodes,
                        std::chrono::milliseconds timeout) {
   Answers answers;
   for (const NodeId node : nodes) {
-    const auto answer = std::make_shared<std::promise<Result<std::string>>>();
-    answers.emplace(node, answer->get_future());
+    env::Future<Result<std::string>> answer;
     links.Call(node, peer::Channel::kCalls, std::string(method), request, timeout,
-               [answer](Result<std::string> result) { answer->set_value(std::move(result)); });
+               answer.NewCallback());
+    answers.emplace(node, std::move(answer));
   }
   return answers;
 }
 
 // Blocks. kCancelled: `cancelled` has returned true.
 inline Result<std::string> AwaitAnswer(Answers::mapped_type& answer,
-                                       const std::function<bool()>& cancelled) {
-  while (answer.wait_for(std::chrono::milliseconds(200)) != std::future_status::ready) {
-    if (cancelled()) {
-      return Error(Code::kCancelled, "the check was stopped");
-    }
-  }
-  return answer.get();
+                                       const env::Cancelled& cancelled) {
+  return answer.get({.cancelled = cancelled})
+      .value_or(Error(Code::kCancelled, "the check was stopped"));
 }
 
 }  // namespace quorate::cluster::internal

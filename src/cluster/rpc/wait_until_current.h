@@ -2,24 +2,37 @@
 #pragma once
 
 #include <chrono>
-#include <future>
-#include <memory>
 
 #include "base/result.h"
+#include "cluster/common/replica_ids.h"
+#include "env/wait.h"
 #include "txn/transaction_manager.h"
 
 namespace quorate::cluster::internal {
 
 inline Status WaitUntilCurrent(txn::TransactionManager& transactions,
                                std::chrono::milliseconds timeout) {
-  const auto current = std::make_shared<std::promise<Status>>();
-  std::future<Status> answer = current->get_future();
-  transactions.ReadSnapshot([current](const Result<txn::Snapshot>& snapshot) {
-    current->set_value(snapshot ? Ok() : Status(snapshot.error()));
-  });
-  return answer.wait_for(timeout) == std::future_status::ready
-             ? answer.get()
-             : Error(Code::kUnavailable, "the group has no leader now");
+  const auto read = [&](auto done) { transactions.ReadSnapshot(std::move(done)); };
+  QUORATE_TRY(env::Await<Result<txn::Snapshot>>({.timeout = timeout}, read)
+                  .value_or(Error(Code::kUnavailable, "the group has no leader now")));
+  return Ok();
 }
 
 }  // namespace quorate::cluster::internal
+
+namespace quorate::cluster {
+
+// Waits a second at most for an election. 0: it has not ended.
+inline NodeId AwaitLeader(const txn::TransactionManager& transactions, NodeId self) {
+  NodeId leader;
+  const auto is_elected = [&] {
+    const bool leads = transactions.status().leading;
+    leader = leads ? self : NodeOf(transactions.members().leader);
+    return leads || (leader != NodeId{} && leader != self);
+  };
+  return env::RetryUntil({.pause = std::chrono::milliseconds(5), .attempts = 200}, is_elected)
+             ? leader
+             : NodeId{};
+}
+
+}  // namespace quorate::cluster

@@ -1,14 +1,12 @@
 #include "env/posix/timers.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <atomic>
 #include <map>
-#include <thread>
 #include <utility>
 
 #include "base/mutex.h"
+#include "env/thread.h"
 
 namespace quorate::env {
 namespace {
@@ -32,10 +30,8 @@ class PosixTimers::Wheel {
   using Key = std::pair<TimePoint, std::uint64_t>;  // The number distinguishes equal times.
 
   void Start() {
-    thread_ = std::thread([this] {
-      pthread_setname_np(pthread_self(), "timers");
-      Run();
-    });
+    thread_ = Thread(
+        "timers", [this] { Run(); }, Blocking::kForbidden);
   }
 
   void Stop() {
@@ -44,7 +40,7 @@ class PosixTimers::Wheel {
       stopping_ = true;
     }
     changed_.NotifyAll();
-    thread_.join();
+    thread_ = {};
   }
 
   Key Add(TimePoint due, Strand& strand, std::shared_ptr<Shot> shot) {
@@ -98,7 +94,7 @@ class PosixTimers::Wheel {
   std::map<Key, Due> pending_ QUORATE_GUARDED_BY(mutex_);
   std::uint64_t made_ QUORATE_GUARDED_BY(mutex_) = 0;
   bool stopping_ QUORATE_GUARDED_BY(mutex_) = false;
-  std::thread thread_;
+  Thread thread_;
 };
 
 class PosixTimers::Handle final : public Timer {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "env/wait.h"
 #include "http/transport/uri.h"
-#include "service/commands/await.h"
 #include "service/push/transaction_name.h"
 
 namespace quorate::http {
@@ -107,7 +107,7 @@ Result<Json> ShowTransaction(Request& request) {
   const auto find = [&](Callback<Outcome> done) {
     request.repository->transactions().FindOutcome(id, std::move(done));
   };
-  return OutcomeJson(id, QUORATE_TRY(service::Await<Outcome>(find)));
+  return OutcomeJson(id, QUORATE_TRY(env::Await<Outcome>(find)));
 }
 
 }  // namespace quorate::http

@@ -6,13 +6,13 @@
 #include <chrono>
 #include <optional>
 #include <string>
-#include <thread>
 #include <utility>
 
 #include "access/access_changes.h"
 #include "cluster/common/versions.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/node.h"
+#include "env/wait.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
 #include "service/authorize.h"
@@ -88,16 +88,15 @@ Status StartNewTargets(const access::AccessTable& table, cluster::Repository& re
 
 // A creation is acknowledged shortly before its record says so.
 Status AwaitCreation(cluster::Node& node, const std::string& name) {
-  constexpr int kPolls = 100;
-  for (int look = 0; look < kPolls; ++look) {
+  env::Retry retry({.pause = std::chrono::milliseconds(20), .attempts = 100});
+  do {
     const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
     const std::optional<cluster::CatalogRecord> record =
         QUORATE_TRY(cluster::ReadRecord(meta, name));
     if (!record || record->state != cluster::CatalogRecord::State::kCreating) {
       break;
     }
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  }
+  } while (retry.Pause());
   return Ok();
 }
 

@@ -7,8 +7,8 @@
 
 #include "base/bytes.h"
 #include "cluster/meta/catalog.h"
+#include "env/wait.h"
 #include "service/authorize.h"
-#include "service/commands/await.h"
 #include "service/commands/rename.h"
 #include "service/commands/transact.h"
 #include "service/push/default_branch.h"
@@ -62,7 +62,7 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
   if (options.reuses_name) {
     QUORATE_TRY(Authorize(node.access(), context, Action::kReuseName, options.name));
   }
-  RepositoryHandle made = QUORATE_TRY(Await<Result<RepositoryHandle>>(
+  RepositoryHandle made = QUORATE_TRY(env::Await<Result<RepositoryHandle>>(
       [&](cluster::FindDone done) { node.CreateRepository(std::move(options), std::move(done)); }));
   if (reuses_name) {  // A node that lacks the change would send pushes to the other repository.
     QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
@@ -87,7 +87,7 @@ Status DeleteRepository(const Services& services, const RequestContext& context,
                      archived.error().message() +
                      "). Try again later. An administrator can add --without-archive");
   }
-  return Await<Status>([&](Callback<Status> done) {
+  return env::Await<Status>([&](Callback<Status> done) {
     node.DeleteRepository(name, std::move(done), options.without_majority, meant);
   });
 }

@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "cluster/meta/cluster_version.h"
+#include "env/wait.h"
 #include "git/rules/held_refs.h"
 #include "hooks/allowed_hosts.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
-#include "service/commands/await.h"
 #include "service/commands/change_access.h"
 #include "txn/blocking.h"
 #include "txn/changes.h"
@@ -56,7 +56,7 @@ Result<Queue> FindQueue(const Services& services, const RequestContext& context,
   const auto find = [&](cluster::FindDone done) {
     services.deps.node.FindRepository(repository_name, std::move(done));
   };
-  RepositoryHandle repository = QUORATE_TRY(Await<Result<RepositoryHandle>>(find));
+  RepositoryHandle repository = QUORATE_TRY(env::Await<Result<RepositoryHandle>>(find));
   txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository->transactions()));
   hooks::WebhookState state =
       QUORATE_TRY(hooks::ReadState(snapshot, repository->id(), StoredName(name), target.webhook));

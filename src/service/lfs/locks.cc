@@ -10,12 +10,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/utf8.h"
+#include "env/wait.h"
 #include "service/authorize.h"
 #include "service/commands/transact.h"
 #include "service/lfs/version.h"
@@ -49,7 +49,7 @@ Status CommitLockChange(const Services& services, const RequestContext& context,
     if (!repeats || attempt == kAttempts) {
       return unknown.value_or(error);
     }
-    std::this_thread::sleep_for(std::chrono::milliseconds(5 * attempt));
+    env::Sleep(std::chrono::milliseconds(5 * attempt));
   }
 }
 

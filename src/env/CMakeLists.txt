@@ -24,6 +24,7 @@ quorate_module(env
     posix/system_error.h
     posix/thread_pool.h
     posix/timers.h
+    queue_metrics.h
     random.h
     strand.h
     thread.h

@@ -19,6 +19,7 @@ quorate_module(server
     config.h
     config_error.h
     data_command_line.h
+    executor.h
     file_limit.h
     first_process.h
     gitlab_options.h
@@ -49,6 +50,7 @@ quorate_module(server
     command_line.cc
     config.cc
     data_command_line.cc
+    executor.cc
     file_limit.cc
     first_process.cc
     gitlab_options.cc
@@ -76,6 +78,7 @@ quorate_module(server
     cluster_certificates_test.cc
     command_line_test.cc
     config_test.cc
+    executor_test.cc
     join_addresses_test.cc
     server_test.cc
   TEST_DEPS env_testing

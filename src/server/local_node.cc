@@ -13,10 +13,6 @@ int Threads(const Config& config) {
   return config.threads > 0 ? static_cast<int>(config.threads) : env::UsableProcessors();
 }
 
-int StorageThreads(const Config& config) {
-  return 2 * (Threads(config) + 1);
-}
-
 cluster::NodeOptions NodeOptionsOf(const Config& config) {
   cluster::NodeOptions options;
   // Child processes have other working directories, so the path must be absolute.
@@ -35,7 +31,7 @@ cluster::NodeOptions NodeOptionsOf(const Config& config) {
   options.free_bytes_min = static_cast<std::uint64_t>(config.free_disk_bytes);
   options.free_files_min = static_cast<std::uint64_t>(config.free_disk_files);
   options.open_partitions_max = static_cast<std::size_t>(config.open_partitions);
-  options.openings_max = StorageThreads(config) / 2;
+  options.openings_max = StorageThreads(Threads(config)) / 2;
   options.peer_address = config.advertise.empty() ? config.peer : config.advertise;
   options.zone = config.zone;
   options.replace_after = std::chrono::milliseconds(config.replace_after_ms);
@@ -49,12 +45,7 @@ cluster::NodeOptions NodeOptionsOf(const Config& config) {
   return options;
 }
 
-LocalNode::LocalNode(Config config)
-    : config_(std::move(config)),
-      core_({.name = "core", .threads = Threads(config_)}),
-      storage_({.name = "storage", .threads = StorageThreads(config_)}),
-      log_({.name = "log", .threads = 1}),
-      remote_({.name = "remote", .threads = 2}) {
+LocalNode::LocalNode(Config config) : config_(std::move(config)) {
 }
 
 Result<std::unique_ptr<LocalNode>> LocalNode::Open(const std::string& data) {
@@ -62,19 +53,19 @@ Result<std::unique_ptr<LocalNode>> LocalNode::Open(const std::string& data) {
   Config config;
   config.data = data;
   std::unique_ptr<LocalNode> local(new LocalNode(std::move(config)));
-  local->node_ =
-      QUORATE_TRY(cluster::Node::Open(NodeOptionsOf(local->config_), {.core = local->core_,
-                                                                      .storage = local->storage_,
-                                                                      .log = local->log_,
-                                                                      .remote = local->remote_,
-                                                                      .files = local->files_,
-                                                                      .mounts = local->mounts_,
-                                                                      .children = local->children_,
-                                                                      .clock = local->clock_,
-                                                                      .timers = local->timers_,
-                                                                      .random = local->random_,
-                                                                      .logger = local->logger_,
-                                                                      .metrics = local->metrics_}));
+  local->node_ = QUORATE_TRY(cluster::Node::Open(NodeOptionsOf(local->config_),
+                                                 {.core = local->executor_[Tasks::kCore],
+                                                  .storage = local->executor_[Tasks::kStorage],
+                                                  .log = local->executor_[Tasks::kLog],
+                                                  .remote = local->executor_[Tasks::kRemote],
+                                                  .files = local->files_,
+                                                  .mounts = local->mounts_,
+                                                  .children = local->children_,
+                                                  .clock = local->clock_,
+                                                  .timers = local->timers_,
+                                                  .random = local->random_,
+                                                  .logger = local->logger_,
+                                                  .metrics = local->metrics_}));
   return local;
 }
 

@@ -13,16 +13,13 @@
 #include "env/posix/prometheus_metrics.h"
 #include "env/posix/random.h"
 #include "env/posix/spdlog_logger.h"
-#include "env/posix/thread_pool.h"
 #include "env/posix/timers.h"
 #include "server/config.h"
+#include "server/executor.h"
 
 namespace quorate::server {
 
 int Threads(const Config& config);
-// Up to half of these threads open partitions. After a crash, opening a partition installs its
-// recent objects again, which is mostly waiting for the disk.
-int StorageThreads(const Config& config);
 cluster::NodeOptions NodeOptionsOf(const Config& config);
 
 // A node that no other node and no client can reach.
@@ -49,10 +46,7 @@ class LocalNode {
   env::PosixMounts mounts_;
   env::PosixChildLauncher children_;
   env::PosixTimers timers_;
-  env::ThreadPool core_;
-  env::ThreadPool storage_;
-  env::ThreadPool log_;
-  env::ThreadPool remote_;
+  Executor executor_{Threads(config_), metrics_};
   std::unique_ptr<cluster::Node> node_;
 };
 

@@ -70,12 +70,7 @@ Server::Server(Config& config, Deps deps)
       metrics_(config.partition_metrics
                    ? std::vector<std::string>()
                    : std::vector<std::string>{"quorate_partition_applied_lsn"}),
-      core_pool_({.name = "core", .threads = Threads(config)}),
-      storage_pool_({.name = "storage", .threads = StorageThreads(config)}),
-      // More threads than processors: the tasks mostly wait for child processes and disks.
-      git_pool_({.name = "git", .threads = Threads(config) + 14}),
-      queries_pool_({.name = "queries", .threads = 2 * Threads(config) + 2}),
-      lfs_bytes_pool_({.name = "lfs-bytes", .threads = Threads(config) + 2}) {
+      executor_(Threads(config), metrics_) {
   curl_global_init(CURL_GLOBAL_DEFAULT);  // Before threads use it.
 }
 
@@ -202,18 +197,19 @@ Status Server::StartNode(const Options& options) {
           [this](std::chrono::sys_seconds expiry) { certificates_.Set("peer", expiry); }};
   node_options.links =
       LinksOf(config_, events, {.files = files_, .logger = deps_.logger, .metrics = metrics_});
-  node_ = QUORATE_TRY(cluster::Node::Open(std::move(node_options), {.core = core_pool_,
-                                                                    .storage = storage_pool_,
-                                                                    .log = log_pool_,
-                                                                    .remote = remote_pool_,
-                                                                    .files = files_,
-                                                                    .mounts = mounts_,
-                                                                    .children = children_,
-                                                                    .clock = deps_.clock,
-                                                                    .timers = timers_,
-                                                                    .random = random_,
-                                                                    .logger = deps_.logger,
-                                                                    .metrics = metrics_}));
+  node_ = QUORATE_TRY(
+      cluster::Node::Open(std::move(node_options), {.core = executor_[Tasks::kCore],
+                                                    .storage = executor_[Tasks::kStorage],
+                                                    .log = executor_[Tasks::kLog],
+                                                    .remote = executor_[Tasks::kRemote],
+                                                    .files = files_,
+                                                    .mounts = mounts_,
+                                                    .children = children_,
+                                                    .clock = deps_.clock,
+                                                    .timers = timers_,
+                                                    .random = random_,
+                                                    .logger = deps_.logger,
+                                                    .metrics = metrics_}));
   OnStop("node", [this] { node_->Stop(); });
   if (is_new && options.mistaken_by.empty()) {
     new_until_ = deps_.clock.Monotonic() + kNewFor;
@@ -294,19 +290,14 @@ void Server::StopWaiting() {
 
 // The pools on which requests block.
 void Server::StartWorkers() {
-  scripts_.emplace(
-      hooks::ScriptOptions{.directory = service_options_.views_directory + "/scripts",
-                           .path_variable = service_options_.path_variable,
-                           .time_max = milliseconds(config_.hooks_ms)},
-      hooks::Scripts::Deps{.files = files_, .children = children_, .pool = scripts_pool_});
+  scripts_.emplace(hooks::ScriptOptions{.directory = service_options_.views_directory + "/scripts",
+                                        .path_variable = service_options_.path_variable,
+                                        .time_max = milliseconds(config_.hooks_ms)},
+                   hooks::Scripts::Deps{
+                       .files = files_, .children = children_, .pool = executor_[Tasks::kScripts]});
   OnStop("workers", [this] {
-    lfs_waits_pool_.Stop();
-    lfs_bytes_pool_.Stop();
-    queries_pool_.Stop();
-    commands_pool_.Stop();
-    scripts_pool_.Stop();
-    git_pool_.Stop();
-    cache_pool_.Stop();
+    executor_.Stop({Tasks::kLfsWaits, Tasks::kLfsBytes, Tasks::kQueries, Tasks::kCommands,
+                    Tasks::kScripts, Tasks::kGit, Tasks::kCache});
   });
 }
 
@@ -317,32 +308,25 @@ void Server::StartIssuers() {
   const auto find_robot = [this](const std::string& robot, const std::string& job) {
     return node_->access().FindRobot(robot, job);
   };
-  issuers_.emplace(
-      config_.issuers,
-      oidc::Issuers::Deps{
-          .pool = oidc_pool_.emplace(env::ThreadPoolOptions{.name = "oidc", .threads = 1}),
-          .reading =
-              oidc_keys_pool_.emplace(env::ThreadPoolOptions{.name = "oidc-keys", .threads = 2}),
-          .timers = timers_,
-          .clock = deps_.clock,
-          .files = files_,
-          .logger = deps_.logger,
-          .metrics = metrics_,
-          .find_robot = find_robot,
-          .fetch = oidc::Fetch});
+  issuers_.emplace(config_.issuers, oidc::Issuers::Deps{.pool = executor_[Tasks::kOidc],
+                                                        .reading = executor_[Tasks::kOidcKeys],
+                                                        .timers = timers_,
+                                                        .clock = deps_.clock,
+                                                        .files = files_,
+                                                        .logger = deps_.logger,
+                                                        .metrics = metrics_,
+                                                        .find_robot = find_robot,
+                                                        .fetch = oidc::Fetch});
   issuers_->Start();
-  OnStop("issuers", [this] {
-    oidc_keys_pool_->Stop();
-    oidc_pool_->Stop();
-  });
+  OnStop("issuers", [this] { executor_.Stop({Tasks::kOidcKeys, Tasks::kOidc}); });
 }
 
 Status Server::StartServices() {
   layer_ = QUORATE_TRY(
       service::ServiceLayer::Open(service_options_, {.node = *node_,
-                                                     .git = git_pool_,
-                                                     .cache = cache_pool_,
-                                                     .commands = commands_pool_,
+                                                     .git = executor_[Tasks::kGit],
+                                                     .cache = executor_[Tasks::kCache],
+                                                     .commands = executor_[Tasks::kCommands],
                                                      .timers = timers_,
                                                      .children = children_,
                                                      .files = files_,
@@ -351,9 +335,9 @@ Status Server::StartServices() {
                                                      .metrics = metrics_,
                                                      .scripts = &*scripts_,
                                                      .issuers = issuers_ ? &*issuers_ : nullptr,
-                                                     .queries = queries_pool_,
-                                                     .lfs_bytes = lfs_bytes_pool_,
-                                                     .lfs_waits = lfs_waits_pool_}));
+                                                     .queries = executor_[Tasks::kQueries],
+                                                     .lfs_bytes = executor_[Tasks::kLfsBytes],
+                                                     .lfs_waits = executor_[Tasks::kLfsWaits]}));
   OnStop("services", [this] { layer_.reset(); });  // Frees the caches while the workers still run.
   return Ok();
 }
@@ -363,11 +347,14 @@ Status Server::StartHttp() {
     certificates_.Set("https", expiry);
   };
   http_ = QUORATE_TRY(http::HttpServer::Start(
-      http_options_,
-      {.layer = *layer_,
-       .ready = [this] { return CheckReady(); },
-       .on_probe = [this] { stop_notice_.NoteProbe(); },
-       .on_scrape = [this] { scrape_metrics_.Update(*node_, CheckReady().has_value()); }}));
+      http_options_, {.layer = *layer_,
+                      .ready = [this] { return CheckReady(); },
+                      .on_probe = [this] { stop_notice_.NoteProbe(); },
+                      .on_scrape =
+                          [this] {
+                            executor_.UpdateMetrics();
+                            scrape_metrics_.Update(*node_, CheckReady().has_value());
+                          }}));
   OnStop("http", [this] {
     if (!http_has_stopped_) {
       http_->Stop(milliseconds(config_.drain_ms));
@@ -403,11 +390,11 @@ Status Server::StartGitLab() {
     stop_notice_.NoteProbe();
     return CheckReady();
   };
-  env::ThreadPool& pool = outbox_pool_.emplace(
-      env::ThreadPoolOptions{.name = "outbox", .threads = gitlab::GitLabServer::kOutboxThreads});
-  auto started = QUORATE_TRY(gitlab::GitLabServer::Start(
-      std::move(options),
-      {.layer = *layer_, .random = random_, .outbox_pool = pool, .ready = ready}));
+  auto started = QUORATE_TRY(
+      gitlab::GitLabServer::Start(std::move(options), {.layer = *layer_,
+                                                       .random = random_,
+                                                       .outbox_pool = executor_[Tasks::kOutbox],
+                                                       .ready = ready}));
   deps_.logger.Info("serving GitLab",
                     {{"listen", host.empty() ? "" : JoinHostPort(host, started->port())},
                      {"socket", config_.gitlab_socket}});
@@ -417,7 +404,7 @@ Status Server::StartGitLab() {
     server->Stop(milliseconds(config_.drain_ms));
     http = {};
     http_has_stopped_ = true;
-    outbox_pool_->Stop();
+    executor_.Stop({Tasks::kOutbox});
     const MutexLock lock(gitlab_mutex_);
     gitlab_.reset();
   });
@@ -453,7 +440,7 @@ void Server::StartWebhooks() {
           .proxy = {.url = config_.webhook_proxy, .except = SplitList(config_.webhook_no_proxy)}},
       hooks::Webhooks::Deps{.node = *node_,
                             .scripts = *scripts_,
-                            .pool = hooks_pool_,
+                            .pool = executor_[Tasks::kHooks],
                             .timers = timers_,
                             .clock = deps_.clock,
                             .logger = deps_.logger,
@@ -461,7 +448,7 @@ void Server::StartWebhooks() {
   webhooks_->Start();
   OnStop("webhooks", [this] {
     webhooks_->Stop();
-    hooks_pool_.Stop();
+    executor_.Stop({Tasks::kHooks});
   });
 }
 
@@ -495,8 +482,7 @@ Status Server::StartArchiver() {
   };
   archive::ArchiveFiles archived = QUORATE_TRY(open());
   archive::ArchiveFiles rehearsed = QUORATE_TRY(open());
-  env::ThreadPool& pool = archive_pool_.emplace(env::ThreadPoolOptions{
-      .name = "archive", .threads = archive::Archiver::kThreads + archive::Rehearser::kThreads});
+  env::StrandPool& pool = executor_[Tasks::kArchive];
   archiver_.emplace(std::move(archived), service_options_.archive_keep,
                     archive::Archiver::Deps{.node = *node_,
                                             .pool = pool,
@@ -525,7 +511,7 @@ Status Server::StartArchiver() {
     archive_cancelled_.request_stop();
     archiver_->Stop();
     rehearser_->Stop();
-    archive_pool_->Stop();
+    executor_.Stop({Tasks::kArchive});
   });
   return Ok();
 }

@@ -30,7 +30,6 @@
 #include "env/posix/mounts.h"
 #include "env/posix/prometheus_metrics.h"
 #include "env/posix/random.h"
-#include "env/posix/thread_pool.h"
 #include "env/posix/timers.h"
 #include "gitlab/server.h"
 #include "hooks/scripts.h"
@@ -40,6 +39,7 @@
 #include "oidc/issuers.h"
 #include "server/certificate_expiry.h"
 #include "server/config.h"
+#include "server/executor.h"
 #include "server/scrape_metrics.h"
 #include "server/stop_notice.h"
 #include "service/layer.h"
@@ -131,25 +131,7 @@ class Server {
   CertificateExpiry certificates_{deps_.clock, deps_.logger, metrics_};
   ScrapeMetrics scrape_metrics_{deps_.clock, metrics_};
 
-  env::ThreadPool core_pool_;
-  env::ThreadPool storage_pool_;
-  env::ThreadPool log_pool_{{.name = "log", .threads = 1}};
-  env::ThreadPool remote_pool_{{.name = "remote", .threads = 12}};
-  env::ThreadPool git_pool_;
-  // Of its own, so that a slow disk under the pack cache delays only the cache.
-  env::ThreadPool cache_pool_{{.name = "cache", .threads = 4}};
-  // Commands wait for other nodes, and must not keep pushes and fetches from their threads.
-  env::ThreadPool commands_pool_{{.name = "commands", .threads = 24}};
-  env::ThreadPool queries_pool_;
-  // Transfers of LFS files take no threads from pushes.
-  env::ThreadPool lfs_bytes_pool_;
-  env::ThreadPool lfs_waits_pool_{{.name = "lfs-waits", .threads = 16}};
-  env::ThreadPool scripts_pool_{{.name = "scripts", .threads = 16}};
-  env::ThreadPool hooks_pool_{{.name = "hooks", .threads = hooks::Webhooks::kThreads}};
-  std::optional<env::ThreadPool> archive_pool_;
-  std::optional<env::ThreadPool> outbox_pool_;
-  std::optional<env::ThreadPool> oidc_pool_;  // Never blocks: slow issuers delay no answers.
-  std::optional<env::ThreadPool> oidc_keys_pool_;
+  Executor executor_;
 
   // Other nodes ask about it as long as the node runs.
   Mutex gitlab_mutex_;

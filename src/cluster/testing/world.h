@@ -183,7 +183,7 @@ class World {
   env::PosixRandom random;
   env::RecordingLogger logger;
   env::FakeMetrics metrics;
-  env::ThreadPool core{{.name = "core", .threads = 2}};
+  env::ThreadPool core{{.name = "core", .threads = 2, .blocking = env::Blocking::kForbidden}};
   env::ThreadPool storage;
   env::ThreadPool log{{.name = "log", .threads = 1}};
   env::ThreadPool remote{{.name = "remote", .threads = 4}};

@@ -1,9 +1,11 @@
 #include "env/posix/thread_pool.h"
 
 #include <fmt/format.h>
-#include <pthread.h>
 
+#include <algorithm>
+#include <atomic>
 #include <deque>
+#include <system_error>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -17,79 +19,146 @@ namespace quorate::env {
 // instead of freed memory.
 class ThreadPool::Queue {
  public:
-  void Start(const ThreadPoolOptions& options) {
-    for (int i = 0; i < options.threads; ++i) {
-      threads_.emplace_back([this, name = fmt::format("{}-{}", options.name, i)] {
-        pthread_setname_np(pthread_self(), name.c_str());
-        Run();
-      });
-    }
+  explicit Queue(ThreadPoolOptions options)
+      : options_(std::move(options)), workers_(static_cast<std::size_t>(options_.threads)) {
+    const MutexLock lock(mutex_);
+    StartThread();
   }
 
   void Post(Task task) {
-    bool wake = false;
-    {
-      const MutexLock lock(mutex_);
-      if (stopping_) {
-        return;
-      }
-      tasks_.push_back(std::move(task));
-      wake = WantsThread();
+    const auto now = std::chrono::steady_clock::now();
+    MutexLock lock(mutex_);
+    if (stopping_) {
+      return;
     }
-    if (wake) {
-      ready_.NotifyOne();
+    tasks_.push_back({.task = std::move(task), .posted = now});
+    Worker* const next = CallWorker();
+    lock.Unlock();
+    if (next != nullptr) {
+      next->wake.NotifyOne();
     }
+  }
+
+  PoolLoad load() {
+    const MutexLock lock(mutex_);
+    load_.waiting = tasks_.size();
+    return load_;
   }
 
   void Stop() {
-    {
-      const MutexLock lock(mutex_);
-      stopping_ = true;
+    const MutexLock lock(mutex_);
+    stopping_ = true;
+    for (Worker* worker : idle_) {
+      worker->wake.NotifyOne();
     }
-    ready_.NotifyAll();
-    for (std::thread& thread : threads_) {
-      thread.join();
+    while (load_.threads > 0) {
+      ended_.Wait(mutex_);
     }
-    threads_.clear();
+    for (Worker& worker : workers_) {
+      worker.thread = {};
+    }
   }
 
  private:
-  void Run() {
+  struct Queued {
+    Task task;
+    std::chrono::steady_clock::time_point posted;
+  };
+  struct Worker {
+    Condition wake;
+    bool alive = false;
+    Thread thread;
+  };
+
+  void StartThread() QUORATE_REQUIRES(mutex_) {
+    const auto worker = std::ranges::find(workers_, false, &Worker::alive);
+    worker->thread = Thread(
+        fmt::format("{}-{}", options_.name, worker - workers_.begin()),
+        [this, worker] { Run(*worker); }, options_.blocking);
+    worker->alive = true;
+    called_ = &*worker;
+    ++load_.threads;
+  }
+
+  void Run(Worker& self) {
     MutexLock lock(mutex_);
-    while (true) {
-      while (tasks_.empty() && !stopping_) {
-        ++idle_;
-        ready_.Wait(mutex_);
-        --idle_;
-        waking_ = false;
-      }
-      if (tasks_.empty()) {
-        return;
-      }
-      Task task = std::move(tasks_.front());
+    called_ = nullptr;
+    while (WaitForTask(self)) {
+      Task task = std::move(tasks_.front().task);
+      load_.waited += std::chrono::steady_clock::now() - tasks_.front().posted;
       tasks_.pop_front();
-      const bool wake = !tasks_.empty() && WantsThread();
+      ++load_.started;
+      ++load_.running;
+      Worker* const next = CallWorker();
       lock.Unlock();
-      if (wake) {
-        ready_.NotifyOne();
+      if (next != nullptr) {
+        next->wake.NotifyOne();
       }
       std::move(task)();
       task = nullptr;  // Destroys the task's captures outside of the lock.
       lock.Lock();
+      --load_.running;
     }
+    self.alive = false;
+    --load_.threads;
+    ended_.NotifyAll();
   }
 
-  // Wakes one thread at a time. That thread wakes the next one if more tasks wait, so that a burst
-  // of posts costs a few system calls instead of one each. Returns true if the caller must notify.
-  // REQUIRES: a task waits.
-  bool WantsThread() QUORATE_REQUIRES(mutex_) { return idle_ > 0 && !std::exchange(waking_, true); }
+  // Returns false if the thread is to end.
+  bool WaitForTask(Worker& self) QUORATE_REQUIRES(mutex_) {
+    while (tasks_.empty() && !stopping_) {
+      // The first thread never ends, so it needs no timer.
+      const bool stays = &self == &workers_.front();
+      bool expired = false;
+      idle_.insert(std::ranges::upper_bound(idle_, &self, std::greater<>()), &self);
+      if (stays) {
+        self.wake.Wait(mutex_);
+      } else {
+        expired =
+            !self.wake.WaitUntil(mutex_, std::chrono::steady_clock::now() + options_.idle_timeout);
+      }
+      if (called_ == &self) {
+        called_ = nullptr;
+      } else {
+        std::erase(idle_, &self);
+      }
+      if (expired) {
+        break;
+      }
+    }
+    return !tasks_.empty();
+  }
 
+  // Calls one thread at a time. That thread calls the next one if more tasks wait, so that a burst
+  // of posts costs a few system calls instead of one each. Returns the worker to notify, or null.
+  Worker* CallWorker() QUORATE_REQUIRES(mutex_) {
+    if (tasks_.empty() || called_ != nullptr) {
+      return nullptr;
+    }
+    if (!idle_.empty()) {
+      called_ = idle_.back();
+      idle_.pop_back();
+      return called_;
+    }
+    try {
+      if (load_.threads < options_.threads) {
+        StartThread();
+      }
+    } catch (const std::system_error&) {
+      // The next task tries again.
+    }
+    return nullptr;
+  }
+
+  const ThreadPoolOptions options_;
   Mutex mutex_;
-  Condition ready_;
-  std::deque<Task> tasks_ QUORATE_GUARDED_BY(mutex_);
-  int idle_ QUORATE_GUARDED_BY(mutex_) = 0;
-  bool waking_ QUORATE_GUARDED_BY(mutex_) = false;  // A thread was notified and is not up yet.
-  std::vector<std::thread> threads_;
+  Condition ended_;
+  std::deque<Queued> tasks_ QUORATE_GUARDED_BY(mutex_);
+  std::vector<Worker> workers_ QUORATE_GUARDED_BY(mutex_);
+  // The lowest worker is last and is called first, so that a light load lets the others expire.
+  std::vector<Worker*> idle_ QUORATE_GUARDED_BY(mutex_);
+  Worker* called_ QUORATE_GUARDED_BY(mutex_) = nullptr;  // Notified or started, and not up yet.
+  PoolLoad load_ QUORATE_GUARDED_BY(mutex_);
   bool stopping_ QUORATE_GUARDED_BY(mutex_) = false;
 };
 
@@ -155,10 +224,10 @@ class ThreadPool::PoolStrand final : public Strand {
   std::shared_ptr<State> state_;
 };
 
-ThreadPool::ThreadPool(const ThreadPoolOptions& options) : queue_(std::make_shared<Queue>()) {
+ThreadPool::ThreadPool(const ThreadPoolOptions& options) {
   QUORATE_CHECK(options.threads > 0);
   QUORATE_CHECK(options.name.size() <= 12);
-  queue_->Start(options);
+  queue_ = std::make_shared<Queue>(options);
 }
 
 ThreadPool::~ThreadPool() {
@@ -171,6 +240,10 @@ std::unique_ptr<Strand> ThreadPool::NewStrand() {
 
 void ThreadPool::Post(Task task) {
   queue_->Post(std::move(task));
+}
+
+PoolLoad ThreadPool::load() const {
+  return queue_->load();
 }
 
 void ThreadPool::Stop() {

@@ -7,6 +7,8 @@
 #include <latch>
 #include <vector>
 
+#include "env/wait.h"
+
 namespace quorate::env {
 namespace {
 
@@ -62,6 +64,39 @@ TEST(ThreadPoolTest, ABurstWakesAsManyThreadsAsItNeeds) {
     }
     burst.done.wait();
   }
+}
+
+TEST(ThreadPoolTest, GrowsToItsLimitAndShrinksAgain) {
+  constexpr std::chrono::milliseconds kPause(1);
+  std::deque<Event> releases(20);
+  ThreadPool pool({.name = "test", .threads = 3, .idle_timeout = kPause});
+  EXPECT_EQ(pool.load().threads, 1);
+  for (Event& release : releases) {
+    for (int i = 0; i < 5; ++i) {
+      pool.Post([&release] { release.Wait(); });
+    }
+    RetryUntil({.pause = kPause}, [&] { return pool.load().running == 3; });
+    EXPECT_EQ(pool.load().threads, 3);
+    EXPECT_EQ(pool.load().waiting, 2U);
+    release.Set();
+    RetryUntil({.pause = kPause}, [&] {
+      const PoolLoad load = pool.load();
+      return load.threads == 1 && load.running == 0;
+    });
+  }
+  EXPECT_EQ(pool.load().started, 100U);
+  EXPECT_GT(pool.load().waited.count(), 0);
+}
+
+TEST(ThreadPoolTest, StopStartsTheThreadsThatEarlierTasksNeed) {
+  std::latch met(8);
+  ThreadPool pool({.name = "test", .threads = 8});
+  for (int i = 0; i < 8; ++i) {
+    pool.Post([&met] { met.arrive_and_wait(); });
+  }
+  pool.Stop();
+  EXPECT_EQ(pool.load().started, 8U);
+  EXPECT_EQ(pool.load().threads, 0);
 }
 
 TEST(ThreadPoolTest, PostAfterStopDestroysTheTask) {

@@ -205,7 +205,7 @@ void ClusterServices::RegisterCalls() {
       set_aside_, release_, departures_, placement_, hibernation_, catch_up_, locator_, gc_,
       notices_, deletion_, comparison_, local_.probe);
   RegisterPartitionCalls(rpc, base_.env, base_.registry);
-  RegisterRemovalWitness(rpc, base_.env, base_.registry);
+  RegisterRemovalWitness(rpc, base_.registry);
   rpc.Handle({internal::kVersion}, Pool::kNone,
              [this](const Call&) { return std::to_string(base_.version.own()); });
   rpc.HandleFields<internal::DescribeRequest>(

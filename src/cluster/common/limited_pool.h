@@ -4,30 +4,45 @@
 // Safe from any thread. Tasks may outlive it.
 #pragma once
 
+#include <atomic>
 #include <deque>
+#include <limits>
 #include <memory>
+#include <string>
 
 #include "base/mutex.h"
+#include "base/result.h"
+#include "env/clock.h"
+#include "env/queue_metrics.h"
 #include "env/strand.h"
 
 namespace quorate::cluster {
 
 class LimitedPool {
  public:
-  // `pool` outlives it and its tasks. `running_max` is at least 1.
-  LimitedPool(env::StrandPool& pool, int running_max);
+  static constexpr int kWaitingMax = 10'000;
+
+  // The references outlive it and its tasks. `name` is its class in the metrics.
+  LimitedPool(env::StrandPool& pool, const env::Clock& clock, env::Metrics& metrics,
+              const std::string& name, int running_max = std::numeric_limits<int>::max());
 
   LimitedPool(const LimitedPool&) = delete;
   LimitedPool& operator=(const LimitedPool&) = delete;
 
-  // The queue has no bound of its own.
+  // kUnavailable: kWaitingMax tasks wait. Call it before Post(), unless the tasks have a bound of
+  // their own, such as one for each partition.
+  Status Admit();
   void Post(env::Task task);
 
  private:
   struct State {
     env::StrandPool& pool;
+    const env::Clock& clock;
+    const env::QueueMetrics metrics;
+    env::Counter& refused;
     const int running_max;
-    Mutex mutex{};  // Guards what follows.
+    std::atomic<int> unstarted = 0;  // In `waiting` or in the queue of `pool`.
+    Mutex mutex{};                   // Guards what follows.
     int running QUORATE_GUARDED_BY(mutex) = 0;
     std::deque<env::Task> waiting QUORATE_GUARDED_BY(mutex){};
   };

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/common/limited_pool.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/calls.h"
@@ -151,19 +150,13 @@ void RegisterPartitionCalls(RpcServer& rpc, const NodeEnv& env, const PartitionR
                   [&registry](const Call& call, Respond respond) {
                     AnswerQuiesce(registry, call, std::move(respond));
                   });
-  rpc.Handle({internal::kTakePacks}, Pool::kRemote, [&registry](const Call& call) {
+  const auto take = [&registry](const Call& call) {
     return TakePacks(registry, call.from, call.method, call.request);
-  });
-  rpc.HandleLater(
+  };
+  rpc.Handle({internal::kTakePacks}, Pool::kRemote, take);
+  rpc.HandleLimited(
       {internal::kTakeLfsFiles, internal::kTakeArrivingLfsFiles, internal::kRepairLfsFiles},
-      Pool::kNone,
-      [&registry, &rpc, copies = std::make_shared<LimitedPool>(env.remote, kLfsCopiesMax)](
-          const Call& call, Respond respond) {
-        rpc.tasks().Post(*copies, [&registry, from = call.from, method = std::string(call.method),
-                                   request = call.request, respond = std::move(respond)]() mutable {
-          std::move(respond)(TakePacks(registry, from, method, request));
-        });
-      });
+      "remote/lfs", kLfsCopiesMax, take);
   rpc.Handle({internal::kReadPack}, Pool::kStorage,
              [&registry](const Call& call) { return ReadPack(registry, call.request); });
   rpc.Handle({internal::kTransferLeadership}, Pool::kRemote,

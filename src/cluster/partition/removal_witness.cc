@@ -7,7 +7,6 @@
 #include <string>
 #include <utility>
 
-#include "cluster/common/limited_pool.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/proto_calls.h"
@@ -132,16 +131,10 @@ Status ConfirmRemoval(Partition& partition, const Retention& retention, objects:
   return CheckWhatStays(partition, retention, std::move(removal), options.cancelled);
 }
 
-void RegisterRemovalWitness(RpcServer& rpc, const NodeEnv& env, const PartitionRegistry& registry) {
-  rpc.HandleLater(
-      {internal::kConfirmRemoval}, Pool::kNone,
-      [&registry, &rpc, checks = std::make_shared<LimitedPool>(env.remote, kWitnessesMax)](
-          const Call& call, Respond respond) {
-        rpc.tasks().Post(*checks, [&registry, &rpc, request = call.request,
-                                   respond = std::move(respond)]() mutable {
-          std::move(respond)(Testify(registry, rpc, request));
-        });
-      });
+void RegisterRemovalWitness(RpcServer& rpc, const PartitionRegistry& registry) {
+  rpc.HandleLimited(
+      {internal::kConfirmRemoval}, "remote/removals", kWitnessesMax,
+      [&registry, &rpc](const Call& call) { return Testify(registry, rpc, call.request); });
 }
 
 }  // namespace quorate::cluster

@@ -32,6 +32,6 @@ Status ConfirmRemoval(Partition& partition, const Retention& retention, objects:
                       const WitnessOptions& options);
 
 // `env.remote` and `registry` outlive the calls.
-void RegisterRemovalWitness(RpcServer& rpc, const NodeEnv& env, const PartitionRegistry& registry);
+void RegisterRemovalWitness(RpcServer& rpc, const PartitionRegistry& registry);
 
 }  // namespace quorate::cluster

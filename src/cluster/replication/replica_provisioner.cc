@@ -36,8 +36,9 @@ void FlushForSettingAside(const PartitionRegistry& registry, PartitionId partiti
 
 ReplicaProvisioner::ReplicaProvisioner(Deps deps)
     : deps_(std::move(deps)),
-      openings_(deps_.env.storage, kOpeningsMax),
-      copies_(deps_.env.remote, kCopiesMax) {
+      openings_(deps_.env.storage, deps_.env.clock, deps_.env.metrics, "storage/replicas",
+                kOpeningsMax),
+      copies_(deps_.env.remote, deps_.env.clock, deps_.env.metrics, "remote/copies", kCopiesMax) {
 }
 
 // One piece of work for each partition. Messages that ask for more of it are repeated anyway.

@@ -35,7 +35,7 @@ Repositories::Repositories(RepositoriesOptions options, const NodeEnv& env,
       catalog_(catalog),
       unsynced_(unsynced),
       volumes_(volumes),
-      openings_(env_.storage, options_.openings_max),
+      openings_(env_.storage, env_.clock, env_.metrics, "storage/openings", options_.openings_max),
       open_gauge_(env_.metrics.GetGauge("quorate_partitions_open",
                                         "Partitions of repositories that are open here.", {})) {
 }

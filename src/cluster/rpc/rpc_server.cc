@@ -21,10 +21,22 @@ void RpcServer::Handle(Methods methods, Pool pool, Handler handler) {
   });
 }
 
+void RpcServer::HandleLimited(Methods methods, const std::string& queue, int running_max,
+                              Handler handler) {
+  Handle(methods, Pool::kRemote, std::move(handler));
+  limited_.emplace_back(env_.remote, env_.clock, env_.metrics, queue, running_max);
+  for (const std::string_view method : methods) {
+    entries_.at(method).queue = &limited_.back();
+  }
+}
+
 void RpcServer::HandleLater(Methods methods, Pool pool, const LateHandler& handler) {
   QUORATE_CHECK(!open_);
+  LimitedPool* const queue = pool == Pool::kNone      ? nullptr
+                             : pool == Pool::kStorage ? &storage_
+                                                      : &remote_;
   for (const std::string_view method : methods) {
-    const bool is_new = entries_.emplace(method, Entry{.pool = pool, .handler = handler}).second;
+    const bool is_new = entries_.emplace(method, Entry{.queue = queue, .handler = handler}).second;
     QUORATE_CHECK(is_new);
   }
 }
@@ -42,14 +54,19 @@ void RpcServer::OnCall(NodeId from, std::string_view method, std::string request
         Error(Code::kInvalidArgument, fmt::format("this release does not know {}", method)));
     return;
   }
+  LimitedPool* const queue = entry->second.queue;
+  if (const Status admitted = queue == nullptr ? Ok() : queue->Admit(); !admitted) {
+    std::move(respond)(admitted.error());
+    return;
+  }
   auto run = [entry, from, request = std::move(request), respond = std::move(respond)]() mutable {
     entry->second.handler({.from = from, .method = entry->first, .request = request},
                           std::move(respond));
   };
-  if (entry->second.pool == Pool::kNone) {
+  if (queue == nullptr) {
     run();
   } else {
-    tasks_.Post(entry->second.pool == Pool::kStorage ? env_.storage : env_.remote, std::move(run));
+    tasks_.Post(*queue, std::move(run));
   }
 }
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
+#include <list>
 #include <map>
 #include <string>
 #include <string_view>
@@ -13,6 +14,7 @@
 
 #include "base/fields.h"
 #include "base/result.h"
+#include "cluster/common/limited_pool.h"
 #include "cluster/common/node_env.h"
 #include "cluster/common/task_group.h"
 #include "peer/links.h"
@@ -50,6 +52,8 @@ class RpcServer {
 
   // Handlers are registered by one thread, before Open(). The names of methods are constants.
   void Handle(Methods methods, Pool pool, Handler handler);
+  // Like Pool::kRemote, but in a queue of its own of which at most `running_max` calls run.
+  void HandleLimited(Methods methods, const std::string& queue, int running_max, Handler handler);
   // For a handler that responds later. If it refers to its owner by then, it needs a ticket of tasks().
   void HandleLater(Methods methods, Pool pool, const LateHandler& handler);
   // For a request in the format of base/fields.h. `handler(const Request&, NodeId from)` is called only if it can be read.
@@ -73,7 +77,7 @@ class RpcServer {
     });
   }
 
-  // Before Open() and after Close(), calls fail with kUnavailable.
+  // Before Open(), after Close() and at a full queue, calls fail with kUnavailable.
   void Open() { open_ = true; }
   void Close() { open_ = false; }
   bool is_open() const { return open_; }
@@ -85,11 +89,14 @@ class RpcServer {
 
  private:
   struct Entry {
-    Pool pool;
+    LimitedPool* queue;  // Null for Pool::kNone.
     LateHandler handler;
   };
 
   const NodeEnv env_;
+  LimitedPool storage_{env_.storage, env_.clock, env_.metrics, "storage/calls"};
+  LimitedPool remote_{env_.remote, env_.clock, env_.metrics, "remote/calls"};
+  std::list<LimitedPool> limited_;
   std::map<std::string_view, Entry> entries_;  // Constant once it is open.
   std::atomic<bool> open_{false};
   TaskGroup tasks_;

@@ -44,6 +44,13 @@ bool BeginsWithHeader(const Rpc& rpc) {
   return std::ranges::count(kWithHeader, rpc.name) > 0;
 }
 
+// As far as the retry policy distinguishes them.
+Code FailureCodeOf(const CallStatus& status) {
+  return status.code == StatusCode::kUnavailable         ? Code::kUnavailable
+         : status.code == StatusCode::kResourceExhausted ? Code::kResourceExhausted
+                                                         : Code::kInternal;
+}
+
 class Dispatcher {
  public:
   Dispatcher(Backend& backend, const grpc::ServerCall& served, const Rpc& rpc)
@@ -80,7 +87,7 @@ class Dispatcher {
   gitaly::Repository target_;
   std::string name_;
   std::optional<std::string> transaction_;  // Once the call has been passed on.
-  bool may_be_committed_ = false;
+  service::RetryPolicy policy_{rpc_.effect};
   std::vector<NodeId> failed_;
 };
 
@@ -95,12 +102,14 @@ Awaitable<CallStatus> Dispatcher::Run() {
   if (exchange_.is_relayed()) {
     const std::optional<std::string> id = HexDecode(exchange_.Metadata(kTransactionKey));
     transaction_ = id && id->size() == txn::kTransactionIdBytes ? id : std::nullopt;
-    may_be_committed_ = !exchange_.Metadata(kRepeatedKey).empty();
+    if (!exchange_.Metadata(kRepeatedKey).empty()) {
+      policy_.NoteFailure(Code::kOutcomeUnknown);
+    }
   }
   CallStatus status = co_await Persist();
   if (status.code != StatusCode::kOk && served_.call.failure()) {
     status = StatusOf(*served_.call.failure());
-  } else if (status.code == StatusCode::kUnavailable && may_be_committed_ &&
+  } else if (policy_.Outcome(FailureCodeOf(status)) == Code::kOutcomeUnknown &&
              !exchange_.is_relayed()) {
     status = {StatusCode::kInternal,
               fmt::format("outcome unknown: {}{}", status.message,
@@ -122,11 +131,9 @@ Awaitable<CallStatus> Dispatcher::Persist() {
        pause = std::min(2 * pause, std::chrono::milliseconds(400))) {
     const Result<CallStatus> served = co_await Attempt();
     const CallStatus status = served ? *served : StatusOf(served.error());
-    const bool may_repeat = (!may_be_committed_ || rpc_.effect == Rpc::Effect::kWritesOnce) &&
-                            !exchange_.is_relayed() && !served_.call.failure() &&
-                            !backend_.services.stopping;
-    if (status.code != StatusCode::kUnavailable || !may_repeat ||
-        deps_.clock.Monotonic() + 2 * pause > end || !exchange_.Rewind()) {
+    const bool may_repeat = policy_.MayRepeat(FailureCodeOf(status)) && !exchange_.is_relayed() &&
+                            !served_.call.failure() && !backend_.services.stopping;
+    if (!may_repeat || deps_.clock.Monotonic() + 2 * pause > end || !exchange_.Rewind()) {
       co_return status;
     }
     asio::steady_timer timer(co_await asio::this_coro::executor);
@@ -160,7 +167,7 @@ Awaitable<Result<CallStatus>> Dispatcher::Attempt() {
                   .others = served_.others,
                   .caller = {.actor = "gitlab:",
                              .forwarded_transaction = transaction_,
-                             .may_be_committed = may_be_committed_,
+                             .may_be_committed = policy_.may_be_committed(),
                              .is_gitlab = true},
                   .message = **first,
                   .name = name_};
@@ -294,7 +301,7 @@ Awaitable<Result<CallStatus>> Dispatcher::PassOn(NodeId node) {
     if (rpc_.effect == Rpc::Effect::kWritesOnce) {
       transaction_ = transaction_ ? transaction_ : deps_.node.meta().NewTransactionId().bytes;
       own.emplace_back(kTransactionKey, HexEncode(*transaction_));
-      own.emplace_back(kRepeatedKey, may_be_committed_ ? "1" : "");
+      own.emplace_back(kRepeatedKey, policy_.may_be_committed() ? "1" : "");
     }
     exchange_.Rewind();  // Only the first message was read, and that is always kept.
     std::function<bool()> is_alive = [this, node] { return backend_.referrals.IsAlive(node); };
@@ -306,7 +313,8 @@ Awaitable<Result<CallStatus>> Dispatcher::PassOn(NodeId node) {
   }
   backend_.referrals.Forget(name_, node);
   failed_.push_back(node);
-  may_be_committed_ = may_be_committed_ || (writes() && !outcome.status && outcome.was_seen);
+  policy_.NoteFailure(!outcome.status && outcome.was_seen ? Code::kOutcomeUnknown
+                                                          : Code::kUnavailable);
   if (outcome.status) {
     co_return *outcome.status;
   }

@@ -81,6 +81,7 @@ quorate_module(service
     remote/scratch_results.h
     repository_settings.h
     request_context.h
+    retry_policy.h
     service_child.h
     service_metrics.h
     services.h
@@ -187,6 +188,7 @@ quorate_module(service
     push/push_policy_test.cc
     push/transaction_name_test.cc
     remote/remote_test.cc
+    retry_policy_test.cc
   TEST_DEPS env_testing git_testing objects_testing
   DEPS base env net git objects query txn access oidc cluster hooks archive
   PRIVATE_EXTERNAL fmt::fmt

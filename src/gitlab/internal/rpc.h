@@ -17,6 +17,7 @@
 #include "service/read/repository_reader.h"
 #include "service/read/worker.h"
 #include "service/request_context.h"
+#include "service/retry_policy.h"
 
 namespace quorate::gitlab {
 
@@ -71,11 +72,7 @@ struct Rpc {
     kRead,      // The same, and the handler gets a snapshot.
     kReadById,  // The same with service::ReadOptions::may_skip_barrier.
   };
-  enum class Effect : std::uint8_t {
-    kReads,
-    kWrites,
-    kWritesOnce,  // It is one transaction, so it may be repeated under the same id.
-  };
+  using Effect = service::Effect;
   using Blocking = Status (*)(Context&);
   using Streaming = Awaitable<Status> (*)(Request&);  // Runs on the strand.
 

@@ -13,6 +13,7 @@
 #include "net/hop.h"
 #include "net/side_tasks.h"
 #include "service/push/transaction_name.h"
+#include "service/retry_policy.h"
 
 namespace quorate::http {
 namespace {
@@ -48,7 +49,9 @@ class Forwarding {
   void FromReplica(const service::RequestContext& context, const std::string& body) {
     kept_ = KeptBody::Whole(body);
     id_ = HexEncode(*context.forwarded_transaction);
-    unknown_ = context.may_be_committed;
+    if (context.may_be_committed) {
+      policy_.NoteFailure(Code::kOutcomeUnknown);
+    }
     to_leader_ = true;
   }
   void AddHeaders(std::vector<Header> headers) { added_ = std::move(headers); }
@@ -67,7 +70,7 @@ class Forwarding {
   Awaitable<Result<cluster::Referral>> Refer();
   Awaitable<Status> SendTo(cluster::Referral referral);
   Awaitable<Status> RunWatched(Relay& relay, NodeId node, std::vector<Header> headers);
-  bool MayRepeat(const Error& error) const;
+  bool CanResend() const;
   bool OnlyReads() const;
 
   const service::Services& services_;
@@ -82,7 +85,9 @@ class Forwarding {
   std::vector<NodeId> failed_;
   std::string id_;  // Of the push, for all attempts.
   bool begun_ = false;
-  bool unknown_ = false;  // A node that was lost may have committed it.
+  service::RetryPolicy policy_{OnlyReads() ? service::Effect::kReads
+                               : is_write_ ? service::Effect::kWritesOnce
+                                           : service::Effect::kWrites};
 };
 
 Awaitable<Status> Forwarding::Run() {
@@ -97,12 +102,13 @@ Awaitable<Status> Forwarding::Run() {
     if (answered) {
       co_return answered;
     }
-    // A later attempt that did nothing says nothing about an earlier one.
+    const Code code = answered.error().code();
+    policy_.NoteFailure(code);
+    // The client hears of the attempt that may have committed.
     if (last || last.error().code() != Code::kOutcomeUnknown) {
-      last = answered;
-      unknown_ = unknown_ || answered.error().code() == Code::kOutcomeUnknown;
+      last = Error(policy_.Outcome(code), answered.error().message());
     }
-    if (!MayRepeat(answered.error())) {
+    if (!policy_.MayRepeat(code) || !CanResend()) {
       co_return last;
     }
     services_.deps.logger.Warn("request not answered by another node",
@@ -135,7 +141,7 @@ Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
                                  {std::string(kIdHeader), id_},
                                  {std::string(kCallerHeader), client_.caller}};
   headers.insert(headers.end(), added_.begin(), added_.end());
-  if (unknown_) {
+  if (policy_.may_be_committed()) {
     headers.emplace_back(kAgainHeader, "1");
   }
   if (to_leader_) {
@@ -145,9 +151,6 @@ Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
   Status answered = co_await RunWatched(relay, referral.node, std::move(headers));
   const bool started = exchange_.response().started();
   Count(services_, answered ? "answered" : started ? "cut" : "not_answered");
-  if (!answered && answered.error().code() == Code::kOutcomeUnknown && OnlyReads()) {
-    answered = Error(Code::kUnavailable, answered.error().message());
-  }
   co_return answered;
 }
 
@@ -176,12 +179,9 @@ Awaitable<Status> Forwarding::RunWatched(Relay& relay, NodeId node, std::vector<
   co_return answered;
 }
 
-bool Forwarding::MayRepeat(const Error& error) const {
-  if (exchange_.response().started() ||
-      (error.code() != Code::kUnavailable && error.code() != Code::kOutcomeUnknown)) {
-    return false;
-  }
-  return !begun_ || ((OnlyReads() || is_write_) && kept_.whole());
+bool Forwarding::CanResend() const {
+  return !exchange_.response().started() &&
+         (!begun_ || ((OnlyReads() || is_write_) && kept_.whole()));
 }
 
 bool Forwarding::OnlyReads() const {

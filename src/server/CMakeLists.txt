@@ -25,6 +25,7 @@ quorate_module(server
     gitlab_options.h
     inspect.h
     join_addresses.h
+    joining.h
     listen_check.h
     local_node.h
     notify.h
@@ -56,6 +57,7 @@ quorate_module(server
     gitlab_options.cc
     inspect.cc
     join_addresses.cc
+    joining.cc
     listen_check.cc
     local_node.cc
     notify.cc

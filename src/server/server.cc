@@ -16,19 +16,16 @@
 #include "env/thread.h"
 #include "env/wait.h"
 #include "gitlab/self_check.h"
-#include "http_client/local_addresses.h"
 #include "oidc/fetch.h"
-#include "peer/certificates.h"
 #include "server/gitlab_options.h"
 #include "server/join_addresses.h"
-#include "server/listen_check.h"
+#include "server/joining.h"
 #include "server/local_node.h"
 #include "server/notify.h"
 #include "server/part_options.h"
 #include "server/private_directory.h"
 #include "server/recover.h"
 #include "server/restart.h"
-#include "server/restore_mark.h"
 #include "server/trial_process.h"
 #include "server/unused_directory.h"
 #include "server/version.h"
@@ -80,8 +77,8 @@ Server::~Server() {
 
 Result<std::unique_ptr<Server>> Server::Start(Config& config, const Options& options, Deps deps) {
   std::unique_ptr<Server> server(new Server(config, deps));
-  QUORATE_TRY(server->CheckBeforeJoining());
-  QUORATE_TRY(server->FindOwnAddress());
+  QUORATE_TRY(CheckBeforeJoining(config, server->files_, server->children_));
+  QUORATE_TRY(FindOwnAddress(config));
   server->http_options_ = QUORATE_TRY(HttpOptionsOf(config, deps.logger));
   const Status opened = server->StartNode(options);
   server->StopWaiting();
@@ -124,35 +121,6 @@ void Server::OnStop(std::string_view name, std::function<void()> stop) {
   running_.push_back({.name = name, .stop = std::move(stop)});
 }
 
-// A node that fails after it has joined would leave its cluster with a member that does not run.
-Status Server::CheckBeforeJoining() {
-  QUORATE_TRY(CheckIsNotHalfRestored(config_.data));
-  if (const archive::ArchivePlace place = ArchivePlaceOf(config_); !place.target.empty()) {
-    QUORATE_TRY(archive::ArchiveFiles::Open(place, files_));
-  }
-  QUORATE_TRY(CheckCanListen(QUORATE_TRY(AddressOf(config_))));
-  if (ServesGitLab(config_)) {
-    const gitlab::GitLabOptions gitlab =
-        QUORATE_TRY(GitLabOptionsOf(config_, files_, children_, PathForChildren()));
-    QUORATE_TRY(gitlab.host.empty() ? Ok() : CheckCanListen({gitlab.host, gitlab.port}));
-  }
-  if (!config_.tls_certificate.empty()) {
-    peer::Certificates certificates(
-        {.ca = "", .cert = config_.tls_certificate, .key = config_.tls_key}, files_);
-    QUORATE_TRY(certificates.Load());
-  }
-  return Ok();
-}
-
-Status Server::FindOwnAddress() {
-  const HostPort peer = QUORATE_TRY(ParseHostPort(config_.peer));
-  if (peer.IsWildcard() && config_.advertise.empty() && !config_.join.empty()) {
-    const std::vector<std::string> own = QUORATE_TRY(http_client::OwnAddresses());
-    config_.advertise = FindOwnEntry(SplitList(config_.join), peer.port, own).value_or("");
-  }
-  return Ok();
-}
-
 Status Server::StartNode(const Options& options) {
   if (!config_.fault_points.empty()) {
     QUORATE_TRY(ArmFaultPoints(config_.fault_points));
@@ -160,7 +128,14 @@ Status Server::StartNode(const Options& options) {
                       {{"points", config_.fault_points}});
   }
   QUORATE_TRY(CreatePrivateDirectory(config_.data));
-  QUORATE_TRY(GiveWay(options));
+  if (const auto reason =
+          QUORATE_TRY(GiveWay(config_, options.mistaken_by, files_, deps_.logger))) {
+    // An exit would only make a service manager start it again.
+    init_.Close(Error(Code::kConflict, *reason));
+    QUORATE_TRY(StartWaiting(*reason));
+    env::Sleep(env::kForever, options.cancelled);
+    return Error(Code::kCancelled, "the node is stopping");
+  }
   const bool is_new = !files_.Exists(config_.data + "/VERSION") || IsUnusedDirectory(config_.data);
   QUORATE_TRY(FinishRecovery(config_.data, config_.accept_damaged_wal, deps_.logger));
   cluster::NodeOptions node_options = NodeOptionsOf(config_);
@@ -223,48 +198,6 @@ Status Server::StartNode(const Options& options) {
 
 bool Server::MayBeMistake() const {
   return deps_.clock.Monotonic() < new_until_.load() && node_->DescribeNodes().size() <= 1;
-}
-
-// A node that has lost its disk and starts without --join bootstraps a cluster without users, at the address of the real one.
-Status Server::GiveWay(const Options& options) {
-  const std::string mark = config_.data + "/second-cluster";
-  std::string member = options.mistaken_by;
-  if (files_.Exists(mark)) {  // A restart is no decision.
-    member = Printable(QUORATE_TRY(files_.ReadFile(mark)));
-  }
-  // A node that has only waited keeps its store: a cluster may have taken it in, with an answer that was lost.
-  const bool gives_way = !config_.join.empty() && files_.Exists(config_.data + "/VERSION");
-  if (!gives_way && member.empty() && !IsHalfEmptied(config_.data)) {
-    return Ok();
-  }
-  if (!member.empty()) {
-    deps_.logger.Warn(
-        "another cluster expects one of its nodes here, so this node stops serving its own",
-        {{"member", member}});
-  }
-  if (const bool emptied = QUORATE_TRY(EmptyIfUnused(config_.data)); emptied) {
-    deps_.logger.Info("unused data directory emptied", {{"data", config_.data}});
-    return Ok();
-  }
-  if (member.empty()) {
-    return Ok();
-  }
-  if (!files_.Exists(mark)) {
-    QUORATE_TRY(files_.WriteFile(mark, member));
-    QUORATE_TRY(files_.Sync(mark));
-    QUORATE_TRY(files_.Sync(config_.data));
-  }
-  // An exit would only make a service manager start it again.
-  const std::string reason = fmt::format(
-      "this node has founded a second cluster at the address of a member of another one, which {} "
-      "belongs to. Its data directory has changes that the other cluster lacks. To join, move it "
-      "away and start with --join. To keep it, remove {} and start the node again",
-      member, mark);
-  deps_.logger.Fail("not serving", {{"reason", reason}});
-  init_.Close(Error(Code::kConflict, reason));
-  QUORATE_TRY(StartWaiting(reason));
-  env::Sleep(env::kForever, options.cancelled);
-  return Error(Code::kCancelled, "the node is stopping");
 }
 
 // Only once the node holds the lock of its data directory: the socket may belong to another process before that.

@@ -95,12 +95,9 @@ class Server {
 
   Server(Config& config, Deps deps);
 
-  Status CheckBeforeJoining();
-  Status FindOwnAddress();
   Status StartNode(const Options& options);
   Status StartWaiting(std::string reason);
   void StopWaiting();
-  Status GiveWay(const Options& options);
   bool MayBeMistake() const;
   void StartWorkers();
   void StartIssuers();

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <cstdio>
 
+#include "base/byte_size.h"
 #include "cli/answers.h"
 #include "cli/terminal.h"
 #include "git/config/import_marks.h"
@@ -18,17 +19,6 @@ constexpr std::string_view kRepositoriesPath = "/api/v1/repositories";
 std::string ShortId(const Json& event, const char* field) {
   const std::string id = Text(event, field);
   return id.size() > 12 ? id.substr(0, 12) : id;
-}
-
-std::string ReadableSize(std::uint64_t bytes) {
-  constexpr std::array kUnits = {"bytes", "KiB", "MiB", "GiB", "TiB"};
-  auto size = static_cast<double>(bytes);
-  std::size_t unit = 0;
-  while (size >= 1024 && unit + 1 < kUnits.size()) {
-    size /= 1024;
-    ++unit;
-  }
-  return fmt::format("{:.{}f} {}", size, unit == 0 ? 0 : 1, kUnits[unit]);
 }
 
 // What the next repack does, and when.

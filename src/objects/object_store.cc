@@ -261,6 +261,10 @@ Result<bool> ObjectStore::HasLooseObjects() const {
   return !QUORATE_TRY(impl_->loose.List(1)).empty();
 }
 
+Result<std::uint64_t> ObjectStore::MeasureLiveBytes() {
+  return impl_->repack.MeasureLiveBytes();
+}
+
 Result<StoreFigures> ObjectStore::Measure() {
   return impl_->repack.Measure();
 }

@@ -253,6 +253,9 @@ class ObjectStore final : public PackInstaller {
   Result<bool> HasLooseObjects() const;
   // Looks at every file.
   Result<StoreFigures> Measure();
+  // The bytes of the packs in use, without those of dropped objects. Writes the objects in memory first. While Repack()
+  // runs, a pack and its replacement may both count.
+  Result<std::uint64_t> MeasureLiveBytes();
   // Looks for missing and damaged objects (objects/internal/fsck.h). Blocks, for minutes with a large
   // store. Its errors mean that the check could not be made.
   Result<FsckReport> Fsck(const FsckRequest& request);

@@ -40,6 +40,7 @@ class Repacker {
   Status RemoveLeftovers();
 
   Result<StoreFigures> Measure();
+  Result<std::uint64_t> MeasureLiveBytes();
 
   // A pack with this name was installed for `entry`. Until the entry's objects are durable the log
   // may have to install it again, so the files must stay where they are. Called before the files

@@ -4,6 +4,8 @@
 
 #include "base/bytes.h"
 #include "env/posix/hard_link.h"
+#include "env/posix/mapped_file.h"
+#include "git/pack/pack_index.h"
 #include "objects/internal/repack/repacker.h"
 #include "objects/internal/store_context.h"
 #include "objects/object_names.h"
@@ -19,7 +21,54 @@ std::uint64_t CountCommon(git::ObjectFormat format, std::string_view a, std::str
   return (a.size() - NamesNotIn(format, a, b).size()) / git::RawSize(format);
 }
 
+// An object ends where the next one begins.
+Result<std::uint64_t> CountDroppedBytes(const StoreContext& context, const PackFile& pack) {
+  const auto file = QUORATE_TRY(env::MappedFile::Open(context.packs() + "/" + pack.name + ".idx"));
+  const std::optional<git::PackIndex> index = git::PackIndex::Parse(context.format, file->bytes());
+  if (!index) {
+    return Error(Code::kCorruption, "the index of " + pack.name + " cannot be read");
+  }
+  struct Extent {
+    std::uint64_t begin;
+    std::uint64_t end;
+  };
+  std::vector<Extent> dropped;
+  for (std::uint32_t i = 0; i < index->names().count(); ++i) {
+    if (context.dropped.Contains(index->names().At(i))) {
+      dropped.push_back({.begin = std::min(index->OffsetAt(i), pack.bytes), .end = pack.bytes});
+    }
+  }
+  std::ranges::sort(dropped, {}, &Extent::begin);
+  for (std::uint32_t i = 0; i < index->names().count() && !dropped.empty(); ++i) {
+    const std::uint64_t offset = index->OffsetAt(i);
+    if (auto at = std::ranges::lower_bound(dropped, offset, {}, &Extent::begin);
+        at != dropped.begin()) {
+      --at;
+      at->end = std::min(at->end, offset);
+    }
+  }
+  std::uint64_t bytes = 0;
+  for (const Extent& extent : dropped) {
+    bytes += extent.end - extent.begin;
+  }
+  return std::min(bytes, pack.bytes);
+}
+
 }  // namespace
+
+// Dropped objects stay in a pack while the log names it, or while a fork shares it.
+Result<std::uint64_t> Repacker::MeasureLiveBytes() {
+  QUORATE_TRY(context_.flush.Run());
+  const auto hold = context_.git_readers.Enter();  // The listed files stay.
+  std::uint64_t bytes = 0;
+  for (const PackFile& pack : QUORATE_TRY(List())) {
+    bytes += pack.bytes;
+    if (context_.dropped.any()) {
+      bytes -= QUORATE_TRY(CountDroppedBytes(context_, pack));
+    }
+  }
+  return bytes;
+}
 
 // Those of `packs` that should be written again without what was dropped.
 Result<std::vector<PackFile>> Repacker::FindDropped(const std::vector<PackFile>& packs,

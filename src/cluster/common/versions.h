@@ -1,26 +1,41 @@
-// The cluster versions, and what begins with each (cluster_version.h).
+// The features that need a cluster version (cluster/meta/cluster_version.h). Code names a feature, never a number.
+//
+// A released version is closed: 2 is e5ee062, and 3 is 7161ae2c. A new feature gets a row with the open version, which
+// is the maximum of peer::Versions.
 #pragma once
 
+#include <array>
 #include <cstdint>
+#include <string_view>
 
 namespace quorate::cluster {
 
-// 2: objects can be removed (docs/formats/objects.md), and repositories forked.
-inline constexpr std::uint32_t kVersionOfRemovals = 2;
-// 3: webhooks have an owner and a position within a push, and the history has the options of a push once.
-inline constexpr std::uint32_t kVersionOfServiceLayer = 3;
+// clang-format off
+inline constexpr std::uint32_t kVersionOfRemovals     = 2;  // Removing objects; forks.
+inline constexpr std::uint32_t kVersionOfServiceLayer = 3;  // Owners and positions of webhooks; entries of format 2.
+inline constexpr std::uint32_t kVersionOfGroupRecords = 3;  // Deletions as entries; hidden forks; links; descriptors; quiescence.
+inline constexpr std::uint32_t kVersionOfManifests    = 3;  // Random ids of repositories; timelines and manifests.
+inline constexpr std::uint32_t kVersionOfStorages     = 3;  // The storages of GitLab.
+inline constexpr std::uint32_t kVersionOfMovingIn     = 3;  // LFS files and locks; imports; former names.
+inline constexpr std::uint32_t kVersionOfQuotas       = 4;  // Quotas; the counter of a repository's bytes.
+// clang-format on
 
-// Also 3: a deletion is an entry of its group, the record of a fork names its origin, entries are linked, the meta
-// partition has the members of the groups, and idle groups send no heartbeats.
-inline constexpr std::uint32_t kVersionOfGroupRecords = 3;
-
-// Also 3: repositories have a random id, and the archive has timelines and manifests (docs/formats/archive.md).
-inline constexpr std::uint32_t kVersionOfManifests = 3;
-
-// Also 3: the meta partition has the storages of GitLab, whose repositories are closed to other callers.
-inline constexpr std::uint32_t kVersionOfStorages = 3;
-
-// Also 3: entries name LFS files, partitions have locks, and repositories have former names.
-inline constexpr std::uint32_t kVersionOfMovingIn = 3;
+// What `quorate cluster status` lists until the version has risen.
+struct Protection {
+  std::uint32_t version;
+  std::string_view what;
+};
+inline constexpr auto kProtections = std::to_array<Protection>({
+    {kVersionOfServiceLayer, "webhooks have an owner"},
+    {kVersionOfServiceLayer, "a webhook's position within a push is stored"},
+    {kVersionOfServiceLayer, "push options are stored once per push"},
+    {kVersionOfGroupRecords, "a fork is whole or absent"},
+    {kVersionOfGroupRecords, "a deletion is an entry of the repository's group"},
+    {kVersionOfGroupRecords, "replicas compare their histories"},
+    {kVersionOfGroupRecords, "a recovery knows which replicas were fenced"},
+    {kVersionOfGroupRecords, "the directory knows the members of each group"},
+    {kVersionOfManifests, "the archive has timelines, manifests, purges and retention"},
+    {kVersionOfQuotas, "quotas can limit the size of repositories"},
+});
 
 }  // namespace quorate::cluster

@@ -24,6 +24,7 @@ constexpr int kWithUsers = 4;  // Earlier releases would let everybody in.
 constexpr int kWithRemovals =
     5;  // Earlier releases would show removed objects, and fork data as their own.
 constexpr int kWithServiceLayer = 6;  // Earlier releases would be fenced by entries of format 2.
+constexpr int kWithQuotas = 7;        // Earlier releases would ignore quotas, and not count pushes.
 
 std::string VersionText(int version) {
   return fmt::format("{}{}\n", kVersionPrefix, version);
@@ -32,7 +33,7 @@ std::string VersionText(int version) {
 // 0: this release does not know it.
 int ParseVersion(std::string_view text) {
   for (const int version :
-       {kWithoutIdentity, kPlain, kWithUsers, kWithRemovals, kWithServiceLayer}) {
+       {kWithoutIdentity, kPlain, kWithUsers, kWithRemovals, kWithServiceLayer, kWithQuotas}) {
     if (text == VersionText(version)) {
       return version;
     }
@@ -211,6 +212,9 @@ Status DataDirectory::MarkClusterVersion(std::uint32_t version) {
     if (!bootstrapped_ || version < kVersionOfRemovals) {
       return Ok();
     }
+  }
+  if (version >= kVersionOfQuotas) {
+    return RaiseVersion(kWithQuotas);
   }
   return RaiseVersion(version < kVersionOfServiceLayer ? kWithRemovals : kWithServiceLayer);
 }

@@ -1,31 +1,10 @@
 #include "cluster/meta/upgrade_finalizer.h"
 
-#include <array>
-#include <cstdint>
-#include <string_view>
 #include <utility>
 
 namespace quorate::cluster {
-namespace {
 
-struct Protection {
-  std::uint32_t version;  // With which it begins.
-  std::string_view what;
-};
-
-constexpr std::array<Protection, 9> kProtections = {{
-    {kVersionOfServiceLayer, "webhooks have an owner"},
-    {kVersionOfServiceLayer, "a webhook's position within a push is stored"},
-    {kVersionOfServiceLayer, "push options are stored once per push"},
-    {kVersionOfGroupRecords, "a fork is whole or absent"},
-    {kVersionOfGroupRecords, "a deletion is an entry of the repository's group"},
-    {kVersionOfGroupRecords, "replicas compare their histories"},
-    {kVersionOfGroupRecords, "a recovery knows which replicas were fenced"},
-    {kVersionOfGroupRecords, "the directory knows the members of each group"},
-    {kVersionOfManifests, "the archive has timelines, manifests, purges and retention"},
-}};
-
-}  // namespace
+static_assert(kProtections.back().version <= peer::Versions().max);
 
 // A node that behaves like a release before version 3 knows no such rise.
 bool UpgradeFinalizer::IsPending() const {

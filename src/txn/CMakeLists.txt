@@ -1,7 +1,7 @@
 find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 quorate_module(txn
-  HEADERS blocking.h changes.h commit_lfs_files.h conflict.h consumer.h describe_entry.h entry_packs.h entry_trial.h git_view.h internal/unsafe_options.h key_update.h lfs_locks.h lfs_records.h life_cycle.h outcome.h peers.h snapshot.h transaction.h transaction_manager.h
+  HEADERS blocking.h changes.h commit_lfs_files.h conflict.h consumer.h describe_entry.h entry_packs.h entry_trial.h git_view.h internal/unsafe_options.h key_update.h lfs_locks.h lfs_records.h life_cycle.h outcome.h peers.h snapshot.h transaction.h transaction_manager.h usage.h
     transaction_records.h window_bounds.h
   SOURCES
     changes.cc
@@ -48,6 +48,7 @@ quorate_module(txn
     transaction_manager_reads.cc
     transaction_manager_housekeeping.cc
     transaction_reads.cc
+    usage.cc
   INJECTED_BUGS internal/injected_bugs.cc
   TESTS
     entry_time_test.cc
@@ -76,6 +77,7 @@ quorate_module(txn
     transaction_manager_threads_test.cc
     transaction_outcome_test.cc
     transaction_reads_test.cc
+    usage_test.cc
   TEST_DEPS txn_testing
   DEPS base env git objects kv log
   PRIVATE_EXTERNAL absl::btree absl::flat_hash_set fmt::fmt quorate::proto)

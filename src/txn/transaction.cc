@@ -86,6 +86,23 @@ Result<StagedRepository*> TouchExisting(Transaction::State& state, RepositoryId 
   return repository;
 }
 
+// A counter is kept up to date without limits, too, because a quota may come back.
+Status StageUsage(Transaction::State& state) {
+  if (state.usage_source == nullptr || !state.packs.empty()) {
+    return Ok();
+  }
+  internal::StagedUsage staged;
+  staged.in_snapshot = QUORATE_TRY(state.snapshot.FindKey(kUsageKey));
+  staged.usage.limits = state.usage_source->FindByteLimits();
+  if (staged.in_snapshot || !staged.usage.limits.empty()) {
+    const std::optional<std::uint64_t> counted = DecodeUsage(staged.in_snapshot);
+    staged.usage.bytes =
+        counted ? *counted : QUORATE_TRY(state.usage_source->MeasureBytes(state.snapshot));
+    state.usage = std::move(staged);
+  }
+  return Ok();
+}
+
 }  // namespace
 
 Transaction::Transaction(std::unique_ptr<State> state) : id_(state->id), state_(std::move(state)) {
@@ -206,6 +223,7 @@ Status Transaction::StagePack(RepositoryId id, std::unique_ptr<objects::Quaranti
   internal::UnloggedPack unlogged(std::move(pack));
   QUORATE_TRY(CheckOpen(LifeCycleError::Call::kStage));
   StagedRepository* repository = QUORATE_TRY(TouchExisting(*state_, id));
+  QUORATE_TRY(StageUsage(*state_));
   repository->changed = true;
   state_->packs.push_back(internal::StagedPack{.repository = id, .pack = std::move(unlogged)});
   return Ok();

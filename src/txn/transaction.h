@@ -117,7 +117,7 @@ class Transaction {
   Status VerifyRef(RepositoryId repository, std::string name, std::optional<RefValue> expected);
   // The pack's objects become readable with the transaction. There may be several, for the same or
   // different repositories. A side-stored pack was Persist()ed; it is discarded when it cannot be
-  // staged, and when the transaction ends before it has an entry.
+  // staged, and when the transaction ends before it has an entry. Its bytes count for quotas (usage.h).
   Status StagePack(RepositoryId repository, std::unique_ptr<objects::QuarantinedPack> pack);
   Status StageRepositoryCreate(RepositoryId repository, git::ObjectFormat format,
                                std::string default_branch);

@@ -126,8 +126,10 @@ Result<Transaction> TransactionManager::Begin(TransactionOptions options) {
   } else if (const auto found = QUORATE_TRY(snapshot.FindTransaction(id.bytes))) {
     return internal::AlreadyCommitted(id, found->lsn);
   }
-  return Transaction(std::make_unique<Transaction::State>(std::move(options), std::move(id),
-                                                          std::move(snapshot), std::move(pin)));
+  auto state = std::make_unique<Transaction::State>(std::move(options), std::move(id),
+                                                    std::move(snapshot), std::move(pin));
+  state->usage_source = deps_.usage;
+  return Transaction(std::move(state));
 }
 
 TransactionManager::PendingCommit TransactionManager::Commit(Transaction&& transaction,

@@ -53,6 +53,7 @@
 #include "txn/peers.h"
 #include "txn/snapshot.h"
 #include "txn/transaction.h"
+#include "txn/usage.h"
 #include "txn/window_bounds.h"
 
 namespace quorate::txn {
@@ -107,6 +108,8 @@ struct TransactionManagerDeps {
   // Receives the size of each entry that was appended. Runs on `strand`; must be quick. May be
   // empty.
   std::function<void(std::size_t bytes)> on_appended = {};
+  // Null: no quota ever limits the partition.
+  UsageSource* usage = nullptr;
 };
 
 // Records that all objects up to `lsn` are on disk, as after a checkpoint was installed. Open()
@@ -235,6 +238,11 @@ class TransactionManager final : private log::StateMachine,
 
   // Any thread. Takes a snapshot of what is applied on this replica, however old that is.
   Result<Snapshot> LocalSnapshot() const;
+
+  // Any thread; blocks. The counter as this replica has applied it, or a measurement if there is none.
+  Result<std::uint64_t> UsedBytes() const;
+  // The same with the limits. Without limits it reads memory only, and reports zero bytes.
+  Result<Usage> FindUsage() const;
 
   // Any thread; reads memory only. Returns the applied LSN if it covers everything that the group
   // committed before this call. LocalSnapshot() is then as good as ReadSnapshot(). nullopt if

@@ -201,4 +201,24 @@ void TransactionManager::EndWatch(std::uint64_t ticket) {
   applied_->EndWait(ticket);
 }
 
+Result<std::uint64_t> TransactionManager::UsedBytes() const {
+  const Snapshot snapshot = QUORATE_TRY(LocalSnapshot());
+  const std::optional<std::uint64_t> counted = QUORATE_TRY(ReadUsage(snapshot));
+  if (counted || deps_.usage == nullptr) {
+    return counted.value_or(0);
+  }
+  return deps_.usage->MeasureBytes(snapshot);
+}
+
+Result<Usage> TransactionManager::FindUsage() const {
+  Usage usage;
+  if (deps_.usage != nullptr) {
+    usage.limits = deps_.usage->FindByteLimits();
+  }
+  if (!usage.limits.empty()) {
+    usage.bytes = QUORATE_TRY(UsedBytes());
+  }
+  return usage;
+}
+
 }  // namespace quorate::txn

@@ -7,6 +7,7 @@
 
 #include "txn/internal/formats/transaction_codec.h"
 #include "txn/life_cycle.h"
+#include "txn/usage.h"
 
 namespace quorate::txn::internal {
 namespace {
@@ -186,7 +187,8 @@ void CommitRouter::Ended(std::uint64_t number, Result<CommitOutcome> result) {
     FindOutcome(number, commit);
     return;
   }
-  if (result || code == Code::kConflict) {
+  // The leader verifies a transaction only if no earlier attempt has an entry.
+  if (result || code == Code::kConflict || IsQuotaRefusal(result.error())) {
     Answer(number, std::move(result));
     return;
   }

@@ -286,6 +286,10 @@ bool Sequencer::Process(Waiting commit) {
            ConflictErrorOf(std::move(verdict)));
     return true;
   }
+  if (!verdict.fits) {
+    Refuse(std::move(commit.transaction), std::move(commit.done), verdict.fits.error());
+    return true;
+  }
   if (!verdict.ChangesNothing()) {
     return Append(std::move(commit), std::move(verdict));
   }

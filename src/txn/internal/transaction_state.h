@@ -18,6 +18,7 @@
 #include "txn/internal/formats/log_record.h"
 #include "txn/internal/verification/read_set.h"
 #include "txn/transaction.h"
+#include "txn/usage.h"
 
 namespace quorate::txn::internal {
 
@@ -106,6 +107,12 @@ struct StagedPack {
   UnloggedPack pack;
 };
 
+// Of a transaction with packs, in a partition that has a counter or limits.
+struct StagedUsage {
+  std::optional<std::string> in_snapshot{};  // The value of kUsageKey.
+  Usage usage{};                             // Measured, if the snapshot has no counter.
+};
+
 // A repository that the transaction touches.
 struct StagedRepository {
   std::optional<RepositoryInfo> in_snapshot;
@@ -148,6 +155,8 @@ struct Transaction::State {
   std::vector<internal::StagedConsumer> consumers;
   std::map<RepositoryId, internal::StagedRepository> repositories;
   std::vector<internal::StagedPack> packs;
+  UsageSource* usage_source = nullptr;
+  std::optional<internal::StagedUsage> usage;
   std::vector<internal::Change> objects;  // ObjectDrop, ObjectOrigin. Never sent to another node.
   // Keys of the conflict window, and prefixes of such.
   internal::ReadSet reads;

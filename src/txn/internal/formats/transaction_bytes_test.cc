@@ -168,6 +168,17 @@ TEST(TransactionBytesTest, RepositoriesReadsAndPacks) {
                        "01 01'p'  01 01'r'  01 09 20 22*32 07 08 04'PACK'");
 }
 
+// From cluster version 4 on.
+TEST(TransactionBytesTest, Usage) {
+  const auto state = NewPinnedState();
+  state->usage = StagedUsage{
+      .in_snapshot = "7",
+      .usage = {.bytes = 7,
+                .limits = {ByteLimit{.subject = "t", .bytes = 9, .used_elsewhere = 1}}}};
+  PinWhole(*state, std::string(kPlainHead) + "00*6" + std::string(kPlainRepositories) +
+                       "00 00 00  00 00  01 01'7' 07 01 01't' 09 01");
+}
+
 // The leader compares these keys of the follower's reads with those of its own conflict window.
 TEST(TransactionBytesTest, KeysOfReads) {
   EXPECT_EQ(RefWindowKey(kPinned, "a"), PinnedBytes("'R' 00*7 09 'a'"));

@@ -151,6 +151,20 @@ struct Fields<txn::internal::StagedRepository> {
 };
 
 template <>
+struct Fields<txn::ByteLimit> {
+  static void Visit(auto& archive, auto& limit) {
+    archive(limit.subject, limit.bytes, limit.used_elsewhere);
+  }
+};
+
+template <>
+struct Fields<txn::internal::StagedUsage> {
+  static void Visit(auto& archive, auto& staged) {
+    archive(staged.in_snapshot, staged.usage.bytes, staged.usage.limits);
+  }
+};
+
+template <>
 struct Fields<txn::TransactionId> {
   static void Visit(auto& archive, auto& id) { archive(id.bytes); }
 };
@@ -254,11 +268,14 @@ std::string EncodeTransaction(const Transaction::State& transaction) {
   }
   // Earlier releases refuse what follows, so it is written only if it is needed.
   const bool has_files = std::ranges::count(kinds, objects::PackKind::kLfsFile) > 0;
-  if (transaction.options.time_unix_micros != 0 || has_files) {
+  if (transaction.options.time_unix_micros != 0 || has_files || transaction.usage) {
     writer(transaction.options.time_unix_micros);
   }
-  if (has_files) {
+  if (has_files || transaction.usage) {
     writer(kinds);
+  }
+  if (transaction.usage) {
+    writer(*transaction.usage);
   }
   return std::move(writer).Take();
 }
@@ -281,6 +298,9 @@ Result<std::unique_ptr<Transaction::State>> DecodeTransaction(PartitionId partit
   std::vector<objects::PackKind> kinds;
   if (!reader.Finish()) {
     reader(kinds);
+  }
+  if (!reader.Finish()) {
+    reader(state->usage.emplace());
   }
   for (std::size_t i = 0; i < std::min(kinds.size(), packs.size()); ++i) {
     packs[i].record.kind = kinds[i];

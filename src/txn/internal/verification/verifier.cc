@@ -48,6 +48,7 @@ class Verification {
     verdict_.changes.insert(verdict_.changes.end(), transaction_.objects.begin(),
                             transaction_.objects.end());
     ChoosePacks();
+    CountPacks();
     return std::move(verdict_);
   }
 
@@ -93,6 +94,7 @@ class Verification {
   void CheckRepositories();
   void CheckAssertions();
   void ChoosePacks();
+  void CountPacks();
   void CheckRefValues();
   void CheckRefNames();
   void CheckHeads();
@@ -226,6 +228,27 @@ void Verification::ChoosePacks() {
     verdict_.packs.push_back(!wanting.contains(pack.repository) ||
                              changing.contains(pack.repository));
   }
+}
+
+// The window has the counter after every entry in flight, so concurrent transactions cannot pass a limit together.
+void Verification::CountPacks() {
+  std::uint64_t added = 0;
+  for (std::size_t i = 0; i < verdict_.packs.size(); ++i) {
+    added += verdict_.packs[i] ? transaction_.packs[i].pack.record().size : 0;
+  }
+  const auto newer = added == 0 ? std::nullopt : Newer(UserWindowKey(kUsageKey));
+  if (added == 0 || (!newer && !transaction_.usage)) {
+    return;
+  }
+  auto [before, usage] = transaction_.usage.value_or(StagedUsage());
+  if (newer) {
+    before = newer->value;
+    usage.bytes = DecodeUsage(before).value_or(usage.bytes);
+  }
+  verdict_.fits = usage.CheckFits(added);
+  verdict_.changes.emplace_back(KeyChange{.key = std::string(kUsageKey),
+                                          .before = std::move(before),
+                                          .after = EncodeUsage(usage.bytes + added)});
 }
 
 std::optional<Conflict> Verification::FindValueConflict(

@@ -24,6 +24,8 @@ struct Verdict {
   // For each StagePack() call: whether the entry includes the pack. A pack is left out if every
   // change that could need it was left out or changes nothing.
   std::vector<bool> packs;
+  // Not Ok if these packs exceed a quota.
+  Status fits;
 
   bool Accepted(bool all_or_nothing) const;
   bool ChangesNothing() const;

@@ -501,6 +501,20 @@ Status AccessChanges::RemoveScript(std::string_view event, std::string_view scop
   });
 }
 
+Status AccessChanges::SetQuota(std::string_view scope, const Quota& quota) {
+  return Run([&](txn::Transaction& transaction) {
+    return transaction.StageKey(KeyOfQuota(scope).Encode(), std::nullopt, Encode(quota));
+  });
+}
+
+Status AccessChanges::RemoveQuota(std::string_view scope) {
+  const Key key = KeyOfQuota(scope);
+  return Run([&](txn::Transaction& transaction) -> Status {
+    return QUORATE_TRY(Has(transaction, key)) ? Remove(transaction, key.Encode())
+                                              : Status(Missing("quota for", key.first));
+  });
+}
+
 Status AccessChanges::CreateSigningKey() {
   return Run([this](txn::Transaction& transaction) -> Status {
     if (QUORATE_TRY(transaction.FindKey(kSigningKey))) {

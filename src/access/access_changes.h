@@ -95,6 +95,10 @@ class AccessChanges {
                    bool skips_refused = false);
   Status RemoveScript(std::string_view event, std::string_view scope);
 
+  // Replaces all limits of a scope from ParseScope(). REQUIRES: the cluster version allows quotas.
+  Status SetQuota(std::string_view scope, const Quota& quota);
+  Status RemoveQuota(std::string_view scope);
+
   // Runs a change that has its own file, such as StageRenaming(). It runs again if what it has read changes before the commit.
   using Stage = std::function<Status(txn::Transaction&)>;
   Status Run(const Stage& stage);

@@ -33,6 +33,7 @@ void AccessTable::OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates) {
       early_.push_back({.lsn = lsn, .key = key, .value = value});
     }
   }
+  has_quotas_ = !quotas_.empty();  // Not between the two keys of a rename.
 }
 
 Status AccessTable::Load(const txn::TransactionManager& meta) {
@@ -41,7 +42,7 @@ Status AccessTable::Load(const txn::TransactionManager& meta) {
   for (const Key::Kind kind :
        {Key::Kind::kUser, Key::Kind::kGroup, Key::Kind::kMember, Key::Kind::kGrant,
         Key::Kind::kToken, Key::Kind::kSshKey, Key::Kind::kWebhook, Key::Kind::kScript,
-        Key::Kind::kStorage, Key::Kind::kFormerName}) {
+        Key::Kind::kStorage, Key::Kind::kFormerName, Key::Kind::kQuota}) {
     QUORATE_TRY(snapshot.ForEachKey(KeyPrefix(kind),
                                     [&](std::string_view key, std::string_view value)
                                         QUORATE_REQUIRES(mutex_) {
@@ -55,6 +56,7 @@ Status AccessTable::Load(const txn::TransactionManager& meta) {
       Set(event.key, event.value);
     }
   }
+  has_quotas_ = !quotas_.empty();
   return Ok();
 }
 
@@ -148,7 +150,33 @@ void AccessTable::Set(const std::string& key, const std::optional<std::string>& 
         present_names_.emplace(parsed.first, *value);
       }
       break;
+    case Key::Kind::kQuota:
+      SetQuota(parsed.first, value);
+      break;
   }
+}
+
+void AccessTable::SetQuota(const std::string& scope, const std::optional<std::string>& value) {
+  quotas_.erase(scope);
+  if (const Result<Quota> quota = DecodeQuota(value.value_or("")); value && quota) {
+    quotas_.emplace(scope, *quota);
+  }
+}
+
+AccessTable::QuotasByScope AccessTable::Quotas() const {
+  const MutexLock lock(mutex_);
+  return quotas_;
+}
+
+AccessTable::QuotasByScope AccessTable::QuotasOf(std::string_view name) const {
+  QuotasByScope covering;
+  const MutexLock lock(mutex_);
+  for (const std::string_view scope : ScopesCovering(name)) {
+    if (const auto found = quotas_.find(scope); found != quotas_.end()) {
+      covering.insert(*found);
+    }
+  }
+  return covering;
 }
 
 std::optional<std::string> AccessTable::FindStorage(std::string_view name) const {

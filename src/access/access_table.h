@@ -165,6 +165,12 @@ class AccessTable {
   std::vector<ScriptEntry> ScriptsOf(std::string_view repository, std::string_view event) const;
   std::vector<SshKey> KeysOf(std::string_view user) const;
 
+  using QuotasByScope = std::map<std::string, Quota, std::less<>>;
+  bool has_quotas() const { return has_quotas_.load(); }
+  QuotasByScope Quotas() const;
+  // Those whose scope covers this name.
+  QuotasByScope QuotasOf(std::string_view name) const;
+
   // The keys of tokens that were used today for the first time, each once.
   std::vector<std::string> TakeFirstUses();
 
@@ -178,6 +184,8 @@ class AccessTable {
   };
 
   void Set(const std::string& key, const std::optional<std::string>& value)
+      QUORATE_REQUIRES(mutex_);
+  void SetQuota(const std::string& scope, const std::optional<std::string>& value)
       QUORATE_REQUIRES(mutex_);
   std::string_view Resolve(std::string_view name) const QUORATE_REQUIRES(mutex_);
   Level Granted(std::string_view subject, std::string_view repository, bool prefixes_only) const
@@ -197,6 +205,7 @@ class AccessTable {
   const env::Clock& clock_;
   std::atomic<std::chrono::nanoseconds> confirmed_{kNever};
   std::atomic<bool> has_users_{false};
+  std::atomic<bool> has_quotas_{false};
 
   mutable Mutex mutex_;  // Guards what follows.
   std::map<std::string, User, std::less<>> users_ QUORATE_GUARDED_BY(mutex_);
@@ -216,6 +225,7 @@ class AccessTable {
   std::map<std::string, std::string, std::less<>> storages_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::string, std::string, std::less<>> present_names_
       QUORATE_GUARDED_BY(mutex_);  // By former name.
+  QuotasByScope quotas_ QUORATE_GUARDED_BY(mutex_);
   std::set<std::string> first_uses_ QUORATE_GUARDED_BY(mutex_);
   // The day on which TakeExpired() last returned a token, by key.
   std::map<std::string, std::int64_t> expiry_days_ QUORATE_GUARDED_BY(mutex_);

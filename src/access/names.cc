@@ -70,4 +70,14 @@ bool Covers(std::string_view scope, std::string_view repository) {
          (scope.ends_with('/') ? repository.starts_with(scope) : repository == scope);
 }
 
+std::vector<std::string_view> ScopesCovering(std::string_view repository) {
+  std::vector<std::string_view> scopes = {kEverything};
+  for (std::size_t slash = repository.find('/'); slash != std::string_view::npos;
+       slash = repository.find('/', slash + 1)) {
+    scopes.push_back(repository.substr(0, slash + 1));
+  }
+  scopes.push_back(repository);
+  return scopes;
+}
+
 }  // namespace quorate::access

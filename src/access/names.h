@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 
@@ -33,6 +34,8 @@ inline constexpr std::string_view kEverything = "*";
 // A ".git" at the end is dropped. kInvalidArgument: no repository can have such a name.
 Result<std::string> ParseScope(std::string_view text);
 bool Covers(std::string_view scope, std::string_view repository);
+// All scopes that cover a repository, the widest first. They borrow from its name.
+std::vector<std::string_view> ScopesCovering(std::string_view repository);
 // Whether `scope` is a repository, or all that some name begins with.
 inline bool IsPrefix(std::string_view scope) {
   return scope == kEverything || scope.ends_with('/');

@@ -11,9 +11,9 @@ namespace quorate::access {
 namespace {
 
 // In the order of Key::Kind.
-constexpr std::array<std::string_view, 10> kPrefixes = {
-    "user/",    "group/",   "member/", "grant/",   "token/",
-    "ssh-key/", "webhook/", "hook/",   "storage/", "former-name/"};
+constexpr std::array<std::string_view, 11> kPrefixes = {
+    "user/",    "group/", "member/",  "grant/",       "token/", "ssh-key/",
+    "webhook/", "hook/",  "storage/", "former-name/", "quota/"};
 
 bool HasTwoNames(Key::Kind kind) {
   return kind == Key::Kind::kMember || kind == Key::Kind::kGrant || kind == Key::Kind::kScript;
@@ -93,6 +93,10 @@ Key KeyOfToken(std::string_view token) {
 
 Key KeyOfFormerName(std::string_view name) {
   return {.kind = Key::Kind::kFormerName, .first = std::string(name)};
+}
+
+Key KeyOfQuota(std::string_view scope) {
+  return {.kind = Key::Kind::kQuota, .first = std::string(scope)};
 }
 
 std::string Encode(const User& user) {
@@ -220,6 +224,30 @@ std::string EncodeTime(std::int64_t created_unix_micros) {
 
 Result<std::int64_t> DecodeTime(std::string_view bytes) {
   return CreationOf(QUORATE_TRY(Parse<proto::Since>(bytes, "group")));
+}
+
+std::string Encode(const Quota& quota) {
+  proto::Quota record;
+  if (quota.total_bytes) {
+    record.set_total_bytes(*quota.total_bytes);
+  }
+  if (quota.each_bytes) {
+    record.set_each_bytes(*quota.each_bytes);
+  }
+  if (quota.repositories) {
+    record.set_repositories(*quota.repositories);
+  }
+  return record.SerializeAsString();
+}
+
+Result<Quota> DecodeQuota(std::string_view bytes) {
+  const auto record = QUORATE_TRY(Parse<proto::Quota>(bytes, "quota"));
+  const auto limit = [](bool is_set, std::uint64_t value) {
+    return is_set ? std::optional(value) : std::nullopt;
+  };
+  return Quota{.total_bytes = limit(record.has_total_bytes(), record.total_bytes()),
+               .each_bytes = limit(record.has_each_bytes(), record.each_bytes()),
+               .repositories = limit(record.has_repositories(), record.repositories())};
 }
 
 }  // namespace quorate::access

@@ -59,8 +59,15 @@ struct Script {
   bool skips_refused = false;  // As for a webhook. Only for `post-receive`.
 };
 
+// The limits of a scope. An absent one does not apply.
+struct Quota {
+  std::optional<std::uint64_t> total_bytes{};
+  std::optional<std::uint64_t> each_bytes{};
+  std::optional<std::uint64_t> repositories{};
+};
+
 // "user/NAME", "group/NAME", "member/GROUP/USER", "grant/SUBJECT/SCOPE", "token/SHA-256",
-// "ssh-key/SHA-256", "webhook/NAME", "hook/EVENT/SCOPE", "storage/NAME", "former-name/NAME"
+// "ssh-key/SHA-256", "webhook/NAME", "hook/EVENT/SCOPE", "storage/NAME", "former-name/NAME", "quota/SCOPE"
 struct Key {
   enum class Kind : std::uint8_t {
     kUser,
@@ -73,6 +80,7 @@ struct Key {
     kScript,
     kStorage,     // Of GitLab. The value is its filesystem id.
     kFormerName,  // Of a repository. The value is its present name.
+    kQuota,
   };
   Kind kind;
   std::string first;     // What the key names first.
@@ -88,12 +96,14 @@ std::string KeyPrefix(Key::Kind kind, std::string_view first = {});
 // Of the token itself.
 Key KeyOfToken(std::string_view token);
 Key KeyOfFormerName(std::string_view name);
+Key KeyOfQuota(std::string_view scope);
 
 std::string Encode(const User& user);
 std::string Encode(const Token& token);
 std::string Encode(const SshKey& key);
 std::string Encode(const Webhook& webhook);
 std::string Encode(const Script& script);
+std::string Encode(const Quota& quota);
 std::string Encode(Level grant);
 std::string EncodeTime(std::int64_t created_unix_micros);  // Of a group or a member.
 
@@ -103,6 +113,7 @@ Result<Token> DecodeToken(std::string_view bytes);
 Result<SshKey> DecodeSshKey(std::string_view bytes);
 Result<Webhook> DecodeWebhook(std::string_view bytes);
 Result<Script> DecodeScript(std::string_view bytes);
+Result<Quota> DecodeQuota(std::string_view bytes);
 Result<Level> DecodeGrant(std::string_view bytes);
 Result<std::int64_t> DecodeTime(std::string_view bytes);
 

@@ -102,6 +102,24 @@ Status MoveScopes(txn::Transaction& transaction, Key::Kind kind,
   return Ok();
 }
 
+// If the new name has a quota too, the lower of each limit stays.
+Status MoveQuota(txn::Transaction& transaction, const Renaming& renaming) {
+  const auto moved = QUORATE_TRY(transaction.FindKey(KeyOfQuota(renaming.from).Encode()));
+  if (!moved) {
+    return Ok();
+  }
+  const auto there = QUORATE_TRY(transaction.FindKey(KeyOfQuota(renaming.to).Encode()));
+  const Quota other = QUORATE_TRY(DecodeQuota(there.value_or("")));
+  Quota kept = QUORATE_TRY(DecodeQuota(*moved));
+  for (const auto limit : {&Quota::total_bytes, &Quota::each_bytes}) {
+    if (other.*limit && (!(kept.*limit) || other.*limit < kept.*limit)) {
+      kept.*limit = other.*limit;
+    }
+  }
+  QUORATE_TRY(WriteRecord(transaction, KeyOfQuota(renaming.from), std::nullopt));
+  return WriteRecord(transaction, KeyOfQuota(renaming.to), Encode(kept));
+}
+
 struct LevelPair {
   Level before = Level::kNone;
   Level after = Level::kNone;
@@ -130,6 +148,7 @@ Status StageRenaming(txn::Transaction& transaction, const Renaming& renaming) {
   QUORATE_TRY(MoveFormerNames(transaction, renaming));
   QUORATE_TRY(MoveKeys(transaction, Key::Kind::kGrant, renaming));
   QUORATE_TRY(MoveKeys(transaction, Key::Kind::kScript, renaming));
+  QUORATE_TRY(MoveQuota(transaction, renaming));
   QUORATE_TRY(MoveScopes(transaction, Key::Kind::kToken, &DecodeToken, renaming));
   return MoveScopes(transaction, Key::Kind::kWebhook, &DecodeWebhook, renaming);
 }

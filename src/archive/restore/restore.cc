@@ -19,6 +19,7 @@
 #include "cluster/partition/partition.h"
 #include "objects/accepted_pack.h"
 #include "txn/blocking.h"
+#include "txn/usage.h"
 
 namespace quorate::archive {
 namespace {
@@ -436,7 +437,7 @@ class Restorer {
 
 bool IsLasting(const Error& error, const ArchiveFiles& files, const RestoreOptions& options,
                const cluster::Node& node) {
-  if (MayPass(error.code(), node) && !options.gives_up) {
+  if (MayPass(error.code(), node) && !txn::IsQuotaRefusal(error) && !options.gives_up) {
     return false;
   }
   // Expired credentials, a lost mount and a full disk are faults of no repository.

@@ -194,6 +194,7 @@ Result<ServerRecords> WithoutRights(const ServerRecords& records, std::int64_t n
     } else if (parsed && (parsed->kind == access::Key::Kind::kGroup ||
                           parsed->kind == access::Key::Kind::kMember ||
                           parsed->kind == access::Key::Kind::kFormerName ||
+                          parsed->kind == access::Key::Kind::kQuota ||
                           parsed->kind == access::Key::Kind::kStorage)) {
       closed[key] = value;
     }

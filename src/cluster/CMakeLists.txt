@@ -42,6 +42,7 @@ quorate_module(cluster
     housekeeping/housekeeping.h
     housekeeping/object_tasks.h
     housekeeping/prune_due.h
+    housekeeping/quotas.h
     internal/node_impl.h
     join_round.h
     joiner.h
@@ -152,6 +153,7 @@ quorate_module(cluster
     housekeeping/housekeeping.cc
     housekeeping/object_tasks.cc
     housekeeping/prune_due.cc
+    housekeeping/quotas.cc
     join_round.cc
     joiner.cc
     liveness/leader_contact.cc
@@ -187,6 +189,7 @@ quorate_module(cluster
     partition/partition_prune.cc
     partition/partition_quiescence.cc
     partition/partition_storage.cc
+    partition/partition_usage.cc
     partition/reached_lfs_files.cc
     partition/removal_witness.cc
     placement/balance_plan.cc
@@ -244,6 +247,7 @@ quorate_module(cluster
     cluster_lfs_test.cc
     cluster_members_test.cc
     cluster_names_test.cc
+    cluster_quota_test.cc
     cluster_rename_test.cc
     cluster_sleep_test.cc
     cluster_status_test.cc

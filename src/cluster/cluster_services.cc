@@ -203,7 +203,7 @@ void ClusterServices::RegisterCalls() {
   add(network_.joiner, base_.recovery, local_.object_tasks, local_.archive_wait,
       local_.replica_checks, local_.scrubber, checkpoints_, health_, survey_, capacity_, repair_,
       set_aside_, release_, departures_, placement_, hibernation_, catch_up_, locator_, gc_,
-      notices_, deletion_, comparison_, local_.probe);
+      notices_, deletion_, comparison_, local_.probe, local_.quotas);
   RegisterPartitionCalls(rpc, base_.env, base_.registry);
   RegisterRemovalWitness(rpc, base_.registry);
   rpc.Handle({internal::kVersion}, Pool::kNone,

@@ -13,6 +13,7 @@
 #include "cluster/common/periodic_tasks.h"
 #include "cluster/housekeeping/archive_wait.h"
 #include "cluster/housekeeping/object_tasks.h"
+#include "cluster/housekeeping/quotas.h"
 #include "cluster/joiner.h"
 #include "cluster/liveness/leader_contact.h"
 #include "cluster/liveness/node_capacity.h"
@@ -78,6 +79,7 @@ class ClusterServices {
     ReplicaChecks& replica_checks;
     Scrubber& scrubber;
     ProcessProbe& probe;
+    Quotas& quotas;
     // Describes this node, and the partitions of the list. Blocks.
     std::function<NodeReport(const std::vector<PartitionId>&)> report;
     std::function<void()> give_up;  // Node::GiveUp()

@@ -86,6 +86,8 @@ void Node::Impl::StartTasks() {
     const std::vector<std::string> uses = access_.TakeFirstUses();
     return uses.empty() ? Ok() : ChangeAccess("quorate").NoteUses(uses);
   });
+  meta_tasks_.Add("sum_usage", {.period = std::chrono::seconds(1), .first = {}},
+                  [this] { quotas_->Poll(); });
   meta_tasks_.Start();
 
   // A node that has just started has more urgent things to read.

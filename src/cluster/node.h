@@ -43,6 +43,7 @@ namespace quorate::cluster {
 
 class ClusterAdmin;
 class NoLocalReplica;
+class Quotas;
 
 class Node {
  public:
@@ -163,6 +164,8 @@ class Node {
   // Returns once every node that can be reached knows what was changed before this call. Returns the
   // others. Blocks.
   std::vector<NodeId> ShareAccess();
+  // The limits and the usage of repositories (housekeeping/quotas.h).
+  Quotas& quotas();
 
   // A directory for rendered views; emptied when the node opens.
   std::string views_directory() const;

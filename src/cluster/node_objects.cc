@@ -128,6 +128,7 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
   };
   const auto fill = [&]() -> Status {
     QUORATE_TRY(object_tasks_->Share(*origin, snapshot.lsn(), *fork));
+    QUORATE_TRY(quotas_->CheckArrival(*fork, options.to));
     QUORATE_TRY(txn::AwaitSnapshot(origin->transactions()));
     if (origin->objects().newest_drop() > snapshot.lsn()) {  // Perhaps of a branch in `snapshot`.
       return Error(Code::kUnavailable, "objects were removed meanwhile; try again");
@@ -322,6 +323,10 @@ Result<CheckReport> Node::Check(Repository& repository, const CheckOptions& opti
 
 void Node::ReplaceReplica(Repository& repository) {
   impl_->replica_checks().GiveUp(repository);
+}
+
+Quotas& Node::quotas() {
+  return impl_->quotas();
 }
 
 void Node::OnErased(std::function<void()> forget) {

@@ -54,6 +54,7 @@ Status Node::Impl::Open() {
          .replica_checks = *replica_checks_,
          .scrubber = *scrubber_,
          .probe = probe_,
+         .quotas = *quotas_,
          .report = [this](const std::vector<PartitionId>& asked_for) { return Report(asked_for); },
          .give_up = [this] { GiveUp(); }});
   }
@@ -286,6 +287,7 @@ Status Node::Impl::OpenRepositories() {
           .openings_max = options_.openings_max,
           .on_appended = [this](std::size_t bytes) { syncer_->NoteAppended(bytes); },
           .spare_bytes = [this] { return guard_.Spare(); },
+          .byte_limits = [this](PartitionId id) { return quotas_->LimitsOf(id); },
           .may_use_reserve =
               [this](PartitionId id) { return others_->services().lagging().SpaceForCopy(id) > 0; },
           .may_quiesce = [this] { return version_.in_use() >= kVersionOfGroupRecords; },
@@ -313,6 +315,16 @@ Status Node::Impl::OpenRepositories() {
                             PartitionId number, Finding finding,
                             std::string_view reason) { scrubber_->Note(number, finding, reason); }},
       env_, stores_, *data_, *records_, *catalog_, *unsynced_, volumes_);
+  quotas_ = std::make_unique<Quotas>(
+      Quotas::Deps{.env = env_,
+                   .access = access_,
+                   .catalog = *catalog_,
+                   .data = *data_,
+                   .records = *records_,
+                   .repositories = *repositories_,
+                   .links = others_ == nullptr ? nullptr : others_->links(),
+                   .period = std::min<std::chrono::nanoseconds>(2 * options_.sync_interval,
+                                                                std::chrono::seconds(10))});
   unfinished_ = std::make_unique<UnfinishedNames>(
       UnfinishedNames::Deps{.catalog = *catalog_,
                             .repositories = *repositories_,

@@ -28,6 +28,7 @@
 #include "cluster/housekeeping/housekeeping.h"
 #include "cluster/housekeeping/object_tasks.h"
 #include "cluster/housekeeping/prune_due.h"
+#include "cluster/housekeeping/quotas.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/cluster_version.h"
 #include "cluster/meta/upgrade_finalizer.h"
@@ -99,6 +100,7 @@ class Node::Impl {
                             std::stop_token cancelled,
                             const std::function<void(std::string_view)>& on_step);
   ObjectTasks& object_tasks() { return *object_tasks_; }
+  Quotas& quotas() { return *quotas_; }
   ReplicaChecks& replica_checks() { return *replica_checks_; }
   LiveRecovery& recovery() { return *recovery_; }
 
@@ -191,6 +193,7 @@ class Node::Impl {
   std::unique_ptr<Repositories> repositories_;
   std::unique_ptr<UnfinishedNames> unfinished_;
   std::unique_ptr<ObjectTasks> object_tasks_;
+  std::unique_ptr<Quotas> quotas_;
   std::unique_ptr<ArchiveWait> archive_wait_;
   std::unique_ptr<ReplicaChecks> replica_checks_;
   std::unique_ptr<Scrubber> scrubber_;

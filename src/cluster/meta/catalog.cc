@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "cluster/common/unsafe_options.h"
+#include "txn/usage.h"
 
 namespace quorate::cluster {
 namespace {
@@ -17,6 +18,7 @@ constexpr std::string_view kNamePrefix = "repository/";
 constexpr std::string_view kNextPartitionKey = "next-partition";
 constexpr std::uint64_t kReservedIds = 64;  // At once, so that not every creation writes the key.
 constexpr int kAttemptsMax = 20;
+constexpr int kAdditionAttemptsMax = 500;  // Of the creations under one quota, one wins each round.
 
 std::string NameKey(std::string_view name) {
   return std::string(kNamePrefix).append(name);
@@ -48,7 +50,53 @@ Status StageTakingOfName(txn::Transaction& transaction, const std::string& name,
                      : Status(access::FormerNameInUse(name));
 }
 
+// Whether only the count of a quota is outdated, and not the name itself.
+bool IsConflictOverQuota(const Error& error, const std::string& name) {
+  const txn::Conflicts* conflicts = txn::ConflictOf(error);
+  return conflicts != nullptr &&
+         std::ranges::none_of(conflicts->all, [&name](const txn::Conflict& conflict) {
+           return conflict.key.name == NameKey(name) ||
+                  conflict.key.name == access::KeyOfFormerName(name).Encode();
+         });
+}
+
+Result<std::uint64_t> CountOtherRepositories(txn::Transaction& transaction, std::string_view scope,
+                                             const std::string& name) {
+  std::uint64_t count = 0;
+  QUORATE_TRY(transaction.ForEachKey(
+      NameKey(scope == access::kEverything ? "" : scope),
+      [&](std::string_view key, std::string_view value) {
+        const Result<CatalogRecord> record = CatalogRecord::Decode(value);
+        const bool is_deleted = record && record->state == CatalogRecord::State::kDeleting;
+        count += is_deleted || key.substr(kNamePrefix.size()) == name ? 0 : 1;
+        return true;
+      }));
+  return count;
+}
+
 }  // namespace
+
+Status CheckRepositoryCount(txn::Transaction& transaction, const std::string& name,
+                            const std::string& former) {
+  for (const std::string_view scope : access::ScopesCovering(name)) {
+    if (!access::IsPrefix(scope) || (!former.empty() && access::Covers(scope, former))) {
+      continue;
+    }
+    const auto stored = QUORATE_TRY(transaction.FindKey(access::KeyOfQuota(scope).Encode()));
+    const auto limit = QUORATE_TRY(access::DecodeQuota(stored.value_or(""))).repositories;
+    if (!limit) {
+      continue;
+    }
+    const std::uint64_t count = QUORATE_TRY(CountOtherRepositories(transaction, scope, name));
+    if (count >= *limit) {
+      return txn::QuotaRefusal(
+          fmt::format("the number of repositories in {} is limited to {}, and it has {}. Delete "
+                      "one, or ask an administrator",
+                      scope, *limit, count));
+    }
+  }
+  return Ok();
+}
 
 Catalog::Catalog(env::Strand& strand, Observer observer)
     : strand_(strand), observer_(std::move(observer)) {
@@ -91,6 +139,7 @@ Status StageNewName(txn::Transaction& transaction, PartitionId partition, const 
   if (const auto holder = QUORATE_TRY(transaction.FindKey(NameKey(to)))) {
     return NameInUse(to, QUORATE_TRY(CatalogRecord::Decode(*holder)));
   }
+  QUORATE_TRY(CheckRepositoryCount(transaction, to, from));
   if (++record.renames == 1) {
     record.identity.first_name = from;
   }
@@ -375,16 +424,60 @@ void Catalog::Reserved(const Status& committed, PartitionId first, int attempts)
 }
 
 void Catalog::Add(std::string name, CatalogRecord record, bool reuses_name, ChangeDone done) {
-  strand_.Post([this, name = std::move(name), record = std::move(record), reuses_name,
+  TryAdd(std::move(name), std::move(record), reuses_name, /*attempt=*/0, std::move(done));
+}
+
+void Catalog::TryAdd(std::string name, CatalogRecord record, bool reuses_name, int attempt,
+                     ChangeDone done) {
+  strand_.Post([this, name = std::move(name), record = std::move(record), reuses_name, attempt,
                 done = std::move(done)]() mutable {
     if (Find(name)) {
       std::move(done)(Error(Code::kAlreadyExists, fmt::format("repository {} exists", name)));
       return;
     }
-    const auto take_name = [&](txn::Transaction& transaction) {
-      return StageTakingOfName(transaction, name, reuses_name);
+    if (attempt == kAdditionAttemptsMax) {
+      std::move(done)(
+          Error(Code::kUnavailable, "too many repositories are being created; try again"));
+      return;
+    }
+    const auto take_name = [&](txn::Transaction& transaction) -> Status {
+      QUORATE_TRY(StageTakingOfName(transaction, name, reuses_name));
+      return CheckRepositoryCount(transaction, name);
     };
-    Change(name, std::nullopt, std::move(record), take_name, std::move(done));
+    auto conclude = [=, this, done = std::move(done)](Status added) mutable {
+      // The first refusal may come from a snapshot that lacks a deletion.
+      if (added || !(IsConflictOverQuota(added.error(), name) ||
+                     (attempt == 0 && txn::IsQuotaRefusal(added.error())))) {
+        std::move(done)(std::move(added));
+        return;
+      }
+      AwaitProposals([=, this, done = std::move(done)](Status current) mutable {
+        if (current) {
+          TryAdd(name, record, reuses_name, attempt + 1, std::move(done));
+        } else {
+          std::move(done)(std::move(current));
+        }
+      });
+    };
+    Change(name, std::nullopt, record, take_name, std::move(conclude));
+  });
+}
+
+// Waits until the entries in flight are applied here. A read barrier alone does not wait for them, but an empty
+// transaction does.
+void Catalog::AwaitProposals(ChangeDone done) {
+  strand_.Post([this, done = std::move(done)]() mutable {
+    Result<txn::Transaction> empty = Begin();
+    if (!empty) {
+      std::move(done)(std::move(empty).error());
+      return;
+    }
+    meta_->Commit(*std::move(empty), [this, done = std::move(done)](
+                                         const Result<txn::CommitOutcome>&) mutable {
+      meta_->ReadSnapshot([done = std::move(done)](const Result<txn::Snapshot>& current) mutable {
+        std::move(done)(current ? Ok() : Status(current.error()));
+      });
+    });
   });
 }
 

@@ -34,10 +34,16 @@ Result<std::vector<std::pair<std::string, CatalogRecord>>> ReadCatalog(const txn
 // By the present name. Blocks. kCorruption.
 Result<std::optional<CatalogRecord>> ReadRecord(const txn::Snapshot& meta, const std::string& name);
 
+// Returns a txn::QuotaRefusal() if a quota allows no further repository with this name. Quotas that cover `former`,
+// the name before a rename, do not count. A serializable transaction conflicts with others that take the same place.
+Status CheckRepositoryCount(txn::Transaction& transaction, const std::string& name,
+                            const std::string& former = {});
+
 // Moves the record of a repository to another name, in a serializable transaction of the meta partition.
 //   kNotFound        `from` is not the present name of `partition`, or clients cannot find it
 //   kUnavailable     its creation has yet to end
 //   kAlreadyExists   `to` is the present name of a repository
+//   kResourceExhausted   as CheckRepositoryCount()
 Status StageNewName(txn::Transaction& transaction, PartitionId partition, const std::string& from,
                     const std::string& to);
 
@@ -106,6 +112,9 @@ class Catalog {
   void TakeIds();
   void ReserveIds(int attempts);
   void Reserved(const Status& committed, PartitionId first, int attempts);
+  void TryAdd(std::string name, CatalogRecord record, bool reuses_name, int attempt,
+              ChangeDone done);
+  void AwaitProposals(ChangeDone done);
   struct Wanted {
     std::optional<CatalogRecord::State> state{};  // Nothing: the record is removed.
     bool only_of_fork = false;

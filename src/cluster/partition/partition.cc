@@ -137,7 +137,8 @@ Status Partition::OpenParts() {
                                   .drop_staged_except = DropStagedExcept(),
                                   .on_keys = std::bind_front(&Partition::OnKeys, this),
                                   .peers = link_.get(),
-                                  .on_appended = options_.on_appended},
+                                  .on_appended = options_.on_appended,
+                                  .usage = objects_ == nullptr ? nullptr : this},
       options);
   QUORATE_TRY(transactions_->Open());
   // A replica that has lost files reports that, and opens: its group may need its log, or have no better replica.
@@ -332,9 +333,18 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
       .cancelled = cancelled.get_token(),
       .on_step = std::move(options.on_step)};
   request.tips = QUORATE_TRY(ListTips());
+  const bool was_counted = HasUsageCounter();
+  const bool had_dropped = objects_->has_dropped();
   const objects::RepackReport report = QUORATE_TRY(objects_->Repack(request));
   if (report.packs_joined > 0) {
     RecordJoined();
+  }
+  // A measurement during the repack may have counted packs twice.
+  const bool counted_meanwhile = !was_counted && HasUsageCounter();
+  const bool resized = report.loose_packed > 0 || (had_dropped && report.packs_joined > 0);
+  if (counted_meanwhile || correction_failed_ ||
+      (transactions_->status().leading && (options.everything || resized || !was_counted))) {
+    CorrectUsage();
   }
   return report;
 }

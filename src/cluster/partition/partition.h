@@ -66,6 +66,8 @@ struct PartitionOptions {
   std::function<void(std::size_t)> on_appended{};  // Bytes of every entry; on the core strand.
   std::function<std::uint64_t()>
       spare_bytes{};  // What housekeeping and copies may write; null: any number.
+  // Quotas::LimitsOf(); null: none.
+  std::function<std::vector<txn::ByteLimit>(PartitionId)> byte_limits{};
   // Without spare bytes: whether the group cannot do without this replica, so that it may use the disk's reserve.
   std::function<bool(PartitionId)> may_use_reserve{};
   std::function<bool()>
@@ -84,7 +86,7 @@ struct PartitionOptions {
   std::stop_token give_up{};
 };
 
-class Partition final : public std::enable_shared_from_this<Partition> {
+class Partition final : public std::enable_shared_from_this<Partition>, private txn::UsageSource {
  public:
   using OpenDone = Callback<Result<std::shared_ptr<Partition>>>;
 
@@ -102,7 +104,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   static void Open(PartitionOptions options, const NodeEnv& env,
                    std::shared_ptr<const NodeStores> stores, OpenDone done);
 
-  ~Partition();
+  ~Partition() override;
 
   Partition(const Partition&) = delete;
   Partition& operator=(const Partition&) = delete;
@@ -236,6 +238,11 @@ class Partition final : public std::enable_shared_from_this<Partition> {
                           const std::stop_token& cancelled);
   Result<std::optional<Lsn>> CommitDrop(objects::DropPlan& plan, Lsn planned_at);
   Result<std::vector<git::ObjectId>> ListTips() const;  // What references point at, in order.
+  std::vector<txn::ByteLimit> FindByteLimits() const override;
+  Result<std::uint64_t> MeasureBytes(const txn::Snapshot& snapshot) override;
+  bool HasUsageCounter() const;
+  void CorrectUsage() QUORATE_REQUIRES(repack_mutex_);
+  Status CommitMeasurement();
   std::unique_ptr<log::LogManager> MakeLog();
   std::unique_ptr<raft::Replica> MakeReplica();
   PartitionId stored_as() const {
@@ -322,7 +329,8 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   std::stop_source end_repack_;         // Ends copies of packs, too.
   Mutex repack_mutex_;                  // Held while packs are joined.
   std::atomic<int> purges_waiting_{0};  // For that mutex.
-  Mutex sweep_mutex_;                   // Held during SweepLfsFiles().
+  bool correction_failed_ QUORATE_GUARDED_BY(repack_mutex_) = false;
+  Mutex sweep_mutex_;  // Held during SweepLfsFiles().
 
   Mutex mutex_;  // Guards the members below.
   std::optional<Opening> opening_ QUORATE_GUARDED_BY(mutex_);

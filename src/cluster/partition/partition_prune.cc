@@ -145,6 +145,7 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
         "LFS files removed",
         {{"partition", id().value}, {"files", report.lfs_files}, {"entry", report.entry.value}});
   }
+  CorrectUsage();
   return report;
 }
 

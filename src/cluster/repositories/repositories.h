@@ -48,9 +48,10 @@ struct RepositoriesOptions {
   int openings_max = 1;              // NodeOptions::openings_max
   std::size_t waiters_max = 10'000;  // For one repository; beyond, kResourceExhausted.
   std::function<void(std::size_t)> on_appended{};
-  std::function<std::uint64_t()> spare_bytes{};        // As PartitionOptions has it.
-  std::function<bool(PartitionId)> may_use_reserve{};  // The same.
-  std::function<bool()> may_quiesce{};                 // The same.
+  std::function<std::uint64_t()> spare_bytes{};  // As PartitionOptions has it.
+  std::function<std::vector<txn::ByteLimit>(PartitionId)> byte_limits{};  // The same.
+  std::function<bool(PartitionId)> may_use_reserve{};                     // The same.
+  std::function<bool()> may_quiesce{};                                    // The same.
   std::function<bool()> gives_identities{};     // Whether all nodes can read a RepositoryIdentity.
   std::function<std::int64_t()> newest_hook{};  // The value for kAfterHooksKey; 0: none is written.
   // Called before anything of a partition is touched.

@@ -285,6 +285,9 @@ inline constexpr std::string_view kHealth = "health/1";
 // Asks a node for the newest cluster version that it understands. Answer: a decimal number.
 inline constexpr std::string_view kVersion = "version/1";
 
+// Asks a node for the bytes of its replicas that have a quota. From cluster version 4 on. Answer: proto::UsageReport.
+inline constexpr std::string_view kReportUsage = "report-usage/1";
+
 // To a node that leaves: of how many groups it is still a member. Answer: a decimal number.
 inline constexpr std::string_view kCountReplicas = "count-replicas/1";
 // As its request: the meta partition does not count.

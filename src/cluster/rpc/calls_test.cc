@@ -79,6 +79,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"open-checkpoint/2", kOpenCheckpoint},
       {"pack-objects/1", kPackObjects},
       {"probe-process/1", kProbeProcess},
+      {"report-usage/1", kReportUsage},
       {"quiesce/1", kQuiesce},
       {"read-file/1", kReadFile},
       {"read-offered-lfs-file/1", kReadOfferedLfsFile},

@@ -14,6 +14,7 @@
 #include "git/object/object_check.h"
 #include "git/testing/pack_builder.h"
 #include "txn/blocking.h"
+#include "txn/usage.h"
 
 namespace quorate::sim {
 namespace {
@@ -349,6 +350,12 @@ Result<std::string> SimulatedClient::ReadAll(NodeLife& life, SimulatedRepository
     if (const auto lost = QUORATE_TRY(FindLost(*open, tip->id))) {
       Validate(life, repository.name, fmt::format("{} lacks {}", tip->id.ToHex(), lost->ToHex()));
     }
+  }
+  if (const std::optional<std::uint64_t> used = QUORATE_TRY(txn::ReadUsage(current))) {
+    if (*used < QUORATE_TRY(txn::SumLfsBytes(current)) + (history.empty() ? 0 : 1)) {
+      Validate(life, repository.name, fmt::format("only {} bytes are counted", *used));
+    }
+    all += fmt::format("{} bytes are used\n", *used);
   }
   return all + QUORATE_TRY(CheckLfs(life, *open, repository));
 }

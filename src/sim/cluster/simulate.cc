@@ -23,6 +23,7 @@ constexpr int kClients = 4;
 constexpr int kRoused = 5;  // Requests.
 constexpr std::uint64_t kBusyOneIn = 25;
 constexpr std::uint64_t kArchivesOneIn = 3;
+constexpr std::uint64_t kQuotasOneIn = 4;
 // For a cluster that comes to rest within seconds, unless a copy waits a minute for its source.
 constexpr std::chrono::seconds kTimeout(90);
 // While slowed copies advance. A busy simulation run's take six minutes a node, and new nodes take turns at one source.
@@ -127,6 +128,9 @@ void SimulationRun::Begin() {
     if (i == 0 && targets_ != nullptr) {
       AddWebhook();
     }
+    if (i == 0 && options_.seed % kQuotasOneIn == 1) {
+      AddQuota();
+    }
     if (i == 0) {
       CreateRepository();
       errands_.clear();  // Waits for it.
@@ -148,6 +152,17 @@ void SimulationRun::Begin() {
   }
   if (options_.lossy) {
     network_.SetWeather({.lose_one_in = 5, .delay_max = milliseconds(10)});
+  }
+}
+
+// Some repositories reach the limit, and accept pushes again after pruning.
+void SimulationRun::AddQuota() {
+  const std::uint64_t each = prng_.OneIn(2) ? 3000 : 1 << 30;
+  Tell(fmt::format("each repository may use {} bytes", each));
+  const Status added = AnyNode().life()->node().ChangeAccess("story").SetQuota(
+      access::kEverything, {.total_bytes = 1ULL << 40, .each_bytes = each, .repositories = 1000});
+  if (!added) {
+    place_.Fail("the quota is not set: " + added.error().ToString());
   }
 }
 

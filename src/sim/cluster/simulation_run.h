@@ -158,6 +158,7 @@ class SimulationRun {
 
   // restore.cc
   void AddWebhook();
+  void AddQuota();
   void LoseArchive();
   void CheckTargets();
   void Restore(const SimulatedArchive::Moment& moment, const std::string& when);

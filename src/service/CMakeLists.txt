@@ -65,6 +65,7 @@ quorate_module(service
     push/push_validator.h
     push/pusher.h
     push/transaction_name.h
+    quota_guard.h
     read/long_job.h
     read/query_child.h
     read/repository_reader.h
@@ -149,6 +150,7 @@ quorate_module(service
     push/push_validator.cc
     push/pusher.cc
     push/transaction_name.cc
+    quota_guard.cc
     read/query_child.cc
     read/repository_reader.cc
     read/visible_commit.cc

@@ -168,7 +168,7 @@ Awaitable<void> JsonWrite::Answer(const Result<Json>& result) {
   } else if (request_.context.may_be_committed && (status >= 429 || status == 408)) {
     error = Error(Code::kOutcomeUnknown, error.message());
   }
-  const HttpError mapped = HttpErrorOf(error.code());
+  const HttpError mapped = HttpErrorOf(error);
   Json json = ErrorJson(error);
   AddDetailsOfWrite(error, json["error"]);
   json["transaction"] = transaction_;

@@ -1,6 +1,7 @@
 #include "http/common/error_map.h"
 
 #include "base/check.h"
+#include "txn/usage.h"
 
 namespace quorate::http {
 
@@ -33,6 +34,10 @@ HttpError HttpErrorOf(Code code) {
       return {500, 0};
   }
   QUORATE_CHECK(false);
+}
+
+HttpError HttpErrorOf(const Error& error) {
+  return txn::IsQuotaRefusal(error) ? HttpError{413, 0} : HttpErrorOf(error.code());
 }
 
 }  // namespace quorate::http

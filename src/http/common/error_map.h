@@ -11,5 +11,7 @@ struct HttpError {
 };
 
 HttpError HttpErrorOf(Code code);
+// The same, but 413 for an exceeded quota, where a retry does not help.
+HttpError HttpErrorOf(const Error& error);
 
 }  // namespace quorate::http

@@ -37,7 +37,7 @@ Json ErrorJson(const Error& error) {
 }
 
 Awaitable<void> SendJsonError(Exchange& exchange, const Error& error) {
-  const HttpError mapped = HttpErrorOf(error.code());
+  const HttpError mapped = HttpErrorOf(error);
   if (error.code() == Code::kUnauthenticated) {
     exchange.response().AddHeader("WWW-Authenticate", "Bearer realm=\"Quorate\"");
   }

@@ -22,7 +22,7 @@ Awaitable<void> SendText(Exchange& exchange, unsigned status, std::string_view t
 }
 
 Awaitable<void> SendError(Exchange& exchange, const Error& error) {
-  const HttpError mapped = HttpErrorOf(error.code());
+  const HttpError mapped = HttpErrorOf(error);
   ResponseHead head = PlainTextHead(mapped.status);
   if (mapped.retry_after_seconds > 0) {
     head.headers.emplace_back("Retry-After", std::to_string(mapped.retry_after_seconds));

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -32,7 +33,7 @@ class BatchAnswer {
         uploads_(batch_.operation == "upload"),
         form_(form) {}
 
-  // kResourceExhausted: the disk has no space for the files.
+  // kResourceExhausted: the disk or a quota has no space for the files.
   Awaitable<Result<Json>> Make() {
     Status status = AuthorizeLfs(request_, batch_.operation);
     if (status) {
@@ -84,6 +85,7 @@ class BatchAnswer {
       const std::optional<Sha256Digest>& id = batch_.objects[i].id;
       if (id && sizes_[i] &&
           service::LacksLfsBytes(request_.services, *request_.repository, *id, *sizes_[i])) {
+        lost_bytes_ += batch_.objects[i].size;
         sizes_[i].reset();
       }
     }
@@ -125,8 +127,13 @@ class BatchAnswer {
 
   Awaitable<Status> PrepareLinks(std::uint64_t bytes) {
     if (uploads_) {
-      Status admitted =
-          co_await service::AdmitLfsUploads(request_.services, request_.repository.get(), bytes);
+      const std::uint64_t added = bytes - std::min(bytes, lost_bytes_);
+      Status admitted = co_await service::CheckLfsQuota(request_.services, request_.name,
+                                                        request_.repository.get(), added);
+      if (admitted) {
+        admitted =
+            co_await service::AdmitLfsUploads(request_.services, request_.repository.get(), bytes);
+      }
       if (!admitted) {
         co_return admitted;
       }
@@ -169,7 +176,8 @@ class BatchAnswer {
   const BatchRequest batch_;
   const bool uploads_;
   const LfsLinkForm form_;
-  service::LfsSizes sizes_;  // For each object of the batch.
+  service::LfsSizes sizes_;       // For each object of the batch.
+  std::uint64_t lost_bytes_ = 0;  // Of files that quotas count already.
   Json credential_ = Json::object();
 };
 

@@ -65,7 +65,7 @@ Awaitable<void> SendLfsMessage(Exchange& exchange, unsigned status, std::string_
 }
 
 Awaitable<void> SendLfsError(Exchange& exchange, const Error& error) {
-  HttpError mapped = HttpErrorOf(error.code());
+  HttpError mapped = HttpErrorOf(error);
   if (mapped.retry_after_seconds > 0) {
     mapped.status = 429;
     exchange.response().AddHeader("Retry-After", std::to_string(mapped.retry_after_seconds));

@@ -10,6 +10,7 @@
 
 #include "access/access_changes.h"
 #include "cluster/common/versions.h"
+#include "cluster/housekeeping/quotas.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/node.h"
 #include "env/wait.h"
@@ -144,6 +145,7 @@ Result<RenameReport> RenameRepository(const Services& services, const RequestCon
     txn::Transaction trial = QUORATE_TRY(node.meta().Begin({}));
     QUORATE_TRY(stage(trial));
   }
+  QUORATE_TRY(node.quotas().CheckArrival(repository, renaming.to, renaming.from));
   QUORATE_TRY(node.RequireVersion(cluster::kVersionOfMovingIn));
   QUORATE_TRY(StartNewTargets(table, repository, renaming));
   report.shifts = access::FindShifts(table, renaming);

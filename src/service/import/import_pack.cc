@@ -8,6 +8,7 @@
 #include "git/config/repository_settings.h"
 #include "service/authorize.h"
 #include "service/concurrency_limiter.h"
+#include "service/quota_guard.h"
 
 namespace quorate::service {
 
@@ -25,11 +26,15 @@ Status ImportPack(Worker& worker, const RequestContext& context, const Repositor
   const std::unique_ptr<objects::PackReceiver> receiver =
       repository->objects().NewReceiver(worker.cancelled(), git::FsckRulesOf(lenient));
   std::optional<ConcurrencyLimiter::Permit> permit;
+  QuotaGuard quota;
+  std::uint64_t received = 0;
   QUORATE_TRY(send([&](std::string_view bytes) -> Status {
     if (!permit) {  // Not earlier: a source may need minutes for its first byte.
       permit.emplace(QUORATE_TRY(worker.fiber().Await<Result<ConcurrencyLimiter::Permit>>(
           [&] { return services.indexers.Acquire(worker.client(), worker.cancelled()); })));
     }
+    received += bytes.size();
+    QUORATE_TRY(quota.CheckPack(repository->transactions(), received));
     return receiver->Write(bytes);
   }));
   if (!permit) {

@@ -14,6 +14,8 @@
 #include <vector>
 
 #include "cluster/common/versions.h"
+#include "cluster/housekeeping/quotas.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/node.h"
 #include "net/hop.h"
 #include "net/side_tasks.h"
@@ -22,7 +24,9 @@
 #include "service/authorize.h"
 #include "service/lfs/upload_space.h"
 #include "service/lfs/version.h"
+#include "service/quota_guard.h"
 #include "service/read_repository.h"
+#include "txn/blocking.h"
 #include "txn/commit_lfs_files.h"
 #include "txn/lfs_records.h"
 
@@ -110,8 +114,21 @@ class LfsIntake {
     co_return Ok();
   }
 
+  // Blocks. A file that has a record adds nothing, and may repair a lost one.
+  Status CheckQuota() {
+    received_ += piece_.size();
+    const std::uint64_t size = std::max(received_, upload_.size.value_or(0));
+    Status fits = size <= recorded_ ? Ok() : quota_.Check(repository_.transactions(), size);
+    if (!fits) {
+      const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
+      recorded_ = QUORATE_TRY(txn::FindLfsFile(snapshot, upload_.id)).value_or(txn::LfsFile()).size;
+    }
+    return size <= recorded_ ? Ok() : fits;
+  }
+
   // Blocks. An upload that has announced no size reserves each piece.
   Status WritePiece() {
+    QUORATE_TRY(CheckQuota());
     if (receiver_ == nullptr) {
       receiver_ = repository_.objects().lfs().NewReceiver(upload_.id, upload_.size);
     }
@@ -158,6 +175,10 @@ class LfsIntake {
 
   // The pool uses these, one task at a time.
   std::string piece_;
+  QuotaGuard quota_;
+  std::uint64_t received_ = 0;
+  std::uint64_t recorded_ =
+      0;  // The size in the record of the file, once CheckQuota() has found one.
   std::unique_ptr<UploadSpace::Reservation> space_ =
       std::make_unique<UploadSpace::Reservation>(services_.lfs_space);
   std::unique_ptr<objects::LfsReceiver> receiver_;
@@ -192,6 +213,24 @@ Status CheckLfsSize(const Services& services, std::uint64_t size) {
                              services.options.lfs_file_bytes_max));
   }
   return Ok();
+}
+
+Awaitable<Status> CheckLfsQuota(const Services& services, const std::string& name,
+                                cluster::Repository* repository, std::uint64_t bytes) {
+  cluster::Node& node = services.deps.node;
+  if (!node.access().has_quotas()) {
+    co_return Ok();
+  }
+  auto check = [&]() -> Status {
+    if (repository != nullptr) {
+      return QuotaGuard().Check(repository->transactions(), bytes);
+    }
+    QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+    txn::Transaction trial = QUORATE_TRY(node.meta().Begin({}));
+    QUORATE_TRY(cluster::CheckRepositoryCount(trial, name));
+    return txn::Usage{.limits = node.quotas().LimitsOfNew(name)}.CheckFits(bytes);
+  };
+  co_return co_await net::OnPool(services.deps.lfs_waits, std::move(check));
 }
 
 Awaitable<Status> AdmitLfsUploads(const Services& services, cluster::Repository* repository,

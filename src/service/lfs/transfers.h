@@ -33,6 +33,11 @@ Awaitable<Result<LfsSizes>> FindLfsSizes(const Services& services, const Request
 // kInvalidArgument: the file is larger than `limits.object_bytes`.
 Status CheckLfsSize(const Services& services, std::uint64_t size);
 
+// Returns a txn::QuotaRefusal() unless new files of so many bytes fit into the quotas of `name`. `repository` is null if
+// the first upload will create it.
+Awaitable<Status> CheckLfsQuota(const Services& services, const std::string& name,
+                                cluster::Repository* repository, std::uint64_t bytes);
+
 // Before files of so many bytes are received. Raises the cluster version, and fails like Node::RequireVersion().
 // `repository` is null if the first upload will create it. kResourceExhausted: this disk has no space for the files, or
 // those of most replicas are full.

@@ -130,14 +130,14 @@ Result<std::vector<std::pair<git::ObjectId, git::Object>>> Push::CopyObjects() {
   return objects;
 }
 
-// Checks receive.maxInputSize. PackReceiver checks the limits of the server.
+// Checks receive.maxInputSize and quotas. PackReceiver checks the limits of the server.
 Status Push::CheckInputSize(std::size_t more) {
   input_bytes_ += more;
   if (input_bytes_max_ > 0 && input_bytes_ > input_bytes_max_) {
     return Error(Code::kInvalidArgument,
                  fmt::format("pack exceeds maximum allowed size ({} bytes)", input_bytes_max_));
   }
-  return Ok();
+  return quota_.CheckPack(repository_->transactions(), input_bytes_);
 }
 
 // A line that ends with CR is replaced by the next one, as on the client's terminal.
@@ -159,7 +159,8 @@ std::string Push::TakeProgress() {
 
 void Push::RefuseAll(const Error& error) {
   unpack_error_ = error.message();
-  may_retry_ = error.code() == Code::kResourceExhausted || error.code() == Code::kUnavailable;
+  may_retry_ = (error.code() == Code::kResourceExhausted && !txn::IsQuotaRefusal(error)) ||
+               error.code() == Code::kUnavailable;
   if (error.code() != Code::kInvalidArgument) {
     failure_ = error;
   }
@@ -224,16 +225,41 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
   QUORATE_TRY(pusher.gate != nullptr ? pusher.gate->Stage(transaction) : Ok());
   checked_by_commit_ = pusher.is_tentative && staged_.size() == commands_.size() && !head_move_ &&
                        !may_lack_branches_ && !transaction.has_counted_names();
+  QUORATE_TRY(StagePack(transaction));
+  return std::optional<txn::Transaction>(std::move(transaction));
+}
+
+Status Push::StagePack(txn::Transaction& transaction) {
   // Deletions need no objects. Those of refused commands would not be new to the rules at the next push.
   const bool needs_pack = std::ranges::any_of(
       staged_, [this](std::size_t i) { return !request_.commands[i].deletes(); });
-  if (needs_pack && pack_ != nullptr && pack_->record().objects > 0) {
-    // The log entry of a large pack contains only its digest. So the pack must be durable before
-    // the commit.
-    QUORATE_TRY(pack_->Persist());
-    QUORATE_TRY(transaction.StagePack(repository_->id(), std::move(pack_)));
+  std::uint64_t bytes =
+      needs_pack && pack_ != nullptr && pack_->record().objects > 0 ? pack_->record().size : 0;
+  const txn::Usage usage = QUORATE_TRY(repository_->transactions().FindUsage());
+  // Git sends objects again if it does not know the commits at which the server's references point.
+  if (!usage.CheckFits(bytes) && !QUORATE_TRY(HasNewObjects())) {
+    bytes = 0;
   }
-  return std::optional<txn::Transaction>(std::move(transaction));
+  if (usage.CheckFits(bytes)) {
+    messages_ += usage.Warnings(bytes);
+  }
+  if (bytes == 0) {
+    return Ok();
+  }
+  // The log entry of a large pack contains only its digest. So the pack must be durable before
+  // the commit.
+  QUORATE_TRY(pack_->Persist());
+  return transaction.StagePack(repository_->id(), std::move(pack_));
+}
+
+Result<bool> Push::HasNewObjects() {
+  bool found = false;
+  QUORATE_TRY(receiver_->ForEachObject(
+      [&](const git::ObjectId& id, git::ObjectType /*type*/, std::uint64_t /*size*/) -> Status {
+        found = found || !QUORATE_TRY(repository_->objects().Contains(id));
+        return Ok();
+      }));
+  return found;
 }
 
 // After Begin(): what is removed from then on is a conflict.

@@ -26,6 +26,7 @@
 #include "service/push/lfs_rules.h"
 #include "service/push/push_gate.h"
 #include "service/push/push_validator.h"
+#include "service/quota_guard.h"
 #include "txn/transaction.h"
 
 namespace quorate::service {
@@ -131,6 +132,8 @@ class Push {
 
   Status BeginPack();
   Status CheckInputSize(std::size_t more);
+  Status StagePack(txn::Transaction& transaction);
+  Result<bool> HasNewObjects();
   void AddProgress(std::string_view line);
   Status Validate(const txn::Snapshot& snapshot, const Pusher& pusher);
   Status AskScripts(const txn::Snapshot& snapshot, const Pusher& pusher);
@@ -159,6 +162,7 @@ class Push {
   git::FsckRules fsck_rules_;          // By which it is checked.
   std::uint64_t input_bytes_ = 0;      // Bytes of the pack that have arrived.
   std::uint64_t input_bytes_max_ = 0;  // receive.maxInputSize; 0: no limit.
+  QuotaGuard quota_;
   std::string unpack_error_;
   bool may_retry_ = false;  // The cause of unpack_error_ may be temporary.
   std::optional<Error> failure_;

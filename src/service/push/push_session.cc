@@ -19,6 +19,7 @@
 #include "service/push/pusher.h"
 #include "service/push/transaction_name.h"
 #include "service/read_repository.h"
+#include "txn/usage.h"
 
 namespace quorate::service {
 namespace {
@@ -229,7 +230,7 @@ Awaitable<void> PushSession::RefuseUnprepared(const git::PushRequest& request, c
   }
   const bool refused = error.code() == Code::kInvalidArgument || error.code() == Code::kNotFound ||
                        error.code() == Code::kPermissionDenied ||
-                       error.code() == Code::kUnauthenticated;
+                       error.code() == Code::kUnauthenticated || txn::IsQuotaRefusal(error);
   services_.metrics.CountPush(refused ? "refused" : "unavailable");
   outcome_.report = git::RefusalOfAll(request, error.message());
   outcome_.failure = error;
@@ -564,6 +565,11 @@ Awaitable<void> PushSession::Conclude(const Attempt& attempt) {
 }
 
 Awaitable<void> PushSession::AnswerFailure(bool proposed, const Error& error) {
+  if (proposed && txn::IsQuotaRefusal(error)) {
+    push_->OnNothingDone(error);
+    co_await Answer();
+    co_return;
+  }
   switch (error.code()) {
     // Another attempt with this id is committed.
     case Code::kAlreadyExists:
@@ -597,6 +603,15 @@ Awaitable<void> PushSession::AnswerFailure(bool proposed, const Error& error) {
 }
 
 Awaitable<void> PushSession::Answer() {
+  // An earlier attempt of this very push may have used up the quota while the pack arrived.
+  if (const std::optional<Error> failure = push_->failure();
+      failure && push_->unpack_failed() && txn::IsQuotaRefusal(*failure)) {
+    const Status looked = co_await LookForEarlierAttempt();
+    if (!push_->repeated() && (!looked || context_.may_be_committed)) {
+      AnswerUnknown(*failure);
+      co_return;
+    }
+  }
   if (const std::optional<Error> reason = push_->ReasonOfAbort(); reason.has_value()) {
     NoteAbort(*reason);
   }

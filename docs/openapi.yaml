@@ -10,7 +10,7 @@ info:
 servers:
   - url: http://127.0.0.1:7080
 security: [{bearer: []}, {basic: []}, {}]
-tags: [{name: git}, {name: lfs}, {name: server}, {name: browsing}, {name: writing}, {name: repositories}, {name: consumers}, {name: access}, {name: hooks}, {name: cluster}]
+tags: [{name: git}, {name: lfs}, {name: server}, {name: browsing}, {name: writing}, {name: repositories}, {name: consumers}, {name: access}, {name: hooks}, {name: quotas}, {name: cluster}]
 
 paths:
   /{repository}/info/refs:
@@ -1175,6 +1175,39 @@ paths:
       responses:
         '200': {description: OK, content: {application/json: {schema: {type: object, properties: {event: {type: string}, scope: {type: string}, warning: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/quotas:
+    get:
+      operationId: listQuotas
+      tags: [quotas]
+      summary: List the quotas and their usage
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {quotas: {type: array, items: {$ref: '#/components/schemas/Quota'}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      operationId: setQuota
+      tags: [quotas]
+      summary: Replace the limits of a scope
+      parameters: [{name: scope, in: query, required: true, schema: {type: string}}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/QuotaLimits'}}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {allOf: [{$ref: '#/components/schemas/Quota'}, {type: object, properties: {nodes_not_told: {type: array, items: {type: integer}}, warning: {type: string}}}]}}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: removeQuota
+      tags: [quotas]
+      summary: Remove the limits of a scope
+      parameters: [{name: scope, in: query, required: true, schema: {type: string}}]
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {removed: {type: string}, nodes_not_told: {type: array, items: {type: integer}}}}}}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster:
     get:
       operationId: showCluster
@@ -1713,6 +1746,23 @@ components:
         reason: {type: string, nullable: true}
         refused: {type: integer}
         last_refused: {type: object, nullable: true, properties: {lsn: {type: integer}, reason: {type: string}}}
+    QuotaLimits:
+      type: object
+      properties:
+        total_bytes: {type: integer, nullable: true, minimum: 0}
+        each_bytes: {type: integer, nullable: true, minimum: 0}
+        repositories: {type: integer, nullable: true, minimum: 0}
+    Quota:
+      allOf:
+        - {$ref: '#/components/schemas/QuotaLimits'}
+        - type: object
+          properties:
+            scope: {type: string}
+            used_bytes: {type: integer}
+            used_repositories: {type: integer}
+            unmeasured_repositories: {type: integer}
+            largest_bytes: {type: integer}
+            largest_repository: {type: string, nullable: true}
     Script:
       type: object
       properties:

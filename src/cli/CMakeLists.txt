@@ -4,7 +4,7 @@ find_package(nlohmann_json REQUIRED)
 
 # CLI11 takes long to compile, so the files that include it compile together.
 set_source_files_properties(access_command_line.cc cluster_command_line.cc command_line.cc gitlab_command_line.cc
-  help_command_line.cc hook_command_line.cc lfs_command_line.cc manual.cc repo_command_line.cc PROPERTIES UNITY_GROUP options)
+  help_command_line.cc hook_command_line.cc lfs_command_line.cc manual.cc quota_command_line.cc repo_command_line.cc PROPERTIES UNITY_GROUP options)
 
 quorate_module(cli
   HEADERS
@@ -48,6 +48,8 @@ quorate_module(cli
     lfs_commands.h
     manual.h
     protect_commands.h
+    quota_command_line.h
+    quota_commands.h
     rename_command.h
     repo_command_line.h
     storage_commands.h
@@ -94,6 +96,8 @@ quorate_module(cli
     lfs_commands.cc
     manual.cc
     protect_commands.cc
+    quota_command_line.cc
+    quota_commands.cc
     rename_command.cc
     repo_command_line.cc
     storage_commands.cc

@@ -29,6 +29,7 @@ quorate_module(http
     api/import_api.h
     api/job.h
     api/lfs_api.h
+    api/quota_api.h
     api/repositories_api.h
     api/script_api.h
     api/storage_api.h
@@ -91,6 +92,7 @@ quorate_module(http
     api/import_api.cc
     api/job.cc
     api/lfs_api.cc
+    api/quota_api.cc
     api/repositories_api.cc
     api/script_api.cc
     api/storage_api.cc

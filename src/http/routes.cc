@@ -11,6 +11,7 @@
 #include "http/api/history_api.h"
 #include "http/api/import_api.h"
 #include "http/api/lfs_api.h"
+#include "http/api/quota_api.h"
 #include "http/api/repositories_api.h"
 #include "http/api/script_api.h"
 #include "http/api/storage_api.h"
@@ -136,6 +137,10 @@ std::span<const Route> Routes() {
     {"GET",    "/api/v1/hooks/{event}", kReadScripts, kWithoutMajority, &ShowScript},
     {"PUT",    "/api/v1/hooks/{event}", kSetScripts, kHere, &SetScript, kScript},
     {"DELETE", "/api/v1/hooks/{event}", kSetScripts, kHere, &RemoveScript},
+
+    {"GET",    "/api/v1/quotas", kShowCluster, kHere, &ListQuotas},
+    {"PUT",    "/api/v1/quotas", kManageCluster, kHere, &PutQuota, kJson},
+    {"DELETE", "/api/v1/quotas", kManageCluster, kHere, &DeleteQuota},
 
     {"GET",    "/api/v1/gitlab/check", kManageCluster, kWithoutMajority, &CheckGitLab},
 

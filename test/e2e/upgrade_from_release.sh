@@ -68,12 +68,12 @@ restores() {
     same "$(remote_ref tool refs/heads/main)" "$(git -C w rev-parse HEAD)" && at "$1" repo fsck tool && end "$1"
 }
 
-# A release whose new clusters have the newest version leaves nothing to finalize, and can always come back.
-newest_version=3
+# Before version 3, ordinary commands raise the version, and the archive has another format.
+newest_version=4
 founder=probe QUORATE=$former start_member probe && former_version=$(status probe 's["version"]') && end probe || exit 1
-version_rises=$((former_version < newest_version))
+is_before_version_3=$((former_version < 3))
 mkdir "$work/archive" && touch "$work/config"
-((version_rises)) || printf '[backup]\ntarget = "%s"\n' "$work/archive" >"$work/config"
+((is_before_version_3)) || printf '[backup]\ntarget = "%s"\n' "$work/archive" >"$work/config"
 founder=1
 for n in 1 2 3; do run "$n" "$former" || exit 1; done
 
@@ -81,7 +81,7 @@ test_expect_success 'the former release takes pushes' '
   git init --quiet w && test_commit w begin && git -C w push --quiet "${url_of[1]}/tool.git" main && eventually has_voters 3 &&
   touch "$work/pushed" "$work/failed" && echo "${url_of[1]}" >"$work/via" && { keep_pushing & } && pid[pusher]=$! && push_through 1'
 
-if ((version_rises)); then
+if ((is_before_version_3)); then
   test_expect_success 'the first node is upgraded, and names the others' '
     replace 1 "$present" &&
     test_must_fail at 1 cluster finalize 2>said && grep "node 2 runs an earlier release.*node 3 runs an earlier release" said &&
@@ -105,26 +105,28 @@ if ((version_rises)); then
 
   test_expect_success 'no push fails while they are upgraded again and finalized' '
     replace_all "$present" && at 2 cluster finalize && at 3 cluster finalize | grep already &&
-    for n in 1 2 3; do says "$n" "s[\"version\"], s[\"version_rise\"]" "3 None" && push_through "$n" || return; done && no_push_failed'
+    for n in 1 2 3; do says "$n" "s[\"version\"], s[\"version_rise\"]" "$newest_version None" && push_through "$n" || return; done && no_push_failed'
 
   test_expect_success 'the former release refuses the data, and the cluster refuses the former release' '
     push_through 1 && end 3 && test_must_fail run 3 "$former" && grep "was written by another release" "$work/3.log" &&
     test_must_fail run 4 "$former" && grep "upgrade the node with the earlier release" "$work/4.log" && run 3 "$present" && eventually is_whole 3'
 else
-  test_expect_success 'no push fails while all nodes are upgraded' '
-    replace_all "$present"'
+  test_expect_success 'no push fails while all nodes are upgraded, and quotas wait for the last one' '
+    replace 1 "$present" && test_must_fail at 1 quota set tool --each 1g 2>said && grep "node 2 runs an earlier release" said &&
+    replace 2 "$present" && replace 3 "$present" && at 1 quota list'
 
   test_expect_success 'what the former release can do leaves the version as it is' '
     at 1 webhook add ci "http://localhost:$(free_port)/" --scope tool && between_pushes at 2 repo protect tool main &&
     at 3 repo fork tool copy && between_pushes at 1 repo gc tool --prune now && at 1 repo archive tool &&
-    says 3 "s[\"version\"], s[\"version_rise\"]" "$newest_version None"'
+    says 3 "s[\"version\"], s[\"version_rise\"][\"to\"]" "$former_version $newest_version"'
 
   test_expect_success 'no push fails while all nodes go back, and the former release repacks and archives' '
     replace_all "$former" && for n in 1 2 3; do has_every_push "$n" || return; done && at 1 webhook list | grep ci &&
     at 1 repo gc tool && at 1 repo archive tool && at 1 repo fsck copy'
 
-  test_expect_success 'no push fails while they are upgraded again' '
-    replace_all "$present"'
+  test_expect_success 'no push fails while they are upgraded again, and the first quota shuts out the former release' '
+    replace_all "$present" && at 1 quota set tool --each 1g && says 2 "s[\"version\"]" "$newest_version" && push_through 1 &&
+    end 3 && test_must_fail run 3 "$former" && grep "was written by another release" "$work/3.log" && run 3 "$present" && eventually is_whole 3'
 fi
 
 test_expect_success 'every node has every push' '
@@ -134,7 +136,7 @@ test_expect_success 'every node has every push' '
     same "$(git -C "clone$n" rev-parse HEAD)" "$(git -C w rev-parse HEAD)" || return
   done && at 1 repo fsck tool && ! grep "replica fenced" "$work"/[123].log'
 
-if ((version_rises)); then
+if ((is_before_version_3)); then
   test_expect_success 'a single node goes back, too, and then has three days anew' '
     for n in 1 2 3; do end "$n" || return; done && rises() { status 5 "s[\"version_rise\"][\"time_unix_micros\"]"; } &&
     announced() { [[ $(rises) == "$(rises)" ]]; } && founder=5 &&
@@ -144,9 +146,13 @@ if ((version_rises)); then
     end 5 && run 5 "$present" && later() { (($(rises) > first)); } && eventually later &&
     at 5 cluster finalize && end 5 && test_must_fail run 5 "$former" && grep "was written by another release" "$work/5.log"'
 else
-  test_expect_success 'each release serves what the other restores from their common archive' '
+  test_expect_success 'both releases restore their common archive' '
     at 1 repo archive tool && for n in 1 2 3; do end "$n" || return; done &&
-    restores 5 "$former" "$present" && restores 6 "$present" "$former"'
+    restores 5 "$former" "$present" && restores 6 "$present" "$present"'
+
+  test_expect_success 'a single node goes back, too' '
+    founder=7 && run 7 "$former" && end 7 && run 7 "$present" && git -C w push --quiet "$url/tool.git" main && at 7 repo gc tool --prune now &&
+    end 7 && run 7 "$former" && same "$(remote_ref tool refs/heads/main)" "$(git -C w rev-parse HEAD)"'
 fi
 
 test_done

@@ -1,0 +1,12 @@
+// The quotas of the server, at /api/v1/quotas (docs/operating/api.md).
+#pragma once
+
+#include "http/common/request.h"
+
+namespace quorate::http {
+
+Result<Json> ListQuotas(Request& request);
+Result<Json> PutQuota(Request& request);
+Result<Json> DeleteQuota(Request& request);
+
+}  // namespace quorate::http

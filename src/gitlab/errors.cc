@@ -90,6 +90,9 @@ grpc::CallStatus StatusOf(const Error& error) {
   }
   rich.set_code(static_cast<int>(status.code));
   rich.set_message(status.message);
+  if (rich.ByteSizeLong() > grpc::kStatusDetailsBytesMax) {
+    rich.clear_message();  // Another trailer has it too, and GitLab needs the detail.
+  }
   status.details = rich.SerializeAsString();
   return status;
 }

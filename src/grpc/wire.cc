@@ -69,12 +69,11 @@ std::string_view StatusName(StatusCode code) {
 
 Metadata TrailersOf(const CallStatus& status) {
   constexpr std::size_t kTextBytesMax = 1500;
-  constexpr std::size_t kDetailBytesMax = 4600;
   Metadata trailers = {{"grpc-status", std::to_string(static_cast<int>(status.code))}};
   if (!status.message.empty()) {
     trailers.emplace_back("grpc-message", PercentEncoded(status.message, kTextBytesMax));
   }
-  if (!status.details.empty() && status.details.size() <= kDetailBytesMax) {
+  if (!status.details.empty() && status.details.size() <= kStatusDetailsBytesMax) {
     std::string encoded = Base64Encode(status.details);
     encoded.erase(encoded.find_last_not_of('=') + 1);
     trailers.emplace_back("grpc-status-details-bin", std::move(encoded));

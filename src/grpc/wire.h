@@ -48,6 +48,8 @@ struct CallStatus {
   std::string details{};  // A google.rpc.Status, or empty.
 };
 
+inline constexpr std::size_t kStatusDetailsBytesMax = 4600;
+
 // Clients refuse trailers beyond 8 KiB. So this shortens a long message, and leaves out details that do not fit.
 Metadata TrailersOf(const CallStatus& status);
 // Nothing: they have no status.

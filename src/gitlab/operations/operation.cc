@@ -246,10 +246,11 @@ Status CheckFields(std::initializer_list<std::pair<bool, std::string_view>> is_s
 
 gitaly::MergeConflictError ConflictOf(const std::vector<std::string>& paths,
                                       const std::vector<ObjectId>& commits) {
+  constexpr std::size_t kOtherBytes = 300;  // The commits, the name of the type, and tags.
   gitaly::MergeConflictError conflict;
-  std::size_t bytes = 0;
+  std::size_t bytes = kOtherBytes;
   for (auto path = paths.begin();
-       path != paths.end() && (bytes += path->size() + 3) <= 2 * kDetailBytesMax; ++path) {
+       path != paths.end() && (bytes += path->size() + 3) <= grpc::kStatusDetailsBytesMax; ++path) {
     conflict.add_conflicting_files(*path);
   }
   for (const ObjectId& commit : commits) {

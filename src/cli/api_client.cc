@@ -248,6 +248,15 @@ Result<std::string> ApiClient::Call(std::string_view method, std::string_view ta
       TellGit(*credential_, answer.status != kUnauthorized);
     }
   }
+  if (answer.status == kUnauthorized && from_environment) {
+    // A retry without the token would run the command with more rights than the user chose.
+    const Error refusal = BodyOf(std::move(answer)).error();
+    return Error(
+        refusal.code(),
+        fmt::format(
+            "{}; the token is from QUORATE_TOKEN{}", refusal.message(),
+            socket_.empty() ? "" : ", which the administrator's socket does not need: unset it"));
+  }
   return BodyOf(std::move(answer));
 }
 

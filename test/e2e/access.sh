@@ -76,6 +76,9 @@ test_expect_success 'a grant names whom there is, and stays when its repository 
   test_must_fail quorate grant set raeder read team/gone 2>err && grep "no user or group raeder; the nearest name is reader" err &&
   quorate repo create team/gone && quorate grant set reader read team/gone && quorate repo delete team/gone >said && grep "^reader may read .*quorate grant remove reader team/gone" said'
 
+test_expect_success 'the refusal of a token names its variable' '
+  test_must_fail env QUORATE_TOKEN=qrt_none "$QUORATE" cluster status --server "$url" 2>"$work/refusal" && grep QUORATE_TOKEN "$work/refusal"'
+
 test_expect_success 'a credential helper serves Git and the command, and forgets a revoked token' '
   git config --global credential.helper "store --file=$work/stored" &&
   printf "http://bob:%s@%s\n" "$bob" "${url#http://}" >"$work/stored" &&

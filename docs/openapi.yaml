@@ -128,7 +128,7 @@ paths:
       operationId: uploadLfs
       tags: [lfs]
       summary: Store an LFS file
-      requestBody: {required: true, content: {'*/*': {schema: {type: string, format: binary}}}}
+      requestBody: {required: true, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
       responses: {'200': {description: A majority has it on disk}, default: {$ref: '#/components/responses/LfsError'}}
   /{repository}/info/lfs/locks:
     parameters: [{$ref: '#/components/parameters/repository'}]

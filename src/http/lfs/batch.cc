@@ -23,6 +23,10 @@ namespace quorate::http {
 namespace {
 
 constexpr std::size_t kBatchBytesMax = 1 << 20;
+// Each link repeats the URL, which the client chooses with its path, `Host` and `X-Forwarded-Prefix`.
+// The memory that is charged for the body covers a usual one.
+constexpr std::size_t kUsualUrlBytes = 512;
+constexpr std::size_t kExcessUrlBytesMax = 256 << 10;
 
 // Answers one batch.
 class BatchAnswer {
@@ -197,6 +201,12 @@ Awaitable<void> ServeLfsBatch(Request& request, Exchange& exchange) {
   if (!batch) {
     const unsigned status = batch.error().code() == Code::kConflict ? 409 : 422;
     co_return co_await SendLfsMessage(exchange, status, batch.error().message());
+  }
+  const std::size_t excess = std::max(request.lfs.url.size(), kUsualUrlBytes) - kUsualUrlBytes;
+  if (excess > 0 && batch->objects.size() > kExcessUrlBytesMax / excess) {
+    const std::string message = fmt::format("with a URL of {} bytes a batch has at most {} objects",
+                                            request.lfs.url.size(), kExcessUrlBytesMax / excess);
+    co_return co_await SendLfsMessage(exchange, 413, message);
   }
   BatchAnswer answer(request, *std::move(batch), ChooseLfsLinkForm(request, exchange));
   const Result<Json> json = co_await answer.Make();

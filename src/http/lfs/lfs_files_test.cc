@@ -274,6 +274,15 @@ TEST_F(LfsFilesTest, ACredentialLastsADay) {
   EXPECT_EQ(Put(Bearer(credential), "x"), "401");
 }
 
+TEST_F(LfsFilesTest, ALongUrlIsNotRepeatedInManyLinks) {
+  const std::string prefix = "X-Forwarded-Prefix: /" + std::string(6000, 'p') + "\r\n";
+  nlohmann::json batch = nlohmann::json::parse(BatchOf("upload", "x"));
+  EXPECT_EQ(Status(Batch(Bearer(bob_) + prefix, batch.dump())), "200");
+  batch["objects"] = nlohmann::json::array_t(1000, batch["objects"][0]);
+  EXPECT_EQ(Status(Batch(Bearer(bob_), batch.dump())), "200");
+  EXPECT_EQ(Status(Batch(Bearer(bob_) + prefix, batch.dump())), "413");
+}
+
 }  // namespace
 
 }  // namespace quorate::http

@@ -20,14 +20,18 @@ quorate_module(query
     git_log.h
     git_tools.h
     glob.h
+    growing_charge.h
     languages.h
     last_commits.h
     license.h
+    listing.h
+    listing_cache.h
     mailmap.h
     merge.h
     new_objects.h
     object_lists.h
     object_text.h
+    pages.h
     patch.h
     pathspec.h
     range_diff.h
@@ -58,11 +62,14 @@ quorate_module(query
     languages.cc
     last_commits.cc
     license.cc
+    listing.cc
+    listing_cache.cc
     mailmap.cc
     merge.cc
     new_objects.cc
     object_lists.cc
     object_text.cc
+    pages.cc
     patch.cc
     pathspec.cc
     range_diff.cc
@@ -83,9 +90,11 @@ quorate_module(query
     file_actions_test.cc
     glob_test.cc
     last_commits_test.cc
+    listing_test.cc
     mailmap_test.cc
     merge_test.cc
     object_text_test.cc
+    pages_test.cc
     patch_test.cc
     ref_list_test.cc
     revision_test.cc

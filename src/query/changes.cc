@@ -140,12 +140,12 @@ Result<Change> ParseRawChange(git::ObjectFormat format, std::string_view line) {
   return change;
 }
 
-Result<std::vector<Change>> AskGitForChanges(Repo& repo, const ObjectId& before,
-                                             const ObjectId& after, const ChangeOptions& options) {
+Result<ChangeList> AskGitForChanges(Repo& repo, const ObjectId& before, const ObjectId& after,
+                                    const ChangeOptions& options) {
   const std::string renames = options.rename_score > 0
                                   ? fmt::format("--find-renames={}%", options.rename_score)
                                   : "--no-renames";
-  std::vector<Change> changes;
+  ChangeList changes;
   int paths_left = 0;
   const Sink take = [&](std::string_view record) -> Status {
     if (paths_left == 0) {
@@ -157,7 +157,7 @@ Result<std::vector<Change>> AskGitForChanges(Repo& repo, const ObjectId& before,
     change.before.path = change.before.path.empty() ? record : change.before.path;
     change.after.path = record;
     paths_left -= 1;
-    return Ok();
+    return changes.charge.Add(repo, 2 * (sizeof(Change) + record.size()));
   };
   const GitCommand command{.arguments =
                                options.paths.Around({"diff-tree", "-r", "-z", "--no-abbrev",
@@ -253,17 +253,19 @@ Status ForEachChange(Repo& repo, const ObjectId& before, const ObjectId& after,
   return Ok();
 }
 
-Result<std::vector<Change>> FindChanges(Repo& repo, const ObjectId& before, const ObjectId& after,
-                                        const ChangeOptions& options) {
+Result<ChangeList> FindChanges(Repo& repo, const ObjectId& before, const ObjectId& after,
+                               const ChangeOptions& options) {
   constexpr std::size_t kPathBytesMax = 256 << 20;
   const std::optional<std::vector<std::string>> paths = options.paths.AsPaths();
-  std::vector<Change> changes;
+  ChangeList changes;
   std::size_t path_bytes = 0;
   if (paths) {
     QUORATE_TRY(ForEachChange(repo, before, after, *paths, [&](const Change& change) {
       changes.push_back(change);
       path_bytes += 2 * change.after.path.size();
-      return changes.size() > kChangesMax || path_bytes > kPathBytesMax ? TooManyChanges() : Ok();
+      return changes.size() > kChangesMax || path_bytes > kPathBytesMax
+                 ? TooManyChanges()
+                 : changes.charge.Add(repo, 2 * (sizeof(Change) + change.after.path.size()));
     }));
   }
   if (paths && (options.rename_score == 0 || PairExactRenames(changes))) {

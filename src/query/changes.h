@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "query/growing_charge.h"
 #include "query/pathspec.h"
 #include "query/repo.h"
 
@@ -34,6 +35,11 @@ struct Change {
   FileVersion after{};
 };
 
+// Counts against the memory budget for as long as it lives.
+struct ChangeList : std::vector<Change> {
+  GrowingCharge charge{};
+};
+
 struct ChangeOptions {
   Pathspec paths{};
   int rename_score =
@@ -50,8 +56,8 @@ Status ForEachChange(Repo& repo, const ObjectId& before, const ObjectId& after,
                      const std::vector<std::string>& paths, const Visit<Change>& visit);
 
 // The same with renames and any pathspec. Asks Git unless all renames are exact and unambiguous.
-Result<std::vector<Change>> FindChanges(Repo& repo, const ObjectId& before, const ObjectId& after,
-                                        const ChangeOptions& options);
+Result<ChangeList> FindChanges(Repo& repo, const ObjectId& before, const ObjectId& after,
+                               const ChangeOptions& options);
 
 // Takes the next name from two trees, each of which may lack it. Passes equal entries quickly. Nothing: both have ended.
 struct EntryPair {

@@ -18,6 +18,7 @@
 #include "git/pack/commit_graph.h"
 #include "objects/lru_map.h"
 #include "objects/query_source.h"
+#include "query/listing_cache.h"
 
 namespace quorate::query {
 
@@ -86,6 +87,10 @@ class Host {
   virtual Result<bool> CatchUp() = 0;
   // Whether the store has objects of another repository, which no caller may name.
   virtual bool HasInheritedObjects() = 0;
+  // For the keys of caches. It differs between repositories, and changes when objects are pruned or purged.
+  virtual std::string ObjectsKey() = 0;
+  // The same for the visible references and the set of all objects. Nothing: no other request sees the same.
+  virtual Result<std::optional<std::string>> SnapshotKey() = 0;
 
   // Fails like `output`, and then kills the process.
   virtual Result<GitOutcome> RunGit(const GitCommand& command, const Sink& output) = 0;
@@ -97,11 +102,14 @@ class Host {
 
 class Mailmap;
 
-// What the queries of a node share. Keys are object ids, so nothing becomes stale. Safe from any thread.
+// What the queries of a node share. Nothing needs to be invalidated. Safe from any thread.
 struct Caches {
   objects::LruMap<ObjectId, std::shared_ptr<const Mailmap>> mailmaps{
       8 << 20};  // By commit, and by blob.
   objects::LruMap<ObjectId, std::shared_ptr<const std::string>> attributes{8 << 20};  // By tree.
+  ListingCache listings{23 << 20};
+  // The paths of LFS locks by their ids. A reader checks each against its snapshot.
+  objects::LruMap<std::uint64_t, std::string> lock_paths{7 << 20};
 };
 
 struct ObjectInfo {

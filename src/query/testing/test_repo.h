@@ -36,6 +36,8 @@ class TestRepo final : private Host, private objects::QuerySource {
   }
   // How many processes the queries have started.
   int processes() const { return processes_; }
+  // How many objects they have read.
+  int reads() const { return reads_; }
 
  private:
   void Load();
@@ -47,6 +49,8 @@ class TestRepo final : private Host, private objects::QuerySource {
   Result<std::optional<ObjectId>> RecentHead() override { return std::optional(Branch("main")); }
   Result<bool> CatchUp() override { return false; }
   bool HasInheritedObjects() override { return false; }
+  std::string ObjectsKey() override { return ""; }
+  Result<std::optional<std::string>> SnapshotKey() override { return std::optional(std::string()); }
   Result<GitOutcome> RunGit(const GitCommand& command, const Sink& output) override;
   Status Pace() override { return Ok(); }
 

@@ -1,5 +1,7 @@
 #include "service/read/repository_reader.h"
 
+#include <fmt/format.h>
+
 #include <memory>
 #include <optional>
 #include <string>
@@ -71,6 +73,20 @@ Result<bool> RepositoryReader::CatchUp() {
   }
   QUORATE_TRY(Adopt(QUORATE_TRY(worker_.CurrentSnapshot(repository_->transactions()))));
   return true;
+}
+
+std::string RepositoryReader::ObjectsKey() {
+  return fmt::format("{} {}", repository_->partition().value,
+                     repository_->objects().newest_drop().value);
+}
+
+Result<std::optional<std::string>> RepositoryReader::SnapshotKey() {
+  if (in_quarantine_ || own_objects_ == nullptr) {
+    return std::optional<std::string>();
+  }
+  QUORATE_TRY(CatchUp());
+  const Position position = view_->snapshot.position();
+  return std::optional(fmt::format("{} {} {}", position.lsn.value, position.term.value, hides_));
 }
 
 Result<std::optional<query::Ref>> RepositoryReader::FindRef(std::string_view name) {

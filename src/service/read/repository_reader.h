@@ -51,6 +51,8 @@ class RepositoryReader final : private query::Host {
   Result<std::string> HeadTarget() override;
   Result<std::optional<git::ObjectId>> RecentHead() override;
   Result<bool> CatchUp() override;
+  std::string ObjectsKey() override;
+  Result<std::optional<std::string>> SnapshotKey() override;
   bool HasInheritedObjects() override { return repository_->objects().has_inherited_objects(); }
   Result<query::GitOutcome> RunGit(const query::GitCommand& command,
                                    const query::Sink& output) override;

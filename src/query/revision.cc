@@ -7,6 +7,7 @@
 #include <array>
 #include <charconv>
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,8 +15,12 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "git/rules/pattern_set.h"
 #include "query/ancestry.h"
+#include "query/growing_charge.h"
+#include "query/object_text.h"
 #include "query/tree.h"
+#include "query/walk.h"
 
 namespace quorate::query {
 namespace {
@@ -81,16 +86,46 @@ Found ResolveName(Repo& repo, std::string_view name, Wanted wanted) {
   return Expand(repo, name, wanted);
 }
 
-// The newest commit before `id` whose message matches.
-Found Search(Repo& repo, const ObjectId& id, std::string_view pattern) {
-  const Result<std::string> found =
-      repo.AskGit({.arguments = {"rev-parse", "--verify", "--quiet",
-                                 fmt::format("{}^{{/{}}}", id.ToHex(), pattern)}});
-  if (!found) {
-    return IsRefusal(found.error()) ? Found(std::nullopt) : found.error();
+// Charges for the process that matches what RE2 cannot express.
+class ChargedPatternLauncher final : public env::ChildLauncher {
+ public:
+  explicit ChargedPatternLauncher(Repo& repo) : repo_(repo) {}
+
+  Result<std::unique_ptr<env::Child>> Launch(const env::ChildOptions& options) override {
+    QUORATE_TRY(charge_.Add(repo_, git::kPatternMemoryBytesMax));
+    return git::PatternLauncher().Launch(options);
   }
-  std::string_view text = *found;
-  return ObjectId::FromHex(repo.format(), TakeLine(text));
+
+ private:
+  Repo& repo_;
+  GrowingCharge charge_;
+};
+
+// The newest commit before `id` whose message matches. "!-" negates the pattern, and "!!" is "!".
+Found Search(Repo& repo, const ObjectId& id, std::string_view pattern) {
+  constexpr std::size_t kRe2Bytes = 8 << 20;
+  std::optional<ObjectId> found;
+  const bool negated = git::TakePrefix(pattern, "!-");
+  pattern = pattern.empty() ? "^" : pattern;  // A rule has no empty pattern.
+  if ((!negated && git::TakePrefix(pattern, "!") && !pattern.starts_with('!')) ||
+      pattern.find('\0') != std::string_view::npos || !git::IsPattern(pattern)) {
+    return found;
+  }
+  const MemoryCharge charge = QUORATE_TRY(repo.Charge(kRe2Bytes));
+  const std::vector<std::string> patterns = {std::string(pattern)};
+  ChargedPatternLauncher launcher(repo);
+  git::PatternSet matcher(patterns, launcher);
+  const auto match = [&](const Walked& walked) -> Status {
+    const CommitText commit = QUORATE_TRY(ReadCommit(repo, walked.id, nullptr));
+    if (QUORATE_TRY(matcher.Finds(commit.message.substr(0, git::kMatchedTextBytesMax))) ==
+        negated) {
+      return Ok();
+    }
+    found = walked.id;
+    return Enough();
+  };
+  QUORATE_TRY(UntilEnough(WalkCommits(repo, {.tips = {{.id = id}}}, {}, match)));
+  return found;
 }
 
 // `rest` begins with "^{".

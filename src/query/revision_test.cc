@@ -67,5 +67,17 @@ TEST(RevisionTest, AnUnknownNameIsARefusal) {
   }
 }
 
+TEST(RevisionTest, SearchesMessagesLikeGitWithoutIt) {
+  ForEachHistory([](RandomHistory& history) {
+    Strings revisions = {"v1.2^{/commit}", "main^{tree}^{/commit}"};
+    for (const char* const pattern :
+         {"", "^commit (1|2)[0-9]", "1{2}", "!-3", "!!", "!commit", "(", "COMMIT", "5$", "5.$"}) {
+      revisions.push_back(history.AnyBranch() + "^{/" + pattern + "}");
+    }
+    CompareRevisions(history.test(), revisions);
+    EXPECT_EQ(history.test().processes(), 0);
+  });
+}
+
 }  // namespace
 }  // namespace quorate::query

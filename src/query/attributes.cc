@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "query/glob.h"
+#include "query/listing.h"
 #include "query/tree.h"
 
 namespace quorate::query {
@@ -24,6 +25,8 @@ namespace {
 constexpr std::string_view kFileName = ".gitattributes";
 constexpr std::string_view kSpaces = " \t\r";
 constexpr std::string_view kMacro = "[attr]";
+constexpr std::size_t kKeptAttributeBytesMax = 1 << 20;
+constexpr std::size_t kAttributeNodeBytes = 200;  // Of a map.
 
 struct Line {
   std::string pattern;
@@ -57,37 +60,79 @@ std::optional<std::string> TakeQuoted(std::string_view& text) {
   return std::nullopt;
 }
 
-// Leaves out the lines that Git ignores.
-std::vector<Line> SplitLines(std::string_view text) {
+// Nothing: Git ignores the line.
+std::optional<Line> ParseAttributeLine(std::string_view line) {
   constexpr std::size_t kLineBytesMax = 2048;
-  git::TakePrefix(text, "\xef\xbb\xbf");
-  std::vector<Line> lines;
-  while (!text.empty()) {
-    std::string_view line = TakeLine(text);
-    const bool is_long = line.size() >= kLineBytesMax;
-    line.remove_prefix(std::min(line.find_first_not_of(kSpaces), line.size()));
-    if (is_long || line.empty() || line.starts_with('#')) {
-      continue;
-    }
-    std::optional<std::string> pattern = TakeQuoted(line);
-    if (!pattern) {
-      pattern = line.substr(0, line.find_first_of(kSpaces));
-      line.remove_prefix(pattern->size());
-    }
-    if (!pattern->empty() && !pattern->starts_with('!')) {
-      lines.push_back({*std::move(pattern), line});
-    }
+  const bool is_long = line.size() >= kLineBytesMax;
+  line.remove_prefix(std::min(line.find_first_not_of(kSpaces), line.size()));
+  if (is_long || line.empty() || line.starts_with('#')) {
+    return std::nullopt;
   }
-  return lines;
+  std::optional<std::string> pattern = TakeQuoted(line);
+  if (!pattern) {
+    pattern = line.substr(0, line.find_first_of(kSpaces));
+    line.remove_prefix(pattern->size());
+  }
+  return pattern->empty() || pattern->starts_with('!')
+             ? std::nullopt
+             : std::optional(Line{*std::move(pattern), line});
 }
 
-Result<objects::SharedObject> ReadAttributesFile(Repo& repo, const std::optional<Entry>& entry) {
+std::string_view TakeLastLine(std::string_view& text) {
+  const std::string_view line = text.substr(text.rfind('\n') + 1);
+  text.remove_suffix(std::min(line.size() + 1, text.size()));
+  return line;
+}
+
+bool IsAttributesFile(const Entry& entry) {
+  return entry.name() == kFileName && (entry.mode & git::kTypeMask) == git::kRegularMode;
+}
+
+Result<objects::SharedObject> ReadAttributesFile(Repo& repo, const ObjectId& blob) {
   constexpr std::uint64_t kBytesMax = 1 << 20;
-  if (!entry || (entry->mode & git::kTypeMask) != git::kRegularMode ||
-      QUORATE_TRY(repo.ReadInfo(entry->id)).size > kBytesMax) {
+  if (QUORATE_TRY(repo.ReadInfo(blob)).size > kBytesMax) {
     return objects::SharedObject();
   }
-  return repo.Read(entry->id, ObjectType::kBlob);
+  objects::SharedObject file = QUORATE_TRY(repo.Read(blob, ObjectType::kBlob));
+  git::TakePrefix(file.content, "\xef\xbb\xbf");
+  return file;
+}
+
+// The folders of a tree and its file of attributes, as far as they fit into a window.
+Result<ListingCache::Window> IndexForAttributes(Repo& repo, const ObjectId& tree) {
+  const Sha256Digest key = ListKey({"attributes", repo.host().ObjectsKey(), tree.ToHex()});
+  if (ListingCache::Window known = repo.caches().listings.Find(key, {})) {
+    return known;
+  }
+  ListWriter writer(repo, {}, ReadAhead::kAll);
+  const Status walked = WalkTree(repo, tree, "", [&writer](const Entry& entry) -> Result<bool> {
+    if (entry.is_folder() || entry.path == kFileName) {
+      QUORATE_TRY(writer.Add({entry.path, ListedModeAndId(entry.mode, entry.id)}));
+    }
+    return false;
+  });
+  QUORATE_TRY(UntilEnough(walked));
+  ListingCache::Window index = writer.Finish(/*ends_list=*/static_cast<bool>(walked));
+  repo.caches().listings.Insert(key, index);
+  return index;
+}
+
+// Without an index each page of a diff would read a wide tree again, and scan it for each folder.
+Result<std::optional<Entry>> FindForAttributes(Repo& repo, const ObjectId& tree,
+                                               std::string_view name) {
+  constexpr std::uint64_t kScannedBytesMax = 16 << 10;
+  if (QUORATE_TRY(repo.ReadInfo(tree)).size > kScannedBytesMax) {
+    const ListingCache::Window index = QUORATE_TRY(IndexForAttributes(repo, tree));
+    if (const std::optional<std::size_t> at = index->Find({.name = name})) {
+      std::string_view value = (*index)[*at].value;
+      return std::optional(
+          Entry{std::string(name), TakeListedNumber(value), TakeListedId(repo, value)});
+    }
+    if (index->ends_list()) {
+      return std::optional<Entry>();
+    }
+  }
+  return FindEntry(repo, tree, name);
 }
 
 // `path` is relative to the folder of the pattern's file.
@@ -124,16 +169,21 @@ Result<std::string> JoinFiles(Repo& repo, const ObjectId& tree) {
   std::map<std::string, std::string> by_folder;
   std::size_t entries = 0;
   std::size_t bytes = 0;
+  GrowingCharge charge;
   QUORATE_TRY(WalkTree(repo, tree, "", [&](const Entry& entry) -> Result<bool> {
-    if (entry.name() == kFileName) {
+    if (IsAttributesFile(entry)) {
       const std::string folder = entry.path.substr(
           0, std::max(entry.path.size(), kFileName.size() + 1) - kFileName.size() - 1);
-      const objects::SharedObject file = QUORATE_TRY(ReadAttributesFile(repo, entry));
-      for (const Line& line : SplitLines(file.content)) {
-        by_folder[folder] +=
-            folder.empty() || !line.pattern.starts_with(kMacro) ? Lifted(folder, line) : "";
+      objects::SharedObject file = QUORATE_TRY(ReadAttributesFile(repo, entry.id));
+      while (!file.content.empty() && bytes <= kBytesMax) {
+        const std::optional<Line> line = ParseAttributeLine(TakeLine(file.content));
+        if (line && (folder.empty() || !line->pattern.starts_with(kMacro))) {
+          const std::string lifted = Lifted(folder, *line);
+          QUORATE_TRY(charge.Add(repo, 3 * lifted.size()));
+          by_folder[folder] += lifted;
+          bytes += lifted.size();
+        }
       }
-      bytes += by_folder[folder].size();
     }
     // Without the rest an archive could show files that it must leave out.
     if (++entries > kEntriesMax || bytes > kBytesMax) {
@@ -188,51 +238,104 @@ Result<Attributes> Attributes::OfHead(Repo& repo) {
   return Attributes(repo, QUORATE_TRY(TreeOfHead(repo)));
 }
 
-Result<const std::vector<Attributes::Rule>*> Attributes::RulesIn(std::string_view folder) {
-  if (const auto known = rules_.find(folder); known != rules_.end()) {
-    return &known->second;
+Result<std::optional<Entry>> Attributes::FindChild(const ObjectId& tree, std::string_view name) {
+  std::pair key(tree, std::string(name));
+  if (const auto known = children_.find(key); known != children_.end()) {
+    return known->second;
   }
-  const std::optional<Entry> entry =
-      QUORATE_TRY(FindEntry(repo_, tree_, JoinPath(folder, kFileName)));
-  const objects::SharedObject file = QUORATE_TRY(ReadAttributesFile(repo_, entry));
-  if (folder.empty()) {
-    macros_["binary"] = ParseSettings("-diff -merge -text");
+  if (children_bytes_ > kKeptAttributeBytesMax) {
+    children_.clear();
+    children_bytes_ = 0;
   }
-  std::vector<Rule>& rules = rules_[std::string(folder)];
-  for (Line& line : SplitLines(file.content)) {
-    if (!line.pattern.starts_with(kMacro)) {
-      rules.push_back({std::move(line.pattern), ParseSettings(line.settings)});
-    } else if (folder.empty()) {
-      macros_[line.pattern.substr(kMacro.size())] = ParseSettings(line.settings);
+  children_bytes_ += kAttributeNodeBytes + 2 * name.size();
+  const std::optional<Entry> entry = QUORATE_TRY(FindForAttributes(repo_, tree, name));
+  return children_[std::move(key)] = entry;
+}
+
+Result<objects::SharedObject> Attributes::ReadFile(const ObjectId& blob) {
+  if (const auto known = files_.find(blob); known != files_.end()) {
+    return known->second;
+  }
+  if (files_bytes_ > kKeptAttributeBytesMax) {
+    files_.clear();
+    files_bytes_ = 0;
+  }
+  const objects::SharedObject file = QUORATE_TRY(ReadAttributesFile(repo_, blob));
+  files_bytes_ += kAttributeNodeBytes + file.content.size();
+  return files_[blob] = file;
+}
+
+Result<std::vector<std::pair<std::size_t, ObjectId>>> Attributes::FilesAbove(
+    std::string_view path) {
+  path.remove_suffix(path.ends_with('/') ? 1 : 0);
+  std::vector<std::pair<std::size_t, ObjectId>> files;
+  ObjectId tree = tree_;
+  for (std::string_view rest = path; !rest.empty();) {
+    if (const auto file = QUORATE_TRY(FindChild(tree, kFileName));
+        file && IsAttributesFile(*file)) {
+      files.emplace_back(path.size() - rest.size(), file->id);
+    }
+    const std::string_view name = TakeLine(rest, '/');
+    const std::optional<Entry> folder =
+        rest.empty() ? std::nullopt : QUORATE_TRY(FindChild(tree, name));
+    if (!folder || !folder->is_folder()) {
+      break;
+    }
+    tree = folder->id;
+  }
+  return files;
+}
+
+// Only the file at the top defines them.
+Status Attributes::LoadMacros() {
+  macros_["binary"] = "-diff -merge -text";
+  const std::optional<Entry> entry = QUORATE_TRY(FindChild(tree_, kFileName));
+  if (!entry || !IsAttributesFile(*entry)) {
+    return Ok();
+  }
+  objects::SharedObject file = QUORATE_TRY(ReadFile(entry->id));
+  while (!file.content.empty()) {
+    const std::optional<Line> line = ParseAttributeLine(TakeLine(file.content));
+    if (line && line->pattern.starts_with(kMacro)) {
+      // Apply() may have the settings of all macros open.
+      QUORATE_TRY(macros_charge_.Add(
+          repo_, kAttributeNodeBytes + sizeof(Values::value_type) * line->settings.size()));
+      macros_[line->pattern.substr(kMacro.size())] = line->settings;
     }
   }
-  return &rules;
+  return Ok();
 }
 
 // The last setting wins, so they are applied backwards and each name only once.
-void Attributes::Apply(const Settings& settings, Values& values) const {
-  for (Settings open = settings; !open.empty();) {
+Status Attributes::Apply(std::string_view text, Values& values, GrowingCharge& charge) const {
+  for (auto open = ParseSettings(text); !open.empty();) {
     const auto [name, attribute] = std::move(open.back());
     open.pop_back();
-    const auto macro = macros_.find(name);
-    if (values.emplace(name, attribute).second && attribute.state == Attribute::State::kSet &&
-        macro != macros_.end()) {
-      open.insert(open.end(), macro->second.begin(), macro->second.end());
+    if (!values.emplace(name, attribute).second) {
+      continue;
+    }
+    QUORATE_TRY(charge.Add(repo_, kAttributeNodeBytes + name.size() + attribute.value.size()));
+    if (const auto macro = macros_.find(name);
+        attribute.state == Attribute::State::kSet && macro != macros_.end()) {
+      const auto settings = ParseSettings(macro->second);
+      open.insert(open.end(), settings.begin(), settings.end());
     }
   }
+  return Ok();
 }
 
 Result<Attributes::Values> Attributes::FindAll(std::string_view path) {
-  QUORATE_TRY(RulesIn(""));  // It defines the macros.
+  QUORATE_TRY(macros_.empty() ? LoadMacros() : Ok());
   Values values;
-  for (std::size_t end = path.size() - (path.ends_with('/') ? 1 : 0); end > 0;) {
-    const std::size_t slash = path.rfind('/', end - 1);
-    end = slash == std::string_view::npos ? 0 : slash;
-    const std::vector<Rule>& rules = *QUORATE_TRY(RulesIn(path.substr(0, end)));
-    for (auto rule = rules.rbegin(); rule != rules.rend(); ++rule) {
+  GrowingCharge charge;
+  for (auto files = QUORATE_TRY(FilesAbove(path)); !files.empty(); files.pop_back()) {
+    objects::SharedObject file = QUORATE_TRY(ReadFile(files.back().second));
+    while (!file.content.empty()) {
       QUORATE_TRY(repo_.Step());
-      if (Fits(rule->pattern, path.substr(slash + 1))) {
-        Apply(rule->settings, values);
+      const std::optional<Line> line = ParseAttributeLine(TakeLastLine(file.content));
+      if (line && !line->pattern.starts_with(kMacro) &&
+          Fits(line->pattern, path.substr(files.back().first))) {
+        QUORATE_TRY(Apply(line->settings, values, charge));
       }
     }
   }

@@ -4,12 +4,15 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "query/growing_charge.h"
 #include "query/repo.h"
+#include "query/tree.h"
 
 namespace quorate::query {
 
@@ -20,7 +23,8 @@ struct Attribute {
   std::string value{};
 };
 
-// Reads each file once, when a path first needs it. Ignores a file that is larger than 1 MiB.
+// Keeps the texts of the files that recent paths have needed, and parses only the lines that match. Ignores
+// a file that is larger than 1 MiB.
 class Attributes {
  public:
   Attributes(Repo& repo, const ObjectId& tree) : repo_(repo), tree_(tree) {}
@@ -33,19 +37,22 @@ class Attributes {
   Result<Attribute> Find(std::string_view path, std::string_view name);
 
  private:
-  using Settings = std::vector<std::pair<std::string, Attribute>>;
-  struct Rule {
-    std::string pattern;
-    Settings settings;
-  };
-
-  Result<const std::vector<Rule>*> RulesIn(std::string_view folder);
-  void Apply(const Settings& settings, Values& values) const;
+  // The folders of the path that exist and have a file: the length of each with its slash, and its file.
+  Result<std::vector<std::pair<std::size_t, ObjectId>>> FilesAbove(std::string_view path);
+  Result<std::optional<Entry>> FindChild(const ObjectId& tree, std::string_view name);
+  Result<objects::SharedObject> ReadFile(const ObjectId& blob);
+  Status LoadMacros();
+  Status Apply(std::string_view text, Values& values, GrowingCharge& charge) const;
 
   Repo& repo_;
   const ObjectId tree_;
-  std::map<std::string, std::vector<Rule>, std::less<>> rules_;  // By folder.
-  std::map<std::string, Settings, std::less<>> macros_;
+  // Each of these two is emptied when it is full.
+  std::map<std::pair<ObjectId, std::string>, std::optional<Entry>> children_;
+  std::map<ObjectId, objects::SharedObject> files_;
+  std::size_t children_bytes_ = 0;
+  std::size_t files_bytes_ = 0;
+  std::map<std::string, std::string, std::less<>> macros_;
+  GrowingCharge macros_charge_;
 };
 
 // Gives a process the attributes of HEAD.

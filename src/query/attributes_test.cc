@@ -65,5 +65,23 @@ TEST_F(AttributesTest, AProcessGetsTheSameFromOneFile) {
   EXPECT_EQ(found, AnswersOfGit());
 }
 
+TEST(WideAttributesTest, ManyFoldersWithLargeFilesHaveTheirOwn) {
+  constexpr int kFolders = 700;
+  std::map<std::string, std::string> files = {{".gitattributes", "* number=top"}};
+  for (int i = 0; i < kFolders; ++i) {
+    files[std::to_string(i) + "/.gitattributes"] =
+        std::string(4000, '#') + "\nf number=" + std::to_string(i);
+  }
+  TestRepo test(CommitOfFiles(files));
+  Attributes attributes = Attributes::OfHead(test.repo()).value();
+  for (int i = 0; i < kFolders; ++i) {
+    ASSERT_EQ(attributes.Find(std::to_string(i) + "/f", "number").value().value, std::to_string(i));
+  }
+  EXPECT_EQ(attributes.Find("none/f", "number").value().value, "top");
+  const int reads = test.reads();
+  EXPECT_EQ(attributes.Find("0/f", "number").value().value, "0");
+  EXPECT_GT(test.reads(), reads) << "the first file was kept";
+}
+
 }  // namespace
 }  // namespace quorate::query

@@ -104,6 +104,33 @@ TEST(FilePathTest, IsCleanedOrRefused) {
   }
 }
 
+TEST_F(FileActionsTest, ChangesSurviveWhenWideFoldersAreReadAgain) {
+  constexpr int kFolders = 24;
+  Repo& repo = test_.repo();
+  const auto file = [&](const std::string& name) {
+    return "100644 " + name + '\0' + std::string(Blob("").raw());
+  };
+  const auto top_with = [&](const std::string& last) {
+    std::string top;
+    for (int i = 0; i < kFolders; ++i) {
+      const std::string wide = file(std::to_string(i) + std::string(1 << 20, 'w')) + file(last);
+      top += "40000 " + std::to_string(100 + i) + '\0';
+      top += repo.objects().Write(ObjectType::kTree, wide).value().raw();
+    }
+    return repo.objects().Write(ObjectType::kTree, top).value();
+  };
+  std::vector<FileAction> actions;
+  for (const Kind kind : {Kind::kCreate, Kind::kDelete}) {
+    for (int i = 0; i < kFolders; ++i) {
+      actions.push_back(
+          {.kind = kind,
+           .path = std::to_string(100 + i) + (kind == Kind::kCreate ? "/new" : "/old")});
+    }
+  }
+  EXPECT_EQ(ApplyActions(repo, top_with("old"), actions).value(), top_with("new"));
+  EXPECT_GT(test_.reads(), 2 * kFolders) << "the editor has kept all folders";
+}
+
 }  // namespace
 
 }  // namespace quorate::query

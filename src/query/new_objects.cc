@@ -108,9 +108,12 @@ Status AddLinks(Repo& repo, const ObjectId& id, ObjectType type, std::vector<Obj
     links.push_back(commit.tree);
   } else if (type == ObjectType::kTree) {
     const objects::SharedObject tree = QUORATE_TRY(repo.Read(id, type));
+    // The old entries of nested wide folders would pile up.
     for (std::string_view rest = tree.content; !rest.empty();) {
+      QUORATE_TRY(repo.Step());
       if (const git::TreeEntry entry = QUORATE_TRY(git::TakeTreeEntry(repo.format(), rest));
-          entry.type()) {
+          entry.type() &&
+          (entry.id == repo.empty_tree() || QUORATE_TRY(repo.objects().IsQuarantined(entry.id)))) {
         links.push_back(entry.id);
       }
     }

@@ -1,5 +1,6 @@
 #include "query/ref_list.h"
 
+#include <fmt/format.h>
 #include <string.h>
 #include <strings.h>
 
@@ -17,6 +18,7 @@
 #include "git/object/parsed_object.h"
 #include "query/ancestry.h"
 #include "query/glob.h"
+#include "query/listing.h"
 #include "query/object_text.h"
 
 namespace quorate::query {
@@ -125,11 +127,12 @@ int CompareKeys(const Dated& a, const Dated& b, const RefQuery& query) {
 
 Status SelectSorted(Repo& repo, const RefQuery& query, const Visit<Ref>& visit) {
   std::vector<Dated> all;
+  GrowingCharge charge;
   QUORATE_TRY(Select(repo, query, "", [&](const Ref& ref) -> Status {
     const std::int64_t date =
         query.order.key >= Key::kCreatorDate ? QUORATE_TRY(DateOf(repo, ref, query.order.key)) : 0;
     all.push_back({ref, date});
-    return Ok();
+    return charge.Add(repo, 2 * sizeof(Dated) + ref.name.size());
   }));
   std::ranges::stable_sort(all, [&query](const Dated& a, const Dated& b) {
     const int order = CompareKeys(a, b, query);
@@ -140,6 +143,38 @@ Status SelectSorted(Repo& repo, const RefQuery& query, const Visit<Ref>& visit) 
     QUORATE_TRY(visit(one.ref));
   }
   return Ok();
+}
+
+// The same for a later page, from `query.after` on.
+Status ResumeSorted(Repo& repo, const RefQuery& query, const Visit<Ref>& visit) {
+  const std::optional<std::string> snapshot = QUORATE_TRY(repo.host().SnapshotKey());
+  if (!snapshot) {
+    return SelectSorted(repo, query, visit);
+  }
+  std::vector<std::string> key = {
+      "references",
+      *snapshot,
+      ListKey(query.patterns).ToHex(),
+      ListKey(query.excluded).ToHex(),
+      fmt::format("{} {} {}", query.ignore_case, static_cast<int>(query.order.key),
+                  query.order.descending),
+      query.contains ? query.contains->ToHex() : "",
+      query.merged_into ? query.merged_into->ToHex() : ""};
+  for (const ObjectId& id : query.points_at) {
+    key.push_back(id.ToHex());
+  }
+  const auto produce = [&](ListWriter& writer) {
+    return SelectSorted(repo, query, [&writer](const Ref& ref) {
+      return writer.Add(
+          {ref.name, std::string(ref.id.raw()).append(ref.peeled ? ref.peeled->raw() : "")});
+    });
+  };
+  return ReadListing(
+      repo, {key, ReadAhead::kAll, produce}, {{.name = query.after}}, [&](ListItem item) {
+        Ref ref{.name = std::string(item.name), .id = TakeListedId(repo, item.value)};
+        ref.peeled = ObjectId::FromRaw(repo.format(), item.value);
+        return visit(ref);
+      });
 }
 
 }  // namespace
@@ -175,7 +210,8 @@ Status ListRefs(Repo& repo, const RefQuery& query, const Visit<Ref>& visit) {
     return begun || !is_stored_order ? Ok() : UnknownRevision(query.after);
   };
   QUORATE_TRY(is_stored_order ? Select(repo, query, query.after, from_token)
-                              : SelectSorted(repo, query, from_token));
+              : begun         ? SelectSorted(repo, query, from_token)
+                              : ResumeSorted(repo, query, from_token));
   return begun ? Ok() : UnknownRevision(query.after);
 }
 

@@ -4,11 +4,13 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "gitlab/handlers/messages.h"
 #include "gitlab/signer.h"
 #include "query/ancestry.h"
+#include "query/listing.h"
 #include "query/object_lists.h"
 #include "query/revision.h"
 
@@ -57,29 +59,56 @@ Status ListCommitsByRefName(Context& context, const gitaly::ListCommitsByRefName
 }
 
 // In the order of their ids, so that every node continues a page alike.
-Status ListAllCommits(Context& context, const gitaly::ListAllCommitsRequest& request) {
+Status VisitAllCommits(query::Repo& repo, const query::Visit<ObjectId>& visit) {
   std::vector<ObjectId> ids;
-  QUORATE_TRY(query::ForEachObject(context.repo(), ObjectType::kCommit,
-                                   [&ids](const ObjectId& id, std::uint64_t) {
-                                     ids.push_back(id);
-                                     return Ok();
-                                   }));
+  query::GrowingCharge charge;
+  QUORATE_TRY(
+      query::ForEachObject(repo, ObjectType::kCommit, [&](const ObjectId& id, std::uint64_t) {
+        ids.push_back(id);
+        return charge.Add(repo, 2 * sizeof(id));
+      }));
   std::sort(ids.begin(), ids.end());
+  for (const ObjectId& id : ids) {
+    QUORATE_TRY(visit(id));
+  }
+  return Ok();
+}
+
+// The same for a later page. It may leave out the commits before `first`.
+Status ResumeAllCommits(query::Repo& repo, const ObjectId& first,
+                        const query::Visit<ObjectId>& visit) {
+  const std::optional<std::string> snapshot = QUORATE_TRY(repo.host().SnapshotKey());
+  if (!snapshot) {
+    return VisitAllCommits(repo, visit);
+  }
+  const auto produce = [&repo](query::ListWriter& writer) {
+    return VisitAllCommits(
+        repo, [&writer](const ObjectId& id) { return writer.Add({.name = id.raw()}); });
+  };
+  return query::ReadListing(
+      repo, {{"all commits", *snapshot}, query::ReadAhead::kAll, produce}, {{.name = first.raw()}},
+      [&](query::ListItem item) { return visit(query::TakeListedId(repo, item.name)); });
+}
+
+Status ListAllCommits(Context& context, const gitaly::ListAllCommitsRequest& request) {
+  query::Repo& repo = context.repo();
   const gitaly::PaginationParameter& page = request.pagination_params();
-  auto next = ids.begin();
-  if (!page.page_token().empty()) {
-    next = std::find(ids.begin(), ids.end(),
-                     ObjectId::FromHex(context.repo().format(), page.page_token()));
-    next += next == ids.end() ? 0 : 1;
-  }
-  CommitFiller filler(context.repo());
+  const std::optional<ObjectId> after = ObjectId::FromHex(repo.format(), page.page_token());
+  bool begun = page.page_token().empty();
+  int count = 0;
+  CommitFiller filler(repo);
   Batch<gitaly::ListAllCommitsResponse> batch(context);
-  for (int count = 0; next != ids.end() && (page.limit() <= 0 || count < page.limit());
-       ++next, ++count) {
+  const auto add = [&](const ObjectId& id) -> Status {
+    if (!std::exchange(begun, begun || id == after)) {
+      return Ok();
+    }
     gitaly::GitCommit& commit = *batch->add_commits();
-    QUORATE_TRY(filler.Fill(*next, commit));
+    QUORATE_TRY(filler.Fill(id, commit));
     QUORATE_TRY(batch.Added(commit));
-  }
+    return ++count == page.limit() ? query::Enough() : Ok();
+  };
+  QUORATE_TRY(
+      query::UntilEnough(after ? ResumeAllCommits(repo, *after, add) : VisitAllCommits(repo, add)));
   return batch.Flush();
 }
 

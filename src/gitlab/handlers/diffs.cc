@@ -42,7 +42,7 @@ Status CommitDelta(Context& context, const gitaly::CommitDeltaRequest& request) 
 
 Status DiffStats(Context& context, const gitaly::DiffStatsRequest& request) {
   query::Repo& repo = context.repo();
-  const std::vector<Change> changes =
+  const query::ChangeList changes =
       QUORATE_TRY(ChangesBetween(repo, request.left_commit_id(), request.right_commit_id(),
                                  {.rename_score = query::kRenameScore}));
   query::Attributes attributes = QUORATE_TRY(query::Attributes::OfHead(repo));
@@ -160,12 +160,12 @@ std::pair<gitaly::ChangedPaths::Status, PathsRequest::DiffStatus> NumbersOf(Chan
 }
 
 // Against each parent in turn. With ALL_PARENTS only the files that differ from all, each once for every parent.
-Result<std::vector<Change>> ChangesOf(query::Repo& repo, const PathsRequest& request,
-                                      const Comparison& comparison) {
+Result<query::ChangeList> ChangesOf(query::Repo& repo, const PathsRequest& request,
+                                    const Comparison& comparison) {
   const bool combines =
       request.merge_commit_diff_mode() == PathsRequest::MERGE_COMMIT_DIFF_MODE_ALL_PARENTS &&
       comparison.before.size() > 1;
-  std::vector<Change> all;
+  query::ChangeList all;
   std::map<std::string, std::vector<Change>> by_path;
   for (const ObjectId& before : comparison.before) {
     for (Change& change : QUORATE_TRY(query::FindChanges(
@@ -173,6 +173,7 @@ Result<std::vector<Change>> ChangesOf(query::Repo& repo, const PathsRequest& req
              {.rename_score = request.find_renames() ? kGitLabRenameScore : 0}))) {
       if (request.diff_filters().empty() ||
           std::ranges::count(request.diff_filters(), NumbersOf(change.kind).second) > 0) {
+        QUORATE_TRY(all.charge.Add(repo, 2 * (sizeof(Change) + change.after.path.size())));
         (combines ? by_path[change.after.path] : all).push_back(std::move(change));
       }
     }

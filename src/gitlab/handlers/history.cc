@@ -12,6 +12,7 @@
 #include "gitlab/handlers/messages.h"
 #include "query/decorations.h"
 #include "query/last_commits.h"
+#include "query/pages.h"
 #include "query/revision.h"
 #include "query/tree.h"
 #include "query/walk.h"
@@ -50,6 +51,38 @@ Status Walk(Context& context, const std::vector<std::string>& revisions,
                             visit);
 }
 
+// The same for a page of ListCommits. A later page begins with the commit that its token names.
+Status WalkFromToken(Context& context, const std::vector<std::string>& revisions,
+                     const query::WalkOptions& options, const gitaly::PaginationParameter& page,
+                     const query::Visit<query::Walked>& visit) {
+  query::Repo& repo = context.repo();
+  const std::optional<ObjectId> first = ObjectId::FromHex(repo.format(), page.page_token());
+  if (!first || page.limit() <= 0) {
+    return Walk(context, revisions, options, visit);
+  }
+  return query::PageCommits(repo, QUORATE_TRY(query::ParseRevisions(repo, revisions)), options,
+                            {{.name = first->raw()}, CountOf(page.limit()) + 2}, visit);
+}
+
+// The same for a page that `skip` and `count_max` select.
+Status WalkFromOffset(Context& context, const std::vector<std::string>& revisions,
+                      query::WalkOptions options, const query::Visit<query::Walked>& visit) {
+  std::uint64_t left = options.count_max.value_or(0);
+  // Authors and totals depend on HEAD, and the reversal applies to the page.
+  if (options.skip == 0 || left == 0 || options.author || options.with_totals || options.reverse) {
+    return Walk(context, revisions, options, visit);
+  }
+  const query::ListPageRange page{{.offset = std::exchange(options.skip, 0)}, left};
+  options.count_max.reset();
+  options.maps_authors = false;
+  const query::RevisionSet set = QUORATE_TRY(query::ParseRevisions(context.repo(), revisions));
+  return query::UntilEnough(query::PageCommits(context.repo(), set, options, page,
+                                               [&](const query::Walked& walked) -> Status {
+                                                 QUORATE_TRY(visit(walked));
+                                                 return --left == 0 ? query::Enough() : Ok();
+                                               }));
+}
+
 Result<std::string> OrDefaultBranch(Context& context, const std::string& revision) {
   return revision.empty() ? query::FindDefaultBranch(context.repo()) : revision;
 }
@@ -59,8 +92,8 @@ Status SendWalk(Context& context, const std::vector<std::string>& revisions,
                 const query::WalkOptions& options) {
   CommitFiller filler(context.repo());
   Batch<Response> batch(context);
-  QUORATE_TRY(
-      IgnoringRefusal(Walk(context, revisions, options, [&](const query::Walked& walked) -> Status {
+  QUORATE_TRY(IgnoringRefusal(
+      WalkFromOffset(context, revisions, options, [&](const query::Walked& walked) -> Status {
         gitaly::GitCommit& commit = *batch->add_commits();
         QUORATE_TRY(filler.Fill(walked.id, commit));
         return batch.Added(commit);
@@ -88,20 +121,21 @@ Status ListCommits(Context& context, const gitaly::ListCommitsRequest& request) 
   ObjectId last;
   CommitFiller filler(context.repo());
   Batch<gitaly::ListCommitsResponse> batch(context);
-  QUORATE_TRY(query::UntilEnough(Walk(
-      context, ListOf(request.revisions()), options, [&](const query::Walked& walked) -> Status {
-        if (!std::exchange(begun, begun || walked.id.ToHex() == page.page_token())) {
-          return Ok();
-        }
-        if (page.limit() > 0 && count++ == page.limit()) {
-          batch->mutable_pagination_cursor()->set_next_cursor(last.ToHex());
-          return query::Enough();
-        }
-        last = walked.id;
-        gitaly::GitCommit& commit = *batch->add_commits();
-        QUORATE_TRY(filler.Fill(walked.id, commit));
-        return batch.Added(commit);
-      })));
+  QUORATE_TRY(query::UntilEnough(
+      WalkFromToken(context, ListOf(request.revisions()), options, page,
+                    [&](const query::Walked& walked) -> Status {
+                      if (!std::exchange(begun, begun || walked.id.ToHex() == page.page_token())) {
+                        return Ok();
+                      }
+                      if (page.limit() > 0 && count++ == page.limit()) {
+                        batch->mutable_pagination_cursor()->set_next_cursor(last.ToHex());
+                        return query::Enough();
+                      }
+                      last = walked.id;
+                      gitaly::GitCommit& commit = *batch->add_commits();
+                      QUORATE_TRY(filler.Fill(walked.id, commit));
+                      return batch.Added(commit);
+                    })));
   return batch.Flush();
 }
 
@@ -136,8 +170,8 @@ Status FindCommits(Context& context, const gitaly::FindCommitsRequest& request) 
       QUORATE_TRY(query::FindDecorations(context.repo(), ListOf(request.include_referenced_by())));
   CommitFiller filler(context.repo(), request.trailers());
   Batch<gitaly::FindCommitsResponse> batch(context);
-  const Status walked =
-      Walk(context, revisions, OptionsOf(request), [&](const query::Walked& one) -> Status {
+  const Status walked = WalkFromOffset(
+      context, revisions, OptionsOf(request), [&](const query::Walked& one) -> Status {
         gitaly::GitCommit& commit = *batch->add_commits();
         QUORATE_TRY(filler.Fill(one.id, commit));
         if (const auto names = decorations.find(one.id); names != decorations.end()) {

@@ -114,11 +114,11 @@ Result<std::optional<query::Entry>> EntryAt(query::Repo& repo, std::string_view 
              : std::optional<query::Entry>();
 }
 
-Result<std::vector<query::Change>> ChangesBetween(query::Repo& repo, std::string_view left,
-                                                  std::string_view right,
-                                                  const query::ChangeOptions& options) {
+Result<query::ChangeList> ChangesBetween(query::Repo& repo, std::string_view left,
+                                         std::string_view right,
+                                         const query::ChangeOptions& options) {
   QUORATE_TRY(CheckSides(left, right));
-  const auto find = [&]() -> Result<std::vector<query::Change>> {
+  const auto find = [&]() -> Result<query::ChangeList> {
     const ObjectId before = QUORATE_TRY(query::Require(repo, left, ObjectType::kTree));
     const ObjectId after = QUORATE_TRY(query::Require(repo, right, ObjectType::kTree));
     return query::FindChanges(repo, before, after, options);

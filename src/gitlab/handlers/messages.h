@@ -50,9 +50,9 @@ inline int RankByType(const query::Entry& entry) {
 // GitLab takes less similar files for renames than Git does.
 inline constexpr int kGitLabRenameScore = 30;
 // FAILED_PRECONDITION: a side is unknown.
-Result<std::vector<query::Change>> ChangesBetween(query::Repo& repo, std::string_view left,
-                                                  std::string_view right,
-                                                  const query::ChangeOptions& options);
+Result<query::ChangeList> ChangesBetween(query::Repo& repo, std::string_view left,
+                                         std::string_view right,
+                                         const query::ChangeOptions& options);
 template <class Message>
 void SetSides(const query::Change& change, Message& out) {
   out.set_from_path(change.before.path);

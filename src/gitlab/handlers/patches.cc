@@ -134,7 +134,7 @@ Status SendFileDiff(Context& context, const Patch& patch, gitaly::CommitDiffResp
 
 Status CommitDiff(Context& context, const gitaly::CommitDiffRequest& request) {
   query::Repo& repo = context.repo();
-  const std::vector<Change> changes = QUORATE_TRY(
+  const query::ChangeList changes = QUORATE_TRY(
       ChangesBetween(repo, request.left_commit_id(), request.right_commit_id(),
                      {.paths = {ListOf(request.paths())}, .rename_score = kGitLabRenameScore}));
   const PatchOptions options{.whitespace = WhitespaceOf(request.whitespace_changes()),

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "gitlab/handlers/messages.h"
+#include "query/listing.h"
 #include "query/revision.h"
 #include "query/tree.h"
 
@@ -22,7 +23,9 @@ using query::Entry;
 
 constexpr std::size_t kHeldEntriesMax = 1'000'000;
 
-Status Hold(std::vector<Entry>& entries, const Entry& entry) {
+Status Hold(query::Repo& repo, query::GrowingCharge& charge, std::vector<Entry>& entries,
+            const Entry& entry) {
+  QUORATE_TRY(charge.Add(repo, 2 * sizeof(Entry) + entry.path.size()));
   entries.push_back(entry);
   return entries.size() > kHeldEntriesMax
              ? Error(Code::kResourceExhausted,
@@ -72,12 +75,35 @@ Status VisitSorted(query::Repo& repo, const TreeRequest& request, const ObjectId
     return walk(visit);
   }
   std::vector<Entry> all;
-  QUORATE_TRY(walk([&all](const Entry& entry) { return Hold(all, entry); }));
+  query::GrowingCharge charge;
+  QUORATE_TRY(walk([&](const Entry& entry) { return Hold(repo, charge, all, entry); }));
   std::ranges::stable_sort(all, {}, &Entry::path);
   for (const Entry& entry : all) {
     QUORATE_TRY(visit(entry));
   }
   return Ok();
+}
+
+// The same for a later page, from the entry on that its token names.
+Status ResumeEntries(query::Repo& repo, const TreeRequest& request, const ObjectId& tree,
+                     const std::string& first, const query::Visit<Entry>& visit) {
+  const auto produce = [&](query::ListWriter& writer) {
+    return VisitSorted(repo, request, tree, [&writer](const Entry& entry) {
+      const std::string name = AsUtf8(entry.path);
+      return writer.Add({name, query::ListedModeAndId(entry.mode, entry.id) +
+                                   (name == entry.path ? "" : entry.path)});
+    });
+  };
+  const std::string order =
+      fmt::format("{} {}", static_cast<int>(request.sort()), request.recursive());
+  return query::ReadListing(
+      repo,
+      {{"tree entries", tree.ToHex(), request.path(), order}, query::ReadAhead::kAll, produce},
+      {{.name = first}}, [&](query::ListItem item) {
+        const std::uint32_t mode = query::TakeListedNumber(item.value);
+        const ObjectId id = query::TakeListedId(repo, item.value);
+        return visit({std::string(item.value.empty() ? item.name : item.value), mode, id});
+      });
 }
 
 // Follows folders that have nothing but one folder. It parses no more than that one entry.
@@ -130,21 +156,25 @@ Status GetTreeEntries(Context& context, const TreeRequest& request) {
   batch->mutable_pagination_cursor();
   std::vector<Entry> page;  // The cursor goes first.
   bool begun = after.empty();
-  QUORATE_TRY(query::UntilEnough(
-      VisitSorted(context.repo(), request, tree, [&](const Entry& entry) -> Status {
-        if (!begun) {
-          begun = after == (members ? AsUtf8(entry.path) : entry.id.ToHex());
-          return Ok();
-        }
-        if (limit == std::ssize(page)) {
-          batch->mutable_pagination_cursor()->set_next_cursor(
-              page.empty()
-                  ? ""
-                  : EncodePageToken({{"file_name", page.back().path}, {"tree_oid", tree.ToHex()}}));
-          return query::Enough();
-        }
-        return limit < 0 ? AddEntry(context.repo(), request, entry, batch) : Hold(page, entry);
-      })));
+  query::GrowingCharge charge;
+  const auto add = [&](const Entry& entry) -> Status {
+    if (!begun) {
+      begun = after == (members ? AsUtf8(entry.path) : entry.id.ToHex());
+      return Ok();
+    }
+    if (limit == std::ssize(page)) {
+      batch->mutable_pagination_cursor()->set_next_cursor(
+          page.empty()
+              ? ""
+              : EncodePageToken({{"file_name", page.back().path}, {"tree_oid", tree.ToHex()}}));
+      return query::Enough();
+    }
+    return limit < 0 ? AddEntry(context.repo(), request, entry, batch)
+                     : Hold(context.repo(), charge, page, entry);
+  };
+  QUORATE_TRY(query::UntilEnough(members && !begun
+                                     ? ResumeEntries(context.repo(), request, tree, after, add)
+                                     : VisitSorted(context.repo(), request, tree, add)));
   for (const Entry& entry : page) {
     QUORATE_TRY(AddEntry(context.repo(), request, entry, batch));
   }

@@ -52,17 +52,20 @@ Result<std::optional<LfsLock>> FindLfsLock(const Snapshot& snapshot, std::string
   return std::optional(QUORATE_TRY(ParseLfsLock(key, *value)));
 }
 
-Status ForEachLfsLock(const Snapshot& snapshot, const std::function<bool(LfsLock)>& visit) {
+Status ForEachLfsLock(const Snapshot& snapshot, const std::function<bool(LfsLock)>& visit,
+                      std::string_view first) {
   Status parsed;
-  QUORATE_TRY(
-      snapshot.ForEachKey(kLfsLockPrefix, [&](std::string_view key, std::string_view value) {
+  QUORATE_TRY(snapshot.ForEachKey(
+      kLfsLockPrefix,
+      [&](std::string_view key, std::string_view value) {
         Result<LfsLock> lock = ParseLfsLock(key, value);
         if (!lock) {
           parsed = lock.error();
           return false;
         }
         return visit(*std::move(lock));
-      }));
+      },
+      LfsLockKey(first)));
   return parsed;
 }
 

@@ -39,8 +39,9 @@ std::string LfsLockKey(std::string_view path);
 // These three fail with kCorruption if a record cannot be read.
 Result<LfsLock> ParseLfsLock(std::string_view key, std::string_view value);
 Result<std::optional<LfsLock>> FindLfsLock(const Snapshot& snapshot, std::string_view path);
-// In the byte order of the paths, until `visit` returns false.
-Status ForEachLfsLock(const Snapshot& snapshot, const std::function<bool(LfsLock)>& visit);
+// In the byte order of the paths, from the path `first` on, until `visit` returns false.
+Status ForEachLfsLock(const Snapshot& snapshot, const std::function<bool(LfsLock)>& visit,
+                      std::string_view first = "");
 
 // The transaction conflicts if the path has a lock when it commits. kInvalidArgument: the path is too long.
 Status StageLfsLock(Transaction& transaction, const LfsLock& lock);

@@ -17,9 +17,10 @@ using kv::Family;
 
 // Calls `visit` for each pair whose key begins with `prefix`, until `visit` returns false.
 Status Walk(const kv::Reader& view, const std::string& prefix,
-            const std::function<Result<bool>(std::string_view, std::string_view)>& visit) {
+            const std::function<Result<bool>(std::string_view, std::string_view)>& visit,
+            const std::string& first = "") {
   const std::string end = internal::PrefixEnd(prefix);
-  const auto it = view.NewIterator(Family::kState, prefix, end);
+  const auto it = view.NewIterator(Family::kState, std::clamp(first, prefix, end), end);
   for (; it->Valid(); it->Next()) {
     const bool more = QUORATE_TRY(visit(it->key(), it->value()));
     if (!more) {
@@ -172,12 +173,15 @@ Result<std::optional<std::string>> Snapshot::FindKey(std::string_view key) const
 
 Status Snapshot::ForEachKey(
     std::string_view prefix,
-    const std::function<bool(std::string_view key, std::string_view value)>& visit) const {
-  return Walk(*view_, internal::UserKey(partition_, prefix),
-              [&](std::string_view key, std::string_view bytes) -> Result<bool> {
-                const std::string value = QUORATE_TRY(internal::DecodeKeyValue(bytes));
-                return visit(internal::NameOfUserKey(key), value);
-              });
+    const std::function<bool(std::string_view key, std::string_view value)>& visit,
+    std::string_view first) const {
+  return Walk(
+      *view_, internal::UserKey(partition_, prefix),
+      [&](std::string_view key, std::string_view bytes) -> Result<bool> {
+        const std::string value = QUORATE_TRY(internal::DecodeKeyValue(bytes));
+        return visit(internal::NameOfUserKey(key), value);
+      },
+      internal::UserKey(partition_, first));
 }
 
 // Calls `visit` for the events of entries up to `newest`, newest first, until it returns false.

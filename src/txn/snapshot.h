@@ -139,9 +139,10 @@ class Snapshot {
   Status ForEachConfig(RepositoryId repository, std::string_view prefix,
                        const std::function<bool(const git::ConfigEntry&)>& visit) const;
   Result<std::optional<std::string>> FindKey(std::string_view key) const;
-  Status ForEachKey(
-      std::string_view prefix,
-      const std::function<bool(std::string_view key, std::string_view value)>& visit) const;
+  // Leaves out the keys before `first`.
+  Status ForEachKey(std::string_view prefix,
+                    const std::function<bool(std::string_view key, std::string_view value)>& visit,
+                    std::string_view first = "") const;
   // The newest `count_max` events, newest first; only those of `name` unless it is empty.
   Result<std::vector<RefEvent>> History(RepositoryId repository, std::string_view name,
                                         std::size_t count_max) const;

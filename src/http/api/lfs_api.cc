@@ -45,8 +45,8 @@ Result<Json> ReadLfsFilePage(const Request& request, service::LfsFileQuery query
   const service::RepositoryView view =
       QUORATE_TRY(service::ViewOf(repository, std::move(snapshot)));
   query.hidden = QUORATE_TRY(request.HiddenRefsIn(view));
-  const service::LfsFilePage page =
-      QUORATE_TRY(service::ListLfsFiles(repository.objects(), view, query, job.cancelled));
+  const service::LfsFilePage page = QUORATE_TRY(
+      service::ListLfsFiles(request.services, repository.objects(), view, query, job.cancelled));
   Json json = {{"files", Json::array()}};
   for (const auto& [id, file] : page.files) {
     json["files"].push_back(
@@ -84,8 +84,15 @@ Result<Job> ShowLfsFiles(Request& request) {
 
 Result<Json> ShowLfsLocks(Request& request) {
   service::LockQuery query{.cursor = FindQueryValue(request.query, "cursor").value_or("")};
+  // A cursor is a path. If its lock is gone, the earlier spelling at least skips no other lock.
+  if (const std::string spaced = FindFormValue(request.query, "cursor").value_or("");
+      spaced != query.cursor &&
+      !QUORATE_TRY(txn::FindLfsLock(request.view->snapshot, query.cursor))) {
+    query.cursor = spaced;
+  }
   query.limit = QUORATE_TRY(request.QueryNumber("limit", query.limit, 1, query.limit));
-  const service::LockPage page = QUORATE_TRY(service::ListLocks(request.view->snapshot, query));
+  const service::LockPage page =
+      QUORATE_TRY(service::ListLocks(request.services, request.view->snapshot, query));
   Json json = {{"locks", Json::array()}};
   for (const txn::LfsLock& lock : page.locks) {
     json["locks"].push_back(LockJson(lock));
@@ -97,10 +104,18 @@ Result<Json> ShowLfsLocks(Request& request) {
 }
 
 Result<Json> RemoveLfsLock(Request& request) {
-  const service::LockQuery which{.path = FindQueryValue(request.query, "path").value_or("")};
-  const txn::LfsLock lock = QUORATE_TRY(service::RemoveLock(
-      request.services, request.context, *request.repository, which, /*force=*/true));
-  return Json{{"lock", LockJson(lock)}};
+  const auto remove = [&request](const std::string& path) {
+    return service::RemoveLock(request.services, request.context, *request.repository,
+                               {.path = path}, /*force=*/true);
+  };
+  const std::string path = FindQueryValue(request.query, "path").value_or("");
+  const std::string spaced = FindFormValue(request.query, "path").value_or("");
+  Result<txn::LfsLock> lock = remove(path);
+  if (!lock && lock.error().code() == Code::kNotFound && spaced != path) {
+    lock = remove(spaced);
+  }
+  const txn::LfsLock removed = QUORATE_TRY(std::move(lock));
+  return Json{{"lock", LockJson(removed)}};
 }
 
 Status AddLfsMoves(const txn::CommittedChange& change, Json& json) {

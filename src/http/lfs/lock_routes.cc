@@ -30,11 +30,7 @@ struct LockAnswer {
 
 // Go sends a space in a query as "+".
 std::string LockQueryValue(const Request& request, std::string_view name) {
-  std::string query;
-  for (const char c : request.query) {
-    query += c == '+' ? std::string("%20") : std::string(1, c);
-  }
-  return FindQueryValue(query, name).value_or("");
+  return FindFormValue(request.query, name).value_or("");
 }
 
 // A name that a push would create has no locks. After a 404 the client would never ask again.
@@ -44,7 +40,7 @@ Result<service::LockPage> ReadLockPage(const Request& request, service::LockQuer
     return service::LockPage();
   }
   query.limit = limit == 0 ? query.limit : limit;
-  return service::ListLocks(request.view->snapshot, query);
+  return service::ListLocks(request.services, request.view->snapshot, query);
 }
 
 LockAnswer WithCursor(Json json, const service::LockPage& page) {

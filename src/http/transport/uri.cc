@@ -66,6 +66,12 @@ std::optional<std::string> FindQueryValue(std::string_view query, std::string_vi
   return std::nullopt;
 }
 
+std::optional<std::string> FindFormValue(std::string_view query, std::string_view name) {
+  std::string spaced(query);
+  std::ranges::replace(spaced, '+', ' ');
+  return FindQueryValue(spaced, name);
+}
+
 std::optional<std::uint64_t> ParseNumber(std::string_view text) {
   std::uint64_t number = 0;
   const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), number);

@@ -21,6 +21,8 @@ bool EqualsIgnoringCase(std::string_view left, std::string_view right);
 // Returns the decoded value of the first `name=value` in a query. Returns nothing if it is missing
 // or malformed.
 std::optional<std::string> FindQueryValue(std::string_view query, std::string_view name);
+// The same with "+" as a space, as forms and most libraries encode it.
+std::optional<std::string> FindFormValue(std::string_view query, std::string_view name);
 
 // Returns nothing unless all of `text` is a decimal number.
 std::optional<std::uint64_t> ParseNumber(std::string_view text);

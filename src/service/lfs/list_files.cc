@@ -1,29 +1,88 @@
 #include "service/lfs/list_files.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <iterator>
+#include <memory>
 #include <stop_token>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "base/bytes.h"
 #include "git/object/lfs_pointer.h"
+#include "query/repo.h"
 #include "txn/lfs_records.h"
 
 namespace quorate::service {
 namespace {
 
-// Keeps the files with the lowest ids. The first entry for an id stays.
-void AddToPage(LfsFilePage& page, const LfsFileQuery& query, const Sha256Digest& id,
-               ListedLfsFile file) {
-  if (query.after && id <= *query.after) {
-    return;
+std::string_view CursorItemOf(const LfsFileQuery& query) {
+  return query.after ? query.after->view() : "";
+}
+
+// Keeps the files with the lowest ids: those of the page, and more until a window is full.
+class LfsFileCollector {
+ public:
+  explicit LfsFileCollector(const LfsFileQuery& query) : query_(query) {}
+
+  // The first entry for an id stays.
+  void Add(const Sha256Digest& id, const ListedLfsFile& file) {
+    constexpr std::size_t kItemBytes = 44;
+    if ((query_.after && id <= *query_.after) || (dropped_ && id >= *dropped_)) {
+      return;
+    }
+    std::string value;
+    AppendBigEndian64(value, file.size);
+    AppendBigEndian64(value, static_cast<std::uint64_t>(file.added_unix_micros.value_or(0)));
+    value += file.path ? "/" + *file.path : "";
+    bytes_ += values_.emplace(id, value).second ? kItemBytes + value.size() : 0;
+    while (values_.size() > query_.limit && bytes_ > query::ListWindow::kBytesMax) {
+      const auto last = values_.extract(std::prev(values_.end()));
+      bytes_ -= kItemBytes + last.mapped().size();
+      dropped_ = last.key();
+    }
   }
-  page.files.emplace(id, std::move(file));
-  if (page.files.size() > query.limit) {
-    page.files.erase(std::prev(page.files.end()));
-    page.has_more = true;
+
+  // The first item stands for the cursor, whose file may be gone.
+  query::ListingCache::Window Finish() const {
+    auto window = std::make_shared<query::ListWindow>();
+    window->Add({.name = CursorItemOf(query_)});
+    for (const auto& [id, value] : values_) {
+      window->Add({id.view(), value});
+    }
+    window->Seal(0, /*ends_list=*/!dropped_);
+    return window;
   }
+
+ private:
+  const LfsFileQuery& query_;
+  std::map<Sha256Digest, std::string> values_;
+  std::size_t bytes_ = 0;
+  std::optional<Sha256Digest> dropped_;  // The lowest id that did not fit.
+};
+
+// REQUIRES: the window has the cursor.
+LfsFilePage LfsFilePageIn(const query::ListWindow& window, const LfsFileQuery& query) {
+  LfsFilePage page;
+  std::size_t next = window.Find({.name = CursorItemOf(query)}).value() + 1;
+  for (; next < window.size() && page.files.size() < query.limit; ++next) {
+    const auto [name, value] = window[next];
+    Sha256Digest id;
+    std::ranges::copy(name, id.bytes.begin());
+    ListedLfsFile& file = page.files[id];
+    file.size = ReadBigEndian64(value);
+    if (!query.missing) {
+      file.added_unix_micros = static_cast<std::int64_t>(ReadBigEndian64(value.substr(8)));
+    }
+    if (const std::string_view path = value.substr(16); !path.empty()) {
+      file.path = path.substr(1);
+    }
+  }
+  page.has_more = next < window.size() || !window.ends_list();
+  return page;
 }
 
 Result<std::vector<git::ObjectId>> FindVisibleTips(const RepositoryView& view,
@@ -40,14 +99,11 @@ Result<std::vector<git::ObjectId>> FindVisibleTips(const RepositoryView& view,
   return tips;
 }
 
-}  // namespace
-
-Result<LfsFilePage> ListLfsFiles(objects::ObjectStore& objects, const RepositoryView& view,
-                                 const LfsFileQuery& query, const std::stop_token& cancelled) {
-  LfsFilePage page;
-  if (!query.missing && !QUORATE_TRY(view.snapshot.HasHadLfsFiles())) {
-    return page;
-  }
+Result<query::ListingCache::Window> CollectLfsFiles(objects::ObjectStore& objects,
+                                                    const RepositoryView& view,
+                                                    const LfsFileQuery& query,
+                                                    const std::stop_token& cancelled) {
+  LfsFileCollector files(query);
   const std::vector<git::ObjectId> tips = QUORATE_TRY(FindVisibleTips(view, query.hidden));
   const auto add_reached = [&](const git::LfsPointer& pointer, const git::ObjectId& /*blob*/,
                                std::string_view path) -> Status {
@@ -59,19 +115,42 @@ Result<LfsFilePage> ListLfsFiles(objects::ObjectStore& objects, const Repository
     // Clients neither send nor request an empty file.
     if (query.missing ? !listed.added_unix_micros && pointer.size > 0
                       : listed.added_unix_micros.has_value()) {
-      AddToPage(page, query, pointer.id, std::move(listed));
+      files.Add(pointer.id, listed);
     }
     return Ok();
   };
   QUORATE_TRY(objects.ForEachLfsPointer(tips, add_reached, cancelled));
   if (!query.missing && query.hidden.empty()) {
     QUORATE_TRY(txn::ForEachLfsFile(view.snapshot, [&](const txn::LfsFile& file) {
-      AddToPage(page, query, file.id,
-                {.size = file.size, .added_unix_micros = file.added_unix_micros});
+      files.Add(file.id, {.size = file.size, .added_unix_micros = file.added_unix_micros});
       return Ok();
     }));
   }
-  return page;
+  return files.Finish();
+}
+
+}  // namespace
+
+Result<LfsFilePage> ListLfsFiles(const Services& services, objects::ObjectStore& objects,
+                                 const RepositoryView& view, const LfsFileQuery& query,
+                                 const std::stop_token& cancelled) {
+  if (!query.missing && !QUORATE_TRY(view.snapshot.HasHadLfsFiles())) {
+    return LfsFilePage();
+  }
+  const Position position = view.snapshot.position();
+  const Sha256Digest key = query::ListKey(
+      {fmt::format("LFS files {} {} {} {} {}", view.snapshot.partition().value, position.lsn.value,
+                   position.term.value, query.missing, query.hidden.empty())});
+  query::ListingCache& cache = services.query_caches.listings;
+  if (const auto window = cache.Find(key, {.name = CursorItemOf(query)})) {
+    if (LfsFilePage page = LfsFilePageIn(*window, query);
+        page.files.size() == query.limit || !page.has_more) {
+      return page;
+    }
+  }
+  const auto window = QUORATE_TRY(CollectLfsFiles(objects, view, query, cancelled));
+  cache.Insert(key, window);
+  return LfsFilePageIn(*window, query);
 }
 
 }  // namespace quorate::service

@@ -13,6 +13,7 @@
 #include "git/rules/hidden_refs.h"
 #include "objects/object_store.h"
 #include "service/read_repository.h"
+#include "service/services.h"
 
 namespace quorate::service {
 
@@ -27,7 +28,8 @@ struct LfsFileQuery {
   bool missing = false;  // Lists the missing files instead of the stored ones.
   std::optional<Sha256Digest> after{};
   std::size_t limit = 1;
-  // Unless it is empty, only the files that visible references reach are listed.
+  // Unless it is empty, only the files that visible references reach are listed. REQUIRES: it is empty,
+  // or what the view hides from fetches.
   git::HiddenRefs hidden{};
 };
 
@@ -36,8 +38,9 @@ struct LfsFilePage {
   bool has_more = false;
 };
 
-// Each page reads the whole history, so this blocks for long.
-Result<LfsFilePage> ListLfsFiles(objects::ObjectStore& objects, const RepositoryView& view,
-                                 const LfsFileQuery& query, const std::stop_token& cancelled);
+// Reads the whole history, and so blocks for long, unless an earlier page has cached the files of the same snapshot.
+Result<LfsFilePage> ListLfsFiles(const Services& services, objects::ObjectStore& objects,
+                                 const RepositoryView& view, const LfsFileQuery& query,
+                                 const std::stop_token& cancelled);
 
 }  // namespace quorate::service

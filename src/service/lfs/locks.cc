@@ -16,6 +16,7 @@
 #include "base/digest.h"
 #include "base/utf8.h"
 #include "env/wait.h"
+#include "query/repo.h"
 #include "service/authorize.h"
 #include "service/commands/transact.h"
 #include "service/lfs/version.h"
@@ -85,6 +86,37 @@ Status CheckMayUnlock(const access::AccessTable& table, const RequestContext& co
                            NameOf(lock.owner), repository, force ? "" : " with --force"));
 }
 
+void RememberLockPath(const Services& services, const txn::LfsLock& lock) {
+  services.query_caches.lock_paths.Insert(lock.id, lock.path, lock.path.size());
+}
+
+// The store has locks by path only. A scan remembers the paths around its match, for the next ids.
+Result<std::optional<txn::LfsLock>> FindLockById(const Services& services,
+                                                 const txn::Snapshot& snapshot,
+                                                 std::string_view text) {
+  constexpr std::size_t kReadAheadLocks = 20'000;
+  std::optional<txn::LfsLock> found;
+  const std::optional<std::string> bytes = HexDecode(text);
+  if (!bytes || bytes->size() != sizeof(std::uint64_t)) {
+    return found;
+  }
+  const std::uint64_t id = ReadBigEndian64(*bytes);
+  if (const std::optional<std::string> path = services.query_caches.lock_paths.Find(id)) {
+    if (auto lock = QUORATE_TRY(txn::FindLfsLock(snapshot, *path)); lock && lock->id == id) {
+      return lock;
+    }
+  }
+  std::size_t ahead = 0;
+  QUORATE_TRY(txn::ForEachLfsLock(snapshot, [&](txn::LfsLock lock) {
+    RememberLockPath(services, lock);
+    if (!found && lock.id == id) {
+      found = std::move(lock);
+    }
+    return !found || ++ahead < kReadAheadLocks;
+  }));
+  return found;
+}
+
 }  // namespace
 
 std::string_view NameOf(const txn::LfsLockOwner& owner) {
@@ -126,7 +158,8 @@ Result<std::string> NormalizeLockPath(std::string_view path) {
   return normal;
 }
 
-Result<LockPage> ListLocks(const txn::Snapshot& snapshot, const LockQuery& query) {
+Result<LockPage> ListLocks(const Services& services, const txn::Snapshot& snapshot,
+                           const LockQuery& query) {
   LockPage page;
   const auto add = [&](txn::LfsLock lock) {
     if (lock.path < query.cursor || (!query.id.empty() && query.id != LockIdText(lock))) {
@@ -137,14 +170,19 @@ Result<LockPage> ListLocks(const txn::Snapshot& snapshot, const LockQuery& query
       return false;
     }
     page.locks.push_back(std::move(lock));
-    return query.id.empty();
+    return true;
   };
-  if (query.path.empty()) {
-    QUORATE_TRY(txn::ForEachLfsLock(snapshot, add));
-    return page;
+  std::optional<txn::LfsLock> lock;
+  if (!query.path.empty()) {
+    const std::string path = QUORATE_TRY(NormalizeLockPath(query.path));
+    lock = QUORATE_TRY(txn::FindLfsLock(snapshot, path));
+  } else if (!query.id.empty()) {
+    lock = QUORATE_TRY(FindLockById(services, snapshot, query.id));
+  } else {
+    QUORATE_TRY(txn::ForEachLfsLock(snapshot, add, query.cursor));
   }
-  const std::string path = QUORATE_TRY(NormalizeLockPath(query.path));
-  if (std::optional<txn::LfsLock> lock = QUORATE_TRY(txn::FindLfsLock(snapshot, path))) {
+  if (lock) {
+    RememberLockPath(services, *lock);  // `git lfs unlock` asks by path, and then unlocks by id.
     add(*std::move(lock));
   }
   return page;
@@ -167,6 +205,7 @@ Result<LockOutcome> TakeLock(const Services& services, const RequestContext& con
     return found ? Ok() : txn::StageLfsLock(transaction, wanted);
   };
   QUORATE_TRY(CommitLockChange(services, context, repository, stage));
+  RememberLockPath(services, found.value_or(wanted));
   return LockOutcome{.lock = found.value_or(wanted), .taken = !found || found->id == wanted.id};
 }
 
@@ -182,7 +221,7 @@ Result<txn::LfsLock> RemoveLock(const Services& services, const RequestContext& 
       const auto now = QUORATE_TRY(txn::FindLfsLock(transaction.snapshot(), chosen->path));
       return now == chosen ? txn::StageLfsUnlock(transaction, *chosen) : Ok();
     }
-    const LockPage page = QUORATE_TRY(ListLocks(transaction.snapshot(), which));
+    const LockPage page = QUORATE_TRY(ListLocks(services, transaction.snapshot(), which));
     if (page.locks.empty()) {
       return Error(Code::kNotFound,
                    fmt::format("{} has no lock {}", repository.name(),

@@ -39,7 +39,8 @@ struct LockPage {
   std::vector<txn::LfsLock> locks{};  // In the order of the paths.
   std::string next_cursor{};          // Empty: this is the last page.
 };
-Result<LockPage> ListLocks(const txn::Snapshot& snapshot, const LockQuery& query);
+Result<LockPage> ListLocks(const Services& services, const txn::Snapshot& snapshot,
+                           const LockQuery& query);
 
 struct LockOutcome {
   txn::LfsLock lock{};

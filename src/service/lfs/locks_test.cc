@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "query/repo.h"
 #include "service/testing/service_world.h"
 #include "txn/blocking.h"
 #include "txn/changes.h"
@@ -85,7 +86,7 @@ TEST_F(LocksTest, OnlyTheOwnerOrAnAdministratorWithForceUnlocks) {
   EXPECT_EQ(Remove(ann_, {.path = "b"}, /*force=*/true), "ok");
   EXPECT_EQ(Remove({.caller = {.user = "cat", .credential = "desktop"}}, {.path = "c"}), "ok");
   EXPECT_THAT(Remove(ann_, {}), testing::HasSubstr("missing"));
-  EXPECT_EQ(ListLocks(Now(), {}).value().locks.size(), 1U);
+  EXPECT_EQ(ListLocks(services(), Now(), {}).value().locks.size(), 1U);
 }
 
 TEST_F(LocksTest, ALaterUserOfTheNameIsNotTheOwner) {
@@ -106,10 +107,11 @@ TEST_F(LocksTest, APageGoesOnWhereItsFirstLockWasRemoved) {
   for (const char* path : {"d", "b", "a", "c"}) {
     ASSERT_TRUE(Take(cat_, path));
   }
-  const LockPage first = ListLocks(Now(), {.limit = 2}).value();
+  const LockPage first = ListLocks(services(), Now(), {.limit = 2}).value();
   ASSERT_EQ(first.locks.size(), 2U);
   ASSERT_EQ(Remove(cat_, {.path = "c"}), "ok");
-  const LockPage second = ListLocks(Now(), {.cursor = first.next_cursor, .limit = 2}).value();
+  const LockPage second =
+      ListLocks(services(), Now(), {.cursor = first.next_cursor, .limit = 2}).value();
   ASSERT_EQ(second.locks.size(), 1U);
   EXPECT_EQ(second.locks.front().path, "d");
   EXPECT_EQ(second.next_cursor, "");
@@ -122,6 +124,24 @@ TEST_F(LocksTest, ConsumersSeeALockAndWebhooksDoNot) {
   EXPECT_EQ(txn::ReadChanges(Now(), consumer, 9).value().size(), 1U);
   EXPECT_EQ(txn::LagOf(consumer, Now()).value(), 1U);
   EXPECT_TRUE(txn::ReadChanges(Now(), consumer, 9, txn::ChangeKinds::kWithoutLfs).value().empty());
+}
+
+TEST_F(LocksTest, AnIdIsFoundWhateverTheNodeRemembers) {
+  const txn::LfsLock lock = Take(cat_, "a").value().lock;
+  const txn::Snapshot before = Now();
+  ASSERT_EQ(Remove(cat_, {.path = "a"}), "ok");
+  auto& paths = services().query_caches.lock_paths;
+  for (std::uint64_t id = 0; id < 32; ++id) {
+    paths.Insert(id, "a", 1 << 20);
+  }
+  ASSERT_FALSE(paths.Find(lock.id));
+  const LockQuery query{.id = LockIdText(lock)};
+  EXPECT_EQ(ListLocks(services(), before, query).value().locks, std::vector{lock});
+  EXPECT_EQ(paths.Find(lock.id), "a");
+  EXPECT_TRUE(ListLocks(services(), Now(), query).value().locks.empty());
+  for (const char* const id : {"000000000000001f", "1f", "none"}) {
+    EXPECT_TRUE(ListLocks(services(), before, {.id = id}).value().locks.empty()) << id;
+  }
 }
 
 }  // namespace

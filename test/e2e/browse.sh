@@ -82,6 +82,25 @@ test_expect_success 'a file of very many lines has its diff' '
   same "$(get diff | each "[j[\"files\"][0][\"patch\"]]")" "$(git -C "$w" diff main~1 main | tail -n +5)" &&
   same "$(get "diff?rev=main~1" | each "[j[\"files\"][0][key] for key in (\"added\", \"patch\")]" | xargs)" "300000 None"'
 
+test_expect_success 'a plus is a space if only that names something' '
+  for file in "read me" "a b" a+b; do echo "$file" >"$w/$file" || return; done && git -C "$w" add . && git -C "$w" commit --quiet --message "two words" &&
+  git -C "$w" rm --quiet "read me" && git -C "$w" commit --quiet --message gone && git -C "$w" push --quiet "$url/$name.git" main &&
+  same "$(get "file?path=a+b"),$(get "file?path=read+me&rev=main%5E%7B/two+words%7D")" "a+b,read me" &&
+  same "$(status_of "file?path=read%2Bme&rev=main~1")" 404 &&
+  same "$(pages "commits?limit=1&path=read+me" "(c[\"subject\"] for c in j[\"commits\"])" | xargs)" "gone two words" &&
+  same "$(get "diff?path=read+me" | each "(f[\"change\"] for f in j[\"files\"])")" deleted'
+
+test_expect_success 'a search has back-references, and the limits of a rule' '
+  same "$(get tree --get --data-urlencode "rev=main^{/t(wo) \\1}" | each "[j[\"commit\"]]")" "$(git -C "$w" rev-parse main~1)" &&
+  same "$(status_of tree --get --data-urlencode "rev=main^{/((a{1,100}){1,100}){1,100}}")" 429'
+
+test_expect_success 'no cached page shows a purged file' '
+  git -C "$w" checkout --quiet -b leak && test_commit "$w" password && git -C "$w" checkout --quiet main &&
+  git -C "$w" push --quiet "$url/$name.git" leak && at="cursor=$(git -C "$w" rev-parse leak).0" &&
+  get "blame?path=password&$at" && git -C "$w" push --quiet "$url/$name.git" :leak &&
+  "$QUORATE" repo purge "$name" "$(git -C "$w" rev-parse leak:password)" --server "$url" &&
+  same "$(status_of "blame?path=password&$at")" 404'
+
 test_expect_success 'mistakes are named' '
   for route in "tree?rev=none" "tree?rev=main:src" "tree?path=none" "archive?path=none" "diff?base=--all"; do
     same "$route $(status_of "$route")" "$route 404" || return

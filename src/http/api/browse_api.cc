@@ -20,7 +20,7 @@
 #include "query/blob.h"
 #include "query/changes.h"
 #include "query/git_tools.h"
-#include "query/last_commits.h"
+#include "query/pages.h"
 #include "query/patch.h"
 #include "query/tree.h"
 #include "query/walk.h"
@@ -41,16 +41,49 @@ Json NextJson(Cursor cursor, std::uint64_t count, bool has_more) {
   return has_more ? Json(cursor.ToText()) : Json();
 }
 
+// One more item shows whether another page follows.
+query::ListPageRange RangeOf(const Cursor& start, std::uint64_t limit) {
+  return {.start = {.offset = start.offset}, .count = limit + 1};
+}
+
+// Charges for a part of the answer: its nodes, and its strings before and after they are escaped.
+Status ChargeJson(Browser& browser, const Json& json) {
+  constexpr std::size_t kNodeBytes = 150;
+  constexpr std::size_t kEscapeBytes = 10;
+  std::size_t bytes = 0;
+  for (std::vector<const Json*> open = {&json}; !open.empty(); bytes += kNodeBytes) {
+    const Json& node = *open.back();
+    open.pop_back();
+    if (const auto* const text = node.get_ptr<const std::string*>()) {
+      const auto escapes =
+          std::ranges::count_if(*text, [](unsigned char c) { return c < ' ' || c > '~'; });
+      bytes += 3 * text->size() + kEscapeBytes * static_cast<std::size_t>(escapes);
+    } else if (node.is_structured()) {
+      for (const Json& child : node) {
+        open.push_back(&child);
+      }
+    }
+  }
+  return browser.ChargeAnswer(bytes);
+}
+
 Json PageAt(const Cursor& start, std::string_view path) {
   Json page = {{"commit", start.commit.ToHex()}};
   SetName(page, "path", path);
   return page;
 }
 
-Result<query::Entry> EntryAt(query::Repo& repo, const git::ObjectId& commit,
-                             std::string_view path) {
+Result<bool> TreeHas(query::Repo& repo, const git::ObjectId& tree, const std::string& path) {
+  return QUORATE_TRY(query::FindEntryCached(repo, tree, path)).has_value();
+}
+
+// The entry that the parameter `path` names.
+Result<query::Entry> EntryAt(Browser& browser, const git::ObjectId& commit) {
+  query::Repo& repo = browser.repo();
   const git::ObjectId tree = QUORATE_TRY(repo.ReadLinks(commit)).tree;
-  std::optional<query::Entry> entry = QUORATE_TRY(query::FindEntry(repo, tree, path));
+  const std::string path =
+      QUORATE_TRY(browser.Path([&](const std::string& one) { return TreeHas(repo, tree, one); }));
+  std::optional<query::Entry> entry = QUORATE_TRY(query::FindEntryCached(repo, tree, path));
   if (!entry) {
     return Error(Code::kNotFound,
                  fmt::format("commit {} has no '{}'", commit.ToHex(), Printable(path)));
@@ -70,8 +103,8 @@ Error WrongType(const query::Entry& entry, std::string_view wanted) {
           fmt::format("'{}' is a {}, not a {}", Printable(entry.path), TypeOf(entry), wanted)};
 }
 
-Result<query::Entry> FileAt(query::Repo& repo, const git::ObjectId& commit, std::string_view path) {
-  query::Entry entry = QUORATE_TRY(EntryAt(repo, commit, path));
+Result<query::Entry> FileAt(Browser& browser, const git::ObjectId& commit) {
+  query::Entry entry = QUORATE_TRY(EntryAt(browser, commit));
   return entry.is_blob() ? Result<query::Entry>(std::move(entry)) : WrongType(entry, "file");
 }
 
@@ -119,17 +152,28 @@ Result<query::Patch> PatchOf(query::Repo& repo, query::Attributes& attributes,
 }
 
 // Sets `member` to the id, and describes the commit once in `commits`.
-Status NameCommit(query::Repo& repo, const git::ObjectId& id, Json& member,
+Status NameCommit(Browser& browser, const git::ObjectId& id, Json& member,
                   nlohmann::json& commits) {
   const std::string hex = id.ToHex();
   member = hex;
   if (!commits.contains(hex)) {
-    Json commit = QUORATE_TRY(CommitJson(repo, id));
+    Json commit = QUORATE_TRY(CommitJson(browser.repo(), id));
     commit.erase("message");
     commit.erase("message_cut");
+    QUORATE_TRY(ChargeJson(browser, commit));
     commits[hex] = commit;
   }
   return Ok();
+}
+
+// The library's conversion would compare each id with all before it.
+Json OrderedCommits(const nlohmann::json& commits) {
+  Json::object_t members;
+  members.reserve(commits.size());
+  for (auto commit = commits.begin(); commit != commits.end(); ++commit) {
+    members.emplace_back(commit.key(), *commit);
+  }
+  return members;
 }
 
 query::Pathspec OnlyPath(const std::string& path) {
@@ -137,24 +181,36 @@ query::Pathspec OnlyPath(const std::string& path) {
           .literal = true};
 }
 
-// The commit of each line, from "FIRST,LAST".
-Result<std::vector<git::ObjectId>> BlameLines(query::Repo& repo, const git::ObjectId& commit,
-                                              const query::BlameOptions& options) {
-  std::vector<git::ObjectId> commits;
-  bool is_header = true;  // Each line of the file follows a tab, and ends what is said about it.
-  QUORATE_TRY(query::Blame(
-      repo, {.tips = {{.id = commit}}}, options,
-      query::RecordSplitter('\n', [&](std::string_view line) -> Status {
-        if (std::exchange(is_header, line.starts_with('\t'))) {
-          const auto id = git::ObjectId::FromHex(repo.format(), query::TakeLine(line, ' '));
-          if (!id) {
-            return Error(Code::kInternal, "git blame has written an unknown line");
-          }
-          commits.push_back(*id);
-        }
-        return Ok();
-      })));
-  return commits;
+Result<bool> HistoryHas(query::Repo& repo, const query::RevisionSet& set, const std::string& path) {
+  bool found = false;
+  QUORATE_TRY(query::UntilEnough(query::PageCommits(repo, set, {.paths = OnlyPath(path)}, {},
+                                                    [&found](const query::Walked&) -> Status {
+                                                      found = true;
+                                                      return query::Enough();
+                                                    })));
+  return found;
+}
+
+Result<Json> EntryJson(query::Repo& repo, const query::Entry& entry) {
+  Json item = {{"name", entry.name()}};
+  SetName(item, "path", entry.path);
+  item["type"] = TypeOf(entry);
+  item["mode"] = ModeText(entry.mode);
+  item["id"] = entry.id.ToHex();
+  item["size"] = entry.is_blob() ? Json(QUORATE_TRY(repo.ReadInfo(entry.id)).size) : Json();
+  return item;
+}
+
+Json ChangedFileJson(const query::Change& change, const query::Patch& patch) {
+  constexpr std::size_t kPatchBytesMax = 1 << 20;
+  const bool is_shown = !patch.binary && patch.text.size() <= kPatchBytesMax;
+  return {{"change", KindName(change.kind)},
+          {"old", SideJson(change.before)},
+          {"new", SideJson(change.after)},
+          {"binary", patch.binary},
+          {"added", patch.added},
+          {"removed", patch.removed},
+          {"patch", is_shown ? Json(patch.text) : Json()}};
 }
 
 }  // namespace
@@ -180,7 +236,7 @@ Status ShowRefs(Browser& browser) {
         SetName(item, "ref", ref.name);
         item["id"] = ref.id.ToHex();
         item["peeled"] = ref.peeled ? Json(ref.peeled->ToHex()) : Json();
-        return Ok();
+        return ChargeJson(browser, item);
       })));
   browser.Answer({{"head", head.empty() ? Json() : Json(head)},
                   {"refs", std::move(refs)},
@@ -191,41 +247,33 @@ Status ShowRefs(Browser& browser) {
 Status ShowTree(Browser& browser) {
   query::Repo& repo = browser.repo();
   const std::uint64_t limit = QUORATE_TRY(LimitOf(browser, 1000, 10'000));
-  const std::string path = QUORATE_TRY(browser.Path());
   const Cursor start = QUORATE_TRY(browser.Start());
-  const query::Entry folder = QUORATE_TRY(EntryAt(repo, start.commit, path));
+  const query::Entry folder = QUORATE_TRY(EntryAt(browser, start.commit));
   QUORATE_TRY(folder.is_folder() ? Ok() : WrongType(folder, "folder"));
-  std::vector<query::Entry> entries = QUORATE_TRY(query::ListFolder(repo, folder.id, ""));
-  std::ranges::stable_sort(entries, std::greater(), &query::Entry::is_folder);
-  entries.erase(entries.begin(), entries.begin() + static_cast<std::ptrdiff_t>(
-                                                       std::min(start.offset, entries.size())));
-  const bool has_more = entries.size() > limit;
-  entries.resize(std::min(entries.size(), limit));
-  for (query::Entry& entry : entries) {
-    entry.path = query::JoinPath(path, entry.path);
-  }
-  const std::vector<git::ObjectId> last =
-      QUORATE_TRY(browser.Parameter("last_commits")) == "true"
-          ? QUORATE_TRY(query::FindLastCommits(repo, start.commit, entries))
-          : std::vector<git::ObjectId>();
-
-  Json page = PageAt(start, path);
   Json list = Json::array();
+  bool has_more = false;
+  const auto add_entry = [&](const query::Entry& entry) -> Status {
+    has_more = list.size() == limit;
+    return has_more ? query::Enough()
+                    : ChargeJson(browser, list.emplace_back(QUORATE_TRY(EntryJson(repo, entry))));
+  };
+  QUORATE_TRY(
+      query::UntilEnough(query::PageFolder(repo, folder, RangeOf(start, limit), add_entry)));
+
   nlohmann::json commits = nlohmann::json::object();  // Finds a member quickly.
-  for (std::size_t i = 0; i < entries.size(); ++i) {
-    const query::Entry& entry = entries[i];
-    Json& item = list.emplace_back(Json{{"name", entry.name()}});
-    SetName(item, "path", entry.path);
-    item["type"] = TypeOf(entry);
-    item["mode"] = ModeText(entry.mode);
-    item["id"] = entry.id.ToHex();
-    item["size"] = entry.is_blob() ? Json(QUORATE_TRY(repo.ReadInfo(entry.id)).size) : Json();
-    QUORATE_TRY(last.empty() ? repo.Step()
-                             : NameCommit(repo, last[i], item["last_commit"], commits));
+  if (QUORATE_TRY(browser.Parameter("last_commits")) == "true" && !list.empty()) {
+    std::size_t named = 0;
+    const auto add_commit = [&](const git::ObjectId& id) -> Status {
+      QUORATE_TRY(NameCommit(browser, id, list[named]["last_commit"], commits));
+      return ++named == list.size() ? query::Enough() : Ok();
+    };
+    QUORATE_TRY(query::UntilEnough(
+        query::PageLastCommits(repo, start.commit, folder, {{start.offset}, limit}, add_commit)));
   }
+  Json page = PageAt(start, folder.path);
   page["entries"] = std::move(list);
-  page["commits"] = commits;
-  page["next"] = NextJson(start, entries.size(), has_more);
+  page["commits"] = OrderedCommits(commits);
+  page["next"] = NextJson(start, limit, has_more);
   browser.Answer(std::move(page));
   return Ok();
 }
@@ -233,9 +281,8 @@ Status ShowTree(Browser& browser) {
 Status SendFileContent(Browser& browser) {
   constexpr std::uint64_t kAll = std::numeric_limits<std::uint64_t>::max();
   const std::uint64_t limit = QUORATE_TRY(browser.request().QueryNumber("bytes", kAll, 0, kAll));
-  const std::string path = QUORATE_TRY(browser.Path());
   const git::ObjectId commit = QUORATE_TRY(browser.Start()).commit;
-  const query::Entry file = QUORATE_TRY(FileAt(browser.repo(), commit, path));
+  const query::Entry file = QUORATE_TRY(FileAt(browser, commit));
   const std::uint64_t size = QUORATE_TRY(browser.repo().ReadInfo(file.id)).size;
   browser.BeginDownload(file.name(),
                         {{"Quorate-Commit", commit.ToHex()},
@@ -249,23 +296,23 @@ Status SendFileContent(Browser& browser) {
 Status ShowCommits(Browser& browser) {
   query::Repo& repo = browser.repo();
   const std::uint64_t limit = QUORATE_TRY(LimitOf(browser, 50, 500));
-  const std::string path = QUORATE_TRY(browser.Path());
   const Cursor start = QUORATE_TRY(browser.Start());
   query::RevisionSet set{.tips = {{.id = start.commit}}};
   if (start.base) {
     set.tips.push_back({.id = *start.base, .excluded = true});
   }
+  const std::string path =
+      QUORATE_TRY(browser.Path([&](const std::string& one) { return HistoryHas(repo, set, one); }));
   Json commits = Json::array();
   bool has_more = false;
-  QUORATE_TRY(query::WalkCommits(
-      repo, set, {.paths = OnlyPath(path), .skip = start.offset, .count_max = limit + 1},
-      [&](const query::Walked& walked) -> Status {
-        has_more = commits.size() == limit;
-        if (!has_more) {
-          commits.push_back(QUORATE_TRY(CommitJson(repo, walked.id)));
-        }
-        return Ok();
-      }));
+  const auto add = [&](const query::Walked& walked) -> Status {
+    has_more = commits.size() == limit;
+    return has_more ? query::Enough()
+                    : ChargeJson(browser,
+                                 commits.emplace_back(QUORATE_TRY(CommitJson(repo, walked.id))));
+  };
+  QUORATE_TRY(query::UntilEnough(
+      query::PageCommits(repo, set, {.paths = OnlyPath(path)}, RangeOf(start, limit), add)));
   Json page = PageAt(start, path);
   page["commits"] = std::move(commits);
   page["next"] = NextJson(start, limit, has_more);
@@ -274,90 +321,65 @@ Status ShowCommits(Browser& browser) {
 }
 
 Status ShowDiff(Browser& browser) {
-  constexpr std::size_t kPatchBytesMax = 1 << 20;
   query::Repo& repo = browser.repo();
   const std::uint64_t limit = QUORATE_TRY(LimitOf(browser, 100, 1000));
-  const std::string path = QUORATE_TRY(browser.Path());
   const Cursor start = QUORATE_TRY(browser.Start());
   const git::CommitLinks links = QUORATE_TRY(repo.ReadLinks(start.commit));
   const std::optional<git::ObjectId> base =
       start.base || links.parents.empty() ? start.base : links.parents.front();
   const git::ObjectId before = base ? QUORATE_TRY(repo.ReadLinks(*base)).tree : repo.empty_tree();
-  const std::vector<query::Change> changes = QUORATE_TRY(query::FindChanges(
-      repo, before, links.tree, {.paths = OnlyPath(path), .rename_score = query::kRenameScore}));
+  const std::string path = QUORATE_TRY(browser.Path([&](const std::string& one) -> Result<bool> {
+    return QUORATE_TRY(TreeHas(repo, links.tree, one)) ? true : TreeHas(repo, before, one);
+  }));
   query::Attributes attributes = QUORATE_TRY(query::Attributes::OfHead(repo));
 
   Json files = Json::array();
-  for (std::size_t bytes = 0; start.offset + files.size() < changes.size() &&
-                              files.size() < limit && bytes < kPageBytesMax;) {
-    const query::Change& change = changes[start.offset + files.size()];
+  std::size_t bytes = 0;
+  const auto add = [&](const query::Change& change) -> Status {
     const query::Patch patch = QUORATE_TRY(PatchOf(repo, attributes, change));
-    const bool is_shown = !patch.binary && patch.text.size() <= kPatchBytesMax;
     bytes += patch.text.size();
-    files.push_back({{"change", KindName(change.kind)},
-                     {"old", SideJson(change.before)},
-                     {"new", SideJson(change.after)},
-                     {"binary", patch.binary},
-                     {"added", patch.added},
-                     {"removed", patch.removed},
-                     {"patch", is_shown ? Json(patch.text) : Json()}});
-  }
-  Json next = NextJson(start, files.size(), start.offset + files.size() < changes.size());
+    QUORATE_TRY(ChargeJson(browser, files.emplace_back(ChangedFileJson(change, patch))));
+    return files.size() == limit || bytes >= kPageBytesMax ? query::Enough() : Ok();
+  };
+  const query::ChangeOptions options{.paths = OnlyPath(path), .rename_score = query::kRenameScore};
+  const std::uint64_t count = QUORATE_TRY(
+      query::PageChanges(repo, before, links.tree, options, RangeOf(start, limit), add));
+  Json next = NextJson(start, files.size(), start.offset + files.size() < count);
   Json commit = QUORATE_TRY(CommitJson(repo, start.commit));
   browser.Answer({{"commit", std::move(commit)},
                   {"base", base ? Json(base->ToHex()) : Json()},
-                  {"file_count", changes.size()},
+                  {"file_count", count},
                   {"files", std::move(files)},
                   {"next", std::move(next)}});
   return Ok();
 }
 
 Status ShowBlame(Browser& browser) {
-  constexpr std::uint64_t kFileBytesMax = 8 << 20;
   query::Repo& repo = browser.repo();
   const std::uint64_t limit = QUORATE_TRY(LimitOf(browser, 2000, 10'000));
-  const std::string path = QUORATE_TRY(browser.Path());
   const Cursor start = QUORATE_TRY(browser.Start());
-  const query::Entry file = QUORATE_TRY(FileAt(repo, start.commit, path));
-  const std::string content = QUORATE_TRY(query::ReadBlobStart(repo, file.id, kFileBytesMax + 1));
-  if (content.size() > kFileBytesMax || query::LooksBinary(content)) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("'{}' has no blame, because it is {}", Printable(path),
-                             content.size() > kFileBytesMax
-                                 ? "larger than 8 MiB"
-                                 : "binary to Git, like all files with NUL bytes"));
-  }
-  std::string_view rest = content;
-  std::vector<std::string_view> lines;
-  for (std::uint64_t passed = 0; !rest.empty() && lines.size() < limit; ++passed) {
-    if (const std::string_view line = query::TakeLine(rest); passed >= start.offset) {
-      lines.push_back(line);
-    }
-  }
-  const std::vector<git::ObjectId> blamed =
-      lines.empty()
-          ? std::vector<git::ObjectId>()
-          : QUORATE_TRY(BlameLines(
-                repo, start.commit,
-                {.path = path,
-                 .lines = fmt::format("{},{}", start.offset + 1, start.offset + lines.size())}));
-  if (blamed.size() != lines.size()) {
-    return Error(Code::kInternal, "git blame has not named a commit for each line");
-  }
-
-  Json page = PageAt(start, path);
+  const query::Entry file = QUORATE_TRY(FileAt(browser, start.commit));
   Json runs = Json::array();
   nlohmann::json commits = nlohmann::json::object();
-  for (std::size_t i = 0; i < lines.size(); ++i) {
-    if (i == 0 || blamed[i] != blamed[i - 1]) {
-      QUORATE_TRY(NameCommit(repo, blamed[i], runs.emplace_back()["commit"], commits));
-      runs.back()["first_line"] = start.offset + i + 1;
+  std::uint64_t count = 0;
+  std::optional<git::ObjectId> last;
+  const auto add = [&](const query::BlamedLine& line) -> Status {
+    if (++count > limit) {
+      return query::Enough();
     }
-    runs.back()["lines"].push_back(lines[i]);
-  }
+    if (std::exchange(last, line.commit) != line.commit) {
+      QUORATE_TRY(NameCommit(browser, line.commit, runs.emplace_back()["commit"], commits));
+      runs.back()["first_line"] = start.offset + count;
+      QUORATE_TRY(ChargeJson(browser, runs.back()));
+    }
+    return ChargeJson(browser, runs.back()["lines"].emplace_back(line.text));
+  };
+  QUORATE_TRY(
+      query::UntilEnough(query::PageBlame(repo, start.commit, file, RangeOf(start, limit), add)));
+  Json page = PageAt(start, file.path);
   page["runs"] = std::move(runs);
-  page["commits"] = commits;
-  page["next"] = NextJson(start, lines.size(), !rest.empty());
+  page["commits"] = OrderedCommits(commits);
+  page["next"] = NextJson(start, limit, count > limit);
   browser.Answer(std::move(page));
   return Ok();
 }
@@ -370,9 +392,8 @@ Status SendArchive(Browser& browser) {
   if (known == kFormats.end()) {
     return Error(Code::kInvalidArgument, "format must be tar, tar.gz, tar.bz2 or zip");
   }
-  const std::string path = QUORATE_TRY(browser.Path());
   const git::ObjectId commit = QUORATE_TRY(browser.Start()).commit;
-  QUORATE_TRY(EntryAt(browser.repo(), commit, path));
+  const std::string path = QUORATE_TRY(EntryAt(browser, commit)).path;
   const std::string& repository = browser.request().name;
   const std::string name =
       fmt::format("{}-{:.10}", repository.substr(repository.rfind('/') + 1), commit.ToHex());

@@ -105,15 +105,20 @@ Result<std::string> Browser::Parameter(std::string_view key, std::string_view fa
   return value.empty() ? std::string(fallback) : value;
 }
 
-Result<std::string> Browser::Path() const {
+Result<std::string> Browser::Path(const NamesSomething& exists) const {
+  const auto clean = [](std::string_view text) {
+    return query::CleanPath(text.substr(text.starts_with('/') ? 1 : 0));
+  };
   const std::string given = QUORATE_TRY(Parameter("path"));
-  std::optional<std::string> path =
-      query::CleanPath(std::string_view(given).substr(given.starts_with('/') ? 1 : 0));
+  const std::optional<std::string> path = clean(given);
   if (!path) {
     return Error(Code::kInvalidArgument,
                  fmt::format("the path '{}' leaves the repository", Printable(given)));
   }
-  return *std::move(path);
+  const std::string spaced =
+      clean(FindFormValue(request_.query, "path").value_or("")).value_or(*path);
+  return spaced != *path && !QUORATE_TRY(exists(*path)) && QUORATE_TRY(exists(spaced)) ? spaced
+                                                                                       : *path;
 }
 
 Result<Cursor> Browser::Start() {
@@ -130,18 +135,25 @@ Result<Cursor> Browser::Start() {
       return Error(Code::kInvalidArgument, "the cursor is not the member \"next\" of an answer");
     }
   }
-  Cursor start{.commit = QUORATE_TRY(FindCommit(revision)), .offset = *offset};
+  Cursor start{.commit = QUORATE_TRY(FindCommit(revision, cursor.empty() ? "rev" : "")),
+               .offset = *offset};
   if (!base.empty()) {
-    start.base = QUORATE_TRY(FindCommit(base));
+    start.base = QUORATE_TRY(FindCommit(base, cursor.empty() ? "base" : ""));
   }
   return start;
 }
 
-Result<git::ObjectId> Browser::FindCommit(std::string_view revision) {
+Result<git::ObjectId> Browser::FindCommit(std::string_view revision, std::string_view key) {
   const service::MayName may_name = service::MayNameOf(
       request_.Allows(service::Action::kSeeHiddenRefs, request_.name), restricts_ids_);
   if (const auto commit = QUORATE_TRY(service::FindVisibleCommit(repo_, revision, may_name))) {
     return *commit;
+  }
+  if (!key.empty() && revision.find('+') != std::string_view::npos) {  // A search may have spaces.
+    const std::string spaced = FindFormValue(request_.query, key).value_or("");
+    if (const auto commit = QUORATE_TRY(service::FindVisibleCommit(repo_, spaced, may_name))) {
+      return *commit;
+    }
   }
   return Error(Code::kNotFound,
                fmt::format("'{}' names no commit of {}", Printable(revision), request_.name));

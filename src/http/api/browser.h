@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,6 +13,7 @@
 #include "http/common/json_answers.h"
 #include "http/common/request.h"
 #include "http/transport/exchange.h"
+#include "query/growing_charge.h"
 #include "query/repo.h"
 #include "service/read/worker.h"
 
@@ -39,10 +41,14 @@ class Browser {
 
   // A parameter of the query; `fallback` if it is missing or empty.
   Result<std::string> Parameter(std::string_view key, std::string_view fallback = "") const;
-  // The parameter `path` in its clean form. The top is "".
-  Result<std::string> Path() const;
+  // The parameter `path` in its clean form. The top is "". A "+" is a space if only that spelling names something.
+  using NamesSomething = std::function<Result<bool>(const std::string& path)>;
+  Result<std::string> Path(const NamesSomething& exists) const;
   // The parameter `cursor`, or else the beginning of the list for `rev` and `base`.
   Result<Cursor> Start();
+
+  // Charges the memory budget for a further part of the JSON.
+  Status ChargeAnswer(std::uint64_t bytes) { return answer_charge_.Add(repo_, bytes); }
 
   // A handler either answers with JSON, or streams bytes that no browser interprets.
   void Answer(Json json) { json_ = std::move(json); }
@@ -62,13 +68,15 @@ class Browser {
   // Returns the JSON, or nothing after a download.
   static Result<std::optional<Json>> Serve(const Request& request, Exchange& exchange,
                                            service::Worker& worker, Handler handler);
-  Result<git::ObjectId> FindCommit(std::string_view revision);
+  // `key` is the parameter that has the revision, or empty.
+  Result<git::ObjectId> FindCommit(std::string_view revision, std::string_view key);
 
   const Request& request_;
   Exchange& exchange_;
   service::Worker& worker_;
   query::Repo& repo_;
   const bool restricts_ids_;
+  query::GrowingCharge answer_charge_;
   std::optional<Json> json_;
   std::optional<ResponseHead>
       head_;  // Until the first byte, so that an early failure gets its status.

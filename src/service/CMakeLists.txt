@@ -51,7 +51,7 @@ quorate_module(service
     lfs/transfers.h
     lfs/upload_space.h
     lfs/version.h
-    concurrency_limiter.h
+    admission/concurrency_limiter.h
     push/default_branch.h
     push/first_push.h
     push/held_commit.h
@@ -138,7 +138,7 @@ quorate_module(service
     lfs/transfers.cc
     lfs/upload_space.cc
     lfs/version.cc
-    concurrency_limiter.cc
+    admission/concurrency_limiter.cc
     push/default_branch.cc
     push/first_push.cc
     push/import_push.cc
@@ -184,7 +184,7 @@ quorate_module(service
     layer_test.cc
     lfs/locks_test.cc
     lfs/upload_space_test.cc
-    concurrency_limiter_test.cc
+    admission/concurrency_limiter_test.cc
     push/default_branch_test.cc
     push/lfs_rules_test.cc
     push/push_policy_test.cc

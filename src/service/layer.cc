@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "query/repo.h"
-#include "service/concurrency_limiter.h"
+#include "service/admission/concurrency_limiter.h"
 #include "service/fetch/pack_cache.h"
 #include "service/fetch/ref_cache.h"
 #include "service/fetch/view_cache.h"

@@ -7,7 +7,7 @@
 
 #include "objects/fetch_answer.h"
 #include "objects/object_store.h"
-#include "service/concurrency_limiter.h"
+#include "service/admission/concurrency_limiter.h"
 #include "service/fetch/ref_answers.h"
 #include "service/read_repository.h"
 #include "service/repository_settings.h"

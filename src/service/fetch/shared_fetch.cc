@@ -8,7 +8,7 @@
 #include "git/protocol/pkt_line.h"
 #include "net/context_life.h"
 #include "net/side_tasks.h"
-#include "service/concurrency_limiter.h"
+#include "service/admission/concurrency_limiter.h"
 #include "service/fetch/pack_cache.h"
 
 namespace quorate::service {

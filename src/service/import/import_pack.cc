@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "git/config/repository_settings.h"
+#include "service/admission/concurrency_limiter.h"
 #include "service/authorize.h"
-#include "service/concurrency_limiter.h"
 #include "service/quota_guard.h"
 
 namespace quorate::service {

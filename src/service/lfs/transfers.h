@@ -17,7 +17,7 @@
 #include "base/result.h"
 #include "net/asio.h"
 #include "net/client.h"
-#include "service/concurrency_limiter.h"
+#include "service/admission/concurrency_limiter.h"
 #include "service/request_context.h"
 #include "service/services.h"
 

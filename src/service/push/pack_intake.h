@@ -9,8 +9,8 @@
 #include <string>
 
 #include "base/result.h"
+#include "service/admission/concurrency_limiter.h"
 #include "service/channel.h"
-#include "service/concurrency_limiter.h"
 #include "service/push/push.h"
 #include "service/services.h"
 

@@ -10,7 +10,7 @@
 #include "git/rules/hidden_refs.h"
 #include "objects/quarantine_reader.h"
 #include "query/repo.h"
-#include "service/concurrency_limiter.h"
+#include "service/admission/concurrency_limiter.h"
 #include "service/read/worker.h"
 #include "service/read_repository.h"
 #include "service/request_context.h"

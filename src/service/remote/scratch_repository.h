@@ -13,7 +13,7 @@
 
 #include "base/result.h"
 #include "query/repo.h"
-#include "service/concurrency_limiter.h"
+#include "service/admission/concurrency_limiter.h"
 #include "service/read/worker.h"
 #include "service/remote/remote.h"
 

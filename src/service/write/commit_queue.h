@@ -25,7 +25,7 @@
 #include "env/metrics.h"
 #include "git/object/object.h"
 #include "git/object/object_id.h"
-#include "service/concurrency_limiter.h"
+#include "service/admission/concurrency_limiter.h"
 #include "txn/transaction.h"
 
 namespace quorate::service {

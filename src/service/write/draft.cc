@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "git/config/repository_settings.h"
-#include "service/concurrency_limiter.h"
+#include "service/admission/concurrency_limiter.h"
 #include "service/fork_guard.h"
 
 namespace quorate::service {

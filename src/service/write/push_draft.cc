@@ -12,8 +12,8 @@
 
 #include "net/hop.h"
 #include "query/new_objects.h"
+#include "service/admission/concurrency_limiter.h"
 #include "service/cancel_watch.h"
-#include "service/concurrency_limiter.h"
 
 namespace quorate::service {
 namespace {

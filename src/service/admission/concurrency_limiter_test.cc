@@ -1,4 +1,4 @@
-#include "service/concurrency_limiter.h"
+#include "service/admission/concurrency_limiter.h"
 
 #include <gtest/gtest.h>
 

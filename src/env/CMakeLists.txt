@@ -11,6 +11,7 @@ quorate_module(env
     logger.h
     metrics.h
     posix/child.h
+    posix/child_limits.h
     posix/clock.h
     posix/file_descriptor.h
     posix/file_system.h
@@ -32,6 +33,7 @@ quorate_module(env
     wait.h
   SOURCES
     posix/child.cc
+    posix/child_limits.cc
     posix/clock.cc
     posix/file_system.cc
     posix/hard_link.cc

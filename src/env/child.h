@@ -2,6 +2,7 @@
 // and reaps it, so that no child outlives its request.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -12,6 +13,14 @@
 
 namespace quorate::env {
 
+// For each process of a child's tree. 0: no limit.
+struct ChildLimits {
+  std::uint64_t memory_bytes =
+      0;  // Further allocations fail. Files that are mapped for reading do not count.
+  std::uint64_t processor_seconds = 0;  // It is then killed.
+  int nice = 0;                         // Added to that of this process.
+};
+
 struct ChildOptions {
   std::vector<std::string> argv;         // argv[0] is looked up in PATH.
   std::vector<std::string> environment;  // NAME=VALUE, the whole of it: nothing is inherited.
@@ -21,6 +30,7 @@ struct ChildOptions {
   bool pipe_stdout = false;              // Else /dev/null.
   bool pipe_stderr = false;              // Else /dev/null.
   bool may_leave_processes = false;      // Wait() does not kill the rest of the child's group.
+  ChildLimits limits{};
 };
 
 class Child {
@@ -64,6 +74,8 @@ class ChildLauncher {
 
   // kNotFound: the program does not exist. kResourceExhausted: the system cannot start a process.
   virtual Result<std::unique_ptr<Child>> Launch(const ChildOptions& options) = 0;
+  // The bytes that all children and their descendants use now; 0 if that is unknown. Blocks briefly.
+  virtual std::uint64_t MeasureMemory() { return 0; }
 };
 
 }  // namespace quorate::env

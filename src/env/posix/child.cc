@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <spawn.h>
-#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -20,6 +19,7 @@
 
 #include "base/check.h"
 #include "base/mutex.h"
+#include "env/posix/child_limits.h"
 #include "env/posix/file_descriptor.h"
 #include "env/posix/system_error.h"
 
@@ -315,6 +315,10 @@ PosixChildLauncher::PosixChildLauncher() {
   std::signal(SIGPIPE, SIG_IGN);
 }
 
+std::uint64_t PosixChildLauncher::MeasureMemory() {
+  return MeasureDescendants();
+}
+
 Result<std::unique_ptr<Child>> PosixChildLauncher::Launch(const ChildOptions& options) {
   QUORATE_CHECK(!options.argv.empty());
   Pipe in;
@@ -345,11 +349,7 @@ Result<std::unique_ptr<Child>> PosixChildLauncher::Launch(const ChildOptions& op
   if (failed != 0) {
     return LaunchError(failed, options);
   }
-  if (options.background) {
-    constexpr int kNice = 10;
-    // If it has ended already, there is nothing to slow down.
-    static_cast<void>(::setpriority(PRIO_PROCESS, static_cast<id_t>(pid), kNice));
-  }
+  LimitChild(pid, options);
   return std::unique_ptr<Child>(
       std::make_unique<PosixChild>(pid, std::move(in.write), std::move(out.read),
                                    std::move(err.read), options.may_leave_processes));

@@ -17,6 +17,7 @@ class PosixChildLauncher final : public ChildLauncher {
   PosixChildLauncher();
 
   Result<std::unique_ptr<Child>> Launch(const ChildOptions& options) override;
+  std::uint64_t MeasureMemory() override;
 };
 
 }  // namespace quorate::env

@@ -188,5 +188,30 @@ TEST_F(PosixChildTest, IgnoredSignalsAreNotInherited) {
   EXPECT_EQ(ReadAll(*child), "141\n");
 }
 
+TEST(ChildLimitsTest, HoldForTheChildrenOfAChild) {
+  ChildOptions options;
+  options.argv = {
+      "sh", "-c",
+      "read go; sh -c 'echo $(ulimit -d) $(ulimit -t) $(cat /proc/self/oom_score_adj) $(nice)'"};
+  options.pipe_stdin = options.pipe_stdout = true;
+  options.limits = {.memory_bytes = 64 << 20, .processor_seconds = 7, .nice = 40};
+  const auto child = PosixChildLauncher().Launch(options).value();
+  child->CloseStdin();
+  EXPECT_EQ(child->ReadStdout(100).value(), "65536 7 1000 19\n");
+}
+
+TEST(ChildLimitsTest, TheMemoryOfAGrandchildIsMeasured) {
+  if (::access("/proc/thread-self/children", R_OK) != 0) {
+    GTEST_SKIP() << "this kernel does not list children";
+  }
+  ChildOptions options;
+  options.argv = {"sh", "-c", "dd if=/dev/zero bs=32M count=1; true"};
+  options.pipe_stdout = true;
+  PosixChildLauncher launcher;
+  const auto child = launcher.Launch(options).value();
+  ASSERT_FALSE(child->ReadStdout(1).value().empty());
+  EXPECT_GT(launcher.MeasureMemory(), 30U << 20);
+}
+
 }  // namespace
 }  // namespace quorate::env

@@ -14,7 +14,7 @@ namespace quorate::query {
 
 Status StreamBlob(Repo& repo, const ObjectId& id, std::uint64_t size, std::uint64_t bytes,
                   const Sink& sink) {
-  // For a larger one the start of a process does not matter. Git streams it, and the server's memory stays small.
+  // For a larger one the start of a process does not matter. Git streams it unless it is a delta, and the server's memory stays small.
   constexpr std::uint64_t kInProcessBytesMax = 8 << 20;
   bytes = std::min(bytes, size);
   if (bytes == 0) {
@@ -24,10 +24,12 @@ Status StreamBlob(Repo& repo, const ObjectId& id, std::uint64_t size, std::uint6
     const objects::SharedObject blob = QUORATE_TRY(repo.Read(id, ObjectType::kBlob));
     return sink(blob.content.substr(0, bytes));
   }
+  const auto head = QUORATE_TRY(repo.objects().FindHead(id));
   const GitCommand command{
       .arguments = {"-c", "core.bigFileThreshold=1m", "-c", "core.packedGitWindowSize=4m", "-c",
                     "core.packedGitLimit=16m", "cat-file", "blob", id.ToHex()},
-      .is_download = true};
+      .is_download = true,
+      .memory_bytes = head && head->deltas > 0 ? 2 * size : 0};
   Status taken;
   QUORATE_TRY(UntilEnough(repo.RunGit(command, [&](std::string_view piece) -> Status {
     piece = piece.substr(0, bytes);

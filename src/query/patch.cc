@@ -23,9 +23,11 @@ struct Side {
   objects::SharedObject blob{};
   bool binary = false;
   std::string driver{};
+  std::uint64_t size = 0;  // Of the blob that is to be read.
+  bool is_text = false;    // Whatever it looks like.
 };
 
-Result<Side> LoadSide(Repo& repo, Attributes& attributes, const FileVersion& version) {
+Result<Side> DescribeSide(Repo& repo, Attributes& attributes, const FileVersion& version) {
   if (version.mode == git::kSubmoduleMode) {
     return Side{.blob = objects::SharedObject::Of(
                     ObjectType::kBlob, "Subproject commit " + version.id.ToHex() + "\n")};
@@ -38,12 +40,18 @@ Result<Side> LoadSide(Repo& repo, Attributes& attributes, const FileVersion& ver
   if (version.id.IsZero() || version.id == repo.empty_blob() || side.binary) {
     return side;
   }
-  side.binary = QUORATE_TRY(repo.ReadInfo(version.id)).size > kTextBytesMax;
-  if (!side.binary) {
-    side.blob = QUORATE_TRY(repo.Read(version.id, ObjectType::kBlob));
-    side.binary = diff.state != Attribute::State::kSet && LooksBinary(side.blob.content);
-  }
+  side.size = QUORATE_TRY(repo.ReadInfo(version.id)).size;
+  side.binary = side.size > kTextBytesMax;
+  side.is_text = diff.state == Attribute::State::kSet;
   return side;
+}
+
+Status LoadSide(Repo& repo, const ObjectId& id, const MemoryCharge& paid, Side& side) {
+  if (side.size > 0) {
+    side.blob = QUORATE_TRY(repo.Read(id, ObjectType::kBlob, paid));
+    side.binary = !side.is_text && LooksBinary(side.blob.content);
+  }
+  return Ok();
 }
 
 std::string LabelOf(std::string_view prefix, const FileVersion& version) {
@@ -126,13 +134,28 @@ Patch WholeFile(std::string_view content, char mark, bool with_text) {
   return patch;
 }
 
-// A comparison takes about 70 bytes for each line, and only a process can be cancelled.
-bool HasManyLines(const Side& before, const Side& after) {
-  constexpr std::ptrdiff_t kLinesMax = 400'000;
-  const std::string_view one = before.blob.content;
-  const std::string_view other = after.blob.content;
-  return std::ssize(one) + std::ssize(other) > kLinesMax &&
-         std::ranges::count(one, '\n') + std::ranges::count(other, '\n') > kLinesMax;
+std::uint64_t CountLines(std::string_view one, std::string_view other) {
+  return static_cast<std::uint64_t>(std::ranges::count(one, '\n') +
+                                    std::ranges::count(other, '\n'));
+}
+
+// libgit2 can be neither paused nor cancelled, so a process does what may take more than some milliseconds. Equal lines at
+// both ends cost little time.
+bool IsCostly(std::string_view one, std::string_view other) {
+  constexpr std::uint64_t kLinesMax = 100'000;
+  constexpr std::uint64_t kComparedLinesMax = 10'000;
+  if (const std::uint64_t lines = CountLines(one, other);
+      lines <= kComparedLinesMax || lines > kLinesMax) {
+    return lines > kLinesMax;
+  }
+  const auto head = static_cast<std::size_t>(std::ranges::mismatch(one, other).in1 - one.begin());
+  one.remove_prefix(head);
+  other.remove_prefix(head);
+  const auto tail = static_cast<std::size_t>(
+      std::mismatch(one.rbegin(), one.rend(), other.rbegin(), other.rend()).first - one.rbegin());
+  one.remove_suffix(tail);
+  other.remove_suffix(tail);
+  return CountLines(one, other) > kComparedLinesMax;
 }
 
 // The words of a file that is all new or all gone: each line is one run, without the white space at the ends of the text.
@@ -168,10 +191,11 @@ Patch WordsOfWholeFile(const Patch& lines) {
 }
 
 Result<Patch> AskGitForPatch(Repo& repo, const Change& change, const std::string& driver,
-                             const PatchOptions& options) {
+                             std::uint64_t memory_bytes, const PatchOptions& options) {
   using Whitespace = PatchOptions::Whitespace;
   GitCommand command{.arguments = {"diff", "--text", "--no-ext-diff", "--no-textconv"},
-                     .attributes = driver.empty() ? "" : "* diff=" + driver + "\n"};
+                     .attributes = driver.empty() ? "" : "* diff=" + driver + "\n",
+                     .memory_bytes = memory_bytes};
   if (options.whitespace != Whitespace::kCounts) {
     command.arguments.emplace_back(options.whitespace == Whitespace::kIgnored
                                        ? "--ignore-all-space"
@@ -180,14 +204,24 @@ Result<Patch> AskGitForPatch(Repo& repo, const Change& change, const std::string
   command.arguments.insert(command.arguments.end(),
                            {options.words ? "--word-diff=porcelain" : "--word-diff=none",
                             change.before.id.ToHex(), change.after.id.ToHex()});
-  Patch patch{.text = QUORATE_TRY(repo.AskGit(command))};
-  patch.text.erase(0, patch.text.find("\n@@") == std::string::npos ? patch.text.size()
-                                                                   : patch.text.find("\n@@") + 1);
-  for (std::string_view rest = patch.text; !rest.empty();) {
-    const std::string_view line = TakeLine(rest);
-    patch.added += line.starts_with('+') ? 1 : 0;
-    patch.removed += line.starts_with('-') ? 1 : 0;
-  }
+  Patch patch;
+  bool in_hunks = false;
+  std::uint64_t charged = 0;
+  QUORATE_TRY(repo.RunGit(
+      command, RecordSplitter('\n', [&](std::string_view line) -> Status {
+        in_hunks = in_hunks || line.starts_with("@@");
+        patch.added += in_hunks && line.starts_with('+') ? 1 : 0;
+        patch.removed += in_hunks && line.starts_with('-') ? 1 : 0;
+        if (!in_hunks || !options.with_text) {
+          return Ok();
+        }
+        if (const std::uint64_t size = patch.text.size() + line.size(); size > charged) {
+          patch.memory.push_back(QUORATE_TRY(repo.Charge(size + size / 2 - charged)));
+          charged = size + size / 2;
+        }
+        patch.text.append(line).append("\n");
+        return Ok();
+      })));
   return patch;
 }
 
@@ -206,27 +240,45 @@ Result<Patch> MakePatch(Repo& repo, Attributes& attributes, const Change& change
   if (change.before.id == change.after.id) {
     return Patch();
   }
-  const Side before = QUORATE_TRY(LoadSide(repo, attributes, change.before));
-  const Side after = QUORATE_TRY(LoadSide(repo, attributes, change.after));
+  Side before = QUORATE_TRY(DescribeSide(repo, attributes, change.before));
+  Side after = QUORATE_TRY(DescribeSide(repo, attributes, change.after));
+  const std::uint64_t bytes =
+      (before.size + after.size) / 2 * 3;  // With a base of a delta, or the text.
+  MemoryCharge paid;
+  if (!before.binary && !after.binary) {
+    paid = QUORATE_TRY(repo.Charge(bytes));
+    QUORATE_TRY(LoadSide(repo, change.before.id, paid, before));
+    QUORATE_TRY(before.binary ? Ok() : LoadSide(repo, change.after.id, paid, after));
+  }
   if (before.binary || after.binary) {
     return Patch{.binary = true,
                  .text = fmt::format("Binary files {} and {} differ\n",
                                      LabelOf("a/", change.before), LabelOf("b/", change.after))};
   }
   const std::string& driver = before.driver.empty() ? after.driver : before.driver;
+  const auto ask_git = [&] {
+    constexpr std::uint64_t kBytesPerLine = 70;
+    const std::uint64_t lines = CountLines(before.blob.content, after.blob.content);
+    before.blob = after.blob = {};  // A request that waits holds nothing.
+    paid = nullptr;
+    return AskGitForPatch(repo, change, driver, bytes + lines * kBytesPerLine, options);
+  };
   const bool has_both = !before.blob.content.empty() && !after.blob.content.empty();
   if (options.words && has_both) {
-    return change.after.mode == git::kSubmoduleMode ? WordsOfSubmodule(change)
-                                                    : AskGitForPatch(repo, change, driver, options);
+    return change.after.mode == git::kSubmoduleMode ? WordsOfSubmodule(change) : ask_git();
   }
   if (before.blob.content.empty() != after.blob.content.empty()) {
     Patch whole = before.blob.content.empty()
                       ? WholeFile(after.blob.content, '+', options.with_text)
                       : WholeFile(before.blob.content, '-', options.with_text);
-    return options.words && !whole.text.empty() ? WordsOfWholeFile(whole) : std::move(whole);
+    if (options.words && !whole.text.empty()) {
+      whole = WordsOfWholeFile(whole);
+    }
+    whole.memory = {paid};
+    return whole;
   }
-  if (HasManyLines(before, after)) {
-    return AskGitForPatch(repo, change, driver, options);
+  if (IsCostly(before.blob.content, after.blob.content)) {
+    return ask_git();
   }
   const FunctionRule rule = FindFunctionRule(driver);
   HunkWriter writer{
@@ -235,8 +287,9 @@ Result<Patch> MakePatch(Repo& repo, Attributes& attributes, const Change& change
   QUORATE_TRY(CompareLines(before.blob.content, after.blob.content, options, writer));
   QUORATE_TRY(repo.host().Pace());
   if (rule == nullptr && writer.is_within && options.with_text) {
-    return AskGitForPatch(repo, change, driver, options);
+    return ask_git();
   }
+  writer.patch.memory = {paid};
   return std::move(writer.patch);
 }
 

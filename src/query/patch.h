@@ -25,6 +25,7 @@ struct Patch {
   std::string text{};
   std::uint64_t added = 0;  // Lines; with `words`, runs of words.
   std::uint64_t removed = 0;
+  std::vector<MemoryCharge> memory{};  // Of a long text.
 };
 
 // A file that is larger than this counts as binary.

@@ -149,6 +149,7 @@ Result<std::optional<ObjectId>> Repo::Peel(ObjectId id, std::optional<ObjectType
 Status Repo::RunGit(const GitCommand& command, const Sink& output) {
   constexpr int kDied = 128;
   constexpr int kUsage = 129;
+  constexpr int kKilled = 137;
   const auto has_nul = [](const std::string& text) { return text.find('\0') != std::string::npos; };
   GitOutcome outcome{.status = kUsage, .errors = "fatal: an argument contains NUL"};
   if (std::ranges::none_of(command.arguments, has_nul)) {
@@ -156,6 +157,11 @@ Status Repo::RunGit(const GitCommand& command, const Sink& output) {
   }
   if (outcome.status == 0) {
     return Ok();
+  }
+  if (outcome.status == kKilled ||
+      outcome.errors.find("fatal: Out of memory") != std::string::npos) {
+    return Error(Code::kResourceExhausted,
+                 "git needs more memory or time than a query gets (limits.memory_bytes)");
   }
   if (outcome.status != 1 && outcome.status != kDied && outcome.status != kUsage) {
     return Error(Code::kInternal, fmt::format("git ended with status {}", outcome.status));

@@ -49,11 +49,12 @@ class QuerySource;
 struct ObjectCache;
 
 struct ObjectStoreOptions {
-  std::size_t inline_bytes_max = 128 << 10;     // Larger packs are stored beside the log.
-  std::uint32_t unpack_objects_max = 100;       // More objects than this stay a pack.
-  std::size_t recent_packs_max = 300;           // So many small packs are written as one.
-  std::uint64_t pack_bytes_max = 16ULL << 30;   // A larger pack is refused.
-  std::uint64_t object_bytes_max = 4ULL << 30;  // A larger declared object is refused.
+  std::size_t inline_bytes_max = 128 << 10;         // Larger packs are stored beside the log.
+  std::uint32_t unpack_objects_max = 100;           // More objects than this stay a pack.
+  std::size_t recent_packs_max = 300;               // So many small packs are written as one.
+  std::uint64_t pack_bytes_max = 16ULL << 30;       // A larger pack is refused.
+  std::uint64_t object_bytes_max = 4ULL << 30;      // A larger declared object is refused.
+  std::uint64_t allocation_bytes_max = 4ULL << 30;  // The same if Git must hold it in memory.
   std::vector<git::FsckChange> fsck{};      // Changes of the levels by which pushes are validated.
   std::uint64_t indexed_objects_min = 500;  // With fewer, a store gets no indexes over all packs.
   std::shared_ptr<ObjectCache>

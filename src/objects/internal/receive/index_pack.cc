@@ -50,19 +50,19 @@ std::uint64_t WithTerminator(std::uint64_t object_bytes) {
 }
 
 // Returns the size of the largest object that the process may hold in memory. Without this limit a
-// few bytes could inflate to more than the memory has. Blobs above 512 MiB are streamed and not
+// few bytes could inflate to more than the memory has. Large blobs are streamed and not
 // held.
-std::uint64_t HeldObjectMax(std::uint64_t object_bytes_max) {
-  return std::min<std::uint64_t>(object_bytes_max, 4ULL << 30);
+std::uint64_t HeldObjectMax(const ObjectStoreOptions& options) {
+  return std::min<std::uint64_t>(
+      {options.object_bytes_max, options.allocation_bytes_max, 4ULL << 30});
 }
 
 // Returns how much the process may allocate at once (GIT_ALLOC_LIMIT). That must be enough for one
 // object and for its tables, which take up to 64 bytes for each object of the pack.
-std::uint64_t AllocationMax(std::uint64_t object_bytes_max, std::uint32_t objects) {
+std::uint64_t AllocationMax(const ObjectStoreOptions& options, std::uint32_t objects) {
   constexpr std::uint64_t kTableBytes = 128;
   constexpr std::uint64_t kOtherBytes = 1 << 20;
-  return std::max(WithTerminator(HeldObjectMax(object_bytes_max)),
-                  objects * kTableBytes + kOtherBytes);
+  return std::max(WithTerminator(HeldObjectMax(options)), objects * kTableBytes + kOtherBytes);
 }
 
 // Joins the lines into one short message. The first errors give the cause, so the end is cut.
@@ -112,7 +112,11 @@ Result<std::unique_ptr<IndexPack>> IndexPack::Start(StoreContext& context, Check
   }
   if (checks == Checks::kStrict) {
     arguments.push_back("--max-input-size=" + std::to_string(context.options.pack_bytes_max));
-    self->allocation_max_ = AllocationMax(context.options.object_bytes_max, objects);
+    const auto streamed =
+        std::min<std::uint64_t>(context.options.allocation_bytes_max / 8, 512 << 20);
+    arguments.insert(arguments.begin(),
+                     {"-c", "core.bigFileThreshold=" + std::to_string(streamed)});
+    self->allocation_max_ = AllocationMax(context.options, objects);
     place.allocation_max = self->allocation_max_;
   }
   self->child_ = QUORATE_TRY(context.children.Launch(GitChild(place, std::move(arguments))));
@@ -283,7 +287,7 @@ Error IndexPack::Failure(int status) const {
   }
   if (message.find("attempting to allocate") != std::string::npos ||
       message.find("exceeding the allowed") != std::string::npos) {
-    return TooLarge(HeldObjectMax(context_.options.object_bytes_max));
+    return TooLarge(HeldObjectMax(context_.options));
   }
   if (status > 128) {
     return {Code::kResourceExhausted,

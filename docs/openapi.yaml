@@ -1252,6 +1252,31 @@ paths:
           description: Accepted
           content: {application/json: {schema: {type: object, properties: {partition: {type: integer}, from: {type: integer}, to: {type: integer}}}}}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/cluster/top:
+    get:
+      operationId: showUsage
+      tags: [cluster]
+      summary: Show which callers and repositories use the nodes
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  nodes:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        id: {type: integer}
+                        problem: {type: string}
+                        memory_bytes: {type: integer}
+                        memory_bytes_max: {type: integer}
+                        callers: {type: array, items: {$ref: '#/components/schemas/NodeUse'}}
+                        repositories: {type: array, items: {$ref: '#/components/schemas/NodeUse'}}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/gitlab/check:
     get:
       operationId: checkGitLab
@@ -1398,6 +1423,15 @@ components:
     LfsError: {description: An error, content: {application/vnd.git-lfs+json: {schema: {type: object, properties: {message: {type: string}}}}}}
     Text: {description: An error, content: {text/plain: {schema: {type: string}}}}
   schemas:
+    NodeUse:
+      type: object
+      properties:
+        name: {type: string}
+        requests: {type: integer}
+        waiting: {type: integer}
+        processes: {type: integer}
+        memory_bytes: {type: integer}
+        requests_per_second: {type: number}
     Import:
       type: object
       description: Names of references are percent-encoded

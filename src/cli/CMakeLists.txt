@@ -17,6 +17,7 @@ quorate_module(cli
     cluster_commands.h
     cluster_health.h
     cluster_status.h
+    cluster_top.h
     command_line.h
     completion.h
     config_commands.h
@@ -65,6 +66,7 @@ quorate_module(cli
     cluster_commands.cc
     cluster_health.cc
     cluster_status.cc
+    cluster_top.cc
     command_line.cc
     completion.cc
     config_commands.cc

@@ -8,6 +8,7 @@
 #include "cli/cluster_commands.h"
 #include "cli/cluster_health.h"
 #include "cli/cluster_status.h"
+#include "cli/cluster_top.h"
 
 namespace quorate::cli {
 namespace {
@@ -19,6 +20,7 @@ struct ClusterArguments {
   bool undo = false;
   bool json = false;
   bool all = false;
+  std::size_t rows = 10;
 };
 
 void AddClusterHealth(CommandLine& line, CLI::App& cluster) {
@@ -79,7 +81,7 @@ CLI::App& AddClusterCommands(CommandLine& line) {
   CLI::App* cluster = AddGroup(line.app(), "cluster", "Monitor and manage the cluster.");
   line.AddClientCommand(
       *cluster, "init",
-      "Found a new cluster. Run it once, on one node, when all nodes of `join` are waiting.",
+      "Bootstrap a new cluster. Run it once, on one node, when all nodes of `join` are waiting.",
       ClusterInit);
   CLI::App* status = line.AddClientCommand(
       *cluster, "status", "Show nodes, partitions and their leaders.",
@@ -87,6 +89,12 @@ CLI::App& AddClusterCommands(CommandLine& line) {
   status->add_flag("--json", arguments.json, "Print JSON.");
   status->add_flag("--all", arguments.all, "List every partition, also beyond 200.");
   AddClusterHealth(line, *cluster);
+  CLI::App* top = line.AddClientCommand(
+      *cluster, "top", "Show which callers and repositories use the nodes now.",
+      [&arguments](ApiClient& c) { return ClusterTop(c, arguments.json, arguments.rows); });
+  top->add_flag("--json", arguments.json, "Print JSON, with up to 100 of each for every node.");
+  top->add_option("--limit", arguments.rows, "So many rows of each table. Default: 10.")
+      ->check(CLI::Range(1, 100));
   line.AddClientCommand(*cluster, "finalize",
                         "Finish an upgrade by raising the cluster version. All nodes must run the "
                         "new release, and cannot be downgraded afterwards.",

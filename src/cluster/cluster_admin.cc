@@ -149,16 +149,17 @@ void ClusterAdmin::DescribeProcess(NodeId node,
               });
 }
 
-void ClusterAdmin::SetProbe(std::function<std::string(const std::string& salt)> probe) {
-  impl_->probe().Set(std::move(probe));
+void ClusterAdmin::SetProbe(ProbeTopic topic,
+                            std::function<std::string(const std::string& salt)> probe) {
+  impl_->probe().Set(topic, std::move(probe));
 }
 
-std::map<NodeId, Result<std::string>> Node::Impl::ProbeAll() {
+std::map<NodeId, Result<std::string>> Node::Impl::ProbeAll(ProbeTopic topic) {
   std::string salt;
   AppendBigEndian64(salt, env_.random.Next());
   AppendBigEndian64(salt, env_.random.Next());
   if (others_ == nullptr) {
-    return probe_.AskAll(id(), {}, nullptr, salt);
+    return probe_.AskAll(topic, id(), {}, nullptr, salt);
   }
   std::vector<NodeId> others;
   for (const NodeDescription& node : others_->services().ListNodes()) {
@@ -166,11 +167,11 @@ std::map<NodeId, Result<std::string>> Node::Impl::ProbeAll() {
       others.push_back(node.id);
     }
   }
-  return probe_.AskAll(id(), others, others_->links(), salt);
+  return probe_.AskAll(topic, id(), others, others_->links(), salt);
 }
 
-std::map<NodeId, Result<std::string>> ClusterAdmin::ProbeAll() const {
-  return impl_->ProbeAll();
+std::map<NodeId, Result<std::string>> ClusterAdmin::ProbeAll(ProbeTopic topic) const {
+  return impl_->ProbeAll(topic);
 }
 
 Result<ClusterDescription> ClusterAdmin::DescribeCluster() const {

@@ -25,9 +25,9 @@ class ClusterAdmin {
   void DescribeProcess(NodeId node, Callback<std::optional<ProcessDescription>> done) const;
   // How the program around this node tests itself. `probe` may block for a few seconds, and is used until Node::Stop().
   // All nodes get the same random `salt`, for the digests of their secrets.
-  void SetProbe(std::function<std::string(const std::string& salt)> probe);
+  void SetProbe(ProbeTopic topic, std::function<std::string(const std::string& salt)> probe);
   // The answers of all nodes, or why they gave none. Blocks for ten seconds at most.
-  std::map<NodeId, Result<std::string>> ProbeAll() const;
+  std::map<NodeId, Result<std::string>> ProbeAll(ProbeTopic topic) const;
 
   // Makes the replica on `to` the leader of a partition. Ok: the leader has begun to hand over. Blocks.
   //   kNotFound          there is no such partition

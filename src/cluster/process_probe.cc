@@ -11,21 +11,23 @@
 
 namespace quorate::cluster {
 
-void ProcessProbe::Set(Probe probe) {
+void ProcessProbe::Set(ProbeTopic topic, Probe probe) {
   const MutexLock lock(mutex_);
-  probe_ = std::move(probe);
+  probes_.at(static_cast<std::size_t>(topic)) = std::move(probe);
 }
 
 void ProcessProbe::Register(RpcServer& rpc) {
   rpc.Handle({internal::kProbeProcess}, Pool::kRemote,
-             [this](const Call& call) { return AskHere(call.request); });
+             [this](const Call& call) { return AskHere(ProbeTopic::kGitLab, call.request); });
+  rpc.Handle({internal::kDescribeUsage}, Pool::kRemote,
+             [this](const Call& call) { return AskHere(ProbeTopic::kUsage, call.request); });
 }
 
-Result<std::string> ProcessProbe::AskHere(const std::string& question) const {
+Result<std::string> ProcessProbe::AskHere(ProbeTopic topic, const std::string& question) const {
   Probe probe;
   {
     const MutexLock lock(mutex_);
-    probe = probe_;
+    probe = probes_.at(static_cast<std::size_t>(topic));
   }
   if (!probe) {
     return Error(Code::kUnavailable, "the node is starting");
@@ -33,17 +35,20 @@ Result<std::string> ProcessProbe::AskHere(const std::string& question) const {
   return probe(question);
 }
 
-std::map<NodeId, Result<std::string>> ProcessProbe::AskAll(NodeId self,
+std::map<NodeId, Result<std::string>> ProcessProbe::AskAll(ProbeTopic topic, NodeId self,
                                                            const std::vector<NodeId>& others,
                                                            peer::Links* links,
                                                            const std::string& question) const {
-  constexpr std::chrono::seconds kTimeout(10);
+  const bool is_test = topic == ProbeTopic::kGitLab;
+  const std::chrono::seconds timeout(is_test ? 10 : 3);
   internal::Answers pending =
       links == nullptr
           ? internal::Answers()
-          : internal::CallAll(*links, others, internal::kProbeProcess, question, kTimeout);
+          : internal::CallAll(*links, others,
+                              is_test ? internal::kProbeProcess : internal::kDescribeUsage,
+                              question, timeout);
   std::map<NodeId, Result<std::string>> answers;
-  answers.emplace(self, AskHere(question));
+  answers.emplace(self, AskHere(topic, question));
   for (const NodeId node : others) {
     Result<std::string> answer =
         links == nullptr ? Error(Code::kUnavailable, "the node that was asked has no peer port")

@@ -1,8 +1,9 @@
-// ProcessProbe lets one node ask the programs around all nodes to test themselves. Questions and answers are opaque.
+// ProcessProbe lets one node ask the programs around all nodes to test or describe themselves. Questions and answers are opaque.
 //
 // Safe from any thread.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <map>
 #include <string>
@@ -11,6 +12,7 @@
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"
+#include "cluster/common/descriptions.h"
 #include "cluster/rpc/rpc_server.h"
 #include "peer/links.h"
 
@@ -20,19 +22,20 @@ class ProcessProbe {
  public:
   using Probe = std::function<std::string(const std::string& question)>;
 
-  void Set(Probe probe);
+  void Set(ProbeTopic topic, Probe probe);
   void Register(RpcServer& rpc);
 
   // Asks this node and `others` at the same time. `links` is null if the node stands alone. Blocks.
-  std::map<NodeId, Result<std::string>> AskAll(NodeId self, const std::vector<NodeId>& others,
+  std::map<NodeId, Result<std::string>> AskAll(ProbeTopic topic, NodeId self,
+                                               const std::vector<NodeId>& others,
                                                peer::Links* links,
                                                const std::string& question) const;
 
  private:
-  Result<std::string> AskHere(const std::string& question) const;
+  Result<std::string> AskHere(ProbeTopic topic, const std::string& question) const;
 
   mutable Mutex mutex_;
-  Probe probe_ QUORATE_GUARDED_BY(mutex_);
+  std::array<Probe, 2> probes_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

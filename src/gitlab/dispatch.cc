@@ -29,6 +29,7 @@
 #include "gitlab/token.h"
 #include "net/fiber.h"
 #include "net/hop.h"
+#include "service/admission/admission.h"
 #include "service/read_repository.h"
 
 namespace quorate::gitlab {
@@ -49,6 +50,17 @@ Code FailureCodeOf(const CallStatus& status) {
   return status.code == StatusCode::kUnavailable         ? Code::kUnavailable
          : status.code == StatusCode::kResourceExhausted ? Code::kResourceExhausted
                                                          : Code::kInternal;
+}
+
+// For admission. GitLab's own background work names neither a user nor an address.
+std::string CallerOfCall(const Exchange& exchange) {
+  constexpr std::size_t kNameBytesMax = 255;
+  for (const std::string_view key : {"username", "user_id", "remote_ip"}) {
+    if (const std::string_view value = exchange.Metadata(key); !value.empty()) {
+      return "gitlab:" + service::CallerAt(Printable(value.substr(0, kNameBytesMax)));
+    }
+  }
+  return "gitlab:";
 }
 
 class Dispatcher {
@@ -162,6 +174,14 @@ Awaitable<Result<CallStatus>> Dispatcher::Attempt() {
                     fmt::format("the node serves {} calls already; try again later",
                                 backend_.options.calls_max));
   }
+  // They count as a caller of their own, so that they never queue behind other calls of the pusher.
+  const Result<service::RequestTable::Entry> entry = backend_.services.admission.Enter(
+      served_.call.client(),
+      {CallerOfCall(exchange_) + (in_quarantine ? " (push check)" : ""), name_},
+      backend_.options.calls_max * (in_quarantine ? 2 : 1));
+  if (!entry) {
+    co_return entry.error();
+  }
   Request request{.backend = backend_,
                   .exchange = exchange_,
                   .others = served_.others,
@@ -264,10 +284,23 @@ Awaitable<Result<CallStatus>> Dispatcher::Serve(Request& request) {
   if (const auto* const streaming = std::get_if<Rpc::Streaming>(&rpc_.handler)) {
     served = co_await (*streaming)(request);
   } else {
+    service::Admission& admission = backend_.services.admission;
+    std::optional<service::Admission::Grant> place;
+    if (!writes() && rpc_.needs >= Rpc::Needs::kRead && request.read.quarantine == nullptr) {
+      Result<service::Admission::Grant> grant = co_await admission.Admit(
+          service::WorkClass::kQuery, served_.call.client(), served_.call.cancelled());
+      if (!grant) {
+        co_return std::move(grant).error();
+      }
+      place.emplace(*std::move(grant));
+    }
+    service::CallerPool pool =
+        admission.Threads(writes() ? service::ThreadsFor::kWrites : service::ThreadsFor::kReads,
+                          served_.call.client());
     std::function<void(net::Fiber&)> work = [&](net::Fiber& fiber) {
       served = CatchExceptions([&] { return RunBlocking(request, fiber, unsent); });
     };
-    co_await net::RunFiber(writes() ? deps_.git : deps_.queries, std::move(work));
+    co_await net::RunFiber(pool, std::move(work));
   }
   if (served) {
     served = co_await exchange_.WriteFrames(unsent);

@@ -33,10 +33,12 @@ quorate_module(http
     api/repositories_api.h
     api/script_api.h
     api/storage_api.h
+    api/usage_api.h
     api/webhook_api.h
     api/write_api.h
     api/write_request.h
     common/error_map.h
+    common/client_address.h
     common/forward.h
     common/forwarded_caller.h
     common/frontend.h
@@ -96,10 +98,12 @@ quorate_module(http
     api/repositories_api.cc
     api/script_api.cc
     api/storage_api.cc
+    api/usage_api.cc
     api/webhook_api.cc
     api/write_api.cc
     api/write_request.cc
     common/error_map.cc
+    common/client_address.cc
     common/forward.cc
     common/forwarded_caller.cc
     common/http_metrics.cc
@@ -144,6 +148,7 @@ quorate_module(http
     access_test.cc
     api/history_test.cc
     common/error_map_test.cc
+    common/client_address_test.cc
     common/json_request_test.cc
     common/relay_test.cc
     consumers_test.cc

@@ -20,6 +20,7 @@
 #include "http/route_match.h"
 #include "http/transport/uri.h"
 #include "net/hop.h"
+#include "service/admission/admission.h"
 
 namespace quorate::http {
 namespace {
@@ -76,6 +77,7 @@ class Dispatcher {
   Awaitable<void> RefusePushTarget(std::string why);
   Awaitable<void> RunRoute(RouteMatch match);
   Awaitable<Status> IdentifyCaller(service::Action action);
+  Status Admit(const Route& route);
   Awaitable<void> Refuse(const Route& route, Error error);
   Awaitable<bool> FindReplica(const Route& route);
   Awaitable<void> RunBlocking(const Route& route);
@@ -83,7 +85,10 @@ class Dispatcher {
   Awaitable<Result<T>> Call(const Route& route, Result<T> (*handler)(Request&));
 
   Exchange& exchange_;
+  std::optional<service::RequestTable::Entry> entry_;
+  std::optional<service::CallerPool> commands_;
   Request request_;
+  BodyMemory body_memory_{request_.services.admission};
   SendFailure send_error_ = SendJsonError;
   std::optional<txn::Snapshot> snapshot_;  // With Runs::kAtCurrentReplica.
 };
@@ -188,7 +193,7 @@ Awaitable<void> Dispatcher::RunRoute(RouteMatch match) {
       co_return co_await send_error_(exchange_, identified.error());
     }
   }
-  if (Status allowed = AuthorizeRoute(route, request_); !allowed) {
+  if (Status allowed = Admit(route); !allowed) {
     co_return co_await Refuse(route, std::move(allowed).error());
   }
   if (route.runs == Runs::kAtReplica || route.runs == Runs::kAtCurrentReplica) {
@@ -202,6 +207,24 @@ Awaitable<void> Dispatcher::RunRoute(RouteMatch match) {
   } else {
     co_await RunBlocking(route);
   }
+}
+
+Status Dispatcher::Admit(const Route& route) {
+  QUORATE_TRY(AuthorizeRoute(route, request_));
+  if (route.action == service::Action::kProbe) {
+    return Ok();
+  }
+  const HttpOptions& options = request_.frontend.options;
+  Result<service::RequestTable::Entry> entry = request_.services.admission.Enter(
+      exchange_.client(),
+      {NameCaller(options, exchange_, request_.context, request_.name), request_.name},
+      options.connections_max);
+  if (!entry) {
+    exchange_.response().CloseAfterwards();  // Its connection is one of the last.
+    return std::move(entry).error();
+  }
+  entry_.emplace(*std::move(entry));
+  return Ok();
 }
 
 // Git shows nothing of a refused POST but a report. Only 401 makes it ask for a credential.
@@ -243,7 +266,9 @@ template <class T>
 Awaitable<Result<T>> Dispatcher::Call(const Route& route, Result<T> (*handler)(Request&)) {
   const service::ServiceDeps& deps = request_.services.deps;
   const bool is_urgent = route.runs == Runs::kWithoutMajority;
-  return net::OnPool(is_urgent ? deps.git : deps.commands, [this, handler] {
+  env::StrandPool& commands = commands_.emplace(
+      request_.services.admission.Threads(service::ThreadsFor::kCommands, exchange_.client()));
+  return net::OnPool(is_urgent ? deps.git : commands, [this, handler] {
     return CatchExceptions([this, handler]() -> Result<T> {
       if (snapshot_) {
         request_.view = QUORATE_TRY(
@@ -258,9 +283,8 @@ Awaitable<Result<T>> Dispatcher::Call(const Route& route, Result<T> (*handler)(R
 
 Awaitable<void> Dispatcher::RunBlocking(const Route& route) {
   if (route.body_bytes_max > 0) {
-    const std::function<Status(std::size_t)> admit_all;
     std::optional<std::string> body =
-        co_await ReadJsonBody(exchange_, route.body_bytes_max, admit_all);
+        co_await ReadJsonBody(exchange_, route.body_bytes_max, &body_memory_);
     if (!body) {
       co_return;
     }

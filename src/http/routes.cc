@@ -15,6 +15,7 @@
 #include "http/api/repositories_api.h"
 #include "http/api/script_api.h"
 #include "http/api/storage_api.h"
+#include "http/api/usage_api.h"
 #include "http/api/webhook_api.h"
 #include "http/api/write_api.h"
 #include "http/git/git_routes.h"
@@ -145,6 +146,7 @@ std::span<const Route> Routes() {
     {"GET",    "/api/v1/gitlab/check", kManageCluster, kWithoutMajority, &CheckGitLab},
 
     {"GET",    "/api/v1/cluster", kShowCluster, kWithoutMajority, &ShowCluster},
+    {"GET",    "/api/v1/cluster/top", kManageCluster, kWithoutMajority, &ShowUsage},
     {"POST",   "/api/v1/cluster/init", kProbe, kWithoutMajority, &ReportInitialized},
     {"POST",   "/api/v1/cluster/leader", kManageCluster, kWithoutMajority, &TransferLeadership, kJson},
     {"POST",   "/api/v1/cluster/move", kManageCluster, kWithoutMajority, &MoveReplica, kJson, 202},

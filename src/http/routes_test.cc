@@ -103,7 +103,7 @@ std::map<std::string, Expectation> Expectations() {
        "GET /nodes/{node}", "DELETE /nodes/{node}", "POST /nodes/{node}/keep",
        "POST /nodes/{node}/discard", "POST /nodes/{node}/drain", "DELETE /nodes/{node}/drain",
        "POST /nodes/{node}/replace"});
-  add(Need::kServer, api, {"GET gitlab/check"});
+  add(Need::kServer, api, {"GET gitlab/check", "GET cluster/top"});
   add(Need::kServer, api, {"GET quotas", "PUT quotas", "DELETE quotas"});
   add(Need::kSocket, api, {"PUT hooks/{event}", "DELETE hooks/{event}"});
   return all;

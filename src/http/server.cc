@@ -3,6 +3,7 @@
 #include <atomic>
 #include <utility>
 
+#include "http/api/usage_api.h"
 #include "http/common/frontend.h"
 #include "http/common/http_metrics.h"
 #include "http/dispatch.h"
@@ -71,6 +72,7 @@ Status HttpServer::Impl::Open() {
                                        node.AnnounceCertificate(std::move(fingerprint));
                                      }));
   }
+  ShareUsage(frontend_.services);
   TransportDeps transport = metrics_.ForTransport(node_deps_.clock, node_deps_.logger);
   if (certificate_ != nullptr) {
     transport.tls = [watch = certificate_] { return watch->context(); };

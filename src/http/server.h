@@ -41,7 +41,9 @@ struct HttpOptions {
   // request counts more. Empty: no header is believed.
   std::string proxy_header;
   std::vector<NetworkRange> proxies;
-  int threads = 0;  // 0: one per core.
+  std::vector<NetworkRange>
+      forwarding_proxies;  // Their X-Forwarded-For tells anonymous callers apart.
+  int threads = 0;         // 0: one per core.
   std::size_t connections_max = 1024;
   std::chrono::milliseconds idle_timeout{75'000};
   std::chrono::milliseconds header_timeout{20'000};

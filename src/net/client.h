@@ -10,9 +10,16 @@
 #include <chrono>
 #include <functional>
 #include <ranges>
+#include <string>
 #include <utility>
 
 namespace quorate::net {
+
+// For whom, and on what, a request works.
+struct Origin {
+  std::string caller{};
+  std::string repository{};  // May be empty.
+};
 
 class Client {
  public:
@@ -25,6 +32,10 @@ class Client {
 
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
+
+  // Of the current request. It is set before that request does any work.
+  const Origin& origin() const { return origin_; }
+  void set_origin(Origin origin) { origin_ = std::move(origin); }
 
   // Exists while the connection waits for its client to send, or to read. The client is overdue
   // from `due` on. At most one for each side at a time.
@@ -62,6 +73,7 @@ class Client {
   static constexpr Time kNoWait = Time::min();
 
   const std::function<void()> cut_off_;
+  Origin origin_;
   std::atomic<Time> sends_due_{kNoWait};
   std::atomic<Time> reads_due_{kNoWait};
   std::atomic<bool> cut_{false};

@@ -17,6 +17,7 @@ quorate_module(server
     cluster_certificates.h
     command_line.h
     config.h
+    memory_plan.h
     config_error.h
     data_command_line.h
     executor.h
@@ -50,6 +51,7 @@ quorate_module(server
     cluster_certificates.cc
     command_line.cc
     config.cc
+    memory_plan.cc
     data_command_line.cc
     executor.cc
     file_limit.cc
@@ -81,6 +83,7 @@ quorate_module(server
     command_line_test.cc
     config_test.cc
     executor_test.cc
+    memory_plan_test.cc
     join_addresses_test.cc
     server_test.cc
   TEST_DEPS env_testing

@@ -40,13 +40,14 @@ constexpr std::int64_t kGibibyte = 1LL << 30;
 constexpr std::int64_t kDayMs = 86'400'000;
 // Their values are a string with commas, or a list.
 constexpr auto kListKeys = std::to_array<std::string_view>(
-    {"server.join", "auth.proxy_from", "webhooks.allow", "webhooks.no_proxy"});
+    {"server.join", "server.proxies", "auth.proxy_from", "webhooks.allow", "webhooks.no_proxy"});
 
 const std::vector<Key>& Keys() {
   static const std::vector<Key> keys = {
       {"server.data", &Config::data},
       {"server.http", &Config::http},
       {"server.url", &Config::url},
+      {"server.proxies", &Config::proxies},
       {"server.peer", &Config::peer},
       {"server.join", &Config::join},
       {"server.advertise", &Config::advertise},
@@ -107,6 +108,7 @@ const std::vector<Key>& Keys() {
       {"limits.free_disk_files", &Config::free_disk_files, 0, 1'000'000'000},
       {"limits.connections", &Config::connections, 1, 100'000},
       {"limits.children", &Config::children, 1, 4096},
+      {"limits.memory_bytes", &Config::memory_bytes, 0, 1LL << 50},
       {"limits.lfs_transfers", &Config::lfs_transfers, 1, 4096},
       {"limits.in_process_fetch_objects", &Config::in_process_fetch_objects, 0, 10'000'000},
       {"limits.open_partitions", &Config::open_partitions, 1, 1'000'000},
@@ -268,6 +270,18 @@ Status CheckOneOf(std::string_view key, std::string_view value,
                                                    fmt::join(known, ", ")));
 }
 
+Result<std::vector<NetworkRange>> AddRanges(std::vector<NetworkRange> ranges,
+                                            const std::string& list, std::string_view key) {
+  for (const std::string& address : SplitList(list)) {
+    Result<NetworkRange> range = NetworkRange::Parse(address);
+    if (!range) {
+      return std::move(range).error().Wrap(key);
+    }
+    ranges.push_back(*range);
+  }
+  return ranges;
+}
+
 }  // namespace
 
 Status ReadConfig(std::string_view toml, std::string_view origin, Config& config) {
@@ -346,7 +360,11 @@ Status CheckConfig(const Config& config) {
   }
   const HostPort http = QUORATE_TRY(ParseHostPort(config.http));
   QUORATE_TRY(CheckPeer(config));
-  QUORATE_TRY(ProxiesOf(config));
+  QUORATE_TRY(ForwardingProxiesOf(config));
+  if (config.memory_bytes > 0 && config.memory_bytes < kMemoryBudgetMin) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("limits.memory_bytes must be 0, or at least {}", kMemoryBudgetMin));
+  }
   QUORATE_TRY(CheckGitLabConfig(config));
   if (config.tls_certificate.empty() != config.tls_key.empty()) {
     return Error(Code::kInvalidArgument,
@@ -363,15 +381,13 @@ Status CheckConfig(const Config& config) {
   return Ok();
 }
 
+Result<std::vector<NetworkRange>> ForwardingProxiesOf(const Config& config) {
+  return AddRanges(QUORATE_TRY(ProxiesOf(config)), config.proxies, "server.proxies");
+}
+
 Result<std::vector<NetworkRange>> ProxiesOf(const Config& config) {
-  std::vector<NetworkRange> proxies;
-  for (const std::string& address : SplitList(config.proxy_from)) {
-    Result<NetworkRange> range = NetworkRange::Parse(address);
-    if (!range) {
-      return std::move(range).error().Wrap("auth.proxy_from");
-    }
-    proxies.push_back(*range);
-  }
+  std::vector<NetworkRange> proxies =
+      QUORATE_TRY(AddRanges({}, config.proxy_from, "auth.proxy_from"));
   if (config.proxy_header.empty() != proxies.empty()) {
     return Error(
         Code::kInvalidArgument,

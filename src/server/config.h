@@ -18,6 +18,8 @@
 
 namespace quorate::server {
 
+inline constexpr std::int64_t kMemoryBudgetMin = 256 << 20;
+
 struct Config {
   // [server]
   std::string data;
@@ -51,6 +53,7 @@ struct Config {
   std::string tls_key;
 
   // [auth]
+  std::string proxies;  // ADDRESS[/BITS][,...]
   std::string proxy_header;
   std::string proxy_from;  // ADDRESS[/BITS][,...]
 
@@ -111,6 +114,7 @@ struct Config {
   std::int64_t free_disk_files = 10'000;
   std::int64_t connections = 4096;
   std::int64_t children = 16;
+  std::int64_t memory_bytes = 0;
   std::int64_t lfs_transfers = 128;
   std::int64_t in_process_fetch_objects = 250'000;
   std::int64_t open_partitions = 1024;
@@ -157,6 +161,8 @@ Status CheckConfig(const Config& config);
 // The proxies whose header names the user. kInvalidArgument: an address is not valid, or one of the two settings is
 // missing.
 Result<std::vector<NetworkRange>> ProxiesOf(const Config& config);
+// These, and the others whose X-Forwarded-For counts.
+Result<std::vector<NetworkRange>> ForwardingProxiesOf(const Config& config);
 
 // The parts of a list with commas. Blanks around them do not count.
 std::vector<std::string> SplitList(const std::string& list);

@@ -5,6 +5,7 @@
 
 #include "env/posix/resources.h"
 #include "objects/object_cache.h"
+#include "server/memory_plan.h"
 #include "server/private_directory.h"
 
 namespace quorate::server {
@@ -25,8 +26,9 @@ cluster::NodeOptions NodeOptionsOf(const Config& config) {
   options.objects.pack_bytes_max = static_cast<std::uint64_t>(config.pack_bytes);
   options.objects.object_bytes_max = static_cast<std::uint64_t>(config.object_bytes);
   options.objects.fsck = config.fsck;
-  options.objects.cache =
-      std::make_shared<objects::ObjectCache>(static_cast<std::size_t>(config.object_cache_bytes));
+  const MemoryPlan memory = PlanMemory(config, env::UsableMemoryBytes());
+  options.objects.allocation_bytes_max = memory.budget / 2;  // A delta needs its base, too.
+  options.objects.cache = std::make_shared<objects::ObjectCache>(memory.object_cache);
   options.prune_grace = std::chrono::days(config.prune_days);
   options.free_bytes_min = static_cast<std::uint64_t>(config.free_disk_bytes);
   options.free_files_min = static_cast<std::uint64_t>(config.free_disk_files);

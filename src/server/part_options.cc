@@ -11,7 +11,9 @@
 #include <utility>
 
 #include "archive/write/expiry.h"
+#include "env/posix/resources.h"
 #include "server/local_node.h"
+#include "server/memory_plan.h"
 
 namespace quorate::server {
 namespace {
@@ -121,7 +123,11 @@ Result<service::ServiceOptions> ServiceOptionsOf(const Config& config, const clu
   QUORATE_TRY(CheckArchiveIsElsewhere(options.archive.target, config.data));
   options.users_required = !config.tls_certificate.empty() && !config.insecure;
   options.create_on_push = config.create_on_push;
-  options.ref_cache_bytes_max = static_cast<std::size_t>(config.advertisement_bytes);
+  const MemoryPlan memory = PlanMemory(config, env::UsableMemoryBytes());
+  options.processors = static_cast<std::size_t>(Threads(config));
+  options.request_bytes_max = memory.requests;
+  options.process_bytes_max = memory.budget;
+  options.ref_cache_bytes_max = memory.advertisement_cache;
   options.views_max = static_cast<std::size_t>(config.views);
   options.pack_cache_bytes_max = static_cast<std::uint64_t>(config.pack_cache_bytes);
   options.pack_cache_answer_bytes_max = static_cast<std::uint64_t>(config.pack_cache_answer_bytes);
@@ -146,6 +152,7 @@ Result<http::HttpOptions> HttpOptionsOf(const Config& config, env::Logger& logge
   options.ssh_account = config.ssh_account;
   options.proxy_header = config.proxy_header;
   options.proxies = QUORATE_TRY(ProxiesOf(config));
+  options.forwarding_proxies = QUORATE_TRY(ForwardingProxiesOf(config));
   options.certificate = config.tls_certificate;
   options.key = config.tls_key;
   options.threads = Threads(config);

@@ -303,8 +303,9 @@ Status Server::StartHttp() {
 Status Server::StartGitLab() {
   const env::Clock& clock = deps_.clock;
   if (!ServesGitLab(config_)) {
-    node_->admin().SetProbe(
-        [&clock](const std::string& salt) { return gitlab::CheckSelf(nullptr, clock, salt); });
+    node_->admin().SetProbe(cluster::ProbeTopic::kGitLab, [&clock](const std::string& salt) {
+      return gitlab::CheckSelf(nullptr, clock, salt);
+    });
     return Ok();
   }
   gitlab::GitLabOptions options =
@@ -315,7 +316,7 @@ Status Server::StartGitLab() {
     deps_.logger.Warn(
         "GitLab cannot be asked about pushes without gitlab.url and gitlab.secret_file");
   }
-  node_->admin().SetProbe([options, &clock](const std::string& salt) {
+  node_->admin().SetProbe(cluster::ProbeTopic::kGitLab, [options, &clock](const std::string& salt) {
     return gitlab::CheckSelf(&options, clock, salt);
   });
   const std::string host = options.host;

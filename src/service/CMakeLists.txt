@@ -52,6 +52,10 @@ quorate_module(service
     lfs/upload_space.h
     lfs/version.h
     admission/concurrency_limiter.h
+    admission/admission.h
+    admission/caller_pool.h
+    admission/child_memory.h
+    admission/request_table.h
     push/default_branch.h
     push/first_push.h
     push/held_commit.h
@@ -139,6 +143,10 @@ quorate_module(service
     lfs/upload_space.cc
     lfs/version.cc
     admission/concurrency_limiter.cc
+    admission/admission.cc
+    admission/caller_pool.cc
+    admission/child_memory.cc
+    admission/request_table.cc
     push/default_branch.cc
     push/first_push.cc
     push/import_push.cc
@@ -185,6 +193,7 @@ quorate_module(service
     lfs/locks_test.cc
     lfs/upload_space_test.cc
     admission/concurrency_limiter_test.cc
+    admission/admission_test.cc
     push/default_branch_test.cc
     push/lfs_rules_test.cc
     push/push_policy_test.cc

@@ -42,8 +42,10 @@ struct ServiceOptions {
   std::uint64_t pack_cache_bytes_max = 0;
   std::uint64_t pack_cache_answer_bytes_max = 1 << 30;  // Longer answers are not kept.
   std::chrono::milliseconds pack_cache_age_max{300'000};
-  // Limits the `git upload-pack` processes that run at the same time. The same limit applies
-  // separately to the `git index-pack` processes that receive large pushes, and to large fetches in process.
+  // admission/admission.cc has the table of limits.
+  std::size_t processors = 2;
+  std::uint64_t request_bytes_max = 4ULL << 30;  // The memory of all requests and their processes.
+  std::uint64_t process_bytes_max = 0;           // That of one process. 0: no limit.
   std::size_t children_max = 16;
   std::size_t children_waiting_max = 4096;        // Requests that wait for a process; beyond: 503.
   std::chrono::milliseconds child_wait{600'000};  // The longest such wait; then 503.

@@ -30,8 +30,8 @@ Awaitable<Result<txn::Snapshot>> TakeSnapshot(txn::TransactionManager& transacti
 // The second half of ReadRepository(). REQUIRES: `snapshot` is from TakeSnapshot(), or CurrentLsn() has returned a value.
 template <class Read>
 Awaitable<std::invoke_result_t<Read&, const RepositoryView&>> ReadOnPool(
-    const Services& services, cluster::Repository& repository,
-    std::optional<txn::Snapshot> snapshot, Read read) {
+    env::StrandPool& pool, cluster::Repository& repository, std::optional<txn::Snapshot> snapshot,
+    Read read) {
   using T = std::invoke_result_t<Read&, const RepositoryView&>;
   auto work = [&repository, snapshot = std::move(snapshot), read = std::move(read)]() mutable -> T {
     if (!snapshot) {
@@ -40,15 +40,15 @@ Awaitable<std::invoke_result_t<Read&, const RepositoryView&>> ReadOnPool(
     const RepositoryView view = QUORATE_TRY(ViewOf(repository, *std::move(snapshot)));
     return read(view);
   };
-  return net::OnPool(services.deps.git, std::move(work));
+  return net::OnPool(pool, std::move(work));
 }
 
-// Calls `read(const RepositoryView&)` on the `git` pool and returns its Result. The view contains
+// Calls `read(const RepositoryView&)` on `pool` and returns its Result. The view contains
 // everything that was committed before this call. Also fails like ReadSnapshot(), and with
 // kNotFound if the repository was deleted.
 template <class Read>
 Awaitable<std::invoke_result_t<Read&, const RepositoryView&>> ReadRepository(
-    const Services& services, cluster::Repository& repository, Read read) {
+    env::StrandPool& pool, cluster::Repository& repository, Read read) {
   // A hop between threads costs as much as a small answer. If this replica knows that it is
   // current, one task on the pool takes the snapshot and reads it.
   std::optional<txn::Snapshot> asked;
@@ -59,7 +59,14 @@ Awaitable<std::invoke_result_t<Read&, const RepositoryView&>> ReadRepository(
     }
     asked = *std::move(snapshot);
   }
-  co_return co_await ReadOnPool(services, repository, std::move(asked), std::move(read));
+  co_return co_await ReadOnPool(pool, repository, std::move(asked), std::move(read));
+}
+
+// The same on the `git` pool.
+template <class Read>
+Awaitable<std::invoke_result_t<Read&, const RepositoryView&>> ReadRepository(
+    const Services& services, cluster::Repository& repository, Read read) {
+  return ReadRepository(services.deps.git, repository, std::move(read));
 }
 
 }  // namespace quorate::service

@@ -35,13 +35,15 @@ ServiceChild::~ServiceChild() {
 
 Awaitable<Result<std::unique_ptr<ServiceChild>>> ServiceChild::Launch(env::ChildLauncher& launcher,
                                                                       env::StrandPool& pool,
-                                                                      git::CommandLine command) {
+                                                                      git::CommandLine command,
+                                                                      env::ChildLimits limits) {
   env::ChildOptions options;
   options.argv = std::move(command.argv);
   options.environment = std::move(command.environment);
   options.pipe_stdin = true;
   options.pipe_stdout = true;
   options.pipe_stderr = true;
+  options.limits = limits;
   auto launch = [&launcher, &options] { return launcher.Launch(options); };
   Result<std::unique_ptr<env::Child>> child = co_await net::OnPool(pool, std::move(launch));
   if (!child) {

@@ -23,7 +23,8 @@ class ServiceChild {
   // `launcher` and `pool` outlive it.
   static Awaitable<Result<std::unique_ptr<ServiceChild>>> Launch(env::ChildLauncher& launcher,
                                                                  env::StrandPool& pool,
-                                                                 git::CommandLine command);
+                                                                 git::CommandLine command,
+                                                                 env::ChildLimits limits);
   ~ServiceChild();
 
   ServiceChild(const ServiceChild&) = delete;

@@ -19,9 +19,6 @@ class ServiceMetrics {
   env::Counter& pack_cache_hits;
   env::Counter& pack_cache_misses;
   env::Gauge& pack_cache_bytes;
-  env::Gauge& children_running;
-  env::Gauge& indexers_running;
-  env::Gauge& streams_running;
   env::Counter& children_started;
   env::Counter& fetches_by_process;
   env::Counter& fetches_by_memory;

@@ -3,7 +3,6 @@
 
 #include <atomic>
 #include <memory>
-#include <semaphore>
 #include <string_view>
 
 #include "cluster/node.h"
@@ -16,8 +15,8 @@ struct Caches;
 
 namespace quorate::service {
 
+class Admission;
 class CommitQueues;
-class ConcurrencyLimiter;
 class PackCache;
 class RefCache;
 class UploadSpace;
@@ -33,20 +32,11 @@ struct Services {
   RefCache& refs;
   ViewCache& views;
   PackCache& packs;
-  ConcurrencyLimiter& children;   // For `git upload-pack`.
-  ConcurrencyLimiter& indexers;   // For `git index-pack` while a pack arrives.
-  ConcurrencyLimiter& streams;    // For large fetches that are answered in process.
-  ConcurrencyLimiter& queries;    // For the processes of queries.
-  ConcurrencyLimiter& callbacks;  // The same for queries about a push that waits for their answer.
-  ConcurrencyLimiter& downloads;  // The same for long answers, which a slow client holds up.
-  ConcurrencyLimiter& remotes;    // For work with other Git servers, and for rewriting history.
-  ConcurrencyLimiter& lfs_uploads;
-  ConcurrencyLimiter& lfs_downloads;
+  Admission& admission;
   UploadSpace& lfs_space;
   query::Caches& query_caches;
   CommitQueues& commit_queues;
   const std::atomic<bool>& stopping;
-  std::counting_semaphore<>& jobs;  // How many more long jobs, such as repacking, may run.
 };
 
 using RepositoryHandle = std::shared_ptr<cluster::Repository>;

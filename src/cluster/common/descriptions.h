@@ -76,6 +76,9 @@ struct ProcessDescription {
       gitlab_writes{};  // The ids of the transactions of which it will tell GitLab itself.
 };
 
+// What else one node may ask the programs around all nodes.
+enum class ProbeTopic : std::uint8_t { kGitLab, kUsage };
+
 struct NodeDescription {
   NodeId id;
   std::string http_address;

@@ -105,7 +105,7 @@ class Node::Impl {
   LiveRecovery& recovery() { return *recovery_; }
 
   ProcessProbe& probe() { return probe_; }
-  std::map<NodeId, Result<std::string>> ProbeAll();
+  std::map<NodeId, Result<std::string>> ProbeAll(ProbeTopic topic);
 
   ArchiveLink& archive() { return archive_; }
   ArchiveWait& archive_wait() { return *archive_wait_; }

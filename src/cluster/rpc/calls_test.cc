@@ -78,6 +78,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"offer-lfs-files/1", kOfferLfsFiles},
       {"open-checkpoint/2", kOpenCheckpoint},
       {"pack-objects/1", kPackObjects},
+      {"describe-usage/1", kDescribeUsage},
       {"probe-process/1", kProbeProcess},
       {"report-usage/1", kReportUsage},
       {"quiesce/1", kQuiesce},

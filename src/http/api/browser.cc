@@ -53,6 +53,27 @@ Json PersonJson(const std::optional<query::Person>& person, std::string_view enc
           {"timezone", person->timezone.substr(0, kLineBytesMax)}};
 }
 
+// Cancels a query whose answer does not begin in time. Belongs to the connection's strand.
+class AnswerDeadline {
+ public:
+  AnswerDeadline(const asio::any_io_executor& executor, Exchange& exchange, std::stop_source& query)
+      : timer_(executor, std::chrono::minutes(5)) {
+    timer_.async_wait([weak = std::weak_ptr(passed_), &exchange, &query](const error_code&) {
+      if (const auto passed = weak.lock(); passed != nullptr && !exchange.response().started()) {
+        *passed = query.request_stop();
+      }
+    });
+  }
+
+  Error Explain(const Error& error) const {
+    return *passed_ ? Error(Code::kDeadlineExceeded, "the query has taken five minutes") : error;
+  }
+
+ private:
+  const std::shared_ptr<bool> passed_ = std::make_shared<bool>(false);
+  asio::steady_timer timer_;
+};
+
 }  // namespace
 
 std::string Cursor::ToText() const {
@@ -60,28 +81,40 @@ std::string Cursor::ToText() const {
 }
 
 Awaitable<void> Browser::Run(Request& request, Exchange& exchange, Handler handler) {
+  service::Admission& admission = request.services.admission;
   std::stop_source gone;
   std::unique_ptr<net::GoneWatch> watch = exchange.WatchGone([&gone] { gone.request_stop(); });
-  Result<std::optional<Json>> answer = std::optional<Json>();
+  const Result<service::Admission::Grant> grant =
+      co_await admission.Admit(service::WorkClass::kQuery, exchange.client(), gone.get_token());
+  if (!grant) {
+    watch.reset();
+    co_return co_await SendJsonError(exchange, grant.error());
+  }
+  const asio::any_io_executor executor = co_await asio::this_coro::executor;
+  const AnswerDeadline deadline(executor, exchange, gone);
+  std::optional<service::Worker> worker;  // Its charges last until the client has the answer.
+  Result<Served> answer = Served();
   std::function<void(net::Fiber&)> work = [&](net::Fiber& fiber) {
-    service::Worker worker(request.services, fiber, exchange.client(), gone.get_token());
-    answer = CatchExceptions([&] { return Serve(request, exchange, worker, handler); });
+    worker.emplace(request.services, fiber, exchange.client(), gone.get_token());
+    answer = CatchExceptions([&] { return Serve(request, exchange, *worker, handler); });
   };
-  co_await net::RunFiber(request.services.deps.queries, std::move(work));
+  service::CallerPool pool = admission.Threads(service::ThreadsFor::kReads, exchange.client());
+  co_await net::RunFiber(pool, std::move(work));
   watch.reset();
-  if (answer && *answer) {
+  if (answer && !answer->json.empty()) {
     exchange.response().AddHeader("X-Content-Type-Options", "nosniff");
-    co_await SendJson(exchange, 200, **answer);
+    co_await SendJsonText(exchange, 200, std::move(answer->json));
   } else if (answer) {
     static_cast<void>(
         co_await exchange.response().Finish());  // A client that left needs no answer.
   } else if (!exchange.response().started()) {   // Otherwise the missing end tells the client.
-    co_await SendJsonError(exchange, answer.error());
+    const Error error = deadline.Explain(answer.error());
+    co_await SendJsonError(exchange, error);
   }
 }
 
-Result<std::optional<Json>> Browser::Serve(const Request& request, Exchange& exchange,
-                                           service::Worker& worker, Handler handler) {
+Result<Browser::Served> Browser::Serve(const Request& request, Exchange& exchange,
+                                       service::Worker& worker, Handler handler) {
   const txn::Snapshot snapshot =
       QUORATE_TRY(worker.CurrentSnapshot(request.repository->transactions()));
   const std::unique_ptr<service::RepositoryReader> reader =
@@ -92,7 +125,7 @@ Result<std::optional<Json>> Browser::Serve(const Request& request, Exchange& exc
   Browser browser(request, exchange, worker, reader->repo(), restricts_ids);
   QUORATE_TRY(query::UntilEnough(handler(browser)));
   QUORATE_TRY(browser.head_ ? query::UntilEnough(browser.Write("")) : Ok());
-  return std::move(browser.json_);
+  return Served{browser.json_ ? JsonText(*browser.json_) : "", std::move(browser.answer_charge_)};
 }
 
 Result<std::string> Browser::Parameter(std::string_view key, std::string_view fallback) const {

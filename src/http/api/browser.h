@@ -65,9 +65,12 @@ class Browser {
         repo_(repo),
         restricts_ids_(restricts_ids) {}
 
-  // Returns the JSON, or nothing after a download.
-  static Result<std::optional<Json>> Serve(const Request& request, Exchange& exchange,
-                                           service::Worker& worker, Handler handler);
+  struct Served {
+    std::string json;  // Empty after a download.
+    query::GrowingCharge memory;
+  };
+  static Result<Served> Serve(const Request& request, Exchange& exchange, service::Worker& worker,
+                              Handler handler);
   // `key` is the parameter that has the revision, or empty.
   Result<git::ObjectId> FindCommit(std::string_view revision, std::string_view key);
 

@@ -9,7 +9,7 @@ namespace quorate::http {
 
 Result<Json> CheckGitLab(Request& request) {
   Json nodes = Json::array();
-  for (const auto& [id, answer] : request.node().admin().ProbeAll()) {
+  for (const auto& [id, answer] : request.node().admin().ProbeAll(cluster::ProbeTopic::kGitLab)) {
     Json node = answer ? Json::parse(*answer, nullptr, /*allow_exceptions=*/false) : Json();
     const bool answered = node.is_object();
     if (!answered) {

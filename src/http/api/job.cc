@@ -130,8 +130,18 @@ Awaitable<Result<Json>> JobRunner::Work() {
 
 // Each job takes a thread of the pool for long. Those that wait for their turn take none.
 Awaitable<Result<Json>> JobRunner::Attempt() {
-  if (!services_.jobs.try_acquire()) {
-    co_return Error(Code::kUnavailable, "other repositories are being repacked or checked");
+  service::Admission::OnWait on_wait = [this, is_first = true]() mutable {
+    if (std::exchange(is_first, false)) {
+      steps_.Add(job_.work_class == service::WorkClass::kJob
+                     ? "waiting: other repositories are being repacked or checked"
+                     : "waiting: other listings are running");
+    }
+    return Tick();
+  };
+  const Result<service::Admission::Grant> grant = co_await services_.admission.AdmitWithProgress(
+      job_.work_class, exchange_.client(), stop_.get_token(), std::move(on_wait));
+  if (!grant) {
+    co_return grant.error();
   }
   auto start = [this](Callback<Result<Json>> done) {
     services_.deps.git.Post([this, done = std::move(done)]() mutable {
@@ -143,7 +153,6 @@ Awaitable<Result<Json>> JobRunner::Attempt() {
   std::function<Awaitable<void>()> tick = [this] { return Tick(); };
   Result<Json> result =
       co_await net::AwaitWithTicks<Result<Json>>(kTick, std::move(tick), std::move(start));
-  services_.jobs.release();
   co_return result;
 }
 
@@ -168,7 +177,7 @@ Awaitable<void> JobRunner::SendProgress(std::string step) {
 
 Awaitable<void> JobRunner::SendLine(Json json) {
   last_sent_ = services_.deps.clock.Monotonic();
-  const std::string line = json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+  const std::string line = JsonText(json);
   const Status sent = co_await exchange_.response().Write(line);
   if (!sent) {
     stop_.request_stop();

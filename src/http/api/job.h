@@ -10,6 +10,7 @@
 
 #include "base/result.h"
 #include "http/common/json_answers.h"
+#include "service/admission/admission.h"
 #include "service/services.h"
 
 namespace quorate::http {
@@ -27,6 +28,7 @@ struct Job {
   // cancelled.
   std::function<Result<Json>(const JobHandle& job)> work;
   std::function<void()> afterwards{};  // On the same pool, when the answer is sent. May be null.
+  service::WorkClass work_class = service::WorkClass::kJob;
 };
 
 // REQUIRES: the body was read to its end.

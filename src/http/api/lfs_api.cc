@@ -77,9 +77,10 @@ Result<Json> FileValueJson(const std::string& key, const std::optional<std::stri
 
 Result<Job> ShowLfsFiles(Request& request) {
   const service::LfsFileQuery query = QUORATE_TRY(ParseLfsFileQuery(request));
-  return Job{.repository = request.repository, .work = [&request, query](const JobHandle& job) {
-               return ReadLfsFilePage(request, query, job);
-             }};
+  return Job{.repository = request.repository,
+             .work = [&request,
+                      query](const JobHandle& job) { return ReadLfsFilePage(request, query, job); },
+             .work_class = service::WorkClass::kListingJob};
 }
 
 Result<Json> ShowLfsLocks(Request& request) {

@@ -58,7 +58,7 @@ class JsonWrite {
   using Work = Result<Json> (JsonWrite::*)(service::Worker& worker);
 
   JsonWrite(Request& request, Exchange& exchange)
-      : request_(request), exchange_(exchange), memory_(request.services.commit_queues) {}
+      : request_(request), exchange_(exchange), memory_{request.services.admission} {}
 
   Awaitable<void> Run(Work work);
 
@@ -82,7 +82,7 @@ class JsonWrite {
 
   Request& request_;
   Exchange& exchange_;
-  service::CommitQueues::Reservation memory_;
+  BodyMemory memory_;
   std::string transaction_;  // In hexadecimal.
   const bool is_from_replica_ = IsPassedToLeader(exchange_);
   int relays_left_ = 8;
@@ -111,10 +111,7 @@ Awaitable<void> JsonWrite::Run(Work work) {
 // Returns false if the request is answered.
 Awaitable<bool> JsonWrite::Read() {
   constexpr std::size_t kBodyBytesMax = 16 << 20;
-  const std::function<Status(std::size_t)> admit = [this](std::size_t bytes) {
-    return memory_.GrowTo(bytes);
-  };
-  std::optional<std::string> body = co_await ReadJsonBody(exchange_, kBodyBytesMax, admit);
+  std::optional<std::string> body = co_await ReadJsonBody(exchange_, kBodyBytesMax, &memory_);
   if (!body) {
     co_return false;
   }
@@ -149,7 +146,9 @@ Awaitable<Result<Json>> JsonWrite::WorkHere(Work work) {
     service::Worker worker(request_.services, fiber, exchange_.client(), gone.get_token());
     result = CatchExceptions([&] { return (this->*work)(worker); });
   };
-  co_await net::RunFiber(request_.services.deps.queries, std::move(run));
+  service::CallerPool pool =
+      request_.services.admission.Threads(service::ThreadsFor::kWrites, exchange_.client());
+  co_await net::RunFiber(pool, std::move(run));
   co_return result;
 }
 

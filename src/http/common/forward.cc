@@ -140,6 +140,7 @@ Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
   std::vector<Header> headers = {{std::string(kForwardedHeader), std::move(referral.ticket)},
                                  {std::string(kIdHeader), id_},
                                  {std::string(kCallerHeader), client_.caller}};
+  headers.emplace_back(kOriginHeader, HexEncode(exchange_.client().origin().caller));
   headers.insert(headers.end(), added_.begin(), added_.end());
   if (policy_.may_be_committed()) {
     headers.emplace_back(kAgainHeader, "1");

@@ -12,6 +12,9 @@ namespace quorate::http {
 // Counts only beside a valid ticket (kForwardedHeader) that has no caller of its own: below cluster version 3.
 inline constexpr std::string_view kCallerHeader = "Quorate-Forwarded-Caller";
 
+// Beside a valid ticket: the name under which the other node has admitted an anonymous client, in hexadecimal.
+inline constexpr std::string_view kOriginHeader = "Quorate-Forwarded-Origin";
+
 // The value is JSON in ASCII. The reader skips members that it does not know.
 std::string FormatCaller(const access::Caller& caller);
 Result<access::Caller> ParseCaller(std::string_view text);

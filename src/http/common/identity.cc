@@ -6,9 +6,11 @@
 #include "base/bytes.h"
 #include "base/host_port.h"
 #include "cluster/common/no_local_replica.h"
+#include "http/common/client_address.h"
 #include "http/common/forward.h"
 #include "http/common/forwarded_caller.h"
 #include "http/transport/uri.h"
+#include "service/admission/admission.h"
 #include "service/authenticate.h"
 #include "service/read_repository.h"
 
@@ -152,6 +154,20 @@ Awaitable<Result<service::RequestContext>> Identify(const Frontend& frontend, Ex
         credential.kind == service::Credential::Kind::kLocalAccount ? peer.account : peer.address;
   }
   co_return context;
+}
+
+std::string NameCaller(const HttpOptions& options, const Exchange& exchange,
+                       const service::RequestContext& context, const std::string& repository) {
+  const RequestHead& head = exchange.head();
+  if (!context.caller.user.empty()) {
+    return context.caller.user;
+  }
+  if (!repository.empty() && !head.Find(kForwardedHeader).empty()) {
+    const std::string origin = HexDecode(head.Find(kOriginHeader)).value_or("");
+    return origin.empty() ? service::CallerAt(context.actor) : origin;
+  }
+  return service::CallerAt(ClientAddress(exchange.peer().address, head.FindList("X-Forwarded-For"),
+                                         options.forwarding_proxies));
 }
 
 }  // namespace quorate::http

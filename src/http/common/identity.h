@@ -24,4 +24,9 @@ Awaitable<Result<service::RequestContext>> Identify(const Frontend& frontend, Ex
 // empty or says "x-oauth-basic", or that of Bearer. Nothing: it is neither.
 std::optional<std::string> TokenIn(std::string_view authorization);
 
+// The name under which admission counts the request: its user, or else its address. `context` is the result of Identify()
+// for `repository`.
+std::string NameCaller(const HttpOptions& options, const Exchange& exchange,
+                       const service::RequestContext& context, const std::string& repository);
+
 }  // namespace quorate::http

@@ -1,7 +1,9 @@
 #include "http/common/json_answers.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "base/bytes.h"
 #include "http/common/error_map.h"
 #include "http/common/text_answers.h"
 #include "http/transport/uri.h"
@@ -13,13 +15,22 @@ namespace {
 
 Awaitable<void> SendJsonErrorAs(Exchange& exchange, unsigned status, const Error& error) {
   const Json json = ErrorJson(error);
-  co_await SendJson(exchange, status, json);
+  co_await SendJson(exchange, status, json, status == 503 ? 1 : 0);
 }
 
 }  // namespace
 
 Awaitable<void> SendJson(Exchange& exchange, unsigned status, const Json& json,
                          int retry_after_seconds) {
+  return SendJsonText(exchange, status, JsonText(json), retry_after_seconds);
+}
+
+std::string JsonText(const Json& json) {
+  return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+}
+
+Awaitable<void> SendJsonText(Exchange& exchange, unsigned status, std::string text,
+                             int retry_after_seconds) {
   ResponseHead head;
   head.status = status;
   head.content_type = "application/json";
@@ -27,9 +38,7 @@ Awaitable<void> SendJson(Exchange& exchange, unsigned status, const Json& json,
   if (retry_after_seconds > 0) {
     head.headers.emplace_back("Retry-After", std::to_string(retry_after_seconds));
   }
-  // Names are bytes. Bytes that are not UTF-8 are shown as U+FFFD.
-  const std::string body = json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
-  co_await SendWhole(exchange, std::move(head), body);
+  co_await SendWhole(exchange, std::move(head), text);
 }
 
 Json ErrorJson(const Error& error) {
@@ -58,7 +67,8 @@ Json RefJson(const std::optional<txn::RefValue>& value) {
 }
 
 Awaitable<Result<std::string>> ReadWholeBody(Exchange& exchange, std::size_t bytes_max,
-                                             const std::function<Status(std::size_t)>& admit) {
+                                             BodyMemory* memory) {
+  constexpr std::size_t kFreeBytes = 64 << 10;
   exchange.body().LimitBytes(bytes_max);
   std::string body;
   for (;;) {
@@ -69,15 +79,23 @@ Awaitable<Result<std::string>> ReadWholeBody(Exchange& exchange, std::size_t byt
     if (piece->empty()) {
       co_return body;
     }
-    if (Status admitted = admit ? admit(body.size() + piece->size()) : Ok(); !admitted) {
-      co_return std::move(admitted).error();
-    }
     body += *piece;
+    // All at once, because bodies that grew side by side could wait for each other.
+    if (memory != nullptr && !memory->grant && body.size() > kFreeBytes) {
+      const std::uint64_t bytes = std::clamp<std::uint64_t>(
+          ParseNumber(exchange.head().Find("content-length")).value_or(bytes_max), 1, bytes_max);
+      Result<service::Admission::Grant> grant = co_await memory->admission.Admit(
+          service::WorkClass::kBody, exchange.client(), std::stop_token(), bytes * memory->factor);
+      if (!grant) {
+        co_return Error(Code::kUnavailable, grant.error().message());
+      }
+      memory->grant.emplace(*std::move(grant));
+    }
   }
 }
 
-Awaitable<std::optional<std::string>> ReadJsonBody(
-    Exchange& exchange, std::size_t bytes_max, const std::function<Status(std::size_t)>& admit) {
+Awaitable<std::optional<std::string>> ReadJsonBody(Exchange& exchange, std::size_t bytes_max,
+                                                   BodyMemory* memory) {
   // Protects against requests that a foreign web page makes in a user's browser: a form cannot send
   // this type, and a script needs a permission that this server does not give.
   if (MediaType(exchange.head().Find("content-type")) != "application/json") {
@@ -85,7 +103,7 @@ Awaitable<std::optional<std::string>> ReadJsonBody(
     co_await SendJsonErrorAs(exchange, 415, error);
     co_return std::nullopt;
   }
-  Result<std::string> body = co_await ReadWholeBody(exchange, bytes_max, admit);
+  Result<std::string> body = co_await ReadWholeBody(exchange, bytes_max, memory);
   if (!body) {
     const bool large = body.error().code() == Code::kResourceExhausted;
     co_await SendJsonErrorAs(exchange, large ? 413 : HttpErrorOf(body.error().code()).status,

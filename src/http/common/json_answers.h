@@ -9,6 +9,7 @@
 
 #include "base/result.h"
 #include "http/transport/exchange.h"
+#include "service/admission/admission.h"
 #include "txn/snapshot.h"
 
 namespace quorate::http {
@@ -20,19 +21,29 @@ using Json = nlohmann::ordered_json;
 Awaitable<void> SendJson(Exchange& exchange, unsigned status, const Json& json,
                          int retry_after_seconds = 0);
 
+// Its two halves. Bytes that are not UTF-8 become U+FFFD.
+std::string JsonText(const Json& json);
+Awaitable<void> SendJsonText(Exchange& exchange, unsigned status, std::string text,
+                             int retry_after_seconds = 0);
+
 // {"error":{"code":...,"message":...}}
 Json ErrorJson(const Error& error);
 Awaitable<void> SendJsonError(Exchange& exchange, const Error& error);
 
-// Fails like RequestBody::Read(), or with the error of `admit` (see below).
-Awaitable<Result<std::string>> ReadWholeBody(Exchange& exchange, std::size_t bytes_max,
-                                             const std::function<Status(std::size_t bytes)>& admit);
+// The memory of a large body, and of what its handler makes of it.
+struct BodyMemory {
+  service::Admission& admission;
+  std::size_t factor = 4;  // Bytes for each byte of the body.
+  std::optional<service::Admission::Grant> grant{};
+};
 
-// Returns the JSON body of a request. Returns nullopt if it cannot be read; the function has then
-// answered the client. Unless `admit` is empty, it learns of each new size of the body, and may refuse it.
-Awaitable<std::optional<std::string>> ReadJsonBody(
-    Exchange& exchange, std::size_t bytes_max,
-    const std::function<Status(std::size_t bytes)>& admit);
+// Fails like RequestBody::Read(), or with kUnavailable if there is too little memory. `memory` may be null if `bytes_max` is small.
+Awaitable<Result<std::string>> ReadWholeBody(Exchange& exchange, std::size_t bytes_max,
+                                             BodyMemory* memory);
+
+// Returns the JSON body of a request. Returns nullopt if it cannot be read; the function has then answered the client.
+Awaitable<std::optional<std::string>> ReadJsonBody(Exchange& exchange, std::size_t bytes_max,
+                                                   BodyMemory* memory);
 
 // An object id, "ref: NAME", or null.
 Json RefJson(const std::optional<txn::RefValue>& value);

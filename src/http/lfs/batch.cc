@@ -192,7 +192,8 @@ Awaitable<void> ServeLfsBatch(Request& request, Exchange& exchange) {
   if (!is_here) {
     co_return;
   }
-  const std::optional<std::string> body = co_await ReadLfsJson(exchange, kBatchBytesMax);
+  BodyMemory memory{.admission = request.services.admission, .factor = 32};  // Each id gets a link.
+  const std::optional<std::string> body = co_await ReadLfsJson(exchange, kBatchBytesMax, &memory);
   if (!body) {
     co_return;
   }

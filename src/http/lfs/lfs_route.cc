@@ -80,7 +80,8 @@ Awaitable<void> SendLfsError(Exchange& exchange, const Error& error) {
   co_await SendLfsMessage(exchange, mapped.status, error.message());
 }
 
-Awaitable<std::optional<std::string>> ReadLfsJson(Exchange& exchange, std::size_t bytes_max) {
+Awaitable<std::optional<std::string>> ReadLfsJson(Exchange& exchange, std::size_t bytes_max,
+                                                  BodyMemory* memory) {
   // As in ReadJsonBody(): a foreign web page cannot send these types.
   const std::string type(MediaType(exchange.head().Find("content-type")));
   if (type != kLfsJsonType && type != "application/json") {
@@ -88,8 +89,7 @@ Awaitable<std::optional<std::string>> ReadLfsJson(Exchange& exchange, std::size_
     co_await SendLfsMessage(exchange, 415, message);
     co_return std::nullopt;
   }
-  const std::function<Status(std::size_t)> admit_all;
-  Result<std::string> body = co_await ReadWholeBody(exchange, bytes_max, admit_all);
+  Result<std::string> body = co_await ReadWholeBody(exchange, bytes_max, memory);
   if (body) {
     co_return *std::move(body);
   }

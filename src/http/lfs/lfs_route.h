@@ -28,7 +28,8 @@ Awaitable<void> SendLfsMessage(Exchange& exchange, unsigned status, std::string_
 Awaitable<void> SendLfsError(Exchange& exchange, const Error& error);
 
 // Returns the JSON body. Returns nothing if it cannot be read; the function has then answered the client.
-Awaitable<std::optional<std::string>> ReadLfsJson(Exchange& exchange, std::size_t bytes_max);
+Awaitable<std::optional<std::string>> ReadLfsJson(Exchange& exchange, std::size_t bytes_max,
+                                                  BodyMemory* memory = nullptr);
 
 // What FindLfsReplica() does if there is no such repository, and a push of the caller would create it.
 enum class IfCreatable : std::uint8_t {

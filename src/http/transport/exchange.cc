@@ -25,6 +25,15 @@ std::string_view RequestHead::Find(std::string_view name) const {
   return found == message_.end() ? std::string_view() : FromBeast(found->value());
 }
 
+std::string RequestHead::FindList(std::string_view name) const {
+  std::string list;
+  for (auto [field, end] = message_.equal_range(boost::string_view(name.data(), name.size()));
+       field != end; ++field) {
+    list.append(list.empty() ? "" : ",").append(FromBeast(field->value()));
+  }
+  return list;
+}
+
 bool RequestHead::Repeats(std::string_view name) const {
   return message_.count(boost::string_view(name.data(), name.size())) > 1;
 }

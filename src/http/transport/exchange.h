@@ -30,6 +30,8 @@ class RequestHead {
   std::string_view target() const;  // Origin form: "/a/b.git/info/refs?service=..."
   // Returns the value of a header, or "". The case of `name` does not matter.
   std::string_view Find(std::string_view name) const;
+  // All values of a header that is a list, with commas.
+  std::string FindList(std::string_view name) const;
   // The request has this header more than once.
   bool Repeats(std::string_view name) const;
 

@@ -3,92 +3,286 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
+#include <vector>
+
+#include "base/check.h"
+#include "net/hop.h"
+#include "service/channel.h"
 
 namespace quorate::service {
 namespace {
 
-constexpr std::chrono::seconds kSpacePeriod{1};
+// Ends the sleep of a waiting coroutine.
+struct WaitAlarm {
+  explicit WaitAlarm(const asio::any_io_executor& executor) : back(executor), timer(executor) {}
+
+  // Any thread.
+  static void Ring(const std::shared_ptr<WaitAlarm>& alarm) {
+    alarm->back.Post([weak = std::weak_ptr(alarm)] {
+      if (const std::shared_ptr<WaitAlarm> alive = weak.lock()) {
+        alive->timer.cancel();
+      }
+    });
+  }
+
+  net::WayBack back;  // Before the timer, which lives in its context.
+  asio::steady_timer timer;
+};
 
 }  // namespace
 
-Awaitable<Result<ConcurrencyLimiter::Permit>> ConcurrencyLimiter::Acquire(
-    net::Client& client, std::stop_token cancelled) {
+// The limiter's mutex guards the members that change.
+struct ConcurrencyLimiter::Claim {
+  bool is_urgent() const { return is_push || is_growth; }
+
+  net::Client& client;
+  const net::Origin origin;
+  const std::uint64_t amount;
+  const bool is_push;
+  bool is_growth = false;
+  std::uint64_t caller_held = 0;       // 0 until it is granted.
+  Claims::iterator position{};         // Among its caller's waiters, and then among the holders.
+  std::shared_ptr<WaitAlarm> alarm{};  // Null unless it had to wait.
+};
+
+LimiterMetrics::LimiterMetrics(env::Metrics& metrics, const std::string& name,
+                               env::Gauge* own_gauge)
+    : used(metrics.GetGauge("quorate_admission_used", "Places or bytes that requests hold.",
+                            {{"class", name}})),
+      used_too(own_gauge),
+      waiting(metrics.GetGauge("quorate_admission_waiting", "Requests that wait for admission.",
+                               {{"class", name}})),
+      wait_seconds(metrics.GetHistogram("quorate_admission_wait_seconds",
+                                        "Time for which a request had to wait.", {{"class", name}},
+                                        env::LatencyBounds())),
+      refused(metrics.GetCounter("quorate_admission_refused_total",
+                                 "Requests that were not admitted.", {{"class", name}})) {
+}
+
+ConcurrencyLimiter::Permit::~Permit() {
+  if (claim_ != nullptr) {
+    limiter_.Withdraw(*claim_);
+  }
+}
+
+std::uint64_t ConcurrencyLimiter::Permit::caller_held() const {
+  return claim_->caller_held;
+}
+
+ConcurrencyLimiter::ConcurrencyLimiter(ConcurrencyLimiterOptions options, const env::Clock& clock,
+                                       const LimiterMetrics& metrics)
+    : options_(options),
+      reserve_(options.capacity > 1 ? (options.capacity + 7) / 8 : 0),
+      clock_(clock),
+      metrics_(metrics) {
+  QUORATE_CHECK(options_.capacity > options_.push_reserve + reserve_);
+}
+
+Awaitable<Result<ConcurrencyLimiter::Permit>> ConcurrencyLimiter::Acquire(net::Client& client,
+                                                                          Demand demand) {
+  QUORATE_CHECK(demand.amount > 0 && demand.amount <= share_max());
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
-  std::shared_ptr<Waiter> waiter;
-  {
-    const MutexLock lock(mutex_);
-    if (holders_.size() < options_.running_max) {
-      holders_.push_back(&client);
-      running_gauge_.Add(1);
-      co_return Permit(*this, client);
+  const auto claim =
+      std::make_shared<Claim>(Claim{client, client.origin(), demand.amount, demand.is_push});
+  Result<bool> granted = Enqueue(claim, executor);
+  Permit permit(*this, claim);  // Also takes a claim that fails out of the queue.
+  if (granted && !*granted) {
+    const bool in_time = co_await Wait(claim, demand);
+    if (!in_time) {
+      granted = Error(options_.refusal, fmt::format("too many {} are running", options_.what));
     }
-    if (waiting_.size() >= options_.waiting_max) {
-      co_return Error(Code::kUnavailable, fmt::format("too many {} wait already", options_.what));
-    }
-    waiter = std::make_shared<Waiter>(executor, client);
-    waiting_.push_back(waiter);
   }
-  if (co_await WaitFor(waiter, cancelled)) {
-    co_return Permit(*this, client);
+  if (demand.cancelled.stop_requested()) {
+    co_return ClientGone();
   }
-  if (cancelled.stop_requested()) {
-    co_return Error(Code::kCancelled, "the client is gone");
+  if (!granted) {
+    metrics_.refused.Add();
+    co_return granted.error();
   }
-  co_return Error(Code::kUnavailable, fmt::format("too many {} are running", options_.what));
+  co_return std::move(permit);
 }
 
-Awaitable<Result<ConcurrencyLimiter::Permit>> ConcurrencyLimiter::AcquireFor(Source& source) {
-  std::stop_source gone;
-  const std::unique_ptr<net::GoneWatch> watch = source.WatchGone([&gone] { gone.request_stop(); });
-  co_return co_await Acquire(source.client(), gone.get_token());
+// Returns whether the claim is granted at once.
+Result<bool> ConcurrencyLimiter::Enqueue(const std::shared_ptr<Claim>& claim,
+                                         const asio::any_io_executor& executor) {
+  const MutexLock lock(mutex_);
+  Claims& queue =
+      callers_.try_emplace(claim->origin.caller, Caller{.turn = ++turn_}).first->second.waiting;
+  claim->is_growth = permits_by_client_.contains(&claim->client);
+  claim->position = queue.insert(
+      claim->is_urgent() ? std::ranges::find_if_not(queue, &Claim::is_urgent) : queue.end(), claim);
+  ++waiting_;
+  GrantAll();
+  if (claim->caller_held > 0) {
+    return true;
+  }
+  // The last places of the queue are reserved, too.
+  if (waiting_ > options_.waiting_max - (queue.size() > 1 ? options_.waiting_max / 8 : 0)) {
+    return Error(options_.refusal, fmt::format("too many {} wait already", options_.what));
+  }
+  claim->alarm = std::make_shared<WaitAlarm>(executor);
+  return false;
 }
 
-// Returns true if the waiter got a permit. Otherwise its time is over or its client left, and it is
-// no longer in the queue.
-Awaitable<bool> ConcurrencyLimiter::WaitFor(std::shared_ptr<Waiter> waiter,
-                                            std::stop_token cancelled) {
+Awaitable<bool> ConcurrencyLimiter::Wait(std::shared_ptr<Claim> claim, const Demand& demand) {
   using SteadyClock = std::chrono::steady_clock;
-  const SteadyClock::time_point end = SteadyClock::now() + options_.wait_max;
-  for (;;) {
+  const std::chrono::milliseconds wait_max = demand.wait_max.value_or(options_.wait_max);
+  const SteadyClock::time_point began = SteadyClock::now();
+  const SteadyClock::time_point end =
+      began + (claim->is_growth && !claim->is_push ? std::min(wait_max, kGrowthWaitMax) : wait_max);
+  const std::stop_callback on_cancel(demand.cancelled, [&claim] { WaitAlarm::Ring(claim->alarm); });
+  const auto is_over = [&] {
+    return IsGranted(*claim) || demand.cancelled.stop_requested() || SteadyClock::now() >= end;
+  };
+  metrics_.waiting.Add(1);
+  while (!is_over()) {
     Evict();
-    waiter->timer.expires_at(std::min(end, SteadyClock::now() + kSpacePeriod));
-    error_code waited;
-    co_await waiter->timer.async_wait(asio::redirect_error(asio::use_awaitable, waited));
-    const MutexLock lock(mutex_);
-    if (waiter->granted) {
-      co_return true;
+    if (demand.on_wait) {
+      co_await demand.on_wait();
     }
-    if (SteadyClock::now() >= end || cancelled.stop_requested()) {
-      waiting_.remove(waiter);
-      co_return false;
+    if (!is_over()) {  // The alarm may have rung during on_wait().
+      error_code rung;
+      claim->alarm->timer.expires_at(std::min(end, SteadyClock::now() + std::chrono::seconds(1)));
+      co_await claim->alarm->timer.async_wait(asio::redirect_error(asio::use_awaitable, rung));
     }
+  }
+  metrics_.waiting.Add(-1);
+  metrics_.wait_seconds.Observe(std::chrono::duration<double>(SteadyClock::now() - began).count());
+  co_return IsGranted(*claim);
+}
+
+bool ConcurrencyLimiter::IsGranted(const Claim& claim) const {
+  const MutexLock lock(mutex_);
+  return claim.caller_held > 0;
+}
+
+// These two are about the caller's first waiting claim.
+bool ConcurrencyLimiter::HoldsLittle(const Caller& caller) const {
+  return caller.held == 0 || caller.held + caller.waiting.front()->amount <= reserve_ / 2;
+}
+
+bool ConcurrencyLimiter::Fits(const Caller& caller) const {
+  const Claim& claim = *caller.waiting.front();
+  std::uint64_t kept = 0;
+  if (!claim.is_push) {
+    kept += options_.push_reserve - std::min(used_by_pushes_, options_.push_reserve);
+  }
+  if (!HoldsLittle(caller)) {
+    kept += claim.is_growth ? (reserve_ + 1) / 2 : reserve_;
+  }
+  return used_ == 0 || used_ + overdraft_ + claim.amount + kept <= options_.capacity;
+}
+
+// While the first caller in line does not fit, only claims on the reserves pass it. Otherwise small claims would starve a large one.
+ConcurrencyLimiter::Caller* ConcurrencyLimiter::FindNext() {
+  const auto precedes = [](const Caller& caller, const Caller* other) {
+    return other == nullptr ||
+           std::tie(caller.held, caller.turn) < std::tie(other->held, other->turn);
+  };
+  Caller* first = nullptr;
+  Caller* passing = nullptr;
+  for (auto& [name, caller] : callers_) {
+    if (caller.waiting.empty()) {
+      continue;
+    }
+    first = precedes(caller, first) ? &caller : first;
+    const Claim& claim = *caller.waiting.front();
+    const bool may_pass = claim.is_urgent() || caller.held + claim.amount <= reserve_;
+    passing = may_pass && precedes(caller, passing) && Fits(caller) ? &caller : passing;
+  }
+  return first != nullptr && Fits(*first) ? first : passing;
+}
+
+void ConcurrencyLimiter::GrantAll() {
+  while (Caller* const caller = waiting_ > 0 ? FindNext() : nullptr) {
+    Claim& claim = *caller->waiting.front();
+    holders_.splice(holders_.end(), caller->waiting, claim.position);
+    --waiting_;
+    ++permits_by_client_[&claim.client];
+    caller->turn = ++turn_;
+    claim.caller_held = caller->held += claim.amount;
+    used_ += claim.amount;
+    used_by_pushes_ += claim.is_push ? claim.amount : 0;
+    QUORATE_CHECK(used_ <= options_.capacity);
+    Count(static_cast<double>(claim.amount));
+    if (claim.alarm != nullptr) {
+      WaitAlarm::Ring(claim.alarm);
+    }
+  }
+}
+
+void ConcurrencyLimiter::Withdraw(Claim& claim) {
+  const MutexLock lock(mutex_);
+  const auto found = callers_.find(claim.origin.caller);
+  Caller& caller = found->second;
+  if (claim.caller_held == 0) {
+    caller.waiting.erase(claim.position);
+    --waiting_;
+  } else {
+    holders_.erase(claim.position);
+    if (--permits_by_client_[&claim.client] == 0) {
+      permits_by_client_.erase(&claim.client);
+    }
+    caller.held -= claim.amount;
+    caller.turn = ++turn_;
+    used_ -= claim.amount;
+    used_by_pushes_ -= claim.is_push ? claim.amount : 0;
+    Count(-static_cast<double>(claim.amount));
+  }
+  if (caller.held == 0 && caller.waiting.empty()) {
+    callers_.erase(found);
+  }
+  GrantAll();
+}
+
+void ConcurrencyLimiter::Count(double amount) const {
+  metrics_.used.Add(amount);
+  if (metrics_.used_too != nullptr) {
+    metrics_.used_too->Add(amount);
   }
 }
 
 void ConcurrencyLimiter::Evict() {
   const MutexLock lock(mutex_);
-  const auto leaving = std::ranges::count_if(holders_, &net::Client::is_cut_off);
-  if (waiting_.size() <= static_cast<std::size_t>(leaving)) {
+  std::vector<net::Client*> clients;
+  clients.reserve(permits_by_client_.size());
+  for (const auto& [client, permits] : permits_by_client_) {
+    clients.push_back(client);
+  }
+  if (waiting_ <=
+      static_cast<std::size_t>(std::ranges::count_if(clients, &net::Client::is_cut_off))) {
     return;
   }
-  if (net::Client* const client = net::MostOverdue(holders_, clock_.Monotonic())) {
+  if (net::Client* const client = net::MostOverdue(clients, clock_.Monotonic())) {
     client->CutOff();
   }
 }
 
-// Passes the permit to the first waiting request, if there is one.
-void ConcurrencyLimiter::Release(net::Client& client) {
+void ConcurrencyLimiter::SetOverdraft(std::uint64_t amount) {
   const MutexLock lock(mutex_);
-  holders_.erase(std::ranges::find(holders_, &client));
-  if (waiting_.empty()) {
-    running_gauge_.Add(-1);
-    return;
+  amount = std::min(amount, share_max() - std::min(used_, share_max()));
+  Count(static_cast<double>(amount) - static_cast<double>(overdraft_));
+  overdraft_ = amount;
+  GrantAll();
+}
+
+std::uint64_t ConcurrencyLimiter::used() const {
+  const MutexLock lock(mutex_);
+  return used_ + overdraft_;
+}
+
+void ConcurrencyLimiter::ForEach(
+    const std::function<void(const net::Origin&, std::uint64_t)>& visit) const {
+  const MutexLock lock(mutex_);
+  for (const std::shared_ptr<Claim>& claim : holders_) {
+    visit(claim->origin, claim->amount);
   }
-  const std::shared_ptr<Waiter> next = waiting_.front();
-  waiting_.pop_front();
-  next->granted = true;
-  holders_.push_back(&next->client);
-  asio::post(next->executor, [next] { next->timer.cancel(); });
+  for (const auto& [name, caller] : callers_) {
+    for (const std::shared_ptr<Claim>& claim : caller.waiting) {
+      visit(claim->origin, 0);
+    }
+  }
 }
 
 }  // namespace quorate::service

@@ -1,98 +1,144 @@
-// ConcurrencyLimiter: limits the child processes or streamed fetches that run at the same time, and queues requests for a
-// permit.
+// ConcurrencyLimiter shares one resource between callers: places for work of one kind, or bytes of memory.
 //
-// Permits are granted in the order of the requests. While requests wait, the gate closes the
-// connections of overdue clients that hold a permit (client.h), at most one for each waiting
-// request.
+// The waiting caller that holds least is served first, and callers that hold the same take turns. The last eighth is
+// reserved for callers that hold little. While requests wait, the limiter closes the connections of overdue clients
+// that hold a permit (net/client.h), at most one for each waiting request.
 //
 // Safe from any thread. Outlives its permits and waiters.
 #pragma once
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <list>
+#include <map>
 #include <memory>
+#include <optional>
 #include <stop_token>
+#include <string>
 #include <string_view>
 #include <utility>
 
-#include "base/callback.h"
 #include "base/mutex.h"
 #include "base/result.h"
 #include "env/clock.h"
 #include "env/metrics.h"
 #include "net/asio.h"
 #include "net/client.h"
-#include "service/channel.h"
 
 namespace quorate::service {
 
 struct ConcurrencyLimiterOptions {
-  std::size_t running_max = 16;
+  std::uint64_t capacity = 16;
+  std::uint64_t push_reserve = 0;  // Only pushes get this part of it.
   std::size_t waiting_max = 4096;
   std::chrono::milliseconds wait_max{600'000};
+  Code refusal = Code::kUnavailable;
   std::string_view what = "fetches";  // Used in error messages; a string constant.
 };
 
+// The instruments of all limiters with one name.
+struct LimiterMetrics {
+  LimiterMetrics(env::Metrics& metrics, const std::string& name, env::Gauge* own_gauge = nullptr);
+
+  env::Gauge& used;
+  env::Gauge* used_too;  // May be null.
+  env::Gauge& waiting;
+  env::Histogram& wait_seconds;
+  env::Counter& refused;
+};
+
+// What a request asks of a limiter.
+struct Demand {
+  std::uint64_t amount = 1;
+  bool is_push = false;
+  std::stop_token cancelled{};
+  std::optional<std::chrono::milliseconds> wait_max{};  // In place of the limiter's.
+  std::function<Awaitable<void>()> on_wait{};  // Called when a wait begins, and then every second.
+};
+
 class ConcurrencyLimiter {
+  struct Claim;
+
  public:
-  // The right to run one child process. Returned when destroyed.
+  // Returns its amount when it is destroyed.
   class Permit {
    public:
-    Permit(ConcurrencyLimiter& gate, net::Client& client) : gate_(&gate), client_(client) {}
-    Permit(Permit&& other) noexcept
-        : gate_(std::exchange(other.gate_, nullptr)), client_(other.client_) {}
+    Permit(ConcurrencyLimiter& limiter, std::shared_ptr<Claim> claim)
+        : limiter_(limiter), claim_(std::move(claim)) {}
+    Permit(Permit&& other) noexcept = default;
     Permit& operator=(Permit&&) = delete;
-    ~Permit() {
-      if (gate_ != nullptr) {
-        gate_->Release(client_);
-      }
-    }
+    ~Permit();
+
+    // What the caller held when it got this permit, including it.
+    std::uint64_t caller_held() const;
 
    private:
-    ConcurrencyLimiter* gate_;
-    net::Client& client_;
+    ConcurrencyLimiter& limiter_;
+    std::shared_ptr<Claim> claim_;
   };
 
+  // Requests that hold a part and need more could wait for each other. So they go first, and wait no longer than this.
+  static constexpr std::chrono::milliseconds kGrowthWaitMax{10'000};
+
   ConcurrencyLimiter(ConcurrencyLimiterOptions options, const env::Clock& clock,
-                     env::Gauge& running)
-      : options_(options), clock_(clock), running_gauge_(running) {}
+                     const LimiterMetrics& metrics);
 
   ConcurrencyLimiter(const ConcurrencyLimiter&) = delete;
   ConcurrencyLimiter& operator=(const ConcurrencyLimiter&) = delete;
 
-  // Waits for a permit. `client` is the one that the process will work for; it outlives the permit.
-  //   kUnavailable  too many requests wait already, or no permit became free in time
-  //   kCancelled    `cancelled` was requested during the wait; noticed within a second
-  Awaitable<Result<Permit>> Acquire(net::Client& client, std::stop_token cancelled = {});
-
-  // The same, until the client of `source` leaves. REQUIRES: its request was read to the end.
-  Awaitable<Result<Permit>> AcquireFor(Source& source);
+  // Waits for a permit, on the strand of `client`, which outlives the permit. REQUIRES: the amount is at most share_max().
+  //   options.refusal  too many requests wait already, or too little became free in time
+  //   kCancelled       `demand.cancelled` was requested
+  Awaitable<Result<Permit>> Acquire(net::Client& client, Demand demand);
 
   // Cuts off an overdue client if more requests wait than permits are about to be returned. Each
   // waiting request calls this every second.
   void Evict();
+  // Use that has no permit. It counts only as far as it leaves the reserves, so that it cannot stop the node.
+  void SetOverdraft(std::uint64_t amount);
+
+  // The most that one caller gets for anything but pushes.
+  std::uint64_t share_max() const { return options_.capacity - options_.push_reserve - reserve_; }
+  std::uint64_t reserve() const { return reserve_; }
+  std::uint64_t used() const;  // With the overdraft.
+  // `held` is 0 for a request that waits. `visit` must not call the limiter.
+  void ForEach(
+      const std::function<void(const net::Origin& origin, std::uint64_t held)>& visit) const;
 
  private:
-  struct Waiter {
-    Waiter(const asio::any_io_executor& waiter_executor, net::Client& waiter_client)
-        : executor(waiter_executor), client(waiter_client), timer(waiter_executor) {}
-    const asio::any_io_executor executor;
-    net::Client& client;
-    asio::steady_timer timer;  // Used only on `executor`.
-    bool granted = false;      // Guarded by the gate's mutex.
+  using Claims = std::list<std::shared_ptr<Claim>>;
+  struct Caller {
+    std::uint64_t held = 0;
+    std::uint64_t turn = 0;  // When it arrived, or last got or returned a permit.
+    Claims waiting{};
   };
 
-  void Release(net::Client& client);
-  Awaitable<bool> WaitFor(std::shared_ptr<Waiter> waiter, std::stop_token cancelled);
+  Result<bool> Enqueue(const std::shared_ptr<Claim>& claim, const asio::any_io_executor& executor);
+  Awaitable<bool> Wait(std::shared_ptr<Claim> claim, const Demand& demand);
+  void Withdraw(Claim& claim);
+  bool IsGranted(const Claim& claim) const;
+  void GrantAll() QUORATE_REQUIRES(mutex_);
+  Caller* FindNext() QUORATE_REQUIRES(mutex_);
+  bool HoldsLittle(const Caller& caller) const;
+  bool Fits(const Caller& caller) const QUORATE_REQUIRES(mutex_);
+  void Count(double amount) const;
 
   const ConcurrencyLimiterOptions options_;
+  const std::uint64_t reserve_;
   const env::Clock& clock_;
-  env::Gauge& running_gauge_;
+  const LimiterMetrics metrics_;
 
-  Mutex mutex_;  // Guards the members below.
-  std::list<net::Client*> holders_ QUORATE_GUARDED_BY(mutex_);
-  std::list<std::shared_ptr<Waiter>> waiting_ QUORATE_GUARDED_BY(mutex_);
+  mutable Mutex mutex_;                                               // Guards the members below.
+  std::map<std::string, Caller> callers_ QUORATE_GUARDED_BY(mutex_);  // Those that hold or wait.
+  Claims holders_ QUORATE_GUARDED_BY(mutex_);
+  std::map<net::Client*, std::size_t> permits_by_client_ QUORATE_GUARDED_BY(mutex_);
+  std::size_t waiting_ QUORATE_GUARDED_BY(mutex_) = 0;
+  std::uint64_t used_ QUORATE_GUARDED_BY(mutex_) = 0;
+  std::uint64_t used_by_pushes_ QUORATE_GUARDED_BY(mutex_) = 0;
+  std::uint64_t overdraft_ QUORATE_GUARDED_BY(mutex_) = 0;
+  std::uint64_t turn_ QUORATE_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace quorate::service

@@ -10,7 +10,7 @@
 #include "git/protocol/fetch_request.h"
 #include "git/protocol/pkt_line.h"
 #include "net/side_tasks.h"
-#include "service/admission/concurrency_limiter.h"
+#include "service/admission/admission.h"
 #include "service/authorize.h"
 #include "service/fetch/fetch_guard.h"
 #include "service/fetch/in_process_fetch.h"
@@ -327,6 +327,7 @@ Awaitable<std::optional<Status>> FetchSession::RunShared() {
       services_.packs.Join(view_->path() + " " + removal + " " + *key, channel_.client());
   const bool is_new = place.to_fill != nullptr;
   if (is_new) {
+    place.to_fill->client().set_origin(channel_.client().origin());
     SharedFetch fetch{
         .repository = repository_, .view = view_, .version = version_, .body = begin_};
     co_await StartSharedFetch(services_, std::move(fetch), std::move(place.to_fill));
@@ -385,9 +386,10 @@ Awaitable<bool> FetchSession::Send(std::string_view output) {
 Awaitable<Status> FetchSession::RunProcess() {
   // A client that leaves while it waits for a permit also leaves the queue. Its departure is
   // visible only if it has nothing more to send.
-  auto acquire = body_ended_ ? services_.children.AcquireFor(channel_)
-                             : services_.children.Acquire(channel_.client());
-  Result<ConcurrencyLimiter::Permit> permit = co_await std::move(acquire);
+  auto acquire = body_ended_
+                     ? services_.admission.AdmitFor(WorkClass::kFetchProcess, channel_)
+                     : services_.admission.Admit(WorkClass::kFetchProcess, channel_.client(), {});
+  Result<Admission::Grant> permit = co_await std::move(acquire);
   if (!permit) {
     co_return permit.error();
   }
@@ -397,7 +399,7 @@ Awaitable<Status> FetchSession::RunProcess() {
   }
   view_ = std::move(*view);
   Result<std::unique_ptr<UploadPackProcess>> started =
-      co_await UploadPackProcess::Start(services_, repository_, view_, version_);
+      co_await UploadPackProcess::Start(services_, repository_, view_, version_, permit->limits);
   if (!started) {
     co_return started.error();
   }

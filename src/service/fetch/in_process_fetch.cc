@@ -7,7 +7,7 @@
 
 #include "objects/fetch_answer.h"
 #include "objects/object_store.h"
-#include "service/admission/concurrency_limiter.h"
+#include "service/admission/admission.h"
 #include "service/fetch/ref_answers.h"
 #include "service/read_repository.h"
 #include "service/repository_settings.h"
@@ -39,12 +39,16 @@ class InProcessFetch {
   cluster::Repository& repository_;
   const git::FetchArguments& arguments_;
   Channel& channel_;
+  CallerPool pool_ = services_.admission.Threads(ThreadsFor::kReads, channel_.client());
   std::unique_ptr<objects::FetchAnswer> answer_;
   std::string piece_;  // The next bytes to send.
 };
 
 Awaitable<std::optional<Status>> InProcessFetch::Run() {
-  const std::uint32_t objects_max = services_.options.in_process_fetch_objects_max;
+  constexpr std::uint64_t kBytesPerObject = 300;
+  const auto objects_max = static_cast<std::uint32_t>(
+      std::min<std::uint64_t>(services_.options.in_process_fetch_objects_max,
+                              services_.admission.reserved_bytes() / kBytesPerObject));
   objects::FetchLimits limits;
   limits.objects_max = std::min(limits.objects_max, objects_max);
   Result<Start> start = co_await Try(limits);
@@ -58,7 +62,8 @@ Awaitable<std::optional<Status>> InProcessFetch::Run() {
   // A request that waits holds no memory.
   answer_ = nullptr;
   piece_ = std::string();
-  const Result<ConcurrencyLimiter::Permit> permit = co_await services_.streams.AcquireFor(channel_);
+  const Result<Admission::Grant> permit = co_await services_.admission.AdmitFor(
+      WorkClass::kFetchStream, channel_, objects_max * kBytesPerObject);
   if (!permit) {
     co_return Status(permit.error());
   }
@@ -74,7 +79,7 @@ Awaitable<std::optional<Status>> InProcessFetch::Run() {
 // Fails only like ReadRepository(). For any other error Git has a better message, or another copy of the object.
 Awaitable<Result<InProcessFetch::Start>> InProcessFetch::Try(objects::FetchLimits limits) {
   return ReadRepository(
-      services_, repository_, [this, limits](const RepositoryView& view) -> Result<Start> {
+      pool_, repository_, [this, limits](const RepositoryView& view) -> Result<Start> {
         const Status begun = Begin(view, limits);
         return begun                                              ? Start::kBegun
                : begun.error().code() == Code::kResourceExhausted ? Start::kTooLarge
@@ -121,7 +126,7 @@ Awaitable<Status> InProcessFetch::Stream() {
       }
     }
     auto render = [this] { return answer_->Next(kAnswerPieceBytes); };
-    Result<std::string> next = co_await net::OnPool(services_.deps.git, std::move(render));
+    Result<std::string> next = co_await net::OnPool(pool_, std::move(render));
     if (!next) {
       services_.deps.logger.Warn(
           "fetch failed", {{"repository", repository_.name()}, {"reason", next.error().message()}});

@@ -74,7 +74,8 @@ Awaitable<Result<ListingReader>> ReadListing(const Services& services,
     }
     return ListingReader(answer, compresses(answer));
   };
-  co_return co_await ReadOnPool(services, repository, std::move(snapshot), std::move(read));
+  co_return co_await ReadOnPool(services.deps.git, repository, std::move(snapshot),
+                                std::move(read));
 }
 
 Result<RefSections> RenderSections(const RepositoryView& view, const RefQuestion& question,

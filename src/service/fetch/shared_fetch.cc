@@ -8,7 +8,7 @@
 #include "git/protocol/pkt_line.h"
 #include "net/context_life.h"
 #include "net/side_tasks.h"
-#include "service/admission/concurrency_limiter.h"
+#include "service/admission/admission.h"
 #include "service/fetch/pack_cache.h"
 
 namespace quorate::service {
@@ -90,14 +90,14 @@ class Filler {
 Awaitable<PackSpool::End> Filler::Answer() {
   std::stop_source gone;
   spool_->OnAbandoned([&gone] { gone.request_stop(); });
-  Result<ConcurrencyLimiter::Permit> permit =
-      co_await services_.children.Acquire(spool_->client(), gone.get_token());
+  Result<Admission::Grant> permit = co_await services_.admission.Admit(
+      WorkClass::kFetchProcess, spool_->client(), gone.get_token());
   spool_->OnAbandoned(nullptr);
   if (!permit) {
     co_return PackSpool::End{.refusal = permit.error()};
   }
-  Result<std::unique_ptr<UploadPackProcess>> process =
-      co_await UploadPackProcess::Start(services_, fetch_.repository, fetch_.view, fetch_.version);
+  Result<std::unique_ptr<UploadPackProcess>> process = co_await UploadPackProcess::Start(
+      services_, fetch_.repository, fetch_.view, fetch_.version, permit->limits);
   if (!process) {
     co_return PackSpool::End{.refusal = process.error()};
   }

@@ -10,7 +10,7 @@
 #include "git/protocol/archive_request.h"
 #include "git/view.h"
 #include "net/side_tasks.h"
-#include "service/admission/concurrency_limiter.h"
+#include "service/admission/admission.h"
 #include "service/authorize.h"
 #include "service/fetch/view_cache.h"
 #include "service/read_repository.h"
@@ -109,11 +109,8 @@ Awaitable<Status> RunUploadArchive(const Services& services, const RequestContex
     const std::string packet = fmt::format("{:04x}{}0000", line.size() + 4, line);
     co_return co_await channel.Finish(packet);
   }
-  std::stop_source gone;
-  std::unique_ptr<net::GoneWatch> watch = channel.WatchGone([&gone] { gone.request_stop(); });
-  const Result<ConcurrencyLimiter::Permit> permit =
-      co_await services.children.Acquire(channel.client(), gone.get_token());
-  watch.reset();
+  const Result<Admission::Grant> permit =
+      co_await services.admission.AdmitFor(WorkClass::kFetchProcess, channel);
   if (!permit) {
     co_return permit.error();
   }
@@ -129,8 +126,8 @@ Awaitable<Status> RunUploadArchive(const Services& services, const RequestContex
       git::UploadArchiveCommand({.view = source->view->path(),
                                  .objects_directory = repository->objects().objects_directory(),
                                  .path_variable = services.options.path_variable});
-  const Result<std::unique_ptr<ServiceChild>> child =
-      co_await ServiceChild::Launch(services.deps.children, services.deps.git, std::move(command));
+  const Result<std::unique_ptr<ServiceChild>> child = co_await ServiceChild::Launch(
+      services.deps.children, services.deps.git, std::move(command), permit->limits);
   if (!child) {
     co_return child.error();
   }

@@ -20,8 +20,8 @@ Awaitable<Result<UploadPackProcess::View>> UploadPackProcess::FindView(
 }
 
 Awaitable<Result<std::unique_ptr<UploadPackProcess>>> UploadPackProcess::Start(
-    const Services& services, RepositoryHandle repository, View view,
-    git::ProtocolVersion version) {
+    const Services& services, RepositoryHandle repository, View view, git::ProtocolVersion version,
+    env::ChildLimits limits) {
   // After the view: then the objects that its references need are there.
   Result<objects::ObjectStore::GitHold> hold = co_await net::OnPool(
       services.deps.git, [&repository] { return repository->objects().PrepareForGit(); });
@@ -35,8 +35,8 @@ Awaitable<Result<std::unique_ptr<UploadPackProcess>>> UploadPackProcess::Start(
   options.path_variable = services.options.path_variable;
   options.pack_threads = services.options.pack_threads;
   git::CommandLine command = git::UploadPackCommand(options);
-  Result<std::unique_ptr<ServiceChild>> child =
-      co_await ServiceChild::Launch(services.deps.children, services.deps.git, std::move(command));
+  Result<std::unique_ptr<ServiceChild>> child = co_await ServiceChild::Launch(
+      services.deps.children, services.deps.git, std::move(command), limits);
   if (!child) {
     co_return std::move(child).error();
   }

@@ -26,7 +26,8 @@ class UploadPackProcess {
   static Awaitable<Result<std::unique_ptr<UploadPackProcess>>> Start(const Services& services,
                                                                      RepositoryHandle repository,
                                                                      View view,
-                                                                     git::ProtocolVersion version);
+                                                                     git::ProtocolVersion version,
+                                                                     env::ChildLimits limits);
 
   ServiceChild& child() { return *child_; }
 

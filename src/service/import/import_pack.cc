@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "git/config/repository_settings.h"
-#include "service/admission/concurrency_limiter.h"
+#include "service/admission/admission.h"
 #include "service/authorize.h"
 #include "service/quota_guard.h"
 
@@ -25,13 +25,12 @@ Status ImportPack(Worker& worker, const RequestContext& context, const Repositor
   lenient.receive_fsck_objects = false;
   const std::unique_ptr<objects::PackReceiver> receiver =
       repository->objects().NewReceiver(worker.cancelled(), git::FsckRulesOf(lenient));
-  std::optional<ConcurrencyLimiter::Permit> permit;
+  std::optional<Admission::Grant> permit;
   QuotaGuard quota;
   std::uint64_t received = 0;
   QUORATE_TRY(send([&](std::string_view bytes) -> Status {
     if (!permit) {  // Not earlier: a source may need minutes for its first byte.
-      permit.emplace(QUORATE_TRY(worker.fiber().Await<Result<ConcurrencyLimiter::Permit>>(
-          [&] { return services.indexers.Acquire(worker.client(), worker.cancelled()); })));
+      permit.emplace(QUORATE_TRY(worker.Admit(WorkClass::kPushProcess)));
     }
     received += bytes.size();
     QUORATE_TRY(quota.CheckPack(repository->transactions(), received));

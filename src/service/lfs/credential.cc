@@ -78,7 +78,7 @@ std::string SignatureOf(const Services& services, const std::string& key, const 
 using MaybeSigningKey = Result<std::optional<std::string>>;
 
 Awaitable<MaybeSigningKey> ReadSigningKey(const Services& services) {
-  return net::OnPool(services.deps.queries, [&services]() -> MaybeSigningKey {
+  return net::OnPool(services.deps.lfs_bytes, [&services]() -> MaybeSigningKey {
     const txn::Snapshot meta = QUORATE_TRY(services.deps.node.meta().LocalSnapshot());
     return meta.FindKey(access::kSigningKey);
   });

@@ -252,8 +252,8 @@ bool LacksLfsBytes(const Services& services, cluster::Repository& repository,
 
 Awaitable<Status> ReceiveLfsFile(const Services& services, const RequestContext& context,
                                  cluster::Repository& repository, const LfsUpload& upload) {
-  const Result<ConcurrencyLimiter::Permit> permit =
-      co_await services.lfs_uploads.Acquire(upload.client);
+  const Result<Admission::Grant> permit =
+      co_await services.admission.Admit(WorkClass::kLfsUpload, upload.client, std::stop_token());
   if (!permit) {
     co_return permit.error();
   }
@@ -269,7 +269,8 @@ Awaitable<Status> ReceiveLfsFile(const Services& services, const RequestContext&
 Awaitable<Result<LfsDownload>> LfsDownload::Open(const Services& services,
                                                  cluster::Repository& repository, Sha256Digest id,
                                                  std::uint64_t size, net::Client& client) {
-  Result<ConcurrencyLimiter::Permit> permit = co_await services.lfs_downloads.Acquire(client);
+  Result<Admission::Grant> permit =
+      co_await services.admission.Admit(WorkClass::kLfsDownload, client, std::stop_token());
   if (!permit) {
     co_return std::move(permit).error();
   }

@@ -17,7 +17,7 @@
 #include "base/result.h"
 #include "net/asio.h"
 #include "net/client.h"
-#include "service/admission/concurrency_limiter.h"
+#include "service/admission/admission.h"
 #include "service/request_context.h"
 #include "service/services.h"
 
@@ -82,7 +82,7 @@ class LfsDownload {
 
  private:
   LfsDownload(const Services& services, cluster::Repository& repository, const Sha256Digest& id,
-              std::uint64_t size, ConcurrencyLimiter::Permit permit)
+              std::uint64_t size, Admission::Grant permit)
       : services_(services),
         repository_(repository),
         id_(id),
@@ -96,7 +96,7 @@ class LfsDownload {
   cluster::Repository& repository_;
   Sha256Digest id_;
   std::uint64_t size_;
-  ConcurrencyLimiter::Permit permit_;
+  Admission::Grant permit_;
   std::unique_ptr<Sha256Hasher> hasher_;  // Null: the client gets only a part.
 };
 

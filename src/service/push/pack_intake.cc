@@ -78,8 +78,8 @@ Awaitable<PackIntake::Received> PackIntake::Drop() {
 // none, refuses the push and returns false.
 Awaitable<bool> PackIntake::TakePlace(Push& push) {
   if (!place_.has_value()) {
-    Result<ConcurrencyLimiter::Permit> place =
-        co_await services_.indexers.Acquire(source_.client());
+    Result<Admission::Grant> place = co_await services_.admission.Admit(
+        WorkClass::kPushProcess, source_.client(), std::stop_token());
     if (!place) {
       push.RefuseAll(place.error());
       co_return false;

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "service/admission/concurrency_limiter.h"
+#include "service/admission/admission.h"
 #include "service/channel.h"
 #include "service/push/push.h"
 #include "service/services.h"
@@ -48,7 +48,7 @@ class PackIntake {
   std::string rest_;
   bool body_ended_ = false;
   bool written_ = false;
-  std::optional<ConcurrencyLimiter::Permit> place_;  // For the process that indexes a large pack.
+  std::optional<Admission::Grant> place_;  // For the process that indexes a large pack.
 };
 
 }  // namespace quorate::service

@@ -8,6 +8,7 @@
 #include "base/fault_point.h"
 #include "git/config/import_marks.h"
 #include "net/hop.h"
+#include "service/admission/admission.h"
 #include "service/authenticate.h"
 #include "service/authorize.h"
 #include "service/fork_guard.h"
@@ -23,6 +24,10 @@
 
 namespace quorate::service {
 namespace {
+
+// What a command takes on its way through validation, the log and the state.
+constexpr std::size_t kBytesPerCommand = 2600;
+constexpr std::size_t kFreeCommandsMax = 1000;
 
 Error BrokenOff() {
   return RequestFault(Error(Code::kInvalidArgument, "the request ends too early"));
@@ -102,6 +107,9 @@ class PushSession {
   Source& source_;
   ProgressSink& progress_;
 
+  CallerPool pool_ = services_.admission.Threads(ThreadsFor::kWrites, source_.client());
+  CallerPool scripts_pool_ = services_.admission.Threads(ThreadsFor::kScripts, source_.client());
+  std::optional<Admission::Grant> commands_grant_;
   PackIntake intake_;
   PushGate* gate_ = nullptr;
   std::shared_ptr<const hooks::CustomHooks> custom_hooks_;  // From the gate.
@@ -187,6 +195,15 @@ Awaitable<Status> PushSession::Prepare(PushTarget target, git::PushRequest& requ
       NamedTransaction(context_.named_transaction, request.push_options);
   if (!id) {
     co_return std::move(id).error();
+  }
+  if (request.commands.size() > kFreeCommandsMax) {
+    Result<Admission::Grant> grant = co_await services_.admission.Admit(
+        WorkClass::kPushCommands, source_.client(), std::stop_token(),
+        request.commands.size() * kBytesPerCommand);
+    if (!grant) {
+      co_return std::move(grant).error();
+    }
+    commands_grant_.emplace(*std::move(grant));
   }
   given_id_ = *std::move(id);
   may_be_old_ = given_id_.has_value();
@@ -417,7 +434,7 @@ Awaitable<Result<bool>> PushSession::PassGate() {
     runs_scripts_ = RunsScripts(services_, repository_->name(), custom_hooks_.get());
     return push_->OpenQuarantine(services_.deps.files);
   };
-  const Objects objects = co_await OnPoolWithTicks(services_.deps.git, std::move(check));
+  const Objects objects = co_await OnPoolWithTicks(pool_, std::move(check));
   if (!objects || push_->unpack_failed()) {
     co_return objects ? Result<bool>(false) : objects.error();
   }
@@ -433,7 +450,7 @@ Awaitable<Result<bool>> PushSession::PassGate() {
       push_->CloseQuarantine();
       return push_->ValidateAhead(pusher);
     };
-    passed = co_await OnPoolWithTicks(services_.deps.scripts->pool(), std::move(validator));
+    passed = co_await OnPoolWithTicks(scripts_pool_, std::move(validator));
   }
   // The gate expects a commit after its confirmation, and a client that has left causes none.
   if (passed && *passed && !gone_) {
@@ -447,8 +464,7 @@ Awaitable<Result<bool>> PushSession::PassGate() {
 // push.
 Awaitable<PushSession::Attempt> PushSession::MakeAttempt() {
   auto start = [this](Callback<Attempt> done) {
-    services_.deps.git.Post(
-        [this, done = std::move(done)]() mutable { CheckAndCommit(std::move(done)); });
+    pool_.Post([this, done = std::move(done)]() mutable { CheckAndCommit(std::move(done)); });
   };
   co_return co_await WaitWithTicks<Attempt>(std::move(start));
 }
@@ -465,7 +481,7 @@ void PushSession::CheckAndCommit(Callback<Attempt> done) {
     StageAndCommit(std::move(done));
   } else {
     // Scripts may be slow, and no other push waits for them.
-    services_.deps.scripts->pool().Post(
+    scripts_pool_.Post(
         [this, done = std::move(done)]() mutable { StageAndCommit(std::move(done)); });
   }
 }

@@ -32,8 +32,8 @@ class Pipeline {
     const asio::any_io_executor executor = co_await asio::this_coro::executor;
     tasks_.emplace(executor);
     for (git::CommandLine& command : commands) {
-      Result<std::unique_ptr<ServiceChild>> child =
-          co_await ServiceChild::Launch(deps_.children, deps_.git, std::move(command));
+      Result<std::unique_ptr<ServiceChild>> child = co_await ServiceChild::Launch(
+          deps_.children, deps_.git, std::move(command), control_.limits);
       if (!child) {
         co_return child.error();
       }
@@ -186,7 +186,7 @@ Result<query::GitOutcome> RunProcesses(Worker& worker, std::vector<git::CommandL
 
 Result<query::GitOutcome> RunQueryChild(Worker& worker, objects::QuerySource& objects,
                                         const query::GitCommand& command,
-                                        const query::Sink& output) {
+                                        const env::ChildLimits& limits, const query::Sink& output) {
   static std::atomic<std::uint64_t> files{0};
   const Services& services = worker.services();
   const objects::GitProcess process = QUORATE_TRY(objects.PrepareGit(command.arguments));
@@ -213,8 +213,9 @@ Result<query::GitOutcome> RunQueryChild(Worker& worker, objects::QuerySource& ob
   if (!command.then.empty()) {
     commands.push_back(WithoutRepository(services, command.then));
   }
-  Result<query::GitOutcome> outcome = RunProcesses(
-      worker, std::move(commands), {.input = command.input, .feed = command.feed}, output);
+  Result<query::GitOutcome> outcome =
+      RunProcesses(worker, std::move(commands),
+                   {.input = command.input, .feed = command.feed, .limits = limits}, output);
   if (!file.empty()) {
     static_cast<void>(services.deps.files.RemoveAll(file));  // The next start removes what is left.
   }

@@ -18,6 +18,7 @@ struct ProcessControl {
   std::function<Status(const query::Sink& input)> feed{};  // As query::GitCommand::feed.
   // Called a few times a second, and must not block. Its failure kills the processes, and is the result.
   std::function<Status()> check{};
+  env::ChildLimits limits{};
 };
 // Runs one process, or several of which each reads the output of the one before. Kills them if `output` fails, or the
 // client gives up. REQUIRES: the request has a permit for a process.
@@ -27,6 +28,6 @@ Result<query::GitOutcome> RunProcesses(Worker& worker, std::vector<git::CommandL
 // As query::Host::RunGit(). REQUIRES: the request has a permit for a process.
 Result<query::GitOutcome> RunQueryChild(Worker& worker, objects::QuerySource& objects,
                                         const query::GitCommand& command,
-                                        const query::Sink& output);
+                                        const env::ChildLimits& limits, const query::Sink& output);
 
 }  // namespace quorate::service

@@ -42,6 +42,7 @@ Result<std::unique_ptr<RepositoryReader>> RepositoryReader::Open(Worker& worker,
                                                                  const RequestContext& context,
                                                                  RepositoryHandle repository,
                                                                  const ReadOptions& options) {
+  QUORATE_TRY(worker.cancelled().stop_requested() ? ClientGone() : Ok());
   cluster::Node& node = worker.services().deps.node;
   QUORATE_TRY(Authorize(node.access(), context, Action::kRead, repository->name()));
   const bool hides = !context.is_gitlab &&
@@ -127,18 +128,18 @@ Result<std::optional<git::ObjectId>> RepositoryReader::RecentHead() {
 
 Result<query::GitOutcome> RepositoryReader::RunGit(const query::GitCommand& command,
                                                    const query::Sink& output) {
-  std::optional<ConcurrencyLimiter::Permit> permit;
-  if (!has_permit_) {
-    const Services& services = worker_.services();
-    ConcurrencyLimiter& limiter = in_quarantine_        ? services.callbacks
-                                  : command.is_download ? services.downloads
-                                                        : services.queries;
-    permit.emplace(QUORATE_TRY(worker_.fiber().Await<Result<ConcurrencyLimiter::Permit>>(
-        [&] { return limiter.Acquire(worker_.client(), worker_.cancelled()); })));
+  const bool is_first = !grant_;
+  if (is_first) {
+    const WorkClass work = in_quarantine_        ? WorkClass::kQuarantineProcess
+                           : command.is_download ? WorkClass::kDownloadProcess
+                                                 : WorkClass::kQueryProcess;
+    grant_.emplace(QUORATE_TRY(worker_.Admit(work, command.memory_bytes)));
   }
-  has_permit_ = true;
-  Result<query::GitOutcome> outcome = RunQueryChild(worker_, objects_, command, output);
-  has_permit_ = !permit;
+  Result<query::GitOutcome> outcome =
+      RunQueryChild(worker_, objects_, command, grant_->limits, output);
+  if (is_first) {
+    grant_.reset();
+  }
   // The process may have lost its files, and then its refusal says nothing about the repository.
   QUORATE_TRY(outcome && outcome->status != 0 ? Pace() : Ok());
   return outcome;

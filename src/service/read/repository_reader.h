@@ -10,7 +10,7 @@
 #include "git/rules/hidden_refs.h"
 #include "objects/quarantine_reader.h"
 #include "query/repo.h"
-#include "service/admission/concurrency_limiter.h"
+#include "service/admission/admission.h"
 #include "service/read/worker.h"
 #include "service/read_repository.h"
 #include "service/request_context.h"
@@ -57,6 +57,7 @@ class RepositoryReader final : private query::Host {
   Result<query::GitOutcome> RunGit(const query::GitCommand& command,
                                    const query::Sink& output) override;
   Status Pace() override;
+  Result<query::MemoryCharge> Charge(std::uint64_t bytes) override { return worker_.Charge(bytes); }
 
   Status Adopt(txn::Snapshot snapshot);
 
@@ -69,8 +70,8 @@ class RepositoryReader final : private query::Host {
   query::Repo repo_;
   std::optional<RepositoryView> view_;
   git::HiddenRefs hidden_;
-  bool has_permit_ =
-      false;  // A process that starts while another one runs shares its permit, or both could wait for ever.
+  // A process that starts while another one runs shares its grant, or both could wait for ever.
+  std::optional<Admission::Grant> grant_;
 };
 
 }  // namespace quorate::service

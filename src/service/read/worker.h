@@ -2,6 +2,8 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
+#include <memory>
 #include <optional>
 #include <stop_token>
 #include <type_traits>
@@ -11,6 +13,7 @@
 #include "cluster/common/repository.h"
 #include "net/client.h"
 #include "net/fiber.h"
+#include "service/admission/admission.h"
 #include "service/services.h"
 
 namespace quorate::service {
@@ -22,6 +25,9 @@ class Worker {
   Worker(const Services& services, net::Fiber& fiber, net::Client& client,
          std::stop_token cancelled)
       : services_(services), fiber_(fiber), client_(client), cancelled_(std::move(cancelled)) {}
+  ~Worker();
+  Worker(const Worker&) = delete;
+  Worker& operator=(const Worker&) = delete;
 
   const Services& services() const { return services_; }
   net::Fiber& fiber() { return fiber_; }
@@ -30,22 +36,30 @@ class Worker {
 
   // Long work calls it often. It lets other requests have the thread now and then. kCancelled: the client has cancelled.
   Status Pace();
+  // As Admission::Admit().
+  Result<Admission::Grant> Admit(WorkClass work, std::uint64_t bytes = 0);
+  // As query::Repo::Charge(). The result may outlive the worker, and then counts no longer.
+  Result<std::shared_ptr<const void>> Charge(std::uint64_t bytes);
   // Returns everything that was committed before this call.
   Result<txn::Snapshot> CurrentSnapshot(txn::TransactionManager& transactions);
 
   // Runs a function that waits for other nodes on the pool `commands`.
   template <class Work>
   std::invoke_result_t<Work&> Command(Work work) {
+    CallerPool pool = services_.admission.Threads(ThreadsFor::kCommands, client_);
     return fiber_.Await<std::invoke_result_t<Work&>>(
-        [&] { return net::OnPool(services_.deps.commands, std::move(work)); });
+        [&] { return net::OnPool(pool, std::move(work)); });
   }
 
  private:
+  class Charges;
+
   const Services& services_;
   net::Fiber& fiber_;
   net::Client& client_;
   const std::stop_token cancelled_;
   std::optional<std::chrono::nanoseconds> slice_began_;
+  std::shared_ptr<Charges> charges_;  // Null before the first.
 };
 
 }  // namespace quorate::service

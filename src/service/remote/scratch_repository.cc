@@ -54,7 +54,7 @@ bool IsRemoteMissing(const Error& error) {
 }
 
 ScratchRepository::ScratchRepository(Worker& worker, ScratchOptions options, RemoteAccess access,
-                                     ConcurrencyLimiter::Permit permit)
+                                     Admission::Grant permit)
     : worker_(worker),
       options_(std::move(options)),
       access_(std::move(access)),
@@ -72,9 +72,7 @@ Result<std::unique_ptr<ScratchRepository>> ScratchRepository::Open(Worker& worke
   const Services& services = worker.services();
   const Remote* const remote = options.remote;
   RemoteAccess access = remote != nullptr ? QUORATE_TRY(AccessOf(*remote)) : RemoteAccess();
-  ConcurrencyLimiter::Permit permit =
-      QUORATE_TRY(worker.fiber().Await<Result<ConcurrencyLimiter::Permit>>(
-          [&] { return services.remotes.Acquire(worker.client(), worker.cancelled()); }));
+  Admission::Grant permit = QUORATE_TRY(worker.Admit(WorkClass::kRemote));
   auto scratch =
       std::make_unique<ScratchRepository>(worker, options, std::move(access), std::move(permit));
   QUORATE_TRY(services.deps.files.CreateDirectories(scratch->folder_));
@@ -170,10 +168,10 @@ Result<query::GitOutcome> ScratchRepository::Try(const Job& job, const query::Si
   git::CommandLine command{.argv = {"git", "-C", folder_}, .environment = EnvironmentOf(job)};
   command.argv.insert(command.argv.end(), job.arguments.begin(), job.arguments.end());
   const query::Sink ignore = [](std::string_view /*bytes*/) { return Ok(); };
-  query::GitOutcome outcome =
-      QUORATE_TRY(RunProcesses(worker_, {std::move(command)},
-                               {.feed = job.feed, .check = [this] { return CheckMayContinue(); }},
-                               output ? output : ignore));
+  query::GitOutcome outcome = QUORATE_TRY(RunProcesses(
+      worker_, {std::move(command)},
+      {.feed = job.feed, .check = [this] { return CheckMayContinue(); }, .limits = permit_.limits},
+      output ? output : ignore));
   for (const std::string& secret : access_.secrets) {
     Conceal(outcome.errors, secret, "[hidden]");
   }

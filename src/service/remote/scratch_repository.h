@@ -13,7 +13,7 @@
 
 #include "base/result.h"
 #include "query/repo.h"
-#include "service/admission/concurrency_limiter.h"
+#include "service/admission/admission.h"
 #include "service/read/worker.h"
 #include "service/remote/remote.h"
 
@@ -42,11 +42,11 @@ class ScratchRepository {
     std::function<Status(const query::Sink& input)> feed{};  // As query::GitCommand::feed.
   };
 
-  // Fails like AccessOf() and ConcurrencyLimiter::Acquire().
+  // Fails like AccessOf() and Admission::Admit().
   static Result<std::unique_ptr<ScratchRepository>> Open(Worker& worker,
                                                          const ScratchOptions& options);
   ScratchRepository(Worker& worker, ScratchOptions options, RemoteAccess access,
-                    ConcurrencyLimiter::Permit permit);
+                    Admission::Grant permit);
   ~ScratchRepository();
 
   ScratchRepository(const ScratchRepository&) = delete;
@@ -76,7 +76,7 @@ class ScratchRepository {
   Worker& worker_;
   const ScratchOptions options_;
   const RemoteAccess access_;
-  const ConcurrencyLimiter::Permit permit_;
+  const Admission::Grant permit_;
   const std::string folder_;
   const std::chrono::nanoseconds began_;
   std::vector<std::shared_ptr<const void>> holds_;  // Keep the files of borrowed objects.

@@ -151,8 +151,9 @@ class BranchWriter {
 
 Result<Written> BranchWriter::Run() {
   for (;;) {
-    Turn turn(QUORATE_TRY(worker_.fiber().Await<Result<ConcurrencyLimiter::Permit>>(
-        [this] { return queue_.turn().Acquire(worker_.client(), worker_.cancelled()); })));
+    Turn turn(QUORATE_TRY(worker_.fiber().Await<Result<ConcurrencyLimiter::Permit>>([this] {
+      return queue_.turn().Acquire(worker_.client(), {.cancelled = worker_.cancelled()});
+    })));
     QUORATE_TRY(worker_.cancelled().stop_requested() ? ClientGone() : Ok());
     const bool is_alone = is_alone_ || RunsScripts(services_, repository_->name());
     if (std::optional<Written> written = QUORATE_TRY(is_alone ? WriteAlone() : Pipeline(turn))) {

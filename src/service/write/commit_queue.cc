@@ -45,8 +45,8 @@ std::optional<ProposedCommit::Outcome> ProposedCommit::outcome() const {
   return outcome_;
 }
 
-CommitQueue::CommitQueue(const env::Clock& clock, env::Gauge& turns)
-    : turn_({.running_max = 1,
+CommitQueue::CommitQueue(const env::Clock& clock, const LimiterMetrics& turns)
+    : turn_({.capacity = 1,
              .waiting_max = 1024,
              .wait_max = std::chrono::minutes(2),
              .what = "writes to this branch"},
@@ -115,20 +115,10 @@ bool CommitQueue::is_full() const {
 CommitQueues::CommitQueues(const env::Clock& clock, env::Metrics& metrics)
     : clock_(clock),
       metrics_(metrics),
-      turns_(metrics.GetGauge(
-          "quorate_branch_writes_active",
-          "Branches for which a commit or a merge of the JSON API is being built.", {})) {
-}
-
-Status CommitQueues::Reservation::GrowTo(std::size_t bytes) {
-  constexpr std::size_t kFreeBytes = 64 << 10;
-  if (bytes <= std::max(bytes_, kFreeBytes)) {
-    return Ok();
-  }
-  const std::size_t all = queues_.reserved_ += bytes - std::exchange(bytes_, bytes);
-  return all <= kReservedBytesMax
-             ? Ok()
-             : Error(Code::kUnavailable, "too many large writes are under way");
+      turns_(metrics, "branch_turn",
+             &metrics.GetGauge(
+                 "quorate_branch_writes_active",
+                 "Branches for which a commit or a merge of the JSON API is being built.", {})) {
 }
 
 CommitQueue& CommitQueues::Join(const Key& key) {

@@ -6,7 +6,6 @@
 
 #include <absl/container/flat_hash_map.h>
 
-#include <atomic>
 #include <cstddef>
 #include <deque>
 #include <map>
@@ -52,7 +51,7 @@ class CommitQueue {
  public:
   using Objects = std::vector<std::pair<git::ObjectId, git::Object>>;
 
-  CommitQueue(const env::Clock& clock, env::Gauge& turns);
+  CommitQueue(const env::Clock& clock, const LimiterMetrics& turns);
 
   ConcurrencyLimiter& turn() { return turn_; }
 
@@ -84,10 +83,9 @@ class CommitQueue {
   std::size_t bytes_ = 0;
 };
 
-// The queues of a node. Each exists as long as it has writers. Safe from any thread; outlives its places and reservations.
+// The queues of a node. Each exists as long as it has writers. Safe from any thread; outlives its places.
 class CommitQueues {
  public:
-  static constexpr std::size_t kReservedBytesMax = 256 << 20;
   // An open repository and the full name of a branch.
   using Key = std::pair<const cluster::Repository*, std::string>;
 
@@ -108,22 +106,6 @@ class CommitQueues {
     CommitQueue& queue_;
   };
 
-  // Counts the memory that the request of one writer takes.
-  class Reservation {
-   public:
-    explicit Reservation(CommitQueues& queues) : queues_(queues) {}
-    ~Reservation() { queues_.reserved_ -= bytes_; }
-    Reservation(const Reservation&) = delete;
-    Reservation& operator=(const Reservation&) = delete;
-
-    // Small requests are free. kUnavailable: all others together have more than kReservedBytesMax.
-    Status GrowTo(std::size_t bytes);
-
-   private:
-    CommitQueues& queues_;
-    std::size_t bytes_ = 0;
-  };
-
   CommitQueues(const env::Clock& clock, env::Metrics& metrics);
 
   // `how` is "pipelined", "aside" or "alone".
@@ -139,8 +121,7 @@ class CommitQueues {
 
   const env::Clock& clock_;
   env::Metrics& metrics_;
-  env::Gauge& turns_;
-  std::atomic<std::size_t> reserved_{0};
+  const LimiterMetrics turns_;
   Mutex mutex_;
   std::map<Key, Entry> queues_ QUORATE_GUARDED_BY(mutex_);
 };

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "git/config/repository_settings.h"
-#include "service/admission/concurrency_limiter.h"
+#include "service/admission/admission.h"
 #include "service/fork_guard.h"
 
 namespace quorate::service {
@@ -60,9 +60,7 @@ Status Draft::Import(ImportSource& source, const git::ObjectId& commit) {
   git::RepositorySettings lenient;
   lenient.receive_fsck_objects = false;
   receiver_ = repository_->objects().NewReceiver(worker_.cancelled(), git::FsckRulesOf(lenient));
-  const ConcurrencyLimiter::Permit permit =
-      QUORATE_TRY(worker_.fiber().Await<Result<ConcurrencyLimiter::Permit>>(
-          [&] { return services.indexers.Acquire(worker_.client(), worker_.cancelled()); }));
+  const Admission::Grant permit = QUORATE_TRY(worker_.Admit(WorkClass::kPushProcess));
   QUORATE_TRY(source.SendPack({commit}, repo(),
                               [this](std::string_view bytes) { return receiver_->Write(bytes); }));
   pack_ = QUORATE_TRY(receiver_->Finish());

@@ -12,7 +12,7 @@
 
 #include "net/hop.h"
 #include "query/new_objects.h"
-#include "service/admission/concurrency_limiter.h"
+#include "service/admission/admission.h"
 #include "service/cancel_watch.h"
 
 namespace quorate::service {

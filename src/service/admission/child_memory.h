@@ -1,0 +1,45 @@
+// ChildMemory measures the child processes while requests have some, because their charges are only estimates. What they
+// use beyond their charges is an overdraft of the budget. Safe from any thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <utility>
+
+#include "base/mutex.h"
+#include "env/child.h"
+#include "env/clock.h"
+#include "env/strand.h"
+#include "service/admission/concurrency_limiter.h"
+
+namespace quorate::service {
+
+class ChildMemory : public std::enable_shared_from_this<ChildMemory> {
+ public:
+  // The references outlive the tasks of `pool`, which may block.
+  ChildMemory(std::shared_ptr<ConcurrencyLimiter> budget, env::ChildLauncher& children,
+              env::Timers& timers, env::StrandPool& pool)
+      : budget_(std::move(budget)),
+        children_(children),
+        timers_(timers),
+        strand_(pool.NewStrand()) {}
+
+  // While the result exists, `bytes` of the budget are charged for processes.
+  std::shared_ptr<const void> Watch(std::uint64_t bytes);
+
+ private:
+  void MeasureLater() QUORATE_REQUIRES(mutex_);
+  void Measure();
+  void Forget(std::uint64_t bytes);
+
+  const std::shared_ptr<ConcurrencyLimiter> budget_;
+  env::ChildLauncher& children_;
+  env::Timers& timers_;
+  const std::unique_ptr<env::Strand> strand_;
+
+  Mutex mutex_;  // Locked before that of the budget.
+  std::uint64_t charged_ QUORATE_GUARDED_BY(mutex_) = 0;
+  std::unique_ptr<env::Timer> timer_ QUORATE_GUARDED_BY(mutex_);
+};
+
+}  // namespace quorate::service

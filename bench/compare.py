@@ -19,6 +19,7 @@ import time
 from against import compare_builds, first_pushes
 from branch_writers import shared_branch_row
 from day import day_rows
+from fairness import fairness_rows
 from fleet import fleet_rows
 from forks import fork_rows, pruning_rows
 from history import make_history, make_noise
@@ -36,7 +37,7 @@ from archive import archive_rows
 from cluster import Sizes, compare_cluster
 
 PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "memory", "engine", "upkeep", "cluster",
-         "replicas", "backup", "forks", "pruning", "access", "own", "day", "fleet", "queries", "lfs")
+         "replicas", "backup", "forks", "pruning", "access", "own", "day", "fleet", "queries", "lfs", "fairness")
 PARTS_AGAINST = ("push", "lsrefs", "fetch", "wake")
 QUICK = {"rounds": 1, "seconds": 0.5, "refs": 1000, "clone_megabytes": 2, "push_megabytes": 10, "replica_megabytes": 20, "pushes": 200,
          "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200, "lfs_megabytes": 20, "lfs_files": 20}
@@ -221,6 +222,8 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
     if wanted("pruning"):
         pruning_rows(bench, quorate("pruning"), folder / "pruned", arguments.replica_megabytes)
         servers.pop().stop()
+    if wanted("fairness"):
+        fairness_rows(bench, binary, folder / "fairness", servers, 0.02 if arguments.quick else 1)
     if wanted("lfs"):
         lfs_rows(bench, binary, folder / "lfs", servers, arguments.lfs_megabytes, arguments.lfs_files)
         import_row(bench, binary, folder / "import", servers, arguments.small)
@@ -230,7 +233,7 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
         shared_branch_row(bench, binary, folder / "writers", servers)
     if arguments.repository and wanted("queries"):
         query_rows(bench, binary, folder / "queries", servers, arguments.repository.resolve(), 10 if arguments.quick else 1000)
-    if arguments.only and arguments.only <= {"cluster", "replicas", "backup", "forks", "pruning", "access", "queries", "lfs"}:
+    if arguments.only and arguments.only <= {"cluster", "replicas", "backup", "forks", "pruning", "access", "queries", "lfs", "fairness"}:
         return
     main_server = quorate("main")
     peer = HttpBackend(folder / "peer")

@@ -184,6 +184,8 @@ def with_children_bytes(server: Server) -> int:
     for pid in pids:
         try:
             pids += [child for task in pathlib.Path(f"/proc/{pid}/task").iterdir() for child in (task / "children").read_text().split()]
+            if pid != pids[0] and os.readlink(f"/proc/{pid}/exe") == os.readlink(f"/proc/{pids[0]}/exe"):
+                continue  # It is starting, and still shares the server's memory.
             lines = pathlib.Path(f"/proc/{pid}/status").read_text().splitlines()
         except OSError:  # It has ended.
             continue

@@ -13,6 +13,7 @@ set_source_files_properties(protocol/fetch_conversation.cc object/object_id.cc p
 
 quorate_module(git
   HEADERS
+    command.h
     config/config_value.h
     config/config_variables.h
     config/import_marks.h
@@ -64,6 +65,7 @@ quorate_module(git
     rules/ref_protection.h
     view.h
   SOURCES
+    command.cc
     config/config_value.cc
     config/config_variables.cc
     config/repository_config.cc

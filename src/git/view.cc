@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "git/command.h"
 
 namespace quorate::git {
 
@@ -73,16 +74,6 @@ Result<std::string> RenderHead(const ViewOptions& options) {
 
 std::vector<std::string> EnvironmentOf(const UploadPackOptions& options) {
   return {
-      "PATH=" + options.path_variable,
-      "HOME=/nonexistent",
-      "XDG_CONFIG_HOME=/nonexistent",
-      "LC_ALL=C",
-      "GIT_CONFIG_NOSYSTEM=1",
-      "GIT_CONFIG_GLOBAL=/dev/null",
-      "GIT_ATTR_NOSYSTEM=1",
-      "GIT_TERMINAL_PROMPT=0",
-      "GIT_OPTIONAL_LOCKS=0",
-      "GIT_NO_LAZY_FETCH=1",
       // Points directly at the objects. With the view's alternates, Git would search one more
       // directory for every object.
       "GIT_OBJECT_DIRECTORY=" + options.objects_directory,
@@ -174,10 +165,10 @@ Status ViewWriter::Finish() {
   return Ok();
 }
 
-CommandLine UploadPackCommand(const UploadPackOptions& options) {
-  CommandLine command;
-  command.argv = {"git", "-c", "safe.directory=*", "-c",
-                  "pack.threads=" + std::to_string(options.pack_threads)};
+env::ChildOptions UploadPackCommand(const UploadPackOptions& options) {
+  env::ChildOptions command = MakeCommand(
+      {"-c", "safe.directory=*", "-c", "pack.threads=" + std::to_string(options.pack_threads)},
+      EnvironmentOf(options));
   if (!options.pack_objects_hook.empty()) {
     // Git reads this variable from the command line only, not from the view's config.
     command.argv.insert(command.argv.end(),
@@ -191,19 +182,14 @@ CommandLine UploadPackCommand(const UploadPackOptions& options) {
     command.argv.emplace_back("--advertise-refs");
   }
   command.argv.push_back(options.view);
-
-  command.environment = EnvironmentOf(options);
   command.environment.insert(command.environment.end(), options.extra_environment.begin(),
                              options.extra_environment.end());
   return command;
 }
 
-CommandLine UploadArchiveCommand(const UploadPackOptions& options) {
-  CommandLine command{.argv = {"git", "-c", "safe.directory=*", "upload-archive", options.view},
-                      .environment = EnvironmentOf(options)};
-  // A replacement could lead to an object of a hidden reference.
-  command.environment.emplace_back("GIT_NO_REPLACE_OBJECTS=1");
-  return command;
+env::ChildOptions UploadArchiveCommand(const UploadPackOptions& options) {
+  return MakeCommand({"-c", "safe.directory=*", "upload-archive", options.view},
+                     EnvironmentOf(options));
 }
 
 }  // namespace quorate::git

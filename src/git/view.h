@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "env/child.h"
 #include "env/file_system.h"
 #include "git/config/repository_config.h"
 #include "git/object/object_id.h"
@@ -72,22 +73,16 @@ struct UploadPackOptions {
   ProtocolVersion version = ProtocolVersion::kV0;
   bool stateless = true;                         // HTTP; else one conversation on a connection.
   bool advertise = false;                        // Only the advertisement, then exit.
-  std::string path_variable{};                   // PATH for git and its helpers.
   std::string pack_objects_hook{};               // uploadpack.packObjectsHook; none if empty.
   std::size_t pack_threads = 1;                  // For one pack-objects.
   std::vector<std::string> extra_environment{};  // NAME=VALUE, for the hook.
 };
 
-struct CommandLine {
-  std::vector<std::string> argv{};
-  std::vector<std::string> environment{};  // The complete environment: nothing is inherited.
-};
-
 // The command that runs upload-pack on a view, with no configuration except the view's own and
 // these options.
-CommandLine UploadPackCommand(const UploadPackOptions& options);
+env::ChildOptions UploadPackCommand(const UploadPackOptions& options);
 
 // The same for `git upload-archive`, which serves only what the references of the view name.
-CommandLine UploadArchiveCommand(const UploadPackOptions& options);
+env::ChildOptions UploadArchiveCommand(const UploadPackOptions& options);
 
 }  // namespace quorate::git

@@ -94,8 +94,7 @@ class ViewTest : public testing::Test {
   std::string UploadPack(UploadPackOptions options, std::string_view request) {
     options.view = view_;
     options.objects_directory = root_ + "/origin/.git/objects";
-    options.path_variable = getenv("PATH");
-    const CommandLine command = UploadPackCommand(options);
+    const env::ChildOptions command = UploadPackCommand(options);
     std::string line = "printf %s " + Quoted(request) + " | env -i";
     for (const std::string& variable : command.environment) {
       line += " " + Quoted(variable);

@@ -7,9 +7,7 @@
 #include <cerrno>
 #include <csignal>
 #include <filesystem>
-#include <iomanip>
 #include <memory>
-#include <sstream>
 #include <stop_token>
 #include <system_error>
 #include <utility>
@@ -18,6 +16,7 @@
 #include "base/digest.h"
 #include "env/thread.h"
 #include "env/wait.h"
+#include "git/command.h"
 #include "git/pack/pack_format.h"
 #include "git/protocol/push_report.h"
 #include "hooks/hook_files.h"
@@ -81,15 +80,6 @@ std::string LinesOf(const std::vector<Scripts::Move>& moves) {
     lines += fmt::format("{} {} {}\n", move.before.ToHex(), move.after.ToHex(), move.ref);
   }
   return lines;
-}
-
-std::string QuotedForGit(const std::string& path) {
-  if (path.find(':') == std::string::npos) {
-    return path;
-  }
-  std::ostringstream quoted;
-  quoted << std::quoted(path);
-  return std::move(quoted).str();
 }
 
 // Git's own sample of `update` refuses every push to a repository without one.
@@ -331,9 +321,7 @@ Result<Scripts::Verdict> Scripts::Validate(const access::AccessTable& table, con
   const std::string quarantine = QUORATE_TRY(MakeQuarantine(deps_.files, push, run.git_dir));
   run.environment.push_back("GIT_QUARANTINE_PATH=" + quarantine);
   run.environment.push_back("GIT_OBJECT_DIRECTORY=" + quarantine);
-  // The quotes are for a path with a colon.
-  run.environment.push_back(
-      fmt::format("GIT_ALTERNATE_OBJECT_DIRECTORIES={}", QuotedForGit(run.git_dir + "/objects")));
+  run.environment.push_back(git::AlternatesVariable({run.git_dir + "/objects"}));
   run.input = LinesOf(push.moves);
   for (const Program& script : before) {
     if (Execute(script, run, verdict.said) != 0) {

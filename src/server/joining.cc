@@ -5,6 +5,7 @@
 #include "archive/format/archive_files.h"
 #include "base/bytes.h"
 #include "base/host_port.h"
+#include "git/command.h"
 #include "http_client/local_addresses.h"
 #include "peer/certificates.h"
 #include "server/gitlab_options.h"
@@ -25,7 +26,7 @@ Status CheckBeforeJoining(const Config& config, env::FileSystem& files,
   QUORATE_TRY(CheckCanListen(QUORATE_TRY(AddressOf(config))));
   if (ServesGitLab(config)) {
     const gitlab::GitLabOptions gitlab =
-        QUORATE_TRY(GitLabOptionsOf(config, files, children, PathForChildren()));
+        QUORATE_TRY(GitLabOptionsOf(config, files, children, git::SearchPath()));
     QUORATE_TRY(gitlab.host.empty() ? Ok() : CheckCanListen({gitlab.host, gitlab.port}));
   }
   if (!config.tls_certificate.empty()) {

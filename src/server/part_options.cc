@@ -12,6 +12,7 @@
 
 #include "archive/write/expiry.h"
 #include "env/posix/resources.h"
+#include "git/command.h"
 #include "server/local_node.h"
 #include "server/memory_plan.h"
 
@@ -110,11 +111,6 @@ Result<HostPort> AddressOf(const Config& config) {
   return address;
 }
 
-std::string PathForChildren() {
-  const char* const path = std::getenv("PATH");  // NOLINT(concurrency-mt-unsafe)
-  return path != nullptr ? path : service::ServiceOptions().path_variable;
-}
-
 Result<service::ServiceOptions> ServiceOptionsOf(const Config& config, const cluster::Node& node) {
   service::ServiceOptions options;
   options.webhook_hosts = SplitList(config.webhook_hosts);
@@ -138,7 +134,7 @@ Result<service::ServiceOptions> ServiceOptionsOf(const Config& config, const clu
   options.in_process_fetch_objects_max =
       static_cast<std::uint32_t>(config.in_process_fetch_objects);
   options.views_directory = node.views_directory();
-  options.path_variable = PathForChildren();
+  options.path_variable = git::SearchPath();
   return options;
 }
 

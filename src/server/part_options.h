@@ -29,9 +29,6 @@ cluster::MakeLinks LinksOf(Config& config, const LinkEvents& events, const peer:
 
 archive::ArchivePlace ArchivePlaceOf(const Config& config);
 
-// The variable PATH of child processes.
-std::string PathForChildren();
-
 // Where the HTTP server listens.
 Result<HostPort> AddressOf(const Config& config);
 Result<service::ServiceOptions> ServiceOptionsOf(const Config& config, const cluster::Node& node);

@@ -15,6 +15,7 @@
 #include "cluster/cluster_admin.h"
 #include "env/thread.h"
 #include "env/wait.h"
+#include "git/command.h"
 #include "gitlab/self_check.h"
 #include "oidc/fetch.h"
 #include "server/gitlab_options.h"
@@ -309,7 +310,7 @@ Status Server::StartGitLab() {
     return Ok();
   }
   gitlab::GitLabOptions options =
-      QUORATE_TRY(GitLabOptionsOf(config_, files_, children_, PathForChildren()));
+      QUORATE_TRY(GitLabOptionsOf(config_, files_, children_, git::SearchPath()));
   options.version = kVersion;
   options.threads = Threads(config_);
   if (options.rails.url.empty() || options.rails.secret.empty()) {

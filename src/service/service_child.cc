@@ -35,16 +35,10 @@ ServiceChild::~ServiceChild() {
 
 Awaitable<Result<std::unique_ptr<ServiceChild>>> ServiceChild::Launch(env::ChildLauncher& launcher,
                                                                       env::StrandPool& pool,
-                                                                      git::CommandLine command,
+                                                                      env::ChildOptions command,
                                                                       env::ChildLimits limits) {
-  env::ChildOptions options;
-  options.argv = std::move(command.argv);
-  options.environment = std::move(command.environment);
-  options.pipe_stdin = true;
-  options.pipe_stdout = true;
-  options.pipe_stderr = true;
-  options.limits = limits;
-  auto launch = [&launcher, &options] { return launcher.Launch(options); };
+  command.limits = limits;
+  auto launch = [&launcher, &command] { return launcher.Launch(command); };
   Result<std::unique_ptr<env::Child>> child = co_await net::OnPool(pool, std::move(launch));
   if (!child) {
     co_return std::move(child).error();

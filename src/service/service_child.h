@@ -20,10 +20,10 @@ namespace quorate::service {
 // REQUIRES: no operation runs at that time.
 class ServiceChild {
  public:
-  // `launcher` and `pool` outlive it.
+  // `launcher` and `pool` outlive it. `command` is from git::MakeCommand().
   static Awaitable<Result<std::unique_ptr<ServiceChild>>> Launch(env::ChildLauncher& launcher,
                                                                  env::StrandPool& pool,
-                                                                 git::CommandLine command,
+                                                                 env::ChildOptions command,
                                                                  env::ChildLimits limits);
   ~ServiceChild();
 

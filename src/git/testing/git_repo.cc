@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "git/command.h"
 
 namespace quorate::git {
 
@@ -29,19 +30,12 @@ GitOutcome GitRepo::Run(std::vector<std::string> arguments, std::string_view inp
 
 GitOutcome GitRepo::RunOver(const std::string& objects, std::vector<std::string> arguments,
                             std::string_view input) {
-  arguments.insert(arguments.begin(), "git");
-  env::ChildOptions options{
-      .argv = std::move(arguments),
-      .environment = {"PATH=/usr/local/bin:/usr/bin:/bin", "HOME=/nonexistent", "LC_ALL=C",
-                      "GIT_CONFIG_NOSYSTEM=1", "GIT_CONFIG_GLOBAL=/dev/null",
-                      "GIT_OBJECT_DIRECTORY=" + objects, "GIT_AUTHOR_NAME=A",
-                      "GIT_AUTHOR_EMAIL=a@example.com", "GIT_AUTHOR_DATE=1700000000 +0000",
-                      "GIT_COMMITTER_NAME=C", "GIT_COMMITTER_EMAIL=c@example.com",
-                      "GIT_COMMITTER_DATE=1700000000 +0000"},
-      .directory = path(),
-      .pipe_stdin = true,
-      .pipe_stdout = true,
-      .pipe_stderr = true};
+  env::ChildOptions options = MakeCommand(
+      std::move(arguments),
+      {"GIT_OBJECT_DIRECTORY=" + objects, "GIT_AUTHOR_NAME=A", "GIT_AUTHOR_EMAIL=a@example.com",
+       "GIT_AUTHOR_DATE=1700000000 +0000", "GIT_COMMITTER_NAME=C",
+       "GIT_COMMITTER_EMAIL=c@example.com", "GIT_COMMITTER_DATE=1700000000 +0000"});
+  options.directory = path();
   auto child = launcher_.Launch(options).value();
   // git may refuse to read all of it. Its output until then fits into its pipes.
   static_cast<void>(child->Write(input));

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/mutex.h"
+#include "git/command.h"
 #include "gitlab/handlers/messages.h"
 #include "gitlab/signing/signing_key.h"
 #include "gitlab/storages.h"
@@ -20,11 +21,7 @@ namespace {
 // Empty if it cannot be found out.
 std::string VersionOfGit(const service::Services& services) {
   constexpr std::size_t kBytesMax = 200;
-  const auto child =
-      services.deps.children.Launch({.argv = {"git", "version"},
-                                     .environment = {"PATH=" + services.options.path_variable},
-                                     .directory = "",
-                                     .pipe_stdout = true});
+  const auto child = services.deps.children.Launch(git::MakeCommand({"version"}));
   const Result<std::string> said = child ? (*child)->ReadStdout(kBytesMax) : child.error();
   std::string_view line = said ? std::string_view(*said) : "";
   return git::TakePrefix(line, "git version ") ? AsUtf8(query::TakeLine(line)) : "";

@@ -122,10 +122,9 @@ Awaitable<Status> RunUploadArchive(const Services& services, const RequestContex
   if (!source) {
     co_return source.error();
   }
-  git::CommandLine command =
+  env::ChildOptions command =
       git::UploadArchiveCommand({.view = source->view->path(),
-                                 .objects_directory = repository->objects().objects_directory(),
-                                 .path_variable = services.options.path_variable});
+                                 .objects_directory = repository->objects().objects_directory()});
   const Result<std::unique_ptr<ServiceChild>> child = co_await ServiceChild::Launch(
       services.deps.children, services.deps.git, std::move(command), permit->limits);
   if (!child) {

@@ -32,9 +32,8 @@ Awaitable<Result<std::unique_ptr<UploadPackProcess>>> UploadPackProcess::Start(
   options.view = view->path();
   options.objects_directory = repository->objects().objects_directory();
   options.version = version;
-  options.path_variable = services.options.path_variable;
   options.pack_threads = services.options.pack_threads;
-  git::CommandLine command = git::UploadPackCommand(options);
+  env::ChildOptions command = git::UploadPackCommand(options);
   Result<std::unique_ptr<ServiceChild>> child = co_await ServiceChild::Launch(
       services.deps.children, services.deps.git, std::move(command), limits);
   if (!child) {

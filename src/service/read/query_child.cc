@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "git/command.h"
 #include "net/side_tasks.h"
 #include "service/channel.h"
 #include "service/service_child.h"
@@ -28,10 +29,10 @@ class Pipeline {
   Pipeline(const Services& services, const ProcessControl& control)
       : deps_(services.deps), control_(control) {}
 
-  Awaitable<Status> Start(std::vector<git::CommandLine> commands, std::stop_token cancelled) {
+  Awaitable<Status> Start(std::vector<env::ChildOptions> commands, std::stop_token cancelled) {
     const asio::any_io_executor executor = co_await asio::this_coro::executor;
     tasks_.emplace(executor);
-    for (git::CommandLine& command : commands) {
+    for (env::ChildOptions& command : commands) {
       Result<std::unique_ptr<ServiceChild>> child = co_await ServiceChild::Launch(
           deps_.children, deps_.git, std::move(command), control_.limits);
       if (!child) {
@@ -138,13 +139,6 @@ class Pipeline {
   std::string errors_;
 };
 
-git::CommandLine WithoutRepository(const Services& services, std::vector<std::string> arguments) {
-  arguments.insert(arguments.begin(), "git");
-  return {.argv = std::move(arguments),
-          .environment = {"PATH=" + services.options.path_variable, "GIT_DIR=/nonexistent",
-                          "GIT_CONFIG_NOSYSTEM=1", "GIT_CONFIG_GLOBAL=/dev/null"}};
-}
-
 Status FeedPipeline(Worker& worker, Pipeline& pipeline, const ProcessControl& control) {
   constexpr std::size_t kPieceBytes = 64 << 10;
   std::string pending;
@@ -162,7 +156,7 @@ Status FeedPipeline(Worker& worker, Pipeline& pipeline, const ProcessControl& co
 
 }  // namespace
 
-Result<query::GitOutcome> RunProcesses(Worker& worker, std::vector<git::CommandLine> commands,
+Result<query::GitOutcome> RunProcesses(Worker& worker, std::vector<env::ChildOptions> commands,
                                        const ProcessControl& control, const query::Sink& output) {
   net::Fiber& fiber = worker.fiber();
   Pipeline pipeline(worker.services(), control);
@@ -190,14 +184,9 @@ Result<query::GitOutcome> RunQueryChild(Worker& worker, objects::QuerySource& ob
   static std::atomic<std::uint64_t> files{0};
   const Services& services = worker.services();
   const objects::GitProcess process = QUORATE_TRY(objects.PrepareGit(command.arguments));
-  std::vector<git::CommandLine> commands = {{process.options.argv, process.options.environment}};
+  std::vector<env::ChildOptions> commands = {process.options};
   std::vector<std::string>& environment = commands.front().environment;
-  // Patterns match letters, not bytes, as they do for a person's Git.
-  std::erase_if(environment, [](const std::string& variable) {
-    return variable.starts_with("PATH=") || variable.starts_with("LC_ALL=");
-  });
-  environment.insert(environment.end(), {"PATH=" + services.options.path_variable,
-                                         "LC_CTYPE=C.UTF-8", "GIT_ATTR_NOSYSTEM=1"});
+  // A command may replace the alternates, so that Git sees fewer objects.
   for (const std::string& variable : command.environment) {
     const std::string name = variable.substr(0, variable.find('=') + 1);
     std::erase_if(environment, [&name](const std::string& old) { return old.starts_with(name); });
@@ -211,7 +200,7 @@ Result<query::GitOutcome> RunQueryChild(Worker& worker, objects::QuerySource& ob
                                  {"-c", "core.attributesFile=" + file});
   }
   if (!command.then.empty()) {
-    commands.push_back(WithoutRepository(services, command.then));
+    commands.push_back(git::MakeCommand(command.then, {"GIT_DIR=/nonexistent"}));
   }
   Result<query::GitOutcome> outcome =
       RunProcesses(worker, std::move(commands),

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "git/view.h"
+#include "env/child.h"
 #include "objects/query_source.h"
 #include "query/repo.h"
 #include "service/read/worker.h"
@@ -22,7 +22,7 @@ struct ProcessControl {
 };
 // Runs one process, or several of which each reads the output of the one before. Kills them if `output` fails, or the
 // client gives up. REQUIRES: the request has a permit for a process.
-Result<query::GitOutcome> RunProcesses(Worker& worker, std::vector<git::CommandLine> commands,
+Result<query::GitOutcome> RunProcesses(Worker& worker, std::vector<env::ChildOptions> commands,
                                        const ProcessControl& control, const query::Sink& output);
 
 // As query::Host::RunGit(). REQUIRES: the request has a permit for a process.

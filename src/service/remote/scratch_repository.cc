@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "git/command.h"
 #include "git/view.h"
 #include "service/read/query_child.h"
 
@@ -130,11 +131,8 @@ std::vector<std::string> ScratchRepository::EnvironmentOf(const Job& job) const 
   std::vector<std::string> environment = access_.environment;
   environment.insert(
       environment.end(),
-      {"PATH=" + services.options.path_variable, "HOME=/nonexistent", "LC_ALL=C",
-       "TMPDIR=" + folder_, "GIT_CEILING_DIRECTORIES=" + services.options.views_directory,
-       "GIT_ALLOW_PROTOCOL=http:https:git:ssh", "GIT_ATTR_NOSYSTEM=1",
-       "GIT_CONFIG_GLOBAL=/dev/null", "GIT_CONFIG_NOSYSTEM=1", "GIT_NO_REPLACE_OBJECTS=1",
-       "GIT_TERMINAL_PROMPT=0"});
+      {"TMPDIR=" + folder_, "GIT_CEILING_DIRECTORIES=" + services.options.views_directory,
+       "GIT_ALLOW_PROTOCOL=http:https:git:ssh"});
   if (!job.repository.empty()) {
     environment.push_back("GIT_DIR=" + PathOf(job.repository));
   }
@@ -165,7 +163,7 @@ Status ScratchRepository::CheckMayContinue() const {
 
 Result<query::GitOutcome> ScratchRepository::Try(const Job& job, const query::Sink& output) {
   QUORATE_TRY(CheckMayContinue());
-  git::CommandLine command{.argv = {"git", "-C", folder_}, .environment = EnvironmentOf(job)};
+  env::ChildOptions command = git::MakeCommand({"-C", folder_}, EnvironmentOf(job));
   command.argv.insert(command.argv.end(), job.arguments.begin(), job.arguments.end());
   const query::Sink ignore = [](std::string_view /*bytes*/) { return Ok(); };
   query::GitOutcome outcome = QUORATE_TRY(RunProcesses(

@@ -1,0 +1,50 @@
+#include "git/command.h"
+
+#include <cstdlib>
+#include <iomanip>
+#include <sstream>
+#include <utility>
+
+namespace quorate::git {
+
+env::ChildOptions MakeCommand(std::vector<std::string> arguments,
+                              std::vector<std::string> variables) {
+  env::ChildOptions options;
+  options.argv = std::move(arguments);
+  options.argv.insert(options.argv.begin(), "git");
+  options.environment = std::move(variables);
+  options.environment.insert(
+      options.environment.end(),
+      {"PATH=" + SearchPath(), "HOME=/nonexistent",
+       "LC_CTYPE=C.UTF-8",  // Patterns match letters, not bytes.
+       "GIT_ATTR_NOSYSTEM=1", "GIT_CONFIG_GLOBAL=/dev/null", "GIT_CONFIG_NOSYSTEM=1",
+       "GIT_NO_LAZY_FETCH=1",
+       "GIT_NO_REPLACE_OBJECTS=1",  // A replacement could lead to a hidden object.
+       "GIT_OPTIONAL_LOCKS=0", "GIT_TERMINAL_PROMPT=0"});
+  options.pipe_stdin = true;
+  options.pipe_stdout = true;
+  options.pipe_stderr = true;
+  return options;
+}
+
+std::string SearchPath() {
+  const char* const path = std::getenv("PATH");  // NOLINT(concurrency-mt-unsafe)
+  return path != nullptr ? path : "/usr/local/bin:/usr/bin:/bin";
+}
+
+// Git splits the list at colons, except within quotes. Scripts read it too, and expect no quotes.
+std::string AlternatesVariable(const std::vector<std::string>& directories) {
+  std::ostringstream list;
+  const char* separator = "";
+  for (const std::string& path : directories) {
+    list << std::exchange(separator, ":");
+    if (path.find(':') == std::string::npos) {
+      list << path;
+    } else {
+      list << std::quoted(path);
+    }
+  }
+  return "GIT_ALTERNATE_OBJECT_DIRECTORIES=" + list.str();
+}
+
+}  // namespace quorate::git

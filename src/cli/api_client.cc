@@ -349,19 +349,4 @@ Result<ApiClient::Answer> ApiClient::Send(std::string_view method, std::string_v
   return Answer{.status = status, .body = std::move(arriving.body)};
 }
 
-std::string PercentEncode(std::string_view text) {
-  constexpr std::string_view kUnreserved = "-._~";
-  std::string escaped;
-  for (const char c : text) {
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       kUnreserved.find(c) != std::string_view::npos;
-    if (plain) {
-      escaped.push_back(c);
-    } else {
-      escaped += fmt::format("%{:02X}", static_cast<unsigned char>(c));
-    }
-  }
-  return escaped;
-}
-
 }  // namespace quorate::cli

@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/percent.h"
 #include "base/result.h"
 #include "cli/credentials.h"
 
@@ -90,9 +91,5 @@ class ApiClient {
 // The error of an error document, {"error":{"code":"...","message":"..."}}. Nothing: it is another
 // document.
 std::optional<Error> ErrorIn(std::string_view document);
-
-// Escapes text for use as one segment of a path, or as the value of a query parameter. Also escapes
-// slashes, so that the server does not take the end of a repository name for a resource.
-std::string PercentEncode(std::string_view text);
 
 }  // namespace quorate::cli

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <cctype>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -12,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/percent.h"
 #include "gitlab/rails_route.h"
 #include "query/blob.h"
 
@@ -40,12 +40,7 @@ Result<bool> Download(std::string_view digest) {
   RailsRoute route = QUORATE_TRY(RouteTo({.url = Variable(kUrlVariable)}));
   route.client.idle_timeout =
       std::chrono::duration_cast<std::chrono::seconds>(std::exchange(route.client.timeout, {}));
-  std::string project;
-  for (const char c : Variable(kProjectVariable)) {
-    project += c == '-' || std::isalnum(static_cast<unsigned char>(c)) != 0
-                   ? std::string(1, c)
-                   : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
+  const std::string project = PercentEncode(Variable(kProjectVariable));
   const auto now = std::chrono::system_clock::now().time_since_epoch() / std::chrono::seconds(1);
   const http_client::Response response = QUORATE_TRY(
       http_client::HttpClient(route.client)

@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/hmac.h"
+#include "base/percent.h"
 #include "git/object/parsed_object.h"
 #include "http_client/url.h"
 #include "query/repo.h"
@@ -32,12 +33,7 @@ Result<RailsRoute> RouteTo(const RailsOptions& options) {
       .client = {.timeout = options.timeout, .connect_timeout = std::chrono::seconds(10)},
       .base = options.url};
   if (std::string_view rest = options.url; git::TakePrefix(rest, "http+unix://")) {
-    for (std::string_view path = query::TakeLine(rest, '/'); !path.empty();) {
-      const auto byte =
-          path.starts_with('%') && path.size() > 2 ? HexDecode(path.substr(1, 2)) : std::nullopt;
-      route.client.unix_socket += byte ? byte->front() : path.front();
-      path.remove_prefix(byte ? 3 : 1);
-    }
+    route.client.unix_socket = PercentDecodeLeniently(query::TakeLine(rest, '/'));
     route.base = route.client.unix_socket.empty() ? "" : fmt::format("http://localhost/{}", rest);
   }
   if (!http_client::EndpointOf(route.base)) {

@@ -15,13 +15,14 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/percent.h"
 
 namespace quorate::grpc {
 namespace {
 
 constexpr std::size_t kHeadBytes = 5;
 
-std::string PercentEncoded(std::string_view text, std::size_t size_max) {
+std::string EncodeStatusMessage(std::string_view text, std::size_t size_max) {
   std::string encoded;
   for (const char c : text) {
     const bool continues = (static_cast<unsigned char>(c) & 0xc0) == 0x80;
@@ -29,26 +30,13 @@ std::string PercentEncoded(std::string_view text, std::size_t size_max) {
       encoded += "...";
       break;
     }
-    encoded += c >= ' ' && c <= '~' && c != '%'
-                   ? std::string(1, c)
-                   : fmt::format("%{:02X}", static_cast<unsigned char>(c));
+    encoded += PercentEncodeUnprintable({&c, 1});
   }
   // HTTP/2 forbids a space at either end of a value.
   if (encoded.ends_with(' ')) {
     encoded.replace(encoded.size() - 1, 1, "%20");
   }
   return encoded.starts_with(' ') ? encoded.replace(0, 1, "%20") : encoded;
-}
-
-std::string PercentDecoded(std::string_view text) {
-  std::string plain;
-  for (; !text.empty(); text.remove_prefix(1)) {
-    const auto byte =
-        text.front() == '%' && text.size() > 2 ? HexDecode(text.substr(1, 2)) : std::nullopt;
-    plain += byte ? byte->front() : text.front();
-    text.remove_prefix(byte ? 2 : 0);
-  }
-  return plain;
 }
 
 }  // namespace
@@ -71,7 +59,7 @@ Metadata TrailersOf(const CallStatus& status) {
   constexpr std::size_t kTextBytesMax = 1500;
   Metadata trailers = {{"grpc-status", std::to_string(static_cast<int>(status.code))}};
   if (!status.message.empty()) {
-    trailers.emplace_back("grpc-message", PercentEncoded(status.message, kTextBytesMax));
+    trailers.emplace_back("grpc-message", EncodeStatusMessage(status.message, kTextBytesMax));
   }
   if (!status.details.empty() && status.details.size() <= kStatusDetailsBytesMax) {
     std::string encoded = Base64Encode(status.details);
@@ -90,7 +78,7 @@ std::optional<CallStatus> ParseTrailers(const Metadata& trailers) {
   }
   return CallStatus{
       .code = static_cast<StatusCode>(code),
-      .message = PercentDecoded(FindValue(trailers, "grpc-message")),
+      .message = PercentDecodeLeniently(FindValue(trailers, "grpc-message")),
       .details = Base64Decode(FindValue(trailers, "grpc-status-details-bin")).value_or("")};
 }
 

@@ -10,7 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
-#include "http_client/url.h"
+#include "base/percent.h"
 
 namespace quorate::hooks {
 namespace {
@@ -88,7 +88,7 @@ NewCommits CommitsOf(const PushedRef& push, const FindObject& find, const EventL
 std::string RenderPushEvent(const PushedRef& push, const FindObject& find,
                             const EventLimits& limits) {
   const git::ObjectId zero = git::ObjectId::Zero(push.format);
-  const std::string page = push.server_url + "/" + http_client::PercentEncode(push.repository, "/");
+  const std::string page = push.server_url + "/" + PercentEncode(push.repository, "/");
   const NewCommits found = CommitsOf(push, find, limits);
   Json commits = Json::array();
   for (const CommitSummary& commit : found.commits) {

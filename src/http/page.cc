@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/percent.h"
 #include "cluster/node.h"
 #include "http/page_files.h"
 #include "http/transport/uri.h"

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/percent.h"
 #include "http/transport/uri.h"
 
 namespace quorate::http {

@@ -32,20 +32,4 @@ Result<HostPort> EndpointOf(const std::string& url) {
   return Error(Code::kInvalidArgument, fmt::format("'{}' is not an http:// or https:// URL", url));
 }
 
-std::string PercentEncode(std::string_view text, std::string_view kept) {
-  constexpr std::string_view kUnreserved = "-._~";
-  std::string escaped;
-  for (const char c : text) {
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       kUnreserved.find(c) != std::string_view::npos ||
-                       kept.find(c) != std::string_view::npos;
-    if (plain) {
-      escaped.push_back(c);
-    } else {
-      escaped += fmt::format("%{:02X}", static_cast<unsigned char>(c));
-    }
-  }
-  return escaped;
-}
-
 }  // namespace quorate::http_client

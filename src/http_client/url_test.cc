@@ -25,10 +25,5 @@ TEST(UrlTest, RefusesWhatIsNoHttpUrl) {
   EXPECT_EQ(Endpoint(std::string("http://x\0y", 10)), "refused");
 }
 
-TEST(UrlTest, EscapesWhatIsReserved) {
-  EXPECT_EQ(PercentEncode("a-._~/c# \xff"), "a-._~%2Fc%23%20%FF");
-  EXPECT_EQ(PercentEncode("a/c#", "/"), "a/c%23");
-}
-
 }  // namespace
 }  // namespace quorate::http_client

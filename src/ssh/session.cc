@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/digest.h"
+#include "base/percent.h"
 #include "base/time_span.h"
 #include "git/object/object_id.h"
 #include "git/pack/pack_end.h"
@@ -129,13 +130,7 @@ class Session {
 };
 
 std::string PathOf(const std::string& repository) {
-  std::string path = "/";
-  for (const char c : repository) {
-    const bool plain = std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '/' || c == '-' ||
-                       c == '_' || c == '.' || c == '~';
-    path += plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return path + ".git/";
+  return "/" + PercentEncode(repository, "/") + ".git/";
 }
 
 Status Session::Run() {

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "base/bytes.h"
 #include "base/digest.h"
+#include "base/percent.h"
 
 namespace quorate::archive {
 namespace {
@@ -36,23 +36,7 @@ std::string Word(std::string_view text) {
 }
 
 std::optional<std::string> TextOfWord(std::string_view word) {
-  std::string text;
-  if (word == "-") {
-    return text;
-  }
-  for (std::size_t i = 0; i < word.size(); ++i) {
-    if (word[i] != '%') {
-      text += word[i];
-      continue;
-    }
-    const auto byte = HexDecode(word.substr(i + 1, 2));
-    if (!byte || byte->size() != 1) {
-      return std::nullopt;
-    }
-    text += *byte;
-    i += 2;
-  }
-  return text;
+  return PercentDecode(word == "-" ? "" : word);
 }
 
 std::vector<std::string_view> WordsOf(std::string_view line, char separator) {

@@ -12,6 +12,7 @@
 
 #include "archive/format/words.h"
 #include "base/bytes.h"
+#include "base/percent.h"
 #include "http_client/url.h"
 
 namespace quorate::archive {
@@ -143,9 +144,8 @@ Result<Credentials> BucketCredentials::AskForWebIdentity() const {
   const std::string form = fmt::format(
       "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn={}&RoleSessionName={}&"
       "WebIdentityToken={}",
-      http_client::PercentEncode(options_.environment("AWS_ROLE_ARN")),
-      http_client::PercentEncode(variable("AWS_ROLE_SESSION_NAME", "quorate")),
-      http_client::PercentEncode(token));
+      PercentEncode(options_.environment("AWS_ROLE_ARN")),
+      PercentEncode(variable("AWS_ROLE_SESSION_NAME", "quorate")), PercentEncode(token));
   const std::string url = variable(
       "AWS_ENDPOINT_URL_STS",
       variable("AWS_ENDPOINT_URL", fmt::format("https://sts.{}.amazonaws.com", options_.region)));

@@ -11,8 +11,8 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/digest.h"
+#include "base/percent.h"
 #include "env/wait.h"
-#include "http_client/url.h"
 
 namespace quorate::archive {
 namespace {
@@ -87,11 +87,11 @@ std::string BucketRequests::UrlOf(const BucketRequest& request) const {
   std::string url = url_;
   // With virtual addressing, the URL of the bucket has no path.
   if (!request.key.empty() || std::ranges::count(url_, '/') == 2) {
-    url += "/" + http_client::PercentEncode(request.key, "/");
+    url += "/" + PercentEncode(request.key, "/");
   }
   char separator = '?';
   for (const auto& [name, value] : request.query) {
-    url += fmt::format("{}{}={}", separator, name, http_client::PercentEncode(value));
+    url += fmt::format("{}{}={}", separator, name, PercentEncode(value));
     separator = '&';
   }
   return url;

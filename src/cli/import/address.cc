@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/bytes.h"
+#include "base/percent.h"
 
 namespace quorate::cli {
 
@@ -28,7 +28,7 @@ std::size_t FindEndOfCredential(std::string_view url, std::size_t begin) {
 SourceAddress SourceAddress::Parse(std::string_view given) {
   constexpr std::string_view kFile = "file://";
   if (given.starts_with(kFile)) {
-    return {.text = PercentDecoded(given.substr(kFile.size())), .is_path = true};
+    return {.text = PercentDecodeLeniently(given.substr(kFile.size())), .is_path = true};
   }
   SourceAddress address{.text = std::string(given), .is_path = given.find(':') >= given.find('/')};
   const std::size_t scheme = given.find("://");
@@ -46,22 +46,11 @@ SourceAddress SourceAddress::Parse(std::string_view given) {
   if (!address.is_http() && colon == std::string_view::npos) {
     return address;
   }
-  address.user = PercentDecoded(credential.substr(0, colon));
+  address.user = PercentDecodeLeniently(credential.substr(0, colon));
   address.password =
-      colon == std::string_view::npos ? "" : PercentDecoded(credential.substr(colon + 1));
+      colon == std::string_view::npos ? "" : PercentDecodeLeniently(credential.substr(colon + 1));
   address.text.erase(begin, at + 1 - begin);
   return address;
-}
-
-std::string PercentDecoded(std::string_view text) {
-  std::string decoded;
-  while (!text.empty()) {
-    const std::optional<std::string> byte =
-        text.front() == '%' && text.size() >= 3 ? HexDecode(text.substr(1, 2)) : std::nullopt;
-    decoded += byte ? byte->front() : text.front();
-    text.remove_prefix(byte ? 3 : 1);
-  }
-  return decoded;
 }
 
 }  // namespace quorate::cli

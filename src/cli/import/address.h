@@ -19,7 +19,4 @@ struct SourceAddress {
   bool is_http() const { return text.starts_with("http://") || text.starts_with("https://"); }
 };
 
-// "a%20b" -> "a b". Malformed escapes stay.
-std::string PercentDecoded(std::string_view text);
-
 }  // namespace quorate::cli

@@ -27,7 +27,7 @@ constexpr long kHttpTooLarge = 413;
 
 void AddStoredRefs(const Json& page, StoredRepository& stored) {
   for (const Json& ref : page.at("refs")) {
-    stored.refs[PercentDecoded(Text(ref, "ref"))] = {
+    stored.refs[PercentDecodeLeniently(Text(ref, "ref"))] = {
         .id = ref.at("id").is_null() ? "" : Text(ref, "id"),
         .changed_here = ref.value("changed_here", true)};
   }
@@ -85,12 +85,12 @@ Result<StoredRepository> Destination::Describe(std::string_view method, const st
   StoredRepository stored{.exists = true,
                           .import = ImportNamed(Text(page, "state")),
                           .format = Text(page, "object_format"),
-                          .head = PercentDecoded(Text(page, "head")),
+                          .head = PercentDecodeLeniently(Text(page, "head")),
                           .head_changed_here = page.value("head_changed_here", true)};
   AddStoredRefs(page, stored);
   while (!page.at("next").is_null()) {
     const std::string next =
-        ImportTarget() + "?first=" + PercentEncode(PercentDecoded(Text(page, "next")));
+        ImportTarget() + "?first=" + PercentEncode(PercentDecodeLeniently(Text(page, "next")));
     page = Json::parse(QUORATE_TRY(Classify(client_.Request("GET", next, ""))));
     AddStoredRefs(page, stored);
   }

@@ -17,9 +17,9 @@
 
 #include "base/bytes.h"
 #include "base/catch_exceptions.h"
+#include "base/percent.h"
 #include "base/to_utf8.h"
 #include "http/transport/uri.h"
-#include "http_client/url.h"
 #include "net/fiber.h"
 #include "net/hop.h"
 #include "query/mailmap.h"
@@ -195,9 +195,9 @@ Result<git::ObjectId> Browser::FindCommit(std::string_view revision, std::string
 void Browser::BeginDownload(std::string_view file_name, std::vector<Header> headers,
                             std::optional<std::uint64_t> length) {
   constexpr std::size_t kNameBytesMax = 255;
-  headers.emplace_back("Content-Disposition",
-                       "attachment; filename*=UTF-8''" +
-                           http_client::PercentEncode(file_name.substr(0, kNameBytesMax)));
+  headers.emplace_back(
+      "Content-Disposition",
+      "attachment; filename*=UTF-8''" + PercentEncode(file_name.substr(0, kNameBytesMax)));
   headers.emplace_back("Content-Security-Policy", "sandbox; default-src 'none'");
   headers.emplace_back("X-Content-Type-Options", "nosniff");
   headers.emplace_back("Cache-Control", "no-store");
@@ -217,7 +217,7 @@ Status Browser::Write(std::string_view bytes) {
 
 void SetName(Json& object, const std::string& key, std::string_view bytes) {
   object[key] = bytes;
-  object[key + "_escaped"] = http_client::PercentEncode(bytes, "/");
+  object[key + "_escaped"] = PercentEncode(bytes, "/");
 }
 
 Result<Json> CommitJson(query::Repo& repo, const git::ObjectId& id) {

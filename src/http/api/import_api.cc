@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/percent.h"
 #include "git/config/import_marks.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
@@ -18,15 +19,6 @@ namespace quorate::http {
 namespace {
 
 constexpr std::size_t kImportedRefsAtOnce = 50'000;
-
-std::string EncodeRefName(std::string_view name) {
-  std::string text;
-  for (const char c : name) {
-    const auto byte = static_cast<unsigned char>(c);
-    text += byte == '%' || byte > '~' ? fmt::format("%{:02X}", byte) : std::string(1, c);
-  }
-  return text;
-}
 
 Result<std::optional<std::string>> DecodedMember(const JsonRequest& json, std::string_view member) {
   const std::optional<std::string> text = QUORATE_TRY(json.Text(member));
@@ -52,16 +44,16 @@ Result<Json> ImportJson(const Request& request, const service::RepositoryView& v
       QUORATE_TRY(service::ReadImportedRefs(view, hidden, first, kImportedRefsAtOnce));
   Json refs = Json::array();
   for (const auto& [name, ref] : page.refs) {
-    refs.push_back({{"ref", EncodeRefName(name)},
+    refs.push_back({{"ref", PercentEncodeUnprintable(name)},
                     {"id", ref.id ? Json(ref.id->ToHex()) : Json()},
                     {"changed_here", ref.changed_here()}});
   }
   return Json{{"state", ImportStateName(status.state)},
               {"object_format", git::FormatName(view.info.format)},
-              {"head", EncodeRefName(RefJson(view.info.head).get<std::string>())},
+              {"head", PercentEncodeUnprintable(RefJson(view.info.head).get<std::string>())},
               {"head_changed_here", status.head_changed_here},
               {"refs", std::move(refs)},
-              {"next", page.next.empty() ? Json() : Json(EncodeRefName(page.next))}};
+              {"next", page.next.empty() ? Json() : Json(PercentEncodeUnprintable(page.next))}};
 }
 
 Result<Json> ChangedImportJson(const Request& request, cluster::Repository& repository) {

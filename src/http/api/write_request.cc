@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/percent.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
 #include "query/file_actions.h"

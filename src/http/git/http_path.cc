@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/bytes.h"
+#include "base/percent.h"
 #include "git/repository_name.h"
 
 namespace quorate::http {
@@ -20,22 +20,7 @@ TargetRefusal MalformedPath() {
 // Returns nothing if an escape is malformed, or stands for a byte with a meaning in paths.
 std::optional<std::string> DecodePath(std::string_view path) {
   constexpr std::string_view kNeverEscaped("/\\\0", 3);
-  std::string decoded;
-  decoded.reserve(path.size());
-  while (!path.empty()) {
-    if (path.front() != '%') {
-      decoded.push_back(path.front());
-      path.remove_prefix(1);
-      continue;
-    }
-    const std::optional<std::string> byte = HexDecode(path.substr(1, 2));
-    if (!byte || byte->size() != 1 || kNeverEscaped.find(byte->front()) != std::string_view::npos) {
-      return std::nullopt;
-    }
-    decoded.append(*byte);
-    path.remove_prefix(3);
-  }
-  return decoded;
+  return PercentDecode(path, kNeverEscaped);
 }
 
 std::optional<std::string_view> QueryItem(std::string_view query, std::string_view key) {

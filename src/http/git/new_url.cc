@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "base/host_port.h"
+#include "base/percent.h"
 #include "http/common/server_url.h"
-#include "http_client/url.h"
 #include "service/authorize.h"
 #include "service/layer.h"
 
@@ -39,7 +39,7 @@ std::string DescribeNewUrl(const Frontend& frontend, const Exchange& exchange,
   return fmt::format(
       "{0} was renamed to {1}. The old URL still works. To use the new one:\n"
       "  git remote set-url origin {2}/{3}.git\n",
-      name, present, server, http_client::PercentEncode(present, "/"));
+      name, present, server, PercentEncode(present, "/"));
 }
 
 }  // namespace quorate::http

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "base/bytes.h"
+#include "base/percent.h"
 
 namespace quorate::http {
 namespace {
@@ -35,24 +35,6 @@ std::optional<std::string_view> OriginForm(std::string_view target) {
   target.remove_prefix(authority);
   return target.starts_with('/') ? target
                                  : "/";  // No resource of this server has a query without a path.
-}
-
-std::optional<std::string> PercentDecode(std::string_view text) {
-  std::string decoded;
-  decoded.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      decoded += text[i];
-      continue;
-    }
-    const std::optional<std::string> byte = HexDecode(text.substr(i + 1, 2));
-    if (!byte.has_value() || byte->size() != 1) {
-      return std::nullopt;
-    }
-    decoded += *byte;
-    i += 2;
-  }
-  return decoded;
 }
 
 std::optional<std::string> FindQueryValue(std::string_view query, std::string_view name) {

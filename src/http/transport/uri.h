@@ -12,9 +12,6 @@ namespace quorate::http {
 // such a URL. Returns nothing if `target` is neither a path nor a URL.
 std::optional<std::string_view> OriginForm(std::string_view target);
 
-// "%2F" -> "/". Returns nothing if an escape is malformed.
-std::optional<std::string> PercentDecode(std::string_view text);
-
 // Ignores the case of ASCII letters.
 bool EqualsIgnoringCase(std::string_view left, std::string_view right);
 

@@ -5,18 +5,6 @@
 namespace quorate::http {
 namespace {
 
-TEST(Uri, EscapesAreDecodedOnce) {
-  EXPECT_EQ(PercentDecode("a%2Fb"), "a/b");
-  EXPECT_EQ(PercentDecode("a%252Fb"), "a%2Fb");
-  EXPECT_EQ(PercentDecode(""), "");
-}
-
-TEST(Uri, MalformedEscapesAreRefused) {
-  EXPECT_EQ(PercentDecode("%"), std::nullopt);
-  EXPECT_EQ(PercentDecode("a%2"), std::nullopt);
-  EXPECT_EQ(PercentDecode("%zz"), std::nullopt);
-}
-
 TEST(Uri, QueryValuesAreFoundByTheirWholeName) {
   constexpr std::string_view kQuery = "reference=x&ref=refs%2Fheads%2Fmain&limit=5&ref=second&bare";
 

@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/network_range.h"
+#include "base/percent.h"
 
 namespace quorate::service {
 namespace {
@@ -91,17 +92,6 @@ Result<UrlParts> SplitUrl(std::string_view rest) {
   return parts;
 }
 
-std::string WithoutEscapes(std::string_view text) {
-  std::string plain;
-  while (!text.empty()) {
-    const std::optional<std::string> byte =
-        text.starts_with('%') && text.size() > 2 ? HexDecode(text.substr(1, 2)) : std::nullopt;
-    plain += byte ? byte->front() : text.front();
-    text.remove_prefix(byte ? 3 : 1);
-  }
-  return plain;
-}
-
 std::string Bracketed(const std::string& address) {
   return address.find(':') == std::string::npos ? address : "[" + address + "]";
 }
@@ -114,10 +104,11 @@ RemoteAccess OverHttp(const Remote& remote, const UrlParts& parts) {
   if (!parts.user_info.empty()) {
     const std::size_t colon = parts.user_info.find(':');
     const bool has_password = colon != std::string_view::npos;
-    authorization =
-        "Basic " + Base64Encode(WithoutEscapes(parts.user_info) + (has_password ? "" : ":"));
+    authorization = "Basic " + Base64Encode(PercentDecodeLeniently(parts.user_info) +
+                                            (has_password ? "" : ":"));
     // A user without a password is a token.
-    access.secrets.push_back(WithoutEscapes(parts.user_info.substr(has_password ? colon + 1 : 0)));
+    access.secrets.push_back(
+        PercentDecodeLeniently(parts.user_info.substr(has_password ? colon + 1 : 0)));
   }
   if (const std::size_t query = parts.path.find('?');
       query != std::string_view::npos && query + 1 < parts.path.size()) {

@@ -1,0 +1,64 @@
+#include "base/percent.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/bytes.h"
+
+namespace quorate {
+namespace {
+
+// Returns false if it has kept a malformed or refused escape.
+bool AppendUnescaped(std::string& decoded, std::string_view text, std::string_view refused) {
+  bool is_valid = true;
+  decoded.reserve(text.size());
+  while (!text.empty()) {
+    const bool is_escape = text.front() == '%';
+    const auto byte = is_escape && text.size() > 2 ? HexDecode(text.substr(1, 2)) : std::nullopt;
+    if (byte && refused.find(*byte) == std::string_view::npos) {
+      decoded += *byte;
+      text.remove_prefix(3);
+    } else {
+      is_valid = is_valid && !is_escape;
+      decoded += text.front();
+      text.remove_prefix(1);
+    }
+  }
+  return is_valid;
+}
+
+}  // namespace
+
+std::string PercentEncode(std::string_view text, std::string_view kept) {
+  constexpr std::string_view kUnreserved = "-._~";
+  std::string escaped;
+  for (const char c : text) {
+    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+                       kUnreserved.find(c) != std::string_view::npos ||
+                       kept.find(c) != std::string_view::npos;
+    if (plain) {
+      escaped.push_back(c);
+    } else {
+      escaped += fmt::format("%{:02X}", static_cast<unsigned char>(c));
+    }
+  }
+  return escaped;
+}
+
+std::string PercentEncodeUnprintable(std::string_view text) {
+  return PercentEncode(text, R"( !"#$&'()*+,/:;<=>?@[\]^`{|})");
+}
+
+std::optional<std::string> PercentDecode(std::string_view text, std::string_view refused) {
+  std::string decoded;
+  return AppendUnescaped(decoded, text, refused) ? std::optional(std::move(decoded)) : std::nullopt;
+}
+
+std::string PercentDecodeLeniently(std::string_view text) {
+  std::string decoded;
+  AppendUnescaped(decoded, text, "");
+  return decoded;
+}
+
+}  // namespace quorate

@@ -1,5 +1,4 @@
 find_package(CLI11 REQUIRED)
-find_package(CURL REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
 # CLI11 takes long to compile, so the files that include it compile together.
@@ -111,9 +110,8 @@ quorate_module(cli
     commands_test.cc
     import/plan_test.cc
     import/tasks_test.cc
-  DEPS base git access
+  DEPS base http_client git access
   EXTERNAL CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json
-  PRIVATE_EXTERNAL CURL::libcurl
   PRECOMPILE <nlohmann/json.hpp>)
 # The commands wait for the server, so optimizing them would only cost build time.
 target_compile_options(quorate_cli PRIVATE -Og)

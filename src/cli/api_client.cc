@@ -1,11 +1,9 @@
 #include "cli/api_client.h"
 
-#include <curl/curl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdlib>
 #include <fstream>
 #include <memory>
@@ -78,84 +76,6 @@ std::string MessageIn(const std::string& body) {
              : body;
 }
 
-// An answer while it arrives.
-struct Arriving {
-  CURL* curl;
-  const std::function<void(std::string&)>& on_body;
-  std::string body{};
-};
-
-// curl's CURLOPT_WRITEFUNCTION. Another result than `size` ends the request.
-std::size_t TakeBody(const char* bytes, std::size_t one, std::size_t size, void* context) {
-  auto& arriving = *static_cast<Arriving*>(context);
-  arriving.body.append(bytes, one * size);
-  long status = 0;
-  curl_easy_getinfo(arriving.curl, CURLINFO_RESPONSE_CODE, &status);
-  if (arriving.on_body && status / 100 == 2) {
-    arriving.on_body(arriving.body);
-  }
-  return arriving.body.size() > kAnswerBytesMax ? 0 : size;
-}
-
-// The body of a request while it is sent.
-struct Leaving {
-  const ApiClient::Upload* upload;
-  std::chrono::seconds timeout;
-  std::string piece{};
-  std::size_t taken = 0;  // Of `piece`.
-  std::optional<Error> failure{};
-  curl_off_t moved = 0;  // Bytes in both directions.
-  std::chrono::steady_clock::time_point moved_at = std::chrono::steady_clock::now();
-};
-
-// curl's CURLOPT_READFUNCTION.
-std::size_t GiveBody(char* bytes, std::size_t one, std::size_t size, void* context) {
-  auto& leaving = *static_cast<Leaving*>(context);
-  if (leaving.taken == leaving.piece.size()) {
-    Result<std::string> next = leaving.upload->next();
-    if (!next) {
-      leaving.failure = std::move(next).error();
-      return CURL_READFUNC_ABORT;
-    }
-    leaving.piece = *std::move(next);
-    leaving.taken = 0;
-  }
-  const std::size_t given = leaving.piece.copy(bytes, one * size, leaving.taken);
-  leaving.taken += given;
-  return given;
-}
-
-// curl's CURLOPT_XFERINFOFUNCTION. Its own limit is a speed, which the keepalives of a long check do not reach.
-int WatchSilence(void* context, curl_off_t /*to_get*/, curl_off_t got, curl_off_t /*to_send*/,
-                 curl_off_t sent) {
-  auto& leaving = *static_cast<Leaving*>(context);
-  const auto now = std::chrono::steady_clock::now();
-  if (std::exchange(leaving.moved, got + sent) != got + sent) {
-    leaving.moved_at = now;
-  }
-  if (now - leaving.moved_at > leaving.timeout) {
-    leaving.failure = Error(Code::kUnavailable, "the server has stopped answering");
-  }
-  return leaving.failure ? 1 : 0;
-}
-
-// Returns the headers.
-curl_slist* PrepareUpload(CURL* curl, Leaving& leaving) {
-  curl_easy_setopt(curl, CURLOPT_UPLOAD, 1L);
-  curl_easy_setopt(curl, CURLOPT_READFUNCTION, GiveBody);
-  curl_easy_setopt(curl, CURLOPT_READDATA, static_cast<void*>(&leaving));
-  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 0L);
-  curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
-  curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, WatchSilence);
-  curl_easy_setopt(curl, CURLOPT_XFERINFODATA, static_cast<void*>(&leaving));
-  if (leaving.upload->size) {
-    curl_easy_setopt(curl, CURLOPT_INFILESIZE_LARGE,
-                     static_cast<curl_off_t>(*leaving.upload->size));
-  }
-  return curl_slist_append(curl_slist_append(nullptr, "Expect:"),
-                           ("Content-Type: " + leaving.upload->type).c_str());
-}
-
 }  // namespace
 
 std::string DefaultServer() {
@@ -209,7 +129,9 @@ Result<std::string> ApiClient::Request(std::string_view method, std::string_view
 
 Status ApiClient::ReadLines(std::string_view method, std::string_view target, std::string_view body,
                             const OnLine& on_line) {
-  QUORATE_TRY(Call(method, target, body, [&on_line](std::string& arrived) {
+  std::string arrived;
+  QUORATE_TRY(Call(method, target, body, [&](std::string_view bytes) -> Status {
+    arrived += bytes;
     std::size_t begin = 0;
     for (std::size_t end = arrived.find('\n'); end != std::string::npos;
          end = arrived.find('\n', begin)) {
@@ -217,6 +139,9 @@ Status ApiClient::ReadLines(std::string_view method, std::string_view target, st
       begin = end + 1;
     }
     arrived.erase(0, begin);
+    return arrived.size() > kAnswerBytesMax
+               ? Error(Code::kResourceExhausted, "a line of the answer is too long")
+               : Ok();
   }));
   return Ok();
 }
@@ -268,7 +193,8 @@ Result<std::string> ApiClient::Transfer(std::string_view method, std::string_vie
 
 ApiClient ApiClient::ForThread() const {
   ApiClient client = *this;
-  client.kept_.reset(curl_easy_init(), curl_easy_cleanup);
+  client.keeps_connection_ = true;
+  client.kept_.reset();
   return client;
 }
 
@@ -289,64 +215,44 @@ Result<std::string> ApiClient::BodyOf(Answer answer) {
 Result<ApiClient::Answer> ApiClient::Send(std::string_view method, std::string_view target,
                                           std::string_view body, const OnBody& on_body,
                                           const Upload* upload) {
-  constexpr int kUploadTimeout =
-      5;  // Times the timeout: the server may copy a large file before it answers.
-  const std::shared_ptr<CURL> curl =
-      kept_ ? kept_ : std::shared_ptr<CURL>(curl_easy_init(), curl_easy_cleanup);
-  Leaving leaving{.upload = upload, .timeout = kUploadTimeout * timeout_};
-  const std::string url = url_ + std::string(target);
-  const std::string verb(method);
-  const long timeout = timeout_.count();
-  Arriving arriving{.curl = curl.get(), .on_body = on_body};
-  std::array<char, CURL_ERROR_SIZE> reason{};
-  const auto set = [&curl](CURLoption option, auto value) {
-    curl_easy_setopt(curl.get(), option, value);
-  };
-  set(CURLOPT_URL, url.c_str());
-  set(CURLOPT_CUSTOMREQUEST, verb.c_str());
-  set(CURLOPT_USERAGENT, "quorate");
-  set(CURLOPT_PROXY, "");  // Servers are usually near, where a proxy does not reach.
-  set(CURLOPT_NOSIGNAL, 1L);
-  set(CURLOPT_CONNECTTIMEOUT, timeout);
-  set(CURLOPT_LOW_SPEED_LIMIT, 1L);
-  set(CURLOPT_LOW_SPEED_TIME, timeout);
-  set(CURLOPT_ERRORBUFFER, reason.data());
-  set(CURLOPT_WRITEFUNCTION, TakeBody);
-  set(CURLOPT_WRITEDATA, static_cast<void*>(&arriving));
-  if (!authority_.empty()) {
-    set(CURLOPT_CAINFO, authority_.c_str());
-  }
-  if (!socket_.empty()) {
-    set(CURLOPT_UNIX_SOCKET_PATH, socket_.c_str());
-  }
-  curl_slist* headers = upload != nullptr ? PrepareUpload(curl.get(), leaving) : nullptr;
-  if (!body.empty()) {
-    set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
-    set(CURLOPT_POSTFIELDS, body.data());
-    headers = curl_slist_append(headers, "Content-Type: application/json");
+  http_client::Request request{
+      .method = std::string(method), .url = url_ + std::string(target), .sink = on_body};
+  Status read;
+  // The server may copy a large file before it answers.
+  http_client::BodySource source{.next = {}, .silence_max = 5 * timeout_};
+  if (upload != nullptr) {
+    source.size = upload->size;
+    source.next = [&] {
+      Result<std::string> piece = upload->next();
+      read = piece ? Ok() : piece.error();
+      return piece;
+    };
+    request.source = &source;
+    request.headers = {"Expect:", "Content-Type: " + upload->type};
+  } else if (!body.empty()) {
+    request.body = body;
+    request.headers = {"Content-Type: application/json"};
   }
   if (credential_) {
-    headers =
-        curl_slist_append(headers, ("Authorization: Bearer " + credential_->password).c_str());
+    request.headers.push_back("Authorization: Bearer " + credential_->password);
   }
-  const std::unique_ptr<curl_slist, void (*)(curl_slist*)> owned(headers, curl_slist_free_all);
-  set(CURLOPT_HTTPHEADER, headers);
-  const CURLcode done = curl_easy_perform(curl.get());
-  long status = 0;
-  curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &status);
-  curl_easy_reset(curl.get());  // Its options point into this frame.
-  if (leaving.failure) {
-    return *std::move(leaving.failure);
+  const http_client::ClientOptions options{.connect_timeout = timeout_,
+                                           .idle_timeout = timeout_,
+                                           .body_bytes_max = kAnswerBytesMax,
+                                           .ca_file = authority_,
+                                           .unix_socket = socket_};
+  const auto client = kept_ ? kept_ : std::make_shared<http_client::HttpClient>(options);
+  kept_ = keeps_connection_ ? client : nullptr;
+  Result<Answer> answer = client->Send(request);
+  if (answer || !read) {
+    return answer;
   }
-  if (done != CURLE_OK) {
-    return Error(Code::kUnavailable,
-                 fmt::format("{}: {}{}", socket_.empty() ? url_ : socket_,
-                             reason[0] != '\0' ? reason.data() : curl_easy_strerror(done),
-                             done == CURLE_COULDNT_CONNECT
-                                 ? "; check that the server runs, or name it with --server"
-                                 : ""));
-  }
-  return Answer{.status = status, .body = std::move(arriving.body)};
+  const bool is_down =
+      dynamic_cast<const http_client::ConnectFailure*>(answer.error().detail()) != nullptr;
+  return Error(
+      answer.error().code(),
+      fmt::format("{}: {}{}", socket_.empty() ? url_ : socket_, answer.error().message(),
+                  is_down ? "; check that the server runs, or name it with --server" : ""));
 }
 
 }  // namespace quorate::cli

@@ -15,6 +15,7 @@
 #include "base/percent.h"
 #include "base/result.h"
 #include "cli/credentials.h"
+#include "http_client/http_client.h"
 
 namespace quorate::cli {
 
@@ -62,14 +63,11 @@ class ApiClient {
   bool is_anonymous() const { return !credential_ && socket_.empty(); }
 
  private:
-  // `on_body` is called whenever more of the body of a 2xx answer has arrived, and may take from it.
-  using OnBody = std::function<void(std::string& body)>;
+  // Gets the body of a 2xx answer as it arrives.
+  using OnBody = std::function<Status(std::string_view bytes)>;
   Result<std::string> Call(std::string_view method, std::string_view target, std::string_view body,
                            const OnBody& on_body);
-  struct Answer {
-    long status;
-    std::string body;
-  };
+  using Answer = http_client::Response;
   Result<Answer> Send(std::string_view method, std::string_view target, std::string_view body,
                       const OnBody& on_body, const Upload* upload = nullptr);
   Result<std::string> BodyOf(Answer answer);
@@ -84,8 +82,8 @@ class ApiClient {
   long last_status_ = 0;
   std::string authority_;  // PEM file; empty: those of this machine.
   bool looked_ = false;    // For a credential and an authority.
-  std::shared_ptr<void>
-      kept_;  // curl's handle with its connection; null: each request has its own.
+  bool keeps_connection_ = false;
+  std::shared_ptr<http_client::HttpClient> kept_;
 };
 
 // The error of an error document, {"error":{"code":"...","message":"..."}}. Nothing: it is another

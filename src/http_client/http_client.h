@@ -44,12 +44,24 @@ struct AwsSigning {
   std::string secret;
 };
 
+// A body of any size that is read while it is sent.
+struct BodySource {
+  std::function<Result<std::string>()> next;  // Empty at the end. Its error ends the request.
+  std::optional<std::uint64_t> size{};
+  // Replaces `idle_timeout`, which demands a byte a second and so ignores rare keepalives.
+  std::chrono::seconds silence_max{0};
+};
+
+// The detail of an error: no server accepted the connection.
+struct ConnectFailure final : ErrorDetail {};
+
 struct Request {
   std::string method = "GET";
   std::string url{};
   std::vector<std::string> headers{};  // "Name: value".
   std::optional<std::string_view> body{};
-  std::uint64_t from_byte = 0;  // Asks for the rest of the answer from here on.
+  const BodySource* source = nullptr;  // In place of `body`.
+  std::uint64_t from_byte = 0;         // Asks for the rest of the answer from here on.
   std::optional<AwsSigning> aws{};
   // Gets the body of a 2xx answer as it arrives, in place of Response::body. Its error ends the request.
   std::function<Status(std::string_view bytes)> sink{};
@@ -74,7 +86,7 @@ class HttpClient {
   //   kUnavailable         no complete answer arrived in time, or the request was cancelled
   //   kPermissionDenied    `may_connect` refused every address of the host
   //   kResourceExhausted   the body of a 2xx answer exceeds `body_bytes_max`
-  // Also fails like `sink`.
+  // Also fails like `sink` and `source`.
   Result<Response> Send(const Request& request);
 
  private:

@@ -6,6 +6,8 @@
 #include <sys/socket.h>
 
 #include <array>
+#include <chrono>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -47,7 +49,8 @@ class Transfer {
     }
     if (done != CURLE_OK) {
       return Error(Code::kUnavailable,
-                   reason_[0] != '\0' ? reason_.data() : curl_easy_strerror(done));
+                   reason_[0] != '\0' ? reason_.data() : curl_easy_strerror(done))
+          .WithDetail(done == CURLE_COULDNT_CONNECT ? std::make_shared<ConnectFailure>() : nullptr);
     }
     ReadStatus();
     ReadHeaders();
@@ -96,6 +99,13 @@ class Transfer {
       Set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request_.body->size()));
       // With a null pointer, libcurl would read the body from standard input.
       Set(CURLOPT_POSTFIELDS, request_.body->empty() ? "" : request_.body->data());
+    }
+    if (const BodySource* const source = request_.source) {
+      Set(CURLOPT_UPLOAD, 1L);
+      Set(CURLOPT_READFUNCTION, OnUpload);
+      Set(CURLOPT_READDATA, static_cast<void*>(this));
+      Set(CURLOPT_INFILESIZE_LARGE, source->size ? static_cast<curl_off_t>(*source->size) : -1);
+      Set(CURLOPT_LOW_SPEED_LIMIT, 0L);
     }
     if (request_.from_byte > 0) {
       Set(CURLOPT_RANGE, fmt::format("{}-", request_.from_byte).c_str());
@@ -170,6 +180,22 @@ class Transfer {
     return transfer.taken_ ? one * count : 0;
   }
 
+  static std::size_t OnUpload(char* bytes, std::size_t one, std::size_t count, void* self) {
+    auto& transfer = *static_cast<Transfer*>(self);
+    if (transfer.unsent_.empty()) {
+      Result<std::string> next = CatchExceptions(transfer.request_.source->next);
+      if (!next) {
+        transfer.taken_ = std::move(next).error();
+        return CURL_READFUNC_ABORT;
+      }
+      transfer.piece_ = *std::move(next);
+      transfer.unsent_ = transfer.piece_;
+    }
+    const std::size_t given = transfer.unsent_.copy(bytes, one * count);
+    transfer.unsent_.remove_prefix(given);
+    return given;
+  }
+
   // After a refusal, libcurl tries the next address of the host.
   static curl_socket_t OnOpenSocket(void* self, curlsocktype /*purpose*/, curl_sockaddr* address) {
     auto& transfer = *static_cast<Transfer*>(self);
@@ -185,9 +211,17 @@ class Transfer {
   }
 
   // Another result than 0 ends the transfer.
-  static int OnProgress(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-    const auto& cancelled = static_cast<Transfer*>(self)->request_.cancelled;
-    return cancelled && cancelled() ? 1 : 0;
+  static int OnProgress(void* self, curl_off_t, curl_off_t got, curl_off_t, curl_off_t sent) {
+    auto& transfer = *static_cast<Transfer*>(self);
+    const Request& request = transfer.request_;
+    const auto now = std::chrono::steady_clock::now();
+    if (std::exchange(transfer.moved_, got + sent) != got + sent) {
+      transfer.moved_at_ = now;
+    }
+    if (request.source != nullptr && now - transfer.moved_at_ > request.source->silence_max) {
+      transfer.taken_ = Error(Code::kUnavailable, "the server has stopped answering");
+    }
+    return !transfer.taken_ || (request.cancelled && request.cancelled()) ? 1 : 0;
   }
 
   CURL* const curl_;
@@ -196,7 +230,11 @@ class Transfer {
   curl_slist* headers_ = nullptr;
   std::array<char, CURL_ERROR_SIZE> reason_{};
   Response response_;
-  Status taken_;
+  Status taken_;             // The failure of a callback.
+  std::string piece_;        // From the request's source.
+  std::string_view unsent_;  // The end of `piece_`.
+  curl_off_t moved_ = 0;     // Bytes in both directions.
+  std::chrono::steady_clock::time_point moved_at_ = std::chrono::steady_clock::now();
   bool refused_ = false;    // At least one address.
   bool permitted_ = false;  // At least one address.
 };

@@ -1,5 +1,6 @@
 find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
+find_package(LibArchive REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
 quorate_module(service
@@ -44,6 +45,7 @@ quorate_module(service
     import/local_source.h
     import/pack_request.h
     import/snapshot_tar.h
+    import/tar.h
     layer.h
     lfs/credential.h
     lfs/list_files.h
@@ -135,6 +137,7 @@ quorate_module(service
     import/local_source.cc
     import/pack_request.cc
     import/snapshot_tar.cc
+    import/tar.cc
     layer.cc
     lfs/credential.cc
     lfs/list_files.cc
@@ -189,6 +192,7 @@ quorate_module(service
     fetch/ref_cache_test.cc
     fetch/view_cache_test.cc
     fork_guard_test.cc
+    import/tar_test.cc
     layer_test.cc
     lfs/locks_test.cc
     lfs/upload_space_test.cc
@@ -202,7 +206,7 @@ quorate_module(service
     retry_policy_test.cc
   TEST_DEPS env_testing git_testing objects_testing
   DEPS base env net git objects query txn access oidc cluster hooks archive
-  PRIVATE_EXTERNAL fmt::fmt
+  PRIVATE_EXTERNAL fmt::fmt LibArchive::LibArchive
   PRECOMPILE [["net/asio.h"]])
 set_source_files_properties(services.cc PROPERTIES
   COMPILE_DEFINITIONS QUORATE_VERSION="${PROJECT_VERSION}")

@@ -52,7 +52,7 @@ Result<std::vector<std::string>> ValuesForHooks(const GitLabOptions& options,
                    "custom hooks are off; set gitlab.custom_hooks = true on all nodes of Quorate "
                    "to allow them");
   }
-  const std::string stored = RenderHookTar(*files);
+  const std::string stored = QUORATE_TRY(RenderHookTar(*files));
   const std::string packed = git::Deflate(stored);
   if (packed.size() > kPackedHooksBytesMax) {
     return BadCustomHooks(fmt::format(

@@ -20,6 +20,6 @@ inline constexpr std::size_t kHookFilesMax = 1000;
 Result<hooks::HookFiles> ParseHookTar(std::string_view tar, std::size_t bytes_max);
 
 // The same files give the same bytes. The entries have no owner and no time.
-std::string RenderHookTar(const hooks::HookFiles& files);
+Result<std::string> RenderHookTar(const hooks::HookFiles& files);
 
 }  // namespace quorate::gitlab

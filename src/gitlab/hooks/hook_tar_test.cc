@@ -20,7 +20,7 @@ constexpr std::size_t kSpaceForHooks = 1 << 20;
 
 // The writer takes any names, so it can make bad tars.
 std::string RefusalOf(const HookFiles& files) {
-  const Result<HookFiles> parsed = ParseHookTar(RenderHookTar(files), kSpaceForHooks);
+  const Result<HookFiles> parsed = ParseHookTar(RenderHookTar(files).value(), kSpaceForHooks);
   return parsed ? "accepted" : parsed.error().message();
 }
 
@@ -39,12 +39,12 @@ TEST(HookTarTest, KeepsFilesLinksAndNamesOfEveryLength) {
                              {"d/" + name, {kPlain, std::string(4 * length, '\0')}},
                              {"link", {kLink, "d/" + name}},
                              {"update", {kExecutable, "text"}}};
-    ASSERT_EQ(ParseHookTar(RenderHookTar(files), kSpaceForHooks).value(), files) << length;
+    ASSERT_EQ(ParseHookTar(RenderHookTar(files).value(), kSpaceForHooks).value(), files) << length;
   }
 }
 
 TEST(HookTarTest, RefusesATarThatEndsEarlyOrHasADamagedHeader) {
-  const std::string tar = RenderHookTar({{"a", {kPlain, "a"}}, {"b", {kPlain, "b"}}});
+  const std::string tar = RenderHookTar({{"a", {kPlain, "a"}}, {"b", {kPlain, "b"}}}).value();
   for (std::size_t size = 1; size < tar.size() - 512; ++size) {
     ASSERT_FALSE(ParseHookTar(tar.substr(0, size), kSpaceForHooks)) << size;
   }

@@ -13,33 +13,10 @@
 
 #include "base/bytes.h"
 #include "env/file_system.h"
+#include "service/import/tar.h"
 
 namespace quorate::service {
 namespace {
-
-constexpr std::size_t kTarBlock = 512;
-
-std::string TarHeaderOf(const std::string& name, std::uint64_t size) {
-  constexpr std::size_t kSumAt = 148;
-  const bool is_folder = name.ends_with('/');
-  std::string size_field = fmt::format("{:011o}", size) + '\0';
-  if (size_field.size() > 12) {  // From 8 GiB on, GNU's binary form.
-    size_field = std::string("\x80\0\0\0", 4);
-    AppendBigEndian64(size_field, size);
-  }
-  std::string header = name;
-  header.resize(100);
-  header += fmt::format("{1:07o}{0}0000000{0}0000000{0}{2}00000000000{0}        {3}", '\0',
-                        is_folder ? 0755 : 0644, size_field, is_folder ? '5' : '0');
-  header.resize(257);
-  header += "ustar  ";
-  header.resize(kTarBlock);
-  unsigned sum = 0;
-  for (const char byte : header) {
-    sum += static_cast<unsigned char>(byte);
-  }
-  return header.replace(kSumAt, 7, fmt::format("{:06o}", sum) + '\0');
-}
 
 class SnapshotWriter {
  public:
@@ -62,13 +39,13 @@ class SnapshotWriter {
     QUORATE_TRY(AddText("config", BareConfig(repo_.format())));
     QUORATE_TRY(AddFile("packed-refs", "refs"));
     for (const char* const folder : {"refs/", "objects/", "objects/pack/"}) {
-      QUORATE_TRY(tar_(TarHeaderOf(folder, 0)));
+      QUORATE_TRY(tar_.Add({.type = TarEntry::Type::kFolder, .name = folder, .permissions = 0755}));
     }
     if (!pack.empty()) {
       QUORATE_TRY(AddFile("objects/pack/pack-" + pack + ".pack", "all.pack"));
       QUORATE_TRY(AddFile("objects/pack/pack-" + pack + ".idx", "all.idx"));
     }
-    return tar_(std::string(2 * kTarBlock, '\0'));
+    return tar_.Finish();
   }
 
  private:
@@ -115,30 +92,26 @@ class SnapshotWriter {
     return checksum.substr(0, checksum.find('\n'));
   }
 
-  Status Pad(std::uint64_t size) {
-    return tar_(std::string((kTarBlock - size % kTarBlock) % kTarBlock, '\0'));
-  }
-
   Status AddText(const std::string& name, const std::string& text) {
-    QUORATE_TRY(tar_(TarHeaderOf(name, text.size()) + text));
-    return Pad(text.size());
+    QUORATE_TRY(tar_.Add({.name = name, .size = text.size()}));
+    return tar_.Append(text);
   }
 
   Status AddFile(const std::string& name, const std::string& saved) {
     const std::string path = directory_ + "/" + saved;
     const std::uint64_t size = QUORATE_TRY(files_.FileSize(path));
-    QUORATE_TRY(tar_(TarHeaderOf(name, size)));
+    QUORATE_TRY(tar_.Add({.name = name, .size = size}));
     for (std::uint64_t offset = 0; offset < size; offset += kPieceBytes) {
-      QUORATE_TRY(tar_(QUORATE_TRY(
+      QUORATE_TRY(tar_.Append(QUORATE_TRY(
           files_.ReadRange(path, offset, std::min<std::uint64_t>(kPieceBytes, size - offset)))));
     }
-    return Pad(size);
+    return Ok();
   }
 
   cluster::Node& node_;
   env::FileSystem& files_;
   query::Repo& repo_;
-  const query::Sink& tar_;
+  TarWriter tar_;
   const std::string directory_ =
       node_.views_directory() + "/snapshot-" + HexEncode(node_.meta().NewTransactionId().bytes);
 };

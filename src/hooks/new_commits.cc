@@ -61,9 +61,11 @@ class Summarizer {
     return fits ? taken : std::string();
   }
 
-  CommitSummary::Person Take(const git::ParsedCommit::Person& person, std::string_view encoding) {
+  CommitSummary::Person Take(const std::optional<git::ParsedPerson>& parsed,
+                             std::string_view encoding) {
+    const git::ParsedPerson person = parsed.value_or(git::ParsedPerson());
     return {.name = Take(person.name, kNameBytesMax, encoding),
-            .email = Take(person.email, kNameBytesMax, encoding)};
+            .email = Take(person.email.value_or(""), kNameBytesMax, encoding)};
   }
 
   // Reads the commit again: the graph keeps no text, because it holds many more commits.

@@ -1,6 +1,5 @@
 #include "query/object_text.h"
 
-#include <algorithm>
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
@@ -16,44 +15,29 @@ namespace {
 
 constexpr std::string_view kBlanks = " \t\r\n";
 
-std::string_view TakeWord(std::string_view& text) {
-  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
-  const std::string_view word = text.substr(0, text.find_first_of(kBlanks));
-  text.remove_prefix(word.size());
-  return word;
-}
-
-// "NAME <EMAIL> SECONDS ZONE"
-Person ParsePerson(std::string_view line, const Mailmap* mailmap) {
-  const bool has_email = line.find('>', line.find('<')) != std::string_view::npos;
-  const std::string_view name = TakeLine(line, '<');
-  Person person{.name = std::string(name.substr(0, name.size() - (name.ends_with(' ') ? 1 : 0)))};
-  if (!has_email) {
-    return person;
+std::optional<Person> PersonOf(const std::optional<git::ParsedPerson>& parsed,
+                               const Mailmap* mailmap) {
+  if (!parsed) {
+    return std::nullopt;
   }
-  person.email = TakeLine(line, '>');
-  if (mailmap != nullptr) {
+  Person person{.name = std::string(parsed->name),
+                .email = std::string(parsed->email.value_or("")),
+                .timezone = std::string(parsed->zone)};
+  if (mailmap != nullptr && parsed->email) {
     mailmap->Apply(person.name, person.email);
   }
-  if (const std::string_view digits = TakeWord(line); !digits.empty()) {
+  if (const std::string_view digits = parsed->seconds; !digits.empty()) {
     std::int64_t seconds = 0;
     const auto [end, failed] =
         std::from_chars(digits.data(), digits.data() + digits.size(), seconds);
     const bool is_number = failed == std::errc() && end == digits.data() + digits.size();
     person.date = is_number ? seconds : std::numeric_limits<std::int64_t>::max();
   }
-  const std::string_view zone = TakeWord(line);
-  person.timezone = TakeWord(line).empty() ? zone : "";
   return person;
 }
 
-std::string_view TakeHeaderValue(std::string_view& headers) {
-  const std::string_view line = TakeLine(headers);
-  return line.substr(line.find(' ') + 1);
-}
-
 bool IsSignatureHeader(std::string_view key) {
-  return key == "gpgsig" || key == "gpgsig-sha256";
+  return key == "gpgsig " || key == "gpgsig-sha256 ";
 }
 
 }  // namespace
@@ -71,24 +55,17 @@ SignatureKind KindOfSignature(std::string_view signature) {
 
 Result<CommitText> ReadCommit(Repo& repo, const ObjectId& id, const Mailmap* mailmap) {
   CommitText commit{.id = id, .object = QUORATE_TRY(repo.Read(id, ObjectType::kCommit))};
-  const std::string_view content = commit.object.content;
-  const git::ParsedCommit parsed = QUORATE_TRY(git::ParseCommit(repo.format(), content));
-  // Later headers may also be named "tree" or "parent", and mean nothing to Git.
-  std::string_view links = content.substr(0, content.size() - parsed.rest.size());
-  commit.tree = TakeHeaderValue(links);
-  while (!links.empty()) {
-    commit.parents.push_back(TakeHeaderValue(links));
-  }
+  git::ParsedCommit parsed = QUORATE_TRY(git::ParseCommit(repo.format(), commit.object.content));
+  commit.author = PersonOf(parsed.Author(), mailmap);
+  commit.committer = PersonOf(parsed.Committer(), mailmap);
   commit.encoding = parsed.Encoding();
-  commit.message = parsed.rest;
-  bool is_signed = false;
-  for (std::string_view value = TakeLine(commit.message); !value.empty();
-       value = TakeLine(commit.message)) {
-    const std::string_view key = TakeLine(value, ' ');
-    if (key == "author" || key == "committer") {
-      (key == "author" ? commit.author : commit.committer) = ParsePerson(value, mailmap);
-    } else if (IsSignatureHeader(key) && !std::exchange(is_signed, true)) {
-      commit.signature = KindOfSignature(value);
+  commit.message = parsed.Message();
+  commit.tree = parsed.tree;
+  commit.parents = std::move(parsed.parents);
+  while (const std::optional<git::HeaderLine> header = git::TakeHeaderLine(parsed.rest)) {
+    if (IsSignatureHeader(header->key)) {
+      commit.signature = KindOfSignature(header->value);
+      break;
     }
   }
   return commit;
@@ -96,12 +73,9 @@ Result<CommitText> ReadCommit(Repo& repo, const ObjectId& id, const Mailmap* mai
 
 Result<TagText> ReadTag(Repo& repo, const ObjectId& id, const Mailmap* mailmap) {
   TagText tag{.object = QUORATE_TRY(repo.Read(id, ObjectType::kTag))};
-  tag.message = tag.object.content;
-  for (std::string_view line = TakeLine(tag.message); !line.empty(); line = TakeLine(tag.message)) {
-    if (!tag.tagger && git::TakePrefix(line, "tagger ")) {
-      tag.tagger = ParsePerson(line, mailmap);
-    }
-  }
+  const git::ParsedTag parsed = QUORATE_TRY(git::ParseTag(repo.format(), tag.object.content));
+  tag.tagger = PersonOf(parsed.Tagger(), mailmap);
+  tag.message = parsed.Message();
   return tag;
 }
 
@@ -109,16 +83,14 @@ Signed SplitSignedCommit(std::string_view content) {
   Signed parts;
   int signatures = 0;
   bool in_signature = false;
-  while (!content.empty() && !content.starts_with('\n')) {
-    const std::string_view line = TakeLine(content);
-    std::string_view value = line;
-    const std::string_view key = TakeLine(value, ' ');
+  while (const std::optional<git::HeaderLine> header = git::TakeHeaderLine(content)) {
+    const auto [key, value] = *header;
     signatures += IsSignatureHeader(key) ? 1 : 0;
-    in_signature = IsSignatureHeader(key) || (in_signature && key.empty());
+    in_signature = IsSignatureHeader(key) || (in_signature && key == " ");
     if (!in_signature) {
-      parts.text.append(line).append("\n");
+      parts.text.append(key).append(value).append("\n");
     } else if (signatures == 1) {
-      parts.signature.append(key.empty() ? "\n" : "").append(value);
+      parts.signature.append(key == " " ? "\n" : "").append(value);
     }
   }
   parts.text += content;

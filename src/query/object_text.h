@@ -28,8 +28,8 @@ SignatureKind KindOfSignature(std::string_view signature);
 struct CommitText {
   ObjectId id;
   objects::SharedObject object;
-  std::string_view tree{};  // In hexadecimal.
-  std::vector<std::string_view> parents{};
+  ObjectId tree{};
+  std::vector<ObjectId> parents{};
   std::optional<Person> author{};
   std::optional<Person> committer{};
   std::string_view encoding{};

@@ -23,8 +23,8 @@ TEST(ObjectTextTest, LateHeadersChangeNeitherTreeNorParents) {
 
   const CommitText commit = ReadCommit(test.repo(), id, nullptr).value();
 
-  EXPECT_EQ(commit.tree, tree);
-  EXPECT_THAT(commit.parents, ::testing::ElementsAre(parent));
+  EXPECT_EQ(commit.tree.ToHex(), tree);
+  EXPECT_THAT(commit.parents, ::testing::ElementsAre(test.Branch("main")));
   EXPECT_EQ(commit.encoding, "latin1");
   EXPECT_EQ(commit.message, "text\n");
 }

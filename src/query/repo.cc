@@ -120,9 +120,7 @@ Result<git::CommitLinks> Repo::ReadLinks(const ObjectId& commit) {
     return *std::move(links);
   }
   const objects::SharedObject object = QUORATE_TRY(Read(commit, ObjectType::kCommit));
-  git::ParsedCommit parsed = QUORATE_TRY(git::ParseCommit(format_, object.content));
-  const std::uint64_t date = parsed.Date();
-  return git::CommitLinks{.tree = parsed.tree, .parents = std::move(parsed.parents), .date = date};
+  return git::ParseCommitLinks(format_, object.content);
 }
 
 Result<ObjectId> Repo::TargetOf(const ObjectId& tag) {

@@ -15,19 +15,6 @@
 
 namespace quorate::query {
 
-std::uint32_t CanonicalMode(std::uint32_t mode) {
-  constexpr std::uint32_t kOwnerExecutes = 0100;
-  switch (mode & git::kTypeMask) {
-    case git::kRegularMode:
-      return git::kRegularMode | ((mode & kOwnerExecutes) != 0 ? 0755U : 0644U);
-    case git::kDirectoryMode:
-    case git::kLinkMode:
-      return mode & git::kTypeMask;
-    default:
-      return git::kSubmoduleMode;
-  }
-}
-
 std::string JoinPath(std::string_view folder, std::string_view name) {
   std::string path(folder);
   return path.append(folder.empty() ? "" : "/").append(name);

@@ -25,8 +25,7 @@ struct Entry {
   std::string_view name() const { return std::string_view(path).substr(path.rfind('/') + 1); }
 };
 
-// One of the five modes that Git shows, whatever an old tool has written.
-std::uint32_t CanonicalMode(std::uint32_t mode);
+using git::CanonicalMode;
 
 // `folder` may be empty.
 std::string JoinPath(std::string_view folder, std::string_view name);

@@ -1,7 +1,9 @@
 #include "git/object/parsed_object.h"
 
+#include <algorithm>
 #include <limits>
 #include <string>
+#include <utility>
 
 namespace quorate::git {
 namespace {
@@ -47,19 +49,26 @@ bool TakeMode(std::string_view& rest, std::uint32_t& mode) {
   return true;
 }
 
-// The text after `key` is "Name <email> seconds zone".
-ParsedCommit::Person PersonIn(std::string_view rest, std::string_view key) {
-  std::string_view line;
-  do {
-    line = TakeLine(rest).value_or("");
-  } while (!line.empty() && !TakePrefix(line, key));
-  const std::size_t open = line.find('<');
-  const std::size_t close = line.find('>');
-  if (close == std::string_view::npos || open > close) {
-    return {};
+std::string_view TakeDateWord(std::string_view& text) {
+  constexpr std::string_view kBlanks = " \t\r\n";
+  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
+  const std::string_view word = text.substr(0, text.find_first_of(kBlanks));
+  text.remove_prefix(word.size());
+  return word;
+}
+
+std::optional<ParsedPerson> LastPerson(std::string_view headers, std::string_view key) {
+  std::optional<ParsedPerson> person;
+  while (const std::optional<HeaderLine> header = TakeHeaderLine(headers)) {
+    person = header->key == key ? ParsePerson(header->value) : person;
   }
-  return {.name = line.substr(0, open == 0 ? 0 : open - 1),
-          .email = line.substr(open + 1, close - open - 1)};
+  return person;
+}
+
+std::string_view MessageAfter(std::string_view headers) {
+  while (TakeHeaderLine(headers)) {
+  }
+  return headers.substr(headers.empty() ? 0 : 1);
 }
 
 }  // namespace
@@ -100,26 +109,54 @@ Timestamp ParseTimestamp(std::string_view text) {
   return {overflows ? kMost : (negative ? 0 - value : value), at};
 }
 
-ParsedCommit::Person ParsedCommit::Author() const {
-  return PersonIn(rest, "author ");
+std::optional<HeaderLine> TakeHeaderLine(std::string_view& rest) {
+  const std::string_view line = rest.substr(0, rest.find('\n'));
+  if (line.empty()) {
+    return std::nullopt;
+  }
+  rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+  const std::size_t key_size = std::min(line.find(' '), line.size() - 1) + 1;
+  return HeaderLine{.key = line.substr(0, key_size), .value = line.substr(key_size)};
 }
 
-ParsedCommit::Person ParsedCommit::Committer() const {
-  return PersonIn(rest, "committer ");
+std::optional<std::string_view> FindHeader(std::string_view headers, std::string_view key) {
+  while (const std::optional<HeaderLine> header = TakeHeaderLine(headers)) {
+    if (header->key == key) {
+      return header->value;
+    }
+  }
+  return std::nullopt;
+}
+
+ParsedPerson ParsePerson(std::string_view line) {
+  const std::size_t open = line.find('<');
+  const std::size_t close = line.find('>', open);
+  ParsedPerson person{.name = line.substr(0, open)};
+  person.name.remove_suffix(person.name.ends_with(' ') ? 1 : 0);
+  if (close != std::string_view::npos) {
+    person.email = line.substr(open + 1, close - open - 1);
+    line.remove_prefix(close + 1);
+    person.seconds = TakeDateWord(line);
+    const std::string_view zone = TakeDateWord(line);
+    person.zone = TakeDateWord(line).empty() ? zone : "";
+  }
+  return person;
+}
+
+std::optional<ParsedPerson> ParsedCommit::Author() const {
+  return LastPerson(rest, "author ");
+}
+
+std::optional<ParsedPerson> ParsedCommit::Committer() const {
+  return LastPerson(rest, "committer ");
 }
 
 std::string_view ParsedCommit::Message() const {
-  const std::size_t end = rest.find("\n\n");
-  return end == std::string_view::npos ? "" : rest.substr(end + 2);
+  return MessageAfter(rest);
 }
 
 std::string_view ParsedCommit::Encoding() const {
-  std::string_view headers = rest;
-  std::string_view line;
-  do {
-    line = TakeLine(headers).value_or("");
-  } while (!line.empty() && !TakePrefix(line, "encoding "));
-  return line;
+  return FindHeader(rest, "encoding ").value_or("");
 }
 
 std::uint64_t ParsedCommit::Date() const {
@@ -161,6 +198,21 @@ Result<ParsedCommit> ParseCommit(ObjectFormat format, std::string_view content) 
   return commit;
 }
 
+Result<CommitLinks> ParseCommitLinks(ObjectFormat format, std::string_view content) {
+  ParsedCommit commit = QUORATE_TRY(ParseCommit(format, content));
+  const std::uint64_t date = commit.Date();
+  return CommitLinks{.tree = commit.tree, .parents = std::move(commit.parents), .date = date};
+}
+
+std::optional<ParsedPerson> ParsedTag::Tagger() const {
+  const std::optional<std::string_view> line = FindHeader(rest, "tagger ");
+  return line ? std::optional(ParsePerson(*line)) : std::nullopt;
+}
+
+std::string_view ParsedTag::Message() const {
+  return MessageAfter(rest);
+}
+
 Result<ParsedTag> ParseTag(ObjectFormat format, std::string_view content) {
   std::string_view rest = content;
   if (!TakePrefix(rest, "object ")) {
@@ -187,6 +239,19 @@ Result<ParsedTag> ParseTag(ObjectFormat format, std::string_view content) {
     return Malformed("missingTag", "invalid format - unexpected end after 'type' line");
   }
   return ParsedTag{.target = *target, .type = *type, .name = *name, .rest = rest};
+}
+
+std::uint32_t CanonicalMode(std::uint32_t mode) {
+  constexpr std::uint32_t kOwnerExecutes = 0100;
+  switch (mode & kTypeMask) {
+    case kRegularMode:
+      return kRegularMode | ((mode & kOwnerExecutes) != 0 ? 0755U : 0644U);
+    case kDirectoryMode:
+    case kLinkMode:
+      return mode & kTypeMask;
+    default:
+      return kSubmoduleMode;
+  }
 }
 
 // Every unknown kind of mode counts as a submodule, as in Git.

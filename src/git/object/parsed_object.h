@@ -22,6 +22,27 @@ inline constexpr std::uint64_t kParsedObjectBytesMax = 16 << 20;
 // The errors of this file: "<message id of git fsck>: <what>".
 Error Malformed(std::string_view id, std::string_view what);
 
+// One line of the headers of a commit or tag.
+struct HeaderLine {
+  std::string_view key;  // With the space after it. A lone space continues the header before.
+  std::string_view value;
+};
+// Removes the first line from `rest`. Returns nothing at the empty line before the message, which
+// stays, or at the end.
+std::optional<HeaderLine> TakeHeaderLine(std::string_view& rest);
+// The value of the first header with this HeaderLine::key.
+std::optional<std::string_view> FindHeader(std::string_view headers, std::string_view key);
+
+// "NAME <EMAIL> SECONDS ZONE". Views are empty for what the line lacks. Git shows no name without
+// an address, and no blanks at the end of a name. They stay here, because GitLab expects them.
+struct ParsedPerson {
+  std::string_view name{};
+  std::optional<std::string_view> email{};
+  std::string_view seconds{};
+  std::string_view zone{};
+};
+ParsedPerson ParsePerson(std::string_view line);
+
 struct ParsedCommit {
   ObjectId tree;
   std::vector<ObjectId> parents;
@@ -30,23 +51,30 @@ struct ParsedCommit {
   // When the commit was made, in seconds since 1970; 0 if Git finds no date. As in Git, a date
   // before 1970 is a very large number.
   std::uint64_t Date() const;
-  // Empty views for what the commit lacks.
-  struct Person {
-    std::string_view name{};
-    std::string_view email{};
-  };
-  Person Author() const;
-  Person Committer() const;
+  // Of several such headers the last one counts, as in `git log`.
+  std::optional<ParsedPerson> Author() const;
+  std::optional<ParsedPerson> Committer() const;
   std::string_view Message() const;
   std::string_view Encoding() const;  // Of the names and the message. Empty: UTF-8.
 };
 Result<ParsedCommit> ParseCommit(ObjectFormat format, std::string_view content);
+
+// What a walk needs of a commit.
+struct CommitLinks {
+  ObjectId tree{};
+  std::vector<ObjectId> parents{};
+  std::uint64_t date = 0;  // Of the committer.
+};
+Result<CommitLinks> ParseCommitLinks(ObjectFormat format, std::string_view content);
 
 struct ParsedTag {
   ObjectId target;
   ObjectType type;  // Of the target.
   std::string_view name;
   std::string_view rest;  // The headers after the name, and the message.
+
+  std::optional<ParsedPerson> Tagger() const;  // The first one.
+  std::string_view Message() const;            // With the signature.
 };
 Result<ParsedTag> ParseTag(ObjectFormat format, std::string_view content);
 
@@ -56,6 +84,9 @@ inline constexpr std::uint32_t kDirectoryMode = 0040000;
 inline constexpr std::uint32_t kRegularMode = 0100000;
 inline constexpr std::uint32_t kLinkMode = 0120000;
 inline constexpr std::uint32_t kSubmoduleMode = 0160000;
+
+// One of the five modes that Git shows, whatever an old tool has written.
+std::uint32_t CanonicalMode(std::uint32_t mode);
 
 struct TreeEntry {
   std::uint32_t mode = 0;

@@ -9,15 +9,10 @@
 #include <vector>
 
 #include "git/object/object_id.h"
+#include "git/object/parsed_object.h"
 #include "git/pack/name_table.h"
 
 namespace quorate::git {
-
-struct CommitLinks {
-  ObjectId tree{};
-  std::vector<ObjectId> parents{};
-  std::uint64_t date = 0;  // Of the committer.
-};
 
 // Pure. Borrows the bytes of its files, and never reads beyond them. Does not verify their checksums.
 class CommitGraph {

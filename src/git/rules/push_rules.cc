@@ -39,18 +39,13 @@ bool IsTooLarge(const Result<std::optional<Object>>& found) {
 
 // The object check allows further author headers after the committer, and `git log` shows the last one.
 std::set<std::string_view> AuthorAddresses(const ParsedCommit& commit) {
-  const std::size_t last = commit.rest.substr(0, commit.rest.find("\n\n")).rfind("\nauthor ");
-  const ParsedCommit tail{
-      .tree = {},
-      .parents = {},
-      .rest = commit.rest.substr(last == std::string_view::npos ? 0 : last + 1)};
-  return {commit.Author().email, tail.Author().email};
+  const ParsedPerson first = ParsePerson(FindHeader(commit.rest, "author ").value_or(""));
+  return {first.email.value_or(""), commit.Author().value_or(first).email.value_or("")};
 }
 
 bool HasSignature(const ParsedCommit& commit) {
-  const std::string_view headers = commit.rest.substr(0, commit.rest.find("\n\n"));
   const bool sha1 = commit.tree.format() == ObjectFormat::kSha1;
-  return headers.find(sha1 ? "\ngpgsig " : "\ngpgsig-sha256 ") != std::string_view::npos;
+  return FindHeader(commit.rest, sha1 ? "gpgsig " : "gpgsig-sha256 ").has_value();
 }
 
 }  // namespace

@@ -211,9 +211,9 @@ gitaly::SignatureType SignatureTypeOf(query::SignatureKind kind) {
 void SetCommit(const query::CommitText& commit, gitaly::GitCommit& out) {
   const std::string_view line = commit.message.substr(0, commit.message.find('\n'));
   out.set_id(commit.id.ToHex());
-  out.set_tree_id(AsUtf8(commit.tree));
-  for (const std::string_view parent : commit.parents) {
-    out.add_parent_ids(AsUtf8(parent));
+  out.set_tree_id(commit.tree.ToHex());
+  for (const git::ObjectId& parent : commit.parents) {
+    out.add_parent_ids(parent.ToHex());
   }
   if (commit.author) {
     SetPerson(*commit.author, *out.mutable_author());

@@ -226,10 +226,12 @@ Result<Json> CommitJson(query::Repo& repo, const git::ObjectId& id) {
   const std::shared_ptr<const query::Mailmap> mailmap = QUORATE_TRY(query::Mailmap::Of(repo));
   query::CommitText commit = QUORATE_TRY(query::ReadCommit(repo, id, mailmap.get()));
   commit.parents.resize(std::min(commit.parents.size(), kParentsMax));
+  std::vector<std::string> parents(commit.parents.size());
+  std::ranges::transform(commit.parents, parents.begin(), &git::ObjectId::ToHex);
   const std::string message = TextOf(commit.message, commit.encoding, kMessageBytesMax + 1);
   return Json{{"id", id.ToHex()},
-              {"tree", commit.tree},
-              {"parents", commit.parents},
+              {"tree", commit.tree.ToHex()},
+              {"parents", parents},
               {"author", PersonJson(commit.author, commit.encoding)},
               {"committer", PersonJson(commit.committer, commit.encoding)},
               {"subject", query::SubjectOf(message).substr(0, kLineBytesMax)},

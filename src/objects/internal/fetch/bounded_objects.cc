@@ -65,10 +65,9 @@ Result<std::optional<git::CommitLinks>> BoundedObjects::FindCommit(const git::Ob
   if (object->type != git::ObjectType::kCommit) {
     return Error(Code::kInvalidArgument, "object " + id.ToHex() + " is not a commit");
   }
-  git::ParsedCommit parsed = QUORATE_TRY(git::ParseCommit(id.format(), object->content));
-  QUORATE_TRY(CountSteps(parsed.parents.size()));
-  const std::uint64_t date = parsed.Date();
-  return std::optional(git::CommitLinks{parsed.tree, std::move(parsed.parents), date});
+  git::CommitLinks links = QUORATE_TRY(git::ParseCommitLinks(id.format(), object->content));
+  QUORATE_TRY(CountSteps(links.parents.size()));
+  return std::optional(std::move(links));
 }
 
 }  // namespace quorate::objects::internal

@@ -20,7 +20,7 @@ struct Entry {
   ObjectId id;
 
   bool is_folder() const { return (mode & git::kTypeMask) == git::kDirectoryMode; }
-  bool is_submodule() const { return (mode & git::kTypeMask) == git::kSubmoduleMode; }
+  bool is_submodule() const { return git::CanonicalMode(mode) == git::kSubmoduleMode; }
   bool is_blob() const { return !is_folder() && !is_submodule(); }
   std::string_view name() const { return std::string_view(path).substr(path.rfind('/') + 1); }
 };

@@ -28,6 +28,7 @@ quorate_module(git
     object/fsck_levels.h
     object/lfs_pointer.h
     object/libgit2.h
+    object/link_scanner.h
     object/object.h
     object/object_check.h
     object/object_id.h
@@ -79,6 +80,7 @@ quorate_module(git
     object/fsck_levels.cc
     object/lfs_pointer.cc
     object/libgit2.cc
+    object/link_scanner.cc
     object/object.cc
     object/object_check.cc
     object/object_id.cc
@@ -121,6 +123,7 @@ quorate_module(git
     config/repository_settings_test.cc
     object/fsck_levels_test.cc
     object/lfs_pointer_test.cc
+    object/link_scanner_test.cc
     object/object_check_test.cc
     object/object_id_test.cc
     object/tree_diff_test.cc

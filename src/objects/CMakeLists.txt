@@ -144,7 +144,6 @@ quorate_module(objects
     fetch_answer_test.cc
     fetch_like_git_test.cc
     fsck_test.cc
-    internal/prune/links_test.cc
     internal/read/ancestry_test.cc
     internal/read/object_reader_test.cc
     internal/read/packed_objects_test.cc

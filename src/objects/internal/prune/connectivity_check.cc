@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
+#include "git/object/link_scanner.h"
 #include "git/object/parsed_object.h"
 #include "git/pack/pack_format.h"
 #include "objects/internal/git_step.h"
 #include "objects/internal/prune/find_lfs_pointers.h"
-#include "objects/internal/prune/links.h"
 #include "objects/internal/prune/name_set.h"
 #include "objects/internal/store_context.h"
 
@@ -42,7 +42,7 @@ class ConnectivityCheck {
   StoreContext& context_;
   const ConnectivityRequest& request_;
   const NameSet removed_;
-  const OnLink reach_ = [this](const git::ObjectId& id) { Reach(id); };
+  const git::OnLink reach_ = [this](const git::ObjectId& id) { Reach(id); };
   absl::flat_hash_set<git::ObjectId> seen_;
   std::vector<git::ObjectId> next_;
 };
@@ -102,7 +102,7 @@ Status ConnectivityCheck::Follow(const git::ObjectId& id, const ObjectHead& head
   if (!object) {
     return Missing(id);
   }
-  ForEachLink(context_.format, object->type, object->content, reach_);
+  git::ForEachLink(context_.format, object->type, object->content, reach_);
   return Ok();
 }
 
@@ -113,7 +113,7 @@ Status ConnectivityCheck::FollowLarge(const git::ObjectId& id, const ObjectHead&
       context_.children, place, {},
       WithoutDerivedIndexes({"cat-file", std::string(git::TypeName(head.type)), id.ToHex()}),
       /*background=*/true));
-  LinkScanner links(context_.format, head.type);
+  git::LinkScanner links(context_.format, head.type);
   git::PackHasher hasher(context_.format);
   hasher.Update(git::ObjectHeader(head.type, head.size));
   QUORATE_TRY(step->Finish([&](std::string_view bytes) {

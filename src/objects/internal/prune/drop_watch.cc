@@ -1,6 +1,6 @@
 #include "objects/internal/prune/drop_watch.h"
 
-#include "objects/internal/prune/links.h"
+#include "git/object/link_scanner.h"
 
 namespace quorate::objects::internal {
 
@@ -29,7 +29,7 @@ void DropWatch::OnObjects(git::ObjectFormat format,
   };
   for (const git::UnpackedObject& object : objects) {
     look(object.id);
-    ForEachLink(format, object.type, object.content, look);
+    git::ForEachLink(format, object.type, object.content, look);
   }
 }
 

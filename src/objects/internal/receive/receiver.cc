@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "git/object/link_scanner.h"
 #include "git/object/parsed_object.h"
 #include "git/pack/pack_format.h"
 #include "objects/accepted_pack.h"
@@ -250,7 +251,7 @@ Status Receiver::CheckAgain() {
                       [&look](const git::ObjectId&, const git::ObjectId& to) { look(to); }));
   } else if (small_ != nullptr) {
     for (const git::UnpackedObject& object : small_->objects) {
-      ForEachLink(context_.format, object.type, object.content, look);
+      git::ForEachLink(context_.format, object.type, object.content, look);
     }
   }
   QUORATE_TRY(read);
